@@ -2,7 +2,7 @@
 import { AlthingError } from "../../crypto/error.ts";
 import { buffersOf, runPiece } from "../../protocols/aggregation/index.ts";
 import { compareProtocols, quickestProtocol } from "../../src/jobs/protocolChoice.ts";
-import type { SiteJob, SiteOutcome } from "../../src/jobs/technique.ts";
+import type { SiteJob, SiteOutcome, Technique } from "../../src/jobs/technique.ts";
 import { techniqueOf } from "../../src/jobs/techniques.ts";
 import { WARM_BYTES, WarmSites } from "../../src/jobs/warmSites.ts";
 import { softmaxRegression } from "../../src/learning/model.ts";
@@ -16,8 +16,7 @@ const EMPTY = { features: new Float32Array(2), labels: new Float32Array(1), rows
 
 /** Jobs this worker has taken up. */
 const sites = new WarmSites(WARM_BYTES);
-/** By technique. */
-const siteTasks = new Map<string, Promise<SiteTasks>>();
+const siteTasks = new Map<Technique, Promise<SiteTasks>>();
 type SiteTasks = Readonly<
 	Record<string, ((job: SiteJob, task: unknown) => Promise<SiteOutcome<unknown>>) | undefined>
 >;
@@ -27,11 +26,12 @@ async function atSite({
 	name,
 	task,
 }: Extract<WorkerTask, { kind: "site" }>): Promise<TaskOutcome<WorkerResult>> {
-	const { technique } = job.spec;
-	const tasks = siteTasks.get(technique) ?? (techniqueOf(job.spec).siteTasks(sites) as Promise<SiteTasks>);
+	const technique = techniqueOf(job.spec);
+	const tasks = siteTasks.get(technique) ?? (technique.siteTasks(sites) as Promise<SiteTasks>);
 	siteTasks.set(technique, tasks);
 	const perform = (await tasks)[name];
-	if (perform === undefined) throw new AlthingError("workers.protocol", `a ${technique} job has no ${name}`);
+	if (perform === undefined)
+		throw new AlthingError("workers.protocol", `a ${technique.name} job has no ${name}`);
 	const { result, transfer = [] } = await perform(job, task);
 	return { result: { kind: "site", result }, transfer };
 }

@@ -50,6 +50,8 @@ export interface Technique<
 > {
 	/** In job files, and in organizations' policies. */
 	readonly name: string;
+	/** It carries out the jobs of that name whose `model.kind` is one of these; one without this list takes the rest. */
+	readonly modelKinds?: readonly string[];
 	/** Its jobs run at one organization, and nobody else hears of them: their traits name a run of that kind. */
 	readonly alone?: true;
 	readonly schema: z.ZodType<Submitted>;

@@ -3,11 +3,15 @@ import { AlthingError } from "../../crypto/error.ts";
 import { ALL_TECHNIQUES } from "./allTechniques.ts";
 import type { JobTraits, Specification, Technique } from "./technique.ts";
 
-export const techniqueNames = ALL_TECHNIQUES.map(({ name }) => name);
+export const techniqueNames = [...new Set(ALL_TECHNIQUES.map(({ name }) => name))];
 
 /** @throws AlthingError `job.invalid` for a name that no technique has */
-export function techniqueOf({ technique }: Pick<Specification, "technique">): Technique {
-	const found = ALL_TECHNIQUES.find(({ name }) => name === technique);
+export function techniqueOf({ technique, model }: { technique: string; model?: unknown }): Technique {
+	const kind = (model as { kind?: unknown } | null | undefined)?.kind;
+	const named = ALL_TECHNIQUES.filter(({ name }) => name === technique);
+	const found =
+		named.find(({ modelKinds }) => modelKinds?.some((known) => known === kind)) ??
+		named.find(({ modelKinds }) => modelKinds === undefined);
 	if (found !== undefined) return found;
 	throw new AlthingError("job.invalid", `this version runs no technique ${technique}`, { technique });
 }
