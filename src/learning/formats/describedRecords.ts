@@ -23,6 +23,20 @@ export function outputNames(
 	return (task === "binary" ? [second] : label.classes).map((name) => `probability of ${name}`);
 }
 
+/** Under which a file's metadata have its records. */
+export const RECORDS_KEY = "althing.records";
+
+/** What a file says of its records and outputs: JSON texts by key. */
+export function recordMetadata(
+	model: Pick<Model, "task">,
+	{ features, label }: DescribedRecords,
+): Record<string, string> {
+	return {
+		[RECORDS_KEY]: JSON.stringify({ features, label }),
+		"althing.outputs": JSON.stringify(outputNames(model, { label })),
+	};
+}
+
 /** How the outputs of a regression become values in the label's unit; undefined for classes. */
 export function unitOf({
 	features,

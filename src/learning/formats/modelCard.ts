@@ -4,7 +4,7 @@
  * One value, written as JSON for programs and as markdown for people.
  */
 import { toHex } from "../../../crypto/encoding.ts";
-import { modelHash, parameterCount, parametersHash } from "../model.ts";
+import { modelHash, parameterCount, parametersHash, type Task } from "../model.ts";
 import type { TrainedModel } from "./trainedModel.ts";
 
 interface PrivacySpent {
@@ -45,21 +45,27 @@ export interface ModelCardFacts {
 	};
 }
 
-export interface ModelCard extends ModelCardFacts {
-	readonly model: TrainedModel["model"];
+export interface ModelCard<Described = TrainedModel["model"]> extends ModelCardFacts {
+	readonly model: Described;
 	readonly parameterCount: number;
 	readonly hashes: { readonly model: string; readonly parameters: string };
 }
 
 /** @throws AlthingError `learning.parameter_count`. */
 export function createModelCard({ model, parameters }: TrainedModel, facts: ModelCardFacts): ModelCard {
-	const limits = [...(facts.privacy.length === 0 ? NOT_PRIVATE : PRIVATE_LIMITS), ...facts.limits];
 	return {
-		...facts,
-		limits,
+		...withGeneralLimits(facts),
 		model,
 		parameterCount: parameterCount(model),
 		hashes: { model: toHex(modelHash(model)), parameters: toHex(parametersHash(model, parameters)) },
+	};
+}
+
+/** The facts with the limits that every model has, before their own. */
+export function withGeneralLimits(facts: ModelCardFacts): ModelCardFacts {
+	return {
+		...facts,
+		limits: [...(facts.privacy.length === 0 ? NOT_PRIVATE : PRIVATE_LIMITS), ...facts.limits],
 	};
 }
 
@@ -73,11 +79,11 @@ const PRIVATE_LIMITS = [
 ];
 
 /** The card as indented JSON. */
-export function modelCardJson(card: ModelCard): string {
+export function modelCardJson(card: ModelCard<object>): string {
 	return `${JSON.stringify(card, null, "\t")}\n`;
 }
 
-/** The card as markdown. Texts from job files and peers are escaped: they show as written and cannot add markup. */
+/** A network's card, as {@link cardMarkdown} writes it. */
 export function modelCardMarkdown(card: ModelCard): string {
 	const layers = card.model.layers.map((layer) =>
 		layer.kind === "dense"
@@ -86,25 +92,25 @@ export function modelCardMarkdown(card: ModelCard): string {
 				? layer.function
 				: layer.kind,
 	);
-	const privacy =
-		card.privacy.length === 0
-			? ["None."]
-			: table(
-					["Subject", "Unit", "Epsilon", "Delta", "Accountant"],
-					card.privacy.map(({ subject, unit, epsilon, delta, accountant }) => [
-						subject,
-						unit,
-						epsilon.toPrecision(4),
-						delta.toExponential(2),
-						accountant,
-					]),
-				);
+	return cardMarkdown(card, ["Layers", [`${card.model.inputs} inputs`, ...layers].join(", ")], []);
+}
+
+/**
+ * The card as markdown. Texts from job files and peers are escaped: they show as written and cannot add markup.
+ * @param structure the row that says what the model is made of
+ * @param section lines of markdown that follow the first table, taken as they are
+ */
+export function cardMarkdown(
+	card: ModelCard<{ readonly task: Task }>,
+	structure: readonly [string, string],
+	section: readonly string[],
+): string {
 	const pairs = (record: Readonly<Record<string, number | string>>) =>
 		Object.entries(record).map(([key, value]): [string, string] => [key, String(value)]);
 	return `${[
 		`# Model card: ${escapeMarkdown(card.job.name)}`,
 		"",
-		...table(
+		...markdownTable(
 			["", ""],
 			[
 				["Job", card.job.id],
@@ -116,12 +122,13 @@ export function modelCardMarkdown(card: ModelCard): string {
 				],
 				["Rounds", `${card.rounds.completed} of ${card.rounds.planned}`],
 				["Task", card.model.task],
-				["Layers", [`${card.model.inputs} inputs`, ...layers].join(", ")],
+				structure,
 				["Parameters", String(card.parameterCount)],
 				["Backend", card.backend],
 			],
 		),
 		"",
+		...(section.length === 0 ? [] : [...section, ""]),
 		"## Data",
 		"",
 		escapeMarkdown(card.data.description),
@@ -133,7 +140,7 @@ export function modelCardMarkdown(card: ModelCard): string {
 		"",
 		"## Privacy spent",
 		"",
-		...privacy,
+		...privacyLines(card.privacy),
 		"",
 		"## Limits of the guarantee",
 		"",
@@ -141,11 +148,11 @@ export function modelCardMarkdown(card: ModelCard): string {
 		"",
 		"## Metrics",
 		"",
-		...table(["Metric", "Value"], pairs(card.metrics)),
+		...markdownTable(["Metric", "Value"], pairs(card.metrics)),
 		"",
 		"## Hashes (SHA-256)",
 		"",
-		...table(
+		...markdownTable(
 			["What", "Hash"],
 			[
 				["model description", card.hashes.model],
@@ -155,6 +162,20 @@ export function modelCardMarkdown(card: ModelCard): string {
 		),
 		...signatureLines(card.signature),
 	].join("\n")}\n`;
+}
+
+function privacyLines(privacy: ModelCardFacts["privacy"]): string[] {
+	if (privacy.length === 0) return ["None."];
+	return markdownTable(
+		["Subject", "Unit", "Epsilon", "Delta", "Accountant"],
+		privacy.map(({ subject, unit, epsilon, delta, accountant }) => [
+			subject,
+			unit,
+			epsilon.toPrecision(4),
+			delta.toExponential(2),
+			accountant,
+		]),
+	);
 }
 
 function signatureLines(signature: ModelCardFacts["signature"]): string[] {
@@ -170,7 +191,7 @@ function signatureLines(signature: ModelCardFacts["signature"]): string[] {
 			.split("\n")
 			.map((line) => `    ${line}`.trimEnd()),
 		"",
-		...table(
+		...markdownTable(
 			["What", "Value"],
 			[
 				["signature", signature.signature],
@@ -180,11 +201,13 @@ function signatureLines(signature: ModelCardFacts["signature"]): string[] {
 	];
 }
 
-function table(head: readonly string[], rows: readonly (readonly string[])[]): string[] {
+/** Lines of a table, its cells escaped. */
+export function markdownTable(head: readonly string[], rows: readonly (readonly string[])[]): string[] {
 	const line = (cells: readonly string[]) => `| ${cells.map(escapeMarkdown).join(" | ")} |`;
 	return [line(head), `|${head.map(() => "---|").join("")}`, ...rows.map(line)];
 }
 
-function escapeMarkdown(text: string): string {
+/** Anybody's text on one line, without markup. */
+export function escapeMarkdown(text: string): string {
 	return text.replace(/[\r\n]+/g, " ").replace(/[\\`*_{}[\]<>|#!]/g, "\\$&");
 }

@@ -17,17 +17,20 @@ import {
 	type OnnxNode,
 } from "../engine/onnxProtobuf.ts";
 import { type Model, outputUnits, parameterCount, parameterLayout, parseModel } from "../model.ts";
-import { type DescribedRecords, describedRecordsSchema, outputNames, unitOf } from "./describedRecords.ts";
+import {
+	type DescribedRecords,
+	describedRecordsSchema,
+	RECORDS_KEY,
+	recordMetadata,
+	unitOf,
+} from "./describedRecords.ts";
 import { importOnnxChain } from "./onnxChain.ts";
 import { ModelWriter } from "./onnxGraph.ts";
-import { operatorSetFor, recordInputs, writeFeatures } from "./onnxRecords.ts";
+import { NAME_PREFIX, operatorSetFor, recordInputs, recordOutput, writeFeatures } from "./onnxRecords.ts";
 import { weightFromOnnx } from "./onnxWeights.ts";
 import { requireLayers, requireTrainedModel, type TrainedModel } from "./trainedModel.ts";
 
 const MODEL = "althing.model";
-const RECORDS = "althing.records";
-/** Of names within a graph whose inputs are named by people. */
-const PREFIX = "althing.";
 
 /** The bytes of an `.onnx` file. @throws AlthingError as {@link requireTrainedModel}. */
 export function exportOnnx(trained: TrainedModel, records?: DescribedRecords): Uint8Array {
@@ -49,12 +52,9 @@ function graphOf({ model, parameters }: TrainedModel, records: DescribedRecords 
 			metadata,
 		};
 	}
-	const { features, label } = records;
-	const writer = new ModelWriter(model, parameters, operatorSetFor(records), PREFIX);
+	const writer = new ModelWriter(model, parameters, operatorSetFor(records), NAME_PREFIX);
 	const inputs = recordInputs(records);
-	const names = outputNames(model, records);
-	const named = names.length === 1 ? names[0]! : "probabilities";
-	const output = inputs.some(({ name }) => name === named) ? `${named} (model)` : named;
+	const output = recordOutput(model, records);
 	const unit = unitOf(records);
 	const input = writeFeatures(writer, records);
 	const predicted = unit === undefined ? output : writer.fresh();
@@ -77,11 +77,7 @@ function graphOf({ model, parameters }: TrainedModel, records: DescribedRecords 
 		initializers: writer.initializers,
 		inputs,
 		outputs: [{ name: output, shape: ["batch", outputUnits(model)] }],
-		metadata: {
-			...metadata,
-			[RECORDS]: JSON.stringify({ features, label }),
-			"althing.outputs": JSON.stringify(names),
-		},
+		metadata: { ...metadata, ...recordMetadata(model, records) },
 		operatorSet: writer.operatorSet,
 	};
 }
@@ -92,7 +88,9 @@ function graphOf({ model, parameters }: TrainedModel, records: DescribedRecords 
  */
 export function importOnnx(bytes: Uint8Array): TrainedModel {
 	const graph = decodeOnnxModel(bytes);
-	const { [MODEL]: model, [RECORDS]: records } = graph.metadata ?? {};
+	if (graph.nodes.some(({ opType }) => opType.startsWith("TreeEnsemble")))
+		throw invalidOnnx("it holds trees, and jobs go on from networks alone");
+	const { [MODEL]: model, [RECORDS_KEY]: records } = graph.metadata ?? {};
 	return requireTrainedModel(
 		model === undefined
 			? importOnnxChain(graph)
@@ -125,7 +123,7 @@ function importDescribed(
 	records: DescribedRecords | undefined,
 ): TrainedModel {
 	const stored = new Map(graph.initializers.map((tensor) => [tensor.name, tensor]));
-	const prefix = records === undefined ? "" : PREFIX;
+	const prefix = records === undefined ? "" : NAME_PREFIX;
 	const parameters = new Float32Array(parameterCount(model));
 	for (const slot of parameterLayout(model)) {
 		const tensor = stored.get(prefix + slot.name);

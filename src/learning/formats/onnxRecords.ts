@@ -15,9 +15,12 @@ import {
 	OPERATOR_SET,
 	TEXT_OPERATOR_SET,
 } from "../engine/onnxProtobuf.ts";
-import type { DescribedRecords } from "./describedRecords.ts";
+import type { Model } from "../model.ts";
+import { type DescribedRecords, outputNames } from "./describedRecords.ts";
 import type { OnnxWriter } from "./onnxWriter.ts";
 
+/** Of names within a graph whose inputs are named by people. */
+export const NAME_PREFIX = "althing.";
 const FLOAT = 1;
 const NOT_MISSING_BUT_WRONG = Number.POSITIVE_INFINITY;
 
@@ -35,6 +38,23 @@ export function recordInputs({ features }: DescribedRecords): OnnxValue[] {
 		shape: ["batch", 1],
 		isText: kind !== "number",
 	}));
+}
+
+/** The name of the graph's output. */
+export function recordOutput(model: Pick<Model, "task">, records: DescribedRecords): string {
+	const names = outputNames(model, records);
+	const named = names.length === 1 ? names[0]! : "probabilities";
+	return recordInputs(records).some(({ name }) => name === named) ? `${named} (model)` : named;
+}
+
+/**
+ * Nodes from the graph's inputs to codes, unscaled. A missing or unlisted category has the place behind its list.
+ * @returns what holds them, [batch, columns]
+ */
+export function writeCodes(writer: OnnxWriter, { features }: DescribedRecords): string {
+	if ("count" in features) return "features";
+	const codes = columnsOf(features).map((column) => codeOf(writer, column));
+	return concatenated(writer, codes);
 }
 
 /** Nodes from the graph's inputs to features. @returns what holds them, [batch, inputs of the model] */
@@ -136,14 +156,21 @@ function codeOf(writer: OnnxWriter, column: FeatureColumn): string {
 		}
 		case "date":
 			return dayOfText(writer, column.name);
-		default:
+		case "category": {
+			const { name, values } = column;
+			const places = new Map(
+				values.flatMap((value, place) => inEitherForm(value).map((text) => [text, place])),
+			);
+			return looked(writer, name, places, values.length);
+		}
+		case "number":
 			return column.name;
 	}
 }
 
-function oneHot(writer: OnnxWriter, { name, values }: Extract<FeatureColumn, { kind: "category" }>): string {
-	const places = new Map(values.flatMap((value, place) => inEitherForm(value).map((text) => [text, place])));
-	const place = looked(writer, name, places, values.length);
+function oneHot(writer: OnnxWriter, column: Extract<FeatureColumn, { kind: "category" }>): string {
+	const { name, values } = column;
+	const place = codeOf(writer, column);
 	const all = Float32Array.from({ length: values.length + 1 }, (_, i) => i);
 	const each = writer.constant(`records.${name}.places`, [all.length], all);
 	return writer.emit("Cast", [writer.emit("Equal", [place, each])], { to: FLOAT });

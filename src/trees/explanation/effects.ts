@@ -1,0 +1,119 @@
+/**
+ * What each column, and each pair, adds to a model's score. It follows from the released model alone, so it costs no
+ * privacy. Of explainable boosting, baseline and effects add up to the score exactly; of trees they are averages.
+ */
+import { type Axis, type ColumnBins, cellOf, type Term, type TreeModel } from "../model/treeModel.ts";
+import { partialDependence } from "./partialDependence.ts";
+
+/** Bins of one column that an effect does not tell apart. Missing values have the last cell to themselves. */
+export interface Cell {
+	/** Ascending. */
+	readonly bins: readonly number[];
+	/** Of the training records, estimated. */
+	readonly share: number;
+}
+
+export interface EffectAxis {
+	readonly column: number;
+	readonly cells: readonly Cell[];
+}
+
+export interface Effect {
+	/** One, with a cell for each bin, or two. */
+	readonly axes: readonly EffectAxis[];
+	/** By output, [cells of the first axis, cells of the second], row-major; zero on average. */
+	readonly scores: readonly (readonly number[])[];
+	/** By output: the mean absolute score. The two columns of a pair count as independent. */
+	readonly importances: readonly number[];
+	/** Their mean. */
+	readonly importance: number;
+	/** Of trees: the column's share of the gain of all splits, which counts interactions too. */
+	readonly gainShare?: number;
+}
+
+export interface Explanation {
+	/** The mean score, by output. */
+	readonly baseline: readonly number[];
+	/** The most important first; none of a column that the model does not use. */
+	readonly effects: readonly Effect[];
+}
+
+export function explain(model: TreeModel): Explanation {
+	const { effects, mean } = model.kind === "boosted_trees" ? ofTrees(model) : ofTerms(model);
+	return {
+		baseline: model.intercept.map((value, k) => value + mean[k]!),
+		effects: effects.sort((a, b) => b.importance - a.importance),
+	};
+}
+
+function ofTrees(model: TreeModel): { effects: Effect[]; mean: readonly number[] } {
+	const { mean, curves, gains } = partialDependence(model);
+	const allGains = sumOf(gains);
+	const effects = curves.flatMap((curve, column) => {
+		if (gains[column] === 0) return [];
+		const axis = axisOf(column, model.bins[column]!, String);
+		const scores = mean.map((_, k) => axis.cells.map((_, bin) => curve[bin * mean.length + k]!));
+		return [{ ...centred([axis], scores).effect, gainShare: gains[column]! / allGains }];
+	});
+	return { effects, mean };
+}
+
+function ofTerms(model: TreeModel): { effects: Effect[]; mean: readonly number[] } {
+	const used = model.terms.filter(({ scores }) => scores.some((score) => score !== 0));
+	const columnsIn = ({ axes }: Term) => axes.map(({ column }) => column).sort((a, b) => a - b);
+	const alike = Map.groupBy(used, (term) => columnsIn(term).join());
+	const parts = [...alike.values()].map((terms) => summed(terms, model));
+	return {
+		effects: parts.map(({ effect }) => effect),
+		mean: model.intercept.map((_, k) => sumOf(parts.map(({ mean }) => mean[k]!))),
+	};
+}
+
+/** Terms of the same columns, on cells that are fine enough for all of them. */
+function summed(terms: readonly Term[], { bins, intercept }: TreeModel): ReturnType<typeof centred> {
+	const isPair = terms[0]!.axes.length > 1;
+	const axes = terms[0]!.axes.map(({ column }) => {
+		const cuts: Axis[] = terms.flatMap((term) => term.axes.filter((axis) => axis.column === column));
+		return axisOf(
+			column,
+			bins[column]!,
+			isPair ? (bin) => cuts.map((cut) => cut.cellOf[bin]).join() : String,
+		);
+	});
+	const record = new Uint16Array(bins.length);
+	const scores = intercept.map((_, k) =>
+		gridOf(axes).map((cells) => {
+			for (const [i, cell] of cells.entries()) record[axes[i]!.column] = cell.bins[0]!;
+			return sumOf(terms.map((term) => term.scores[cellOf(term.axes, record, 0) * intercept.length + k]!));
+		}),
+	);
+	return centred(axes, scores);
+}
+
+/** @param keyOf the same for bins of one cell */
+function axisOf(column: number, { shares }: ColumnBins, keyOf: (bin: number) => string): EffectAxis {
+	const groups = Map.groupBy(shares.keys(), (bin) => (bin === shares.length - 1 ? undefined : keyOf(bin)));
+	const cells = [...groups.values()].map((bins) => ({ bins, share: sumOf(bins.map((bin) => shares[bin]!)) }));
+	return { column, cells };
+}
+
+/** Every choice of one cell from each axis, in the order of an effect's scores. */
+export function gridOf(axes: readonly EffectAxis[]): Cell[][] {
+	return axes.reduce<Cell[][]>(
+		(grid, { cells }) => grid.flatMap((before) => cells.map((cell) => [...before, cell])),
+		[[]],
+	);
+}
+
+function centred(axes: readonly EffectAxis[], raw: readonly number[][]): { effect: Effect; mean: number[] } {
+	const shares = gridOf(axes).map((cells) => cells.reduce((product, { share }) => product * share, 1));
+	const meanOf = (values: readonly number[]) => sumOf(values.map((value, i) => value * shares[i]!));
+	const mean = raw.map(meanOf);
+	const scores = raw.map((values, k) => values.map((value) => value - mean[k]!));
+	const importances = scores.map((values) => meanOf(values.map(Math.abs)));
+	return { effect: { axes, scores, importances, importance: sumOf(importances) / importances.length }, mean };
+}
+
+function sumOf(values: readonly number[]): number {
+	return values.reduce((sum, value) => sum + value, 0);
+}

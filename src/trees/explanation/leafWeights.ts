@@ -1,0 +1,24 @@
+/** Means over a tree's leaves, each weighed by its records. */
+import type { Leaf } from "../model/treeModel.ts";
+
+/** Noise can bring a count to zero or below. */
+const FEWEST_RECORDS = 0.01;
+
+/** The leaf with a number of records that one can divide by. */
+export function weighed({ values, records }: Leaf): Leaf {
+	return { values, records: Math.max(FEWEST_RECORDS, records) };
+}
+
+/** Two weighed leaves as one. */
+export function joined(left: Leaf, right: Leaf): Leaf {
+	const records = left.records + right.records;
+	const mean = (value: number, k: number) =>
+		(value * left.records + right.values[k]! * right.records) / records;
+	return { values: left.values.map(mean), records };
+}
+
+/** The sum of squares of one output that a split between two weighed leaves explains. */
+export function gainOf(left: Leaf, right: Leaf, output: number): number {
+	const step = left.values[output]! - right.values[output]!;
+	return (step * step * left.records * right.records) / (left.records + right.records);
+}

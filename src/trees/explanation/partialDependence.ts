@@ -1,0 +1,57 @@
+/**
+ * What trees say of one column when the others are averaged out (partial dependence, Friedman 2001): a split on the
+ * column is followed, any other is weighed by the records of its two sides. No record is needed.
+ */
+import { isBranch, type Leaf, type Tree, type TreeModel } from "../model/treeModel.ts";
+import { gainOf, joined, weighed } from "./leafWeights.ts";
+
+export interface PartialDependence {
+	/** Mean score of the trees together, by output. */
+	readonly mean: readonly number[];
+	/** By column, [bins, outputs]: how far the score is from that mean. */
+	readonly curves: readonly Float64Array[];
+	/** By column: the sum of squares that its splits explain. */
+	readonly gains: readonly number[];
+}
+
+interface Subtree extends Leaf {
+	/** Of the columns that it splits, around its own mean. */
+	readonly curves: ReadonlyMap<number, Float64Array>;
+}
+
+/** Of all columns, in one walk through each tree. */
+export function partialDependence({ bins, intercept, trees }: TreeModel): PartialDependence {
+	const outputs = intercept.length;
+	const flatCurve = (column: number) => new Float64Array(bins[column]!.shares.length * outputs);
+	const gains = bins.map(() => 0);
+	const walk = (tree: Tree): Subtree => {
+		if (!isBranch(tree)) return { ...weighed(tree), curves: new Map() };
+		const [left, right] = [walk(tree.left), walk(tree.right)];
+		const both = joined(left, right);
+		for (let k = 0; k < outputs; k++) gains[tree.column]! += gainOf(left, right, k);
+		const followed = flatCurve(tree.column).map((_, i) => {
+			const side = tree.goesLeft[Math.floor(i / outputs)] === 1 ? left : right;
+			return side.values[i % outputs]! + (side.curves.get(tree.column)?.[i] ?? 0) - both.values[i % outputs]!;
+		});
+		const curves = new Map([[tree.column, followed]]);
+		for (const side of [left, right])
+			for (const [column, curve] of side.curves) {
+				if (column === tree.column) continue;
+				if (!curves.has(column)) curves.set(column, flatCurve(column));
+				addTo(curves.get(column)!, curve, side.records / both.records);
+			}
+		return { ...both, curves };
+	};
+	const mean = new Float64Array(outputs);
+	const curves = bins.map((_, column) => flatCurve(column));
+	for (const tree of trees) {
+		const whole = walk(tree);
+		addTo(mean, whole.values, 1);
+		for (const [column, curve] of whole.curves) addTo(curves[column]!, curve, 1);
+	}
+	return { mean: [...mean], curves, gains };
+}
+
+function addTo(sum: Float64Array, values: ArrayLike<number>, weight: number): void {
+	for (let i = 0; i < sum.length; i++) sum[i]! += weight * values[i]!;
+}
