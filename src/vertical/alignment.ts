@@ -2,6 +2,7 @@
  * Whether all organizations have the same records in the same order. They were put in one by a private set intersection
  * (protocols/psi/many), which gives each a digest that nobody else can guess; the first round compares these in sums.
  */
+import { AlthingError } from "../../crypto/error.ts";
 
 /** Words of a digest that are summed, and their bits: n squares of them fit a ring of 32 bits. */
 const WORDS = 21;
@@ -34,4 +35,13 @@ export function areAligned(sum: Uint32Array, survivors: number): boolean {
 		if (survivors * sum[WORDS + word]! !== sum[word]! ** 2) return false;
 	}
 	return true;
+}
+
+/** @throws AlthingError `vertical.misaligned` unless all digests that were summed are equal */
+export function requireAligned(sum: Uint32Array, survivors: number): void {
+	if (areAligned(sum, survivors)) return;
+	throw new AlthingError(
+		"vertical.misaligned",
+		"The organizations do not have their common records in the same order, as after one of them was restored from an older backup. Submit the job anew.",
+	);
 }

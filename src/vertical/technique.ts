@@ -81,7 +81,8 @@ function verticalJobPlan(spec: VerticalJob, who: Participation, plan: VerticalPl
 	};
 }
 
-function unfit({ data }: VerticalJob, own: OwnRecords): Unfit | undefined {
+/** Why an organization's columns are none for a vertical job of any model. */
+export function unfit({ data }: Pick<VerticalJob, "data">, own: OwnRecords): Unfit | undefined {
 	const { description, trainingRows, heldOutRows, submitted: holdsLabels } = own;
 	if (description.key === undefined)
 		return {

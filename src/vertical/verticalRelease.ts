@@ -1,7 +1,6 @@
 /** From a verified sum to the next common state of a vertical job: public arithmetic, alike everywhere. */
-import { AlthingError } from "../../crypto/error.ts";
 import { decode, fromRing } from "../privacy/fixedPoint.ts";
-import { areAligned } from "./alignment.ts";
+import { requireAligned } from "./alignment.ts";
 import { purposeOf, recordsOf } from "./schedule.ts";
 import { LOSS_BOUND, SCORE, type VerticalPlan } from "./verticalPlan.ts";
 import type { VerticalJob } from "./verticalSpec.ts";
@@ -27,11 +26,8 @@ export function applyVerticalRelease(input: {
 	const { spec, plan, round, state, sum, survivors } = input;
 	const step = purposeOf(plan.schedule, round);
 	if (step.kind === "align") {
-		if (areAligned(sum, survivors)) return { state, metrics: {} };
-		throw new AlthingError(
-			"vertical.misaligned",
-			"The organizations do not have their common records in the same order, as after one of them was restored from an older backup. Submit the job anew.",
-		);
+		requireAligned(sum, survivors);
+		return { state, metrics: {} };
 	}
 	const values = decode(fromRing(sum, plan.encoding.modulusBits), plan.encoding);
 	const { seed } = state;

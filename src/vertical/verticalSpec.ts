@@ -83,14 +83,22 @@ export type VerticalJob = z.infer<typeof verticalJobSchema>;
 
 /** @throws AlthingError `job.invalid` for keys that contradict each other */
 export function requireConsistent(spec: VerticalJob): VerticalJob {
-	const refuse = (message: string): never => {
-		throw new AlthingError("job.invalid", message, { job: spec.name });
-	};
-	const { classes, records } = spec.data;
-	if (new Set(classes).size !== classes.length) refuse("data.classes names a class twice");
-	if ((spec.data.maximumRecords ?? records) < records) refuse("data.maximumRecords is below data.records");
-	if (spec.training.batch > records) refuse(`training.batch is larger than data.records, ${records}`);
+	requireConsistentData(spec);
+	const { records } = spec.data;
+	if (spec.training.batch > records)
+		refuse(spec.name, `training.batch is larger than data.records, ${records}`);
 	return spec;
+}
+
+/** @throws AlthingError `job.invalid` for keys of `data` that contradict each other */
+export function requireConsistentData({ name, data }: Pick<VerticalJob, "name" | "data">): void {
+	const { classes, records, maximumRecords = records } = data;
+	if (new Set(classes).size !== classes.length) refuse(name, "data.classes names a class twice");
+	if (maximumRecords < records) refuse(name, "data.maximumRecords is below data.records");
+}
+
+function refuse(job: string, message: string): never {
+	throw new AlthingError("job.invalid", message, { job });
 }
 
 /** SHA-256 of the canonical encoding: what every organization signs for. */
