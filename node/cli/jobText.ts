@@ -19,6 +19,7 @@ import {
 	table,
 	timeText,
 } from "./text.ts";
+import { verticalText } from "./verticalText.ts";
 
 export function jobLine(job: JobSummary): string {
 	return fields([
@@ -39,7 +40,9 @@ function answerText({ technique, answer }: JobDetail, out: Output): string[] {
 
 /** What comes of a job that leaves no model: what was asked, and the answer once it is there. */
 export function resultText(job: JobDetail, out: Output): string {
-	return [...mpcText(job, out), ...psiText(job), ...answerText(job, out)].join("\n\n");
+	return [...mpcText(job, out), ...psiText(job), ...verticalText(job, out), ...answerText(job, out)].join(
+		"\n\n",
+	);
 }
 
 export function jobText(job: JobDetail, out: Output): string {
@@ -78,6 +81,7 @@ export function jobText(job: JobDetail, out: Output): string {
 		aboutText(job, names),
 		...mpcText(job, out),
 		...psiText(job),
+		...verticalText(job, out),
 		...answerText(job, out),
 		...secured,
 		...(robust === undefined ? [] : [robust]),

@@ -24,6 +24,7 @@ import { registerToken } from "./commands/token.ts";
 import { registerTrain } from "./commands/train.ts";
 import { registerTrainer } from "./commands/trainer.ts";
 import { registerTune } from "./commands/tune.ts";
+import { registerVertical } from "./commands/vertical.ts";
 import { exitCodeOf, exitCodes } from "./exitCodes.ts";
 import { createOutput } from "./output.ts";
 import { type Bind, createSession, type GlobalOptions } from "./session.ts";
@@ -62,6 +63,7 @@ export function buildProgram(bind: Bind, testnet: LaunchTestnet = noTestnet): Co
 	registerBudget(program, bind);
 	registerQuery(program, bind);
 	registerPsi(program, bind);
+	registerVertical(program, bind);
 	registerPrivacy(program, bind);
 	registerTune(program, bind);
 	registerToken(program, bind);

@@ -1,0 +1,55 @@
+/** `althing vertical` */
+import type { Command } from "commander";
+import { parseInteger } from "../arguments.ts";
+import type { Bind } from "../session.ts";
+import { figure, table } from "../text.ts";
+
+const EXAMPLES = `
+Each organization scores its own columns; whoever is given all scores predicts.
+
+Examples:
+  althing vertical score 3f2a new-patients.csv --part 2 > laboratory.json
+  althing vertical predict 3f2a insurer.json laboratory.json hospital.json`;
+
+export function registerVertical(program: Command, bind: Bind): void {
+	const vertical = program
+		.command("vertical")
+		.description("predict with boosted trees over columns at different organizations")
+		.addHelpText("after", EXAMPLES);
+
+	bind<{ part: number }>(
+		vertical
+			.command("score <job> <file>")
+			.description("print, as JSON, each record's key and its exact score by one organization's trees")
+			.requiredOption(
+				"--part <number>",
+				"whose columns the file has, as `job show` lists them",
+				parseInteger,
+			),
+		async ({ client, out }, [job = "", file = ""], { part }) => {
+			const { scoreFile } = await import("../verticalScores.ts");
+			const detail = await (await client()).call("job.show", { job });
+			out.line(await scoreFile(detail, part, file), JSON.stringify);
+		},
+	);
+
+	bind(
+		vertical
+			.command("predict <job> <scores...>")
+			.description("join the scores of all parts by key, and print each record's class and probabilities"),
+		async ({ client, out }, [job = "", ...files]) => {
+			const { predictFromScores } = await import("../verticalScores.ts");
+			const answer = await predictFromScores(await (await client()).call("job.show", { job }), files);
+			out.result(answer, ({ classes, predictions }) =>
+				table(
+					["KEY", "CLASS", ...classes],
+					predictions.map((one) => [one.key, one.class, ...one.probabilities.map((value) => figure(value))]),
+					"No record is in all files.",
+					out.colors.bold,
+				),
+			);
+			if (answer.unmatched > 0)
+				out.note(`${answer.unmatched} records of the first file have no single match in every file.`);
+		},
+	);
+}
