@@ -133,6 +133,17 @@ describe("the trainer's job", () => {
 		expect(traits.promise).toMatchObject({ epsilon: 3 });
 	});
 
+	it("keeps the usual promise where its file changes single privacy settings", async () => {
+		const path = await file("job.yaml", "privacy: { clippingNorm: 2, samplingRate: 0.5 }\n");
+		const { training } = await trainerJob({ ...request, file: path });
+		expect(training.privacy).toMatchObject({
+			mechanism: "distributed_gaussian",
+			epsilon: 8,
+			clippingNorm: 2,
+		});
+		expect(training.training).toMatchObject({ optimizer: "adam", expectedBatch: 400 });
+	});
+
 	it("is what its file says, and suits that where the file says nothing", async () => {
 		const path = await file(
 			"job.yaml",

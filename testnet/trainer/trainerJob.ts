@@ -44,7 +44,7 @@ export interface TrainerJobRequest {
 export async function trainerJob(request: TrainerJobRequest): Promise<TestnetJob & { training: JobSpec }> {
 	const { trainer, records, description, file, options } = request;
 	const written = file === undefined ? {} : await keysOf(file);
-	const privacy = withEpsilon(keysAt(written, "privacy") ?? PRIVACY, options.epsilon);
+	const privacy = withEpsilon(privacyOf(keysAt(written, "privacy") ?? {}), options.epsilon);
 	const spec = checkJobSpec({
 		name: trainer,
 		technique: "federated_learning",
@@ -66,6 +66,11 @@ export async function trainerJob(request: TrainerJobRequest): Promise<TestnetJob
 		aggregation: { contributionTimeoutMs: CONTRIBUTION_TIMEOUT_MS, ...keysAt(written, "aggregation") },
 	});
 	return { spec, training: spec, traits: traitsOf(resolveJobSpec(spec)) };
+}
+
+/** A file that names a mechanism gives all of its settings; any other changes the usual ones. */
+function privacyOf(given: Keys): Keys {
+	return given.mechanism === undefined ? { ...PRIVACY, ...given } : given;
 }
 
 function trainingOf(given: Keys, privacy: Keys, records: number): Keys {
