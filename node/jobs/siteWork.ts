@@ -178,7 +178,7 @@ export class SiteWork {
 		const known = this.#records.get(jobId);
 		if (known !== undefined) return known;
 		const records =
-			plan.passes.kind === "rounds"
+			plan.passes.kind === "rounds" || plan.passes.kind === "histograms"
 				? datasets.parts(set, description).then((parts) => ({ kind: "parts", ...parts }) as const)
 				: this.#whole(job);
 		this.#records.set(jobId, records);
@@ -255,6 +255,11 @@ export class SiteWork {
 				const task = { set, spec: passes.spec, plan: passes.plan, backend, round, state, own };
 				return { kind: "round", round: await streams.round(jobId, task) };
 			}
+			case "histograms":
+				return {
+					kind: "sums",
+					sums: await streams.histograms(jobId, { set, spec: passes.spec, round, state }),
+				};
 			case "keys":
 				return undefined;
 			case "none":

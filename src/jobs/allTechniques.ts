@@ -5,12 +5,15 @@ import { setIntersection } from "../psi/technique.ts";
 import { queries } from "../queries/technique.ts";
 import { aloneTraining } from "../training/alone/technique.ts";
 import { training } from "../training/technique.ts";
+import { aloneTrees, trees } from "../trees/technique.ts";
 import { verticalLearning } from "../vertical/technique.ts";
 import type { Technique } from "./technique.ts";
 
 export const ALL_TECHNIQUES: readonly Technique[] = [
 	training,
 	aloneTraining,
+	trees,
+	aloneTrees,
 	queries,
 	verticalLearning,
 	secureMpc,

@@ -15,6 +15,7 @@ import type { SelectionChoice } from "../selection/selectionChoice.ts";
 import type { ResolvedJobSpec } from "../training/job/jobSpec.ts";
 import type { StartingModel } from "../training/job/startingModel.ts";
 import type { TrainingPlan } from "../training/plan/plan.ts";
+import type { ResolvedTreeJob } from "../trees/job/treeJob.ts";
 import type { ContributionFacts, RoundCharge } from "./charges.ts";
 import type { Effort } from "./effort.ts";
 import type { Participation } from "./participation.ts";
@@ -136,7 +137,7 @@ export interface JobTraits {
 	/** Rounds over a tree: fewest in a cohort. */
 	readonly cohortSize?: number | undefined;
 	/** The one model that is trained, which is stored, shown and exported; absent where there is none. */
-	readonly model?: { readonly spec: ResolvedJobSpec; parameters(): number };
+	readonly model?: { readonly spec: ResolvedJobSpec | ResolvedTreeJob; parameters(): number };
 	/** The model that it goes on from, where it names one. */
 	readonly start?: StartingModel | undefined;
 	/**
@@ -225,6 +226,7 @@ export interface FootprintFacts {
 export type Passes =
 	| { readonly kind: "sums"; readonly query: FederatedQuery }
 	| { readonly kind: "rounds"; readonly spec: ResolvedJobSpec; readonly plan: TrainingPlan }
+	| { readonly kind: "histograms"; readonly spec: ResolvedTreeJob }
 	/** Nothing but the keys of records is read. */
 	| { readonly kind: "keys" }
 	| { readonly kind: "none"; readonly because: string };

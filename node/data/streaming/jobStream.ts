@@ -1,24 +1,13 @@
 /**
  * One job's rounds over records that do not fit in memory, in a thread of its own.
  *
- * A pass collects the batches of as many rounds as half of the memory holds; the next pass begins as
- * soon as one ends and collects into the other half, so that only the first round waits for a pass.
- * Batches are taken once, for the round they were drawn for; those of rounds that this site missed are
- * discarded, and a round that is asked for again is drawn afresh. Local epochs take a pass each.
+ * Sampled batches are drawn for many rounds in one pass (plannedRounds.ts). Local epochs take a pass each.
  */
 import { AlthingError } from "../../../crypto/error.ts";
-import type { RecordSource } from "../../../src/data/columns.ts";
-import type { DataDescription } from "../../../src/data/description.ts";
 import { inputCount } from "../../../src/data/features/featureEncoder.ts";
-import type { PlannedBatches, Rows } from "../../../src/data/plannedBatches.ts";
+import type { Rows } from "../../../src/data/plannedBatches.ts";
 import { ShuffleWindow } from "../../../src/data/shuffleWindow.ts";
-import type { SplitKind } from "../../../src/data/split.ts";
-import {
-	type EveryRecord,
-	type PassResult,
-	passOver,
-	type StepSampling,
-} from "../../../src/data/streamedPass.ts";
+import type { EveryRecord } from "../../../src/data/streamedPass.ts";
 import { diverged, trainOverEpochs } from "../../../src/learning/localTraining.ts";
 import {
 	type BackendName,
@@ -30,7 +19,6 @@ import { RandomWords } from "../../../src/privacy/samplers/randomWords.ts";
 import type { ResolvedJobSpec } from "../../../src/training/job/jobSpec.ts";
 import type { TrainingPlan } from "../../../src/training/plan/plan.ts";
 import type { CommonState } from "../../../src/training/release/commonState.ts";
-import { HELD_OUT_FRACTION } from "../../../src/training/site/siteData.ts";
 import { NEW_SITE, type SiteState } from "../../../src/training/site/siteState.ts";
 import { epochsStart } from "../../../src/training/site/siteSteps.ts";
 import {
@@ -40,38 +28,18 @@ import {
 	shuffleRows,
 	streamedWork,
 } from "../../../src/training/site/streamedRound.ts";
+import { type JobRecords, passOfJob } from "./jobRecords.ts";
+import { PlannedRounds } from "./plannedRounds.ts";
 
 /** Records that an evaluation or a gradient takes at a time. */
 const BLOCK_ROWS = 2048;
 
-export interface StreamedRecords {
-	readonly description: DataDescription;
-	readonly splitKey: Uint8Array;
-	readonly split: SplitKind;
-	readonly trainingRows: number;
-	readonly heldOutRows: number;
-}
-
-export interface JobStreamOptions {
-	/** Opens the records for one pass. */
-	readonly open: () => Promise<RecordSource>;
-	readonly records: StreamedRecords;
+export interface JobStreamOptions extends JobRecords {
 	readonly spec: ResolvedJobSpec;
 	readonly plan: TrainingPlan;
 	readonly backend: BackendName;
-	readonly batchMemoryMiB: number;
-	/** Ends every pass. */
-	readonly signal: AbortSignal;
 	/** Shuffle local epochs; of the system CSPRNG, unless a test passes a named seeded source. */
 	readonly words?: RandomWords;
-}
-
-/** A pass that collects batches of rounds to come. */
-interface Planning {
-	readonly firstRound: number;
-	readonly endRound: number;
-	readonly batches: Promise<PlannedBatches>;
-	readonly stop: AbortController;
 }
 
 export class JobStream {
@@ -81,8 +49,7 @@ export class JobStream {
 	/** Records that wait while local epochs are shuffled; 0 for jobs without any. */
 	readonly #windowRows: number;
 	#trainer: Promise<Trainer> | undefined;
-	#current: Planning | undefined;
-	#ahead: Planning | undefined;
+	readonly #planned: PlannedRounds | undefined;
 	#turn: Promise<unknown> = Promise.resolve();
 	/** The held-out records, where they fit. */
 	#heldOut: Rows | undefined;
@@ -101,6 +68,12 @@ export class JobStream {
 			memoryMiB: batchMemoryMiB,
 		};
 		this.#roundsAPass = roundsAPass(work, { ...here, rounds: spec.training.rounds });
+		if (work.kind === "batches")
+			this.#planned = new PlannedRounds(options, {
+				...work,
+				rounds: spec.training.rounds,
+				roundsAPass: this.#roundsAPass,
+			});
 		this.#windowRows = work.kind === "epochs" ? shuffleRows(spec.training, here) : 0;
 	}
 
@@ -137,8 +110,8 @@ export class JobStream {
 				return { trainingRows, batches: [], trained, ...(await ended()) };
 			}
 			case "batches": {
-				const batches = await this.#batchesOf(round, this.#work.stepsPerRound);
-				if (every.length > 0) await this.#pass({ every });
+				const batches = await this.#planned!.batchesOf(round);
+				if (every.length > 0) await passOfJob(this.#options, { every });
 				return { trainingRows, batches, ...(await ended()) };
 			}
 		}
@@ -147,81 +120,10 @@ export class JobStream {
 	/** Forgets what was planned and gives back all memory; the signal has ended the passes. */
 	async close(): Promise<void> {
 		await this.#turn;
-		for (const planning of [this.#current, this.#ahead]) {
-			discard(planning);
-			await planning?.batches.catch(() => {});
-		}
-		this.#current = undefined;
-		this.#ahead = undefined;
+		await this.#planned?.close();
 		this.#heldOut?.features.fill(0);
 		this.#heldOut = undefined;
 		await (await this.#trainer?.catch(() => undefined))?.dispose();
-	}
-
-	async #batchesOf(round: number, stepsPerRound: number): Promise<Rows[]> {
-		if (!(await offers(this.#current, round, stepsPerRound))) {
-			discard(this.#current);
-			this.#current = undefined;
-			if (covers(this.#ahead, round)) this.#current = this.#ahead;
-			else discard(this.#ahead);
-			this.#ahead = undefined;
-			this.#current ??= this.#plan(round);
-		}
-		const current = this.#current!;
-		let planned: PlannedBatches;
-		try {
-			planned = await current.batches;
-		} catch (error) {
-			// The next round tries another pass.
-			if (this.#current === current) this.#current = undefined;
-			throw error;
-		}
-		const first = round * stepsPerRound;
-		const batches = Array.from({ length: stepsPerRound }, (_, step) => planned.take(first + step)!);
-		if (this.#ahead === undefined && current.endRound < this.#options.spec.training.rounds)
-			this.#ahead = this.#plan(current.endRound);
-		return batches;
-	}
-
-	#plan(firstRound: number): Planning {
-		const { rounds } = this.#options.spec.training;
-		const endRound = Math.min(rounds, firstRound + this.#roundsAPass);
-		const { sampling, stepsPerRound } = this.#work as Extract<StreamedWork, { kind: "batches" }>;
-		const stop = new AbortController();
-		const signal = AbortSignal.any([stop.signal, this.#options.signal]);
-		const plan = {
-			sampling,
-			first: firstRound * stepsPerRound,
-			steps: Math.max(1, endRound - firstRound) * stepsPerRound,
-		};
-		const batches = this.#pass({ plan, signal }).then((result) => result.batches!);
-		// Heard of when a round asks for it.
-		batches.catch(() => {});
-		return { firstRound, endRound, batches, stop };
-	}
-
-	async #pass(wanted: {
-		readonly partsBy?: RandomWords;
-		readonly plan?: { readonly sampling: StepSampling; readonly first: number; readonly steps: number };
-		readonly every?: readonly EveryRecord[];
-		readonly signal?: AbortSignal;
-	}): Promise<PassResult> {
-		const { description, splitKey, split, trainingRows, heldOutRows } = this.#options.records;
-		const source = await this.#options.open();
-		try {
-			return await passOver({
-				source,
-				description,
-				splitKey,
-				split,
-				heldOutFraction: HELD_OUT_FRACTION,
-				knownRows: trainingRows + heldOutRows,
-				signal: this.#options.signal,
-				...wanted,
-			});
-		} finally {
-			await source.close();
-		}
 	}
 
 	/** The sum of all training records' gradients at the common parameters, in a pass that serves others as well. */
@@ -240,7 +142,7 @@ export class JobStream {
 				total.examples += examples;
 			},
 		};
-		await this.#pass({ every: [every, ...others] });
+		await passOfJob(this.#options, { every: [every, ...others] });
 		return total;
 	}
 
@@ -278,7 +180,10 @@ export class JobStream {
 				const window = new ShuffleWindow(size, (batch) => unlessDiverged(() => take(batch)), words);
 				try {
 					const every: EveryRecord = { part: "train", rows: BLOCK_ROWS, take: (block) => window.add(block) };
-					await this.#pass({ partsBy: words, every: epoch === 0 ? [every, ...others] : [every] });
+					await passOfJob(this.#options, {
+						partsBy: words,
+						every: epoch === 0 ? [every, ...others] : [every],
+					});
 					await window.end();
 				} finally {
 					window.wipe();
@@ -348,27 +253,4 @@ export class JobStream {
 /** Without what there is none of. */
 function given<T extends object>(parts: T): { [Key in keyof T]?: NonNullable<T[Key]> } {
 	return Object.fromEntries(Object.entries(parts).filter(([, value]) => value !== undefined)) as never;
-}
-
-function covers(planning: Planning | undefined, round: number): boolean {
-	return planning !== undefined && planning.firstRound <= round && round < planning.endRound;
-}
-
-/** Whether the round's batches are planned and not taken. */
-async function offers(
-	planning: Planning | undefined,
-	round: number,
-	stepsPerRound: number,
-): Promise<boolean> {
-	if (!covers(planning, round)) return false;
-	const planned = await planning!.batches.catch(() => undefined);
-	return planned?.has(round * stepsPerRound) ?? false;
-}
-
-function discard(planning: Planning | undefined): void {
-	planning?.stop.abort();
-	planning?.batches.then(
-		(planned) => planned.discard(),
-		() => {},
-	);
 }

@@ -21,7 +21,7 @@ export function streamOffer(
 	return {
 		bytes: (batchMemoryMiB + engineMemoryMiB) * 2 ** 20,
 		refusal: (passes) => {
-			if (passes.kind === "sums" || passes.kind === "keys") return undefined;
+			if (passes.kind === "sums" || passes.kind === "keys" || passes.kind === "histograms") return undefined;
 			if (passes.kind === "none")
 				return new AlthingError(
 					"data.cannot_stream",

@@ -10,8 +10,9 @@ import type { QuerySpec } from "../../../src/queries/spec.ts";
 import type { ResolvedJobSpec } from "../../../src/training/job/jobSpec.ts";
 import type { TrainingPlan } from "../../../src/training/plan/plan.ts";
 import type { StreamedRound } from "../../../src/training/site/streamedRound.ts";
+import type { ResolvedTreeJob } from "../../../src/trees/job/treeJob.ts";
 import type { StreamedLocation, StreamSettings, UnreadFile } from "../sources/location.ts";
-import type { StreamedRecords } from "./jobStream.ts";
+import type { StreamedRecords } from "./jobRecords.ts";
 
 /** What a thread is started with: the records, and what they may take. */
 export interface StreamedSet {
@@ -43,6 +44,13 @@ export type StreamTask =
 			readonly state: Uint8Array;
 			/** What the site keeps of the job for itself, encoded; undefined for nothing. */
 			readonly own?: Uint8Array | undefined;
+	  }
+	| {
+			readonly kind: "histograms";
+			readonly set: RegisteredStream;
+			readonly spec: ResolvedTreeJob;
+			readonly round: number;
+			readonly state: Uint8Array;
 	  }
 	| { readonly kind: "sums"; readonly set: RegisteredStream; readonly query: QuerySpec }
 	| { readonly kind: "keys"; readonly set: RegisteredStream; readonly pass: KeyPass }

@@ -9,31 +9,34 @@ import { decodeSiteState, NEW_SITE } from "../../../src/training/site/siteState.
 import { roundBuffers } from "../../../src/training/site/streamedRound.ts";
 import { serveTasks, type TaskOutcome } from "../../workers/serveTasks.ts";
 import { openLocation } from "../sources/location.ts";
+import type { HistogramStream } from "./histogramStream.ts";
+import type { JobRecords } from "./jobRecords.ts";
 import type { JobStream } from "./jobStream.ts";
 import type { RegisteredStream, StreamResult, StreamTask } from "./streamTasks.ts";
 import { surveySet } from "./surveySet.ts";
 
 /** A thread serves one job. */
 let stream: Promise<JobStream> | undefined;
+let histograms: Promise<HistogramStream> | undefined;
 /** Ends every pass of this thread. */
 const ending = new AbortController();
 /** What must have ended before the thread may leave. */
 const underWay = new Set<Promise<unknown>>();
 
-function streamOf({ set, spec, plan, backend }: Extract<StreamTask, { kind: "round" }>): Promise<JobStream> {
+function recordsOf(set: RegisteredStream): JobRecords {
 	const { location, description, settings, split } = set;
+	return {
+		open: () => openLocation(location, description, settings, { raw: split === "raw" }),
+		records: set,
+		batchMemoryMiB: settings.batchMemoryMiB,
+		signal: ending.signal,
+	};
+}
+
+function streamOf({ set, spec, plan, backend }: Extract<StreamTask, { kind: "round" }>): Promise<JobStream> {
 	// With the training engine, which the other tasks need not wait for.
 	stream ??= import("./jobStream.ts").then(
-		(jobs) =>
-			new jobs.JobStream({
-				open: () => openLocation(location, description, settings, { raw: split === "raw" }),
-				records: set,
-				spec,
-				plan,
-				backend,
-				batchMemoryMiB: settings.batchMemoryMiB,
-				signal: ending.signal,
-			}),
+		(jobs) => new jobs.JobStream({ ...recordsOf(set), spec, plan, backend }),
 	);
 	return stream;
 }
@@ -79,6 +82,13 @@ async function run(task: Exclude<StreamTask, { kind: "close" }>): Promise<TaskOu
 			const round = await (await streamOf(task)).round(task.round, state, own);
 			return { result: { kind: "round", round }, transfer: roundBuffers(round) };
 		}
+		case "histograms": {
+			histograms ??= import("./histogramStream.ts").then(
+				(jobs) => new jobs.HistogramStream(recordsOf(task.set), task.spec),
+			);
+			const sums = await (await histograms).sums(task.round, task.state);
+			return { result: { kind: "sums", sums }, transfer: [sums.buffer as ArrayBuffer] };
+		}
 		case "keys": {
 			const pass = (source: RecordSource) => passOver(source, task.pass, signal);
 			const keysOnly = columnIn(task.pass) === undefined;
@@ -95,7 +105,7 @@ async function run(task: Exclude<StreamTask, { kind: "close" }>): Promise<TaskOu
 async function close(): Promise<TaskOutcome<StreamResult>> {
 	ending.abort();
 	await Promise.allSettled(underWay);
-	await (await stream?.catch(() => undefined))?.close();
+	await (await (stream ?? histograms)?.catch(() => undefined))?.close();
 	// After the answer has left.
 	setImmediate(() => process.exit(0));
 	return { result: { kind: "closed" } };

@@ -40,13 +40,25 @@ export class DataStreams {
 			readonly own?: Uint8Array | undefined;
 		},
 	): Promise<StreamedRound> {
+		return answer(await this.#ofJob(jobId, { kind: "round", ...task }), "round").round;
+	}
+
+	/** The exact sums of a round of a job for tables, computed in the job's own thread. @throws AlthingError `data.*` */
+	async histograms(
+		jobId: string,
+		task: Omit<Extract<StreamTask, { kind: "histograms" }>, "kind">,
+	): Promise<Float64Array> {
+		return answer(await this.#ofJob(jobId, { kind: "histograms", ...task }), "sums").sums;
+	}
+
+	async #ofJob(jobId: string, task: StreamTask): Promise<StreamResult> {
 		let thread = this.#jobs.get(jobId);
 		if (thread === undefined) {
 			thread = new StreamThread();
 			this.#jobs.set(jobId, thread);
 		}
 		try {
-			return answer(await thread.run({ kind: "round", ...task }), "round").round;
+			return await thread.run(task);
 		} catch (error) {
 			// A thread that crashed is replaced in the next round.
 			if (

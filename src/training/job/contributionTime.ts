@@ -1,6 +1,6 @@
 /** How long a round waits for what its participants train (`aggregation.contributionTimeoutMs`), and for which jobs. */
 import { z } from "zod";
-import type { JobSpec } from "./jobSpec.ts";
+import type { RoundKeys } from "./cohortTreeChoice.ts";
 
 const DAY_MS = 86_400_000;
 
@@ -18,7 +18,7 @@ export function contributionTimeContradiction({
 	aggregation,
 	training,
 	robustness,
-}: Pick<JobSpec, "aggregation" | "training" | "robustness">): string | undefined {
+}: RoundKeys): string | undefined {
 	if (aggregation.contributionTimeoutMs === undefined) return undefined;
 	if (training.schedule !== "synchronous")
 		return `aggregation.contributionTimeoutMs is for training.schedule synchronous: with ${training.schedule} nobody waits for the slowest; leave it out`;

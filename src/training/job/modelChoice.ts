@@ -30,7 +30,7 @@ const start = z
 		"hash of a model to go on from, by `althing model import` or `model show`; random parameters without it",
 	);
 
-export const modelChoiceSchema = z.discriminatedUnion("kind", [
+const networks = [
 	z.strictObject({ kind: z.literal("linear_regression"), start }),
 	z.strictObject({ kind: z.literal("logistic_regression"), start }),
 	z.strictObject({ kind: z.literal("softmax_regression"), start }),
@@ -93,7 +93,16 @@ export const modelChoiceSchema = z.discriminatedUnion("kind", [
 		base: hash.describe("hash of what is not exchanged: frozen parameters and buffers"),
 		start: hash.describe("hash of the initial parameters"),
 	}),
-]);
+] as const;
+
+/** Models for tables have job files of their own (src/trees); a misspelt kind of theirs ends up here. */
+export const TREE_KINDS = ["explainable_boosting", "boosted_trees"] as const;
+const KINDS = [...networks.map(({ shape }) => shape.kind.value), ...TREE_KINDS];
+
+export const modelChoiceSchema = z.discriminatedUnion("kind", networks, {
+	error: ({ code }) =>
+		code === "invalid_union" ? `unknown kind of model; allowed: ${KINDS.join(", ")}` : undefined,
+});
 
 export type ModelChoice = z.infer<typeof modelChoiceSchema>;
 

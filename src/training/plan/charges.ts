@@ -16,7 +16,7 @@ import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { levelOf } from "../job/noiseSchedule.ts";
 import { recordRate } from "../job/privacyChoice.ts";
 import { isScreened } from "../release/robustUpdate.ts";
-import { REPORTED_INTEGERS } from "./lossReports.ts";
+import { REPORTED_INTEGERS, type ReportPlan } from "./lossReports.ts";
 import type { TrainingPlan } from "./plan.ts";
 import { SAMPLE_TAIL } from "./recordReach.ts";
 import { PROOF_TAIL } from "./sharedNoiseBound.ts";
@@ -84,8 +84,8 @@ function isShownBeforeVote(spec: ResolvedJobSpec, plan: TrainingPlan): boolean {
 }
 
 /** A report is seen by all as soon as it is sent, whatever becomes of the sum: its charge is never taken back. */
-function reportCharges(
-	{ report }: TrainingPlan,
+export function reportCharges(
+	{ report }: { readonly report?: ReportPlan | undefined },
 	slack: { readonly samplerDistance: number; readonly epsilon: number },
 ): RoundCharge[] {
 	if (report === undefined) return [];

@@ -13,8 +13,13 @@ import { sigmaFor } from "../../privacy/integerNoise.ts";
 import { tableGaussian } from "../../privacy/samplers/tableGaussian.ts";
 import { accountedDelta } from "../../privacy/slack.ts";
 import { NO_IDEA } from "../../selection/history.ts";
-import { reportsLosses } from "../../selection/selectionChoice.ts";
-import type { ResolvedJobSpec } from "../job/jobSpec.ts";
+import { reportsLosses, type SelectionChoice } from "../../selection/selectionChoice.ts";
+
+interface ReportingJob {
+	readonly selection?: SelectionChoice | undefined;
+	readonly privacy: { readonly mechanism: "none" } | { readonly epsilon: number; readonly delta: number };
+	readonly training: { readonly rounds: number };
+}
 
 export interface ReportPlan {
 	/** z of what one report tells about a held-out record. */
@@ -37,8 +42,8 @@ export const REPORT_BYTES = 1;
 const LARGEST = NO_IDEA - 1;
 
 /** A site reports at most once a round. Undefined where nobody reports. */
-export function planReports({ selection, privacy, training }: ResolvedJobSpec): ReportPlan | undefined {
-	if (!reportsLosses(selection) || privacy.mechanism === "none") return undefined;
+export function planReports({ selection, privacy, training }: ReportingJob): ReportPlan | undefined {
+	if (!reportsLosses(selection) || !("epsilon" in privacy)) return undefined;
 	const alone = calibrateNoiseMultiplier({
 		epsilon: privacy.epsilon,
 		delta: accountedDelta(privacy.delta),
@@ -54,14 +59,23 @@ export async function reportLoss(
 	trainer: Trainer,
 	parameters: Float32Array,
 	heldOut: Dataset,
-	{ sigma }: ReportPlan,
+	plan: ReportPlan,
 	lossBound: number,
-): Promise<{ readonly report: Uint8Array; readonly samplerDistance: number }> {
+): Promise<ReturnType<typeof noisedReport>> {
 	const { lossSum, examples } = await trainer.evaluate(parameters, heldOut, lossBound);
+	return noisedReport(lossSum / lossBound, examples, plan);
+}
+
+/** @param losses summed over the examples, each from 0 to 1 */
+export function noisedReport(
+	losses: number,
+	examples: number,
+	{ sigma }: ReportPlan,
+): { readonly report: Uint8Array; readonly samplerDistance: number } {
 	const sampler = tableGaussian(sigma);
 	const noise = new Int32Array(REPORTED_INTEGERS);
 	sampler.fill(noise);
-	const report = reportOf(Math.round((lossSum / lossBound) * UNIT) + noise[0]!, examples * UNIT + noise[1]!);
+	const report = reportOf(Math.round(losses * UNIT) + noise[0]!, examples * UNIT + noise[1]!);
 	return { report: Uint8Array.of(report), samplerDistance: sampler.totalVariationDistance };
 }
 

@@ -148,7 +148,7 @@ export function laidOut(
 export const PLAIN_FIGURES: FigurePlan = { kind: "copies", copies: 1 };
 
 export const METRICS = 3;
-const LOSS_BOUND = 8;
+export const LOSS_BOUND = 8;
 
 /** The model that a specification describes, for records of its data description. @throws AlthingError `job.model_mismatch` */
 export function modelOf(spec: ResolvedJobSpec): Model {

@@ -1,0 +1,171 @@
+/** Models for tables beside XGBoost, interpret, and the private regressions and perceptrons, on the same records. */
+import { execFileSync } from "node:child_process";
+import { join } from "node:path";
+import { loadCatalogDataset } from "../../node/data/catalogRecords.ts";
+import { catalog } from "../../src/data/catalog.ts";
+import type { Dataset } from "../../src/data/dataset.ts";
+import type { DataDescription } from "../../src/data/description.ts";
+import { FeatureEncoder } from "../../src/data/features/featureEncoder.ts";
+import { checkJobSpec, resolveJobSpec } from "../../src/training/job/jobSpec.ts";
+import { tableOf } from "../../src/trees/job/table.ts";
+import { TREE_KINDS } from "../../src/trees/job/treeJob.ts";
+import { largestStep } from "../../src/trees/rounds/schedule.ts";
+import { trees } from "../../src/trees/technique.ts";
+import {
+	type DescribedTable,
+	dealt,
+	generatedTable,
+	isGenerated,
+} from "../../testnet/simulate/generatedTables.ts";
+import { accuracyOf, trainTrees } from "../../testnet/simulate/trees.ts";
+import { type Bench, type Cell, cpuSeconds } from "../bench.ts";
+import { trainTogether } from "../sitesInOneProcess.ts";
+
+type Options = { tables: string; epsilons: readonly number[]; python: string; records: readonly number[] };
+type Dealt = ReturnType<typeof dealt>;
+type Row = Record<string, Cell>;
+
+const WHO = { participants: 5, corruption: 1, minimumSurvivors: 4 };
+const DELTA = 1e-6;
+const GENERATED_ROWS = 20_000;
+const MOST_RUNS = 8;
+const LEARNING_RATES = [0.25, 1, 4, 16];
+const SAMPLING_RATE = 0.25;
+
+export const treeAccuracy: Bench<Options> = {
+	name: "trees",
+	summary: "accuracy and cost of models for tables, beside XGBoost, interpret and private networks",
+	options: {
+		tables: {
+			description: "with commas between",
+			default: "breast-cancer,digits-8x8,spambase,letter-recognition,readmissions,loans",
+		},
+		epsilons: { description: "0 for no privacy", default: [0, 1, 2] },
+		python: {
+			description: "with xgboost, interpret-core and pandas; none to leave them out",
+			default: "none",
+		},
+		records: {
+			description: `a table is dealt anew until its runs have had so many, ${MOST_RUNS} times at most`,
+			default: [15_000],
+		},
+	},
+	libraries: [],
+	notes: [
+		"Percent right of a held-out fifth, the mean of the runs. Five sites; noise sized for four survivors and one colluder; delta 1e-6.",
+		"Models for tables, XGBoost and interpret have their defaults. The last two get the pooled records.",
+		`Regression and perceptron (32 units) take 100 rounds at the best of the learning rates ${LEARNING_RATES.join(", ")}; that choice is not charged.`,
+		"Costs are one site's contribution and a fifth of applying the sum, without masks and network.",
+	],
+	async run({ tables, epsilons, python, records: [records = 1] }) {
+		const [accuracies, costs]: [Row[], Row[]] = [[], []];
+		for (const name of tables.split(",")) {
+			const table = await tableNamed(name);
+			const { description } = table;
+			const runs = Array.from(
+				{ length: Math.min(MOST_RUNS, Math.ceil(records / table.records.rows)) },
+				(_, run) => dealt(table, WHO.participants, 100 + run),
+			);
+			const peers = python === "none" ? [] : runs.map((run) => byPeers(python, description, run, epsilons));
+			for (const [i, epsilon] of epsilons.entries()) {
+				const row: Row = { table: name, epsilon: epsilon || "none", runs: runs.length };
+				for (const kind of TREE_KINDS) {
+					const { accuracy, ...cost } = byTrees(kind, description, runs, epsilon);
+					costs.push({ table: name, epsilon: epsilon || "none", kind, ...cost });
+					row[kind] = accuracy;
+				}
+				for (const peer of Object.keys(peers[0]?.[i] ?? {}))
+					row[peer] = percent(peers.map((run) => run[i]![peer]!));
+				accuracies.push({ ...row, ...(epsilon > 0 ? await byNetworks(description, runs, epsilon) : {}) });
+			}
+		}
+		return [
+			{ title: "Accuracy", rows: accuracies },
+			{ title: "A round at one site", rows: costs },
+		];
+	},
+};
+
+async function tableNamed(name: string): Promise<DescribedTable> {
+	if (isGenerated(name)) return generatedTable(name, GENERATED_ROWS, 100);
+	return { records: await loadCatalogDataset(name, "data"), description: catalog.get(name)!.description };
+}
+
+function percent(shares: readonly number[]): number {
+	return (100 * shares.reduce((sum, share) => sum + share)) / shares.length;
+}
+
+function jobOn(description: DataDescription, epsilon: number) {
+	const privacy =
+		epsilon > 0 ? { mechanism: "distributed_gaussian", epsilon, delta: DELTA } : { mechanism: "none" };
+	return { name: "bench", technique: "federated_learning", data: { set: "bench", description }, privacy };
+}
+
+function byTrees(kind: string, description: DataDescription, runs: readonly Dealt[], epsilon: number) {
+	const spec = trees.resolved(
+		trees.schema.parse({ ...jobOn(description, epsilon), model: { kind } }),
+		undefined,
+	);
+	const [models, seconds] = cpuSeconds(() => runs.map(({ sites }) => trainTrees(spec, sites, WHO).model));
+	return {
+		accuracy: percent(models.map((model, run) => accuracyOf(model, runs[run]!.pooled.heldOut))),
+		"CPU ms": (1000 * seconds) / (runs.length * WHO.participants * spec.training.rounds),
+		"vector KiB": (Uint32Array.BYTES_PER_ELEMENT * largestStep(tableOf(spec)).length) / 1024,
+	};
+}
+
+async function byNetworks(
+	description: DataDescription,
+	runs: readonly Dealt[],
+	epsilon: number,
+): Promise<Row> {
+	const job = jobOn(description, epsilon);
+	const { rows, labelNames } = runs[0]!.pooled.train;
+	const best = async (model: object) => {
+		const results: number[] = [];
+		for (const serverLearningRate of LEARNING_RATES) {
+			const expectedBatch = Math.round(SAMPLING_RATE * rows);
+			const training = {
+				algorithm: "fedsgd",
+				rounds: 100,
+				momentum: 0.5,
+				evaluateEveryRounds: 100,
+				serverLearningRate,
+				expectedBatch,
+			};
+			const spec = resolveJobSpec(
+				checkJobSpec({ ...job, model, training, privacy: { ...job.privacy, samplingRate: SAMPLING_RATE } }),
+			);
+			const shares: number[] = [];
+			for (const [run, { sites }] of runs.entries())
+				shares.push((await trainTogether(spec, WHO, sites, run)).accuracy);
+			results.push(percent(shares));
+		}
+		return Math.max(...results);
+	};
+	return {
+		regression: await best({ kind: labelNames.length === 2 ? "logistic_regression" : "softmax_regression" }),
+		perceptron: await best({ kind: "multilayer_perceptron", hidden: [32] }),
+	};
+}
+
+/** @returns for each epsilon, accuracies by the name and version of the package */
+function byPeers(
+	python: string,
+	{ features }: DataDescription,
+	{ pooled }: Dealt,
+	epsilons: readonly number[],
+): Record<string, number>[] {
+	const plain = (part: Dataset) => ({ features: [...part.features], labels: [...part.labels] });
+	const columns = new FeatureEncoder(features).layout;
+	const input = JSON.stringify({
+		columns,
+		train: plain(pooled.train),
+		heldOut: plain(pooled.heldOut),
+		epsilons,
+		delta: DELTA,
+	});
+	return JSON.parse(
+		execFileSync(python, [join(import.meta.dirname, "peers.py")], { input, encoding: "utf8" }),
+	);
+}

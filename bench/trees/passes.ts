@@ -1,0 +1,104 @@
+/** A job for tables on a file that is read in passes, as a node's thread for it does. */
+import { execFileSync } from "node:child_process";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { openLocation } from "../../node/data/sources/location.ts";
+import { HistogramStream } from "../../node/data/streaming/histogramStream.ts";
+import type { JobRecords } from "../../node/data/streaming/jobRecords.ts";
+import { surveySet } from "../../node/data/streaming/surveySet.ts";
+import type { DataDescription } from "../../src/data/description.ts";
+import { tableOf } from "../../src/trees/job/table.ts";
+import { TREE_KINDS } from "../../src/trees/job/treeJob.ts";
+import { initialTreeState } from "../../src/trees/rounds/schedule.ts";
+import { applySum, Contributor } from "../../src/trees/rounds/treeRound.ts";
+import { decodeTreeState, encodeTreeState } from "../../src/trees/rounds/treeState.ts";
+import { trees } from "../../src/trees/technique.ts";
+import type { Bench } from "../bench.ts";
+
+const COLUMNS = 10;
+const SETTINGS = { batchMemoryMiB: 256, engineMemoryMiB: 256, engineThreads: 1 };
+const DESCRIPTION: DataDescription = {
+	name: "passes",
+	label: { kind: "class", column: "label", classes: ["0", "1"] },
+	features: { count: COLUMNS, bounds: [0, 16], scale: "unit" },
+};
+/** In SQL: a pair of columns decides, but for one record in ten. */
+const LABEL = "CAST(((x0 > 8) <> (x1 > 5)) <> (random() < 0.1) AS INTEGER)";
+
+export const treePasses: Bench<{
+	rows: readonly number[];
+	rate: readonly number[];
+	rounds: readonly number[];
+}> = {
+	name: "tree-passes",
+	summary: "time and memory of models for tables on records that are read in passes",
+	options: {
+		rows: { description: "records in the file", default: [10_000_000] },
+		rate: { description: "privacy.samplingRate", default: [0.01] },
+		rounds: { description: "of each job", default: [100] },
+	},
+	libraries: ["@duckdb/node-api"],
+	notes: [
+		`One site, a Parquet file of ${COLUMNS} numbers, epsilon 1, one evaluation. No model can be right for more than 90 %.`,
+	],
+	async run({ rows: [rows = 0], rate: [rate = 1], rounds: [rounds = 2] }) {
+		const directory = await mkdtemp(join(tmpdir(), "althing-tree-passes-"));
+		try {
+			const path = join(directory, "records.parquet");
+			execFileSync(process.execPath, [
+				join(import.meta.dirname, "../streamingFile.ts"),
+				path,
+				`${rows}`,
+				`${COLUMNS}`,
+				LABEL,
+			]);
+			const { signal } = new AbortController();
+			const set = {
+				description: DESCRIPTION,
+				splitKey: new Uint8Array(32),
+				split: "raw",
+				settings: SETTINGS,
+			} as const;
+			const surveyed = await surveySet({ ...set, location: { kind: "file", path } }, signal);
+			const open = () => openLocation(surveyed.location, DESCRIPTION, SETTINGS, { raw: true });
+			const records = { ...SETTINGS, open, signal, records: { ...set, ...surveyed } };
+			const measured = [];
+			for (const kind of TREE_KINDS) measured.push({ kind, ...(await trained(records, kind, rate, rounds)) });
+			return [{ title: "Whole jobs", rows: measured }];
+		} finally {
+			await rm(directory, { recursive: true });
+		}
+	},
+};
+
+async function trained(records: JobRecords, kind: string, samplingRate: number, rounds: number) {
+	const job = trees.schema.parse({
+		name: "passes",
+		technique: "federated_learning",
+		data: { set: "passes", maximumRecordsPerSite: records.records.trainingRows },
+		model: { kind },
+		training: { rounds, evaluateEveryRounds: rounds },
+		privacy: { mechanism: "site_gaussian", epsilon: 1, delta: 1e-8, samplingRate },
+	});
+	const spec = trees.resolved(job, DESCRIPTION);
+	const table = tableOf(spec);
+	const plan = trees.plan(spec, { participants: 1, corruption: 0, minimumSurvivors: 1 });
+	const [stream, contributor] = [new HistogramStream(records, spec), new Contributor(table, plan)];
+	const before = process.cpuUsage();
+	let state = encodeTreeState(initialTreeState(table, new Uint8Array(32)));
+	let accuracy = 0;
+	for (let round = 0; round < rounds; round++) {
+		const { vector: sum } = contributor.contribute(round, await stream.sums(round, state));
+		const applied = applySum(table, plan, decodeTreeState(state), { round, sum, survivors: 1 });
+		state = applied.state;
+		accuracy = applied.metrics.accuracy ?? accuracy;
+	}
+	await stream.close();
+	const { user, system } = process.cpuUsage(before);
+	return {
+		"CPU s": (user + system) / 1e6,
+		"peak MiB": process.resourceUsage().maxRSS / 1024,
+		"% right": 100 * accuracy,
+	};
+}

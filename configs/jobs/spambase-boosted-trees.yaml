@@ -1,0 +1,15 @@
+# Spam and other mail (4,601 records), by a model for tables. All other keys have defaults: docs/trees.md.
+# Try it: npx althing testnet --job configs/jobs/spambase-boosted-trees.yaml
+
+name: spambase-boosted-trees
+technique: federated_learning
+data:
+  set: spambase # described in the built-in catalog
+model:
+  kind: boosted_trees
+training:
+  rounds: 60
+privacy:
+  mechanism: distributed_gaussian # noise in shares under the masks
+  epsilon: 2 # spent over all rounds together, bins included, for each record
+  delta: 1.0e-6

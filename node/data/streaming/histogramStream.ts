@@ -1,0 +1,80 @@
+/**
+ * The rounds of a job for tables over records that do not fit in memory. Where the samples of several rounds fit, one
+ * pass draws them all; otherwise every round takes a pass, block by block.
+ */
+import { hasCode } from "../../../crypto/error.ts";
+import type { Rows } from "../../../src/data/plannedBatches.ts";
+import type { EveryRecord } from "../../../src/data/streamedPass.ts";
+import { roundsAPass } from "../../../src/training/site/streamedRound.ts";
+import { type Table, tableOf } from "../../../src/trees/job/table.ts";
+import type { ResolvedTreeJob } from "../../../src/trees/job/treeJob.ts";
+import { Examples } from "../../../src/trees/rounds/examples.ts";
+import { RoundSums } from "../../../src/trees/rounds/roundSums.ts";
+import { decodeTreeState } from "../../../src/trees/rounds/treeState.ts";
+import { type JobRecords, passOfJob } from "./jobRecords.ts";
+import { PlannedRounds } from "./plannedRounds.ts";
+
+const BLOCK_ROWS = 4096;
+
+export class HistogramStream {
+	readonly #records: JobRecords;
+	readonly #table: Table;
+	readonly #planned: PlannedRounds | undefined;
+	#turn: Promise<unknown> = Promise.resolve();
+
+	constructor(records: JobRecords, spec: ResolvedTreeJob) {
+		this.#records = records;
+		this.#table = tableOf(spec);
+		this.#planned = plannedRounds(records, this.#table);
+	}
+
+	/**
+	 * A round's exact sums, as `RoundSums` has them; one round after another, however they are asked for.
+	 * @throws AlthingError `data.*`, `training.bad_state`
+	 */
+	sums(round: number, state: Uint8Array): Promise<Float64Array> {
+		const answer = this.#turn.then(() => this.#sums(round, state));
+		this.#turn = answer.catch(() => {});
+		return answer;
+	}
+
+	async #sums(round: number, state: Uint8Array): Promise<Float64Array> {
+		const table = this.#table;
+		const sums = new RoundSums(table, round, decodeTreeState(state));
+		const train = (block: Rows) =>
+			sums.addTraining(new Examples(table, block), table.spec.privacy.samplingRate);
+		const evaluate = (block: Rows) => sums.addHeldOut(new Examples(table, block));
+		const every: EveryRecord[] = sums.needsHeldOut
+			? [{ part: "heldOut", rows: BLOCK_ROWS, take: evaluate }]
+			: [];
+		if (this.#planned === undefined) every.push({ part: "train", rows: BLOCK_ROWS, take: train });
+		else
+			for (const sample of await this.#planned.batchesOf(round))
+				sums.addTraining(new Examples(table, sample), 1);
+		if (every.length > 0) await passOfJob(this.#records, { every });
+		return sums.result();
+	}
+
+	async close(): Promise<void> {
+		await this.#turn;
+		await this.#planned?.close();
+	}
+}
+
+function plannedRounds(job: JobRecords, { spec, encoder }: Table): PlannedRounds | undefined {
+	const rate = spec.privacy.samplingRate;
+	if (rate === 1) return undefined;
+	const { rounds } = spec.training;
+	const work = { kind: "batches", sampling: { kind: "poisson", rate }, stepsPerRound: 1 } as const;
+	const here = {
+		features: encoder.width,
+		trainingRows: job.records.trainingRows,
+		memoryMiB: job.batchMemoryMiB,
+	};
+	try {
+		return new PlannedRounds(job, { ...work, rounds, roundsAPass: roundsAPass(work, { ...here, rounds }) });
+	} catch (error) {
+		if (hasCode(error, "data.streaming_memory")) return undefined;
+		throw error;
+	}
+}

@@ -1,0 +1,47 @@
+/** Records that a job reads in passes. */
+import type { RecordSource } from "../../../src/data/columns.ts";
+import type { DataDescription } from "../../../src/data/description.ts";
+import type { SplitKind } from "../../../src/data/split.ts";
+import { type PassRequest, type PassResult, passOver } from "../../../src/data/streamedPass.ts";
+import { HELD_OUT_FRACTION } from "../../../src/training/site/siteData.ts";
+
+export interface StreamedRecords {
+	readonly description: DataDescription;
+	readonly splitKey: Uint8Array;
+	readonly split: SplitKind;
+	readonly trainingRows: number;
+	readonly heldOutRows: number;
+}
+
+export interface JobRecords {
+	/** Opens the records for one pass. */
+	readonly open: () => Promise<RecordSource>;
+	readonly records: StreamedRecords;
+	readonly batchMemoryMiB: number;
+	/** Ends every pass. */
+	readonly signal: AbortSignal;
+}
+
+/** @throws AlthingError `data.*` */
+export async function passOfJob(
+	{ open, records, signal }: JobRecords,
+	wanted: Pick<PassRequest, "partsBy" | "plan" | "every" | "signal">,
+): Promise<PassResult> {
+	const { description, splitKey, split, trainingRows, heldOutRows } = records;
+	const source = await open();
+	try {
+		const knownRows = trainingRows + heldOutRows;
+		return await passOver({
+			source,
+			description,
+			splitKey,
+			split,
+			heldOutFraction: HELD_OUT_FRACTION,
+			knownRows,
+			signal,
+			...wanted,
+		});
+	} finally {
+		await source.close();
+	}
+}

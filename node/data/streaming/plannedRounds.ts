@@ -1,0 +1,113 @@
+/**
+ * The batches of a job's rounds, drawn from records that do not fit in memory.
+ *
+ * A pass collects the batches of as many rounds as half of the memory holds; the next pass begins as
+ * soon as one ends and collects into the other half, so that only the first round waits for a pass.
+ * Batches are taken once, for the round they were drawn for; those of rounds that this site missed are
+ * discarded, and a round that is asked for again is drawn afresh.
+ */
+import type { PlannedBatches, Rows } from "../../../src/data/plannedBatches.ts";
+import type { StepSampling } from "../../../src/data/streamedPass.ts";
+import { type JobRecords, passOfJob } from "./jobRecords.ts";
+
+export interface BatchSchedule {
+	readonly sampling: StepSampling;
+	readonly stepsPerRound: number;
+	readonly rounds: number;
+	readonly roundsAPass: number;
+}
+
+/** A pass that collects batches of rounds to come. */
+interface Planning {
+	readonly firstRound: number;
+	readonly endRound: number;
+	readonly batches: Promise<PlannedBatches>;
+	readonly stop: AbortController;
+}
+
+export class PlannedRounds {
+	readonly #records: JobRecords;
+	readonly #schedule: BatchSchedule;
+	#current: Planning | undefined;
+	#ahead: Planning | undefined;
+
+	constructor(records: JobRecords, schedule: BatchSchedule) {
+		this.#records = records;
+		this.#schedule = schedule;
+	}
+
+	/** Forgets what was planned; the signal has ended the passes. */
+	async close(): Promise<void> {
+		for (const planning of [this.#current, this.#ahead]) {
+			discard(planning);
+			await planning?.batches.catch(() => {});
+		}
+		this.#current = undefined;
+		this.#ahead = undefined;
+	}
+
+	/** One for each step of the round. Not to be called while an earlier call is under way. @throws AlthingError `data.*` */
+	async batchesOf(round: number): Promise<Rows[]> {
+		const { stepsPerRound, rounds } = this.#schedule;
+		if (!(await offers(this.#current, round, stepsPerRound))) {
+			discard(this.#current);
+			this.#current = undefined;
+			if (covers(this.#ahead, round)) this.#current = this.#ahead;
+			else discard(this.#ahead);
+			this.#ahead = undefined;
+			this.#current ??= this.#plan(round);
+		}
+		const current = this.#current!;
+		let planned: PlannedBatches;
+		try {
+			planned = await current.batches;
+		} catch (error) {
+			// The next round tries another pass.
+			if (this.#current === current) this.#current = undefined;
+			throw error;
+		}
+		const first = round * stepsPerRound;
+		const batches = Array.from({ length: stepsPerRound }, (_, step) => planned.take(first + step)!);
+		if (this.#ahead === undefined && current.endRound < rounds) this.#ahead = this.#plan(current.endRound);
+		return batches;
+	}
+
+	#plan(firstRound: number): Planning {
+		const { rounds, roundsAPass, sampling, stepsPerRound } = this.#schedule;
+		const endRound = Math.min(rounds, firstRound + roundsAPass);
+		const stop = new AbortController();
+		const signal = AbortSignal.any([stop.signal, this.#records.signal]);
+		const plan = {
+			sampling,
+			first: firstRound * stepsPerRound,
+			steps: Math.max(1, endRound - firstRound) * stepsPerRound,
+		};
+		const batches = passOfJob(this.#records, { plan, signal }).then((result) => result.batches!);
+		// Heard of when a round asks for it.
+		batches.catch(() => {});
+		return { firstRound, endRound, batches, stop };
+	}
+}
+
+function covers(planning: Planning | undefined, round: number): boolean {
+	return planning !== undefined && planning.firstRound <= round && round < planning.endRound;
+}
+
+/** Whether the round's batches are planned and not taken. */
+async function offers(
+	planning: Planning | undefined,
+	round: number,
+	stepsPerRound: number,
+): Promise<boolean> {
+	if (!covers(planning, round)) return false;
+	const planned = await planning!.batches.catch(() => undefined);
+	return planned?.has(round * stepsPerRound) ?? false;
+}
+
+function discard(planning: Planning | undefined): void {
+	planning?.stop.abort();
+	planning?.batches.then(
+		(planned) => planned.discard(),
+		() => {},
+	);
+}

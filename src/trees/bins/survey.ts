@@ -1,0 +1,175 @@
+/**
+ * The first rounds of a job: how each column is distributed, and a regression's label. Each round counts the records
+ * between a few probes, placed at the quantiles known so far. So it homes in on the values, however wide the bounds.
+ */
+import { type Column, edgesWithin, type OrderedColumn, type Table } from "../job/table.ts";
+import { type ColumnBins, edgesUpTo } from "../model/treeModel.ts";
+import { type Step, type StepSize, startsOf, sumOf } from "../rounds/step.ts";
+import type { Surveyed, TreeState } from "../rounds/treeState.ts";
+import {
+	evenEdges,
+	fitDistribution,
+	type Probe,
+	quantileOf,
+	sharesBetween,
+	spreadOf,
+} from "./distribution.ts";
+
+const FEWEST_PROBES = 3;
+/** Of the rounds of a job with noise, and so of its budget. */
+const SURVEY_SHARE = 0.1;
+const MOST_ROUNDS = 30;
+const ROUNDS_WITHOUT_NOISE = 3;
+/** Its multiples are spread most evenly over [0, 1): no two rounds probe the same quantiles. */
+const GOLDEN_RATIO = 0.6180339887;
+/** Standard deviations of one bin's noise that a measured tail may be off by. */
+const TAIL_DOUBT = 8;
+const LEAST_SPREAD = 1e-6;
+
+export function surveyRounds({ spec, hasNoise }: Table): number {
+	const { rounds } = spec.training;
+	return Math.min(Math.ceil(SURVEY_SHARE * rounds), hasNoise ? MOST_ROUNDS : ROUNDS_WITHOUT_NOISE);
+}
+
+export function surveySize(table: Table): StepSize {
+	const columns = surveyedColumns(table);
+	return { length: sumOf(columns.map(({ bins }) => bins)), touched: columns.length };
+}
+
+/** The features, and last the label of a regression, on the scale that sites hold it in. */
+function surveyedColumns({ columns, task, encoder }: Table): readonly Column[] {
+	if (task !== "regression") return columns;
+	const bounds = [encoder.scale === "unit" ? 0 : -1, 1] as const;
+	return [...columns, { kind: "ordered", bins: 33, bounds, mayBeMissing: false }];
+}
+
+/** What is known before the first round: the bounds. */
+export function unsurveyed(table: Table): Pick<TreeState, "survey" | "bins" | "output"> {
+	const survey = surveyedColumns(table).map((column) => ({
+		probes: [],
+		counts: new Array<number>(column.kind === "category" ? column.bins : 2).fill(0),
+	}));
+	return { survey, ...findings(table, survey) };
+}
+
+export function surveyStep(table: Table, state: TreeState): Step {
+	const columns = surveyedColumns(table);
+	const features = table.columns.length;
+	const weight = 1 / Math.sqrt(columns.length);
+	// More probes where each bin still holds far more records than noise.
+	const count = table.hasNoise
+		? Math.max(FEWEST_PROBES, Math.floor((state.signalToNoise * weight) / 8))
+		: Infinity;
+	const edges = columns.map((column, i) =>
+		column.kind === "category" ? [] : probesOf(column, state.survey[i]!.probes, count, state.steps),
+	);
+	const starts = startsOf(
+		columns.map(({ kind, bins }, i) => (kind === "category" ? bins : edges[i]!.length + 2)),
+	);
+	return {
+		edges: edges.slice(0, features),
+		histogramLength: starts.at(-1)!,
+		add(histograms, { bins, offset, label }) {
+			for (let column = 0; column < features; column++)
+				histograms[starts[column]! + bins[offset + column]!]!++;
+			if (columns.length > features) histograms[starts[features]! + edgesUpTo(edges[features]!, label)]!++;
+		},
+		vector: (histograms) => histograms.map((records) => records * weight),
+		next(sum, deviation) {
+			const histograms = columns.map((column, i) => {
+				const unused = column.kind === "ordered" && !column.mayBeMissing ? 1 : 0;
+				return Array.from(sum.subarray(starts[i], starts[i + 1]! - unused), (value) =>
+					Math.round(value / weight),
+				);
+			});
+			const records = Math.max(1, 2 * deviation, recordsIn(histograms));
+			const survey = histograms.map((counts, i) => {
+				const excess = (sumOf(counts) - records) / counts.length;
+				const consistent = counts.map((count) => count - excess);
+				return measured(columns[i]!, state.survey[i]!, edges[i]!, consistent);
+			});
+			const signalToNoise = deviation > 0 ? records / deviation : 0;
+			if (state.steps + 1 < surveyRounds(table)) return { ...state, signalToNoise, survey };
+			return {
+				...state,
+				signalToNoise,
+				survey: [],
+				...findings(table, survey, deviation / weight / records),
+			};
+		},
+	};
+}
+
+function probesOf(
+	column: OrderedColumn,
+	known: readonly Probe[],
+	wanted: number,
+	step: number,
+): readonly number[] {
+	const { bounds, publicEdges, bins } = column;
+	const count = Math.min(wanted, bins - 2);
+	if (count === publicEdges?.length) return publicEdges;
+	const distribution = fitDistribution(bounds, known);
+	const phase = (0.5 + step * GOLDEN_RATIO) % 1;
+	const quantiles = Array.from({ length: count }, (_, i) => quantileOf(distribution, (i + phase) / count));
+	const nextEdge = (code: number) => publicEdges?.find((edge) => edge >= code) ?? publicEdges?.at(-1) ?? code;
+	return edgesWithin(bounds, quantiles.map(nextEdge));
+}
+
+/** Every histogram counts them; one of fewer bins has less noise. */
+function recordsIn(histograms: readonly (readonly number[])[]): number {
+	const weights = histograms.map(({ length }) => 1 / length);
+	return Math.round(sumOf(histograms.map((counts, i) => sumOf(counts) * weights[i]!)) / sumOf(weights));
+}
+
+function measured(
+	column: Column,
+	known: Surveyed,
+	edges: readonly number[],
+	counts: readonly number[],
+): Surveyed {
+	const added = (more: readonly number[]) => known.counts.map((count, i) => count + more[i]!);
+	if (column.kind === "category") return { probes: [], counts: added(counts) };
+	const below = startsOf(counts);
+	const present = below[edges.length + 1]!;
+	const probes = edges.map((edge, i): Probe => [edge, Math.max(-1, Math.min(2, below[i + 1]! / present))]);
+	return {
+		probes: present > 0 ? [...known.probes, ...probes] : known.probes,
+		counts: added([present, counts[edges.length + 1] ?? 0]),
+	};
+}
+
+/** @param binNoise standard deviation of a measured share */
+function findings(
+	table: Table,
+	survey: readonly Surveyed[],
+	binNoise = 0,
+): Pick<TreeState, "bins" | "output"> {
+	const bins = table.columns.map((column, i) => binsOf(column, survey[i]!));
+	const label = surveyedColumns(table)[bins.length];
+	if (label?.kind !== "ordered") return { bins, output: { centre: 0, spread: 1 } };
+	const distribution = fitDistribution(label.bounds, survey[bins.length]!.probes);
+	const spread = spreadOf(distribution, TAIL_DOUBT * binNoise);
+	return { bins, output: { centre: quantileOf(distribution, 0.5), spread: Math.max(LEAST_SPREAD, spread) } };
+}
+
+function binsOf(column: Column, { probes, counts }: Surveyed): ColumnBins {
+	const positive = counts.map((count, i) => Math.max(i === 0 ? Number.EPSILON : 0, count));
+	const total = sumOf(positive);
+	const shares = positive.map((count) => count / total);
+	if (column.kind === "category") return { kind: "category", edges: [], shares };
+	const { bounds, publicEdges, bins } = column;
+	const distribution = fitDistribution(bounds, probes);
+	const probed = edgesWithin(
+		bounds,
+		probes.map(([code]) => code),
+	);
+	const edges =
+		publicEdges ?? evenEdges(sharesBetween(distribution, probed), bins - 1).map((place) => probed[place]!);
+	const [present, missing] = shares as [number, number];
+	return {
+		kind: "ordered",
+		edges,
+		shares: [...sharesBetween(distribution, edges).map((share) => share * present), missing],
+	};
+}

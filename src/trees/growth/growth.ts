@@ -1,0 +1,105 @@
+/**
+ * One round of boosted trees. A tree needs a sum for each of its levels, so several grow at once, each a stage ahead of
+ * the next, and every round finishes one. Its upper splits are then some rounds old; its leaves' values are current.
+ */
+import type { Table } from "../job/table.ts";
+import { leavesOf, mapLeaves, type Tree } from "../model/treeModel.ts";
+import { NEWTON_FACTOR } from "../rounds/examples.ts";
+import type { Step } from "../rounds/step.ts";
+import { type Bud, type TreeState, withTree } from "../rounds/treeState.ts";
+import { type GrowthSums, growthSums, type MeasuredBud } from "./growthSums.ts";
+import { type LeafSums, withValues } from "./leaves.ts";
+import type { Shape } from "./shape.ts";
+import { bestSplit } from "./splits.ts";
+
+/** Added to every curvature: as much as one record has at most. */
+const REGULARIZATION = 1;
+/** In standard deviations of the noise: what is added to it for a split and for a leaf, and the records that a leaf needs. */
+const SPLIT_DAMPING = 2;
+const LEAF_DAMPING = 6;
+const DROWNED_BELOW = 0.5;
+/** Splits are judged by weights, leaves by counts: about so much does a record weigh once the model fits. */
+const RECORD_WEIGHT = 0.2;
+
+export function growthStep(table: Table, shape: Shape, state: TreeState): Step {
+	const sums = growthSums(table, shape, state);
+	return {
+		...sums,
+		next(sum, deviation) {
+			const opened = { table, shape, sums, sum, deviation };
+			const growing = sums.growing.map((tree, stage) =>
+				branched(
+					mapLeaves(tree, (bud) => measured(bud, opened)),
+					shape.stages[stage]!,
+				),
+			);
+			return withTree({ ...state, growing }, finished(opened));
+		},
+	};
+}
+
+interface Opened {
+	readonly table: Table;
+	readonly shape: Shape;
+	readonly sums: GrowthSums;
+	readonly sum: Float64Array;
+	readonly deviation: number;
+}
+
+function measured(
+	{ histograms, best: known }: MeasuredBud,
+	{ table, shape, sums: { units }, sum, deviation }: Opened,
+): Bud {
+	const width = table.outputs + 1;
+	const noise = deviation / units.splitWeight;
+	const rules = {
+		regularization: REGULARIZATION + SPLIT_DAMPING * noise,
+		leastWeight: shape.minimumLeafRecords * RECORD_WEIGHT - noise,
+	};
+	let best = known;
+	for (const { axis, start } of histograms) {
+		const histogram = sum.slice(start, start + axis.cells * width);
+		for (let i = 0; i < histogram.length; i++)
+			histogram[i]! /= i % width < table.outputs ? units.splitResidual : units.splitWeight;
+		const candidate = bestSplit(table.columns[axis.column]!, axis, histogram, rules);
+		if (candidate !== undefined && candidate.gain > (best?.gain ?? 0)) best = candidate;
+	}
+	return { isNew: false, best };
+}
+
+/** Splits the buds that gain most. The others may get their turn in a later stage. */
+function branched(tree: Tree<Bud>, splits: number): Tree<Bud> {
+	const chosen = new Set(
+		leavesOf(tree)
+			.sort((a, b) => (b.best?.gain ?? 0) - (a.best?.gain ?? 0))
+			.slice(0, splits),
+	);
+	return mapLeaves<Bud, Bud>(tree, (bud) => {
+		if (bud.best === undefined || !chosen.has(bud)) return bud;
+		return {
+			column: bud.best.column,
+			goesLeft: bud.best.goesLeft,
+			left: { isNew: true },
+			right: { isNew: true },
+		};
+	});
+}
+
+function finished({ table, shape, sums: { grown, units }, sum, deviation }: Opened): Tree {
+	const { outputs, spec } = table;
+	const read = (start: number, unit: number) =>
+		Array.from(sum.subarray(start, start + outputs), (value) => value / unit);
+	const summed = mapLeaves(
+		grown,
+		({ start }): LeafSums => ({
+			residual: read(start, units.residual),
+			curvature: read(start + outputs, units.curvature),
+			records: sum[start + 2 * outputs]! / units.records,
+		}),
+	);
+	return withValues(summed, {
+		stepSize: spec.training.learningRate * NEWTON_FACTOR,
+		regularization: REGULARIZATION + (LEAF_DAMPING * deviation) / units.residual,
+		fewestRecords: Math.max(shape.minimumLeafRecords, (DROWNED_BELOW * deviation) / units.residual),
+	});
+}

@@ -1,0 +1,109 @@
+/** A site's part in a round of boosted trees: where each histogram lies in the vector, and what a record adds to it. */
+import { cutAxis, wholeAxis } from "../bins/axes.ts";
+import type { Table } from "../job/table.ts";
+import { type Axis, leafOf, mapLeaves, type Tree } from "../model/treeModel.ts";
+import { type Draw, drawsOf, onGrid, type Step, stratified, sumOf, sumOfSquares } from "../rounds/step.ts";
+import type { Bud, TreeState } from "../rounds/treeState.ts";
+import type { Shape } from "./shape.ts";
+
+/** [cells, outputs + 1] from `start` on: residuals, and weight. */
+export interface Histogram {
+	readonly axis: Axis;
+	readonly start: number;
+}
+
+export interface MeasuredBud extends Bud {
+	/** None for a bud that an earlier round has measured. */
+	readonly histograms: readonly Histogram[];
+}
+
+export interface GrowthSums extends Omit<Step, "next"> {
+	/** One for each stage. */
+	readonly growing: readonly Tree<MeasuredBud>[];
+	/** The tree that is through all stages. From `start` on: residuals, curvatures, and the number of records. */
+	readonly grown: Tree<{ readonly start: number }>;
+	/** What each kind of value is multiplied by in the vector. */
+	readonly units: Readonly<
+		Record<"residual" | "curvature" | "records" | "splitResidual" | "splitWeight", number>
+	>;
+}
+
+/** Shares of a round's budget, which add up to 1: of the leaves, and of all histograms together. */
+const SHARES = { residual: 0.425, curvature: 0.05, records: 0.025, splitResidual: 0.425, splitWeight: 0.075 };
+
+export function growthSums(table: Table, shape: Shape, state: TreeState): GrowthSums {
+	const { outputs, spec, hasNoise } = table;
+	const { growing, grown, length } = laidOut(table, shape, state);
+	const clippingNorm = spec.privacy.mechanism === "none" ? 1 : spec.privacy.clippingNorm;
+	// A record is in one leaf, and in one cell of each column drawn for one bud of each growing tree.
+	const cellsOfRecord = hasNoise ? growing.length * shape.columnsPerSplit : 1;
+	const units = {
+		residual: Math.sqrt(SHARES.residual) / clippingNorm,
+		curvature: Math.sqrt(SHARES.curvature),
+		records: onGrid(Math.sqrt(SHARES.records)),
+		splitResidual: Math.sqrt(SHARES.splitResidual / cellsOfRecord) / clippingNorm,
+		splitWeight: Math.sqrt(SHARES.splitWeight / cellsOfRecord),
+	};
+	const inCell = new Float64Array(outputs + 1);
+	return {
+		growing,
+		grown,
+		units,
+		edges: state.bins.map(({ edges }) => edges),
+		histogramLength: length,
+		add(sums, { bins, offset, residual, curvature }) {
+			const factor = hasNoise ? Math.min(1, clippingNorm / Math.sqrt(sumOfSquares(residual))) : 1;
+			const leaf = leafOf(grown, bins, offset).start;
+			for (let k = 0; k < outputs; k++) {
+				sums[leaf + k]! += onGrid(units.residual * factor * residual[k]!);
+				sums[leaf + outputs + k]! += onGrid(units.curvature * curvature[k]!);
+				inCell[k] = onGrid(units.splitResidual * factor * residual[k]!);
+			}
+			sums[leaf + 2 * outputs]! += units.records;
+			inCell[outputs] = onGrid(units.splitWeight * Math.min(1, sumOf(curvature)));
+			for (const tree of growing)
+				for (const { axis, start } of leafOf(tree, bins, offset).histograms) {
+					const at = start + axis.cellOf[bins[offset + axis.column]!]! * inCell.length;
+					for (let k = 0; k < inCell.length; k++) sums[at + k]! += inCell[k]!;
+				}
+		},
+		vector: (sums) => sums,
+	};
+}
+
+/** Before the first tree every stage holds a root: the first trees are small, and no round goes without one. */
+function laidOut({ outputs }: Table, shape: Shape, state: TreeState) {
+	const draw = drawsOf(state);
+	let length = 0;
+	const take = (values: number) => {
+		length += values;
+		return length - values;
+	};
+	const treeIn = (stage: number): Tree<Bud> => state.growing[stage - 1] ?? { isNew: true };
+	const whole = state.bins.map((bins, column) => wholeAxis(column, bins));
+	const histogramOf = (column: number): Histogram => {
+		const bins = state.bins[column]!;
+		const edges = bins.edges.length;
+		const axis =
+			edges > shape.cuts ? cutAxis(column, bins, stratified(draw, shape.cuts, edges)) : whole[column]!;
+		return { axis, start: take(axis.cells * (outputs + 1)) };
+	};
+	const grown = mapLeaves(treeIn(shape.stages.length), () => ({ start: take(2 * outputs + 1) }));
+	const growing = shape.stages.map((_, stage) =>
+		mapLeaves<Bud, MeasuredBud>(treeIn(stage), (bud) => ({
+			...bud,
+			histograms: bud.isNew ? sample(draw, shape.columnsPerSplit, whole.length).map(histogramOf) : [],
+		})),
+	);
+	return { growing, grown, length };
+}
+
+/** Distinct integers of [0, below), by Floyd's algorithm. */
+function sample(draw: Draw, count: number, below: number): number[] {
+	const chosen = new Set<number>();
+	for (let last = below - count; last < below; last++) {
+		const drawn = count === below ? last : draw(last + 1);
+		chosen.add(chosen.has(drawn) ? last : drawn);
+	}
+	return [...chosen];
+}

@@ -1,0 +1,63 @@
+/** How large a job's trees may grow, and so how much a round measures. */
+import { largest } from "../bins/axes.ts";
+import type { Table } from "../job/table.ts";
+import type { TreeJob } from "../job/treeJob.ts";
+import { type StepSize, sumOf } from "../rounds/step.ts";
+
+export type BoostedTrees = Extract<TreeJob["model"], { kind: "boosted_trees" }>;
+
+export interface Shape {
+	/** A tree grows for one round in each stage: the most splits that it gets there. */
+	readonly stages: readonly number[];
+	readonly leaves: number;
+	readonly columnsPerSplit: number;
+	/** Most edges of an ordered column that are tried for a split. */
+	readonly cuts: number;
+	readonly minimumLeafRecords: number;
+}
+
+/** Every cell has noise of its own, which adds up along a column: a few random edges tell more than all. */
+const CUTS_WITH_NOISE = 3;
+const COLUMNS_WITH_NOISE = 8;
+const DEPTH_BY_LEAF = 10;
+
+/** One tree serves all classes, and needs more leaves for many of them. */
+function defaultSize({ hasNoise, task }: Table): { depth: number; leaves: number } {
+	if (hasNoise) return { depth: 4, leaves: 16 };
+	return task === "multiclass" ? { depth: 10, leaves: 80 } : { depth: 6, leaves: 64 };
+}
+
+export function shapeOf(table: Table, model: BoostedTrees): Shape {
+	const { columns, hasNoise } = table;
+	const size = (model.depth ?? model.leaves) === undefined ? defaultSize(table) : model;
+	const { depth = DEPTH_BY_LEAF, leaves: most = 1 << depth } = size;
+	const { columnsPerSplit = hasNoise ? COLUMNS_WITH_NOISE : Math.ceil(2 * Math.sqrt(columns.length)) } =
+		model;
+	const stages: number[] = [];
+	let leaves = 1;
+	while (stages.length < depth && leaves < most) {
+		const splits = Math.min(leaves, Math.ceil((most - leaves) / (depth - stages.length)));
+		stages.push(splits);
+		leaves += splits;
+	}
+	return {
+		stages,
+		leaves,
+		columnsPerSplit: Math.min(columnsPerSplit, columns.length),
+		cuts: hasNoise ? CUTS_WITH_NOISE : Infinity,
+		minimumLeafRecords: model.minimumLeafRecords,
+	};
+}
+
+export function growthSize(
+	{ columns, outputs }: Table,
+	{ stages, leaves, columnsPerSplit, cuts }: Shape,
+): StepSize {
+	const cells = columns.map(({ kind, bins }) => (kind === "category" ? bins : Math.min(bins, cuts + 2)));
+	const cellsOfBud = sumOf(largest(cells, columnsPerSplit).map((column) => cells[column]!));
+	const buds = 1 + 2 * sumOf(stages.slice(0, -1));
+	return {
+		length: leaves * (2 * outputs + 1) + buds * cellsOfBud * (outputs + 1),
+		touched: 2 * outputs + 1 + stages.length * columnsPerSplit * (outputs + 1),
+	};
+}

@@ -1,0 +1,66 @@
+/**
+ * The last rounds of a private job for two classes. Clipping takes most from the records that the model gets wrong, so
+ * a rare outcome would be predicted too rarely. These rounds fit an offset and a factor for the log-odds (Platt 1999),
+ * by Newton's steps on residuals that are not clipped.
+ */
+import type { Table } from "../job/table.ts";
+import { NEWTON_FACTOR } from "./examples.ts";
+import { onGrid, type Step, type StepSize } from "./step.ts";
+import type { TreeState } from "./treeState.ts";
+
+export const CALIBRATION_SIZE: StepSize = { length: 5, touched: 5 };
+/** Of the job's rounds. */
+const SHARE = 0.05;
+/** With fewer records for each standard deviation of a round's noise, the fit would be mostly noise. */
+const LEAST_SIGNAL_TO_NOISE = 100;
+/** Log-odds count up to so much. */
+const LARGEST_SCORE = 4;
+/** Of the two sums of residuals and of the three of curvatures: their squares add up to 1. */
+const RESIDUAL_UNIT = Math.sqrt(0.41);
+const CURVATURE_UNIT = Math.sqrt(0.06);
+/** Added to the curvatures, in standard deviations of their noise. */
+const DAMPING = 3;
+
+export function isCalibrating({ task, spec }: Table, { steps, signalToNoise }: TreeState): boolean {
+	const { rounds } = spec.training;
+	return (
+		task === "binary" &&
+		signalToNoise >= LEAST_SIGNAL_TO_NOISE &&
+		steps >= rounds - Math.floor(SHARE * rounds)
+	);
+}
+
+export function calibrationStep(state: TreeState): Step {
+	return {
+		edges: state.bins.map(({ edges }) => edges),
+		histogramLength: CALIBRATION_SIZE.length,
+		add(sums, { score, residual, curvature }) {
+			const x = within(1, score / LARGEST_SCORE);
+			const [r, h] = [RESIDUAL_UNIT * residual[0]!, CURVATURE_UNIT * curvature[0]!];
+			sums[0]! += onGrid(r);
+			sums[1]! += onGrid(r * x);
+			sums[2]! += onGrid(h);
+			sums[3]! += onGrid(h * x);
+			sums[4]! += onGrid(h * x * x);
+		},
+		vector: (sums) => sums,
+		next([r = 0, rx = 0, h = 0, hx = 0, hxx = 0], deviation) {
+			const cross = within(Math.sqrt(Math.max(0, h) * Math.max(0, hxx)), hx);
+			const [first, second] = [h, hxx].map((sum) => Math.max(0, sum) + DAMPING * deviation) as [
+				number,
+				number,
+			];
+			const step = (NEWTON_FACTOR * CURVATURE_UNIT) / RESIDUAL_UNIT / (first * second - cross * cross);
+			const offset = within(1, step * (second * r - cross * rx));
+			const factor = 1 + within(0.5, (step * (first * rx - cross * r)) / LARGEST_SCORE);
+			return {
+				...state,
+				output: { centre: offset + factor * state.output.centre, spread: factor * state.output.spread },
+			};
+		},
+	};
+}
+
+function within(bound: number, value: number): number {
+	return Math.max(-bound, Math.min(bound, value));
+}

@@ -1,0 +1,60 @@
+/** A site's part in a round of explainable boosting: histograms of residuals by term and cell, summed along contrasts. */
+import type { Table } from "../job/table.ts";
+import { cellOf } from "../model/treeModel.ts";
+import { onGrid, type Step, startsOf, sumOfSquares } from "../rounds/step.ts";
+import type { TreeState } from "../rounds/treeState.ts";
+import { type Contrasts, squaredReach } from "./contrasts.ts";
+
+export interface ContrastSums extends Omit<Step, "next"> {
+	/** The part of a vector for each term: [contrasts, outputs]. */
+	parts(vector: Float64Array): Float64Array[];
+}
+
+/** Keeps what a record adds to a histogram small enough for exact sums, even where no contrast reaches it. */
+const LEAST_SQUARED_REACH = 1 / 64;
+
+/**
+ * A record adds the outer product of its residual and of its values in all contrasts. The length of that is the product
+ * of their lengths, and is clipped as a whole: typical records lose less than a bound for each column would take.
+ */
+export function contrastSums(
+	{ spec, outputs }: Table,
+	state: TreeState,
+	all: readonly Contrasts[],
+): ContrastSums {
+	const clippingNorm = spec.privacy.mechanism === "none" ? undefined : spec.privacy.clippingNorm;
+	const reaches = all.map(squaredReach);
+	const histogramStarts = startsOf(all.map(({ shares }) => shares.length * outputs));
+	const vectorStarts = startsOf(all.map(({ values }) => values.length * outputs));
+	const places = new Int32Array(all.length);
+	const parts = (vector: Float64Array) =>
+		all.map((_, i) => vector.subarray(vectorStarts[i], vectorStarts[i + 1]));
+	return {
+		edges: state.bins.map(({ edges }) => edges),
+		histogramLength: histogramStarts.at(-1)!,
+		parts,
+		add(histograms, { bins, offset, residual }) {
+			let reach = 0;
+			for (let term = 0; term < all.length; term++) {
+				const cell = cellOf(all[term]!.axes, bins, offset);
+				places[term] = histogramStarts[term]! + cell * outputs;
+				reach += reaches[term]![cell]!;
+			}
+			const length = Math.sqrt(Math.max(LEAST_SQUARED_REACH, reach) * sumOfSquares(residual));
+			const factor = clippingNorm === undefined ? 1 : 1 / Math.max(clippingNorm, length);
+			for (let k = 0; k < outputs; k++) {
+				const value = onGrid(residual[k]! * factor);
+				if (value !== 0)
+					for (let term = 0; term < places.length; term++) histograms[places[term]! + k]! += value;
+			}
+		},
+		vector(histograms) {
+			const vector = new Float64Array(vectorStarts.at(-1)!);
+			for (const [term, part] of parts(vector).entries())
+				for (const [i, contrast] of all[term]!.values.entries())
+					for (let cell = 0, at = histogramStarts[term]!; cell < contrast.length; cell++)
+						for (let k = 0; k < outputs; k++) part[i * outputs + k]! += contrast[cell]! * histograms[at++]!;
+			return vector;
+		},
+	};
+}

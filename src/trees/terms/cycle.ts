@@ -1,0 +1,99 @@
+/**
+ * One cycle of explainable boosting: every term is split at random, and moves by the residuals on either side (Nori et
+ * al. 2021). There the terms take turns; here all move at once, with momentum, so that a cycle is one round.
+ */
+import type { Table } from "../job/table.ts";
+import { drawsOf, type Step, type StepSize, sumOf, sumOfSquares } from "../rounds/step.ts";
+import type { MovingTerm, TreeState } from "../rounds/treeState.ts";
+import { contrastSums } from "./contrastSums.ts";
+import { type Contrasts, contrastsOf, mostContrasts, normalized } from "./contrasts.ts";
+import { pairsSought } from "./pairSearch.ts";
+import { PAIR_CELLS, strengthOf, termsOf } from "./terms.ts";
+
+/** Of a single column, and along each column of a pair. */
+const SPLITS = 6;
+const PAIR_SPLITS = 3;
+const MOMENTUM = 0.6;
+/** Of the moving average of squared gradients. */
+const GRADIENT_MEMORY = 0.7;
+/** Of a round's budget: what is spread over all terms alike, and about what the intercept gets. */
+const EVEN_SHARE = 0.25;
+const INTERCEPT_SHARE = 0.02;
+/** Of a step at learning rate 1: in log-odds, or in spreads of the label. */
+const STEP_LENGTH = { binary: 8, multiclass: 8, regression: 2 };
+/** How much the variance of all rounds' noise counts beside the squared gradient. */
+const NOISE_DAMPING = 3;
+
+export function cycleSize(table: Table): StepSize {
+	const pairs = table.namedPairs.length + pairsSought(table);
+	const [first = 0, second = 0] = mostContrasts(table, PAIR_SPLITS, PAIR_CELLS).sort((a, b) => b - a);
+	const length = (1 + sumOf(mostContrasts(table, SPLITS)) + pairs * first * second) * table.outputs;
+	return { length, touched: length };
+}
+
+export function cycleStep(table: Table, state: TreeState): Step {
+	const terms = termsOf(table, state);
+	const draw = drawsOf(state);
+	const contrasts = normalized(
+		terms.map(({ axes }) =>
+			contrastsOf(table, state.bins, axes, axes.length === 1 ? SPLITS : PAIR_SPLITS, draw),
+		),
+		weightsOf(terms, state),
+	);
+	const sums = contrastSums(table, state, contrasts);
+	return {
+		...sums,
+		next(sum, deviation) {
+			const parts = sums.parts(sum);
+			const variance = deviation * deviation;
+			const measured =
+				sumOf(parts.map((part) => sumOfSquares(part) - part.length * variance)) / table.outputs;
+			const memory = state.terms.length === 0 ? 0 : GRADIENT_MEMORY;
+			const squaredGradient = memory * state.squaredGradient + (1 - memory) * Math.max(0, measured);
+			const size = stepSize(table, state.steps, squaredGradient, variance);
+			return {
+				...state,
+				squaredGradient,
+				terms: terms.map((term, i) => moved(term, contrasts[i]!, parts[i]!, size)),
+			};
+		},
+	};
+}
+
+/** Terms that have turned out to matter get more of the budget; the others then collect less noise. */
+function weightsOf([, ...terms]: readonly MovingTerm[], { bins }: TreeState): number[] {
+	const strengths = terms.map((term) => strengthOf(term, bins));
+	const mean = sumOf(strengths) / strengths.length;
+	return [
+		1 + INTERCEPT_SHARE * terms.length,
+		...strengths.map((strength) => (mean > 0 ? EVEN_SHARE + ((1 - EVEN_SHARE) * strength) / mean : 1)),
+	];
+}
+
+/**
+ * Steps are divided by the length of recent gradients, so that no number of records and no correlation between columns
+ * makes them diverge. They shrink further with the noise, of which a model then collects the same at every epsilon,
+ * and over the second half of the rounds.
+ */
+function stepSize({ spec, task }: Table, steps: number, squaredGradient: number, variance: number): number {
+	const { rounds, learningRate } = spec.training;
+	const length = Math.sqrt(squaredGradient + NOISE_DAMPING * variance * rounds);
+	const remaining = Math.min(1, 2 * (1 - steps / rounds));
+	return length > 0 ? (learningRate * STEP_LENGTH[task] * remaining) / length : 0;
+}
+
+/** @param sums [contrasts, outputs] */
+function moved(
+	{ axes, scores, velocity: before }: MovingTerm,
+	{ values, shares }: Contrasts,
+	sums: Float64Array,
+	size: number,
+): MovingTerm {
+	const outputs = scores.length / shares.length;
+	const velocity = before.map((value) => MOMENTUM * value);
+	for (const [i, contrast] of values.entries())
+		for (let cell = 0, at = 0; cell < contrast.length; cell++)
+			for (let k = 0; k < outputs; k++)
+				velocity[at++]! += (1 - MOMENTUM) * size * contrast[cell]! * sums[i * outputs + k]!;
+	return { axes, velocity, scores: scores.map((score, at) => score + velocity[at]!) };
+}

@@ -1,0 +1,40 @@
+/** The terms of an explainable model while it is trained. */
+import { cellShares, coarseAxis, wholeAxis } from "../bins/axes.ts";
+import type { Table } from "../job/table.ts";
+import type { ColumnBins, Term } from "../model/treeModel.ts";
+import { sumOfSquares } from "../rounds/step.ts";
+import type { MovingTerm, TreeState } from "../rounds/treeState.ts";
+
+/** Along each column of a pair, beside the cell for the rest. */
+export const PAIR_CELLS = 16;
+
+/** A term that says nothing yet. @param columns none for the intercept, one, or a pair */
+export function flatTerm(
+	{ outputs }: Table,
+	bins: readonly ColumnBins[],
+	columns: readonly number[],
+): MovingTerm {
+	const axes = columns.map((column) =>
+		columns.length === 1 ? wholeAxis(column, bins[column]!) : coarseAxis(column, bins[column]!, PAIR_CELLS),
+	);
+	const length = axes.reduce((product, { cells }) => product * cells, outputs);
+	return { axes, scores: new Float64Array(length), velocity: new Float64Array(length) };
+}
+
+/** The intercept, then one for each column, then pairs. They begin flat when the bins are known. */
+export function termsOf(table: Table, { terms, bins }: TreeState): readonly MovingTerm[] {
+	if (terms.length > 0) return terms;
+	return [[], ...bins.map((_, column) => [column]), ...table.namedPairs].map((columns) =>
+		flatTerm(table, bins, columns),
+	);
+}
+
+/** Root mean square of what a term adds to the scores of a record. */
+export function strengthOf({ axes, scores }: Term, bins: readonly ColumnBins[]): number {
+	const shares = axes
+		.map((axis) => cellShares(axis, bins))
+		.reduce((joint, own) => joint.flatMap((first) => own.map((second) => first * second)), [1]);
+	const outputs = scores.length / shares.length;
+	const squareAt = (cell: number) => sumOfSquares(scores.subarray(cell * outputs, (cell + 1) * outputs));
+	return Math.sqrt(shares.reduce((sum, share, cell) => sum + share * squareAt(cell), 0));
+}
