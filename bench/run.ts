@@ -33,6 +33,7 @@ const benches: Readonly<Record<string, () => Promise<AnyBench>>> = {
 	mpc: async () => (await import("./mpc.ts")).mpc as unknown as AnyBench,
 	"mpc-programs": async () => (await import("./mpcPrograms.ts")).mpcPrograms as unknown as AnyBench,
 	psi: async () => (await import("./psi.ts")).psi as unknown as AnyBench,
+	"vertical-trees": async () => (await import("./verticalTrees.ts")).verticalTrees as unknown as AnyBench,
 	plan: async () => (await import("./plan.ts")).plan as unknown as AnyBench,
 	encryption: async () => (await import("./encryption.ts")).encryption as unknown as AnyBench,
 	circuits: async () => (await import("./circuits.ts")).circuits as unknown as AnyBench,

@@ -82,7 +82,7 @@ function trial(organizations: readonly Columns[], epsilon: number): Figures {
 		technique: "vertical_learning",
 		data: { set: "bench", records, classes: organizations[0]!.dataset.labelNames },
 		model: { kind: "boosted_trees" },
-		privacy: { mechanism: "distributed_gaussian", epsilon, delta: 1e-5 },
+		privacy: { mechanism: "site_gaussian", epsilon, delta: 1e-5 },
 	});
 	const [{ model }, seconds] = cpuSeconds(() => trainTrees(spec, organizations, systemWords));
 	const joint = evaluate(model, organizations, records);
@@ -117,6 +117,7 @@ function regression(trees: VerticalTreesJob, organizations: readonly Columns[]):
 	const { rows, labels } = datasets[0]!;
 	const spec = verticalJobSchema.parse({
 		...trees,
+		privacy: { ...trees.privacy, mechanism: "distributed_gaussian" },
 		data: { ...trees.data, records: rows },
 		model: { kind: "split_logistic_regression" },
 		training: { epochs: 4, batch: 256, learningRate: 2 },

@@ -38,6 +38,7 @@ export function trainTrees(
 		minimumSurvivors: 2,
 	});
 	const kept = new Map<number, { own: Uint8Array }>();
+	let uncertified: SiteContribution[] = [];
 	let state = initialState();
 	const rounds = Array.from({ length: roundsOf(spec) }, (_, round) => {
 		const made = organizations.map(({ description, dataset }, i) => {
@@ -48,8 +49,10 @@ export function trainTrees(
 				words,
 			);
 		});
-		for (const [i, { own }] of made.entries())
-			if (own !== undefined && !isLost(round, i)) kept.set(i, { own });
+		// As on a node, what a site keeps of a round counts once the next one has certified it.
+		for (const [i, { own }] of uncertified.entries())
+			if (own !== undefined && !isLost(round - 1, i)) kept.set(i, { own });
+		uncertified = made;
 		const summed = made.filter((_, i) => !isLost(round, i));
 		const shown = { parts: summed.map(({ publicPart }) => publicPart!), beacon: DIGEST };
 		const sum = sumOf(summed.map(({ vector }) => vector));

@@ -7,6 +7,7 @@ import { aloneTraining } from "../training/alone/technique.ts";
 import { training } from "../training/technique.ts";
 import { aloneTrees, trees } from "../trees/technique.ts";
 import { verticalLearning } from "../vertical/technique.ts";
+import { verticalTrees } from "../vertical/trees/technique.ts";
 import type { Technique } from "./technique.ts";
 
 export const ALL_TECHNIQUES: readonly Technique[] = [
@@ -16,6 +17,7 @@ export const ALL_TECHNIQUES: readonly Technique[] = [
 	aloneTrees,
 	queries,
 	verticalLearning,
+	verticalTrees,
 	secureMpc,
 	setIntersection,
 	homomorphicEncryption,

@@ -4,6 +4,8 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { loadCatalogDataset } from "../../node/data/catalogRecords.ts";
 import { catalog } from "../../src/data/catalog.ts";
+import type { VerticalTreesModel } from "../../src/vertical/trees/model.ts";
+import { startCli } from "../node/cli/cli.ts";
 import { Fleet, type FleetNode } from "./fleet.ts";
 
 const TEST_MS = 90_000;
@@ -23,7 +25,7 @@ beforeAll(async () => {
 		privacyFloor: {
 			maximumEpsilon: 40,
 			requireDifferentialPrivacy: false,
-			techniques: ["distributed_gaussian", "none"],
+			techniques: ["distributed_gaussian", "site_gaussian", "none"],
 		},
 	});
 	await Promise.all(fleet.nodes.map(register));
@@ -153,5 +155,75 @@ describe("vertical learning among nodes", () => {
 		expect(submitter?.accuracy).toBeGreaterThan(0.85);
 		expect(other).toEqual(submitter);
 		expect(third).toBeUndefined();
+	});
+});
+
+describe("vertical trees among nodes", () => {
+	const vertical = (node: FleetNode, ...args: string[]) =>
+		startCli(["--data-dir", node.directory, "vertical", ...args]).ended;
+	let id: string;
+	let model: VerticalTreesModel;
+
+	it("come to one model over a restart of the label holder, with ledgers that pass their audit", {
+		timeout: TEST_MS,
+	}, async () => {
+		const spec = verticalJob({
+			name: "trees",
+			model: { kind: "boosted_trees", trees: 8 },
+			training: { spareRounds: 0 },
+			privacy: { mechanism: "site_gaussian", epsilon: 8, delta: 1e-5 },
+			aggregation: { phaseTimeoutMs: 3000, minimumSurvivors: 3 },
+		});
+		const holder = fleet.node(0);
+		({ id } = await holder.call("job.submit", { spec }));
+		await holder.untilJob(id, ({ round }) => (round ?? 0) >= 1);
+		await holder.kill();
+		await holder.start();
+		const done = await Promise.all(
+			fleet.nodes.map((node) =>
+				node.untilJob(id, ({ state }) => state === "completed" || state === "failed"),
+			),
+		);
+		model = done[0]!.answer as unknown as VerticalTreesModel;
+		expect(model).toMatchObject({ absent: 0, parts: { length: 3 } });
+		for (const [i, node] of fleet.nodes.entries()) {
+			expect(done[i]).toMatchObject({ state: "completed", answer: model });
+			expect((await node.call("budget.audit", {})).differences).toEqual([]);
+			const report = JSON.stringify(await node.call("budget.report", { job: id }));
+			expect(done[i]?.history.at(-1)?.epsilonSpent).toBeCloseTo(8, 1);
+			expect(report.includes("randomizedResponse")).toBe(node === holder);
+		}
+	});
+
+	it("predict from the scores of every organization's own file, and not from fewer", {
+		timeout: TEST_MS,
+	}, async () => {
+		const files = await Promise.all(
+			fleet.nodes.map(async (node, i) => {
+				const part = 1 + model.parts.findIndex(({ description }) => description.name === `columns-${i}`);
+				const scored = await vertical(
+					node,
+					"score",
+					id,
+					join(node.directory, "people.csv"),
+					"--part",
+					`${part}`,
+				);
+				expect(scored).toMatchObject({ code: 0, stderr: "" });
+				const path = join(node.directory, "scores.json");
+				await writeFile(path, scored.stdout);
+				return path;
+			}),
+		);
+		const predict = (...args: string[]) => vertical(fleet.node(0), "predict", id, ...args);
+		const { predictions, unmatched } = JSON.parse((await predict(...files, "--json")).stdout);
+		const right = predictions.filter(
+			(one: { key: string; class: string }) =>
+				one.class === classes[whole.labels[Number(one.key.split(" ")[1])]!],
+		);
+		expect([predictions.length, unmatched]).toEqual([RECORDS, 10]);
+		expect(right.length / RECORDS).toBeGreaterThan(0.8);
+		expect((await predict(...files.slice(1))).stderr).toMatch(/each of the model's 3 parts/);
+		expect((await predict(join(fleet.node(0).directory, "people.csv"))).stderr).toMatch(/holds no scores/);
 	});
 });

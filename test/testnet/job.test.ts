@@ -9,6 +9,7 @@ const JOBS = join(import.meta.dirname, "../../configs/jobs");
 /** Those about data that organizations bring themselves. */
 const OWN_DATA = [
 	"breast-cancer-vertical.yaml",
+	"breast-cancer-vertical-trees.yaml",
 	"breast-cancer-encrypted.yaml",
 	"mpc-joined-correlation.yaml",
 	"psi.yaml",

@@ -16,7 +16,7 @@ import { noiseSizes, treeNoise } from "./noise.ts";
 import { DRAWN, type VerticalTreesPlan } from "./plan.ts";
 import { decodePublication, encodePublication, framed } from "./publication.ts";
 import { interceptOf, randomizedLabels } from "./randomizedLabels.ts";
-import { roundsOf, type VerticalTreesJob } from "./specification.ts";
+import { ROUNDS_TO_PUBLISH, type VerticalTreesJob } from "./specification.ts";
 import { unfitForTrees } from "./unfit.ts";
 
 type Job = SiteJob<VerticalTreesJob, VerticalTreesPlan>;
@@ -50,13 +50,20 @@ export function contribution(
 		samplerDistance: 0,
 		participations: [],
 	};
-	// Nobody pays for what would come too late: the others need two rounds after the labels are shown.
-	const isTooLate = round + (holdsLabels ? 3 : 1) >= roundsOf(spec);
-	if (own !== undefined || isTooLate) return free;
 	const [first] = publications;
-	if (holdsLabels) return { ...free, ...drawn(organization, records.dataset, undefined, words) };
+	const isOwnTurn = holdsLabels === (first === undefined);
+	if (own !== undefined || !isOwnTurn || !mayDraw(organization, round)) return free;
 	const labels = first && decodePublication(spec, first).labels;
-	return labels === undefined ? free : { ...free, ...drawn(organization, records.dataset, labels, words) };
+	return { ...free, ...drawn(organization, records.dataset, labels, words) };
+}
+
+/**
+ * Never in two rounds running: what a site keeps of a round is back only once the next has certified it, so it would
+ * draw a second time. Nor when the result would come too late for the model.
+ */
+function mayDraw({ spec, submitted: holdsLabels }: Organization, round: number): boolean {
+	const delay = holdsLabels ? round : round - ROUNDS_TO_PUBLISH;
+	return delay % 2 === 0 && delay <= spec.training.spareRounds;
 }
 
 /** @param received the randomized labels; undefined at the label holder, whose trees learn from the true ones */

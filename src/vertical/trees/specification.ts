@@ -33,16 +33,14 @@ export const verticalTreesSchema = verticalJobSchema.extend({
 				.min(0)
 				.max(100)
 				.default(2)
-				.describe(
-					"rounds beyond the four that are needed, in which an organization that was away catches up",
-				),
+				.describe("rounds beyond the six that are needed, in which an organization that was away catches up"),
 		})
 		.prefault({}),
 	privacy: z.strictObject({
 		mechanism: z
 			.literal(
-				"distributed_gaussian",
-				"vertical trees need distributed_gaussian: without noise every organization would see the labels",
+				"site_gaussian",
+				"vertical trees need site_gaussian: without noise every organization would see the labels",
 			)
 			.describe("each organization adds all the noise for its own rows"),
 		epsilon: z.number().min(0.1).max(24).describe("of a row at any one organization, over the whole job"),
@@ -78,11 +76,12 @@ export function verticalTreesHash(spec: VerticalTreesJob): Uint8Array {
 	return hashFields("althing/vertical-trees-job/1", encodeCanonical(spec as never));
 }
 
-/** Labels are randomized, then shown; trees are grown, then shown. */
-const NEEDED_ROUNDS = 4;
+/** Noise is drawn in one round, the next certifies that round, and the third shows the result. */
+export const ROUNDS_TO_PUBLISH = 3;
 
+/** The label holder publishes first, then the others. */
 export function roundsOf({ training }: VerticalTreesJob): number {
-	return NEEDED_ROUNDS + training.spareRounds;
+	return 2 * ROUNDS_TO_PUBLISH + training.spareRounds;
 }
 
 /** Scores of a record: the log-odds of the second of two classes, or a logit for each of more. */

@@ -18,7 +18,7 @@ export function treesJob(
 			keys: {},
 			model: { kind: "boosted_trees", trees: 10, ...changes.model },
 			training: changes.training,
-			privacy: { mechanism: "distributed_gaussian", epsilon: 3, delta: 1e-5, ...changes.privacy },
+			privacy: { mechanism: "site_gaussian", epsilon: 3, delta: 1e-5, ...changes.privacy },
 		}),
 	);
 }

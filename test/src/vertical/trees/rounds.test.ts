@@ -23,7 +23,7 @@ const organizations = await dealtTable("within", 3000, new RandomWords(seededWor
 const train = (isLost?: (round: number, organization: number) => boolean) =>
 	trainTrees(spec, organizations, seededWordsForTests(2), isLost);
 const { model, rounds } = train();
-const first = decodePublication(spec, unframed(rounds[1]![0]!.publicPart!));
+const first = decodePublication(spec, unframed(rounds[2]![0]!.publicPart!));
 const wide = {
 	...first.description,
 	features: { count: 1e9, bounds: [0, 1] as [number, number], scale: "unit" as const },
@@ -35,13 +35,13 @@ describe("the rounds of vertical trees", () => {
 		expect(evaluate(model, organizations, 2000).accuracy).toBeGreaterThan(alone.accuracy + 0.08);
 	});
 
-	it("charge each organization once, a round before it shows anything", () => {
+	it("charge each organization once, before it shows anything", () => {
 		const charged = rounds.map((made) => made.map(({ level }) => level).join(""));
 		const shown = rounds.map((made) =>
 			made.map(({ publicPart }) => Number(publicPart!.some(Boolean))).join(""),
 		);
-		expect(charged).toEqual(["200", "000", "011", "000", "000", "000"]);
-		expect(shown).toEqual(["000", "100", "000", "011", "000", "000"]);
+		expect(charged).toEqual(["200", "000", "000", "011", "000", "000", "000", "000"]);
+		expect(shown).toEqual(["000", "000", "100", "000", "000", "011", "000", "000"]);
 	});
 
 	it("show labels only randomized, and keep them out of the model", () => {
@@ -51,15 +51,15 @@ describe("the rounds of vertical trees", () => {
 	});
 
 	it("repeat the same bytes after a lost contribution", () => {
-		const again = train((round, organization) => round === 1 && organization === 0);
-		expect(Buffer.compare(again.rounds[2]![0]!.publicPart!, again.rounds[1]![0]!.publicPart!)).toBe(0);
+		const again = train((round, organization) => round === 2 && organization === 0);
+		expect(Buffer.compare(again.rounds[3]![0]!.publicPart!, again.rounds[2]![0]!.publicPart!)).toBe(0);
 		expect(again.model).toEqual(model);
 	});
 
 	it("go on without an absent organization, which pays nothing when it returns too late", () => {
-		const without = train((round, organization) => organization === 2 && round < 5);
+		const without = train((round, organization) => organization === 2 && round < 7);
 		expect(without.model).toMatchObject({ absent: 1, parts: { length: 2 } });
-		expect(without.rounds[5]![2]!.level).toBe(0);
+		expect(without.rounds[7]![2]!.level).toBe(0);
 	});
 
 	it("fail without the label holder", () => {
