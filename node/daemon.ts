@@ -301,6 +301,12 @@ class Daemon {
 				const answer = await this.#openedPool().run({ kind: "predict", spec, parameters, features });
 				return answerOf(answer, "predictions").outputs;
 			},
+			onTrees: async (task) =>
+				answerOf(await this.#openedPool().run({ kind: "trees", task }), "trees").answer,
+			header: ({ set, description }) => {
+				const own = this.#openedDatasets().get(set);
+				return own?.description.name === description.name ? own.columns : [];
+			},
 		});
 	}
 

@@ -40,6 +40,7 @@ const byCode: Readonly<Record<string, ExitCode>> = {
 	"job.invalid": exitCodes.usage,
 	"job.invalid_file": exitCodes.usage,
 	"job.refused_by_policy": exitCodes.refused,
+	"model.wrong_format": exitCodes.usage,
 	"opening.refused": exitCodes.refused,
 	"query.invalid": exitCodes.usage,
 	"query.needs_delta": exitCodes.usage,

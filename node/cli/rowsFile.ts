@@ -5,10 +5,10 @@ import { join } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
 import { collectRecords } from "../../src/data/collect.ts";
 import { type DataDescription, unlabelled } from "../../src/data/description.ts";
-import { columnsOf, type FeatureColumn } from "../../src/data/features/featureColumns.ts";
+import { columnsOf } from "../../src/data/features/featureColumns.ts";
 import { decodedText } from "../data/files/encoding.ts";
 import { openLocation } from "../data/sources/location.ts";
-import { featuresOf } from "../models/rows.ts";
+import { cellOf, codesOf } from "../models/rows.ts";
 import type { PredictedRow } from "../rpc/services.ts";
 import { readInput, unreadableFile } from "./inputFile.ts";
 
@@ -30,7 +30,7 @@ export async function readRows(path: string, description: DataDescription): Prom
 	const rows = (isTable ? await withHeader(path, unasked) : undefined) ?? (await typedRows(path, unasked));
 	if (rows.length === 0) throw invalid(path, "holds no rows");
 	try {
-		featuresOf(rows, description);
+		codesOf(rows, description);
 	} catch (cause) {
 		throw cause instanceof AlthingError ? invalid(path, cause.message.replace(/\.$/, "")) : cause;
 	}
@@ -120,23 +120,6 @@ async function rowsOf(path: string, description: DataDescription): Promise<Predi
 		);
 	} finally {
 		await source.close();
-	}
-}
-
-/** What a code stands for, as the RPC takes it. */
-function cellOf(column: FeatureColumn, code: number): string | number | boolean | null {
-	if (Number.isNaN(code)) return null;
-	// A text that means nothing in its column: no value of it either.
-	if (!Number.isFinite(code)) return "?";
-	switch (column.kind) {
-		case "number":
-			return code;
-		case "yes-no":
-			return code === 1;
-		case "category":
-			return column.values[code] ?? null;
-		case "date":
-			return new Date(code * 86_400_000).toISOString().slice(0, 10);
 	}
 }
 

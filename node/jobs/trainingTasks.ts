@@ -7,6 +7,7 @@ import type { ResolvedSpecification } from "../../src/jobs/specification.ts";
 import type { SiteJob } from "../../src/jobs/technique.ts";
 import type { BackendName } from "../../src/learning/trainer.ts";
 import type { ResolvedJobSpec } from "../../src/training/job/jobSpec.ts";
+import type { TreeAnswers, TreeTask } from "../models/trees/treeTasks.ts";
 import type { Asked, QueriedData, Question, QuestionAnswer, QuestionCost } from "../queries/queryWork.ts";
 import type { KeyTasks } from "./keyTasks.ts";
 
@@ -28,6 +29,8 @@ export type WorkerTask =
 			readonly parameters: Float32Array;
 			readonly features: Float32Array;
 	  }
+	/** Files, card and predictions of a stored model for tables. */
+	| { readonly kind: "trees"; readonly task: TreeTask }
 	/** A question to this organization's own records: what it costs, then its answer. */
 	| { readonly kind: "costOfQuestion"; readonly data: QueriedData; readonly question: Question }
 	| {
@@ -48,6 +51,7 @@ export type WorkerResult =
 	| { readonly kind: "aggregated"; readonly result: PieceResult }
 	| { readonly kind: "keys"; readonly result: unknown }
 	| { readonly kind: "predictions"; readonly outputs: Float32Array }
+	| { readonly kind: "trees"; readonly answer: TreeAnswers[keyof TreeAnswers] }
 	| { readonly kind: "questionCost"; readonly cost: QuestionCost }
 	| { readonly kind: "questionAnswer"; readonly answer: QuestionAnswer }
 	| { readonly kind: "done" };

@@ -68,6 +68,10 @@ async function run(task: WorkerTask): Promise<TaskOutcome<WorkerResult>> {
 				await trainer.dispose();
 			}
 		}
+		case "trees": {
+			const { performOnTrees } = await import("../models/trees/treeTasks.ts");
+			return { result: { kind: "trees", answer: performOnTrees(task.task) } };
+		}
 		case "costOfQuestion":
 			return { result: { kind: "questionCost", cost: costOfQuestion(task.data, task.question) } };
 		case "answerQuestion":

@@ -4,18 +4,16 @@ import { columnsOf } from "../../src/data/features/featureColumns.ts";
 import { outputNames } from "../../src/learning/formats/describedRecords.ts";
 import type { ModelCardFacts } from "../../src/learning/formats/modelCard.ts";
 import type { Model } from "../../src/learning/model.ts";
-import type { ResolvedJobSpec } from "../../src/training/job/jobSpec.ts";
 import { modelOf } from "../../src/training/plan/plan.ts";
-import type { ModelFacts, ModelJob } from "./records.ts";
+import { tableOf } from "../../src/trees/job/table.ts";
+import { isTreeJob } from "../../src/trees/job/treeJob.ts";
+import type { ModelSpec } from "./jobModel.ts";
+import type { LoadedModel } from "./recordedModels.ts";
+import { factsOf, type ModelFacts } from "./records.ts";
 
-/** @param files SHA-256 in hex by name, of the files that the card goes with */
-export function cardFacts(
-	job: ModelJob,
-	spec: ResolvedJobSpec,
-	completed: number,
-	facts: ModelFacts,
-	files: Readonly<Record<string, string>>,
-): ModelCardFacts {
+/** Of a card that goes with no files. */
+export function cardFacts({ job, spec, record }: LoadedModel): ModelCardFacts {
+	const facts = factsOf(record);
 	const { description } = spec.data;
 	const { loss, accuracy, error, errorMargin, evaluatedRounds } = facts;
 	const isAlone = facts.participants === 1;
@@ -23,11 +21,11 @@ export function cardFacts(
 	return {
 		job: { name: job.name, id: job.jobId },
 		federation: { name: job.federation, members: facts.participants },
-		rounds: { completed, planned: spec.training.rounds },
+		rounds: { completed: record.round, planned: spec.training.rounds },
 		data: {
 			description: `${spec.description ?? `Data set "${spec.data.set}"`}, described as "${description.name}"; the records stayed ${isAlone ? "where they are" : `with the ${facts.participants} sites`}.`,
-			features: featureLines(description),
-			label: labelLine(description, modelOf(spec)),
+			features: featureLines(description, isTreeJob(spec)),
+			label: labelLine(description, isTreeJob(spec) ? tableOf(spec) : modelOf(spec)),
 		},
 		privacy: privacyOf(spec, facts),
 		backend: job.backend,
@@ -47,7 +45,7 @@ export function cardFacts(
 			...trainerLimits(spec),
 			...evaluationLimits(spec, evaluatedRounds),
 		],
-		files,
+		files: {},
 	};
 }
 
@@ -56,7 +54,7 @@ function rounded(value: number): number {
 	return Number(value.toPrecision(4));
 }
 
-function privacyOf(spec: ResolvedJobSpec, { epsilonSpent, delta }: ModelFacts): ModelCardFacts["privacy"] {
+function privacyOf(spec: ModelSpec, { epsilonSpent, delta }: ModelFacts): ModelCardFacts["privacy"] {
 	const { privacy, data } = spec;
 	if (privacy.mechanism === "none") return [];
 	return [
@@ -70,7 +68,7 @@ function privacyOf(spec: ResolvedJobSpec, { epsilonSpent, delta }: ModelFacts): 
 			epsilon: epsilonSpent ?? privacy.epsilon,
 			delta: delta ?? privacy.delta,
 			accountant: `${
-				privacy.mechanism === "distributed_gaussian" && privacy.noiseSchedule === "adaptive"
+				"noiseSchedule" in privacy && privacy.noiseSchedule === "adaptive"
 					? "the Renyi filter for noise chosen from earlier releases"
 					: "the tightest of privacy-loss distribution and Renyi divergence"
 			}; integer noise charged as the Gaussian it is a post-processing of`,
@@ -78,7 +76,7 @@ function privacyOf(spec: ResolvedJobSpec, { epsilonSpent, delta }: ModelFacts): 
 	];
 }
 
-function mechanismLimits({ privacy }: ResolvedJobSpec, isAlone: boolean): string[] {
+function mechanismLimits({ privacy }: ModelSpec, isAlone: boolean): string[] {
 	if (privacy.mechanism === "none") {
 		return [
 			"Secure aggregation hid each site's update from everybody else, but the sums of every round carry no noise: all other sites together, or a sum over few sites, can tell much about one site.",
@@ -100,14 +98,14 @@ function mechanismLimits({ privacy }: ResolvedJobSpec, isAlone: boolean): string
 	];
 }
 
-function startLimits({ model: { start } }: ResolvedJobSpec): string[] {
-	if (start === undefined) return [];
+function startLimits({ model }: ModelSpec): string[] {
+	if (!("start" in model) || model.start === undefined) return [];
 	return [
-		`Training went on from another model (parameters ${start}): what that one had learnt, and from whose records, is not counted here.`,
+		`Training went on from another model (parameters ${model.start}): what that one had learnt, and from whose records, is not counted here.`,
 	];
 }
 
-function trainerLimits({ model, privacy }: ResolvedJobSpec): string[] {
+function trainerLimits({ model, privacy }: ModelSpec): string[] {
 	if (model.kind !== "trainer") return [];
 	if (privacy.mechanism === "none" || privacy.unit === "client")
 		return [`Each organization's own process trained, of the code ${model.code}.`];
@@ -116,7 +114,7 @@ function trainerLimits({ model, privacy }: ResolvedJobSpec): string[] {
 	];
 }
 
-function evaluationLimits({ privacy }: ResolvedJobSpec, evaluatedRounds: number | undefined): string[] {
+function evaluationLimits({ privacy }: ModelSpec, evaluatedRounds: number | undefined): string[] {
 	if (evaluatedRounds === undefined) return [];
 	const noised = privacy.mechanism === "none" ? "" : ", with noise";
 	return [
@@ -124,10 +122,11 @@ function evaluationLimits({ privacy }: ResolvedJobSpec, evaluatedRounds: number 
 	];
 }
 
-function featureLines({ features }: DataDescription): string[] {
+/** @param isBinned whether the model takes bins of values, not scaled ones */
+function featureLines({ features }: DataDescription, isBinned: boolean): string[] {
 	const range = { unit: ", scaled to [0, 1]", symmetric: ", scaled to [-1, 1]", none: "" }[features.scale];
 	const clamped = (least: number | string, largest: number | string) =>
-		`clamped to [${least}, ${largest}]${range}`;
+		`clamped to [${least}, ${largest}]${isBinned ? ", in bins" : range}`;
 	if ("count" in features && typeof features.bounds[0] === "number") {
 		const [least, largest] = features.bounds as [number, number];
 		return [`${features.count} numbers, each ${clamped(least, largest)}`];
@@ -146,13 +145,15 @@ function featureLines({ features }: DataDescription): string[] {
 		const missing =
 			column.kind === "category" || column.missing === undefined
 				? ""
-				: `; ${column.missing} stands for a missing value, with an input that tells so`;
+				: isBinned
+					? "; missing values have a bin of their own"
+					: `; ${column.missing} stands for a missing value, with an input that tells so`;
 		return `${column.name}${unit}${column.kind === "number" ? "" : ":"} ${inputs}${missing}`;
 	});
 }
 
 /** As the exported files have it, output by output. */
-function labelLine({ label }: DataDescription, model: Model): string {
+function labelLine({ label }: DataDescription, model: Pick<Model, "task">): string {
 	if (label.kind === "none") return "none";
 	const outputs = outputNames(model, { label });
 	if (label.kind === "class") {

@@ -20,6 +20,8 @@ const BESIDE_WEIGHTS_BYTES = 4 * 2 ** 20;
 export async function readModelFile(path: string, largestBytes: number): Promise<TrainedModel> {
 	if (path.endsWith(".onnx")) return importOnnx(await bytesOf(path, largestBytes));
 	if (path.endsWith(".safetensors")) return importSafetensors(await bytesOf(path, largestBytes));
+	if (path.endsWith(".xgboost.json"))
+		throw unreadable(path, "it holds trees, and jobs go on from networks alone");
 	if (path.endsWith(".json")) {
 		const modelJson = new TextDecoder().decode(await bytesOf(path, 0));
 		const parts: Uint8Array[] = [];

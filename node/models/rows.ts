@@ -9,15 +9,25 @@ import type { PredictedRow, Predictions } from "../rpc/services.ts";
 
 type Cell = string | number | boolean | null;
 
-/**
- * Rows x inputs, row-major, as the training records were brought into shape.
- * @param rows cells in the order of the description's columns, or by their names; null or an empty text for a missing one
- * @throws AlthingError `model.bad_input` naming row and column, both counted from 1
- */
+/** Rows x inputs, row-major, as the training records were brought into shape. Takes and throws as {@link codesOf}. */
 export function featuresOf(
 	rows: readonly PredictedRow[],
 	description: DataDescription,
 ): Float32Array<ArrayBuffer> {
+	const encoder = new FeatureEncoder(description.features);
+	const count = encoder.columns.length;
+	const features = new Float32Array(rows.length * encoder.width);
+	for (const [i, code] of codesOf(rows, description).entries())
+		encoder.write(i % count, code, features, Math.floor(i / count) * encoder.width);
+	return features;
+}
+
+/**
+ * Rows x columns, row-major: the codes of data/features/featureEncoder.ts, of rows that could have been trained on.
+ * @param rows cells in the order of the description's columns, or by their names; null or an empty text for a missing one
+ * @throws AlthingError `model.bad_input` naming row and column, both counted from 1
+ */
+export function codesOf(rows: readonly PredictedRow[], description: DataDescription): Float64Array {
 	if (rows.length === 0) {
 		throw new AlthingError("model.bad_input", "There are no rows to predict: send at least one.", {
 			rows: 0,
@@ -25,7 +35,8 @@ export function featuresOf(
 	}
 	const encoder = new FeatureEncoder(description.features);
 	const readers = encoder.columns.map(codeReader);
-	const features = new Float32Array(rows.length * encoder.width);
+	const codes = new Float64Array(rows.length * readers.length);
+	const inputs = new Float32Array(encoder.width);
 	for (const [row, given] of rows.entries()) {
 		const cells = Array.isArray(given) ? given : cellsByName(given, row, encoder.columns);
 		const count = encoder.columns.length;
@@ -38,11 +49,29 @@ export function featuresOf(
 		}
 		for (const [column, cell] of cells.entries()) {
 			const code = readers[column]!(cell);
-			if (code !== undefined && encoder.write(column, code, features, row * encoder.width)) continue;
-			throw badCell(row, column, encoder.columns[column]!, code);
+			if (code === undefined || !encoder.write(column, code, inputs))
+				throw badCell(row, column, encoder.columns[column]!, code);
+			codes[row * count + column] = code;
 		}
 	}
-	return features;
+	return codes;
+}
+
+/** What a code stands for, as the RPC takes it. */
+export function cellOf(column: FeatureColumn, code: number): Cell {
+	if (Number.isNaN(code)) return null;
+	// A text that means nothing in its column: no value of it either.
+	if (!Number.isFinite(code)) return "?";
+	switch (column.kind) {
+		case "number":
+			return code;
+		case "yes-no":
+			return code === 1;
+		case "category":
+			return column.values[code] ?? null;
+		case "date":
+			return new Date(code * 86_400_000).toISOString().slice(0, 10);
+	}
 }
 
 function cellsByName(
@@ -97,14 +126,25 @@ function badCell(
 	);
 }
 
+/** As {@link namedPredictions}, of a network: its regression answers on the scale that labels were trained in. */
+export function predictionsOf(
+	outputs: Float32Array,
+	rows: number,
+	description: DataDescription,
+): Predictions {
+	const { factor, offset } = unitOf(description) ?? { factor: 1, offset: 0 };
+	const inUnit = Float64Array.from(outputs, (value) => factor * value + offset);
+	return namedPredictions(inUnit, rows, description);
+}
+
 /**
  * The answer for people: a probability for each class and the likeliest class, or the value
  * in the label's own unit.
- * @param outputs rows x output units, as the trainer predicts them
+ * @param outputs rows x output units: probabilities, or values in the label's unit
  * @throws AlthingError `model.not_finite` for a model that diverged
  */
-export function predictionsOf(
-	outputs: Float32Array,
+export function namedPredictions(
+	outputs: Float64Array,
 	rows: number,
 	description: DataDescription,
 ): Predictions {
@@ -119,12 +159,7 @@ export function predictionsOf(
 	const perRow = Array.from({ length: rows }, (_, row) => [
 		...outputs.subarray(row * width, (row + 1) * width),
 	]);
-	const unit = unitOf(description);
-	if (unit !== undefined) {
-		const { factor, offset } = unit;
-		const outputs = perRow.map((values) => values.map((value) => factor * value + offset));
-		return { names: label.kind === "number" ? [label.column] : [], outputs };
-	}
+	if (label.kind === "number") return { names: [label.column], outputs: perRow };
 	const classes = label.kind === "class" ? label.classes : [];
 	const probabilities = perRow.map((values) => {
 		const [one = 0] = values;

@@ -9,10 +9,11 @@ import type { BudgetLedger } from "../../src/privacy/budget/ledger.ts";
 import { PARTITIONS } from "../../src/privacy/budget/records.ts";
 import type { Strategy } from "../../src/privacy/planning/allocation.ts";
 import type { BudgetState } from "../../src/privacy/planning/forecast.ts";
-import { checkJobSpec, type ResolvedJobSpec, resolveJobSpec } from "../../src/training/job/jobSpec.ts";
+import { type ResolvedJobSpec, resolveJobSpec } from "../../src/training/job/jobSpec.ts";
 import type { SiteData } from "../../src/training/site/siteData.ts";
 import type { RegisteredDataset } from "../data/datasets.ts";
 import { trainerOf } from "../data/registered.ts";
+import { checkNetworkJob } from "../jobs/networkJob.ts";
 import type { CallContext, PrivacyService } from "../rpc/services.ts";
 import { createWorkerPool, type WorkerPool } from "../workers/workerPool.ts";
 import type { PrivacyResult, PrivacyResults, PrivacyTask } from "./privacyTasks.ts";
@@ -109,7 +110,7 @@ export class Privacy implements PrivacyService {
 		const trainer = trainerOf(dataset);
 		if (trainer !== undefined) throw heldBy(trainer, dataset.name);
 		const { participants, corruption, attacker, canaries, significance } = params;
-		const spec = checkJobSpec(params.spec);
+		const spec = checkNetworkJob(params.spec, "audit");
 		// The site's own records under the job's settings, whatever the job calls its data.
 		const data = { set: dataset.name, description: dataset.description };
 		return this.#ask(

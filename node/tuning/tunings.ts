@@ -10,11 +10,12 @@ import { randomBytes } from "../../crypto/random.ts";
 import { checkSpecification } from "../../src/jobs/specificationText.ts";
 import type { BackendName } from "../../src/learning/trainer.ts";
 import { PARTITIONS } from "../../src/privacy/budget/records.ts";
-import { checkJobSpec, resolveJobSpec } from "../../src/training/job/jobSpec.ts";
+import { resolveJobSpec } from "../../src/training/job/jobSpec.ts";
 import { type Tuned, type Tuning, type TuningPlan, tuningSchema } from "../../src/training/tuning.ts";
 import type { Budgets } from "../budget/budgets.ts";
 import type { Datasets, RegisteredDataset } from "../data/datasets.ts";
 import { publicSizes } from "../data/publicSize.ts";
+import { checkNetworkJob } from "../jobs/networkJob.ts";
 import type { Logger } from "../logging/logger.ts";
 import type { CallContext, JsonObject, TuningService, TuningView } from "../rpc/services.ts";
 import type { Store } from "../store/index.ts";
@@ -65,7 +66,7 @@ export class Tunings implements TuningService {
 		{ caller }: CallContext,
 	): Promise<TuningView> {
 		const tuning = checkSpecification(asked, tuningSchema);
-		const job = checkJobSpec(spec);
+		const job = checkNetworkJob(spec, "tuning");
 		const data = this.#options.datasets.requireInMemory(job.data.set, "tuning");
 		const { description } = data;
 		const resolved = resolveJobSpec({ ...job, data: { ...job.data, description } });

@@ -1,10 +1,10 @@
 /** `althing train` */
 import { type Command, InvalidArgumentError, Option } from "commander";
-import { modelFormats } from "../../rpc/modelFormats.ts";
+import { fittingFormat, modelFormats, networkFormats, treeFormats } from "../../rpc/modelFormats.ts";
 import type { ModelFormat } from "../../rpc/services.ts";
 import type { Bind } from "../session.ts";
 import { bytesText, figure, table } from "../text.ts";
-import type { Trained } from "../train/train.ts";
+import type { Trained, TrainOptions } from "../train/train.ts";
 
 interface Options {
 	label: string;
@@ -12,6 +12,7 @@ interface Options {
 	delta: number;
 	description?: string;
 	hidden?: number;
+	model?: TrainOptions["model"];
 	format: ModelFormat;
 	output: string;
 	force?: true;
@@ -35,6 +36,14 @@ export function registerTrain(program: Command, bind: Bind): void {
 				"bounds and categories as publicly known; without it private questions find them, for a part of epsilon",
 			)
 			.option("--hidden <units>", "a network with a hidden layer, instead of a linear model", positive)
+			.addOption(
+				new Option(
+					"--model <kind>",
+					"a model for tables that comes with its curves, instead of a linear model",
+				)
+					.choices(["explainable_boosting", "boosted_trees"])
+					.conflicts("hidden"),
+			)
 			.addOption(new Option("--format <format>", "file format").choices(modelFormats).default("onnx"))
 			.option("--output <directory>", "where to write the model", "model")
 			.option("--force", "replace files that exist")
@@ -43,6 +52,8 @@ export function registerTrain(program: Command, bind: Bind): void {
 				"where no node runs: the passphrase of the one in the data directory",
 			),
 		async (session, [file = ""], { passphraseFile, force = false, ...options }) => {
+			// Before any budget is spent.
+			fittingFormat(options.format, options.model === undefined ? networkFormats : treeFormats);
 			const { withNode } = await import("../train/commandNode.ts");
 			const { train } = await import("../train/train.ts");
 			const trained = await withNode(session, { passphraseFile }, (client) =>

@@ -2,6 +2,7 @@
 import { basename, resolve } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { AlthingError } from "../../../crypto/error.ts";
+import type { TreeJob } from "../../../src/trees/job/treeJob.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import type { DatasetDetail, JsonObject, ModelFormat } from "../../rpc/services.ts";
 import { addDataset, namedDescription } from "../addDataset.ts";
@@ -19,6 +20,8 @@ export interface TrainOptions {
 	readonly description?: string | undefined;
 	/** Units of a hidden layer; a linear model without it. */
 	readonly hidden?: number | undefined;
+	/** A model for tables instead. */
+	readonly model?: TreeJob["model"]["kind"] | undefined;
 	readonly format: ModelFormat;
 	readonly output: string;
 	readonly force: boolean;
@@ -48,6 +51,8 @@ const MOST_ROWS = 1_000_000;
 const TRAINING_SHARE = 0.8;
 /** Beyond which a count and a deal lie with a chance below 1e-4. */
 const DEVIATIONS = 5;
+/** Records that a job for tables has room for. Nodes compare it with a size that they round up, hence twice the count. */
+const LEAST_CAPACITY = 100_000;
 
 /**
  * @throws AlthingError `train.no_column`, `train.too_few_records`, and what the node answers, `budget.exceeded` among it
@@ -75,7 +80,11 @@ export async function train(
 			delta: delta * DESCRIPTION_SHARE,
 		}));
 	const records = await trainingRecords(client, dataset.name, parts.size);
-	const spec = await jobFor(client, dataset, options, records, { epsilon: parts.training, delta: deltaLeft });
+	const privacy = { epsilon: parts.training, delta: deltaLeft };
+	const spec =
+		options.model === undefined
+			? await networkJob(client, dataset, options, records, privacy)
+			: treeJob(dataset, options.model, records, privacy);
 	const { id: job } = await client.call("job.submit", { spec });
 	await ended(session, client, job);
 	const directory = resolve(output);
@@ -178,7 +187,22 @@ async function trainingRecords(client: RpcClient, dataset: string, epsilon: numb
 	return Math.ceil(dealt);
 }
 
-async function jobFor(
+function treeJob(
+	{ name }: DatasetDetail,
+	kind: TreeJob["model"]["kind"],
+	training: number,
+	privacy: { readonly epsilon: number; readonly delta: number },
+): JsonObject {
+	return {
+		name,
+		technique: "differential_privacy",
+		data: { set: name, maximumRecordsPerSite: Math.max(LEAST_CAPACITY, 2 * training) },
+		model: { kind },
+		privacy: { mechanism: "distributed_gaussian", ...privacy },
+	};
+}
+
+async function networkJob(
 	client: RpcClient,
 	{ name, features, classes }: DatasetDetail,
 	{ hidden }: TrainOptions,

@@ -67,7 +67,7 @@ export const modelMethods = [
 		roles: ["data_scientist"],
 		params: z.strictObject({ job, format: modelFormat, personal }),
 		result: z.object({ model: z.string(), format: modelFormat, files: z.array(modelFile) }),
-		errors: ["model.not_found", "model.no_personal", "model.clustered"],
+		errors: ["model.not_found", "model.no_personal", "model.clustered", "model.wrong_format"],
 		handler: async (context, { job, format, personal = false }) => {
 			const shown = await context.services.models.show({ job }, context);
 			const id = personal ? `${shown.id}-personal` : shown.id;

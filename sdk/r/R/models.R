@@ -19,3 +19,22 @@ in_shape <- function(values, shape) {
   if (length(shape) < 2) return(values)
   aperm(array(values, rev(shape)))
 }
+
+#' Write a trained model to files
+#'
+#' @param node A node, from [althing_connect()].
+#' @param job A job's id.
+#' @param directory Where to write. No file there is replaced.
+#' @param format `"onnx"`; `"xgboost"` for models for tables; `"tfjs"` or `"safetensors"` for networks.
+#' @return The paths: the model first, then its card and, for models for tables, its curves.
+#' @export
+althing_export <- function(node, job, directory, format = "onnx") {
+  files <- node$model$export(job = job, format = format)$files
+  paths <- file.path(directory, basename(vapply(files, function(file) file$name, "")))
+  taken <- paths[file.exists(paths)]
+  if (length(taken) > 0) stop(taken[1], " exists. Choose another directory.", call. = FALSE)
+  contents <- lapply(files, function(file) fetch(node, file$path))
+  dir.create(directory, recursive = TRUE, showWarnings = FALSE)
+  Map(writeBin, contents, paths)
+  paths
+}

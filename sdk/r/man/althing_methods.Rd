@@ -166,10 +166,10 @@ error of the class that is named here.
     Errors: \code{model.unreadable}, \code{learning.invalid_onnx}, \code{learning.invalid_safetensors}, \code{learning.invalid_layers_model}, \code{learning.invalid_model}, \code{learning.not_finite}.}
   \item{\code{node$model$export(job, format, personal = NULL)}}{Name the files of a job's latest model in a format, with hashes and where to fetch them.
     \code{job}: text.
-    \code{format}: "onnx", "tfjs", "safetensors".
+    \code{format}: "onnx", "tfjs", "safetensors", "xgboost".
     \code{personal}: TRUE or FALSE.
     Roles: admin, data_scientist.
-    Errors: \code{model.not_found}, \code{model.no_personal}, \code{model.clustered}.}
+    Errors: \code{model.not_found}, \code{model.no_personal}, \code{model.clustered}, \code{model.wrong_format}.}
   \item{\code{node$model$predict(job, rows, personal = NULL)}}{Apply a job's latest model to rows of features.
     \code{job}: text.
     \code{rows}: several: several: any value or named list.

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { fileHashesOf } from "../../../node/models/artifacts.ts";
+import { fileHashesOf } from "../../../node/models/networks/artifacts.ts";
 import { parameterCount, parseModel } from "../../../src/learning/model.ts";
 
 const classes = { kind: "class" as const, column: "outcome", classes: ["home", "stays"] };

@@ -5,7 +5,8 @@ import fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { toHex } from "../../../crypto/encoding.ts";
 import { sha256 } from "../../../crypto/hash.ts";
-import { type FinishedRound, Models } from "../../../node/models/models.ts";
+import { Models } from "../../../node/models/models.ts";
+import type { FinishedRound } from "../../../node/models/recordedModels.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
 import { prepare } from "../../../src/data/description.ts";
 import { importLayersModel } from "../../../src/learning/formats/layersModelImport.ts";
@@ -101,19 +102,25 @@ let clock = 0;
 let kept: Uint8Array | undefined;
 const own = async () => kept;
 
+const noTrees = { onTrees: () => expect.fail("these are networks"), header: () => [] };
+
 beforeEach(async () => {
 	kept = undefined;
 	directory = await mkdtemp(join(tmpdir(), "althing-models-"));
 	store = await openStore({ directory, key });
 	clock = Date.UTC(2026, 0, 1);
-	models = new Models({ store, predict, own, nowMs: () => clock++ });
+	models = new Models({ ...noTrees, store, predict, own, nowMs: () => clock++ });
 });
 afterEach(async () => {
 	await store.close();
 	await rm(directory, { recursive: true });
 });
 
-async function finish(round: number, over: Partial<FinishedRound> = {}, fill = round): Promise<string> {
+async function finish(
+	round: number,
+	over: Partial<FinishedRound & { spec: typeof classes }> = {},
+	fill = round,
+): Promise<string> {
 	const spec = over.spec ?? classes;
 	const stateHash = await store.blobs.put(stateOf(spec, fill));
 	await models.record({
@@ -183,7 +190,7 @@ describe("recording", () => {
 		const model = await finish(0);
 		await store.close();
 		store = await openStore({ directory, key });
-		models = new Models({ store, predict, own, nowMs: () => clock++ });
+		models = new Models({ ...noTrees, store, predict, own, nowMs: () => clock++ });
 		const later = { jobId: "cd".repeat(32) };
 		const [, second] = [await finish(0, later), await finish(1, later), await finish(2, later)];
 		expect(await store.blobs.has(model)).toBe(true);
@@ -198,7 +205,7 @@ describe("recording", () => {
 		const before = await models.show({ job: jobId });
 		await store.close();
 		store = await openStore({ directory, key });
-		models = new Models({ store, predict, own, nowMs: () => clock++ });
+		models = new Models({ ...noTrees, store, predict, own, nowMs: () => clock++ });
 		await finish(0);
 		await finish(1);
 		expect(await models.show({ job: jobId })).toEqual(before);
@@ -331,7 +338,7 @@ describe("files", () => {
 		const held = (hash: string) => (hash === stateHash ? state : undefined);
 		const before = await models.artifacts({ model: jobId, format: "onnx" });
 		await store.blobs.delete(stateHash);
-		const again = new Models({ store, predict, own, held });
+		const again = new Models({ ...noTrees, store, predict, own, held });
 		expect(await again.artifacts({ model: jobId, format: "onnx" })).toEqual(before);
 		expect(await store.blobs.has(stateHash)).toBe(true);
 	});
@@ -469,7 +476,7 @@ describe("predictions", () => {
 	});
 
 	test("a model of two classes tells the probability of both", async () => {
-		models = new Models({ store, own, predict: async () => Float32Array.of(0.25, 0.75) });
+		models = new Models({ ...noTrees, store, own, predict: async () => Float32Array.of(0.25, 0.75) });
 		await finish(0, { spec: binary });
 		expect(await models.predict({ job: jobId, rows: [[0], [1]] })).toEqual({
 			names: ["no", "yes"],
@@ -494,7 +501,7 @@ describe("predictions", () => {
 				values.data.description,
 			).labels;
 		let scaled = new Float32Array();
-		models = new Models({ store, own, predict: async () => scaled });
+		models = new Models({ ...noTrees, store, own, predict: async () => scaled });
 		await finish(0, { spec: values });
 		await fc.assert(
 			fc.asyncProperty(fc.integer({ min: 100, max: 300 }), async (label) => {
@@ -521,14 +528,14 @@ describe("predictions", () => {
 		["beyond float32", [[1e39, 0]], { row: 1, column: 1 }],
 		["no rows", [], { rows: 0 }],
 	])("%s are refused, naming row and column", async (_, rows, facts) => {
-		models = new Models({ store, own, predict: () => expect.fail("must not be computed") });
+		models = new Models({ ...noTrees, store, own, predict: () => expect.fail("must not be computed") });
 		await finish(0);
 		const refused = await refusal(models.predict({ job: jobId, rows }));
 		expect(refused).toMatchObject({ code: "model.bad_input", facts });
 	});
 
 	test("a model that diverged has no answer, and the caller hears why", async () => {
-		models = new Models({ store, own, predict: async () => Float32Array.of(Number.NaN) });
+		models = new Models({ ...noTrees, store, own, predict: async () => Float32Array.of(Number.NaN) });
 		await finish(0, { spec: binary });
 		expect(await refusal(models.predict({ job: jobId, rows: [[0]] }))).toMatchObject({
 			code: "model.not_finite",
@@ -537,7 +544,7 @@ describe("predictions", () => {
 	});
 
 	test("an error of the worker reaches the caller", async () => {
-		models = new Models({ store, own, predict: () => Promise.reject(new Error("worker gone")) });
+		models = new Models({ ...noTrees, store, own, predict: () => Promise.reject(new Error("worker gone")) });
 		await finish(0);
 		expect((await refusal(models.predict({ job: jobId, rows: [[1, 1]] }))).message).toBe("worker gone");
 	});

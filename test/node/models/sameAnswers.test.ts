@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { readRows } from "../../../node/cli/rowsFile.ts";
-import { artifactsOf } from "../../../node/models/artifacts.ts";
+import { artifactsOf } from "../../../node/models/networks/artifacts.ts";
 import { featuresOf, predictionsOf } from "../../../node/models/rows.ts";
 import { dataDescriptionSchema } from "../../../src/data/description.ts";
 import { inputCount } from "../../../src/data/features/featureEncoder.ts";

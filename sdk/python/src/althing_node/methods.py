@@ -435,7 +435,7 @@ class ModelDetail(TypedDict):
     records: NotRequired[dict[str, Any]]
     card: str
     signature: NotRequired[FederationSignature]
-    formats: List[Literal["onnx", "tfjs", "safetensors"]]
+    formats: List[Literal["onnx", "tfjs", "safetensors", "xgboost"]]
     personal: NotRequired[ModelDetailPersonal]
 
 
@@ -457,7 +457,7 @@ class ModelFile(TypedDict):
 
 class ModelExportResult(TypedDict):
     model: str
-    format: Literal["onnx", "tfjs", "safetensors"]
+    format: Literal["onnx", "tfjs", "safetensors", "xgboost"]
     files: List[ModelFile]
 
 
@@ -1215,11 +1215,11 @@ class ModelMethods(Group):
         """
         return self._call("model.import", {"path": path})
 
-    def export(self, *, job: str, format: Literal["onnx", "tfjs", "safetensors"], personal: bool | None = None) -> ModelExportResult:
+    def export(self, *, job: str, format: Literal["onnx", "tfjs", "safetensors", "xgboost"], personal: bool | None = None) -> ModelExportResult:
         """Name the files of a job's latest model in a format, with hashes and where to fetch them.
 
         Roles: admin, data_scientist.
-        Errors: model.not_found, model.no_personal, model.clustered.
+        Errors: model.not_found, model.no_personal, model.clustered, model.wrong_format.
         """
         return self._call("model.export", {"job": job, "format": format, "personal": personal})
 

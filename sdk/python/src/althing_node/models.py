@@ -37,7 +37,7 @@ def fetch_weights(node: Node, job: str, personal: bool = False) -> tuple[dict[st
     """The network of a job's latest model, layer by layer, and its weights by name.
 
     Raises:
-        AlthingError: `model.not_found`, `model.no_personal`.
+        AlthingError: `model.not_found`, `model.no_personal`; `model.wrong_format` for a model for tables.
     """
     exported = node.model.export(job=job, format="safetensors", personal=personal or None)
     path = next(file["path"] for file in exported["files"] if file["name"].endswith(".safetensors"))

@@ -39,6 +39,17 @@ test_that("jobs are followed to their end, and events resumed after the last one
   expect_identical(althing_events(node, identity, job = job, after = seen[[1]]$id), seen[[2]])
 })
 
+test_that("a model is written to files, and none is replaced", {
+  node <- connected()
+  job <- node$job$list()$jobs[[1]]$id
+  directory <- tempfile()
+  paths <- althing_export(node, job, directory, "safetensors")
+  expect_identical(basename(paths[1]), "model.safetensors")
+  expect_true(all(file.size(paths) > 0))
+  expect_error(althing_export(node, job, directory, "safetensors"), "exists")
+  expect_error(althing_export(node, job, directory, "xgboost"), "Choose one of")
+})
+
 test_that("weights are read", {
   node <- connected()
   weights <- althing_weights(node, node$job$list()$jobs[[1]]$id)$weights

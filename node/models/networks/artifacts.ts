@@ -1,25 +1,24 @@
-/** A model's files in one format; the card comes with every one of them. */
-import { toHex } from "../../crypto/encoding.ts";
-import { hasCode } from "../../crypto/error.ts";
-import { sha256 } from "../../crypto/hash.ts";
-import { releaseMemory } from "../../crypto/releaseMemory.ts";
-import type { DescribedRecords } from "../../src/learning/formats/describedRecords.ts";
-import { exportLayersModel } from "../../src/learning/formats/layersModel.ts";
+/** A network's files in one format; the card comes with every one of them. */
+import { toHex } from "../../../crypto/encoding.ts";
+import { hasCode } from "../../../crypto/error.ts";
+import { sha256 } from "../../../crypto/hash.ts";
+import { releaseMemory } from "../../../crypto/releaseMemory.ts";
+import type { DescribedRecords } from "../../../src/learning/formats/describedRecords.ts";
+import { exportLayersModel } from "../../../src/learning/formats/layersModel.ts";
 import {
 	createModelCard,
 	type ModelCardFacts,
-	modelCardJson,
 	modelCardMarkdown,
-} from "../../src/learning/formats/modelCard.ts";
-import { exportOnnx } from "../../src/learning/formats/onnx.ts";
-import { recordsJson } from "../../src/learning/formats/recordsJson.ts";
-import { exportSafetensors } from "../../src/learning/formats/safetensors.ts";
-import type { TrainedModel } from "../../src/learning/formats/trainedModel.ts";
-import { signatureFiles } from "../keys/signatureFiles.ts";
-import { modelFormats } from "../rpc/modelFormats.ts";
-import type { ModelArtifact, ModelFormat } from "../rpc/services.ts";
+} from "../../../src/learning/formats/modelCard.ts";
+import { exportOnnx } from "../../../src/learning/formats/onnx.ts";
+import { recordsJson } from "../../../src/learning/formats/recordsJson.ts";
+import { exportSafetensors } from "../../../src/learning/formats/safetensors.ts";
+import type { TrainedModel } from "../../../src/learning/formats/trainedModel.ts";
+import { networkFormats } from "../../rpc/modelFormats.ts";
+import type { ModelArtifact } from "../../rpc/services.ts";
+import { BINARY, cardFiles, hashesOf, textFile } from "../exportedFiles.ts";
 
-const BINARY = "application/octet-stream";
+type NetworkFormat = (typeof networkFormats)[number];
 
 /**
  * The main file first, the card last, as Markdown and as JSON.
@@ -29,19 +28,13 @@ const BINARY = "application/octet-stream";
  */
 export function artifactsOf(
 	trained: TrainedModel,
-	format: ModelFormat,
+	format: NetworkFormat,
 	records: DescribedRecords,
 	cardOf: (files: Record<string, string>) => ModelCardFacts,
 ): ModelArtifact[] {
 	const files = modelFiles(trained, format, records);
-	const hashes = Object.fromEntries(files.map(({ name, bytes }) => [name, toHex(sha256(bytes))]));
-	const card = createModelCard(trained, cardOf(hashes));
-	return [
-		...files,
-		text("model-card.md", "text/markdown; charset=utf-8", modelCardMarkdown(card)),
-		text("model-card.json", "application/json", modelCardJson(card)),
-		...(card.signature === undefined ? [] : signatureFiles(card.signature)),
-	];
+	const card = createModelCard(trained, cardOf(hashesOf(files)));
+	return [...files, ...cardFiles(card, modelCardMarkdown(card))];
 }
 
 /** Why a model has no file in some format: a layer that it lacks, or a network that the organizations' own trainers know. */
@@ -56,7 +49,7 @@ export async function fileHashesOf(
 	records: DescribedRecords,
 ): Promise<Record<string, string>> {
 	const hashes: Record<string, string> = {};
-	for (const format of modelFormats) {
+	for (const format of networkFormats) {
 		try {
 			for (const { name, bytes } of modelFiles(trained, format, records)) {
 				hashes[name] = toHex(sha256(bytes));
@@ -72,14 +65,18 @@ export async function fileHashesOf(
 	return hashes;
 }
 
-function modelFiles(trained: TrainedModel, format: ModelFormat, records: DescribedRecords): ModelArtifact[] {
+function modelFiles(
+	trained: TrainedModel,
+	format: NetworkFormat,
+	records: DescribedRecords,
+): ModelArtifact[] {
 	switch (format) {
 		case "onnx":
 			return [{ name: "model.onnx", mediaType: BINARY, bytes: exportOnnx(trained, records) }];
 		case "safetensors":
 			return [
 				{ name: "model.safetensors", mediaType: BINARY, bytes: exportSafetensors(trained) },
-				text(
+				textFile(
 					"records.json",
 					"application/json",
 					`${JSON.stringify(recordsJson(trained.model, records), null, "\t")}\n`,
@@ -88,13 +85,9 @@ function modelFiles(trained: TrainedModel, format: ModelFormat, records: Describ
 		case "tfjs": {
 			const { modelJson, weights } = exportLayersModel(trained, records);
 			return [
-				text("model.json", "application/json", modelJson),
+				textFile("model.json", "application/json", modelJson),
 				{ name: "weights.bin", mediaType: BINARY, bytes: weights },
 			];
 		}
 	}
-}
-
-function text(name: string, mediaType: string, content: string): ModelArtifact {
-	return { name, mediaType, bytes: new TextEncoder().encode(content) };
 }

@@ -1,0 +1,22 @@
+/** The job that tuning and the audit with canaries take: both work on a network's gradients. */
+import { AlthingError } from "../../crypto/error.ts";
+import { checkJobSpec, type JobSpec } from "../../src/training/job/jobSpec.ts";
+import { isTreeJob } from "../../src/trees/job/treeJob.ts";
+
+const REFUSALS = {
+	tuning:
+		"Tuning is for networks and regressions. Start with the defaults of this model, or compare settings on public records with `althing testnet --job FILE`",
+	audit:
+		"The audit with canaries is for networks and regressions. For this model, `althing budget audit` checks that every release was charged",
+};
+
+/** @throws AlthingError `job.invalid`, saying what to do instead for a model for tables */
+export function checkNetworkJob(
+	spec: Readonly<Record<string, unknown>>,
+	use: keyof typeof REFUSALS,
+): JobSpec {
+	const named = { technique: String(spec.technique), model: spec.model };
+	if (!isTreeJob(named)) return checkJobSpec(spec);
+	const { kind } = named.model;
+	throw new AlthingError("job.invalid", `The job's model is ${kind}. ${REFUSALS[use]}.`, { kind });
+}

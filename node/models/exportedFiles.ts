@@ -1,0 +1,26 @@
+/** The files that every export has, whatever the model. */
+import { toHex } from "../../crypto/encoding.ts";
+import { sha256 } from "../../crypto/hash.ts";
+import { type ModelCard, modelCardJson } from "../../src/learning/formats/modelCard.ts";
+import { signatureFiles } from "../keys/signatureFiles.ts";
+import type { ModelArtifact } from "../rpc/services.ts";
+
+export const BINARY = "application/octet-stream";
+
+export function textFile(name: string, mediaType: string, content: string): ModelArtifact {
+	return { name, mediaType, bytes: new TextEncoder().encode(content) };
+}
+
+/** SHA-256 in hex by name. */
+export function hashesOf(files: readonly ModelArtifact[]): Record<string, string> {
+	return Object.fromEntries(files.map(({ name, bytes }) => [name, toHex(sha256(bytes))]));
+}
+
+/** The card for people and for programs, and the federation's signature once there is one. */
+export function cardFiles(card: ModelCard<object>, markdown: string): ModelArtifact[] {
+	return [
+		textFile("model-card.md", "text/markdown; charset=utf-8", markdown),
+		textFile("model-card.json", "application/json", modelCardJson(card)),
+		...(card.signature === undefined ? [] : signatureFiles(card.signature)),
+	];
+}

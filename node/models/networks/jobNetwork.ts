@@ -1,0 +1,151 @@
+/** A job's network or regression: the common one, several where the job is clustered, and this organization's own. */
+import { AlthingError } from "../../../crypto/error.ts";
+import { hashFields } from "../../../crypto/hash.ts";
+import { releaseBuffer } from "../../../crypto/releaseMemory.ts";
+import {
+	createModelCard,
+	type ModelCardFacts,
+	modelCardMarkdown,
+} from "../../../src/learning/formats/modelCard.ts";
+import { joinTensors, type TrainedModel } from "../../../src/learning/formats/trainedModel.ts";
+import { parameterCount, parametersHash } from "../../../src/learning/model.ts";
+import type { ResolvedJobSpec } from "../../../src/training/job/jobSpec.ts";
+import { clustersOf } from "../../../src/training/job/personalizationChoice.ts";
+import { modelOf } from "../../../src/training/plan/plan.ts";
+import { decodeCommonState } from "../../../src/training/release/commonState.ts";
+import { fittingFormat, networkFormats } from "../../rpc/modelFormats.ts";
+import type { ModelArtifact, ModelFormat, PredictedRow, Predictions } from "../../rpc/services.ts";
+import { type JobModel, type ModelIdentity, type ModelSource, noPersonalModel } from "../jobModel.ts";
+import { featuresOf, predictionsOf } from "../rows.ts";
+import { artifactsOf, fileHashesOf } from "./artifacts.ts";
+import { commonModelLimits, type PersonalModel, personalCardFacts, personalModelOf } from "./personal.ts";
+
+export interface NetworkOptions {
+	/** Outputs of the job's model with these parameters for scaled features; the worker pool computes it. */
+	readonly predict: (
+		spec: ResolvedJobSpec,
+		parameters: Float32Array,
+		features: Float32Array,
+	) => Promise<Float32Array>;
+	/** What this organization keeps of a job for itself, encoded. */
+	readonly own: (jobId: string) => Promise<Uint8Array | undefined>;
+}
+
+export class JobNetwork implements JobModel {
+	readonly formats = networkFormats;
+	readonly isCommon: boolean;
+	readonly #source: ModelSource<ResolvedJobSpec>;
+	readonly #options: NetworkOptions;
+
+	constructor(source: ModelSource<ResolvedJobSpec>, options: NetworkOptions) {
+		this.#source = source;
+		this.#options = options;
+		// In gossip every site has a model of its own.
+		this.isCommon = source.spec.training.schedule !== "gossip";
+	}
+
+	async identity(): Promise<ModelIdentity> {
+		const common = await this.#common();
+		const hashes = common.map(({ model, parameters }) => parametersHash(model, parameters)) as [Uint8Array];
+		// As large as the model, and read for its hash alone.
+		releaseBuffer(common[0].parameters);
+		return {
+			hash: hashes.length === 1 ? hashes[0] : hashFields("althing/model/clusters/v1", ...hashes),
+			parameterCount: parameterCount(common[0].model),
+		};
+	}
+
+	async card(facts: ModelCardFacts): Promise<string> {
+		const [trained] = await this.#common();
+		return modelCardMarkdown(createModelCard(trained, this.#facts(facts, undefined)));
+	}
+
+	async personalEvaluation(): ReturnType<JobModel["personalEvaluation"]> {
+		const personal = await this.#personal();
+		return personal && { ...personal.evaluation };
+	}
+
+	async artifacts(format: ModelFormat, facts: ModelCardFacts, personal: boolean): Promise<ModelArtifact[]> {
+		const fitting = fittingFormat(format, this.formats);
+		const own = personal ? await this.#requirePersonal() : undefined;
+		const trained = own?.trained ?? (await this.#requireOnlyCommon());
+		const { description } = this.#source.spec.data;
+		return artifactsOf(trained, fitting, description, (files) => this.#facts({ ...facts, files }, own));
+	}
+
+	async fileHashes(): Promise<Record<string, string> | undefined> {
+		const trained = await this.onlyCommon();
+		return trained && (await fileHashesOf(trained, this.#source.spec.data.description));
+	}
+
+	async predict(rows: readonly PredictedRow[], personal: boolean): Promise<Predictions> {
+		const { spec } = this.#source;
+		const { description } = spec.data;
+		const features = featuresOf(rows, description);
+		const { parameters } = personal
+			? (await this.#requirePersonal()).trained
+			: await this.#requireOnlyCommon();
+		return predictionsOf(await this.#options.predict(spec, parameters, features), rows.length, description);
+	}
+
+	/** Of this organization's own model where the job has one, else of the common one. */
+	async parameters(): Promise<Float32Array> {
+		return ((await this.#personal())?.trained ?? (await this.#common())[0]).parameters;
+	}
+
+	/** Undefined for a clustered job. */
+	async onlyCommon(): Promise<TrainedModel | undefined> {
+		const [only, ...others] = await this.#common();
+		return others.length === 0 ? only : undefined;
+	}
+
+	async #requireOnlyCommon(): Promise<TrainedModel> {
+		const only = await this.onlyCommon();
+		if (only !== undefined) return only;
+		const { jobId, spec } = this.#source;
+		throw new AlthingError(
+			"model.clustered",
+			`Job ${jobId} trains ${clustersOf(spec.personalization)} common models: ask for the one that fits this organization's records with --personal.`,
+			{ job: jobId },
+		);
+	}
+
+	/** One, unless the job is clustered. */
+	async #common(): Promise<readonly [TrainedModel, ...TrainedModel[]]> {
+		const { spec } = this.#source;
+		const model = modelOf(spec);
+		const clusters = clustersOf(spec.personalization);
+		const count = parameterCount(model);
+		const { parameters } = decodeCommonState(await this.#source.state(), clusters * count);
+		return Array.from({ length: clusters }, (_, cluster) => ({
+			model,
+			parameters: parameters.subarray(cluster * count, (cluster + 1) * count),
+		})) as [TrainedModel, ...TrainedModel[]];
+	}
+
+	async #personal(): Promise<PersonalModel | undefined> {
+		const { jobId, spec } = this.#source;
+		if (spec.personalization === undefined) return undefined;
+		const own = await this.#options.own(jobId);
+		if (own === undefined) return undefined;
+		const common = await this.#common();
+		return personalModelOf(spec, joinTensors(common.map(({ parameters }) => parameters)), own);
+	}
+
+	async #requirePersonal(): Promise<PersonalModel> {
+		const personal = await this.#personal();
+		if (personal !== undefined) return personal;
+		throw noPersonalModel(
+			this.#source.jobId,
+			this.#source.spec.personalization === undefined
+				? "its file asks for none (personalization.method)"
+				: "it has not got that far: no round with this organization's part in it is finished, or with fine_tuning the job is not",
+		);
+	}
+
+	#facts(facts: ModelCardFacts, personal: PersonalModel | undefined): ModelCardFacts {
+		const { spec } = this.#source;
+		if (personal !== undefined) return personalCardFacts(spec, facts, personal.evaluation);
+		return { ...facts, limits: [...facts.limits, ...commonModelLimits(spec)] };
+	}
+}

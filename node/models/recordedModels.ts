@@ -1,0 +1,207 @@
+/**
+ * The current model of each job, as the store has it.
+ *
+ * A job's record is replaced in one write, so a crash leaves either the old model or the new
+ * one. The state of the round before stays as well, since a restart may vote again on it.
+ */
+import { toHex } from "../../crypto/encoding.ts";
+import { AlthingError } from "../../crypto/error.ts";
+import { checkSignedJob, resolveSpecification } from "../../src/jobs/specification.ts";
+import type { RoundMetrics } from "../../src/training/release/release.ts";
+import type { Collection, Model, Store } from "../store/index.ts";
+import type { JobModel, ModelSource, ModelSpec } from "./jobModel.ts";
+import { factsOf, type ModelJob, modelJobSchema, recordedFacts } from "./records.ts";
+
+/** A certified round, as the daemon reports it once the round's state is among the blobs. */
+export interface FinishedRound {
+	readonly jobId: string;
+	/** The job's name. */
+	readonly name: string;
+	readonly spec: ModelSpec;
+	/** Number of the round as its certified result counts it: the first one is 0. */
+	readonly round: number;
+	/** Hex SHA-256 of the encoded common state, under which the blobs hold it. */
+	readonly stateHash: string;
+	/** Hex hash of the certified result. */
+	readonly resultHash: string;
+	/** Evaluation of the model that the round started from; empty when it was not a round to evaluate. */
+	readonly metrics: RoundMetrics;
+	/** The federation's name. */
+	readonly federation: string;
+	/** How many sites the job has. */
+	readonly participants: number;
+	/** What computed, as `Trainer.backend` says. */
+	readonly backend: string;
+	/** Spent by the job at this organization so far; left out without privacy. */
+	readonly epsilonSpent?: number;
+	readonly delta?: number;
+}
+
+export interface RecordedModelsOptions {
+	readonly store: Pick<Store, "models" | "blobs" | "collection">;
+	/** The state with this hash (hex) that a job still has, if the disk has lost it. */
+	readonly held?: (hash: string) => Uint8Array | undefined;
+	readonly nowMs?: () => number;
+}
+
+export interface LoadedModel {
+	readonly record: Model;
+	readonly job: ModelJob;
+	readonly spec: ModelSpec;
+	readonly model: JobModel;
+}
+
+/** Fewest characters of a job's id that stand for it, as in the RPC's own parameters. */
+const SHORTEST_PREFIX = 4;
+
+export class RecordedModels {
+	readonly #store: RecordedModelsOptions["store"];
+	readonly #held: NonNullable<RecordedModelsOptions["held"]>;
+	readonly #nowMs: () => number;
+	readonly #modelOf: (source: ModelSource<ModelSpec>) => JobModel;
+	readonly #jobs: Collection<ModelJob>;
+	/** Resolves when the store knows which states the recorded models need. */
+	#holding: Promise<void> | undefined;
+
+	constructor(
+		{ store, held = () => undefined, nowMs = Date.now }: RecordedModelsOptions,
+		modelOf: (source: ModelSource<ModelSpec>) => JobModel,
+	) {
+		this.#store = store;
+		this.#held = held;
+		this.#nowMs = nowMs;
+		this.#modelOf = modelOf;
+		this.#jobs = store.collection("model-jobs", modelJobSchema);
+	}
+
+	/**
+	 * Makes the state of a certified round the job's current model. Reporting a round again,
+	 * or an earlier one, as a restarted node may, changes nothing.
+	 * @throws AlthingError `model.missing_state` when the blobs do not hold the state,
+	 *   `model.conflicting_round` when the same round was recorded with another state, `training.bad_state`
+	 */
+	async record(finished: FinishedRound): Promise<void> {
+		const { jobId, spec, stateHash } = finished;
+		const rounds = finished.round + 1;
+		this.#holding ??= this.#holdRecorded();
+		await this.#holding;
+		const before = await this.#store.models.get(jobId);
+		if (before !== undefined && before.round >= rounds) {
+			if (before.round === rounds && before.parametersHash !== stateHash) {
+				throw new AlthingError(
+					"model.conflicting_round",
+					`Round ${finished.round} of job ${jobId} was certified with two different states: the federation has more corrupt members than its charter assumes. Stop the job and compare the members' journals.`,
+					{ job: jobId, round: finished.round, recorded: before.parametersHash, reported: stateHash },
+				);
+			}
+			return;
+		}
+		const model = this.#modelOf({ jobId, spec, state: () => this.#state(stateHash) });
+		const { hash, parameterCount } = await model.identity();
+		const known = before === undefined ? undefined : factsOf(before);
+		const { loss, accuracy, error, errorMargin } = finished.metrics;
+		const evaluated = loss !== undefined || accuracy !== undefined;
+		const facts = recordedFacts({
+			...(evaluated
+				? { loss, accuracy, error, errorMargin, evaluatedRounds: finished.round }
+				: {
+						loss: known?.loss,
+						accuracy: known?.accuracy,
+						error: known?.error,
+						errorMargin: known?.errorMargin,
+						evaluatedRounds: known?.evaluatedRounds,
+					}),
+			epsilonSpent: finished.epsilonSpent,
+			delta: finished.delta,
+			participants: finished.participants,
+			parameterCount,
+			canonicalHash: toHex(hash),
+			resultHash: finished.resultHash,
+			previousState: before?.parametersHash,
+		});
+		await this.#recordJob(finished);
+		// The state before the last one is deleted before the record that names it goes, so that a crash leaves no orphan.
+		await this.#store.blobs.hold(holderOf(jobId), statesIn({ parametersHash: stateHash, metrics: facts }));
+		await this.#store.models.put(jobId, {
+			id: `${jobId.slice(0, 12)}-r${rounds}`,
+			jobId,
+			round: rounds,
+			parametersHash: stateHash,
+			architecture: JSON.parse(JSON.stringify(spec.model)),
+			metrics: facts,
+			createdAt: new Date(this.#nowMs()).toISOString(),
+		});
+	}
+
+	/** Jobs without noise that begin alike have the same states: what one of them is done with may be another's model. */
+	async #holdRecorded(): Promise<void> {
+		for (const model of await this.#store.models.list())
+			await this.#store.blobs.hold(holderOf(model.jobId), statesIn(model));
+	}
+
+	async #recordJob({ jobId, name, federation, backend, spec }: FinishedRound): Promise<void> {
+		const known = await this.#jobs.get(jobId);
+		if (known !== undefined && known.federation === federation && known.backend === backend) return;
+		await this.#jobs.put(jobId, { jobId, name, federation, backend, spec: JSON.parse(JSON.stringify(spec)) });
+	}
+
+	/**
+	 * @param name the job's id, an unambiguous prefix of it, or the model's id
+	 * @throws AlthingError `model.not_found`
+	 */
+	async find(name: string): Promise<LoadedModel> {
+		const models = await this.#store.models.list();
+		const exact = models.find((model) => model.jobId === name || model.id === name);
+		if (exact !== undefined) return await this.load(exact);
+		const matches = name.length < SHORTEST_PREFIX ? [] : models.filter(({ jobId }) => jobId.startsWith(name));
+		const [only] = matches;
+		if (only !== undefined && matches.length === 1) return await this.load(only);
+		const why =
+			matches.length > 1
+				? `"${name}" begins the ids of ${matches.length} jobs with a model: give more of it`
+				: `There is no model of "${name}": no round of such a job is finished here, or a newer model took its place. See model.list`;
+		throw new AlthingError("model.not_found", `${why}.`, { model: name });
+	}
+
+	/** @throws AlthingError `store.corrupt_record` */
+	async load(record: Model): Promise<LoadedModel> {
+		const job = await this.#jobs.get(record.jobId);
+		if (job === undefined) {
+			throw new AlthingError(
+				"store.corrupt_record",
+				`The model ${record.id} is recorded without its job. Restore the data directory from a backup.`,
+				{ collection: "model-jobs", record: record.jobId },
+			);
+		}
+		const spec = resolveSpecification(checkSignedJob(job.spec)) as ModelSpec;
+		const state = () => this.#state(record.parametersHash);
+		return { record, job, spec, model: this.#modelOf({ jobId: record.jobId, spec, state }) };
+	}
+
+	/** @returns bytes of the caller's own */
+	async #state(hash: string): Promise<Uint8Array> {
+		const { blobs } = this.#store;
+		const state = await blobs.get(hash);
+		if (state !== undefined) return state;
+		const held = this.#held(hash);
+		if (held !== undefined) {
+			await blobs.put(held);
+			return held.slice();
+		}
+		throw new AlthingError(
+			"model.missing_state",
+			`The model's state ${hash} is not stored here any more. If a newer one took its place just now, try again; if the disk lost it, try again when another participant of the job is connected, which gives it back, or export the same model there.`,
+			{ state: hash },
+		);
+	}
+}
+
+function holderOf(jobId: string): string {
+	return `model of ${jobId}`;
+}
+
+/** That a job's record names. */
+function statesIn(model: Pick<Model, "parametersHash" | "metrics">): string[] {
+	const { previousState } = factsOf(model);
+	return [model.parametersHash, ...(previousState === undefined ? [] : [previousState])];
+}

@@ -1,0 +1,72 @@
+/** A job's explainable boosting machine or boosted trees. Whatever decodes all trees is done on a worker thread. */
+import type { ModelCardFacts } from "../../../src/learning/formats/modelCard.ts";
+import type { ResolvedTreeJob } from "../../../src/trees/job/treeJob.ts";
+import { summaryIn } from "../../../src/trees/rounds/treeState.ts";
+import { fittingFormat, treeFormats } from "../../rpc/modelFormats.ts";
+import type { ModelArtifact, ModelFormat, PredictedRow, Predictions } from "../../rpc/services.ts";
+import { type JobModel, type ModelIdentity, type ModelSource, noPersonalModel } from "../jobModel.ts";
+import { codesOf, namedPredictions } from "../rows.ts";
+import type { TreeAnswers, TreeQuestion, TreeTask } from "./treeTasks.ts";
+
+export interface TreeOptions {
+	/** `performOnTrees`, by the worker pool. */
+	readonly onTrees: (task: TreeTask) => Promise<TreeAnswers[keyof TreeAnswers]>;
+	/** Names of the feature columns in this organization's file; none where it is no longer registered. */
+	readonly header: (data: ResolvedTreeJob["data"]) => readonly string[];
+}
+
+export class JobTrees implements JobModel {
+	readonly formats = treeFormats;
+	readonly isCommon = true;
+	readonly #source: ModelSource<ResolvedTreeJob>;
+	readonly #options: TreeOptions;
+
+	constructor(source: ModelSource<ResolvedTreeJob>, options: TreeOptions) {
+		this.#source = source;
+		this.#options = options;
+	}
+
+	async identity(): Promise<ModelIdentity> {
+		return summaryIn(await this.#source.state());
+	}
+
+	card(facts: ModelCardFacts): Promise<string> {
+		return this.#ask({ kind: "card", facts });
+	}
+
+	async personalEvaluation(): Promise<undefined> {
+		return undefined;
+	}
+
+	async artifacts(format: ModelFormat, facts: ModelCardFacts, personal: boolean): Promise<ModelArtifact[]> {
+		if (personal) throw this.#noPersonal();
+		return await this.#ask({ kind: "artifacts", format: fittingFormat(format, this.formats), facts });
+	}
+
+	fileHashes(): Promise<Record<string, string>> {
+		return this.#ask({ kind: "fileHashes" });
+	}
+
+	async predict(rows: readonly PredictedRow[], personal: boolean): Promise<Predictions> {
+		if (personal) throw this.#noPersonal();
+		const { description } = this.#source.spec.data;
+		const outputs = await this.#ask({ kind: "predict", codes: codesOf(rows, description) });
+		return namedPredictions(outputs, rows.length, description);
+	}
+
+	async #ask<Question extends TreeQuestion>(question: Question): Promise<TreeAnswers[Question["kind"]]> {
+		const { spec } = this.#source;
+		const task = {
+			spec,
+			state: await this.#source.state(),
+			header: this.#options.header(spec.data),
+			question,
+		};
+		return (await this.#options.onTrees(task)) as TreeAnswers[Question["kind"]];
+	}
+
+	#noPersonal(): Error {
+		const { jobId, spec } = this.#source;
+		return noPersonalModel(jobId, `${spec.model.kind} trains one model for all; leave out --personal`);
+	}
+}

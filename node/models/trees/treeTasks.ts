@@ -1,0 +1,111 @@
+/** What a worker thread does with a stored model for tables: its files, its card with the explanation, predictions. */
+import { encodeCanonical, toHex } from "../../../crypto/encoding.ts";
+import { hashFields } from "../../../crypto/hash.ts";
+import { withNames } from "../../../src/data/features/featureColumns.ts";
+import {
+	cardMarkdown,
+	type ModelCardFacts,
+	withGeneralLimits,
+} from "../../../src/learning/formats/modelCard.ts";
+import { Captions } from "../../../src/trees/explanation/captions.ts";
+import { type Explanation, explain } from "../../../src/trees/explanation/effects.ts";
+import { picturesOf } from "../../../src/trees/explanation/pictures.ts";
+import { cardSection, EFFECTS_FILE, effectsJson } from "../../../src/trees/explanation/tables.ts";
+import { exportTreesOnnx } from "../../../src/trees/formats/onnx.ts";
+import { exportXgboost } from "../../../src/trees/formats/xgboost.ts";
+import type { ResolvedTreeJob } from "../../../src/trees/job/treeJob.ts";
+import { leavesOf, predict, type TreeModel } from "../../../src/trees/model/treeModel.ts";
+import { modelIn, summaryIn } from "../../../src/trees/rounds/treeState.ts";
+import { treeFormats } from "../../rpc/modelFormats.ts";
+import type { ModelArtifact } from "../../rpc/services.ts";
+import { BINARY, cardFiles, hashesOf, textFile } from "../exportedFiles.ts";
+
+type TreeFormat = (typeof treeFormats)[number];
+
+export type TreeQuestion =
+	| { readonly kind: "card"; readonly facts: ModelCardFacts }
+	| { readonly kind: "artifacts"; readonly format: TreeFormat; readonly facts: ModelCardFacts }
+	| { readonly kind: "fileHashes" }
+	/** [rows, columns] */
+	| { readonly kind: "predict"; readonly codes: Float64Array };
+
+export interface TreeAnswers {
+	readonly card: string;
+	readonly artifacts: ModelArtifact[];
+	readonly fileHashes: Record<string, string>;
+	readonly predict: Float64Array;
+}
+
+export interface TreeTask {
+	readonly spec: ResolvedTreeJob;
+	readonly state: Uint8Array;
+	/** Names columns in the explanation where the description only counts them; never part of what is signed. */
+	readonly header: readonly string[];
+	readonly question: TreeQuestion;
+}
+
+/** @throws AlthingError `training.bad_state`, `learning.not_finite` */
+export function performOnTrees(task: TreeTask): TreeAnswers[keyof TreeAnswers] {
+	const { spec, state, header, question } = task;
+	const model = modelIn(state, spec);
+	if (question.kind === "predict") return predict(model, question.codes);
+	if (question.kind === "fileHashes")
+		return hashesOf(treeFormats.map((format) => modelFile(model, spec, format)));
+	const { features, label } = spec.data.description;
+	const captions = new Captions(model, { features: withNames(features, header), label });
+	const explanation = explain(model);
+	const isExported = question.kind === "artifacts";
+	const files = isExported
+		? [modelFile(model, spec, question.format), ...explanationFiles(explanation, captions)]
+		: [];
+	const card = cardOf(state, explanation, captions, { ...question.facts, files: hashesOf(files) });
+	const markdown = cardMarkdown(
+		card,
+		["Model", structureText(model)],
+		cardSection(explanation, captions, isExported),
+	);
+	return isExported ? [...files, ...cardFiles(card, markdown)] : markdown;
+}
+
+function modelFile(model: TreeModel, { data }: ResolvedTreeJob, format: TreeFormat): ModelArtifact {
+	return format === "onnx"
+		? { name: "model.onnx", mediaType: BINARY, bytes: exportTreesOnnx(model, data.description) }
+		: textFile("model.xgboost.json", "application/json", exportXgboost(model, data.description));
+}
+
+function explanationFiles(explanation: Explanation, captions: Captions): ModelArtifact[] {
+	return [
+		...[...picturesOf(explanation.effects, captions)].map(([name, svg]) =>
+			textFile(name, "image/svg+xml", svg),
+		),
+		textFile(EFFECTS_FILE, "application/json", effectsJson(explanation, captions)),
+	];
+}
+
+function cardOf(state: Uint8Array, { effects }: Explanation, captions: Captions, facts: ModelCardFacts) {
+	const { kind, task, bins, terms, trees } = captions.model;
+	const model = { kind, task, columns: bins.length, terms: terms.length, trees: trees.length };
+	const { hash, parameterCount } = summaryIn(state);
+	return {
+		...withGeneralLimits(facts),
+		// The engine that the node is configured with computes networks alone.
+		backend: "built in",
+		model,
+		parameterCount,
+		importances: effects.map(({ axes, importance }) => ({
+			columns: axes.map(({ column }) => captions.columns[column]!.name),
+			importance,
+		})),
+		hashes: {
+			model: toHex(hashFields("althing/tree-structure/1", encodeCanonical(model))),
+			parameters: toHex(hash),
+		},
+	};
+}
+
+function structureText({ kind, terms, trees }: TreeModel): string {
+	if (kind === "boosted_trees")
+		return `boosted trees: ${trees.length} trees, ${trees.flatMap(leavesOf).length} leaves`;
+	const pairs = terms.filter(({ axes }) => axes.length > 1).length;
+	return `explainable boosting: ${terms.length - pairs} curves, ${pairs} pairs`;
+}

@@ -1,0 +1,79 @@
+"""A job's explainable boosting machine or boosted trees as an XGBoost model, and records as that takes them."""
+
+from __future__ import annotations
+
+import json
+from typing import TYPE_CHECKING, Any
+
+from .extras import require
+
+require("xgboost", "xgboost", "pandas")
+
+import numpy
+import pandas
+import xgboost
+
+if TYPE_CHECKING:
+    from .connection import Node
+
+USUAL_WORDS = {"no": ["no", "n", "false", "f", "0"], "yes": ["yes", "y", "true", "t", "1"]}
+
+
+def fetch_booster(node: Node, job: str) -> xgboost.Booster:
+    """The latest model of a job.
+
+    Raises:
+        AlthingError: `model.not_found`; `model.wrong_format` for a network or a regression.
+    """
+    exported = node.model.export(job=job, format="xgboost")
+    return xgboost.Booster(model_file=bytearray(node.fetch(exported["files"][0]["path"])))
+
+
+def features(booster: xgboost.Booster, records: pandas.DataFrame) -> pandas.DataFrame:
+    """Records as a file has them, with or without the label, in the columns and types that the model takes.
+
+    Raises:
+        ValueError: no node wrote the model, a column is not there, or a cell could not have been trained on.
+    """
+    metadata = booster.attr("althing.records")
+    if metadata is None:
+        raise ValueError("This model describes no records: export one with `althing model export --format xgboost`.")
+    described = json.loads(metadata)
+    columns = described["features"].get("columns") or _counted(described, records)
+    lacking = [column["name"] for column in columns if column["name"] not in records]
+    if lacking:
+        raise ValueError(f"The records lack the columns {lacking}.")
+    names = booster.feature_names or [column["name"] for column in columns]
+    return pandas.DataFrame({name: _coded(column, records[column["name"]]) for name, column in zip(names, columns)})
+
+
+def _counted(described: dict[str, Any], records: pandas.DataFrame) -> list[dict[str, Any]]:
+    names = [name for name in records if name != described["label"]["column"]]
+    count = described["features"]["count"]
+    if len(names) != count:
+        raise ValueError(f"The records have {len(names)} columns beside the label, and the model takes {count}.")
+    return [{"name": name, "kind": "number"} for name in names]
+
+
+def _coded(column: dict[str, Any], cells: pandas.Series) -> pandas.Series:
+    kind = column["kind"]
+    # pandas reads whole numbers with a gap among them as floats: 1.0 is the file's 1.
+    typed = cells if kind == "number" else cells.convert_dtypes()
+    texts = typed.astype("string").fillna("").str.strip().str.normalize("NFC").astype(object)
+    if kind == "category":
+        return texts.where(texts.isin(column["values"])).astype(pandas.CategoricalDtype(column["values"]))
+    if kind == "number":
+        codes = pandas.to_numeric(texts, errors="coerce")
+    elif kind == "date":
+        dates = pandas.to_datetime(texts.str[:10], format="%Y-%m-%d", errors="coerce")
+        codes = (dates - pandas.Timestamp(0)).dt.days
+    elif pandas.api.types.is_bool_dtype(typed):
+        codes = texts.map({"False": 0, "True": 1})
+    else:
+        words = {word: int(key == "yes") for key, usual in USUAL_WORDS.items() for word in column.get(key, usual)}
+        codes = (texts if "yes" in column or "no" in column else texts.str.lower()).map(words)
+    codes = codes.astype(numpy.float32)
+    fits = numpy.isfinite(codes) | ((texts == "") & ("missing" in column))
+    if not fits.all():
+        raise ValueError(f'Row {fits.argmin() + 1} has no {kind} value in column "{column["name"]}": correct or remove it.')
+    return codes

@@ -1,0 +1,131 @@
+/** Models for tables between whole nodes: trained through a crash, signed, exported, and run by other programs. */
+import { readdir, readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { runCli } from "../node/cli/cli.ts";
+import { expectAnswers, HAS_RUNTIMES, python } from "../node/models/trees/python.ts";
+import { digitsSlice, Fleet } from "./fleet.ts";
+
+const spec = {
+	name: "digits",
+	technique: "federated_learning",
+	data: { set: "digits-8x8" },
+	model: { kind: "explainable_boosting", pairs: 1, bins: { count: 4 } },
+	training: { rounds: 14 },
+	privacy: { mechanism: "distributed_gaussian", epsilon: 6, delta: 1e-6 },
+	aggregation: { phaseTimeoutMs: 1000 },
+};
+
+let fleet: Fleet;
+let job = "";
+let folder = "";
+
+function althing(...args: string[]) {
+	return runCli(["--data-dir", folder, ...args]);
+}
+
+async function answerOf(...args: string[]) {
+	const { code, stdout, stderr } = await althing("--json", ...args);
+	expect(code, stderr + stdout).toBe(0);
+	return JSON.parse(stdout);
+}
+
+beforeAll(async () => {
+	fleet = await Fleet.start(3);
+	await fleet.found();
+	await fleet.addDigits();
+	const crashing = fleet.node(1);
+	folder = crashing.directory;
+	({ id: job } = await fleet.node(0).call("job.submit", { spec }));
+	await crashing.untilJob(job, ({ round }) => round >= 5);
+	await crashing.kill();
+	await crashing.start();
+	await Promise.all(fleet.nodes.map((node) => node.untilJob(job, ({ state }) => state === "completed")));
+});
+
+afterAll(() => fleet?.end());
+
+describe("explainable boosting, with a node killed on the way", () => {
+	it("leaves one model, and ledgers that charged what was released", async () => {
+		expect(new Set(await Promise.all(fleet.nodes.map((node) => node.modelHash(job)))).size).toBe(1);
+		for (const node of fleet.nodes) {
+			const audit = await node.call("budget.audit", {});
+			expect(audit).toMatchObject({ differences: [], overdrawn: [] });
+			expect(audit.charges.released).toBeGreaterThan(0);
+		}
+		expect((await althing("model", "show", job)).stdout).toContain("## What the model depends on");
+	});
+
+	it("is exported with its curves, in files that the federation has signed", async () => {
+		const statement = async () => (await fleet.node(1).call("model.show", { job })).signature?.statement;
+		await expect.poll(statement, { timeout: 60_000, interval: 500 }).toBeDefined();
+		for (const format of ["onnx", "xgboost"]) {
+			const { files } = await answerOf(
+				"model",
+				"export",
+				job,
+				"--format",
+				format,
+				"--output",
+				folder,
+				"--force",
+			);
+			expect(await statement()).toContain(`${files[0].sha256}  model.${format}`);
+		}
+		expect(await readdir(folder)).toEqual(
+			expect.arrayContaining(["curves.svg", "importances.svg", "effects.json"]),
+		);
+	});
+
+	it.skipIf(!HAS_RUNTIMES)("answers alike at the node, in ONNX Runtime and in XGBoost", async () => {
+		const rows = join(folder, "rows.csv");
+		await writeFile(rows, digitsSlice(0, 30).replace(/,[^,\n]*$/gm, ""));
+		const { outputs } = await answerOf("model", "predict", job, rows);
+		expect(outputs[0]).not.toEqual(outputs[1]);
+		await expectAnswers(new Map([[folder, outputs.flat()]]));
+		const [, example] = /```python\n([^`]*fetch_booster[^`]*)```/.exec(
+			await readFile("docs/models.md", "utf8"),
+		)!;
+		const told = await python(["-c", `JOB = "${job}"\n${example}print(answers[0, 0])`], folder);
+		expect(Number(told)).toBeCloseTo(outputs[0][0], 5);
+	});
+
+	it("refuses what is for networks, and says what to do instead", async () => {
+		const file = join(folder, "job.json");
+		await writeFile(file, JSON.stringify(spec));
+		for (const [advice, ...command] of [
+			["onnx, xgboost", "model", "export", job, "--format", "safetensors"],
+			["leave out --personal", "model", "export", job, "--personal"],
+			["holds trees", "model", "import", join(folder, "model.xgboost.json")],
+			["budget audit", "privacy", "audit", "--data", "digits-8x8", "--job", file],
+			[
+				"onnx, tfjs, safetensors",
+				"train",
+				"none.csv",
+				"--label",
+				"y",
+				"--epsilon",
+				"1",
+				"--format",
+				"xgboost",
+			],
+		]) {
+			const { code, stderr } = await althing(...command);
+			expect(stderr).toContain(advice);
+			expect(code).not.toBe(0);
+		}
+	});
+});
+
+it("althing train makes boosted trees of one organization's file", async () => {
+	const file = join(folder, "doses.csv");
+	const doses = Array.from({ length: 4000 }, (_, i) => i / 40);
+	// No linear model gets a band in the middle right.
+	const lines = doses.map((dose) => `${dose},${dose > 25 && dose < 75 ? "better" : "worse"}\n`);
+	await writeFile(file, `dose,outcome\n${lines.join("")}`);
+	const options = "--label outcome --epsilon 6 --model boosted_trees --format xgboost".split(" ");
+	const { job: alone, files } = await answerOf("train", file, ...options, "--output", join(folder, "doses"));
+	expect(files[0].path).toMatch(/model\.xgboost\.json$/);
+	const { classes } = await fleet.node(1).call("model.predict", { job: alone, rows: [[10], [50], [90]] });
+	expect(classes).toEqual(["worse", "better", "worse"]);
+});
