@@ -23,6 +23,8 @@ export interface DataSlices {
 	readonly description: DataDescription;
 	/** Kept back from all sites, in the shape that models take. */
 	readonly test: Dataset;
+	/** The same records unscaled, [rows, columns]. */
+	readonly testCodes: Float32Array;
 	/** What the sites have between them, in the shape that models take. */
 	readonly pooled: Dataset;
 	/** One for each site, as in the data set's own files. */
@@ -51,6 +53,7 @@ export async function sliceDataset(name: string, sites: number): Promise<DataSli
 	return {
 		description,
 		test: prepare(test, description),
+		testCodes: test.features,
 		pooled: prepare(rest, description),
 		sites: parts.map((rows) => gather(rest, rows)),
 	};

@@ -14,7 +14,7 @@ const LINKS_TIMEOUT_MS = 60_000;
 /** What the charter has to allow. */
 export interface FoundedFor {
 	readonly traits: Pick<JobTraits, "promise" | "cohortSize">;
-	readonly training?: { readonly robustness?: RobustnessChoice | undefined };
+	readonly training?: { readonly name?: string; readonly robustness?: RobustnessChoice | undefined };
 }
 
 /**

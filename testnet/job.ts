@@ -2,22 +2,25 @@
 import { readFile } from "node:fs/promises";
 import { AlthingError } from "../crypto/error.ts";
 import { catalog } from "../src/data/catalog.ts";
-import { parseAnyJob, resolveSpecification } from "../src/jobs/specification.ts";
+import { checkAnyJob, parseAnyJob, resolveSpecification } from "../src/jobs/specification.ts";
 import type { JobTraits, Specification } from "../src/jobs/technique.ts";
 import { techniqueOf, traitsOf } from "../src/jobs/techniques.ts";
-import { checkJobSpec, type JobSpec, parseJobSpec } from "../src/training/job/jobSpec.ts";
+import type { JobSpec } from "../src/training/job/jobSpec.ts";
+import { isTreeJob, type TreeJob } from "../src/trees/job/treeJob.ts";
 import type { TestnetOptions } from "./options.ts";
 
 /** Nodes share one machine: the more of them, the longer each phase of a round takes. */
 const PHASE_TIMEOUT_PER_NODE_MS = 300;
 const TRAINING = "federated_learning";
 
+export type TrainingJob = JobSpec | TreeJob;
+
 export interface TestnetJob {
 	/** As it is submitted. */
 	readonly spec: Specification;
 	readonly traits: JobTraits;
 	/** The same job where all organizations train a model by it; absent for questions and computations on shares. */
-	readonly training?: JobSpec;
+	readonly training?: TrainingJob;
 }
 
 /** @throws AlthingError `job.*` when the file is not a valid job or the changes do not fit it, `usage.invalid` */
@@ -34,7 +37,7 @@ export async function testnetJob(
 		);
 	const isTraining = written.technique === TRAINING;
 	const phaseTimeoutMs = Math.max(written.aggregation.phaseTimeoutMs, nodes * PHASE_TIMEOUT_PER_NODE_MS);
-	const training = isTraining ? changed(parseJobSpec(text, file), options, phaseTimeoutMs) : undefined;
+	const training = isTraining ? changed(written as TrainingJob, options, phaseTimeoutMs) : undefined;
 	const spec = training ?? { ...written, aggregation: { ...written.aggregation, phaseTimeoutMs } };
 	if (techniqueOf(spec).alone)
 		throw unusable(
@@ -49,21 +52,27 @@ export async function testnetJob(
 		for (const option of ["rounds", "epsilon", "drop", "attack"] as const)
 			if (options[option] !== undefined)
 				throw unusable(`--${option} is for jobs that train a model round by round; ${file} is none.`);
+	if (isTreeJob(spec) && options.attack !== undefined)
+		throw unusable(`--attack is for networks and regressions; ${file} trains ${spec.model.kind}.`);
 	return { spec, traits: traitsOf(resolved), ...(training === undefined ? {} : { training }) };
 }
 
+export function isGossip(spec: TrainingJob): boolean {
+	return !isTreeJob(spec) && spec.training.schedule === "gossip";
+}
+
 function changed(
-	spec: JobSpec,
+	spec: TrainingJob,
 	{ rounds, epsilon }: Pick<TestnetOptions, "rounds" | "epsilon">,
 	phaseTimeoutMs: number,
-): JobSpec {
+): TrainingJob {
 	const { training, privacy, aggregation } = spec;
-	return checkJobSpec({
+	return checkAnyJob({
 		...spec,
 		training: rounds === undefined ? training : { ...training, rounds },
 		privacy: epsilon === undefined || privacy.mechanism === "none" ? privacy : { ...privacy, epsilon },
 		aggregation: { ...aggregation, phaseTimeoutMs },
-	});
+	}) as TrainingJob;
 }
 
 function unusable(message: string): AlthingError {

@@ -9,7 +9,7 @@ import { join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { AlthingError } from "../crypto/error.ts";
 import { FeatureEncoder } from "../src/data/features/featureEncoder.ts";
-import type { JobSpec } from "../src/training/job/jobSpec.ts";
+import { isTreeJob } from "../src/trees/job/treeJob.ts";
 import { answered } from "./answers.ts";
 import { attackingModule, attackOf } from "./attacks/nodeAttacks.ts";
 import { Daemon } from "./daemon.ts";
@@ -17,7 +17,7 @@ import { type DataSlices, type RecordFile, recordFiles, sliceDataset } from "./d
 import { until } from "./deadline.ts";
 import { coordinatorOf, EventFeed, endOf, inputPhaseOf } from "./eventFeed.ts";
 import { foundFederation, linkedUp } from "./founding.ts";
-import { type TestnetJob, testnetJob } from "./job.ts";
+import { isGossip, type TestnetJob, type TrainingJob, testnetJob } from "./job.ts";
 import { parseOptions, type TestnetOptions, USAGE } from "./options.ts";
 import { foundOrganizations, writeConfiguration } from "./organizations.ts";
 import { Progress } from "./progress.ts";
@@ -247,7 +247,7 @@ class Testnet {
 	}
 
 	/** @param slices of a shipped data set, to test the model on */
-	async #train(spec: JobSpec, feed: EventFeed, slices?: DataSlices): Promise<boolean> {
+	async #train(spec: TrainingJob, feed: EventFeed, slices?: DataSlices): Promise<boolean> {
 		const reporter = this.#reporter;
 		const daemons = this.#daemons;
 		const plannedRounds = spec.training.rounds;
@@ -321,17 +321,18 @@ class Testnet {
 			slices,
 			secondsToFirstRound: secondsToFirstRound ?? 0,
 			incidents,
-			hasCommonModel: spec.training.schedule !== "gossip",
-			isPersonal: spec.personalization !== undefined,
+			hasCommonModel: !isGossip(spec),
+			isPersonal: !isTreeJob(spec) && spec.personalization !== undefined,
+			trees: isTreeJob(spec) ? spec : undefined,
 		});
 		await this.#trainer?.conclude(daemons, reporter, this.#signal);
 		saySummary(outcome, performance.now() / 1000, reporter);
 		return outcome.problems.length === 0;
 	}
 
-	#play(stage: Stage, spec: JobSpec): Promise<Incidents> {
+	#play(stage: Stage, spec: TrainingJob): Promise<Incidents> {
 		const { drop } = this.#options;
-		if (spec.training.schedule === "gossip") return gossipScenario(stage);
+		if (isGossip(spec)) return gossipScenario(stage);
 		return drop === undefined ? scriptedScenario(stage) : dropScenario(stage, drop);
 	}
 

@@ -15,7 +15,7 @@ const MOST_MS = 60_000;
 /** Converged when this many epochs lower the training loss by less than this share. */
 const LEAST_IMPROVEMENT = 0.02;
 /** Bound of one example's loss in evaluations; far above what a trained model shows. */
-const LOSS_BOUND = 8;
+export const LOSS_BOUND = 8;
 
 export interface Quality {
 	readonly accuracy: number;

@@ -1,11 +1,11 @@
 /** The job's rounds as they are agreed, for a scenario to wait on and the summary to count. */
 import { AlthingError } from "../crypto/error.ts";
 import { contributionMsOf } from "../src/jobs/commonKeys.ts";
-import type { JobSpec } from "../src/training/job/jobSpec.ts";
 import type { Daemon } from "./daemon.ts";
 import { within } from "./deadline.ts";
 import type { EventFeed, RoundReport } from "./eventFeed.ts";
 import { roundReport } from "./eventFeed.ts";
+import type { TrainingJob } from "./job.ts";
 
 /** A round may be tried several times around a kill: phases run into their timeouts, terms change. */
 const LEAST_ROUND_TIMEOUT_MS = 90_000;
@@ -26,7 +26,7 @@ export class Rounds {
 	constructor(
 		feed: EventFeed,
 		job: string,
-		{ training, aggregation }: Pick<JobSpec, "training" | "aggregation">,
+		{ training, aggregation }: Pick<TrainingJob, "training" | "aggregation">,
 		signal: AbortSignal,
 		onReport: (daemon: Daemon, report: RoundReport, isFirst: boolean) => void,
 	) {

@@ -1,6 +1,7 @@
 /** How the testnet went: what every node ended with, what it cost, and whether everything held. */
 import { bytesText } from "../node/cli/text.ts";
 import { importSafetensors } from "../src/learning/formats/safetensors.ts";
+import type { TreeJob } from "../src/trees/job/treeJob.ts";
 import type { Daemon } from "./daemon.ts";
 import type { DataSlices } from "./dataSlices.ts";
 import { until } from "./deadline.ts";
@@ -10,6 +11,7 @@ import { roundCosts } from "./progress.ts";
 import type { Reporter } from "./reporter.ts";
 import type { Rounds } from "./rounds.ts";
 import type { Incidents } from "./scenario.ts";
+import { treeQuality } from "./treeQuality.ts";
 
 const BYTES_OF_A_PLAIN_PARAMETER = 4;
 
@@ -66,6 +68,8 @@ export async function concluded(facts: {
 	readonly hasCommonModel: boolean;
 	/** Whether the job makes a model of each organization's own beside the common one. */
 	readonly isPersonal: boolean;
+	/** The job, where its model is one for tables. */
+	readonly trees?: TreeJob | undefined;
 }): Promise<Outcome> {
 	const { daemons, job, dataset, plannedRounds, rounds, slices, secondsToFirstRound, incidents } = facts;
 	const problems: string[] = [];
@@ -133,8 +137,9 @@ async function testedQuality(
 	running: readonly Daemon[],
 	job: string,
 	slices: DataSlices,
-	{ hasCommonModel, isPersonal }: { readonly hasCommonModel: boolean; readonly isPersonal: boolean },
+	{ hasCommonModel, isPersonal, trees }: Parameters<typeof concluded>[0],
 ): Promise<JudgedModels> {
+	if (trees !== undefined) return await treeQuality(running[0]!, job, trees, slices);
 	const { model, parameters } = await downloadedModel(running[0]!, job, isPersonal);
 	const ownModels =
 		hasCommonModel && !isPersonal ? undefined : await ownModelsOf(running, job, isPersonal, slices);

@@ -1,0 +1,57 @@
+/** How a job's model for tables does on records that no site had, beside the same job on pooled records without privacy. */
+
+import { cellOf, namedPredictions } from "../node/models/rows.ts";
+import type { Dataset } from "../src/data/dataset.ts";
+import { gather } from "../src/data/dataset.ts";
+import { columnsOf } from "../src/data/features/featureColumns.ts";
+import type { TreeJob } from "../src/trees/job/treeJob.ts";
+import { predict } from "../src/trees/model/treeModel.ts";
+import type { Daemon } from "./daemon.ts";
+import type { DataSlices } from "./dataSlices.ts";
+import { LOSS_BOUND, type Quality } from "./pooledBaseline.ts";
+import { trainTrees } from "./simulate/trees.ts";
+
+/** What a call has room for. */
+const CELLS_A_CALL = 30_000;
+
+/** The private model is asked as a user would ask it. */
+export async function treeQuality(
+	{ client }: Daemon,
+	job: string,
+	spec: TreeJob,
+	{ description, test, testCodes, pooled }: DataSlices,
+): Promise<{ parameters: number; privateModel: Quality; pooledModel: Quality }> {
+	const columns = columnsOf(description.features);
+	const rows = Array.from({ length: test.rows }, (_, row) =>
+		columns.map((column, i) => cellOf(column, testCodes[row * columns.length + i]!)),
+	);
+	const perCall = Math.floor(CELLS_A_CALL / columns.length);
+	const answers: number[][] = [];
+	for (let first = 0; first < rows.length; first += perCall) {
+		const { outputs } = await client.call("model.predict", { job, rows: rows.slice(first, first + perCall) });
+		answers.push(...outputs);
+	}
+	const { parameterCount } = await client.call("model.show", { job });
+	const { model } = trainTrees(
+		{
+			...spec,
+			data: { ...spec.data, description, maximumRecordsPerSite: pooled.rows },
+			privacy: { mechanism: "none", samplingRate: 1 },
+			selection: undefined,
+			aggregation: { phaseTimeoutMs: spec.aggregation.phaseTimeoutMs },
+		},
+		[{ train: pooled, heldOut: gather(pooled, new Int32Array()) }],
+	);
+	return {
+		parameters: parameterCount,
+		privateModel: judged(answers, test),
+		pooledModel: judged(namedPredictions(predict(model, testCodes), test.rows, description).outputs, test),
+	};
+}
+
+/** @param probabilities by record, of each class */
+function judged(probabilities: readonly (readonly number[])[], { labels, rows }: Dataset): Quality {
+	const right = probabilities.filter((all, row) => all.indexOf(Math.max(...all)) === labels[row]);
+	const losses = probabilities.map((all, row) => Math.min(LOSS_BOUND, -Math.log(all[labels[row]!]!)));
+	return { accuracy: right.length / rows, loss: losses.reduce((sum, loss) => sum + loss) / rows };
+}
