@@ -16,7 +16,7 @@ const NAME = "differential_privacy";
 /** Keys that say something of the others. */
 const OF_OTHERS = ["selection", "robustness", "compression", "personalization"] as const;
 
-interface Federated extends Specification, Partial<Record<(typeof OF_OTHERS)[number], unknown>> {
+export interface Federated extends Specification, Partial<Record<(typeof OF_OTHERS)[number], unknown>> {
 	readonly training: { readonly rounds: number; readonly schedule?: string };
 	readonly privacy: { readonly mechanism: string };
 }
