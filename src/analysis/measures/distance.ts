@@ -1,0 +1,40 @@
+/** How far a model is from another, usually from the same one trained without privacy: by what both say of the same records. */
+import { AlthingError } from "../../../crypto/error.ts";
+import { type Predictions, predictedClass, probabilityOf, requirePredictions } from "./predictions.ts";
+
+export interface Distance<Figure = number> {
+	/** Mean total-variation distance of the probabilities; of a regression the mean absolute difference. */
+	readonly outputDistance: Figure;
+	/** Share of the records that the two put in different classes. */
+	readonly disagreement?: Figure | undefined;
+	/** The reference's accuracy less the model's. */
+	readonly accuracyLost?: Figure | undefined;
+}
+
+/** @throws AlthingError `analysis.bad_predictions`, also where the two are not of the same records */
+export function distance(model: Predictions, reference: Predictions): Distance {
+	requirePredictions(model);
+	requirePredictions(reference);
+	const { classes, labels } = model;
+	const rows = labels.length;
+	if (classes !== reference.classes || rows !== reference.labels.length) {
+		throw new AlthingError(
+			"analysis.bad_predictions",
+			"Two models are compared on the same records and classes.",
+		);
+	}
+	let [apart, differing, lost] = [0, 0, 0];
+	for (let row = 0; row < rows; row++) {
+		if (classes === 0) apart += Math.abs(model.outputs[row]! - reference.outputs[row]!);
+		for (let label = 0; label < classes; label++) {
+			apart += Math.abs(probabilityOf(model, row, label) - probabilityOf(reference, row, label)) / 2;
+		}
+		const [own, other] = [predictedClass(model, row), predictedClass(reference, row)];
+		differing += Number(own !== other);
+		lost += Number(other === labels[row]) - Number(own === labels[row]);
+	}
+	const outputDistance = apart / rows;
+	return classes === 0
+		? { outputDistance }
+		: { outputDistance, disagreement: differing / rows, accuracyLost: lost / rows };
+}
