@@ -1,0 +1,142 @@
+/**
+ * An assessment: where each control of some laws stands, by one node's audit log and nothing else. It says which
+ * checks passed and which statements are on file, never that an organization keeps a law. Plain JSON; times are
+ * ISO 8601 in UTC.
+ *
+ *     const assessment = assess(entries, { laws, scope, integrity });   // assess.ts; entries from index 0 on
+ */
+
+export const LAWS = ["gdpr", "hipaa", "ccpa"] as const;
+export type Law = (typeof LAWS)[number];
+
+export const CONTROL_STATES = [
+	"checks_passed",
+	"check_failed",
+	"attestation_missing",
+	"too_little_evidence",
+	"not_applicable",
+] as const;
+export type ControlState = (typeof CONTROL_STATES)[number];
+
+/** A state as people read it. */
+export function stateText(state: ControlState): string {
+	return state.replaceAll("_", " ");
+}
+
+/** What is assessed; every key narrows it. Without any: all that the node has done. */
+export interface Scope {
+	readonly job?: string | undefined;
+	/** A privacy account: a data set, or an account above data sets. */
+	readonly account?: string | undefined;
+	/** A federation's id. */
+	readonly federation?: string | undefined;
+	/** The period begins with this moment. */
+	readonly from?: string | undefined;
+	/** The period ends before this moment. */
+	readonly to?: string | undefined;
+}
+
+/** What verifying the entries against their checkpoints gave: a log cannot vouch for itself. */
+export type LogIntegrity =
+	| { readonly verified: true }
+	| { readonly verified: false; readonly problem: string };
+
+export interface AssessmentRequest {
+	readonly laws: readonly Law[];
+	readonly scope: Scope;
+	readonly integrity: LogIntegrity;
+}
+
+/** Log entries by index, both ends included. */
+export type EntryRange = readonly [first: number, last: number];
+
+export interface CheckResult {
+	readonly id: string;
+	/** The kind of evidence that it reads, e.g. `log.budget`. */
+	readonly evidence: string;
+	/** OSCAL's word: configuration and entries are examined, measurements are tests. */
+	readonly method: "EXAMINE" | "TEST";
+	/** Exactly what is tested. */
+	readonly text: string;
+	readonly outcome: "passed" | "failed" | "no_evidence";
+	/** What was found, in a sentence. May hold names that users chose. */
+	readonly finding: string;
+	/** The entries it rests on, ascending and few: of very many, ranges that contain them. */
+	readonly entries: readonly EntryRange[];
+}
+
+/** A person's statement, as the log has it. */
+export interface FiledAttestation {
+	/** Index of its entry. */
+	readonly entry: number;
+	/** Name of the access token that filed it. */
+	readonly by: string;
+	readonly role: string;
+	readonly at: string;
+	readonly expiresAt: string;
+	readonly documentSha256: string;
+	/** Where the organization keeps the document. */
+	readonly reference?: string | undefined;
+}
+
+export interface AttestationResult {
+	readonly id: string;
+	readonly statement: string;
+	/** Who in the organization has to give it. */
+	readonly role: string;
+	readonly standing: "valid" | "missing" | "expired" | "withdrawn";
+	/** The latest, unless it is missing. */
+	readonly filed?: FiledAttestation | undefined;
+}
+
+export interface ControlResult {
+	readonly id: string;
+	readonly law: Law;
+	readonly title: string;
+	readonly references: readonly { readonly instrument: string; readonly provision: string }[];
+	/** The law's demand in our words. */
+	readonly requirement: string;
+	/** Absent where it always applies. */
+	readonly appliesWhen?: string | undefined;
+	readonly notes?: string | undefined;
+	readonly state: ControlState;
+	readonly checks: readonly CheckResult[];
+	readonly attestations: readonly AttestationResult[];
+	/** Why it is not applicable, by whose word. */
+	readonly exclusion?:
+		| { readonly entry: number; readonly by: string; readonly at: string; readonly reason: string }
+		| undefined;
+}
+
+export interface LawResult {
+	readonly law: Law;
+	/** The law's full name. */
+	readonly title: string;
+	readonly catalogVersion: string;
+	/** Which text of the law the catalog follows, and what of it was not checked. */
+	readonly lawStatus: string;
+	readonly counts: Readonly<Record<ControlState, number>>;
+	readonly controls: readonly ControlResult[];
+}
+
+/** What the organization says of itself. */
+export interface OrganizationProfile {
+	readonly name: string;
+	/** ISO 3166-1 alpha-2. */
+	readonly country: string;
+	/** In the laws' words: `controller`, `covered_entity`, `business`, ... */
+	readonly roles: readonly string[];
+	/** Of the office that answers for privacy, not of a person. */
+	readonly contact: string;
+}
+
+export interface Assessment {
+	readonly scope: Scope;
+	/** By when expiry and age are judged: the period's end, or the log's if that is earlier. Null of an empty log. */
+	readonly asOf: string | null;
+	/** Entries read, from index 0. */
+	readonly logSize: number;
+	readonly integrity: LogIntegrity;
+	readonly organization?: OrganizationProfile | undefined;
+	readonly laws: readonly LawResult[];
+}
