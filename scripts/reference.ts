@@ -18,6 +18,7 @@ import { garbledJobSchema, sharedJobSchema } from "../src/mpc/specification.ts";
 import { psiJobSchema } from "../src/psi/specification.ts";
 import { queryJobSchema } from "../src/queries/technique.ts";
 import { jobSpecSchema } from "../src/training/job/jobSpec.ts";
+import { treeJobSchema } from "../src/trees/job/treeJob.ts";
 import { verticalTreesSchema } from "../src/vertical/trees/specification.ts";
 import { verticalJobSchema } from "../src/vertical/verticalSpec.ts";
 import { PYTHON_METHODS, pythonMethods } from "./pythonMethods.ts";
@@ -272,6 +273,13 @@ export function references(): Readonly<Record<string, Readonly<Record<string, st
 		},
 		"psi.md": { keys: keyTable(z.toJSONSchema(psiJobSchema, { io: "input" }) as JsonSchema) },
 		"rpc.md": { methods: methodTable() },
+		"trees.md": {
+			keys: keyTable(
+				z.toJSONSchema(treeJobSchema.pick({ model: true, training: true, privacy: true }), {
+					io: "input",
+				}) as JsonSchema,
+			),
+		},
 		"vertical.md": { keys: keyTable(z.toJSONSchema(verticalJobSchema, { io: "input" }) as JsonSchema) },
 		"vertical-trees.md": {
 			keys: keyTable(z.toJSONSchema(verticalTreesSchema, { io: "input" }) as JsonSchema),

@@ -25,6 +25,8 @@ import { queryReleaseSchema } from "../src/queries/release.ts";
 import { queryJobSchema } from "../src/queries/technique.ts";
 import { jobSpecSchema } from "../src/training/job/jobSpec.ts";
 import { tuningSchema } from "../src/training/tuning.ts";
+import { treeJobSchema } from "../src/trees/job/treeJob.ts";
+import { verticalTreesSchema } from "../src/vertical/trees/specification.ts";
 import { verticalJobSchema } from "../src/vertical/verticalSpec.ts";
 
 const ROOT = join(import.meta.dirname, "..");
@@ -35,6 +37,8 @@ export const writtenFiles = {
 	"federated_learning job": jobSpecSchema,
 	"query job": queryJobSchema,
 	"vertical_learning job": verticalJobSchema,
+	"job for tables": treeJobSchema,
+	"vertical trees job": verticalTreesSchema,
 	"data description": dataDescriptionSchema,
 	"federation rules": rulesSchema,
 	questions: queryReleaseSchema,

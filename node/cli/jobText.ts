@@ -1,5 +1,6 @@
 /** A job for people: what is being decided, who takes part, and how its rounds went. */
 import type { QueryAnswer } from "../../src/queries/answer.ts";
+import { isTreeJob } from "../../src/trees/job/treeJob.ts";
 import { upgradeNotes } from "../network/upgrades.ts";
 import type { JobDetail, JobSummary } from "../rpc/services.ts";
 import { mpcText } from "./mpcText.ts";
@@ -108,7 +109,11 @@ function aboutText(job: JobDetail, names: ReadonlyMap<string, string>): string {
 		],
 	];
 	if (model !== undefined) {
-		const size = parameters === undefined ? "" : `, ${parameters.toLocaleString("en")} parameters`;
+		const isGrown = isTreeJob({ technique: job.technique, model });
+		const size =
+			parameters === undefined
+				? ""
+				: `, ${isGrown ? "at most " : ""}${parameters.toLocaleString("en")} parameters`;
 		entries.push(["model", `${words(model.kind) || "layers"}${size}`]);
 	}
 	entries.push([

@@ -71,7 +71,15 @@ describe("a streamed data set", () => {
 			training: { algorithm: "scaffold", rounds: 2, localEpochs: 2, localLearningRate: 0.5 },
 			privacy: { mechanism: "distributed_gaussian", unit: "client", epsilon: 6, delta: 1e-6 },
 		};
-		for (const spec of [sampled, cycled, epochs]) {
+		const trees = {
+			...sampled,
+			name: "trees",
+			model: { kind: "boosted_trees" },
+			training: { rounds: 3 },
+			privacy: { mechanism: "distributed_gaussian", epsilon: 1, delta: 1e-6 },
+			selection: { strategy: "utility", size: 3 },
+		};
+		for (const spec of [sampled, cycled, epochs, trees]) {
 			const { id } = await node!.call("job.submit", { spec });
 			const details = await Promise.all(
 				fleet.nodes.map((each) => each.untilJob(id, ({ state }) => state === "completed")),

@@ -15,7 +15,8 @@ export interface Distribution {
 export function fitDistribution([least, largest]: Bounds, probes: readonly Probe[]): Distribution {
 	const pools: { codes: number; shares: number; count: number }[] = [];
 	// Of probes at one code the largest comes first, so that all of them are pooled.
-	for (const [code, share] of probes.toSorted((a, b) => a[0] - b[0] || b[1] - a[1])) {
+	const sorted = probes.toSorted((a, b) => a[0] - b[0] || b[1] - a[1]);
+	for (const [code, share] of sorted) {
 		const pool = { codes: code, shares: share, count: 1 };
 		for (
 			let last = pools.at(-1);
@@ -29,9 +30,18 @@ export function fitDistribution([least, largest]: Bounds, probes: readonly Probe
 		}
 		pools.push(pool);
 	}
+	const points = pools.map(
+		({ codes, shares, count }): Probe => [codes / count, Math.max(0, Math.min(1, shares / count))],
+	);
+	// Flat out to the outermost probes, so that a frequent value at a bound, such as zero, keeps its share.
+	const [first, last] = [points[0], points.at(-1)];
+	if (first !== undefined && last !== undefined) {
+		points.unshift([Math.min(first[0], sorted[0]![0]), first[1]]);
+		points.push([Math.max(last[0], sorted.at(-1)![0]), last[1]]);
+	}
 	return {
-		codes: [least, ...pools.map(({ codes, count }) => codes / count), largest],
-		shares: [0, ...pools.map(({ shares, count }) => Math.max(0, Math.min(1, shares / count))), 1],
+		codes: [least, ...points.map(([code]) => code), largest],
+		shares: [0, ...points.map(([, share]) => share), 1],
 	};
 }
 

@@ -124,6 +124,16 @@ describe("bins", () => {
 			expect(share).toBeCloseTo(bins.filter((own) => own === bin).length / train.rows, 3);
 	});
 
+	it("give a frequent zero its share, in spite of noise", () => {
+		const features = patients.records.features.map((code, i) => (i % 8 === 7 && code < 80 ? 0 : code));
+		const { model } = trained(
+			{ ...patients, records: { ...patients.records, features } },
+			{ kind },
+			{ privacy: PRIVATE },
+		);
+		expect(model.bins[7]!.shares[0]).toBeCloseTo(0.8, 1);
+	});
+
 	it("stay the public ones that the job asks for, and a value on an edge is in the bin above it", () => {
 		const table = relabelled(patients, (codes) => Number(codes[0]! >= 65));
 		const { model, heldOut } = trained(table, {
