@@ -1,0 +1,102 @@
+/**
+ * An entry of the audit log, and its leaf: one line of JSON in UTF-8, without the line's end.
+ *
+ *     {"index":7,"time":"2026-03-01T09:30:00.000Z","type":"data.removed","dataset":"adult","facts":{},"salt":"…"}
+ *
+ * A leaf is written once, and hashed, stored and exported as these very bytes (RFC 6962, 2.1). Nobody encodes it
+ * again, so verifiers need not agree on how JSON writes a number. It always begins with `index`, `time` and `type`.
+ */
+import { z } from "zod";
+import { AlthingError } from "../../crypto/error.ts";
+import { label } from "./entryTypes/facts.ts";
+import { ENTRY_TYPES } from "./entryTypes/index.ts";
+
+export const MAX_LEAF_BYTES = 2 ** 20;
+export const SALT_BYTES = 16;
+
+export type EntryType = keyof typeof ENTRY_TYPES;
+export type FactsOf<Type extends EntryType> = z.output<(typeof ENTRY_TYPES)[Type]>;
+
+const subjectSchema = z.object({
+	/** Who caused it: the name of an access token, or a member's peer id. Absent where the node acted by itself. */
+	actor: label.optional(),
+	/** Id of a job, or of a question or a tuning of this organization alone. */
+	job: label.optional(),
+	dataset: label.optional(),
+});
+
+const stampSchema = z.object({
+	/** Place in the log and in its tree, from 0. */
+	index: z.int().min(0),
+	/** By the node's wall clock, which may be set back: `index` alone gives the order. */
+	time: z.iso.datetime(),
+	/** Random, base64url. A proof shows the hashes of other entries, which could be guessed without it. */
+	salt: z.base64url().max(64),
+});
+
+/** What all entries have, whatever their type. */
+export const anyEntrySchema = z.object({
+	index: stampSchema.shape.index,
+	time: stampSchema.shape.time,
+	type: label,
+	...subjectSchema.shape,
+	facts: z.record(z.string(), z.unknown()),
+	salt: stampSchema.shape.salt,
+});
+
+type Stamp = Readonly<z.output<typeof stampSchema>>;
+
+/** What happened, before the log has given it a place. */
+export type NewEntry<Type extends EntryType = EntryType> = {
+	[T in Type]: { readonly type: T; readonly facts: FactsOf<T> } & Readonly<z.output<typeof subjectSchema>>;
+}[Type];
+
+export type Entry<Type extends EntryType = EntryType> = NewEntry<Type> & Stamp;
+
+const utf8 = new TextDecoder("utf-8", { fatal: true });
+
+/**
+ * The leaf of an entry. Facts that its type does not declare are left out.
+ * @throws AlthingError `audit.bad_entry`
+ */
+export function encodeEntry(entry: Entry): Uint8Array {
+	const { index, time, type, salt } = entry;
+	const subject = checked(subjectSchema, entry, type);
+	const facts = checked(ENTRY_TYPES[type], entry.facts, type);
+	const leaf = Buffer.from(JSON.stringify({ index, time, type, ...subject, facts, salt }));
+	requireSize(leaf);
+	return leaf;
+}
+
+/**
+ * Reads a leaf from anywhere.
+ * @throws AlthingError `audit.bad_entry`, also for a type that this release does not know
+ */
+export function decodeEntry(leaf: Uint8Array): Entry {
+	requireSize(leaf);
+	let value: unknown;
+	try {
+		value = JSON.parse(utf8.decode(leaf));
+	} catch {
+		throw badEntry("it is not JSON in UTF-8");
+	}
+	const entry = checked(anyEntrySchema, value, "entry");
+	if (!Object.hasOwn(ENTRY_TYPES, entry.type))
+		throw badEntry(`entry ${entry.index} has a type that this release does not know`);
+	return { ...entry, facts: checked(ENTRY_TYPES[entry.type as EntryType], entry.facts, entry.type) } as Entry;
+}
+
+function requireSize({ length }: Uint8Array): void {
+	if (length > MAX_LEAF_BYTES) throw badEntry(`it has ${length} bytes, more than ${MAX_LEAF_BYTES}`);
+}
+
+function checked<Schema extends z.ZodType>(schema: Schema, value: unknown, what: string): z.output<Schema> {
+	const result = schema.safeParse(value);
+	if (result.success) return result.data;
+	const [issue] = result.error.issues;
+	throw badEntry(`${what} at "${issue?.path.join(".")}": ${issue?.message}`);
+}
+
+function badEntry(why: string): AlthingError {
+	return new AlthingError("audit.bad_entry", `An entry of the audit log is not valid: ${why}.`);
+}

@@ -1,0 +1,33 @@
+/** Which entries of the audit log somebody asks for. */
+import type { Entry, EntryType } from "./entry.ts";
+
+/** All that is given has to hold. */
+export interface EntryFilter<Type extends EntryType = EntryType> {
+	/** First index; default 0. */
+	readonly from?: number | undefined;
+	/** Index after the last; default the log's size when reading begins. */
+	readonly to?: number | undefined;
+	readonly types?: readonly Type[] | undefined;
+	/** A job's id, or its beginning. */
+	readonly job?: string | undefined;
+	readonly dataset?: string | undefined;
+	readonly actor?: string | undefined;
+	/** Wall clock, from this time on. */
+	readonly sinceMs?: number | undefined;
+	/** Wall clock, before this time. */
+	readonly untilMs?: number | undefined;
+}
+
+export function matches(entry: Entry, filter: EntryFilter): boolean {
+	const { from = 0, to = Infinity, types, job, dataset, actor, sinceMs, untilMs } = filter;
+	return (
+		entry.index >= from &&
+		entry.index < to &&
+		(types === undefined || types.includes(entry.type)) &&
+		(job === undefined || entry.job?.startsWith(job) === true) &&
+		(dataset === undefined || entry.dataset === dataset) &&
+		(actor === undefined || entry.actor === actor) &&
+		(sinceMs === undefined || Date.parse(entry.time) >= sinceMs) &&
+		(untilMs === undefined || Date.parse(entry.time) < untilMs)
+	);
+}

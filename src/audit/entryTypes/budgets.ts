@@ -1,0 +1,38 @@
+/** Entries about privacy budgets: one for each record of the ledger. Their `dataset` is the data set's account. */
+import { z } from "zod";
+import { privacyEventSchema } from "../../privacy/accounting/events.ts";
+import { partitionSchema } from "../../privacy/budget/records.ts";
+import { count, label, settings } from "./facts.ts";
+
+export const budgetEntries = {
+	"budget.charged": z
+		.object({
+			chargeId: label,
+			round: count,
+			attempt: count,
+			partition: partitionSchema,
+			mechanism: label,
+			/** What an accountant needs to count it again. */
+			event: privacyEventSchema,
+			extraDelta: z.number(),
+			dealing: label.optional(),
+			/** Of the account, with this charge. */
+			epsilonAfter: z.number().optional(),
+			epsilonLimit: z.number().optional(),
+		})
+		.describe("A mechanism was executed and charged, before its output left."),
+	"budget.refunded": z
+		.object({ chargeId: label, attempt: count })
+		.describe("A charge was taken back: nothing of that attempt was released."),
+	"budget.refused": z
+		.object({ code: label, round: count })
+		.describe("A charge was refused, and nothing left."),
+	"budget.changed": z
+		.object({
+			/** The ledger's name for it: `open`, `limits`, `freeze`, `renew` and so on. */
+			change: label,
+			/** The rest of the ledger's record (src/privacy/budget/records.ts), without free text. */
+			details: settings,
+		})
+		.describe("An account was opened, limited, moved, frozen or renewed."),
+};

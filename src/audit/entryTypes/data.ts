@@ -1,0 +1,31 @@
+/** Entries about data sets, which they name in `dataset`. */
+import { z } from "zod";
+import { count, label } from "./facts.ts";
+
+/** The public size: the declared capacity, or the number rounded up. */
+const recordsAtMost = count;
+/** Names of the described columns, which alone are used. */
+const columns = z.array(label);
+
+export const dataEntries = {
+	"data.added": z
+		.object({
+			columns,
+			recordsAtMost,
+			/** Whose budget it spends. */
+			account: label,
+			/** Declared as de-identified by HIPAA's safe harbor. */
+			safeHarbor: z.boolean(),
+			/** It was there before the log began, since this time. */
+			since: label.optional(),
+		})
+		.describe("A data set was registered."),
+	"data.used": z
+		.object({
+			use: z.enum(["job", "query", "tuning", "privacy_audit"]),
+			columns,
+			recordsAtMost,
+		})
+		.describe("Records are about to be read. Of a job: each time it is taken up."),
+	"data.removed": z.object({}).describe("A data set was removed. Its budget stays."),
+};

@@ -1,0 +1,39 @@
+/** Entries about the federation: its charter, its key, and members that break a protocol. */
+import { z } from "zod";
+import { count, digest, label, settings } from "./facts.ts";
+
+export const federationEntries = {
+	"charter.changed": z
+		.object({
+			federationId: label,
+			federation: label,
+			version: count,
+			charterHash: digest,
+			members: z.array(z.object({ peer: label, organization: label })),
+			rules: settings,
+		})
+		.describe("A version of the charter is in force here."),
+	"key.changed": z
+		.object({
+			change: z.enum(["made", "refreshed", "reshared", "recovered", "destroyed"]),
+			epoch: count.optional(),
+			threshold: count.optional(),
+			holders: z.array(label).optional(),
+		})
+		.describe(
+			"The federation's key was made, refreshed or reshared, or this node's share recovered or destroyed.",
+		),
+	"key.used": z
+		.object({ use: z.enum(["signature", "opening"]), request: label, asker: label })
+		.describe("This node lends its share of the key."),
+	"peer.blamed": z
+		.object({
+			peer: label,
+			code: label,
+			/** Others could check it: the member signed what it is blamed for. */
+			proven: z.boolean(),
+			/** Repeated faults are counted, not written one by one. */
+			faults: count,
+		})
+		.describe("A member broke a protocol."),
+};

@@ -1,0 +1,23 @@
+/**
+ * The vocabulary of the audit log: the facts of each type of entry, one file an area.
+ *
+ * Logs go to outsiders and are kept for good. So no fact is a record, a key of one, an exact number of records or a
+ * figure without noise; and a type that was released only ever gains optional facts.
+ */
+import { accessEntries } from "./access.ts";
+import { budgetEntries } from "./budgets.ts";
+import { dataEntries } from "./data.ts";
+import { federationEntries } from "./federation.ts";
+import { jobEntries } from "./jobs.ts";
+import { messageEntries } from "./messages.ts";
+import { nodeEntries } from "./node.ts";
+
+export const ENTRY_TYPES = {
+	...accessEntries,
+	...budgetEntries,
+	...dataEntries,
+	...federationEntries,
+	...jobEntries,
+	...messageEntries,
+	...nodeEntries,
+} as const;

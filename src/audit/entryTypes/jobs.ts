@@ -1,0 +1,56 @@
+/** Entries about jobs, which they name in `job` and `dataset`, and about what comes of them. */
+import { z } from "zod";
+import { count, digest, label } from "./facts.ts";
+
+const organization = z.object({ peer: label, organization: label });
+/** Where a person decided, the actor is that person's token. */
+const decision = { specificationHash: digest, by: z.enum(["policy", "person"]), role: label.optional() };
+
+export const jobEntries = {
+	"job.proposed": z
+		.object({
+			name: label,
+			technique: label,
+			specificationHash: digest,
+			submitter: organization,
+			/** Absent for a job of this organization alone. */
+			federationId: label.optional(),
+			rounds: count,
+			/** What it promises each record; absent for a job without differential privacy. */
+			privacy: z.object({ mechanism: label, epsilon: z.number(), delta: z.number() }).optional(),
+			/** The kind of run that carries it out (node/jobs/runs). */
+			protocol: label,
+			/** Contributions leave masked, and only their sum is opened. */
+			secureAggregation: z.boolean(),
+		})
+		.describe("A job became known here."),
+	"job.accepted": z.object(decision).describe("This organization takes part, by policy or by a person."),
+	"job.refused": z
+		.object({ ...decision, code: label.optional() })
+		.describe("This organization does not take part."),
+	"job.started": z
+		.object({ participants: z.array(organization) })
+		.describe("A job runs here with these participants, who get its results. Again when others join."),
+	"job.ended": z
+		.object({ state: z.enum(["completed", "aborted", "rejected", "failed"]), code: label.optional() })
+		.describe("A job ended here."),
+	"release.made": z
+		.object({
+			/** A round's result goes to the job's participants, the others to the actor. */
+			kind: z.enum(["round", "query", "tuning"]),
+			round: count.optional(),
+			/** Organizations whose contributions are in it. */
+			contributors: count,
+			/** Whether this one is among them. */
+			contributed: z.boolean(),
+			mechanism: label,
+			/** That paid for it here. */
+			chargeIds: z.array(label),
+			/** By its job so far; absent without differential privacy. */
+			epsilonSpent: z.number().optional(),
+		})
+		.describe("The result of a round, a question or a tuning is made available."),
+	"model.exported": z
+		.object({ model: label, format: label, file: label, sha256: digest, sizeBytes: count })
+		.describe("A file of a model is handed to a caller."),
+};

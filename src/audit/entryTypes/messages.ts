@@ -1,0 +1,31 @@
+/** Entries about the messages of jobs, which two members compare by hash (protocols/audit/reconciliation). */
+import { z } from "zod";
+import { count, digest, label } from "./facts.ts";
+
+const traffic = z.object({
+	peer: label,
+	messages: count,
+	/** Rounded up to two digits: a size may follow from a number of records. */
+	bytesAtMost: count,
+	/** Over the messages' hashes, under a salt that only the two members get. */
+	digest,
+});
+
+export const messageEntries = {
+	"messages.sent": traffic.describe("Messages of a job that went to a member since the last such entry."),
+	"messages.received": traffic
+		.extend({ senderIndex: count, senderLeafHash: digest })
+		.describe("The counterpart of a member's `messages.sent`, with that entry's index and hash."),
+	"messages.unconfirmed": z
+		.object({ peer: label, messages: count })
+		.describe("Messages could not be compared, as after a crash. No alarm."),
+	"messages.disputed": z
+		.object({
+			peer: label,
+			/** Received here, and in no entry of the sender. */
+			omitted: count,
+			/** Delivered, says the sender, and never received here. */
+			invented: count,
+		})
+		.describe("An alarm: a member's log disagrees with what arrived here."),
+};
