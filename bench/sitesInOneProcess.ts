@@ -1,21 +1,16 @@
-/**
- * A federation's training without its network: the sites' contributions (sampled, clipped,
- * encoded, noised, exactly as nodes compute them) are summed in the clear, which gives the same
- * numbers as summing them under masks, and released by the nodes' own arithmetic.
- */
+/** Shipped data sets dealt to simulated sites, and the accuracy that a job reaches on them. */
 
 import { loadCatalogDataset } from "../node/data/catalogRecords.ts";
+import { shuffledRows } from "../src/analysis/simulation/dealing.ts";
+import { trainNetwork } from "../src/analysis/simulation/networks.ts";
 import { type Dataset, gather } from "../src/data/dataset.ts";
 import { prepare } from "../src/data/description.ts";
 import { splitHeldOut } from "../src/data/partition.ts";
-import { dirichletPartitionForTestnets, seededRandomForTests } from "../src/data/testnetPartition.ts";
+import { dirichletPartitionForTestnets } from "../src/data/testnetPartition.ts";
 import type { Participation } from "../src/jobs/participation.ts";
 import { createTrainer, type Trainer } from "../src/learning/trainer.ts";
 import type { ResolvedJobSpec } from "../src/training/job/jobSpec.ts";
 import { planTraining } from "../src/training/plan/plan.ts";
-import { type CommonState, initialState } from "../src/training/release/commonState.ts";
-import { applyRelease } from "../src/training/release/release.ts";
-import { type Memory, SiteTrainer } from "../src/training/site/contribution.ts";
 import { HELD_OUT_FRACTION, type SiteData } from "../src/training/site/siteData.ts";
 import { NEW_SITE } from "../src/training/site/siteState.ts";
 import { commonModels } from "../src/training/site/siteSteps.ts";
@@ -23,12 +18,7 @@ import { commonModels } from "../src/training/site/siteSteps.ts";
 /** Deals a shipped data set to sites at random; `seed` also decides which records each holds out. */
 export async function dealToSites(spec: ResolvedJobSpec, sites: number, seed: number): Promise<SiteData[]> {
 	const all = prepare(await loadCatalogDataset(spec.data.set, "data"), spec.data.description);
-	const random = seededRandomForTests(seed);
-	const order = Int32Array.from({ length: all.rows }, (_, row) => row);
-	for (let i = order.length - 1; i > 0; i--) {
-		const j = Math.floor(random() * (i + 1));
-		[order[i], order[j]] = [order[j]!, order[i]!];
-	}
+	const order = shuffledRows(all.rows, seed);
 	return Array.from({ length: sites }, (_, site) =>
 		splitHeldOut(
 			gather(
@@ -91,41 +81,13 @@ export async function trainTogether(
 ): Promise<Trained> {
 	const plan = planTraining(spec, who);
 	const { model, noiseMultiplier } = plan;
-	const { modulusBits } = plan.encoding;
 	const trainer = await createTrainer({ model });
 	try {
-		const members = sites.map((data, site) => ({
-			siteTrainer: new SiteTrainer({
-				spec,
-				plan,
-				data,
-				trainer,
-				participationKey: new Uint8Array(32).fill(16 * seed + site),
-			}),
-			memory: {} as Memory,
-		}));
-		const mask = modulusBits === 32 ? 0xffffffff : 2 ** modulusBits - 1;
-		let state: CommonState = initialState(spec, plan, "bench", new Uint8Array(32).fill(seed));
-		for (let round = 0; round < spec.training.rounds; round++) {
-			const sum = new Uint32Array(plan.length);
-			for (const member of members) {
-				const { vector, history, unsent, own } = await member.siteTrainer.contribute(
-					round,
-					state,
-					member.memory,
-				);
-				member.memory = { history, unsent, own };
-				for (let i = 0; i < sum.length; i++) sum[i] = ((sum[i]! + vector[i]!) & mask) >>> 0;
-			}
-			state = applyRelease({
-				spec,
-				plan,
-				round,
-				state,
-				sum,
-				survivors: sites.length,
-			}).state;
-		}
+		const { state, members } = await trainNetwork(
+			{ spec, plan, trainer },
+			sites,
+			new Uint8Array(32).fill(seed),
+		);
 		const [common] = commonModels(plan, state) as [Float32Array];
 		const ownAccuracies: number[] = [];
 		for (const [site, member] of members.entries()) {

@@ -1,6 +1,7 @@
 /** How a job's model for tables does on records that no site had, beside the same job on pooled records without privacy. */
 
 import { cellOf, namedPredictions } from "../node/models/rows.ts";
+import { trainTrees } from "../src/analysis/simulation/trees.ts";
 import type { Dataset } from "../src/data/dataset.ts";
 import { gather } from "../src/data/dataset.ts";
 import { columnsOf } from "../src/data/features/featureColumns.ts";
@@ -9,7 +10,6 @@ import { predict } from "../src/trees/model/treeModel.ts";
 import type { Daemon } from "./daemon.ts";
 import type { DataSlices } from "./dataSlices.ts";
 import { LOSS_BOUND, type Quality } from "./pooledBaseline.ts";
-import { trainTrees } from "./simulate/trees.ts";
 
 /** What a call has room for. */
 const CELLS_A_CALL = 30_000;

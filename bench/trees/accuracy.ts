@@ -2,6 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { loadCatalogDataset } from "../../node/data/catalogRecords.ts";
+import { trainTrees } from "../../src/analysis/simulation/trees.ts";
 import { catalog } from "../../src/data/catalog.ts";
 import type { Dataset } from "../../src/data/dataset.ts";
 import type { DataDescription } from "../../src/data/description.ts";
@@ -12,12 +13,12 @@ import { TREE_KINDS } from "../../src/trees/job/treeJob.ts";
 import { largestStep } from "../../src/trees/rounds/schedule.ts";
 import { trees } from "../../src/trees/technique.ts";
 import {
+	accuracyOf,
 	type DescribedTable,
 	dealt,
 	generatedTable,
 	isGenerated,
 } from "../../testnet/simulate/generatedTables.ts";
-import { accuracyOf, trainTrees } from "../../testnet/simulate/trees.ts";
 import { type Bench, type Cell, cpuSeconds } from "../bench.ts";
 import { trainTogether } from "../sitesInOneProcess.ts";
 

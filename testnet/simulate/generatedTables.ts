@@ -3,6 +3,7 @@ import { type Dataset, gather } from "../../src/data/dataset.ts";
 import { type DataDescription, prepare } from "../../src/data/description.ts";
 import { columnsOf } from "../../src/data/features/featureColumns.ts";
 import type { SplitDataset } from "../../src/data/partition.ts";
+import { predict, type TreeModel } from "../../src/trees/model/treeModel.ts";
 import { seededRandomForTests } from "./seededRandom.ts";
 
 export interface DescribedTable {
@@ -169,4 +170,15 @@ export function dealt(
 			...(description.label.kind === "number" ? { labels: records.labels } : {}),
 		}),
 	};
+}
+
+/** Share of the records whose class the model finds. @param records in codes */
+export function accuracyOf(model: TreeModel, { features, labels, rows }: Dataset): number {
+	const outputs = model.intercept.length;
+	const probabilities = predict(model, features);
+	const isRight = (label: number, row: number) => {
+		const own = probabilities.subarray(row * outputs, (row + 1) * outputs);
+		return label === (outputs === 1 ? Math.round(own[0]!) : own.indexOf(Math.max(...own)));
+	};
+	return labels.filter(isRight).length / rows;
 }

@@ -2,6 +2,7 @@ import { beforeAll, describe, expect, it } from "vitest";
 import { openLocation, type StreamedLocation } from "../../../node/data/sources/location.ts";
 import { HistogramStream } from "../../../node/data/streaming/histogramStream.ts";
 import { surveySet } from "../../../node/data/streaming/surveySet.ts";
+import { trainTrees } from "../../../src/analysis/simulation/trees.ts";
 import { catalog } from "../../../src/data/catalog.ts";
 import type { SplitDataset } from "../../../src/data/partition.ts";
 import { tableOf } from "../../../src/trees/job/table.ts";
@@ -10,7 +11,6 @@ import { initialTreeState } from "../../../src/trees/rounds/schedule.ts";
 import { sumOf } from "../../../src/trees/rounds/step.ts";
 import { TreeSite } from "../../../src/trees/rounds/treeSite.ts";
 import { decodeTreeState, encodeTreeState } from "../../../src/trees/rounds/treeState.ts";
-import { trainTrees } from "../../../testnet/simulate/trees.ts";
 import { BEACON, treeJob } from "../../src/trees/training/treeJobs.ts";
 import { partsIn } from "./reading.ts";
 

@@ -1,12 +1,17 @@
 import { describe, expect, it } from "vitest";
+import { trainTrees } from "../../../../src/analysis/simulation/trees.ts";
 import { withValues } from "../../../../src/trees/growth/leaves.ts";
 import { TREE_KINDS } from "../../../../src/trees/job/treeJob.ts";
 import { binOf, isBranch, leavesOf, predict, type Tree } from "../../../../src/trees/model/treeModel.ts";
 import { sumOf } from "../../../../src/trees/rounds/step.ts";
 import { decodeTreeState } from "../../../../src/trees/rounds/treeState.ts";
-import { type DescribedTable, dealt, generatedTable } from "../../../../testnet/simulate/generatedTables.ts";
+import {
+	accuracyOf,
+	type DescribedTable,
+	dealt,
+	generatedTable,
+} from "../../../../testnet/simulate/generatedTables.ts";
 import { seededRandomForTests } from "../../../../testnet/simulate/seededRandom.ts";
-import { accuracyOf, trainTrees } from "../../../../testnet/simulate/trees.ts";
 import { BEACON, PRIVATE, treeJob, WHO } from "./treeJobs.ts";
 
 const patients = generatedTable("readmissions", 6000);

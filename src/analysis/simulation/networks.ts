@@ -1,0 +1,72 @@
+/**
+ * A network's training in one process. The sites' contributions (sampled, clipped, encoded, noised, exactly as nodes
+ * compute them) are summed in the clear, which gives the same numbers as under masks, and released as nodes do it.
+ */
+import { hashFields } from "../../../crypto/hash.ts";
+import type { OpenedSum } from "../../jobs/sumRounds.ts";
+import type { Trainer } from "../../learning/trainer.ts";
+import { normOf } from "../../learning/values.ts";
+import { decodedValues } from "../../privacy/fixedPoint.ts";
+import type { ResolvedJobSpec } from "../../training/job/jobSpec.ts";
+import type { TrainingPlan } from "../../training/plan/plan.ts";
+import { type CommonState, initialState } from "../../training/release/commonState.ts";
+import { applyRelease } from "../../training/release/release.ts";
+import { type Contribution, type Memory, SiteTrainer } from "../../training/site/contribution.ts";
+import type { SiteData } from "../../training/site/siteData.ts";
+
+interface Member {
+	readonly siteTrainer: SiteTrainer;
+	memory: Memory;
+}
+
+/**
+ * Every round of a job, with every site honest and in every sum.
+ * @param beacon of the job's start: decides the first parameters, but neither samples nor noise
+ * @throws AlthingError `job.batch_too_small`, `learning.not_finite` where the model diverges
+ */
+export async function trainNetwork(
+	job: { readonly spec: ResolvedJobSpec; readonly plan: TrainingPlan; readonly trainer: Trainer },
+	sites: readonly SiteData[],
+	beacon: Uint8Array,
+): Promise<{ readonly state: CommonState; readonly members: readonly Member[] }> {
+	const { spec, plan } = job;
+	const derived = (use: string) => hashFields("althing/simulation/1", beacon, use);
+	const members: Member[] = sites.map((data, site) => ({
+		siteTrainer: new SiteTrainer({ ...job, data, participationKey: derived(`site ${site}`) }),
+		memory: {},
+	}));
+	let state = initialState(spec, plan, "simulation", beacon);
+	for (let round = 0; round < spec.training.rounds; round++) {
+		const contributions: Contribution[] = [];
+		for (const member of members) {
+			const contribution = await member.siteTrainer.contribute(round, state, member.memory);
+			member.memory = contribution;
+			contributions.push(contribution);
+		}
+		const sum = opened(plan, state, contributions, derived(`round ${round}`));
+		({ state } = applyRelease({ spec, plan, round, state, ...sum }));
+	}
+	return { state, members };
+}
+
+/** What secure aggregation tells of a round. The norms are exact, where screening estimates them. */
+function opened(
+	{ length, layout, encoding: { modulusBits } }: TrainingPlan,
+	{ normBound }: CommonState,
+	contributions: readonly Contribution[],
+	beacon: Uint8Array,
+): Omit<OpenedSum, "round"> {
+	const mask = 2 ** modulusBits - 1;
+	const sum = new Uint32Array(length);
+	for (const { vector } of contributions)
+		for (let i = 0; i < length; i++) sum[i] = (sum[i]! + vector[i]!) & mask;
+	const updateNorm = ({ vector }: Contribution) =>
+		normOf(decodedValues(vector.subarray(0, layout.update), { modulusBits, scale: 1 }));
+	const parts = contributions.flatMap(({ publicPart }) => (publicPart === undefined ? [] : [publicPart]));
+	return {
+		sum,
+		survivors: contributions.length,
+		norms: normBound === undefined ? undefined : contributions.map(updateNorm),
+		shown: parts.length === 0 ? undefined : { parts, beacon },
+	};
+}

@@ -1,0 +1,69 @@
+/** The jobs that can be trained in one process, and what they say of their records. */
+import { AlthingError } from "../../../crypto/error.ts";
+import type { Specification } from "../../jobs/technique.ts";
+import type { ResolvedJobSpec } from "../../training/job/jobSpec.ts";
+import { recordRate } from "../../training/job/privacyChoice.ts";
+import { isTreeJob, type ResolvedTreeJob } from "../../trees/job/treeJob.ts";
+
+/** Of a federation, or in the same form of one organization alone. */
+export type SimulatedJob = ResolvedJobSpec | ResolvedTreeJob;
+
+export function trainsTrees(spec: SimulatedJob): spec is ResolvedTreeJob {
+	return isTreeJob(spec);
+}
+
+/** The key of a job whose effect a simulation would miss; undefined where there is none. */
+export function unsimulatedKey(job: Specification): string | undefined {
+	if (!["federated_learning", "differential_privacy"].includes(job.technique))
+		return `technique ${job.technique}`;
+	const spec = job as SimulatedJob;
+	if (spec.selection !== undefined) return "selection";
+	if (spec.aggregation.cohortSize !== undefined) return "aggregation.cohortSize";
+	if (trainsTrees(spec)) return undefined;
+	const { model, training, personalization, robustness: { mode } = { mode: "none" } } = spec;
+	if (model.kind === "trainer") return "model.kind trainer";
+	if (model.start !== undefined) return "model.start";
+	if (training.schedule !== "synchronous") return `training.schedule ${training.schedule}`;
+	if (personalization !== undefined) return "personalization";
+	return ["none", "norm_bound", "clear"].includes(mode) ? undefined : `robustness.mode ${mode}`;
+}
+
+/**
+ * @param job resolved
+ * @throws AlthingError `analysis.unsupported`
+ */
+export function simulatedJob(job: Specification): SimulatedJob {
+	const key = unsimulatedKey(job);
+	if (key === undefined) return job as SimulatedJob;
+	throw new AlthingError(
+		"analysis.unsupported",
+		`A job with ${key} cannot be simulated. Simulations train one common model from scratch, with every site in every round's sum. Change that key, or try the job with \`althing testnet\`.`,
+		{ key },
+	);
+}
+
+/** Training records of all sites together, as the job's public batch implies; undefined where it has none. */
+export function statedRecords(spec: SimulatedJob, sites: number): number | undefined {
+	if (trainsTrees(spec)) return undefined;
+	const { privacy, training } = spec;
+	if (privacy.mechanism === "none" || privacy.unit === "client") return undefined;
+	return privacy.mechanism === "site_gaussian"
+		? sites * Math.floor(training.localBatch / privacy.samplingRate)
+		: Math.floor(training.expectedBatch! / recordRate(privacy));
+}
+
+/** The job with the public batch of so many training records: gradient sums are divided by it. */
+export function sizedFor(spec: SimulatedJob, trainingRecords: number, sites: number): SimulatedJob {
+	const perSite = Math.ceil(trainingRecords / sites);
+	if (trainsTrees(spec)) {
+		const maximumRecordsPerSite = Math.max(spec.data.maximumRecordsPerSite, perSite);
+		return { ...spec, data: { ...spec.data, maximumRecordsPerSite } };
+	}
+	const { privacy, training } = spec;
+	if (privacy.mechanism === "none" || privacy.unit === "client") return spec;
+	const batch =
+		privacy.mechanism === "site_gaussian"
+			? { localBatch: Math.ceil(perSite * privacy.samplingRate) }
+			: { expectedBatch: Math.ceil(trainingRecords * recordRate(privacy)) };
+	return { ...spec, training: { ...training, ...batch } };
+}

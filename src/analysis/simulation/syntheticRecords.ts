@@ -1,0 +1,145 @@
+/**
+ * Records of nobody, made from a public description alone. They have its columns, bounds and classes, so noise meets a
+ * model of the right size. How hard the real task is, no description tells: the caller says so.
+ */
+import { AlthingError } from "../../../crypto/error.ts";
+import type { Dataset } from "../../data/dataset.ts";
+import type { DataDescription } from "../../data/description.ts";
+import type { Bounds } from "../../data/features/featureColumns.ts";
+import { FeatureEncoder } from "../../data/features/featureEncoder.ts";
+import { seededRandomForTests } from "../../data/testnetPartition.ts";
+
+/** Hidden causes, which make columns correlated, and the share of a column's variance that they explain. */
+const LEAST_CAUSES = 4;
+const MOST_CAUSES = 32;
+const COMMON_VARIANCE = 0.7;
+/** From the middle of a column's bounds to either one. */
+const DEVIATIONS = 2;
+const MISSING_RATE = 0.1;
+/** Of inputs and class scores: 256 MiB. */
+const MOST_VALUES = 2 ** 26;
+/** Enough to find the labels' noise to a point of accuracy. */
+const CALIBRATION_ROWS = 4000;
+
+/**
+ * Columns follow a Gaussian factor model. Labels follow a random linear rule of the columns, plus Gaussian noise.
+ * @param ceiling what that rule reaches, and no model beats: accuracy, or for a number the share of variance explained
+ * @returns in codes, as `prepare` takes them; the same for the same arguments
+ * @throws AlthingError `analysis.no_synthetic_records`
+ */
+export function syntheticRecords(
+	description: DataDescription,
+	rows: number,
+	ceiling: number,
+	seed = 1,
+): Dataset {
+	const { label } = description;
+	const encoder = new FeatureEncoder(description.features);
+	const labelNames = label.kind === "class" ? label.classes : [];
+	const outputs = Math.max(1, labelNames.length);
+	const chance = label.kind === "class" ? 1 / outputs : 0;
+	if (label.kind === "none" || encoder.width === 0)
+		throw refusal("the description needs columns and a label");
+	if (!(ceiling > chance && ceiling <= 1))
+		throw refusal(
+			`the best score must lie above ${chance.toPrecision(2)}, that of guessing, and at most at 1`,
+		);
+	const mostRows = Math.floor(MOST_VALUES / (encoder.width + outputs));
+	if (rows > mostRows) throw refusal(`at most ${mostRows} of this shape are made; ask for fewer`);
+
+	const random = seededRandomForTests(seed);
+	const features = drawColumns(encoder, rows, Math.min(MOST_CAUSES, Math.max(LEAST_CAUSES, outputs)), random);
+	const scores = Array.from({ length: outputs }, () => drawScores(encoder, features, random));
+	const labels =
+		label.kind === "class"
+			? drawClasses(scores, ceiling, random)
+			: scores[0]!.map((score) =>
+					within(label.bounds, Math.sqrt(ceiling) * score + Math.sqrt(1 - ceiling) * normal(random)),
+				);
+	return { features, labels, rows, columns: encoder.columns.map(({ name }) => name), labelNames };
+}
+
+function drawColumns(
+	{ layout, columns }: FeatureEncoder,
+	rows: number,
+	causes: number,
+	random: () => number,
+): Float32Array {
+	const loadings = layout.map(() => {
+		const direction = normals(causes, random);
+		const length = Math.hypot(...direction);
+		return direction.map((value) => (Math.sqrt(COMMON_VARIANCE) * value) / length);
+	});
+	const codes = new Float32Array(rows * layout.length);
+	for (let row = 0, at = 0; row < rows; row++) {
+		const hidden = normals(causes, random);
+		for (const [column, inputs] of layout.entries()) {
+			let deviate = Math.sqrt(1 - COMMON_VARIANCE) * normal(random);
+			for (let k = 0; k < causes; k++) deviate += loadings[column]![k]! * hidden[k]!;
+			if (inputs.kind === "oneHot") codes[at++] = Math.floor(inputs.values / (1 + Math.exp(-deviate)));
+			else if (inputs.fill !== undefined && random() < MISSING_RATE) codes[at++] = Number.NaN;
+			else {
+				const value = within(inputs.bounds, deviate);
+				codes[at++] = columns[column]!.kind === "number" ? value : Math.round(value);
+			}
+		}
+	}
+	return codes;
+}
+
+/** One random linear rule, applied to every record; with mean 0 and variance 1 over them. */
+function drawScores(
+	{ layout, width }: FeatureEncoder,
+	codes: Float32Array,
+	random: () => number,
+): Float32Array {
+	const weights = normals(width, random);
+	const scores = new Float32Array(codes.length / layout.length);
+	for (const [column, inputs] of layout.entries())
+		for (let row = 0; row < scores.length; row++) {
+			const code = codes[row * layout.length + column]!;
+			if (inputs.kind === "oneHot") scores[row]! += weights[inputs.first + code]! / DEVIATIONS;
+			else if (!Number.isNaN(code)) {
+				const [least, largest] = inputs.bounds;
+				scores[row]! += weights[inputs.first]! * ((2 * (code - least)) / (largest - least) - 1);
+			}
+		}
+	const mean = scores.reduce((sum, score) => sum + score, 0) / scores.length;
+	const variance = scores.reduce((sum, score) => sum + (score - mean) ** 2, 0) / scores.length;
+	return scores.map((score) => (score - mean) / Math.sqrt(variance || 1));
+}
+
+/** The class of the largest score, after as much noise as leaves a share `ceiling` of the records their class. */
+function drawClasses(scores: readonly Float32Array[], ceiling: number, random: () => number): Float32Array {
+	const noise = scores.map(({ length }) => normals(length, random));
+	const classesAt = (noiseShare: number, length: number) =>
+		Float32Array.from({ length }, (_, row) => {
+			const noised = scores.map((own, k) => (1 - noiseShare) * own[row]! + noiseShare * noise[k]![row]!);
+			return noised.indexOf(Math.max(...noised));
+		});
+	const rows = scores[0]!.length;
+	const clean = classesAt(0, Math.min(rows, CALIBRATION_ROWS));
+	let noiseShare = 0;
+	for (let step = 1 / 2; step > 2 ** -11; step /= 2) {
+		const kept = classesAt(noiseShare + step, clean.length).filter((found, row) => found === clean[row]);
+		if (kept.length >= ceiling * clean.length) noiseShare += step;
+	}
+	return classesAt(noiseShare, rows);
+}
+
+function within([least, largest]: Bounds, deviate: number): number {
+	return least + (largest - least) * Math.min(1, Math.max(0, 0.5 + deviate / (2 * DEVIATIONS)));
+}
+
+/** Box and Muller's transform. */
+function normal(random: () => number): number {
+	return Math.sqrt(-2 * Math.log(1 - random())) * Math.cos(2 * Math.PI * random());
+}
+
+function normals(length: number, random: () => number): Float32Array {
+	return new Float32Array(length).map(() => normal(random));
+}
+
+function refusal(why: string): AlthingError {
+	return new AlthingError("analysis.no_synthetic_records", `Synthetic records cannot be made: ${why}.`);
+}

@@ -1,0 +1,44 @@
+/** A job for tables in one process: the sites' contributions, exactly as nodes compute them, summed without masks. */
+import { randomBytes } from "../../../crypto/random.ts";
+import type { SplitDataset } from "../../data/partition.ts";
+import type { Participation } from "../../jobs/participation.ts";
+import type { AppliedSum } from "../../jobs/sumRounds.ts";
+import type { FillWords } from "../../privacy/samplers/randomWords.ts";
+import { tableOf } from "../../trees/job/table.ts";
+import type { ResolvedTreeJob } from "../../trees/job/treeJob.ts";
+import { planTrees } from "../../trees/job/treePlan.ts";
+import type { TreeModel } from "../../trees/model/treeModel.ts";
+import { initialTreeState } from "../../trees/rounds/schedule.ts";
+import { applySum, Contributor } from "../../trees/rounds/treeRound.ts";
+import { TreeSite } from "../../trees/rounds/treeSite.ts";
+import { decodeTreeState, encodeTreeState, modelIn } from "../../trees/rounds/treeState.ts";
+
+/**
+ * @param sites records as a model takes them
+ * @param beacon of the job's start
+ * @param words that noise is made of
+ * @returns the model, the last state, and the metrics of the last round
+ */
+export function trainTrees(
+	spec: ResolvedTreeJob,
+	sites: readonly SplitDataset[],
+	who: Participation = { participants: sites.length, corruption: 0, minimumSurvivors: sites.length },
+	beacon = randomBytes(32),
+	words?: FillWords,
+): AppliedSum & { readonly model: TreeModel } {
+	const table = tableOf(spec);
+	const plan = planTrees(spec, who);
+	const contributor = new Contributor(table, plan);
+	const members = sites.map((records) => new TreeSite(table, records));
+	let applied: AppliedSum = { state: encodeTreeState(initialTreeState(table, beacon)), metrics: {} };
+	for (let round = 0; round < spec.training.rounds; round++) {
+		const state = decodeTreeState(applied.state);
+		const sum = new Uint32Array(plan.evaluation.length + plan.step.length);
+		for (const member of members) {
+			const { vector } = contributor.contribute(round, member.sums(round, state), words);
+			for (let i = 0; i < sum.length; i++) sum[i]! += vector[i]!;
+		}
+		applied = applySum(table, plan, state, { round, sum, survivors: sites.length });
+	}
+	return { ...applied, model: modelIn(applied.state, spec) };
+}
