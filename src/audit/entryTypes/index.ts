@@ -11,6 +11,7 @@ import { federationEntries } from "./federation.ts";
 import { jobEntries } from "./jobs.ts";
 import { messageEntries } from "./messages.ts";
 import { nodeEntries } from "./node.ts";
+import { registerEntries } from "./registers.ts";
 
 export const ENTRY_TYPES = {
 	...accessEntries,
@@ -20,4 +21,5 @@ export const ENTRY_TYPES = {
 	...jobEntries,
 	...messageEntries,
 	...nodeEntries,
+	...registerEntries,
 } as const;

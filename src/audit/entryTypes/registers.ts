@@ -1,0 +1,36 @@
+/** Entries that registers are kept by: what officers state, requests of individuals, descent of models, erasure, reports. */
+import { z } from "zod";
+import { LAWS } from "../../compliance/assessment.ts";
+import { REQUEST_OUTCOMES, RIGHTS } from "../../compliance/registers/deadlines.ts";
+import { statementSchema } from "../../compliance/registers/statement.ts";
+import { count, digest, label } from "./facts.ts";
+
+/** Drawn at random by the node, so that it says nothing of the person. */
+const reference = label;
+const day = z.iso.date();
+
+export const registerEntries = {
+	"processing.stated": statementSchema.describe(
+		"Purpose, legal basis, categories and retention of a data set. Replaces the statement before.",
+	),
+	"request.received": z
+		.object({ reference, law: z.enum(LAWS), right: z.enum(RIGHTS), receivedOn: day, dueOn: day })
+		.describe("An individual has made a request."),
+	"request.extended": z.object({ reference, dueOn: day }).describe("The time for its answer was extended."),
+	"request.closed": z
+		.object({ reference, outcome: z.enum(REQUEST_OUTCOMES) })
+		.describe("A request was answered."),
+	"model.continued": z.object({ start: digest }).describe("A job goes on from the model with this hash."),
+	"model.recorded": z
+		.object({ hash: digest, rounds: count })
+		.describe("A job's model after so many rounds, by the hash on its card."),
+	"erasure.ordered": z
+		.object({ reference: reference.optional() })
+		.describe("A data set is withdrawn, and what was trained on it so far is to be replaced."),
+	"erasure.retraining": z
+		.object({ replaces: label })
+		.describe("A job was proposed that repeats another without the withdrawn records."),
+	"report.made": z
+		.object({ laws: z.array(z.enum(LAWS)), format: label, logSize: count, sha256: digest })
+		.describe("A report on the first entries of this log is handed to a caller."),
+};
