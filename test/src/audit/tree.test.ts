@@ -1,15 +1,15 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { leafHash, merkleRoot, merkleTree } from "../../crypto/merkle.ts";
-import { verifyConsistency } from "../../src/audit/tree/consistency.ts";
-import { Frontier } from "../../src/audit/tree/frontier.ts";
-import { LogTree } from "../../src/audit/tree/logTree.ts";
+import { leafHash, merkleRoot, merkleTree } from "../../../crypto/merkle.ts";
+import { verifyConsistency } from "../../../src/audit/tree/consistency.ts";
+import { Frontier } from "../../../src/audit/tree/frontier.ts";
+import { LogTree } from "../../../src/audit/tree/logTree.ts";
 
 type Vector = Record<"size1" | "size2", number> &
 	Record<"root1" | "root2", string | null> & { proof: string[] | null; wantErr: boolean };
 
 const vectors: Record<string, Vector> = JSON.parse(
-	readFileSync(new URL("../vectors/rfc6962-transparency-dev/consistency.json", import.meta.url), "utf8"),
+	readFileSync(new URL("../../vectors/rfc6962-transparency-dev/consistency.json", import.meta.url), "utf8"),
 );
 const base64 = (text: string | null) => Buffer.from(text ?? "", "base64");
 const hex = (hashes: Uint8Array[]) => Buffer.concat(hashes).toString("hex");

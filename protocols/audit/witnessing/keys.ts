@@ -1,0 +1,84 @@
+/** A member's two keys for audit logs: one signs checkpoints of its own log, the other cosigns those of the others. */
+import { deriveKey } from "../../../crypto/agreement.ts";
+import { hashFields } from "../../../crypto/hash.ts";
+import { type PeerId, publicKeyOf, type SigningKey, signingKeyFromSeed, verifySignatures } from "../../../crypto/identity.ts";
+import { formatCheckpoint } from "../../../src/audit/notes/checkpoint.ts";
+import { formatNote, isSignedBy, type VerifierKey, verifierKey } from "../../../src/audit/notes/signedNote.ts";
+import type { TreeHead } from "../../../src/audit/tree/frontier.ts";
+import type { Cosignature, MemberKeys, SignedHead } from "./messages.ts";
+
+export interface AuditKeys {
+	readonly log: SigningKey;
+	readonly witness: SigningKey;
+	readonly published: MemberKeys;
+}
+
+/** Both keys follow from the identity's seed by HKDF, so they last as long as it does and need no storage. */
+export function deriveAuditKeys(identitySeed: Uint8Array): AuditKeys {
+	const derive = (role: VerifierKey["role"]) => {
+		const seed = deriveKey(identitySeed, new Uint8Array(), `althing/audit/${role}-key/1`);
+		const key = signingKeyFromSeed(seed);
+		seed.fill(0);
+		return key;
+	};
+	return bindKeys(signingKeyFromSeed(identitySeed), derive("log"), derive("witness"));
+}
+
+/** All three sign: the identity owns the keys, and nobody can pass off another's key as its own. */
+export function bindKeys(identity: SigningKey, log: SigningKey, witness: SigningKey): AuditKeys {
+	const named = { member: identity.peer, log: log.peer, witness: witness.peer };
+	const signatures = Uint8Array.from([identity, log, witness].flatMap((key) => [...key.sign(binding(named))]));
+	return { log, witness, published: { ...named, signatures } };
+}
+
+export function areBound(keys: MemberKeys): boolean {
+	const signers = [keys.member, keys.log, keys.witness];
+	return new Set(signers).size === signers.length && verifySignatures(binding(keys), signers, keys.signatures);
+}
+
+function binding({ member, log, witness }: Omit<MemberKeys, "signatures">): Uint8Array {
+	return hashFields("althing/audit/keys/1", member, log, witness);
+}
+
+export function areSameKeys(a: MemberKeys, b: MemberKeys): boolean {
+	return a.log === b.log && a.witness === b.witness;
+}
+
+/** A log is named after its node, not its federation: it begins before the node joins one, and goes on after. */
+export function originOf(member: PeerId): string {
+	return `althing/log/${member}`;
+}
+
+export function logKeyOf({ member, log }: MemberKeys): VerifierKey {
+	return verifierKey("log", originOf(member), publicKeyOf(log));
+}
+
+export function witnessKeyOf({ member, witness }: MemberKeys): VerifierKey {
+	return verifierKey("witness", `althing/witness/${member}`, publicKeyOf(witness));
+}
+
+/** What the log signs and its witnesses cosign. */
+export function textOf({ keys, size, root }: Omit<SignedHead, "signature">): string {
+	return formatCheckpoint({ origin: originOf(keys.member), size, root });
+}
+
+export function signHead({ log, published }: AuditKeys, { size, root }: TreeHead): SignedHead {
+	const head = { keys: published, size, root };
+	return { ...head, signature: log.sign(Buffer.from(textOf(head))) };
+}
+
+/** True when the member that the head names has signed it. */
+export function isAuthentic(head: SignedHead): boolean {
+	return areBound(head.keys) && isSignedBy(logKeyOf(head.keys), textOf(head), head.signature);
+}
+
+/** The checkpoint as a signed note. */
+export function noteOf(head: SignedHead, cosignatures: readonly Cosignature[] = []): string {
+	return formatNote({
+		text: textOf(head),
+		signatures: [
+			{ ...logKeyOf(head.keys), signature: head.signature },
+			...cosignatures.map(({ keys, signature }) => ({ ...witnessKeyOf(keys), signature })),
+		],
+	});
+}
