@@ -1,9 +1,20 @@
 /** A member's two keys for audit logs: one signs checkpoints of its own log, the other cosigns those of the others. */
 import { deriveKey } from "../../../crypto/agreement.ts";
 import { hashFields } from "../../../crypto/hash.ts";
-import { type PeerId, publicKeyOf, type SigningKey, signingKeyFromSeed, verifySignatures } from "../../../crypto/identity.ts";
+import {
+	type PeerId,
+	publicKeyOf,
+	type SigningKey,
+	signingKeyFromSeed,
+	verifySignatures,
+} from "../../../crypto/identity.ts";
 import { formatCheckpoint } from "../../../src/audit/notes/checkpoint.ts";
-import { formatNote, isSignedBy, type VerifierKey, verifierKey } from "../../../src/audit/notes/signedNote.ts";
+import {
+	formatNote,
+	isSignedBy,
+	type VerifierKey,
+	verifierKey,
+} from "../../../src/audit/notes/signedNote.ts";
 import type { TreeHead } from "../../../src/audit/tree/frontier.ts";
 import type { Cosignature, MemberKeys, SignedHead } from "./messages.ts";
 
@@ -27,13 +38,17 @@ export function deriveAuditKeys(identitySeed: Uint8Array): AuditKeys {
 /** All three sign: the identity owns the keys, and nobody can pass off another's key as its own. */
 export function bindKeys(identity: SigningKey, log: SigningKey, witness: SigningKey): AuditKeys {
 	const named = { member: identity.peer, log: log.peer, witness: witness.peer };
-	const signatures = Uint8Array.from([identity, log, witness].flatMap((key) => [...key.sign(binding(named))]));
+	const signatures = Uint8Array.from(
+		[identity, log, witness].flatMap((key) => [...key.sign(binding(named))]),
+	);
 	return { log, witness, published: { ...named, signatures } };
 }
 
 export function areBound(keys: MemberKeys): boolean {
 	const signers = [keys.member, keys.log, keys.witness];
-	return new Set(signers).size === signers.length && verifySignatures(binding(keys), signers, keys.signatures);
+	return (
+		new Set(signers).size === signers.length && verifySignatures(binding(keys), signers, keys.signatures)
+	);
 }
 
 function binding({ member, log, witness }: Omit<MemberKeys, "signatures">): Uint8Array {

@@ -1,5 +1,6 @@
 /** What logs and their witnesses say to one another, and what they write down. */
 import { z } from "zod";
+import { alarmReason } from "../../../src/audit/entryTypes/checkpoints.ts";
 import { COSIGNATURE_BYTES } from "../../../src/audit/notes/signedNote.ts";
 import { bytes, decodeMessageOf, hashBytes, peerId, signatureBytes } from "../../wire.ts";
 
@@ -12,7 +13,12 @@ const MAX_RECORD_BYTES = 2 * 1024 * 1024;
 /** What a checkpoint's 15 digits hold. */
 const size = z.int().min(1).lt(1e15);
 /** Public keys, each written as a peer id, and the signatures that bind them (keys.ts). */
-const memberKeys = z.strictObject({ member: peerId, log: peerId, witness: peerId, signatures: bytes(3 * 64) });
+const memberKeys = z.strictObject({
+	member: peerId,
+	log: peerId,
+	witness: peerId,
+	signatures: bytes(3 * 64),
+});
 /** A checkpoint that can be checked knowing nothing but the member's identity. */
 const signedHead = z.strictObject({ keys: memberKeys, size, root: hashBytes, signature: signatureBytes });
 const heads = z.array(signedHead).min(1).max(MAX_HEADS);
@@ -22,7 +28,11 @@ const consistencyProof = z.strictObject({ from: size, hashes: z.array(hashBytes)
 
 const message = z.discriminatedUnion("kind", [
 	/** Log to witness: my latest head, and how it follows from the sizes that you know. */
-	z.strictObject({ kind: z.literal("submit"), head: signedHead, proofs: z.array(consistencyProof).max(MAX_HEADS) }),
+	z.strictObject({
+		kind: z.literal("submit"),
+		head: signedHead,
+		proofs: z.array(consistencyProof).max(MAX_HEADS),
+	}),
 	/** Witness to log: show that these lead to your latest. */
 	z.strictObject({ kind: z.literal("challenge"), heads }),
 	z.strictObject({ kind: z.literal("cosign"), size, cosignature }),
@@ -31,11 +41,7 @@ const message = z.discriminatedUnion("kind", [
 ]);
 
 const alarm = z.strictObject({
-	/**
-	 * `split_view`: two roots for one size, or two sets of keys. `rollback`: the log is shorter than it was.
-	 * `fork`: it is longer, and does not begin with what it was.
-	 */
-	reason: z.enum(["split_view", "rollback", "fork"]),
+	reason: alarmReason,
 	known: signedHead,
 	shown: signedHead,
 	unixMs: z.int(),

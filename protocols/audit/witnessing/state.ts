@@ -3,7 +3,15 @@ import { encodeCanonical } from "../../../crypto/encoding.ts";
 import type { PeerId } from "../../contract.ts";
 import type { EffectCollector } from "../../effects.ts";
 import { type AuditKeys, areSameKeys } from "./keys.ts";
-import { type Alarm, type CosignedHead, decodeWitnessRecord, type MemberKeys, type SignedHead, type WitnessMessage, type WitnessRecord } from "./messages.ts";
+import {
+	type Alarm,
+	type CosignedHead,
+	decodeWitnessRecord,
+	type MemberKeys,
+	type SignedHead,
+	type WitnessMessage,
+	type WitnessRecord,
+} from "./messages.ts";
 
 /** Consistency proofs in this node's log, from each of these sizes; none is above `to`. */
 export interface ProofTask {

@@ -27,7 +27,8 @@ export class Submitter {
 
 	witnessesChanged(witnesses: ReadonlySet<PeerId>, required: number): void {
 		this.#required = required;
-		for (const witness of this.#cosignatures.keys()) if (!witnesses.has(witness)) this.#cosignatures.delete(witness);
+		for (const witness of this.#cosignatures.keys())
+			if (!witnesses.has(witness)) this.#cosignatures.delete(witness);
 	}
 
 	/** Signs a head that is larger than the last; a log that has contradicted itself signs no more. */
@@ -78,7 +79,8 @@ export class Submitter {
 		const head = this.#state.signed;
 		if (head?.size !== size) return;
 		const { keys, signature } = cosignature;
-		const isSigned = keys.member === witness && areBound(keys) && isSignedBy(witnessKeyOf(keys), textOf(head), signature);
+		const isSigned =
+			keys.member === witness && areBound(keys) && isSignedBy(witnessKeyOf(keys), textOf(head), signature);
 		if (!isSigned || !this.#state.pin(step, keys)) {
 			blame(step, witness, "A cosignature");
 			return;

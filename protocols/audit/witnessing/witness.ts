@@ -21,7 +21,13 @@ export class Witness {
 		this.#state = state;
 	}
 
-	submitted(step: Step, log: PeerId, head: SignedHead, proofs: readonly ConsistencyProof[], nowMs: number): void {
+	submitted(
+		step: Step,
+		log: PeerId,
+		head: SignedHead,
+		proofs: readonly ConsistencyProof[],
+		nowMs: number,
+	): void {
 		if (head.keys.member !== log || !isAuthentic(head)) {
 			blame(step, log, "A checkpoint");
 			return;
@@ -36,7 +42,8 @@ export class Witness {
 			else if (!verifyConsistency(earlier, head, proof.hashes)) this.#state.raise(step, earlier, head);
 		}
 		if (!isAccountedFor) step.send(log, { kind: "challenge", heads: known });
-		else if (!this.#state.alarms.has(log) && this.#state.pin(step, head.keys)) this.#cosign(step, head, nowMs);
+		else if (!this.#state.alarms.has(log) && this.#state.pin(step, head.keys))
+			this.#cosign(step, head, nowMs);
 	}
 
 	/** Another witness has seen this head. Unless it is one seen here, its log must show that both are of one tree. */

@@ -7,7 +7,13 @@ import type { Effects, Machine, PeerId } from "../../contract.ts";
 import type { Electorate } from "../../decision/index.ts";
 import { EffectCollector } from "../../effects.ts";
 import { type ConsistencyProof, MAX_HEADS, type WitnessMessage } from "./messages.ts";
-import { type ProofTask, type Step, type WitnessingOptions, WitnessingState, type WitnessOutput } from "./state.ts";
+import {
+	type ProofTask,
+	type Step,
+	type WitnessingOptions,
+	WitnessingState,
+	type WitnessOutput,
+} from "./state.ts";
 import { Submitter } from "./submitter.ts";
 import { Witness } from "./witness.ts";
 
@@ -24,7 +30,9 @@ export function requiredCosignatures({ members, corruption }: Electorate): numbe
 	return Math.min(members.length - 1, Math.floor((members.length + Math.max(1, corruption)) / 2));
 }
 
-export class Witnessing implements Machine<WitnessMessage, ProofTask, readonly ConsistencyProof[], WitnessOutput> {
+export class Witnessing
+	implements Machine<WitnessMessage, ProofTask, readonly ConsistencyProof[], WitnessOutput>
+{
 	readonly state: WitnessingState;
 	readonly #submitter: Submitter;
 	readonly #witness: Witness;
@@ -73,8 +81,11 @@ export class Witnessing implements Machine<WitnessMessage, ProofTask, readonly C
 		return stepped((step) => {
 			if (message.kind === "submit") this.#witness.submitted(step, from, message.head, message.proofs, nowMs);
 			else if (message.kind === "challenge") this.#submitter.challenged(step, from, message.heads);
-			else if (message.kind === "cosign") this.#submitter.cosigned(step, from, message.size, message.cosignature);
-			else for (const head of message.heads) if (this.#others.has(head.keys.member)) this.#witness.relayed(step, from, head);
+			else if (message.kind === "cosign")
+				this.#submitter.cosigned(step, from, message.size, message.cosignature);
+			else
+				for (const head of message.heads)
+					if (this.#others.has(head.keys.member)) this.#witness.relayed(step, from, head);
 		});
 	}
 
@@ -95,7 +106,8 @@ export class Witnessing implements Machine<WitnessMessage, ProofTask, readonly C
 	}
 
 	#submitTo(step: Step, witnesses: readonly PeerId[]): void {
-		for (const witness of witnesses) if (!this.#submitter.hasCosigned(witness)) this.#submitter.submit(step, witness);
+		for (const witness of witnesses)
+			if (!this.#submitter.hasCosigned(witness)) this.#submitter.submit(step, witness);
 	}
 
 	#relayTo(step: Step, witness: PeerId): void {

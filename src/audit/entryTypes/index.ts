@@ -6,6 +6,7 @@
  */
 import { accessEntries } from "./access.ts";
 import { budgetEntries } from "./budgets.ts";
+import { checkpointEntries } from "./checkpoints.ts";
 import { dataEntries } from "./data.ts";
 import { federationEntries } from "./federation.ts";
 import { jobEntries } from "./jobs.ts";
@@ -16,6 +17,7 @@ import { registerEntries } from "./registers.ts";
 export const ENTRY_TYPES = {
 	...accessEntries,
 	...budgetEntries,
+	...checkpointEntries,
 	...dataEntries,
 	...federationEntries,
 	...jobEntries,

@@ -15,6 +15,7 @@ export function formatCheckpoint({ origin, size, root }: Checkpoint): string {
 export function parseCheckpoint(text: string): Checkpoint {
 	const lines = text.split("\n").slice(0, -1);
 	const [origin = "", size = "", root = ""] = lines;
-	if (lines.length < 3 || lines.includes("")) throw malformed("A checkpoint has an origin, a size and a root, each on a line");
+	if (lines.length < 3 || lines.includes(""))
+		throw malformed("A checkpoint has an origin, a size and a root, each on a line");
 	return { origin, size: parseDecimal(size, "The checkpoint's size"), root: parseHash(root) };
 }

@@ -37,7 +37,9 @@ export function formatPolicy(log: OwnedKey, witnesses: readonly OwnedKey[], thre
 	return [
 		defined("log", log),
 		...witnesses.map((witness, i) => defined(`witness ${names[i]}`, witness)),
-		threshold === 0 ? `quorum ${NO_QUORUM}\n` : `group members ${threshold} ${names.join(" ")}\nquorum members\n`,
+		threshold === 0
+			? `quorum ${NO_QUORUM}\n`
+			: `group members ${threshold} ${names.join(" ")}\nquorum members\n`,
 	].join("\n");
 }
 
@@ -50,7 +52,9 @@ export function parsePolicy(file: Uint8Array): Policy {
 			definitions.read(line);
 		} catch (cause) {
 			if (!(cause instanceof AlthingError)) throw cause;
-			throw new AlthingError("audit.bad_policy", `Line ${i + 1} of the policy: ${cause.message}`, { line: i + 1 });
+			throw new AlthingError("audit.bad_policy", `Line ${i + 1} of the policy: ${cause.message}`, {
+				line: i + 1,
+			});
 		}
 	}
 	const { logs, witnesses, groups, quorum } = definitions;
@@ -69,12 +73,14 @@ class Definitions {
 	readonly #keys = new Set<string>();
 
 	read(line: string): void {
-		if (/[^\t -~\x80-\xff]/.test(line)) throw malformed("It has a control character, such as a carriage return");
+		if (/[^\t -~\x80-\xff]/.test(line))
+			throw malformed("It has a control character, such as a carriage return");
 		const [keyword, ...items] = line.match(/[^ \t]+/g) ?? [];
 		const [first = "", second = "", ...rest] = items;
 		if (keyword === undefined || keyword.startsWith("#")) return;
 		if (keyword === "log" && items.length <= 2) this.logs.push(this.#key("log", first));
-		else if (keyword === "witness" && items.length <= 3) this.witnesses.set(this.#name(first), this.#key("witness", second));
+		else if (keyword === "witness" && items.length <= 3)
+			this.witnesses.set(this.#name(first), this.#key("witness", second));
 		else if (keyword === "group") this.#group(first, second, rest);
 		else if (keyword === "quorum" && items.length === 1) this.#quorum(first);
 		else throw malformed("It defines no log, witness, group or quorum");
@@ -96,15 +102,19 @@ class Definitions {
 	}
 
 	#group(name: string, count: string, members: string[]): void {
-		const threshold = count === "any" ? 1 : count === "all" ? members.length : Number(/^\d{1,15}$/.exec(count)?.[0] ?? 0);
-		if (threshold < 1 || threshold > members.length) throw malformed("The threshold is not between 1 and the number of members");
+		const threshold =
+			count === "any" ? 1 : count === "all" ? members.length : Number(/^\d{1,15}$/.exec(count)?.[0] ?? 0);
+		if (threshold < 1 || threshold > members.length)
+			throw malformed("The threshold is not between 1 and the number of members");
 		for (const member of members)
-			if (!this.#ungrouped.delete(member)) throw malformed("A member is not defined above, or is in a group already");
+			if (!this.#ungrouped.delete(member))
+				throw malformed("A member is not defined above, or is in a group already");
 		this.groups.set(this.#name(name), { threshold, members });
 	}
 
 	#quorum(name: string): void {
-		if (this.quorum !== undefined || !this.#names.has(name)) throw malformed("A policy has one quorum, which is defined above it");
+		if (this.quorum !== undefined || !this.#names.has(name))
+			throw malformed("A policy has one quorum, which is defined above it");
 		this.quorum = name;
 	}
 }

@@ -48,13 +48,15 @@ export function formatVerifierKey({ role, name, id, publicKey }: VerifierKey): s
 export function parseVerifierKey(role: VerifierKey["role"], text: string): VerifierKey {
 	const [name = "", , ...encoded] = text.split("+");
 	const key = verifierKey(role, name, parseBase64(encoded.join("+"), "The key").subarray(1));
-	if (!KEY_NAME.test(name) || formatVerifierKey(key) !== text) throw malformed(`This is not the Ed25519 key of a ${role}`);
+	if (!KEY_NAME.test(name) || formatVerifierKey(key) !== text)
+		throw malformed(`This is not the Ed25519 key of a ${role}`);
 	return key;
 }
 
 export function formatNote({ text, signatures }: Note): string {
 	const lines = signatures.map(
-		({ name, id, signature }) => `— ${name} ${toBase64(Buffer.concat([Buffer.from(id, "hex"), signature]))}\n`,
+		({ name, id, signature }) =>
+			`— ${name} ${toBase64(Buffer.concat([Buffer.from(id, "hex"), signature]))}\n`,
 	);
 	return `${text}\n${lines.join("")}`;
 }
@@ -63,7 +65,9 @@ export function formatNote({ text, signatures }: Note): string {
 export function parseNote(note: string): Note {
 	const end = note.lastIndexOf("\n\n");
 	if (end < 0 || !note.endsWith("\n") || /[^\n -\uffff]/.test(note))
-		throw malformed("A signed note is text, an empty line and signatures, with no control character but newline");
+		throw malformed(
+			"A signed note is text, an empty line and signatures, with no control character but newline",
+		);
 	const lines = note.slice(end + 2, -1).split("\n");
 	if (lines.length > MAX_SIGNATURES) throw malformed(`A note has more than ${MAX_SIGNATURES} signatures`);
 	return { text: note.slice(0, end + 1), signatures: lines.map(parseSignatureLine) };
@@ -95,7 +99,10 @@ export function isSignedBy({ role, publicKey }: VerifierKey, text: string, signa
 	if (role === "log") return verifySignature(signer, Buffer.from(text), signature);
 	if (signature.length !== COSIGNATURE_BYTES) return false;
 	const seconds = cosignedSeconds(signature);
-	return seconds <= LATEST_SECONDS && verifySignature(signer, cosignedMessage(text, seconds), signature.subarray(TIMESTAMP_BYTES));
+	return (
+		seconds <= LATEST_SECONDS &&
+		verifySignature(signer, cosignedMessage(text, seconds), signature.subarray(TIMESTAMP_BYTES))
+	);
 }
 
 function cosignedMessage(text: string, unixSeconds: number): Uint8Array {

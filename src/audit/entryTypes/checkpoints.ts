@@ -1,0 +1,48 @@
+/** Entries about the log as evidence: its checkpoints, its verification, and logs that contradict themselves. */
+import { z } from "zod";
+import { count, digest, label } from "./facts.ts";
+
+/** A checkpoint with its signatures: c2sp.org/tlog-checkpoint. */
+const note = z.string();
+
+/**
+ * `split_view`: two roots for one size, or two sets of keys. `rollback`: the log is shorter than it was.
+ * `fork`: it is longer, and does not begin with what it was.
+ */
+export const alarmReason = z.enum(["split_view", "rollback", "fork"]);
+
+export const checkpointEntries = {
+	"log.checkpoint": z
+		.object({
+			size: count,
+			root: digest,
+			note,
+			/** Peer ids of the members that cosigned. */
+			witnesses: z.array(label),
+			/** How many had to; 0 for a node by itself. */
+			required: count,
+		})
+		.describe("The first entries of this log are signed, and cosigned by enough other members."),
+	"log.verified": z
+		.object({
+			size: count,
+			checkpoints: count,
+			holds: z.boolean(),
+			/** Code of what was found, where it does not hold. */
+			flaw: label.optional(),
+		})
+		.describe("All entries were hashed again and compared with every checkpoint."),
+	"log.alarm": z
+		.object({
+			/** Whose log it is. */
+			peer: label,
+			own: z.boolean(),
+			reason: alarmReason,
+			known: note,
+			shown: note,
+		})
+		.describe("A log has signed checkpoints that contradict each other."),
+	"log.exported": z
+		.object({ from: count, to: count })
+		.describe("Entries are handed to a caller, with proof."),
+};
