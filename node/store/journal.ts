@@ -13,9 +13,17 @@
  *
  * One process writes a journal at a time (node/lifecycle/instanceLock.ts sees to that).
  */
+
+import { toHex } from "../../crypto/encoding.ts";
 import { AlthingError, hasCode } from "../../crypto/error.ts";
 import { corruptStore } from "./corruption.ts";
-import { type ArchivedRecord, type ArchivePosition, JournalArchive } from "./journalArchive.ts";
+import {
+	type ArchivedRecord,
+	type ArchivePosition,
+	type Block,
+	JournalArchive,
+	recordsOf,
+} from "./journalArchive.ts";
 import { JournalFile, type NewRecord } from "./journalFile.ts";
 import { MAX_BODY_BYTES } from "./journalFormat.ts";
 import {
@@ -51,11 +59,15 @@ export interface AppendOptions {
 
 export interface Journal {
 	readonly path: string;
+	/** Another one when the journal has been written anew: positions hold for one id. */
+	readonly id: string;
 	readonly recovery: JournalRecovery;
 	/** Resolves with `store.journal_failed` at the first write error, for whoever must end the process; else never. */
 	readonly failed: Promise<AlthingError>;
 	/** Sequence of the last acknowledged record, 0 when empty. */
 	readonly lastSequence: number;
+	/** Where the archive ends: whatever is appended from now on comes after it. */
+	readonly archived: ArchivePosition;
 	/**
 	 * Adds a record and resolves with its sequence once it is on the disk (fsync). Records
 	 * appended while an fsync runs share the next one. Rejects with `store.journal_failed`
@@ -68,6 +80,8 @@ export interface Journal {
 	replay(kind?: string): AsyncGenerator<JournalRecord, void>;
 	/** The same, many at once, from a place in the archive on; default from the first. */
 	batches(after?: ArchivePosition): AsyncGenerator<readonly ArchivedRecord[], void>;
+	/** The same, each with its place. */
+	blocks(after?: ArchivePosition): AsyncGenerator<Block, void>;
 	/** What is known without reading the archive; undefined when there is no summary that can be used. */
 	summary(): Promise<JournalSummary | undefined>;
 	/** What a start needs; of one kind if asked. It is the asker's to change. */
@@ -124,6 +138,7 @@ export async function openJournal(options: JournalOptions): Promise<Journal> {
 
 class ArchivingJournal implements Journal {
 	readonly path: string;
+	readonly id: string;
 	readonly recovery: JournalRecovery;
 	readonly failed: Promise<AlthingError>;
 	readonly #options: JournalOptions;
@@ -152,6 +167,7 @@ class ArchivingJournal implements Journal {
 		truncatedBytes: number,
 	) {
 		this.path = options.path;
+		this.id = toHex(archive.id);
 		const isDamaged = summary === "damaged";
 		this.#found = isDamaged ? undefined : summary;
 		this.recovery = {
@@ -193,6 +209,10 @@ class ArchivingJournal implements Journal {
 
 	get lastSequence(): number {
 		return this.#file.lastSequence;
+	}
+
+	get archived(): ArchivePosition {
+		return this.#archived;
 	}
 
 	get #blockBytes(): number {
@@ -311,7 +331,11 @@ class ArchivingJournal implements Journal {
 		}
 	}
 
-	batches(after: ArchivePosition = this.#archive.start): AsyncGenerator<readonly ArchivedRecord[], void> {
+	batches(after?: ArchivePosition): AsyncGenerator<readonly ArchivedRecord[], void> {
+		return recordsOf(this.blocks(after));
+	}
+
+	blocks(after: ArchivePosition = this.#archive.start): AsyncGenerator<Block, void> {
 		return this.#read(after, this.#archived, this.#file);
 	}
 
@@ -319,11 +343,11 @@ class ArchivingJournal implements Journal {
 		after: ArchivePosition,
 		archived: ArchivePosition,
 		file: JournalFile,
-	): AsyncGenerator<readonly ArchivedRecord[], void> {
+	): AsyncGenerator<Block, void> {
 		const release = file.hold();
 		try {
 			yield* this.#archive.read(after, archived);
-			yield* file.read();
+			for await (const records of file.read()) yield { after: archived, records };
 		} finally {
 			release();
 		}
@@ -382,7 +406,7 @@ export async function summariseJournal(
 		const before = known === "damaged" ? undefined : known;
 		const { condensed, records } = await stateAfter(
 			before,
-			archive.read(before?.position ?? archive.start, to),
+			recordsOf(archive.read(before?.position ?? archive.start, to)),
 			(kind) => indexed.includes(kind),
 		);
 		const states = new Map(condensed);

@@ -43,6 +43,19 @@ export interface ArchivePosition {
 	readonly link: Uint8Array;
 }
 
+/** Records that are read together. */
+export interface Block {
+	/** From where they can be read again. */
+	readonly after: ArchivePosition;
+	readonly records: readonly ArchivedRecord[];
+}
+
+export async function* recordsOf(
+	blocks: AsyncIterable<Block>,
+): AsyncGenerator<readonly ArchivedRecord[], void> {
+	for await (const { records } of blocks) yield records;
+}
+
 const START: ArchivePosition = { offset: FILE_HEADER_BYTES, sequence: 0, link: new Uint8Array(LINK_BYTES) };
 
 interface BlockHeader {
@@ -117,7 +130,8 @@ export class JournalArchive {
 		return {
 			offset: at.offset + header.length + sealed.length,
 			sequence: at.sequence + records.length,
-			link: sealed.slice(-LINK_BYTES),
+			// Copied: positions are kept, and a slice of a Buffer would keep the whole block.
+			link: new Uint8Array(sealed.subarray(-LINK_BYTES)),
 		};
 	}
 
@@ -145,12 +159,12 @@ export class JournalArchive {
 	}
 
 	/** The records between two places, a block at a time. Throws `store.corrupt`. */
-	async *read(from: ArchivePosition, to: ArchivePosition): AsyncGenerator<readonly ArchivedRecord[], void> {
+	async *read(from: ArchivePosition, to: ArchivePosition): AsyncGenerator<Block, void> {
 		for (let position = from; position.offset < to.offset; ) {
 			const header = await this.#header(position);
 			const sealedAt = position.offset + BLOCK_HEADER_BYTES;
 			const sealed = await readExactly(this.#file, sealedAt, header.sealedBytes);
-			yield this.#records(position, header, sealed);
+			yield { after: position, records: this.#records(position, header, sealed) };
 			position = {
 				offset: sealedAt + header.sealedBytes,
 				sequence: position.sequence + header.records,

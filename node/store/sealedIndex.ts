@@ -131,8 +131,10 @@ export class SealedIndex {
 	/**
 	 * Moves what lies in level's log to its tables, durably: from there nothing is lost without a sign. Compacting
 	 * any range does it first; this one is empty.
+	 * @param sequence of the journal record up to which it has every change, even if the last one was long before
 	 */
-	async flush(): Promise<void> {
+	async flush(sequence: number): Promise<void> {
+		await this.#write([], sequence);
 		await (this.#database as Level<string, Bytes> & Compacting).compactRange(SEPARATOR, SEPARATOR);
 	}
 

@@ -17,6 +17,9 @@ import type { z } from "zod";
 import { deriveKey } from "../../crypto/agreement.ts";
 import type { Encodable } from "../../crypto/encoding.ts";
 import { AlthingError, hasCode } from "../../crypto/error.ts";
+import type { AuditLog } from "../audit/auditLog.ts";
+import { JournalLog } from "../audit/log/journalLog.ts";
+import { ENTRY_KIND } from "../audit/log/tiles.ts";
 import { type Blobs, openBlobs } from "./blobs.ts";
 import { type ChangeLog, type Collection, type Durability, StoredCollection } from "./collection.ts";
 import { corruptStore } from "./corruption.ts";
@@ -69,6 +72,8 @@ export interface Store {
 	readonly directory: string;
 	readonly recovery: StoreRecovery;
 	readonly journal: Journal;
+	/** Its entries are records of the journal. */
+	readonly audit: AuditLog;
 	readonly blobs: Blobs;
 	readonly jobs: Collection<TrainingJob>;
 	readonly budgets: Collection<PrivacyBudget>;
@@ -140,7 +145,9 @@ export async function openStore(options: StoreOptions): Promise<Store> {
 			parts = await openParts(directory, key);
 		}
 		if (stated !== present) await stateVersion(directory, present);
-		const store = new JournaledStore(options, parts, blobs, found === present ? undefined : found);
+		// One record says the version, and nothing of what the node did.
+		const audit = await JournalLog.open(parts.journal, Math.max(0, parts.journal.lastSequence - 1));
+		const store = new JournaledStore(options, parts, audit, blobs, found === present ? undefined : found);
 		if (options.summarise !== undefined) void store.summariseAsItGrows(options.summarise);
 		return store;
 	} catch (error) {
@@ -199,7 +206,11 @@ async function openParts(directory: string, key: Uint8Array): Promise<OpenParts>
 }
 
 function journalIn(directory: string, key: Uint8Array): JournalLocation {
-	return { path: join(directory, "journal"), key: subkey(key, "journal"), indexed: [CHANGE_KIND] };
+	return {
+		path: join(directory, "journal"),
+		key: subkey(key, "journal"),
+		indexed: [CHANGE_KIND, ENTRY_KIND],
+	};
 }
 
 /** An index that cannot be read is moved aside, never deleted, and the journal fills a new one. */
@@ -237,6 +248,7 @@ class JournaledStore implements Store {
 	readonly directory: string;
 	readonly recovery: StoreRecovery;
 	readonly journal: Journal;
+	readonly audit: AuditLog;
 	readonly blobs: Blobs;
 	readonly jobs: Collection<TrainingJob>;
 	readonly budgets: Collection<PrivacyBudget>;
@@ -255,11 +267,13 @@ class JournaledStore implements Store {
 	constructor(
 		{ directory, key, onDamaged = () => undefined }: StoreOptions,
 		{ journal, index, repairedRecords, damagedIndex }: OpenParts,
+		audit: AuditLog,
 		blobs: Blobs,
 		migratedFrom: number | undefined,
 	) {
 		this.directory = directory;
 		this.journal = journal;
+		this.audit = audit;
 		this.blobs = blobs;
 		this.#index = index;
 		this.#key = key;
@@ -333,7 +347,7 @@ class JournaledStore implements Store {
 	): Promise<void> {
 		// What a summary speaks for is not compared with the index again: it has to be safe there.
 		await Promise.all([...this.#collections.values()].map(({ collection }) => collection.settled()));
-		await this.#index.flush();
+		await this.#index.flush(position.sequence);
 		await summarise(journalIn(this.directory, this.#key), position);
 	}
 

@@ -1,0 +1,232 @@
+/** The audit log on the journal: each entry is one record, among the promises and charges that it tells of. */
+import { EventEmitter, once } from "node:events";
+import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding.ts";
+import { AlthingError } from "../../../crypto/error.ts";
+import { leafHash, merkleRoot } from "../../../crypto/merkle.ts";
+import { randomBytes } from "../../../crypto/random.ts";
+import {
+	type Entry,
+	type EntryType,
+	encodeEntry,
+	type NewEntry,
+	SALT_BYTES,
+} from "../../../src/audit/entry.ts";
+import { type EntryFilter, matches } from "../../../src/audit/entryFilter.ts";
+import { Frontier, type TreeHead } from "../../../src/audit/tree/frontier.ts";
+import { corruptStore } from "../../store/corruption.ts";
+import type { Journal } from "../../store/journal.ts";
+import type { ArchivePosition } from "../../store/journalArchive.ts";
+import type { AuditLog } from "../auditLog.ts";
+import {
+	addTopics,
+	ENTRY_KIND,
+	MARK_KIND,
+	type Mark,
+	mayMatch,
+	noTopics,
+	TILE_ENTRIES,
+	type Topics,
+} from "./tiles.ts";
+import { TileTree } from "./tileTree.ts";
+
+interface Tile {
+	readonly after: ArchivePosition;
+	readonly topics: Topics;
+}
+
+const utf8 = new TextDecoder();
+
+export class JournalLog implements AuditLog {
+	readonly #journal: Journal;
+	readonly #earlierRecords: number;
+	/** These two count entries that are still on their way to the disk, too. */
+	readonly #tiles: Tile[];
+	#lastTile = new Frontier();
+	/** Of the entries that are on the disk. */
+	readonly #tree: TileTree;
+	/** The last of their leaves, which followers and checkpoints ask for again and again. */
+	readonly #recent: Uint8Array[] = [];
+	readonly #growth = new EventEmitter().setMaxListeners(0);
+
+	private constructor(journal: Journal, marks: readonly Mark[], earlierRecords: number) {
+		this.#journal = journal;
+		this.#earlierRecords = earlierRecords;
+		this.#tiles = marks.map(({ after }, i) => ({
+			after,
+			topics: marks[i + 1]?.previous?.topics ?? noTopics(),
+		}));
+		this.#tree = new TileTree(marks.flatMap(({ previous }) => (previous ? [previous.hash] : [])));
+	}
+
+	/**
+	 * @param earlierRecords for the first entry to tell, should the log begin now
+	 * @throws AlthingError `store.corrupt`
+	 */
+	static async open(journal: Journal, earlierRecords: number): Promise<JournalLog> {
+		const written = (await journal.state(MARK_KIND)).records.get(MARK_KIND) ?? [];
+		const marks = written
+			.map((body) => decodeCanonical(body) as unknown as Mark)
+			.filter((mark) => mark.journal === journal.id);
+		const log = new JournalLog(journal, marks, earlierRecords);
+		if (written.length > 0) await log.#readFromLastMark();
+		return log;
+	}
+
+	async #readFromLastMark(): Promise<void> {
+		const first = this.size;
+		for await (const { after, records } of this.#journal.blocks(this.#tiles.at(-1)?.after)) {
+			for (const { kind, body } of records) {
+				if (kind !== ENTRY_KIND) continue;
+				const entry = entryOf(body);
+				if (entry.index < first) continue;
+				if (entry.index !== this.size) throw this.#missing(this.size);
+				const hash = leafHash(body);
+				this.#place(entry, hash, after);
+				// Copied: it lies in a block, which would stay in memory with it.
+				this.#acknowledge(new Uint8Array(body), hash);
+			}
+		}
+	}
+
+	get size(): number {
+		return this.#tree.size;
+	}
+
+	head(): TreeHead {
+		return this.#tree.head();
+	}
+
+	async append<Type extends EntryType>(entry: NewEntry<Type>): Promise<Entry<Type>> {
+		if (this.#nextIndex === 0)
+			this.#write({ type: "log.began", facts: { earlierRecords: this.#earlierRecords } }).catch(toldByNext);
+		return (await this.#write(entry as NewEntry)) as Entry<Type>;
+	}
+
+	get #nextIndex(): number {
+		return Math.max(0, this.#tiles.length - 1) * TILE_ENTRIES + this.#lastTile.size;
+	}
+
+	async #write(happened: NewEntry): Promise<Entry> {
+		const salt = Buffer.from(randomBytes(SALT_BYTES)).toString("base64url");
+		const entry = { ...happened, index: this.#nextIndex, time: new Date().toISOString(), salt };
+		const leaf = encodeEntry(entry);
+		const hash = leafHash(leaf);
+		this.#place(entry, hash, this.#journal.archived);
+		// The journal acknowledges in order, and nothing after a failure.
+		await this.#journal.append(ENTRY_KIND, leaf);
+		this.#acknowledge(leaf, hash);
+		return entry;
+	}
+
+	/** Takes an entry into the last tile, or marks a new one for it. */
+	#place(entry: Entry, hash: Uint8Array, after: ArchivePosition): void {
+		let tile = this.#tiles.at(-1);
+		if (tile === undefined || this.#lastTile.size === TILE_ENTRIES) {
+			const previous = tile && { hash: this.#lastTile.head().root, topics: tile.topics };
+			const mark: Mark = { journal: this.#journal.id, after, previous };
+			this.#journal.append(MARK_KIND, encodeCanonical(mark as never)).catch(toldByNext);
+			tile = { after, topics: noTopics() };
+			this.#tiles.push(tile);
+			this.#lastTile = new Frontier();
+		}
+		addTopics(tile.topics, entry);
+		this.#lastTile.append(hash);
+	}
+
+	#acknowledge(leaf: Uint8Array, hash: Uint8Array): void {
+		this.#tree.append(hash);
+		if (this.#recent.push(leaf) > 2 * TILE_ENTRIES) this.#recent.splice(0, TILE_ENTRIES);
+		this.#growth.emit("entry");
+	}
+
+	async *leaves(from = 0, to = this.size): AsyncGenerator<readonly Uint8Array[], void> {
+		const end = Math.min(to, this.size);
+		if (from >= end) return;
+		const firstRecent = this.size - this.#recent.length;
+		if (from >= firstRecent) {
+			yield this.#recent.slice(from - firstRecent, end - firstRecent);
+			return;
+		}
+		let next = from;
+		for await (const records of this.#journal.batches(this.#tiles[tileOf(from)]?.after)) {
+			const leaves = records.filter(({ kind }) => kind === ENTRY_KIND).map(({ body }) => body);
+			if (leaves[0] === undefined) continue;
+			const first = entryOf(leaves[0]).index;
+			if (first > next) break;
+			const wanted = leaves.slice(next - first, end - first);
+			if (wanted.length > 0) yield wanted;
+			next += wanted.length;
+			if (next === end) return;
+		}
+		throw this.#missing(next);
+	}
+
+	async *entries<Type extends EntryType>(filter: EntryFilter<Type> = {}): AsyncGenerator<Entry<Type>, void> {
+		for (const { from, to } of this.#ranges(filter, Infinity)) {
+			for await (const leaves of this.leaves(from, to))
+				yield* leaves.map(entryOf).filter((entry) => matches(entry, filter)) as Entry<Type>[];
+		}
+	}
+
+	async latest<Type extends EntryType>(
+		limit: number,
+		filter: EntryFilter<Type> = {},
+	): Promise<Entry<Type>[]> {
+		const newestFirst: Entry<Type>[] = [];
+		for (const range of this.#ranges(filter, TILE_ENTRIES).reverse()) {
+			if (newestFirst.length >= limit) break;
+			newestFirst.push(...(await Array.fromAsync(this.entries({ ...filter, ...range }))).reverse());
+		}
+		return newestFirst.slice(0, limit).reverse();
+	}
+
+	/** Where entries may match, in order; neighbouring tiles are joined up to a length. */
+	#ranges(filter: EntryFilter, mostEntries: number): { from: number; to: number }[] {
+		const ranges: { from: number; to: number }[] = [];
+		const end = Math.min(filter.to ?? Infinity, this.size);
+		for (let from = filter.from ?? 0, to = from; from < end; from = to) {
+			to = Math.min(end, (tileOf(from) + 1) * TILE_ENTRIES);
+			if (!mayMatch((this.#tiles[tileOf(from)] as Tile).topics, filter)) continue;
+			const last = ranges.at(-1);
+			if (last?.to === from && to - last.from <= mostEntries) last.to = to;
+			else ranges.push({ from, to });
+		}
+		return ranges;
+	}
+
+	async subtreeHash(level: number, index: number): Promise<Uint8Array> {
+		const [from, to] = [index * 2 ** level, (index + 1) * 2 ** level];
+		if (!(from >= 0 && to <= this.size)) throw noSuchEntry(to - 1, this.size);
+		return (
+			this.#tree.subtree(level, index) ?? merkleRoot((await Array.fromAsync(this.leaves(from, to))).flat())
+		);
+	}
+
+	async grownBeyond(size: number, signal: AbortSignal): Promise<void> {
+		// It rejects for nothing but the signal.
+		while (this.size <= size && !signal.aborted)
+			await once(this.#growth, "entry", { signal }).catch(() => undefined);
+	}
+
+	#missing(index: number): AlthingError {
+		const file = this.#journal.path;
+		return corruptStore(`${file} lacks entry ${index} of the audit log.`, { file, index });
+	}
+}
+
+export function noSuchEntry(index: number, size: number): AlthingError {
+	const message = `There is no entry ${index}: the audit log has ${size}, counted from 0. \`althing audit tail\` shows the newest.`;
+	return new AlthingError("audit.not_found", message, { index, size });
+}
+
+function tileOf(index: number): number {
+	return Math.floor(index / TILE_ENTRIES);
+}
+
+/** Of an own leaf: it was checked when it was written, and the journal vouches for it since. */
+function entryOf(leaf: Uint8Array): Entry {
+	return JSON.parse(utf8.decode(leaf));
+}
+
+/** A journal that refuses one record refuses all after it. */
+function toldByNext(): void {}

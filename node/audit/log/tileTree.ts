@@ -1,0 +1,41 @@
+/** The log's tree, of which the frontier and the subtrees of whole tiles are kept: 64 bytes of hashes a tile. */
+import { Frontier, type TreeHead } from "../../../src/audit/tree/frontier.ts";
+import { TILE_ENTRIES, TILE_HEIGHT } from "./tiles.ts";
+
+export class TileTree {
+	readonly #frontier: Frontier;
+	/** By height above a tile. */
+	readonly #levels: Uint8Array[][] = [];
+
+	/** @param tileHashes of the tiles that are full, in order */
+	constructor(tileHashes: readonly Uint8Array[]) {
+		const overTiles = new Frontier();
+		for (const tileHash of tileHashes)
+			overTiles.append(tileHash, (height, hash) => this.#keep(height + TILE_HEIGHT, hash));
+		this.#frontier = new Frontier({ ...overTiles.state(), size: tileHashes.length * TILE_ENTRIES });
+	}
+
+	get size(): number {
+		return this.#frontier.size;
+	}
+
+	append(hashOfLeaf: Uint8Array): void {
+		this.#frontier.append(hashOfLeaf, this.#keep);
+	}
+
+	head(): TreeHead {
+		return this.#frontier.head();
+	}
+
+	/** Undefined for one that is smaller than a tile, or not complete. */
+	subtree(height: number, index: number): Uint8Array | undefined {
+		return this.#levels[height - TILE_HEIGHT]?.[index];
+	}
+
+	readonly #keep = (height: number, hash: Uint8Array): void => {
+		if (height < TILE_HEIGHT) return;
+		const level = this.#levels[height - TILE_HEIGHT];
+		if (level === undefined) this.#levels.push([hash]);
+		else level.push(hash);
+	};
+}

@@ -1,0 +1,63 @@
+/**
+ * The log in tiles of 256 entries. Before the first entry of each, a mark goes into the journal: where the tile
+ * begins, and the hash and topics of the one before. A start reads the marks and the last tile, no other entries.
+ * Marks only ever save time: those that are missing are made again from the entries.
+ */
+import type { Entry } from "../../../src/audit/entry.ts";
+import type { EntryFilter } from "../../../src/audit/entryFilter.ts";
+import type { ArchivePosition } from "../../store/journalArchive.ts";
+
+/** Journal kinds. The body of an entry's record is its leaf. */
+export const ENTRY_KIND = "audit";
+export const MARK_KIND = "audit-mark";
+
+export const TILE_HEIGHT = 8;
+export const TILE_ENTRIES = 2 ** TILE_HEIGHT;
+
+/** Enough of an id to tell most jobs apart, also after `tuning-`. */
+const JOB_CHARACTERS = 10;
+const MOST_JOBS = 32;
+
+/** What a tile's entries are about, so that a search can pass it by. */
+export interface Topics {
+	readonly types: string[];
+	/** Beginnings of ids; null where there are too many to list. */
+	jobs: string[] | null;
+	earliestMs: number;
+	latestMs: number;
+}
+
+export interface Mark {
+	/** Id of the journal: in one that was written anew, as by a migration, the position means nothing. */
+	readonly journal: string;
+	/** The tile's entries come after it. */
+	readonly after: ArchivePosition;
+	/** Absent for the first tile. */
+	readonly previous?: { readonly hash: Uint8Array; readonly topics: Topics } | undefined;
+}
+
+export function noTopics(): Topics {
+	return { types: [], jobs: [], earliestMs: Infinity, latestMs: -Infinity };
+}
+
+export function addTopics(topics: Topics, { type, job, time }: Entry): void {
+	if (!topics.types.includes(type)) topics.types.push(type);
+	const beginning = job?.slice(0, JOB_CHARACTERS);
+	if (beginning !== undefined && topics.jobs?.includes(beginning) === false)
+		topics.jobs = topics.jobs.length < MOST_JOBS ? [...topics.jobs, beginning] : null;
+	const timeMs = Date.parse(time);
+	topics.earliestMs = Math.min(topics.earliestMs, timeMs);
+	topics.latestMs = Math.max(topics.latestMs, timeMs);
+}
+
+/** False only where no entry of the tile matches. */
+export function mayMatch(topics: Topics, filter: EntryFilter): boolean {
+	const { types, sinceMs = -Infinity, untilMs = Infinity } = filter;
+	const job = filter.job?.slice(0, JOB_CHARACTERS);
+	return (
+		topics.latestMs >= sinceMs &&
+		topics.earliestMs < untilMs &&
+		(types === undefined || types.some((type) => topics.types.includes(type))) &&
+		(job === undefined || topics.jobs === null || topics.jobs.some((known) => known.startsWith(job)))
+	);
+}

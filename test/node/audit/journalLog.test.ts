@@ -1,0 +1,148 @@
+import { mkdtemp, readFile, rm, stat, truncate, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { merkleRoot } from "../../../crypto/merkle.ts";
+import { ENTRY_KIND } from "../../../node/audit/log/tiles.ts";
+import { openStore, rewriteStore, type Store, summariseJournal } from "../../../node/store/index.ts";
+import { decodeEntry } from "../../../src/audit/entry.ts";
+import { type EntryFilter, matches } from "../../../src/audit/entryFilter.ts";
+
+const key = new Uint8Array(32).fill(7);
+let directory: string;
+let store: Store;
+
+const open = async () => {
+	store = await openStore({ directory, key, summarise: (at, to) => summariseJournal(at, new Map(), to) });
+};
+async function reopen(meanwhile: () => Promise<unknown> = async () => {}): Promise<void> {
+	await store.close();
+	await meanwhile();
+	await open();
+}
+const leaves = async (from?: number, to?: number) =>
+	(await Array.fromAsync(store.audit.leaves(from, to))).flat();
+
+/** Up to a size, with other records in between; every 700th is of another type, and jobs change every 500. */
+async function fill(size: number): Promise<void> {
+	for (let next = Math.max(1, store.audit.size); next < size; ) {
+		const writes: Promise<unknown>[] = [store.journal.append("vote", new Uint8Array(9))];
+		for (const end = Math.min(size, next + 300); next < end; next++) {
+			const type = next % 700 === 0 ? "node.stopped" : "data.removed";
+			writes.push(store.audit.append({ type, job: `${Math.floor(next / 500)}-of-many-jobs`, facts: {} }));
+		}
+		await Promise.all(writes);
+	}
+}
+
+beforeEach(async () => {
+	directory = await mkdtemp(join(tmpdir(), "althing-log-"));
+	await open();
+});
+afterEach(async () => {
+	await store.close();
+	await rm(directory, { recursive: true });
+});
+
+describe("the audit log on the journal", () => {
+	it.each([0, 2])("begins by saying that %i records are older", async (earlierRecords) => {
+		for (let i = 0; i < earlierRecords; i++) await store.journal.append("vote", new Uint8Array(1));
+		await reopen();
+		await fill(2);
+		expect(await store.audit.latest(5)).toMatchObject([
+			{ index: 0, type: "log.began", facts: { earlierRecords } },
+			{ index: 1 },
+		]);
+	});
+
+	it("shows no entry before it is on the disk, and wakes followers then", async () => {
+		await fill(2);
+		const head = store.audit.head();
+		const written = store.audit.append({ type: "node.stopped", facts: {} });
+		expect(store.audit.head()).toEqual(head);
+		await store.audit.grownBeyond(2, new AbortController().signal);
+		expect(await store.audit.latest(1)).toEqual([await written]);
+		await store.audit.grownBeyond(3, AbortSignal.abort());
+	});
+
+	it("drops facts that are not declared, and refuses wrong ones without leaving a gap", async () => {
+		const wrong = store.audit.append({ type: "node.failed", facts: { code: 7 as never } });
+		await expect(wrong).rejects.toMatchObject({ code: "audit.bad_entry" });
+		await store.audit.append({ type: "node.failed", facts: { code: "a.b", row: "Ann" } as never });
+		expect((await store.audit.latest(1)).map(({ index, facts }) => [index, facts])).toEqual([
+			[1, { code: "a.b" }],
+		]);
+	});
+
+	it("has the tree of its leaves after a start at any place in a tile", async () => {
+		for (const size of [255, 256, 257, 512, 1500]) {
+			await fill(size);
+			await reopen();
+			expect(store.audit.head()).toEqual({ size, root: merkleRoot(await leaves()) });
+		}
+		const all = await leaves();
+		for (const [level, index] of [
+			[0, 1499],
+			[3, 5],
+			[8, 3],
+			[9, 1],
+		] as const) {
+			const below = all.slice(index * 2 ** level, (index + 1) * 2 ** level);
+			expect(await store.audit.subtreeHash(level, index)).toEqual(merkleRoot(below));
+		}
+		await expect(store.audit.subtreeHash(8, 5)).rejects.toMatchObject({ code: "audit.not_found" });
+	});
+
+	it("goes on after a crash that tore the first entry of a tile", async () => {
+		await fill(257);
+		const path = join(directory, "journal");
+		await reopen(async () => truncate(path, (await stat(path)).size - 5));
+		expect(store.audit.size).toBe(256);
+		await fill(600);
+		await reopen();
+		expect(store.audit.head()).toEqual({ size: 600, root: merkleRoot(await leaves()) });
+	});
+
+	it("finds what a search through everything finds, also in a journal that was written anew", async () => {
+		await fill(2000);
+		const all = (await leaves()).map(decodeEntry);
+		const head = store.audit.head();
+		await reopen(() =>
+			rewriteStore({ directory, key }, { record: (kept) => (kept.kind === "vote" ? undefined : kept) }),
+		);
+		await reopen();
+		expect(store.audit.head()).toEqual(head);
+		const middleMs = Date.parse(all[1000]?.time as string);
+		const filters: EntryFilter[] = [
+			{ from: 255, to: 1300 },
+			{ types: ["node.stopped"] },
+			{ job: "2" },
+			{ job: "1-of-many-jobs", to: 9999 },
+			{ sinceMs: middleMs },
+			{ untilMs: middleMs },
+		];
+		for (const filter of filters) {
+			const expected = all.filter((entry) => matches(entry, filter));
+			expect(expected).not.toEqual([]);
+			expect(await Array.fromAsync(store.audit.entries(filter))).toEqual(expected);
+			expect(await store.audit.latest(300, filter)).toEqual(expected.slice(-300));
+		}
+	});
+
+	it("does not open when an entry was taken out", async () => {
+		await fill(9);
+		const isKept = (kind: string, body: Uint8Array) => kind !== ENTRY_KIND || decodeEntry(body).index !== 4;
+		const opened = reopen(() =>
+			rewriteStore({ directory, key }, { record: (old) => (isKept(old.kind, old.body) ? old : undefined) }),
+		);
+		await expect(opened).rejects.toThrow(/lacks entry 4 /);
+	});
+
+	it("reads old entries neither to start nor to find new ones", async () => {
+		await fill(6000);
+		const path = join(directory, "journal.archive");
+		await reopen(async () => writeFile(path, (await readFile(path)).fill(0, 100, 120)));
+		expect(await Array.fromAsync(store.audit.entries({ job: "7" }))).toHaveLength(500);
+		await expect(leaves(0, 1)).rejects.toMatchObject({ code: "store.corrupt" });
+	});
+});
