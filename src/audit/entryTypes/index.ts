@@ -7,6 +7,7 @@
 import { accessEntries } from "./access.ts";
 import { budgetEntries } from "./budgets.ts";
 import { checkpointEntries } from "./checkpoints.ts";
+import { controlEntries } from "./controls.ts";
 import { dataEntries } from "./data.ts";
 import { federationEntries } from "./federation.ts";
 import { jobEntries } from "./jobs.ts";
@@ -18,6 +19,7 @@ export const ENTRY_TYPES = {
 	...accessEntries,
 	...budgetEntries,
 	...checkpointEntries,
+	...controlEntries,
 	...dataEntries,
 	...federationEntries,
 	...jobEntries,

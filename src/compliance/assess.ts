@@ -1,0 +1,91 @@
+/** From a log to an assessment. Reads no clock and no state: the same entries and request give the same result anywhere. */
+import type { Entry } from "../audit/entry.ts";
+import {
+	type Assessment,
+	type AssessmentRequest,
+	type CheckResult,
+	CONTROL_STATES,
+	type ControlResult,
+	type ControlState,
+	LAWS,
+	type LawResult,
+	type LogIntegrity,
+} from "./assessment.ts";
+import { exclusionOf, standingOf } from "./attestations.ts";
+import { CATALOGS } from "./catalogs/catalog.ts";
+import { CHECKS, type CheckId } from "./checks/allChecks.ts";
+import { type Examined, verdictOf } from "./checks/check.ts";
+import { Evidence } from "./evidence/evidence.ts";
+import { subjectsOf } from "./evidence/subjects.ts";
+
+/** @param entries in order, from index 0: what was declared or configured before a period counts in it */
+export function assess(entries: Iterable<Entry>, request: AssessmentRequest): Assessment {
+	const evidence = new Evidence(request.scope);
+	for (const entry of entries) evidence.add(entry);
+	return assessEvidence(evidence, request);
+}
+
+/** For entries that come as a stream. @param log gathered for the period of the request's scope */
+export function assessEvidence(log: Evidence, request: AssessmentRequest): Assessment {
+	const { laws, scope } = request;
+	const integrity: LogIntegrity =
+		log.flaw === undefined ? request.integrity : { verified: false, problem: log.flaw };
+	const subjects = subjectsOf(log, scope);
+	const organization = log.latest("compliance.profile")?.facts;
+	return {
+		scope,
+		asOf: log.logSize === 0 ? null : new Date(log.asOfMs).toISOString(),
+		logSize: log.logSize,
+		integrity,
+		...(organization === undefined ? {} : { organization }),
+		laws: LAWS.filter((law) => laws.includes(law)).map((law) =>
+			assessLaw({ ...subjects, log, law }, integrity),
+		),
+	};
+}
+
+function assessLaw(examined: Examined, integrity: LogIntegrity): LawResult {
+	const { log, law } = examined;
+	const { title, version, lawStatus, controls: catalog } = CATALOGS[law];
+	const results: Partial<Record<CheckId, CheckResult>> = {};
+	const resultOf = (id: CheckId) => (results[id] ??= runCheck(id, examined, integrity));
+	const controls = catalog.map((control): ControlResult => {
+		// An exclusion is an entry too: a log that fails verification cannot excuse itself.
+		const exclusion = integrity.verified
+			? (exclusionOf(log, law) ?? exclusionOf(log, control.id))
+			: undefined;
+		const found = {
+			checks: control.checks.map(resultOf),
+			attestations: control.attestations.map((attestation) => standingOf(log, attestation)),
+			...(exclusion === undefined ? {} : { exclusion }),
+		};
+		const references = Object.entries(control.references).flatMap(([instrument, provisions]) =>
+			provisions.map((provision) => ({ instrument, provision })),
+		);
+		return { ...control, law, references, ...found, state: stateOf(found) };
+	});
+	const counts = Object.fromEntries(
+		CONTROL_STATES.map((state) => [state, controls.filter((control) => control.state === state).length]),
+	) as LawResult["counts"];
+	return { law, title, catalogVersion: version, lawStatus, counts, controls };
+}
+
+function runCheck(id: CheckId, examined: Examined, integrity: LogIntegrity): CheckResult {
+	const { evidence, text } = CHECKS[id];
+	const check = { id, evidence, method: evidence.startsWith("meas.") ? "TEST" : "EXAMINE", text } as const;
+	if (integrity.verified) return { ...check, ...verdictOf(CHECKS[id], examined) };
+	const { logSize } = examined.log;
+	const finding = `The log that it rests on fails verification: ${integrity.problem}`;
+	return { ...check, outcome: "failed", finding, entries: logSize === 0 ? [] : [[0, logSize - 1]] };
+}
+
+function stateOf({
+	exclusion,
+	checks,
+	attestations,
+}: Pick<ControlResult, "exclusion" | "checks" | "attestations">): ControlState {
+	if (exclusion !== undefined) return "not_applicable";
+	if (checks.some(({ outcome }) => outcome === "failed")) return "check_failed";
+	if (checks.some(({ outcome }) => outcome === "no_evidence")) return "too_little_evidence";
+	return attestations.every(({ standing }) => standing === "valid") ? "checks_passed" : "attestation_missing";
+}

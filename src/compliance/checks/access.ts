@@ -1,0 +1,99 @@
+/** Checks of who may call the admin RPC, and who tried. */
+import type { FactsOf } from "../../audit/entry.ts";
+import { DAY_MS, type Evidence } from "../evidence/evidence.ts";
+import { type Case, type Check, isStale, judged, latestState, unknown } from "./check.ts";
+
+const NO_TOKEN = "No token but the data directory's own was observed lately: see `althing token create`.";
+const DORMANT_DAYS = 90;
+const LONGEST_LIFETIME_DAYS = 90;
+const MOST_FAILURES_PER_HOUR = 100;
+
+type Token = FactsOf<"observed.tokens">["live"][number];
+
+/** The data directory's own token, which alone never expires, is left out: who can read it owns the node anyway. */
+function isIssued(token: Token): token is Token & { expiresAt: string } {
+	return token.expiresAt !== null;
+}
+
+function eachToken(judge: (token: Token & { expiresAt: string }, log: Evidence) => Case): Check["cases"] {
+	return ({ log }) => {
+		const observed = log.latest("observed.tokens");
+		if (observed === undefined || isStale(log, observed)) return [];
+		return observed.facts.live
+			.filter(isIssued)
+			.map((token) => judge(token, log))
+			.map((found) => ({ ...found, cited: [...found.cited, observed] }));
+	};
+}
+
+export const accessChecks = {
+	"access.roles": {
+		evidence: "cfg.rbac",
+		text: "Among the issued tokens that work, at least one has a role narrower than admin.",
+		none: NO_TOKEN,
+		cases: ({ log }) =>
+			log.latest("observed.tokens")?.facts.live.some(isIssued)
+				? latestState(
+						log,
+						"observed.tokens",
+						({ facts }) =>
+							facts.live.every(({ role }) => role === "admin") && "every token may do everything",
+					)
+				: [],
+	},
+	"access.expiry": {
+		evidence: "cfg.session",
+		text: `Each issued token that works expires at most ${LONGEST_LIFETIME_DAYS} days after it was made.`,
+		none: NO_TOKEN,
+		cases: eachToken(({ name, createdAt, expiresAt }) => {
+			const days = Math.ceil((Date.parse(expiresAt) - Date.parse(createdAt)) / DAY_MS);
+			return judged(name, days > LONGEST_LIFETIME_DAYS && `it lasts ${days} days`);
+		}),
+	},
+	"access.granted": {
+		evidence: "log.admin",
+		text: "Each issued token that works has an entry of its creation, with the role that it has now.",
+		none: NO_TOKEN,
+		cases: eachToken(({ id, name, role, createdAt }, log) => {
+			const created = log.all("token.created").findLast(({ facts }) => facts.tokenId === id);
+			const began = log.latest("log.began");
+			if (
+				created === undefined &&
+				began !== undefined &&
+				began.facts.earlierRecords > 0 &&
+				createdAt < began.time
+			)
+				return unknown(name, "it is older than the log", began);
+			return judged(name, created?.facts.role !== role && `nobody granted it the role ${role}`, created);
+		}),
+	},
+	"access.dormant": {
+		evidence: "meas.dormant",
+		text: `Each issued token that works was made or used within ${DORMANT_DAYS} days.`,
+		none: NO_TOKEN,
+		cases: eachToken(({ id, name, createdAt }, log) => {
+			const call = log.lastCalls.get(id);
+			const since = call?.time ?? createdAt;
+			return judged(name, log.daysSince(since) > DORMANT_DAYS && `unused since ${since}`, call);
+		}),
+	},
+	"access.failures": {
+		evidence: "log.auth",
+		text: `Each hour with more than ${MOST_FAILURES_PER_HOUR} logged requests without a valid token was reviewed by a person.`,
+		none: "The period has no entries.",
+		cases: ({ log }) => {
+			if (log.period === undefined) return [];
+			const bursts = [...log.failedCalls].filter(([, { calls }]) => calls > MOST_FAILURES_PER_HOUR);
+			if (bursts.length === 0) return [judged("the period, which has no such hour", false, log.period)];
+			return bursts.map(([hour, { calls, range }]) => {
+				const review = log.all("compliance.reviewed").find(({ facts }) => facts.through >= range[1]);
+				return judged(
+					`${calls} requests from ${hour}`,
+					review === undefined && "not reviewed",
+					range,
+					review,
+				);
+			});
+		},
+	},
+} satisfies Record<string, Check>;

@@ -1,0 +1,125 @@
+/** Checks of the log itself, and of how the node is looked after. */
+import type { Entry } from "../../audit/entry.ts";
+import type { Evidence } from "../evidence/evidence.ts";
+import { type Case, type Check, judged, unknown } from "./check.ts";
+
+const NO_ENTRIES = "The period has no entries.";
+const BACKUP_VALID_DAYS = 7;
+const REPORT_VALID_DAYS = 366;
+
+function reviewed(log: Evidence, entries: readonly Entry[]): Case[] {
+	if (log.period === undefined) return [];
+	if (entries.length === 0) return [judged("the period, which has none", false, log.period)];
+	return entries.map((entry) => {
+		const review = log.all("compliance.reviewed").find(({ facts }) => facts.through >= entry.index);
+		return judged(
+			`entry ${entry.index} (${entry.type})`,
+			review === undefined && "not reviewed",
+			entry,
+			review,
+		);
+	});
+}
+
+export const accountabilityChecks = {
+	"log.verified": {
+		evidence: "meas.log.integrity",
+		text: "The entries assessed were hashed again, and give the root of the log's tree. The node's last verification of its checkpoints did not fail, and no witness has shown it a fork or a rollback.",
+		none: "The log is empty.",
+		// Where they do not, no check is run: see assess.ts.
+		cases: ({ log: { logSize } }) => (logSize === 0 ? [] : [judged("the log", false, [0, logSize - 1])]),
+	},
+	"log.witnessed": {
+		evidence: "log.checkpoint",
+		text: "Other members have cosigned a checkpoint, and it covers every job, question and tuning in scope whose last work is more than an hour old.",
+		none: "No other member has cosigned a checkpoint.",
+		cases: ({ log, activities }) => {
+			const { cosigned } = log;
+			if (cosigned === undefined) return [];
+			const { size, witnesses } = cosigned.facts;
+			const late = activities
+				.map(({ worked }) => worked?.last)
+				.find((last) => last !== undefined && last.index >= size && log.daysSince(last.time) > 1 / 24);
+			const subject = `the checkpoint of ${size} entries (cosignatures: ${witnesses.length})`;
+			return [judged(subject, late !== undefined && `it does not cover entry ${late.index}`, cosigned, late)];
+		},
+	},
+	"log.whole": {
+		evidence: "cfg.retention",
+		text: "The log covers the period: it neither began on a node that had run before, nor was restored from a backup, within it.",
+		none: NO_ENTRIES,
+		cases: ({ log }) => {
+			const gaps = [
+				...log.inPeriod("log.began").filter(({ facts }) => facts.earlierRecords > 0),
+				...log.inPeriod("backup.restored"),
+			];
+			if (gaps.length > 0)
+				return gaps.map((gap) => unknown("the log", `it has a gap before ${gap.time}`, gap));
+			return log.period === undefined ? [] : [judged("the log", false, log.period)];
+		},
+	},
+	"alarms.reviewed": {
+		evidence: "log.incident",
+		text: "Each alarm of the period (a forked or rolled-back log, disputed messages, a proven fault of a member, damage to the store) was reviewed by a person.",
+		none: NO_ENTRIES,
+		cases: ({ log }) =>
+			reviewed(log, [
+				...log.inPeriod("log.alarm"),
+				...log.inPeriod("messages.disputed"),
+				...log.inPeriod("peer.blamed").filter(({ facts }) => facts.proven),
+				...log.inPeriod("store.damaged"),
+			]),
+	},
+	"node.orderly": {
+		evidence: "meas.availability",
+		text: "Each fatal error and each start after a crash in the period was reviewed by a person.",
+		none: NO_ENTRIES,
+		cases: ({ log }) =>
+			reviewed(log, [
+				...log.inPeriod("node.failed"),
+				...log.inPeriod("node.started").filter(({ facts }) => facts.afterCrash),
+			]),
+	},
+	"node.inventory": {
+		evidence: "inv.assets",
+		text: "The node's release, identity and configuration at its last start are on record.",
+		none: "The log has no start of the node.",
+		cases: ({ log }) => {
+			const started = log.latest("node.started");
+			return started === undefined ? [] : [judged(started.facts.software, false, started)];
+		},
+	},
+	"organization.profile": {
+		evidence: "cfg.org",
+		text: "The organization has declared its name, its country, its legal roles and a contact.",
+		none: "There is no profile: see `althing compliance profile`.",
+		cases: ({ log }) => {
+			const profile = log.latest("compliance.profile");
+			return profile === undefined ? [] : [judged(profile.facts.name, false, profile)];
+		},
+	},
+	"backups.recent": {
+		evidence: "log.backup",
+		text: `The last backup on record is at most ${BACKUP_VALID_DAYS} days old.`,
+		none: "No backup is on record: see `althing backup`.",
+		cases: ({ log }) => {
+			const backup = log.latest("backup.made");
+			if (backup === undefined) return [];
+			const { takenAt } = backup.facts;
+			return [
+				judged(`the backup of ${takenAt}`, log.daysSince(takenAt) > BACKUP_VALID_DAYS && "too old", backup),
+			];
+		},
+	},
+	"reports.made": {
+		evidence: "inv.docs",
+		text: `A report for this law was made within ${REPORT_VALID_DAYS} days, and its hash is on record.`,
+		none: "No earlier report for this law is on record.",
+		cases: ({ log, law }) => {
+			const report = log.all("report.made").findLast(({ facts }) => facts.laws.includes(law));
+			if (report === undefined) return [];
+			const isOld = log.daysSince(report.time) > REPORT_VALID_DAYS;
+			return [judged(`the report of ${report.time}`, isOld && "too old", report)];
+		},
+	},
+} satisfies Record<string, Check>;

@@ -1,0 +1,118 @@
+/** A check applies one rule to every case in scope. It passes if there are cases and the rule is shown to hold for all. */
+import type { Entry } from "../../audit/entry.ts";
+import type { CheckResult, EntryRange, Law } from "../assessment.ts";
+import type { Evidence, KeptType } from "../evidence/evidence.ts";
+import type { Subjects } from "../evidence/subjects.ts";
+
+const MOST_NAMED_CASES = 3;
+const MOST_CITED_RANGES = 8;
+/** A running node observes itself daily. */
+const OBSERVATION_VALID_DAYS = 2;
+
+export interface Examined extends Subjects {
+	readonly log: Evidence;
+	readonly law: Law;
+}
+
+export interface Check {
+	/** `cfg.*` configuration, `log.*` entries, `meas.*` measurements, `inv.*` inventories. */
+	readonly evidence: `${"cfg" | "log" | "meas" | "inv"}.${string}`;
+	/** What `cases` tests, and no more. */
+	readonly text: string;
+	/** The finding where there is no case. */
+	readonly none: string;
+	cases(examined: Examined): readonly Case[];
+}
+
+type Citation = { readonly index: number } | EntryRange | undefined;
+
+export interface Case {
+	readonly outcome: CheckResult["outcome"];
+	readonly text: string;
+	readonly cited: readonly Citation[];
+}
+
+/** What is wrong; false where nothing is. */
+export type Problem = string | false;
+
+export function judged(subject: string, problem: Problem, ...cited: Citation[]): Case {
+	return problem === false
+		? { outcome: "passed", text: subject, cited }
+		: { outcome: "failed", text: `${subject}: ${problem}`, cited };
+}
+
+export function unknown(subject: string, why: string, ...cited: Citation[]): Case {
+	return { outcome: "no_evidence", text: `${subject}: ${why}`, cited };
+}
+
+/** The problem that there are these. */
+export function anyOf(what: string, found: readonly string[]): Problem {
+	return found.length > 0 && `${what} ${firstFew(found, ", ")}`;
+}
+
+/**
+ * A state of the node by its latest entry, so that what was mended passes again. An earlier problem in the period is
+ * still named and cited.
+ */
+export function latestState<Type extends KeptType>(
+	log: Evidence,
+	type: Type,
+	problemOf: (entry: Entry<Type>) => Problem,
+): Case[] {
+	const latest = log.latest(type);
+	if (latest === undefined) return [];
+	if (type.startsWith("observed.") && isStale(log, latest))
+		return [unknown("the node", `last observed ${latest.time}`, latest)];
+	const problem = problemOf(latest);
+	if (problem !== false) return [judged("the node", problem, latest)];
+	const earlier = log.inPeriod(type).findLast((entry) => problemOf(entry) !== false);
+	const subject = earlier === undefined ? "the node" : `the node, though not at ${earlier.time}`;
+	return [judged(subject, false, earlier, latest)];
+}
+
+export function isStale(log: Evidence, observation: { readonly time: string }): boolean {
+	return log.daysSince(observation.time) > OBSERVATION_VALID_DAYS;
+}
+
+/** The worst outcome among a check's cases, with the cases that have it. */
+export function verdictOf(
+	check: Check,
+	examined: Examined,
+): Pick<CheckResult, "outcome" | "finding" | "entries"> {
+	const { failed, no_evidence, passed } = Object.groupBy(check.cases(examined), ({ outcome }) => outcome);
+	const cases = failed ?? no_evidence ?? passed;
+	if (cases === undefined) return { outcome: "no_evidence", finding: check.none, entries: [] };
+	const named = firstFew([...new Set(cases.map(({ text }) => text))], "; ");
+	const entries = rangesOf(cases.flatMap(({ cited }) => cited));
+	if (cases === failed) return { outcome: "failed", finding: `Fails for ${named}.`, entries };
+	if (cases === no_evidence) return { outcome: "no_evidence", finding: `Unknown for ${named}.`, entries };
+	// Controls are about processing: without any, good settings show nothing yet.
+	if (examined.activities.length === 0)
+		return {
+			outcome: "no_evidence",
+			finding: `Holds for ${named}, but no records were used in scope.`,
+			entries,
+		};
+	return { outcome: "passed", finding: `Holds for ${named}.`, entries };
+}
+
+function firstFew(texts: readonly string[], separator: string): string {
+	const more = texts.length - MOST_NAMED_CASES;
+	return [...texts.slice(0, MOST_NAMED_CASES), ...(more > 0 ? [`and ${more} more`] : [])].join(separator);
+}
+
+/** Ascending and disjoint; the last one takes in all for which there is no room. */
+function rangesOf(citations: readonly Citation[]): EntryRange[] {
+	const cited = citations
+		.filter((citation) => citation !== undefined)
+		.map((citation): EntryRange => ("index" in citation ? [citation.index, citation.index] : citation))
+		.sort(([a], [b]) => a - b);
+	const ranges: [number, number][] = [];
+	for (const [first, last] of cited) {
+		const before = ranges.at(-1);
+		if (before !== undefined && (first <= before[1] + 1 || ranges.length === MOST_CITED_RANGES))
+			before[1] = Math.max(before[1], last);
+		else ranges.push([first, last]);
+	}
+	return ranges;
+}

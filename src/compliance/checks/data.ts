@@ -1,0 +1,186 @@
+/** Checks of data sets: what was stated of them, what was read, and for how long they were held. */
+import type { Entry } from "../../audit/entry.ts";
+import { DAY_MS, type Evidence } from "../evidence/evidence.ts";
+import type { Statement } from "../registers/statement.ts";
+import { anyOf, type Case, type Check, isStale, judged, unknown } from "./check.ts";
+import { namesIdentifier, namesPlaceOrDay } from "./identifiers.ts";
+import { eachJob } from "./jobs.ts";
+
+const NO_DATA = "No data set is in scope.";
+const NO_USE = "No records were read in scope.";
+const MATCHING_TECHNIQUES = ["psi", "vertical_learning"];
+
+/** @param judge gets the latest registration */
+function eachDataset(
+	judge: (name: string, added: Entry<"data.added">, log: Evidence) => Case | readonly Case[],
+): Check["cases"] {
+	return ({ log, datasets }) =>
+		datasets.flatMap((name) => {
+			const added = log.latest("data.added", name);
+			return added === undefined
+				? unknown(name, "its registration is not in the log")
+				: judge(name, added, log);
+		});
+}
+
+function eachUse(judge: (name: string, use: Entry<"data.used">, log: Evidence) => Case): Check["cases"] {
+	return ({ log, activities }) =>
+		activities.flatMap(({ name, uses }) => uses.map((use) => judge(name, use, log)));
+}
+
+/** What nobody has stated is not known to be wrong. */
+function stated(keysOf: (statement: Statement) => readonly (keyof Statement)[]): Check["cases"] {
+	return eachDataset((name, added, log) => {
+		const entry = log.latest("processing.stated", name);
+		const statement = entry?.facts ?? {};
+		const missing = keysOf(statement).filter((key) => statement[key] === undefined);
+		return missing.length > 0
+			? unknown(name, `nobody has stated ${missing.join(", ")}`, entry ?? added)
+			: judged(name, false, entry);
+	});
+}
+
+function removalOf(added: Entry<"data.added">, log: Evidence): Entry | undefined {
+	return log.all("data.removed", added.dataset).find(({ index }) => index > added.index);
+}
+
+/** Of this registration, not of an earlier one under its name. */
+function observationOf(added: Entry<"data.added">, log: Evidence): Entry<"observed.dataset"> | undefined {
+	const observed = log.latest("observed.dataset", added.dataset);
+	return observed !== undefined && observed.index > added.index ? observed : undefined;
+}
+
+export const dataChecks = {
+	"data.legal_basis": {
+		evidence: "cfg.dataset.policy",
+		text: "The statement of each data set names a legal basis, says whether there are special categories, and names an Article 9(2) condition if there are.",
+		none: NO_DATA,
+		cases: stated(({ specialCategories = [] }) => [
+			"legalBasis",
+			specialCategories.length > 0 ? "specialCondition" : "specialCategories",
+		]),
+	},
+	"data.hipaa_permission": {
+		evidence: "cfg.dataset.policy",
+		text: "The statement of each data set names what permits its use under HIPAA, or that it is de-identified.",
+		none: NO_DATA,
+		cases: stated(() => ["hipaaPermission"]),
+	},
+	"data.register": {
+		evidence: "inv.ropa",
+		text: "The statement of each data set has purpose, categories of people and of data, transfers and retention.",
+		none: NO_DATA,
+		cases: stated(() => ["purpose", "subjects", "categories", "transfers", "retainUntil"]),
+	},
+	"data.retention_stated": {
+		evidence: "cfg.retention",
+		text: "The statement of each data set has a last day of retention.",
+		none: NO_DATA,
+		cases: stated(() => ["retainUntil"]),
+	},
+	"data.retention_kept": {
+		evidence: "meas.retention",
+		text: "No data set stayed registered beyond the last day of retention in its latest statement.",
+		none: NO_DATA,
+		cases: eachDataset((name, added, log) => {
+			const statement = log.latest("processing.stated", name);
+			const lastDay = statement?.facts.retainUntil;
+			if (lastDay === undefined) return unknown(name, "nobody has stated retainUntil", added);
+			const removed = removalOf(added, log);
+			const heldUntilMs = removed === undefined ? log.asOfMs : Date.parse(removed.time);
+			const isLate = heldUntilMs >= Date.parse(lastDay) + DAY_MS;
+			return judged(name, isLate && `registered beyond ${lastDay}`, added, statement, removed);
+		}),
+	},
+	"data.purpose": {
+		evidence: "log.data.access",
+		text: "Whenever a job, a question or a tuning read a data set, the statement then in force named a purpose.",
+		none: NO_USE,
+		cases: eachUse((name, use, log) => {
+			const statement = log.all("processing.stated", use.dataset).findLast(({ index }) => index < use.index);
+			return statement?.facts.purpose === undefined
+				? unknown(name, `no purpose of ${use.dataset} had been stated`, use)
+				: judged(name, false, statement, use);
+		}),
+	},
+	"data.columns": {
+		evidence: "meas.columns",
+		text: "The columns logged for each reading are among those that the data set was registered with.",
+		none: NO_USE,
+		cases: eachUse((name, use, log) => {
+			const added = log.all("data.added", use.dataset).findLast(({ index }) => index < use.index);
+			if (added === undefined || use.facts.columns.length === 0)
+				return unknown(name, "the node does not know its columns", use);
+			const beyond = new Set(use.facts.columns).difference(new Set(added.facts.columns));
+			return judged(name, anyOf("it read", [...beyond]), added, use);
+		}),
+	},
+	"data.identifiers": {
+		evidence: "meas.identifiers",
+		text: "No registered column has an English name of a direct identifier, such as a name, an address or a record number. Cells are not read.",
+		none: NO_DATA,
+		cases: eachDataset((name, added, log) => {
+			const problem = anyOf("it has", added.facts.columns.filter(namesIdentifier));
+			return problem === false && observationOf(added, log)?.facts.datesAndHighAges === undefined
+				? unknown(name, "no description with named columns was observed", added)
+				: judged(name, problem, added);
+		}),
+	},
+	"data.safe_harbor": {
+		evidence: "meas.identifiers",
+		text: "No data set declared as safe harbor has a column with an English name of an identifier, a small place or a day, a feature described as a date, or an age with a bound above 90. Cells are not read.",
+		none: "No data set in scope is declared as safe harbor.",
+		cases: eachDataset((name, added, log) => {
+			if (!added.facts.safeHarbor) return [];
+			const observed = observationOf(added, log);
+			const described = observed?.facts.datesAndHighAges;
+			const named = added.facts.columns.filter(
+				(column) => namesIdentifier(column) || namesPlaceOrDay(column),
+			);
+			const problem = anyOf("it has", [...new Set([...named, ...(described ?? [])])]);
+			return problem === false && described === undefined
+				? unknown(name, "no description with named columns was observed", added)
+				: judged(name, problem, added, observed);
+		}),
+	},
+	"data.unlinked": {
+		evidence: "log.job",
+		text: "No job on a data set declared as safe harbor was a set intersection or vertical learning, which match records by their keys.",
+		none: "No job in scope used a data set declared as safe harbor.",
+		cases: eachJob(({ name, uses: [use] }, proposed, { log }) => {
+			const added = use && log.all("data.added", use.dataset).findLast(({ index }) => index < use.index);
+			if (!added?.facts.safeHarbor) return [];
+			const matches = MATCHING_TECHNIQUES.includes(proposed.facts.technique);
+			return judged(name, matches && "it matched keys", added, proposed);
+		}),
+	},
+	"data.unchanged": {
+		evidence: "meas.quality",
+		text: "The file of each registered data set has the size and the modification time that it had when its cells were checked against its description.",
+		none: NO_DATA,
+		cases: eachDataset((name, added, log) => {
+			if (removalOf(added, log) !== undefined) return [];
+			const observed = observationOf(added, log);
+			return observed?.facts.unchanged === undefined || isStale(log, observed)
+				? unknown(name, "no local file of it was observed lately", added)
+				: judged(name, !observed.facts.unchanged && "its file has changed or is gone", added, observed);
+		}),
+	},
+	"erasure.withdrawn": {
+		evidence: "log.erase",
+		text: "After each order of erasure the data set is no longer registered, and was not read until it was registered anew. Files and models are not examined.",
+		none: "No erasure was ordered in scope.",
+		cases: ({ log, datasets }) =>
+			datasets.flatMap((name) =>
+				log.inPeriod("erasure.ordered", name).map((order) => {
+					const registrations = log.all("data.added", name);
+					const added = registrations.findLast(({ index }) => index < order.index);
+					const anew = registrations.find(({ index }) => index > order.index)?.index ?? Infinity;
+					const use = log.all("data.used", name).find(({ index }) => index > order.index && index < anew);
+					if (use !== undefined) return judged(name, "it was read afterwards", order, use);
+					const removed = added && removalOf(added, log);
+					return judged(name, removed === undefined && "it was not removed", order, removed);
+				}),
+			),
+	},
+} satisfies Record<string, Check>;

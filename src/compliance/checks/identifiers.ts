@@ -1,0 +1,38 @@
+/** What English names of columns give away. Cells are not read: a figure of them would be a release nobody paid for. */
+import type { FeatureColumn } from "../../data/features/featureColumns.ts";
+
+/** After 45 CFR 164.514(e)(2). */
+const DIRECT = [
+	/^(name|id)$|\b(first|last|full|given|family|maiden|sur|user|patient|customer) ?name\b/,
+	/\b(address|street|(tele)?phone|fax|e ?mail|url|ip)\b/,
+	/\b(ssn|social security|mrn|iban|passport|vin|imei|licen[cs]e plate|fingerprint|voiceprint|photo)\b/,
+	/\b(patient|person|customer|member|beneficiary|record|account|card|insurance|tax|national|nhs|licen[cs]e|certificate|device|serial) ?(id|no|nr|number)\b/,
+];
+/** What 164.514(b)(2)(i)(B) and (C) forbid beyond these. */
+const PLACE_OR_DAY =
+	/\b(zip(?! 3\b)|zipcode|post(al)? ?code|city|town|county|precinct|latitude|longitude|dob|birthday|birthdate|date)\b/;
+/** Safe harbor allows one category of 90 and older, which a bound of 90 makes. */
+const OLDEST_AGE = 90;
+
+/** `patientID2` is `patient id 2`. */
+function wordsOf(column: string): string {
+	return column
+		.replace(/(?<=[a-z])(?=[A-Z])|(?<=[A-Za-z])(?=\d)/g, " ")
+		.replace(/[^\p{L}\d]+/gu, " ")
+		.trim()
+		.toLowerCase();
+}
+
+export function namesIdentifier(column: string): boolean {
+	const words = wordsOf(column);
+	return DIRECT.some((pattern) => pattern.test(words));
+}
+
+export function namesPlaceOrDay(column: string): boolean {
+	return PLACE_OR_DAY.test(wordsOf(column));
+}
+
+export function isDateOrHighAge(column: FeatureColumn): boolean {
+	if (column.kind === "date") return true;
+	return column.kind === "number" && /\bage\b/.test(wordsOf(column.name)) && column.bounds[1] > OLDEST_AGE;
+}

@@ -1,0 +1,165 @@
+/** Checks of jobs, of what they released, and of what paid for it. */
+import type { Entry } from "../../audit/entry.ts";
+import type { Activity, RoundRule } from "../evidence/activity.ts";
+import { type Case, type Check, type Examined, judged, unknown } from "./check.ts";
+
+const NO_JOB = "No job ran in scope.";
+const AUDIT_VALID_DAYS = 365;
+/** Kinds of runs in which inputs leave as shares, ciphertexts or blinded keys. */
+const HIDING_PROTOCOLS = ["mpc", "training_on_shares", "encryption", "psi", "psi_of_many"];
+
+/** @param judge gives no case for a job that the rule is not about */
+export function eachJob(
+	judge: (job: Activity, proposed: Entry<"job.proposed">, examined: Examined) => Case | readonly Case[],
+): Check["cases"] {
+	return (examined) =>
+		examined.activities.flatMap((job) => {
+			if (job.proposed !== undefined) return judge(job, job.proposed, examined);
+			const isJob = job.starts.length > 0 || job.uses.some(({ facts }) => facts.use === "job");
+			return isJob ? unknown(job.name, "its proposal is not in the log", job.worked?.first) : [];
+		});
+}
+
+function tallied({ name, tallies }: Activity, rule: RoundRule): Case[] {
+	const tally = tallies[rule];
+	if (tally === undefined) return [];
+	const { brokenAt: index, range } = tally;
+	return [
+		index === undefined ? judged(name, false, range) : judged(name, `first at entry ${index}`, { index }),
+	];
+}
+
+function eachRound(rule: RoundRule): Check["cases"] {
+	return ({ activities }) => activities.flatMap((activity) => tallied(activity, rule));
+}
+
+function audits(attacker: "sums" | "model"): Check["cases"] {
+	return ({ log, activities }) =>
+		[...new Set(activities.flatMap(({ dataset }) => dataset ?? []))].map((dataset) => {
+			const recent = log
+				.all("observed.attack", dataset)
+				.filter(({ time, facts }) => facts.attacker === attacker && log.daysSince(time) <= AUDIT_VALID_DAYS);
+			// Trying again until an attack fails must not pass.
+			const audit = recent.find(({ facts }) => facts.violated) ?? recent.at(-1);
+			if (audit === undefined)
+				return unknown(dataset, `run \`althing privacy audit --attacker ${attacker}\``);
+			const { canaries, claimedEpsilon, violated } = audit.facts;
+			const subject = `${dataset} (${canaries} canaries against epsilon ${claimedEpsilon.toPrecision(3)})`;
+			return judged(subject, violated && "the claim was refuted", audit);
+		});
+}
+
+export const jobChecks = {
+	"jobs.accepted": {
+		evidence: "log.job",
+		text: "Before each job started or read records here, this organization accepted the specification that was proposed, by its hash.",
+		none: NO_JOB,
+		cases: eachJob(({ name, accepted, starts: [start], uses: [use] }, proposed) => {
+			const holds =
+				accepted?.facts.specificationHash === proposed.facts.specificationHash &&
+				accepted.index < Math.min(start?.index ?? Infinity, use?.index ?? Infinity);
+			return judged(name, !holds && "not accepted beforehand", proposed, accepted, start, use);
+		}),
+	},
+	"jobs.reviewed": {
+		evidence: "log.approval",
+		text: "Each job that another organization proposed was accepted by a person, not by policy alone.",
+		none: "No job of another organization ran in scope.",
+		cases: eachJob(({ name, accepted }, proposed, { log }) =>
+			log.all("node.started").some(({ facts }) => facts.peer === proposed.facts.submitter.peer)
+				? []
+				: judged(name, accepted?.facts.by !== "person" && "no person accepted it", proposed, accepted),
+		),
+	},
+	"jobs.private": {
+		evidence: "cfg.job.manifest",
+		text: "The specification of each job promises differential privacy.",
+		none: NO_JOB,
+		cases: eachJob(({ name }, proposed) =>
+			judged(name, proposed.facts.privacy === undefined && "it promises none", proposed),
+		),
+	},
+	"jobs.hidden_updates": {
+		evidence: "cfg.job.manifest",
+		text: "The specification of each job with others names secure aggregation, secure computation, homomorphic encryption or private set intersection.",
+		none: "No job with others ran in scope.",
+		cases: eachJob(({ name }, proposed) => {
+			const { federationId, secureAggregation, protocol } = proposed.facts;
+			const isHidden = secureAggregation || HIDING_PROTOCOLS.includes(protocol);
+			return federationId === undefined ? [] : judged(name, !isHidden && "it names none of them", proposed);
+		}),
+	},
+	"releases.paid": {
+		evidence: "log.release",
+		text: "Each charge that a release names is earlier in the log and was not refunded. A job that promises privacy and released something has such a charge.",
+		none: "Nothing was released with differential privacy in scope.",
+		cases: ({ activities }) =>
+			activities.flatMap((activity) => {
+				const { name, proposed, tallies } = activity;
+				const releases = tallies.useLogged?.range;
+				return proposed?.facts.privacy !== undefined && releases !== undefined && tallies.paid === undefined
+					? unknown(name, "none of its releases names a charge", releases)
+					: tallied(activity, "paid");
+			}),
+	},
+	"releases.cohort": {
+		evidence: "meas.cohort",
+		text: "Each secure sum with this organization's contribution had at least as many organizations in it as the charter's minimumCohort when the job was proposed.",
+		none: "No secure sum was opened in scope.",
+		cases: eachRound("cohort"),
+	},
+	"data.use_logged": {
+		evidence: "log.data.access",
+		text: "Each release with this organization's contribution follows an entry that names the data set and the columns read.",
+		none: "Nothing was released in scope.",
+		cases: eachRound("useLogged"),
+	},
+	"budgets.limits": {
+		evidence: "log.budget",
+		text: "Wherever a charge states its account's epsilon, that is within the account's limit.",
+		none: "Nothing was charged in scope.",
+		cases: eachRound("withinLimit"),
+	},
+	"budgets.replayed": {
+		evidence: "meas.dp.recompute",
+		text: "After the last work on records in scope, the whole ledger was replayed against certified rounds and executions, with no difference and no overdrawn account.",
+		none: "The ledger was not replayed yet: run `althing budget audit`.",
+		cases: ({ log, activities }) => {
+			const replay = log.latest("observed.ledger");
+			if (replay === undefined) return [];
+			const { differences, overdrawn, logSize } = replay.facts;
+			if (differences + overdrawn > 0)
+				return [judged("the ledger", `${differences} differences, ${overdrawn} overdrawn accounts`, replay)];
+			return activities.some(({ worked }) => (worked?.last.index ?? 0) >= logSize)
+				? [unknown("the ledger", "records were used since; run `althing budget audit`", replay)]
+				: [judged("the ledger", false, replay)];
+		},
+	},
+	"privacy.audited": {
+		evidence: "meas.dp.audit",
+		text: `For each data set used, canaries were sought in the sums of a trial training within ${AUDIT_VALID_DAYS} days, and no such audit refuted its claimed epsilon. That is no proof of privacy.`,
+		none: NO_JOB,
+		cases: audits("sums"),
+	},
+	"privacy.membership": {
+		evidence: "meas.mia",
+		text: `For each data set used, the membership of canaries was inferred from the final model of a trial training within ${AUDIT_VALID_DAYS} days, and no such audit refuted its claimed epsilon. Released models are not attacked.`,
+		none: NO_JOB,
+		cases: audits("model"),
+	},
+	"models.traced": {
+		evidence: "inv.models",
+		text: "Each exported file of a model is on record with its hash, the token that took it, and the proposal of its job.",
+		none: "No model was exported in scope.",
+		cases: ({ log, includes }) =>
+			log
+				.inPeriod("model.exported")
+				.filter(({ job, dataset }) => includes(job, dataset))
+				.map((exported) => {
+					const job = log.activities.get(exported.job ?? "");
+					return job?.proposed === undefined || exported.actor === undefined
+						? unknown(exported.facts.file, "its job or its taker is not in the log", exported)
+						: judged(job.name, false, job.proposed, exported);
+				}),
+	},
+} satisfies Record<string, Check>;

@@ -1,0 +1,74 @@
+/** Checks of the other organizations that took part in jobs. */
+import type { Entry } from "../../audit/entry.ts";
+import { anyOf, type Check, judged, type Problem, unknown } from "./check.ts";
+import { eachJob } from "./jobs.ts";
+
+const NO_JOB = "No job with others ran in scope.";
+/** The European Union, Iceland, Liechtenstein and Norway. */
+const EEA = new Set(
+	"AT BE BG CY CZ DE DK EE ES FI FR GR HR HU IE IS IT LI LT LU LV MT NL NO PL PT RO SE SI SK".split(" "),
+);
+
+type Agreement = Entry<"compliance.agreement">;
+
+/** @param problemOf gets the agreements in force at a job's first and last work; undefined where there was none */
+function eachPartner(problemOf: (inForce: readonly (Agreement | undefined)[]) => Problem): Check["cases"] {
+	return (examined) => {
+		const { log } = examined;
+		const own = new Set(log.all("node.started").map(({ facts }) => facts.peer));
+		const byPeer = Map.groupBy(log.all("compliance.agreement"), ({ facts }) => facts.peer);
+		return eachJob(({ starts, worked }) => {
+			const start = starts.at(-1);
+			if (start === undefined || worked === undefined) return [];
+			return start.facts.participants
+				.filter(({ peer }) => !own.has(peer))
+				.map(({ peer, organization }) => {
+					const agreements = byPeer.get(peer);
+					if (agreements === undefined) return unknown(organization, "no agreement is on file", start);
+					const inForce = [worked.first, worked.last].map(({ time }) => inForceAt(agreements, time));
+					const cited = inForce.map((agreement) => agreement ?? agreements.at(-1));
+					return judged(organization, problemOf(inForce), start, ...cited);
+				});
+		})(examined);
+	};
+}
+
+/** A later declaration replaces earlier ones from its beginning on, so that it can also end one early. */
+function inForceAt(agreements: readonly Agreement[], time: string): Agreement | undefined {
+	const atMs = Date.parse(time);
+	const begun = agreements.findLast(({ facts }) => Date.parse(facts.validFrom) <= atMs);
+	return begun !== undefined && atMs < Date.parse(begun.facts.expiresAt) ? begun : undefined;
+}
+
+export const memberChecks = {
+	"members.agreements": {
+		evidence: "cfg.peers",
+		text: "For each other participant of a job, an agreement on file was in force at the job's first and last work in the period.",
+		none: NO_JOB,
+		cases: eachPartner((inForce) => inForce.includes(undefined) && "no agreement was in force"),
+	},
+	"members.transfers": {
+		evidence: "inv.flows",
+		text: "For each other participant of a job, the agreement in force declares a country of the EEA or names a transfer instrument.",
+		none: NO_JOB,
+		cases: eachPartner(
+			(inForce) =>
+				!inForce.every((one) => one && (EEA.has(one.facts.country) || one.facts.transferInstrument)) &&
+				"neither is declared for that time",
+		),
+	},
+	"messages.recipients": {
+		evidence: "log.egress",
+		text: "Each logged recipient of a job's messages is named, with its organization, in a charter of that job's federation.",
+		none: "No messages of jobs are on record in scope.",
+		cases: eachJob(({ name, recipients }, proposed, { log }) => {
+			if (recipients.size === 0) return [];
+			const charters = log
+				.all("charter.changed")
+				.filter(({ facts }) => facts.federationId === proposed.facts.federationId);
+			const members = new Set(charters.flatMap(({ facts }) => facts.members.map(({ peer }) => peer)));
+			const strangers = [...recipients.keys()].filter((peer) => !members.has(peer));
+			return judged(name, anyOf("sent to", strangers), ...charters, ...recipients.values());
+		}),
+	},
+} satisfies Record<string, Check>;

@@ -1,0 +1,137 @@
+/** Checks of the node's configuration, and of what it has observed of its storage, its network and its cryptography. */
+import { z } from "zod";
+import { PASSPHRASE_COST } from "../../../crypto/passphraseSealing.ts";
+import { anyOf, type Check, judged, latestState, type Problem, unknown } from "./check.ts";
+
+const NOT_OBSERVED = "The node has not observed it yet.";
+const NOT_STARTED = "The log has no start of the node.";
+const NO_MEMBER = "No other member was in reach when the node looked.";
+const LARGEST_EPSILON = 10;
+const LARGEST_DELTA = 1e-6;
+const CLOCK_OFFSET_MINUTES = 2;
+const KEY_VALID_DAYS = 366;
+const AUTOMATIC_APPROVALS = ["autoApproveJobs", "autoApproveMembers", "autoApproveOpenings"] as const;
+
+/** What is read of node.yaml, as `node.started` has it. */
+const configurationSchema = z.object({
+	policy: z.object({
+		maximumEpsilon: z.number(),
+		maximumDelta: z.number(),
+		dataSets: z.union([z.literal("all"), z.array(z.string())]),
+		autoApproveJobs: z.boolean(),
+		autoApproveMembers: z.boolean(),
+		autoApproveOpenings: z.boolean(),
+	}),
+	rpc: z.object({ http: z.object({ host: z.string(), tls: z.unknown().optional() }).optional() }),
+});
+
+function configured(
+	problemOf: (configuration: z.infer<typeof configurationSchema>) => Problem,
+): Check["cases"] {
+	return ({ log }) =>
+		latestState(log, "node.started", ({ facts }) => {
+			const { data } = configurationSchema.safeParse(facts.configuration);
+			return data === undefined ? "its logged configuration cannot be read" : problemOf(data);
+		});
+}
+
+export const safeguardChecks = {
+	"policy.defaults": {
+		evidence: "cfg.defaults",
+		text: `The policy approves no jobs, members or openings by itself, and allows a job at most epsilon ${LARGEST_EPSILON} and delta ${LARGEST_DELTA}.`,
+		none: NOT_STARTED,
+		cases: configured(({ policy }) =>
+			anyOf("its policy loosens", [
+				...AUTOMATIC_APPROVALS.filter((key) => policy[key]),
+				...(policy.maximumEpsilon > LARGEST_EPSILON ? ["maximumEpsilon"] : []),
+				...(policy.maximumDelta > LARGEST_DELTA ? ["maximumDelta"] : []),
+			]),
+		),
+	},
+	"policy.data_sets": {
+		evidence: "cfg.defaults",
+		text: "The policy lists the data sets that jobs may use, or approves no job of others by itself.",
+		none: NOT_STARTED,
+		cases: configured(
+			({ policy }) =>
+				policy.autoApproveJobs && policy.dataSets === "all" && "jobs on any data set are approved unseen",
+		),
+	},
+	"network.rpc": {
+		evidence: "cfg.transport",
+		text: "The admin RPC is configured for a unix socket, a loopback address or TLS alone.",
+		none: NOT_STARTED,
+		cases: configured(
+			({ rpc: { http } }) =>
+				http !== undefined &&
+				http.tls === undefined &&
+				!/^(localhost|::1|127(\.\d+){3})$/.test(http.host) &&
+				"it serves plain HTTP to the network",
+		),
+	},
+	"network.encrypted": {
+		evidence: "meas.handshake",
+		text: "Every connection to a peer that was open when the node last looked had negotiated Noise.",
+		none: NO_MEMBER,
+		cases: ({ log }) =>
+			latestState(log, "observed.connections", ({ facts }) =>
+				anyOf(
+					"connections use",
+					facts.encryption.filter((protocol) => protocol !== "/noise"),
+				),
+			),
+	},
+	"network.clock": {
+		evidence: "meas.clock",
+		text: `The clock is less than ${CLOCK_OFFSET_MINUTES} minutes from the median of the clocks of the members that answered.`,
+		none: NO_MEMBER,
+		cases: ({ log }) =>
+			latestState(
+				log,
+				"observed.clock",
+				({ facts }) => facts.offsetMinutes >= CLOCK_OFFSET_MINUTES && `${facts.offsetMinutes} minutes off`,
+			),
+	},
+	"storage.passphrase": {
+		evidence: "cfg.storage.crypto",
+		text: `The keystore, which holds the store's key, is sealed with Argon2id at ${PASSPHRASE_COST.memoryKiB / 1024} MiB and ${PASSPHRASE_COST.passes} passes or more. The passphrase itself is not judged.`,
+		none: NOT_OBSERVED,
+		cases: ({ log }) =>
+			latestState(log, "observed.storage", ({ facts }) => {
+				const { memoryKiB, passes } = facts.argon2id;
+				const isWeak = memoryKiB < PASSPHRASE_COST.memoryKiB || passes < PASSPHRASE_COST.passes;
+				return isWeak && `its cost is ${memoryKiB} KiB, passes: ${passes}`;
+			}),
+	},
+	"storage.sealed": {
+		evidence: "meas.plaintext.scan",
+		text: "Texts known to be stored (salts of the newest entries, paths of data sets) are not in the last MiB of any file of the journal or the index. Models, data files and results are not searched.",
+		none: NOT_OBSERVED,
+		cases: ({ log }) => latestState(log, "observed.storage", ({ facts }) => anyOf("found in", facts.inClear)),
+	},
+	"storage.permissions": {
+		evidence: "meas.fileperm",
+		text: "The modes of the data directory, the keystore, the token files and the folders store and keys give nothing to group or others.",
+		none: NOT_OBSERVED,
+		cases: ({ log }) =>
+			latestState(log, "observed.storage", ({ facts }) => anyOf("too open a mode on", facts.openToOthers)),
+	},
+	"cryptography.known_answers": {
+		evidence: "meas.crypto.selftest",
+		text: "SHA-256, HKDF, AES-256-GCM, X25519 and Ed25519 each gave the published answer to one test vector in the running node.",
+		none: NOT_OBSERVED,
+		cases: ({ log }) =>
+			latestState(log, "observed.cryptography", ({ facts }) => anyOf("wrong answers of", facts.failed)),
+	},
+	"keys.refreshed": {
+		evidence: "log.key",
+		text: `The federation's key was made, refreshed or reshared within ${KEY_VALID_DAYS} days. The node's identity and store keys are never rotated.`,
+		none: "The log has no key of a federation.",
+		cases: ({ log }) => {
+			const last = log.all("key.changed").findLast(({ facts }) => facts.change !== "recovered");
+			if (last === undefined) return [];
+			if (last.facts.change === "destroyed") return [unknown("the key", "this node has no share", last)];
+			return [judged("the key", log.daysSince(last.time) > KEY_VALID_DAYS && `as of ${last.time}`, last)];
+		},
+	},
+} satisfies Record<string, Check>;

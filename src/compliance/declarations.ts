@@ -1,0 +1,42 @@
+/** What people declare for controls to be assessed by. It stays in the audit log: name offices, never individuals. */
+import { z } from "zod";
+
+const text = z.string().trim().min(1).max(200);
+const country = z.string().regex(/^[A-Z]{2}$/, "an ISO 3166-1 code such as DE is expected");
+
+export const reason = z.string().trim().min(1).max(500);
+
+/** A document that the organization keeps: the node never sees it. */
+export const documentSchema = z.strictObject({
+	documentSha256: z.string().regex(/^[0-9a-f]{64}$/, "64 lower-case hexadecimal digits are expected"),
+	/** Where it is kept. */
+	reference: text.optional(),
+});
+
+export const profileSchema = z.strictObject({
+	name: text,
+	country,
+	roles: z
+		.array(
+			z.enum([
+				"controller",
+				"joint_controller",
+				"processor",
+				"covered_entity",
+				"business_associate",
+				"business",
+				"service_provider",
+			]),
+		)
+		.min(1)
+		.max(7),
+	contact: text,
+});
+
+export const agreementSchema = documentSchema.extend({
+	country,
+	validFrom: z.iso.datetime(),
+	expiresAt: z.iso.datetime(),
+	/** What permits transfers to it under chapter V of the GDPR. */
+	transferInstrument: text.optional(),
+});

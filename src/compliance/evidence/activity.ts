@@ -1,0 +1,104 @@
+/** A job, a question or a tuning as the log tells it. Its rounds are judged as they come, and take no memory. */
+import type { Entry } from "../../audit/entry.ts";
+import type { EntryRange } from "../assessment.ts";
+
+/** Rounding between two computations of one epsilon. */
+const EPSILON_TOLERANCE = 1e-9;
+
+/** Entries that one rule was applied to. */
+export interface Tally {
+	readonly range: EntryRange;
+	/** Index of the first that broke it. */
+	readonly brokenAt: number | undefined;
+}
+
+export type RoundRule = "withinLimit" | "paid" | "cohort" | "useLogged";
+
+export class Activity {
+	readonly id: string;
+	/** Fewest contributors that the charter asked for when it became known. */
+	readonly #minimumCohort: number | undefined;
+	/** Charges that have neither paid for a release nor been refunded. */
+	readonly #unspent = new Set<string>();
+	dataset: string | undefined;
+	proposed: Entry<"job.proposed"> | undefined;
+	accepted: Entry<"job.accepted"> | undefined;
+	readonly starts: Entry<"job.started">[] = [];
+	readonly uses: Entry<"data.used">[] = [];
+	/** Its first and last work on records in the period. */
+	worked: { readonly first: Entry; readonly last: Entry } | undefined;
+	/** Of the period. */
+	readonly tallies: Partial<Record<RoundRule, Tally>> = {};
+	/** The first entry of the period about messages to each peer. */
+	readonly recipients = new Map<string, Entry>();
+
+	constructor(id: string, minimumCohort: number | undefined) {
+		this.id = id;
+		this.#minimumCohort = minimumCohort;
+	}
+
+	/** For findings. */
+	get name(): string {
+		return this.proposed === undefined ? this.id : `job ${this.id.slice(0, 12)}`;
+	}
+
+	/** @param isInPeriod entries before the period are not judged, but may pay for what is */
+	add(entry: Entry, isInPeriod: boolean): void {
+		const verdicts = this.#follow(entry);
+		if (!isInPeriod) return;
+		if (entry.type === "messages.sent" && !this.recipients.has(entry.facts.peer))
+			this.recipients.set(entry.facts.peer, entry);
+		if (verdicts === undefined) return;
+		this.worked = { first: this.worked?.first ?? entry, last: entry };
+		for (const [rule, holds] of Object.entries(verdicts) as [RoundRule, boolean][]) {
+			const before = this.tallies[rule];
+			this.tallies[rule] = {
+				range: [before?.range[0] ?? entry.index, entry.index],
+				brokenAt: before?.brokenAt ?? (holds ? undefined : entry.index),
+			};
+		}
+	}
+
+	/** @returns for work on records, whether it keeps each rule that applies to it */
+	#follow(entry: Entry): Partial<Record<RoundRule, boolean>> | undefined {
+		this.dataset ??= entry.dataset;
+		switch (entry.type) {
+			case "job.proposed":
+				this.proposed ??= entry;
+				return undefined;
+			case "job.accepted":
+				this.accepted ??= entry;
+				return undefined;
+			case "job.started":
+				this.starts.push(entry);
+				return {};
+			case "data.used":
+				this.dataset = entry.dataset;
+				this.uses.push(entry);
+				return {};
+			case "budget.charged": {
+				const { chargeId, epsilonAfter, epsilonLimit } = entry.facts;
+				this.#unspent.add(chargeId);
+				if (epsilonAfter === undefined || epsilonLimit === undefined) return {};
+				return { withinLimit: epsilonAfter <= epsilonLimit + EPSILON_TOLERANCE };
+			}
+			case "budget.refunded":
+				this.#unspent.delete(entry.facts.chargeId);
+				return undefined;
+			case "release.made":
+				return entry.facts.contributed ? this.#released(entry) : undefined;
+			default:
+				return undefined;
+		}
+	}
+
+	#released({ facts }: Entry<"release.made">): Partial<Record<RoundRule, boolean>> {
+		const charged = facts.chargeIds.filter((id) => this.#unspent.delete(id));
+		const least = this.proposed?.facts.secureAggregation ? this.#minimumCohort : undefined;
+		return {
+			useLogged: this.uses.length > 0,
+			...(facts.chargeIds.length === 0 ? {} : { paid: charged.length === facts.chargeIds.length }),
+			...(least === undefined ? {} : { cohort: facts.contributors >= least }),
+		};
+	}
+}

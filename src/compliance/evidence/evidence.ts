@@ -1,0 +1,165 @@
+/**
+ * What checks need of a log, gathered in one pass that can go on as the log grows. Rare entries are kept; those of
+ * rounds and calls are condensed, so that memory grows with jobs and days.
+ */
+import type { Entry, EntryType } from "../../audit/entry.ts";
+import type { Scope } from "../assessment.ts";
+import { Activity } from "./activity.ts";
+
+export const DAY_MS = 86_400_000;
+
+const KEPT = [
+	"attestation.filed",
+	"attestation.withdrawn",
+	"backup.made",
+	"backup.restored",
+	"budget.changed",
+	"charter.changed",
+	"compliance.agreement",
+	"compliance.applicability",
+	"compliance.profile",
+	"compliance.reviewed",
+	"data.added",
+	"data.removed",
+	"data.used",
+	"erasure.ordered",
+	"key.changed",
+	"log.alarm",
+	"log.began",
+	"messages.disputed",
+	"model.exported",
+	"node.failed",
+	"node.started",
+	"observed.attack",
+	"observed.clock",
+	"observed.connections",
+	"observed.cryptography",
+	"observed.dataset",
+	"observed.ledger",
+	"observed.storage",
+	"observed.tokens",
+	"peer.blamed",
+	"processing.stated",
+	"report.made",
+	"request.closed",
+	"request.extended",
+	"request.received",
+	"store.damaged",
+	"token.created",
+] as const satisfies readonly EntryType[];
+export type KeptType = (typeof KEPT)[number];
+const keptTypes: ReadonlySet<EntryType> = new Set(KEPT);
+
+export class Evidence {
+	readonly #fromMs: number;
+	readonly #toMs: number;
+	/** By type, and by type and data set. */
+	readonly #kept = new Map<string, Entry[]>();
+	#last: Entry | undefined;
+	#failedVerification: string | undefined;
+	#contradiction: string | undefined;
+	readonly activities = new Map<string, Activity>();
+	/** By token id. */
+	readonly lastCalls = new Map<string, Entry>();
+	/** Requests without a valid token, by hour of the period. */
+	readonly failedCalls = new Map<string, { calls: number; range: [number, number] }>();
+	/** The latest checkpoint that other members have signed. */
+	cosigned: Entry<"log.checkpoint"> | undefined;
+	/** First and last index of the period. */
+	period: [number, number] | undefined;
+
+	constructor({ from, to }: Pick<Scope, "from" | "to"> = {}) {
+		this.#fromMs = from === undefined ? -Infinity : Date.parse(from);
+		this.#toMs = to === undefined ? Infinity : Date.parse(to);
+	}
+
+	/** Index of the next entry. */
+	get logSize(): number {
+		return (this.#last?.index ?? -1) + 1;
+	}
+
+	/** The end of the period or of the log, whichever is earlier; 0 of an empty log. */
+	get asOfMs(): number {
+		return this.#last === undefined ? 0 : Math.min(Date.parse(this.#last.time), this.#toMs);
+	}
+
+	/** What the log says against itself, also after the period: it casts doubt on all entries. */
+	get flaw(): string | undefined {
+		return this.#contradiction ?? this.#failedVerification;
+	}
+
+	/** Entries come in the log's order. */
+	add(entry: Entry): void {
+		this.#last = entry;
+		this.#noteFlaw(entry);
+		const atMs = Date.parse(entry.time);
+		if (atMs >= this.#toMs) return;
+		const isInPeriod = atMs >= this.#fromMs;
+		if (isInPeriod) this.period = [this.period?.[0] ?? entry.index, entry.index];
+		if (keptTypes.has(entry.type)) {
+			this.#keep(entry.type, entry);
+			if (entry.dataset !== undefined) this.#keep(`${entry.type}/${entry.dataset}`, entry);
+		}
+		if (entry.job !== undefined) this.#activity(entry.job).add(entry, isInPeriod);
+		if (entry.type === "log.checkpoint" && entry.facts.witnesses.length > 0) this.cosigned = entry;
+		if (entry.type === "rpc.called") this.lastCalls.set(entry.facts.tokenId, entry);
+		if (entry.type === "auth.failed" && isInPeriod) this.#countFailure(entry);
+	}
+
+	/** Oldest first, from the log's beginning to the period's end. */
+	all<Type extends KeptType>(type: Type, dataset?: string): readonly Entry<Type>[] {
+		const kept: readonly unknown[] =
+			this.#kept.get(dataset === undefined ? type : `${type}/${dataset}`) ?? [];
+		return kept as readonly Entry<Type>[];
+	}
+
+	latest<Type extends KeptType>(type: Type, dataset?: string): Entry<Type> | undefined {
+		return this.all(type, dataset).at(-1);
+	}
+
+	inPeriod<Type extends KeptType>(type: Type, dataset?: string): Entry<Type>[] {
+		return this.all(type, dataset).filter((entry) => !this.isBeforePeriod(entry));
+	}
+
+	isBeforePeriod({ time }: { readonly time: string }): boolean {
+		return Date.parse(time) < this.#fromMs;
+	}
+
+	daysSince(time: string): number {
+		return (this.asOfMs - Date.parse(time)) / DAY_MS;
+	}
+
+	#noteFlaw({ type, index, facts }: Entry): void {
+		if (type === "log.verified")
+			this.#failedVerification = facts.holds ? undefined : `entry ${index} records a failed verification.`;
+		if (type === "log.alarm" && facts.own)
+			this.#contradiction = `entry ${index} records a ${facts.reason.replace("_", " ")} of this log.`;
+		// A restored node signs as another log, and says what it has lost.
+		if (type === "backup.restored") this.#contradiction = undefined;
+	}
+
+	#keep(key: string, entry: Entry): void {
+		const kept = this.#kept.get(key);
+		if (kept === undefined) this.#kept.set(key, [entry]);
+		else kept.push(entry);
+	}
+
+	#activity(id: string): Activity {
+		let activity = this.activities.get(id);
+		if (activity === undefined) {
+			const least = this.latest("charter.changed")?.facts.rules.minimumCohort;
+			activity = new Activity(id, typeof least === "number" ? least : undefined);
+			this.activities.set(id, activity);
+		}
+		return activity;
+	}
+
+	#countFailure({ index, time, facts }: Entry<"auth.failed">): void {
+		const hour = `${time.slice(0, 13)}:00Z`;
+		const before = this.failedCalls.get(hour);
+		this.failedCalls.set(hour, {
+			calls: (before?.calls ?? 0) + facts.calls,
+			range: [before?.range[0] ?? index, index],
+		});
+	}
+}
