@@ -26,3 +26,8 @@ export class AlthingError<Code extends string = string> extends Error {
 export function hasCode<Code extends string>(error: unknown, code: Code): error is AlthingError<Code> {
 	return error instanceof AlthingError && error.code === code;
 }
+
+/** The code of anything that was thrown; `internal` for a defect. */
+export function codeOf(error: unknown): string {
+	return error instanceof AlthingError ? error.code : "internal";
+}

@@ -9,6 +9,7 @@ import { type SigningKey, signingKeyFromSeed } from "../crypto/identity.ts";
 import { DEFAULT_TIMING } from "../protocols/aggregation/index.ts";
 import { traitsOf } from "../src/jobs/techniques.ts";
 import { WARM_BYTES } from "../src/jobs/warmSites.ts";
+import { NodeEntries } from "./audit/entries/node.ts";
 import { Budgets } from "./budget/budgets.ts";
 import { earlierDealings, tellDealings } from "./budget/earlierDealings.ts";
 import { BUDGET_KIND } from "./budget/ledgerRecords.ts";
@@ -148,6 +149,7 @@ class Daemon {
 	readonly #events = new EventHub({ clock: this.#wallClock });
 	readonly #tightAccountant = createTightAccountant();
 	#store: Store | undefined;
+	#entries: NodeEntries | undefined;
 	/** What the journal says that still counts, by kind. */
 	#records: JournalState["records"] = new Map();
 	#pool: WorkerPool<WorkerTask, WorkerResult> | undefined;
@@ -167,7 +169,11 @@ class Daemon {
 	#jobs: AllJobs | undefined;
 
 	constructor(parts: DaemonParts) {
-		this.#parts = parts;
+		const fail = (error: unknown) => {
+			this.#entries?.failed(error);
+			parts.fail(error);
+		};
+		this.#parts = { ...parts, fail };
 		this.#self = signingKeyFromSeed(parts.keys.identitySeed);
 		declareLoad(this.#registry, () => this.#jobs?.load() ?? { uses: [], queued: [] });
 	}
@@ -188,6 +194,7 @@ class Daemon {
 		});
 		return [
 			{ name: "store", start: () => this.#openStore(), stop: async () => this.#store?.close() },
+			{ name: "audit log", start: () => this.#startEntries(), stop: async () => this.#entries?.stop() },
 			{ name: "workers", start: async () => this.#startWorkers(), stop: async () => this.#pool?.stop() },
 			{
 				name: "data",
@@ -232,12 +239,33 @@ class Daemon {
 			summarise: summariseInThread((error) =>
 				log.warn({ err: error }, "no summary of the journal was written"),
 			),
-			onDamaged: (collection, record) =>
-				log.warn({ collection, record }, "a damaged record was found: check the disk"),
+			onDamaged: (collection, record) => {
+				log.warn({ collection, record }, "a damaged record was found: check the disk");
+				this.#entries?.damaged(collection);
+			},
 		});
 		this.#store = store;
 		store.journal.failed.then(fail, fail);
 		log.info({ ...store.recovery }, "store open");
+	}
+
+	#startEntries(): Promise<void> {
+		const { directory, config, fail: onFatal } = this.#parts;
+		this.#entries = new NodeEntries({
+			store: this.#openedStore(),
+			directory,
+			config,
+			peer: this.#self.peer,
+			onFatal,
+		});
+		return this.#entries.start();
+	}
+
+	/** An event that blames a member is told once the audit log has it. */
+	#publish(event: Parameters<EventHub["publish"]>[0]): void {
+		const entered = this.#entries?.blamed(event);
+		if (entered === undefined) this.#events.publish(event);
+		else entered.then(() => this.#events.publish(event), this.#parts.fail);
 	}
 
 	#startWorkers(): void {
@@ -260,6 +288,7 @@ class Daemon {
 		this.#records = state.records;
 		const budgets = new Budgets({
 			journal: store.journal,
+			audit: store.audit,
 			condensed: state.condensed.get(BUDGET_KIND),
 			records: state.records.get(BUDGET_KIND) ?? [],
 			defaults: config.budgets,
@@ -275,8 +304,10 @@ class Daemon {
 			{ ...config.data.streaming, copiesFolder: await emptyFolder(join(this.#parts.directory, "copies")) },
 			() => this.#trainers as Trainers,
 		);
+		await this.#entries?.foundDatasets(this.#datasets);
 		await tellDealings(budgets, this.#datasets);
 		this.#privacy = new Privacy({
+			auditLog: store.audit,
 			ledger: budgets.ledger,
 			datasets: this.#datasets,
 			engine: { backend: config.training.backend, threads: 1 },
@@ -329,11 +360,12 @@ class Daemon {
 				directory: join(directory, "keys"),
 				storeKey: keys.storeKey,
 				journal: this.#openedStore().journal,
+				audit: this.#openedStore().audit,
 				records: this.#records,
 				log: log.child({ component: "keys" }),
 				nowMs: () => performance.now(),
 				publish: (event) => {
-					this.#events.publish(event);
+					this.#publish(event);
 					if (event.type === "keys.epoch") this.#keyUses?.keyChanged();
 				},
 				onFatal: fail,
@@ -350,7 +382,7 @@ class Daemon {
 			store: this.#openedStore(),
 			log: log.child({ component: "keys" }),
 			nowMs: () => performance.now(),
-			publish: (event) => this.#events.publish(event),
+			publish: (event) => this.#publish(event),
 			onFatal: fail,
 		});
 		this.#federation = await Federation.open({
@@ -380,7 +412,7 @@ class Daemon {
 			declaredRecords: () => this.#openedDatasets().totalRecords(),
 			log: log.child({ component: "federation" }),
 			nowMs: () => performance.now(),
-			publish: (event) => this.#events.publish(event),
+			publish: (event) => this.#publish(event),
 			onCharter: (version) => {
 				this.#metrics.charterVersion.set(version);
 				this.#keys?.charterChanged();
@@ -400,6 +432,7 @@ class Daemon {
 			},
 			onFatal: fail,
 		});
+		await this.#entries?.foundCharter(this.#federation.chain);
 	}
 
 	/** Jobs with others exist only while this node is a member: their messages go to members alone. */
@@ -469,7 +502,7 @@ class Daemon {
 			nowMs: () => performance.now(),
 			metrics: this.#metrics,
 			publish: (event) => {
-				this.#events.publish(event);
+				this.#publish(event);
 				if (event.type === "job.personal") this.#trainers?.jobs.finishOwn(`${event.job}`);
 			},
 			onRound: async (job, { round, commonMetrics, stateHash, resultHash }) => {
@@ -512,11 +545,16 @@ class Daemon {
 		return {
 			name: "rpc",
 			start: async () => {
-				const tokens = await openTokenStore({ directory, clock: this.#wallClock });
+				const tokens = await openTokenStore({
+					directory,
+					clock: this.#wallClock,
+					audit: this.#openedStore().audit,
+				});
 				const server = createRpcServer({
 					services: this.#services(tokens),
 					tokens,
 					events: this.#events,
+					calls: this.#entries?.calls,
 					socketPath: socketPathOf(directory, config),
 					http: config.rpc.http,
 					version: VERSION,
@@ -557,6 +595,7 @@ class Daemon {
 					}),
 			},
 			federation,
+			auditLog: this.#openedStore().audit,
 			keys: this.#keys as Keys,
 			openings: this.#keyUses as KeyUses,
 			data: this.#openedDatasets(),

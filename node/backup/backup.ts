@@ -17,6 +17,7 @@ import { KEYSTORE_FILE } from "../keystore/keystore.ts";
 import { BACKUP_FILE } from "../lifecycle/dataDirectory.ts";
 import { syncDirectory } from "../store/directorySync.ts";
 import { VERSION } from "../version.ts";
+import { leaveBackupNote } from "./backupNotes.ts";
 
 export const SEALED = "sealed";
 const CONFIGURATION = "node.yaml";
@@ -28,6 +29,8 @@ export interface BackupMade {
 	/** ISO time: what the node did later is not in it. */
 	readonly takenAt: string;
 	readonly sizeBytes: number;
+	/** Whether the node's audit log will tell of it. */
+	readonly isLogged: boolean;
 }
 
 /**
@@ -79,7 +82,8 @@ export async function backUp(dataDirectory: string, to: string, nowMs = Date.now
 		await rm(unfinished, { recursive: true, force: true });
 		throw error;
 	}
-	return { directory, takenAt, sizeBytes: await sizeOf(directory) };
+	const made = { directory, takenAt, sizeBytes: await sizeOf(directory) };
+	return { ...made, isLogged: await leaveBackupNote(dataDirectory, made) };
 }
 
 /**

@@ -10,6 +10,7 @@ import { copyFile, mkdir, readdir, readFile, rename, rm } from "node:fs/promises
 import { basename, dirname, join, resolve } from "node:path";
 import { z } from "zod";
 import { AlthingError } from "../../crypto/error.ts";
+import { ENTRY_KIND, MARK_KIND } from "../audit/log/tiles.ts";
 import { Budgets } from "../budget/budgets.ts";
 import { BUDGET_KIND } from "../budget/ledgerRecords.ts";
 import { createKeystore, openKeystore } from "../keystore/keystore.ts";
@@ -28,6 +29,7 @@ const KEPT_COLLECTIONS: ReadonlySet<string> = new Set([
 	"site-states",
 	"starting-models",
 ]);
+const KEPT_KINDS: ReadonlySet<string> = new Set([BUDGET_KIND, ENTRY_KIND, MARK_KIND]);
 
 const manifestSchema = z.object({
 	format: z.literal("althing-backup"),
@@ -82,11 +84,11 @@ export async function restore(options: {
 		await rewriteStore(
 			{ directory: store, key },
 			{
-				record: (record) => (record.kind === BUDGET_KIND ? record : undefined),
+				record: (record) => (KEPT_KINDS.has(record.kind) ? record : undefined),
 				value: ({ collection, value }) => (KEPT_COLLECTIONS.has(collection) ? value : undefined),
 			},
 		);
-		const frozen = await freezeAll(store, key, takenAt);
+		const frozen = await freezeAll(store, key, takenAt, former.peer);
 		if ((await namesIn(backup)).includes("node.yaml"))
 			await copyFile(join(backup, "node.yaml"), join(making, "node.yaml"));
 		const { peer } = await createKeystore({ directory: making, passphrase, storeKey: key });
@@ -98,12 +100,19 @@ export async function restore(options: {
 	}
 }
 
-async function freezeAll(directory: string, key: Uint8Array, takenAt: string): Promise<string[]> {
+async function freezeAll(
+	directory: string,
+	key: Uint8Array,
+	takenAt: string,
+	formerPeer: string,
+): Promise<string[]> {
 	const store = await openStore({ directory, key });
 	try {
+		await store.audit.append({ type: "backup.restored", facts: { takenAt, formerPeer } });
 		const { condensed, records } = await store.journal.state(BUDGET_KIND);
 		const budgets = new Budgets({
 			journal: store.journal,
+			audit: store.audit,
 			condensed: condensed.get(BUDGET_KIND),
 			records: records.get(BUDGET_KIND) ?? [],
 			defaults: { epsilon: 0, delta: 0 },

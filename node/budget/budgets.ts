@@ -3,13 +3,15 @@
  * depends on it leaves.
  */
 import { encodeCanonical } from "../../crypto/encoding.ts";
-import { AlthingError, hasCode } from "../../crypto/error.ts";
+import { AlthingError, codeOf, hasCode } from "../../crypto/error.ts";
 import { decimal } from "../../src/privacy/budget/account.ts";
 import type { ChangeRecord } from "../../src/privacy/budget/changes.ts";
 import type { ChargeRequest } from "../../src/privacy/budget/charges.ts";
 import type { BudgetLedger } from "../../src/privacy/budget/ledger.ts";
 import { entryOf, type LedgerEntry } from "../../src/privacy/budget/records.ts";
 import { type Stated, type TightQuestion, tightAnswer } from "../../src/privacy/budget/statement.ts";
+import type { AuditLog } from "../audit/auditLog.ts";
+import { budgetEntry } from "../audit/entries/budgets.ts";
 import type { Journal } from "../store/index.ts";
 import { BudgetClock, type BudgetTime } from "./budgetClock.ts";
 import { BUDGET_KIND, budgetsIn, isChange } from "./ledgerRecords.ts";
@@ -23,6 +25,8 @@ const AS_USUAL = { composition: "adaptive", children: "sequential" } as const;
 
 export interface BudgetsOptions {
 	readonly journal: Pick<Journal, "append">;
+	/** Is told of every charge, refusal and change. */
+	readonly audit?: Pick<AuditLog, "append">;
 	/** What the journal's summary has in place of its earlier budget records; taken over. */
 	readonly condensed?: unknown;
 	/** Bodies of the journal's budget records after that, in order. */
@@ -176,7 +180,16 @@ export class Budgets {
 			if (question === undefined) break;
 			this.ledger.learn(question, await this.#tight(question, requests[0]?.jobId ?? NODE));
 		}
-		const entries = this.#prepared(requests);
+		let entries: LedgerEntry[];
+		try {
+			entries = this.#prepared(requests);
+		} catch (error) {
+			for (const { analyst: actor, jobId: job, dataset, round } of requests.slice(0, 1)) {
+				const facts = { code: codeOf(error), round };
+				await this.#options.audit?.append({ type: "budget.refused", actor, job, dataset, facts });
+			}
+			throw error;
+		}
 		await Promise.all(entries.map((entry) => this.#write(entry)));
 	}
 
@@ -338,7 +351,12 @@ export class Budgets {
 	/** Entries reach the journal in the order in which they took effect. */
 	async #write(entry: LedgerEntry): Promise<void> {
 		if (isChange(entry)) this.#changes.push(entry);
-		await this.#options.journal.append(BUDGET_KIND, encodeCanonical(entry as never));
+		const { audit, journal } = this.#options;
+		const told = budgetEntry(entry, this.ledger, entry.by === NODE ? undefined : entry.by);
+		await Promise.all([
+			told && audit?.append(told),
+			journal.append(BUDGET_KIND, encodeCanonical(entry as never)),
+		]);
 	}
 
 	#stamp(by: string): { at: string; by: string } {

@@ -7,6 +7,7 @@
 import { Command, CommanderError } from "commander";
 import { AlthingError } from "../../crypto/error.ts";
 import { VERSION } from "../version.ts";
+import { registerAuditLog } from "./commands/auditLog.ts";
 import { registerBudget } from "./commands/budget.ts";
 import { registerCompletion } from "./commands/completion.ts";
 import { registerData } from "./commands/data.ts";
@@ -66,6 +67,8 @@ export function buildProgram(bind: Bind, testnet: LaunchTestnet = noTestnet): Co
 	registerVertical(program, bind);
 	registerPrivacy(program, bind);
 	registerTune(program, bind);
+	const audit = program.command("audit").description("the audit log: read it, and prove it to others");
+	registerAuditLog(audit, bind);
 	registerToken(program, bind);
 	registerTestnet(program, bind, testnet);
 	registerCompletion(program, bind);

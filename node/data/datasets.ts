@@ -9,6 +9,8 @@ import { type DataDescription, dataDescriptionSchema } from "../../src/data/desc
 import type { SplitDataset } from "../../src/data/partition.ts";
 import { type DataSummary, doubtful } from "../../src/data/recordSurvey.ts";
 import type { Passes } from "../../src/jobs/technique.ts";
+import type { AuditLog } from "../audit/auditLog.ts";
+import { dataAdded } from "../audit/entries/data.ts";
 import type { DealtRecords } from "../budget/budgets.ts";
 import type { CallContext, DataService, Dataset, DatasetDetail } from "../rpc/services.ts";
 import type { Collection, Store } from "../store/index.ts";
@@ -77,6 +79,7 @@ const ANSWER_AFTER_MS = 20_000;
 
 export class Datasets implements DataService {
 	readonly #collection: Collection<RegisteredDataset>;
+	readonly #audit: AuditLog;
 	readonly #known = new Map<string, RegisteredDataset>();
 	/** By their former names: what was spent on their records is not forgotten. */
 	readonly #removed = new Map<string, RegisteredDataset>();
@@ -93,13 +96,14 @@ export class Datasets implements DataService {
 	readonly #shared = new SharedWhileHeld<SplitDataset>();
 
 	private constructor(
-		collection: Collection<RegisteredDataset>,
+		store: Store,
 		openAccount: OpenAccount,
 		jobsOf: (dataset: string) => string[],
 		streaming: StreamingConfig,
 		trainers: () => Trainers,
 	) {
-		this.#collection = collection;
+		this.#collection = store.collection("datasets", registeredSchema);
+		this.#audit = store.audit;
 		this.#openAccount = openAccount;
 		this.#jobsOf = jobsOf;
 		this.#streaming = streaming;
@@ -114,13 +118,7 @@ export class Datasets implements DataService {
 		streaming: StreamingConfig,
 		trainers: () => Trainers = noTrainers,
 	): Promise<Datasets> {
-		const datasets = new Datasets(
-			store.collection("datasets", registeredSchema),
-			openAccount,
-			jobsOf,
-			streaming,
-			trainers,
-		);
+		const datasets = new Datasets(store, openAccount, jobsOf, streaming, trainers);
 		for await (const [key, dataset] of datasets.#collection.entries()) {
 			(key === dataset.name ? datasets.#known : datasets.#removed).set(dataset.name, dataset);
 		}
@@ -153,7 +151,7 @@ export class Datasets implements DataService {
 	 * Registers a data set after reading all of it once. For a large one that can take hours: after
 	 * {@link ANSWER_AFTER_MS} the answer says that it is being read, and `show` tells how it went.
 	 */
-	async add(params: NewDataset): Promise<DatasetDetail> {
+	async add(params: NewDataset, context?: CallContext): Promise<DatasetDetail> {
 		const { name } = params;
 		if (this.#known.has(name) || this.#reading.get(name)?.error === null) {
 			throw new AlthingError(
@@ -165,7 +163,7 @@ export class Datasets implements DataService {
 		const description = describe(params.description);
 		const trainer = trainerOf({ path });
 		if (trainer !== undefined || "heldBy" in description.features)
-			return this.#addHeld(trainer, { ...params, path }, description);
+			return this.#addHeld(trainer, { ...params, path }, description, context);
 		const location = locate({ ...params, path });
 		// A data set that was removed and comes back keeps its key: its records keep their partition, and their budget.
 		const before = this.#removed.get(name);
@@ -198,7 +196,7 @@ export class Datasets implements DataService {
 			};
 			requireCapacity(read);
 			this.#summaries.set(name, summary);
-			const added = await this.#register(read, twin);
+			const added = await this.#register(read, twin, context);
 			this.#reading.delete(name);
 			return this.#detail(added, summary);
 		});
@@ -223,6 +221,7 @@ export class Datasets implements DataService {
 		trainer: string | undefined,
 		{ name, path, description: source, capacity, safeHarbor }: NewDataset,
 		description: DataDescription,
+		context: CallContext | undefined,
 	): Promise<DatasetDetail> {
 		if (trainer === undefined || !("heldBy" in description.features))
 			throw new AlthingError(
@@ -247,7 +246,7 @@ export class Datasets implements DataService {
 			...(safeHarbor === true ? { safeHarbor: true as const } : {}),
 		};
 		requireCapacity(registered);
-		return this.#detail(await this.#register(registered, twin));
+		return this.#detail(await this.#register(registered, twin, context));
 	}
 
 	/** Another data set of the same records, also one that was removed. */
@@ -305,6 +304,7 @@ export class Datasets implements DataService {
 	async #register(
 		registered: RegisteredDataset,
 		twin: RegisteredDataset | undefined,
+		context: CallContext | undefined,
 	): Promise<RegisteredDataset> {
 		const { name } = registered;
 		const account = await this.#openAccount(name, {
@@ -312,7 +312,8 @@ export class Datasets implements DataService {
 			sameAs: twin?.name,
 		});
 		const added = account === name ? registered : { ...registered, account };
-		await this.#collection.put(name, added);
+		const entry = dataAdded(added, { actor: context?.caller.tokenName });
+		await Promise.all([this.#audit.append(entry), this.#collection.put(name, added)]);
 		this.#known.set(name, added);
 		return added;
 	}
@@ -420,11 +421,15 @@ export class Datasets implements DataService {
 		throw reading.error;
 	}
 
-	async remove(params: { name: string }): Promise<void> {
+	async remove(params: { name: string }, context?: CallContext): Promise<void> {
 		const dataset = this.require(params.name);
 		await this.#collection.put(keyName(params.name), dataset);
 		this.#removed.set(params.name, dataset);
-		await this.#collection.delete(params.name);
+		const actor = context?.caller.tokenName;
+		await Promise.all([
+			this.#audit.append({ type: "data.removed", actor, dataset: params.name, facts: {} }),
+			this.#collection.delete(params.name),
+		]);
 		this.#known.delete(params.name);
 		this.#summaries.delete(params.name);
 	}

@@ -27,6 +27,7 @@ import {
 	requestIdOf,
 	rulesSchema,
 } from "../../protocols/federation/index.ts";
+import { charterChanged } from "../audit/entries/federation.ts";
 import type { Logger } from "../logging/logger.ts";
 import { MachineDriver } from "../machineDriver.ts";
 import {
@@ -593,7 +594,11 @@ export class Federation implements FederationService {
 			const earlier = known[i];
 			if (earlier !== undefined && charterHashText(earlier.charter) === charterHashText(link.charter))
 				continue;
-			await this.#options.store.journal.append(LINKS, encodeCanonical(link as never));
+			const { audit, journal } = this.#options.store;
+			await Promise.all([
+				audit.append(charterChanged(chain.federationId, link.charter)),
+				journal.append(LINKS, encodeCanonical(link as never)),
+			]);
 		}
 	}
 

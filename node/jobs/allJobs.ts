@@ -2,6 +2,7 @@
 import { AlthingError } from "../../crypto/error.ts";
 import { ALL_TECHNIQUES } from "../../src/jobs/allTechniques.ts";
 import type {
+	CallContext,
 	JobDetail,
 	JobPlan,
 	JobPlanRequest,
@@ -21,8 +22,8 @@ export class AllJobs implements JobService {
 		this.#federated = federated;
 	}
 
-	async submit(params: { spec: JsonObject }): Promise<JobSummary> {
-		return (isAlone(params.spec) ? this.#own : this.#member()).submit(params);
+	async submit(params: { spec: JsonObject }, context?: CallContext): Promise<JobSummary> {
+		return (isAlone(params.spec) ? this.#own : this.#member()).submit(params, context);
 	}
 
 	async plan(params: JobPlanRequest): Promise<JobPlan> {
@@ -41,16 +42,22 @@ export class AllJobs implements JobService {
 		return this.#with(params).show(params);
 	}
 
-	async approve(params: { job: string }): Promise<JobSummary> {
-		return this.#with(params).approve(params);
+	async approve(params: { job: string }, context?: CallContext): Promise<JobSummary> {
+		return this.#with(params).approve(params, context);
 	}
 
-	async reject(params: { job: string; reason?: string | undefined }): Promise<JobSummary> {
-		return this.#with(params).reject(params);
+	async reject(
+		params: { job: string; reason?: string | undefined },
+		context?: CallContext,
+	): Promise<JobSummary> {
+		return this.#with(params).reject(params, context);
 	}
 
-	async abort(params: { job: string; reason?: string | undefined }): Promise<JobSummary> {
-		return this.#with(params).abort(params);
+	async abort(
+		params: { job: string; reason?: string | undefined },
+		context?: CallContext,
+	): Promise<JobSummary> {
+		return this.#with(params).abort(params, context);
 	}
 
 	async resume(params: { job: string }): Promise<JobSummary> {

@@ -2,10 +2,11 @@
 import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/identity.ts";
 import { traitsOf } from "../../src/jobs/techniques.ts";
+import type { Decision, JobEntries } from "../audit/entries/jobs.ts";
 import type { Budgets } from "../budget/budgets.ts";
 import type { Datasets } from "../data/datasets.ts";
 import type { Logger } from "../logging/logger.ts";
-import type { JobDetail, JsonObject } from "../rpc/services.ts";
+import type { Caller, JobDetail, JsonObject } from "../rpc/services.ts";
 import {
 	type Acceptance,
 	type JobPolicy,
@@ -33,6 +34,7 @@ interface DecisionParts {
 	readonly work: SiteWork;
 	readonly starting: StartingParameters;
 	readonly progress: JobProgress;
+	readonly entries: JobEntries;
 	/** See `Judgement` in acceptance.ts. */
 	readonly exactResults: (job: JobRuntime) => number;
 }
@@ -51,8 +53,9 @@ export class JobDecisions {
 		const verdict = this.#recounted(job, await this.#prepared(job, await this.#judge(job)));
 		// Decided by a person, or this node is being stopped, while it was planned.
 		if (job.agreement.ownResponse !== undefined || job.paused) return;
-		if (verdict.decision === "accept") job.respond(true, "within our policy");
-		else if (verdict.decision === "refuse") await this.#refuse(job, verdict.reason);
+		if (verdict.decision === "accept") await this.respond(job, true, "within our policy", { by: "policy" });
+		else if (verdict.decision === "refuse")
+			await this.#refuse(job, verdict.reason, { by: "policy", code: verdict.code });
 		else {
 			const { name } = job.spec;
 			const data = { message: `job ${name} waits for a person's approval`, name };
@@ -83,24 +86,33 @@ export class JobDecisions {
 	}
 
 	/** By a person, within the policy. @throws AlthingError `job.decided`, `job.refused_by_policy`, `job.no_starting_model` */
-	async approve(job: JobRuntime): Promise<void> {
+	async approve(job: JobRuntime, caller?: Caller): Promise<void> {
 		requireUndecided(job);
 		const verdict = await this.#judge(job);
 		requireAllowed(job, verdict);
 		await this.#parts.starting.of(job);
 		requireAllowed(job, this.#recounted(job, verdict));
-		job.respond(true, "approved by a person");
+		await this.respond(job, true, "approved by a person", { by: "person", caller });
 	}
 
 	/** By a person. @throws AlthingError `job.decided` */
-	async reject(job: JobRuntime, reason = "rejected by a person"): Promise<void> {
+	async reject(job: JobRuntime, reason = "rejected by a person", caller?: Caller): Promise<void> {
 		requireUndecided(job);
-		await this.#refuse(job, reason);
+		await this.#refuse(job, reason, { by: "person", caller });
 	}
 
-	async #refuse(job: JobRuntime, reason: string): Promise<void> {
-		job.respond(false, reason);
-		await this.#parts.progress.setState(job, "rejected", reason);
+	/** The answer counts at once. Its entry is in the journal before its promise, and so before anybody hears it. */
+	async respond(job: JobRuntime, accepts: boolean, reason: string, decision: Decision): Promise<void> {
+		const entered = this.#parts.entries.decided(job, accepts, decision);
+		job.respond(accepts, reason);
+		await entered;
+	}
+
+	async #refuse(job: JobRuntime, reason: string, decision: Decision): Promise<void> {
+		await Promise.all([
+			this.respond(job, false, reason, decision),
+			this.#parts.progress.setState(job, "rejected", reason, decision),
+		]);
 	}
 
 	/** Nobody accepts a job without the model that it starts from; one that cannot be had now is left to a person. */

@@ -1,17 +1,18 @@
 /** What becomes of jobs here: takes what they tell, keeps their states, and lends them their places. */
 import { encodeCanonical, toHex } from "../../crypto/encoding.ts";
-import { AlthingError } from "../../crypto/error.ts";
+import { AlthingError, codeOf } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/identity.ts";
 import { traitsOf } from "../../src/jobs/techniques.ts";
+import type { JobEntries } from "../audit/entries/jobs.ts";
 import type { Budgets } from "../budget/budgets.ts";
 import type { Logger } from "../logging/logger.ts";
 import type { NodeMetrics } from "../metrics.ts";
 import type { Network } from "../network/port.ts";
-import type { JobState, JsonObject, RoundView } from "../rpc/services.ts";
+import type { Caller, JobState, JsonObject, RoundView } from "../rpc/services.ts";
 import { agreementEvent, type JobEventData } from "./jobEvents.ts";
 import type { JobEvent, JobRuntime } from "./jobRuntime.ts";
 import type { JobSlots } from "./jobSlots.ts";
-import type { JobStates } from "./jobStates.ts";
+import { isEnd, type JobStates } from "./jobStates.ts";
 import { roundViewOf } from "./jobViews.ts";
 import type { MemberAnswers } from "./memberAnswers.ts";
 import type { RecordKeeping } from "./recordKeeping.ts";
@@ -41,6 +42,7 @@ export interface JobParts {
 	readonly answers: MemberAnswers;
 	readonly slots: JobSlots;
 	readonly keeping: RecordKeeping;
+	readonly entries: JobEntries;
 	readonly work: SiteWork;
 	readonly runs: Runs;
 	/** A member proposes this job: somebody has to decide. */
@@ -80,11 +82,16 @@ export class JobProgress {
 			case "failed": {
 				const { error } = event;
 				log.error({ job: job.jobId, err: error }, "the job cannot run here");
-				await this.setState(job, "failed", error instanceof Error ? error.message : String(error));
+				await this.setState(job, "failed", error instanceof Error ? error.message : String(error), {
+					code: codeOf(error),
+				});
 				return;
 			}
 			case "agreement":
 				await this.#onAgreement(job, event.output);
+				return;
+			case "takenUp":
+				await this.#parts.entries.takenUp(job);
 				return;
 			case "told":
 				this.#publish(job, event.event);
@@ -122,12 +129,21 @@ export class JobProgress {
 		}
 	}
 
-	/** Durable when it resolves. */
-	async setState(job: JobRuntime, state: JobState, reason?: string): Promise<void> {
-		const { states, slots, keeping, onEnded } = this.#parts;
+	/** Durable when it resolves. @param cause of an end, for the audit log */
+	async setState(
+		job: JobRuntime,
+		state: JobState,
+		reason?: string,
+		cause: { readonly code?: string; readonly caller?: Caller | undefined } = {},
+	): Promise<void> {
+		const { states, slots, keeping, entries, onEnded } = this.#parts;
 		// It is only taken up again for others that ask for its model: what goes wrong then changes nothing.
 		if (states.of(job.jobId) === "completed" && state !== "completed") return;
-		await states.set(job, state, reason);
+		const ends = isEnd(state) && states.of(job.jobId) !== state;
+		await Promise.all([
+			ends && entries.ended(job, { state, code: cause.code }, cause.caller),
+			states.set(job, state, reason),
+		]);
 		if (state === "completed") job.agreement.end();
 		if (states.hasEnded(job.jobId)) {
 			this.#forget(job.jobId);
@@ -187,7 +203,8 @@ export class JobProgress {
 	}
 
 	async #onStarted(job: JobRuntime, generation: number): Promise<void> {
-		const { states, slots } = this.#parts;
+		const { states, slots, entries } = this.#parts;
+		if (job.participates && !states.hasEnded(job.jobId)) await entries.started(job);
 		const state = states.of(job.jobId);
 		// Others joined.
 		if (generation > 0 && state !== "proposed") return;
@@ -203,14 +220,14 @@ export class JobProgress {
 
 	async #onRound(job: JobRuntime, finished: FinishedRound): Promise<void> {
 		const { self, budgets, nowMs, onRound } = this.#options;
-		const { slots, keeping, history } = this.#parts;
+		const { slots, keeping, entries, history } = this.#parts;
 		const { round, outcome, usage, stateHash } = finished;
 		const { promise, rounds } = traitsOf(job.spec);
 		slots.progressed(job.jobId, nowMs());
 		this.#diverged.progressed(job.jobId);
-		await keeping.round(job, finished);
 		// At the delta that the job promises, like the records of its executions.
 		const epsilonSpent = await budgets.spentBy(job.spec.data.set, job.jobId, promise);
+		await Promise.all([entries.released(job, finished, epsilonSpent), keeping.round(job, finished)]);
 		const view: RoundView = roundViewOf(finished, epsilonSpent);
 		await history.put(job.jobId, view);
 		this.#measure(job, finished);

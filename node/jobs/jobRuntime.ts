@@ -52,6 +52,8 @@ export interface JobSurroundings
 export type JobEvent =
 	| { readonly kind: "agreement"; readonly output: AgreementOutput }
 	| RunEvent
+	/** A run is about to begin, and to read records. */
+	| { readonly kind: "takenUp" }
 	| { readonly kind: "fault"; readonly fault: Fault }
 	| { readonly kind: "failed"; readonly error: unknown };
 
@@ -297,6 +299,7 @@ export class JobRuntime {
 		const later = await this.#plannedAsFarAsPossible(laterStarts);
 		this.#generations = [first, ...later];
 		await this.#stopped;
+		if (!this.#around.isOver(this)) await this.#around.onEvent(this, { kind: "takenUp" });
 		const kind = runs.of(this.spec);
 		const { submitter, federationId } = this.proposal;
 		const run = await kind.open(

@@ -16,7 +16,11 @@ type Stored = z.infer<typeof storedSchema>;
 /** Taken up again by a person alone. */
 const STOPPED: readonly JobState[] = ["aborted", "failed"];
 /** Nothing is computed for it here any more, unless it is resumed. */
-const ENDED: readonly JobState[] = ["completed", "failed", "aborted", "rejected"];
+const ENDED = ["completed", "failed", "aborted", "rejected"] as const;
+
+export function isEnd(state: JobState): state is (typeof ENDED)[number] {
+	return ENDED.some((end) => end === state);
+}
 
 export class JobStates {
 	readonly #known = new Map<string, Stored>();
@@ -59,7 +63,7 @@ export class JobStates {
 	}
 
 	hasEnded(jobId: string): boolean {
-		return ENDED.includes(this.of(jobId));
+		return isEnd(this.of(jobId));
 	}
 
 	/** Undefined for jobs that ended before this process began, or have not. */
@@ -83,7 +87,7 @@ export class JobStates {
 		const createdAt = this.knownSince(jobId) ?? new Date().toISOString();
 		const stored: Stored = { state, createdAt, ...(reason === undefined ? {} : { reason }) };
 		this.#known.set(jobId, stored);
-		if (ENDED.includes(state)) this.#endedMs.set(jobId, this.#nowMs());
+		if (isEnd(state)) this.#endedMs.set(jobId, this.#nowMs());
 		await this.#stored.put(jobId, stored);
 	}
 

@@ -13,7 +13,7 @@ import {
 	signProposal,
 	verifyProposal,
 } from "../../protocols/agreement/index.ts";
-import { type Charter, charterHash } from "../../protocols/federation/index.ts";
+import { type Charter, charterHash, memberOf } from "../../protocols/federation/index.ts";
 import {
 	checkAnyJob,
 	type ResolvedSpecification,
@@ -22,10 +22,11 @@ import {
 import { traitsOf } from "../../src/jobs/techniques.ts";
 import type { BackendName } from "../../src/learning/trainer.ts";
 import type { Characteristics } from "../../src/selection/selectionChoice.ts";
+import { JobEntries } from "../audit/entries/jobs.ts";
 import type { Datasets } from "../data/datasets.ts";
 import type { StartingModels } from "../models/startingModels.ts";
 import { MAX_ANNOUNCEMENT_BYTES, type Network } from "../network/port.ts";
-import type { JobDetail, JobService, JobSummary, JsonObject } from "../rpc/services.ts";
+import type { CallContext, Caller, JobDetail, JobService, JobSummary, JsonObject } from "../rpc/services.ts";
 import type { Store } from "../store/index.ts";
 import type { WorkerPool } from "../workers/workerPool.ts";
 import { type JobPolicy, requireCharter, requireMessageRoom } from "./acceptance.ts";
@@ -107,6 +108,7 @@ export class Jobs implements JobService {
 	readonly #runs: Runs;
 	readonly #slots: JobSlots;
 	readonly #keeping: RecordKeeping;
+	readonly #entries: JobEntries;
 	readonly #progress: JobProgress;
 	readonly #decisions: JobDecisions;
 	readonly #unsubscribe: (() => void)[] = [];
@@ -128,12 +130,14 @@ export class Jobs implements JobService {
 		this.#starting = new StartingParameters({ ...options, models: options.startingModels });
 		this.#startBeacons = new StartBeacons(options.store, options.beacons);
 		this.#keeping = new RecordKeeping(options.store, options.budgets);
+		this.#entries = new JobEntries(options);
 		this.#progress = new JobProgress(options, {
 			states,
 			history,
 			answers: this.#answers,
 			slots: this.#slots,
 			keeping: this.#keeping,
+			entries: this.#entries,
 			work: this.#work,
 			runs: this.#runs,
 			onProposed: (job) => this.#decisions.decide(job),
@@ -143,6 +147,7 @@ export class Jobs implements JobService {
 			work: this.#work,
 			starting: this.#starting,
 			progress: this.#progress,
+			entries: this.#entries,
 			exactResults: (job) =>
 				exactResultsBefore(job, [...this.#jobs.values()], {
 					self: options.self.peer,
@@ -181,6 +186,7 @@ export class Jobs implements JobService {
 			if (run === undefined) continue;
 			const recovered = await run.kind.recover(run.jobId, written);
 			await this.#keeping.recover(recovered);
+			if (!this.#states.hasEnded(run.jobId)) await this.#entries.recover(run.jobId, recovered);
 			await history.complete(run.jobId, recovered.rounds);
 		}
 		if (!isComplete) await history.noteComplete();
@@ -285,7 +291,7 @@ export class Jobs implements JobService {
 		return only;
 	}
 
-	async submit(params: { spec: JsonObject }): Promise<JobSummary> {
+	async submit(params: { spec: JsonObject }, context?: CallContext): Promise<JobSummary> {
 		const { self, federationId, datasets, log } = this.#options;
 		const charter = this.#options.charter();
 		const spec = checkAnyJob(
@@ -304,7 +310,7 @@ export class Jobs implements JobService {
 			createdAt: new Date().toISOString(),
 			nonce: randomBytes(16),
 		});
-		return this.#summary(this.#take(proposal, []));
+		return this.#summary(this.#take(proposal, [], context?.caller));
 	}
 
 	plan({ spec, ...given }: Parameters<JobService["plan"]>[0]): ReturnType<JobService["plan"]> {
@@ -334,29 +340,35 @@ export class Jobs implements JobService {
 		};
 	}
 
-	async approve(params: { job: string }): Promise<JobSummary> {
+	async approve(params: { job: string }, context?: CallContext): Promise<JobSummary> {
 		const job = this.find(params.job);
-		await this.#decisions.approve(job);
+		await this.#decisions.approve(job, context?.caller);
 		return this.#summary(job);
 	}
 
-	async reject(params: { job: string; reason?: string | undefined }): Promise<JobSummary> {
+	async reject(
+		params: { job: string; reason?: string | undefined },
+		context?: CallContext,
+	): Promise<JobSummary> {
 		const job = this.find(params.job);
-		await this.#decisions.reject(job, params.reason);
+		await this.#decisions.reject(job, params.reason, context?.caller);
 		return this.#summary(job);
 	}
 
 	/** The submitter's abort ends the job everywhere; another organization's takes only itself out. */
-	async abort(params: { job: string; reason?: string | undefined }): Promise<JobSummary> {
+	async abort(
+		params: { job: string; reason?: string | undefined },
+		context?: CallContext,
+	): Promise<JobSummary> {
 		const job = this.find(params.job);
 		const reason = params.reason ?? "aborted by its operator";
+		const caller = context?.caller;
 		this.#requireOpen(job);
 		if (job.proposal.submitter === this.#options.self.peer) job.abort(reason);
 		else {
-			if (job.agreement.ownResponse === undefined) job.respond(false, reason);
-			await job.pause();
+			await Promise.all([this.#decisions.respond(job, false, reason, { by: "person", caller }), job.pause()]);
 		}
-		await this.#progress.setState(job, "aborted", reason);
+		await this.#progress.setState(job, "aborted", reason, { caller });
 		return this.#summary(job);
 	}
 
@@ -436,7 +448,8 @@ export class Jobs implements JobService {
 		}
 	}
 
-	#take(proposal: JobProposal, agreementRecords: readonly Uint8Array[]): JobRuntime {
+	/** @param caller who submits it here */
+	#take(proposal: JobProposal, agreementRecords: readonly Uint8Array[], caller?: Caller): JobRuntime {
 		const options = this.#options;
 		const charter = options.charterByHash(proposal.charterHash);
 		if (charter === undefined) {
@@ -481,6 +494,8 @@ export class Jobs implements JobService {
 		);
 		this.#jobs.set(jobId, job);
 		if (this.#isCompleted(job)) job.agreement.end();
+		// Not waited for: the proposal is journaled after it, before anything is said of the job.
+		if (agreementRecords.length === 0) this.#entries.proposed(job, caller).catch(options.onFatal);
 		job.open();
 		return job;
 	}
@@ -509,6 +524,11 @@ export class Jobs implements JobService {
 			const charter = this.#options.charterByHash(proposal.charterHash);
 			if (charter !== undefined && charter.version < this.#options.charter().version - 1) {
 				log.warn({ peer: from }, "a job proposal under a superseded charter was dropped");
+				return;
+			}
+			// Limits go by submitter, and anybody can make up keys: each proposal that is taken up is an entry in the log.
+			if (charter !== undefined && memberOf(charter, proposal.submitter) === undefined) {
+				log.warn({ peer: from }, "a job proposal that no member has signed was dropped");
 				return;
 			}
 			if (!hasRoom(this.#unstartedOf(proposal.submitter), this.#nowMs)) {

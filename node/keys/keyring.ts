@@ -19,6 +19,8 @@ import {
 	type KeyView,
 	ThresholdKeys,
 } from "../../protocols/threshold/index.ts";
+import type { AuditLog } from "../audit/auditLog.ts";
+import { keyChanged } from "../audit/entries/federation.ts";
 import type { Logger } from "../logging/logger.ts";
 import { MachineDriver } from "../machineDriver.ts";
 import type { Libp2pNetwork } from "../network/libp2p/index.ts";
@@ -38,6 +40,7 @@ export interface KeyringOptions {
 	readonly directory: string;
 	readonly storeKey: Uint8Array;
 	readonly journal: Pick<Journal, "append">;
+	readonly audit: Pick<AuditLog, "append">;
 	readonly records: ReadonlyMap<string, readonly Uint8Array[]>;
 	readonly log: Logger;
 	readonly nowMs: () => number;
@@ -55,6 +58,8 @@ export class Keyring {
 	readonly #unsubscribe: (() => void)[];
 	/** What a step writes down is written in this order: a vote comes after the shares that it speaks for. */
 	#writing: Promise<unknown> = Promise.resolve();
+	/** The key as the audit log knows it. */
+	#entered: CurrentKey | undefined;
 
 	private constructor(options: KeyringOptions, file: ShareFile, secrets: Uint8Array | undefined) {
 		const { self, chain, records, network, log, nowMs } = options;
@@ -69,6 +74,7 @@ export class Keyring {
 			unixMs: Date.now,
 		});
 		this.#machine = machine;
+		this.#entered = machine.current;
 		this.#driver = new MachineDriver(machine, {
 			persist: (record) => this.#persist(record),
 			send: (to, message) => network.send(to, CHANNEL, { body: encodeKeyMessage(message) }),
@@ -146,6 +152,7 @@ export class Keyring {
 	/** For a node that has left: the others pass the key on without it. */
 	async erase(): Promise<void> {
 		await this.stop();
+		await this.#options.audit.append({ type: "key.changed", facts: { change: "destroyed" } });
 		await this.#file.erase();
 	}
 
@@ -166,6 +173,7 @@ export class Keyring {
 	#persist(record: Uint8Array): Promise<void> {
 		const isSecret = decodeKeyPromise(record).kind === "secrets";
 		const written = this.#writing.then(async () => {
+			await this.#enterChange();
 			if (!isSecret) {
 				await this.#options.journal.append(PROMISES, record);
 				return;
@@ -177,6 +185,14 @@ export class Keyring {
 		this.#writing = written;
 		written.catch(() => undefined);
 		return written;
+	}
+
+	/** Before the records that make the change last, so that no crash keeps it out of the log. */
+	async #enterChange(): Promise<void> {
+		const { current } = this.#machine;
+		const entry = current && keyChanged(this.#entered, current);
+		this.#entered = current;
+		if (entry !== undefined) await this.#options.audit.append(entry);
 	}
 
 	#onOutput({ key }: KeyOutput): void {

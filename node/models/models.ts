@@ -10,8 +10,8 @@ import type {
 	FederationSignature,
 	ImportedModel,
 	JsonObject,
-	ModelArtifact,
 	ModelDetail,
+	ModelFile,
 	ModelFormat,
 	ModelService,
 	ModelSummary,
@@ -53,7 +53,7 @@ export class Models implements ModelService {
 	 * The files written last. A client asks for their names first and then for one after the
 	 * other; meanwhile a running job may have gone on, and they must belong together.
 	 */
-	#latest: { readonly key: string; readonly artifacts: readonly ModelArtifact[] } | undefined;
+	#latest: { readonly key: string; readonly artifacts: readonly ModelFile[] } | undefined;
 	/** What is signed of released models: their files are hashed once for all members that ask. */
 	readonly #released = new Map<string, { readonly state: string; readonly model: ReleasedModel }>();
 
@@ -125,16 +125,18 @@ export class Models implements ModelService {
 	 * @throws AlthingError `model.not_found`; `model.no_personal` where there is no model of its own,
 	 *   `model.clustered` where there is no one common model, `model.wrong_format`
 	 */
-	async artifacts(params: { model: string; format: ModelFormat }): Promise<readonly ModelArtifact[]> {
+	async artifacts(params: { model: string; format: ModelFormat }): Promise<readonly ModelFile[]> {
 		const { model, format } = params;
 		if (this.#latest?.key === `${model}/${format}`) return this.#latest.artifacts;
 		const asked = model.endsWith(PERSONAL);
 		const loaded = await this.#recorded.find(asked ? model.slice(0, -PERSONAL.length) : model);
 		const signed = asked ? {} : await this.#signed(loaded.record.jobId);
-		const key = `${loaded.record.id}${asked ? PERSONAL : ""}/${format}`;
+		const id = `${loaded.record.id}${asked ? PERSONAL : ""}`;
+		const key = `${id}/${format}`;
 		// A personal model may change without a new common one, when the job is over.
 		if (!asked && this.#latest?.key === key) return this.#latest.artifacts;
-		const artifacts = await loaded.model.artifacts(format, { ...cardFacts(loaded), ...signed }, asked);
+		const files = await loaded.model.artifacts(format, { ...cardFacts(loaded), ...signed }, asked);
+		const artifacts = files.map((file) => ({ ...file, model: id, job: loaded.record.jobId }));
 		this.#latest = { key, artifacts };
 		return artifacts;
 	}

@@ -11,6 +11,8 @@ import type { Strategy } from "../../src/privacy/planning/allocation.ts";
 import type { BudgetState } from "../../src/privacy/planning/forecast.ts";
 import { type ResolvedJobSpec, resolveJobSpec } from "../../src/training/job/jobSpec.ts";
 import type { SiteData } from "../../src/training/site/siteData.ts";
+import type { AuditLog } from "../audit/auditLog.ts";
+import { dataUsed } from "../audit/entries/data.ts";
 import type { RegisteredDataset } from "../data/datasets.ts";
 import { trainerOf } from "../data/registered.ts";
 import { checkNetworkJob } from "../jobs/networkJob.ts";
@@ -20,6 +22,7 @@ import type { PrivacyResult, PrivacyResults, PrivacyTask } from "./privacyTasks.
 
 export interface PrivacyParts {
 	readonly ledger: BudgetLedger;
+	readonly auditLog: Pick<AuditLog, "append">;
 	readonly datasets: {
 		get(name: string): RegisteredDataset | undefined;
 		/** Its records, where they fit in memory. */
@@ -113,6 +116,9 @@ export class Privacy implements PrivacyService {
 		const spec = checkNetworkJob(params.spec, "audit");
 		// The site's own records under the job's settings, whatever the job calls its data.
 		const data = { set: dataset.name, description: dataset.description };
+		await this.#parts.auditLog.append(
+			dataUsed(dataset, "privacy_audit", { actor: context.caller.tokenName }),
+		);
 		return this.#ask(
 			"audit",
 			{

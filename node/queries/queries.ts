@@ -7,6 +7,8 @@ import { accountedDelta, slackEpsilon } from "../../src/privacy/slack.ts";
 import type { QueryAnswer } from "../../src/queries/answer.ts";
 import { parseQueryRelease, type ReleasedAnswer } from "../../src/queries/release.ts";
 import { parseQuerySpec } from "../../src/queries/spec.ts";
+import { releasedAlone } from "../audit/entries/budgets.ts";
+import { dataUsed } from "../audit/entries/data.ts";
 import type { Budgets } from "../budget/budgets.ts";
 import type { Datasets } from "../data/datasets.ts";
 import { answerOf, type WorkerResult, type WorkerTask } from "../jobs/trainingTasks.ts";
@@ -16,7 +18,7 @@ import type { WorkerPool } from "../workers/workerPool.ts";
 import type { Asked, QueriedData, Question, QuestionAnswer, QuestionCost } from "./queryWork.ts";
 
 export interface QueriesOptions {
-	readonly store: Pick<Store, "mechanismExecutions">;
+	readonly store: Pick<Store, "mechanismExecutions" | "audit">;
 	readonly pool: () => WorkerPool<WorkerTask, WorkerResult>;
 	readonly datasets: Datasets;
 	readonly budgets: Budgets;
@@ -65,8 +67,9 @@ export class Queries implements QueryService {
 		question: Question,
 		{ caller }: CallContext,
 	): Promise<{ id: string; answer: QuestionAnswer; charged: Charged }> {
-		const { pool, datasets } = this.#options;
-		const { description, columns } = datasets.require(dataset);
+		const { pool, datasets, store } = this.#options;
+		const registered = datasets.require(dataset);
+		const { description, columns } = registered;
 		const data: QueriedData = { description, columns };
 		if (question.kind === "release") datasets.requireInMemory(dataset, "a release of several queries");
 		// What cannot be read any more is not charged for.
@@ -75,6 +78,8 @@ export class Queries implements QueryService {
 		const { cost } = answerOf(await pool().run({ kind: "costOfQuestion", data, question }), "questionCost");
 		const id = `query-${toHex(randomBytes(8))}`;
 		const charged = await this.#charge(id, dataset, question, cost, caller.tokenName);
+		const subject = { actor: caller.tokenName, job: id, dataset };
+		await store.audit.append(dataUsed(registered, "query", subject));
 		const asked: Asked =
 			question.kind === "query"
 				? { sums: await datasets.streams.sums(datasets.source(dataset), question.spec) }
@@ -83,7 +88,12 @@ export class Queries implements QueryService {
 			await pool().run({ kind: "answerQuestion", data, question, asked }),
 			"questionAnswer",
 		);
-		await this.#record(id, dataset, question, cost, charged, performance.now() - startedMs);
+		await Promise.all([
+			store.audit.append(
+				releasedAlone(subject, { kind: "query", mechanism: cost.mechanism, epsilonSpent: charged.epsilon }),
+			),
+			this.#record(id, dataset, question, cost, charged, performance.now() - startedMs),
+		]);
 		return { id, answer, charged };
 	}
 

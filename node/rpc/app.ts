@@ -9,6 +9,7 @@
 import { type Context, Hono } from "hono";
 import type { z } from "zod";
 import { AlthingError } from "../../crypto/error.ts";
+import type { CallEntries } from "../audit/entries/calls.ts";
 import type { Clock } from "./clock.ts";
 import { eventStreamResponse } from "./eventStream.ts";
 import type { EventHub } from "./events.ts";
@@ -36,12 +37,14 @@ export interface ListenerBindings {
 	readonly hosts: ReadonlySet<string> | undefined;
 }
 
-type Env = { Bindings: ListenerBindings; Variables: { caller: Caller } };
+type Env = { Bindings: ListenerBindings; Variables: { caller: Caller; method?: string } };
 
 export interface AppOptions {
 	readonly services: Services;
 	readonly tokens: TokenStore;
 	readonly events: EventHub;
+	/** Enters calls and refusals in the audit log. */
+	readonly calls?: CallEntries | undefined;
 	readonly log: Log;
 	readonly clock: Clock;
 	readonly limits: RpcLimits;
@@ -53,19 +56,20 @@ export interface AppOptions {
 const readers: readonly Exclude<Role, "admin">[] = ["data_scientist", "privacy_officer", "auditor"];
 
 export function createApp(options: AppOptions): Hono<Env> {
-	const { services, tokens, events, log, limits, stopping } = options;
+	const { services, tokens, events, calls, log, limits, stopping } = options;
 	const rates = new RateLimiter(limits.rate, options.clock);
 	const unauthenticated = new RateLimiter(limits.unauthenticatedRate, options.clock);
 	const openApi = JSON.stringify(openApiDocument(methods.values(), options.version));
 	let streams = 0;
 
-	function authenticate(context: Context<Env>): Caller {
+	function authenticate(context: Context<Env>): void {
 		const header = context.req.header("authorization") ?? "";
 		const token = /^Bearer ([\x21-\x7e]{1,200})$/i.exec(header)?.[1];
 		const outcome = token === undefined ? "missing" : tokens.authenticate(token);
 		if (typeof outcome === "object") {
+			context.set("caller", outcome);
 			refuseWhenOver(rates.take(outcome.tokenId));
-			return outcome;
+			return;
 		}
 		refuseWhenOver(unauthenticated.take(""));
 		const sentence = {
@@ -109,6 +113,7 @@ export function createApp(options: AppOptions): Hono<Env> {
 		const body = await readJson(context, limits.bodyBytes);
 		const params = method.params.safeParse(body);
 		if (!params.success) throw invalidParams(method.name, params.error);
+		await calls?.called(context.get("caller"), method.name);
 		const result = await withinTime(context, method.timeoutMs ?? limits.callTimeoutMs, (call) =>
 			method.handler({ ...call, services, tokens }, params.data),
 		);
@@ -129,7 +134,7 @@ export function createApp(options: AppOptions): Hono<Env> {
 	app.get("/openapi.json", () => new Response(openApi, { headers: { "content-type": "application/json" } }));
 
 	app.use(async (context, next) => {
-		context.set("caller", authenticate(context));
+		authenticate(context);
 		await next();
 	});
 
@@ -141,13 +146,14 @@ export function createApp(options: AppOptions): Hono<Env> {
 				method: name,
 			});
 		}
-		refuseRole(context.get("caller"), method);
+		refuseRole(context, method);
 		return call(context, method);
 	});
 
-	app.get("/events", (context) => {
+	app.get("/events", async (context) => {
 		const caller = context.get("caller");
-		refuseRole(caller, { name: "events", roles: readers });
+		refuseRole(context, { name: "events", roles: readers });
+		await calls?.called(caller, "events");
 		const after = parseEventId(context.req.header("last-event-id"));
 		if (streams >= limits.streams) {
 			throw new AlthingError("rpc.too_many_streams", `${limits.streams} event streams are open, the limit.`, {
@@ -169,7 +175,7 @@ export function createApp(options: AppOptions): Hono<Env> {
 	});
 
 	app.get("/models/:model/:format/:file?", async (context) => {
-		refuseRole(context.get("caller"), { name: "models", roles: ["data_scientist"] });
+		refuseRole(context, { name: "models", roles: ["data_scientist"] });
 		const { model, file } = context.req.param();
 		const format = modelFormat.safeParse(context.req.param("format"));
 		const artifacts = format.success
@@ -188,6 +194,7 @@ export function createApp(options: AppOptions): Hono<Env> {
 				},
 			);
 		}
+		await calls?.exported(context.get("caller"), context.req.param("format"), artifact);
 		return new Response(new Uint8Array(artifact.bytes), {
 			headers: {
 				"content-type": artifact.mediaType,
@@ -211,15 +218,24 @@ export function createApp(options: AppOptions): Hono<Env> {
 		);
 	});
 
-	app.onError((error, context) => {
+	app.onError(async (error, context) => {
 		const { status, code } = problemOf(error);
 		const facts = { code, method: context.req.path, caller: context.get("caller")?.tokenName };
 		if (status >= 500) log.error({ ...facts, err: error }, "admin call failed");
 		else log.info(facts, "admin call refused");
+		// A journal that fails ends the node by itself; the caller is still told why it was refused.
+		if (calls !== undefined) await enterRefusal(calls, context, error).catch(() => undefined);
 		return problemResponse(error);
 	});
 
 	return app;
+}
+
+function enterRefusal(calls: CallEntries, context: Context<Env>, error: unknown): Promise<void> {
+	const { code, facts } = problemOf(error);
+	const caller: Caller | undefined = context.get("caller");
+	if (caller === undefined) return calls.unauthenticated(String(facts.token ?? code));
+	return calls.refused(caller, context.get("method") ?? "unknown", code);
 }
 
 function refuseWhenOver(retryAfterSeconds: number): void {
@@ -248,7 +264,9 @@ async function* mapped<T>(items: AsyncGenerator<T, void, void>, change: (item: T
 	for await (const item of items) yield change(item);
 }
 
-function refuseRole(caller: Caller, method: Pick<Method, "name" | "roles">): void {
+function refuseRole(context: Context<Env>, method: Pick<Method, "name" | "roles">): void {
+	const caller = context.get("caller");
+	context.set("method", method.name);
 	if (permits(method, caller.role)) return;
 	throw new AlthingError(
 		"rpc.forbidden",

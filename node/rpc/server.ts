@@ -14,6 +14,7 @@ import { connect, isIPv4, isIPv6 } from "node:net";
 import { dirname } from "node:path";
 import { getRequestListener } from "@hono/node-server";
 import { AlthingError } from "../../crypto/error.ts";
+import type { CallEntries } from "../audit/entries/calls.ts";
 import { whyNotListening } from "../network/listenFailure.ts";
 import { createApp, type ListenerBindings, type Log } from "./app.ts";
 import type { Clock } from "./clock.ts";
@@ -36,6 +37,8 @@ export interface RpcServerOptions {
 	readonly services: Services;
 	readonly tokens: TokenStore;
 	readonly events: EventHub;
+	/** Enters calls and refusals in the audit log. */
+	readonly calls?: CallEntries | undefined;
 	/** In a directory that is nobody else's (0700). */
 	readonly socketPath: string;
 	readonly http?: HttpListener | undefined;

@@ -7,6 +7,7 @@
  * the event stream belong to the RPC itself (`tokens.ts`, `events.ts`).
  */
 import type { z } from "zod";
+import type { AuditLog } from "../audit/auditLog.ts";
 import type * as budgetSchemas from "./budgetSchemas.ts";
 import type * as keySchemas from "./keySchemas.ts";
 import type * as keyUse from "./keyUseSchemas.ts";
@@ -155,6 +156,12 @@ export interface ModelArtifact {
 	readonly bytes: Uint8Array;
 }
 
+/** With the whole ids of its model and of the job that trained it. */
+export interface ModelFile extends ModelArtifact {
+	readonly model: string;
+	readonly job: string;
+}
+
 export interface ModelService {
 	/** Reads a model from a file of this machine, for jobs to go on from. Throws `model.unreadable`, `learning.*`. */
 	import(params: { path: string }, context: CallContext): Promise<ImportedModel>;
@@ -165,7 +172,7 @@ export interface ModelService {
 	artifacts(
 		params: { model: string; format: ModelFormat },
 		context: CallContext,
-	): Promise<readonly ModelArtifact[]>;
+	): Promise<readonly ModelFile[]>;
 	/**
 	 * Cells as the model's description orders or names them; throws `model.bad_input` naming row and column,
 	 * `model.no_personal` or `model.clustered` as `artifacts` does.
@@ -285,6 +292,7 @@ export interface TrainerService {
 export interface Services {
 	readonly node: NodeService;
 	readonly federation: FederationService;
+	readonly auditLog: AuditLog;
 	readonly keys: KeyService;
 	readonly data: DataService;
 	readonly jobs: JobService;

@@ -13,6 +13,8 @@ import { equalBytes, fromHex, toHex } from "../../crypto/encoding.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { sha256 } from "../../crypto/hash.ts";
 import { randomBytes } from "../../crypto/random.ts";
+import type { AuditLog } from "../audit/auditLog.ts";
+import { tokenEntries } from "../audit/entries/calls.ts";
 import type { Clock } from "./clock.ts";
 import { ADMIN_TOKEN_FILE, TOKENS_FILE } from "./paths.ts";
 import { tokenView } from "./schemas.ts";
@@ -58,8 +60,12 @@ export interface TokenStore {
  * Opens the token store of a data directory, making it and `admin.token` where they are missing.
  * @throws AlthingError `token.corrupt_store` when the file is not one this version wrote
  */
-export async function openTokenStore(options: { directory: string; clock: Clock }): Promise<TokenStore> {
-	const { directory, clock } = options;
+export async function openTokenStore(options: {
+	directory: string;
+	clock: Clock;
+	audit?: Pick<AuditLog, "append">;
+}): Promise<TokenStore> {
+	const { directory, clock, audit } = options;
 	const path = join(directory, TOKENS_FILE);
 	let records = await readRecords(path);
 	let writing: Promise<unknown> = Promise.resolve();
@@ -70,6 +76,7 @@ export async function openTokenStore(options: { directory: string; clock: Clock 
 	): Promise<T> {
 		const done = writing.then(async () => {
 			const { next, result } = step(records);
+			await Promise.all(tokenEntries(records, next).map((entry) => audit?.append(entry)));
 			await writeFile600(path, `${JSON.stringify({ version: 1, tokens: next }, null, "\t")}\n`);
 			records = next;
 			return result;

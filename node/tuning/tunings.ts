@@ -12,6 +12,8 @@ import type { BackendName } from "../../src/learning/trainer.ts";
 import { PARTITIONS } from "../../src/privacy/budget/records.ts";
 import { resolveJobSpec } from "../../src/training/job/jobSpec.ts";
 import { type Tuned, type Tuning, type TuningPlan, tuningSchema } from "../../src/training/tuning.ts";
+import { releasedAlone } from "../audit/entries/budgets.ts";
+import { dataUsed } from "../audit/entries/data.ts";
 import type { Budgets } from "../budget/budgets.ts";
 import type { Datasets, RegisteredDataset } from "../data/datasets.ts";
 import { publicSizes } from "../data/publicSize.ts";
@@ -23,7 +25,7 @@ import { createWorkerPool, type WorkerPool } from "../workers/workerPool.ts";
 import type { TuningResult, TuningTask } from "./tuningTasks.ts";
 
 export interface TuningsOptions {
-	readonly store: Pick<Store, "mechanismExecutions">;
+	readonly store: Pick<Store, "mechanismExecutions" | "audit">;
 	readonly datasets: Datasets;
 	readonly budgets: Budgets;
 	readonly backend: BackendName;
@@ -82,7 +84,16 @@ export class Tunings implements TuningService {
 		const startedAt = new Date().toISOString();
 		const record: KeepOutcome = (outcome, hiddenUntil) =>
 			this.#record(id, data.name, plan, tuning, { outcome, hiddenUntil }, startedAt);
-		await record({ state: "running" });
+		const { audit } = this.#options.store;
+		const subject = { actor: caller.tokenName, job: id, dataset: data.name };
+		await Promise.all([
+			audit.append(dataUsed(data, "tuning", subject)),
+			// Now, since the time at which the trials end would tell how many there were.
+			audit.append(
+				releasedAlone(subject, { kind: "tuning", mechanism: MECHANISM, epsilonSpent: tuning.epsilon }),
+			),
+			record({ state: "running" }),
+		]);
 		const running = this.#inTurn(() => this.#run(data, plan, tuning, record));
 		this.#running.set(
 			id,

@@ -70,6 +70,9 @@ export function registerNode(program: Command, bind: Bind): void {
 				[
 					`${made.directory} holds the node as of ${timeText(made.takenAt)} (${bytesText(made.sizeBytes)}).`,
 					"It opens with the node's passphrase, which is not in it. After losing the disk: althing restore.",
+					...(made.isLogged
+						? []
+						: ["The audit log will not tell of this backup: the data directory takes no file."]),
 				].join("\n"),
 			);
 		},

@@ -128,7 +128,7 @@ export interface Payment {
 export type ProvenRound = Pick<
 	FinishedRound,
 	"round" | "attempt" | "survivors" | "excluded" | "leftOut" | "metrics"
-> & { readonly coordinator?: PeerId | undefined };
+> & { readonly coordinator?: PeerId | undefined; readonly outcome?: FinishedRound["outcome"] };
 
 /** Of a job, from its journal. */
 export interface Recovered {

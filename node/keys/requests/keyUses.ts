@@ -32,7 +32,7 @@ export interface KeyUsesOptions {
 	readonly isDue: (occasion: BeaconOccasion) => boolean;
 	readonly released: (jobId: string) => Promise<ReleasedModel | undefined>;
 	readonly releasedJobs: () => Promise<readonly string[]>;
-	readonly store: Pick<Store, "collection">;
+	readonly store: Pick<Store, "collection" | "audit">;
 	readonly log: Logger;
 	readonly nowMs: () => number;
 	readonly publish: (event: { type: string; data: JsonObject }) => void;

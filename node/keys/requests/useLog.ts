@@ -20,14 +20,23 @@ export type LoggedUse = z.infer<typeof loggedUseSchema>;
 
 export class UseLog {
 	readonly #stored: Collection<LoggedUse>;
+	readonly #audit: Store["audit"];
 
-	constructor(store: Pick<Store, "collection">) {
+	constructor(store: Pick<Store, "collection" | "audit">) {
+		this.#audit = store.audit;
 		this.#stored = store.collection("key-uses", loggedUseSchema);
 	}
 
 	/** On the disk when it resolves. The first agreement to a request counts: it is answered again without another. */
 	async note(use: LoggedUse): Promise<void> {
-		if (!(await this.has(use.asker, use.id))) await this.#stored.put(keyOf(use.asker, use.id), use);
+		const { kind, id, asker, by } = use;
+		if (await this.has(asker, id)) return;
+		// Without its subject: the name of a file may be a person's.
+		const facts = { use: kind, request: id, asker };
+		await Promise.all([
+			this.#audit.append({ type: "key.used", actor: by === "policy" ? undefined : by, facts }),
+			this.#stored.put(keyOf(asker, id), use),
+		]);
 	}
 
 	async has(asker: PeerId, id: string): Promise<boolean> {

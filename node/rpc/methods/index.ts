@@ -1,6 +1,7 @@
 /** Every method of the admin RPC, and the types the client infers from them. */
 import type { z } from "zod";
 import type { Method } from "../registry.ts";
+import { auditLogMethods } from "./auditLog.ts";
 import { budgetMethods } from "./budgets.ts";
 import { dataMethods } from "./data.ts";
 import { federationMethods } from "./federation.ts";
@@ -26,6 +27,7 @@ const definitions = [
 	...openingMethods,
 	...queryMethods,
 	...budgetMethods,
+	...auditLogMethods,
 	...privacyMethods,
 	...tuningMethods,
 	...tokenMethods,

@@ -91,6 +91,10 @@ methods_of <- function(call) {
       confirmClock = function() call("budget.confirmClock", list()),
       audit = function() call("budget.audit", list())
     ),
+    audit = list(
+      entries = function(from = NULL, limit = NULL, types = NULL, job = NULL, dataset = NULL, actor = NULL, since = NULL, until = NULL, waitSeconds = NULL) call("audit.entries", list(from = from, limit = limit, types = as_array(types), job = job, dataset = dataset, actor = actor, since = since, until = until, waitSeconds = waitSeconds)),
+      show = function(index) call("audit.show", list(index = index))
+    ),
     privacy = list(
       plan = function(epsilon, delta, phases, strategy = NULL, ratio = NULL) call("privacy.plan", list(epsilon = epsilon, delta = delta, phases = as_array(phases), strategy = strategy, ratio = ratio)),
       cost = function(dataset, samplingProbability, noiseMultiplier, rounds) call("privacy.cost", list(dataset = dataset, samplingProbability = samplingProbability, noiseMultiplier = noiseMultiplier, rounds = rounds)),

@@ -328,6 +328,24 @@ error of the class that is named here.
   \item{\code{node$budget$audit()}}{Replay the journal and compare what was charged with what was executed.
     Roles: admin, privacy_officer, auditor.}
 }}
+\section{audit}{
+\describe{
+  \item{\code{node$audit$entries(from = NULL, limit = NULL, types = NULL, job = NULL, dataset = NULL, actor = NULL, since = NULL, until = NULL, waitSeconds = NULL)}}{Read the audit log: the newest entries that match, or those from an index on; `next` is where to go on.
+    \code{from}: whole number.
+    \code{limit}: whole number.
+    \code{types}: several: text.
+    \code{job}: text.
+    \code{dataset}: text.
+    \code{actor}: text.
+    \code{since}: text.
+    \code{until}: text.
+    \code{waitSeconds}: whole number.
+    Roles: admin, privacy_officer, auditor.}
+  \item{\code{node$audit$show(index)}}{Show one entry of the audit log, with its hash in the tree.
+    \code{index}: whole number.
+    Roles: admin, privacy_officer, auditor.
+    Errors: \code{audit.not_found}.}
+}}
 \section{privacy}{
 \describe{
   \item{\code{node$privacy$plan(epsilon, delta, phases, strategy = NULL, ratio = NULL)}}{Divide epsilon and delta over phases or rounds; the accountant says what it adds up to.

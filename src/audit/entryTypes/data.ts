@@ -6,11 +6,14 @@ import { count, label } from "./facts.ts";
 const recordsAtMost = count;
 /** Names of the described columns, which alone are used. */
 const columns = z.array(label);
+/** Described by their place alone, or too many to name. */
+const furtherColumns = count.optional();
 
 export const dataEntries = {
 	"data.added": z
 		.object({
 			columns,
+			furtherColumns,
 			recordsAtMost,
 			/** Whose budget it spends. */
 			account: label,
@@ -24,6 +27,7 @@ export const dataEntries = {
 		.object({
 			use: z.enum(["job", "query", "tuning", "privacy_audit"]),
 			columns,
+			furtherColumns,
 			recordsAtMost,
 		})
 		.describe("Records are about to be read. Of a job: each time it is taken up."),

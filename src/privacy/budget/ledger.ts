@@ -389,6 +389,11 @@ export class BudgetLedger {
 		return this.#charges.ofRound(jobId, round).map(viewOf);
 	}
 
+	/** @throws AlthingError for an id that was never charged */
+	charge(chargeId: string): ChargeView {
+		return viewOf(this.#charges.require(chargeId));
+	}
+
 	/**
 	 * Epsilon of one job alone, over all periods, for the records of each part of one data set. A
 	 * signed job's parameters are fixed before its data is touched, so planned composition is right

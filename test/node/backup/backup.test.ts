@@ -28,6 +28,7 @@ async function budgetsOf(store: Store): Promise<Budgets> {
 	const { records, condensed } = await store.journal.state();
 	return new Budgets({
 		journal: store.journal,
+		audit: store.audit,
 		condensed: condensed.get(BUDGET_KIND),
 		records: records.get(BUDGET_KIND) ?? [],
 		defaults,
@@ -80,7 +81,12 @@ describe("a backup", () => {
 		expect(await restored.blobs.get(hash)).toEqual(new Uint8Array([7, 8, 9]));
 		const kinds = new Set<string>();
 		for await (const { kind } of restored.journal.replay()) kinds.add(kind);
-		expect([...kinds].sort()).toEqual(["budget", "store-version"]);
+		expect([...kinds].sort()).toEqual(["audit", "audit-mark", "budget", "store-version"]);
+		expect(await restored.audit.latest(3)).toMatchObject([
+			{ type: "budget.charged", job: "answer-1" },
+			{ type: "backup.restored", facts: { takenAt, formerPeer: peer } },
+			{ type: "budget.changed", facts: { change: "freeze" } },
+		]);
 		const known = await budgetsOf(restored);
 		expect(known.ledger.spent("patients").epsilon).toBe(spent);
 		await expect(known.chargeForGood("patients", "answer-3", "alice", [cost])).rejects.toMatchObject({

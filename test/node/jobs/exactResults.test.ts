@@ -100,6 +100,7 @@ it("accepts no more than allowed of the jobs that are judged at the same time", 
 			work: { plan: async (planned: never, who: never) => planJob(planned, who) },
 			starting: { of: async () => undefined },
 			progress: { setState: async () => {} },
+			entries: { decided: async () => {} },
 			exactResults: accepted,
 		} as never,
 	);

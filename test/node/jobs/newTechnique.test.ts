@@ -44,7 +44,8 @@ async function openNode(self: SigningKey, records: number) {
 	const store = await openStore({ directory: join(directory, `${records}`), key: new Uint8Array(32) });
 	const budgets = new Budgets({ journal: store.journal, records: [], defaults: { epsilon: 1, delta: 1e-6 } });
 	await budgets.openAccount("patients");
-	const dataset = { trainingRows: records, heldOutRows: 0, splitKey: new Uint8Array(32) };
+	const description = { label: { kind: "none" }, features: { count: 1 } };
+	const dataset = { description, trainingRows: records, heldOutRows: 0, splitKey: new Uint8Array(32) };
 	const network = world.join(self.peer, { classify: () => "member" });
 	const keyUses = new KeyUses({
 		self,
@@ -113,6 +114,14 @@ it("is refused by its own keys, read, agreed on, summed, recorded and answered",
 		await vi.waitFor(async () =>
 			expect(await store.jobs.get(id)).toMatchObject({ technique: "tally", status: "completed" }),
 		);
+		expect(await store.audit.latest(9, { job: id })).toMatchObject([
+			{ type: "job.proposed", facts: { technique: "tally" } },
+			{ type: "job.accepted", facts: { by: "policy" } },
+			{ type: "job.started" },
+			{ type: "data.used" },
+			{ type: "release.made", facts: { round: 0, contributors: 4, contributed: true } },
+			{ type: "job.ended", facts: { state: "completed" } },
+		]);
 	}
 	expect(fatal).toEqual([]);
 	// The federation's key gave the beacons of the start and of the round: three holders together give the same.

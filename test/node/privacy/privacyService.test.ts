@@ -73,6 +73,7 @@ beforeAll(async () => {
 		addedAt: "2026-01-01T00:00:00Z",
 	};
 	privacy = new Privacy({
+		auditLog: { append: async (entry) => entry as never },
 		ledger: budgets.ledger,
 		datasets: {
 			get: (name) =>

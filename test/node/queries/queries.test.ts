@@ -63,6 +63,9 @@ async function service(): Promise<Queries> {
 	const people: Partial<RegisteredDataset> = {
 		path,
 		columns: ["age"],
+		name: "people",
+		trainingRows: RECORDS,
+		heldOutRows: 0,
 		description: {
 			name: "people",
 			label: { kind: "class", column: "group", classes: ["a", "b"] },

@@ -364,7 +364,13 @@ export function fakeServices(): Fakes {
 			},
 			artifacts: async ({ model, format }) => {
 				if (model !== "model-1") throw notFound("model", model);
-				const main = { name: `model.${format}`, mediaType: "application/octet-stream", bytes: modelBytes };
+				const main = {
+					name: `model.${format}`,
+					mediaType: "application/octet-stream",
+					bytes: modelBytes,
+					model,
+					job: fakes.job.id,
+				};
 				return format === "tfjs"
 					? [main, { ...main, name: "weights.bin", bytes: new Uint8Array([9]) }]
 					: [main];
@@ -523,6 +529,13 @@ export function fakeServices(): Fakes {
 			reject: () => openingRequest,
 			log: async () => [],
 		},
+		auditLog: {
+			size: 1,
+			subtreeHash: async () => new Uint8Array(32),
+			latest: async () => [
+				{ index: 0, time: "2026-01-02T00:00:00Z", type: "node.stopped", facts: {}, salt: "" },
+			],
+		} as unknown as Services["auditLog"],
 		peers: { list: async () => [] },
 	};
 	return Object.assign(fakes, { services });

@@ -24,6 +24,7 @@ function opened(): Tunings {
 	const data = { name: "digits-8x8", description: job.data.description, trainingRows: 1400 };
 	return new Tunings({
 		store: {
+			audit: { append: async () => {} },
 			mechanismExecutions: {
 				get: async (id: string) => kept.get(id),
 				put: async (id: string, execution: MechanismExecution) => void kept.set(id, execution),

@@ -786,6 +786,28 @@ class BudgetAudit(TypedDict):
     overdrawn: List[str]
 
 
+class AuditEntriesResultEntries(TypedDict):
+    index: int
+    time: str
+    type: str
+    actor: NotRequired[str]
+    job: NotRequired[str]
+    dataset: NotRequired[str]
+    facts: dict[str, Any]
+    salt: str
+
+
+class AuditEntriesResult(TypedDict):
+    entries: List[AuditEntriesResultEntries]
+    next: int
+    size: int
+
+
+class AuditShowResult(TypedDict):
+    entry: AuditEntriesResultEntries
+    leafHash: str
+
+
 class PrivacyPlanPhases(TypedDict):
     name: str
     rounds: NotRequired[int]
@@ -1473,6 +1495,23 @@ class BudgetMethods(Group):
         return self._call("budget.audit", {})
 
 
+class AuditMethods(Group):
+    def entries(self, *, from_: int | None = None, limit: int | None = None, types: List[str] | None = None, job: str | None = None, dataset: str | None = None, actor: str | None = None, since: str | None = None, until: str | None = None, waitSeconds: int | None = None) -> AuditEntriesResult:
+        """Read the audit log: the newest entries that match, or those from an index on; `next` is where to go on.
+
+        Roles: admin, privacy_officer, auditor.
+        """
+        return self._call("audit.entries", {"from": from_, "limit": limit, "types": types, "job": job, "dataset": dataset, "actor": actor, "since": since, "until": until, "waitSeconds": waitSeconds})
+
+    def show(self, *, index: int) -> AuditShowResult:
+        """Show one entry of the audit log, with its hash in the tree.
+
+        Roles: admin, privacy_officer, auditor.
+        Errors: audit.not_found.
+        """
+        return self._call("audit.show", {"index": index})
+
+
 class PrivacyMethods(Group):
     def plan(self, *, epsilon: float, delta: float, phases: List[PrivacyPlanPhases], strategy: Literal["uniform", "increasing", "decreasing", "geometric", "sensitivity_proportional", "optimal"] | None = None, ratio: float | None = None) -> Allocation:
         """Divide epsilon and delta over phases or rounds; the accountant says what it adds up to.
@@ -1581,6 +1620,7 @@ class Methods:
         self.opening = OpeningMethods(call)
         self.query = QueryMethods(call)
         self.budget = BudgetMethods(call)
+        self.audit = AuditMethods(call)
         self.privacy = PrivacyMethods(call)
         self.tuning = TuningMethods(call)
         self.token = TokenMethods(call)

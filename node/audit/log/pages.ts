@@ -1,0 +1,88 @@
+/** The audit log a page at a time, for callers of the RPC. */
+import { z } from "zod";
+import type { Entry, EntryType } from "../../../src/audit/entry.ts";
+import { ENTRY_TYPES } from "../../../src/audit/entryTypes/index.ts";
+import type { AuditLog } from "../auditLog.ts";
+
+/** Looked through for one page, so that a search that finds little answers in time. */
+const SEARCHED_ENTRIES = 2 ** 17;
+
+const TYPES = Object.keys(ENTRY_TYPES) as EntryType[];
+const AREAS = [...new Set(TYPES.map((type) => type.split(".")[0]))].sort();
+
+const name = z.string().min(1).max(256);
+const typeOrArea = name.refine(
+	(given) => typesOf(given).length > 0,
+	`give a type such as job.ended, or one of ${AREAS.join(", ")}`,
+);
+
+export const entryQuerySchema = z.strictObject({
+	from: z.int().min(0).optional().describe("first index; without it the newest entries"),
+	limit: z.int().min(0).max(1000).default(100),
+	types: z
+		.array(typeOrArea)
+		.min(1)
+		.max(100)
+		.optional()
+		.describe("such as job.ended, or job for all of that area"),
+	job: name.optional().describe("its id, or the beginning of it"),
+	dataset: name.optional(),
+	actor: name.optional(),
+	since: z.iso.datetime({ offset: true }).optional(),
+	until: z.iso.datetime({ offset: true }).optional(),
+	waitSeconds: z.int().min(0).max(20).default(0).describe("for the log to reach `from`"),
+});
+
+interface Page {
+	/** Oldest first. */
+	readonly entries: Entry[];
+	/** `from` of the next page. Below `size` there is more to look through, even after an empty page. */
+	readonly next: number;
+	readonly size: number;
+}
+
+export async function pageOf(
+	log: AuditLog,
+	query: z.output<typeof entryQuerySchema>,
+	signal: AbortSignal,
+): Promise<Page> {
+	const { from, limit, types, since, until, waitSeconds, ...subject } = query;
+	const filter = {
+		...subject,
+		types: types?.flatMap(typesOf),
+		sinceMs: since === undefined ? undefined : Date.parse(since),
+		untilMs: until === undefined ? undefined : Date.parse(until),
+	};
+	if (from !== undefined && waitSeconds > 0) await reached(log, from, waitSeconds, signal);
+	const { size } = log;
+	const entries: Entry[] = [];
+	if (from === undefined) {
+		for (let to = size; to > 0 && entries.length < limit && !signal.aborted; to -= SEARCHED_ENTRIES) {
+			const range = { from: Math.max(0, to - SEARCHED_ENTRIES), to };
+			entries.unshift(...(await log.latest(limit - entries.length, { ...filter, ...range })));
+		}
+		return { entries, next: size, size };
+	}
+	const to = Math.min(size, from + SEARCHED_ENTRIES);
+	for await (const entry of log.entries({ ...filter, from, to })) {
+		if (entries.length === limit) return { entries, next: entry.index, size };
+		entries.push(entry);
+	}
+	return { entries, next: Math.max(from, to), size };
+}
+
+async function reached(
+	log: AuditLog,
+	index: number,
+	waitSeconds: number,
+	signal: AbortSignal,
+): Promise<void> {
+	const late = new AbortController();
+	const timer = setTimeout(() => late.abort(), waitSeconds * 1000);
+	await log.grownBeyond(index, AbortSignal.any([signal, late.signal]));
+	clearTimeout(timer);
+}
+
+function typesOf(typeOrArea: string): EntryType[] {
+	return TYPES.filter((type) => type === typeOrArea || type.startsWith(`${typeOrArea}.`));
+}

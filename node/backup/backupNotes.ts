@@ -1,0 +1,32 @@
+/**
+ * How the audit log learns of a backup, which is made without the store's key: an empty file is left in the data
+ * directory. Its name says all, since the node may not read what another user wrote.
+ */
+import { readdir, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import type { FactsOf } from "../../src/audit/entry.ts";
+
+const NOTE = /^backup-made\.(\d{1,14})\.(\d{1,15})$/;
+
+/** @returns false where the directory takes no file, as a read-only snapshot or a full disk: the backup stands */
+export function leaveBackupNote(
+	dataDirectory: string,
+	{ takenAt, sizeBytes }: FactsOf<"backup.made">,
+): Promise<boolean> {
+	const path = join(dataDirectory, `backup-made.${Date.parse(takenAt)}.${sizeBytes}`);
+	return writeFile(path, "", { flag: "wx", mode: 0o600 }).then(
+		() => true,
+		() => false,
+	);
+}
+
+/** Oldest first; each is removed once the reader has asked for the next. */
+export async function* backupNotes(dataDirectory: string): AsyncGenerator<FactsOf<"backup.made">, void> {
+	// Notes that cannot be listed now, as for want of file descriptors, are there the next time.
+	for (const name of (await readdir(dataDirectory).catch(() => [])).sort()) {
+		const [, takenMs, sizeBytes] = NOTE.exec(name) ?? [];
+		if (takenMs === undefined) continue;
+		yield { takenAt: new Date(Number(takenMs)).toISOString(), sizeBytes: Number(sizeBytes) };
+		await rm(join(dataDirectory, name), { force: true });
+	}
+}
