@@ -54,10 +54,12 @@ export class SiteStates {
 
 	/**
 	 * The state that counts; undefined before there is one.
+	 * @param assumed a round that is not certified yet, and is taken as if it were; nothing is stored of that
 	 * @throws AlthingError `store.corrupt_record` when the disk has lost it: nobody else has one
 	 */
-	async latest(jobId: string): Promise<Uint8Array | undefined> {
-		const { state } = await this.#kept(jobId);
+	async latest(jobId: string, assumed?: SettledRound): Promise<Uint8Array | undefined> {
+		const kept = await this.#kept(jobId);
+		const { state } = assumed === undefined ? kept : this.#after(kept, assumed);
 		return state === undefined ? undefined : this.#read(jobId, state);
 	}
 
@@ -110,22 +112,24 @@ export class SiteStates {
 	}
 
 	/** Takes up a certified round of the job; again, or for a round without a proposal, it changes nothing. */
-	async settle(jobId: string, { round, attempt, outcome, survivors }: SettledRound): Promise<void> {
-		await this.#change(jobId, async (kept) => {
-			const settled = kept.proposals.filter((proposal) => proposal.round <= round);
-			if (settled.length === 0) return kept;
-			const ofRound = settled.filter((proposal) => proposal.round === round);
-			const summed =
-				outcome === "released" && survivors.includes(this.#self)
-					? ofRound.find((proposal) => proposal.attempt === attempt)
-					: undefined;
-			const counts = summed ?? settled.findLast(({ standing }) => standing === true);
-			return {
-				...kept,
-				...(counts === undefined ? {} : { state: counts.state }),
-				proposals: kept.proposals.filter((proposal) => proposal.round > round),
-			};
-		});
+	async settle(jobId: string, certified: SettledRound): Promise<void> {
+		await this.#change(jobId, async (kept) => this.#after(kept, certified));
+	}
+
+	#after(kept: Kept, { round, attempt, outcome, survivors }: SettledRound): Kept {
+		const settled = kept.proposals.filter((proposal) => proposal.round <= round);
+		if (settled.length === 0) return kept;
+		const ofRound = settled.filter((proposal) => proposal.round === round);
+		const summed =
+			outcome === "released" && survivors.includes(this.#self)
+				? ofRound.find((proposal) => proposal.attempt === attempt)
+				: undefined;
+		const counts = summed ?? settled.findLast(({ standing }) => standing === true);
+		return {
+			...kept,
+			...(counts === undefined ? {} : { state: counts.state }),
+			proposals: kept.proposals.filter((proposal) => proposal.round > round),
+		};
 	}
 
 	/** Stores durably what the site keeps after the job's end. */

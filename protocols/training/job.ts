@@ -148,6 +148,15 @@ export class TrainingJob
 		return this.#certified.last;
 	}
 
+	/**
+	 * The round before the one that is worked on, with the attempt that had this site's part. Only the present round's
+	 * decision certifies it.
+	 */
+	get previousRound(): RoundResult | undefined {
+		const { last } = this.#head;
+		return last && { ...last, attempt: this.#rounds.get(last.round)?.sum.opened ?? last.attempt };
+	}
+
 	/** The job stands still, and people can agree that it goes on ({@link agree}). */
 	get waits(): boolean {
 		return this.#waits;

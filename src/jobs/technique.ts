@@ -148,8 +148,11 @@ export interface JobTraits {
 	requireSafe?(participants: number): void;
 	/** Whether organizations may join between its rounds: nothing of it is bound to who began it. */
 	readonly joinable: boolean;
-	/** What a site keeps for itself between rounds counts if it is in the sum, or whatever becomes of the round. */
-	readonly siteState: "none" | "if_summed" | "standing";
+	/**
+	 * What a site keeps for itself between rounds counts if it is in the sum; or a round later, when that is certified,
+	 * for what the site shows outside of sums; or whatever becomes of the round.
+	 */
+	readonly siteState: "none" | "if_summed" | "if_certified" | "standing";
 	/** Whether an organization takes part with records of its own; every one does where absent. @param peer its id */
 	bringsRecords?(peer: string): boolean;
 	/** Records are put in one order with those of the other organizations first; absent where each has its own. */

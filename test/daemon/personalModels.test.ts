@@ -3,7 +3,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { runCli } from "../node/cli/cli.ts";
-import { Fleet, type FleetNode } from "./fleet.ts";
+import { digitsJob, Fleet, type FleetNode } from "./fleet.ts";
 
 const TEST_MS = 120_000;
 const ROUNDS = 8;
@@ -54,6 +54,37 @@ async function personalParameters(node: FleetNode, id: string): Promise<Buffer> 
 }
 
 describe("what an organization keeps for itself", () => {
+	it("reaches the very next round, though that begins before the last is certified", async () => {
+		const node = fleet.node(0);
+		const trainedWith = async (clientMomentum: number, from = {}) => {
+			const spec = {
+				...digitsJob(),
+				model: { kind: "softmax_regression", ...from },
+				training: { algorithm: "fedsgd", rounds: 2, serverLearningRate: 2, momentum: 0 },
+				privacy: { mechanism: "none" },
+				robustness: { mode: "norm_bound", clientMomentum },
+			};
+			const { id } = await node.call("job.submit", { spec });
+			// A model to start from takes a person's approval where there is no noise.
+			for (const other of "start" in from ? fleet.nodes.slice(1) : []) {
+				await other.untilJob(id, () => true);
+				await other.call("job.approve", { job: id });
+			}
+			await node.untilJob(id, ({ state }) => state === "completed");
+			const { outputs } = await node.call("model.predict", {
+				job: id,
+				rows: [new Array<number>(64).fill(4)],
+			});
+			return { outputs: outputs[0]!, start: await node.modelHash(id) };
+		};
+		const { start } = await trainedWith(0);
+		const [plain, averaged] = await Promise.all([trainedWith(0, { start }), trainedWith(0.9, { start })]);
+		// Sites that forgot their first update would train one model twice.
+		expect(
+			Math.max(...plain.outputs.map((output, i) => Math.abs(output - averaged.outputs[i]!))),
+		).toBeGreaterThan(0.001);
+	});
+
 	it("outlives a kill in mid-job, beside one common model everywhere", { timeout: TEST_MS }, async () => {
 		const [first, victim] = fleet.nodes as [FleetNode, FleetNode, FleetNode];
 		const jobs = [

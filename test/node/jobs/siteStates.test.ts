@@ -56,6 +56,14 @@ describe("a proposal", () => {
 		expect(await blobCount()).toBe(1);
 	});
 
+	it("is what the next round starts from, and is still dropped if another result is certified", async () => {
+		await states.propose("job", 0, 0, bytes(1));
+		expect(await states.latest("job", certified(0, 0))).toEqual(bytes(1));
+		expect(await states.latest("job", certified(0, 0, { survivors: [OTHER] }))).toBeUndefined();
+		await states.settle("job", certified(0, 0, { outcome: "void" }));
+		expect(await states.latest("job")).toBeUndefined();
+	});
+
 	it.each<[string, RoundResult]>([
 		["of an attempt that was not opened", certified(1, 1)],
 		["of a site left out of the sum", certified(1, 0, { survivors: [OTHER] })],

@@ -39,7 +39,10 @@ type Worked<Kind extends TrainingTask["kind"]> = WithState<Extract<TrainingTask,
 
 /** How far the job is. */
 export interface Progress {
+	/** The last one that is certified. */
 	readonly lastRound: SettledRound | undefined;
+	/** Where a round begins before the one before it is certified: what it takes that to have been. */
+	readonly previousRound?: SettledRound | undefined;
 }
 
 export class TrainingWork {
@@ -99,11 +102,12 @@ export class TrainingWork {
 		onAway?: () => void,
 	): Promise<TrainingTaskResult> {
 		const { jobId } = job;
+		const previous = progress.previousRound ?? progress.lastRound;
 		const own = await this.#own(job, progress);
 		const streamed = await this.#site.streamed(job, round, state, own, onAway);
 		const history = this.#histories.get(jobId);
-		const unsent = this.#unsent.before(jobId, round, progress.lastRound);
-		const momentum = this.#momenta.before(jobId, round, progress.lastRound);
+		const unsent = this.#unsent.before(jobId, round, previous);
+		const momentum = this.#momenta.before(jobId, round, previous);
 		// Moved away: should the worker fail, the next round begins another history.
 		this.#histories.delete(jobId);
 		const result = await this.#atSite(
@@ -175,13 +179,17 @@ export class TrainingWork {
 		return { kind: "applied", ...(await this.#atSite(job, "apply", task, transfer)) };
 	}
 
-	/** What the site keeps of the job for itself, the last certified round taken into account. */
-	async #own({ jobId, spec }: ChargedJob, { lastRound }: Progress): Promise<Uint8Array | undefined> {
-		if (traitsOf(spec).siteState === "none") return undefined;
+	/** What the site keeps of the job for itself, all earlier rounds taken into account. */
+	async #own(
+		{ jobId, spec }: ChargedJob,
+		{ lastRound, previousRound }: Progress,
+	): Promise<Uint8Array | undefined> {
+		const { siteState } = traitsOf(spec);
+		if (siteState === "none") return undefined;
 		const { siteStates } = this.#site;
 		// It may be asked for before the round is told of.
 		if (lastRound !== undefined) await siteStates.settle(jobId, lastRound);
-		return await siteStates.latest(jobId);
+		return await siteStates.latest(jobId, siteState === "if_certified" ? undefined : previousRound);
 	}
 
 	/**

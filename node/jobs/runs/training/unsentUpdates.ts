@@ -23,7 +23,7 @@ export class UnsentUpdates {
 
 	/**
 	 * What is to be added to the contribution to `round`.
-	 * @param last the last certified round of the job
+	 * @param last the round that it starts from
 	 */
 	before(jobId: string, round: number, last: SettledRound | undefined): Float32Array | undefined {
 		const unsent = this.#jobs.get(jobId);
