@@ -71,29 +71,42 @@ export function standingIn(records: readonly Uint8Array[]): Standing {
 	const complete: StoredStage[] = [];
 	const opened = new Map<number, Uint8Array>();
 	let attempts: StoredStage[] = [];
-	for (const record of records) {
-		const promise = decodePromise(record);
+	for (const promise of inOrder(records.map(decodePromise))) {
 		const stored = attempts.at(-1);
 		if (promise.kind === "opened") opened.set(promise.stage, promise.result);
 		else if (promise.kind === "stored" && promise.stage === complete.length) attempts.push(promise);
 		else if (promise.kind === "complete" && promise.stage === stored?.stage) {
 			complete.push(stored);
 			attempts = [];
-		} else
-			throw new AlthingError("mpc.bad_record", "a journal record of a computation on shares cannot be read");
+		} else throw badRecord();
 	}
 	return { complete, stored: attempts.at(-1), attempts, opened };
+}
+
+/** Journals of earlier versions may have a stage's `complete` just before the `stored` of the same step. */
+function isOvertaken(promise: MpcPromise, before: MpcPromise | undefined): boolean {
+	return promise.kind === "stored" && before?.kind === "complete" && before.stage === promise.stage;
+}
+
+function inOrder(promises: readonly MpcPromise[]): MpcPromise[] {
+	const ordered: MpcPromise[] = [];
+	for (const promise of promises)
+		ordered.splice(isOvertaken(promise, ordered.at(-1)) ? -1 : ordered.length, 0, promise);
+	return ordered;
 }
 
 /** Stages of one job that are complete, from journal records that come one by one. */
 export class CompleteStages {
 	#stored: StoredStage | undefined;
+	#last: MpcPromise | undefined;
 
 	/** @throws AlthingError `mpc.bad_record` */
 	take(record: Uint8Array): StoredStage | undefined {
 		const promise = decodePromise(record);
 		if (promise.kind === "stored") this.#stored = promise;
-		return promise.kind === "complete" ? this.#stored : undefined;
+		const isComplete = promise.kind === "complete" || isOvertaken(promise, this.#last);
+		this.#last = promise;
+		return isComplete && this.#stored?.stage === promise.stage ? this.#stored : undefined;
 	}
 }
 

@@ -67,11 +67,14 @@ export class JobChannel<Message, Task, Result, Output, Step extends Uint8Array |
 				return network.send(to, name, packet);
 			});
 		};
+		let blobsWritten = Promise.resolve();
 		this.#driver = new MachineDriver(machine, {
 			persist: async (step) => {
 				const { record, blob, isBlobSpent }: PersistedStep<ByteParts> =
 					step instanceof Uint8Array ? { record: step } : step;
-				if (blob !== undefined) await blobs.put(blob);
+				// A step's records are written at once. One without bytes must not overtake one that waits for its own.
+				blobsWritten = Promise.all([blobsWritten, blob && blobs.put(blob)]).then(() => {});
+				await blobsWritten;
 				if (blob !== undefined && isBlobSpent === true) partsOf(blob).forEach(releaseMemory);
 				await journal.append(name, record);
 			},

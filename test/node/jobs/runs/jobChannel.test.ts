@@ -41,3 +41,24 @@ it("sends a payload that is on its way no second time, and again when it is aske
 	expect(await said("b", "turn 1")).toHaveLength(4);
 	await channel.stop();
 });
+
+it("writes the records of a step in their order, though the first waits for its bytes", async () => {
+	const written: number[] = [];
+	const done = Promise.withResolvers<void>();
+	const node = {
+		blobs: { put: () => new Promise(setImmediate) },
+		journal: { append: async (_: string, record: Uint8Array) => written.push(...record) },
+		nowMs: () => 0,
+		attendedMs: () => 0,
+		onFatal: done.reject,
+	};
+	const channel = new JobChannel(
+		{} as never,
+		node as never,
+		{ name: "job", onOutput: done.resolve } as never,
+	);
+	const persist = [{ record: Uint8Array.of(1), blob: Uint8Array.of(0) }, { record: Uint8Array.of(2) }];
+	channel.step(() => ({ persist, output: ["done"] }));
+	await done.promise;
+	expect(written).toEqual([1, 2]);
+});
