@@ -214,7 +214,7 @@ export class JournalLog implements AuditLog {
 	}
 }
 
-function noSuchEntry(index: number, size: number): AlthingError {
+export function noSuchEntry(index: number, size: number): AlthingError {
 	const message = `There is no entry ${index}: the audit log has ${size}, counted from 0. \`althing audit tail\` shows the newest.`;
 	return new AlthingError("audit.not_found", message, { index, size });
 }
