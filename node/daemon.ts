@@ -2,6 +2,7 @@
  * The daemon: opens the keys and the store, joins the federation's network, runs jobs, and
  * serves the admin RPC. One per organization and data directory.
  */
+
 import { join, resolve } from "node:path";
 import { Registry } from "prom-client";
 import { toHex } from "../crypto/encoding.ts";
@@ -19,6 +20,7 @@ import { loadConfig } from "./config/loadConfig.ts";
 import type { NodeConfig } from "./config/schema.ts";
 import { Datasets } from "./data/datasets.ts";
 import { examineNode } from "./doctor.ts";
+import { Evaluations } from "./evaluation/evaluations.ts";
 import { Federation } from "./federation/federation.ts";
 import { tellTime } from "./federation/memberClocks.ts";
 import { NamedBudgets } from "./federation/namedBudgets.ts";
@@ -490,6 +492,7 @@ class Daemon {
 			budgets,
 			siteStates: this.#openedSiteStates(),
 			startingModels: models.starting,
+			evaluatedModels: models.evaluated,
 			policy,
 			characteristics: config.organization.characteristics,
 			backend: training.backend,
@@ -601,6 +604,13 @@ class Daemon {
 			data: this.#openedDatasets(),
 			jobs: this.#jobs as AllJobs,
 			models: this.#models as Models,
+			evaluations: new Evaluations({
+				audit: this.#openedStore().audit,
+				models: (this.#models as Models).evaluated,
+				datasets: this.#openedDatasets(),
+				jobs: this.#jobs as AllJobs,
+				members: () => federation.chain?.head.members ?? [],
+			}),
 			queries: new Queries({
 				store: this.#openedStore(),
 				pool: () => this.#openedPool(),

@@ -4,6 +4,7 @@
  * release, beside copies of its example files; test/released/surface.test.ts holds every later
  * version against it.
  */
+
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
 import type { Command } from "commander";
@@ -19,6 +20,7 @@ import * as eventTypes from "../node/rpc/eventTypes.ts";
 import { methods } from "../node/rpc/methods/index.ts";
 import { nodeEvent, problemDocument } from "../node/rpc/schemas.ts";
 import { rulesSchema } from "../protocols/federation/charter/rules.ts";
+import { evaluationJobSchema } from "../src/analysis/evaluation/technique.ts";
 import { dataDescriptionSchema } from "../src/data/description.ts";
 import { parseAnyJob, resolveSpecification, specificationHash } from "../src/jobs/specification.ts";
 import { queryReleaseSchema } from "../src/queries/release.ts";
@@ -36,6 +38,7 @@ export const writtenFiles = {
 	"node.yaml": nodeConfigSchema,
 	"federated_learning job": jobSpecSchema,
 	"query job": queryJobSchema,
+	"evaluation job": evaluationJobSchema,
 	"vertical_learning job": verticalJobSchema,
 	"job for tables": treeJobSchema,
 	"vertical trees job": verticalTreesSchema,

@@ -37,6 +37,7 @@ const byCode: Readonly<Record<string, ExitCode>> = {
 	"rpc.unauthenticated": exitCodes.notPermitted,
 	"rpc.forbidden": exitCodes.notPermitted,
 	"rpc.invalid_params": exitCodes.usage,
+	"evaluation.bad_groups": exitCodes.usage,
 	"job.invalid": exitCodes.usage,
 	"job.invalid_file": exitCodes.usage,
 	"job.refused_by_policy": exitCodes.refused,

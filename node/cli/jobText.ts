@@ -1,8 +1,10 @@
 /** A job for people: what is being decided, who takes part, and how its rounds went. */
+
 import type { QueryAnswer } from "../../src/queries/answer.ts";
 import { isTreeJob } from "../../src/trees/job/treeJob.ts";
 import { upgradeNotes } from "../network/upgrades.ts";
 import type { JobDetail, JobSummary } from "../rpc/services.ts";
+import { evaluationText } from "./evaluationText.ts";
 import { mpcText } from "./mpcText.ts";
 import type { Output } from "./output.ts";
 import { psiText } from "./psiText.ts";
@@ -34,8 +36,10 @@ export function jobLine(job: JobSummary): string {
 }
 
 /** What a question was answered, once it was. */
-function answerText({ technique, answer }: JobDetail, out: Output): string[] {
+function answerText(job: JobDetail, out: Output): string[] {
+	const { technique, answer, spec } = job;
 	if (technique !== "query" || answer === undefined) return [];
+	if ("evaluation" in spec) return [evaluationText(job, out)];
 	return [queryText(answer as unknown as QueryAnswer, out.colors.bold)];
 }
 
@@ -108,7 +112,8 @@ function aboutText(job: JobDetail, names: ReadonlyMap<string, string>): string {
 			[words(job.technique), words(training?.algorithm), words(query?.kind)].filter(Boolean).join(", "),
 		],
 	];
-	if (model !== undefined) {
+	if (model?.kind === "trained") entries.push(["evaluates", `the model of job ${textOf(model.job)}`]);
+	else if (model !== undefined) {
 		const isGrown = isTreeJob({ technique: job.technique, model });
 		const size =
 			parameters === undefined

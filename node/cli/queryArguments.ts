@@ -56,7 +56,7 @@ function onlyOne<T>(dimensions: readonly T[]): T | undefined {
 }
 
 /** `column=a,b,c` for categories, `column:0,10,20` for the edges of bins. */
-function dimensionOf(text: string, holdsClasses: HoldsClasses): Record<string, unknown> {
+export function dimensionOf(text: string, holdsClasses: HoldsClasses): Record<string, unknown> {
 	const [, column = "", sign, list = ""] = /^([^=:]+)([=:])(.+)$/.exec(text) ?? [];
 	if (sign === ":") return { column, edges: numbersOf(list, "--by") };
 	if (sign === "=")

@@ -111,6 +111,7 @@ interface Judgement {
 				readonly trainingRows: number;
 				readonly heldOutRows: number;
 				readonly description: DataDescription;
+				readonly columns?: readonly string[];
 				/** Of a set whose records are read in passes. */
 				readonly stream?: {
 					/** Memory that a job takes for them. */

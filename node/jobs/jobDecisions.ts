@@ -1,4 +1,5 @@
 /** What this organization answers when a job is proposed: by its policy, or by a person. */
+
 import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/identity.ts";
 import { traitsOf } from "../../src/jobs/techniques.ts";
@@ -6,6 +7,7 @@ import type { Decision, JobEntries } from "../audit/entries/jobs.ts";
 import type { Budgets } from "../budget/budgets.ts";
 import type { Datasets } from "../data/datasets.ts";
 import type { Logger } from "../logging/logger.ts";
+import type { EvaluatedModels } from "../models/evaluatedModels.ts";
 import type { Caller, JobDetail, JsonObject } from "../rpc/services.ts";
 import {
 	type Acceptance,
@@ -26,6 +28,7 @@ interface JobDecisionsOptions {
 	readonly limits: { readonly messageBytes: number };
 	readonly budgets: Budgets;
 	readonly datasets: Datasets;
+	readonly evaluatedModels: EvaluatedModels;
 	readonly log: Logger;
 	readonly publish: (event: { type: string; job?: string; data: JsonObject }) => void;
 }
@@ -147,7 +150,7 @@ export class JobDecisions {
 					"the job started under release 0.1 and keeps its noise, which is too little for who joins now; submit it again",
 			};
 		}
-		return judgeJob({
+		const verdict = await judgeJob({
 			spec,
 			charter,
 			policy,
@@ -161,6 +164,21 @@ export class JobDecisions {
 			self: self.peer,
 			at: new Date().toISOString(),
 		});
+		return verdict.decision === "refuse" ? verdict : ((await this.#refusalByModels(job)) ?? verdict);
+	}
+
+	/** Nobody agrees to measure a model that it does not have. */
+	async #refusalByModels({ spec }: JobRuntime): Promise<Acceptance | undefined> {
+		const { evaluates } = traitsOf(spec);
+		if (evaluates === undefined) return undefined;
+		try {
+			await this.#options.evaluatedModels.released(evaluates.models, spec.data.description!);
+			return undefined;
+		} catch (error) {
+			if (error instanceof AlthingError)
+				return { decision: "refuse", code: error.code, reason: error.message };
+			throw error;
+		}
 	}
 }
 

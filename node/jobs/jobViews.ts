@@ -74,6 +74,11 @@ export function noticesOf(
 	spec: ResolvedSpecification,
 	own: { readonly safeHarbor?: true | undefined } | undefined,
 ): string[] {
+	if (traitsOf(spec).evaluates?.sites.length) {
+		return [
+			"this job compares organizations: every participant learns each one's accuracy and number of held-out records, with noise",
+		];
+	}
 	if (own?.safeHarbor !== true || traitsOf(spec).comparesKeys !== true) return [];
 	return [
 		`data set ${spec.data.set} is declared as de-identified by HIPAA's safe harbor, which forbids codes derived from identifiers (45 CFR 164.514(b)(2)(i)(R) and (c)), and this job compares such codes, though blinded: it needs keys that were assigned at random, an expert's determination, or another legal ground`,

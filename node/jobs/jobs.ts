@@ -1,4 +1,5 @@
 /** All jobs of this node: proposals in, and what the admin RPC asks of them. */
+
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../crypto/encoding.ts";
 import { AlthingError } from "../../crypto/error.ts";
@@ -24,6 +25,7 @@ import type { BackendName } from "../../src/learning/trainer.ts";
 import type { Characteristics } from "../../src/selection/selectionChoice.ts";
 import { JobEntries } from "../audit/entries/jobs.ts";
 import type { Datasets } from "../data/datasets.ts";
+import type { EvaluatedModels } from "../models/evaluatedModels.ts";
 import type { StartingModels } from "../models/startingModels.ts";
 import { MAX_ANNOUNCEMENT_BYTES, type Network } from "../network/port.ts";
 import type { CallContext, Caller, JobDetail, JobService, JobSummary, JsonObject } from "../rpc/services.ts";
@@ -59,6 +61,7 @@ export interface JobsOptions extends JobProgressOptions {
 	readonly store: Store;
 	readonly pool: WorkerPool<WorkerTask, WorkerResult>;
 	readonly datasets: Datasets;
+	readonly evaluatedModels: EvaluatedModels;
 	readonly siteStates: SiteStates;
 	readonly startingModels: StartingModels;
 	readonly policy: JobPolicy;

@@ -2,6 +2,7 @@
  * What a site's part in a job takes of its node, whatever the protocol: what the job's technique does, on worker
  * threads, and what that costs. Every contribution has one charge, bound to the very bytes that were computed.
  */
+
 import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { z } from "zod";
@@ -26,6 +27,7 @@ import type { Budgets } from "../budget/budgets.ts";
 import type { Datasets, RegisteredDataset } from "../data/datasets.ts";
 import { trainerOf } from "../data/registered.ts";
 import type { Logger } from "../logging/logger.ts";
+import type { EvaluatedModels } from "../models/evaluatedModels.ts";
 import type { Collection, Store } from "../store/index.ts";
 import type { WorkerPool } from "../workers/workerPool.ts";
 import { JobUses } from "./jobUse.ts";
@@ -41,6 +43,7 @@ export interface SiteWorkOptions {
 	readonly self: { readonly peer: PeerId };
 	readonly pool: WorkerPool<WorkerTask, WorkerResult>;
 	readonly datasets: Datasets;
+	readonly evaluatedModels: EvaluatedModels;
 	readonly budgets: Budgets;
 	readonly siteStates: SiteStates;
 	/** Of files with what this organization alone has learned, and of those that jobs under way need. */
@@ -172,7 +175,8 @@ export class SiteWork {
 		const { jobId, spec, plan } = job;
 		const { datasets } = this.#options;
 		const dataset = this.#dataset(job);
-		if (plan.passes.kind === "sums" || dataset.streamed !== undefined) return undefined;
+		if (plan.passes.kind === "sums" || plan.passes.kind === "tally" || dataset.streamed !== undefined)
+			return undefined;
 		const { set, description } = spec.data;
 		await datasets.requireUnchanged(set);
 		const known = this.#records.get(jobId);
@@ -240,6 +244,12 @@ export class SiteWork {
 		const { passes } = plan;
 		if (passes.kind === "sums")
 			return { kind: "sums", sums: await streams.sums(datasets.source(spec.data.set), passes.query) };
+		if (passes.kind === "tally") {
+			const source = datasets.source(spec.data.set);
+			const models = await this.#options.evaluatedModels.released(passes.models, source.description);
+			const question = { models, shape: passes.shape, by: passes.by, site: passes.sites.indexOf(this.self) };
+			return { kind: "sums", sums: await streams.tally(source, question) };
+		}
 		if (passes.kind === "rounds") {
 			const held = this.#held({ spec });
 			if (held !== undefined) {

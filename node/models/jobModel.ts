@@ -1,5 +1,7 @@
 /** What the node can do with a job's model, whatever its family: networks/ and trees/ each have one. */
+
 import { AlthingError } from "../../crypto/error.ts";
+import type { PortableModel } from "../../src/analysis/evaluation/predictor.ts";
 import type { ModelCardFacts } from "../../src/learning/formats/modelCard.ts";
 import type { ResolvedJobSpec } from "../../src/training/job/jobSpec.ts";
 import type { PersonalEvaluation } from "../../src/training/site/siteState.ts";
@@ -40,6 +42,8 @@ export interface JobModel {
 	artifacts(format: ModelFormat, facts: ModelCardFacts, personal: boolean): Promise<ModelArtifact[]>;
 	/** What the federation signs: SHA-256 in hex of the files of all formats. Undefined where there are several models. */
 	fileHashes(): Promise<Record<string, string> | undefined>;
+	/** For a thread that reads records. */
+	portable(personal: boolean): Promise<PortableModel>;
 	/** @throws AlthingError `model.bad_input`, `model.not_finite` */
 	predict(rows: readonly PredictedRow[], personal: boolean): Promise<Predictions>;
 }

@@ -2,6 +2,7 @@
  * The models that certified rounds produced: one current model for each job, its files in
  * open formats, its card and its predictions.
  */
+
 import { AlthingError, hasCode } from "../../crypto/error.ts";
 import type { TrainedModel } from "../../src/learning/formats/trainedModel.ts";
 import { isTreeJob } from "../../src/trees/job/treeJob.ts";
@@ -19,9 +20,11 @@ import type {
 	Predictions,
 } from "../rpc/services.ts";
 import { cardFacts } from "./card.ts";
+import { EvaluatedModels } from "./evaluatedModels.ts";
 import { JobNetwork, type NetworkOptions } from "./networks/jobNetwork.ts";
 import {
 	type FinishedRound,
+	isReleased,
 	type LoadedModel,
 	RecordedModels,
 	type RecordedModelsOptions,
@@ -46,6 +49,7 @@ const PERSONAL = "-personal";
 export class Models implements ModelService {
 	/** What jobs go on from. */
 	readonly starting: StartingModels;
+	readonly evaluated: EvaluatedModels;
 	readonly #store: ModelsOptions["store"];
 	readonly #recorded: RecordedModels;
 	readonly #signature: NonNullable<ModelsOptions["signature"]>;
@@ -77,6 +81,7 @@ export class Models implements ModelService {
 				? new JobTrees({ ...source, spec }, options)
 				: new JobNetwork({ ...source, spec }, options),
 		);
+		this.evaluated = new EvaluatedModels(this.#recorded);
 	}
 
 	/** As {@link RecordedModels.record}. */
@@ -164,8 +169,7 @@ export class Models implements ModelService {
 
 	/** What the federation signs of a job's model; undefined before its last round is over, where there is no common one, and while the disk lacks it. */
 	async released(jobId: string): Promise<ReleasedModel | undefined> {
-		const record = await this.#store.models.get(jobId);
-		const loaded = record && (await this.#recorded.load(record));
+		const loaded = await this.#recorded.ofJob(jobId);
 		if (loaded === undefined || !isReleased(loaded)) return undefined;
 		const state = loaded.record.parametersHash;
 		const known = this.#released.get(jobId);
@@ -206,10 +210,6 @@ export class Models implements ModelService {
 		const { model } = await this.#recorded.load(found);
 		return model instanceof JobNetwork ? await model.onlyCommon() : undefined;
 	}
-}
-
-function isReleased({ record, spec, model }: LoadedModel): boolean {
-	return record.round >= spec.training.rounds && model.isCommon && factsOf(record).participants > 1;
 }
 
 function summaryOf({ record, job }: LoadedModel): ModelSummary {

@@ -163,6 +163,12 @@ export class RecordedModels {
 		throw new AlthingError("model.not_found", `${why}.`, { model: name });
 	}
 
+	/** @param jobId whole */
+	async ofJob(jobId: string): Promise<LoadedModel | undefined> {
+		const record = await this.#store.models.get(jobId);
+		return record && (await this.load(record));
+	}
+
 	/** @throws AlthingError `store.corrupt_record` */
 	async load(record: Model): Promise<LoadedModel> {
 		const job = await this.#jobs.get(record.jobId);
@@ -194,6 +200,11 @@ export class RecordedModels {
 			{ state: hash },
 		);
 	}
+}
+
+/** Whether others took part in its job, all have the same model, and the last round is over. */
+export function isReleased({ record, spec, model }: LoadedModel): boolean {
+	return record.round >= spec.training.rounds && model.isCommon && factsOf(record).participants > 1;
 }
 
 function holderOf(jobId: string): string {

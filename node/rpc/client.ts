@@ -24,7 +24,7 @@ export interface RpcClient {
 	call<Name extends MethodName>(
 		name: Name,
 		params: ParamsOf<Name>,
-		options?: { signal?: AbortSignal },
+		options?: { signal?: AbortSignal; timeoutMs?: number },
 	): Promise<ResultOf<Name>>;
 	/** Downloads a model file from a path `model.export` gave. */
 	download(path: string): Promise<Uint8Array>;
@@ -110,11 +110,11 @@ export function createRpcClient(options: { endpoint: Endpoint; token: string }):
 	}
 
 	return {
-		async call(method, params, { signal } = {}) {
+		async call(method, params, { signal, timeoutMs = CALL_TIMEOUT_MS } = {}) {
 			const response = await open("POST", `/rpc/v1/${method}`, {
 				headers: { "content-type": "application/json" },
 				body: JSON.stringify(params),
-				timeoutMs: CALL_TIMEOUT_MS,
+				timeoutMs,
 				signal,
 			});
 			await expectOk(response);

@@ -6,9 +6,15 @@
  * {@link AlthingError}, whose code decides the HTTP status (`problems.ts`). Tokens and
  * the event stream belong to the RPC itself (`tokens.ts`, `events.ts`).
  */
+
 import type { z } from "zod";
 import type { AuditLog } from "../audit/auditLog.ts";
 import type * as budgetSchemas from "./budgetSchemas.ts";
+import type {
+	FederatedEvaluationRequest,
+	LocalEvaluation,
+	LocalEvaluationRequest,
+} from "./evaluationSchemas.ts";
 import type * as keySchemas from "./keySchemas.ts";
 import type * as keyUse from "./keyUseSchemas.ts";
 import type * as privacy from "./privacySchemas.ts";
@@ -147,6 +153,13 @@ export interface JobService {
 	resume(params: { job: string }, context: CallContext): Promise<JobSummary>;
 	/** Throws `job.not_waiting` when the job does not wait for people's agreement. */
 	continue(params: { job: string }, context: CallContext): Promise<JobSummary>;
+}
+
+export interface EvaluationService {
+	/** Exact figures of this organization's held-out records. */
+	evaluate(params: LocalEvaluationRequest, context: CallContext): Promise<LocalEvaluation>;
+	/** The job's answer is the noised figures of all participants. */
+	propose(params: FederatedEvaluationRequest, context: CallContext): Promise<JobSummary>;
 }
 
 /** One file of a model in some format; the first of a format is the one that names the others. */
@@ -297,6 +310,7 @@ export interface Services {
 	readonly data: DataService;
 	readonly jobs: JobService;
 	readonly models: ModelService;
+	readonly evaluations: EvaluationService;
 	readonly queries: QueryService;
 	readonly budgets: BudgetService;
 	readonly privacy: PrivacyService;

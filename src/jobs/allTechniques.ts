@@ -1,4 +1,5 @@
 /** Every technique that this version runs: one line each. */
+import { evaluations } from "../analysis/evaluation/technique.ts";
 import { homomorphicEncryption } from "../homomorphic/technique.ts";
 import { secureMpc } from "../mpc/technique.ts";
 import { setIntersection } from "../psi/technique.ts";
@@ -16,6 +17,7 @@ export const ALL_TECHNIQUES: readonly Technique[] = [
 	trees,
 	aloneTrees,
 	queries,
+	evaluations,
 	verticalLearning,
 	verticalTrees,
 	secureMpc,

@@ -41,6 +41,11 @@ function comparable(description: unknown): Uint8Array {
 	return encodeCanonical(JSON.parse(JSON.stringify(description ?? null).normalize("NFC")));
 }
 
+/** Whether a model of the one kind of records is a model of the other. */
+export function isSameShape(one: DataDescription, other: DataDescription): boolean {
+	return equalBytes(comparable([one.features, one.label]), comparable([other.features, other.label]));
+}
+
 /**
  * Reading our file by a description of somebody else's choice could fail on a single record, and our dropping out
  * would tell of it, unpaid for.

@@ -3,14 +3,17 @@
  * participants alike. A value, listed in allTechniques.ts; nothing else goes by a technique's name. CONTRIBUTING.md
  * says how to add one.
  */
+
 import type { z } from "zod";
+import type { ModelName } from "../analysis/evaluation/question.ts";
+import type { TallyShape } from "../analysis/measures/tally.ts";
 import type { Dataset } from "../data/dataset.ts";
 import type { DataDescription } from "../data/description.ts";
 import type { SplitDataset } from "../data/partition.ts";
 import type { BackendName } from "../learning/trainer.ts";
 import type { ChargeView } from "../privacy/budget/charges.ts";
 import type { SingleKeyForms } from "../psi/keyForms.ts";
-import type { FederatedQuery } from "../queries/spec.ts";
+import type { Dimension, FederatedQuery } from "../queries/spec.ts";
 import type { SelectionChoice } from "../selection/selectionChoice.ts";
 import type { ResolvedJobSpec } from "../training/job/jobSpec.ts";
 import type { StartingModel } from "../training/job/startingModel.ts";
@@ -140,6 +143,8 @@ export interface JobTraits {
 	readonly model?: { readonly spec: ResolvedJobSpec | ResolvedTreeJob; parameters(): number };
 	/** The model that it goes on from, where it names one. */
 	readonly start?: StartingModel | undefined;
+	/** Of a job that measures models. */
+	readonly evaluates?: Evaluated;
 	/**
 	 * Refuses a job whose protocol would tell too much of what a participant sends, when there are so many, or is none
 	 * of this version's.
@@ -165,6 +170,13 @@ export interface JobTraits {
 	readonly personalizes: boolean;
 	/** As the job's file has them, for the records an auditor reads. */
 	readonly recorded: { readonly privacy: object; readonly mechanism: string; readonly model: object };
+}
+
+interface Evaluated {
+	/** Every participant must have them. */
+	readonly models: readonly ModelName[];
+	/** Peers whose own noised figures are told. */
+	readonly sites: readonly string[];
 }
 
 /** Which records of several organizations are the same. */
@@ -230,6 +242,7 @@ export type Passes =
 	| { readonly kind: "sums"; readonly query: FederatedQuery }
 	| { readonly kind: "rounds"; readonly spec: ResolvedJobSpec; readonly plan: TrainingPlan }
 	| { readonly kind: "histograms"; readonly spec: ResolvedTreeJob }
+	| ({ readonly kind: "tally"; readonly shape: TallyShape; readonly by: Dimension | undefined } & Evaluated)
 	/** Nothing but the keys of records is read. */
 	| { readonly kind: "keys" }
 	| { readonly kind: "none"; readonly because: string };
@@ -239,6 +252,8 @@ export interface OwnRecords {
 	readonly trainingRows: number;
 	readonly heldOutRows: number;
 	readonly description: DataDescription;
+	/** Names of the feature columns in its file. */
+	readonly columns?: readonly string[];
 	/** Whether this organization submitted the job. */
 	readonly submitted: boolean;
 }

@@ -40,6 +40,8 @@ export interface QueryPlan {
 const WANTED_SIGMA = 64;
 /** Per share, twice what planNoiseShares insists on. */
 const WANTED_SIGMA_LOCAL = 8;
+/** With so many, rounding fractions adds about 1 % to the sensitivity. */
+const FRACTION_UNITS = 128;
 const LARGEST_UNITS = 2 ** 20;
 /** Multipliers are rounded up to one of so many in 1: participants' plans must agree to the last bit. */
 const MULTIPLIER_STEPS = 2 ** 20;
@@ -54,16 +56,38 @@ const NOISE_TAIL = 12;
  *   to the exact law counts, `privacy.no_honest_noise`, `privacy.unreachable_target`
  */
 export function planQuery(spec: QuerySpec, who: Participation): QueryPlan {
+	return planSums(spec, layoutOf(spec), who);
+}
+
+type Asked = Pick<QuerySpec, "privacy" | "maximumRecordsPerSite">;
+
+interface SumLayout {
+	readonly length: number;
+	/** Bound on the squared L2 norm of what one record adds, which is at most 1 at each coordinate. */
+	readonly touched: number;
+	/**
+	 * Coordinates that one record adds to, where that bound counts on fractions. Rounding a site's sums to units moves
+	 * each by less than one unit more: by the triangle inequality the sensitivity grows by the root of their number.
+	 */
+	readonly fractional?: number;
+}
+
+/** As {@link planQuery}, for any sums over records. */
+export function planSums(
+	spec: Asked,
+	{ length, touched, fractional = 0 }: SumLayout,
+	who: Participation,
+): QueryPlan {
 	const noiseMultiplier = multiplierOf(spec);
-	const { length, touched } = layoutOf(spec);
 	const shares = {
 		noiseMultiplier,
 		minimumSurvivors: who.minimumSurvivors,
 		knownShares: knownShares(who),
 		maximumContributors: who.participants,
 	};
-	for (let units = wantedUnits(noiseMultiplier, touched, who); units >= 1; units /= 2) {
-		const sensitivity = units * Math.sqrt(touched) * (1 + 2 ** -50);
+	const wanted = Math.max(wantedUnits(noiseMultiplier, touched, who), fractional > 0 ? FRACTION_UNITS : 1);
+	for (let units = wanted; units >= 1; units /= 2) {
+		const sensitivity = (units * Math.sqrt(touched) + Math.sqrt(fractional)) * (1 + 2 ** -50);
 		const noise = sharesOf({ ...shares, sensitivity });
 		const coordinateBound = units * spec.maximumRecordsPerSite;
 		const sigmaOfAll = noise === undefined ? 0 : noise.sigmaLocal * Math.sqrt(who.participants);
@@ -96,7 +120,7 @@ export function planQuery(spec: QuerySpec, who: Participation): QueryPlan {
 }
 
 /** The epsilon and delta asked for must hold with all that is charged beside the event. */
-function requireNegligibleSlack({ privacy }: QuerySpec, plan: QueryPlan, who: Participation): void {
+function requireNegligibleSlack({ privacy }: Asked, plan: QueryPlan, who: Participation): void {
 	if ("noiseMultiplier" in privacy || privacy.delta === undefined) return;
 	const slack = slackDelta({
 		sigmaLocal: plan.sigmaLocal,
@@ -113,7 +137,7 @@ function requireNegligibleSlack({ privacy }: QuerySpec, plan: QueryPlan, who: Pa
 	);
 }
 
-function multiplierOf({ privacy }: QuerySpec): number {
+function multiplierOf({ privacy }: Asked): number {
 	if ("noiseMultiplier" in privacy) return privacy.noiseMultiplier;
 	if (privacy.delta === undefined) {
 		throw new AlthingError(
@@ -131,7 +155,7 @@ function multiplierOf({ privacy }: QuerySpec): number {
 }
 
 /** Coordinates of a query's vector, and how many of them one record touches. */
-export function layoutOf(spec: QuerySpec): { readonly length: number; readonly touched: number } {
+export function layoutOf(spec: QuerySpec): SumLayout {
 	switch (spec.kind) {
 		case "count":
 		case "sum":

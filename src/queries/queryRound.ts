@@ -23,9 +23,16 @@ export function contributeToQuery(
 	records: Queried,
 	spec: QuerySpec,
 	plan: QueryPlan,
+): ReturnType<typeof withNoiseShare> {
+	return withNoiseShare(querySiteVector(records, spec, plan), plan);
+}
+
+/** @param values a site's exact integers, which are overwritten */
+export function withNoiseShare(
+	values: Int32Array,
+	plan: QueryPlan,
 ): { readonly vector: Uint32Array; readonly samplerDistance: number } {
 	const sampler = tableGaussian(plan.sigmaLocal);
-	const values = querySiteVector(records, spec, plan);
 	const noise = new Int32Array(values.length);
 	sampler.fill(noise);
 	for (let i = 0; i < values.length; i++) values[i]! += noise[i]!;

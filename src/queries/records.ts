@@ -50,6 +50,11 @@ function namesIn(column: FeatureColumn | undefined): readonly string[] | undefin
 	return column?.kind === "yes-no" ? ["no", "yes"] : undefined;
 }
 
+/** The public list of a column of texts. @throws AlthingError `query.unknown_column` */
+export function listedValues(records: QueryRecords, name: string): readonly string[] | undefined {
+	return columnOf(records, name).names;
+}
+
 /** A numeric column's value by row. @throws AlthingError `query.unknown_column`, `query.not_numeric` */
 export function numberOf(records: QueryRecords, name: string): (row: number) => number {
 	const column = columnOf(records, name);

@@ -31,7 +31,11 @@ export interface SiteVectorPlan {
  * @throws AlthingError `query.unknown_column`, `query.not_numeric`, `query.not_categorical`
  */
 export function querySiteVector(records: Queried, spec: QuerySpec, plan: SiteVectorPlan): Int32Array {
-	const sums = exactSums(records, spec, plan.length);
+	return inUnits(exactSums(records, spec, plan.length), plan);
+}
+
+/** Sums in steps, rounded to the plan's units and held to its bound. */
+export function inUnits(sums: Float64Array, plan: SiteVectorPlan): Int32Array {
 	const bound = plan.encoding.coordinateBound;
 	const coarse = VALUE_STEPS / plan.unitsPerRecord;
 	return Int32Array.from(sums, (sum) =>

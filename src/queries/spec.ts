@@ -83,7 +83,7 @@ const privacySchema = z.union([
 ]);
 
 /** Across a federation: charters and policies state what they allow in epsilon and delta. */
-const federatedPrivacySchema = z.strictObject({
+export const federatedPrivacySchema = z.strictObject({
 	epsilon: epsilonSchema,
 	delta: z
 		.number({

@@ -9,7 +9,7 @@ import { described, describedData, otherDescription } from "../jobs/describedRec
 import { hashedParticipation, type Participation } from "../jobs/participation.ts";
 import { type SumPlan, sumBytes } from "../jobs/sumRounds.ts";
 import { PLAIN_ROUNDS, type Technique } from "../jobs/technique.ts";
-import { PARTITIONS } from "../privacy/budget/records.ts";
+import { PARTITIONS, type Partition } from "../privacy/budget/records.ts";
 import { slackDelta } from "../privacy/noiseShares.ts";
 import { slackEpsilon } from "../privacy/slack.ts";
 import { requireAnswerable } from "./answerable.ts";
@@ -56,6 +56,30 @@ export const queries: Technique<QueryJob, ResolvedQueryJob, QueryPlan> = {
 };
 
 function queryJobPlan(spec: ResolvedQueryJob, who: Participation, plan: QueryPlan): SumPlan {
+	const { kind, privacy } = spec.query;
+	return {
+		...oneSumPlan({ hash: queryJobHash(spec), kind, privacy, partitions: PARTITIONS }, who, plan),
+		initialState: () => UNANSWERED,
+		answer: answerIn,
+		passes: { kind: "sums", query: spec.query },
+	};
+}
+
+interface AskedSum {
+	/** Of the job. */
+	readonly hash: Uint8Array;
+	readonly kind: string;
+	readonly privacy: { readonly epsilon: number };
+	/** Whose records are read, and charged. */
+	readonly partitions: readonly Partition[];
+}
+
+/** What all jobs have in common that release one noised sum. */
+export function oneSumPlan(
+	asked: AskedSum,
+	who: Participation,
+	plan: QueryPlan,
+): Omit<SumPlan, "initialState" | "passes"> {
 	const { length, event } = plan;
 	// Exact numbers that its square roots and fractions give alike on every processor: no exponentials.
 	const { scale, modulusBits, coordinateBound, sensitivity, wrapProbability } = plan.encoding;
@@ -66,7 +90,7 @@ function queryJobPlan(spec: ResolvedQueryJob, who: Participation, plan: QueryPla
 		wrapProbability,
 		hash: hashFields(
 			"althing/query-plan/1",
-			queryJobHash(spec),
+			asked.hash,
 			encodeCanonical({
 				...hashedParticipation(who),
 				length,
@@ -76,26 +100,23 @@ function queryJobPlan(spec: ResolvedQueryJob, who: Participation, plan: QueryPla
 			}),
 		),
 		planned: plan,
-		initialState: () => UNANSWERED,
-		answer: answerIn,
 		charges: ({ samplerDistance }) => {
 			const extraDelta = slackDelta({
 				sigmaLocal: plan.sigmaLocal,
 				length,
 				maximumContributors: who.participants,
 				samplerDistance,
-				epsilon: slackEpsilon(spec.query.privacy.epsilon),
+				epsilon: slackEpsilon(asked.privacy.epsilon),
 			});
-			return PARTITIONS.map((partition) => ({ partition, event, extraDelta }));
+			return asked.partitions.map((partition) => ({ partition, event, extraDelta }));
 		},
-		total: PARTITIONS.map((partition) => ({ partition, event })),
+		total: asked.partitions.map((partition) => ({ partition, event })),
 		footprintBytes: ({ participants }) => sumBytes(plan.encoding, participants),
 		messageBytes: packedSize(length, modulusBits),
-		passes: { kind: "sums", query: spec.query },
 		mechanism: () => ({
 			sensitivity,
 			noiseMultiplier: plan.noiseMultiplier,
-			query: spec.query.kind,
+			query: asked.kind,
 			sigmaLocal: plan.sigmaLocal,
 			privacyUnit: "record",
 		}),

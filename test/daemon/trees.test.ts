@@ -90,6 +90,48 @@ describe("explainable boosting, with a node killed on the way", () => {
 		expect(Number(told)).toBeCloseTo(outputs[0][0], 5);
 	});
 
+	it("is measured for free at one node, and at the cost of all held-out records together", async () => {
+		const charges = () =>
+			Promise.all(
+				fleet.nodes.map(async (node) => {
+					const audit = await node.call("budget.audit", {});
+					expect(audit).toMatchObject({ differences: [], overdrawn: [] });
+					return audit.charges.released;
+				}),
+			);
+		const before = await charges();
+		const own = await Promise.all(
+			fleet.nodes.map((node) => node.call("model.evaluate", { job, by: "digit" })),
+		);
+		expect(own[0]!.groups?.each).toHaveLength(10);
+		expect(await charges()).toEqual(before);
+		const all = await answerOf(
+			"model",
+			"evaluate",
+			job,
+			..."--federation --sites --epsilon 6 --delta 1e-6".split(" "),
+		);
+		const records = own.reduce((sum, one) => sum + one.records, 0);
+		const right = own.reduce((sum, one) => sum + one.records * one.measures.accuracy!.value, 0);
+		expect(Math.abs(all.records - records)).toBeLessThan(8 * all.noiseRecords);
+		expect(Math.abs(all.measures.accuracy.value * records - right)).toBeLessThan(6 * all.noiseRecords);
+		expect(all.sites.gaps.accuracy).toBeDefined();
+		await Promise.all(
+			fleet.nodes.map((node) => node.untilJob(all.job, ({ state }) => state === "completed")),
+		);
+		expect(await charges()).toEqual(before.map((released) => released + 1));
+
+		const { spec: asked } = await fleet.node(0).call("job.show", { job: all.job });
+		const other = {
+			...asked,
+			model: { kind: "trained", job, hash: "0".repeat(64) },
+			evaluation: { privacy: { epsilon: 0.1, delta: 1e-6 } },
+		};
+		const { id } = await fleet.node(0).call("job.submit", { spec: other });
+		const refused = await fleet.node(0).untilJob(id, ({ state }) => state === "rejected");
+		expect(refused.reason).toContain("no such common model");
+	});
+
 	it("refuses what is for networks, and says what to do instead", async () => {
 		const file = join(folder, "job.json");
 		await writeFile(file, JSON.stringify(spec));

@@ -1,4 +1,5 @@
 /** `althing model ...` */
+
 import { resolve } from "node:path";
 import { type Command, Option } from "commander";
 import { modelFormats } from "../../rpc/modelFormats.ts";
@@ -7,6 +8,7 @@ import { parsePositive } from "../arguments.ts";
 import type { WrittenFile } from "../modelExport.ts";
 import type { Bind } from "../session.ts";
 import { bytesText, figure, shortId, table, timeText } from "../text.ts";
+import { registerEvaluate } from "./evaluate.ts";
 
 /** What a call has room for. */
 const CELLS_A_CALL = 30_000;
@@ -48,6 +50,8 @@ export function registerModel(program: Command, bind: Bind): void {
 			);
 		},
 	);
+
+	registerEvaluate(model, bind);
 
 	bind(
 		model

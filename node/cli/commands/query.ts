@@ -1,8 +1,10 @@
 /** `althing query ...` */
+
 import { Argument, type Command } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { QueryAnswer } from "../../../src/queries/answer.ts";
 import type { RpcClient } from "../../rpc/client.ts";
+import type { JobDetail } from "../../rpc/services.ts";
 import { parseInteger, parsePositive } from "../arguments.ts";
 import { exitCodes } from "../exitCodes.ts";
 import { type HoldsClasses, type QueryOptions, querySpecOf } from "../queryArguments.ts";
@@ -115,18 +117,8 @@ async function ask(session: Session, kind: string, options: AskOptions): Promise
 		query,
 	};
 	const { id } = await client.call("job.submit", { spec });
-	out.note(`Proposed as job ${id}.`);
-	const { watchJob } = await import("../watch.ts");
-	const code = await watchJob({ ...session, out: { ...out, line: () => undefined } }, id, options.timeout);
-	if (code === exitCodes.interrupted) return code;
-	const detail = await client.call("job.show", { job: id });
-	if (detail.answer === undefined) {
-		throw new AlthingError(
-			detail.state === "rejected" ? "policy.query_refused" : "query.not_answered",
-			`Job ${id} ended as ${detail.state} without an answer${detail.reason === undefined ? "" : `: ${detail.reason}`}.`,
-			{ job: id, state: detail.state },
-		);
-	}
+	const detail = await answeredJob(session, id, options.timeout);
+	if (detail === undefined) return exitCodes.interrupted;
 	const survivors = detail.history.at(-1)?.survivors.length ?? 0;
 	out.result({ job: id, survivors, answer: detail.answer }, ({ answer }) =>
 		[
@@ -135,6 +127,33 @@ async function ask(session: Session, kind: string, options: AskOptions): Promise
 		].join("\n\n"),
 	);
 	return exitCodes.ok;
+}
+
+/**
+ * Waits for a proposed job's answer.
+ * @returns undefined when interrupted
+ * @throws AlthingError `policy.query_refused`, `query.not_answered`
+ */
+export async function answeredJob(
+	session: Session,
+	id: string,
+	timeoutSeconds?: number,
+): Promise<JobDetail | undefined> {
+	const { out } = session;
+	const client = await session.client();
+	out.note(`Proposed as job ${id}.`);
+	const { watchJob } = await import("../watch.ts");
+	const code = await watchJob({ ...session, out: { ...out, line: () => undefined } }, id, timeoutSeconds);
+	if (code === exitCodes.interrupted) return undefined;
+	const detail = await client.call("job.show", { job: id });
+	if (detail.answer === undefined) {
+		throw new AlthingError(
+			detail.state === "rejected" ? "policy.query_refused" : "query.not_answered",
+			`Job ${id} ended as ${detail.state} without an answer${detail.reason === undefined ? "" : `: ${detail.reason}`}.`,
+			{ job: id, state: detail.state },
+		);
+	}
+	return detail;
 }
 
 /** A data set that is not registered here has columns that only the other organizations know: numbers then. */

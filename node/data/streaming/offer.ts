@@ -21,12 +21,12 @@ export function streamOffer(
 	return {
 		bytes: (batchMemoryMiB + engineMemoryMiB) * 2 ** 20,
 		refusal: (passes) => {
-			if (passes.kind === "sums" || passes.kind === "keys" || passes.kind === "histograms") return undefined;
 			if (passes.kind === "none")
 				return new AlthingError(
 					"data.cannot_stream",
 					`data set ${name} is read in passes here, and ${passes.because}`,
 				);
+			if (passes.kind !== "rounds") return undefined;
 			const { spec, plan } = passes;
 			if (plan.report !== undefined)
 				return new AlthingError(

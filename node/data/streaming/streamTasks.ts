@@ -1,4 +1,7 @@
 /** Tasks of the threads that read records, and what comes back: plain data only. */
+import type { SiteQuestion } from "../../../src/analysis/evaluation/heldOutPass.ts";
+import type { EvaluationQuestion } from "../../../src/analysis/evaluation/question.ts";
+import type { Figures } from "../../../src/analysis/measures/figures.ts";
 import type { Dataset } from "../../../src/data/dataset.ts";
 import type { DataDescription } from "../../../src/data/description.ts";
 import type { SplitDataset } from "../../../src/data/partition.ts";
@@ -53,6 +56,9 @@ export type StreamTask =
 			readonly state: Uint8Array;
 	  }
 	| { readonly kind: "sums"; readonly set: RegisteredStream; readonly query: QuerySpec }
+	/** Show the held-out records to a model. */
+	| { readonly kind: "figures"; readonly set: RegisteredStream; readonly question: EvaluationQuestion }
+	| { readonly kind: "tally"; readonly set: RegisteredStream; readonly question: SiteQuestion }
 	| { readonly kind: "keys"; readonly set: RegisteredStream; readonly pass: KeyPass }
 	/** Gives back what a job holds, before its thread ends. */
 	| { readonly kind: "close" };
@@ -77,4 +83,5 @@ export type StreamResult =
 	| { readonly kind: "round"; readonly round: StreamedRound }
 	| { readonly kind: "sums"; readonly sums: Float64Array }
 	| { readonly kind: "keys"; readonly result: KeyPassResult }
+	| { readonly kind: "figures"; readonly figures: Figures }
 	| { readonly kind: "closed" };

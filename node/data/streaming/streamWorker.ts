@@ -55,6 +55,19 @@ async function reading<T>(
 	}
 }
 
+async function evaluate(
+	task: Extract<StreamTask, { kind: "figures" | "tally" }>,
+	source: RecordSource,
+): Promise<StreamResult> {
+	const { exactFigures, exactTally } = await import("../../../src/analysis/evaluation/heldOutPass.ts");
+	const { description, splitKey: key, split: kind, heldOutRows } = task.set;
+	const split = { kind, key, heldOutFraction: HELD_OUT_FRACTION };
+	const records = { source, description, split, heldOutRows, signal: ending.signal };
+	return task.kind === "figures"
+		? { kind: "figures", figures: await exactFigures(records, task.question) }
+		: { kind: "sums", sums: await exactTally(records, task.question) };
+}
+
 async function run(task: Exclude<StreamTask, { kind: "close" }>): Promise<TaskOutcome<StreamResult>> {
 	const { signal } = ending;
 	switch (task.kind) {
@@ -89,6 +102,9 @@ async function run(task: Exclude<StreamTask, { kind: "close" }>): Promise<TaskOu
 			const sums = await (await histograms).sums(task.round, task.state);
 			return { result: { kind: "sums", sums }, transfer: [sums.buffer as ArrayBuffer] };
 		}
+		case "figures":
+		case "tally":
+			return { result: await reading(task.set, (source) => evaluate(task, source), { needsSplit: true }) };
 		case "keys": {
 			const pass = (source: RecordSource) => passOver(source, task.pass, signal);
 			const keysOnly = columnIn(task.pass) === undefined;

@@ -2,7 +2,11 @@
  * Data sets being read: a thread for each job, question and registration under way. Passes take minutes
  * to hours, so nothing else waits behind them.
  */
+
 import { AlthingError } from "../../../crypto/error.ts";
+import type { SiteQuestion } from "../../../src/analysis/evaluation/heldOutPass.ts";
+import type { EvaluationQuestion } from "../../../src/analysis/evaluation/question.ts";
+import type { Figures } from "../../../src/analysis/measures/figures.ts";
 import type { Dataset } from "../../../src/data/dataset.ts";
 import type { SplitDataset } from "../../../src/data/partition.ts";
 import type { BackendName } from "../../../src/learning/trainer.ts";
@@ -89,6 +93,16 @@ export class DataStreams {
 	/** The exact sums of a query, before noise. @throws AlthingError `data.*`, `query.*` */
 	async sums(set: RegisteredStream, query: QuerySpec): Promise<Float64Array> {
 		return answer(await this.#once({ kind: "sums", set, query }), "sums").sums;
+	}
+
+	/** How a model does on the held-out records, exactly. @throws AlthingError `data.*`, `learning.*` */
+	async figures(set: RegisteredStream, question: EvaluationQuestion): Promise<Figures> {
+		return answer(await this.#once({ kind: "figures", set, question }), "figures").figures;
+	}
+
+	/** The exact sums of an evaluation, before noise. @throws AlthingError `data.*`, `learning.*` */
+	async tally(set: RegisteredStream, question: SiteQuestion): Promise<Float64Array> {
+		return answer(await this.#once({ kind: "tally", set, question }), "sums").sums;
 	}
 
 	/** A pass over keys. @throws AlthingError `data.*`, `psi.same_keys` */

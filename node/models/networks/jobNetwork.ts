@@ -1,7 +1,9 @@
 /** A job's network or regression: the common one, several where the job is clustered, and this organization's own. */
+
 import { AlthingError } from "../../../crypto/error.ts";
 import { hashFields } from "../../../crypto/hash.ts";
 import { releaseBuffer } from "../../../crypto/releaseMemory.ts";
+import type { PortableModel } from "../../../src/analysis/evaluation/predictor.ts";
 import {
 	createModelCard,
 	type ModelCardFacts,
@@ -78,13 +80,18 @@ export class JobNetwork implements JobModel {
 		return trained && (await fileHashesOf(trained, this.#source.spec.data.description));
 	}
 
+	async portable(personal: boolean): Promise<Extract<PortableModel, { parameters: unknown }>> {
+		const { parameters } = personal
+			? (await this.#requirePersonal()).trained
+			: await this.#requireOnlyCommon();
+		return { spec: this.#source.spec, parameters };
+	}
+
 	async predict(rows: readonly PredictedRow[], personal: boolean): Promise<Predictions> {
 		const { spec } = this.#source;
 		const { description } = spec.data;
 		const features = featuresOf(rows, description);
-		const { parameters } = personal
-			? (await this.#requirePersonal()).trained
-			: await this.#requireOnlyCommon();
+		const { parameters } = await this.portable(personal);
 		return predictionsOf(await this.#options.predict(spec, parameters, features), rows.length, description);
 	}
 

@@ -1,4 +1,5 @@
 /** A job's explainable boosting machine or boosted trees. Whatever decodes all trees is done on a worker thread. */
+import type { PortableModel } from "../../../src/analysis/evaluation/predictor.ts";
 import type { ModelCardFacts } from "../../../src/learning/formats/modelCard.ts";
 import type { ResolvedTreeJob } from "../../../src/trees/job/treeJob.ts";
 import { summaryIn } from "../../../src/trees/rounds/treeState.ts";
@@ -45,6 +46,11 @@ export class JobTrees implements JobModel {
 
 	fileHashes(): Promise<Record<string, string>> {
 		return this.#ask({ kind: "fileHashes" });
+	}
+
+	async portable(personal: boolean): Promise<PortableModel> {
+		if (personal) throw this.#noPersonal();
+		return { spec: this.#source.spec, state: await this.#source.state() };
 	}
 
 	async predict(rows: readonly PredictedRow[], personal: boolean): Promise<Predictions> {

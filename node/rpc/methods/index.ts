@@ -1,9 +1,11 @@
 /** Every method of the admin RPC, and the types the client infers from them. */
+
 import type { z } from "zod";
 import type { Method } from "../registry.ts";
 import { auditLogMethods } from "./auditLog.ts";
 import { budgetMethods } from "./budgets.ts";
 import { dataMethods } from "./data.ts";
+import { evaluationMethods } from "./evaluations.ts";
 import { federationMethods } from "./federation.ts";
 import { jobMethods } from "./jobs.ts";
 import { keyMethods } from "./keys.ts";
@@ -23,6 +25,7 @@ const definitions = [
 	...dataMethods,
 	...jobMethods,
 	...modelMethods,
+	...evaluationMethods,
 	...trainerMethods,
 	...openingMethods,
 	...queryMethods,

@@ -51,7 +51,9 @@ methods_of <- function(call) {
       show = function(job) call("model.show", list(job = job)),
       import = function(path) call("model.import", list(path = path)),
       export = function(job, format, personal = NULL) call("model.export", list(job = job, format = format, personal = personal)),
-      predict = function(job, rows, personal = NULL) call("model.predict", list(job = job, rows = as_array(rows), personal = personal))
+      predict = function(job, rows, personal = NULL) call("model.predict", list(job = job, rows = as_array(rows), personal = personal)),
+      evaluate = function(job, dataset = NULL, by = NULL, against = NULL, personal = NULL) call("model.evaluate", list(job = job, dataset = dataset, by = by, against = against, personal = personal)),
+      proposeEvaluation = function(job, epsilon, delta, dataset = NULL, by = NULL, against = NULL, sites = NULL, maximumRecordsPerSite = NULL) call("model.proposeEvaluation", list(job = job, epsilon = epsilon, delta = delta, dataset = dataset, by = by, against = against, sites = sites, maximumRecordsPerSite = maximumRecordsPerSite))
     ),
     trainer = list(
       add = function(name, folder, start = NULL) call("trainer.add", list(name = name, folder = folder, start = as_object(start))),

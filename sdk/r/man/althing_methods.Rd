@@ -176,6 +176,25 @@ error of the class that is named here.
     \code{personal}: TRUE or FALSE.
     Roles: admin, data_scientist.
     Errors: \code{model.not_found}, \code{model.bad_input}, \code{model.not_finite}, \code{model.no_personal}, \code{model.clustered}.}
+  \item{\code{node$model$evaluate(job, dataset = NULL, by = NULL, against = NULL, personal = NULL)}}{Measure a job's latest model on this organization's held-out records: exact, and not charged.
+    \code{job}: text.
+    \code{dataset}: text.
+    \code{by}: text or named list.
+    \code{against}: text.
+    \code{personal}: TRUE or FALSE.
+    Roles: admin, privacy_officer, auditor.
+    Errors: \code{model.not_found}, \code{model.clustered}, \code{data.not_found}, \code{evaluation.other_records}, \code{evaluation.bad_groups}, \code{query.unknown_column}, \code{model.no_personal}, \code{model.not_finite}, \code{evaluation.no_records}.}
+  \item{\code{node$model$proposeEvaluation(job, epsilon, delta, dataset = NULL, by = NULL, against = NULL, sites = NULL, maximumRecordsPerSite = NULL)}}{Propose a job that measures a finished model on all members' held-out records: noised and charged; job.show has the answer.
+    \code{job}: text.
+    \code{epsilon}: number.
+    \code{delta}: number.
+    \code{dataset}: text.
+    \code{by}: text or named list.
+    \code{against}: text.
+    \code{sites}: TRUE or FALSE.
+    \code{maximumRecordsPerSite}: whole number.
+    Roles: admin, data_scientist.
+    Errors: \code{model.not_found}, \code{model.clustered}, \code{data.not_found}, \code{evaluation.other_records}, \code{evaluation.bad_groups}, \code{query.unknown_column}, \code{evaluation.not_released}, \code{job.invalid}, \code{federation.none}.}
 }}
 \section{trainer}{
 \describe{

@@ -25,16 +25,29 @@ export function distance(model: Predictions, reference: Predictions): Distance {
 	}
 	let [apart, differing, lost] = [0, 0, 0];
 	for (let row = 0; row < rows; row++) {
-		if (classes === 0) apart += Math.abs(model.outputs[row]! - reference.outputs[row]!);
-		for (let label = 0; label < classes; label++) {
-			apart += Math.abs(probabilityOf(model, row, label) - probabilityOf(reference, row, label)) / 2;
-		}
-		const [own, other] = [predictedClass(model, row), predictedClass(reference, row)];
-		differing += Number(own !== other);
-		lost += Number(other === labels[row]) - Number(own === labels[row]);
+		const one = distanceAt(model, reference, row);
+		apart += one.outputDistance;
+		differing += one.disagreement;
+		lost += one.accuracyLost;
 	}
 	const outputDistance = apart / rows;
 	return classes === 0
 		? { outputDistance }
 		: { outputDistance, disagreement: differing / rows, accuracyLost: lost / rows };
+}
+
+/** Of one record. */
+export function distanceAt(
+	model: Predictions,
+	reference: Predictions,
+	row: number,
+): Record<keyof Distance, number> {
+	const { classes, labels } = model;
+	let outputDistance = classes === 0 ? Math.abs(model.outputs[row]! - reference.outputs[row]!) : 0;
+	for (let label = 0; label < classes; label++) {
+		outputDistance += Math.abs(probabilityOf(model, row, label) - probabilityOf(reference, row, label)) / 2;
+	}
+	const [own, other] = [predictedClass(model, row), predictedClass(reference, row)];
+	const accuracyLost = Number(other === labels[row]) - Number(own === labels[row]);
+	return { outputDistance, disagreement: Number(own !== other), accuracyLost };
 }

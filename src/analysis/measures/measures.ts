@@ -1,5 +1,8 @@
 /** How good predictions are, exactly. The definitions are scikit-learn's. */
-import { type Predictions, predictedClass, probabilityOf, requirePredictions } from "./predictions.ts";
+import { classMeasuresOf } from "./figures.ts";
+import { type Predictions, requirePredictions } from "./predictions.ts";
+import { exactAuc } from "./ranking.ts";
+import { Tally } from "./tally.ts";
 
 /** A measure is absent where it is not defined: for the other task, or an AUC where all labels are one. */
 export interface Measures<Figure = number> {
@@ -16,60 +19,39 @@ export interface Measures<Figure = number> {
 	readonly r2?: Figure | undefined;
 }
 
-const CALIBRATION_BINS = 10;
-
 /** @throws AlthingError `analysis.bad_predictions` */
 export function measure(predictions: Predictions): Measures {
 	requirePredictions(predictions);
-	const { classes, outputs } = predictions;
-	const labels = Array.from(predictions.labels);
-	if (classes === 0) {
-		const centre = mean(labels);
-		const variance = mean(labels.map((label) => (label - centre) ** 2));
-		const squared = mean(labels.map((label, row) => (outputs[row]! - label) ** 2));
-		return {
-			meanAbsoluteError: mean(labels.map((label, row) => Math.abs(outputs[row]! - label))),
-			rootMeanSquaredError: Math.sqrt(squared),
-			r2: variance > 0 ? 1 - squared / variance : undefined,
-		};
-	}
-	const predicted = labels.map((_, row) => predictedClass(predictions, row));
-	const excess = new Float64Array(CALIBRATION_BINS);
-	for (const [row, label] of labels.entries()) {
-		const stated = classes === 2 ? 1 : predicted[row]!;
-		const probability = probabilityOf(predictions, row, stated);
-		excess[Math.max(0, Math.ceil(probability * CALIBRATION_BINS) - 1)]! +=
-			probability - Number(label === stated);
-	}
-	const overClasses = (of: (label: number) => number) => {
-		const defined = (classes === 2 ? [1] : [...Array(classes).keys()]).map(of).filter(Number.isFinite);
-		return defined.length === 0 ? undefined : mean(defined);
-	};
-	const share = (holds: (label: number, row: number) => boolean) =>
-		labels.filter(holds).length / labels.length;
+	const { classes } = predictions;
+	if (classes === 0) return unboundedErrors(predictions);
+	const tally = new Tally({
+		classes,
+		bounds: [0, 1],
+		scoreBins: 1,
+		groups: 0,
+		sites: 0,
+		hasReference: false,
+	});
+	tally.add({ predictions });
+	const { accuracy, f1, calibrationError } = classMeasuresOf(tally, 0);
 	return {
-		accuracy: share((label, row) => label === predicted[row]),
-		auc: overClasses((one) => areaUnderCurve(predictions, one)),
-		f1: overClasses(
-			(one) =>
-				(2 * share((label, row) => label === one && predicted[row] === one)) /
-				(share((label) => label === one) + share((_, row) => predicted[row] === one)),
-		),
-		calibrationError: excess.reduce((sum, one) => sum + Math.abs(one), 0) / labels.length,
+		accuracy: accuracy?.value,
+		auc: exactAuc(predictions)?.value,
+		f1: f1?.value,
+		calibrationError: calibrationError?.value,
 	};
 }
 
-function areaUnderCurve(predictions: Predictions, label: number): number {
-	const scores = Float64Array.from(predictions.labels, (_, row) => probabilityOf(predictions, row, label));
-	const positives = scores.filter((_, row) => predictions.labels[row] === label).sort();
-	const negatives = scores.filter((_, row) => predictions.labels[row] !== label).sort();
-	let [below, atMost, pairs] = [0, 0, 0];
-	for (const score of positives) {
-		while (negatives[below]! < score) below++;
-		while (negatives[atMost]! <= score) atMost++;
-		pairs += (below + atMost) / 2;
-	}
-	return pairs / (positives.length * negatives.length);
+function unboundedErrors({ outputs, labels }: Predictions): Measures {
+	const errors = Array.from(labels, (label, row) => outputs[row]! - label);
+	const centre = mean(Array.from(labels));
+	const variance = mean(Array.from(labels, (label) => (label - centre) ** 2));
+	const squared = mean(errors.map((error) => error * error));
+	return {
+		meanAbsoluteError: mean(errors.map(Math.abs)),
+		rootMeanSquaredError: Math.sqrt(squared),
+		r2: variance > 0 ? 1 - squared / variance : undefined,
+	};
 }
 
 function mean(values: readonly number[]): number {

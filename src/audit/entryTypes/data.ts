@@ -25,7 +25,7 @@ export const dataEntries = {
 		.describe("A data set was registered."),
 	"data.used": z
 		.object({
-			use: z.enum(["job", "query", "tuning", "privacy_audit"]),
+			use: z.enum(["job", "query", "tuning", "privacy_audit", "evaluation"]),
 			columns,
 			furtherColumns,
 			recordsAtMost,

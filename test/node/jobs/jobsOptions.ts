@@ -38,6 +38,7 @@ export function jobsOptions({
 		pool: { tell() {}, run: onThisThread } as never,
 		siteStates: new SiteStates(own.store, own.self.peer),
 		startingModels: {} as never,
+		evaluatedModels: {} as never,
 		policy: {
 			maximumEpsilon: 10,
 			maximumDelta: 1,

@@ -105,6 +105,7 @@ export class OneNode {
 			} as never,
 			budgets: { ledger: { affords: () => true, account: () => undefined, chargesOf: () => [] } } as never,
 			siteStates: { settle: async () => {} } as never,
+			evaluatedModels: {} as never,
 			startingModels: {} as never,
 			policy: {
 				maximumEpsilon: 100,

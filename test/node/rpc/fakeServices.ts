@@ -405,6 +405,10 @@ export function fakeServices(): Fakes {
 				if (name !== trainer.name) throw notFound("trainer", name);
 			},
 		},
+		evaluations: {
+			evaluate: async () => ({ model: "m-r1", dataset: "digits", records: 100, measures: {} }),
+			propose: async () => fakes.job,
+		},
 		tuning: {
 			start: async () => tuning,
 			show: async ({ tuning: id }) => {

@@ -467,6 +467,65 @@ class Predictions(TypedDict):
     classes: NotRequired[List[Any]]
 
 
+class ModelEvaluateBy21(TypedDict):
+    column: str
+    categories: List[str | float]
+
+
+class ModelEvaluateBy22(TypedDict):
+    column: str
+    edges: List[float]
+
+
+class ModelEvaluateResultMeasuresAccuracy(TypedDict):
+    value: float
+    interval: List[float]
+
+
+class ModelEvaluateResultMeasures(TypedDict):
+    accuracy: NotRequired[ModelEvaluateResultMeasuresAccuracy]
+    auc: NotRequired[ModelEvaluateResultMeasuresAccuracy]
+    f1: NotRequired[ModelEvaluateResultMeasuresAccuracy]
+    calibrationError: NotRequired[ModelEvaluateResultMeasuresAccuracy]
+    meanAbsoluteError: NotRequired[ModelEvaluateResultMeasuresAccuracy]
+    rootMeanSquaredError: NotRequired[ModelEvaluateResultMeasuresAccuracy]
+    r2: NotRequired[ModelEvaluateResultMeasuresAccuracy]
+
+
+class ModelEvaluateResultGroupsEachMeasures(TypedDict):
+    accuracy: NotRequired[ModelEvaluateResultMeasuresAccuracy]
+    positiveRate: NotRequired[ModelEvaluateResultMeasuresAccuracy]
+    truePositiveRate: NotRequired[ModelEvaluateResultMeasuresAccuracy]
+    falsePositiveRate: NotRequired[ModelEvaluateResultMeasuresAccuracy]
+    meanAbsoluteError: NotRequired[ModelEvaluateResultMeasuresAccuracy]
+
+
+class ModelEvaluateResultGroupsEach(TypedDict):
+    name: str
+    records: int
+    measures: ModelEvaluateResultGroupsEachMeasures
+
+
+class ModelEvaluateResultGroups(TypedDict):
+    each: List[ModelEvaluateResultGroupsEach]
+    gaps: ModelEvaluateResultGroupsEachMeasures
+
+
+class ModelEvaluateResultDistance(TypedDict):
+    outputDistance: NotRequired[ModelEvaluateResultMeasuresAccuracy]
+    disagreement: NotRequired[ModelEvaluateResultMeasuresAccuracy]
+    accuracyLost: NotRequired[ModelEvaluateResultMeasuresAccuracy]
+
+
+class ModelEvaluateResult(TypedDict):
+    model: str
+    dataset: str
+    records: int
+    measures: ModelEvaluateResultMeasures
+    groups: NotRequired[ModelEvaluateResultGroups]
+    distance: NotRequired[ModelEvaluateResultDistance]
+
+
 class TrainerAddStart(TypedDict):
     command: List[str]
     directory: str
@@ -1252,6 +1311,22 @@ class ModelMethods(Group):
         Errors: model.not_found, model.bad_input, model.not_finite, model.no_personal, model.clustered.
         """
         return self._call("model.predict", {"job": job, "rows": rows, "personal": personal})
+
+    def evaluate(self, *, job: str, dataset: str | None = None, by: str | ModelEvaluateBy21 | ModelEvaluateBy22 | None = None, against: str | None = None, personal: bool | None = None) -> ModelEvaluateResult:
+        """Measure a job's latest model on this organization's held-out records: exact, and not charged.
+
+        Roles: admin, privacy_officer, auditor.
+        Errors: model.not_found, model.clustered, data.not_found, evaluation.other_records, evaluation.bad_groups, query.unknown_column, model.no_personal, model.not_finite, evaluation.no_records.
+        """
+        return self._call("model.evaluate", {"job": job, "dataset": dataset, "by": by, "against": against, "personal": personal})
+
+    def proposeEvaluation(self, *, job: str, epsilon: float, delta: float, dataset: str | None = None, by: str | ModelEvaluateBy21 | ModelEvaluateBy22 | None = None, against: str | None = None, sites: bool | None = None, maximumRecordsPerSite: int | None = None) -> JobSummary:
+        """Propose a job that measures a finished model on all members' held-out records: noised and charged; job.show has the answer.
+
+        Roles: admin, data_scientist.
+        Errors: model.not_found, model.clustered, data.not_found, evaluation.other_records, evaluation.bad_groups, query.unknown_column, evaluation.not_released, job.invalid, federation.none.
+        """
+        return self._call("model.proposeEvaluation", {"job": job, "epsilon": epsilon, "delta": delta, "dataset": dataset, "by": by, "against": against, "sites": sites, "maximumRecordsPerSite": maximumRecordsPerSite})
 
 
 class TrainerMethods(Group):

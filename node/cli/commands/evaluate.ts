@@ -1,0 +1,113 @@
+/** `althing model evaluate` */
+
+import { type Command, Option } from "commander";
+import { AlthingError } from "../../../crypto/error.ts";
+import type { DataDescription } from "../../../src/data/description.ts";
+import type { RpcClient } from "../../rpc/client.ts";
+import type { LocalEvaluationRequest } from "../../rpc/evaluationSchemas.ts";
+import { parseInteger, parsePositive } from "../arguments.ts";
+import { evaluationText, figuresText } from "../evaluationText.ts";
+import { exitCodes } from "../exitCodes.ts";
+import { dimensionOf } from "../queryArguments.ts";
+import type { Bind, Outcome, Session } from "../session.ts";
+import { answeredJob } from "./query.ts";
+
+const EXAMPLES = `
+Examples:
+  althing model evaluate JOB --by sex
+  althing model evaluate JOB --by age:18,40,65,100 --against JOB_WITHOUT_PRIVACY
+  althing model evaluate JOB --federation --sites --epsilon 1 --delta 1e-6`;
+
+/** As long as the node gives the method. */
+const LONGEST_PASS_MS = 3_600_000;
+
+interface EvaluateOptions {
+	readonly data?: string;
+	readonly by?: string;
+	readonly against?: string;
+	readonly personal?: boolean;
+	readonly federation?: boolean;
+	readonly sites?: boolean;
+	readonly epsilon?: number;
+	readonly delta?: number;
+	readonly maximumRecords?: number;
+	readonly timeout?: number;
+}
+
+export function registerEvaluate(model: Command, bind: Bind): void {
+	bind<EvaluateOptions>(
+		model
+			.command("evaluate <job>")
+			.description("measure a model on held-out records: exactly here, or with noise across the federation")
+			.option("--data <set>", "another data set of the same description")
+			.option("--by <groups>", "compare groups: column, column=value,value,... or column:edge,edge,...")
+			.option("--against <job>", "tell the distance to this job's model")
+			.addOption(new Option("--personal", "this organization's own model").conflicts("federation"))
+			.option("--federation", "on all members' held-out records, and charged to them")
+			.option("--sites", "compare the organizations: all learn each one's noised accuracy")
+			.option("--epsilon <epsilon>", "privacy loss that the figures may cost", parsePositive)
+			.option("--delta <delta>", "e.g. 1e-6", parsePositive)
+			.option("--maximum-records <count>", "public: no site holds out more; 1000000 by default", parseInteger)
+			.option("--timeout <seconds>", "wait no longer for the federation; exit code 7", parsePositive)
+			.addHelpText("after", EXAMPLES),
+		(session, [job = ""], options) => (options.federation ? acrossFederation : here)(session, job, options),
+	);
+}
+
+async function here(session: Session, job: string, options: EvaluateOptions): Promise<Outcome> {
+	const { sites, epsilon, delta, maximumRecords, timeout, personal } = options;
+	// Who gives an epsilon must not take exact figures for noised ones.
+	if ((sites ?? epsilon ?? delta ?? maximumRecords ?? timeout) !== undefined) {
+		throw new AlthingError(
+			"usage.invalid",
+			"--sites, --epsilon, --delta, --maximum-records and --timeout need --federation; without it the figures are exact.",
+		);
+	}
+	const client = await session.client();
+	const question = { ...(await questionOf(client, job, options)), personal };
+	const found = await client.call("model.evaluate", question, { timeoutMs: LONGEST_PASS_MS });
+	session.out.result(found, ({ model, dataset, records }) =>
+		[
+			figuresText(found, session.out),
+			`Model ${model} on ${records} held-out records of ${dataset}. Exact and not charged: keep these figures here.`,
+		].join("\n\n"),
+	);
+	return exitCodes.ok;
+}
+
+async function acrossFederation(session: Session, job: string, options: EvaluateOptions): Promise<Outcome> {
+	const { epsilon, delta, sites, maximumRecords: maximumRecordsPerSite } = options;
+	if (epsilon === undefined || delta === undefined) {
+		throw new AlthingError(
+			"usage.invalid",
+			"--federation needs --epsilon and --delta: the figures are charged.",
+		);
+	}
+	const client = await session.client();
+	const question = await questionOf(client, job, options);
+	const { id } = await client.call("model.proposeEvaluation", {
+		...question,
+		epsilon,
+		delta,
+		sites,
+		maximumRecordsPerSite,
+	});
+	const detail = await answeredJob(session, id, options.timeout);
+	if (detail === undefined) return exitCodes.interrupted;
+	session.out.result({ job: id, ...detail.answer }, () => evaluationText(detail, session.out));
+	return exitCodes.ok;
+}
+
+async function questionOf(client: RpcClient, job: string, { data, by, against }: EvaluateOptions) {
+	const question = { job, dataset: data, against };
+	if (by === undefined || !/[=:]/.test(by)) return { ...question, by };
+	const { records } = await client.call("model.show", { job });
+	const { label, features } = records as unknown as DataDescription;
+	const holdsClasses = (column: string) =>
+		(label.kind === "class" && label.column === column) ||
+		("columns" in features &&
+			features.columns.some(
+				({ name, kind }) => name === column && (kind === "category" || kind === "yes-no"),
+			));
+	return { ...question, by: dimensionOf(by, holdsClasses) as LocalEvaluationRequest["by"] };
+}

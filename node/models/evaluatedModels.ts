@@ -1,0 +1,56 @@
+/** The models that evaluations name. */
+import { AlthingError } from "../../crypto/error.ts";
+import type { PortableModel } from "../../src/analysis/evaluation/predictor.ts";
+import type { ModelName } from "../../src/analysis/evaluation/question.ts";
+import type { DataDescription } from "../../src/data/description.ts";
+import { isSameShape } from "../../src/jobs/describedRecords.ts";
+import { isReleased, type LoadedModel, type RecordedModels } from "./recordedModels.ts";
+import { factsOf } from "./records.ts";
+
+export class EvaluatedModels {
+	readonly #recorded: RecordedModels;
+
+	constructor(recorded: RecordedModels) {
+		this.#recorded = recorded;
+	}
+
+	/** For this organization itself: any model. As {@link RecordedModels.find}. */
+	find(name: string): Promise<LoadedModel> {
+		return this.#recorded.find(name);
+	}
+
+	/**
+	 * For other members: finished common models alone. Of any other they do not even learn whether it is here.
+	 * @throws AlthingError `evaluation.not_released`, `evaluation.other_records`, `model.clustered`, `model.missing_state`
+	 */
+	released(names: readonly ModelName[], description: DataDescription): Promise<PortableModel[]> {
+		return Promise.all(
+			names.map(async ({ job, hash }) => {
+				const loaded = await this.#recorded.ofJob(job);
+				if (loaded === undefined || !isReleased(loaded) || modelName(loaded).hash !== hash) {
+					throw new AlthingError(
+						"evaluation.not_released",
+						`Job ${job} has left no such common model here: members evaluate together what they have trained together, once it is finished.`,
+						{ job },
+					);
+				}
+				requireSameRecords(loaded, description);
+				return loaded.model.portable(false);
+			}),
+		);
+	}
+}
+
+export function modelName({ record }: LoadedModel): ModelName {
+	return { job: record.jobId, hash: factsOf(record).canonicalHash };
+}
+
+/** @throws AlthingError `evaluation.other_records` */
+export function requireSameRecords({ record, spec }: LoadedModel, description: DataDescription): void {
+	if (isSameShape(spec.data.description, description)) return;
+	throw new AlthingError(
+		"evaluation.other_records",
+		`Model ${record.id} was trained on other features or labels than those of "${description.name}": choose a data set with the model's description.`,
+		{ model: record.id },
+	);
+}

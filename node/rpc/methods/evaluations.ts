@@ -1,0 +1,37 @@
+/** Methods that measure a trained model on held-out records. */
+import { federatedEvaluationRequest, localEvaluation, localEvaluationRequest } from "../evaluationSchemas.ts";
+import { defineMethod } from "../registry.ts";
+import { jobSummary } from "../schemas.ts";
+
+const errors = [
+	"model.not_found",
+	"model.clustered",
+	"data.not_found",
+	"evaluation.other_records",
+	"evaluation.bad_groups",
+	"query.unknown_column",
+];
+
+export const evaluationMethods = [
+	defineMethod({
+		name: "model.evaluate",
+		summary: "Measure a job's latest model on this organization's held-out records: exact, and not charged",
+		roles: ["privacy_officer", "auditor"],
+		params: localEvaluationRequest,
+		result: localEvaluation,
+		errors: [...errors, "model.no_personal", "model.not_finite", "evaluation.no_records"],
+		// A pass over all records.
+		timeoutMs: 3_600_000,
+		handler: (context, params) => context.services.evaluations.evaluate(params, context),
+	}),
+	defineMethod({
+		name: "model.proposeEvaluation",
+		summary:
+			"Propose a job that measures a finished model on all members' held-out records: noised and charged; job.show has the answer",
+		roles: ["data_scientist"],
+		params: federatedEvaluationRequest,
+		result: jobSummary,
+		errors: [...errors, "evaluation.not_released", "job.invalid", "federation.none"],
+		handler: (context, params) => context.services.evaluations.propose(params, context),
+	}),
+] as const;

@@ -1,0 +1,179 @@
+/** What a tally says of a model, exact or noised: measures, gaps and distance, each with its interval. */
+import type { Distance } from "./distance.ts";
+import type { Measures } from "./measures.ts";
+import { binnedAuc } from "./ranking.ts";
+import {
+	complement,
+	type Estimated,
+	estimated,
+	gap,
+	mapped,
+	meanOverClasses,
+	pooled,
+	type Share,
+	withinUnit,
+	Z_95,
+} from "./shares.ts";
+import type { Tally } from "./tally.ts";
+
+/** What is compared between groups or sites. The three rates are of groups, and of class 1 of two. */
+const COMPARED = [
+	"accuracy",
+	"positiveRate",
+	"truePositiveRate",
+	"falsePositiveRate",
+	"meanAbsoluteError",
+] as const;
+type Compared<Figure> = { readonly [Name in (typeof COMPARED)[number]]?: Figure | undefined };
+
+export interface Comparison {
+	readonly each: {
+		readonly name: string;
+		readonly records: number;
+		readonly measures: Compared<Estimated>;
+	}[];
+	/** The largest less the smallest, of those that have the measure. */
+	readonly gaps: Compared<Estimated>;
+}
+
+/** A figure is absent where there are no records for it, or too few for the noise. */
+export interface Figures {
+	readonly records: number;
+	readonly measures: Measures<Estimated>;
+	readonly groups?: Comparison | undefined;
+	readonly sites?: Comparison | undefined;
+	readonly distance?: Partial<Distance<Estimated | undefined>> | undefined;
+}
+
+/**
+ * @param noiseVariance of each sum, in records squared
+ * @param names as many as the tally has groups and sites
+ */
+export function figuresOf(
+	tally: Tally,
+	noiseVariance: number,
+	names: Record<"groups" | "sites", readonly string[]>,
+): Figures {
+	const { classes, hasReference } = tally.shape;
+	const [apart, differing, lost] = tally.shares("distance", noiseVariance).map((share) => estimated(share));
+	const distance = {
+		outputDistance: mapped(apart, (share) => share * tally.width),
+		disagreement: differing,
+		accuracyLost: mapped(lost, (share) => 2 * share - 1),
+	};
+	return {
+		records: recordsIn(tally.shares("outcomes", noiseVariance)),
+		measures: classes === 0 ? errorsOf(tally, noiseVariance) : classMeasuresOf(tally, noiseVariance),
+		groups: comparison(tally, tally.shares("groups", noiseVariance), names.groups),
+		sites: comparison(tally, tally.shares("sites", noiseVariance), names.sites),
+		distance: hasReference ? distance : undefined,
+	};
+}
+
+export function classMeasuresOf(tally: Tally, noiseVariance: number): Measures<Estimated> {
+	const outcomes = tally.shares("outcomes", noiseVariance);
+	const all = outcomes.reduce(pooled);
+	const accuracy = estimated(all);
+	if (accuracy === undefined) return {};
+	const [, positives] = outcomes;
+	const overlaps = positives ? [{ ...all, yes: positives.yes }] : tally.shares("overlaps", noiseVariance);
+	// F1 is a rising function of Jaccard's index, which is a share of records.
+	const f1 = overlaps.map((share) => mapped(estimated(share), (index) => (2 * index) / (1 + index)));
+	return {
+		accuracy,
+		auc: binnedAuc(tally.histograms(noiseVariance)),
+		f1: meanOverClasses(f1, noiseVariance > 0),
+		calibrationError: calibrationError(tally.shares("calibration", noiseVariance), all.yes + all.no),
+	};
+}
+
+/**
+ * A sum of absolute values, which chance pushes up. The truth is below it by at most the sum of the bins' absolute
+ * errors, which are half-normal, and above it by at most a sum of their signed ones.
+ */
+function calibrationError(bins: readonly Share[], records: number): Estimated {
+	let [seen, denoised, deviations, variance] = [0, 0, 0, 0];
+	for (const { yes, no, between, noiseVariance } of bins) {
+		// Of d, the probability less the outcome: yes - no is the sum of d, and yes + no - 4 between that of d^2.
+		const ofBin = Math.max(0, yes + no - 4 * between) + 2 * noiseVariance;
+		seen += Math.abs(yes - no);
+		denoised += Math.sqrt(Math.max(0, (yes - no) ** 2 - 2 * noiseVariance));
+		deviations += Math.sqrt(ofBin);
+		variance += ofBin;
+	}
+	const byChance = Math.sqrt(2 / Math.PI) * deviations + Z_95 * Math.sqrt((1 - 2 / Math.PI) * variance);
+	return withinUnit(
+		denoised / records,
+		(seen - byChance) / records,
+		(seen + Z_95 * Math.sqrt(variance)) / records,
+	);
+}
+
+function errorsOf(tally: Tally, noiseVariance: number): Measures<Estimated> {
+	const [absolute] = tally.shares("outcomes", noiseVariance) as [Share];
+	const [squares, labels] = tally.shares("moments", noiseVariance) as [Share, Share];
+	const squared = estimated(squares);
+	return {
+		meanAbsoluteError: mapped(estimated(absolute), (share) => share * tally.width),
+		rootMeanSquaredError: mapped(squared, (share) => Math.sqrt(share) * tally.width),
+		r2: squared && explained(squared, labels),
+	};
+}
+
+/** What rounding leaves of the variance of labels that are all one. */
+const NO_VARIANCE = 1e-12;
+
+/** R^2, from the ends of the intervals of error and variance; the latter's sampling is that of normal labels. */
+function explained({ value, interval: [low, high] }: Estimated, labels: Share): Estimated | undefined {
+	const mean = estimated(labels)?.value;
+	if (mean === undefined) return undefined;
+	const records = labels.yes + labels.no;
+	const variance = mean * (1 - mean) - labels.between / records;
+	const reach = (Z_95 * Math.sqrt(2 * records * variance ** 2 + 2 * labels.noiseVariance)) / records;
+	if (variance - reach < NO_VARIANCE) return undefined;
+	return {
+		value: 1 - value / variance,
+		interval: [1 - high / (variance - reach), 1 - low / (variance + reach)],
+	};
+}
+
+/** @param shares one for each name, or two: by label */
+function comparison(
+	tally: Tally,
+	shares: readonly Share[],
+	names: readonly string[],
+): Comparison | undefined {
+	if (names.length === 0) return undefined;
+	const size = shares.length / names.length;
+	const parts = names.map((name, place) => {
+		const outcomes = shares.slice(place * size, (place + 1) * size);
+		return { name, records: recordsIn(outcomes), rates: ratesOf(tally.shape.classes, outcomes) };
+	});
+	const measured = COMPARED.filter((measure) => measure in parts[0]!.rates);
+	const byMeasure = (figure: (measure: keyof Compared<Share>) => Estimated | undefined) =>
+		Object.fromEntries(measured.map((one) => [one, mapped(figure(one), (share) => share * tally.width)]));
+	return {
+		each: parts.map(({ rates, ...part }) => ({
+			...part,
+			measures: byMeasure((one) => estimated(rates[one]!)),
+		})),
+		gaps: byMeasure((one) => gap(parts.map(({ rates }) => rates[one]!))),
+	};
+}
+
+function ratesOf(classes: number, outcomes: readonly Share[]): Compared<Share> {
+	const all = outcomes.reduce(pooled);
+	if (outcomes.length === 1) return classes === 0 ? { meanAbsoluteError: all } : { accuracy: all };
+	const [negatives, positives] = outcomes as [Share, Share];
+	return {
+		accuracy: all,
+		positiveRate: pooled(complement(negatives), positives),
+		truePositiveRate: positives,
+		falsePositiveRate: complement(negatives),
+	};
+}
+
+function recordsIn(outcomes: readonly Share[]): number {
+	const { yes, no } = outcomes.reduce(pooled);
+	return Math.max(0, Math.round(yes + no));
+}

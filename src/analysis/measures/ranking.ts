@@ -1,0 +1,121 @@
+/** The area under the ROC curve: the chance that a record of a class scores above one of another, ties counting half. */
+import { type Predictions, probabilityOf } from "./predictions.ts";
+import {
+	type Estimated,
+	estimated,
+	meanOverClasses,
+	reachAbove,
+	reachBelow,
+	standsOut,
+	withinUnit,
+	Z_95,
+} from "./shares.ts";
+
+/** Counts of records by ascending bins of their score, each with independent noise. */
+export interface ScoreHistogram {
+	readonly counts: readonly number[];
+	readonly noiseVariance: number;
+}
+
+/** The classes that are each held against the rest. */
+export function rankedClasses(classes: number): number[] {
+	return classes === 2 ? [1] : [...Array(classes).keys()];
+}
+
+/** Half of the bins lie within so many log-odds of a guess. */
+const MIDDLE_LOG_ODDS = 1.5;
+
+/** Bins are narrowest around a guess, 1 / classes, where the records of the classes mingle. */
+export function scoreBin(probability: number, classes: number, bins: number): number {
+	const logOdds = Math.log(((classes - 1) * probability) / (1 - probability));
+	const place = Math.sign(logOdds) * (1 - MIDDLE_LOG_ODDS / (Math.abs(logOdds) + MIDDLE_LOG_ODDS));
+	return Math.min(bins - 1, Math.floor((bins * (1 + place)) / 2));
+}
+
+/** The mean over classes, by sorting; undefined where all labels are one. */
+export function exactAuc(predictions: Predictions): Estimated | undefined {
+	const { classes, labels } = predictions;
+	const areas = rankedClasses(classes).map((label) => {
+		const scores = new Float64Array(labels.length);
+		let [front, back] = [0, labels.length];
+		for (let row = 0; row < labels.length; row++) {
+			scores[labels[row] === label ? front++ : --back] = probabilityOf(predictions, row, label);
+		}
+		const [positives, negatives] = [scores.subarray(0, front).sort(), scores.subarray(front).sort()];
+		let [below, atMost, pairs] = [0, 0, 0];
+		for (const score of positives) {
+			while (below < negatives.length && negatives[below]! < score) below++;
+			while (atMost < negatives.length && negatives[atMost]! <= score) atMost++;
+			pairs += (below + atMost) / 2;
+		}
+		const rarer = Math.min(positives.length, negatives.length);
+		return rarer === 0 ? undefined : sampled(pairs / (positives.length * negatives.length), rarer);
+	});
+	return meanOverClasses(areas, false);
+}
+
+/** Whatever the law of the scores, an area varies no more than a share of the rarer class's records (van Dantzig). */
+function sampled(area: number, rarer: number): Estimated {
+	return estimated({ yes: area * rarer, no: (1 - area) * rarer, between: 0, noiseVariance: 0 })!;
+}
+
+/**
+ * The mean over classes, from histograms. The interval covers sampling, noise (to first order), and every order
+ * that the records within a bin may have.
+ */
+export function binnedAuc(
+	classes: readonly (readonly [positives: ScoreHistogram, negatives: ScoreHistogram])[],
+): Estimated | undefined {
+	const areas = classes.map(([positives, negatives]) => binnedArea(positives, negatives));
+	const mean = meanOverClasses(
+		areas,
+		classes.some(([{ noiseVariance }]) => noiseVariance > 0),
+	);
+	if (mean === undefined) return undefined;
+	// Unlike chance, what the bins hide does not average out.
+	const hidden = sum(areas.map((area) => area?.tied ?? 0)) / areas.filter(Boolean).length / 2;
+	return withinUnit(mean.value, mean.interval[0] - hidden, mean.interval[1] + hidden);
+}
+
+/** @returns with the share of pairs that lie in one bin */
+function binnedArea(
+	positives: ScoreHistogram,
+	negatives: ScoreHistogram,
+): (Estimated & { readonly tied: number }) | undefined {
+	const [ups, downs] = [distributionOf(positives), distributionOf(negatives)];
+	if (ups === undefined || downs === undefined) return undefined;
+	const area = sum(ups.shares.map((share, bin) => share * downs.midRanks[bin]!));
+	const noise =
+		Z_95 *
+		Math.sqrt(
+			ups.noiseVariance * sum(downs.midRanks.map((rank) => (rank - area) ** 2)) +
+				downs.noiseVariance * sum(ups.midRanks.map((rank) => (1 - rank - area) ** 2)),
+		);
+	const sampling = sampled(Math.max(0, Math.min(1, area)), Math.min(ups.records, downs.records));
+	const { value } = sampling;
+	return {
+		// Not clamped before the mean over classes is taken, which that would bias.
+		value: area,
+		interval: [
+			Math.min(area, value) - Math.hypot(reachBelow(sampling), noise),
+			Math.max(area, value) + Math.hypot(reachAbove(sampling), noise),
+		],
+		tied: Math.max(0, sum(ups.shares.map((share, bin) => share * downs.shares[bin]!))),
+	};
+}
+
+function distributionOf({ counts, noiseVariance }: ScoreHistogram) {
+	const records = sum(counts);
+	if (!standsOut(records, counts.length * noiseVariance)) return undefined;
+	const shares = counts.map((count) => count / records);
+	let upTo = 0;
+	const midRanks = shares.map((share) => {
+		upTo += share;
+		return upTo - share / 2;
+	});
+	return { records, shares, midRanks, noiseVariance: noiseVariance / records ** 2 };
+}
+
+function sum(values: readonly number[]): number {
+	return values.reduce((total, value) => total + value, 0);
+}

@@ -1,0 +1,178 @@
+/**
+ * Sums over records from which every measure follows (figures.ts). Tallies of blocks of records, and of sites, add up.
+ *
+ * Sensitivity. A tally is a list of shares, three sums each, and histograms of scores. To a share a record adds
+ * (v, 1 - v, t), with v in [0, 1] and t = v (1 - v): a squared norm of 1 - 2t + t^2 <= 1. To the histograms it adds 1
+ * for its own class, and with K > 2 classes 1 / sqrt(K - 1) for each other one: a squared norm of 1 or 2. No record
+ * adds to one sum twice. So its squared L2 norm is at most the total of the sections' `touched`, whatever the model
+ * says of it. Rounding its terms down to a grid only shortens them.
+ */
+import { distanceAt } from "./distance.ts";
+import { type Predictions, predictedClass, probabilityOf } from "./predictions.ts";
+import { rankedClasses, type ScoreHistogram, scoreBin } from "./ranking.ts";
+import type { Share } from "./shares.ts";
+
+/** What is tallied: all of it public. */
+export interface TallyShape {
+	/** 0 for a regression. */
+	readonly classes: number;
+	/** Of a regression's labels; an error counts as their width at most. [0, 1] for classes. */
+	readonly bounds: readonly [number, number];
+	readonly scoreBins: number;
+	readonly groups: number;
+	readonly sites: number;
+	/** Whether the model is compared with another. */
+	readonly hasReference: boolean;
+}
+
+export interface TalliedRecords {
+	readonly predictions: Predictions;
+	readonly reference?: Predictions | undefined;
+	/** By row; -1 for a record in no group. */
+	readonly groups?: ArrayLike<number> | undefined;
+	/** Whose records they are; -1 for none of the shape's sites. */
+	readonly site?: number | undefined;
+}
+
+const CALIBRATION_BINS = 10;
+const SUMS_A_SHARE = 3;
+
+/** How many shares each section has, and to how many of them one record adds. */
+function sectionsOf({ classes, groups, sites, hasReference }: TallyShape) {
+	const section = (shares: number, touched = 1) => ({ shares, touched: Math.min(shares, touched) });
+	// With two classes, one for each label: the whole confusion matrix at the price of one share.
+	const outcomes = classes === 2 ? 2 : 1;
+	return {
+		/** Whether the answer is right; of a regression the absolute error. */
+		outcomes: section(outcomes),
+		groups: section(groups * outcomes),
+		sites: section(sites),
+		/** By class: whether the answer is right, where the class is the label or the answer. */
+		overlaps: section(classes > 2 ? classes : 0, 2),
+		/** By bin of the stated probability: (1 + that probability - whether it came true) / 2. */
+		calibration: section(classes > 0 ? CALIBRATION_BINS : 0),
+		/** The squared error, and the label. */
+		moments: section(classes === 0 ? 2 : 0, 2),
+		/** That of the outputs; with classes also the disagreement, and (1 + accuracy lost) / 2. */
+		distance: section(hasReference ? (classes === 0 ? 1 : 3) : 0, 3),
+	};
+}
+
+type Section = keyof ReturnType<typeof sectionsOf>;
+
+export class Tally {
+	readonly shape: TallyShape;
+	/** In records. */
+	readonly sums: Float64Array;
+	/** Bound on the squared L2 norm of what one record adds. */
+	readonly squaredSensitivity: number;
+	/** Bound on the number of sums that one record adds to. */
+	readonly sumsTouched: number;
+	readonly #sections = {} as Record<Section, { readonly first: number; readonly shares: number }>;
+	readonly #firstScore: number;
+	readonly #ranked: readonly number[];
+	readonly #negativeWeight: number;
+	readonly #steps: number | undefined;
+
+	/** @param steps a power of two: terms are rounded down to so many a record, which makes sums exact in any order */
+	constructor(shape: TallyShape, steps?: number) {
+		this.shape = shape;
+		this.#steps = steps;
+		let [first, sharesTouched] = [0, 0];
+		for (const [name, { shares, touched }] of Object.entries(sectionsOf(shape))) {
+			this.#sections[name as Section] = { first, shares };
+			first += SUMS_A_SHARE * shares;
+			sharesTouched += touched;
+		}
+		this.#firstScore = first;
+		this.#ranked = rankedClasses(shape.classes);
+		this.#negativeWeight = 1 / Math.sqrt(Math.max(1, shape.classes - 1));
+		this.sums = new Float64Array(first + 2 * this.#ranked.length * shape.scoreBins);
+		this.squaredSensitivity = sharesTouched + Math.min(2, this.#ranked.length);
+		this.sumsTouched = SUMS_A_SHARE * sharesTouched + this.#ranked.length;
+	}
+
+	/** Never fails on what a model says: an error would tell of a record. */
+	add({ predictions, reference, groups, site = -1 }: TalliedRecords): void {
+		const { classes, labels } = predictions;
+		for (let row = 0; row < labels.length; row++) {
+			const outcome = classes === 0 ? this.#addValue(predictions, row) : this.#addClass(predictions, row);
+			const placeOf = (group: number) => (classes === 2 ? 2 * group + labels[row]! : group);
+			this.#addShare("outcomes", placeOf(0), outcome);
+			this.#addShare("groups", placeOf(groups?.[row] ?? -1), outcome);
+			this.#addShare("sites", site, outcome);
+			if (reference === undefined) continue;
+			const { outputDistance, disagreement, accuracyLost } = distanceAt(predictions, reference, row);
+			this.#addShare("distance", 0, outputDistance / this.width);
+			this.#addShare("distance", 1, disagreement);
+			this.#addShare("distance", 2, (1 + accuracyLost) / 2);
+		}
+	}
+
+	/** Of the labels' bounds: the unit of a regression's shares. */
+	get width(): number {
+		return this.shape.bounds[1] - this.shape.bounds[0];
+	}
+
+	/** @param noiseVariance of each sum */
+	shares(section: Section, noiseVariance: number): Share[] {
+		const { first, shares } = this.#sections[section];
+		return Array.from({ length: shares }, (_, place) => {
+			const at = first + SUMS_A_SHARE * place;
+			return { yes: this.sums[at]!, no: this.sums[at + 1]!, between: this.sums[at + 2]!, noiseVariance };
+		});
+	}
+
+	/** For each ranked class: of its own records, and of all others. */
+	histograms(noiseVariance: number): [ScoreHistogram, ScoreHistogram][] {
+		const { scoreBins } = this.shape;
+		const histogram = (place: number, weight: number): ScoreHistogram => {
+			const first = this.#firstScore + place * scoreBins;
+			const counts = Array.from(this.sums.subarray(first, first + scoreBins), (sum) => sum / weight);
+			return { counts, noiseVariance: noiseVariance / weight ** 2 };
+		};
+		return this.#ranked.map((_, i) => [histogram(2 * i, 1), histogram(2 * i + 1, this.#negativeWeight)]);
+	}
+
+	/** @returns the absolute error */
+	#addValue({ outputs, labels }: Predictions, row: number): number {
+		const error = Math.abs(outputs[row]! - labels[row]!) / this.width;
+		this.#addShare("moments", 0, error * error);
+		this.#addShare("moments", 1, (labels[row]! - this.shape.bounds[0]) / this.width);
+		return error;
+	}
+
+	/** @returns 1 for a right answer, else 0 */
+	#addClass(predictions: Predictions, row: number): number {
+		const { classes, scoreBins } = this.shape;
+		const label = predictions.labels[row]!;
+		const answer = predictedClass(predictions, row);
+		this.#addShare("overlaps", label, Number(answer === label));
+		if (answer !== label) this.#addShare("overlaps", answer, 0);
+		const stated = classes === 2 ? 1 : answer;
+		const probability = probabilityOf(predictions, row, stated);
+		const bin = Math.max(0, Math.ceil(probability * CALIBRATION_BINS) - 1);
+		this.#addShare("calibration", bin, (1 + probability - Number(stated === label)) / 2);
+		for (const [i, ranked] of this.#ranked.entries()) {
+			const first = this.#firstScore + (2 * i + Number(ranked !== label)) * scoreBins;
+			const at = first + scoreBin(probabilityOf(predictions, row, ranked), classes, scoreBins);
+			this.sums[at]! += ranked === label ? 1 : this.#onGrid(this.#negativeWeight);
+		}
+		return Number(answer === label);
+	}
+
+	/** Adds nothing at a place that the section lacks. A value is clamped to [0, 1]; one that is no number counts as 1. */
+	#addShare(section: Section, place: number, value: number): void {
+		const { first, shares } = this.#sections[section];
+		if (!(place >= 0 && place < shares)) return;
+		const v = value < 1 ? this.#onGrid(Math.max(0, value)) : 1;
+		const at = first + SUMS_A_SHARE * place;
+		this.sums[at]! += v;
+		this.sums[at + 1]! += 1 - v;
+		this.sums[at + 2]! += this.#onGrid(v * (1 - v));
+	}
+
+	#onGrid(term: number): number {
+		return this.#steps === undefined ? term : Math.floor(term * this.#steps) / this.#steps;
+	}
+}
