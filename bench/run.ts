@@ -37,6 +37,7 @@ const benches: Readonly<Record<string, () => Promise<AnyBench>>> = {
 	plan: async () => (await import("./plan.ts")).plan as unknown as AnyBench,
 	encryption: async () => (await import("./encryption.ts")).encryption as unknown as AnyBench,
 	circuits: async () => (await import("./circuits.ts")).circuits as unknown as AnyBench,
+	"audit-log": async () => (await import("./auditLog.ts")).auditLog as unknown as AnyBench,
 	ledger: async () => (await import("./ledger.ts")).ledger as unknown as AnyBench,
 };
 

@@ -55,6 +55,11 @@ export interface JournalRecovery {
 export interface AppendOptions {
 	/** A start needs no earlier record of its kind any more; audits go on reading them. */
 	readonly replaces?: boolean;
+	/**
+	 * The body is a line without its end. Lines of one kind that directly follow one another may share a record, with
+	 * line feeds between them: sealing a short record costs many times what its bytes do. See {@link linesOf}.
+	 */
+	readonly isLine?: boolean;
 }
 
 export interface Journal {
@@ -105,13 +110,16 @@ export interface JournalOptions extends JournalLocation {
 	readonly archivedBytes?: number;
 }
 
-interface Pending extends NewRecord {
-	readonly resolve: (sequence: number) => void;
-	readonly reject: (error: Error) => void;
+interface Pending extends NewRecord, PromiseWithResolvers<number> {
+	body: Uint8Array;
+	readonly isLine: boolean;
 }
 
 /** Most bytes joined into one write, so that a burst does not double its memory. */
 const MAX_BATCH_BYTES = 8 * 1024 * 1024;
+/** Of lines in one record: summaries go by the number of records, so more would slow a start down. */
+const JOINED_BYTES = 8 * 1024;
+const LINE_FEED = Uint8Array.of(10);
 /** More would hardly compress better, and less than a few dozen rounds worse. */
 const ARCHIVED_BYTES = 256 * 1024;
 
@@ -219,7 +227,11 @@ class ArchivingJournal implements Journal {
 		return this.#options.archivedBytes ?? ARCHIVED_BYTES;
 	}
 
-	append(kind: string, body: Uint8Array, { replaces = false }: AppendOptions = {}): Promise<number> {
+	append(
+		kind: string,
+		body: Uint8Array,
+		{ replaces = false, isLine = false }: AppendOptions = {},
+	): Promise<number> {
 		const kindBytes = Buffer.byteLength(kind);
 		if (kindBytes === 0 || kindBytes > 255) {
 			return Promise.reject(
@@ -243,11 +255,28 @@ class ArchivingJournal implements Journal {
 				new AlthingError("store.closed", `The journal ${this.path} is closed.`, { file: this.path }),
 			);
 		}
-		return new Promise((resolve, reject) => {
-			// Copied: the caller may reuse its buffer before the write happens.
-			this.#pending.push({ kind, body: Uint8Array.from(body), replaces, resolve, reject });
-			this.#writing ??= this.#writeAll();
-		});
+		const last = this.#pending.at(-1);
+		if (
+			isLine &&
+			!replaces &&
+			last?.isLine &&
+			last.kind === kind &&
+			last.body.length + body.length < JOINED_BYTES
+		) {
+			last.body = Buffer.concat([last.body, LINE_FEED, body]);
+			return last.promise;
+		}
+		// Copied: the caller may reuse its buffer before the write happens.
+		const pending = {
+			kind,
+			body: Uint8Array.from(body),
+			replaces,
+			isLine,
+			...Promise.withResolvers<number>(),
+		};
+		this.#pending.push(pending);
+		this.#writing ??= this.#writeAll();
+		return pending.promise;
 	}
 
 	async #writeAll(): Promise<void> {
@@ -423,6 +452,18 @@ export async function summariseJournal(
 	} finally {
 		await archive.close();
 	}
+}
+
+/** The lines in the body of a record, as views of it. */
+export function linesOf(body: Uint8Array): Uint8Array[] {
+	const bytes = Buffer.from(body.buffer, body.byteOffset, body.length);
+	const lines: Uint8Array[] = [];
+	let from = 0;
+	for (let end = bytes.indexOf(LINE_FEED); end >= 0; end = bytes.indexOf(LINE_FEED, from)) {
+		lines.push(body.subarray(from, end));
+		from = end + 1;
+	}
+	return [...lines, body.subarray(from)];
 }
 
 function archivePath(journalPath: string): string {

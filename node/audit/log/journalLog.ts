@@ -1,4 +1,4 @@
-/** The audit log on the journal: each entry is one record, among the promises and charges that it tells of. */
+/** The audit log on the journal: entries lie among the promises and charges that they tell of. */
 import { EventEmitter, once } from "node:events";
 import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding.ts";
 import { AlthingError } from "../../../crypto/error.ts";
@@ -14,7 +14,7 @@ import {
 import { type EntryFilter, matches } from "../../../src/audit/entryFilter.ts";
 import { Frontier, type TreeHead } from "../../../src/audit/tree/frontier.ts";
 import { corruptStore } from "../../store/corruption.ts";
-import type { Journal } from "../../store/journal.ts";
+import { type Journal, type JournalRecord, linesOf } from "../../store/journal.ts";
 import type { ArchivePosition } from "../../store/journalArchive.ts";
 import type { AuditLog } from "../auditLog.ts";
 import {
@@ -46,6 +46,7 @@ export class JournalLog implements AuditLog {
 	readonly #tree: TileTree;
 	/** The last of their leaves, which followers and checkpoints ask for again and again. */
 	readonly #recent: Uint8Array[] = [];
+	readonly #salts = salts();
 	readonly #growth = new EventEmitter().setMaxListeners(0);
 
 	private constructor(journal: Journal, marks: readonly Mark[], earlierRecords: number) {
@@ -75,15 +76,14 @@ export class JournalLog implements AuditLog {
 	async #readFromLastMark(): Promise<void> {
 		const first = this.size;
 		for await (const { after, records } of this.#journal.blocks(this.#tiles.at(-1)?.after)) {
-			for (const { kind, body } of records) {
-				if (kind !== ENTRY_KIND) continue;
-				const entry = entryOf(body);
+			for (const leaf of leavesIn(records)) {
+				const entry = entryOf(leaf);
 				if (entry.index < first) continue;
 				if (entry.index !== this.size) throw this.#missing(this.size);
-				const hash = leafHash(body);
+				const hash = leafHash(leaf);
 				this.#place(entry, hash, after);
 				// Copied: it lies in a block, which would stay in memory with it.
-				this.#acknowledge(new Uint8Array(body), hash);
+				this.#acknowledge(new Uint8Array(leaf), hash);
 			}
 		}
 	}
@@ -107,13 +107,13 @@ export class JournalLog implements AuditLog {
 	}
 
 	async #write(happened: NewEntry): Promise<Entry> {
-		const salt = Buffer.from(randomBytes(SALT_BYTES)).toString("base64url");
+		const salt = this.#salts.next().value;
 		const entry = { ...happened, index: this.#nextIndex, time: new Date().toISOString(), salt };
 		const leaf = encodeEntry(entry);
 		const hash = leafHash(leaf);
 		this.#place(entry, hash, this.#journal.archived);
 		// The journal acknowledges in order, and nothing after a failure.
-		await this.#journal.append(ENTRY_KIND, leaf);
+		await this.#journal.append(ENTRY_KIND, leaf, { isLine: true });
 		this.#acknowledge(leaf, hash);
 		return entry;
 	}
@@ -149,7 +149,7 @@ export class JournalLog implements AuditLog {
 		}
 		let next = from;
 		for await (const records of this.#journal.batches(this.#tiles[tileOf(from)]?.after)) {
-			const leaves = records.filter(({ kind }) => kind === ENTRY_KIND).map(({ body }) => body);
+			const leaves = leavesIn(records);
 			if (leaves[0] === undefined) continue;
 			const first = entryOf(leaves[0]).index;
 			if (first > next) break;
@@ -217,6 +217,19 @@ export class JournalLog implements AuditLog {
 export function noSuchEntry(index: number, size: number): AlthingError {
 	const message = `There is no entry ${index}: the audit log has ${size}, counted from 0. \`althing audit tail\` shows the newest.`;
 	return new AlthingError("audit.not_found", message, { index, size });
+}
+
+function leavesIn(records: readonly JournalRecord[]): Uint8Array[] {
+	return records.flatMap(({ kind, body }) => (kind === ENTRY_KIND ? linesOf(body) : []));
+}
+
+/** Drawn many at once: a call to the system's generator takes as long as the rest of an entry. */
+function* salts(): Generator<string, never> {
+	for (;;) {
+		const drawn = Buffer.from(randomBytes(TILE_ENTRIES * SALT_BYTES));
+		for (let at = 0; at < drawn.length; at += SALT_BYTES)
+			yield drawn.toString("base64url", at, at + SALT_BYTES);
+	}
 }
 
 function tileOf(index: number): number {

@@ -7,7 +7,7 @@ import type { Entry } from "../../../src/audit/entry.ts";
 import type { EntryFilter } from "../../../src/audit/entryFilter.ts";
 import type { ArchivePosition } from "../../store/journalArchive.ts";
 
-/** Journal kinds. The body of an entry's record is its leaf. */
+/** Journal kinds. A record of entries holds their leaves, one a line. */
 export const ENTRY_KIND = "audit";
 export const MARK_KIND = "audit-mark";
 

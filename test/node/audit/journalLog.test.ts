@@ -130,8 +130,9 @@ describe("the audit log on the journal", () => {
 	});
 
 	it("does not open when an entry was taken out", async () => {
-		await fill(9);
-		const isKept = (kind: string, body: Uint8Array) => kind !== ENTRY_KIND || decodeEntry(body).index !== 4;
+		for (let size = 2; size < 9; size++) await fill(size);
+		const isKept = (kind: string, body: Uint8Array) =>
+			kind !== ENTRY_KIND || !Buffer.from(body).includes('"index":4,');
 		const opened = reopen(() =>
 			rewriteStore({ directory, key }, { record: (old) => (isKept(old.kind, old.body) ? old : undefined) }),
 		);
@@ -139,6 +140,9 @@ describe("the audit log on the journal", () => {
 	});
 
 	it("reads old entries neither to start nor to find new ones", async () => {
+		await fill(4500);
+		// Enough records for a summary.
+		await Promise.all(Array.from({ length: 4096 }, () => store.journal.append("vote", new Uint8Array(1))));
 		await fill(6000);
 		const path = join(directory, "journal.archive");
 		await reopen(async () => writeFile(path, (await readFile(path)).fill(0, 100, 120)));

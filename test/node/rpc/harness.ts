@@ -3,6 +3,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { type IncomingHttpHeaders, request } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { CallEntries } from "../../../node/audit/entries/calls.ts";
 import { EventHub } from "../../../node/rpc/events.ts";
 import type { RpcLimits } from "../../../node/rpc/limits.ts";
 import { createRpcServer, type HttpListener, type RpcServer } from "../../../node/rpc/server.ts";
@@ -29,6 +30,7 @@ export async function startHarness(
 		limits?: Partial<RpcLimits>;
 		http?: HttpListener;
 		capacity?: number;
+		calls?: CallEntries;
 		log?: typeof silentLog;
 		services?: (fakes: Fakes) => Services;
 	} = {},
@@ -51,6 +53,7 @@ export async function startHarness(
 		events,
 		socketPath,
 		http: options.http,
+		calls: options.calls,
 		version: "0.0.0-test",
 		log: options.log ?? silentLog,
 		clock,
