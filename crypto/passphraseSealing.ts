@@ -83,14 +83,9 @@ export async function openWithPassphrase(
 	if (!equalBytes(sealed.subarray(sealed.length - CHECKSUM_BYTES), checksumOf(header, content))) {
 		throw corrupt("its checksum does not match");
 	}
-	const view = new DataView(header.buffer);
-	const version = view.getUint8(MAGIC.length);
+	const version = header[MAGIC.length];
 	if (version !== VERSION) throw corrupt(`its format version ${version} is not known to this release`);
-	const cost: PassphraseCost = {
-		memoryKiB: view.getUint32(MAGIC.length + 1),
-		passes: view.getUint32(MAGIC.length + 5),
-		lanes: view.getUint8(MAGIC.length + 9),
-	};
+	const cost = costOf(header);
 	if (!acceptable(cost)) throw corrupt("its header asks for memory or time out of all proportion");
 	const key = await deriveKeyFromPassphrase(passphrase, header.subarray(SALT_AT, NONCE_AT), cost);
 	try {
@@ -105,6 +100,17 @@ export async function openWithPassphrase(
 	} finally {
 		key.fill(0);
 	}
+}
+
+/** The cost that sealed bytes state in their header, which only opening them authenticates. Throws `keystore.corrupt`. */
+export function costOf(sealed: Uint8Array): PassphraseCost {
+	if (sealed.length < HEADER_BYTES) throw corrupt("it is too short");
+	const view = new DataView(sealed.buffer, sealed.byteOffset);
+	return {
+		memoryKiB: view.getUint32(MAGIC.length + 1),
+		passes: view.getUint32(MAGIC.length + 5),
+		lanes: view.getUint8(MAGIC.length + 9),
+	};
 }
 
 async function deriveKeyFromPassphrase(

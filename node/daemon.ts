@@ -11,11 +11,13 @@ import { DEFAULT_TIMING } from "../protocols/aggregation/index.ts";
 import { traitsOf } from "../src/jobs/techniques.ts";
 import { WARM_BYTES } from "../src/jobs/warmSites.ts";
 import { NodeEntries } from "./audit/entries/node.ts";
+import { BudgetOffice } from "./budget/budgetService.ts";
 import { Budgets } from "./budget/budgets.ts";
 import { earlierDealings, tellDealings } from "./budget/earlierDealings.ts";
 import { BUDGET_KIND } from "./budget/ledgerRecords.ts";
 import { summariseInThread } from "./budget/summaries.ts";
 import { createTightAccountant } from "./budget/tightAccounting.ts";
+import { type Controls, startControls } from "./compliance/controls/controls.ts";
 import { loadConfig } from "./config/loadConfig.ts";
 import type { NodeConfig } from "./config/schema.ts";
 import { Datasets } from "./data/datasets.ts";
@@ -162,6 +164,7 @@ class Daemon {
 	#trainers: Trainers | undefined;
 	#siteStates: SiteStates | undefined;
 	#privacy: Privacy | undefined;
+	#controls: Controls | undefined;
 	#tunings: Tunings | undefined;
 	#federation: Federation | undefined;
 	#keys: Keys | undefined;
@@ -220,6 +223,8 @@ class Daemon {
 				},
 			},
 			{ name: "own jobs", start: () => this.#openOwnJobs(), stop: async () => this.#ownJobs?.stop() },
+			// Started with the RPC, whose tokens they observe.
+			{ name: "controls", start: async () => {}, stop: async () => this.#controls?.stop() },
 			this.#rpc(directory),
 			{
 				name: "health",
@@ -564,11 +569,30 @@ class Daemon {
 					log,
 					clock: this.#wallClock,
 				});
+				this.#controls = this.#startControls(tokens);
 				await server.start();
 				stop = () => server.stop();
 			},
 			stop: () => stop(),
 		};
+	}
+
+	#startControls(tokens: TokenStore): Controls {
+		return startControls({
+			directory: this.#parts.directory,
+			store: this.#openedStore(),
+			tokens,
+			datasets: this.#openedDatasets(),
+			budgets: new BudgetOffice({
+				budgets: this.#budgets as Budgets,
+				store: this.#openedStore(),
+				key: this.#self,
+			}),
+			network: () => this.#federation?.network,
+			runningJobs: () => this.#jobs?.running ?? 0,
+			publish: (event) => this.#events.publish(event),
+			log: this.#parts.log.child({ component: "controls" }),
+		});
 	}
 
 	#services(tokens: TokenStore): Services {
@@ -625,6 +649,7 @@ class Daemon {
 				},
 			),
 			privacy: this.#privacy as Privacy,
+			controls: () => (this.#controls as Controls).office(),
 			trainers: this.#trainers as Trainers,
 			tuning: this.#tunings as Tunings,
 			peers: { list: async () => this.#peers() },

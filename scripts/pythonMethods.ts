@@ -87,11 +87,19 @@ class PythonTypes {
 		this.#names.set(key, name);
 		const keys = Object.entries(properties).map(([property, of]) => {
 			const one = this.of(of, name + capitalized(property));
-			return `    ${property}: ${schema.required?.includes(property) ? one : `NotRequired[${one}]`}`;
+			return [property, schema.required?.includes(property) ? one : `NotRequired[${one}]`] as const;
 		});
-		this.texts.push(`class ${name}(TypedDict):\n${keys.length === 0 ? "    pass" : keys.join("\n")}`);
+		this.texts.push(typedDict(name, keys));
 		return name;
 	}
+}
+
+/** A class cannot have a keyword for a key: the functional form can. */
+function typedDict(name: string, keys: readonly (readonly [key: string, type: string])[]): string {
+	if (keys.some(([key]) => KEYWORDS.has(key)))
+		return `${name} = TypedDict("${name}", {\n${keys.map(([key, type]) => `    "${key}": ${literal(type)},\n`).join("")}})`;
+	const lines = keys.map(([key, type]) => `    ${key}: ${type}`);
+	return `class ${name}(TypedDict):\n${lines.length === 0 ? "    pass" : lines.join("\n")}`;
 }
 
 function literal(value: unknown): string {

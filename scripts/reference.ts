@@ -12,6 +12,8 @@ import { z } from "zod";
 import { buildProgram } from "../node/cli/main.ts";
 import { nodeConfigJsonSchema } from "../node/config/schema.ts";
 import { methods } from "../node/rpc/methods/index.ts";
+import { CONTROLS } from "../src/compliance/catalogs/catalog.ts";
+import { CHECKS, type CheckId } from "../src/compliance/checks/allChecks.ts";
 import { encryptedJobSchema } from "../src/homomorphic/regression/specification.ts";
 import { sumsJobSchema } from "../src/homomorphic/sums/specification.ts";
 import { garbledJobSchema, sharedJobSchema } from "../src/mpc/specification.ts";
@@ -57,6 +59,14 @@ function table(head: readonly string[], rows: readonly (readonly string[])[]): s
 }
 
 const code = (text: string) => `\`${text}\``;
+
+function checkTable(): string {
+	const rows = (Object.keys(CHECKS) as CheckId[]).sort().map((check) => {
+		const controls = CONTROLS.filter(({ checks }) => checks.includes(check)).map(({ id }) => id);
+		return [code(check), code(CHECKS[check].evidence), CHECKS[check].text, controls.join(", ")];
+	});
+	return table(["check", "evidence", "passes when", "controls"], rows);
+}
 
 function commandTable(): string {
 	const leaves: Command[] = [];
@@ -261,6 +271,7 @@ export function references(): Readonly<Record<string, Readonly<Record<string, st
 		},
 		"heterogeneity.md": { keys: trainingKeyTable("personalization") },
 		"selection.md": { keys: trainingKeyTable("selection") },
+		"compliance-checks.md": { checks: checkTable() },
 		"compression.md": { keys: trainingKeyTable("compression") },
 		"robustness.md": { keys: trainingKeyTable("robustness") },
 		"mpc.md": {

@@ -150,6 +150,15 @@ export class BudgetOffice implements BudgetService {
 
 	/** A round may be settling while records are read: a difference counts if it is still there at a second look. */
 	async audit(): Promise<BudgetAudit> {
+		const log = this.#options.store.audit;
+		const logSize = log.size;
+		const found = await this.#auditTwice();
+		const facts = { differences: found.differences.length, overdrawn: found.overdrawn.length, logSize };
+		await log.append({ type: "observed.ledger", facts });
+		return found;
+	}
+
+	async #auditTwice(): Promise<BudgetAudit> {
 		const first = await this.#auditOnce();
 		if (first.differences.length === 0) return first;
 		const second = await this.#auditOnce();

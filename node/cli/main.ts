@@ -10,6 +10,7 @@ import { VERSION } from "../version.ts";
 import { registerAuditLog } from "./commands/auditLog.ts";
 import { registerBudget } from "./commands/budget.ts";
 import { registerCompletion } from "./commands/completion.ts";
+import { registerCompliance } from "./commands/compliance.ts";
 import { registerData } from "./commands/data.ts";
 import { registerFederation } from "./commands/federation.ts";
 import { registerJob } from "./commands/job.ts";
@@ -66,6 +67,7 @@ export function buildProgram(bind: Bind, testnet: LaunchTestnet = noTestnet): Co
 	registerPsi(program, bind);
 	registerVertical(program, bind);
 	registerPrivacy(program, bind);
+	registerCompliance(program, bind);
 	registerTune(program, bind);
 	const audit = program.command("audit").description("the audit log: read it, and prove it to others");
 	registerAuditLog(audit, bind);

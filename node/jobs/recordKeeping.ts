@@ -51,11 +51,9 @@ export class RecordKeeping {
 	/** A round is over: who was in it, the session among them, and what it spent here. */
 	async round(job: JobRuntime, finished: FinishedRound): Promise<void> {
 		const { session, payment, usage, ...round } = finished;
-		if (session !== undefined) {
-			const at = new Date().toISOString();
-			await this.#participants(job, finished, at);
-			await this.#session(job, session, finished, at);
-		}
+		const at = new Date().toISOString();
+		await this.#participants(job, finished, at);
+		if (session !== undefined) await this.#session(job, session, finished, at);
 		await this.executed(job, { ...round, seconds: usage.seconds }, payment);
 	}
 
@@ -145,7 +143,7 @@ export class RecordKeeping {
 	async #session(
 		{ jobId }: JobRuntime,
 		{ type, parameters }: NonNullable<FinishedRound["session"]>,
-		{ round, attempt, survivors, stateHash, outcome }: FinishedRound,
+		{ round, attempt, survivors, stateHash, outcome, usage }: FinishedRound,
 		at: string,
 	): Promise<void> {
 		const id = `${jobId}/${round}/${attempt}`;
@@ -157,7 +155,7 @@ export class RecordKeeping {
 			securityParameters: facts(parameters),
 			resultHash: toHex(stateHash),
 			status: outcome,
-			createdAt: at,
+			createdAt: new Date(Date.parse(at) - usage.seconds * 1000).toISOString(),
 			completedAt: at,
 		});
 	}

@@ -6,6 +6,7 @@
  * | `job.round` | a {@link RoundView}: a round was agreed |
  * | `job.state` | `{ state, reason? }`: the job changed its state |
  * | `job.stage` | `{ round, attempt, stage }`: a phase of the aggregation began |
+ * | `compliance.control` | `{ control, state, before, message }`: a control changed its state |
  * | `stream.gap` | `{ requested, oldest }`: events between the two are gone |
  *
  * Any other `job.*`, `federation.*`, `peer.*` or `opening.*` event carries a sentence in `data.message`.

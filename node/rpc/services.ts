@@ -9,6 +9,7 @@
 
 import type { z } from "zod";
 import type { AuditLog } from "../audit/auditLog.ts";
+import type { ControlService } from "../compliance/controls/controls.ts";
 import type * as budgetSchemas from "./budgetSchemas.ts";
 import type {
 	FederatedEvaluationRequest,
@@ -314,6 +315,8 @@ export interface Services {
 	readonly queries: QueryService;
 	readonly budgets: BudgetService;
 	readonly privacy: PrivacyService;
+	/** Loaded when first needed. */
+	readonly controls: () => Promise<ControlService>;
 	readonly trainers: TrainerService;
 	readonly tuning: TuningService;
 	readonly openings: OpeningService;

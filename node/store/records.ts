@@ -1,8 +1,9 @@
 /**
  * The records every node keeps: jobs, budgets, mechanism executions, participants, secure
- * computation sessions, models. Times are ISO 8601 in UTC, ids are chosen by the caller.
+ * computation sessions, models, compliance. Times are ISO 8601 in UTC, ids are chosen by the caller.
  */
 import { z } from "zod";
+import { CONTROL_STATES, LAWS } from "../../src/compliance/assessment.ts";
 
 const time = z.iso.datetime();
 const id = z.string().min(1).max(256);
@@ -86,6 +87,29 @@ export const modelSchema = z.strictObject({
 	createdAt: time,
 });
 
+/** Where the controls of one law stood for a job after it had ended. */
+export const complianceRecordSchema = z.strictObject({
+	id,
+	jobId: id,
+	regulation: z.enum(LAWS),
+	/** The worst state of a control. */
+	status: z.enum(CONTROL_STATES),
+	details: z.strictObject({
+		catalogVersion: z.string(),
+		controls: z.record(z.string(), z.enum(CONTROL_STATES)),
+	}),
+	/** Assessing so many entries of the audit log for the job gives the same states, with their findings. */
+	auditTrail: z.strictObject({ logSize: z.int().min(0) }),
+	/** Name of the token that filed the latest valid attestation; null without any. */
+	complianceOfficer: z.string().nullable(),
+	/** Null where the log failed verification. */
+	verifiedAt: time.nullable(),
+	/** When the first of its valid attestations expires; null without any. */
+	expiresAt: time.nullable(),
+	createdAt: time,
+});
+
+export type ComplianceRecord = z.infer<typeof complianceRecordSchema>;
 export type TrainingJob = z.infer<typeof trainingJobSchema>;
 export type PrivacyBudget = z.infer<typeof privacyBudgetSchema>;
 export type MechanismExecution = z.infer<typeof mechanismExecutionSchema>;

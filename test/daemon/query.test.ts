@@ -3,6 +3,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { stringify } from "yaml";
+import { RECORD_KINDS } from "../../node/compliance/controls/recordKinds.ts";
 import type { QueryAnswer } from "../../src/queries/answer.ts";
 import { type Run, runCli } from "../node/cli/cli.ts";
 import { digitsSlice, Fleet, type FleetNode } from "./fleet.ts";
@@ -189,5 +190,46 @@ describe("a computation on shares", () => {
 		expect(shown.stdout).toMatch(/program: +histogram/);
 		const [, records] = /\b7 +([\d.]+)/.exec(shown.stdout) ?? [];
 		expect(Math.abs(Number(records) - trueCount("7", 0, 1))).toBeLessThan(60);
+	});
+});
+
+describe("the controls after all this", () => {
+	it("find each release accepted and paid for, and each job has its records", {
+		timeout: TEST_MS,
+	}, async () => {
+		for (const node of fleet.nodes) {
+			const { laws } = await node.call("compliance.status", { federation: "fleet" });
+			const checks = laws.flatMap(({ controls }) => controls).flatMap((control) => control.checks);
+			expect(Object.fromEntries(checks.map(({ id, outcome }) => [id, outcome]))).toMatchObject({
+				"budgets.replayed": "passed",
+				"data.unchanged": "passed",
+				"data.use_logged": "passed",
+				"jobs.accepted": "passed",
+				"network.clock": "passed",
+				"network.encrypted": "passed",
+				"node.orderly": node === fleet.node(2) ? "failed" : "passed",
+				"policy.defaults": "failed",
+				"releases.cohort": "passed",
+				"releases.paid": "passed",
+			});
+		}
+		const node = fleet.node(0);
+		for (const { id: job } of (await node.call("job.list", {})).jobs.filter(
+			({ state }) => state === "completed",
+		))
+			for (const kind of RECORD_KINDS)
+				expect((await node.call("compliance.records", { kind, job })).records, kind).not.toEqual([]);
+	});
+
+	it("take an attestation on the command line, and notice a changed file", { timeout: TEST_MS }, async () => {
+		const { directory } = fleet.node(0);
+		const compliance = (...args: string[]) => runCli(["--data-dir", directory, "compliance", ...args]);
+		const file = join(directory, "digits.csv");
+		await writeFile(file, "abc");
+		await compliance("attest", "GDPR-04-a", "--role", "data steward", "--document", file);
+		expect(await compliance("exclude", "ccpa", "--reason", "none in California")).toMatchObject({ code: 0 });
+		const { code, stdout } = await compliance("status", "gdpr-04");
+		expect(code).toBe(1);
+		expect(stdout).toMatch(/its file has changed.*GDPR-04-a, valid.*ba7816bf.*GDPR-04-b, missing/s);
 	});
 });

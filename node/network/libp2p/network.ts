@@ -388,6 +388,12 @@ export class Libp2pNetwork implements Network {
 		};
 	}
 
+	/** The security protocols that the open connections have negotiated, each once. */
+	encryption(): string[] {
+		const connections = this.#node?.getConnections() ?? [];
+		return [...new Set(connections.map(({ encryption }) => encryption ?? "none"))].sort();
+	}
+
 	#started(): { node: Node; gossip: Gossip; discovery: Discovery } {
 		if (this.#node === undefined || this.#gossip === undefined || this.#discovery === undefined) {
 			throw new AlthingError("network.not_started", "The network has not been started.");

@@ -4,6 +4,7 @@ import type { z } from "zod";
 import type { Method } from "../registry.ts";
 import { auditLogMethods } from "./auditLog.ts";
 import { budgetMethods } from "./budgets.ts";
+import { controlMethods } from "./controls.ts";
 import { dataMethods } from "./data.ts";
 import { evaluationMethods } from "./evaluations.ts";
 import { federationMethods } from "./federation.ts";
@@ -32,6 +33,7 @@ const definitions = [
 	...budgetMethods,
 	...auditLogMethods,
 	...privacyMethods,
+	...controlMethods,
 	...tuningMethods,
 	...tokenMethods,
 ] as const;

@@ -70,6 +70,12 @@ export const privacyMethods = [
 		result: auditView,
 		errors: ["data.not_found", "job.invalid", "audit.nothing_claimed", "audit.unsupported"],
 		timeoutMs: 3_600_000,
-		handler: (context, params) => context.services.privacy.audit(params, context),
+		handler: async (context, params) => {
+			const audit = await context.services.privacy.audit(params, context);
+			const { canaries, significance, claimedEpsilon, violated } = audit;
+			const verdict = { attacker: params.attacker, canaries, significance, claimedEpsilon, violated };
+			await (await context.services.controls()).noteAttack(params.dataset, verdict, context);
+			return audit;
+		},
 	}),
 ] as const;

@@ -104,6 +104,16 @@ methods_of <- function(call) {
       optimize = function(epsilon, delta, records, parameters, utilityLimit = NULL, clipping = NULL, largestWork = NULL, samplingProbabilities = NULL, rounds = NULL, frontier = NULL) call("privacy.optimize", list(epsilon = epsilon, delta = delta, records = records, parameters = parameters, utilityLimit = utilityLimit, clipping = as_array(clipping), largestWork = largestWork, samplingProbabilities = as_array(samplingProbabilities), rounds = as_array(rounds), frontier = as_array(frontier))),
       audit = function(dataset, spec, attacker = NULL, canaries = NULL, rounds = NULL, participants = NULL, corruption = NULL, significance = NULL) call("privacy.audit", list(dataset = dataset, spec = as_object(spec), attacker = attacker, canaries = canaries, rounds = rounds, participants = participants, corruption = corruption, significance = significance))
     ),
+    compliance = list(
+      status = function(job = NULL, account = NULL, federation = NULL, from = NULL, to = NULL, laws = NULL) call("compliance.status", list(job = job, account = account, federation = federation, from = from, to = to, laws = as_array(laws))),
+      attest = function(attestation, role, documentSha256, reference = NULL, expiresAt = NULL) call("compliance.attest", list(attestation = attestation, role = role, documentSha256 = documentSha256, reference = reference, expiresAt = expiresAt)),
+      withdraw = function(attestation) call("compliance.withdraw", list(attestation = attestation)),
+      profile = function(name, country, roles, contact) call("compliance.profile", list(name = name, country = country, roles = as_array(roles), contact = contact)),
+      applicability = function(subject, excludedBecause = NULL) call("compliance.applicability", list(subject = subject, excludedBecause = excludedBecause)),
+      agreement = function(member, documentSha256, country, validFrom, expiresAt, reference = NULL, transferInstrument = NULL) call("compliance.agreement", list(member = member, documentSha256 = documentSha256, country = country, validFrom = validFrom, expiresAt = expiresAt, reference = reference, transferInstrument = transferInstrument)),
+      review = function(through, documentSha256, reference = NULL) call("compliance.review", list(through = through, documentSha256 = documentSha256, reference = reference)),
+      records = function(kind, job = NULL, after = NULL, limit = NULL) call("compliance.records", list(kind = kind, job = job, after = after, limit = limit))
+    ),
     tuning = list(
       start = function(spec, tuning) call("tuning.start", list(spec = as_object(spec), tuning = as_object(tuning))),
       show = function(tuning) call("tuning.show", list(tuning = tuning))

@@ -412,6 +412,63 @@ error of the class that is named here.
     Roles: admin, privacy_officer.
     Errors: \code{data.not_found}, \code{job.invalid}, \code{audit.nothing_claimed}, \code{audit.unsupported}.}
 }}
+\section{compliance}{
+\describe{
+  \item{\code{node$compliance$status(job = NULL, account = NULL, federation = NULL, from = NULL, to = NULL, laws = NULL)}}{Where each control stands, with its checks, their entries and its attestations.
+    \code{job}: text.
+    \code{account}: text.
+    \code{federation}: text.
+    \code{from}: text.
+    \code{to}: text.
+    \code{laws}: several: "gdpr", "hipaa", "ccpa".
+    Roles: admin, privacy_officer, auditor.
+    Errors: \code{compliance.scope_not_found}, \code{compliance.bad_period}.}
+  \item{\code{node$compliance$attest(attestation, role, documentSha256, reference = NULL, expiresAt = NULL)}}{Attest a statement of a control in a named role, with a document's hash and an expiry.
+    \code{attestation}: text.
+    \code{role}: text.
+    \code{documentSha256}: text.
+    \code{reference}: text.
+    \code{expiresAt}: text.
+    Roles: admin, privacy_officer.
+    Errors: \code{compliance.attestation_not_found}, \code{compliance.wrong_role}, \code{compliance.bad_expiry}.}
+  \item{\code{node$compliance$withdraw(attestation)}}{Take an attestation back.
+    \code{attestation}: text.
+    Roles: admin, privacy_officer.
+    Errors: \code{compliance.attestation_not_found}.}
+  \item{\code{node$compliance$profile(name, country, roles, contact)}}{Declare the organization's name, country, legal roles and contact.
+    \code{name}: text.
+    \code{country}: text.
+    \code{roles}: several: "controller", "joint_controller", "processor", "covered_entity", "business_associate", "business", "service_provider".
+    \code{contact}: text.
+    Roles: admin, privacy_officer.}
+  \item{\code{node$compliance$applicability(subject, excludedBecause = NULL)}}{Declare a law or a conditional control not applicable; without a reason, applicable again.
+    \code{subject}: text.
+    \code{excludedBecause}: text.
+    Roles: admin, privacy_officer.
+    Errors: \code{compliance.control_not_found}, \code{compliance.always_applies}.}
+  \item{\code{node$compliance$agreement(member, documentSha256, country, validFrom, expiresAt, reference = NULL, transferInstrument = NULL)}}{File the contract with another member, by its hash and its term.
+    \code{member}: text.
+    \code{documentSha256}: text.
+    \code{country}: text.
+    \code{validFrom}: text.
+    \code{expiresAt}: text.
+    \code{reference}: text.
+    \code{transferInstrument}: text.
+    Roles: admin, privacy_officer.
+    Errors: \code{compliance.member_not_found}, \code{compliance.bad_expiry}.}
+  \item{\code{node$compliance$review(through, documentSha256, reference = NULL)}}{Declare alarms, crashes and bursts of failed calls reviewed, up to an entry of the audit log.
+    \code{through}: whole number.
+    \code{documentSha256}: text.
+    \code{reference}: text.
+    Roles: admin, privacy_officer.
+    Errors: \code{audit.not_found}.}
+  \item{\code{node$compliance$records(kind, job = NULL, after = NULL, limit = NULL)}}{A page of the kept records of jobs, budgets, executions, participants, sessions or compliance.
+    \code{kind}: "jobs", "budgets", "executions", "participants", "sessions", "compliance".
+    \code{job}: text.
+    \code{after}: text.
+    \code{limit}: whole number.
+    Roles: admin, privacy_officer, auditor.}
+}}
 \section{tuning}{
 \describe{
   \item{\code{node$tuning$start(spec, tuning)}}{Try settings of a job on this organization's own records, a secret number of times; charged whole before the first trial.

@@ -71,6 +71,7 @@ export const controlEntries = {
 		.object({
 			attacker: z.enum(["sums", "model"]),
 			canaries: count,
+			significance: z.number(),
 			claimedEpsilon: z.number(),
 			violated: z.boolean(),
 		})

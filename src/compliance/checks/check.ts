@@ -84,6 +84,8 @@ export function verdictOf(
 	if (cases === undefined) return { outcome: "no_evidence", finding: check.none, entries: [] };
 	const named = firstFew([...new Set(cases.map(({ text }) => text))], "; ");
 	const entries = rangesOf(cases.flatMap(({ cited }) => cited));
+	if (cases === failed && examined.log.activities.size + examined.log.all("data.added").length === 0)
+		return { outcome: "no_evidence", finding: `Will fail once there are records, for ${named}.`, entries };
 	if (cases === failed) return { outcome: "failed", finding: `Fails for ${named}.`, entries };
 	if (cases === no_evidence) return { outcome: "no_evidence", finding: `Unknown for ${named}.`, entries };
 	// Controls are about processing: without any, good settings show nothing yet.

@@ -1,6 +1,7 @@
 /** Checks of data sets: what was stated of them, what was read, and for how long they were held. */
 import type { Entry } from "../../audit/entry.ts";
-import { DAY_MS, type Evidence } from "../evidence/evidence.ts";
+import { afterDayMs } from "../evidence/deadlines.ts";
+import type { Evidence } from "../evidence/evidence.ts";
 import type { Statement } from "../registers/statement.ts";
 import { anyOf, type Case, type Check, isStale, judged, unknown } from "./check.ts";
 import { namesIdentifier, namesPlaceOrDay } from "./identifiers.ts";
@@ -50,6 +51,11 @@ function observationOf(added: Entry<"data.added">, log: Evidence): Entry<"observ
 	return observed !== undefined && observed.index > added.index ? observed : undefined;
 }
 
+/** Not where columns go by their place, are too many for an entry, or are known to a trainer alone. */
+function isFullyNamed(added: Entry<"data.added">, log: Evidence): boolean {
+	return !added.facts.furtherColumns && observationOf(added, log)?.facts.datesAndHighAges !== undefined;
+}
+
 export const dataChecks = {
 	"data.legal_basis": {
 		evidence: "cfg.dataset.policy",
@@ -88,7 +94,7 @@ export const dataChecks = {
 			if (lastDay === undefined) return unknown(name, "nobody has stated retainUntil", added);
 			const removed = removalOf(added, log);
 			const heldUntilMs = removed === undefined ? log.asOfMs : Date.parse(removed.time);
-			const isLate = heldUntilMs >= Date.parse(lastDay) + DAY_MS;
+			const isLate = heldUntilMs >= afterDayMs(lastDay);
 			return judged(name, isLate && `registered beyond ${lastDay}`, added, statement, removed);
 		}),
 	},
@@ -109,8 +115,8 @@ export const dataChecks = {
 		none: NO_USE,
 		cases: eachUse((name, use, log) => {
 			const added = log.all("data.added", use.dataset).findLast(({ index }) => index < use.index);
-			if (added === undefined || use.facts.columns.length === 0)
-				return unknown(name, "the node does not know its columns", use);
+			if (added === undefined || use.facts.furtherColumns || !isFullyNamed(added, log))
+				return unknown(name, "the log does not name all its columns", use);
 			const beyond = new Set(use.facts.columns).difference(new Set(added.facts.columns));
 			return judged(name, anyOf("it read", [...beyond]), added, use);
 		}),
@@ -121,8 +127,8 @@ export const dataChecks = {
 		none: NO_DATA,
 		cases: eachDataset((name, added, log) => {
 			const problem = anyOf("it has", added.facts.columns.filter(namesIdentifier));
-			return problem === false && observationOf(added, log)?.facts.datesAndHighAges === undefined
-				? unknown(name, "no description with named columns was observed", added)
+			return problem === false && !isFullyNamed(added, log)
+				? unknown(name, "the log does not name all its columns", added)
 				: judged(name, problem, added);
 		}),
 	},
@@ -138,8 +144,8 @@ export const dataChecks = {
 				(column) => namesIdentifier(column) || namesPlaceOrDay(column),
 			);
 			const problem = anyOf("it has", [...new Set([...named, ...(described ?? [])])]);
-			return problem === false && described === undefined
-				? unknown(name, "no description with named columns was observed", added)
+			return problem === false && !isFullyNamed(added, log)
+				? unknown(name, "the log does not name all its columns", added)
 				: judged(name, problem, added, observed);
 		}),
 	},

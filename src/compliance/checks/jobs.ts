@@ -33,6 +33,14 @@ function eachRound(rule: RoundRule): Check["cases"] {
 	return ({ activities }) => activities.flatMap((activity) => tallied(activity, rule));
 }
 
+/**
+ * Whether guessing every canary right would refute the claim: under epsilon a guess is right with probability
+ * e^epsilon / (1 + e^epsilon) at most (Steinke, Nasr and Jagielski, "Privacy Auditing with One (1) Training Run").
+ */
+function hasPower({ facts }: Entry<"observed.attack">): boolean {
+	return (1 + Math.exp(-facts.claimedEpsilon)) ** -facts.canaries < facts.significance;
+}
+
 function audits(attacker: "sums" | "model"): Check["cases"] {
 	return ({ log, activities }) =>
 		[...new Set(activities.flatMap(({ dataset }) => dataset ?? []))].map((dataset) => {
@@ -40,11 +48,12 @@ function audits(attacker: "sums" | "model"): Check["cases"] {
 				.all("observed.attack", dataset)
 				.filter(({ time, facts }) => facts.attacker === attacker && log.daysSince(time) <= AUDIT_VALID_DAYS);
 			// Trying again until an attack fails must not pass.
-			const audit = recent.find(({ facts }) => facts.violated) ?? recent.at(-1);
+			const audit = recent.find(({ facts }) => facts.violated) ?? recent.findLast(hasPower) ?? recent.at(-1);
 			if (audit === undefined)
 				return unknown(dataset, `run \`althing privacy audit --attacker ${attacker}\``);
 			const { canaries, claimedEpsilon, violated } = audit.facts;
 			const subject = `${dataset} (${canaries} canaries against epsilon ${claimedEpsilon.toPrecision(3)})`;
+			if (!violated && !hasPower(audit)) return unknown(subject, "too few canaries for such a claim", audit);
 			return judged(subject, violated && "the claim was refuted", audit);
 		});
 }
@@ -81,12 +90,19 @@ export const jobChecks = {
 	},
 	"jobs.hidden_updates": {
 		evidence: "cfg.job.manifest",
-		text: "The specification of each job with others names secure aggregation, secure computation, homomorphic encryption or private set intersection.",
+		text: "The specification of each job with others names secure aggregation (a query, or horizontal training with noise in shares), secure computation, homomorphic encryption or private set intersection.",
 		none: "No job with others ran in scope.",
 		cases: eachJob(({ name }, proposed) => {
-			const { federationId, secureAggregation, protocol } = proposed.facts;
+			const { federationId, secureAggregation, protocol, technique, privacy } = proposed.facts;
+			if (federationId === undefined) return [];
+			// Beside its sum, robustness in the clear shows each update; noise in shares rules that mode out.
+			const mayShowMore =
+				technique === "vertical_learning" ||
+				(technique === "federated_learning" && privacy?.mechanism !== "distributed_gaussian");
+			if (secureAggregation && mayShowMore)
+				return unknown(name, "the log does not say what it shows beside its sums", proposed);
 			const isHidden = secureAggregation || HIDING_PROTOCOLS.includes(protocol);
-			return federationId === undefined ? [] : judged(name, !isHidden && "it names none of them", proposed);
+			return judged(name, !isHidden && "it names none of them", proposed);
 		}),
 	},
 	"releases.paid": {
@@ -137,13 +153,13 @@ export const jobChecks = {
 	},
 	"privacy.audited": {
 		evidence: "meas.dp.audit",
-		text: `For each data set used, canaries were sought in the sums of a trial training within ${AUDIT_VALID_DAYS} days, and no such audit refuted its claimed epsilon. That is no proof of privacy.`,
+		text: `For each data set used, canaries were sought in the sums of a trial training within ${AUDIT_VALID_DAYS} days, enough of them that right guesses of all would refute its claimed epsilon, and no such audit refuted it. That is no proof of privacy.`,
 		none: NO_JOB,
 		cases: audits("sums"),
 	},
 	"privacy.membership": {
 		evidence: "meas.mia",
-		text: `For each data set used, the membership of canaries was inferred from the final model of a trial training within ${AUDIT_VALID_DAYS} days, and no such audit refuted its claimed epsilon. Released models are not attacked.`,
+		text: `For each data set used, the membership of canaries was inferred from the final model of a trial training within ${AUDIT_VALID_DAYS} days, enough of them that right guesses of all would refute its claimed epsilon, and no such audit refuted it. Released models are not attacked.`,
 		none: NO_JOB,
 		cases: audits("model"),
 	},

@@ -1,5 +1,5 @@
 /** Checks of individuals' requests. The node knows those that somebody entered, and holds them for the whole organization. */
-import { DAY_MS } from "../evidence/evidence.ts";
+import { afterDayMs } from "../evidence/deadlines.ts";
 import type { Right } from "../registers/deadlines.ts";
 import { type Check, judged } from "./check.ts";
 
@@ -22,7 +22,7 @@ function timely(right?: Right): Check {
 					const extended = extensions.get(reference);
 					const { dueOn } = (extended ?? received).facts;
 					const openUntilMs = closed === undefined ? log.asOfMs : Date.parse(closed.time);
-					const isLate = openUntilMs >= Date.parse(dueOn) + DAY_MS;
+					const isLate = openUntilMs >= afterDayMs(dueOn);
 					return judged(reference, isLate && `open beyond ${dueOn}`, received, extended, closed);
 				});
 		},

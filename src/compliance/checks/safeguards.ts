@@ -105,7 +105,7 @@ export const safeguardChecks = {
 	},
 	"storage.sealed": {
 		evidence: "meas.plaintext.scan",
-		text: "Texts known to be stored (salts of the newest entries, paths of data sets) are not in the last MiB of any file of the journal or the index. Models, data files and results are not searched.",
+		text: "Texts known to be stored (salts of the newest entries, paths of data sets) are not in the last MiB of the journal, of its archive, or of the index's eight newest files. Models, data files and results are not searched.",
 		none: NOT_OBSERVED,
 		cases: ({ log }) => latestState(log, "observed.storage", ({ facts }) => anyOf("found in", facts.inClear)),
 	},

@@ -18,8 +18,8 @@ export class Activity {
 	readonly id: string;
 	/** Fewest contributors that the charter asked for when it became known. */
 	readonly #minimumCohort: number | undefined;
-	/** Charges that have neither paid for a release nor been refunded. */
-	readonly #unspent = new Set<string>();
+	/** Charges that have neither paid for a release nor been refunded, with their latest attempt. */
+	readonly #unspent = new Map<string, number>();
 	dataset: string | undefined;
 	proposed: Entry<"job.proposed"> | undefined;
 	accepted: Entry<"job.accepted"> | undefined;
@@ -77,13 +77,14 @@ export class Activity {
 				this.uses.push(entry);
 				return {};
 			case "budget.charged": {
-				const { chargeId, epsilonAfter, epsilonLimit } = entry.facts;
-				this.#unspent.add(chargeId);
+				const { chargeId, attempt, epsilonAfter, epsilonLimit } = entry.facts;
+				this.#unspent.set(chargeId, attempt);
 				if (epsilonAfter === undefined || epsilonLimit === undefined) return {};
 				return { withinLimit: epsilonAfter <= epsilonLimit + EPSILON_TOLERANCE };
 			}
 			case "budget.refunded":
-				this.#unspent.delete(entry.facts.chargeId);
+				if (this.#unspent.get(entry.facts.chargeId) === entry.facts.attempt)
+					this.#unspent.delete(entry.facts.chargeId);
 				return undefined;
 			case "release.made":
 				return entry.facts.contributed ? this.#released(entry) : undefined;

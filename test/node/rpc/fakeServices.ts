@@ -1,4 +1,5 @@
 /** Small stand-ins for the daemon's services: enough state to be asked about, nothing behind it. */
+
 import { AlthingError } from "../../../crypto/error.ts";
 import type {
 	Budget,
@@ -18,6 +19,7 @@ import type {
 	TrainerView,
 	TuningView,
 } from "../../../node/rpc/services.ts";
+import { fakeControls } from "./fakeControls.ts";
 
 const at = "2026-01-02T03:04:05.000Z";
 const modelBytes = new Uint8Array([1, 2, 3, 250]);
@@ -515,6 +517,7 @@ export function fakeServices(): Fakes {
 				};
 			},
 		},
+		controls: async () => fakeControls,
 		keys: {
 			show: async () => keys,
 			refresh: async () => keys,

@@ -979,6 +979,116 @@ class AuditView(TypedDict):
     independent: AuditViewIndependent
 
 
+ComplianceStatusResultScope = TypedDict("ComplianceStatusResultScope", {
+    "job": "NotRequired[str]",
+    "account": "NotRequired[str]",
+    "federation": "NotRequired[str]",
+    "from": "NotRequired[str]",
+    "to": "NotRequired[str]",
+})
+
+
+class ComplianceStatusResultIntegrity1(TypedDict):
+    verified: Literal[True]
+
+
+class ComplianceStatusResultIntegrity2(TypedDict):
+    verified: Literal[False]
+    problem: str
+
+
+class ComplianceStatusResultOrganization(TypedDict):
+    name: str
+    country: str
+    roles: List[str]
+    contact: str
+
+
+class ComplianceStatusResultLawsControlsReferences(TypedDict):
+    instrument: str
+    provision: str
+
+
+class ComplianceStatusResultLawsControlsChecks(TypedDict):
+    id: str
+    evidence: str
+    method: Literal["EXAMINE", "TEST"]
+    text: str
+    outcome: Literal["passed", "failed", "no_evidence"]
+    finding: str
+    entries: List[List[int]]
+
+
+class ComplianceStatusResultLawsControlsAttestationsFiled(TypedDict):
+    entry: int
+    by: str
+    at: str
+    role: str
+    expiresAt: str
+    documentSha256: str
+    reference: NotRequired[str]
+
+
+class ComplianceStatusResultLawsControlsAttestations(TypedDict):
+    id: str
+    statement: str
+    role: str
+    standing: Literal["valid", "missing", "expired", "withdrawn"]
+    filed: NotRequired[ComplianceStatusResultLawsControlsAttestationsFiled]
+
+
+class ComplianceStatusResultLawsControlsExclusion(TypedDict):
+    entry: int
+    by: str
+    at: str
+    reason: str
+
+
+class ComplianceStatusResultLawsControls(TypedDict):
+    id: str
+    law: Literal["gdpr", "hipaa", "ccpa"]
+    title: str
+    references: List[ComplianceStatusResultLawsControlsReferences]
+    requirement: str
+    appliesWhen: NotRequired[str]
+    notes: NotRequired[str]
+    state: Literal["checks_passed", "check_failed", "attestation_missing", "too_little_evidence", "not_applicable"]
+    checks: List[ComplianceStatusResultLawsControlsChecks]
+    attestations: List[ComplianceStatusResultLawsControlsAttestations]
+    exclusion: NotRequired[ComplianceStatusResultLawsControlsExclusion]
+
+
+class ComplianceStatusResultLaws(TypedDict):
+    law: Literal["gdpr", "hipaa", "ccpa"]
+    title: str
+    catalogVersion: str
+    lawStatus: str
+    counts: dict[str, int]
+    controls: List[ComplianceStatusResultLawsControls]
+
+
+class ComplianceStatusResult(TypedDict):
+    scope: ComplianceStatusResultScope
+    asOf: str | None
+    logSize: int
+    integrity: ComplianceStatusResultIntegrity1 | ComplianceStatusResultIntegrity2
+    organization: NotRequired[ComplianceStatusResultOrganization]
+    laws: List[ComplianceStatusResultLaws]
+
+
+class ComplianceProfileResult(TypedDict):
+    entry: int
+
+
+class ComplianceRecordsResultRecords(TypedDict):
+    id: str
+
+
+class ComplianceRecordsResult(TypedDict):
+    records: List[ComplianceRecordsResultRecords]
+    next: NotRequired[str]
+
+
 class TuningViewChosen(TypedDict):
     index: int
     settings: dict[str, Any]
@@ -1629,6 +1739,70 @@ class PrivacyMethods(Group):
         return self._call("privacy.audit", {"dataset": dataset, "spec": spec, "attacker": attacker, "canaries": canaries, "rounds": rounds, "participants": participants, "corruption": corruption, "significance": significance})
 
 
+class ComplianceMethods(Group):
+    def status(self, *, job: str | None = None, account: str | None = None, federation: str | None = None, from_: str | None = None, to: str | None = None, laws: List[Literal["gdpr", "hipaa", "ccpa"]] | None = None) -> ComplianceStatusResult:
+        """Where each control stands, with its checks, their entries and its attestations.
+
+        Roles: admin, privacy_officer, auditor.
+        Errors: compliance.scope_not_found, compliance.bad_period.
+        """
+        return self._call("compliance.status", {"job": job, "account": account, "federation": federation, "from": from_, "to": to, "laws": laws})
+
+    def attest(self, *, attestation: str, role: str, documentSha256: str, reference: str | None = None, expiresAt: str | None = None) -> ComplianceStatusResultLawsControlsAttestations:
+        """Attest a statement of a control in a named role, with a document's hash and an expiry.
+
+        Roles: admin, privacy_officer.
+        Errors: compliance.attestation_not_found, compliance.wrong_role, compliance.bad_expiry.
+        """
+        return self._call("compliance.attest", {"attestation": attestation, "role": role, "documentSha256": documentSha256, "reference": reference, "expiresAt": expiresAt})
+
+    def withdraw(self, *, attestation: str) -> ComplianceStatusResultLawsControlsAttestations:
+        """Take an attestation back.
+
+        Roles: admin, privacy_officer.
+        Errors: compliance.attestation_not_found.
+        """
+        return self._call("compliance.withdraw", {"attestation": attestation})
+
+    def profile(self, *, name: str, country: str, roles: List[Literal["controller", "joint_controller", "processor", "covered_entity", "business_associate", "business", "service_provider"]], contact: str) -> ComplianceProfileResult:
+        """Declare the organization's name, country, legal roles and contact.
+
+        Roles: admin, privacy_officer.
+        """
+        return self._call("compliance.profile", {"name": name, "country": country, "roles": roles, "contact": contact})
+
+    def applicability(self, *, subject: str, excludedBecause: str | None = None) -> ComplianceProfileResult:
+        """Declare a law or a conditional control not applicable; without a reason, applicable again.
+
+        Roles: admin, privacy_officer.
+        Errors: compliance.control_not_found, compliance.always_applies.
+        """
+        return self._call("compliance.applicability", {"subject": subject, "excludedBecause": excludedBecause})
+
+    def agreement(self, *, member: str, documentSha256: str, country: str, validFrom: str, expiresAt: str, reference: str | None = None, transferInstrument: str | None = None) -> ComplianceProfileResult:
+        """File the contract with another member, by its hash and its term.
+
+        Roles: admin, privacy_officer.
+        Errors: compliance.member_not_found, compliance.bad_expiry.
+        """
+        return self._call("compliance.agreement", {"member": member, "documentSha256": documentSha256, "country": country, "validFrom": validFrom, "expiresAt": expiresAt, "reference": reference, "transferInstrument": transferInstrument})
+
+    def review(self, *, through: int, documentSha256: str, reference: str | None = None) -> ComplianceProfileResult:
+        """Declare alarms, crashes and bursts of failed calls reviewed, up to an entry of the audit log.
+
+        Roles: admin, privacy_officer.
+        Errors: audit.not_found.
+        """
+        return self._call("compliance.review", {"through": through, "documentSha256": documentSha256, "reference": reference})
+
+    def records(self, *, kind: Literal["jobs", "budgets", "executions", "participants", "sessions", "compliance"], job: str | None = None, after: str | None = None, limit: int | None = None) -> ComplianceRecordsResult:
+        """A page of the kept records of jobs, budgets, executions, participants, sessions or compliance.
+
+        Roles: admin, privacy_officer, auditor.
+        """
+        return self._call("compliance.records", {"kind": kind, "job": job, "after": after, "limit": limit})
+
+
 class TuningMethods(Group):
     def start(self, *, spec: dict[str, Any], tuning: dict[str, Any]) -> TuningView:
         """Try settings of a job on this organization's own records, a secret number of times; charged whole before the first trial.
@@ -1697,5 +1871,6 @@ class Methods:
         self.budget = BudgetMethods(call)
         self.audit = AuditMethods(call)
         self.privacy = PrivacyMethods(call)
+        self.compliance = ComplianceMethods(call)
         self.tuning = TuningMethods(call)
         self.token = TokenMethods(call)

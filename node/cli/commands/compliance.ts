@@ -1,0 +1,11 @@
+/** `althing compliance ...` */
+import type { Command } from "commander";
+import { registerDeclarations } from "../compliance/declarations.ts";
+import { registerStatus } from "../compliance/status.ts";
+import type { Bind } from "../session.ts";
+
+export function registerCompliance(program: Command, bind: Bind): void {
+	const compliance = program.command("compliance").description("evidence for GDPR, HIPAA and CCPA");
+	registerStatus(compliance, bind);
+	registerDeclarations(compliance, bind);
+}

@@ -1,0 +1,75 @@
+/** Assessments for terminals. */
+import {
+	type Assessment,
+	type AttestationResult,
+	type CheckResult,
+	CONTROL_STATES,
+	type ControlResult,
+	type LawResult,
+	stateText,
+} from "../../../src/compliance/assessment.ts";
+import { fields, printable, table, timeText } from "../text.ts";
+
+type Heading = (text: string) => string;
+
+export function assessmentText({ laws, logSize, asOf, integrity }: Assessment, heading: Heading): string {
+	return [
+		...laws.map((law) => lawText(law, heading)),
+		...(integrity.verified ? [] : [`The audit log fails verification: ${printable(integrity.problem)}`]),
+		`By ${logSize} entries of the audit log${asOf === null ? "" : `, as of ${timeText(asOf)}`}. This is evidence, not a legal verdict.\nFindings and what to do: althing compliance status CONTROL`,
+	].join("\n\n");
+}
+
+function lawText({ title, counts, controls }: LawResult, heading: Heading): string {
+	const summary = CONTROL_STATES.filter((state) => counts[state] > 0).map(
+		(state) => `${stateText(state)}: ${counts[state]}`,
+	);
+	const rows = controls.map(({ id, state, title, checks, attestations }) => [
+		id,
+		stateText(state),
+		`${checks.filter(({ outcome }) => outcome === "passed").length}/${checks.length}`,
+		`${attestations.filter(({ standing }) => standing === "valid").length}/${attestations.length}`,
+		title,
+	]);
+	const headers = ["CONTROL", "STATE", "PASSED", "ATTESTED", "TITLE"];
+	return [heading(title), summary.join(", "), table(headers, rows, "", heading)].join("\n");
+}
+
+export function controlText(control: ControlResult): string {
+	const { id, title, state, references, requirement, appliesWhen, notes, exclusion } = control;
+	const head = givenFields({
+		[id]: title,
+		state: stateText(state),
+		because: exclusion && `${exclusion.reason} (${exclusion.by}, entry ${exclusion.entry})`,
+		law: references.map(({ provision }) => provision).join(", "),
+		requires: requirement,
+		"applies when": appliesWhen,
+		note: notes,
+	});
+	return [head, ...control.checks.map(checkText), ...control.attestations.map(attestationText)].join("\n\n");
+}
+
+function checkText({ id, outcome, text, finding, entries }: CheckResult): string {
+	return givenFields({
+		check: `${id}, ${outcome.replace("_", " ")}`,
+		tests: text,
+		finding,
+		entries: entries.map(([first, last]) => (first === last ? first : `${first}-${last}`)).join(", "),
+	});
+}
+
+export function attestationText({ id, standing, statement, role, filed }: AttestationResult): string {
+	return givenFields({
+		attestation: `${id}, ${standing}`,
+		states: statement,
+		role: filed?.role ?? role,
+		filed: filed && `${timeText(filed.at)} with token ${filed.by}, entry ${filed.entry}`,
+		expires: filed && timeText(filed.expiresAt),
+		document: filed?.documentSha256,
+		"kept at": filed?.reference,
+	});
+}
+
+function givenFields(values: Readonly<Record<string, string | undefined>>): string {
+	return fields(Object.entries(values).filter(([, value]) => value));
+}

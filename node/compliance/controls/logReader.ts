@@ -1,0 +1,45 @@
+/** Reads the node's own log for an assessment, and holds what it has read against the log's tree. */
+import { setImmediate } from "node:timers/promises";
+import { equalBytes } from "../../../crypto/encoding.ts";
+import { hasCode } from "../../../crypto/error.ts";
+import { leafHash } from "../../../crypto/merkle.ts";
+import { decodeEntry, type Entry } from "../../../src/audit/entry.ts";
+import { Frontier } from "../../../src/audit/tree/frontier.ts";
+import type { LogIntegrity } from "../../../src/compliance/assessment.ts";
+import type { AuditLog } from "../../audit/auditLog.ts";
+
+/** A few ms of the event loop. */
+const ENTRIES_PER_TURN = 256;
+
+export class LogReader {
+	readonly #log: Pick<AuditLog, "head" | "leaves">;
+	readonly #onEntry: (entry: Entry) => void;
+	readonly #tree = new Frontier();
+	/** Once it fails, nothing more is read. */
+	integrity: LogIntegrity = { verified: true };
+
+	constructor(log: Pick<AuditLog, "head" | "leaves">, onEntry: (entry: Entry) => void) {
+		this.#log = log;
+		this.#onEntry = onEntry;
+	}
+
+	/** Goes on to the log's present end; one call at a time. Rejects when the signal aborts. */
+	async catchUp(signal: AbortSignal): Promise<void> {
+		if (!this.integrity.verified) return;
+		const tree = this.#tree;
+		const { size, root } = this.#log.head();
+		try {
+			for await (const leaves of this.#log.leaves(tree.size, size))
+				for (const leaf of leaves) {
+					this.#onEntry(decodeEntry(leaf));
+					tree.append(leafHash(leaf));
+					if (tree.size % ENTRIES_PER_TURN === 0) await setImmediate(undefined, { signal });
+				}
+			if (!equalBytes(tree.head().root, root))
+				this.integrity = { verified: false, problem: `its first ${size} entries do not give its root.` };
+		} catch (error) {
+			if (!hasCode(error, "store.corrupt") && !hasCode(error, "audit.bad_entry")) throw error;
+			this.integrity = { verified: false, problem: `entry ${tree.size} cannot be read.` };
+		}
+	}
+}

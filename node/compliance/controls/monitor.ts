@@ -1,0 +1,128 @@
+/** Keeps the assessment of the whole log up to date: reads what is new, observes, and tells what has changed. */
+import { setImmediate } from "node:timers/promises";
+import type { Entry } from "../../../src/audit/entry.ts";
+import { assessEvidence } from "../../../src/compliance/assess.ts";
+import {
+	type Assessment,
+	type ControlState,
+	LAWS,
+	type Law,
+	type Scope,
+	stateText,
+} from "../../../src/compliance/assessment.ts";
+import { nextDeadlineMs } from "../../../src/compliance/evidence/deadlines.ts";
+import { Evidence } from "../../../src/compliance/evidence/evidence.ts";
+import { isEnd } from "../../jobs/jobStates.ts";
+import type { JobState } from "../../rpc/services.ts";
+import type { ControlParts } from "./controls.ts";
+import { complianceRecordsIn, recordsOf } from "./jobRecords.ts";
+import { LogReader } from "./logReader.ts";
+import { Observer } from "./observer.ts";
+
+export class Monitor {
+	/** Of the whole log, as of the last refresh. */
+	readonly evidence = new Evidence();
+	readonly #parts: ControlParts;
+	readonly #stopping: AbortSignal;
+	readonly #reader: LogReader;
+	readonly #observer: Observer;
+	/** As last told, also before a restart. */
+	readonly #told: Record<string, ControlState> = {};
+	/** Jobs that may lack their records, with the index of their end. */
+	readonly #ended = new Map<string, number>();
+	#hasOlderJobs = false;
+	#last: Promise<unknown> = Promise.resolve();
+
+	constructor(parts: ControlParts, stopping: AbortSignal) {
+		this.#parts = parts;
+		this.#stopping = stopping;
+		this.#reader = new LogReader(parts.store.audit, (entry) => this.#take(entry));
+		this.#observer = new Observer(parts, this.evidence);
+	}
+
+	/** When something expires next, by the wall clock; Infinity if nothing will. */
+	get nextDeadlineMs(): number {
+		return this.#reader.integrity.verified ? nextDeadlineMs(this.evidence) : Infinity;
+	}
+
+	/** @param isAsked somebody waits for it: everything is looked at, however lately it was */
+	refresh(isAsked: boolean): Promise<void> {
+		return this.#inTurn(async () => {
+			await this.#reader.catchUp(this.#stopping);
+			if (this.#reader.integrity.verified) await this.#observer.observe(isAsked);
+			// An assessment knows no time but the log's.
+			if (this.nextDeadlineMs <= Date.now())
+				await this.#parts.store.audit.append({ type: "compliance.due", facts: {} });
+			await this.#reader.catchUp(this.#stopping);
+			await this.#tellChanges();
+			await this.#recordEndedJobs();
+		});
+	}
+
+	/** Resolves when no refresh is under way. */
+	async settled(): Promise<void> {
+		await this.#last;
+	}
+
+	/** As of the last refresh. A period takes a pass over the log of its own, which the signal ends. */
+	async assess(laws: readonly Law[], scope: Scope, signal: AbortSignal): Promise<Assessment> {
+		if (scope.from === undefined && scope.to === undefined)
+			return this.#inTurn(async () => this.#assessKnown(laws, scope));
+		const evidence = new Evidence(scope);
+		const reader = new LogReader(this.#parts.store.audit, (entry) => evidence.add(entry));
+		await reader.catchUp(AbortSignal.any([signal, this.#stopping]));
+		return assessEvidence(evidence, { laws, scope, integrity: reader.integrity });
+	}
+
+	#assessKnown(laws: readonly Law[], scope: Scope): Assessment {
+		return assessEvidence(this.evidence, { laws, scope, integrity: this.#reader.integrity });
+	}
+
+	#take(entry: Entry): void {
+		this.evidence.add(entry);
+		if (entry.type === "compliance.changed") Object.assign(this.#told, entry.facts.states);
+		if (entry.type === "job.ended" && entry.job !== undefined) this.#ended.set(entry.job, entry.index);
+		if (entry.type === "log.began") this.#hasOlderJobs = entry.facts.earlierRecords > 0;
+	}
+
+	async #tellChanges(): Promise<void> {
+		const changes = this.#assessKnown(LAWS, {})
+			.laws.flatMap(({ controls }) => controls)
+			.map(({ id, title, state }) => ({
+				control: id,
+				state,
+				before: this.#told[id] ?? "too_little_evidence",
+				message: `${id} (${title}): ${stateText(state)}`,
+			}))
+			.filter(({ state, before }) => state !== before);
+		if (changes.length === 0) return;
+		const states = Object.fromEntries(changes.map(({ control, state }) => [control, state]));
+		await this.#parts.store.audit.append({ type: "compliance.changed", facts: { states } });
+		Object.assign(this.#told, states);
+		for (const data of changes) this.#parts.publish({ type: "compliance.control", data });
+	}
+
+	async #recordEndedJobs(): Promise<void> {
+		const { store } = this.#parts;
+		const complianceRecords = complianceRecordsIn(store);
+		if (this.#hasOlderJobs)
+			for await (const [job, { status }] of store.jobs.entries())
+				if (isEnd(status as JobState) && !this.#ended.has(job)) this.#ended.set(job, 0);
+		this.#hasOlderJobs = false;
+		for (const [job, endIndex] of this.#ended) {
+			await setImmediate(undefined, { signal: this.#stopping });
+			// The last law's is written last. A job that was resumed ends again, and is assessed again.
+			const written = await complianceRecords.get(`${job}/${LAWS.at(-1)}`);
+			if (written === undefined || written.auditTrail.logSize <= endIndex)
+				for (const record of recordsOf(job, this.#assessKnown(LAWS, { job }), new Date().toISOString()))
+					await complianceRecords.put(record.id, record);
+			this.#ended.delete(job);
+		}
+	}
+
+	#inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
+		const turn = this.#last.then(work);
+		this.#last = turn.catch(() => undefined);
+		return turn;
+	}
+}

@@ -1,0 +1,148 @@
+/** Looks at the running node, and enters what it sees: when that has changed, and once a day when it has not. */
+import { isDeepStrictEqual } from "node:util";
+import { hasCode } from "../../../crypto/error.ts";
+import { failingPrimitives } from "../../../crypto/selfTest.ts";
+import type { NewEntry } from "../../../src/audit/entry.ts";
+import { isDateOrHighAge } from "../../../src/compliance/checks/identifiers.ts";
+import { DAY_MS, type Evidence, type KeptType } from "../../../src/compliance/evidence/evidence.ts";
+import { locationOf } from "../../data/registered.ts";
+import { askTime } from "../../federation/memberClocks.ts";
+import type { ControlParts } from "./controls.ts";
+import { observeStorage } from "./storage.ts";
+
+const MINUTE_MS = 60_000;
+/** Between two looks at files and other members, unless somebody asks. */
+const THOROUGH_EVERY_MS = 10 * MINUTE_MS;
+const SOUGHT_TEXTS = 8;
+/** A replay holds the event loop: a longer journal waits for `althing budget audit`. */
+const MOST_REPLAYED_RECORDS = 20_000;
+/** Of the node's time, for replays that nobody asked for. */
+const REPLAY_SHARE = 0.01;
+
+export class Observer {
+	readonly #parts: ControlParts;
+	readonly #known: Evidence;
+	#nextThoroughMs = 0;
+	#nextReplayMs = 0;
+
+	/** @param known of the whole log; up to date whenever {@link observe} is called */
+	constructor(parts: ControlParts, known: Evidence) {
+		this.#parts = parts;
+		this.#known = known;
+	}
+
+	/** What cannot be observed is not entered: its last observation grows stale, and then counts as none. */
+	async observe(isAsked: boolean): Promise<void> {
+		const isThorough = isAsked || performance.now() >= this.#nextThoroughMs;
+		if (isThorough) this.#nextThoroughMs = performance.now() + THOROUGH_EVERY_MS;
+		const results = await Promise.allSettled([
+			this.#tokens(),
+			this.#connections(),
+			this.#datasets(isThorough),
+			this.#ledger(isAsked),
+			(isThorough || this.#known.latest("observed.clock") === undefined) && this.#clock(),
+			isThorough && this.#storage(),
+			isThorough && this.#cryptography(),
+		]);
+		for (const result of results)
+			if (result.status === "rejected") this.#parts.log.warn({ err: result.reason }, "an observation failed");
+	}
+
+	async #tokens(): Promise<void> {
+		const { tokens } = this.#parts;
+		const live = tokens
+			.list()
+			.filter(({ id }) => tokens.isLive(id))
+			.map(({ id, name, role, createdAt, expiresAt }) => ({ id, name, role, createdAt, expiresAt }));
+		await this.#enter({ type: "observed.tokens", facts: { live } });
+	}
+
+	async #connections(): Promise<void> {
+		const encryption = this.#parts.network()?.encryption() ?? [];
+		if (encryption.length > 0) await this.#enter({ type: "observed.connections", facts: { encryption } });
+	}
+
+	async #clock(): Promise<void> {
+		const network = this.#parts.network();
+		if (network === undefined) return;
+		const aheadMs = [...(await askTime(network, Date.now)).values()].sort((a, b) => a - b);
+		const medianMs = aheadMs[Math.floor(aheadMs.length / 2)];
+		if (medianMs === undefined) return;
+		const offsetMinutes = Math.floor(Math.abs(medianMs) / MINUTE_MS);
+		await this.#enter({ type: "observed.clock", facts: { offsetMinutes } });
+	}
+
+	async #cryptography(): Promise<void> {
+		await this.#enter({ type: "observed.cryptography", facts: { failed: failingPrimitives() } });
+	}
+
+	async #storage(): Promise<void> {
+		const { directory, store, datasets } = this.#parts;
+		const salts = (await store.audit.latest(SOUGHT_TEXTS)).map(({ salt }) => salt);
+		const paths = (await datasets.list()).slice(0, SOUGHT_TEXTS).map(({ path }) => path);
+		await this.#enter({
+			type: "observed.storage",
+			facts: await observeStorage(directory, [...salts, ...paths]),
+		});
+	}
+
+	async #datasets(isThorough: boolean): Promise<void> {
+		const { datasets, store } = this.#parts;
+		const observe = async (dataset: string) => {
+			const indexOf = (type: KeptType) => this.#known.latest(type, dataset)?.index ?? -1;
+			const isNew = indexOf("data.added") > indexOf("observed.dataset");
+			const registered = datasets.get(dataset);
+			if (registered === undefined || !(isNew || isThorough)) return;
+			const { features } = registered.description;
+			const kind = locationOf(registered)?.kind;
+			const isLocal = kind !== undefined && kind !== "postgres" && kind !== "remote";
+			const facts = {
+				...(isLocal && { unchanged: await this.#isUnchanged(dataset) }),
+				...("columns" in features && {
+					datesAndHighAges: features.columns.filter(isDateOrHighAge).map(({ name }) => name),
+				}),
+			};
+			const entry = { type: "observed.dataset", dataset, facts } as const;
+			await (isNew ? store.audit.append(entry) : this.#enter(entry));
+		};
+		await Promise.all((await datasets.list()).map(({ name }) => observe(name)));
+	}
+
+	async #isUnchanged(dataset: string): Promise<boolean> {
+		try {
+			await this.#parts.datasets.requireUnchanged(dataset);
+			return true;
+		} catch (error) {
+			if (hasCode(error, "data.changed")) return false;
+			throw error;
+		}
+	}
+
+	/** The audit enters its result itself. */
+	async #ledger(isAsked: boolean): Promise<void> {
+		const { budgets, store, runningJobs } = this.#parts;
+		const startMs = performance.now();
+		if (runningJobs() > 0 || store.journal.lastSequence > MOST_REPLAYED_RECORDS) return;
+		if (!isAsked && startMs < this.#nextReplayMs) return;
+		if (!this.#isReplayDue()) return;
+		await budgets.audit();
+		this.#nextReplayMs = startMs + (performance.now() - startMs) / REPLAY_SHARE;
+	}
+
+	#isReplayDue(): boolean {
+		const [last, before] = this.#known.all("observed.ledger").slice(-2).reverse();
+		// A question that was under way looks like a difference: a new one gets a second look.
+		if (last?.facts.differences && !before?.facts.differences) return true;
+		const replayed = last?.facts.logSize ?? 0;
+		return [...this.#known.activities.values()].some(({ worked }) => worked && worked.last.index >= replayed);
+	}
+
+	async #enter(entry: NewEntry<KeptType>): Promise<void> {
+		const last = this.#known.latest(entry.type, entry.dataset);
+		const isKnown =
+			last !== undefined &&
+			Math.abs(Date.now() - Date.parse(last.time)) < DAY_MS &&
+			isDeepStrictEqual(last.facts, entry.facts);
+		if (!isKnown) await this.#parts.store.audit.append<KeptType>(entry);
+	}
+}

@@ -1,0 +1,25 @@
+/** The records that a node keeps (node/store/records.ts), a page at a time. */
+import type { z } from "zod";
+import type { Store } from "../../store/index.ts";
+import { complianceRecordsIn } from "./jobRecords.ts";
+import type { recordPage, recordsRequest } from "./schemas.ts";
+
+type Page = z.infer<typeof recordPage>;
+
+/** In the order of their ids. An id begins with its job's, but a budget's is `ACCOUNT/JOB`. */
+export async function pageOfRecords(
+	store: Store,
+	{ kind, job = "", after = "", limit }: z.infer<typeof recordsRequest>,
+): Promise<Page> {
+	const { jobs, budgets, mechanismExecutions: executions, participants, sessions } = store;
+	const compliance = complianceRecordsIn(store);
+	const collection = { jobs, budgets, executions, participants, sessions, compliance }[kind];
+	const records: Page["records"] = [];
+	for await (const id of collection.keys(kind === "budgets" ? "" : job)) {
+		if (id <= after || (kind === "budgets" && !id.includes(`/${job}`))) continue;
+		if (records.length === limit) return { records, next: records.at(-1)?.id };
+		const record = await collection.get(id);
+		if (record !== undefined) records.push(record);
+	}
+	return { records };
+}

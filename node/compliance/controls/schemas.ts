@@ -1,0 +1,105 @@
+/** Controls in the admin RPC. src/compliance/assessment.ts says what an assessment's fields mean. */
+import { z } from "zod";
+import { CONTROL_STATES, type EntryRange, LAWS } from "../../../src/compliance/assessment.ts";
+import { agreementSchema, documentSchema } from "../../../src/compliance/declarations.ts";
+import { RECORD_KINDS } from "./recordKinds.ts";
+
+export const name = z.string().min(1).max(256);
+const text = z.string();
+const time = z.iso.datetime();
+const index = z.int().min(0);
+const law = z.enum(LAWS);
+const state = z.enum(CONTROL_STATES);
+const listOf = <Item extends z.ZodType>(item: Item) => z.array(item).readonly();
+
+const scope = z.strictObject({ job: name, account: name, federation: name, from: time, to: time }).partial();
+
+export const statusRequest = scope.extend({
+	laws: z
+		.array(law)
+		.min(1)
+		.max(LAWS.length)
+		.default([...LAWS]),
+});
+export const attestRequest = z.strictObject({
+	attestation: name,
+	role: name,
+	...documentSchema.shape,
+	expiresAt: time.optional(),
+});
+export const agreementRequest = z.strictObject({ member: name, ...agreementSchema.shape });
+export const reviewRequest = z.strictObject({ through: index, ...documentSchema.shape });
+export const recordsRequest = z.strictObject({
+	kind: z.enum(RECORD_KINDS),
+	/** A job's id, or its beginning. */
+	job: name.optional(),
+	/** `next` of the page before. */
+	after: name.optional(),
+	limit: z.int().min(1).max(1000).default(200),
+});
+
+export const declared = z.object({ entry: index });
+const signed = declared.extend({ by: text, at: time });
+
+export const attestationView = z.object({
+	id: text,
+	statement: text,
+	role: text,
+	standing: z.enum(["valid", "missing", "expired", "withdrawn"]),
+	filed: signed.extend({ role: text, expiresAt: time, ...documentSchema.shape }).optional(),
+});
+
+/** No tuple, which the generated clients have no type for. */
+const entryRange = z.array(index).length(2) as unknown as z.ZodType<EntryRange, EntryRange>;
+
+const checkView = z.object({
+	id: text,
+	evidence: text,
+	method: z.enum(["EXAMINE", "TEST"]),
+	text,
+	outcome: z.enum(["passed", "failed", "no_evidence"]),
+	finding: text,
+	entries: listOf(entryRange),
+});
+
+const controlView = z.object({
+	id: text,
+	law,
+	title: text,
+	references: listOf(z.object({ instrument: text, provision: text })),
+	requirement: text,
+	appliesWhen: text.optional(),
+	notes: text.optional(),
+	state,
+	checks: listOf(checkView),
+	attestations: listOf(attestationView),
+	exclusion: signed.extend({ reason: text }).optional(),
+});
+
+export const assessmentView = z.object({
+	scope,
+	asOf: time.nullable(),
+	logSize: index,
+	integrity: z.union([
+		z.object({ verified: z.literal(true) }),
+		z.object({ verified: z.literal(false), problem: text }),
+	]),
+	organization: z.object({ name: text, country: text, roles: listOf(text), contact: text }).optional(),
+	laws: listOf(
+		z.object({
+			law,
+			title: text,
+			catalogVersion: text,
+			lawStatus: text,
+			counts: z.record(state, index),
+			controls: listOf(controlView),
+		}),
+	),
+});
+
+export const recordPage = z.object({
+	/** With the fields of node/store/records.ts, by which the store has checked them. */
+	records: z.array(z.looseObject({ id: text })),
+	/** Absent on the last page. */
+	next: text.optional(),
+});

@@ -1,0 +1,21 @@
+/** When an assessment changes though nothing happens. */
+import { DAY_MS, type Evidence } from "./evidence.ts";
+
+/** The first moment after a last day, in UTC. */
+export function afterDayMs(day: string): number {
+	return Date.parse(day) + DAY_MS;
+}
+
+/** The next expiry of an attestation, a request's time or a retention after the log's end; Infinity if there is none. */
+export function nextDeadlineMs(log: Evidence): number {
+	const lastDays = [
+		...[...log.all("request.received"), ...log.all("request.extended")].map(({ facts }) => facts.dueOn),
+		...log.all("processing.stated").flatMap(({ facts }) => facts.retainUntil ?? []),
+	];
+	const expiries = log.all("attestation.filed").map(({ facts }) => Date.parse(facts.expiresAt));
+	const { asOfMs } = log;
+	return [...lastDays.map(afterDayMs), ...expiries].reduce(
+		(next, atMs) => (atMs > asOfMs ? Math.min(next, atMs) : next),
+		Infinity,
+	);
+}

@@ -1,0 +1,51 @@
+/** From the names that people use to the ids that the log has. A mistyped name must not look like a lack of evidence. */
+import { AlthingError } from "../../../crypto/error.ts";
+import type { Scope } from "../assessment.ts";
+import type { Evidence } from "./evidence.ts";
+
+/**
+ * @param asked a job by the beginning of its id, a federation by its id or its name
+ * @throws AlthingError `compliance.scope_not_found`, `compliance.bad_period`
+ */
+export function resolvedScope(log: Evidence, asked: Scope): Scope {
+	const { job, account, federation, from, to } = asked;
+	if (from !== undefined && to !== undefined && Date.parse(from) >= Date.parse(to))
+		throw new AlthingError("compliance.bad_period", `The period ends (${to}) before it begins (${from}).`);
+	const code = "compliance.scope_not_found";
+	const scope = { ...asked };
+	if (job !== undefined) {
+		const ids = [...log.activities.keys()].filter((id) => id.startsWith(job));
+		scope.job = theOne(ids, code, `job ${job}`, "job ls");
+	}
+	if (account !== undefined) {
+		const isKnown =
+			log.latest("data.added", account) !== undefined ||
+			log.all("budget.changed").some(({ facts }) => facts.details.account === account);
+		scope.account = theOne(isKnown ? [account] : [], code, `account ${account}`, "budget tree");
+	}
+	if (federation !== undefined) {
+		const ids = log
+			.all("charter.changed")
+			.filter(({ facts }) => facts.federationId === federation || facts.federation === federation)
+			.map(({ facts }) => facts.federationId);
+		scope.federation = theOne(ids, code, `federation ${federation}`, "federation show");
+	}
+	return scope;
+}
+
+/** @returns the peer id of a present or former member @throws AlthingError `compliance.member_not_found` */
+export function memberNamed(log: Evidence, name: string): string {
+	const peers = log
+		.all("charter.changed")
+		.flatMap(({ facts }) => facts.members)
+		.filter(({ peer, organization }) => peer === name || organization === name)
+		.map(({ peer }) => peer);
+	return theOne(peers, "compliance.member_not_found", `member ${name}`, "federation show");
+}
+
+function theOne(ids: readonly string[], code: string, what: string, command: string): string {
+	const [id, other] = new Set(ids);
+	if (id !== undefined && other === undefined) return id;
+	const problem = id === undefined ? `no ${what}` : `more than one ${what}: give the whole id`;
+	throw new AlthingError(code, `The audit log has ${problem}. See \`althing ${command}\`.`);
+}

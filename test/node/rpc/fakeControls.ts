@@ -1,0 +1,18 @@
+import type { ControlService } from "../../../node/compliance/controls/controls.ts";
+
+const declared = async () => ({ entry: 1 });
+const attested = async () =>
+	({ id: "GDPR-01-a", statement: "", role: "counsel", standing: "valid" }) as const;
+
+export const fakeControls: ControlService = {
+	observe: async () => {},
+	noteAttack: async () => {},
+	status: async () => ({ scope: {}, asOf: null, logSize: 0, integrity: { verified: true }, laws: [] }),
+	attest: attested,
+	withdraw: attested,
+	profile: declared,
+	applicability: declared,
+	agreement: declared,
+	review: declared,
+	records: async () => ({ records: [] }),
+};
