@@ -67,7 +67,7 @@ export class WitnessingState {
 		const pinned = this.keys.get(keys.member);
 		if (pinned !== undefined) return areSameKeys(pinned, keys);
 		// Two members that share a key would make every policy that lists them invalid.
-		if (this.keys.values().some(({ witness }) => witness === keys.witness)) return false;
+		if ([...this.keys.values()].some(({ witness }) => witness === keys.witness)) return false;
 		this.write(step, { kind: "keys", keys });
 		return true;
 	}

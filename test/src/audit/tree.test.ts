@@ -1,9 +1,10 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { leafHash, merkleRoot, merkleTree } from "../../../crypto/merkle.ts";
+import { leafHash, merkleTree, nodeHash } from "../../../crypto/merkle.ts";
 import { verifyConsistency } from "../../../src/audit/tree/consistency.ts";
 import { Frontier } from "../../../src/audit/tree/frontier.ts";
-import { LogTree } from "../../../src/audit/tree/logTree.ts";
+import { consistencyProof, frontierAt, inclusionProof } from "../../../src/audit/tree/proofs.ts";
+import { madeLog } from "./madeLogs.ts";
 
 type Vector = Record<"size1" | "size2", number> &
 	Record<"root1" | "root2", string | null> & { proof: string[] | null; wantErr: boolean };
@@ -13,15 +14,6 @@ const vectors: Record<string, Vector> = JSON.parse(
 );
 const base64 = (text: string | null) => Buffer.from(text ?? "", "base64");
 const hex = (hashes: Uint8Array[]) => Buffer.concat(hashes).toString("hex");
-const leaves = Array.from({ length: 35 }, (_, i) => Uint8Array.of(i));
-
-function treeFrom(base: number): LogTree {
-	const frontier = new Frontier();
-	for (const leaf of leaves.slice(0, base)) frontier.append(leafHash(leaf));
-	const tree = new LogTree(frontier.state());
-	for (const leaf of leaves.slice(base)) tree.append(leafHash(leaf));
-	return tree;
-}
 
 test("transparency-dev's consistency vectors", () => {
 	expect(Object.keys(vectors).length).toBeGreaterThan(90);
@@ -32,32 +24,41 @@ test("transparency-dev's consistency vectors", () => {
 	}
 });
 
-test.each([0, 1, 6, 16, 23])("resumed at %i leaves, a tree proves every later leaf and size", (base) => {
-	const tree = treeFrom(base);
-	for (let size = base; size <= leaves.length; size++) {
-		const whole = merkleTree(leaves.slice(0, size));
-		expect(hex([tree.head(size).root])).toBe(hex([whole.root]));
-		for (let at = base; at < size; at++) {
-			expect(hex(tree.inclusionProof(at, size))).toBe(hex([whole.proof(at)]));
-			const proof = tree.consistencyProof(at, size);
-			const forked = { size: at, root: merkleRoot(leaves.slice(1, at + 1)) };
-			expect(verifyConsistency(tree.head(at), tree.head(size), proof)).toBe(at > 0);
-			expect(verifyConsistency(forked, tree.head(size), proof)).toBe(false);
+test("every leaf and every earlier size is proven at every size, and no fork is", async () => {
+	const log = madeLog(35);
+	const forked = log.leaves.map((_, index) => madeLog(index + 1, index).head());
+	for (const [last, leaf] of log.leaves.entries()) {
+		const size = last + 1;
+		const whole = merkleTree(log.leaves.slice(0, size));
+		const resumed = new Frontier({ size: last, hashes: await frontierAt(log, last) });
+		resumed.append(leafHash(leaf));
+		expect(hex([resumed.head().root])).toBe(hex([whole.root]));
+		for (const [index, fork] of forked.slice(0, size).entries()) {
+			expect(hex(await inclusionProof(log, index, size))).toBe(hex([whole.proof(index)]));
+			const proof = await consistencyProof(log, index + 1, size);
+			expect(verifyConsistency(log.head(index + 1), resumed.head(), proof)).toBe(true);
+			expect(verifyConsistency(fork, resumed.head(), proof)).toBe(false);
 		}
 	}
 });
 
-test("a frontier goes on beyond 2^32 leaves", () => {
-	const tree = new LogTree({ size: 2 ** 40 + 1, hashes: leaves.slice(0, 2).map(leafHash) });
-	const earlier = tree.head();
-	for (const leaf of leaves) tree.append(leafHash(leaf));
-	expect(verifyConsistency(earlier, tree.head(), tree.consistencyProof(earlier.size))).toBe(true);
+test("proofs hold beyond 2^32 leaves", async () => {
+	const subtreeHash = async (height: number): Promise<Uint8Array> => {
+		if (height === 0) return leafHash(Uint8Array.of(1));
+		const half = await subtreeHash(height - 1);
+		return nodeHash(half, half);
+	};
+	const head = async (size: number) =>
+		new Frontier({ size, hashes: await frontierAt({ subtreeHash }, size) }).head();
+	const [earlier, later] = [2 ** 33 + 5, 2 ** 40 + 3];
+	const proof = await consistencyProof({ subtreeHash }, earlier, later);
+	expect(verifyConsistency(await head(earlier), await head(later), proof)).toBe(true);
+	expect(verifyConsistency(await head(earlier + 1), await head(later), proof)).toBe(false);
 });
 
-test("what a tree does not know is refused", () => {
-	const tree = treeFrom(6);
-	for (const index of [5, 35, 6.5]) expect(() => tree.inclusionProof(index)).toThrow(RangeError);
-	expect(() => tree.consistencyProof(9, 8)).toThrow(RangeError);
-	expect(() => tree.head(36)).toThrow(RangeError);
+test("what is outside a tree is refused", async () => {
+	const log = madeLog(8);
+	for (const index of [-1, 8, 6.5]) await expect(inclusionProof(log, index, 8)).rejects.toThrow(RangeError);
+	for (const size of [0, 9]) await expect(consistencyProof(log, size, 8)).rejects.toThrow(RangeError);
 	expect(() => new Frontier({ size: 3, hashes: [new Uint8Array(32)] })).toThrow(/not the frontier of 3/);
 });
