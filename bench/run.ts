@@ -38,6 +38,7 @@ const benches: Readonly<Record<string, () => Promise<AnyBench>>> = {
 	encryption: async () => (await import("./encryption.ts")).encryption as unknown as AnyBench,
 	circuits: async () => (await import("./circuits.ts")).circuits as unknown as AnyBench,
 	"audit-log": async () => (await import("./auditLog.ts")).auditLog as unknown as AnyBench,
+	"audit-proofs": async () => (await import("./auditProofs.ts")).auditProofs as unknown as AnyBench,
 	ledger: async () => (await import("./ledger.ts")).ledger as unknown as AnyBench,
 };
 

@@ -11,6 +11,7 @@ import { DEFAULT_TIMING } from "../protocols/aggregation/index.ts";
 import { traitsOf } from "../src/jobs/techniques.ts";
 import { WARM_BYTES } from "../src/jobs/warmSites.ts";
 import { NodeEntries } from "./audit/entries/node.ts";
+import { AuditProofs } from "./audit/proofs/auditProofs.ts";
 import { BudgetOffice } from "./budget/budgetService.ts";
 import { Budgets } from "./budget/budgets.ts";
 import { earlierDealings, tellDealings } from "./budget/earlierDealings.ts";
@@ -157,6 +158,7 @@ class Daemon {
 	/** What the journal says that still counts, by kind. */
 	#records: JournalState["records"] = new Map();
 	#pool: WorkerPool<WorkerTask, WorkerResult> | undefined;
+	#auditProofs: AuditProofs | undefined;
 	#budgets: Budgets | undefined;
 	#keptTime: (() => Promise<void>) | undefined;
 	#datasets: Datasets | undefined;
@@ -200,6 +202,7 @@ class Daemon {
 		return [
 			{ name: "store", start: () => this.#openStore(), stop: async () => this.#store?.close() },
 			{ name: "audit log", start: () => this.#startEntries(), stop: async () => this.#entries?.stop() },
+			{ name: "checkpoints", start: () => this.#openProofs(), stop: async () => this.#auditProofs?.stop() },
 			{ name: "workers", start: async () => this.#startWorkers(), stop: async () => this.#pool?.stop() },
 			{
 				name: "data",
@@ -273,6 +276,18 @@ class Daemon {
 		const entered = this.#entries?.blamed(event);
 		if (entered === undefined) this.#events.publish(event);
 		else entered.then(() => this.#events.publish(event), this.#parts.fail);
+	}
+
+	async #openProofs(): Promise<void> {
+		const { config, keys, log, fail } = this.#parts;
+		this.#auditProofs = await AuditProofs.open({
+			identitySeed: keys.identitySeed,
+			organization: config.organization.name,
+			store: this.#openedStore(),
+			log: log.child({ component: "audit" }),
+			publish: (event) => this.#publish(event),
+			onFatal: fail,
+		});
 	}
 
 	#startWorkers(): void {
@@ -422,16 +437,19 @@ class Daemon {
 			publish: (event) => this.#publish(event),
 			onCharter: (version) => {
 				this.#metrics.charterVersion.set(version);
+				this.#auditProofs?.checkpoints.charterChanged();
 				this.#keys?.charterChanged();
 				this.#keyUses?.charterChanged(version);
 			},
 			signatureOf: async (version) => this.#keyUses?.signatureOf({ kind: "charter", version }),
 			onMember: async (net, federation) => {
+				this.#auditProofs?.checkpoints.joined(net, federation);
 				await this.#keys?.open(net, federation);
 				await this.#keyUses?.open(net, federation);
 				await this.#startJobs(net, federation);
 			},
 			onLeft: async () => {
+				this.#auditProofs?.checkpoints.left();
 				await this.#keyUses?.stop();
 				await this.#keys?.leave();
 				await this.#federatedJobs?.stop();
@@ -618,11 +636,13 @@ class Daemon {
 							epsilonLeft: ledger.remaining(id).epsilon,
 						})),
 						datasets: (await this.#openedDatasets().list()).map(({ name, path }) => ({ name, path })),
+						witnessing: await this.#auditProofs?.doctorChecks(),
 						key: this.#keys?.status,
 					}),
 			},
 			federation,
 			auditLog: this.#openedStore().audit,
+			auditProofs: this.#auditProofs as AuditProofs,
 			keys: this.#keys as Keys,
 			openings: this.#keyUses as KeyUses,
 			data: this.#openedDatasets(),

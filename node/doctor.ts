@@ -41,6 +41,7 @@ export async function examineNode(node: {
 	readonly accounts?: readonly AccountStanding[];
 	/** The federation's, where this node is a member. */
 	readonly key?: KeyStatus | undefined;
+	readonly witnessing?: readonly Check[] | undefined;
 }): Promise<DoctorReport> {
 	const checks = [
 		await disk(node.directory),
@@ -57,6 +58,7 @@ export async function examineNode(node: {
 		...budgets(node.accounts ?? []),
 		...federation(node.federation),
 		...keyChecks(node.key),
+		...(node.witnessing ?? []),
 	];
 	return { healthy: checks.every(({ state }) => state !== "failed"), checks };
 }

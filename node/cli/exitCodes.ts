@@ -42,6 +42,8 @@ const byCode: Readonly<Record<string, ExitCode>> = {
 	"compliance.bad_expiry": exitCodes.usage,
 	"compliance.bad_period": exitCodes.usage,
 	"compliance.wrong_role": exitCodes.usage,
+	"audit.ambiguous": exitCodes.usage,
+	"audit.bad_policy": exitCodes.usage,
 	"job.invalid": exitCodes.usage,
 	"job.invalid_file": exitCodes.usage,
 	"job.refused_by_policy": exitCodes.refused,

@@ -8,6 +8,7 @@ import { Command, CommanderError } from "commander";
 import { AlthingError } from "../../crypto/error.ts";
 import { VERSION } from "../version.ts";
 import { registerAuditLog } from "./commands/auditLog.ts";
+import { registerAuditProofs } from "./commands/auditProofs.ts";
 import { registerBudget } from "./commands/budget.ts";
 import { registerCompletion } from "./commands/completion.ts";
 import { registerCompliance } from "./commands/compliance.ts";
@@ -71,6 +72,7 @@ export function buildProgram(bind: Bind, testnet: LaunchTestnet = noTestnet): Co
 	registerTune(program, bind);
 	const audit = program.command("audit").description("the audit log: read it, and prove it to others");
 	registerAuditLog(audit, bind);
+	registerAuditProofs(audit, bind);
 	registerToken(program, bind);
 	registerTestnet(program, bind, testnet);
 	registerCompletion(program, bind);

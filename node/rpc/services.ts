@@ -9,6 +9,7 @@
 
 import type { z } from "zod";
 import type { AuditLog } from "../audit/auditLog.ts";
+import type { AuditProofService } from "../audit/proofs/auditProofs.ts";
 import type { ControlService } from "../compliance/controls/controls.ts";
 import type * as budgetSchemas from "./budgetSchemas.ts";
 import type {
@@ -307,6 +308,7 @@ export interface Services {
 	readonly node: NodeService;
 	readonly federation: FederationService;
 	readonly auditLog: AuditLog;
+	readonly auditProofs: AuditProofService;
 	readonly keys: KeyService;
 	readonly data: DataService;
 	readonly jobs: JobService;

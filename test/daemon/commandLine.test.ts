@@ -256,6 +256,37 @@ describe("the federation's key", () => {
 	});
 });
 
+describe("the audit log as evidence", () => {
+	it("verifies with no node, by what another member knows, until it is edited", {
+		timeout: TEST_MS,
+	}, async () => {
+		const [node, witness] = [fleet.node(0), fleet.node(1)];
+		const at = (name: string) => join(fleet.base, name);
+		await node.call("audit.checkpoint", {});
+		for (const name of ["policy", "checkpoint"]) {
+			const { code, stdout } = await althing(witness, "audit", name, node.organization);
+			expect(code).toBe(0);
+			await writeFile(at(name), stdout);
+		}
+		const { to } = await json(node, "audit", "export", "--output", at("bundle"));
+		const verify = () =>
+			runCli([
+				"--json",
+				"audit",
+				"verify",
+				at("bundle"),
+				"--policy",
+				at("policy"),
+				"--known",
+				at("checkpoint"),
+			]);
+		expect(JSON.parse((await verify()).stdout)).toMatchObject({ holds: true, from: 0, to, witnesses: 2 });
+		await writeFile(at("bundle"), (await readFile(at("bundle"), "utf8")).replace("data.added", "data.adder"));
+		expect(await verify()).toMatchObject({ code: 1, stdout: expect.stringContaining("audit.altered") });
+		expect(await node.call("audit.verify", {})).toMatchObject({ holds: true });
+	});
+});
+
 describe("health endpoints", () => {
 	it("are ready, count what happens, and answer nothing else", { timeout: TEST_MS }, async () => {
 		const node = fleet.node(0);

@@ -3,6 +3,7 @@
 import type { z } from "zod";
 import type { Method } from "../registry.ts";
 import { auditLogMethods } from "./auditLog.ts";
+import { auditProofMethods } from "./auditProofs.ts";
 import { budgetMethods } from "./budgets.ts";
 import { controlMethods } from "./controls.ts";
 import { dataMethods } from "./data.ts";
@@ -32,6 +33,7 @@ const definitions = [
 	...queryMethods,
 	...budgetMethods,
 	...auditLogMethods,
+	...auditProofMethods,
 	...privacyMethods,
 	...controlMethods,
 	...tuningMethods,

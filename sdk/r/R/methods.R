@@ -95,7 +95,14 @@ methods_of <- function(call) {
     ),
     audit = list(
       entries = function(from = NULL, limit = NULL, types = NULL, job = NULL, dataset = NULL, actor = NULL, since = NULL, until = NULL, waitSeconds = NULL) call("audit.entries", list(from = from, limit = limit, types = as_array(types), job = job, dataset = dataset, actor = actor, since = since, until = until, waitSeconds = waitSeconds)),
-      show = function(index) call("audit.show", list(index = index))
+      show = function(index) call("audit.show", list(index = index)),
+      checkpoint = function(member = NULL) call("audit.checkpoint", list(member = member)),
+      policy = function(member = NULL) call("audit.policy", list(member = member)),
+      witnesses = function() call("audit.witnesses", list()),
+      export = function(from = NULL, to = NULL, knownSizes = NULL) call("audit.export", list(from = from, to = to, knownSizes = as_array(knownSizes))),
+      leaves = function(from, to) call("audit.leaves", list(from = from, to = to)),
+      prove = function(index) call("audit.prove", list(index = index)),
+      verify = function() call("audit.verify", list())
     ),
     privacy = list(
       plan = function(epsilon, delta, phases, strategy = NULL, ratio = NULL) call("privacy.plan", list(epsilon = epsilon, delta = delta, phases = as_array(phases), strategy = strategy, ratio = ratio)),

@@ -364,6 +364,33 @@ error of the class that is named here.
     \code{index}: whole number.
     Roles: admin, privacy_officer, auditor.
     Errors: \code{audit.not_found}.}
+  \item{\code{node$audit$checkpoint(member = NULL)}}{A cosigned checkpoint of this node's log, or the last of a member's log that it has witnessed.
+    \code{member}: text.
+    Roles: admin, privacy_officer, auditor.
+    Errors: \code{audit.log_not_found}, \code{audit.ambiguous}.}
+  \item{\code{node$audit$policy(member = NULL)}}{The keys of a log and of its witnesses, and how many must cosign.
+    \code{member}: text.
+    Roles: admin, privacy_officer, auditor.
+    Errors: \code{audit.log_not_found}, \code{audit.ambiguous}, \code{audit.not_ready}.}
+  \item{\code{node$audit$witnesses()}}{How far each member's log is cosigned, and alarms with their evidence.
+    Roles: admin, privacy_officer, auditor.}
+  \item{\code{node$audit$export(from = NULL, to = NULL, knownSizes = NULL)}}{The header of a bundle that verifies offline; the lines of `audit.leaves` follow it.
+    \code{from}: whole number.
+    \code{to}: whole number.
+    \code{knownSizes}: several: whole number.
+    Roles: admin, privacy_officer, auditor.
+    Errors: \code{audit.not_found}, \code{audit.unsigned}.}
+  \item{\code{node$audit$leaves(from, to)}}{Entries as they were hashed, one on each line, about 4 MiB at a time.
+    \code{from}: whole number.
+    \code{to}: whole number.
+    Roles: admin, privacy_officer, auditor.
+    Errors: \code{audit.not_found}.}
+  \item{\code{node$audit$prove(index)}}{Prove one entry to somebody who may not see the others.
+    \code{index}: whole number.
+    Roles: admin, privacy_officer, auditor.
+    Errors: \code{audit.not_found}, \code{audit.unsigned}.}
+  \item{\code{node$audit$verify()}}{Hash the stored log again, and compare it with every checkpoint.
+    Roles: admin, privacy_officer, auditor.}
 }}
 \section{privacy}{
 \describe{

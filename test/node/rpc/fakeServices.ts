@@ -22,6 +22,7 @@ import type {
 import { fakeControls } from "./fakeControls.ts";
 
 const at = "2026-01-02T03:04:05.000Z";
+const checkpoint = { size: 1, note: "", cosignatures: 0, required: 0 };
 const modelBytes = new Uint8Array([1, 2, 3, 250]);
 
 const pending: PendingRequest = {
@@ -535,6 +536,15 @@ export function fakeServices(): Fakes {
 			},
 			reject: () => openingRequest,
 			log: async () => [],
+		},
+		auditProofs: {
+			checkpoint: async () => checkpoint,
+			policy: async () => ({ policy: "quorum none\n" }),
+			witnesses: async () => ({ size: 1, signedSize: 1, required: 0, logs: [] }),
+			export: async () => ({ header: "", to: 1, checkpoint }),
+			leaves: async () => ({ lines: "{}\n", next: 1 }),
+			prove: async () => ({ proof: "", checkpoint }),
+			verify: async () => ({ holds: true, size: 1, checkpoints: 1 }),
 		},
 		auditLog: {
 			size: 1,

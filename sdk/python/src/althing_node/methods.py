@@ -867,6 +867,71 @@ class AuditShowResult(TypedDict):
     leafHash: str
 
 
+class AuditCheckpointResult(TypedDict):
+    size: int
+    note: str
+    cosignatures: int
+    required: int
+
+
+class AuditPolicyResult(TypedDict):
+    policy: str
+
+
+class AuditWitnessesResultLogsAlarm(TypedDict):
+    reason: Literal["split_view", "rollback", "fork"]
+    message: str
+    remedy: str
+    at: str
+    known: str
+    shown: str
+    logKeys: List[str]
+
+
+class AuditWitnessesResultLogs(TypedDict):
+    peer: str
+    organization: str
+    self: bool
+    member: bool
+    cosignedSize: int
+    alarm: NotRequired[AuditWitnessesResultLogsAlarm]
+
+
+class AuditWitnessesResult(TypedDict):
+    size: int
+    signedSize: int
+    required: int
+    logs: List[AuditWitnessesResultLogs]
+
+
+class AuditExportResult(TypedDict):
+    header: str
+    to: int
+    checkpoint: AuditCheckpointResult
+
+
+class AuditLeavesResult(TypedDict):
+    lines: str
+    next: int
+
+
+class AuditProveResult(TypedDict):
+    proof: str
+    checkpoint: AuditCheckpointResult
+
+
+class AuditVerifyResultFlaw(TypedDict):
+    code: str
+    message: str
+
+
+class AuditVerifyResult(TypedDict):
+    holds: bool
+    size: int
+    checkpoints: int
+    flaw: NotRequired[AuditVerifyResultFlaw]
+
+
 class PrivacyPlanPhases(TypedDict):
     name: str
     rounds: NotRequired[int]
@@ -1695,6 +1760,60 @@ class AuditMethods(Group):
         Errors: audit.not_found.
         """
         return self._call("audit.show", {"index": index})
+
+    def checkpoint(self, *, member: str | None = None) -> AuditCheckpointResult:
+        """A cosigned checkpoint of this node's log, or the last of a member's log that it has witnessed.
+
+        Roles: admin, privacy_officer, auditor.
+        Errors: audit.log_not_found, audit.ambiguous.
+        """
+        return self._call("audit.checkpoint", {"member": member})
+
+    def policy(self, *, member: str | None = None) -> AuditPolicyResult:
+        """The keys of a log and of its witnesses, and how many must cosign.
+
+        Roles: admin, privacy_officer, auditor.
+        Errors: audit.log_not_found, audit.ambiguous, audit.not_ready.
+        """
+        return self._call("audit.policy", {"member": member})
+
+    def witnesses(self) -> AuditWitnessesResult:
+        """How far each member's log is cosigned, and alarms with their evidence.
+
+        Roles: admin, privacy_officer, auditor.
+        """
+        return self._call("audit.witnesses", {})
+
+    def export(self, *, from_: int | None = None, to: int | None = None, knownSizes: List[int] | None = None) -> AuditExportResult:
+        """The header of a bundle that verifies offline; the lines of `audit.leaves` follow it.
+
+        Roles: admin, privacy_officer, auditor.
+        Errors: audit.not_found, audit.unsigned.
+        """
+        return self._call("audit.export", {"from": from_, "to": to, "knownSizes": knownSizes})
+
+    def leaves(self, *, from_: int, to: int) -> AuditLeavesResult:
+        """Entries as they were hashed, one on each line, about 4 MiB at a time.
+
+        Roles: admin, privacy_officer, auditor.
+        Errors: audit.not_found.
+        """
+        return self._call("audit.leaves", {"from": from_, "to": to})
+
+    def prove(self, *, index: int) -> AuditProveResult:
+        """Prove one entry to somebody who may not see the others.
+
+        Roles: admin, privacy_officer, auditor.
+        Errors: audit.not_found, audit.unsigned.
+        """
+        return self._call("audit.prove", {"index": index})
+
+    def verify(self) -> AuditVerifyResult:
+        """Hash the stored log again, and compare it with every checkpoint.
+
+        Roles: admin, privacy_officer, auditor.
+        """
+        return self._call("audit.verify", {})
 
 
 class PrivacyMethods(Group):

@@ -1,0 +1,251 @@
+/** The audit log as evidence: checkpoints, policies, bundles and proofs for callers, and the log's daily verification. */
+
+import { AlthingError } from "../../../crypto/error.ts";
+import { isPeerId, type PeerId } from "../../../crypto/identity.ts";
+import { logKeyOf, noteOf, witnessKeyOf } from "../../../protocols/audit/witnessing/keys.ts";
+import type { CosignedHead, MemberKeys } from "../../../protocols/audit/witnessing/messages.ts";
+import { writeBundleHeader } from "../../../src/audit/bundle/bundleHeader.ts";
+import { formatEntryProof } from "../../../src/audit/bundle/entryProof.ts";
+import { formatPolicy } from "../../../src/audit/notes/policy.ts";
+import { inclusionProof } from "../../../src/audit/tree/proofs.ts";
+import type { CallContext, DoctorReport } from "../../rpc/services.ts";
+import type { AuditLog } from "../auditLog.ts";
+import { noSuchEntry } from "../log/journalLog.ts";
+import { alarmView, witnessingChecks } from "./alarms.ts";
+import { Checkpoints, type CheckpointsOptions } from "./checkpoints.ts";
+import { verifyStoredLog } from "./storedLog.ts";
+import type { CheckpointView, VerificationView, WitnessingView } from "./views.ts";
+
+const HOUR_MS = 3_600_000;
+const VERIFY_EVERY_MS = 24 * HOUR_MS;
+/** A page of leaves ends with the block that passes this. */
+const PAGE_CHARACTERS = 2 ** 22;
+
+/** A member's organization or peer id; this node where absent. */
+type Whose = { readonly member?: string | undefined };
+
+export type AuditProofService = Pick<
+	AuditProofs,
+	"checkpoint" | "policy" | "witnesses" | "export" | "leaves" | "prove" | "verify"
+>;
+
+export class AuditProofs {
+	readonly checkpoints: Checkpoints;
+	readonly #options: CheckpointsOptions;
+	readonly #log: AuditLog;
+	readonly #stopping = new AbortController();
+	readonly #hourly = setInterval(() => void this.#verifyWhenDue(), HOUR_MS);
+	#verifying: Promise<VerificationView> | undefined;
+
+	private constructor(options: CheckpointsOptions, checkpoints: Checkpoints) {
+		this.checkpoints = checkpoints;
+		this.#options = options;
+		this.#log = options.store.audit;
+	}
+
+	static async open(options: CheckpointsOptions): Promise<AuditProofs> {
+		return new AuditProofs(options, await Checkpoints.open(options));
+	}
+
+	async stop(): Promise<void> {
+		clearInterval(this.#hourly);
+		this.#stopping.abort();
+		await Promise.allSettled([this.#verifying]);
+		await this.checkpoints.stop();
+	}
+
+	/** Of this node's log as it is now, or the last of a member's that it cosigned. Throws `audit.log_not_found`, `audit.ambiguous`. */
+	async checkpoint({ member }: Whose): Promise<CheckpointView> {
+		const { self, cosigned } = this.checkpoints.state;
+		const peer = this.#keysOf(member).member;
+		if (peer === self) return this.#view(await this.checkpoints.current());
+		const head = cosigned.get(peer);
+		if (head === undefined) throw noLog();
+		return this.#view({ head, cosignatures: [] });
+	}
+
+	/** For a log, with all other members as its witnesses. Throws `audit.log_not_found`, `audit.ambiguous`, `audit.not_ready`. */
+	async policy({ member }: Whose): Promise<{ policy: string }> {
+		const { checkpoints } = this;
+		const { state, electorate, required } = checkpoints;
+		// Keys come with cosignatures.
+		if (electorate.members.some((peer) => !state.keys.has(peer))) await checkpoints.current();
+		const log = this.#keysOf(member);
+		const witnesses = electorate.members
+			.flatMap((peer) => (peer === log.member ? [] : (state.keys.get(peer) ?? [])))
+			.map((keys) => ({ key: witnessKeyOf(keys), owner: checkpoints.organizationOf(keys.member) }));
+		if (witnesses.length < required) {
+			throw new AlthingError(
+				"audit.not_ready",
+				`A policy needs the keys of ${required} witnesses, and ${witnesses.length} are known here. Ask again when more members are connected.`,
+			);
+		}
+		const owner = checkpoints.organizationOf(log.member);
+		return { policy: formatPolicy({ key: logKeyOf(log), owner }, witnesses, required) };
+	}
+
+	async witnesses(): Promise<WitnessingView> {
+		const { state, electorate, required } = this.checkpoints;
+		const peers = new Set([
+			state.self,
+			...electorate.members,
+			...state.cosigned.keys(),
+			...state.alarms.keys(),
+		]);
+		const logs = [...peers].map((peer) => {
+			const self = peer === state.self;
+			const organization = this.checkpoints.organizationOf(peer);
+			const alarm = state.alarms.get(peer);
+			return {
+				peer,
+				organization,
+				self,
+				member: electorate.members.includes(peer),
+				cosignedSize: (self ? this.#witnessed()?.head : state.cosigned.get(peer))?.size ?? 0,
+				...(alarm && { alarm: alarmView(alarm, organization) }),
+			};
+		});
+		return { size: this.#log.size, signedSize: state.signed?.size ?? 0, required, logs };
+	}
+
+	async doctorChecks(): Promise<DoctorReport["checks"]> {
+		const checks = witnessingChecks(await this.witnesses(), this.checkpoints.lacksWitnesses);
+		const [last] = await this.#log.latest(1, { types: ["log.verified", "backup.restored"] });
+		if (last?.type !== "log.verified" || last.facts.holds) return checks;
+		const detail = `the verification of ${last.time} found ${last.facts.flaw}`;
+		return [
+			...checks,
+			{ name: "audit entries", state: "failed", detail, remedy: "`althing audit verify` says more" },
+		];
+	}
+
+	/** The header of a bundle, which {@link leaves} follow. Throws `audit.not_found`, `audit.unsigned`. */
+	async export(
+		asked: { from: number; to?: number | undefined; knownSizes: readonly number[] },
+		{ caller }: Pick<CallContext, "caller">,
+	) {
+		const { from, knownSizes } = asked;
+		const checkpoint = await this.#covering(asked.to ?? Math.max(from + 1, this.#log.size), knownSizes);
+		const to = asked.to ?? checkpoint.size;
+		requireSigned(Math.max(from + 1, to), checkpoint);
+		const header = await writeBundleHeader(this.#log, checkpoint, { from, to }, knownSizes);
+		await this.#log.append({ type: "log.exported", actor: caller.tokenName, facts: { from, to } });
+		return { header, to, checkpoint };
+	}
+
+	/** The first few MiB of these leaves, one on each line. Throws `audit.not_found`. */
+	async leaves({ from, to }: { from: number; to: number }): Promise<{ lines: string; next: number }> {
+		if (to > this.#log.size) throw noSuchEntry(to - 1, this.#log.size);
+		const utf8 = new TextDecoder();
+		let [lines, next] = ["", from];
+		for await (const leaves of this.#log.leaves(from, to)) {
+			for (const leaf of leaves) lines += `${utf8.decode(leaf)}\n`;
+			next += leaves.length;
+			if (lines.length >= PAGE_CHARACTERS) break;
+		}
+		return { lines, next };
+	}
+
+	/** Throws `audit.not_found`, `audit.unsigned`. */
+	async prove({ index }: { index: number }): Promise<{ proof: string; checkpoint: CheckpointView }> {
+		const [leaf] = (await Array.fromAsync(this.#log.leaves(index, index + 1))).flat();
+		if (leaf === undefined) throw noSuchEntry(index, this.#log.size);
+		const checkpoint = await this.#covering(index + 1, []);
+		requireSigned(index + 1, checkpoint);
+		const hashes = await inclusionProof(this.#log, index, checkpoint.size);
+		return { proof: formatEntryProof({ leaf, index, hashes, note: checkpoint.note }), checkpoint };
+	}
+
+	/** Verifies the stored log, and enters what was found. Callers at the same time share one pass. */
+	verify(): Promise<VerificationView> {
+		this.#verifying ??= this.#verify().finally(() => {
+			this.#verifying = undefined;
+		});
+		return this.#verifying;
+	}
+
+	async #verify(): Promise<VerificationView> {
+		const { self, signed, alarms } = this.checkpoints.state;
+		let found = await verifyStoredLog(this.#log, logKeyOf(this.#keysOf(self)), signed, this.#stopping.signal);
+		const alarm = alarms.get(self);
+		if (found.holds && alarm !== undefined) {
+			const { reason, message, remedy } = alarmView(alarm, this.#options.organization);
+			const code = reason === "rollback" ? "audit.rolled_back" : "audit.forked";
+			found = { ...found, holds: false, flaw: { code, message: `${message} ${remedy}` } };
+		}
+		if (found.flaw !== undefined) this.#options.log.error({ code: found.flaw.code }, found.flaw.message);
+		await this.#log.append({ type: "log.verified", facts: { ...found, flaw: found.flaw?.code } });
+		return found;
+	}
+
+	async #verifyWhenDue(): Promise<void> {
+		try {
+			const recent = await this.#log.latest(1, {
+				types: ["log.verified"],
+				sinceMs: Date.now() - VERIFY_EVERY_MS + HOUR_MS,
+			});
+			if (recent.length === 0) await this.verify();
+		} catch (error) {
+			if (!this.#stopping.signal.aborted)
+				this.#options.log.error({ err: error }, "the audit log was not verified");
+		}
+	}
+
+	/** The current checkpoint; while that lacks a quorum, the last that had one, if it is large enough. */
+	async #covering(size: number, knownSizes: readonly number[]): Promise<CheckpointView> {
+		if (size > this.#log.size) throw noSuchEntry(size - 1, this.#log.size);
+		const current = await this.checkpoints.current(size);
+		const witnessed = this.#witnessed();
+		const serves = witnessed !== undefined && witnessed.head.size >= Math.max(size, ...knownSizes);
+		return this.#view(
+			serves && current.cosignatures.length < this.checkpoints.required ? witnessed : current,
+		);
+	}
+
+	/** What was a quorum may be none among today's members. */
+	#witnessed(): CosignedHead | undefined {
+		const { state, electorate, required } = this.checkpoints;
+		const counting = state.witnessed?.cosignatures.filter(({ keys }) =>
+			electorate.members.includes(keys.member),
+		);
+		return (counting?.length ?? 0) >= required ? state.witnessed : undefined;
+	}
+
+	#view({ head, cosignatures }: CosignedHead): CheckpointView {
+		const { required } = this.checkpoints;
+		return { size: head.size, note: noteOf(head, cosignatures), cosignatures: cosignatures.length, required };
+	}
+
+	/** An organization's name stands for its present node, before any former one. */
+	#keysOf(member = this.checkpoints.state.self): MemberKeys {
+		const { state, electorate } = this.checkpoints;
+		const isNamed = (peer: PeerId) => this.checkpoints.organizationOf(peer) === member;
+		const present = electorate.members.filter(isNamed);
+		const named = present.length > 0 ? present : [...state.keys.keys()].filter(isNamed);
+		// An organization that calls itself by another's peer id does not get to stand for it.
+		const [peer = member, ...others] = isPeerId(member) ? [member] : named;
+		if (others.length > 0)
+			throw new AlthingError(
+				"audit.ambiguous",
+				`Several nodes have this name. Name one: ${named.join(", ")}.`,
+			);
+		const keys = state.keys.get(peer);
+		if (keys === undefined) throw noLog();
+		return keys;
+	}
+}
+
+function requireSigned(size: number, checkpoint: CheckpointView): void {
+	if (size <= checkpoint.size) return;
+	throw new AlthingError(
+		"audit.unsigned",
+		`This node signs nothing beyond its first ${checkpoint.size} entries, since its log contradicts itself. \`althing audit witnesses\` says how to go on.`,
+	);
+}
+
+function noLog(): AlthingError {
+	return new AlthingError(
+		"audit.log_not_found",
+		"This node has witnessed no log of such a member. `althing audit witnesses` lists those that it has.",
+	);
+}

@@ -1,0 +1,48 @@
+/** What the admin RPC says of checkpoints and witnesses. */
+import { z } from "zod";
+import { alarmReason } from "../../../src/audit/entryTypes/checkpoints.ts";
+
+const note = z.string().describe("A signed note: c2sp.org/tlog-checkpoint");
+const required = z.int().describe("Cosignatures that the federation's policy demands");
+
+export const checkpointView = z.object({ size: z.int(), note, cosignatures: z.int(), required });
+
+const alarmView = z.object({
+	reason: alarmReason,
+	message: z.string(),
+	remedy: z.string(),
+	at: z.iso.datetime(),
+	known: note,
+	shown: note,
+	logKeys: z.array(z.string()).describe("That signed the two"),
+});
+
+export const witnessingView = z.object({
+	size: z.int().describe("Entries of this node's log"),
+	signedSize: z.int(),
+	required,
+	logs: z.array(
+		z.object({
+			peer: z.string(),
+			organization: z.string(),
+			self: z.boolean(),
+			member: z.boolean(),
+			cosignedSize: z
+				.int()
+				.describe("Entries that this node has cosigned; of its own log, that a quorum has"),
+			alarm: alarmView.optional(),
+		}),
+	),
+});
+
+export const verificationView = z.object({
+	holds: z.boolean(),
+	size: z.int(),
+	checkpoints: z.int().describe("How many were found to match the entries"),
+	flaw: z.object({ code: z.string(), message: z.string() }).optional(),
+});
+
+export type CheckpointView = z.infer<typeof checkpointView>;
+export type AlarmView = z.infer<typeof alarmView>;
+export type WitnessingView = z.infer<typeof witnessingView>;
+export type VerificationView = z.infer<typeof verificationView>;

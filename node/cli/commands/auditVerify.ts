@@ -1,0 +1,95 @@
+/** `althing audit verify`: of an exported file with no node, or of a node's stored log. */
+import { createReadStream } from "node:fs";
+import type { Command } from "commander";
+import { AlthingError } from "../../../crypto/error.ts";
+import { parseTime } from "../arguments.ts";
+import { readInput, unreadableFile } from "../inputFile.ts";
+import type { Output } from "../output.ts";
+import type { Bind, Session } from "../session.ts";
+import { fields, printable } from "../text.ts";
+
+interface VerifyOptions {
+	readonly policy?: string;
+	readonly known?: string[];
+	readonly cosignedSince?: string;
+	readonly partial?: true;
+}
+
+export function registerAuditVerify(audit: Command, bind: Bind): void {
+	bind<VerifyOptions>(
+		audit
+			.command("verify [file]")
+			.description(
+				"check a bundle or a proof, with no node; without a file, the node's stored log. Exit code 1 if it does not hold",
+			)
+			.option("--policy <file>", "the keys that you trust")
+			.option(
+				"--known <checkpoint...>",
+				"files of checkpoints from before the export, which the log must contain",
+			)
+			.option("--cosigned-since <time>", "older cosignatures do not count", parseTime)
+			.option("--partial", "accept a range of the log"),
+		async (session, [file], options) => {
+			if (file === undefined && Object.keys(options).length === 0) return verifyStored(session);
+			if (file !== undefined && options.policy !== undefined)
+				return verifyFile(session.out, file, options.policy, options);
+			throw new AlthingError(
+				"usage.incomplete",
+				"Name the file and the keys that you trust: `althing audit verify FILE --policy POLICY`. `althing audit policy MEMBER` prints a policy, best at another member's node.",
+			);
+		},
+	);
+}
+
+async function verifyStored({ client, out }: Session): Promise<void> {
+	const { flaw, ...found } = await (await client()).call("audit.verify", {});
+	if (flaw !== undefined) throw new AlthingError(flaw.code, flaw.message, found);
+	out.result(
+		found,
+		({ size, checkpoints }) => `Verified: ${size} stored entries. Checkpoints compared: ${checkpoints}.`,
+	);
+}
+
+async function verifyFile(
+	out: Output,
+	path: string,
+	policyPath: string,
+	{ known = [], cosignedSince, partial }: VerifyOptions,
+): Promise<void> {
+	const { parsePolicy } = await import("../../../src/audit/notes/policy.ts");
+	const { verifyExport } = await import("../../../src/audit/bundle/verify.ts");
+	const policy = parsePolicy(Buffer.concat(await Array.fromAsync(piecesOf(policyPath))));
+	const found = await verifyExport(piecesOf(path), {
+		policy,
+		known: await Promise.all(known.map(readInput)),
+		cosignedSinceSeconds: cosignedSince === undefined ? undefined : Date.parse(cosignedSince) / 1000,
+		partial,
+	});
+	out.result({ holds: true, ...found }, ({ origin, from, to, size, root, witnesses, entry }) =>
+		[
+			entry === undefined
+				? `Verified: entries ${from} to ${to - 1} of ${size}.`
+				: `Verified: entry ${from} of ${size}.\n${printable(entry)}`,
+			fields([
+				["log", origin],
+				["root", root],
+				[
+					"cosigned by",
+					witnesses === 0
+						? "nobody: the log's owner could have rewritten it"
+						: `${witnesses} of ${policy.witnesses.size}`,
+				],
+			]),
+		].join("\n"),
+	);
+	if (found.entry === undefined && known.length === 0 && cosignedSince === undefined)
+		out.note("An old copy of the log would pass too: --known or --cosigned-since rules that out.");
+}
+
+async function* piecesOf(path: string): AsyncGenerator<Buffer> {
+	try {
+		yield* createReadStream(path, { highWaterMark: 2 ** 20 });
+	} catch (cause) {
+		throw unreadableFile(path, cause);
+	}
+}

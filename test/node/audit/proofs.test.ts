@@ -1,0 +1,210 @@
+/** Checkpoints and exports of real stores, witnessed over the simulated network. */
+import { cp, mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import { ENTRY_KIND } from "../../../node/audit/log/tiles.ts";
+import { AuditProofs } from "../../../node/audit/proofs/auditProofs.ts";
+import type { Federation } from "../../../node/federation/federation.ts";
+import { createLogger } from "../../../node/logging/logger.ts";
+import { openStore, rewriteStore } from "../../../node/store/index.ts";
+import { realClock, SimulatedWorld } from "../../../testnet/simulate/network.ts";
+import { verdicts } from "../../src/audit/bothVerifiers.ts";
+import { keysOf, seedOf } from "../../src/audit/madeLogs.ts";
+
+const key = new Uint8Array(32).fill(7);
+const caller = { tokenName: "auditor", tokenId: "1", role: "auditor" } as const;
+const peers = [0, 1].map((member) => keysOf(member).published.member);
+const federation = {
+	chain: { head: { members: peers.map((peer) => ({ peer })), rules: { assumedCorruptFraction: 0 } } },
+	organizations: () => new Map(peers.map((peer, i) => [peer, `Clinic ${i}`])),
+} as unknown as Federation;
+const running = new Set<() => Promise<void>>();
+let base: string;
+let world: SimulatedWorld;
+
+beforeEach(async () => {
+	base = await mkdtemp(join(tmpdir(), "althing-proofs-"));
+	world = new SimulatedWorld({ clock: realClock, seed: 1, latencyMs: [0, 0] });
+});
+afterEach(async () => {
+	for (const stop of running) await stop();
+	vi.useRealTimers();
+	await rm(base, { recursive: true });
+});
+
+async function started(member: number, folder = `${member}`) {
+	const store = await openStore({ directory: join(base, folder), key });
+	const alarm = Promise.withResolvers<unknown>();
+	const proofs = await AuditProofs.open({
+		identitySeed: seedOf(member),
+		organization: `Clinic ${member}`,
+		store,
+		log: createLogger({ level: "fatal" }),
+		publish: alarm.resolve,
+		onFatal: alarm.reject,
+	});
+	const { self } = proofs.checkpoints.state;
+	const stop = async () => {
+		running.delete(stop);
+		world.leave(self);
+		await proofs.stop();
+		await store.close();
+	};
+	running.add(stop);
+	const write = (count: number) =>
+		Promise.all(
+			Array.from({ length: count }, () =>
+				store.audit.append({ type: "data.removed", dataset: "ward", facts: {} }),
+			),
+		);
+	await write(1);
+	return {
+		log: store.audit,
+		proofs,
+		alarm: alarm.promise,
+		stop,
+		write,
+		join: () =>
+			proofs.checkpoints.joined(
+				Object.assign(world.join(self, { classify: () => "member" }), { reportFault: alarm.reject }),
+				federation,
+			),
+		bundle: async (from = 0, to?: number) => {
+			const exported = await proofs.export({ from, to, knownSizes: [] }, { caller });
+			return exported.header + (await proofs.leaves({ from, to: exported.to })).lines;
+		},
+	};
+}
+
+const holds = (range: string) => expect.stringMatching(new RegExp(`^${range} of`));
+
+it("a node by itself signs what is new, and then rests", async () => {
+	vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+	const { log, proofs } = await started(0);
+	vi.advanceTimersByTime(10_000);
+	expect(proofs.checkpoints.state.signed?.size).toBe(2);
+	await proofs.checkpoint({});
+	vi.advanceTimersByTime(600_000);
+	expect(await proofs.checkpoint({})).toMatchObject({ size: 2, required: 0 });
+	expect(await log.latest(1)).toMatchObject([
+		{ index: 2, type: "log.checkpoint", facts: { size: 2, witnesses: [] } },
+	]);
+	await expect(proofs.prove({ index: 3 })).rejects.toMatchObject({ code: "audit.not_found" });
+	await expect(proofs.policy({ member: "nobody" })).rejects.toMatchObject({ code: "audit.log_not_found" });
+});
+
+it("finds between which checkpoints somebody with the store's key has edited an entry", async () => {
+	const node = await started(0);
+	await node.proofs.checkpoint({});
+	await node.write(600);
+	await node.proofs.checkpoint({});
+	expect(await node.proofs.verify()).toEqual({ holds: true, size: 604, checkpoints: 2 });
+	await node.stop();
+	const edited = (body: Uint8Array) =>
+		Buffer.from(
+			Buffer.from(body)
+				.toString()
+				.replace(/^(\{"index":70,.*)ward/, "$1word"),
+		);
+	await rewriteStore(
+		{ directory: join(base, "0"), key },
+		{ record: (record) => (record.kind === ENTRY_KIND ? { ...record, body: edited(record.body) } : record) },
+	);
+	const { proofs, log } = await started(0);
+	expect((await proofs.verify()).flaw).toEqual({
+		code: "audit.altered",
+		message: expect.stringContaining("2 to 602"),
+	});
+	expect(await log.latest(1)).toMatchObject([{ type: "log.verified", facts: { holds: false } }]);
+	expect((await proofs.doctorChecks()).at(-1)?.state).toBe("failed");
+});
+
+it("exports by the witness's policy; while that is away, as far as it has cosigned", async () => {
+	const [node, witness] = [await started(0), await started(1)];
+	node.join();
+	await expect(node.proofs.policy({})).rejects.toMatchObject({ code: "audit.not_ready" });
+	witness.join();
+	await node.write(700);
+	const files = [await node.bundle(), (await node.proofs.prove({ index: 5 })).proof];
+	const { policy } = await witness.proofs.policy({ member: "Clinic 0" });
+	expect(await node.proofs.policy({})).toEqual({ policy });
+	await witness.stop();
+	await node.write(1);
+	files.push(await node.bundle(100, 300), await node.bundle());
+	expect(await verdicts(files.map((file) => ({ file, policy, partial: true })))).toEqual([
+		holds("0-70\\d"),
+		holds("5-6"),
+		holds("100-300"),
+		"audit.not_witnessed",
+	]);
+});
+
+it.each([
+	["rollback", 0, "audit.rolled_back"],
+	["fork", 50, "audit.forked"],
+])(
+	"an old copy of a store is a %s to its witness, to itself and to both verifiers",
+	async (reason, more, code) => {
+		await (await started(0)).stop();
+		await cp(join(base, "0"), join(base, "copy"), { recursive: true });
+		const [node, witness] = [await started(0), await started(1)];
+		witness.join();
+		node.join();
+		await node.write(20);
+		await node.proofs.checkpoint({});
+		await Promise.all([node.stop(), witness.stop()]);
+		const [copy, restarted] = [await started(0, "copy"), await started(1)];
+		await copy.write(more);
+		restarted.join();
+		copy.join();
+		for (const one of [copy, restarted]) {
+			expect(await one.alarm).toMatchObject({ type: "audit.alarm", data: { peer: peers[0], reason } });
+			expect(await one.log.latest(2, { types: ["log.alarm"] })).toMatchObject([
+				{ facts: { own: one === copy } },
+			]);
+			expect((await one.proofs.doctorChecks()).at(-1)?.state).toBe(one === copy ? "failed" : "warning");
+		}
+		const { policy } = await restarted.proofs.policy({ member: "Clinic 0" });
+		const { note } = await restarted.proofs.checkpoint({ member: "Clinic 0" });
+		const file = await copy.bundle();
+		expect(
+			await verdicts([
+				{ file, policy, known: [note] },
+				{ file, policy },
+			]),
+		).toEqual([code, "audit.not_witnessed"]);
+		expect((await copy.proofs.verify()).flaw?.code).toBe(code);
+		await expect(copy.proofs.prove({ index: copy.log.size - 1 })).rejects.toMatchObject({
+			code: "audit.unsigned",
+		});
+	},
+);
+
+it("a restored log goes on under the new identity, with the former's checkpoints in it", async () => {
+	const former = await started(0);
+	await former.proofs.checkpoint({});
+	await former.stop();
+	await rewriteStore({ directory: join(base, "0"), key }, { value: () => undefined });
+	const { proofs } = await started(1, "0");
+	expect((await proofs.checkpoint({})).note).toMatch(`althing/log/${peers[1]}\n4\n`);
+	expect(await proofs.verify()).toMatchObject({ holds: true, checkpoints: 2 });
+});
+
+it("hands out leaves in pages that add up to the log", async () => {
+	const { log, proofs } = await started(0);
+	const facts = { use: "job" as const, columns: Array(40).fill("c".repeat(250)), recordsAtMost: 100 };
+	await Promise.all(Array.from({ length: 520 }, () => log.append({ type: "data.used", facts })));
+	const { header, to } = await proofs.export({ from: 0, knownSizes: [] }, { caller });
+	const first = await proofs.leaves({ from: 0, to });
+	expect(first.next).toBeLessThan(to);
+	const file = header + first.lines + (await proofs.leaves({ from: first.next, to })).lines;
+	expect(await verdicts([{ file, ...(await proofs.policy({})) }])).toEqual([holds("0-522")]);
+});
+
+it("does not guess which of an organization's two nodes is meant", async () => {
+	const node = await started(0);
+	node.join();
+	vi.spyOn(node.proofs.checkpoints, "organizationOf").mockReturnValue("Clinic");
+	await expect(node.proofs.checkpoint({ member: "Clinic" })).rejects.toThrow(peers.join(", "));
+});
