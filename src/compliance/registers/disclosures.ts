@@ -1,0 +1,79 @@
+/**
+ * Accounting of disclosures (45 CFR 164.528), by job: a node knows no individuals. Whatever left for another
+ * organization is listed, however it was protected. Whether it was protected health information is for an officer to say.
+ */
+import type { EntryRange } from "../assessment.ts";
+import { cited, type History } from "./history.ts";
+import { type JobRecord, nameOf } from "./jobs.ts";
+import { HIPAA_PERMISSIONS } from "./legalGrounds.ts";
+import { statementAtUse } from "./processing.ts";
+import type { Statement } from "./statement.ts";
+
+export interface Disclosure
+	extends Pick<
+		JobRecord,
+		"job" | "name" | "dataset" | "firstAt" | "lastAt" | "releases" | "recipients" | "safeguards" | "entries"
+	> {
+	/** As it was then, completed by what was stated later. */
+	readonly statement: Statement;
+	readonly isPurposeStatedLater: boolean;
+	/** The paragraph by which an individual's accounting may leave it out. */
+	readonly exemption: string | null;
+}
+
+/** A file of a model that a caller got. Where it went from there, the node cannot see. */
+export interface ModelExport {
+	readonly job: string;
+	readonly name: string;
+	readonly at: string;
+	readonly by: string | null;
+	readonly file: string;
+	readonly sha256: string;
+	readonly entries: readonly EntryRange[];
+}
+
+export function disclosures(history: History, jobs: readonly JobRecord[]): Disclosure[] {
+	return jobs
+		.filter(({ usedRecords, recipients }) => usedRecords && recipients.length > 0)
+		.map((record) => {
+			const { job, name, dataset, firstAt, lastAt, releases, recipients, safeguards, entries } = record;
+			const atUse = statementAtUse(history, record);
+			const statement = { ...history.datasets.get(dataset ?? "")?.statements.at(-1)?.facts, ...atUse };
+			const permission = statement.hipaaPermission && HIPAA_PERMISSIONS[statement.hipaaPermission];
+			return {
+				job,
+				name,
+				dataset,
+				firstAt,
+				lastAt,
+				releases,
+				recipients,
+				safeguards,
+				statement,
+				isPurposeStatedLater: atUse.purpose !== statement.purpose,
+				exemption: permission?.exemption ?? null,
+				entries,
+			};
+		});
+}
+
+export function modelExports(history: History): ModelExport[] {
+	return [...history.jobs.values()]
+		.filter((job) => history.covers(job))
+		.flatMap((job) =>
+			job.exports
+				.filter((entry) => !history.isBeforePeriod(entry))
+				.map((entry) => {
+					const { file, sha256 } = entry.facts;
+					return {
+						job: job.id,
+						name: nameOf(job),
+						at: entry.time,
+						by: entry.actor ?? null,
+						file,
+						sha256,
+						entries: cited([entry]),
+					};
+				}),
+		);
+}

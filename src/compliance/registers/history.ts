@@ -1,0 +1,250 @@
+/** What the audit log says of data sets, jobs and requests, gathered in one pass. Every register is a function of it. */
+import type { Entry, EntryType } from "../../audit/entry.ts";
+import type { EntryRange, Scope } from "../assessment.ts";
+
+export interface DatasetHistory {
+	readonly name: string;
+	/** The latest registration; absent where the log began after it was removed. */
+	added?: Entry<"data.added">;
+	removed?: Entry<"data.removed"> | undefined;
+	readonly statements: Entry<"processing.stated">[];
+}
+
+/** Of a job, or of a question or tuning of this organization alone. */
+export interface JobHistory {
+	readonly id: string;
+	dataset?: string | undefined;
+	proposed?: Entry<"job.proposed">;
+	decided?: Entry<"job.accepted" | "job.refused">;
+	ended?: Entry<"job.ended"> | undefined;
+	use?: Entry<"data.used">;
+	/** The first entry that shows this organization's records in it. */
+	firstUse?: Entry;
+	/** All that ever took part: organizations by peer id. */
+	readonly participants: Map<string, string>;
+	/** Hash of the model that it goes on from. */
+	start?: string;
+	model?: Entry<"model.recorded">;
+	/** The latest job that repeats it after an erasure. */
+	retraining?: Entry<"erasure.retraining">;
+	mechanism?: string;
+	epsilonSpent?: number | undefined;
+	readonly exports: Entry<"model.exported">[];
+	/** Its first and last entry within the period; absent where it has none. */
+	active?: { readonly first: Entry; last: Entry };
+	/** Within the period: results with a contribution from here. */
+	releases: number;
+}
+
+export interface RequestHistory {
+	readonly received: Entry<"request.received">;
+	extended?: Entry<"request.extended">;
+	closed?: Entry<"request.closed">;
+}
+
+export const REQUEST_TYPES = ["request.received", "request.extended", "request.closed"] as const;
+
+/** Enough to tell which model contains which data set. */
+export const DESCENT_TYPES = [
+	"data.added",
+	"data.used",
+	"data.removed",
+	"job.proposed",
+	"job.accepted",
+	"job.refused",
+	"job.started",
+	"job.ended",
+	"model.continued",
+	"model.recorded",
+	"model.exported",
+	"erasure.ordered",
+	"erasure.retraining",
+] as const;
+
+/** What a job does, as opposed to what is noted about it afterwards. */
+const ACTIVE_TYPES: readonly EntryType[] = [
+	"job.proposed",
+	"job.accepted",
+	"job.refused",
+	"job.started",
+	"job.ended",
+	"data.used",
+	"budget.charged",
+	"release.made",
+];
+
+export class History {
+	readonly scope: Scope;
+	readonly datasets = new Map<string, DatasetHistory>();
+	readonly jobs = new Map<string, JobHistory>();
+	readonly requests = new Map<string, RequestHistory>();
+	readonly erasures: Entry<"erasure.ordered">[] = [];
+	/** Jobs by the hash of a model that they had after any round. Without noise, several may have the same. */
+	readonly makers = new Map<string, Set<string>>();
+	/** By account. */
+	readonly lastCharges = new Map<string, Entry<"budget.charged">>();
+	readonly #parents = new Map<string, string>();
+	began: Entry<"log.began"> | undefined;
+	node: Entry<"node.started"> | undefined;
+	charter: Entry<"charter.changed"> | undefined;
+
+	constructor(scope: Scope = {}) {
+		this.scope = scope;
+	}
+
+	/** Takes entries in the log's order. Those from the period's end on change nothing. */
+	add(entry: Entry): void {
+		const { to } = this.scope;
+		if (to !== undefined && Date.parse(entry.time) >= Date.parse(to)) return;
+		this.#addOfNode(entry);
+		if (entry.dataset !== undefined) this.#addOfDataset(entry.dataset, entry);
+		if (entry.job !== undefined) this.#addOfJob(entry.job, entry);
+	}
+
+	/** Data sets of the same records have one account. */
+	accountOf(dataset: string): string {
+		return this.datasets.get(dataset)?.added?.facts.account ?? dataset;
+	}
+
+	isBeforePeriod({ time }: Entry): boolean {
+		return this.scope.from !== undefined && Date.parse(time) < Date.parse(this.scope.from);
+	}
+
+	/** Whether the scope takes a job in, whenever it ran. */
+	covers({ id, dataset, proposed }: JobHistory): boolean {
+		const { job = id, federation } = this.scope;
+		return (
+			job === id &&
+			(federation === undefined || federation === proposed?.facts.federationId) &&
+			this.isInAccount(dataset)
+		);
+	}
+
+	jobsInScope(): JobHistory[] {
+		return [...this.jobs.values()].filter((job) => job.active !== undefined && this.covers(job));
+	}
+
+	datasetsInScope(): DatasetHistory[] {
+		const isOfJobs = this.scope.job !== undefined || this.scope.federation !== undefined;
+		const used = new Set(this.jobsInScope().map(({ dataset }) => dataset));
+		return [...this.datasets.values()].filter(({ name, removed }) =>
+			isOfJobs ? used.has(name) : this.isInAccount(name) && !(removed && this.isBeforePeriod(removed)),
+		);
+	}
+
+	/** Whether a data set is at or below the scope's account. */
+	isInAccount(dataset: string | undefined): boolean {
+		const { account } = this.scope;
+		if (account === undefined || dataset === undefined) return account === undefined;
+		const above = new Set([this.accountOf(dataset)]);
+		for (const below of above) above.add(this.#parents.get(below) ?? below);
+		return above.has(this.accountOf(account));
+	}
+
+	#addOfNode(entry: Entry): void {
+		if (entry.type === "log.began") this.began ??= entry;
+		else if (entry.type === "node.started") this.node = entry;
+		else if (entry.type === "charter.changed") this.charter = entry;
+		else if (entry.type === "request.received") this.requests.set(entry.facts.reference, { received: entry });
+		else if (entry.type === "request.extended" || entry.type === "request.closed") {
+			const request = this.requests.get(entry.facts.reference);
+			if (request === undefined) return;
+			if (entry.type === "request.closed") request.closed = entry;
+			else request.extended = entry;
+		} else if (entry.type === "budget.changed") {
+			const { account = entry.dataset, parent } = entry.facts.details;
+			if (typeof account === "string" && typeof parent === "string") this.#parents.set(account, parent);
+		}
+	}
+
+	#addOfDataset(name: string, entry: Entry): void {
+		if (entry.type === "data.added") Object.assign(this.#dataset(name), { added: entry, removed: undefined });
+		else if (entry.type === "data.removed") this.#dataset(name).removed = entry;
+		else if (entry.type === "processing.stated") this.#dataset(name).statements.push(entry);
+		else if (entry.type === "erasure.ordered") this.erasures.push(entry);
+		else if (entry.type === "budget.charged") this.lastCharges.set(this.accountOf(name), entry);
+	}
+
+	#addOfJob(id: string, entry: Entry): void {
+		const job = this.#job(id);
+		job.dataset ??= entry.dataset;
+		const isActive = ACTIVE_TYPES.includes(entry.type) && !this.isBeforePeriod(entry);
+		if (isActive) job.active = { first: job.active?.first ?? entry, last: entry };
+		switch (entry.type) {
+			case "job.proposed":
+				job.proposed ??= entry;
+				break;
+			case "job.accepted":
+			case "job.refused":
+				job.decided = entry;
+				break;
+			case "job.started":
+				for (const { peer, organization } of entry.facts.participants)
+					job.participants.set(peer, organization);
+				break;
+			case "job.ended":
+				job.ended = entry;
+				break;
+			case "data.used":
+				job.use = entry;
+				job.firstUse ??= entry;
+				// It was resumed.
+				if (job.ended?.facts.state !== "completed") job.ended = undefined;
+				break;
+			case "budget.charged":
+				job.firstUse ??= entry;
+				job.mechanism = entry.facts.mechanism;
+				break;
+			case "release.made":
+				job.epsilonSpent = entry.facts.epsilonSpent ?? job.epsilonSpent;
+				if (isActive && entry.facts.contributed) job.releases++;
+				break;
+			case "model.continued":
+				job.start = entry.facts.start;
+				break;
+			case "model.recorded":
+				job.model = entry;
+				job.firstUse ??= entry;
+				this.makers.set(entry.facts.hash, (this.makers.get(entry.facts.hash) ?? new Set<string>()).add(id));
+				break;
+			case "model.exported":
+				job.exports.push(entry);
+				break;
+			case "erasure.retraining":
+				this.#job(entry.facts.replaces).retraining = entry;
+				break;
+		}
+	}
+
+	#dataset(name: string): DatasetHistory {
+		const dataset = this.datasets.get(name) ?? { name, statements: [] };
+		this.datasets.set(name, dataset);
+		return dataset;
+	}
+
+	#job(id: string): JobHistory {
+		const job = this.jobs.get(id) ?? { id, participants: new Map(), exports: [], releases: 0 };
+		this.jobs.set(id, job);
+		return job;
+	}
+}
+
+export async function historyOf(
+	entries: AsyncIterable<Entry> | Iterable<Entry>,
+	scope?: Scope,
+): Promise<History> {
+	const history = new History(scope);
+	for await (const entry of entries) history.add(entry);
+	return history;
+}
+
+/** Those that are there, ascending, neighbours joined. */
+export function cited(entries: readonly (Entry | undefined)[]): EntryRange[] {
+	const ranges: [number, number][] = [];
+	for (const index of entries.flatMap((entry) => entry?.index ?? []).sort((a, b) => a - b)) {
+		const last = ranges.at(-1);
+		if (last !== undefined && index <= last[1] + 1) last[1] = index;
+		else ranges.push([index, index]);
+	}
+	return ranges;
+}

@@ -1,0 +1,87 @@
+/** Jobs as registers list them. In all registers `null` is a gap, or something that has not happened. */
+import type { EntryRange } from "../assessment.ts";
+import type { History, JobHistory } from "./history.ts";
+
+export type Safeguard =
+	| "differential_privacy"
+	| "secure_aggregation"
+	| "secure_mpc"
+	| "homomorphic_encryption";
+
+export interface JobRecord {
+	readonly job: string;
+	readonly name: string;
+	readonly technique: string | null;
+	readonly dataset: string | null;
+	/** An organization; of a question or a tuning, the access token. */
+	readonly proposedBy: string | null;
+	/** `policy`, or the access token of a person. */
+	readonly decidedBy: string | null;
+	readonly state: string;
+	/** Within the period. */
+	readonly firstAt: string;
+	readonly lastAt: string;
+	readonly releases: number;
+	readonly usedRecords: boolean;
+	readonly columnsRead: number;
+	/** The other participants. */
+	readonly recipients: readonly string[];
+	readonly safeguards: readonly Safeguard[];
+	readonly promise: { readonly epsilon: number; readonly delta: number } | null;
+	/** Since it began, also before the period. */
+	readonly epsilonSpent: number | null;
+	readonly entries: readonly EntryRange[];
+}
+
+export function jobRecords(history: History): JobRecord[] {
+	return history.jobsInScope().map((job) => {
+		const { proposed, decided, use } = job;
+		const { first, last } = job.active!;
+		const promise = proposed?.facts.privacy;
+		return {
+			job: job.id,
+			name: nameOf(job),
+			technique: proposed?.facts.technique ?? null,
+			dataset: job.dataset ?? null,
+			proposedBy: proposed?.facts.submitter.organization ?? use?.actor ?? null,
+			decidedBy: (decided?.facts.by === "person" ? decided.actor : decided?.facts.by) ?? null,
+			state: stateOf(job),
+			firstAt: first.time,
+			lastAt: last.time,
+			releases: job.releases,
+			usedRecords: job.firstUse !== undefined,
+			columnsRead: (use?.facts.columns.length ?? 0) + (use?.facts.furtherColumns ?? 0),
+			recipients: [...job.participants]
+				.flatMap(([peer, name]) => (peer === history.node?.facts.peer ? [] : [name]))
+				.sort(),
+			safeguards: safeguardsOf(job),
+			promise: promise === undefined ? null : { epsilon: promise.epsilon, delta: promise.delta },
+			epsilonSpent: job.epsilonSpent ?? null,
+			entries: [[first.index, last.index]],
+		};
+	});
+}
+
+export function nameOf({ proposed, use }: JobHistory): string {
+	return (
+		proposed?.facts.name ??
+		(use === undefined ? "job from before the log" : `own ${use.facts.use.replace("_", " ")}`)
+	);
+}
+
+export function stateOf({ proposed, decided, ended, firstUse, releases }: JobHistory): string {
+	if (decided?.type === "job.refused") return "refused here";
+	if (ended !== undefined) return ended.facts.state;
+	if (proposed === undefined) return releases > 0 ? "completed" : "no end recorded";
+	return firstUse === undefined ? "proposed" : "running";
+}
+
+function safeguardsOf({ proposed, mechanism }: JobHistory): Safeguard[] {
+	const { privacy, secureAggregation, technique } = proposed?.facts ?? {};
+	const safeguards: Safeguard[] = [];
+	if (proposed === undefined ? mechanism !== undefined : privacy !== undefined)
+		safeguards.push("differential_privacy");
+	if (secureAggregation) safeguards.push("secure_aggregation");
+	if (technique === "secure_mpc" || technique === "homomorphic_encryption") safeguards.push(technique);
+	return safeguards;
+}

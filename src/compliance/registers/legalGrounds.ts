@@ -1,0 +1,35 @@
+/** The grounds on which the laws allow processing and disclosure. */
+
+/** GDPR Article 6(1), with each one's letter. */
+export const LEGAL_BASES = {
+	consent: "a",
+	contract: "b",
+	legal_obligation: "c",
+	vital_interests: "d",
+	public_task: "e",
+	legitimate_interests: "f",
+} as const;
+
+/** GDPR Article 9(2), with each one's letter. */
+export const SPECIAL_CONDITIONS = {
+	explicit_consent: "a",
+	employment_or_social_security: "b",
+	vital_interests: "c",
+	not_for_profit_body: "d",
+	made_public: "e",
+	legal_claims: "f",
+	substantial_public_interest: "g",
+	health_care: "h",
+	public_health: "i",
+	research: "j",
+} as const;
+
+/** What permits a disclosure under 45 CFR, and the paragraph that exempts it from the accounting, if one does. */
+export const HIPAA_PERMISSIONS = {
+	authorization: { section: "164.508", exemption: "164.528(a)(1)(iv)" },
+	research_waiver: { section: "164.512(i)", exemption: undefined },
+	public_health: { section: "164.512(b)", exemption: undefined },
+	health_care_operations: { section: "164.506", exemption: "164.528(a)(1)(i)" },
+	limited_data_set: { section: "164.514(e)", exemption: "164.528(a)(1)(viii)" },
+	de_identified: { section: "164.514(b)", exemption: "164.502(d)(2)" },
+} as const;

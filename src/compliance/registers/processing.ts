@@ -1,0 +1,117 @@
+/** Records of processing activities (GDPR Article 30(1)): one for each data set, of what was stated and what was done. */
+import type { EntryRange, Law } from "../assessment.ts";
+import { dayOf } from "./deadlines.ts";
+import { cited, type History } from "./history.ts";
+import type { JobRecord, Safeguard } from "./jobs.ts";
+import type { Statement } from "./statement.ts";
+
+export interface ProcessingRecord {
+	readonly dataset: string;
+	readonly registeredAt: string | null;
+	readonly removedAt: string | null;
+	/** Those that the log names, and how many there are in all. */
+	readonly columns: readonly string[];
+	readonly columnCount: number;
+	/** The public size, never the exact one. */
+	readonly recordsAtMost: number | null;
+	readonly statement: Statement;
+	readonly stated: { readonly by: string | null; readonly at: string } | null;
+	/** Other purposes, under which jobs of this record ran. */
+	readonly earlierPurposes: readonly string[];
+	/** What the laws in question want stated, and is not. */
+	readonly gaps: readonly (keyof Statement)[];
+	readonly isPastRetention: boolean;
+	/** That read it, and those of them that did before any purpose was stated. */
+	readonly jobs: number;
+	readonly jobsWithoutPurpose: number;
+	readonly recipients: readonly string[];
+	/** In how many of the jobs. */
+	readonly safeguards: readonly { readonly safeguard: Safeguard; readonly jobs: number }[];
+	/** Of its account, at the last charge. */
+	readonly budget: { readonly epsilonSpent: number; readonly epsilonLimit: number } | null;
+	readonly entries: readonly EntryRange[];
+}
+
+const WANTED: Readonly<Record<Law, readonly (keyof Statement)[]>> = {
+	gdpr: [
+		"purpose",
+		"legalBasis",
+		"subjects",
+		"categories",
+		"specialCategories",
+		"specialCondition",
+		"retainUntil",
+		"transfers",
+	],
+	hipaa: ["purpose", "categories", "hipaaPermission", "sponsor"],
+	ccpa: ["purpose", "categories", "specialCategories", "retainUntil"],
+};
+
+export function gapsOf(statement: Statement, laws: readonly Law[]): (keyof Statement)[] {
+	return [...new Set(laws.flatMap((law) => WANTED[law]))].filter((key) => {
+		if (key === "specialCondition" && !statement.specialCategories?.length) return false;
+		if (key === "sponsor" && statement.hipaaPermission !== "research_waiver") return false;
+		return statement[key] === undefined;
+	});
+}
+
+/** What had been stated when a job first read its records: later words do not change why it ran. */
+export function statementAtUse(history: History, { job, dataset }: JobRecord): Statement {
+	const usedAt = history.jobs.get(job)?.firstUse?.index ?? 0;
+	return history.datasets.get(dataset ?? "")?.statements.findLast(({ index }) => index < usedAt)?.facts ?? {};
+}
+
+/** Those that read records here, by data set. */
+export function readersOf(jobs: readonly JobRecord[]): Map<string | null, JobRecord[]> {
+	return Map.groupBy(
+		jobs.filter(({ usedRecords }) => usedRecords),
+		({ dataset }) => dataset,
+	);
+}
+
+/** @param asOf ISO time by which retention is judged */
+export function processingRecords(
+	history: History,
+	jobs: readonly JobRecord[],
+	laws: readonly Law[],
+	asOf: string,
+): ProcessingRecord[] {
+	const readers = readersOf(jobs);
+	return history.datasetsInScope().map(({ name, added, removed, statements }) => {
+		const stated = statements.at(-1);
+		const statement = stated?.facts ?? {};
+		const own = readers.get(name) ?? [];
+		const purposes = own.map((job) => statementAtUse(history, job).purpose);
+		const charge = history.lastCharges.get(history.accountOf(name));
+		const { epsilonAfter, epsilonLimit } = charge?.facts ?? {};
+		const safeguards = Map.groupBy(
+			own.flatMap((job) => job.safeguards),
+			(safeguard) => safeguard,
+		);
+		return {
+			dataset: name,
+			registeredAt: added?.facts.since ?? added?.time ?? null,
+			removedAt: removed?.time ?? null,
+			columns: added?.facts.columns ?? [],
+			columnCount: (added?.facts.columns.length ?? 0) + (added?.facts.furtherColumns ?? 0),
+			recordsAtMost: added?.facts.recordsAtMost ?? null,
+			statement,
+			stated: stated === undefined ? null : { by: stated.actor ?? null, at: stated.time },
+			earlierPurposes: [...new Set(purposes)].flatMap((one) =>
+				one === statement.purpose ? [] : (one ?? []),
+			),
+			gaps: gapsOf(statement, laws),
+			isPastRetention:
+				removed === undefined && statement.retainUntil !== undefined && statement.retainUntil < dayOf(asOf),
+			jobs: own.length,
+			jobsWithoutPurpose: purposes.filter((purpose) => purpose === undefined).length,
+			recipients: [...new Set(own.flatMap(({ recipients }) => recipients))].sort(),
+			safeguards: [...safeguards].map(([safeguard, { length }]) => ({ safeguard, jobs: length })),
+			budget:
+				epsilonAfter === undefined || epsilonLimit === undefined
+					? null
+					: { epsilonSpent: epsilonAfter, epsilonLimit },
+			entries: cited([added, removed, stated, charge]),
+		};
+	});
+}

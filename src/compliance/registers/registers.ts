@@ -1,0 +1,35 @@
+/** All registers that some laws ask for. Plain JSON. */
+import type { Law } from "../assessment.ts";
+import { type Disclosure, disclosures, type ModelExport, modelExports } from "./disclosures.ts";
+import { type ErasureRecord, erasureRecords } from "./erasure.ts";
+import type { History } from "./history.ts";
+import { type ImpactDraft, impactDrafts } from "./impact.ts";
+import { type JobRecord, jobRecords } from "./jobs.ts";
+import { type ProcessingRecord, processingRecords } from "./processing.ts";
+import { type RequestRecord, requestRecords } from "./requests.ts";
+
+export interface Registers {
+	readonly jobs: readonly JobRecord[];
+	readonly processing: readonly ProcessingRecord[];
+	readonly impact: readonly ImpactDraft[];
+	readonly disclosures: readonly Disclosure[];
+	readonly exports: readonly ModelExport[];
+	readonly requests: readonly RequestRecord[];
+	readonly erasures: readonly ErasureRecord[];
+}
+
+/** @param asOf ISO time by which deadlines are judged */
+export function registersOf(history: History, laws: readonly Law[], asOf: string): Registers {
+	const jobs = jobRecords(history);
+	const processing = processingRecords(history, jobs, laws, asOf);
+	const exports = modelExports(history);
+	return {
+		jobs,
+		processing,
+		impact: impactDrafts(processing, jobs, exports),
+		disclosures: disclosures(history, jobs),
+		exports,
+		requests: requestRecords(history, asOf).filter(({ law }) => laws.includes(law)),
+		erasures: erasureRecords(history),
+	};
+}

@@ -1,0 +1,72 @@
+/** Values of registers as people read them. Nothing here goes by the machine's locale or time zone. */
+import type { EntryRange } from "../assessment.ts";
+import type { AffectedJob } from "./erasure.ts";
+import { HIPAA_PERMISSIONS, LEGAL_BASES, SPECIAL_CONDITIONS } from "./legalGrounds.ts";
+import type { Statement } from "./statement.ts";
+
+/** In the order in which they are shown. */
+export const STATEMENT_LABELS: Readonly<Record<keyof Statement, string>> = {
+	purpose: "Purpose",
+	legalBasis: "Legal basis",
+	subjects: "Categories of people",
+	categories: "Categories of data",
+	specialCategories: "Special or sensitive categories",
+	specialCondition: "Condition for special categories",
+	retainUntil: "Retention date",
+	transfers: "Transfers to third countries",
+	hipaaPermission: "Permission under HIPAA",
+	sponsor: "Research sponsor",
+};
+export const STATEMENT_KEYS = Object.keys(STATEMENT_LABELS) as (keyof Statement)[];
+
+/** Undefined where it is not stated. */
+export function statedText(statement: Statement, key: keyof Statement): string | undefined {
+	const { legalBasis, specialCondition, hipaaPermission } = statement;
+	if (key === "legalBasis")
+		return legalBasis && `${words(legalBasis)}, GDPR Art. 6(1)(${LEGAL_BASES[legalBasis]})`;
+	if (key === "specialCondition")
+		return (
+			specialCondition &&
+			`${words(specialCondition)}, GDPR Art. 9(2)(${SPECIAL_CONDITIONS[specialCondition]})`
+		);
+	if (key === "hipaaPermission")
+		return (
+			hipaaPermission && `${words(hipaaPermission)}, 45 CFR ${HIPAA_PERMISSIONS[hipaaPermission].section}`
+		);
+	const value = statement[key];
+	return Array.isArray(value) ? listText(value) : value;
+}
+
+export function words(code: string): string {
+	return code.replace("mpc", "multi-party computation").replaceAll("_", " ");
+}
+
+/** @param most shown; the others are counted */
+export function listText(items: readonly string[], most = Infinity): string {
+	if (items.length === 0) return "none";
+	return `${items.slice(0, most).join(", ")}${items.length > most ? ` and ${items.length - most} more` : ""}`;
+}
+
+export function counted(count: number, noun: string): string {
+	return `${count} ${noun}${count === 1 ? "" : "s"}`;
+}
+
+/** Rounded up to three decimals: a loss of privacy is never shown smaller than it is. */
+export function epsilonText(epsilon: number): string {
+	return `${Math.ceil(Number((epsilon * 1000).toPrecision(12))) / 1000}`;
+}
+
+export function entriesText(ranges: readonly EntryRange[]): string {
+	return listText(ranges.map(([first, last]) => (first === last ? `${first}` : `${first}–${last}`)));
+}
+
+export function minuteText(time: string): string {
+	return `${time.slice(0, 16).replace("T", " ")} UTC`;
+}
+
+/** How a job came by the records, for people. */
+export function descentText({ how, through }: Pick<AffectedJob, "how" | "through">): string {
+	const start = through === null ? [] : [`started from the model of ${through.slice(0, 12)}`];
+	if (how === "unknown_start") return `not ruled out: ${start[0] ?? "started from a model made elsewhere"}`;
+	return [...(how === "read" ? ["read the records"] : []), ...start].join(", and ");
+}
