@@ -1,0 +1,177 @@
+/** One table of a report as CSV (RFC 4180), for spreadsheets. */
+import type { EntryRange } from "../assessment.ts";
+import type { Statement } from "../registers/statement.ts";
+import { STATEMENT_KEYS, statedText } from "../registers/wording.ts";
+import { linesOf } from "./document/blocks.ts";
+import type { CsvTable } from "./formats.ts";
+import type { Report } from "./report.ts";
+import { filingText, referencesText } from "./sections/controls.ts";
+
+type Value = string | number | boolean | null | undefined | readonly string[];
+type Cited = { readonly entries: readonly EntryRange[] };
+
+const TABLES: Readonly<Record<CsvTable, (report: Report) => Value[][]>> = {
+	controls: (report) =>
+		rowsOf(controlRows(report), [
+			"law",
+			"control",
+			"title",
+			"references",
+			"state",
+			"kind",
+			"id",
+			"text",
+			"outcome",
+			"finding",
+		]),
+	processing: ({ registers, organization, assessment }) =>
+		rowsOf(
+			registers.processing.map((record) => ({
+				...record,
+				...stated(record.statement),
+				organization,
+				contact: assessment.organization?.contact,
+				safeguards: record.safeguards.map(
+					({ safeguard, jobs }) => `${safeguard} (${jobs} of ${record.jobs})`,
+				),
+			})),
+			[
+				"dataset",
+				"organization",
+				"contact",
+				...STATEMENT_KEYS,
+				"gaps",
+				"columnCount",
+				"columns",
+				"recordsAtMost",
+				"registeredAt",
+				"removedAt",
+				"jobs",
+				"recipients",
+				"safeguards",
+			],
+		),
+	impact: ({ registers }) =>
+		rowsOf(
+			registers.impact.flatMap((draft) => draft.items.map((item) => ({ ...draft, ...item }))),
+			["dataset", "provision", "question", "finding", "open"],
+		),
+	jobs: ({ registers }) =>
+		rowsOf(
+			registers.jobs.map((job) => ({ ...job, epsilon: job.promise?.epsilon, delta: job.promise?.delta })),
+			[
+				"job",
+				"name",
+				"technique",
+				"dataset",
+				"proposedBy",
+				"decidedBy",
+				"state",
+				"firstAt",
+				"lastAt",
+				"recipients",
+				"safeguards",
+				"epsilon",
+				"delta",
+				"epsilonSpent",
+			],
+		),
+	disclosures: ({ registers }) =>
+		rowsOf(
+			registers.disclosures.map((disclosure) => ({ ...disclosure, ...stated(disclosure.statement) })),
+			[
+				"job",
+				"name",
+				"dataset",
+				"firstAt",
+				"lastAt",
+				"releases",
+				"recipients",
+				"categories",
+				"safeguards",
+				"purpose",
+				"isPurposeStatedLater",
+				"hipaaPermission",
+				"sponsor",
+				"exemption",
+			],
+		),
+	exports: ({ registers }) => rowsOf(registers.exports, ["job", "name", "at", "by", "file", "sha256"]),
+	requests: ({ registers }) =>
+		rowsOf(registers.requests, [
+			"reference",
+			"law",
+			"right",
+			"dataset",
+			"receivedOn",
+			"dueOn",
+			"closedOn",
+			"outcome",
+			"standing",
+		]),
+	erasures: ({ registers }) =>
+		rowsOf(
+			registers.erasures.flatMap((erasure) => [
+				erasure,
+				...erasure.jobs.map((job) => ({
+					...erasure,
+					...job,
+					retraining: job.retraining && `${job.retraining.job}: ${job.retraining.state}`,
+				})),
+			]),
+			["dataset", "orderedAt", "reference", "job", "name", "how", "through", "model", "heldBy", "retraining"],
+		),
+};
+
+/** The last column has the report's identifier, in the first row. A byte order mark tells spreadsheets that it is UTF-8. */
+export function csvOf(report: Report, table: CsvTable): string {
+	const last = ["report", report.identifier];
+	const lines = TABLES[table](report).map((row, i) => `${[...row, last[i]].map(fieldOf).join(",")}\r\n`);
+	return `\uFEFF${lines.join("")}`;
+}
+
+function rowsOf<const Key extends string>(
+	records: readonly (Cited & Partial<Record<NoInfer<Key>, Value>>)[],
+	keys: readonly Key[],
+): Value[][] {
+	// With a hyphen, a spreadsheet would take a range for a date.
+	const rangesOf = ({ entries }: Cited) => entries.map((range) => [...new Set(range)].join(".."));
+	return [
+		[...keys, "entries"],
+		...records.map((record) => [...keys.map((key) => record[key]), rangesOf(record)]),
+	];
+}
+
+function controlRows({ assessment }: Report): (Cited & { readonly kind: string })[] {
+	const only = (entry?: number): EntryRange[] => (entry === undefined ? [] : [[entry, entry]]);
+	return assessment.laws
+		.flatMap(({ controls }) => controls)
+		.flatMap((control) => {
+			const { law, id, title, state, exclusion, checks, attestations } = control;
+			return [
+				...(exclusion
+					? [{ kind: "exclusion", finding: exclusion.reason, entries: only(exclusion.entry) }]
+					: []),
+				...checks.map((check) => ({ kind: "check", ...check })),
+				...attestations.map((one) => ({
+					kind: "attestation",
+					id: one.id,
+					text: one.statement,
+					outcome: one.standing,
+					finding: filingText(one),
+					entries: only(one.filed?.entry),
+				})),
+			].map((row) => ({ law, control: id, title, references: referencesText(control), state, ...row }));
+		});
+}
+
+function stated(statement: Statement): Record<string, Value> {
+	return Object.fromEntries(STATEMENT_KEYS.map((key) => [key, statedText(statement, key)]));
+}
+
+function fieldOf(value: Value): string {
+	const text = linesOf(Array.isArray(value) ? value.join("; ") : String(value ?? "")).join(" ");
+	// Nobody's text may become a formula, also where a spreadsheet splits at semicolons.
+	const harmless = text.replace(/(^|;)(\s*[=+\-@])/g, "$1'$2");
+	return /[",;]/.test(harmless) ? `"${harmless.replaceAll('"', '""')}"` : harmless;
+}

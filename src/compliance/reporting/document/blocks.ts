@@ -1,0 +1,94 @@
+/** A document for people, apart from its format: HTML and PDF are made of the same blocks, so they say the same. */
+
+/** What a text is marked as. The words say it too: colour alone carries no meaning. */
+export type Tone = "passed" | "failed" | "gap" | "unknown" | "muted";
+
+/** Each has a contrast of at least 4.5 to 1 (WCAG 2.2, 1.4.3). */
+export const TONES: Readonly<Record<Tone, { readonly ink: string; readonly paper: string }>> = {
+	passed: { ink: "#0b6247", paper: "#e3f4ed" },
+	failed: { ink: "#a4200f", paper: "#fde8e4" },
+	gap: { ink: "#855000", paper: "#fff3d6" },
+	unknown: { ink: "#46566a", paper: "#edf1f6" },
+	muted: { ink: "#616e7c", paper: "#ffffff" },
+};
+
+/** Anybody's text; a line feed begins a new line. */
+export type Text = string | { readonly text: string; readonly tone: Tone };
+
+export interface Table {
+	readonly kind: "table";
+	/** Title and width of each, the widths in any one unit. */
+	readonly columns: readonly (readonly [string, number])[];
+	/** The first cell of a row is its header. */
+	readonly rows: readonly (readonly Text[])[];
+}
+
+export interface BarChart {
+	readonly kind: "bars";
+	readonly title: string;
+	readonly bars: readonly {
+		readonly label: string;
+		/** Of the full length, from 0 to 1. */
+		readonly share: number;
+		/** The figure, beside the bar. */
+		readonly text: string;
+		readonly color: string;
+	}[];
+}
+
+export type Field = readonly [label: string, value: Text];
+
+export type Block =
+	| { readonly kind: "heading"; readonly text: string }
+	| { readonly kind: "paragraph"; readonly text: Text }
+	| { readonly kind: "fields"; readonly fields: readonly Field[] }
+	| Table
+	| BarChart;
+
+export interface Section {
+	readonly title: string;
+	readonly blocks: readonly Block[];
+}
+
+export interface Document {
+	readonly title: string;
+	readonly subtitle: string;
+	/** ISO time that the file is dated with. */
+	readonly at: string;
+	/** ASCII for programs, in the file's metadata. */
+	readonly identifier: string;
+	readonly sections: readonly Section[];
+}
+
+export function heading(text: string): Block {
+	return { kind: "heading", text };
+}
+
+export function paragraph(text: Text): Block {
+	return { kind: "paragraph", text };
+}
+
+export function fields(...given: readonly Field[]): Block {
+	return { kind: "fields", fields: given };
+}
+
+/** @param whenEmpty is said in place of a table without rows */
+export function table(columns: Table["columns"], rows: Table["rows"], whenEmpty = "None."): Block {
+	return rows.length === 0 ? paragraph(whenEmpty) : { kind: "table", columns, rows };
+}
+
+/** Without control characters, and without those that would turn the text around them backwards. */
+export function linesOf(text: Text): string[] {
+	return (typeof text === "string" ? text : text.text)
+		.split("\n")
+		.map((line) => line.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}]/gu, " "));
+}
+
+export function toneOf(text: Text): Tone | undefined {
+	return typeof text === "string" ? undefined : text.tone;
+}
+
+/** All that a chart shows, for who cannot see it. */
+export function alternativeText({ title, bars }: BarChart): string {
+	return `${title}. ${bars.map(({ label, text }) => `${label}: ${text}`).join("; ")}.`;
+}

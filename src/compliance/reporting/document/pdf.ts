@@ -1,0 +1,180 @@
+/** A document as tagged PDF (ISO 32000-1, 14.8), with an outline and embedded fonts. The same document gives the same bytes. */
+import PDFDocument from "pdfkit";
+import { GRID, MUTED, SERIES } from "../../../charts/colors.ts";
+import {
+	alternativeText,
+	type BarChart,
+	type Block,
+	type Document,
+	type Table,
+	type Text,
+	toneOf,
+} from "./blocks.ts";
+import { AREA, type Cell, type Fonts, type Style, Typesetter } from "./typesetter.ts";
+
+const STYLES = {
+	title: { font: "bold", sizePt: 20 },
+	subtitle: { font: "regular", sizePt: 11 },
+	section: { font: "bold", sizePt: 13.5 },
+	heading: { font: "bold", sizePt: 10 },
+	body: { font: "regular", sizePt: 9 },
+	marked: { font: "regular", sizePt: 9, paddingPt: 3 },
+	caption: { font: "bold", sizePt: 9 },
+	cell: { font: "regular", sizePt: 8, paddingPt: 3 },
+	label: { font: "bold", sizePt: 8, paddingPt: 3 },
+	columnTitle: { font: "bold", sizePt: 8, paddingPt: 3, paper: GRID },
+	footer: { font: "regular", sizePt: 7.5 },
+} as const satisfies Record<string, Style>;
+
+/** Room for a heading and the beginning of what it heads. */
+const HEADED_PT = 120;
+
+export async function pdfOf(document: Document, fonts: Fonts): Promise<Uint8Array> {
+	const pdf = new PDFDocument({
+		size: "A4",
+		margin: 0,
+		pdfVersion: "1.7",
+		tagged: true,
+		lang: "en",
+		displayTitle: true,
+		bufferPages: true,
+		// No standard font: those know Latin-1 alone, and their files are not in a bundle.
+		font: "",
+		// What zlib makes of the same bytes differs between its builds.
+		compress: false,
+		info: {
+			Title: document.title,
+			Creator: "Althing",
+			Keywords: document.identifier,
+			CreationDate: new Date(document.at),
+		},
+	});
+	new Pages(pdf, fonts).set(document);
+	pdf.end();
+	const chunks: Buffer[] = [];
+	for await (const chunk of pdf) chunks.push(chunk as Buffer);
+	return Buffer.concat(chunks);
+}
+
+class Pages {
+	readonly #pdf: PDFKit.PDFDocument;
+	readonly #setter: Typesetter;
+	readonly #root: PDFKit.PDFStructureElement;
+
+	constructor(pdf: PDFKit.PDFDocument, fonts: Fonts) {
+		this.#pdf = pdf;
+		this.#setter = new Typesetter(pdf, fonts);
+		this.#root = pdf.struct("Document");
+		pdf.addStructure(this.#root);
+	}
+
+	set({ title, subtitle, sections }: Document): void {
+		const setter = this.#setter;
+		this.#text("H1", title, STYLES.title);
+		this.#text("P", { text: subtitle, tone: "muted" }, STYLES.subtitle);
+		for (const [i, section] of sections.entries()) {
+			const numbered = `${i + 1}. ${section.title}`;
+			setter.yPt += 12;
+			setter.makeRoom(1.6 * HEADED_PT);
+			this.#pdf.outline.addItem(numbered);
+			this.#text("H2", numbered, STYLES.section);
+			setter.rule(SERIES[0], 1.2);
+			setter.yPt += 6;
+			for (const block of section.blocks) this.#block(block);
+		}
+		this.#footers(`${title} · ${subtitle}`);
+	}
+
+	#block(block: Block): void {
+		if (block.kind === "heading") {
+			this.#setter.yPt += 6;
+			this.#setter.makeRoom(HEADED_PT);
+			this.#text("H3", block.text, STYLES.heading);
+		} else if (block.kind === "paragraph") {
+			const isMarked = (toneOf(block.text) ?? "muted") !== "muted";
+			this.#text("P", block.text, isMarked ? STYLES.marked : STYLES.body);
+		} else if (block.kind === "bars") this.#chart(block);
+		else if (block.kind === "fields") this.#table([27, 73], block.fields);
+		else
+			this.#table(
+				block.columns.map(([, width]) => width),
+				block.rows,
+				block.columns.map(([title]) => title),
+			);
+	}
+
+	#text(tag: string, text: Text, style: Style): void {
+		this.#setter.row([{ text, style, widthPt: AREA.widthPt, element: this.#child(this.#root, tag) }]);
+		this.#setter.yPt += 4;
+	}
+
+	#table(widths: readonly number[], rows: Table["rows"], titles?: readonly string[]): void {
+		const setter = this.#setter;
+		const unitPt = AREA.widthPt / widths.reduce((sum, width) => sum + width, 0);
+		const cellsOf = (row: readonly Text[], first: Style, others = first): Cell[] =>
+			row.map((text, i) => ({ text, widthPt: widths[i]! * unitPt, style: i === 0 ? first : others }));
+		const table = this.#child(this.#root, "Table");
+		const head = titles && cellsOf(titles, STYLES.columnTitle);
+		const body = rows.map((row) => cellsOf(row, head ? STYLES.cell : STYLES.label, STYLES.cell));
+		if (head !== undefined) {
+			setter.makeRoom(setter.roomPt(head) + setter.roomPt(body[0] ?? head));
+			const row = this.#child(table, "TR");
+			setter.row(head.map((cell) => ({ ...cell, element: this.#child(row, "TH", { scope: "Column" }) })));
+		}
+		for (const cells of body) {
+			const row = this.#child(table, "TR");
+			const tagged = cells.map((cell, i) => ({
+				...cell,
+				element: i === 0 ? this.#child(row, "TH", { scope: "Row" }) : this.#child(row, "TD"),
+			}));
+			setter.row(tagged, () => head && setter.row(head));
+			setter.rule();
+		}
+		setter.yPt += 8;
+	}
+
+	/** A chart stands on one page, which has room for 40 bars. */
+	#chart(chart: BarChart): void {
+		const setter = this.#setter;
+		const [labelPt, barPt, rowPt] = [150, 250, 15];
+		const heightPt = chart.bars.length * rowPt;
+		setter.makeRoom(heightPt + 2 * rowPt);
+		this.#text("P", chart.title, STYLES.caption);
+		const bbox = [AREA.leftPt, setter.yPt, AREA.leftPt + AREA.widthPt, setter.yPt + heightPt];
+		this.#child(this.#root, "Figure", { alt: alternativeText(chart), bbox }).add(() => {
+			for (const { label, share, text, color } of chart.bars) {
+				const [xPt, yPt] = [AREA.leftPt + labelPt, setter.yPt];
+				setter.write(this.#oneLine(label, labelPt, STYLES.cell), AREA.leftPt, yPt + 1, STYLES.cell);
+				this.#pdf.rect(xPt, yPt, barPt, rowPt - 4).fill(GRID);
+				if (share > 0) this.#pdf.rect(xPt, yPt, share * barPt, rowPt - 4).fill(color);
+				setter.write(text, xPt + barPt + 6, yPt + 1, STYLES.cell);
+				setter.yPt += rowPt;
+			}
+		});
+		setter.yPt += 8;
+	}
+
+	#footers(text: string): void {
+		const { count } = this.#pdf.bufferedPageRange();
+		const [textPt, yPt] = [AREA.widthPt - 55, AREA.bottomPt + 20];
+		const line = this.#oneLine(text, textPt - 20, STYLES.footer);
+		for (let page = 0; page < count; page++) {
+			this.#pdf.switchToPage(page);
+			this.#setter.artifact(() => {
+				this.#setter.write(line, AREA.leftPt, yPt, STYLES.footer, MUTED);
+				this.#setter.write(`Page ${page + 1} of ${count}`, AREA.leftPt + textPt, yPt, STYLES.footer, MUTED);
+			});
+		}
+	}
+
+	#oneLine(text: string, widthPt: number, style: Style): string {
+		const [first = "", ...others] = this.#setter.lines({ text, widthPt, style });
+		return others.length === 0 ? first : `${first.trimEnd()}…`;
+	}
+
+	#child(parent: PDFKit.PDFStructureElement, tag: string, options: object = {}): PDFKit.PDFStructureElement {
+		const child = this.#pdf.struct(tag, options);
+		parent.add(child);
+		return child;
+	}
+}

@@ -1,0 +1,56 @@
+/** All that a report's bytes depend on. Each file carries its recipe, so whoever has the log can make it again and compare. */
+import { z } from "zod";
+import { AlthingError } from "../../../crypto/error.ts";
+import { digest } from "../../audit/entryTypes/facts.ts";
+import { LAWS } from "../assessment.ts";
+import { CSV_TABLES, REPORT_FORMATS } from "./formats.ts";
+
+const name = z.string().min(1).max(256);
+
+const recipeSchema = z.strictObject({
+	/** The release that makes it: another may have other checks and other words. */
+	software: name,
+	laws: z.array(z.enum(LAWS)).min(1).max(LAWS.length),
+	scope: z
+		.strictObject({
+			job: name,
+			account: name,
+			federation: name,
+			from: z.iso.datetime(),
+			to: z.iso.datetime(),
+		})
+		.partial(),
+	format: z.enum(REPORT_FORMATS),
+	table: z.enum(CSV_TABLES).optional(),
+	/** The log's first so many entries, and the RFC 6962 root over them. */
+	logSize: z.int().min(1),
+	root: digest,
+});
+export type Recipe = z.infer<typeof recipeSchema>;
+
+const PREFIX = "urn:althing:report:1:";
+
+/** With keys and laws in one order, however they were given. */
+export function canonicalRecipe(recipe: Recipe): Recipe {
+	return recipeSchema.parse({ ...recipe, laws: LAWS.filter((law) => recipe.laws.includes(law)) });
+}
+
+/** Of characters that no format escapes. */
+export function identifierOf(recipe: Recipe): string {
+	return PREFIX + Buffer.from(JSON.stringify(recipe)).toString("base64url");
+}
+
+/** @throws AlthingError `compliance.no_report` */
+export function recipeIn(file: Uint8Array): Recipe {
+	const found = new RegExp(`${PREFIX}([\\w-]{1,8192})`).exec(Buffer.from(file).toString("latin1"));
+	try {
+		return recipeSchema.parse(JSON.parse(Buffer.from(found?.[1] ?? "", "base64url").toString()));
+	} catch (cause) {
+		throw new AlthingError(
+			"compliance.no_report",
+			"This file does not say what it was made of: it is no report, a table without rows, or another program has saved it. Ask for the file that `althing compliance report` wrote.",
+			{},
+			{ cause },
+		);
+	}
+}

@@ -1,0 +1,28 @@
+/** A report as the bytes of a file. */
+import { csvOf } from "./csv.ts";
+import { htmlOf } from "./document/html.ts";
+import type { Fonts } from "./document/typesetter.ts";
+import { dpvOf } from "./dpv.ts";
+import { oscalOf } from "./oscal.ts";
+import type { Report } from "./report.ts";
+import { documentOf } from "./sections/sections.ts";
+
+/** In the format that its recipe names. @param readFonts is called for a PDF alone */
+export async function render(report: Report, readFonts: () => Promise<Fonts>): Promise<Uint8Array> {
+	const { format, table = "controls" } = report.recipe;
+	const json = (value: object) => Buffer.from(`${JSON.stringify(value, null, "\t")}\n`);
+	switch (format) {
+		case "html":
+			return Buffer.from(htmlOf(documentOf(report)));
+		case "pdf":
+			return (await import("./document/pdf.ts")).pdfOf(documentOf(report), await readFonts());
+		case "json":
+			return json(report);
+		case "oscal":
+			return json(oscalOf(report));
+		case "dpv":
+			return json(dpvOf(report));
+		case "csv":
+			return Buffer.from(csvOf(report, table));
+	}
+}

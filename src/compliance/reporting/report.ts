@@ -1,0 +1,52 @@
+/** A report's content, which is also its JSON. Every other format shows this and nothing else. */
+import type { Assessment, Law } from "../assessment.ts";
+import type { History } from "../registers/history.ts";
+import { type Registers, registersOf } from "../registers/registers.ts";
+import { identifierOf, type Recipe } from "./recipe.ts";
+
+export interface Report {
+	readonly identifier: string;
+	readonly notice: string;
+	readonly recipe: Recipe;
+	readonly organization: string;
+	readonly peer: string | null;
+	readonly federation: { readonly id: string; readonly name: string } | null;
+	/** ISO times, by the log and never by a clock. */
+	readonly period: { readonly from: string; readonly to: string };
+	/** The node did things before it had a log, of which the report says nothing. */
+	readonly isOlderThanLog: boolean;
+	readonly assessment: Assessment;
+	readonly registers: Registers;
+}
+
+/** Of terms that neither OSCAL nor DPV has. */
+export const NAMESPACE = "urn:althing:terms:";
+
+const NOTICE =
+	"This report says which automated checks passed and which statements are on file, by one node's audit log. It is evidence for a person's judgement: not legal advice, and not a finding that any law is kept.";
+
+/** @param history and `assessment`: of the entries that the recipe names, at least one of them before the period's end */
+export function reportOf(recipe: Recipe, history: History, assessment: Assessment): Report {
+	const { node, charter, began } = history;
+	const to = assessment.asOf!;
+	const { from: asked } = recipe.scope;
+	const logged = began?.time ?? to;
+	return {
+		identifier: identifierOf(recipe),
+		notice: NOTICE,
+		recipe,
+		organization: assessment.organization?.name ?? node?.facts.organization ?? "Unnamed organization",
+		peer: node?.facts.peer ?? null,
+		federation:
+			charter === undefined ? null : { id: charter.facts.federationId, name: charter.facts.federation },
+		// It does not claim a time of which there is no log.
+		period: { from: asked !== undefined && Date.parse(asked) > Date.parse(logged) ? asked : logged, to },
+		isOlderThanLog: (began?.facts.earlierRecords ?? 0) > 0,
+		assessment,
+		registers: registersOf(history, recipe.laws, to),
+	};
+}
+
+export function titleOf(laws: readonly Law[]): string {
+	return `Privacy evidence report: ${laws.join(", ").toUpperCase()}`;
+}

@@ -1,0 +1,162 @@
+/** Registers by event in a report: jobs, disclosures, exported models, requests of individuals. */
+import { dayOf } from "../../registers/deadlines.ts";
+import type { Disclosure } from "../../registers/disclosures.ts";
+import type { JobRecord } from "../../registers/jobs.ts";
+import {
+	counted,
+	entriesText,
+	epsilonText,
+	listText,
+	minuteText,
+	statedText,
+	words,
+} from "../../registers/wording.ts";
+import {
+	type Field,
+	fields,
+	heading,
+	paragraph,
+	type Section,
+	type Text,
+	table,
+} from "../document/blocks.ts";
+import type { Report } from "../report.ts";
+import { gap, NOT_STATED } from "./marks.ts";
+
+const STANDING_TONES = {
+	open: "gap",
+	overdue: "failed",
+	closed_in_time: "passed",
+	closed_late: "failed",
+} as const;
+
+export function jobText({ name, job }: Pick<JobRecord, "name" | "job">): string {
+	return `${name}\n${job.slice(0, 12)}`;
+}
+
+export function jobsSection({ registers: { jobs, exports } }: Report): Section {
+	return {
+		title: "Jobs",
+		blocks: [
+			table(
+				[
+					["Job", 18],
+					["Data set", 13],
+					["Proposed by", 20],
+					["State", 14],
+					["Privacy", 24],
+					["Entries", 11],
+				],
+				jobs.map((job) => [
+					jobText(job),
+					job.dataset ?? "–",
+					`${job.proposedBy ?? "–"}${job.decidedBy === null ? "" : `\ndecided by ${job.decidedBy}`}`,
+					`${job.state}\n${daysText(job)}`,
+					privacyText(job),
+					entriesText(job.entries),
+				]),
+				"None recorded.",
+			),
+			heading("Exported models"),
+			table(
+				[
+					["Job", 18],
+					["When", 21],
+					["To access token", 18],
+					["File", 32],
+					["Entries", 11],
+				],
+				exports.map((one) => [
+					jobText(one),
+					minuteText(one.at),
+					one.by ?? "–",
+					`${one.file}\nSHA-256 ${one.sha256.slice(0, 16)}…`,
+					entriesText(one.entries),
+				]),
+				"None recorded.",
+			),
+		],
+	};
+}
+
+function privacyText({ usedRecords, safeguards, promise, epsilonSpent }: JobRecord): Text {
+	if (!usedRecords) return "no records read here";
+	if (!safeguards.includes("differential_privacy")) return gap("no differential privacy");
+	const spent = epsilonSpent === null ? "differential privacy" : `epsilon ${epsilonText(epsilonSpent)} spent`;
+	return promise === null ? spent : `${spent}\nlimit ${promise.epsilon}, delta ${promise.delta}`;
+}
+
+function daysText({ firstAt, lastAt }: Pick<JobRecord, "firstAt" | "lastAt">): string {
+	return [...new Set([dayOf(firstAt), dayOf(lastAt)])].join(" to ");
+}
+
+export function disclosuresSection({ registers: { disclosures } }: Report): Section {
+	const preface = paragraph(
+		"Every job in which something computed from our records went to another organization, however it was protected. An individual's information may or may not have been part of it: the node keeps no list of people. Addresses of recipients, and what became of exported models, have to be added from the organization's own files.",
+	);
+	const blocks = disclosures.flatMap((one) => [
+		heading(`Job ${one.name} (${one.job.slice(0, 12)})`),
+		fields(...disclosureFields(one)),
+	]);
+	return {
+		title: "Accounting of disclosures (45 CFR 164.528)",
+		blocks: blocks.length === 0 ? [] : [preface, ...blocks],
+	};
+}
+
+function disclosureFields(disclosure: Disclosure): Field[] {
+	const { statement, dataset, releases, recipients, safeguards, exemption, entries } = disclosure;
+	const { purpose, sponsor, hipaaPermission } = statement;
+	return [
+		["Dates", daysText(disclosure)],
+		["Recipients", listText(recipients)],
+		[
+			"What was disclosed",
+			`Contributions to ${counted(releases, "joint result")}, computed from data set ${dataset}. Safeguards: ${listText(safeguards.map(words))}.`,
+		],
+		["Type of information", statedText(statement, "categories") ?? NOT_STATED],
+		[
+			"Purpose",
+			disclosure.isPurposeStatedLater ? gap(`Stated afterwards: ${purpose}`) : (purpose ?? NOT_STATED),
+		],
+		["Permission", statedText(statement, "hipaaPermission") ?? NOT_STATED],
+		...(hipaaPermission === "research_waiver" ? [["Research sponsor", sponsor ?? NOT_STATED] as const] : []),
+		[
+			"In an individual's accounting",
+			exemption === null ? "to be listed" : `may be left out by the stated permission, 45 CFR ${exemption}`,
+		],
+		["Entries", entriesText(entries)],
+	];
+}
+
+export function requestsSection({ registers: { requests } }: Report): Section {
+	return {
+		title: "Requests of individuals",
+		blocks: [
+			table(
+				[
+					["Reference", 17],
+					["Right", 17],
+					["Data set", 12],
+					["Received", 12],
+					["Due", 12],
+					["Standing", 20],
+					["Entries", 10],
+				],
+				requests.map(({ standing, outcome, ...request }) => [
+					request.reference,
+					`${words(request.right)}\n${request.law.toUpperCase()} ${request.provision}`,
+					request.dataset ?? "any",
+					request.receivedOn,
+					`${request.dueOn}${request.isExtended ? "\nextended" : ""}`,
+					{
+						text: `${words(standing)}${outcome === null ? "" : `\n${request.closedOn}, ${words(outcome)}`}`,
+						tone: STANDING_TONES[standing],
+					},
+					entriesText(request.entries),
+				]),
+				"None was entered at this node. The organization may have received some elsewhere.",
+			),
+		],
+	};
+}

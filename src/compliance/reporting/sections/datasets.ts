@@ -1,0 +1,155 @@
+/** Registers by data set in a report: records of processing, the draft impact assessment, erasures. */
+import { dayOf } from "../../registers/deadlines.ts";
+import type { AffectedJob } from "../../registers/erasure.ts";
+import type { ProcessingRecord } from "../../registers/processing.ts";
+import {
+	counted,
+	descentText,
+	entriesText,
+	listText,
+	STATEMENT_KEYS,
+	STATEMENT_LABELS,
+	statedText,
+	words,
+} from "../../registers/wording.ts";
+import {
+	type Field,
+	fields,
+	heading,
+	paragraph,
+	type Section,
+	type Text,
+	table,
+} from "../document/blocks.ts";
+import type { Report } from "../report.ts";
+import { jobText } from "./activities.ts";
+import { failed, gap, muted, NOT_STATED, passed } from "./marks.ts";
+
+const MOST_COLUMNS = 24;
+
+export function processingSection({ recipe, registers, organization, assessment }: Report): Section {
+	const contact = assessment.organization?.contact;
+	const responsible: Field = [
+		"Responsible",
+		contact === undefined ? gap(`${organization}; contact not stated`) : `${organization}, ${contact}`,
+	];
+	return {
+		title: `Records of processing${recipe.laws.includes("gdpr") ? " (GDPR Art. 30)" : ""}`,
+		blocks: registers.processing.flatMap((record) => [
+			heading(`Data set ${record.dataset}`),
+			fields(responsible, ...statedFields(record), ...observedFields(record)),
+		]),
+	};
+}
+
+function statedFields({
+	statement,
+	stated,
+	gaps,
+	isPastRetention,
+	earlierPurposes,
+}: ProcessingRecord): Field[] {
+	const shown = STATEMENT_KEYS.flatMap((key): Field[] => {
+		const text = statedText(statement, key);
+		if (text === undefined) return gaps.includes(key) ? [[STATEMENT_LABELS[key], NOT_STATED]] : [];
+		return [
+			[
+				STATEMENT_LABELS[key],
+				key === "retainUntil" && isPastRetention ? failed(`${text}, which is over`) : text,
+			],
+		];
+	});
+	if (earlierPurposes.length > 0) shown.push(["Earlier purposes", earlierPurposes.join("\n")]);
+	if (stated !== null) shown.push(["Stated", `by ${stated.by ?? "the node"} on ${dayOf(stated.at)}`]);
+	return shown;
+}
+
+function observedFields(record: ProcessingRecord): Field[] {
+	const { registeredAt, removedAt, recordsAtMost, columnCount, jobs, jobsWithoutPurpose } = record;
+	const named = record.columns.slice(0, MOST_COLUMNS);
+	const held = [
+		recordsAtMost !== null && `at most ${recordsAtMost}`,
+		registeredAt && `registered on ${dayOf(registeredAt)}`,
+		removedAt && `removed on ${dayOf(removedAt)}`,
+	];
+	const use = counted(jobs, "job");
+	return [
+		["Records", held.filter(Boolean).join(", ")],
+		[
+			"Columns",
+			named.length === 0
+				? `${columnCount}`
+				: `${columnCount}${named.length < columnCount ? ", among them" : ""}: ${listText(named)}`,
+		],
+		[
+			"Read by",
+			jobsWithoutPurpose === 0 ? use : gap(`${use}, ${jobsWithoutPurpose} before a purpose was stated`),
+		],
+		["Recipients of results", listText(record.recipients)],
+		[
+			"Safeguards in jobs",
+			jobs === 0
+				? "no job"
+				: listText(record.safeguards.map((one) => `${words(one.safeguard)} (${one.jobs} of ${jobs})`)),
+		],
+		["Entries", entriesText(record.entries)],
+	];
+}
+
+export function impactSection({ registers }: Report): Section {
+	return {
+		title: "Draft impact assessment (GDPR Art. 35)",
+		blocks: registers.impact.flatMap(({ dataset, items, entries }) => [
+			heading(`Data set ${dataset}`),
+			table(
+				[
+					["Question", 23],
+					["From the log", 44],
+					["Left to the controller", 33],
+				],
+				items.map(({ provision, question, finding, open }) => [
+					`${question}\n${provision}`,
+					finding ?? "–",
+					open === null ? "–" : gap(open),
+				]),
+			),
+			paragraph(muted(`A draft until the last column is answered. Entries: ${entriesText(entries)}.`)),
+		]),
+	};
+}
+
+export function erasureSection({ registers }: Report): Section {
+	return {
+		title: "Erasure and retraining",
+		blocks: registers.erasures.flatMap(({ dataset, orderedAt, by, reference, jobs, entries }) => [
+			heading(`Data set ${dataset}`),
+			paragraph(
+				`Withdrawn on ${dayOf(orderedAt)} by ${by ?? "the node"}${reference === null ? "" : ` for request ${reference}`} (entry ${entriesText(entries)}). This deletes neither the source nor the models below, here or elsewhere. Their holders have to be told.`,
+			),
+			table(
+				[
+					["Job", 18],
+					["Why it is affected", 22],
+					["Held by", 28],
+					["Retraining", 18],
+					["Entries", 14],
+				],
+				jobs.map((job) => [
+					jobText(job),
+					descentText(job),
+					`${job.heldBy.length === 0 ? "not recorded" : listText(job.heldBy)}\n${counted(job.exportedFiles, "file")} exported here`,
+					retrainingText(job),
+					entriesText(job.entries),
+				]),
+				"No job had read it.",
+			),
+		]),
+	};
+}
+
+function retrainingText({ retraining, model }: AffectedJob): Text {
+	if (retraining === null) return model === null ? "no model stored here" : gap("not begun");
+	return (retraining.state === "completed" ? passed : gap)(
+		jobText({ name: retraining.state, job: retraining.job }),
+	);
+}

@@ -1,0 +1,18 @@
+/** How a report marks what passed, failed or is missing. */
+import type { ControlState } from "../../assessment.ts";
+import type { Text, Tone } from "../document/blocks.ts";
+
+export const STATE_TONES: Readonly<Record<ControlState, Tone>> = {
+	checks_passed: "passed",
+	check_failed: "failed",
+	attestation_missing: "gap",
+	too_little_evidence: "unknown",
+	not_applicable: "muted",
+};
+
+export const passed = (text: string): Text => ({ text, tone: "passed" });
+export const failed = (text: string): Text => ({ text, tone: "failed" });
+export const gap = (text: string): Text => ({ text, tone: "gap" });
+export const muted = (text: string): Text => ({ text, tone: "muted" });
+
+export const NOT_STATED = gap("not stated");

@@ -1,0 +1,34 @@
+/** A report as a document for people: which sections it has under which laws, and their order. */
+import { minuteText } from "../../registers/wording.ts";
+import { type Document, paragraph } from "../document/blocks.ts";
+import { type Report, titleOf } from "../report.ts";
+import { disclosuresSection, jobsSection, requestsSection } from "./activities.ts";
+import { evidenceSection, overviewSection } from "./controls.ts";
+import { erasureSection, impactSection, processingSection } from "./datasets.ts";
+import { summarySection, verificationSection } from "./summary.ts";
+
+export function documentOf(report: Report): Document {
+	const { recipe, organization, period, identifier, assessment } = report;
+	const sections = [
+		summarySection(report),
+		...assessment.laws.map(overviewSection),
+		processingSection(report),
+		jobsSection(report),
+		...(recipe.laws.includes("hipaa") ? [disclosuresSection(report)] : []),
+		requestsSection(report),
+		erasureSection(report),
+		...(recipe.laws.includes("gdpr") ? [impactSection(report)] : []),
+		...assessment.laws.map(evidenceSection),
+		verificationSection(report),
+	];
+	return {
+		title: titleOf(recipe.laws),
+		subtitle: `${organization}, as of ${minuteText(period.to)}`,
+		at: period.to,
+		identifier,
+		sections: sections.map(({ title, blocks }) => ({
+			title,
+			blocks: blocks.length === 0 ? [paragraph("None recorded.")] : blocks,
+		})),
+	};
+}

@@ -1,0 +1,173 @@
+/** The first page of a report, for who reads no other, and the last, on how to check it. */
+import { SERIES } from "../../../charts/colors.ts";
+import { CONTROL_STATES, type LawResult, stateText } from "../../assessment.ts";
+import type { ProcessingRecord } from "../../registers/processing.ts";
+import {
+	counted,
+	epsilonText,
+	listText,
+	minuteText,
+	STATEMENT_LABELS,
+	words,
+} from "../../registers/wording.ts";
+import {
+	type Block,
+	type Field,
+	fields,
+	heading,
+	paragraph,
+	type Section,
+	TONES,
+	table,
+} from "../document/blocks.ts";
+import type { Report } from "../report.ts";
+import { failed, gap, muted, NOT_STATED, STATE_TONES } from "./marks.ts";
+
+const MOST_BARS = 12;
+
+export function summarySection(report: Report): Section {
+	const { organization, period, federation, assessment, registers } = report;
+	const profile = assessment.organization;
+	return {
+		title: "Summary",
+		blocks: [
+			fields(
+				["Organization", profile === undefined ? organization : `${organization} (${profile.country})`],
+				["Legal roles", profile === undefined ? NOT_STATED : listText(profile.roles.map(words))],
+				["Privacy contact", profile?.contact ?? NOT_STATED],
+				["Federation", federation?.name ?? "none"],
+				["Covers", scopeText(report)],
+				["Period", `${minuteText(period.from)} to ${minuteText(period.to)}`],
+			),
+			paragraph(muted(report.notice)),
+			...assessment.laws.map(statesChart),
+			heading("What needs attention"),
+			table(
+				[
+					["Where", 27],
+					["What", 73],
+				],
+				concerns(report),
+				"Nothing that this node can see.",
+			),
+			...budgetChart(registers.processing),
+		],
+	};
+}
+
+export function verificationSection({ recipe, peer, assessment: { integrity } }: Report): Section {
+	return {
+		title: "How to check this report",
+		blocks: [
+			fields(
+				["Node", peer ?? "unknown"],
+				["Log entries", `0–${recipe.logSize - 1}`],
+				["Root hash (RFC 6962)", recipe.root],
+				["Log verification", integrity.verified ? "passed" : failed(integrity.problem)],
+				["Made by", recipe.software],
+			),
+			paragraph(
+				'Ask the organization for a bundle of its log ("althing audit export"). "althing compliance verify REPORT BUNDLE" checks the log\'s signatures, makes this report again and compares every byte. It needs no node and no network. Numbers under "Entries" are places in that log.',
+			),
+			paragraph(
+				"That shows that the report follows from the log, and that the log was not changed after it was signed. It cannot show that what people stated is true, or what was done outside the node.",
+			),
+		],
+	};
+}
+
+function scopeText({ recipe: { scope }, registers }: Report): string {
+	const parts = [
+		scope.job && ["job", ...registers.jobs.map(({ name }) => name), scope.job].join(" "),
+		scope.account && `privacy account ${scope.account}`,
+		scope.federation && `jobs of federation ${scope.federation}`,
+	];
+	const what = parts.filter(Boolean).join("; ") || "everything at this node";
+	return `${what}: ${counted(registers.processing.length, "data set")}, ${counted(registers.jobs.length, "job")}`;
+}
+
+function statesChart({ law, counts, controls }: LawResult): Block {
+	return {
+		kind: "bars",
+		title: `${law.toUpperCase()}: ${counted(controls.length, "control")} by state`,
+		bars: CONTROL_STATES.map((state) => ({
+			label: stateText(state),
+			share: counts[state] / controls.length,
+			text: `${counts[state]}`,
+			color: TONES[STATE_TONES[state]].ink,
+		})),
+	};
+}
+
+function budgetChart(records: readonly ProcessingRecord[]): Block[] {
+	const bars = records.flatMap(({ dataset, budget }) => {
+		if (budget === null) return [];
+		const { epsilonSpent, epsilonLimit } = budget;
+		const text = `epsilon ${epsilonText(epsilonSpent)} of ${epsilonText(epsilonLimit)}`;
+		return [{ label: dataset, share: Math.min(1, epsilonSpent / epsilonLimit), text, color: SERIES[0] }];
+	});
+	if (bars.length === 0) return [];
+	const which = bars.length > MOST_BARS ? `the ${MOST_BARS} most used data sets` : "each data set";
+	return [
+		{
+			kind: "bars",
+			title: `Privacy budget of ${which}, at the last charge`,
+			bars: bars.sort((a, b) => b.share - a.share).slice(0, MOST_BARS),
+		},
+		paragraph(
+			muted(
+				"Epsilon bounds what all results with differential privacy together reveal about one record. Smaller is more private. The bars count all jobs, also those outside this report.",
+			),
+		),
+	];
+}
+
+/** Failures first, then what is missing. */
+function concerns({ assessment, registers, isOlderThanLog }: Report): Field[] {
+	const failures: Field[] = [];
+	const gaps: Field[] = [];
+	const controls = assessment.laws
+		.flatMap((law) => law.controls)
+		.filter(({ state }) => state !== "not_applicable");
+	if (!assessment.integrity.verified)
+		failures.push(["Audit log", failed(`It does not verify: ${assessment.integrity.problem}`)]);
+	const findings = controls.flatMap(({ id, checks }) =>
+		checks.flatMap(({ outcome, finding }) => (outcome === "failed" ? [{ id, finding }] : [])),
+	);
+	for (const [finding, where] of Map.groupBy(findings, (one) => one.finding))
+		failures.push([listText([...new Set(where.map(({ id }) => id))], 6), failed(`Check failed. ${finding}`)]);
+	for (const { reference, standing, dueOn } of registers.requests)
+		if (standing === "overdue")
+			failures.push([`Request ${reference}`, failed(`Overdue: the answer was due on ${dueOn}.`)]);
+	for (const record of registers.processing) {
+		const where = `Data set ${record.dataset}`;
+		if (record.isPastRetention)
+			failures.push([
+				where,
+				failed(`Still registered after its retention date, ${record.statement.retainUntil}.`),
+			]);
+		if (record.gaps.length > 0)
+			gaps.push([where, gap(`Not stated: ${listText(record.gaps.map((key) => STATEMENT_LABELS[key]))}.`)]);
+	}
+	for (const { dataset, jobs } of registers.erasures) {
+		const left = jobs.filter(({ model, retraining }) => model !== null && retraining?.state !== "completed");
+		if (left.length > 0)
+			gaps.push([
+				`Erasure of ${dataset}`,
+				gap(`No replacement is recorded for ${counted(left.length, "model")}.`),
+			]);
+	}
+	const wanted = controls
+		.flatMap(({ attestations }) => attestations)
+		.filter(({ standing }) => standing !== "valid");
+	const roles = [...Map.groupBy(wanted, ({ role }) => role)].map(
+		([role, { length }]) => `${words(role)} (${length})`,
+	);
+	if (wanted.length > 0)
+		gaps.push(["Attestations", gap(`${wanted.length} to be filed, by: ${listText(roles)}.`)]);
+	const unseen = controls.filter(({ state }) => state === "too_little_evidence").map(({ id }) => id);
+	if (unseen.length > 0) gaps.push(["Evidence", gap(`Too little for ${listText(unseen, 12)}.`)]);
+	if (isOlderThanLog)
+		gaps.push(["Audit log", gap("The node is older than its log. What it did before is not covered.")]);
+	return [...failures, ...gaps];
+}
