@@ -19,6 +19,9 @@ import { BUDGET_KIND } from "./budget/ledgerRecords.ts";
 import { summariseInThread } from "./budget/summaries.ts";
 import { createTightAccountant } from "./budget/tightAccounting.ts";
 import { type Controls, startControls } from "./compliance/controls/controls.ts";
+import { logModel } from "./compliance/registers/descent.ts";
+import { Registers } from "./compliance/registers/registers.ts";
+import { Reports } from "./compliance/reporting/reports.ts";
 import { loadConfig } from "./config/loadConfig.ts";
 import type { NodeConfig } from "./config/schema.ts";
 import { Datasets } from "./data/datasets.ts";
@@ -553,6 +556,7 @@ class Daemon {
 					participants: job.participants?.length ?? 0,
 					backend: training.backend,
 				});
+				await logModel(this.#openedStore(), job.jobId, spec.data.set);
 				if (spec.model.kind === "trainer" && round + 1 >= spec.training.rounds) {
 					const isReady = !personalizes || (await this.#openedSiteStates().finished(job.jobId));
 					const parameters = () => models.parameters(job.jobId);
@@ -670,6 +674,12 @@ class Daemon {
 			),
 			privacy: this.#privacy as Privacy,
 			controls: () => (this.#controls as Controls).office(),
+			registers: new Registers({
+				store: this.#openedStore(),
+				datasets: this.#openedDatasets(),
+				jobs: this.#jobs as AllJobs,
+			}),
+			reports: new Reports(this.#openedStore()),
 			trainers: this.#trainers as Trainers,
 			tuning: this.#tunings as Tunings,
 			peers: { list: async () => this.#peers() },

@@ -12,6 +12,7 @@ const WORKERS = [
 	"node/tuning/tuningWorker.ts",
 	"node/budget/summaryWorker.ts",
 	"node/budget/tightAccountingWorker.ts",
+	"node/compliance/reporting/reportWorker.ts",
 	"node/data/streaming/streamWorker.ts",
 	"node/privacy/privacyWorker.ts",
 	"node/trainers/jobWorker.ts",

@@ -11,6 +11,8 @@ import type { z } from "zod";
 import type { AuditLog } from "../audit/auditLog.ts";
 import type { AuditProofService } from "../audit/proofs/auditProofs.ts";
 import type { ControlService } from "../compliance/controls/controls.ts";
+import type { RegisterService } from "../compliance/registers/registers.ts";
+import type { ReportService } from "../compliance/reporting/reports.ts";
 import type * as budgetSchemas from "./budgetSchemas.ts";
 import type {
 	FederatedEvaluationRequest,
@@ -319,6 +321,8 @@ export interface Services {
 	readonly privacy: PrivacyService;
 	/** Loaded when first needed. */
 	readonly controls: () => Promise<ControlService>;
+	readonly registers: RegisterService;
+	readonly reports: ReportService;
 	readonly trainers: TrainerService;
 	readonly tuning: TuningService;
 	readonly openings: OpeningService;

@@ -11,6 +11,7 @@ import { softmaxRegression } from "../../src/learning/model.ts";
 import { createTrainer } from "../../src/learning/trainer.ts";
 import { runCli } from "../node/cli/cli.ts";
 import { digitsJob, Fleet, type FleetNode } from "./fleet.ts";
+import { eraseAndRetrain, reportAndVerify } from "./registersAndReports.ts";
 
 const TEST_MS = 120_000;
 let fleet: Fleet;
@@ -112,4 +113,14 @@ describe("a job that goes on from a model", () => {
 			code: "model.unreadable",
 		});
 	});
+});
+
+describe("the records that such jobs have read", () => {
+	it("are withdrawn, and each model is trained again without them", { timeout: TEST_MS }, () =>
+		eraseAndRetrain(fleet.nodes, job),
+	);
+
+	it("are in a report that verifies against the exported log alone", { timeout: TEST_MS }, () =>
+		reportAndVerify(fleet.node(0), fleet.node(1)),
+	);
 });

@@ -16,6 +16,8 @@ import { nodeMethods } from "./node.ts";
 import { openingMethods } from "./openings.ts";
 import { privacyMethods } from "./privacy.ts";
 import { queryMethods } from "./queries.ts";
+import { registerMethods } from "./registers.ts";
+import { reportMethods } from "./reports.ts";
 import { tokenMethods } from "./tokens.ts";
 import { trainerMethods } from "./trainers.ts";
 import { tuningMethods } from "./tuning.ts";
@@ -36,6 +38,8 @@ const definitions = [
 	...auditProofMethods,
 	...privacyMethods,
 	...controlMethods,
+	...reportMethods,
+	...registerMethods,
 	...tuningMethods,
 	...tokenMethods,
 ] as const;

@@ -119,7 +119,23 @@ methods_of <- function(call) {
       applicability = function(subject, excludedBecause = NULL) call("compliance.applicability", list(subject = subject, excludedBecause = excludedBecause)),
       agreement = function(member, documentSha256, country, validFrom, expiresAt, reference = NULL, transferInstrument = NULL) call("compliance.agreement", list(member = member, documentSha256 = documentSha256, country = country, validFrom = validFrom, expiresAt = expiresAt, reference = reference, transferInstrument = transferInstrument)),
       review = function(through, documentSha256, reference = NULL) call("compliance.review", list(through = through, documentSha256 = documentSha256, reference = reference)),
-      records = function(kind, job = NULL, after = NULL, limit = NULL) call("compliance.records", list(kind = kind, job = job, after = after, limit = limit))
+      records = function(kind, job = NULL, after = NULL, limit = NULL) call("compliance.records", list(kind = kind, job = job, after = after, limit = limit)),
+      report = function(job = NULL, account = NULL, federation = NULL, from = NULL, to = NULL, laws = NULL, format = NULL, table = NULL, logSize = NULL) call("compliance.report", list(job = job, account = account, federation = federation, from = from, to = to, laws = as_array(laws), format = format, table = table, logSize = logSize))
+    ),
+    processing = list(
+      state = function(dataset, statement) call("processing.state", list(dataset = dataset, statement = as_object(statement))),
+      show = function(dataset) call("processing.show", list(dataset = dataset))
+    ),
+    request = list(
+      open = function(law, right, receivedOn = NULL, dataset = NULL) call("request.open", list(law = law, right = right, receivedOn = receivedOn, dataset = dataset)),
+      extend = function(reference) call("request.extend", list(reference = reference)),
+      close = function(reference, outcome) call("request.close", list(reference = reference, outcome = outcome)),
+      list = function() call("request.list", list())
+    ),
+    erasure = list(
+      list = function(dataset) call("erasure.list", list(dataset = dataset)),
+      order = function(dataset, reference = NULL) call("erasure.order", list(dataset = dataset, reference = reference)),
+      retrain = function(job, start = NULL) call("erasure.retrain", list(job = job, start = start))
     ),
     tuning = list(
       start = function(spec, tuning) call("tuning.start", list(spec = as_object(spec), tuning = as_object(tuning))),

@@ -495,6 +495,68 @@ error of the class that is named here.
     \code{after}: text.
     \code{limit}: whole number.
     Roles: admin, privacy_officer, auditor.}
+  \item{\code{node$compliance$report(job = NULL, account = NULL, federation = NULL, from = NULL, to = NULL, laws = NULL, format = NULL, table = NULL, logSize = NULL)}}{Controls and registers as a file: HTML, PDF, JSON, OSCAL, DPV or CSV.
+    \code{job}: text.
+    \code{account}: text.
+    \code{federation}: text.
+    \code{from}: text.
+    \code{to}: text.
+    \code{laws}: several: "gdpr", "hipaa", "ccpa".
+    \code{format}: "html", "pdf", "json", "oscal", "dpv", "csv".
+    \code{table}: "controls", "processing", "impact", "jobs", "disclosures", "exports", "requests", "erasures".
+    \code{logSize}: whole number.
+    Roles: admin, privacy_officer, auditor.
+    Errors: \code{compliance.scope_not_found}, \code{compliance.bad_period}, \code{compliance.empty_period}, \code{compliance.entries_not_found}, \code{compliance.report_too_large}.}
+}}
+\section{processing}{
+\describe{
+  \item{\code{node$processing$state(dataset, statement)}}{State purpose, legal basis, categories or retention of a data set; what is left out stays.
+    \code{dataset}: text.
+    \code{statement}: named list.
+    Roles: admin, privacy_officer.
+    Errors: \code{data.not_found}.}
+  \item{\code{node$processing$show(dataset)}}{Show what has been stated of a data set.
+    \code{dataset}: text.
+    Roles: admin, data_scientist, privacy_officer, auditor.
+    Errors: \code{data.not_found}.}
+}}
+\section{request}{
+\describe{
+  \item{\code{node$request$open(law, right, receivedOn = NULL, dataset = NULL)}}{Enter an individual's request; answers with a random reference and the deadline.
+    \code{law}: "gdpr", "hipaa", "ccpa".
+    \code{right}: "access", "correction", "erasure", "restriction", "portability", "objection", "opt_out", "accounting".
+    \code{receivedOn}: text.
+    \code{dataset}: text.
+    Roles: admin, privacy_officer.
+    Errors: \code{compliance.unknown_right}, \code{compliance.future_request}, \code{data.not_found}.}
+  \item{\code{node$request$extend(reference)}}{Extend the time for a request's answer, once and as far as its law allows.
+    \code{reference}: text.
+    Roles: admin, privacy_officer.
+    Errors: \code{compliance.request_not_found}, \code{compliance.already_closed}, \code{compliance.not_extendable}.}
+  \item{\code{node$request$close(reference, outcome)}}{Enter that a request was answered.
+    \code{reference}: text.
+    \code{outcome}: "fulfilled", "partly_fulfilled", "denied", "no_records", "withdrawn".
+    Roles: admin, privacy_officer.
+    Errors: \code{compliance.request_not_found}, \code{compliance.already_closed}.}
+  \item{\code{node$request$list()}}{List requests of individuals, the earliest deadline first.
+    Roles: admin, privacy_officer, auditor.}
+}}
+\section{erasure}{
+\describe{
+  \item{\code{node$erasure$list(dataset)}}{List the jobs whose models or results contain a data set, also through the models they started from.
+    \code{dataset}: text.
+    Roles: admin, data_scientist, privacy_officer, auditor.
+    Errors: \code{data.not_found}.}
+  \item{\code{node$erasure$order(dataset, reference = NULL)}}{Withdraw a data set: remove it, stop its jobs, and mark what contains it for retraining.
+    \code{dataset}: text.
+    \code{reference}: text.
+    Roles: admin, privacy_officer.
+    Errors: \code{data.not_found}, \code{compliance.request_not_found}, \code{compliance.already_closed}.}
+  \item{\code{node$erasure$retrain(job, start = NULL)}}{Propose a job again, without the withdrawn records; `start` is a model's hash, or `random`.
+    \code{job}: text.
+    \code{start}: text or "random".
+    Roles: admin, data_scientist, privacy_officer.
+    Errors: \code{job.not_found}, \code{compliance.not_affected}, \code{compliance.already_retrained}, \code{compliance.same_records}, \code{compliance.affected_start}.}
 }}
 \section{tuning}{
 \describe{

@@ -20,6 +20,7 @@ import type {
 	TuningView,
 } from "../../../node/rpc/services.ts";
 import { fakeControls } from "./fakeControls.ts";
+import { fakeRegisters } from "./fakeRegisters.ts";
 
 const at = "2026-01-02T03:04:05.000Z";
 const checkpoint = { size: 1, note: "", cosignatures: 0, required: 0 };
@@ -519,6 +520,7 @@ export function fakeServices(): Fakes {
 			},
 		},
 		controls: async () => fakeControls,
+		...fakeRegisters(sampleJob()),
 		keys: {
 			show: async () => keys,
 			refresh: async () => keys,

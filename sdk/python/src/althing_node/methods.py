@@ -1154,6 +1154,79 @@ class ComplianceRecordsResult(TypedDict):
     next: NotRequired[str]
 
 
+class ComplianceReportResult(TypedDict):
+    name: str
+    mediaType: str
+    logSize: int
+    sha256: str
+    base64: str
+
+
+class ProcessingStateStatement(TypedDict):
+    purpose: NotRequired[str]
+    legalBasis: NotRequired[Literal["consent", "contract", "legal_obligation", "vital_interests", "public_task", "legitimate_interests"]]
+    subjects: NotRequired[List[str]]
+    categories: NotRequired[List[str]]
+    specialCategories: NotRequired[List[str]]
+    specialCondition: NotRequired[Literal["explicit_consent", "employment_or_social_security", "vital_interests", "not_for_profit_body", "made_public", "legal_claims", "substantial_public_interest", "health_care", "public_health", "research"]]
+    retainUntil: NotRequired[str]
+    transfers: NotRequired[str]
+    hipaaPermission: NotRequired[Literal["authorization", "research_waiver", "public_health", "health_care_operations", "limited_data_set", "de_identified"]]
+    sponsor: NotRequired[str]
+
+
+class RequestOpenResult(TypedDict):
+    reference: str
+    law: Literal["gdpr", "hipaa", "ccpa"]
+    right: Literal["access", "correction", "erasure", "restriction", "portability", "objection", "opt_out", "accounting"]
+    provision: str
+    dataset: Any
+    receivedOn: str
+    dueOn: str
+    isExtended: bool
+    closedOn: Any
+    outcome: Literal["fulfilled", "partly_fulfilled", "denied", "no_records", "withdrawn"] | None
+    standing: Literal["open", "overdue", "closed_in_time", "closed_late"]
+    entries: List[List[int]]
+
+
+class RequestListResult(TypedDict):
+    requests: List[RequestOpenResult]
+
+
+class ErasureListResultJobsRetraining(TypedDict):
+    job: str
+    state: str
+
+
+class ErasureListResultJobs(TypedDict):
+    job: str
+    name: str
+    state: str
+    how: Literal["read", "inherited", "unknown_start"]
+    through: Any
+    model: Any
+    heldBy: List[str]
+    exportedFiles: int
+    retraining: ErasureListResultJobsRetraining | None
+    entries: List[List[int]]
+
+
+class ErasureListResult(TypedDict):
+    jobs: List[ErasureListResultJobs]
+
+
+class ErasureOrderResult(TypedDict):
+    removed: List[str]
+    stopped: List[str]
+    jobs: List[ErasureListResultJobs]
+
+
+class ErasureRetrainResult(TypedDict):
+    job: JobSummary
+    withOwnRecords: bool
+
+
 class TuningViewChosen(TypedDict):
     index: int
     settings: dict[str, Any]
@@ -1921,6 +1994,91 @@ class ComplianceMethods(Group):
         """
         return self._call("compliance.records", {"kind": kind, "job": job, "after": after, "limit": limit})
 
+    def report(self, *, job: str | None = None, account: str | None = None, federation: str | None = None, from_: str | None = None, to: str | None = None, laws: List[Literal["gdpr", "hipaa", "ccpa"]] | None = None, format: Literal["html", "pdf", "json", "oscal", "dpv", "csv"] | None = None, table: Literal["controls", "processing", "impact", "jobs", "disclosures", "exports", "requests", "erasures"] | None = None, logSize: int | None = None) -> ComplianceReportResult:
+        """Controls and registers as a file: HTML, PDF, JSON, OSCAL, DPV or CSV.
+
+        Roles: admin, privacy_officer, auditor.
+        Errors: compliance.scope_not_found, compliance.bad_period, compliance.empty_period, compliance.entries_not_found, compliance.report_too_large.
+        """
+        return self._call("compliance.report", {"job": job, "account": account, "federation": federation, "from": from_, "to": to, "laws": laws, "format": format, "table": table, "logSize": logSize})
+
+
+class ProcessingMethods(Group):
+    def state(self, *, dataset: str, statement: ProcessingStateStatement) -> ProcessingStateStatement:
+        """State purpose, legal basis, categories or retention of a data set; what is left out stays.
+
+        Roles: admin, privacy_officer.
+        Errors: data.not_found.
+        """
+        return self._call("processing.state", {"dataset": dataset, "statement": statement})
+
+    def show(self, *, dataset: str) -> ProcessingStateStatement:
+        """Show what has been stated of a data set.
+
+        Roles: admin, data_scientist, privacy_officer, auditor.
+        Errors: data.not_found.
+        """
+        return self._call("processing.show", {"dataset": dataset})
+
+
+class RequestMethods(Group):
+    def open(self, *, law: Literal["gdpr", "hipaa", "ccpa"], right: Literal["access", "correction", "erasure", "restriction", "portability", "objection", "opt_out", "accounting"], receivedOn: str | None = None, dataset: str | None = None) -> RequestOpenResult:
+        """Enter an individual's request; answers with a random reference and the deadline.
+
+        Roles: admin, privacy_officer.
+        Errors: compliance.unknown_right, compliance.future_request, data.not_found.
+        """
+        return self._call("request.open", {"law": law, "right": right, "receivedOn": receivedOn, "dataset": dataset})
+
+    def extend(self, *, reference: str) -> RequestOpenResult:
+        """Extend the time for a request's answer, once and as far as its law allows.
+
+        Roles: admin, privacy_officer.
+        Errors: compliance.request_not_found, compliance.already_closed, compliance.not_extendable.
+        """
+        return self._call("request.extend", {"reference": reference})
+
+    def close(self, *, reference: str, outcome: Literal["fulfilled", "partly_fulfilled", "denied", "no_records", "withdrawn"]) -> RequestOpenResult:
+        """Enter that a request was answered.
+
+        Roles: admin, privacy_officer.
+        Errors: compliance.request_not_found, compliance.already_closed.
+        """
+        return self._call("request.close", {"reference": reference, "outcome": outcome})
+
+    def list(self) -> RequestListResult:
+        """List requests of individuals, the earliest deadline first.
+
+        Roles: admin, privacy_officer, auditor.
+        """
+        return self._call("request.list", {})
+
+
+class ErasureMethods(Group):
+    def list(self, *, dataset: str) -> ErasureListResult:
+        """List the jobs whose models or results contain a data set, also through the models they started from.
+
+        Roles: admin, data_scientist, privacy_officer, auditor.
+        Errors: data.not_found.
+        """
+        return self._call("erasure.list", {"dataset": dataset})
+
+    def order(self, *, dataset: str, reference: str | None = None) -> ErasureOrderResult:
+        """Withdraw a data set: remove it, stop its jobs, and mark what contains it for retraining.
+
+        Roles: admin, privacy_officer.
+        Errors: data.not_found, compliance.request_not_found, compliance.already_closed.
+        """
+        return self._call("erasure.order", {"dataset": dataset, "reference": reference})
+
+    def retrain(self, *, job: str, start: str | Literal["random"] | None = None) -> ErasureRetrainResult:
+        """Propose a job again, without the withdrawn records; `start` is a model's hash, or `random`.
+
+        Roles: admin, data_scientist, privacy_officer.
+        Errors: job.not_found, compliance.not_affected, compliance.already_retrained, compliance.same_records, compliance.affected_start.
+        """
+        return self._call("erasure.retrain", {"job": job, "start": start})
+
 
 class TuningMethods(Group):
     def start(self, *, spec: dict[str, Any], tuning: dict[str, Any]) -> TuningView:
@@ -1991,5 +2149,8 @@ class Methods:
         self.audit = AuditMethods(call)
         self.privacy = PrivacyMethods(call)
         self.compliance = ComplianceMethods(call)
+        self.processing = ProcessingMethods(call)
+        self.request = RequestMethods(call)
+        self.erasure = ErasureMethods(call)
         self.tuning = TuningMethods(call)
         self.token = TokenMethods(call)

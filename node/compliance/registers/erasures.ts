@@ -1,0 +1,183 @@
+/** Withdraws a data set from all use, and proposes the jobs that contain it again, without it. */
+import { z } from "zod";
+import { AlthingError } from "../../../crypto/error.ts";
+import { type AffectedJob, affectedJobs, erasureRecords } from "../../../src/compliance/registers/erasure.ts";
+import type { History } from "../../../src/compliance/registers/history.ts";
+import type { Datasets } from "../../data/datasets.ts";
+import type { AllJobs } from "../../jobs/allJobs.ts";
+import type { CallContext, JobSummary, JsonObject } from "../../rpc/services.ts";
+import type { Collection, Store } from "../../store/index.ts";
+import { completedDescent } from "./descent.ts";
+
+export interface ErasuresOptions {
+	readonly store: Store;
+	readonly datasets: Pick<Datasets, "get" | "list" | "remove">;
+	readonly jobs: Pick<AllJobs, "abort" | "show" | "submit" | "using">;
+}
+
+export interface Erased {
+	/** The data set, and others of the same records. */
+	readonly removed: string[];
+	readonly stopped: string[];
+	readonly jobs: AffectedJob[];
+}
+
+export interface Retraining {
+	readonly job: string;
+	/** Hash of the model to go on from, or `random`. Default: the job's own start, or what has replaced it. */
+	readonly start?: string | undefined;
+}
+
+/** A fingerprint of records tells their exact number: it stays in the sealed store, out of the log. */
+const withdrawnSchema = z.strictObject({ content: z.string() });
+
+export class Erasures {
+	readonly #options: ErasuresOptions;
+	readonly #withdrawn: Collection<z.infer<typeof withdrawnSchema>>;
+
+	constructor(options: ErasuresOptions) {
+		this.#options = options;
+		this.#withdrawn = options.store.collection("withdrawn-records", withdrawnSchema);
+	}
+
+	/** Whatever was ever registered under this name counts. */
+	async affected(dataset: string): Promise<AffectedJob[]> {
+		return affectedJobs(await completedDescent(this.#options.store), dataset);
+	}
+
+	/** May be repeated, as after a crash. The source and the models stay where they are. */
+	async erase(dataset: string, reference: string | undefined, context: CallContext): Promise<Erased> {
+		const { store, datasets, jobs } = this.#options;
+		const history = await completedDescent(store);
+		const removed = (await datasets.list())
+			.map(({ name }) => name)
+			.filter((name) => history.accountOf(name) === history.accountOf(dataset));
+		for (const name of removed) {
+			const { content, addedAt } = datasets.get(name) ?? {};
+			if (content !== undefined) await this.#withdrawn.put(`${name}/${addedAt}`, { content });
+			await datasets.remove({ name }, context);
+		}
+		const stopped: string[] = [];
+		for (const job of [...new Set([dataset, ...removed])].flatMap((name) => jobs.using(name)))
+			if (await this.#stop(job, context)) stopped.push(job);
+		// Last, so that every reading of these records has an earlier entry.
+		await store.audit.append({
+			type: "erasure.ordered",
+			actor: context.caller.tokenName,
+			dataset,
+			facts: { reference },
+		});
+		return { removed, stopped, jobs: await this.affected(dataset) };
+	}
+
+	/**
+	 * Proposes a job again as it was. This organization takes part with what is registered under the data set's name by
+	 * now; where nothing is, it refuses, and the others train without it. It is charged like any job.
+	 * @throws AlthingError `compliance.not_affected`, `compliance.already_retrained`, `compliance.same_records`,
+	 *   `compliance.affected_start`, and what submitting throws
+	 */
+	async retrain(
+		retraining: Retraining,
+		context: CallContext,
+	): Promise<{ job: JobSummary; withOwnRecords: boolean }> {
+		const { store, datasets, jobs } = this.#options;
+		const { id, spec } = await jobs.show({ job: retraining.job });
+		const history = await completedDescent(store);
+		const affected = erasureRecords(history).flatMap((erasure) => erasure.jobs);
+		requireRetrainable(id, affected);
+		const { dataset = "", start: before } = history.jobs.get(id)!;
+		const own = datasets.get(dataset);
+		if ((await this.#withdrawn.list()).some(({ content }) => content === own?.content))
+			throw new AlthingError(
+				"compliance.same_records",
+				`Data set ${dataset} has the very records that were withdrawn. Remove it, and add a file without those that are to be erased.`,
+				{ dataset },
+			);
+		const start =
+			retraining.start === "random"
+				? undefined
+				: (retraining.start ?? replacementOf(before, history, affected));
+		requireUnaffected(start, history, affected);
+		const job = await jobs.submit({ spec: start === before ? spec : startingFrom(spec, start) }, context);
+		await store.audit.append({
+			type: "erasure.retraining",
+			actor: context.caller.tokenName,
+			job: job.id,
+			dataset,
+			facts: { replaces: id },
+		});
+		return { job, withOwnRecords: own !== undefined };
+	}
+
+	/** A running job has the records in memory. @returns false where it had ended */
+	async #stop(job: string, context: CallContext): Promise<boolean> {
+		try {
+			await this.#options.jobs.abort({ job, reason: "its data set was withdrawn" }, context);
+			return true;
+		} catch (error) {
+			if (error instanceof AlthingError && error.code === "job.ended") return false;
+			throw error;
+		}
+	}
+}
+
+function requireRetrainable(id: string, affected: readonly AffectedJob[]): void {
+	const found = affected.find(({ job }) => job === id);
+	if (found === undefined)
+		throw new AlthingError(
+			"compliance.not_affected",
+			`Job ${id} contains no data set that was withdrawn; \`althing compliance erase\` comes first.`,
+			{ job: id },
+		);
+	const { retraining } = found;
+	if (retraining !== null && ["proposed", "running", "completed"].includes(retraining.state))
+		throw new AlthingError(
+			"compliance.already_retrained",
+			`Job ${retraining.job} repeats it, and is ${retraining.state}. Another would spend the budget again.`,
+			{ job: retraining.job },
+		);
+}
+
+/** The job that made a model, if it is known to contain withdrawn records. */
+function affectedMaker(
+	hash: string | undefined,
+	history: History,
+	affected: readonly AffectedJob[],
+): AffectedJob | undefined {
+	const makers = history.makers.get(hash ?? "");
+	return affected.find(({ job, how }) => how !== "unknown_start" && makers?.has(job));
+}
+
+/** Follows finished retrainings: a later erasure may have affected the replacement too. */
+function replacementOf(
+	start: string | undefined,
+	history: History,
+	affected: readonly AffectedJob[],
+): string | undefined {
+	const hashes = new Set([start]);
+	for (const hash of hashes) {
+		const retraining = affectedMaker(hash, history, affected)?.retraining;
+		if (retraining?.state === "completed")
+			hashes.add(history.jobs.get(retraining.job)?.model?.facts.hash ?? hash);
+	}
+	return [...hashes].at(-1);
+}
+
+function requireUnaffected(
+	start: string | undefined,
+	history: History,
+	affected: readonly AffectedJob[],
+): void {
+	const maker = affectedMaker(start, history, affected);
+	if (maker === undefined) return;
+	throw new AlthingError(
+		"compliance.affected_start",
+		`It would start from the model of job ${maker.job}, which contains the withdrawn records. Retrain that job first and let it finish, or say --start random, or --start with the hash of another model.`,
+		{ job: maker.job },
+	);
+}
+
+function startingFrom(spec: JsonObject, start: string | undefined): JsonObject {
+	const { start: _, ...model } = (spec.model ?? {}) as JsonObject;
+	return { ...spec, model: start === undefined ? model : { ...model, start } };
+}

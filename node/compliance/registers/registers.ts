@@ -1,0 +1,90 @@
+/** The registers, as the admin RPC keeps them: statements on data sets, requests of individuals, erasure. */
+import { AlthingError } from "../../../crypto/error.ts";
+import type { FactsOf } from "../../../src/audit/entry.ts";
+import type { AffectedJob } from "../../../src/compliance/registers/erasure.ts";
+import type { RequestRecord } from "../../../src/compliance/registers/requests.ts";
+import type { Statement } from "../../../src/compliance/registers/statement.ts";
+import type { AuditLog } from "../../audit/auditLog.ts";
+import type { CallContext } from "../../rpc/services.ts";
+import { type Erased, Erasures, type ErasuresOptions, type Retraining } from "./erasures.ts";
+import { type NewRequest, Requests } from "./requests.ts";
+
+export type RegisterService = Pick<Registers, keyof Registers>;
+
+/** An `actor` is the name of the caller's token. Whatever names a data set throws `data.not_found` if there never was one. */
+export class Registers {
+	readonly #audit: AuditLog;
+	readonly #requests: Requests;
+	readonly #erasures: Erasures;
+	#last: Promise<unknown> = Promise.resolve();
+
+	constructor(options: ErasuresOptions) {
+		this.#audit = options.store.audit;
+		this.#requests = new Requests(this.#audit);
+		this.#erasures = new Erasures(options);
+	}
+
+	async statement(dataset: string): Promise<Statement> {
+		await this.#requireKnown(dataset);
+		const [latest] = await this.#audit.latest(1, { types: ["processing.stated"], dataset });
+		return latest?.facts ?? {};
+	}
+
+	/** Keys that are not given stay as they were. */
+	state(dataset: string, changes: Statement, actor: string): Promise<Statement> {
+		return this.#inTurn(async () => {
+			const facts = { ...(await this.statement(dataset)), ...changes };
+			if (facts.specialCategories?.length === 0) delete facts.specialCondition;
+			await this.#audit.append({ type: "processing.stated", actor, dataset, facts });
+			return facts;
+		});
+	}
+
+	requests(): Promise<RequestRecord[]> {
+		return this.#requests.list();
+	}
+
+	async openRequest(request: NewRequest, actor: string): Promise<RequestRecord> {
+		if (request.dataset !== undefined) await this.#requireKnown(request.dataset);
+		return this.#requests.open(request, actor);
+	}
+
+	extendRequest(reference: string, actor: string): Promise<RequestRecord> {
+		return this.#inTurn(() => this.#requests.extend(reference, actor));
+	}
+
+	closeRequest(answer: FactsOf<"request.closed">, actor: string): Promise<RequestRecord> {
+		return this.#inTurn(() => this.#requests.close(answer, actor));
+	}
+
+	async affected(dataset: string): Promise<AffectedJob[]> {
+		await this.#requireKnown(dataset);
+		return this.#inTurn(() => this.#erasures.affected(dataset));
+	}
+
+	async erase(dataset: string, reference: string | undefined, context: CallContext): Promise<Erased> {
+		await this.#requireKnown(dataset);
+		if (reference !== undefined) await this.#requests.requireOpen(reference);
+		return this.#inTurn(() => this.#erasures.erase(dataset, reference, context));
+	}
+
+	retrain(retraining: Retraining, context: CallContext): ReturnType<Erasures["retrain"]> {
+		return this.#inTurn(() => this.#erasures.retrain(retraining, context));
+	}
+
+	async #requireKnown(dataset: string): Promise<void> {
+		if ((await this.#audit.latest(1, { dataset })).length > 0) return;
+		throw new AlthingError(
+			"data.not_found",
+			`The log knows no data set named ${dataset}; \`althing data ls\` lists them.`,
+			{ name: dataset },
+		);
+	}
+
+	/** Each reads the log and then adds to it: two at once would both see what was before. */
+	#inTurn<Result>(change: () => Promise<Result>): Promise<Result> {
+		const result = this.#last.then(change);
+		this.#last = result.catch(() => undefined);
+		return result;
+	}
+}

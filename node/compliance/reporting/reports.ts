@@ -1,0 +1,106 @@
+/** Makes reports of the node's own log: one at a time, each on a thread that ends with it. */
+import { z } from "zod";
+import { toHex } from "../../../crypto/encoding.ts";
+import { AlthingError } from "../../../crypto/error.ts";
+import { sha256 } from "../../../crypto/hash.ts";
+import type { AssessmentRequest, LogIntegrity } from "../../../src/compliance/assessment.ts";
+import { CSV_TABLES, FILE_TYPES, REPORT_FORMATS } from "../../../src/compliance/reporting/formats.ts";
+import type { ReportOrder } from "../../../src/compliance/reporting/reportReader.ts";
+import type { CallContext } from "../../rpc/services.ts";
+import { SOFTWARE } from "../../version.ts";
+import { createWorkerPool } from "../../workers/workerPool.ts";
+import { completedDescent, type DescentStore } from "../registers/descent.ts";
+import type { ReportTask } from "./reportWorker.ts";
+
+export const fileChoice = z.object({
+	format: z.enum(REPORT_FORMATS).default("html"),
+	/** Of CSV; default `controls`. */
+	table: z.enum(CSV_TABLES).optional(),
+	/** Of the log's first so many entries; default all. */
+	logSize: z.int().min(1).optional(),
+});
+
+export const reportFile = z.object({
+	name: z.string(),
+	mediaType: z.string(),
+	logSize: z.int(),
+	sha256: z.string(),
+	base64: z.string(),
+});
+
+export type ReportService = Pick<Reports, "make">;
+
+const MAX_REPORT_MIB = 64;
+const THREAD_MEMORY_MIB = 2048;
+
+export class Reports {
+	readonly #store: DescentStore;
+	#last: Promise<unknown> = Promise.resolve();
+
+	constructor(store: DescentStore) {
+		this.#store = store;
+	}
+
+	/**
+	 * The report's hash is in the log before anybody has it.
+	 * @param request its scope with whole ids
+	 * @throws AlthingError `compliance.entries_not_found`, `compliance.empty_period`, `compliance.report_too_large`
+	 */
+	async make(
+		request: AssessmentRequest & z.infer<typeof fileChoice>,
+		{ caller, signal }: CallContext,
+	): Promise<z.infer<typeof reportFile>> {
+		const { audit } = this.#store;
+		if (request.logSize === undefined) await completedDescent(this.#store);
+		const {
+			scope,
+			format,
+			table = format === "csv" ? "controls" : undefined,
+			logSize = audit.size,
+		} = request;
+		if (logSize > audit.size)
+			throw new AlthingError(
+				"compliance.entries_not_found",
+				`The log has ${audit.size} entries, not ${logSize}.`,
+			);
+		const laws = [...new Set(request.laws)];
+		const order = { software: SOFTWARE, laws, scope, format, table };
+		const made = this.#last.then(() => this.#inThread(order, logSize, request.integrity, signal));
+		this.#last = Promise.allSettled([made]).then(() => undefined);
+		const bytes = await made;
+		if (bytes.length > MAX_REPORT_MIB * 2 ** 20)
+			throw new AlthingError(
+				"compliance.report_too_large",
+				`The report has more than ${MAX_REPORT_MIB} MiB. Ask for a shorter period, or for one account.`,
+			);
+		const hash = toHex(sha256(bytes));
+		await audit.append({
+			type: "report.made",
+			actor: caller.tokenName,
+			facts: { laws, format, logSize, sha256: hash },
+		});
+		const { ending, mediaType } = FILE_TYPES[format];
+		const name = `${[...laws, table ?? "report", logSize].join("-")}.${ending}`;
+		return { name, mediaType, logSize, sha256: hash, base64: Buffer.from(bytes).toString("base64") };
+	}
+
+	async #inThread(
+		order: ReportOrder,
+		logSize: number,
+		integrity: LogIntegrity,
+		signal: AbortSignal,
+	): Promise<Uint8Array> {
+		const pool = createWorkerPool<ReportTask, Uint8Array>({
+			script: new URL("./reportWorker.ts", import.meta.url),
+			threads: 1,
+			maximumMemoryMiB: THREAD_MEMORY_MIB,
+			workerData: order,
+		});
+		try {
+			for await (const leaves of this.#store.audit.leaves(0, logSize)) await pool.run({ leaves }, { signal });
+			return await pool.run({ integrity }, { signal });
+		} finally {
+			await pool.stop();
+		}
+	}
+}
