@@ -31,6 +31,7 @@ export function assessEvidence(log: Evidence, request: AssessmentRequest): Asses
 	const integrity: LogIntegrity =
 		log.flaw === undefined ? request.integrity : { verified: false, problem: log.flaw };
 	const subjects = subjectsOf(log, scope);
+	const results: Record<string, CheckResult> = {};
 	const organization = log.latest("compliance.profile")?.facts;
 	return {
 		scope,
@@ -39,16 +40,24 @@ export function assessEvidence(log: Evidence, request: AssessmentRequest): Asses
 		integrity,
 		...(organization === undefined ? {} : { organization }),
 		laws: LAWS.filter((law) => laws.includes(law)).map((law) =>
-			assessLaw({ ...subjects, log, law }, integrity),
+			assessLaw({ ...subjects, log, law }, integrity, results),
 		),
 	};
 }
 
-function assessLaw(examined: Examined, integrity: LogIntegrity): LawResult {
+/** @param results of the checks that have run so far */
+function assessLaw(
+	examined: Examined,
+	integrity: LogIntegrity,
+	results: Record<string, CheckResult>,
+): LawResult {
 	const { log, law } = examined;
 	const { title, version, lawStatus, controls: catalog } = CATALOGS[law];
-	const results: Partial<Record<CheckId, CheckResult>> = {};
-	const resultOf = (id: CheckId) => (results[id] ??= runCheck(id, examined, integrity));
+	const resultOf = (id: CheckId) => {
+		const key = "byLaw" in CHECKS[id] ? `${law}/${id}` : id;
+		results[key] ??= runCheck(id, examined, integrity);
+		return results[key];
+	};
 	const controls = catalog.map((control): ControlResult => {
 		// An exclusion is an entry too: a log that fails verification cannot excuse itself.
 		const exclusion = integrity.verified

@@ -115,6 +115,7 @@ export const accountabilityChecks = {
 		evidence: "inv.docs",
 		text: `A report for this law was made within ${REPORT_VALID_DAYS} days, and its hash is on record.`,
 		none: "No earlier report for this law is on record.",
+		byLaw: true,
 		cases: ({ log, law }) => {
 			const report = log.all("report.made").findLast(({ facts }) => facts.laws.includes(law));
 			if (report === undefined) return [];

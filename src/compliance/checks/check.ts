@@ -21,6 +21,8 @@ export interface Check {
 	readonly text: string;
 	/** The finding where there is no case. */
 	readonly none: string;
+	/** Its cases depend on the law; any other check runs once for all laws. */
+	readonly byLaw?: true;
 	cases(examined: Examined): readonly Case[];
 }
 

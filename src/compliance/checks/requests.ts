@@ -9,6 +9,7 @@ function timely(right?: Right): Check {
 		evidence: right === undefined ? "meas.requests" : "log.request",
 		text: `Each ${request} under this law that was entered, and open in the period, was closed by its last day (UTC) or is not due yet.`,
 		none: `No ${request} under this law was open in the period.`,
+		byLaw: true,
 		cases: ({ log, law }) => {
 			const extensions = new Map(log.all("request.extended").map((entry) => [entry.facts.reference, entry]));
 			const closings = new Map(log.all("request.closed").map((entry) => [entry.facts.reference, entry]));

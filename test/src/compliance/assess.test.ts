@@ -189,6 +189,16 @@ describe("checks", () => {
 		expect(finding).toContain("though not at");
 	});
 
+	it("hold requests and reports to their own law", () => {
+		const others = notPassed(
+			changed("report.made", { laws: ["gdpr"] }, changed("request.received", { law: "gdpr" })),
+		);
+		expect(others).toEqual(
+			expect.arrayContaining(["HIPAA-P11 too_little_evidence", "HIPAA-S07 too_little_evidence"]),
+		);
+		expect(others.join()).not.toContain("GDPR");
+	});
+
 	it("cite few ranges that hold all of many entries", () => {
 		const drafts = [...KEPT, ...Array.from({ length: 30 }, (_, i) => job(`k${i}`)).flat()];
 		const { entries } = resultOf("jobs.private", drafts);
