@@ -107,14 +107,14 @@ export const jobChecks = {
 	},
 	"releases.paid": {
 		evidence: "log.release",
-		text: "Each charge that a release names is earlier in the log and was not refunded. A job that promises privacy and released something has such a charge.",
+		text: "Each charge that a release names is earlier in the log and was not refunded. A job that promises privacy and released something has at least one release with such a charge, named or for its round.",
 		none: "Nothing was released with differential privacy in scope.",
 		cases: ({ activities }) =>
 			activities.flatMap((activity) => {
 				const { name, proposed, tallies } = activity;
 				const releases = tallies.useLogged?.range;
 				return proposed?.facts.privacy !== undefined && releases !== undefined && tallies.paid === undefined
-					? unknown(name, "none of its releases names a charge", releases)
+					? unknown(name, "none of its releases has a charge", releases)
 					: tallied(activity, "paid");
 			}),
 	},
@@ -128,7 +128,17 @@ export const jobChecks = {
 		evidence: "log.data.access",
 		text: "Each release with this organization's contribution follows an entry that names the data set and the columns read.",
 		none: "Nothing was released in scope.",
-		cases: eachRound("useLogged"),
+		cases: ({ activities }) =>
+			activities.flatMap((activity) => {
+				const { name, uses, tallies } = activity;
+				return tallies.useLogged !== undefined && uses.length === 0 && tallies.paid === undefined
+					? unknown(
+							name,
+							"nothing was read or charged here, as when a node only helps others",
+							tallies.useLogged.range,
+						)
+					: tallied(activity, "useLogged");
+			}),
 	},
 	"budgets.limits": {
 		evidence: "log.budget",

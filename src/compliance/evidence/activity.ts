@@ -1,5 +1,5 @@
 /** A job, a question or a tuning as the log tells it. Its rounds are judged as they come, and take no memory. */
-import type { Entry } from "../../audit/entry.ts";
+import type { Entry, FactsOf } from "../../audit/entry.ts";
 import type { EntryRange } from "../assessment.ts";
 
 /** Rounding between two computations of one epsilon. */
@@ -18,8 +18,8 @@ export class Activity {
 	readonly id: string;
 	/** Fewest contributors that the charter asked for when it became known. */
 	readonly #minimumCohort: number | undefined;
-	/** Charges that have neither paid for a release nor been refunded, with their latest attempt. */
-	readonly #unspent = new Map<string, number>();
+	/** Charges that have neither paid for a release nor been refunded, as of their latest attempt. */
+	readonly #unspent = new Map<string, FactsOf<"budget.charged">>();
 	dataset: string | undefined;
 	proposed: Entry<"job.proposed"> | undefined;
 	accepted: Entry<"job.accepted"> | undefined;
@@ -77,13 +77,13 @@ export class Activity {
 				this.uses.push(entry);
 				return {};
 			case "budget.charged": {
-				const { chargeId, attempt, epsilonAfter, epsilonLimit } = entry.facts;
-				this.#unspent.set(chargeId, attempt);
+				const { chargeId, epsilonAfter, epsilonLimit } = entry.facts;
+				this.#unspent.set(chargeId, entry.facts);
 				if (epsilonAfter === undefined || epsilonLimit === undefined) return {};
 				return { withinLimit: epsilonAfter <= epsilonLimit + EPSILON_TOLERANCE };
 			}
 			case "budget.refunded":
-				if (this.#unspent.get(entry.facts.chargeId) === entry.facts.attempt)
+				if (this.#unspent.get(entry.facts.chargeId)?.attempt === entry.facts.attempt)
 					this.#unspent.delete(entry.facts.chargeId);
 				return undefined;
 			case "release.made":
@@ -94,11 +94,16 @@ export class Activity {
 	}
 
 	#released({ facts }: Entry<"release.made">): Partial<Record<RoundRule, boolean>> {
-		const charged = facts.chargeIds.filter((id) => this.#unspent.delete(id));
+		// In gossip a charge is final before its round is over, and the release names none.
+		const paying =
+			facts.chargeIds.length > 0
+				? facts.chargeIds
+				: [...this.#unspent].flatMap(([id, { round }]) => (round === facts.round ? id : []));
+		const charged = paying.filter((id) => this.#unspent.delete(id));
 		const least = this.proposed?.facts.secureAggregation ? this.#minimumCohort : undefined;
 		return {
 			useLogged: this.uses.length > 0,
-			...(facts.chargeIds.length === 0 ? {} : { paid: charged.length === facts.chargeIds.length }),
+			...(paying.length === 0 ? {} : { paid: charged.length === paying.length }),
 			...(least === undefined ? {} : { cohort: facts.contributors >= least }),
 		};
 	}

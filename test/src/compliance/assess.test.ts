@@ -132,6 +132,7 @@ const UNKNOWN: [CheckId, Draft[]][] = [
 	["data.retention_stated", without("processing.stated")],
 	["jobs.hidden_updates", changed("job.proposed", { privacy: undefined })],
 	["privacy.audited", changed("observed.attack", { claimedEpsilon: 6.1 })],
+	["data.use_logged", changed("release.made", { chargeIds: [] }, without("data.used"))],
 	["jobs.private", without("job.proposed")],
 	["log.whole", changed("log.began", { earlierRecords: 9 })],
 	["log.witnessed", changed("log.checkpoint", { witnesses: [] })],
@@ -153,6 +154,7 @@ const PASSING: [CheckId, Draft[]][] = [
 	["access.failures", [...KEPT, failedCalls, { ...failedCalls, time: day(0.5) }]],
 	["access.failures", [...KEPT, failedCalls, failedCalls, reviewed(KEPT.length + 1)]],
 	["members.transfers", changed("compliance.agreement", { country: "US", transferInstrument: "SCC" })],
+	["releases.paid", changed("release.made", { chargeIds: [], round: 0 })],
 	["requests.access", daysLater(30.99)],
 	[
 		"requests.access",
