@@ -60,7 +60,7 @@ export function areSameKeys(a: MemberKeys, b: MemberKeys): boolean {
 }
 
 /** A log is named after its node, not its federation: it begins before the node joins one, and goes on after. */
-export function originOf(member: PeerId): string {
+function originOf(member: PeerId): string {
 	return `althing/log/${member}`;
 }
 

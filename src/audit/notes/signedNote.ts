@@ -22,7 +22,7 @@ export interface VerifierKey {
 	readonly publicKey: Uint8Array;
 }
 
-export interface NoteSignature extends Pick<VerifierKey, "name" | "id"> {
+interface NoteSignature extends Pick<VerifierKey, "name" | "id"> {
 	readonly signature: Uint8Array;
 }
 
