@@ -9,6 +9,7 @@ const root = join(import.meta.dirname, "..");
 const WORKERS = [
 	"node/jobs/trainingWorker.ts",
 	"node/jobs/runs/computing/partyWorker.ts",
+	"node/sweeps/trialWorker.ts",
 	"node/tuning/tuningWorker.ts",
 	"node/budget/summaryWorker.ts",
 	"node/budget/tightAccountingWorker.ts",

@@ -7,6 +7,7 @@
 import { Command, CommanderError } from "commander";
 import { AlthingError } from "../../crypto/error.ts";
 import { VERSION } from "../version.ts";
+import { registerAnalyze } from "./commands/analyze.ts";
 import { registerAuditLog } from "./commands/auditLog.ts";
 import { registerAuditProofs } from "./commands/auditProofs.ts";
 import { registerBudget } from "./commands/budget.ts";
@@ -69,6 +70,7 @@ export function buildProgram(bind: Bind, testnet: LaunchTestnet = noTestnet): Co
 	registerVertical(program, bind);
 	registerPrivacy(program, bind);
 	registerCompliance(program, bind);
+	registerAnalyze(program, bind);
 	registerTune(program, bind);
 	const audit = program.command("audit").description("the audit log: read it, and prove it to others");
 	registerAuditLog(audit, bind);

@@ -70,6 +70,18 @@ function linesOf(text: string, room: number): string[] {
 	return lines;
 }
 
+/** RFC 4180, without a line break at the end. */
+export function csvText(rows: readonly (readonly (string | number | undefined)[])[]): string {
+	return rows.map((row) => row.map(csvField).join(",")).join("\r\n");
+}
+
+function csvField(value: string | number | undefined): string {
+	const text = printable(String(value ?? ""));
+	// A name that begins like a formula must not become one in a spreadsheet.
+	const harmless = typeof value === "string" && /^[=+\-@]/.test(text) ? `'${text}` : text;
+	return /[",\r\n]/.test(harmless) ? `"${harmless.replaceAll('"', '""')}"` : harmless;
+}
+
 /** Four significant digits, for people. */
 export function figure(value: number | undefined, digits = 4): string | undefined {
 	return value === undefined ? undefined : Number(value.toPrecision(digits)).toString();

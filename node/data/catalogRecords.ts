@@ -1,10 +1,18 @@
-/** Records of the data sets that are shipped in data/, for testnets, benchmarks and tests. */
+/** Records of the data sets that are shipped in data/, for sweeps, testnets, benchmarks and tests. */
 import { join } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
 import { catalog } from "../../src/data/catalog.ts";
 import { collectRecords } from "../../src/data/collect.ts";
 import type { Dataset } from "../../src/data/dataset.ts";
+import type { DataDescription } from "../../src/data/description.ts";
 import { openLocation } from "./sources/location.ts";
+
+/** The package's data/, seen from this file, or in a build from dist/. */
+export const SHIPPED_FOLDER = join(
+	import.meta.dirname,
+	import.meta.url.endsWith(".js") ? ".." : "../..",
+	"data",
+);
 
 const LIMITS = { engineThreads: 1, engineMemoryMiB: 256, batchMemoryMiB: 0 };
 
@@ -23,7 +31,12 @@ export async function loadCatalogDataset(name: string, folder: string): Promise<
 		);
 	}
 	const { files, description } = found;
-	const source = await openLocation({ kind: "file", path: join(folder, files[0]) }, description, LIMITS);
+	return await loadRecords(join(folder, files[0]), description);
+}
+
+/** All records of a file, in memory and in codes. @throws AlthingError `data.*` */
+export async function loadRecords(path: string, description: DataDescription): Promise<Dataset> {
+	const source = await openLocation({ kind: "file", path }, description, LIMITS);
 	try {
 		return await collectRecords(source, description);
 	} finally {

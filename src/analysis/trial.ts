@@ -51,9 +51,11 @@ export async function runTrial(trial: Trial, records: Dataset): Promise<TrialOut
 	const { description } = spec.data;
 	const dealt = deal(records.rows, trainingRecords, who.participants, seed);
 	const prepared = (rows: Int32Array) => prepare(gather(records, rows), description);
+	// The rounds' own evaluations take time, and change the model only where they steer its noise.
+	const isSteered = "noiseSchedule" in spec.privacy && spec.privacy.noiseSchedule === "adaptive";
 	const sites = dealt.sites.map(({ train, heldOut }) => ({
 		train: prepared(train),
-		heldOut: prepared(heldOut),
+		heldOut: prepared(isSteered ? heldOut : new Int32Array()),
 	}));
 	const beacon = hashFields("althing/trial/1", String(seed));
 	const { factor, offset } = unitOf(description) ?? { factor: 1, offset: 0 };

@@ -15,6 +15,12 @@ export function linearScale([least, largest]: Interval, [fromPx, toPx]: Interval
 	return (value) => fromPx + ((value - least) / (largest - least)) * (toPx - fromPx);
 }
 
+/** Equal ratios get equal room. The ends of the values must be positive, and differ. */
+export function logarithmicScale([least, largest]: Interval, pixels: Interval): Scale {
+	const linear = linearScale([Math.log(least), Math.log(largest)], pixels);
+	return (value) => linear(Math.log(value));
+}
+
 /** Gives more room to the low end, where amounts and counts crowd. */
 export function squareRootScale([least, largest]: Interval, pixels: Interval): Scale {
 	const linear = linearScale([0, Math.sqrt(largest - least)], pixels);

@@ -5,7 +5,7 @@ import { parseTime } from "../arguments.ts";
 import { exitCodes } from "../exitCodes.ts";
 import type { Output } from "../output.ts";
 import type { Bind } from "../session.ts";
-import { fields, figure, printable, shortId, table, timeText } from "../text.ts";
+import { csvText, fields, figure, printable, shortId, table, timeText } from "../text.ts";
 
 interface ReportOptions {
 	readonly account?: string;
@@ -120,17 +120,9 @@ const COLUMNS = [
 	"purpose",
 ] as const;
 
-/** RFC 4180; an epsilon that nothing bounds is an empty field. */
+/** An epsilon that nothing bounds is an empty field. */
 function csvOf({ rows }: BudgetReport): string {
-	const lines = rows.map((row) => COLUMNS.map((column) => csvField(row[column])).join(","));
-	return [COLUMNS.join(","), ...lines].join("\r\n");
-}
-
-function csvField(value: string | number | undefined): string {
-	const text = printable(String(value ?? ""));
-	// A name that begins like a formula must not become one in a spreadsheet.
-	const harmless = typeof value === "string" && /^[=+\-@]/.test(text) ? `'${text}` : text;
-	return /[",\r\n]/.test(harmless) ? `"${harmless.replaceAll('"', '""')}"` : harmless;
+	return csvText([COLUMNS, ...rows.map((row) => COLUMNS.map((column) => row[column]))]);
 }
 
 function auditText({

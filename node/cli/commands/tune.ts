@@ -2,6 +2,7 @@
 import { setTimeout as wait } from "node:timers/promises";
 import type { Command } from "commander";
 import type { TuningView } from "../../rpc/services.ts";
+import { type TargetOptions, withTargetOptions } from "../analyze/options.ts";
 import { exitCodes } from "../exitCodes.ts";
 import type { Bind, Outcome, Session } from "../session.ts";
 import { fields, figure } from "../text.ts";
@@ -11,13 +12,20 @@ const POLL_MS = 1000;
 export function registerTune(program: Command, bind: Bind): void {
 	const tune = program
 		.command("tune")
-		.description("choose a job's settings on this organization's own records, in private");
+		.description("choose a job's settings: on this organization's own records in private, or on public ones");
 
 	bind(
 		tune
 			.command("run <job> <tuning>", { isDefault: true })
 			.description("try the candidates of a tuning file on a job file; `run` may be left out"),
 		run,
+	);
+
+	bind<TargetOptions>(
+		withTargetOptions(tune.command("target <job>")).description(
+			"write the job with the best accuracy at an epsilon, or the least epsilon for an accuracy; on public records, without a node",
+		),
+		async ({ out }, jobs, options) => (await import("../analyze/commands.ts")).target(out, jobs, options),
 	);
 
 	bind(

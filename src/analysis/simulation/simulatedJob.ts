@@ -34,8 +34,13 @@ export function unsimulatedKey(job: Specification): string | undefined {
  */
 export function simulatedJob(job: Specification): SimulatedJob {
 	const key = unsimulatedKey(job);
-	if (key === undefined) return job as SimulatedJob;
-	throw new AlthingError(
+	if (key !== undefined) throw unsimulated(key);
+	return job as SimulatedJob;
+}
+
+/** @param key as {@link unsimulatedKey} names it */
+export function unsimulated(key: string): AlthingError {
+	return new AlthingError(
 		"analysis.unsupported",
 		`A job with ${key} cannot be simulated. Simulations train one common model from scratch, with every site in every round's sum. Change that key, or try the job with \`althing testnet\`.`,
 		{ key },

@@ -18,6 +18,11 @@ const LARGEST_LOCAL_STEPS = 100_000;
 
 type SiteNoise = Extract<PrivacyChoice, { mechanism: "site_gaussian" }>;
 
+/** Of one round. */
+export function privateLocalSteps(localEpochs: number, samplingRate: number): number {
+	return Math.max(1, Math.round(localEpochs / samplingRate));
+}
+
 /** Updates are private when they leave the local steps; the evaluation's noise is each site's own, too. */
 export function planSiteNoise(
 	outline: PlanOutline,
@@ -28,7 +33,7 @@ export function planSiteNoise(
 	const { training, aggregation } = spec;
 	const delta = accountedDelta(privacy.delta);
 	const { epsilon, samplingRate } = privacy;
-	const localSteps = Math.max(1, Math.round(training.localEpochs / samplingRate));
+	const localSteps = privateLocalSteps(training.localEpochs, samplingRate);
 	if (localSteps > LARGEST_LOCAL_STEPS) {
 		throw new AlthingError(
 			"job.invalid",

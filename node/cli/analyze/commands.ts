@@ -1,0 +1,187 @@
+/** What `althing analyze` and `althing tune target` do: sweep, write the files, print the result. */
+import { mkdirSync, renameSync, writeFileSync } from "node:fs";
+import { availableParallelism } from "node:os";
+import { join } from "node:path";
+import { AlthingError } from "../../../crypto/error.ts";
+import { htmlOf } from "../../../src/analysis/presentation/html.ts";
+import type { Report } from "../../../src/analysis/presentation/report.ts";
+import {
+	benchmarkReport,
+	paretoReport,
+	sensitivityReport,
+	tuningReport,
+} from "../../../src/analysis/presentation/reports.ts";
+import { caveatsOf, sourceText } from "../../../src/analysis/presentation/wording.ts";
+import { sizedFor } from "../../../src/analysis/simulation/simulatedJob.ts";
+import { type Curve, curveOf } from "../../../src/analysis/sweeps/curve.ts";
+import { paretoOf } from "../../../src/analysis/sweeps/pareto.ts";
+import { sensitivityOf } from "../../../src/analysis/sweeps/sensitivity.ts";
+import { jobAt, privacyOf } from "../../../src/analysis/sweeps/setting.ts";
+import type { Space } from "../../../src/analysis/sweeps/space.ts";
+import type { Sweep } from "../../../src/analysis/sweeps/sweep.ts";
+import { tuneFor } from "../../../src/analysis/sweeps/target.ts";
+import { tunedFile } from "../../../src/analysis/sweeps/tunedFile.ts";
+import { SERIES } from "../../../src/charts/colors.ts";
+import { parseAnyJob } from "../../../src/jobs/specification.ts";
+import { TrialLog } from "../../sweeps/trialLog.ts";
+import { createTrialPool } from "../../sweeps/trialPool.ts";
+import { exitCodes } from "../exitCodes.ts";
+import type { Output } from "../output.ts";
+import type { Outcome } from "../session.ts";
+import { csvText, printable, table } from "../text.ts";
+import type {
+	LevelOptions,
+	SearchOptions,
+	SensitivityOptions,
+	StudyOptions,
+	TargetOptions,
+} from "./options.ts";
+import { progressOf } from "./progress.ts";
+import { readStudy, type Study } from "./study.ts";
+
+export async function pareto(out: Output, paths: string[], options: SearchOptions): Promise<void> {
+	const study = await readStudy(paths, options, levelsIn(options));
+	const found = await sweeping(out, study, options, ([sweep]) => paretoOf(sweep!, options));
+	publish(out, join(folderOf(study, options), "pareto"), found, paretoReport(study.conditions, found));
+}
+
+export async function sensitivity(out: Output, paths: string[], options: SensitivityOptions): Promise<void> {
+	const study = await readStudy(paths, options, levelsIn(options));
+	const found = await sweeping(out, study, options, ([sweep]) => sensitivityOf(sweep!, options.samples));
+	publish(
+		out,
+		join(folderOf(study, options), "sensitivity"),
+		found,
+		sensitivityReport(study.conditions, found),
+	);
+}
+
+export async function benchmark(out: Output, paths: string[], options: SearchOptions): Promise<void> {
+	if (paths.length > SERIES.length)
+		throw new AlthingError(
+			"usage.invalid",
+			`A benchmark compares up to ${SERIES.length} jobs: make several.`,
+		);
+	const study = await readStudy(paths, options, levelsIn(options));
+	const curves: (Curve & { job: string })[] = [];
+	await sweeping(out, study, options, async (sweeps) => {
+		for (const sweep of sweeps) curves.push({ job: sweep.job.name, ...(await curveOf(sweep, options)) });
+	});
+	publish(
+		out,
+		join(folderOf(study, options), "benchmark"),
+		{ curves },
+		benchmarkReport(study.conditions, curves),
+	);
+}
+
+export async function target(out: Output, paths: string[], options: TargetOptions): Promise<Outcome> {
+	const study = await readStudy(
+		paths,
+		options,
+		options.epsilon === undefined ? {} : { epsilon: [options.epsilon] },
+	);
+	const { conditions } = study;
+	const { text, job } = study.files[0]!;
+	const aim = { epsilon: options.epsilon ?? privacyOf(job).epsilon, score: options.accuracy };
+	const found = await sweeping(out, study, options, ([sweep]) => tuneFor(sweep!, aim, options));
+	const report = tuningReport(conditions, aim, found);
+	// The file is for the real records, of which there may be more than were simulated.
+	const tuned = sizedFor(
+		jobAt(job, { ...found.tuned.setting, noiseMultiplier: undefined }),
+		conditions.intendedRecords ?? conditions.trainingRecords,
+		conditions.jobs[0]!.who.participants,
+	);
+	const heading = [`Tuned on ${sourceText(conditions)}.`, ...report.findings, ...caveatsOf(conditions)];
+	const yaml = tunedFile(text, job, tuned, heading.map(printable));
+	parseAnyJob(yaml, "the tuned job");
+	const stem = join(folderOf(study, options), "tuned");
+	publish(out, stem, { target: aim, ...found }, report, yaml);
+	if (!found.isConfirmed) return exitCodes.failed;
+	out.note(`Next: althing job plan ${printable(stem)}.yaml`);
+}
+
+function levelsIn({ epsilon, noise }: LevelOptions): Space {
+	return noise === undefined ? { epsilon } : { noiseMultiplier: noise };
+}
+
+function folderOf({ files }: Study, { out }: StudyOptions): string {
+	return out ?? `${files[0]!.job.name}-analysis`;
+}
+
+/** Lends `analysis` a sweep of each of the study's jobs. */
+async function sweeping<Found>(
+	out: Output,
+	study: Study,
+	options: StudyOptions,
+	analysis: (sweeps: Sweep[]) => Promise<Found>,
+): Promise<Found> {
+	const { files, records, groupColumn, conditions } = study;
+	const { trainingRecords, score } = conditions;
+	const folder = folderOf(study, options);
+	const log = writing(folder, () => {
+		mkdirSync(folder, { recursive: true });
+		return new TrialLog(join(folder, "trials.jsonl"));
+	});
+	const pool = createTrialPool(records, log, options.threads ?? availableParallelism());
+	const sweeps = files.map(({ job }, i): Sweep => {
+		const { who, space } = conditions.jobs[i]!;
+		const run: Sweep["run"] = (stage, requests) =>
+			pool.run(
+				requests.map((request) => ({ ...request, job, who, trainingRecords, groupColumn })),
+				out.json ? () => {} : progressOf(files.length > 1 ? `${job.name}, ${stage}` : stage, process.stderr),
+			);
+		return { job, space, score, run };
+	});
+	// No signal needs a handler: a trial is in the log as soon as it is over.
+	out.note(printable(`Training on ${sourceText(conditions)}. No budget is spent.`));
+	out.note(printable(`Finished trials are kept in ${folder}: after Ctrl-C, the same command goes on.`));
+	try {
+		return await analysis(sweeps);
+	} finally {
+		await pool.stop();
+	}
+}
+
+/** @param stem path of the files, without their endings */
+function publish(out: Output, stem: string, found: object, report: Report, yaml?: string): void {
+	const { conditions, findings, tables } = report;
+	const result = { conditions, caveats: caveatsOf(conditions), ...found };
+	const columns = [...new Set(report.rows.flatMap(Object.keys))];
+	const contents = {
+		yaml,
+		html: htmlOf(report),
+		svg: report.svg,
+		csv: `${csvText([columns, ...report.rows.map((row) => columns.map((column) => row[column]))])}\r\n`,
+		json: `${JSON.stringify(result, null, "\t")}\n`,
+	};
+	const files: string[] = [];
+	for (const [ending, content] of Object.entries(contents)) {
+		if (content === undefined) continue;
+		const path = `${stem}.${ending}`;
+		writing(path, () => {
+			writeFileSync(`${path}.part`, content);
+			renameSync(`${path}.part`, path);
+		});
+		files.push(path);
+	}
+	out.result({ ...result, files }, () =>
+		[
+			...tables
+				.filter(({ isDetail }) => !isDetail)
+				.map(({ title, headers, rows }) => `\n${out.colors.bold(title)}\n${table(headers, rows, "none")}`),
+			"",
+			...[...findings, ...result.caveats, "", ...files.map((path) => `Wrote ${path}`)].map(printable),
+		].join("\n"),
+	);
+}
+
+function writing<Result>(path: string, write: () => Result): Result {
+	try {
+		return write();
+	} catch (cause) {
+		const reason = (cause as NodeJS.ErrnoException).code ?? String(cause);
+		const message = `Cannot write ${path}: ${reason}. Choose another folder with --out.`;
+		throw new AlthingError("usage.unwritable_file", message, { path, reason }, { cause });
+	}
+}

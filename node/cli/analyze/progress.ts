@@ -1,0 +1,38 @@
+/** How far a stage of a sweep is: one line that changes on a terminal, a line now and then elsewhere. */
+import type { Streams } from "../output.ts";
+
+const BAR_CELLS = 12;
+const LOG_EVERY_MS = 10_000;
+
+/** @returns to be called before the stage's first trial, and after each */
+export function progressOf(
+	stage: string,
+	stream: Streams["stderr"] & { readonly columns?: number },
+	nowMs: () => number = () => performance.now(),
+): (done: number, total: number) => void {
+	const startedMs = nowMs();
+	let toldMs = startedMs;
+	return (done, total) => {
+		const elapsedMs = nowMs() - startedMs;
+		const isOver = done === total;
+		const left = done === 0 ? "" : `, ${durationText((elapsedMs / done) * (total - done))} left`;
+		const line = isOver
+			? `${stage}: ${total} trials in ${durationText(elapsedMs)}`
+			: `${stage}: ${done}/${total}${left}`;
+		if (stream.isTTY) {
+			const bar = "█".repeat(Math.floor((BAR_CELLS * done) / total)).padEnd(BAR_CELLS, "░");
+			// A line that wraps could not be written over.
+			stream.write(
+				`\r\u001b[K${isOver ? `${line}\n` : `${bar} ${line}`.slice(0, (stream.columns || 80) - 1)}`,
+			);
+		} else if (isOver || nowMs() - toldMs >= LOG_EVERY_MS) {
+			toldMs = nowMs();
+			stream.write(`${line}\n`);
+		}
+	};
+}
+
+function durationText(durationMs: number): string {
+	const seconds = Math.ceil(durationMs / 1000);
+	return seconds < 120 ? `${seconds} s` : `${Math.round(seconds / 60)} min`;
+}

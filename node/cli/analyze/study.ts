@@ -1,0 +1,198 @@
+/** From a command's files and options to what is simulated: jobs, sites, records, and the values to try. */
+import { stat } from "node:fs/promises";
+import { basename, join, resolve } from "node:path";
+import { isDeepStrictEqual } from "node:util";
+import { AlthingError } from "../../../crypto/error.ts";
+import { rulesSchema } from "../../../protocols/federation/index.ts";
+import type { Conditions } from "../../../src/analysis/presentation/report.ts";
+import { mostTrainingRecords, requireDealable } from "../../../src/analysis/simulation/dealing.ts";
+import {
+	type SimulatedJob,
+	simulatedJob,
+	statedRecords,
+	unsimulated,
+	unsimulatedKey,
+} from "../../../src/analysis/simulation/simulatedJob.ts";
+import { syntheticRecords } from "../../../src/analysis/simulation/syntheticRecords.ts";
+import { privacyOf } from "../../../src/analysis/sweeps/setting.ts";
+import { type Domain, type Space, spaceOf } from "../../../src/analysis/sweeps/space.ts";
+import type { Score } from "../../../src/analysis/sweeps/sweep.ts";
+import { catalog } from "../../../src/data/catalog.ts";
+import type { Dataset } from "../../../src/data/dataset.ts";
+import { type DataDescription, dataDescriptionSchema } from "../../../src/data/description.ts";
+import { columnsOf } from "../../../src/data/features/featureColumns.ts";
+import { normalText } from "../../../src/data/features/text.ts";
+import type { Participation } from "../../../src/jobs/participation.ts";
+import { parseAnyJob, resolveSpecification } from "../../../src/jobs/specification.ts";
+import { readSpecification } from "../../../src/jobs/specificationText.ts";
+import { techniqueOf } from "../../../src/jobs/techniques.ts";
+import { leastSurvivors } from "../../../src/selection/cohort.ts";
+import { HELD_OUT_FRACTION } from "../../../src/training/site/siteData.ts";
+import { loadRecords, SHIPPED_FOLDER } from "../../data/catalogRecords.ts";
+import { readInput, unreadableFile } from "../inputFile.ts";
+import type { StudyOptions } from "./options.ts";
+
+export interface Study {
+	/** In the order of `conditions.jobs`, each with the text of its file. */
+	readonly files: readonly { readonly text: string; readonly job: SimulatedJob }[];
+	readonly records: Dataset;
+	readonly groupColumn: number | undefined;
+	readonly conditions: Conditions;
+}
+
+/** The records are held in memory. */
+const LARGEST_FILE_MIB = 256;
+/** Made beyond the held-out fifth: they cost no training, and steady the figures. */
+const SYNTHETIC_TEST_RECORDS = 2000;
+
+/**
+ * @param levels of privacy
+ * @throws AlthingError `usage.*`, `job.*`, `data.*`, `analysis.*`
+ */
+export async function readStudy(
+	paths: readonly string[],
+	options: StudyOptions,
+	levels: Space,
+): Promise<Study> {
+	const files = await readJobs(paths, options.description);
+	const jobs = files.map(({ job }) => ({
+		job,
+		delta: privacyOf(job).delta,
+		who: participationOf(job, options),
+	}));
+	const { data } = files[0]!.job;
+	const score = scoreFor(data.description, options.score);
+	const groupColumn =
+		options.group === undefined ? undefined : groupColumnOf(data.description, options.group);
+	const intendedRecords =
+		options.records ?? jobs.flatMap(({ job, who }) => statedRecords(job, who.participants) ?? [])[0];
+	const { records, source } = await recordsFor(data, options, intendedRecords);
+	const trainingRecords = Math.min(intendedRecords ?? records.rows, mostTrainingRecords(records.rows));
+	for (const { who } of jobs) requireDealable(records.rows, trainingRecords, who.participants);
+	const given = { ...levels, ...hyperparametersOf(options, intendedRecords ?? trainingRecords) };
+	const swept = jobs.map(({ job, ...rest }) => ({
+		name: job.name,
+		model: job.model.kind,
+		...rest,
+		space: spaceOf(job, given),
+	}));
+	const conditions = { source, trainingRecords, intendedRecords, score, group: options.group, jobs: swept };
+	return { files, records, groupColumn, conditions };
+}
+
+async function readJobs(
+	paths: readonly string[],
+	descriptionPath: string | undefined,
+): Promise<Study["files"]> {
+	const own =
+		descriptionPath === undefined
+			? undefined
+			: readSpecification(await readInput(descriptionPath), descriptionPath, dataDescriptionSchema);
+	const files: Study["files"][number][] = [];
+	for (const path of paths) {
+		const text = await readInput(path);
+		const written = parseAnyJob(text, path);
+		const key = unsimulatedKey(written);
+		if (key !== undefined) throw unsimulated(key);
+		if ((written.data.description ?? own ?? catalog.get(written.data.set)) === undefined)
+			throw misuse(`${path} does not describe its records: give their description with --description FILE.`);
+		const job = simulatedJob(resolveSpecification(written, own));
+		if (!isDeepStrictEqual(job.data.description, own ?? (files[0]?.job ?? job).data.description))
+			throw misuse(
+				`${path} describes other records than ${descriptionPath ?? paths[0]}: they have to agree.`,
+			);
+		if (files.some((other) => other.job.name === job.name))
+			throw misuse(
+				`${path}: two jobs are named ${job.name}. Rename one, so that the tables tell them apart.`,
+			);
+		files.push({ text, job });
+	}
+	return files;
+}
+
+/** As in a federation whose charter has the default rules. */
+function participationOf(job: SimulatedJob, { sites, corrupt }: StudyOptions): Participation {
+	if (techniqueOf(job).alone) return { participants: 1, corruption: 0, minimumSurvivors: 1 };
+	const rules = rulesSchema.parse({});
+	const corruption = corrupt ?? Math.floor(rules.assumedCorruptFraction * sites);
+	const asked = job.aggregation.minimumSurvivors ?? Math.ceil(rules.minimumSurvivorFraction * sites);
+	const minimumSurvivors = Math.max(leastSurvivors(corruption), asked);
+	if (minimumSurvivors <= sites) return { participants: sites, corruption, minimumSurvivors };
+	throw misuse(
+		`With ${corruption} corrupt, a sum of ${job.name} needs ${minimumSurvivors} sites: raise --sites.`,
+	);
+}
+
+function scoreFor({ label }: DataDescription, asked: Score | undefined): Score {
+	const fitting: Score[] = label.kind === "number" ? ["r2"] : ["accuracy", "auc", "f1"];
+	if (asked === undefined || fitting.includes(asked)) return asked ?? fitting[0]!;
+	throw misuse(`--score ${asked} does not fit the job's label; choose from ${fitting.join(", ")}.`);
+}
+
+function groupColumnOf({ features }: DataDescription, group: string): number {
+	const place = columnsOf(features).findIndex(
+		({ name, kind }) => name === normalText(group) && (kind === "category" || kind === "yes-no"),
+	);
+	if (place >= 0) return place;
+	throw misuse(`--group: the description has no category or yes-no column "${group}".`);
+}
+
+/** Never those that a node has registered: nothing here is charged. */
+async function recordsFor(
+	{ set, description }: SimulatedJob["data"],
+	{ synthetic, public: path }: StudyOptions,
+	intendedRecords: number | undefined,
+): Promise<{ records: Dataset; source: Conditions["source"] }> {
+	if (synthetic !== undefined) {
+		if (intendedRecords === undefined)
+			throw misuse(
+				"The job does not tell how many training records the sites have together: give --records.",
+			);
+		const rows = Math.ceil(intendedRecords / (1 - HELD_OUT_FRACTION)) + SYNTHETIC_TEST_RECORDS;
+		return {
+			records: syntheticRecords(description, rows, synthetic),
+			source: { kind: "synthetic", name: description.name, ceiling: synthetic },
+		};
+	}
+	if (path !== undefined) {
+		const { size } = await stat(path).catch((cause) => Promise.reject(unreadableFile(path, cause)));
+		if (size > LARGEST_FILE_MIB * 2 ** 20)
+			throw misuse(`${path} is larger than ${LARGEST_FILE_MIB} MiB: sweep a sample of it.`);
+		return {
+			records: await loadRecords(resolve(path), description),
+			source: { kind: "public", name: basename(path) },
+		};
+	}
+	const shipped = catalog.get(set);
+	if (shipped === undefined)
+		throw misuse(
+			`Data set ${set} is not shipped, and sweeps never read a node's records. Give --public FILE, or --synthetic 0.9 with the best accuracy that you expect.`,
+		);
+	return {
+		records: await loadRecords(join(SHIPPED_FOLDER, shipped.files[0]), description),
+		source: { kind: "shipped", name: set },
+	};
+}
+
+function hyperparametersOf(
+	{ clipping, batch, samplingRate, rounds, learningRate }: StudyOptions,
+	records: number,
+): Space {
+	const rate = (size: number) => {
+		if (size >= 1 && size <= records) return Number((size / records).toPrecision(4));
+		throw misuse(`--batch counts records, from 1 to all ${records}. For shares there is --sampling-rate.`);
+	};
+	const rates = (sizes: Domain) =>
+		"from" in sizes ? { from: rate(sizes.from), to: rate(sizes.to) } : sizes.map(rate);
+	const all = {
+		clippingNorm: clipping,
+		samplingRate: batch === undefined ? samplingRate : rates(batch),
+		rounds,
+		learningRate,
+	};
+	return Object.fromEntries(Object.entries(all).filter(([, domain]) => domain !== undefined));
+}
+
+function misuse(message: string): AlthingError {
+	return new AlthingError("usage.invalid", message);
+}

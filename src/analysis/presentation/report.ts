@@ -1,0 +1,46 @@
+/** What a sweep found, in the one form from which the terminal's text, HTML and CSV are made. */
+import type { Participation } from "../../jobs/participation.ts";
+import type { Space } from "../sweeps/space.ts";
+import type { Score } from "../sweeps/sweep.ts";
+
+/** What was simulated. */
+export interface Conditions {
+	readonly source:
+		| { readonly kind: "shipped" | "public"; readonly name: string }
+		| { readonly kind: "synthetic"; readonly name: string; readonly ceiling: number };
+	/** Of all sites together: in a trial, and in the real job where that is known. */
+	readonly trainingRecords: number;
+	readonly intendedRecords: number | undefined;
+	readonly score: Score;
+	/** The column of `groupGap`. */
+	readonly group: string | undefined;
+	readonly jobs: readonly {
+		readonly name: string;
+		readonly model: string;
+		readonly delta: number;
+		readonly who: Participation;
+		readonly space: Space;
+	}[];
+}
+
+export interface Table {
+	readonly title: string;
+	readonly headers: readonly string[];
+	readonly rows: readonly (readonly string[])[];
+	/** Left out on a terminal. */
+	readonly isDetail?: boolean;
+}
+
+/** All texts are plain, and may hold anybody's names. */
+export interface Report {
+	readonly title: string;
+	readonly conditions: Conditions;
+	/** A sentence each, the most important first. */
+	readonly findings: readonly string[];
+	readonly svg?: string;
+	readonly tables: readonly Table[];
+	/** Paragraphs. */
+	readonly method: readonly string[];
+	/** For CSV, not rounded. */
+	readonly rows: readonly Readonly<Record<string, string | number | undefined>>[];
+}

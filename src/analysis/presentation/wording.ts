@@ -1,0 +1,82 @@
+/** Names and figures of sweeps, for people. */
+import type { OverSeeds } from "../measures/seeds.ts";
+import type { Parameter } from "../sweeps/setting.ts";
+import { parametersOf, type Space } from "../sweeps/space.ts";
+import type { Measure } from "../sweeps/sweep.ts";
+import type { Conditions } from "./report.ts";
+
+export const NAMES: Readonly<Record<Parameter | Measure, string>> = {
+	epsilon: "epsilon",
+	noiseMultiplier: "noise",
+	clippingNorm: "clipping",
+	samplingRate: "sampling rate",
+	rounds: "rounds",
+	learningRate: "learning rate",
+	accuracy: "accuracy",
+	auc: "AUC",
+	f1: "F1",
+	calibrationError: "calibration error",
+	r2: "R²",
+	meanAbsoluteError: "mean error",
+	rootMeanSquaredError: "RMSE",
+	groupGap: "group gap",
+	accuracyLost: "accuracy lost",
+	disagreement: "disagreement",
+	outputDistance: "output distance",
+};
+
+/** As 0.934 ± 0.012, with half the 95 % interval. */
+export function meanText(figure: OverSeeds | undefined): string {
+	if (figure === undefined) return "-";
+	const { mean, interval } = figure;
+	return interval === undefined ? mean.toFixed(3) : `${mean.toFixed(3)} ± ${(interval[1] - mean).toFixed(3)}`;
+}
+
+/** Of a parameter: whole numbers as they are, others to three digits. */
+export function valueText(value: number | undefined): string {
+	if (value === undefined) return "-";
+	return String(Number.isInteger(value) ? value : Number(value.toPrecision(3)));
+}
+
+export function percentText(share: number): string {
+	return `${Math.round(100 * share)} %`;
+}
+
+export function sourceText({ source: { kind, name }, trainingRecords }: Conditions): string {
+	const count = trainingRecords.toLocaleString("en-US");
+	return kind === "synthetic"
+		? `${count} synthetic records shaped like ${name}`
+		: `${count} public records of ${name}`;
+}
+
+export function spaceText(space: Space): string {
+	const parts = parametersOf(space).map((parameter) => {
+		const domain = space[parameter]!;
+		const values =
+			"from" in domain
+				? `${valueText(domain.from)} to ${valueText(domain.to)}`
+				: domain.map(valueText).join(", ");
+		return `${NAMES[parameter]} ${values}`;
+	});
+	return parts.join("; ");
+}
+
+/** What a reader has to know before relying on the figures. */
+export function caveatsOf({
+	source,
+	trainingRecords,
+	intendedRecords = trainingRecords,
+}: Conditions): string[] {
+	const caveats: string[] = [];
+	if (source.kind === "synthetic")
+		caveats.push(
+			`The records are made up, for a best score of ${source.ceiling}. They show trends; real records may score quite differently.`,
+		);
+	if (source.kind === "public")
+		caveats.push(`${source.name} was declared public. Nothing in these results protects its records.`);
+	if (trainingRecords < intendedRecords)
+		caveats.push(
+			`The job is for ${intendedRecords} training records, and there were only ${trainingRecords}. Noise will cost it less than here.`,
+		);
+	return caveats;
+}

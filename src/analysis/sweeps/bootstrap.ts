@@ -1,0 +1,21 @@
+/** Efron's bootstrap, from a fixed seed: the same trials give the same report. */
+import { seededRandomForTests } from "../../data/testnetPartition.ts";
+
+const RESAMPLES = 500;
+
+/** A statistic of each of many samples that are drawn from this one, with replacement. */
+export function bootstrap<Item, Value>(
+	sample: readonly Item[],
+	statistic: (resample: Item[]) => Value,
+): Value[] {
+	const random = seededRandomForTests(1);
+	const draw = () => sample[Math.floor(random() * sample.length)]!;
+	return Array.from({ length: RESAMPLES }, () => statistic(sample.map(draw)));
+}
+
+/** Where the middle 95 % of the values lie. */
+export function percentileInterval(values: readonly number[]): readonly [low: number, high: number] {
+	const sorted = Float64Array.from(values).sort();
+	const outside = Math.floor(0.025 * sorted.length);
+	return [sorted[outside]!, sorted.at(-1 - outside)!];
+}

@@ -1,0 +1,96 @@
+/** The parameters that a sweep varies, and the keys of a job file that they stand for. */
+import { AlthingError } from "../../../crypto/error.ts";
+import { checkAnyJob } from "../../jobs/specification.ts";
+import { epsilonBounds } from "../../privacy/accounting/accountant.ts";
+import { roundEvent } from "../../privacy/accounting/calibration.ts";
+import { selfComposed } from "../../privacy/accounting/events.ts";
+import { accountedDelta } from "../../privacy/slack.ts";
+import { privateLocalSteps } from "../../training/plan/siteNoisePlan.ts";
+import { type SimulatedJob, trainsTrees } from "../simulation/simulatedJob.ts";
+
+/** Those that can be chosen freely at a given epsilon. */
+export const HYPERPARAMETERS = ["clippingNorm", "samplingRate", "rounds", "learningRate"] as const;
+export const PARAMETERS = ["epsilon", "noiseMultiplier", ...HYPERPARAMETERS] as const;
+export type Parameter = (typeof PARAMETERS)[number];
+
+/** Has an epsilon, or a noise multiplier from which it follows. With neither, it trains without privacy. */
+export type Setting = { readonly [P in Parameter]?: number | undefined };
+
+/** @throws AlthingError `analysis.unsupported` for a job without privacy */
+export function privacyOf({
+	privacy,
+}: SimulatedJob): Exclude<SimulatedJob["privacy"], { mechanism: "none" }> {
+	if (privacy.mechanism !== "none") return privacy;
+	throw new AlthingError(
+		"analysis.unsupported",
+		"The job has privacy.mechanism none. Give it the mechanism to study; the model without privacy is trained beside it.",
+	);
+}
+
+/** The hyperparameters as the job's file has them; no sampling rate where its records are not sampled. */
+export function writtenSetting(job: SimulatedJob): Setting {
+	const { clippingNorm, samplingRate } = privacyOf(job);
+	const learningRate = trainsTrees(job)
+		? job.training.learningRate
+		: job.training[learningRateKey(job.training)];
+	return { clippingNorm, samplingRate, rounds: job.training.rounds, learningRate };
+}
+
+function learningRateKey({ algorithm }: { readonly algorithm: string }) {
+	return algorithm === "fedsgd" ? "serverLearningRate" : "localLearningRate";
+}
+
+/**
+ * The job at a setting, checked as a submitted one is. What the setting leaves out stays as it is written.
+ * @throws AlthingError `job.invalid`, `analysis.unsupported`
+ */
+export function jobAt(job: SimulatedJob, setting: Setting): SimulatedJob {
+	const { clippingNorm, samplingRate, rounds, learningRate } = { ...writtenSetting(job), ...setting };
+	const epsilon = epsilonOf(job, setting);
+	const key = trainsTrees(job) ? "learningRate" : learningRateKey(job.training);
+	const training = { ...job.training, rounds, [key]: learningRate };
+	if (epsilon === undefined) return checkAnyJob({ ...withoutPrivacy(job), training }) as SimulatedJob;
+	const privacy = {
+		...job.privacy,
+		epsilon,
+		clippingNorm,
+		...(samplingRate === undefined ? {} : { samplingRate }),
+	};
+	return checkAnyJob({ ...job, training, privacy }) as SimulatedJob;
+}
+
+/** Nor anything else that costs accuracy: all records in every round, and the plain mean of whole updates. */
+function withoutPrivacy(job: SimulatedJob): object {
+	const { name, data, model, aggregation } = job;
+	const plain = {
+		name,
+		technique: "federated_learning",
+		data,
+		model,
+		aggregation,
+		privacy: { mechanism: "none" },
+	};
+	return trainsTrees(job) ? plain : { ...plain, robustness: { mode: "none" } };
+}
+
+/**
+ * A job file states epsilon, and nodes derive the noise. For a setting that states the noise, this is the epsilon from
+ * which they derive it, to four digits.
+ * @returns undefined without privacy
+ * @throws AlthingError `analysis.unsupported` where one multiplier does not describe the job's noise
+ */
+export function epsilonOf(job: SimulatedJob, setting: Setting): number | undefined {
+	const { epsilon, noiseMultiplier, samplingRate, rounds } = { ...writtenSetting(job), ...setting };
+	if (noiseMultiplier === undefined) return epsilon;
+	const privacy = privacyOf(job);
+	const isScheduled = "noiseSchedule" in privacy && privacy.noiseSchedule !== "constant";
+	if (samplingRate === undefined || privacy.unit === "client" || isScheduled)
+		throw new AlthingError(
+			"analysis.unsupported",
+			"Noise is swept for jobs with privacy.unit record and constant, uncorrelated noise. Sweep epsilon instead.",
+		);
+	const hasLocalSteps = !trainsTrees(job) && privacy.mechanism === "site_gaussian";
+	const steps = rounds! * (hasLocalSteps ? privateLocalSteps(job.training.localEpochs, samplingRate) : 1);
+	const event = selfComposed(roundEvent(samplingRate, noiseMultiplier), steps);
+	return Number(epsilonBounds(event, accountedDelta(privacy.delta)).upper.toPrecision(4));
+}

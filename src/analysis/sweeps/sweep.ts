@@ -1,0 +1,165 @@
+/** What all sweeps have in common: trials that somebody else carries out, and figures from fresh seeds. */
+import { AlthingError } from "../../../crypto/error.ts";
+import type { Distance } from "../measures/distance.ts";
+import type { Measures } from "../measures/measures.ts";
+import { type OverSeeds, overSeeds } from "../measures/seeds.ts";
+import type { SimulatedJob } from "../simulation/simulatedJob.ts";
+import type { Setting } from "./setting.ts";
+import type { Space } from "./space.ts";
+
+/** The measures that a sweep can maximize. */
+export type Score = "accuracy" | "auc" | "f1" | "r2";
+
+/** Of a model to the one without privacy. */
+export const DISTANCES = [
+	"accuracyLost",
+	"disagreement",
+	"outputDistance",
+] as const satisfies (keyof Distance)[];
+export const QUALITIES = [
+	"accuracy",
+	"auc",
+	"f1",
+	"calibrationError",
+	"r2",
+	"meanAbsoluteError",
+	"rootMeanSquaredError",
+	"groupGap",
+] as const satisfies (keyof Measures | "groupGap")[];
+const MEASURES = [...QUALITIES, ...DISTANCES] as const;
+export type Measure = (typeof MEASURES)[number];
+
+export interface TrialRequest {
+	readonly setting: Setting;
+	readonly seed: number;
+	/** The distance to the model of this setting is measured too, on the same seed. */
+	readonly reference?: Setting | undefined;
+}
+
+export interface MeasuredTrial {
+	/** Both absent without privacy. */
+	readonly epsilon?: number | undefined;
+	readonly noiseMultiplier?: number | undefined;
+	/** Its measures are then those of guessing. */
+	readonly diverged: boolean;
+	readonly measures: { readonly [M in Measure]?: number | undefined };
+}
+
+/** Or why nodes would not run the setting, on any seed. */
+export type TrialResult = MeasuredTrial | { readonly refusal: string };
+
+export interface Sweep {
+	readonly job: SimulatedJob;
+	readonly space: Space;
+	readonly score: Score;
+	/**
+	 * The results, in the order of the requests. The same request has the same result, and is computed once.
+	 * @param stage for whoever watches
+	 */
+	run(stage: string, requests: readonly TrialRequest[]): Promise<TrialResult[]>;
+}
+
+export interface Effort {
+	/** Settings drawn for one level of privacy. */
+	readonly candidates: number;
+	/** Behind each reported figure, at least 2. */
+	readonly seeds: number;
+}
+
+/**
+ * Where the seeds of each use begin. The best of many noisy scores is too good (the winner's curse), so no seed that
+ * has decided anything is among those that are reported.
+ */
+export const FIRST_SEED = { search: 0, check: 1_000_000, fresh: 2_000_000, sensitivity: 3_000_000 } as const;
+
+/** A setting, as seeds see it that had no part in choosing it. */
+export interface Estimate {
+	/** With both epsilon and the noise multiplier. */
+	readonly setting: Setting;
+	readonly score: OverSeeds;
+	/** By seed. */
+	readonly scores: readonly number[];
+	readonly measures: { readonly [M in Measure]?: OverSeeds };
+	readonly divergedTrials: number;
+}
+
+/** R² has no lower end: one wild model would otherwise decide every mean and variance. */
+const LEAST_SCORE = -1;
+
+export function refusedSetting(refusal: string): AlthingError {
+	return new AlthingError(
+		"analysis.bad_sweep",
+		`Nodes would refuse a setting that this sweep needs; change its values. The reason: ${refusal}`,
+	);
+}
+
+function measured(result: TrialResult): MeasuredTrial {
+	if ("refusal" in result) throw refusedSetting(result.refusal);
+	return result;
+}
+
+/** @throws AlthingError `analysis.bad_sweep` for a refusal, `analysis.too_few_records` */
+export function scoreOf(result: TrialResult, score: Score): number {
+	const value = measured(result).measures[score];
+	if (value !== undefined) return Math.max(LEAST_SCORE, value);
+	throw new AlthingError(
+		"analysis.too_few_records",
+		`A trial has no ${score}: its test records all have the same label. Take more records, or another score.`,
+	);
+}
+
+/** Every setting on the same seeds, so that they differ by less chance. @returns [settings, seeds] */
+export async function onSeeds(
+	sweep: Sweep,
+	stage: string,
+	settings: readonly Setting[],
+	{ first, count }: { readonly first: number; readonly count: number },
+	reference?: Setting,
+): Promise<TrialResult[][]> {
+	const requests = settings.flatMap((setting) =>
+		Array.from({ length: count }, (_, i) => ({ setting, seed: first + i, reference })),
+	);
+	const results = await sweep.run(stage, requests);
+	return settings.map((_, i) => results.slice(i * count, (i + 1) * count));
+}
+
+/** @throws AlthingError as {@link scoreOf} */
+export function estimateOf(setting: Setting, results: readonly TrialResult[], score: Score): Estimate {
+	const trials = results.map(measured);
+	const { epsilon, noiseMultiplier } = trials[0]!;
+	const scores = trials.map((trial) => scoreOf(trial, score));
+	const measures = MEASURES.flatMap((measure) => {
+		const values = trials.flatMap((trial) => trial.measures[measure] ?? []);
+		return values.length === 0 ? [] : [[measure, overSeeds(values)]];
+	});
+	return {
+		setting: { epsilon, noiseMultiplier, ...setting },
+		score: overSeeds(scores),
+		scores,
+		measures: Object.fromEntries(measures),
+		divergedTrials: trials.filter(({ diverged }) => diverged).length,
+	};
+}
+
+/** On fresh seeds. Settings that nodes would refuse are left out. */
+export async function freshEstimates(
+	sweep: Sweep,
+	stage: string,
+	settings: readonly Setting[],
+	seeds: number,
+	reference?: Setting,
+): Promise<Estimate[]> {
+	const results = await onSeeds(sweep, stage, settings, { first: FIRST_SEED.fresh, count: seeds }, reference);
+	return results.flatMap((own, i) =>
+		"refusal" in own[0]! ? [] : [estimateOf(settings[i]!, own, sweep.score)],
+	);
+}
+
+export function meanOf(values: readonly number[]): number {
+	return values.reduce((sum, value) => sum + value, 0) / values.length;
+}
+
+/** Of their scores, seed by seed: what a lucky split adds to both drops out. */
+export function differenceOf(one: Estimate, other: Estimate): OverSeeds {
+	return overSeeds(one.scores.map((score, seed) => score - other.scores[seed]!));
+}

@@ -1,0 +1,123 @@
+/** Carries out the trials that sweeps ask for, and measures their models. */
+import { AlthingError } from "../../../crypto/error.ts";
+import { type Dataset, gather } from "../../data/dataset.ts";
+import type { Participation } from "../../jobs/participation.ts";
+import { planTraining } from "../../training/plan/plan.ts";
+import { planTrees } from "../../trees/job/treePlan.ts";
+import { distance } from "../measures/distance.ts";
+import { measure } from "../measures/measures.ts";
+import { type Predictions, widthOf } from "../measures/predictions.ts";
+import { deal } from "../simulation/dealing.ts";
+import { type SimulatedJob, sizedFor, trainsTrees } from "../simulation/simulatedJob.ts";
+import { runTrial } from "../trial.ts";
+import { jobAt } from "./setting.ts";
+import type { TrialRequest, TrialResult } from "./sweep.ts";
+
+/** With the records, all that a trial's result depends on. */
+export interface TrialTask extends TrialRequest {
+	readonly job: SimulatedJob;
+	readonly who: Participation;
+	readonly trainingRecords: number;
+	/** Place of the column whose values are the groups of `groupGap`. */
+	readonly groupColumn?: number | undefined;
+}
+
+interface Judged extends Predictions {
+	readonly testRows: Int32Array;
+	readonly diverged: boolean;
+}
+
+/** Every level of privacy is compared with the same reference, one for each seed. */
+const KEPT_REFERENCES = 32;
+/** The figure of a smaller group is mostly chance. */
+const LEAST_GROUP_RECORDS = 20;
+
+export class TrialMeter {
+	readonly #records: Dataset;
+	readonly #references = new Map<string, Judged>();
+
+	/** @param records in codes, with labels in the order of the public classes */
+	constructor(records: Dataset) {
+		this.#records = records;
+	}
+
+	/** @throws AlthingError as {@link runTrial}, but neither for a setting that nodes refuse nor for one that diverges */
+	async measure(task: TrialTask): Promise<TrialResult> {
+		const planned = plan(task);
+		if ("refusal" in planned) return planned;
+		const { spec, ...privacy } = planned;
+		const reference = task.reference && (await this.#reference(jobAt(task.job, task.reference), task));
+		const isReference =
+			reference !== undefined && JSON.stringify(task.setting) === JSON.stringify(task.reference);
+		const model = isReference ? reference : await this.#train(spec, task);
+		const measures = {
+			...measure(model),
+			groupGap: task.groupColumn === undefined ? undefined : this.#groupGap(model, task.groupColumn),
+			...(reference === undefined || isReference ? {} : distance(model, reference)),
+		};
+		return { ...privacy, diverged: model.diverged, measures };
+	}
+
+	async #reference(spec: SimulatedJob, task: TrialTask): Promise<Judged> {
+		const key = JSON.stringify([spec, task.who, task.trainingRecords, task.seed]);
+		const judged = this.#references.get(key) ?? (await this.#train(spec, task));
+		this.#references.set(key, judged);
+		if (this.#references.size > KEPT_REFERENCES)
+			this.#references.delete(this.#references.keys().next().value!);
+		return judged;
+	}
+
+	/** A model that diverges counts as one that guesses: leaving it out would flatter its setting. */
+	async #train(spec: SimulatedJob, { who, trainingRecords, seed }: TrialTask): Promise<Judged> {
+		const { label } = spec.data.description;
+		const classes = label.kind === "class" ? label.classes.length : 0;
+		try {
+			const {
+				predictions: outputs,
+				labels,
+				testRows,
+			} = await runTrial({ spec, who, trainingRecords, seed }, this.#records);
+			if (outputs.every(Number.isFinite)) return { classes, outputs, labels, testRows, diverged: false };
+		} catch (error) {
+			if (!(error instanceof AlthingError && error.code === "learning.not_finite")) throw error;
+		}
+		const testRows = deal(this.#records.rows, trainingRecords, who.participants, seed).test;
+		const guess = label.kind === "number" ? (label.bounds[0] + label.bounds[1]) / 2 : 1 / classes;
+		const outputs = new Float64Array(testRows.length * widthOf({ classes })).fill(guess);
+		return { classes, outputs, labels: gather(this.#records, testRows).labels, testRows, diverged: true };
+	}
+
+	/** Between the best and the worst group, in accuracy or in mean absolute error. */
+	#groupGap({ classes, outputs, labels, testRows }: Judged, column: number): number | undefined {
+		const { features, columns } = this.#records;
+		const width = widthOf({ classes });
+		const groups = Map.groupBy(testRows.keys(), (i) => features[testRows[i]! * columns.length + column]);
+		const figures = [...groups.values()]
+			.filter(({ length }) => length >= LEAST_GROUP_RECORDS)
+			.map((members) => {
+				const own = members.flatMap((i) => Array.from({ length: width }, (_, k) => outputs[i * width + k]!));
+				const found = measure({ classes, outputs: own, labels: members.map((i) => labels[i]!) });
+				return found.accuracy ?? found.meanAbsoluteError!;
+			});
+		return figures.length < 2 ? undefined : Math.max(...figures) - Math.min(...figures);
+	}
+}
+
+/** As a node does before it accepts a job. */
+function plan({
+	job,
+	setting,
+	who,
+	trainingRecords,
+}: TrialTask): { spec: SimulatedJob; epsilon?: number; noiseMultiplier?: number } | { refusal: string } {
+	try {
+		const spec = sizedFor(jobAt(job, setting), trainingRecords, who.participants);
+		const { noiseMultiplier } = trainsTrees(spec) ? planTrees(spec, who).step : planTraining(spec, who);
+		return spec.privacy.mechanism === "none"
+			? { spec }
+			: { spec, epsilon: spec.privacy.epsilon, noiseMultiplier };
+	} catch (error) {
+		if (error instanceof AlthingError) return { refusal: error.message };
+		throw error;
+	}
+}

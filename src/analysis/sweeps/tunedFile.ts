@@ -1,0 +1,35 @@
+/** A job file with tuned values in it. Its other keys, their order and its comments stay. */
+import { isScalar, parseDocument, visit } from "yaml";
+import { keepWrittenTexts } from "../../data/features/writtenTexts.ts";
+import type { SimulatedJob } from "../simulation/simulatedJob.ts";
+
+/**
+ * @param text of the file that `written` was read from
+ * @param heading comment lines for the top of the file
+ */
+export function tunedFile(
+	text: string,
+	written: SimulatedJob,
+	tuned: SimulatedJob,
+	heading: readonly string[],
+): string {
+	const document = parseDocument(text);
+	keepWrittenTexts(document);
+	// A tuned value may be the anchor of another key's.
+	visit(document, {
+		Alias: (_, alias) => {
+			const anchored = alias.resolve(document);
+			return isScalar(anchored) ? document.createNode(anchored.value) : undefined;
+		},
+	});
+	for (const section of ["data", "training", "privacy"] as const) {
+		const before = new Map(Object.entries(written[section]));
+		for (const [key, value] of Object.entries(tuned[section])) {
+			if (typeof value !== "number" || value === before.get(key)) continue;
+			const node = document.createNode(value);
+			node.comment = ` tuned; was ${before.get(key)}`;
+			document.setIn([section, key], node);
+		}
+	}
+	return `${heading.map((line) => `# ${line}\n`).join("")}\n${document.toString({ lineWidth: 0 })}`;
+}
