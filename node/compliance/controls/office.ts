@@ -29,11 +29,6 @@ export class ControlOffice {
 		this.#store = parts.store;
 	}
 
-	/** Brings observations up to date, for an assessment that is made of the log elsewhere. */
-	observe(): Promise<void> {
-		return this.monitor.refresh(true);
-	}
-
 	/** Enters the verdict of a privacy audit, before its caller learns it. */
 	async noteAttack(dataset: string, facts: FactsOf<"observed.attack">, { caller }: Call): Promise<void> {
 		await this.#store.audit.append({ type: "observed.attack", actor: caller.tokenName, dataset, facts });
@@ -44,7 +39,7 @@ export class ControlOffice {
 		{ laws, ...scope }: z.infer<typeof schemas.statusRequest>,
 		{ signal }: Call,
 	): Promise<Assessment> {
-		await this.observe();
+		await this.monitor.refresh(true);
 		return this.monitor.assess(laws, resolvedScope(this.monitor.evidence, scope), signal);
 	}
 

@@ -5,7 +5,6 @@ const attested = async () =>
 	({ id: "GDPR-01-a", statement: "", role: "counsel", standing: "valid" }) as const;
 
 export const fakeControls: ControlService = {
-	observe: async () => {},
 	noteAttack: async () => {},
 	status: async () => ({ scope: {}, asOf: null, logSize: 0, integrity: { verified: true }, laws: [] }),
 	attest: attested,
