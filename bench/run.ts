@@ -20,6 +20,7 @@ const benches: Readonly<Record<string, () => Promise<AnyBench>>> = {
 	dpsgd: async () => (await import("./dpsgd.ts")).dpsgd as unknown as AnyBench,
 	trainers: async () => (await import("./trainers.ts")).trainers as unknown as AnyBench,
 	trees: async () => (await import("./trees/accuracy.ts")).treeAccuracy as unknown as AnyBench,
+	forecast: async () => (await import("./forecast.ts")).forecastBench as unknown as AnyBench,
 	"tree-passes": async () => (await import("./trees/passes.ts")).treePasses as unknown as AnyBench,
 	audit: async () => (await import("./audit.ts")).audit as unknown as AnyBench,
 	compression: async () => (await import("./compression.ts")).compression as unknown as AnyBench,

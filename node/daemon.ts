@@ -27,6 +27,7 @@ import type { NodeConfig } from "./config/schema.ts";
 import { Datasets } from "./data/datasets.ts";
 import { examineNode } from "./doctor.ts";
 import { Evaluations } from "./evaluation/evaluations.ts";
+import { createForecastThread, Forecasts, type ForecastThread } from "./evaluation/forecasts.ts";
 import { Federation } from "./federation/federation.ts";
 import { tellTime } from "./federation/memberClocks.ts";
 import { NamedBudgets } from "./federation/namedBudgets.ts";
@@ -156,6 +157,7 @@ class Daemon {
 	readonly #wallClock = { nowMs: () => Date.now() };
 	readonly #events = new EventHub({ clock: this.#wallClock });
 	readonly #tightAccountant = createTightAccountant();
+	readonly #forecastThread: ForecastThread;
 	#store: Store | undefined;
 	#entries: NodeEntries | undefined;
 	/** What the journal says that still counts, by kind. */
@@ -184,6 +186,7 @@ class Daemon {
 			parts.fail(error);
 		};
 		this.#parts = { ...parts, fail };
+		this.#forecastThread = createForecastThread(this.#threadMemoryMiB);
 		this.#self = signingKeyFromSeed(parts.keys.identitySeed);
 		declareLoad(this.#registry, () => this.#jobs?.load() ?? { uses: [], queued: [] });
 	}
@@ -214,6 +217,7 @@ class Daemon {
 					await this.#datasets?.streams.stop();
 					await this.#tunings?.stop();
 					await this.#tightAccountant.stop();
+					await this.#forecastThread.stop();
 					await this.#keptTime?.();
 				},
 			},
@@ -658,6 +662,12 @@ class Daemon {
 				datasets: this.#openedDatasets(),
 				jobs: this.#jobs as AllJobs,
 				members: () => federation.chain?.head.members ?? [],
+			}),
+			forecasts: new Forecasts({
+				store: this.#openedStore(),
+				datasets: this.#openedDatasets(),
+				jobs: this.#jobs as AllJobs,
+				thread: this.#forecastThread,
 			}),
 			queries: new Queries({
 				store: this.#openedStore(),

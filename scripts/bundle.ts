@@ -16,6 +16,7 @@ const WORKERS = [
 	"node/compliance/reporting/reportWorker.ts",
 	"node/data/streaming/streamWorker.ts",
 	"node/privacy/privacyWorker.ts",
+	"node/evaluation/forecastWorker.ts",
 	"node/trainers/jobWorker.ts",
 	"testnet/attacks/attackingNode.ts",
 ];

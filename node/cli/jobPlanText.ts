@@ -1,11 +1,15 @@
 /** Protocols that a job could take, for people: what each would cost, and which one it is. */
+
 import type { JobPlan } from "../rpc/services.ts";
+import { forecastText } from "./forecastText.ts";
 import type { Output } from "./output.ts";
 import { bytesText, fields, figure, table } from "./text.ts";
 
 type Estimate = Extract<JobPlan["protocols"][number], { seconds: number }>;
 
 export function jobPlanText(plan: JobPlan, out: Output): string {
+	if (plan.forecast !== undefined) return forecastText(plan.forecast);
+	if (plan.noForecast !== undefined) return fields([["no forecast", plan.noForecast]]);
 	const estimates = plan.protocols.filter((one): one is Estimate => "seconds" in one);
 	const refused = plan.protocols.flatMap((one) =>
 		"refused" in one ? [[one.protocol, one.refused] as const] : [],

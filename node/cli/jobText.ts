@@ -5,6 +5,7 @@ import { isTreeJob } from "../../src/trees/job/treeJob.ts";
 import { upgradeNotes } from "../network/upgrades.ts";
 import type { JobDetail, JobSummary } from "../rpc/services.ts";
 import { evaluationText } from "./evaluationText.ts";
+import { checkedForecastText } from "./forecastText.ts";
 import { mpcText } from "./mpcText.ts";
 import type { Output } from "./output.ts";
 import { psiText } from "./psiText.ts";
@@ -95,6 +96,7 @@ export function jobText(job: JobDetail, out: Output): string {
 		...upgrades,
 		rounds,
 		...selectionText(job, out),
+		...(job.forecast === undefined ? [] : [checkedForecastText(job.forecast, job.id)]),
 	].join("\n\n");
 }
 

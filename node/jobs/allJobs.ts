@@ -1,6 +1,8 @@
 /** The jobs of a node: those of its federation, while it is a member of one, and those of its organization alone. */
+
 import { AlthingError } from "../../crypto/error.ts";
 import { ALL_TECHNIQUES } from "../../src/jobs/allTechniques.ts";
+import type { ResolvedSpecification } from "../../src/jobs/specification.ts";
 import type {
 	CallContext,
 	JobDetail,
@@ -23,11 +25,23 @@ export class AllJobs implements JobService {
 	}
 
 	async submit(params: { spec: JsonObject }, context?: CallContext): Promise<JobSummary> {
-		return (isAlone(params.spec) ? this.#own : this.#member()).submit(params, context);
+		return this.#taking(params).submit(params, context);
 	}
 
 	async plan(params: JobPlanRequest): Promise<JobPlan> {
-		return this.#member().plan(params);
+		return this.#taking(params).plan(params);
+	}
+
+	async training(params: { spec: JsonObject }): ReturnType<Jobs["training"]> {
+		return this.#taking(params).training(params.spec);
+	}
+
+	/** Their ids, the newest first. */
+	completed(isWanted: (spec: ResolvedSpecification) => boolean): string[] {
+		return this.#each((jobs) => jobs.completed())
+			.filter(({ spec }) => isWanted(spec))
+			.sort((a, b) => (a.proposal.createdAt < b.proposal.createdAt ? 1 : -1))
+			.map(({ jobId }) => jobId);
 	}
 
 	/** @throws AlthingError `federation.not_member` where there are none of its own either */
@@ -91,6 +105,11 @@ export class AllJobs implements JobService {
 	#each<T>(read: (jobs: Jobs) => readonly T[]): T[] {
 		const federated = this.#federated();
 		return [this.#own, ...(federated === undefined ? [] : [federated])].flatMap(read);
+	}
+
+	/** Whose job that would be. */
+	#taking({ spec }: { readonly spec: JsonObject }): Jobs {
+		return isAlone(spec) ? this.#own : this.#member();
 	}
 
 	/** Whose job that is. */

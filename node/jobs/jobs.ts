@@ -44,7 +44,7 @@ import type { JobUse } from "./jobUse.ts";
 import { detailOf, noticesOf, summaryOf } from "./jobViews.ts";
 import { MemberAnswers } from "./memberAnswers.ts";
 import { hasRoom, outdated, type UnstartedJob } from "./proposalLimits.ts";
-import { Protocols } from "./protocols.ts";
+import { type ProposedTraining, Protocols } from "./protocols.ts";
 import { RecordKeeping } from "./recordKeeping.ts";
 import { RoundHistory } from "./roundHistory.ts";
 import { type JobsOf, Runs } from "./runs/runs.ts";
@@ -318,6 +318,15 @@ export class Jobs implements JobService {
 
 	plan({ spec, ...given }: Parameters<JobService["plan"]>[0]): ReturnType<JobService["plan"]> {
 		return this.#protocols.compared(spec, given);
+	}
+
+	/** As {@link Protocols.training}. */
+	training(spec: JsonObject): Promise<ProposedTraining | undefined> {
+		return this.#protocols.training(spec);
+	}
+
+	completed(): JobRuntime[] {
+		return [...this.#jobs.values()].filter((job) => this.#isCompleted(job));
 	}
 
 	async list(): Promise<JobSummary[]> {

@@ -1,4 +1,5 @@
 /** Which protocol a job takes that this organization proposes: estimated for the federation as it is, on this machine. */
+import type { Participation } from "../../src/jobs/participation.ts";
 import {
 	AUTOMATIC,
 	anyReading,
@@ -6,6 +7,11 @@ import {
 	type OpenJob,
 	protocolOf,
 } from "../../src/jobs/protocolChoice.ts";
+import {
+	checkAnyJob,
+	type ResolvedSpecification,
+	resolveSpecification,
+} from "../../src/jobs/specification.ts";
 import type { JobPlan, JobPlanRequest } from "../rpc/services.ts";
 import { requireCharter } from "./acceptance.ts";
 import type { JobsOptions } from "./jobs.ts";
@@ -17,6 +23,14 @@ const UNKNOWN_LINK = { roundTripMs: 40, megabitsPerSecond: 100 } as const;
 const UNKNOWN_RECORDS = 10_000;
 
 type Given = Omit<JobPlanRequest, "spec">;
+
+const TRAININGS: readonly unknown[] = ["federated_learning", "differential_privacy"];
+
+/** A job as it would be proposed now, with all members taking part. */
+export interface ProposedTraining {
+	readonly spec: ResolvedSpecification;
+	readonly who: Participation;
+}
 
 export class Protocols {
 	readonly #options: Pick<JobsOptions, "charter" | "datasets" | "network" | "log">;
@@ -40,13 +54,14 @@ export class Protocols {
 
 	/** @throws AlthingError `job.invalid`, `job.below_privacy_floor` */
 	async compared(job: OpenJob, given: Given): Promise<JobPlan> {
-		const circumstances = this.#circumstances(job, given);
-		const protocols = await this.#work.compareProtocols(job, circumstances);
+		const training = await this.training(job);
+		const circumstances = this.#circumstances(job, given, training?.who);
+		const protocols = training ? [] : await this.#work.compareProtocols(job, circumstances);
 		const { who, link, records } = circumstances;
 		const quickest = protocols.find((one) => "seconds" in one)?.protocol;
 		const said = protocolOf(job);
 		return {
-			...(said === AUTOMATIC ? { protocol: quickest } : { protocol: String(said) }),
+			...(said === AUTOMATIC || training ? { protocol: quickest } : { protocol: String(said) }),
 			isChosen: said === AUTOMATIC,
 			participants: who.participants,
 			records,
@@ -55,12 +70,21 @@ export class Protocols {
 		};
 	}
 
-	#circumstances(job: OpenJob, { records, ...link }: Given): Circumstances {
+	/** Undefined for other techniques. @throws AlthingError `job.invalid`, `job.below_privacy_floor` */
+	async training(job: OpenJob): Promise<ProposedTraining | undefined> {
+		if (!TRAININGS.includes(job.technique)) return undefined;
+		const { charter, datasets } = this.#options;
+		const checked = checkAnyJob(await datasets.attachedJobs.named(job));
+		const spec = resolveSpecification(checked, datasets.get(checked.data.set)?.description);
+		return { spec, who: requireCharter(spec, charter()) };
+	}
+
+	#circumstances(job: OpenJob, { records, ...link }: Given, known?: Participation): Circumstances {
 		const { charter, datasets, network } = this.#options;
 		// Whoever reads the plan or the protocol's name learns of the size: it is the public one.
 		const own = datasets.offered(String((job.data as { readonly set?: unknown } | undefined)?.set));
 		const rules = charter();
-		const who = requireCharter(anyReading(job, own?.description, rules.members.length), rules);
+		const who = known ?? requireCharter(anyReading(job, own?.description, rules.members.length), rules);
 		const roundTrips = network
 			.peers()
 			.flatMap(({ connected, rttMs }) => (connected && rttMs !== undefined ? [rttMs] : []));

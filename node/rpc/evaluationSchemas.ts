@@ -1,4 +1,4 @@
-/** Parameters and results about how good a model is, or is going to be. */
+/** Parameters and results about how good a model is. */
 import { z } from "zod";
 import { groupsSchema } from "../../src/analysis/evaluation/groups.ts";
 import { columnName, federatedPrivacySchema, maximumRecordsPerSite } from "../../src/queries/spec.ts";

@@ -6,7 +6,9 @@
  * otherwise. Parameters refuse unknown keys; results are parsed before they leave, so a
  * field nobody declared never reaches a client.
  */
+
 import { z } from "zod";
+import { checkedForecast, forecast, forecastKeys } from "./forecastSchemas.ts";
 import { modelFormats } from "./modelFormats.ts";
 import { roles } from "./roles.ts";
 
@@ -260,9 +262,13 @@ export const jobPlanRequest = z.strictObject({
 	records: z.int().min(1).max(1e9).optional(),
 	roundTripMs: z.number().min(0).max(60_000).optional(),
 	megabitsPerSecond: z.number().min(0.01).max(1e6).optional(),
+	...forecastKeys,
 });
 
 export const jobPlan = z.object({
+	/** Of a training: how good its model will be, or why that cannot be told. */
+	forecast: forecast.optional(),
+	noForecast: z.string().optional(),
 	/** That the job has, or would have; absent where none can carry it out. */
 	protocol: z.string().optional(),
 	/** Whether its file leaves the choice to whoever proposes it. */
@@ -271,7 +277,7 @@ export const jobPlan = z.object({
 	records: count,
 	roundTripMs: z.number(),
 	megabitsPerSecond: z.number(),
-	/** The quickest one first. */
+	/** The quickest one first; none for a training, which has no choice. */
 	protocols: z.array(
 		z.union([
 			z.object({
@@ -327,6 +333,8 @@ export const jobDetail = jobSummary.extend({
 		})
 		.optional(),
 	history: z.array(roundView),
+	/** Of a completed job that was planned here before it was proposed. */
+	forecast: checkedForecast.optional(),
 	/** What its sums are secured by, computed from its participants; once it has begun here. */
 	secureSum: z
 		.object({

@@ -159,6 +159,13 @@ export interface JobService {
 	continue(params: { job: string }, context: CallContext): Promise<JobSummary>;
 }
 
+export interface ForecastService {
+	/** Neither for a job that is no training. Reads no registered records, and charges nothing. */
+	make(params: JobPlanRequest, context: CallContext): Promise<Pick<JobPlan, "forecast" | "noForecast">>;
+	/** The last one made before a completed job was proposed, beside what was released of its model. */
+	checked(job: JobDetail): Promise<JobDetail["forecast"]>;
+}
+
 export interface EvaluationService {
 	/** Exact figures of this organization's held-out records. */
 	evaluate(params: LocalEvaluationRequest, context: CallContext): Promise<LocalEvaluation>;
@@ -316,6 +323,7 @@ export interface Services {
 	readonly jobs: JobService;
 	readonly models: ModelService;
 	readonly evaluations: EvaluationService;
+	readonly forecasts: ForecastService;
 	readonly queries: QueryService;
 	readonly budgets: BudgetService;
 	readonly privacy: PrivacyService;

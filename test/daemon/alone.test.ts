@@ -30,11 +30,14 @@ const alone = (options: Parameters<typeof digitsJob>[0] = {}) => ({
 it("trains a private model over a kill, pays each round once, and keeps it for predictions", {
 	timeout: TEST_MS,
 }, async () => {
+	const planned = await node.call("job.plan", { spec: alone() });
 	const { id: job } = await node.call("job.submit", { spec: alone() });
 	await node.untilJob(job, ({ history }) => history.length >= 3);
 	await node.kill();
 	await node.start();
-	const { history } = await node.untilJob(job, ({ state }) => state === "completed");
+	const { history, forecast } = await node.untilJob(job, ({ state }) => state === "completed");
+	expect(planned.forecast?.value).toBeGreaterThan(0.6);
+	expect(forecast).toMatchObject({ ...planned.forecast, outcome: { releasedBy: job } });
 	expect(history.map(({ round }) => round)).toEqual(Array.from({ length: ROUNDS }, (_, round) => round));
 	const { rows } = await node.call("budget.report", { job });
 	for (const row of rows) {

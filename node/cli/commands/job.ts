@@ -1,5 +1,6 @@
 /** `althing job ...` */
-import type { Command } from "commander";
+import { resolve } from "node:path";
+import { type Command, Option } from "commander";
 import { parsePositive } from "../arguments.ts";
 import { jobLine, jobText } from "../jobText.ts";
 import type { Bind } from "../session.ts";
@@ -19,17 +20,23 @@ export function registerJob(program: Command, bind: Bind): void {
 		},
 	);
 
-	bind<{ records?: number; roundTrip?: number; megabits?: number }>(
+	bind<{ records?: number; roundTrip?: number; megabits?: number; standIn?: string; ceiling?: number }>(
 		job
 			.command("plan <file>")
-			.description("estimate what a job takes under each protocol, and say which one it would take")
+			.description("forecast a training's accuracy, or estimate what a job takes under each protocol")
 			.option("--records <number>", "of the largest organization; by default as many as here", parsePositive)
 			.option("--round-trip <ms>", "between the organizations; measured by default", parsePositive)
-			.option("--megabits <number>", "a second, between the organizations (default: 100)", parsePositive),
-		async ({ client, out }, [file = ""], { records, roundTrip, megabits }) => {
+			.option("--megabits <number>", "a second, between the organizations (default: 100)", parsePositive)
+			.option("--stand-in <file>", "public records like the job's, to forecast on", (path) => resolve(path))
+			.addOption(
+				new Option("--ceiling <accuracy>", "expected without noise, e.g. 0.9, to forecast from")
+					.argParser(parsePositive)
+					.conflicts("standIn"),
+			),
+		async ({ client, out }, [file = ""], { records, roundTrip, megabits, standIn, ceiling }) => {
 			const { readOpenJobFile } = await import("../jobFile.ts");
 			const spec = await readOpenJobFile(file, (note) => out.note(`warning: ${note}`));
-			const given = { records, roundTripMs: roundTrip, megabitsPerSecond: megabits };
+			const given = { records, roundTripMs: roundTrip, megabitsPerSecond: megabits, standIn, ceiling };
 			const { jobPlanText } = await import("../jobPlanText.ts");
 			out.result(await (await client()).call("job.plan", { spec, ...given }), (plan) =>
 				jobPlanText(plan, out),

@@ -21,13 +21,17 @@ export const jobMethods = [
 	}),
 	defineMethod({
 		name: "job.plan",
-		summary: "Estimate what a job takes under each protocol that can carry it out; nothing is proposed",
+		summary:
+			"Estimate what a job takes under each protocol that can carry it out, or forecast a training's accuracy; nothing is proposed",
 		roles: ["data_scientist"],
 		params: jobPlanRequest,
 		result: jobPlan,
-		errors: ["job.invalid", "job.one_protocol", "federation.none"],
+		errors: ["job.invalid", "job.one_protocol", "policy.private_stand_in", "federation.none"],
 		timeoutMs: 120_000,
-		handler: (context, params) => context.services.jobs.plan(params, context),
+		handler: async (context, params) => ({
+			...(await context.services.jobs.plan(params, context)),
+			...(await context.services.forecasts.make(params, context)),
+		}),
 	}),
 	defineMethod({
 		name: "job.list",
@@ -44,7 +48,10 @@ export const jobMethods = [
 		params: one,
 		result: jobDetail,
 		errors: ["job.not_found"],
-		handler: (context, params) => context.services.jobs.show(params, context),
+		handler: async (context, params) => {
+			const detail = await context.services.jobs.show(params, context);
+			return { ...detail, forecast: await context.services.forecasts.checked(detail) };
+		},
 		forDataScientists: withoutOwnLosses,
 	}),
 	defineMethod({

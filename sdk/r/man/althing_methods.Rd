@@ -116,13 +116,15 @@ error of the class that is named here.
     \code{spec}: named list.
     Roles: admin, data_scientist.
     Errors: \code{job.invalid}, \code{job.no_starting_model}, \code{trainer.away}, \code{trainer.not_found}, \code{federation.none}.}
-  \item{\code{node$job$plan(spec, records = NULL, roundTripMs = NULL, megabitsPerSecond = NULL)}}{Estimate what a job takes under each protocol that can carry it out; nothing is proposed.
+  \item{\code{node$job$plan(spec, records = NULL, roundTripMs = NULL, megabitsPerSecond = NULL, standIn = NULL, ceiling = NULL)}}{Estimate what a job takes under each protocol that can carry it out, or forecast a training's accuracy; nothing is proposed.
     \code{spec}: named list.
     \code{records}: whole number.
     \code{roundTripMs}: number.
     \code{megabitsPerSecond}: number.
+    \code{standIn}: text.
+    \code{ceiling}: number.
     Roles: admin, data_scientist.
-    Errors: \code{job.invalid}, \code{job.one_protocol}, \code{federation.none}.}
+    Errors: \code{job.invalid}, \code{job.one_protocol}, \code{policy.private_stand_in}, \code{federation.none}.}
   \item{\code{node$job$list()}}{List jobs, newest first.
     Roles: admin, data_scientist, privacy_officer, auditor.}
   \item{\code{node$job$show(job)}}{Show a job: its spec, participants and rounds.

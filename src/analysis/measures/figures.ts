@@ -26,7 +26,7 @@ const COMPARED = [
 ] as const;
 type Compared<Figure> = { readonly [Name in (typeof COMPARED)[number]]?: Figure | undefined };
 
-export interface Comparison {
+interface Comparison {
 	readonly each: {
 		readonly name: string;
 		readonly records: number;

@@ -409,6 +409,7 @@ export function fakeServices(): Fakes {
 				if (name !== trainer.name) throw notFound("trainer", name);
 			},
 		},
+		forecasts: { make: async () => ({}), checked: async () => undefined },
 		evaluations: {
 			evaluate: async () => ({ model: "m-r1", dataset: "digits", records: 100, measures: {} }),
 			propose: async () => fakes.job,

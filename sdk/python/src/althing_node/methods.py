@@ -266,6 +266,19 @@ class JobSummary(TypedDict):
     reason: NotRequired[str]
 
 
+class JobPlanForecast(TypedDict):
+    measure: Literal["accuracy", "meanAbsoluteError"]
+    value: float
+    band: List[float]
+    basis: Literal["public_records", "earlier_job", "ceiling"]
+    restsOn: str
+    trials: int
+    participants: int
+    trainingRecords: int
+    simulatedRecords: int
+    madeAt: str
+
+
 class JobPlanProtocols1(TypedDict):
     protocol: str
     seconds: float
@@ -280,6 +293,8 @@ class JobPlanProtocols2(TypedDict):
 
 
 class JobPlan(TypedDict):
+    forecast: NotRequired[JobPlanForecast]
+    noForecast: NotRequired[str]
     protocol: NotRequired[str]
     isChosen: bool
     participants: int
@@ -345,6 +360,27 @@ class RoundView(TypedDict):
     finishedAt: str
 
 
+class JobDetailForecastOutcome(TypedDict):
+    value: float
+    interval: List[float]
+    releasedBy: str
+    verdict: Literal["held", "undecided", "missed"]
+
+
+class JobDetailForecast(TypedDict):
+    measure: Literal["accuracy", "meanAbsoluteError"]
+    value: float
+    band: List[float]
+    basis: Literal["public_records", "earlier_job", "ceiling"]
+    restsOn: str
+    trials: int
+    participants: int
+    trainingRecords: int
+    simulatedRecords: int
+    madeAt: str
+    outcome: NotRequired[JobDetailForecastOutcome]
+
+
 class JobDetailSecureSum(TypedDict):
     participants: int
     cohorts: NotRequired[int]
@@ -380,6 +416,7 @@ class JobDetail(TypedDict):
     notices: NotRequired[List[str]]
     here: NotRequired[JobDetailHere]
     history: List[RoundView]
+    forecast: NotRequired[JobDetailForecast]
     secureSum: NotRequired[JobDetailSecureSum]
     model: NotRequired[str]
     answer: NotRequired[dict[str, Any]]
@@ -1456,13 +1493,13 @@ class JobMethods(Group):
         """
         return self._call("job.submit", {"spec": spec})
 
-    def plan(self, *, spec: dict[str, Any], records: int | None = None, roundTripMs: float | None = None, megabitsPerSecond: float | None = None) -> JobPlan:
-        """Estimate what a job takes under each protocol that can carry it out; nothing is proposed.
+    def plan(self, *, spec: dict[str, Any], records: int | None = None, roundTripMs: float | None = None, megabitsPerSecond: float | None = None, standIn: str | None = None, ceiling: float | None = None) -> JobPlan:
+        """Estimate what a job takes under each protocol that can carry it out, or forecast a training's accuracy; nothing is proposed.
 
         Roles: admin, data_scientist.
-        Errors: job.invalid, job.one_protocol, federation.none.
+        Errors: job.invalid, job.one_protocol, policy.private_stand_in, federation.none.
         """
-        return self._call("job.plan", {"spec": spec, "records": records, "roundTripMs": roundTripMs, "megabitsPerSecond": megabitsPerSecond})
+        return self._call("job.plan", {"spec": spec, "records": records, "roundTripMs": roundTripMs, "megabitsPerSecond": megabitsPerSecond, "standIn": standIn, "ceiling": ceiling})
 
     def list(self) -> JobListResult:
         """List jobs, newest first.

@@ -1,0 +1,143 @@
+/**
+ * How good a job's model is going to be, from trials on records that stand in for the real ones. Nothing here sees a
+ * private record: the inputs are the job, public sizes, public records and results that were released.
+ */
+import { AlthingError } from "../../../crypto/error.ts";
+import type { Dataset } from "../../data/dataset.ts";
+import { HELD_OUT_FRACTION } from "../../training/site/siteData.ts";
+import { measure } from "../measures/measures.ts";
+import { overSeeds, student95 } from "../measures/seeds.ts";
+import { type Estimated, reachAbove, reachBelow, withinUnit } from "../measures/shares.ts";
+import { mostTrainingRecords } from "../simulation/dealing.ts";
+import { runTrial } from "../trial.ts";
+import { clusters } from "./clusters.ts";
+import { heldOutBeside, releasedResult, type SizedJob } from "./releasedResult.ts";
+
+/** Of accuracy, or a regression's mean absolute error. The interval is the band, for one run of the job. */
+export interface Forecast extends Estimated {
+	readonly trials: number;
+	/** That a trial trained on: fewer than the job's where the stand-in has no more. */
+	readonly simulatedRecords: number;
+}
+
+/** Whether there is time for more than the fewest trials. */
+type HasTime = () => boolean;
+
+const FEWEST_TRIALS = 3;
+const MOST_TRIALS = 8;
+const MOST_SYNTHETIC_RECORDS = 60_000;
+/** Beside those held out, so that a small job is not judged on a few. */
+const SYNTHETIC_TEST_RECORDS = 2000;
+const FITTING_STEPS = 6;
+/** At which noise hardly matters any more. */
+export const CEILING_EPSILON = 20;
+
+/**
+ * On public records like the real ones. The band is Student's prediction interval for one more trial, widened because
+ * the stand-in and the real records are themselves two samples.
+ * @throws AlthingError as {@link runTrial}, like all of this file
+ */
+export async function forecastOnPublic(job: SizedJob, records: Dataset, hasTime: HasTime): Promise<Forecast> {
+	const { mean, reach, trials } = await overTrials((seed) => scoreOf(job, records, seed), hasTime);
+	const widened = reach * Math.sqrt(1 + 2 * HELD_OUT_FRACTION);
+	const high = classesOf(job) === 0 ? mean + widened : Math.min(1, mean + widened);
+	return {
+		value: mean,
+		interval: [Math.max(0, mean - widened), high],
+		trials,
+		simulatedRecords: simulatedRecords(job, records.rows),
+	};
+}
+
+/**
+ * From an earlier job on the same records: its accuracy, moved by as much as the two jobs differ on synthetic records
+ * that are as hard for the earlier one. The band has that accuracy's interval and the scatter of the trials. Synthetic
+ * records tell the move only roughly, so it may also be off by half of itself: a rule of thumb (bench/forecast.ts).
+ */
+export async function forecastFromEarlier(
+	job: SizedJob,
+	earlier: SizedJob,
+	accuracy: Estimated,
+	hasTime: HasTime,
+): Promise<Forecast> {
+	const records = await asHard(earlier, accuracy, Math.max(job.trainingRecords, earlier.trainingRecords));
+	const moves = await overTrials(
+		async (seed) => (await scoreOf(job, records, seed)) - (await scoreOf(earlier, records, seed)),
+		hasTime,
+	);
+	const value = accuracy.value + moves.mean;
+	const reach = (side: typeof reachBelow) => Math.hypot(side(accuracy), moves.reach, moves.mean / 2);
+	return {
+		...withinUnit(value, value - reach(reachBelow), value + reach(reachAbove)),
+		trials: moves.trials,
+		simulatedRecords: simulatedRecords(job, records.rows),
+	};
+}
+
+/** @param ceiling the job's accuracy without noise, as the caller knows or believes it */
+export function forecastFromCeiling(job: SizedJob, ceiling: number, hasTime: HasTime): Promise<Forecast> {
+	const accuracy = releasedResult(ceiling, {
+		heldOutRecords: heldOutBeside(job.trainingRecords),
+		relativeNoise: 0,
+	});
+	return forecastFromEarlier(job, atEpsilon(job, CEILING_EPSILON), accuracy, hasTime);
+}
+
+/** A job without privacy stays as it is. */
+export function atEpsilon(job: SizedJob, epsilon: number): SizedJob {
+	const { spec } = job;
+	if (spec.privacy.mechanism === "none") return job;
+	return { ...job, spec: { ...spec, privacy: { ...spec.privacy, epsilon } } as SizedJob["spec"] };
+}
+
+/**
+ * Synthetic records on which a job reaches about this accuracy, found by bisection.
+ * @throws AlthingError `analysis.no_synthetic_records` where it reaches it on none: what learns nothing loses nothing to noise
+ */
+async function asHard(job: SizedJob, accuracy: Estimated, trainingRecords: number): Promise<Dataset> {
+	const rows = Math.ceil(trainingRecords + heldOutBeside(trainingRecords)) + SYNTHETIC_TEST_RECORDS;
+	const separated = clusters(job.spec.data.description, Math.min(MOST_SYNTHETIC_RECORDS, rows));
+	let separation = 1 / 2;
+	let best = 0;
+	for (let step = 1; step <= FITTING_STEPS; step++) {
+		const score = await scoreOf(job, separated(separation), step);
+		best = Math.max(best, score);
+		separation += (score < accuracy.value ? 1 : -1) / 2 ** (step + 1);
+	}
+	if (best >= accuracy.interval[0]) return separated(separation);
+	throw new AlthingError(
+		"analysis.no_synthetic_records",
+		"The job reaches this accuracy on no synthetic records: forecast on public ones.",
+	);
+}
+
+/** @returns with how far one more result is from the mean, at 95 % */
+async function overTrials(trial: (seed: number) => Promise<number>, hasTime: HasTime) {
+	const results: number[] = [];
+	while (results.length < FEWEST_TRIALS || (results.length < MOST_TRIALS && hasTime()))
+		results.push(await trial(results.length + 1));
+	const { mean, standardDeviation, seeds } = overSeeds(results);
+	return { mean, reach: student95(seeds - 1) * standardDeviation * Math.sqrt(1 + 1 / seeds), trials: seeds };
+}
+
+/** One trial's accuracy, or mean absolute error. */
+export async function scoreOf(job: SizedJob, records: Dataset, seed: number): Promise<number> {
+	const { predictions, labels } = await runTrial(
+		{ ...job, trainingRecords: simulatedRecords(job, records.rows), seed },
+		records,
+	);
+	const classes = classesOf(job);
+	const outputs =
+		predictions.length === 2 * labels.length ? predictions.filter((_, i) => i % 2 === 1) : predictions;
+	const { accuracy, meanAbsoluteError } = measure({ classes, outputs, labels });
+	return accuracy ?? meanAbsoluteError!;
+}
+
+function simulatedRecords({ trainingRecords }: SizedJob, rows: number): number {
+	return Math.min(trainingRecords, mostTrainingRecords(rows));
+}
+
+function classesOf({ spec }: SizedJob): number {
+	const { label } = spec.data.description;
+	return label.kind === "class" ? label.classes.length : 0;
+}

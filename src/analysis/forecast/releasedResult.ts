@@ -1,0 +1,86 @@
+/** How far the accuracy or error that a job's rounds release is from the model's own: by plans alone, which are public. */
+import type { Participation } from "../../jobs/participation.ts";
+import { planTraining } from "../../training/plan/plan.ts";
+import { errorOf } from "../../training/release/labelUnit.ts";
+import { HELD_OUT_FRACTION } from "../../training/site/siteData.ts";
+import { FIGURES, planTrees } from "../../trees/job/treePlan.ts";
+import { type Estimated, estimated, reachAbove, reachBelow, withinUnit, Z_95 } from "../measures/shares.ts";
+import { type SimulatedJob, trainsTrees } from "../simulation/simulatedJob.ts";
+
+/** A job, and all that is public of who trains it. */
+export interface SizedJob {
+	readonly spec: SimulatedJob;
+	readonly who: Participation;
+	/** Of all sites together. */
+	readonly trainingRecords: number;
+}
+
+export interface ReleasePrecision {
+	readonly heldOutRecords: number;
+	/** Standard deviation of the noise in the sum of scores, and in their number, over that number. */
+	readonly relativeNoise: number;
+	/** Of a regression: the error, in the label's unit, that scores 0. */
+	readonly largestError?: number | undefined;
+}
+
+export function heldOutBeside(trainingRecords: number): number {
+	return (trainingRecords * HELD_OUT_FRACTION) / (1 - HELD_OUT_FRACTION);
+}
+
+/** Plans the job, which can take seconds. Where noise differs between rounds it goes by the most. */
+export function releasePrecision({ spec, who, trainingRecords }: SizedJob): ReleasePrecision {
+	const heldOutRecords = heldOutBeside(trainingRecords);
+	const counted =
+		"unit" in spec.privacy && spec.privacy.unit === "client" ? who.participants : heldOutRecords;
+	const { description } = spec.data;
+	return {
+		heldOutRecords,
+		relativeNoise: (siteNoise(spec, who) * Math.sqrt(who.participants)) / counted,
+		...(description.label.kind === "number" && { largestError: errorOf(description, 0) }),
+	};
+}
+
+/** In records, or in sites where those are protected. */
+function siteNoise(spec: SimulatedJob, who: Participation): number {
+	if (trainsTrees(spec)) {
+		const { sigmaLocal, scale } = planTrees(spec, who).evaluation;
+		return (sigmaLocal * Math.sqrt(FIGURES)) / scale;
+	}
+	const { noise, figures, encoding } = planTraining(spec, who);
+	const scale =
+		figures.kind === "copies" ? encoding.scale * Math.sqrt(figures.copies) : figures.encoding.scale;
+	return Math.max(...noise.map(({ metricSigma, metricUnit }) => metricSigma / metricUnit)) / scale;
+}
+
+/** @param value a round's accuracy, or mean absolute error */
+export function releasedResult(value: number, precision: ReleasePrecision): Estimated {
+	const { heldOutRecords, relativeNoise, largestError } = precision;
+	if (largestError !== undefined) {
+		// Absolute errors are taken to scatter by their mean, as Laplace's do; normal ones scatter less.
+		const reach =
+			Z_95 * Math.hypot(Math.SQRT2 * relativeNoise * largestError, value / Math.sqrt(heldOutRecords));
+		return { value, interval: [Math.max(0, value - reach), value + reach] };
+	}
+	const sampling = estimated({
+		yes: value * heldOutRecords,
+		no: (1 - value) * heldOutRecords,
+		between: 0,
+		noiseVariance: 0,
+	})!;
+	const noise = Z_95 * relativeNoise * Math.hypot(1, value);
+	return withinUnit(
+		value,
+		value - Math.hypot(reachBelow(sampling), noise),
+		value + Math.hypot(reachAbove(sampling), noise),
+	);
+}
+
+/** `held`: the result is in the band. `undecided`: it is not, but its own interval reaches into it. */
+export function verdictOn(
+	band: readonly number[],
+	{ value, interval }: Estimated,
+): "held" | "undecided" | "missed" {
+	const reaches = (low: number, high: number) => high >= band[0]! && low <= band[1]!;
+	if (reaches(value, value)) return "held";
+	return reaches(...interval) ? "undecided" : "missed";
+}
