@@ -4,7 +4,7 @@ import { type ByteParts, partsOf } from "./byteParts.ts";
 import { AlthingError } from "./error.ts";
 
 /** From here on bytes are neither joined to be hashed, nor hashed again where their hash is remembered. */
-const LARGE_BYTES = 2 ** 20;
+export const LARGE_BYTES = 2 ** 20;
 const remembered = new WeakMap<ByteParts, Uint8Array>();
 
 /**

@@ -11,6 +11,7 @@ import { DEFAULT_TIMING } from "../protocols/aggregation/index.ts";
 import { traitsOf } from "../src/jobs/techniques.ts";
 import { WARM_BYTES } from "../src/jobs/warmSites.ts";
 import { NodeEntries } from "./audit/entries/node.ts";
+import { Reconciliation } from "./audit/messages/reconciliation.ts";
 import { AuditProofs } from "./audit/proofs/auditProofs.ts";
 import { BudgetOffice } from "./budget/budgetService.ts";
 import { Budgets } from "./budget/budgets.ts";
@@ -176,6 +177,7 @@ class Daemon {
 	#federation: Federation | undefined;
 	#keys: Keys | undefined;
 	#keyUses: KeyUses | undefined;
+	#reconciliation: Reconciliation | undefined;
 	#federatedJobs: Jobs | undefined;
 	#ownJobs: Jobs | undefined;
 	#jobs: AllJobs | undefined;
@@ -227,6 +229,7 @@ class Daemon {
 				start: () => this.#openFederation(),
 				stop: async () => {
 					await this.#federatedJobs?.stop();
+					await this.#reconciliation?.stop();
 					await this.#keyUses?.stop();
 					await this.#keys?.stop();
 					await this.#federation?.stop();
@@ -460,6 +463,7 @@ class Daemon {
 				await this.#keyUses?.stop();
 				await this.#keys?.leave();
 				await this.#federatedJobs?.stop();
+				await this.#reconciliation?.stop();
 				this.#federatedJobs = undefined;
 			},
 			onFatal: fail,
@@ -473,9 +477,18 @@ class Daemon {
 		const { chain } = federation;
 		if (chain === undefined) return;
 		this.#warmEngine();
+		this.#reconciliation = new Reconciliation({
+			network,
+			audit: this.#openedStore().audit,
+			cosigned: (peer) => this.#auditProofs?.checkpoints.state.cosigned.get(peer),
+			isJob: (jobId) => this.#federatedJobs?.has(jobId) === true,
+			log: this.#parts.log.child({ component: "audit" }),
+			publish: (event) => this.#publish(event),
+			onFatal: this.#parts.fail,
+		});
 		this.#federatedJobs = await this.#openJobs({
 			of: "federation",
-			network,
+			network: this.#reconciliation.network,
 			federationId: chain.federationId,
 			charter: () => federation.chain?.head ?? chain.head,
 			charterByHash: (hash) => federation.charterByHash(hash),

@@ -3,6 +3,7 @@ import { readdir, rm, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { JobDetail } from "../../node/rpc/services.ts";
+import { runCli } from "../node/cli/cli.ts";
 import { digitsJob, Fleet, type FleetNode } from "./fleet.ts";
 
 const TEST_MS = 90_000;
@@ -110,6 +111,11 @@ describe("a node killed without warning", () => {
 		expect(rounds.at(-1)).toBe(ROUNDS - 1);
 		// Rounds agreed before the crash were not run again.
 		expect(history.slice(0, 4)).toEqual(agreed[0]?.history.slice(0, 4));
+		// The audit log has each of them once, and no member has doubted another's messages.
+		const { entries } = await fleet.node(0).call("audit.entries", { job, types: ["release"] });
+		expect(entries.map(({ facts }) => facts.round)).toEqual(rounds);
+		for (const node of fleet.nodes)
+			expect((await node.call("audit.entries", { types: ["messages.disputed"] })).entries).toEqual([]);
 	});
 
 	it("stops cleanly on SIGTERM in the middle of a round, and resumes", { timeout: TEST_MS }, async () => {
@@ -129,6 +135,49 @@ describe("a node killed without warning", () => {
 		await reached(fleet.node(0), job, 5);
 		await node.start();
 		await expectSameModel(job);
+	});
+});
+
+describe("the audit log of all this", () => {
+	const entriesOf = async (node: FleetNode, ...types: string[]) =>
+		(await node.call("audit.entries", { from: 0, limit: 1000, types })).entries;
+
+	it("tells of a node that was killed, with every charge before its release", async () => {
+		const node = fleet.node(2);
+		expect((await entriesOf(node, "node.started")).map(({ facts }) => facts.afterCrash)).toContain(true);
+		expect((await entriesOf(node, "charter")).at(-1)?.facts.members).toHaveLength(4);
+		expect((await entriesOf(node, "key.changed"))[0]?.facts.change).toBe("made");
+		const charges = await entriesOf(node, "budget.charged");
+		const releases = await entriesOf(node, "release");
+		expect(releases.flatMap(({ facts }) => facts.chargeIds)).not.toEqual([]);
+		for (const { index, facts } of releases) {
+			const paid = charges.filter((charge) => charge.index < index).map(({ facts }) => facts.chargeId);
+			expect(paid).toEqual(expect.arrayContaining(facts.chargeIds as string[]));
+		}
+		const [added] = await entriesOf(node, "data.added");
+		expect(Number(added?.facts.recordsAtMost) % 10).toBe(0);
+	});
+
+	it("names the sender's own entry for what was received", { timeout: TEST_MS }, async () => {
+		const [sender, receiver] = [fleet.node(0), fleet.node(1)];
+		// It was stopped above, and compared what was left then.
+		expect(await entriesOf(receiver, "messages.disputed")).toEqual([]);
+		const received = (await entriesOf(receiver, "messages.received")).findLast(
+			({ facts }) => facts.peer === sender.peer,
+		);
+		expect(await sender.call("audit.show", { index: Number(received?.facts.senderIndex) })).toMatchObject({
+			entry: { type: "messages.sent", job: received?.job, facts: { digest: received?.facts.digest } },
+			leafHash: received?.facts.senderLeafHash,
+		});
+	});
+
+	it("is read on the command line", { timeout: TEST_MS }, async () => {
+		const audit = (...args: string[]) => runCli(["--data-dir", fleet.node(0).directory, "audit", ...args]);
+		const { stdout } = await audit("tail", "-n", "1", "--type", "job");
+		expect(stdout).toMatch(/^ +\d+ {2}\S+Z {2}job\.ended +job=\w+ dataset=digits-8x8 state=completed\n$/);
+		expect((await audit("show", "0")).stdout).toMatch(/earlierRecords: +0\n/);
+		expect((await audit("show", "999999")).code).toBe(5);
+		expect((await audit("tail", "--type", "jobs")).code).toBe(2);
 	});
 });
 

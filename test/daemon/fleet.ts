@@ -407,6 +407,9 @@ export class Fleet {
 	async end(): Promise<void> {
 		await Promise.all(this.nodes.map((node) => node.kill()));
 		await rm(this.base, { recursive: true, force: true });
+		// Whatever a test does to its nodes, none of them lies about its messages.
+		const [dispute] = this.nodes.flatMap((node) => node.eventsOf("audit.disputed"));
+		if (dispute !== undefined) throw new Error(`a false alarm: ${dispute.data.message}`);
 	}
 }
 

@@ -67,6 +67,18 @@ describe("each organization alone", () => {
 		}
 	});
 
+	it("begins an audit log that says what is older than it", async () => {
+		const factsOf = async (type: string) =>
+			(
+				(await organizations.answer(NORTH, `audit tail -n 1 --type ${type}`)) as {
+					facts: Record<string, unknown>;
+				}
+			).facts;
+		expect((await factsOf("log.began")).earlierRecords).toBeGreaterThan(0);
+		expect(await factsOf("data.added")).toHaveProperty("since");
+		expect((await factsOf("charter")).members).toHaveLength(5);
+	});
+
 	it("lets the auditor's token read, and nothing else", async () => {
 		const token = ["--token-file", organizations.path(NORTH, "auditors-token")];
 		const audit = await organizations.answer(NORTH, "budget audit", token);

@@ -22,7 +22,7 @@ const WAIT_SECONDS = 20;
 /** Between pages: a busy log must not use up the calls that a token has in a second. */
 const PAUSE_MS = 50;
 /** Hashes and ids, which say nothing at a glance: `audit show` has them. */
-const DETAILS = /Hash$|Ids?$|^(digest|sha256|dealing|event|extraDelta|configuration|rules)$/;
+const DETAILS = /Hash$|Ids?$|^(digest|note|root|sha256|dealing|event|extraDelta|configuration|rules)$/;
 
 export function registerAuditLog(audit: Command, bind: Bind): void {
 	bind<TailOptions>(
@@ -81,7 +81,7 @@ async function tail({ client, out }: Session, options: TailOptions): Promise<voi
 }
 
 function lineOf({ index, time, type, actor, job, dataset, facts }: ShownEntry): string {
-	const told = Object.entries({ by: actor, job, dataset, ...facts })
+	const told = Object.entries({ actor, job, dataset, ...facts })
 		.filter(([name, value]) => value !== undefined && !DETAILS.test(name))
 		.map(([name, value]) => `${name}=${briefly(value)}`);
 	return printable(

@@ -253,8 +253,15 @@ export class Libp2pNetwork implements Network {
 		// but does not wait for that one's answer.
 		const key = `${to}|${channel}|${overtakes ? "ahead" : ""}`;
 		const before = this.#queues.get(key);
-		const ready =
-			before === undefined ? this.#prepare(to, packet) : before.then(() => this.#prepare(to, packet));
+		const hasPayload = Boolean(packet.blob?.length);
+		const prepare = async () => {
+			const prepared = await this.#prepare(to, packet);
+			// Without it this would be another message than the one that the audit log tells of.
+			if (hasPayload && prepared.transfer === "")
+				throw unreachable(to, "the memory of a payload was given back while it waited");
+			return prepared;
+		};
+		const ready = before === undefined ? prepare() : before.then(prepare);
 		const asked = ready.then(({ link, transfer }) => ({
 			answer: link.ask(
 				FRAME.message,

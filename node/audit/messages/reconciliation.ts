@@ -1,0 +1,169 @@
+/** Stands between jobs and the network, and drives protocols/audit/reconciliation with each member. */
+import { encodeCanonical } from "../../../crypto/encoding.ts";
+import { AlthingError } from "../../../crypto/error.ts";
+import type { PeerId } from "../../../crypto/identity.ts";
+import { randomBytes } from "../../../crypto/random.ts";
+import {
+	type Answer,
+	decodeAnswer,
+	decodeQuestion,
+	type Question,
+} from "../../../protocols/audit/reconciliation/messages.ts";
+import { type Finding, Receiver } from "../../../protocols/audit/reconciliation/receiver.ts";
+import type { TreeHead } from "../../../src/audit/tree/frontier.ts";
+import type { Logger } from "../../logging/logger.ts";
+import type { Network, Packet } from "../../network/port.ts";
+import type { JsonObject } from "../../rpc/services.ts";
+import type { AuditLog } from "../auditLog.ts";
+import { Outgoing, packetHash } from "./outgoing.ts";
+
+interface ReconciliationOptions {
+	readonly network: Network;
+	readonly audit: AuditLog;
+	/** The last head of a member's log that this node has witnessed. */
+	readonly cosigned: (peer: PeerId) => TreeHead | undefined;
+	/** Messages of jobs that a member makes up get no entries. */
+	readonly isJob: (jobId: string) => boolean;
+	readonly log: Pick<Logger, "debug" | "error">;
+	readonly publish: (event: { type: string; data: JsonObject }) => void;
+	readonly onFatal: (error: unknown) => void;
+}
+
+interface Member {
+	readonly outgoing: Outgoing;
+	readonly receiver: Receiver;
+	exchange?: Promise<void> | undefined;
+	/** That it has asked in this interval. */
+	questions: number;
+}
+
+const METHOD = "audit/messages";
+const INTERVAL_MS = 15_000;
+/** An answer costs entries and proofs. */
+const QUESTIONS_PER_INTERVAL = 4;
+/** How long a node that stops waits for the last answers. */
+const LAST_ANSWERS_MS = 500;
+
+export class Reconciliation {
+	/** The network for jobs: what they send and receive on it is compared. */
+	readonly network: Network;
+	readonly #options: ReconciliationOptions;
+	readonly #members = new Map<PeerId, Member>();
+	readonly #stopped = new AbortController();
+	readonly #unsubscribe: readonly (() => void)[];
+
+	constructor(options: ReconciliationOptions) {
+		const { network, onFatal } = options;
+		this.#options = options;
+		this.network = {
+			self: network.self,
+			send: (to, channel, packet, how) =>
+				this.#member(to).outgoing.send(channel, packet, () => network.send(to, channel, packet, how)),
+			onMessage: (prefix, handler) =>
+				network.onMessage(prefix, (from, channel, packet) => {
+					this.#member(from).receiver.received(packetHash(channel, packet));
+					return handler(from, channel, packet);
+				}),
+			request: (...args) => network.request(...args),
+			onRequest: (...args) => network.onRequest(...args),
+			announce: (...args) => network.announce(...args),
+			onAnnouncement: (...args) => network.onAnnouncement(...args),
+			peers: () => network.peers(),
+			onPeerChange: (...args) => network.onPeerChange(...args),
+		};
+		const timer = setInterval(() => this.compare().catch(onFatal), INTERVAL_MS).unref();
+		this.#unsubscribe = [
+			() => clearInterval(timer),
+			network.onRequest(METHOD, (from, { body }) => this.#answer(from, body)),
+		];
+	}
+
+	/** Ends an interval: asks the members with which something is open. */
+	async compare(): Promise<void> {
+		const work = [...this.#members].flatMap(([peer, member]) => {
+			// What a member does not ask about is entered all the same.
+			const entering = member.questions === 0 ? member.outgoing.enter() : undefined;
+			member.questions = 0;
+			return [entering, this.#exchange(peer, member)];
+		});
+		await Promise.all(work);
+	}
+
+	/** After the jobs have stopped, and before the network does. */
+	async stop(): Promise<void> {
+		if (this.#stopped.signal.aborted) return;
+		const late = setTimeout(() => this.#stopped.abort(), LAST_ANSWERS_MS);
+		try {
+			await this.compare();
+			for (const { outgoing, receiver } of this.#members.values())
+				await Promise.all([outgoing.enter(), this.#enter(receiver.giveUp())]);
+		} catch (error) {
+			// What stops after this has to stop with a journal that has failed, too.
+			this.#options.onFatal(error);
+		}
+		clearTimeout(late);
+		this.#stopped.abort();
+		for (const unsubscribe of this.#unsubscribe) unsubscribe();
+	}
+
+	#member(peer: PeerId): Member {
+		const known = this.#members.get(peer);
+		if (known !== undefined) return known;
+		const { audit, network, onFatal } = this.#options;
+		const member = {
+			outgoing: new Outgoing(peer, audit),
+			receiver: new Receiver(network.self, peer, randomBytes),
+			questions: 0,
+		};
+		this.#members.set(peer, member);
+		// The first exchange disputes nothing, so it comes at once.
+		this.#exchange(peer, member)?.catch(onFatal);
+		return member;
+	}
+
+	#exchange(peer: PeerId, member: Member): Promise<void> | undefined {
+		const { receiver } = member;
+		if (member.exchange !== undefined || receiver.isSettled) return member.exchange;
+		member.exchange = this.#ask(peer, receiver.ask(this.#options.cosigned(peer)))
+			.then((answer) => this.#enter(answer === undefined ? receiver.unanswered() : receiver.answered(answer)))
+			.finally(() => {
+				member.exchange = undefined;
+			});
+		return member.exchange;
+	}
+
+	async #ask(peer: PeerId, question: Question): Promise<Answer | undefined> {
+		const { network, log } = this.#options;
+		if (!network.peers().some((state) => state.peer === peer && state.connected)) return undefined;
+		try {
+			const packet = { body: encodeCanonical(question as never) };
+			return decodeAnswer(
+				(await network.request(peer, METHOD, packet, { signal: this.#stopped.signal })).body,
+			);
+		} catch (error) {
+			log.debug({ peer, err: error }, "a member did not say what it has sent");
+			return undefined;
+		}
+	}
+
+	async #answer(peer: PeerId, body: Uint8Array): Promise<Packet> {
+		const member = this.#member(peer);
+		const question = decodeQuestion(body);
+		if (member.questions >= QUESTIONS_PER_INTERVAL)
+			throw new AlthingError("network.busy", "messages were compared a moment ago; ask again later");
+		member.questions += 1;
+		return { body: encodeCanonical((await member.outgoing.answer(question)) as never) };
+	}
+
+	async #enter(findings: readonly Finding[]): Promise<void> {
+		const { audit, isJob, log, publish } = this.#options;
+		const kept = findings.filter(({ type, job = "" }) => type !== "messages.received" || isJob(job));
+		await Promise.all(kept.map((finding) => audit.append<Finding["type"]>(finding)));
+		for (const { type, facts } of kept) {
+			if (type !== "messages.disputed") continue;
+			const message = `the audit log of ${facts.peer} leaves out ${facts.omitted} messages that arrived here, and names ${facts.invented} that did not`;
+			log.error(facts, message);
+			publish({ type: "audit.disputed", data: { ...facts, message } });
+		}
+	}
+}

@@ -1,0 +1,64 @@
+/** Entries that a sender has shown, until it has proven that they are in the log that witnesses see. */
+import { verifyLeafHash } from "../../../crypto/merkle.ts";
+import type { TreeHead } from "../../../src/audit/tree/frontier.ts";
+import { MOST_PROOFS, type Question } from "./messages.ts";
+
+interface Claim {
+	readonly index: number;
+	readonly leafHash: Uint8Array;
+	readonly messages: number;
+	/** Count of the receiver's questions by which a checkpoint has to cover it. */
+	readonly due: number;
+}
+
+const MOST_CLAIMS = 1024;
+
+export class Claims {
+	#open: Claim[] = [];
+	#asked: { readonly head: TreeHead; readonly claims: readonly Claim[] } | undefined;
+
+	get size(): number {
+		return this.#open.length;
+	}
+
+	add(claim: Claim): void {
+		if (this.#open.length < MOST_CLAIMS) this.#open.push(claim);
+	}
+
+	/**
+	 * Of more than one answer proves, a sample that the sender could not foresee when it signed the head.
+	 * @param head of the sender's log, the last that this node has cosigned
+	 */
+	ask(head: TreeHead | undefined, random: (length: number) => Uint8Array): Question["prove"] {
+		const size = head?.size ?? 0;
+		const claims = this.#open
+			.filter(({ index }) => index < size)
+			.map((claim) => ({ claim, rank: random(4) }))
+			.sort((a, b) => Buffer.compare(a.rank, b.rank))
+			.slice(0, MOST_PROOFS)
+			.map(({ claim }) => claim);
+		this.#asked = head && { head, claims };
+		return { size, indices: claims.map(({ index }) => index) };
+	}
+
+	/** @returns the number of messages whose entries are not in the log */
+	check(proofs: readonly Uint8Array[]): number {
+		if (this.#asked === undefined) return 0;
+		const { head, claims } = this.#asked;
+		this.#open = this.#open.filter(({ index }) => index >= head.size);
+		const isProven = ({ leafHash, index }: Claim, proof: Uint8Array = new Uint8Array()) =>
+			verifyLeafHash(head.root, leafHash, index, head.size, proof);
+		return messagesOf(claims.filter((claim, i) => !isProven(claim, proofs[i])));
+	}
+
+	/** Gives up those that are due. @returns the number of their messages */
+	expire(questions: number): number {
+		const expired = this.#open.filter(({ due }) => due <= questions);
+		this.#open = this.#open.filter(({ due }) => due > questions);
+		return messagesOf(expired);
+	}
+}
+
+function messagesOf(claims: readonly Claim[]): number {
+	return claims.reduce((sum, { messages }) => sum + messages, 0);
+}

@@ -1,0 +1,82 @@
+/** What two members say to compare the messages that went from one to the other. */
+import { z } from "zod";
+import { toHex } from "../../../crypto/encoding.ts";
+import { hashFields } from "../../../crypto/hash.ts";
+import { bytes, bytesUpTo, decodeMessageOf } from "../../wire.ts";
+
+/** These keep an answer below the size of one message of the network. */
+export const MOST_STATEMENTS = 512;
+export const MOST_HASHES = 2 ** 14;
+export const MOST_UNDER_WAY = 1024;
+export const MOST_PROOFS = 32;
+const MAX_BYTES = 2 ** 20;
+
+export const NONCE_BYTES = 16;
+/** 192 bits, so that a sender finds no two messages with one hash. */
+const HASH_BYTES = 24;
+
+const count = z.int().min(0);
+const hash = z.string().length((HASH_BYTES * 4) / 3);
+
+/** A run of the sender's process, and the number of its next statement to this receiver. */
+const cursorSchema = z.strictObject({ session: z.string().max(2 * NONCE_BYTES), next: count });
+
+const statementSchema = z.strictObject({
+	/** Of the sender's `messages.sent` entry, whose digest the rest opens. */
+	leaf: bytesUpTo(1024),
+	salt: bytes(NONCE_BYTES),
+	/** The receiver has acknowledged them. */
+	delivered: z.array(hash).max(MOST_HASHES),
+	/** They may have arrived, may still, or never. */
+	uncertain: z.array(hash).max(MOST_HASHES),
+});
+
+const questionSchema = z.strictObject({
+	/** Of the last answer that the receiver got. */
+	cursor: cursorSchema.optional(),
+	/** Entries to be proven in the sender's tree of this size. */
+	prove: z.strictObject({ size: count, indices: z.array(count).max(MOST_PROOFS) }),
+});
+
+const answerSchema = z.strictObject({
+	/** After the last of the statements. */
+	cursor: cursorSchema,
+	statements: z.array(statementSchema).max(MOST_STATEMENTS),
+	/** For a receiver that has lost the statements that named them. */
+	underWay: z.array(hash).max(MOST_UNDER_WAY),
+	/** RFC 6962 inclusion proofs in the order asked for, the hashes of each joined. */
+	proofs: z.array(bytesUpTo(64 * 32)).max(MOST_PROOFS),
+});
+
+export type Cursor = z.infer<typeof cursorSchema>;
+export type Statement = z.infer<typeof statementSchema>;
+export type Question = z.infer<typeof questionSchema>;
+export type Answer = z.infer<typeof answerSchema>;
+
+/** @throws AlthingError `reconciliation.malformed` */
+export function decodeQuestion(body: Uint8Array): Question {
+	return decodeMessageOf("reconciliation", questionSchema, body, MAX_BYTES);
+}
+
+/** @throws AlthingError `reconciliation.malformed` */
+export function decodeAnswer(body: Uint8Array): Answer {
+	return decodeMessageOf("reconciliation", answerSchema, body, MAX_BYTES);
+}
+
+/** Base64. @param payloadHash SHA-256; empty for a message without a payload */
+export function messageHash(channel: string, body: Uint8Array, payloadHash: Uint8Array): string {
+	return Buffer.from(hashFields("althing/message/1", channel, body, payloadHash)).toString(
+		"base64",
+		0,
+		HASH_BYTES,
+	);
+}
+
+/** Salted: a log goes to outsiders, who could try out the few values that a short message may have. */
+export function digestOf({ salt, delivered, uncertain }: Omit<Statement, "leaf">): string {
+	return toHex(hashFields("althing/messages/1", salt, delivered.join(""), uncertain.join("")));
+}
+
+export function messagesIn({ delivered, uncertain }: Pick<Statement, "delivered" | "uncertain">): number {
+	return delivered.length + uncertain.length;
+}

@@ -1,0 +1,152 @@
+/** What this node has received from one member, held against that member's log. README.md says why no alarm is false. */
+import { toHex } from "../../../crypto/encoding.ts";
+import { hasCode } from "../../../crypto/error.ts";
+import type { PeerId } from "../../../crypto/identity.ts";
+import { leafHash } from "../../../crypto/merkle.ts";
+import { decodeEntry, type Entry, type NewEntry } from "../../../src/audit/entry.ts";
+import type { TreeHead } from "../../../src/audit/tree/frontier.ts";
+import { Claims } from "./claims.ts";
+import {
+	type Answer,
+	type Cursor,
+	digestOf,
+	MOST_HASHES,
+	messagesIn,
+	type Question,
+	type Statement,
+} from "./messages.ts";
+import { Tally } from "./tally.ts";
+
+export type Finding = NewEntry<"messages.received" | "messages.unconfirmed" | "messages.disputed">;
+
+/** Questions after which an answer, or a checkpoint with an entry that was shown, is no longer waited for. */
+export const PATIENCE_QUESTIONS = 20;
+const MOST_REMEMBERED = 2 * MOST_HASHES;
+
+/** One question at a time: each is followed by {@link answered} or {@link unanswered}. */
+export class Receiver {
+	readonly #self: PeerId;
+	readonly #peer: PeerId;
+	readonly #random: (length: number) => Uint8Array;
+	readonly #claims = new Claims();
+	/** Hashes that are not compared yet, in the order of arrival. */
+	#arrived: string[] = [];
+	/** How many of them were here before the question left. */
+	#early = 0;
+	/** Messages that there was no room to remember. */
+	#forgotten = 0;
+	/** Stated by the sender, and not matched with an arrival yet. */
+	readonly #expected = new Tally();
+	#cursor: Cursor | undefined;
+	#questions = 0;
+	#lastAnswered = 0;
+
+	constructor(self: PeerId, peer: PeerId, random: (length: number) => Uint8Array) {
+		this.#self = self;
+		this.#peer = peer;
+		this.#random = random;
+	}
+
+	/** Whether nothing is to be asked. */
+	get isSettled(): boolean {
+		return this.#cursor !== undefined && this.#arrived.length === 0 && this.#claims.size === 0;
+	}
+
+	received(hash: string): void {
+		if (this.#arrived.length < MOST_REMEMBERED) this.#arrived.push(hash);
+		else this.#forgotten += 1;
+	}
+
+	/** @param cosigned the last head of the sender's log that this node has witnessed */
+	ask(cosigned: TreeHead | undefined): Question {
+		this.#early = this.#arrived.length;
+		this.#questions += 1;
+		return { cursor: this.#cursor, prove: this.#claims.ask(cosigned, this.#random) };
+	}
+
+	answered({ cursor, statements, underWay, proofs }: Answer): Finding[] {
+		this.#lastAnswered = this.#questions;
+		if (this.#forgotten > 0) return this.giveUp();
+		const isUnbroken =
+			cursor.session === this.#cursor?.session && cursor.next - statements.length === this.#cursor.next;
+		this.#cursor = cursor;
+		const unproven = this.#claims.check(proofs);
+		const { counterparts, missing } = this.#take(statements);
+		const unstated = this.#arrived.splice(0, this.#early).filter((hash) => !this.#expected.take(hash)).length;
+		// The statements that named them may be among what was lost.
+		if (!isUnbroken) for (const hash of [...underWay, ...this.#arrived]) this.#expected.add(hash);
+		this.#expected.trim(MOST_REMEMBERED);
+		const omitted = unproven + (isUnbroken ? unstated : 0);
+		const invented = isUnbroken ? missing : 0;
+		const dispute: Finding = { type: "messages.disputed", facts: { peer: this.#peer, omitted, invented } };
+		return [
+			...counterparts,
+			...this.#unconfirmed(this.#claims.expire(this.#questions) + (isUnbroken ? 0 : unstated)),
+			...(omitted + invented > 0 ? [dispute] : []),
+		];
+	}
+
+	unanswered(): Finding[] {
+		if (this.#questions - this.#lastAnswered < PATIENCE_QUESTIONS) return [];
+		this.#lastAnswered = this.#questions;
+		return [...this.giveUp(), ...this.#unconfirmed(this.#claims.expire(this.#questions))];
+	}
+
+	/** Begins anew, and says how many messages were never compared. */
+	giveUp(): Finding[] {
+		const messages = this.#forgotten + this.#arrived.filter((hash) => !this.#expected.take(hash)).length;
+		this.#arrived = [];
+		this.#forgotten = 0;
+		this.#cursor = undefined;
+		return this.#unconfirmed(messages);
+	}
+
+	/** @returns this node's entries for the sender's, and how many messages it calls delivered that are not here */
+	#take(statements: readonly Statement[]): { counterparts: Finding[]; missing: number } {
+		const here = new Tally();
+		for (const hash of this.#arrived) here.add(hash);
+		const found = (hashes: readonly string[]) => hashes.filter((hash) => here.take(hash)).length;
+		// All delivered ones first: a repetition that was lost must not take the place of one that arrived.
+		const opened = statements.flatMap((statement) => {
+			const entry = this.#entryOf(statement);
+			return entry === undefined ? [] : [{ ...statement, entry, acknowledged: found(statement.delivered) }];
+		});
+		const counterparts: Finding[] = [];
+		let missing = 0;
+		for (const { entry, leaf, delivered, uncertain, acknowledged } of opened) {
+			for (const hash of [...delivered, ...uncertain]) this.#expected.add(hash);
+			missing += delivered.length - acknowledged;
+			const { index, job, facts } = entry;
+			const hash = leafHash(leaf);
+			this.#claims.add({
+				index,
+				leafHash: hash,
+				messages: facts.messages,
+				due: this.#questions + PATIENCE_QUESTIONS,
+			});
+			const messages = acknowledged + found(uncertain);
+			const own = { ...facts, peer: this.#peer, messages, senderIndex: index, senderLeafHash: toHex(hash) };
+			if (messages > 0) counterparts.push({ type: "messages.received", job, facts: own });
+		}
+		return { counterparts, missing };
+	}
+
+	/** Undefined unless its entry says that these very messages went to this node: then it states nothing. */
+	#entryOf(statement: Statement): Entry<"messages.sent"> | undefined {
+		try {
+			const entry = decodeEntry(statement.leaf);
+			if (entry.type !== "messages.sent") return undefined;
+			const { peer, messages, digest } = entry.facts;
+			return peer === this.#self && messages === messagesIn(statement) && digest === digestOf(statement)
+				? entry
+				: undefined;
+		} catch (error) {
+			if (hasCode(error, "audit.bad_entry")) return undefined;
+			throw error;
+		}
+	}
+
+	#unconfirmed(messages: number): Finding[] {
+		return messages === 0 ? [] : [{ type: "messages.unconfirmed", facts: { peer: this.#peer, messages } }];
+	}
+}

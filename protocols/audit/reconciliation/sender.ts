@@ -1,0 +1,71 @@
+/** What this node has sent to one member: gathered by job, entered in the log, and stated until the member has it. */
+import { toHex } from "../../../crypto/encoding.ts";
+import {
+	type Answer,
+	type Cursor,
+	MOST_HASHES,
+	MOST_STATEMENTS,
+	messagesIn,
+	NONCE_BYTES,
+	type Statement,
+} from "./messages.ts";
+
+/** The messages of one job that one entry tells of. */
+export interface Batch extends Omit<Statement, "leaf"> {
+	readonly job: string;
+	sizeBytes: number;
+}
+
+export class Sender {
+	readonly #random: (length: number) => Uint8Array;
+	readonly #session: string;
+	readonly #open = new Map<string, Batch>();
+	/** The last statements, as far as the receiver may lack them. */
+	#kept: Statement[] = [];
+	#next = 0;
+
+	constructor(random: (length: number) => Uint8Array) {
+		this.#random = random;
+		this.#session = toHex(random(NONCE_BYTES));
+	}
+
+	/** Once for each message that was handed to the network, before any answer that follows. */
+	sent(job: string, hash: string, sizeBytes: number, fate: "delivered" | "uncertain"): void {
+		const batch = this.#open.get(job) ?? {
+			job,
+			sizeBytes: 0,
+			salt: this.#random(NONCE_BYTES),
+			delivered: [],
+			uncertain: [],
+		};
+		batch[fate].push(hash);
+		batch.sizeBytes += sizeBytes;
+		this.#open.set(job, batch);
+	}
+
+	/** What is to be entered in the log now. */
+	close(): Batch[] {
+		const batches = [...this.#open.values()];
+		this.#open.clear();
+		return batches;
+	}
+
+	/** The batch's entry is durable. What one answer has no room for is dropped, and the receiver sees the gap. */
+	entered({ salt, delivered, uncertain }: Batch, leaf: Uint8Array): void {
+		this.#kept.push({ leaf, salt, delivered, uncertain });
+		this.#next += 1;
+		let hashes = this.#kept.reduce((sum, statement) => sum + messagesIn(statement), 0);
+		while (hashes > MOST_HASHES || this.#kept.length > MOST_STATEMENTS)
+			hashes -= messagesIn(this.#kept.shift() as Statement);
+	}
+
+	/** The receiver has all statements before this cursor. */
+	acknowledged(cursor: Cursor | undefined): void {
+		if (cursor?.session !== this.#session) return;
+		this.#kept = this.#kept.slice(Math.max(0, cursor.next - (this.#next - this.#kept.length)));
+	}
+
+	statements(): Pick<Answer, "cursor" | "statements"> {
+		return { cursor: { session: this.#session, next: this.#next }, statements: [...this.#kept] };
+	}
+}

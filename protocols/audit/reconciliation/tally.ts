@@ -1,0 +1,34 @@
+/** How often each hash occurs: protocols repeat messages byte for byte. */
+export class Tally {
+	readonly #counts = new Map<string, number>();
+	#size = 0;
+
+	/** With repetitions. */
+	get size(): number {
+		return this.#size;
+	}
+
+	add(hash: string): void {
+		this.#counts.set(hash, (this.#counts.get(hash) ?? 0) + 1);
+		this.#size += 1;
+	}
+
+	/** Removes one occurrence. @returns whether there was one */
+	take(hash: string): boolean {
+		const count = this.#counts.get(hash);
+		if (count === undefined) return false;
+		if (count === 1) this.#counts.delete(hash);
+		else this.#counts.set(hash, count - 1);
+		this.#size -= 1;
+		return true;
+	}
+
+	/** Forgets the oldest beyond a size. */
+	trim(size: number): void {
+		for (const [hash, count] of this.#counts) {
+			if (this.#size <= size) return;
+			this.#counts.delete(hash);
+			this.#size -= count;
+		}
+	}
+}
