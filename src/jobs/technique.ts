@@ -131,6 +131,8 @@ export interface JobTraits {
 	readonly run: string;
 	/** What a round adds up: the vectors of all that are asked, or of whoever is ready; none where no sum is opened. */
 	readonly sums: "synchronous" | "buffered" | "none";
+	/** The others see each contribution by itself, beside the sum. */
+	readonly showsContributions?: boolean;
 	/** Who is asked to contribute to a round; everybody where absent. */
 	readonly selection?: SelectionChoice | undefined;
 	/** Contributions that a round is for, of so many participants. */

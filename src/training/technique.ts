@@ -66,6 +66,7 @@ function traits(spec: ResolvedJobSpec): JobTraits {
 		promise: promiseOf(spec),
 		run: training.schedule === "gossip" ? "gossip" : withoutSums ? "training_on_shares" : "training",
 		sums: training.schedule === "gossip" || withoutSums ? "none" : training.schedule,
+		showsContributions: spec.robustness?.mode === "clear",
 		selection,
 		contributors: (participants) => buffer(participants)?.capacity ?? contributorsOf(selection, participants),
 		buffer,

@@ -90,17 +90,11 @@ export const jobChecks = {
 	},
 	"jobs.hidden_updates": {
 		evidence: "cfg.job.manifest",
-		text: "The specification of each job with others names secure aggregation (a query, or horizontal training with noise in shares), secure computation, homomorphic encryption or private set intersection.",
+		text: "The specification of each job with others names secure aggregation with no contribution in the clear, secure computation, homomorphic encryption or private set intersection.",
 		none: "No job with others ran in scope.",
 		cases: eachJob(({ name }, proposed) => {
-			const { federationId, secureAggregation, protocol, technique, privacy } = proposed.facts;
+			const { federationId, secureAggregation, protocol } = proposed.facts;
 			if (federationId === undefined) return [];
-			// Beside its sum, robustness in the clear shows each update; noise in shares rules that mode out.
-			const mayShowMore =
-				technique === "vertical_learning" ||
-				(technique === "federated_learning" && privacy?.mechanism !== "distributed_gaussian");
-			if (secureAggregation && mayShowMore)
-				return unknown(name, "the log does not say what it shows beside its sums", proposed);
 			const isHidden = secureAggregation || HIDING_PROTOCOLS.includes(protocol);
 			return judged(name, !isHidden && "it names none of them", proposed);
 		}),

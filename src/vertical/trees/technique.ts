@@ -38,6 +38,7 @@ export const verticalTrees: Technique<VerticalTreesJob, VerticalTreesJob, Vertic
 			isExact: true,
 			comparesKeys: true,
 			// A draw is kept, and later shown, only where its charge has become final.
+			showsContributions: true,
 			siteState: "if_certified",
 			recorded: { privacy, mechanism, model },
 		};

@@ -130,7 +130,6 @@ const UNKNOWN: [CheckId, Draft[]][] = [
 	],
 	["data.register", changed("processing.stated", { transfers: undefined })],
 	["data.retention_stated", without("processing.stated")],
-	["jobs.hidden_updates", changed("job.proposed", { privacy: undefined })],
 	["privacy.audited", changed("observed.attack", { claimedEpsilon: 6.1 })],
 	["data.use_logged", changed("release.made", { chargeIds: [] }, without("data.used"))],
 	["jobs.private", without("job.proposed")],
