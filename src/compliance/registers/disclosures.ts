@@ -39,7 +39,8 @@ export function disclosures(history: History, jobs: readonly JobRecord[]): Discl
 			const { job, name, dataset, firstAt, lastAt, releases, recipients, safeguards, entries } = record;
 			const atUse = statementAtUse(history, record);
 			const statement = { ...history.datasets.get(dataset ?? "")?.statements.at(-1)?.facts, ...atUse };
-			const permission = statement.hipaaPermission && HIPAA_PERMISSIONS[statement.hipaaPermission];
+			// What is stated afterwards takes no disclosure out of the accounting.
+			const permission = atUse.hipaaPermission && HIPAA_PERMISSIONS[atUse.hipaaPermission];
 			return {
 				job,
 				name,

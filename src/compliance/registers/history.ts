@@ -238,13 +238,20 @@ export async function historyOf(
 	return history;
 }
 
-/** Those that are there, ascending, neighbours joined. */
+/** Those that are there. */
 export function cited(entries: readonly (Entry | undefined)[]): EntryRange[] {
-	const ranges: [number, number][] = [];
-	for (const index of entries.flatMap((entry) => entry?.index ?? []).sort((a, b) => a - b)) {
-		const last = ranges.at(-1);
-		if (last !== undefined && index <= last[1] + 1) last[1] = index;
-		else ranges.push([index, index]);
+	return joined(
+		entries.flatMap((entry) => (entry === undefined ? [] : [[entry.index, entry.index] as const])),
+	);
+}
+
+/** Ascending, and as one where they touch. */
+export function joined(ranges: readonly EntryRange[]): EntryRange[] {
+	const result: [number, number][] = [];
+	for (const [first, last] of ranges.toSorted(([a], [b]) => a - b)) {
+		const before = result.at(-1);
+		if (before !== undefined && first <= before[1] + 1) before[1] = Math.max(before[1], last);
+		else result.push([first, last]);
 	}
-	return ranges;
+	return result;
 }

@@ -4,11 +4,12 @@
  */
 import type { EntryRange } from "../assessment.ts";
 import type { ModelExport } from "./disclosures.ts";
+import { joined } from "./history.ts";
 import type { JobRecord } from "./jobs.ts";
 import { type ProcessingRecord, readersOf } from "./processing.ts";
 import { counted, epsilonText, listText, statedText, words } from "./wording.ts";
 
-export interface ImpactItem {
+interface ImpactItem {
 	readonly provision: string;
 	readonly question: string;
 	/** What the log says to it. */
@@ -52,7 +53,7 @@ export function impactDrafts(
 		return {
 			dataset: record.dataset,
 			items: [...description(record, own), ...risks(record, own, files.length), ...JUDGEMENTS],
-			entries: [record, ...own, ...files].flatMap(({ entries }) => entries).sort(([a], [b]) => a - b),
+			entries: joined([record, ...own, ...files].flatMap(({ entries }) => entries)),
 		};
 	});
 }
@@ -107,6 +108,9 @@ function risks(
 	const unhidden = shared.filter(({ safeguards }) =>
 		safeguards.every((one) => one === "differential_privacy"),
 	);
+	const hiding = [...new Set(shared.flatMap(({ safeguards }) => safeguards))].filter(
+		(one) => one !== "differential_privacy",
+	);
 	const names = (some: readonly JobRecord[]) => listText([...new Set(some.map(({ name }) => name))], 10);
 	const inference = [
 		`Differential privacy in ${jobs.length - unbounded.length} of ${counted(jobs.length, "job")}.`,
@@ -114,7 +118,7 @@ function risks(
 		unbounded.length > 0 && `No epsilon bounds what these reveal: ${names(unbounded)}.`,
 	];
 	const exposure = [
-		`Secure aggregation, multi-party computation or homomorphic encryption in ${shared.length - unhidden.length} of ${counted(shared.length, "joint job")}.`,
+		`Hidden by ${hiding.length === 0 ? "a secure sum or computation" : hiding.map(words).join(" or ")} in ${shared.length - unhidden.length} of ${counted(shared.length, "joint job")}.`,
 		unhidden.length > 0 && `See what their protocols reveal: ${names(unhidden)}.`,
 	];
 	return [

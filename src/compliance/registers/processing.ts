@@ -47,7 +47,7 @@ const WANTED: Readonly<Record<Law, readonly (keyof Statement)[]>> = {
 	ccpa: ["purpose", "categories", "specialCategories", "retainUntil"],
 };
 
-export function gapsOf(statement: Statement, laws: readonly Law[]): (keyof Statement)[] {
+function gapsOf(statement: Statement, laws: readonly Law[]): (keyof Statement)[] {
 	return [...new Set(laws.flatMap((law) => WANTED[law]))].filter((key) => {
 		if (key === "specialCondition" && !statement.specialCategories?.length) return false;
 		if (key === "sponsor" && statement.hipaaPermission !== "research_waiver") return false;

@@ -70,3 +70,8 @@ export function descentText({ how, through }: Pick<AffectedJob, "how" | "through
 	if (how === "unknown_start") return `not ruled out: ${start[0] ?? "started from a model made elsewhere"}`;
 	return [...(how === "read" ? ["read the records"] : []), ...start].join(", and ");
 }
+
+/** Who did something, by the name of the access token. */
+export function actorText(token: string | null): string {
+	return token === null ? "the node" : `access token "${token}"`;
+}

@@ -138,6 +138,7 @@ class Pages {
 		const setter = this.#setter;
 		const [labelPt, barPt, rowPt] = [150, 250, 15];
 		const heightPt = chart.bars.length * rowPt;
+		setter.yPt += 4;
 		setter.makeRoom(heightPt + 2 * rowPt);
 		this.#text("P", chart.title, STYLES.caption);
 		const bbox = [AREA.leftPt, setter.yPt, AREA.leftPt + AREA.widthPt, setter.yPt + heightPt];

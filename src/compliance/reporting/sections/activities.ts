@@ -1,16 +1,9 @@
 /** Registers by event in a report: jobs, disclosures, exported models, requests of individuals. */
 import { dayOf } from "../../registers/deadlines.ts";
-import type { Disclosure } from "../../registers/disclosures.ts";
+import type { Disclosure, ModelExport } from "../../registers/disclosures.ts";
+import { joined } from "../../registers/history.ts";
 import type { JobRecord } from "../../registers/jobs.ts";
-import {
-	counted,
-	entriesText,
-	epsilonText,
-	listText,
-	minuteText,
-	statedText,
-	words,
-} from "../../registers/wording.ts";
+import { counted, entriesText, epsilonText, listText, statedText, words } from "../../registers/wording.ts";
 import {
 	type Field,
 	fields,
@@ -61,22 +54,32 @@ export function jobsSection({ registers: { jobs, exports } }: Report): Section {
 			table(
 				[
 					["Job", 18],
-					["When", 21],
+					["Day", 13],
 					["To access token", 18],
-					["File", 32],
+					["Files", 40],
 					["Entries", 11],
 				],
-				exports.map((one) => [
-					jobText(one),
-					minuteText(one.at),
-					one.by ?? "–",
-					`${one.file}\nSHA-256 ${one.sha256.slice(0, 16)}…`,
-					entriesText(one.entries),
-				]),
+				exportRows(exports),
 				"None recorded.",
 			),
 		],
 	};
+}
+
+/** A model leaves with its card and its signature: one row for all that a caller got of it on one day. */
+function exportRows(exports: readonly ModelExport[]): Text[][] {
+	const together = Map.groupBy(exports, ({ job, at, by }) => `${job}/${dayOf(at)}/${by}`);
+	return [...together.values()].map((files) => {
+		const first = files[0]!;
+		const names = listText([...new Set(files.map(({ file }) => file))]);
+		return [
+			jobText(first),
+			dayOf(first.at),
+			first.by ?? "–",
+			names,
+			entriesText(joined(files.flatMap(({ entries }) => entries))),
+		];
+	});
 }
 
 function privacyText({ usedRecords, safeguards, promise, epsilonSpent }: JobRecord): Text {

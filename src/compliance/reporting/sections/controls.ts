@@ -7,7 +7,7 @@ import {
 	stateText,
 } from "../../assessment.ts";
 import { dayOf } from "../../registers/deadlines.ts";
-import { entriesText, listText, words } from "../../registers/wording.ts";
+import { actorText, entriesText, listText, words } from "../../registers/wording.ts";
 import { type Block, heading, paragraph, type Section, type Text, table } from "../document/blocks.ts";
 import { gap, muted, passed, STATE_TONES } from "./marks.ts";
 
@@ -61,7 +61,7 @@ export function filingText({ role, filed }: AttestationResult): string {
 	const document = [filed.reference, `SHA-256 ${filed.documentSha256.slice(0, 16)}…`]
 		.filter(Boolean)
 		.join(", ");
-	return `Filed by ${filed.by} as ${words(filed.role)} on ${dayOf(filed.at)}, until ${dayOf(filed.expiresAt)}. Document: ${document}`;
+	return `Filed by ${actorText(filed.by)} as ${words(filed.role)} on ${dayOf(filed.at)}, until ${dayOf(filed.expiresAt)}. Document: ${document}`;
 }
 
 function controlBlocks(control: ControlResult): Block[] {
@@ -82,7 +82,7 @@ function controlBlocks(control: ControlResult): Block[] {
 					[...checks.map(checkRow), ...attestations.map(attestationRow)],
 				)
 			: paragraph(
-					`Declared not applicable by ${exclusion.by} on ${dayOf(exclusion.at)} (entry ${exclusion.entry}): ${exclusion.reason}`,
+					`Declared not applicable by ${actorText(exclusion.by)} on ${dayOf(exclusion.at)} (entry ${exclusion.entry}): ${exclusion.reason}`,
 				),
 	];
 }

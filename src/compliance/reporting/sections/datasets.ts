@@ -3,6 +3,7 @@ import { dayOf } from "../../registers/deadlines.ts";
 import type { AffectedJob } from "../../registers/erasure.ts";
 import type { ProcessingRecord } from "../../registers/processing.ts";
 import {
+	actorText,
 	counted,
 	descentText,
 	entriesText,
@@ -60,7 +61,7 @@ function statedFields({
 		];
 	});
 	if (earlierPurposes.length > 0) shown.push(["Earlier purposes", earlierPurposes.join("\n")]);
-	if (stated !== null) shown.push(["Stated", `by ${stated.by ?? "the node"} on ${dayOf(stated.at)}`]);
+	if (stated !== null) shown.push(["Stated", `by ${actorText(stated.by)} on ${dayOf(stated.at)}`]);
 	return shown;
 }
 
@@ -124,7 +125,7 @@ export function erasureSection({ registers }: Report): Section {
 		blocks: registers.erasures.flatMap(({ dataset, orderedAt, by, reference, jobs, entries }) => [
 			heading(`Data set ${dataset}`),
 			paragraph(
-				`Withdrawn on ${dayOf(orderedAt)} by ${by ?? "the node"}${reference === null ? "" : ` for request ${reference}`} (entry ${entriesText(entries)}). This deletes neither the source nor the models below, here or elsewhere. Their holders have to be told.`,
+				`Withdrawn on ${dayOf(orderedAt)} by ${actorText(by)}${reference === null ? "" : ` for request ${reference}`} (entry ${entriesText(entries)}). This deletes neither the source nor the models below, here or elsewhere. Their holders have to be told.`,
 			),
 			table(
 				[

@@ -40,7 +40,7 @@ export function summarySection(report: Report): Section {
 				["Period", `${minuteText(period.from)} to ${minuteText(period.to)}`],
 			),
 			paragraph(muted(report.notice)),
-			...assessment.laws.map(statesChart),
+			...assessment.laws.flatMap((law) => [statesChart(law), checksLine(law)]),
 			heading("What needs attention"),
 			table(
 				[
@@ -99,6 +99,16 @@ function statesChart({ law, counts, controls }: LawResult): Block {
 	};
 }
 
+/** Without it, no control in the state "checks passed" reads as if no check had passed. */
+function checksLine({ controls }: LawResult): Block {
+	const checks = controls.flatMap((control) => (control.state === "not_applicable" ? [] : control.checks));
+	const outcomes = [...new Map(checks.map(({ id, outcome }) => [id, outcome])).values()];
+	const count = (wanted: string) => outcomes.filter((outcome) => outcome === wanted).length;
+	return paragraph(
+		`They rest on ${counted(outcomes.length, "automated check")}: ${count("passed")} passed, ${count("failed")} failed, ${count("no_evidence")} without evidence.`,
+	);
+}
+
 function budgetChart(records: readonly ProcessingRecord[]): Block[] {
 	const bars = records.flatMap(({ dataset, budget }) => {
 		if (budget === null) return [];
@@ -116,7 +126,7 @@ function budgetChart(records: readonly ProcessingRecord[]): Block[] {
 		},
 		paragraph(
 			muted(
-				"Epsilon bounds what all results with differential privacy together reveal about one record. Smaller is more private. The bars count all jobs, also those outside this report.",
+				"Epsilon bounds what all results with differential privacy together reveal about one record. Smaller is more private. The bars count all jobs, also those outside this report. They are composed by a privacy accountant, so they are not the sum of the jobs' epsilons.",
 			),
 		),
 	];
@@ -131,11 +141,13 @@ function concerns({ assessment, registers, isOlderThanLog }: Report): Field[] {
 		.filter(({ state }) => state !== "not_applicable");
 	if (!assessment.integrity.verified)
 		failures.push(["Audit log", failed(`It does not verify: ${assessment.integrity.problem}`)]);
-	const findings = controls.flatMap(({ id, checks }) =>
-		checks.flatMap(({ outcome, finding }) => (outcome === "failed" ? [{ id, finding }] : [])),
+	const findings = controls.flatMap(({ id, title, checks }) =>
+		checks.flatMap(({ outcome, finding }) =>
+			outcome === "failed" ? [{ control: `${id} ${title}`, finding }] : [],
+		),
 	);
 	for (const [finding, where] of Map.groupBy(findings, (one) => one.finding))
-		failures.push([listText([...new Set(where.map(({ id }) => id))], 6), failed(`Check failed. ${finding}`)]);
+		failures.push([listText([...new Set(where.map(({ control }) => control))], 3), failed(finding)]);
 	for (const { reference, standing, dueOn } of registers.requests)
 		if (standing === "overdue")
 			failures.push([`Request ${reference}`, failed(`Overdue: the answer was due on ${dueOn}.`)]);
@@ -146,16 +158,19 @@ function concerns({ assessment, registers, isOlderThanLog }: Report): Field[] {
 				where,
 				failed(`Still registered after its retention date, ${record.statement.retainUntil}.`),
 			]);
+		if (record.jobsWithoutPurpose > 0)
+			gaps.push([
+				where,
+				gap(`Read by ${counted(record.jobsWithoutPurpose, "job")} before a purpose was stated.`),
+			]);
 		if (record.gaps.length > 0)
 			gaps.push([where, gap(`Not stated: ${listText(record.gaps.map((key) => STATEMENT_LABELS[key]))}.`)]);
 	}
 	for (const { dataset, jobs } of registers.erasures) {
-		const left = jobs.filter(({ model, retraining }) => model !== null && retraining?.state !== "completed");
-		if (left.length > 0)
-			gaps.push([
-				`Erasure of ${dataset}`,
-				gap(`No replacement is recorded for ${counted(left.length, "model")}.`),
-			]);
+		const models = jobs.filter(({ model }) => model !== null);
+		const retrained = models.filter(({ retraining }) => retraining?.state === "completed");
+		const text = `${retrained.length} of ${counted(models.length, "model")} retrained. The node deletes no old model.`;
+		if (models.length > 0) gaps.push([`Erasure of ${dataset}`, gap(text)]);
 	}
 	const wanted = controls
 		.flatMap(({ attestations }) => attestations)

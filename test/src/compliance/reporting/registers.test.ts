@@ -68,13 +68,15 @@ describe("records of processing and disclosures", () => {
 			stated({ purpose: "study", hipaaPermission: "research_waiver" }),
 			...trained("later", "heart"),
 			stated({ purpose: "care", hipaaPermission: "authorization" }),
+			...trained("last", "heart"),
 		]);
 		expect(processing).toMatchObject([
-			{ jobs: 2, jobsWithoutPurpose: 1, earlierPurposes: ["study"], recipients: ["Ward B"] },
+			{ jobs: 3, jobsWithoutPurpose: 1, earlierPurposes: ["study"], recipients: ["Ward B"] },
 		]);
 		expect(disclosures).toMatchObject([
-			{ job: "early", isPurposeStatedLater: true },
+			{ job: "early", isPurposeStatedLater: true, exemption: null },
 			{ statement: { purpose: "study" }, isPurposeStatedLater: false, exemption: null, releases: 1 },
+			{ exemption: "164.528(a)(1)(iv)" },
 		]);
 	});
 
