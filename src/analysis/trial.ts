@@ -11,6 +11,7 @@ import type { Task } from "../learning/model.ts";
 import { createTrainer } from "../learning/trainer.ts";
 import { planTraining } from "../training/plan/plan.ts";
 import { predict } from "../trees/model/treeModel.ts";
+import { measuredOutputs } from "./evaluation/predictor.ts";
 import { deal } from "./simulation/dealing.ts";
 import { trainNetwork } from "./simulation/networks.ts";
 import { type SimulatedJob, sizedFor, trainsTrees } from "./simulation/simulatedJob.ts";
@@ -70,7 +71,7 @@ export async function runTrial(trial: Trial, records: Dataset): Promise<TrialOut
 	const trainer = await createTrainer({ model: plan.model });
 	try {
 		const { parameters } = (await trainNetwork({ spec, plan, trainer }, sites, beacon)).state;
-		const predictions = inUnit(await trainer.predict(parameters, test.features));
+		const predictions = inUnit(measuredOutputs(plan.model, await trainer.predict(parameters, test.features)));
 		return { ...judged, task: plan.model.task, predictions, parameters };
 	} finally {
 		await trainer.dispose();

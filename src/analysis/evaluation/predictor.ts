@@ -1,6 +1,6 @@
 /** A trained model of either family as one function from records to what it says of them. */
 import { unitOf } from "../../learning/formats/describedRecords.ts";
-import { outputUnits } from "../../learning/model.ts";
+import { type Model, outputUnits } from "../../learning/model.ts";
 import { createTrainer } from "../../learning/trainer.ts";
 import type { ResolvedJobSpec } from "../../training/job/jobSpec.ts";
 import { modelOf } from "../../training/plan/plan.ts";
@@ -31,9 +31,14 @@ export async function predictorOf(portable: PortableModel): Promise<Predictor> {
 	return {
 		outputs: async ({ features }) => {
 			const all = await trainer.predict(portable.parameters, features);
-			const outputs = outputUnits(model) === 2 ? all.filter((_, i) => i % 2 === 1) : all;
+			const outputs = measuredOutputs(model, all);
 			return Float64Array.from(outputs, (value) => factor * value + offset);
 		},
 		dispose: () => trainer.dispose(),
 	};
+}
+
+/** A network's outputs as `Predictions` has them: of a softmax over two classes, the second alone. */
+export function measuredOutputs(model: Model, outputs: Float32Array): Float32Array {
+	return outputUnits(model) === 2 ? outputs.filter((_, i) => i % 2 === 1) : outputs;
 }

@@ -122,13 +122,11 @@ async function overTrials(trial: (seed: number) => Promise<number>, hasTime: Has
 
 /** One trial's accuracy, or mean absolute error. */
 export async function scoreOf(job: SizedJob, records: Dataset, seed: number): Promise<number> {
-	const { predictions, labels } = await runTrial(
+	const { predictions: outputs, labels } = await runTrial(
 		{ ...job, trainingRecords: simulatedRecords(job, records.rows), seed },
 		records,
 	);
 	const classes = classesOf(job);
-	const outputs =
-		predictions.length === 2 * labels.length ? predictions.filter((_, i) => i % 2 === 1) : predictions;
 	const { accuracy, meanAbsoluteError } = measure({ classes, outputs, labels });
 	return accuracy ?? meanAbsoluteError!;
 }
