@@ -11,7 +11,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import { label } from "./entryTypes/facts.ts";
 import { ENTRY_TYPES } from "./entryTypes/index.ts";
 
-export const MAX_LEAF_BYTES = 2 ** 20;
+const MAX_LEAF_BYTES = 2 ** 20;
 export const SALT_BYTES = 16;
 
 export type EntryType = keyof typeof ENTRY_TYPES;
