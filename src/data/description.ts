@@ -59,9 +59,12 @@ export const dataDescriptionSchema = z
 			...columns.map(({ name }) => ({ name, path: ["features", "columns", name] })),
 			...ignore.map((name) => ({ name, path: ["ignore"] })),
 		].map(({ name, path }) => ({ name: normalText(name), path }));
-		for (const [i, { name, path }] of uses.entries())
-			if (uses.findIndex((other) => other.name === name) < i)
+		const seen = new Set<string>();
+		for (const { name, path } of uses) {
+			if (seen.has(name))
 				addIssue({ code: "custom", path, message: `column "${name}" has another use already` });
+			seen.add(name);
+		}
 	});
 
 export type DataDescription = z.infer<typeof dataDescriptionSchema>;

@@ -94,9 +94,10 @@ const namedFeatures = z.strictObject({
 		)
 		.pipe(z.array(namedColumn).min(1))
 		.superRefine((columns, { addIssue }) => {
-			for (const [place, column] of columns.entries()) {
-				const twice = columns.findIndex(({ name }) => name === column.name) < place;
-				const problem = twice ? "it is named twice" : contradictionIn(column);
+			const seen = new Set<string>();
+			for (const column of columns) {
+				const problem = seen.has(column.name) ? "it is named twice" : contradictionIn(column);
+				seen.add(column.name);
 				if (problem !== undefined) addIssue({ code: "custom", path: [column.name], message: problem });
 			}
 		})
@@ -117,7 +118,8 @@ function contradictionIn(column: FeatureColumn): string | undefined {
 			return new Set(column.values).size < column.values.length ? "a value is listed twice" : undefined;
 		case "yes-no": {
 			const { yes, no } = wordsOf(column);
-			return yes.some((text) => no.includes(text)) ? "a text means both yes and no" : undefined;
+			const meansNo = new Set(no);
+			return yes.some((text) => meansNo.has(text)) ? "a text means both yes and no" : undefined;
 		}
 	}
 }

@@ -56,7 +56,9 @@ export function decodePublication({ data, model }: VerticalTreesJob, bytes: Uint
 	const isLabels = (labels: Uint8Array) =>
 		labels.length === data.records && labels.every((label) => label < data.classes.length);
 	const schema = z.strictObject({
-		description: dataDescriptionSchema,
+		description: dataDescriptionSchema.refine(
+			(one) => encodeCanonical(one as never).length <= LARGEST_DESCRIPTION_BYTES,
+		),
 		trees: z.array(z.unknown()).length(model.trees),
 		labels: z.instanceof(Uint8Array).refine(isLabels).optional(),
 	});

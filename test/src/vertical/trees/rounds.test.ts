@@ -100,6 +100,15 @@ describe("what a peer shows", () => {
 		["an unknown column", [frame(of(full(1, 8)))]],
 		["too large a leaf", [frame(of(full(1, 0, [4])))]],
 		["a billion columns", [frame({ description: wide })]],
+		[
+			"too long a description",
+			[
+				frame({
+					description: { ...first.description, key: "k".repeat(LARGEST_DESCRIPTION_BYTES) },
+					...of(full(0)),
+				}),
+			],
+		],
 		["trees before labels", [frame({ labels: undefined })]],
 		["other labels", [frame(), frame({ labels: new Uint8Array(2000) })]],
 		[
