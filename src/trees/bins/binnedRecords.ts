@@ -1,4 +1,5 @@
 /** From a model's inputs, which is how a site holds its records, to the bin of each column. */
+import type { Bounds } from "../../data/features/featureColumns.ts";
 import { type FeatureEncoder, scaled } from "../../data/features/featureEncoder.ts";
 import type { Rows } from "../../data/plannedBatches.ts";
 import { edgesUpTo } from "../model/treeModel.ts";
@@ -33,4 +34,21 @@ export function binned(
 					: edgesUpTo(scaledEdges, features[at]!);
 	}
 	return bins;
+}
+
+/**
+ * The least float32 code that a site cannot tell from an edge, once both are scaled and rounded. As an edge it parts
+ * codes, which predictions go by, exactly as {@link binned} parts a site's records.
+ */
+export function leastAlike(edge: number, bounds: Bounds, scale: FeatureEncoder["scale"]): number {
+	const held = Math.fround(scaled(edge, bounds, scale));
+	const isAlike = (code: number) => Math.fround(scaled(code, bounds, scale)) === held;
+	let [low, high] = [Math.fround(bounds[0]), edge];
+	if (isAlike(low)) return low;
+	for (;;) {
+		const middle = Math.fround((low + high) / 2);
+		if (!(middle > low && middle < high)) return high;
+		if (isAlike(middle)) high = middle;
+		else low = middle;
+	}
 }

@@ -1,11 +1,12 @@
 /**
  * The first rounds of a job: how each column is distributed, and a regression's label. Each round counts the records
- * between a few probes, placed at the quantiles known so far. So it homes in on the values, however wide the bounds.
+ * between a few probes, placed at the quantiles known so far. So it homes in on the values within wide bounds.
  */
 import { type Column, edgesWithin, type OrderedColumn, type Table } from "../job/table.ts";
 import { type ColumnBins, edgesUpTo } from "../model/treeModel.ts";
 import { type Step, type StepSize, startsOf, sumOf } from "../rounds/step.ts";
 import type { Surveyed, TreeState } from "../rounds/treeState.ts";
+import { leastAlike } from "./binnedRecords.ts";
 import {
 	evenEdges,
 	fitDistribution,
@@ -40,7 +41,7 @@ export function surveySize(table: Table): StepSize {
 function surveyedColumns({ columns, task, encoder }: Table): readonly Column[] {
 	if (task !== "regression") return columns;
 	const bounds = [encoder.scale === "unit" ? 0 : -1, 1] as const;
-	return [...columns, { kind: "ordered", bins: 33, bounds, mayBeMissing: false }];
+	return [...columns, { kind: "ordered", bins: 33, bounds, mayBeMissing: false, edges: "quantiles" }];
 }
 
 /** What is known before the first round: the bounds. */
@@ -106,14 +107,25 @@ function probesOf(
 	wanted: number,
 	step: number,
 ): readonly number[] {
-	const { bounds, publicEdges, bins } = column;
-	const count = Math.min(wanted, bins - 2);
+	const { bounds, bins } = column;
+	const publicEdges = publicEdgesOf(column);
+	const count = Math.min(wanted, publicEdges?.length ?? bins - 2);
 	if (count === publicEdges?.length) return publicEdges;
 	const distribution = fitDistribution(bounds, known);
 	const phase = (0.5 + step * GOLDEN_RATIO) % 1;
 	const quantiles = Array.from({ length: count }, (_, i) => quantileOf(distribution, (i + phase) / count));
 	const nextEdge = (code: number) => publicEdges?.find((edge) => edge >= code) ?? publicEdges?.at(-1) ?? code;
 	return edgesWithin(bounds, quantiles.map(nextEdge));
+}
+
+function publicEdgesOf({ edges, bounds, bins }: OrderedColumn): readonly number[] | undefined {
+	if (edges === "quantiles") return undefined;
+	if (edges !== "bounds") return edges;
+	const [least, largest] = bounds;
+	return edgesWithin(
+		bounds,
+		Array.from({ length: bins - 2 }, (_, i) => least + ((largest - least) * (i + 1)) / (bins - 1)),
+	);
 }
 
 /** Every histogram counts them; one of fewer bins has less noise. */
@@ -145,7 +157,7 @@ function findings(
 	survey: readonly Surveyed[],
 	binNoise = 0,
 ): Pick<TreeState, "bins" | "output"> {
-	const bins = table.columns.map((column, i) => binsOf(column, survey[i]!));
+	const bins = table.columns.map((column, i) => binsOf(table, column, survey[i]!));
 	const label = surveyedColumns(table)[bins.length];
 	if (label?.kind !== "ordered") return { bins, output: { centre: 0, spread: 1 } };
 	const distribution = fitDistribution(label.bounds, survey[bins.length]!.probes);
@@ -153,16 +165,21 @@ function findings(
 	return { bins, output: { centre: quantileOf(distribution, 0.5), spread: Math.max(LEAST_SPREAD, spread) } };
 }
 
-function binsOf(column: Column, { probes, counts }: Surveyed): ColumnBins {
+function binsOf({ encoder }: Table, column: Column, { probes, counts }: Surveyed): ColumnBins {
 	const positive = counts.map((count, i) => Math.max(i === 0 ? Number.EPSILON : 0, count));
 	const total = sumOf(positive);
 	const shares = positive.map((count) => count / total);
 	if (column.kind === "category") return { kind: "category", edges: [], shares };
-	const { bounds, publicEdges, bins } = column;
-	const distribution = fitDistribution(bounds, probes);
+	const { bounds, bins } = column;
+	const publicEdges = publicEdgesOf(column);
+	// Probes close in on a frequent value, and may end just above it where the sites see none of the difference.
+	const exact = publicEdges
+		? probes
+		: probes.map(([code, share]): Probe => [leastAlike(code, bounds, encoder.scale), share]);
+	const distribution = fitDistribution(bounds, exact);
 	const probed = edgesWithin(
 		bounds,
-		probes.map(([code]) => code),
+		exact.map(([code]) => code),
 	);
 	const edges =
 		publicEdges ?? evenEdges(sharesBetween(distribution, probed), bins - 1).map((place) => probed[place]!);

@@ -12,8 +12,8 @@ export interface OrderedColumn {
 	readonly bins: number;
 	readonly bounds: Bounds;
 	readonly mayBeMissing: boolean;
-	/** Ascending float32 codes; absent where they are bought as quantiles. */
-	readonly publicEdges?: readonly number[] | undefined;
+	/** Ascending float32 codes, or what they go by: a short proposal may ask for millions, so they are not listed here. */
+	readonly edges: readonly number[] | "bounds" | "quantiles";
 }
 
 export type Column = OrderedColumn | { readonly kind: "category"; readonly bins: number };
@@ -84,21 +84,16 @@ function columnAt(
 		throw mismatch(`column "${name}" lists more than ${MOST_VALUES} values; leave out the rare ones`);
 	}
 	const { bounds } = inputs;
-	const [least, largest] = bounds;
-	const equalWidth = Array.from(
-		{ length: count - 1 },
-		(_, i) => least + ((largest - least) * (i + 1)) / count,
-	);
 	const wanted =
 		given?.map((edge) => (typeof edge === "string" ? dayOf(edge) : edge)) ??
-		(kind === "yes-no" ? [0.5] : by === "bounds" ? equalWidth : undefined);
+		(kind === "yes-no" ? [0.5] : undefined);
 	const publicEdges = wanted && edgesWithin(bounds, wanted);
 	if (given !== undefined && publicEdges?.length !== given.length)
 		throw mismatch(
 			`bins.edges of "${name}" must differ, lie above its lower bound and not above its upper one`,
 		);
 	const bins = (publicEdges?.length ?? count - 1) + 2;
-	return { kind: "ordered", bins, bounds, mayBeMissing: inputs.fill !== undefined, publicEdges };
+	return { kind: "ordered", bins, bounds, mayBeMissing: inputs.fill !== undefined, edges: publicEdges ?? by };
 }
 
 /** Those of the values that can separate two records, as distinct ascending float32. */

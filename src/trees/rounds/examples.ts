@@ -1,4 +1,5 @@
 /** A site's records under the current model: their residuals for a step, and their losses for an evaluation. */
+import { equalBytes } from "../../../crypto/encoding.ts";
 import type { Rows } from "../../data/plannedBatches.ts";
 import { exampleLoss, exampleScore } from "../../learning/loss.ts";
 import type { Task } from "../../learning/model.ts";
@@ -20,8 +21,10 @@ export class Examples {
 	#edges: string | undefined;
 	#bins: Uint16Array = new Uint16Array();
 	readonly #scores: Float64Array;
-	/** That the scores include. A job's trees are only ever added to. */
+	/** That the scores include. */
 	#trees = 0;
+	/** The last of them. It is not certified yet, and the job may go on with another in its place. */
+	#newest: Uint8Array = new Uint8Array();
 
 	constructor(table: Table, records: Rows) {
 		this.#table = table;
@@ -76,7 +79,8 @@ export class Examples {
 	#follow({ edges }: Step, { terms, trees }: TreeState): void {
 		const name = JSON.stringify(edges);
 		if (name !== this.#edges) this.#bins = binned(this.#table.encoder, edges, this.#records);
-		if (name !== this.#edges || trees.length === 0 || trees.length < this.#trees) {
+		const newest = trees[this.#trees - 1];
+		if (name !== this.#edges || newest === undefined || !equalBytes(newest, this.#newest)) {
 			this.#scores.fill(0);
 			this.#trees = 0;
 		}
@@ -88,6 +92,7 @@ export class Examples {
 		);
 		this.#edges = name;
 		this.#trees = trees.length;
+		this.#newest = trees.at(-1) ?? this.#newest;
 	}
 }
 

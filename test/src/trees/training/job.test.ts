@@ -41,6 +41,17 @@ describe("a job for tables", () => {
 		expect(unfit(200_000)?.reason).toMatch(/set data.maximumRecordsPerSite to 200000/);
 	});
 
+	it("is checked in time that grows with its length alone", () => {
+		const wide = {
+			...description,
+			features: { count: 10_000, bounds: [0, 1], scale: "unit" },
+			ignore: Array.from({ length: 50_000 }, (_, i) => `c${i}`),
+		};
+		const before = process.cpuUsage();
+		treeJob(wide, { kind, bins: { by: "bounds", count: 256 } });
+		expect(process.cpuUsage(before).user / 1000).toBeLessThan(2000);
+	});
+
 	it("runs at one organization alone", () => {
 		const spec = treeJob(description, { kind }, { technique: "differential_privacy", privacy: PRIVATE });
 		expect(traitsOf(spec)).toMatchObject({ run: "alone", rounds: 30, promise: PRIVATE });

@@ -1,9 +1,11 @@
 import { describe, expect, it } from "vitest";
 import { trainTrees } from "../../../../src/analysis/simulation/trees.ts";
 import { withValues } from "../../../../src/trees/growth/leaves.ts";
+import { tableOf } from "../../../../src/trees/job/table.ts";
 import { TREE_KINDS } from "../../../../src/trees/job/treeJob.ts";
 import { binOf, isBranch, leavesOf, predict, type Tree } from "../../../../src/trees/model/treeModel.ts";
 import { sumOf } from "../../../../src/trees/rounds/step.ts";
+import { TreeSite } from "../../../../src/trees/rounds/treeSite.ts";
 import { decodeTreeState } from "../../../../src/trees/rounds/treeState.ts";
 import {
 	accuracyOf,
@@ -139,6 +141,22 @@ describe("bins", () => {
 		expect(model.bins[7]!.shares[0]).toBeCloseTo(0.8, 1);
 	});
 
+	it("part frequent values in predictions as they did in training", () => {
+		const features = new Float32Array(600).map((_, row) => row % 4);
+		const table: DescribedTable = {
+			description: { ...patients.description, features: { count: 1, bounds: [0, 1e6], scale: "symmetric" } },
+			records: {
+				...patients.records,
+				features,
+				labels: features.map((code) => code % 2),
+				rows: 600,
+				columns: ["visits"],
+			},
+		};
+		const { model, heldOut } = trained(table, { kind, bins: { count: 256 } });
+		expect(accuracyOf(model, heldOut)).toBe(1);
+	});
+
 	it("stay the public ones that the job asks for, and a value on an edge is in the bin above it", () => {
 		const table = relabelled(patients, (codes) => Number(codes[0]! >= 65));
 		const { model, heldOut } = trained(table, {
@@ -191,6 +209,16 @@ describe("trees", () => {
 		expect(withValues(split(leaf(4, 4), leaf(0, 12)), rules)).toEqual({ values: [0.25], records: 16 });
 		const deep = withValues(split(leaf(4, 4), split(leaf(3, 6), leaf(-3, 6))), rules);
 		expect(leavesOf(deep).map(({ values }) => values[0])).toEqual([0.25, 0.5, -0.5]);
+	});
+
+	it("leave nothing in a site's scores when another takes the place of the newest", () => {
+		const [model, keys] = [{ kind: "boosted_trees", depth: 2 }, { training: { rounds: 6 } }];
+		const state = decodeTreeState(trained(patients, model, keys).state);
+		const table = tableOf(treeJob(patients.description, model, keys));
+		const [records] = dealt(patients, 3).sites;
+		const site = new TreeSite(table, records!);
+		site.sums(4, { ...state, trees: state.trees.with(-1, state.trees[0]!) });
+		expect(site.sums(5, state)).toEqual(new TreeSite(table, records!).sums(5, state));
 	});
 
 	it("are the same bytes for the same sums, and refuse damaged ones", () => {
