@@ -2,18 +2,19 @@ import { existsSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import type { PeerId, SigningKey } from "../../../crypto/identity.ts";
+import { type PeerId, type SigningKey, signingKeyFromSeed } from "../../../crypto/identity.ts";
 import { randomBytes } from "../../../crypto/random.ts";
 import {
 	type AgreementMessage,
 	JobAgreement,
 	type JobProposal,
 	jobIdOf,
+	signProposal,
 } from "../../../protocols/agreement/index.ts";
-import { electorateOf } from "../../../protocols/federation/index.ts";
+import { charterHash, electorateOf } from "../../../protocols/federation/index.ts";
 import { JobSimulation } from "../../protocols/training/jobSimulation.ts";
 import { digitsJob } from "../../src/training/federation.ts";
-import { OneNode } from "./oneNode.ts";
+import { charterOf, OneNode } from "./oneNode.ts";
 
 let node: OneNode;
 
@@ -55,6 +56,21 @@ describe("a node that starts again", () => {
 		await node.open();
 		expect(files.map((folder) => existsSync(folder))).toEqual([false, true]);
 	});
+});
+
+it("takes a proposal up only from a member of the charter that it names", async () => {
+	const [left, joined] = [signingKeyFromSeed(randomBytes(32)), node.keys[4]!];
+	const earlier = { ...charterOf(node.keys.with(4, left)), version: node.charter.version - 1 };
+	node.earlierCharters.push(earlier);
+	const proposals = [left, joined].flatMap((key) =>
+		[earlier, node.charter].map((charter) =>
+			signProposal(key, { ...node.proposal(1), charterHash: charterHash(charter) }),
+		),
+	);
+	for (const proposal of proposals) node.hear(1, proposal);
+	expect(proposals.map((proposal) => node.jobs.has(jobIdOf(proposal)))).toEqual([true, false, false, true]);
+	await node.untilAnswered(proposals[0]!, proposals[3]!);
+	expect(node.fatal).toEqual([]);
 });
 
 it("tells all rounds of a job though a start reads the last ones alone, also when its index is lost", async () => {

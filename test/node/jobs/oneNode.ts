@@ -3,7 +3,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { vi } from "vitest";
-import { encodeCanonical } from "../../../crypto/encoding.ts";
+import { encodeCanonical, equalBytes } from "../../../crypto/encoding.ts";
 import {
 	generateIdentitySeed,
 	type PeerId,
@@ -69,6 +69,7 @@ export class OneNode {
 	hasData = false;
 	/** Of the charter, where they are not as usual. */
 	rules: object = {};
+	readonly earlierCharters: Charter[] = [];
 	#jobs: Jobs | undefined;
 	#directory = "";
 	#store: Store | undefined;
@@ -125,7 +126,8 @@ export class OneNode {
 			resultsDirectory: this.#directory,
 			federationId: FEDERATION,
 			charter: () => charter,
-			charterByHash: () => charter,
+			charterByHash: (hash) =>
+				this.earlierCharters.find((one) => equalBytes(charterHash(one), hash)) ?? charter,
 			records,
 			log,
 			nowMs: () => this.nowMs,

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Registry } from "prom-client";
 import { expect, it, onTestFinished } from "vitest";
+import { releaseMemory } from "../../../crypto/releaseMemory.ts";
 import { requireListenable } from "../../../node/network/libp2p/index.ts";
 import { SLICE_BYTES, Wire } from "../../../node/network/libp2p/wire.ts";
 import { codeOf, pattern } from "./contract.ts";
@@ -38,6 +39,18 @@ it("links five members that know one bootstrap address, through a private DHT", 
 		),
 	);
 	expect(nodes.map((node) => node.status().missingMembers)).toEqual([[], [], [], [], []]);
+});
+
+it("sends no message whose payload was freed while it waited, and goes on with the next", async () => {
+	const [a, b] = await startLinked(["a", "b"]);
+	const arrived: string[] = [];
+	b!.onMessage("test", (_from, _channel, { body }) => void arrived.push(string(body)));
+	const blob = new Uint8Array(100);
+	const freed = codeOf(a!.send(b!.self, "test", { body: bytes("freed"), blob }));
+	releaseMemory(blob);
+	await a!.send(b!.self, "test", { body: bytes("next") });
+	expect(await freed).toBe("network.unreachable");
+	expect(arrived).toEqual(["next"]);
 });
 
 it("names the port that is taken", async () => {
