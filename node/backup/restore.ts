@@ -28,6 +28,7 @@ const KEPT_COLLECTIONS: ReadonlySet<string> = new Set([
 	"models",
 	"site-states",
 	"starting-models",
+	"withdrawn-records",
 ]);
 const KEPT_KINDS: ReadonlySet<string> = new Set([BUDGET_KIND, ENTRY_KIND, MARK_KIND]);
 

@@ -2,6 +2,7 @@ import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
+import { z } from "zod";
 import { WEAK_PASSPHRASE_COST_FOR_TESTS } from "../../../crypto/passphraseSealing.ts";
 import { backUp } from "../../../node/backup/backup.ts";
 import { restore } from "../../../node/backup/restore.ts";
@@ -92,6 +93,18 @@ describe("a backup", () => {
 		await expect(known.chargeForGood("patients", "answer-3", "alice", [cost])).rejects.toMatchObject({
 			code: "budget.frozen",
 		});
+	});
+
+	it("remembers which records were withdrawn, so that no retraining takes them", async () => {
+		const { store, storeKey: key } = await runningNode();
+		const withdrawnIn = (one: Store) =>
+			one.collection("withdrawn-records", z.object({ content: z.string() }));
+		await withdrawnIn(store).put("patients", { content: "ab" });
+		await backUp(data, join(base, "copy"));
+		await restore({ backup: join(base, "copy"), dataDirectory: join(base, "again"), passphrase });
+		const restored = await openStore({ directory: join(base, "again", "store"), key });
+		onTestFinished(() => restored.close());
+		expect(await withdrawnIn(restored).list()).toEqual([{ content: "ab" }]);
 	});
 
 	it("is whole while the node writes all the time", async () => {
