@@ -21,6 +21,7 @@ export {
 	decodeAgreementMessage,
 	encodeAgreementMessage,
 	inOrderOfJoining,
+	isJobId,
 	type JobAbort,
 	type JobProposal,
 	type JobResponse,

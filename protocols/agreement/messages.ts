@@ -124,6 +124,11 @@ export function decodeAgreementMessage(encoded: Uint8Array): AgreementMessage {
 	return decodeMessageOf("agreement", agreementMessageSchema, encoded, MAX_MESSAGE_BYTES);
 }
 
+/** True for what has the form of a job's whole id. */
+export function isJobId(text: string): boolean {
+	return jobId.safeParse(text).success;
+}
+
 /** A job's id: 32 hex digits of the hash of everything its submitter signed. */
 export function jobIdOf(proposal: Omit<JobProposal, "signature">): string {
 	return toHex(hashFields("althing/job-id/1", proposalBytes(proposal))).slice(0, 32);

@@ -3,6 +3,7 @@ import { encodeCanonical } from "../../../crypto/encoding.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/identity.ts";
 import { randomBytes } from "../../../crypto/random.ts";
+import { isJobId } from "../../../protocols/agreement/index.ts";
 import {
 	type Answer,
 	decodeAnswer,
@@ -157,7 +158,9 @@ export class Reconciliation {
 
 	async #enter(findings: readonly Finding[]): Promise<void> {
 		const { audit, isJob, log, publish } = this.#options;
-		const kept = findings.filter(({ type, job = "" }) => type !== "messages.received" || isJob(job));
+		// The beginning of an id finds a job too, but would stand in the log for another.
+		const isKnown = (job = "") => isJobId(job) && isJob(job);
+		const kept = findings.filter(({ type, job }) => type !== "messages.received" || isKnown(job));
 		await Promise.all(kept.map((finding) => audit.append<Finding["type"]>(finding)));
 		for (const { type, facts } of kept) {
 			if (type !== "messages.disputed") continue;

@@ -13,7 +13,8 @@ import { MOST_HASHES } from "../../../protocols/audit/reconciliation/messages.ts
 import { PATIENCE_QUESTIONS } from "../../../protocols/audit/reconciliation/receiver.ts";
 import { type Entry, type EntryType, encodeEntry, type NewEntry } from "../../../src/audit/entry.ts";
 
-const CHANNEL = "training/job";
+const JOB = "ab".repeat(16);
+const CHANNEL = `training/${JOB}`;
 
 class Member {
 	readonly entries: Entry[] = [];
@@ -96,7 +97,7 @@ class Pair {
 			audit: own.audit,
 			cosigned: () =>
 				other.entries.length === 0 ? undefined : { size: other.entries.length, root: other.root() },
-			isJob: (job) => job === "job",
+			isJob: (job) => JOB.startsWith(job),
 			log: { debug() {}, error() {} },
 			publish: ({ data }) => own.alarms.push(data),
 			onFatal: (error) => own.alarms.push({ error }),
@@ -131,7 +132,7 @@ class Pair {
 describe("comparing what was sent with what was received", () => {
 	it("gives both logs the same digest, and the receiver the place of the sender's entry", async () => {
 		const pair = await Pair.acquainted();
-		pair.send(9, undefined, "training/made-up");
+		for (const madeUp of ["0".repeat(32), "abab", ""]) pair.send(9, undefined, `training/${madeUp}`);
 		for (const size of [0, 100, 100, LARGE_BYTES]) pair.send(1, new Uint8Array(size));
 		await pair.compare();
 		await pair.compare();
@@ -143,7 +144,7 @@ describe("comparing what was sent with what was received", () => {
 			senderIndex: sent.index,
 			senderLeafHash: toHex(leafHash(encodeEntry(sent))),
 		});
-		expect(pair.b.entries.filter(({ job }) => job !== "job")).toEqual([]);
+		expect(pair.b.entries.filter(({ job }) => job !== JOB)).toEqual([]);
 	});
 
 	it("shows a message that is in no entry, even the repetition of one that is", async () => {
