@@ -98,6 +98,8 @@ async function verify(
 			`Verified: every byte of the report follows from entries 0 to ${recipe.logSize - 1}.`,
 			fields([
 				["log", log.origin],
+				["laws", recipe.laws.join(", ")],
+				["covers", scopeText(recipe.scope)],
 				["later entries", log.size - recipe.logSize],
 				[
 					"cosigned by",
@@ -108,4 +110,10 @@ async function verify(
 			]),
 		].join("\n"),
 	);
+}
+
+/** A table does not show that it was narrowed, and would pass for the whole register. */
+function scopeText(scope: Scope): string {
+	const limits = Object.entries(scope).map(([key, value]) => `--${key} ${value}`);
+	return limits.length === 0 ? "the whole node" : `only ${limits.join(" ")}`;
 }

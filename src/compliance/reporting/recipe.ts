@@ -29,6 +29,8 @@ const recipeSchema = z.strictObject({
 export type Recipe = z.infer<typeof recipeSchema>;
 
 const PREFIX = "urn:althing:report:1:";
+/** Of any recipe, and of no organization's name: in a table, that may come first and begin like an identifier. */
+const LEAST_CHARACTERS = 160;
 
 /** With keys and laws in one order, however they were given. */
 export function canonicalRecipe(recipe: Recipe): Recipe {
@@ -42,7 +44,9 @@ export function identifierOf(recipe: Recipe): string {
 
 /** @throws AlthingError `compliance.no_report` */
 export function recipeIn(file: Uint8Array): Recipe {
-	const found = new RegExp(`${PREFIX}([\\w-]{1,8192})`).exec(Buffer.from(file).toString("latin1"));
+	const found = new RegExp(`${PREFIX}([\\w-]{${LEAST_CHARACTERS},8192})`).exec(
+		Buffer.from(file).toString("latin1"),
+	);
 	try {
 		return recipeSchema.parse(JSON.parse(Buffer.from(found?.[1] ?? "", "base64url").toString()));
 	} catch (cause) {

@@ -66,6 +66,12 @@ describe("a report", () => {
 		expect(Buffer.compare(file, again)).toBe(0);
 	});
 
+	it("keeps its recipe when an organization's name looks like one", async () => {
+		const log = logOf([added("heart")], "urn:althing:report:1:".padEnd(100, "A"));
+		const report = reportOf({ format: "csv", table: "processing", laws: ["gdpr"] }, log);
+		expect(recipeIn(await render(report, readFonts))).toEqual(report.recipe);
+	});
+
 	it("has no recipe when it is none, and no period without entries", () => {
 		expect(() => recipeIn(Buffer.from("urn:althing:report:1:e30"))).toThrow("it is no report");
 		expect(() => reportOf({ scope: { to: "2020-01-01T00:00:00Z" } })).toThrow("no entry in this period");
