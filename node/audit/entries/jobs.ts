@@ -43,7 +43,7 @@ export class JobEntries {
 	/** @param caller who submits it here */
 	async proposed(job: JobRuntime, caller?: Caller): Promise<void> {
 		const { spec, proposal } = job;
-		const { rounds, promise, run, sums, showsContributions } = traitsOf(spec);
+		const { rounds, promise, run, sums, showsContributions, comparesKeys } = traitsOf(spec);
 		await this.#log.append({
 			type: "job.proposed",
 			actor: caller?.tokenName ?? proposal.submitter,
@@ -58,6 +58,7 @@ export class JobEntries {
 				privacy: promise,
 				protocol: run,
 				secureAggregation: sums !== "none" && !showsContributions,
+				comparesKeys,
 			},
 		});
 	}

@@ -1,9 +1,10 @@
 /** What the audit log says of the node as a whole, from its start to its stop. */
 import { toHex } from "../../../crypto/encoding.ts";
-import { codeOf } from "../../../crypto/error.ts";
+import { codeOf, hasCode } from "../../../crypto/error.ts";
 import { sha256 } from "../../../crypto/hash.ts";
 import type { PeerId } from "../../../crypto/identity.ts";
 import type { CharterChain } from "../../../protocols/federation/index.ts";
+import type { EntryType } from "../../../src/audit/entry.ts";
 import { backupNotes } from "../../backup/backupNotes.ts";
 import type { NodeConfig } from "../../config/schema.ts";
 import type { Datasets } from "../../data/datasets.ts";
@@ -37,7 +38,6 @@ export class NodeEntries {
 	readonly #repeats: Repeats;
 	readonly #timers: NodeJS.Timeout[] = [];
 	#backups = Promise.resolve();
-	#isFirstRun = false;
 	#hasFailed = false;
 
 	constructor(options: NodeEntriesOptions) {
@@ -54,7 +54,6 @@ export class NodeEntries {
 			from,
 			types: ["log.began", "node.started", "node.stopped", "backup.restored"],
 		});
-		this.#isFirstRun = from === 0 && (await this.#log.latest(1, { types: ["node.started"] })).length === 0;
 		await this.#log.append({
 			type: "node.started",
 			facts: {
@@ -75,9 +74,9 @@ export class NodeEntries {
 		);
 	}
 
-	/** A log that begins on an older store says which data sets there were by then. */
+	/** A log that begins on an older store says which data sets there were by then, even if its first start failed. */
 	async foundDatasets(datasets: Pick<Datasets, "list" | "require">): Promise<void> {
-		if (!this.#isFirstRun) return;
+		if (await this.#has("data.added")) return;
 		const found = (await datasets.list()).map(({ name }) => datasets.require(name));
 		await Promise.all(
 			found.map((dataset) => this.#log.append(dataAdded(dataset, { since: dataset.addedAt }))),
@@ -86,7 +85,7 @@ export class NodeEntries {
 
 	/** And which charter. */
 	async foundCharter(chain: CharterChain | undefined): Promise<void> {
-		if (this.#isFirstRun && chain !== undefined)
+		if (chain !== undefined && !(await this.#has("charter.changed")))
 			await this.#log.append(charterChanged(chain.federationId, chain.head));
 	}
 
@@ -126,6 +125,16 @@ export class NodeEntries {
 			if (!this.#hasFailed) await this.#log.append({ type: "node.stopped", facts: {} });
 		} catch (error) {
 			if (!this.#hasFailed) throw error;
+		}
+	}
+
+	async #has(type: EntryType): Promise<boolean> {
+		try {
+			return (await this.#log.latest(1, { types: [type] })).length > 0;
+		} catch (error) {
+			// Only a tile with such an entry is read. Its damage is for a verification to tell, and stops no start.
+			if (hasCode(error, "store.corrupt")) return true;
+			throw error;
 		}
 	}
 

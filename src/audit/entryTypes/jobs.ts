@@ -22,6 +22,8 @@ export const jobEntries = {
 			protocol: label,
 			/** Contributions leave masked, and only their sum is opened. */
 			secureAggregation: z.boolean(),
+			/** It matches records with those of others by their keys. */
+			comparesKeys: z.boolean().optional(),
 		})
 		.describe("A job became known here."),
 	"job.accepted": z.object(decision).describe("This organization takes part, by policy or by a person."),

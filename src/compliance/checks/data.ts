@@ -9,7 +9,6 @@ import { eachJob } from "./jobs.ts";
 
 const NO_DATA = "No data set is in scope.";
 const NO_USE = "No records were read in scope.";
-const MATCHING_TECHNIQUES = ["psi", "vertical_learning"];
 
 /** @param judge gets the latest registration */
 function eachDataset(
@@ -151,13 +150,12 @@ export const dataChecks = {
 	},
 	"data.unlinked": {
 		evidence: "log.job",
-		text: "No job on a data set declared as safe harbor was a set intersection or vertical learning, which match records by their keys.",
+		text: "No job on a data set declared as safe harbor matched records by their keys, as set intersections and all jobs on joined columns do.",
 		none: "No job in scope used a data set declared as safe harbor.",
 		cases: eachJob(({ name, uses: [use] }, proposed, { log }) => {
 			const added = use && log.all("data.added", use.dataset).findLast(({ index }) => index < use.index);
 			if (!added?.facts.safeHarbor) return [];
-			const matches = MATCHING_TECHNIQUES.includes(proposed.facts.technique);
-			return judged(name, matches && "it matched keys", added, proposed);
+			return judged(name, proposed.facts.comparesKeys === true && "it matched keys", added, proposed);
 		}),
 	},
 	"data.unchanged": {

@@ -35,11 +35,10 @@ export function resolvedScope(log: Evidence, asked: Scope): Scope {
 
 /** @returns the peer id of a present or former member @throws AlthingError `compliance.member_not_found` */
 export function memberNamed(log: Evidence, name: string): string {
-	const peers = log
-		.all("charter.changed")
-		.flatMap(({ facts }) => facts.members)
-		.filter(({ peer, organization }) => peer === name || organization === name)
-		.map(({ peer }) => peer);
+	const members = log.all("charter.changed").flatMap(({ facts }) => facts.members);
+	// An organization may call itself by another's peer id.
+	if (members.some(({ peer }) => peer === name)) return name;
+	const peers = members.filter(({ organization }) => organization === name).map(({ peer }) => peer);
 	return theOne(peers, "compliance.member_not_found", `member ${name}`, "federation show");
 }
 

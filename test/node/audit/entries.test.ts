@@ -1,4 +1,4 @@
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it, onTestFinished } from "vitest";
@@ -12,6 +12,8 @@ import { createRpcClient } from "../../../node/rpc/client.ts";
 import { openTokenStore } from "../../../node/rpc/tokens.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
 import type { EntryType } from "../../../src/audit/entry.ts";
+import { parseAnyJob } from "../../../src/jobs/specification.ts";
+import { charterOf } from "../jobs/oneNode.ts";
 import { startHarness } from "../rpc/harness.ts";
 
 let directory: string;
@@ -121,6 +123,16 @@ it("tells a failure from a stop, a backup once, and repeated faults by their num
 	expect(await facts("peer.blamed")).toMatchObject([{ proven: true, faults: 1 }, { faults: 4 }]);
 });
 
+it("enters a charter that is older than the log once, though the first start did not get to it", async () => {
+	await (await started()).stop();
+	for (let i = 0; i < 2; i++) {
+		const node = await started();
+		await node.foundCharter({ federationId: "f", head: charterOf([]) } as never);
+		await node.stop();
+	}
+	expect(await facts("charter.changed")).toMatchObject([{ federationId: "f" }]);
+});
+
 it("puts the entry of a charge before the charge, and enters refunds and refusals", async () => {
 	const { journal, audit } = store;
 	const budgets = new Budgets({ journal, audit, records: [], defaults: { epsilon: 2, delta: 1e-5 } });
@@ -152,6 +164,22 @@ it("puts the entry of a charge before the charge, and enters refunds and refusal
 	]);
 	expect(await wholeLog()).not.toContain("Ann objects");
 });
+
+it.each(["psi", "mpc-joined-correlation", "breast-cancer-encrypted", "breast-cancer-vertical"])(
+	"says that %s matches records by their keys",
+	async (name) => {
+		const text = await readFile(new URL(`../../../configs/jobs/${name}.yaml`, import.meta.url), "utf8");
+		const job = {
+			jobId: "j",
+			spec: parseAnyJob(text, name),
+			proposal: { submitter: "a" },
+			charter: charterOf([]),
+		};
+		const jobs = new JobEntries({ store, self: { peer: "a" }, datasets: new Map(), of: "federation" });
+		await jobs.proposed(job as never);
+		expect(await facts("job.proposed")).toMatchObject([{ comparesKeys: true }]);
+	},
+);
 
 it("adds the releases that a crash kept out, once", async () => {
 	const first = { kind: "round", round: 0, contributors: 1, contributed: true, mechanism: "m" } as const;

@@ -11,6 +11,8 @@ import {
 	namesIdentifier,
 	namesPlaceOrDay,
 } from "../../../src/compliance/checks/identifiers.ts";
+import { Evidence } from "../../../src/compliance/evidence/evidence.ts";
+import { memberNamed } from "../../../src/compliance/evidence/names.ts";
 import {
 	changed,
 	configuration,
@@ -77,7 +79,7 @@ const FAILING: [CheckId, Draft[]][] = [
 	["data.safe_harbor", changed("data.added", { columns: ["zip"] })],
 	["data.safe_harbor", changed("observed.dataset", { datesAndHighAges: ["age"] })],
 	["data.unchanged", changed("observed.dataset", { unchanged: false })],
-	["data.unlinked", changed("job.proposed", { technique: "psi" })],
+	["data.unlinked", changed("job.proposed", { technique: "secure_mpc", comparesKeys: true })],
 	["data.use_logged", without("data.used")],
 	["erasure.withdrawn", without("data.removed")],
 	["erasure.withdrawn", [...KEPT, ...job("j2", "old")]],
@@ -328,4 +330,16 @@ describe("a scope", () => {
 	it("of a past period is judged as of its end", () => {
 		expect(statesOf(daysLater(500), { scope: { to: day(1) } })).toEqual(["checks_passed"]);
 	});
+});
+
+it("finds a member by its peer id, whatever the others call themselves", () => {
+	const members = [
+		{ peer: "peerA", organization: "Ward" },
+		{ peer: "peerB", organization: "Ward" },
+		{ peer: "peerC", organization: "peerB" },
+	];
+	const log = new Evidence();
+	for (const entry of written(changed("charter.changed", { members }))) log.add(entry);
+	expect(memberNamed(log, "peerB")).toBe("peerB");
+	expect(() => memberNamed(log, "Ward")).toThrow("more than one");
 });
