@@ -105,7 +105,7 @@ it("finds between which checkpoints somebody with the store's key has edited an 
 		Buffer.from(
 			Buffer.from(body)
 				.toString()
-				.replace(/^(\{"index":70,.*)ward/, "$1word"),
+				.replace(/^(\{"index":70,.*)ward/m, "$1word"),
 		);
 	await rewriteStore(
 		{ directory: join(base, "0"), key },
