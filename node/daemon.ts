@@ -21,17 +21,13 @@ import { summariseInThread } from "./budget/summaries.ts";
 import { createTightAccountant } from "./budget/tightAccounting.ts";
 import { type Controls, startControls } from "./compliance/controls/controls.ts";
 import { logModel } from "./compliance/registers/descent.ts";
-import { Registers } from "./compliance/registers/registers.ts";
-import { Reports } from "./compliance/reporting/reports.ts";
 import { loadConfig } from "./config/loadConfig.ts";
 import type { NodeConfig } from "./config/schema.ts";
+import { servicesOf } from "./daemonServices.ts";
 import { Datasets } from "./data/datasets.ts";
-import { examineNode } from "./doctor.ts";
-import { Evaluations } from "./evaluation/evaluations.ts";
-import { createForecastThread, Forecasts, type ForecastThread } from "./evaluation/forecasts.ts";
+import { createForecastThread, type ForecastThread } from "./evaluation/forecasts.ts";
 import { Federation } from "./federation/federation.ts";
 import { tellTime } from "./federation/memberClocks.ts";
-import { NamedBudgets } from "./federation/namedBudgets.ts";
 import { AllJobs } from "./jobs/allJobs.ts";
 import { Jobs, type JobsOptions } from "./jobs/jobs.ts";
 import { nobodyElse, ownCharter, ownFederationId } from "./jobs/organizationAlone.ts";
@@ -50,11 +46,10 @@ import { declareLoad, declareMetrics } from "./metrics.ts";
 import { Models } from "./models/models.ts";
 import type { Libp2pNetwork } from "./network/libp2p/index.ts";
 import { Privacy } from "./privacy/privacyService.ts";
-import { Queries } from "./queries/queries.ts";
 import { EventHub } from "./rpc/events.ts";
 import { checkSocketPath, SOCKET_NAME } from "./rpc/paths.ts";
 import { createRpcServer } from "./rpc/server.ts";
-import type { NodeStatus, PeerView, Services } from "./rpc/services.ts";
+import type { NodeStatus, Services } from "./rpc/services.ts";
 import { openTokenStore, type TokenStore } from "./rpc/tokens.ts";
 import { type JournalState, openStore, type Store } from "./store/index.ts";
 import { Trainers } from "./trainers/trainers.ts";
@@ -635,78 +630,30 @@ class Daemon {
 	}
 
 	#services(tokens: TokenStore): Services {
-		const federation = this.#federation as Federation;
-		const { ledger } = this.#budgets as Budgets;
-		return {
-			node: {
-				status: () => this.status(),
-				// After the answer has gone out: the RPC is the first to stop.
-				stop: async ({ caller }) =>
-					void setTimeout(() => this.#parts.stop(`asked to with token ${caller.tokenName}`), 50),
-				doctor: async () =>
-					examineNode({
-						directory: this.#parts.directory,
-						config: this.#parts.config,
-						federation,
-						budgetTime: (this.#budgets as Budgets).time,
-						journalRecords: this.#openedStore().journal.lastSequence,
-						accounts: ledger.accounts().map(({ id, frozen, limits }) => ({
-							id,
-							frozen,
-							epsilonLimit: limits.epsilon,
-							epsilonLeft: ledger.remaining(id).epsilon,
-						})),
-						datasets: (await this.#openedDatasets().list()).map(({ name, path }) => ({ name, path })),
-						witnessing: await this.#auditProofs?.doctorChecks(),
-						key: this.#keys?.status,
-					}),
-			},
-			federation,
-			auditLog: this.#openedStore().audit,
+		const { directory, config, stop } = this.#parts;
+		return servicesOf({
+			directory,
+			config,
+			stop,
+			tokens,
+			self: this.#self,
+			status: () => this.status(),
+			store: this.#openedStore(),
+			pool: this.#openedPool(),
+			datasets: this.#openedDatasets(),
+			budgets: this.#budgets as Budgets,
+			federation: this.#federation as Federation,
 			auditProofs: this.#auditProofs as AuditProofs,
 			keys: this.#keys as Keys,
 			openings: this.#keyUses as KeyUses,
-			data: this.#openedDatasets(),
 			jobs: this.#jobs as AllJobs,
 			models: this.#models as Models,
-			evaluations: new Evaluations({
-				audit: this.#openedStore().audit,
-				models: (this.#models as Models).evaluated,
-				datasets: this.#openedDatasets(),
-				jobs: this.#jobs as AllJobs,
-				members: () => federation.chain?.head.members ?? [],
-			}),
-			forecasts: new Forecasts({
-				store: this.#openedStore(),
-				datasets: this.#openedDatasets(),
-				jobs: this.#jobs as AllJobs,
-				thread: this.#forecastThread,
-			}),
-			queries: new Queries({
-				store: this.#openedStore(),
-				pool: () => this.#openedPool(),
-				datasets: this.#openedDatasets(),
-				budgets: this.#budgets as Budgets,
-			}),
-			budgets: new NamedBudgets(
-				{ budgets: this.#budgets as Budgets, store: this.#openedStore(), key: this.#self },
-				{
-					organizations: () => federation.organizations(),
-					tokens: () => tokens.list().map(({ name }) => name),
-				},
-			),
+			forecastThread: this.#forecastThread,
 			privacy: this.#privacy as Privacy,
 			controls: () => (this.#controls as Controls).office(),
-			registers: new Registers({
-				store: this.#openedStore(),
-				datasets: this.#openedDatasets(),
-				jobs: this.#jobs as AllJobs,
-			}),
-			reports: new Reports(this.#openedStore()),
 			trainers: this.#trainers as Trainers,
 			tuning: this.#tunings as Tunings,
-			peers: { list: async () => this.#peers() },
-		};
+		});
 	}
 
 	async status(): Promise<NodeStatus> {
@@ -730,29 +677,6 @@ class Daemon {
 			queuedJobs: [...(this.#jobs?.load().queued ?? [])],
 			work: [...(this.#jobs?.load().uses ?? [])],
 		};
-	}
-
-	#peers(): PeerView[] {
-		const chain = this.#federation?.chain;
-		const sinceMs = Date.now() - performance.now();
-		return (this.#federation?.network?.peers() ?? []).map((state) => {
-			const member = chain?.head.members.find(({ peer }) => peer === state.peer);
-			return {
-				peer: state.peer,
-				...(member === undefined ? {} : { organization: member.organization }),
-				member: member !== undefined,
-				connected: state.connected,
-				...(state.rttMs === undefined ? {} : { rttMs: state.rttMs }),
-				...(state.lastSeenMs === undefined
-					? {}
-					: { lastSeenAt: new Date(sinceMs + state.lastSeenMs).toISOString() }),
-				addresses: [...state.addresses],
-				bytesIn: state.bytesIn,
-				bytesOut: state.bytesOut,
-				...(state.software === undefined ? {} : { software: state.software }),
-				...(state.upgrade === undefined ? {} : { upgrade: state.upgrade }),
-			};
-		});
 	}
 
 	#openedStore(): Store {
