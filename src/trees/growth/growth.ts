@@ -33,7 +33,7 @@ export function growthStep(table: Table, shape: Shape, state: TreeState): Step {
 					shape.stages[stage]!,
 				),
 			);
-			return withTree({ ...state, growing }, finished(opened));
+			return withTree({ ...state, growing }, finished(opened, stepSizeAt(table, state.steps)));
 		},
 	};
 }
@@ -85,8 +85,8 @@ function branched(tree: Tree<Bud>, splits: number): Tree<Bud> {
 	});
 }
 
-function finished({ table, shape, sums: { grown, units }, sum, deviation }: Opened): Tree {
-	const { outputs, spec } = table;
+function finished({ table, shape, sums: { grown, units }, sum, deviation }: Opened, stepSize: number): Tree {
+	const { outputs } = table;
 	const read = (start: number, unit: number) =>
 		Array.from(sum.subarray(start, start + outputs), (value) => value / unit);
 	const summed = mapLeaves(
@@ -98,8 +98,17 @@ function finished({ table, shape, sums: { grown, units }, sum, deviation }: Open
 		}),
 	);
 	return withValues(summed, {
-		stepSize: spec.training.learningRate * NEWTON_FACTOR,
+		stepSize,
 		regularization: REGULARIZATION + (LEAF_DAMPING * deviation) / units.residual,
 		fewestRecords: Math.max(shape.minimumLeafRecords, (DROWNED_BELOW * deviation) / units.residual),
 	});
+}
+
+/**
+ * Falls to zero where late trees would only fit single records. Not with noise, which damps the leaves already, nor
+ * for many classes, which share each tree and need them all.
+ */
+function stepSizeAt({ spec: { training }, hasNoise, outputs }: Table, steps: number): number {
+	const remaining = hasNoise || outputs > 1 ? 1 : 1 - steps / training.rounds;
+	return NEWTON_FACTOR * training.learningRate * remaining;
 }
