@@ -182,7 +182,7 @@ export class AttachedJobs {
 		this.#checked.set(attached, checked);
 		let hasFailed = false;
 		const questioning: Answering = {
-			ask,
+			ask: this.#attachments.patient(name, { jobId, round, participants }, attached, ask),
 			isChecked: checked.has(jobId),
 			onChecked: () => void checked.add(jobId),
 			onFailure: (error) => {

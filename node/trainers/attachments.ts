@@ -1,5 +1,6 @@
 /** The processes of the organization's trainers: what they say when they attach, and those that the node starts. */
 import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
 import { toHex } from "../../crypto/encoding.ts";
 import { AlthingError } from "../../crypto/error.ts";
@@ -44,6 +45,8 @@ export interface RoundOfJob {
 	readonly round: number;
 	readonly participants: number;
 }
+
+type AskOfRound = ReturnType<Attachment["beginRound"]>;
 
 export class Attachments implements TrainerRequests {
 	readonly #approvals: Approvals;
@@ -114,6 +117,31 @@ export class Attachments implements TrainerRequests {
 			onAway?.();
 			return await this.of(name).forRound(jobId, round);
 		}
+	}
+
+	/**
+	 * Asks a round's questions, the first one as soon as a process is there. One that left since {@link forRound} would
+	 * otherwise take this organization out of a round that cannot end without it.
+	 * @param expected what the round was prepared for
+	 * @returns throws as {@link forRound} does, and `trainer.away` where the process came back as another
+	 */
+	patient(name: string, round: RoundOfJob, expected: Attached, ask: AskOfRound): AskOfRound {
+		let back: Promise<Attached> | undefined;
+		return async (message) => {
+			back ??= this.forRound(name, round);
+			const { records, base, layout } = await back;
+			if (
+				records.equals(expected.records) &&
+				base === expected.base &&
+				isDeepStrictEqual(layout, expected.layout)
+			)
+				return ask(message);
+			throw new AlthingError(
+				"trainer.away",
+				`trainer ${name} came back with other records or another model: start it as it was`,
+				{ name },
+			);
+		};
 	}
 
 	/** The next question starts its process again, if the node does that. @param graceMs see {@link TrainerProcess.stop} */

@@ -161,6 +161,33 @@ describe("an organization's trainers", () => {
 		});
 	});
 
+	it.each([
+		[HASH, "answered"],
+		["cd".repeat(32), "trainer.away"],
+	])(
+		"are waited for when they leave just before a round's first question (base %s)",
+		async (base, outcome) => {
+			const round = { jobId: "job", round: 0, participants: 3 };
+			const session = await attachments.attach("ward", { facts, arrays: arrays() });
+			const ask = attachments.patient(
+				"ward",
+				round,
+				await attachments.forRound("ward", round),
+				async (message) => {
+					expect(attachments.brought("ward")).toBeDefined();
+					return message;
+				},
+			);
+			attachments.left("ward", session);
+			const asked = ask({ facts: {}, arrays: {} }).then(
+				() => "answered",
+				({ code }) => code,
+			);
+			await attachments.attach("ward", { facts: { ...facts, base }, arrays: arrays() });
+			expect(await asked).toBe(outcome);
+		},
+	);
+
 	it("stand in a job as they are here, where its file has no more than their name", async () => {
 		const named = { technique: "federated_learning", model: { kind: "trainer", name: "ward" } };
 		await expect(jobs.named(named)).rejects.toMatchObject({ code: "trainer.away" });
