@@ -14,7 +14,7 @@ import { gramMatrix } from "../../src/robustness/gram.ts";
 import { selectBySpectrum } from "../../src/robustness/spectralSelection.ts";
 import { mean, norm, type Vectors } from "../../src/robustness/vectors.ts";
 import { leastSurvivors } from "../../src/selection/cohort.ts";
-import { type ReleasedSum, sumInOneProcess } from "../sumInOneProcess.ts";
+import { type ReleasedSum, sumInOneProcess } from "../aggregation/sumInOneProcess.ts";
 
 const MODULUS_BITS = 24;
 const MODULUS = 2 ** MODULUS_BITS;

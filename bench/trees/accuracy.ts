@@ -20,7 +20,7 @@ import {
 	isGenerated,
 } from "../../testnet/simulate/generatedTables.ts";
 import { type Bench, type Cell, cpuSeconds } from "../bench.ts";
-import { trainTogether } from "../sitesInOneProcess.ts";
+import { trainTogether } from "../training/sitesInOneProcess.ts";
 
 type Options = { tables: string; epsilons: readonly number[]; python: string; records: readonly number[] };
 type Dealt = ReturnType<typeof dealt>;

@@ -47,7 +47,7 @@ export const treePasses: Bench<{
 		try {
 			const path = join(directory, "records.parquet");
 			execFileSync(process.execPath, [
-				join(import.meta.dirname, "../streamingFile.ts"),
+				join(import.meta.dirname, "../data/streamingFile.ts"),
 				path,
 				`${rows}`,
 				`${COLUMNS}`,

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { compareMany } from "../../bench/psiOfMany.ts";
+import { compareMany } from "../../bench/computing/psiOfMany.ts";
 import { randomBytes } from "../../crypto/random.ts";
 
 it("finds what all have, or enough of them, when it measures that", () => {

@@ -2,7 +2,7 @@ import { execFile } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
 import { median, quantile } from "../../bench/bench.ts";
-import { figuresOf, type Line } from "../../bench/round.ts";
+import { figuresOf, type Line } from "../../bench/daemons/round.ts";
 
 const RUNNER = fileURLToPath(new URL("../../bench/run.ts", import.meta.url));
 

@@ -52,7 +52,7 @@ export async function forecastOnPublic(job: SizedJob, records: Dataset, hasTime:
 /**
  * From an earlier job on the same records: its accuracy, moved by as much as the two jobs differ on synthetic records
  * that are as hard for the earlier one. The band has that accuracy's interval and the scatter of the trials. Synthetic
- * records tell the move only roughly, so it may also be off by half of itself: a rule of thumb (bench/forecast.ts).
+ * records tell the move only roughly, so it may also be off by half of itself: a rule of thumb (bench/privacy/forecast.ts).
  */
 export async function forecastFromEarlier(
 	job: SizedJob,

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { DIGEST, evaluate, trainTrees } from "../../../../bench/verticalTreesRounds.ts";
-import { dealtTable } from "../../../../bench/verticalTreesTables.ts";
+import { DIGEST, evaluate, trainTrees } from "../../../../bench/trees/verticalTreesRounds.ts";
+import { dealtTable } from "../../../../bench/trees/verticalTreesTables.ts";
 import { RandomWords } from "../../../../src/privacy/samplers/randomWords.ts";
 import { alignmentVector } from "../../../../src/vertical/alignment.ts";
 import { initialState, nextState, publicationsIn } from "../../../../src/vertical/trees/commonState.ts";

@@ -1,0 +1,119 @@
+/** One measured hierarchy: what every thread of it agrees on. */
+import { type SigningKey, signingKeyFromSeed } from "../../crypto/identity.ts";
+import { randomBytes } from "../../crypto/random.ts";
+import { type PublicComputations, SecureSum } from "../../protocols/aggregation/index.ts";
+import type { PeerId } from "../../protocols/contract.ts";
+import type { Electorate } from "../../protocols/decision/index.ts";
+import { type DealtCohort, type OwnSum, RootSum } from "../../protocols/hierarchy/index.ts";
+import type { LinkSpeed } from "./hierarchyNetwork.ts";
+
+const PHASE_TIMEOUT_MS = 60_000;
+
+export interface HierarchySetting {
+	/** Identity seeds, in the order of their peer ids. */
+	readonly seeds: readonly Uint8Array[];
+	readonly peers: readonly PeerId[];
+	readonly cohorts: readonly DealtCohort[];
+	readonly length: number;
+	readonly modulusBits: number;
+	/** Share of each cohort that is lost once it is masked against. */
+	readonly dropout: number;
+	readonly speed: LinkSpeed;
+	readonly seed: number;
+}
+
+/** What a thread reports of a cohort. */
+export interface CohortReport {
+	readonly cohort: number;
+	readonly members: number;
+	/** Virtual time at which its last member had the sum. */
+	readonly virtualMs: number;
+	readonly wallSeconds: number;
+	/** Means over the survivors, and the coordinator's. */
+	readonly cpuSeconds: number;
+	readonly aloneSeconds: number;
+	readonly bytes: number;
+	readonly coordinatorCpuSeconds: number;
+	readonly coordinatorBytes: number;
+	readonly coordinatorPeakMiB: number;
+	readonly faults: number;
+	/** The same at all of them. */
+	readonly sum: OwnSum;
+	/** When each survivor had it. */
+	readonly summedMs: readonly (readonly [PeerId, number])[];
+}
+
+const FEDERATION = "be".repeat(32);
+
+/** Who leads a cohort's sum, and speaks for it. */
+export function speakerOf({ electorate }: DealtCohort): PeerId {
+	return electorate.members[0] as PeerId;
+}
+
+/** The cohorts' speakers combine in turn. */
+export function combinerOf({ cohorts }: HierarchySetting, iteration = 0): PeerId {
+	return speakerOf(cohorts[iteration % cohorts.length] as DealtCohort);
+}
+
+function keyOf(setting: HierarchySetting, index: number): SigningKey {
+	return signingKeyFromSeed(setting.seeds[index] as Uint8Array);
+}
+
+/** A member's part in the sum of its cohort. */
+export function cohortSumOf(
+	setting: HierarchySetting,
+	index: number,
+	{ electorate, minimumSurvivors, parameters, graphSeed, index: cohort }: DealtCohort,
+	computations: PublicComputations,
+): SecureSum {
+	return new SecureSum({
+		self: keyOf(setting, index),
+		slot: { scope: FEDERATION, subject: "cohort", instance: `bench/0/${cohort}` },
+		electorate,
+		leaderOf: (iteration) => electorate.members[iteration % electorate.members.length] as PeerId,
+		linked: electorate.members,
+		records: [],
+		held: new Map(),
+		computations,
+		rulesOf: () => ({
+			federationId: FEDERATION,
+			jobId: `bench/${cohort}`,
+			round: 0,
+			configHash: new Uint8Array(32),
+			minimumSurvivors,
+			cohort: parameters,
+			graphSeed,
+			length: setting.length,
+			modulusBits: setting.modulusBits,
+			phaseTimeoutMs: PHASE_TIMEOUT_MS,
+			random: randomBytes,
+		}),
+	});
+}
+
+/** A member's way from its cohort's sum to the root. */
+export function rootSumOf(
+	setting: HierarchySetting,
+	index: number,
+	electorate: Electorate,
+	computations: PublicComputations,
+): RootSum {
+	const self = keyOf(setting, index);
+	return new RootSum({
+		federationId: FEDERATION,
+		jobId: "bench",
+		round: 0,
+		self,
+		slot: { scope: FEDERATION, subject: "step", instance: "bench/0" },
+		electorate,
+		cohorts: setting.cohorts,
+		leaderOf: (iteration) => combinerOf(setting, iteration),
+		cohortLeaderOf: ({ members }, iteration) => members[iteration % members.length] as PeerId,
+		linked: setting.peers,
+		records: [],
+		length: setting.length,
+		modulusBits: setting.modulusBits,
+		phaseTimeoutMs: PHASE_TIMEOUT_MS,
+		computations,
+	});
+}

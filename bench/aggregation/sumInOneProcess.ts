@@ -1,0 +1,113 @@
+/** A secure sum whose members all run in this process, with every message encoded and decoded as between nodes. */
+import type { SigningKey } from "../../crypto/identity.ts";
+import { randomBytes } from "../../crypto/random.ts";
+import {
+	type AggregationTask,
+	type AggregationTaskResult,
+	type RoundEffects,
+	type RoundMessage,
+	runAggregationTask,
+	SecureSum,
+	type SessionRules,
+	type SumOutput,
+} from "../../protocols/aggregation/index.ts";
+import type { Effects, Machine, PeerId } from "../../protocols/contract.ts";
+import { MachineSimulation } from "../../testnet/simulate/machines.ts";
+import { decodeSumMessage, encodeSumMessage } from "./secaggSetting.ts";
+
+const LIMIT_MS = 600_000;
+
+export type ReleasedSum = Extract<SumOutput, { kind: "released" }>;
+type Simulation = MachineSimulation<RoundMessage, AggregationTask, AggregationTaskResult, SumOutput>;
+
+export interface SumSetting {
+	/** In the order of their peer ids; the last one leads. */
+	readonly keys: readonly SigningKey[];
+	readonly corruption: number;
+	readonly rules: Omit<
+		SessionRules,
+		"federationId" | "jobId" | "configHash" | "graphSeed" | "phaseTimeoutMs" | "random"
+	>;
+	/** A member's input. */
+	readonly input: (index: number) => Uint32Array;
+	/** Called before the members start, to watch what they send. */
+	readonly watch?: (simulation: Simulation) => void;
+}
+
+/** @returns what each member released, in their order; undefined where one released nothing */
+export function sumInOneProcess(setting: SumSetting): (ReleasedSum | undefined)[] {
+	const { keys, corruption, rules, input, watch } = setting;
+	const peers = keys.map(({ peer }) => peer);
+	const federationId = "ab".repeat(32);
+	const simulation: Simulation = new MachineSimulation({
+		seed: 1,
+		encode: encodeSumMessage,
+		decode: decodeSumMessage,
+		runTask: runAggregationTask,
+	});
+	const sums = new Map<PeerId, SecureSum>();
+	for (const self of keys) {
+		const sum = new SecureSum({
+			self,
+			slot: { scope: federationId, subject: "step", instance: `bench/${rules.round}` },
+			electorate: { members: peers, corruption },
+			leaderOf: (iteration) => peers.at(-1 - (iteration % peers.length)) as PeerId,
+			linked: peers,
+			records: [],
+			held: new Map(),
+			rulesOf: () => ({
+				...rules,
+				federationId,
+				jobId: "bench",
+				configHash: new Uint8Array(32),
+				graphSeed: new Uint8Array(32),
+				phaseTimeoutMs: 60_000,
+				random: randomBytes,
+			}),
+		});
+		sums.set(self.peer, sum);
+		simulation.add(self.peer, machineOf(sum));
+	}
+	watch?.(simulation);
+	simulation.onOutput((peer, output) => {
+		if (output.kind !== "input_wanted") return;
+		simulation.at(simulation.nowMs, () => {
+			const sum = sums.get(peer) as SecureSum;
+			const effects = sum.provideInput(output.iteration, input(peers.indexOf(peer)), simulation.nowMs);
+			simulation.perform(peer, withoutRecords(effects));
+		});
+	});
+	const released = (peer: PeerId) =>
+		simulation.outputs(peer).find((output) => output.kind === "released") as ReleasedSum | undefined;
+	simulation.run({ untilMs: LIMIT_MS, until: () => peers.every((peer) => released(peer) !== undefined) });
+	return peers.map(released);
+}
+
+function machineOf(sum: SecureSum): Machine<RoundMessage, AggregationTask, AggregationTaskResult, SumOutput> {
+	return {
+		start: (nowMs) => {
+			const started = withoutRecords(sum.start(nowMs));
+			const {
+				send = [],
+				setTimer = [],
+				output = [],
+			} = withoutRecords(sum.startFrom(new Uint8Array(32), nowMs));
+			return {
+				send: [...(started.send ?? []), ...send],
+				setTimer: [...(started.setTimer ?? []), ...setTimer],
+				output: [...(started.output ?? []), ...output],
+			};
+		},
+		receive: (from, message, nowMs, blob) => withoutRecords(sum.receive(from, message, nowMs, blob)),
+		expired: (id, nowMs) => withoutRecords(sum.expired(id, nowMs)),
+		completed: (id, result, nowMs) => withoutRecords(sum.completed(id, result, nowMs)),
+	};
+}
+
+/** Nobody restarts here. */
+function withoutRecords({
+	persist: _,
+	...effects
+}: RoundEffects): Effects<RoundMessage, AggregationTask, SumOutput> {
+	return effects;
+}

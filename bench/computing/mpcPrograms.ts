@@ -1,0 +1,121 @@
+/** What each program on shares costs: the examples in configs/jobs, on the shipped data sets. */
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { loadCatalogDataset } from "../../node/data/catalogRecords.ts";
+import { gather } from "../../src/data/dataset.ts";
+import { columnsOf } from "../../src/data/features/featureColumns.ts";
+import { garbledProgramOf } from "../../src/garbled/plan.ts";
+import { type PartyCount, ProgramCircuit } from "../../src/garbled/programCircuit.ts";
+import { parseAnyJob, resolveSpecification } from "../../src/jobs/specification.ts";
+import { circuitsOf } from "../../src/mpc/plan.ts";
+import { programOf, type ResolvedMpcJob } from "../../src/mpc/specification.ts";
+import { NOISE } from "../../src/mpc/stageCircuit.ts";
+import type { QueryRecords } from "../../src/queries/records.ts";
+import type { Bench, Cell } from "../bench.ts";
+import { garbleInOneProcess } from "./garbledInOneProcess.ts";
+import { computeInOneProcess } from "./partiesInOneProcess.ts";
+
+interface Options {
+	readonly [name: string]: readonly number[];
+	readonly parties: readonly number[];
+	readonly delays: readonly number[];
+}
+
+const ROOT = join(import.meta.dirname, "../..");
+const JOBS = join(ROOT, "configs/jobs");
+
+export const mpcPrograms: Bench<Options> = {
+	name: "mpc-programs",
+	summary: "the example jobs on shares and as garbled circuits: messages, bytes and time",
+	options: {
+		parties: { description: "that compute, each with its part of the data set", default: [3] },
+		delays: { description: "milliseconds from sending to hearing", default: [0] },
+	},
+	libraries: [],
+	notes: [
+		"Rounds are messages one after another, preparation included; MB is what one party sends. All parties run in one process: CPU is that of all, divided by them.",
+	],
+	async run({ parties, delays }) {
+		const rows: Readonly<Record<string, Cell>>[] = [];
+		for (const file of readdirSync(JOBS).filter((name) => /^(mpc|garbled)-/.test(name)))
+			for (const count of parties)
+				for (const delayMs of delays) rows.push(await costOf(file, count, delayMs));
+		return [{ title: "example jobs", rows }];
+	},
+};
+
+async function costOf(
+	file: string,
+	parties: number,
+	delayMs: number,
+): Promise<Readonly<Record<string, Cell>>> {
+	const spec = resolveSpecification(
+		parseAnyJob(readFileSync(join(JOBS, file), "utf8"), file),
+	) as ResolvedMpcJob;
+	const { description } = spec.data;
+	const dataset = await loadCatalogDataset(spec.data.set, join(ROOT, "data"));
+	const sites = Array.from({ length: parties }, (_, site) => ({
+		dataset: gather(
+			dataset,
+			Int32Array.from({ length: Math.ceil((dataset.rows - site) / parties) }, (_, i) => site + i * parties),
+		),
+		label: description.label,
+		features: columnsOf(description.features),
+	}));
+	if (spec.protocol === "garbled_circuits") return garbledCostOf(file, spec, sites, delayMs);
+	const totals = { rounds: 0, bytes: 0, cpuSeconds: 0, wallSeconds: 0 };
+	let kept: Parameters<typeof computeInOneProcess>[3];
+	for (const { circuit } of circuitsOf(spec, { parties, contributors: parties })) {
+		const inputs = sites.map((records, place) => {
+			const asked = circuit.instructions.flatMap((instruction, register) =>
+				instruction.op === "input" && instruction.party === place
+					? [{ name: instruction.name, length: circuit.lengths[register] as number }]
+					: [],
+			);
+			const own = asked.filter(({ name }) => !name.startsWith(NOISE)).map(({ name }) => name);
+			const noise = asked.filter(({ name }) => name.startsWith(NOISE));
+			return {
+				...programOf(spec).inputs(spec.program, records, own, description),
+				...Object.fromEntries(noise.map(({ name, length }) => [name, new Float64Array(length)])),
+			};
+		});
+		const { computed, prepared, cost } = await computeInOneProcess(circuit, inputs, delayMs, kept);
+		kept = computed.map((one) => one.kept);
+		for (const part of [prepared, cost])
+			for (const key of Object.keys(totals) as (keyof typeof totals)[]) totals[key] += part[key];
+	}
+	return {
+		job: file.replace(/\.yaml$/, ""),
+		parties,
+		"delay ms": delayMs,
+		rounds: totals.rounds,
+		MB: totals.bytes / 1e6,
+		"CPU s": totals.cpuSeconds / parties,
+		seconds: totals.wallSeconds,
+	};
+}
+
+async function garbledCostOf(
+	file: string,
+	spec: ResolvedMpcJob,
+	sites: readonly QueryRecords[],
+	delayMs: number,
+): Promise<Readonly<Record<string, Cell>>> {
+	const program = garbledProgramOf(spec);
+	// A median is of two organizations' records; others only compute.
+	const contributors = program.name === "median" ? 2 : sites.length;
+	const circuit = new ProgramCircuit(contributors, sites.length as PartyCount);
+	program.write(spec.program, circuit);
+	const inputs = sites.map((records) => program.inputs(spec.program, records));
+	const cost = await garbleInOneProcess(circuit.written(), inputs, delayMs);
+	const { turns, bytes, cpuSeconds, wallSeconds } = cost;
+	return {
+		job: file.replace(/\.yaml$/, ""),
+		parties: sites.length,
+		"delay ms": delayMs,
+		rounds: turns,
+		MB: bytes / 1e6,
+		"CPU s": cpuSeconds,
+		seconds: wallSeconds,
+	};
+}

@@ -1,0 +1,62 @@
+/** A logistic regression on shares, with the parties as far apart as on different continents. */
+import type { DataDescription } from "../../src/data/description.ts";
+import { logisticRegression } from "../../src/mpc/programs/logisticRegression.ts";
+import { StageCircuit } from "../../src/mpc/stageCircuit.ts";
+import type { Cell } from "../bench.ts";
+import { computeInOneProcess } from "./partiesInOneProcess.ts";
+
+const PARTIES = 3;
+const SITES = 2;
+const ROWS = 1024;
+/** The last one is the intercept's. */
+const COLUMNS = 32;
+const STEPS = 16;
+/** The program's, for a feature. */
+const ONE = 2 ** 12;
+
+/** 16 steps of descent over eight batches of 1024 records with 31 features. */
+export async function trainRegression(delayMs: number): Promise<Readonly<Record<string, Cell>>> {
+	const choice = logisticRegression.schema.parse({
+		name: "logistic_regression",
+		positive: { column: "label", equals: 1 },
+		features: Array.from({ length: COLUMNS - 1 }, (_, i) => ({ column: `x${i}`, bounds: [-1, 1] })),
+		recordsPerSite: ROWS / SITES,
+		heldOut: 0,
+		solver: "descent",
+		sigmoid: "narrow",
+		rate: 1,
+		steps: STEPS,
+		batches: 8,
+	});
+	const stage = new StageCircuit("p127", { parties: PARTIES, contributors: SITES, isPrivate: false });
+	// Its features are all named in the choice.
+	for (const write of logisticRegression.stages(choice, {} as DataDescription)) write(stage);
+	const inputs = Array.from({ length: PARTIES }, (_, party) => (party < SITES ? records(party) : {}));
+	const { prepared, cost } = await computeInOneProcess(stage.build(), inputs, delayMs);
+	return {
+		parties: PARTIES,
+		"delay ms": delayMs,
+		"rounds before the data": prepared.rounds,
+		"rounds after": cost.rounds,
+		"rounds a step": cost.rounds / STEPS,
+		"MB a party before": prepared.bytes / 1e6,
+		"MB a party after": cost.bytes / 1e6,
+		"seconds before": prepared.wallSeconds,
+		"seconds after": cost.wallSeconds,
+		"CPU seconds a party": (prepared.cpuSeconds + cost.cpuSeconds) / PARTIES,
+	};
+}
+
+/** What a site shares: features that are higher where the label is 1. */
+function records(site: number): Readonly<Record<string, Float64Array>> {
+	const rows = ROWS / SITES;
+	const labelOf = (row: number) => (row + site) % 2;
+	return {
+		training: Float64Array.from({ length: rows * COLUMNS }, (_, i) => {
+			const [row, column] = [Math.floor(i / COLUMNS), i % COLUMNS];
+			if (column === COLUMNS - 1) return ONE;
+			return Math.round(ONE * (0.3 * labelOf(row) + 0.6 * Math.sin(row * (column + 1))));
+		}),
+		trainingTargets: Float64Array.from({ length: rows }, (_, row) => labelOf(row)),
+	};
+}

@@ -1,0 +1,72 @@
+/** Daemons on this machine that train small models on the digits together, for benches of many jobs. */
+import { writeFile } from "node:fs/promises";
+import { stringify } from "yaml";
+import { checkJobSpec, type JobSpec } from "../../src/training/job/jobSpec.ts";
+import type { Daemon } from "../../testnet/daemon.ts";
+import { foundFederation, linkedUp } from "../../testnet/founding.ts";
+import { freePort } from "../../testnet/freePort.ts";
+import type { Organization } from "../../testnet/organizations.ts";
+import { createReporter } from "../../testnet/reporter.ts";
+
+export const DATA = "digits-8x8";
+const DELTA = 1e-6;
+/** The most that an account may have; all jobs together have to fit. */
+const ACCOUNT_EPSILON = 100;
+
+export interface FleetSetting {
+	/** Of each job. */
+	readonly rounds: number;
+	/** Jobs that train at the same time at a node; the others are queued. */
+	readonly running: number;
+	/** So many jobs, the first ones, train a perceptron of 64-512-512-10 instead of a softmax regression. */
+	readonly heavy?: number;
+}
+
+/** Starts the daemons, gives each its data, and founds their federation. */
+export async function startFleet(
+	daemons: readonly Daemon[],
+	setting: FleetSetting,
+	signal: AbortSignal,
+): Promise<void> {
+	await Promise.all(
+		daemons.map(async (daemon) => {
+			await configure(daemon.organization, setting);
+			await daemon.start(signal);
+			const { dataFile: path } = daemon.organization;
+			await daemon.client.call("data.add", { name: DATA, path, description: DATA });
+		}),
+	);
+	const silent = createReporter(true, { write: () => true });
+	const { privacy } = fleetJob(setting, 0);
+	const promise = privacy.mechanism === "none" ? undefined : privacy;
+	await foundFederation(daemons, { traits: { promise } }, silent, signal);
+	await linkedUp(daemons, signal);
+}
+
+/** Each keeps its port: should all start again at once, they find each other where they were. */
+async function configure({ name, configFile }: Organization, { running }: FleetSetting): Promise<void> {
+	const configuration = {
+		organization: { name },
+		network: { listen: [`/ip4/127.0.0.1/tcp/${await freePort()}`] },
+		policy: { autoApproveJobs: true, autoApproveMembers: true, maximumDelta: DELTA },
+		budgets: { epsilon: ACCOUNT_EPSILON, delta: 1e-3 },
+		jobs: { running },
+		health: { port: 0 },
+	};
+	await writeFile(configFile, stringify(configuration), { mode: 0o600 });
+}
+
+/** The job of this number. */
+export function fleetJob({ rounds, heavy = 0 }: FleetSetting, number: number): JobSpec {
+	const model =
+		number < heavy ? { kind: "multilayer_perceptron", hidden: [512, 512] } : { kind: "softmax_regression" };
+	return checkJobSpec({
+		name: `job-${number}`,
+		technique: "federated_learning",
+		data: { set: DATA },
+		model,
+		training: { rounds, serverLearningRate: 2, momentum: 0.5, expectedBatch: 700 },
+		privacy: { mechanism: "distributed_gaussian", epsilon: 1, delta: DELTA, samplingRate: 0.5 },
+		aggregation: { phaseTimeoutMs: 30_000 },
+	});
+}

@@ -1,0 +1,235 @@
+/** One round of a large model on real daemons: how much memory each process takes, and which was coordinator. */
+import { readFileSync, writeFileSync } from "node:fs";
+import { writeFile } from "node:fs/promises";
+import { stringify } from "yaml";
+import { AlthingError } from "../../crypto/error.ts";
+import { checkJobSpec, type JobSpec } from "../../src/training/job/jobSpec.ts";
+import type { Daemon } from "../../testnet/daemon.ts";
+import { until } from "../../testnet/deadline.ts";
+import { EventFeed } from "../../testnet/eventFeed.ts";
+import { foundFederation, linkedUp } from "../../testnet/founding.ts";
+import { createReporter } from "../../testnet/reporter.ts";
+import type { Bench, Table } from "../bench.ts";
+import { withDaemons } from "./builtDaemons.ts";
+
+interface Options {
+	readonly [name: string]: readonly number[] | string;
+	readonly participants: readonly number[];
+	readonly parameters: readonly number[];
+	readonly rounds: readonly number[];
+	readonly epsilon: readonly number[];
+	readonly minutes: readonly number[];
+}
+
+type Row = Table["rows"][number];
+
+/** Few records, so that training takes little beside the sums. */
+const DATA = "breast-cancer";
+const INPUTS = 30;
+const MIB = 2 ** 20;
+
+export const large: Bench<Options> = {
+	name: "large",
+	summary: "memory of real daemons in rounds of a large model",
+	options: {
+		participants: { description: "daemons, 3 to 20", default: [5] },
+		parameters: {
+			description: "about so many, of a perceptron",
+			default: [25_000_000],
+		},
+		rounds: { description: "rounds of the job", default: [2] },
+		epsilon: {
+			description: "privacy budget, noise in shares; 0 for a job without, whose updates are screened",
+			default: [0, 8],
+		},
+		minutes: { description: "give up after so many", default: [20] },
+	},
+	libraries: ["libp2p", "onnxruntime-node"],
+	notes: [
+		"Peaks are the largest resident set that the system counted for each process (VmHWM), from the submission of the job to its end; what the process held before is taken off. Training is in them: the engine's own parameters, gradients and activations.",
+		"Bytes per parameter are also told by what the round was doing: training (with the exchange of keys and, for the coordinator, of masked inputs), deciding on the masked sum, opening it and working out the next model.",
+		"All daemons share this machine; records, their number and the model's task are of no interest here.",
+	],
+	async run({ participants, parameters, rounds, epsilon, minutes }) {
+		const rows: Row[] = [];
+		for (const members of participants)
+			for (const length of parameters)
+				for (const budget of epsilon)
+					rows.push(
+						...(await measure({
+							members,
+							job: jobOf(length, rounds[0] ?? 2, budget),
+							timeoutMs: (minutes[0] ?? 20) * 60_000,
+						})),
+					);
+		return [{ title: "memory of each daemon", rows }];
+	},
+};
+
+/** Widest hidden layer; more parameters take more layers. */
+const WIDEST = 4000;
+
+/** Weights and biases of a perceptron with these hidden layers. */
+function parametersOf(hidden: readonly number[]): number {
+	const widths = [INPUTS, ...hidden, 1];
+	return hidden.reduce(
+		(sum, width, i) => sum + width * ((widths[i] as number) + 1),
+		(hidden.at(-1) as number) + 1,
+	);
+}
+
+/** Hidden layers of one width with so many parameters at most. */
+function hiddenLayers(parameters: number): number[] {
+	const count = 1 + Math.ceil(parameters / WIDEST ** 2);
+	let width = Math.ceil(Math.sqrt(parameters / (count - 1)));
+	while (parametersOf(Array(count).fill(width)) > parameters) width--;
+	return Array(count).fill(width);
+}
+
+function jobOf(parameters: number, rounds: number, epsilon: number): JobSpec {
+	const isPrivate = epsilon > 0;
+	return checkJobSpec({
+		name: "large",
+		technique: "federated_learning",
+		data: { set: DATA },
+		model: { kind: "multilayer_perceptron", hidden: hiddenLayers(parameters) },
+		training: isPrivate
+			? { rounds, expectedBatch: 200 }
+			: { rounds, algorithm: "fedavg", localEpochs: 1, localBatch: 128, localLearningRate: 0.01 },
+		privacy: isPrivate
+			? { mechanism: "distributed_gaussian", epsilon, delta: 1e-6, samplingRate: 0.5 }
+			: { mechanism: "none" },
+		aggregation: { phaseTimeoutMs: 300_000, contributionTimeoutMs: 600_000 },
+	});
+}
+
+async function measure({
+	members,
+	job,
+	timeoutMs,
+}: {
+	readonly members: number;
+	readonly job: JobSpec;
+	readonly timeoutMs: number;
+}): Promise<Row[]> {
+	// Else a stopped bench would leave its daemons.
+	process.once("SIGTERM", () => process.exit(1));
+	return await withDaemons("large", DATA, members, async (daemons, stopping) => {
+		await start(daemons, job, stopping);
+		const peaks = new Map(daemons.map((daemon) => [daemon, Peaks.of(daemon)]));
+		const feed = new EventFeed(daemons, stopping);
+		feed.listen((daemon, { type, data }) => {
+			if (type === "job.stage") peaks.get(daemon)?.enter(String(data.stage));
+		});
+		const [first] = daemons as [Daemon];
+		const started = performance.now();
+		const { id } = await first.client.call("job.submit", { spec: { ...job } });
+		const leaders = new Set<string>();
+		const ended = async (daemon: Daemon) => {
+			const shown = await daemon.client.call("job.show", { job: id }).catch(() => undefined);
+			if (shown?.coordinator !== undefined) leaders.add(shown.coordinator);
+			if (shown?.state === "failed" || shown?.state === "rejected")
+				throw new AlthingError("bench.failed", `The job is ${shown.state}: ${shown.reason}`);
+			return shown?.state === "completed" ? true : undefined;
+		};
+		const deadline = { what: "the job to end", timeoutMs, signal: stopping };
+		await Promise.all(daemons.map((daemon) => until(() => ended(daemon), deadline)));
+		const seconds = (performance.now() - started) / 1000;
+		const { model, privacy } = job;
+		const parameters = parametersOf((model as { readonly hidden: readonly number[] }).hidden);
+		return daemons.map((daemon) => ({
+			participants: members,
+			parameters,
+			mechanism: privacy.mechanism,
+			role: leaders.has(daemon.peer) ? "coordinator" : "participant",
+			...(peaks.get(daemon) as Peaks).figures(parameters),
+			secondsOfJob: seconds,
+		}));
+	});
+}
+
+async function start(daemons: readonly Daemon[], job: JobSpec, signal: AbortSignal): Promise<void> {
+	await Promise.all(
+		daemons.map(async (daemon) => {
+			const { name, configFile, dataFile: path } = daemon.organization;
+			const configuration = {
+				organization: { name },
+				network: { listen: ["/ip4/127.0.0.1/tcp/0"] },
+				policy: {
+					autoApproveJobs: true,
+					autoApproveMembers: true,
+					maximumDelta: 1e-5,
+					maximumParameters: 2 ** 30,
+					maximumMemoryMiB: 2 ** 16,
+				},
+				budgets: { epsilon: 100, delta: 1e-3 },
+				health: { port: 0 },
+			};
+			await writeFile(configFile, stringify(configuration), { mode: 0o600 });
+			await daemon.start(signal);
+			await daemon.client.call("data.add", { name: DATA, path, description: DATA });
+		}),
+	);
+	const silent = createReporter(true, { write: () => true });
+	const promise = job.privacy.mechanism === "none" ? undefined : job.privacy;
+	await foundFederation(daemons, { traits: { promise } }, silent, signal);
+	await linkedUp(daemons, signal);
+}
+
+/** What a round is doing when a node says that it enters a stage; the others belong to what went before. */
+const PARTS: Readonly<Record<string, Part>> = { advertise: "training", vote: "deciding", reveal: "opening" };
+type Part = "training" | "deciding" | "opening";
+
+/** The largest resident sets of a process, by what it was doing. */
+class Peaks {
+	readonly #pid: number;
+	readonly #beforeBytes: number;
+	readonly #peakBytes = { training: 0, deciding: 0, opening: 0 };
+	#part: Part = "training";
+
+	private constructor(pid: number) {
+		this.#pid = pid;
+		this.#beforeBytes = this.#bytes("VmRSS");
+		this.#begin();
+	}
+
+	static of({ pid }: Daemon): Peaks {
+		return new Peaks(pid as number);
+	}
+
+	enter(stage: string): void {
+		const next = PARTS[stage];
+		if (next === undefined) return;
+		this.#end();
+		this.#part = next;
+		this.#begin();
+	}
+
+	figures(parameters: number): Row {
+		this.#end();
+		const most = Math.max(...Object.values(this.#peakBytes));
+		const each = (bytes: number) => (bytes - this.#beforeBytes) / parameters;
+		return {
+			beforeMiB: this.#beforeBytes / MIB,
+			peakMiB: most / MIB,
+			bytesPerParameter: each(most),
+			training: each(this.#peakBytes.training),
+			deciding: each(this.#peakBytes.deciding),
+			opening: each(this.#peakBytes.opening),
+		};
+	}
+
+	/** From here on the system counts a new peak. */
+	#begin(): void {
+		writeFileSync(`/proc/${this.#pid}/clear_refs`, "5");
+	}
+
+	#end(): void {
+		this.#peakBytes[this.#part] = Math.max(this.#peakBytes[this.#part], this.#bytes("VmHWM"));
+	}
+
+	#bytes(field: "VmRSS" | "VmHWM"): number {
+		const status = readFileSync(`/proc/${this.#pid}/status`, "utf8");
+		return Number(new RegExp(`${field}:\\s+(\\d+) kB`).exec(status)?.[1]) * 1024;
+	}
+}

@@ -1,0 +1,137 @@
+/** Completed jobs with a long past: trained for two rounds, and given further ones, each with the records of a real one. */
+import { type Encodable, encodeCanonical, toHex } from "../../crypto/encoding.ts";
+import { roundView } from "../../node/rpc/schemas.ts";
+import type { RoundView } from "../../node/rpc/services.ts";
+import type { Store } from "../../node/store/index.ts";
+import { type SumValue, valueHash } from "../../protocols/aggregation/index.ts";
+import { type RoundResult, resultHash } from "../../protocols/training/index.ts";
+import { decodePromise, type TrainingPromise } from "../../protocols/training/promises.ts";
+import type { Daemon } from "../../testnet/daemon.ts";
+import { until } from "../../testnet/deadline.ts";
+import type { Organization } from "../../testnet/organizations.ts";
+import { builtDaemons } from "./builtDaemons.ts";
+import { fleetJob, startFleet } from "./fleetOfJobs.ts";
+
+/** Of the jobs as they are trained: one that is like all to come, and one before it. */
+const ROUNDS = 2;
+const TIMEOUT_MS = 600_000;
+
+type Sum = Extract<TrainingPromise, { kind: "sum" }>;
+
+const TRAINING = "training/";
+
+/** What a job's last round left, and the decision that certified it. */
+interface LastRound {
+	readonly jobId: string;
+	readonly result: RoundResult;
+	readonly sums: readonly Sum[];
+	readonly view: RoundView;
+}
+
+/** Has the organizations found a federation and train these jobs to their end. */
+export async function train(organizations: readonly Organization[], jobs: number): Promise<void> {
+	const stopping = new AbortController();
+	const daemons = await builtDaemons(organizations, (error) => stopping.abort(error));
+	const [first] = daemons as [Daemon];
+	const { signal } = stopping;
+	const setting = { rounds: ROUNDS, running: jobs };
+	const killNow = () => {
+		for (const daemon of daemons) daemon.killNow();
+	};
+	process.once("exit", killNow);
+	try {
+		await startFleet(daemons, setting, signal);
+		for (let number = 0; number < jobs; number++)
+			await first.client.call("job.submit", { spec: { ...fleetJob(setting, number) } });
+		const completed = async () => {
+			const { jobs: known } = await first.client.call("job.list", {});
+			return known.every(({ state }) => state === "completed") ? true : undefined;
+		};
+		await until(completed, { what: `${jobs} jobs to be trained`, timeoutMs: TIMEOUT_MS, signal });
+	} finally {
+		await Promise.all(daemons.map((daemon) => daemon.stop()));
+		process.removeListener("exit", killNow);
+	}
+}
+
+/**
+ * Adds rounds behind the last one of every completed job in the store, in turns, as if all had run side by side.
+ * @param more asked for each: further records that it leaves, such as its charges
+ */
+export async function addRounds(
+	store: Store,
+	rounds: number,
+	more: (jobId: string, round: number) => readonly (readonly [kind: string, body: Encodable])[],
+): Promise<void> {
+	const views = store.collection("job-rounds", roundView, "index");
+	let last = await lastRounds(store);
+	for (let added = 0; added < rounds; added++) {
+		const next = last.map(roundAfter);
+		await Promise.all(
+			next.flatMap(({ jobId, result, sums, view }) => [
+				...more(jobId, result.round).map(([kind, body]) => store.journal.append(kind, encodeCanonical(body))),
+				...[{ kind: "computed" as const, content: result }, ...sums].map((promise) =>
+					store.journal.append(TRAINING + jobId, encodeCanonical(promise as never)),
+				),
+				views.put(`${jobId}/${String(view.round).padStart(7, "0")}`, view),
+			]),
+		);
+		last = next;
+	}
+}
+
+async function lastRounds(store: Store): Promise<LastRound[]> {
+	const views = store.collection("job-rounds", roundView, "index").entries();
+	const viewOf = new Map<string, RoundView>();
+	for await (const [key, view] of views) viewOf.set(key.split("/")[0] as string, view);
+	const promises = new Map<string, TrainingPromise[]>();
+	for await (const { kind, body } of store.journal.replay()) {
+		if (!kind.startsWith(TRAINING)) continue;
+		const jobId = kind.slice(TRAINING.length);
+		promises.set(jobId, [...(promises.get(jobId) ?? []), decodePromise(body)]);
+	}
+	const completed = (await store.jobs.list()).filter(({ status }) => status === "completed");
+	return completed.map(({ id: jobId }) => {
+		const all = promises.get(jobId) ?? [];
+		const result = all.findLast((promise) => promise.kind === "computed")?.content as RoundResult;
+		// The decision behind the last round sums nothing: the one on the last round is like those to come.
+		const sums = all.filter((promise) => promise.kind === "sum" && promise.round === result.round);
+		const own = (sums as Sum[]).map((sum) => ({ ...sum, round: sum.round + 1 }));
+		return { jobId, result, sums: own, view: viewOf.get(jobId) as RoundView };
+	});
+}
+
+function roundAfter({ jobId, result: before, sums, view }: LastRound): LastRound {
+	const result = { ...before, round: before.round + 1, previous: resultHash(before) };
+	const from = resultHash(result);
+	const renamed = new Map<string, Uint8Array>();
+	for (const { record } of sums)
+		for (const value of record.values) renamed.set(toHex(valueHash(value)), valueHash({ ...value, from }));
+	return {
+		jobId,
+		result,
+		sums: sums.map(({ round, record, ...sum }) => ({
+			...sum,
+			round: round + 1,
+			record: {
+				...record,
+				values: record.values.map((value): SumValue => ({ ...value, from })),
+				kept: record.kept.map((kept) => renamedIn(kept, renamed)),
+			},
+		})),
+		view: { ...view, round: result.round },
+	};
+}
+
+/** The same statement of another value; its signatures are not looked at again. */
+function renamedIn<Kept extends Sum["record"]["kept"][number]>(
+	kept: Kept,
+	renamed: ReadonlyMap<string, Uint8Array>,
+): Kept {
+	const change = <S extends object>(statement: S): S =>
+		"value" in statement
+			? { ...statement, value: renamed.get(toHex(statement.value as Uint8Array)) ?? statement.value }
+			: statement;
+	if ("statement" in kept) return { ...kept, statement: change(kept.statement) };
+	return { ...kept, certificate: { ...kept.certificate, statement: change(kept.certificate.statement) } };
+}

@@ -1,0 +1,64 @@
+/** What a stopped node has signed in decisions, read from its journal, and whether any of it excludes the rest. */
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { decodeCanonical, toHex } from "../../crypto/encoding.ts";
+import { openKeystore } from "../../node/keystore/keystore.ts";
+import { openStore } from "../../node/store/index.ts";
+import type { Kept } from "../../protocols/decision/index.ts";
+import type { Organization } from "../../testnet/organizations.ts";
+
+const MOST_BYTES = 64 * 1024 * 1024;
+
+/** The part that the records of all protocols with decisions have in common. */
+interface DecisionRecord {
+	readonly kept?: Kept;
+	readonly record?: { readonly kept: readonly Kept[]; readonly cohort?: boolean };
+	readonly version?: number;
+	readonly generation?: number;
+	readonly round?: number;
+}
+
+export interface SignedStatements {
+	readonly count: number;
+	/** Iterations with two votes, or with a skip beside a final statement. */
+	readonly contradictions: readonly string[];
+}
+
+export async function signedStatementsOf(organization: Organization): Promise<SignedStatements> {
+	const { dataDirectory: directory, passphraseFile } = organization;
+	const passphrase = (await readFile(passphraseFile, "utf8")).trim();
+	const { storeKey: key } = await openKeystore({ directory, passphrase });
+	const store = await openStore({ directory: join(directory, "store"), key, mustExist: true });
+	const said = new Map<string, Set<string>>();
+	let count = 0;
+	try {
+		for await (const { kind, body } of store.journal.replay()) {
+			for (const { slot, statement } of ownStatements(body)) {
+				count++;
+				const value = "value" in statement ? toHex(statement.value) : "";
+				const act = statement.kind === "vote" ? "vote" : "end";
+				const name = `${kind} ${slot} iteration ${statement.iteration}: ${act}`;
+				said.set(name, (said.get(name) ?? new Set()).add(`${statement.kind} ${value}`));
+			}
+		}
+	} finally {
+		await store.close();
+	}
+	const contradictions = [...said].filter(([, values]) => values.size > 1).map(([name]) => name);
+	return { count, contradictions };
+}
+
+function ownStatements(body: Uint8Array) {
+	let decoded: unknown;
+	try {
+		decoded = decodeCanonical(body, MOST_BYTES);
+	} catch {
+		// Other records of the journal are no decisions, and not all of them are in this encoding.
+		return [];
+	}
+	if (typeof decoded !== "object" || decoded === null) return [];
+	const { kept, record, version, generation, round } = decoded as DecisionRecord;
+	const slot = JSON.stringify({ version, generation, round, cohort: record?.cohort });
+	const all = kept === undefined ? (record?.kept ?? []) : [kept];
+	return Array.isArray(all) ? all.flatMap((one: Kept) => ("statement" in one ? [{ slot, ...one }] : [])) : [];
+}

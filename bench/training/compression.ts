@@ -1,0 +1,171 @@
+/** What compression saves and costs: bytes of a round beside the accuracy that is reached, by setting of the job-file key. */
+import { packedSize } from "../../crypto/ringPacking.ts";
+import { checkJobSpec, type ResolvedJobSpec, resolveJobSpec } from "../../src/training/job/jobSpec.ts";
+import { planTraining } from "../../src/training/plan/plan.ts";
+import type { Bench, Table } from "../bench.ts";
+import { dealToSites, trainTogether } from "./sitesInOneProcess.ts";
+
+const WHO = { participants: 5, corruption: 1, minimumSurvivors: 4 };
+
+interface Task {
+	readonly set: string;
+	readonly model: object;
+	readonly training: object;
+	readonly privacy: object;
+	readonly aggregation?: object;
+	/** What is run beside no compression. */
+	readonly settings: readonly Setting[];
+	/** Minutes rather than seconds: not among all. */
+	readonly large?: boolean;
+}
+
+type Setting = readonly [name: string, compression: object];
+
+/** About the training records of a site. */
+const largestWeight = 290;
+const plainSettings: readonly Setting[] = [
+	["8 bits", { bits: 8, largestWeight }],
+	["4 bits", { bits: 4, largestWeight }],
+	["4 bits, not rotated", { bits: 4, largestWeight, rotation: "none" }],
+	["2 bits", { bits: 2, largestWeight }],
+	["8 bits, random half", { bits: 8, largestWeight, coordinates: "random", share: 0.5 }],
+	["8 bits, random quarter", { bits: 8, largestWeight, coordinates: "random", share: 0.25 }],
+	[
+		"8 bits, random quarter, feedback",
+		{ bits: 8, largestWeight, coordinates: "random", share: 0.25, errorFeedback: true },
+	],
+	[
+		"8 bits, informed quarter, feedback",
+		{ bits: 8, largestWeight, coordinates: "informed", share: 0.25, errorFeedback: true },
+	],
+	[
+		"8 bits, informed tenth, feedback",
+		{ bits: 8, largestWeight, coordinates: "informed", share: 0.1, errorFeedback: true },
+	],
+	["8 bits, sketch", { bits: 8, largestWeight, sketch: { rows: 5, columns: 50, recovered: 10 } }],
+];
+
+const privateSettings: readonly Setting[] = [
+	["rotated", {}],
+	["not rotated", { rotation: "none" }],
+	["random half", { coordinates: "random", share: 0.5 }],
+	["random quarter", { coordinates: "random", share: 0.25 }],
+	["informed half", { coordinates: "informed", share: 0.5 }],
+	["informed quarter", { coordinates: "informed", share: 0.25 }],
+];
+
+const tasks: Readonly<Record<string, Task>> = {
+	"digits-8x8": {
+		set: "digits-8x8",
+		model: { kind: "softmax_regression" },
+		training: { algorithm: "fedavg", rounds: 30, localLearningRate: 0.5 },
+		privacy: { mechanism: "none" },
+		aggregation: { updateNormBound: 3 },
+		settings: plainSettings,
+	},
+	"digits-8x8, epsilon 8": {
+		set: "digits-8x8",
+		model: { kind: "softmax_regression" },
+		training: { rounds: 30, serverLearningRate: 2, momentum: 0.7, expectedBatch: 720 },
+		privacy: {
+			mechanism: "distributed_gaussian",
+			epsilon: 8,
+			delta: 1e-6,
+			clippingNorm: 2,
+			samplingRate: 0.5,
+		},
+		settings: privateSettings,
+	},
+	"mnist10k, five million parameters, epsilon 8": {
+		set: "mnist10k",
+		model: { kind: "multilayer_perceptron", hidden: [2048, 1648], activation: "tanh" },
+		training: {
+			rounds: 5,
+			serverLearningRate: 0.25,
+			momentum: 0.5,
+			expectedBatch: 1600,
+			evaluateEveryRounds: 5,
+		},
+		privacy: {
+			mechanism: "distributed_gaussian",
+			epsilon: 8,
+			delta: 1e-6,
+			clippingNorm: 1,
+			samplingRate: 0.2,
+		},
+		settings: [
+			["rotated", {}],
+			["random quarter", { coordinates: "random", share: 0.25 }],
+			["informed quarter", { coordinates: "informed", share: 0.25 }],
+			["random twentieth", { coordinates: "random", share: 0.05 }],
+		],
+		large: true,
+	},
+};
+
+function specOf(
+	{ settings: _, large: __, set, ...task }: Task,
+	compression: object | undefined,
+): ResolvedJobSpec {
+	const spec = {
+		name: set,
+		technique: "federated_learning",
+		data: { set },
+		robustness: { mode: "none" },
+		...task,
+	};
+	return resolveJobSpec(checkJobSpec(compression === undefined ? spec : { ...spec, compression }));
+}
+
+async function accuracies(task: Task, seeds: number): Promise<Table["rows"]> {
+	const rows: Table["rows"][number][] = [];
+	let whole = 0;
+	for (const [name, compression] of [["none", undefined] as const, ...task.settings]) {
+		const spec = specOf(task, compression);
+		const { length, encoding } = planTraining(spec, WHO);
+		const bytes = packedSize(length, encoding.modulusBits);
+		if (compression === undefined) whole = bytes;
+		const found: number[] = [];
+		for (let seed = 1; seed <= seeds; seed++) {
+			const sites = await dealToSites(spec, WHO.participants, seed);
+			found.push(100 * (await trainTogether(spec, WHO, sites, seed)).accuracy);
+		}
+		rows.push({
+			compression: name,
+			coordinates: length,
+			"bits each": encoding.modulusBits,
+			"KB up": bytes / 1000,
+			"KB up and down": (2 * bytes) / 1000,
+			"times fewer": whole / bytes,
+			"accuracy %": (found.reduce((sum, one) => sum + one, 0) / seeds).toFixed(1),
+			"worst %": Math.min(...found).toFixed(1),
+		});
+	}
+	return rows;
+}
+
+export const compression: Bench<{ data: string; seeds: readonly number[] }> = {
+	name: "compression",
+	summary: "bytes of a round and accuracy by setting of compression",
+	options: {
+		data: {
+			description: "one task, or all but the large ones, which take some minutes each",
+			default: "all",
+			choices: ["all", ...Object.keys(tasks)],
+		},
+		seeds: { description: "random deals of the records", default: [3] },
+	},
+	libraries: ["onnxruntime-node"],
+	notes: [
+		"Five sites in one process, summed in the clear: the same integers as under masks. Noise as for four survivors of which one may leave out its own.",
+		"Bytes are those of one masked vector; a participant sends one and receives one, the masked sum. Keys, shares and votes come to some 30 KB more in either direction at five sites, whatever the model.",
+		"Accuracy is over all sites' held-out records, without noise, mean and worst over the deals. Differences below a point are chance.",
+		"Without compression: 32 bits a coordinate without privacy; with it the least ring for the plain encoding.",
+	],
+	async run({ data, seeds }) {
+		const names = data === "all" ? Object.keys(tasks).filter((name) => !tasks[name]!.large) : [data];
+		const tables: Table[] = [];
+		for (const name of names) tables.push({ title: name, rows: await accuracies(tasks[name]!, seeds[0]!) });
+		return tables;
+	},
+};

@@ -1,0 +1,128 @@
+/** Shipped data sets dealt to simulated sites, and the accuracy that a job reaches on them. */
+
+import { loadCatalogDataset } from "../../node/data/catalogRecords.ts";
+import { shuffledRows } from "../../src/analysis/simulation/dealing.ts";
+import { trainNetwork } from "../../src/analysis/simulation/networks.ts";
+import { type Dataset, gather } from "../../src/data/dataset.ts";
+import { prepare } from "../../src/data/description.ts";
+import { splitHeldOut } from "../../src/data/partition.ts";
+import { dirichletPartitionForTestnets } from "../../src/data/testnetPartition.ts";
+import type { Participation } from "../../src/jobs/participation.ts";
+import { createTrainer, type Trainer } from "../../src/learning/trainer.ts";
+import type { ResolvedJobSpec } from "../../src/training/job/jobSpec.ts";
+import { planTraining } from "../../src/training/plan/plan.ts";
+import { HELD_OUT_FRACTION, type SiteData } from "../../src/training/site/siteData.ts";
+import { NEW_SITE } from "../../src/training/site/siteState.ts";
+import { commonModels } from "../../src/training/site/siteSteps.ts";
+
+/** Deals a shipped data set to sites at random; `seed` also decides which records each holds out. */
+export async function dealToSites(spec: ResolvedJobSpec, sites: number, seed: number): Promise<SiteData[]> {
+	const all = prepare(await loadCatalogDataset(spec.data.set, "data"), spec.data.description);
+	const order = shuffledRows(all.rows, seed);
+	return Array.from({ length: sites }, (_, site) =>
+		splitHeldOut(
+			gather(
+				all,
+				order.filter((__, place) => place % sites === site),
+			),
+			new Uint8Array(32).fill(16 * seed + site),
+			HELD_OUT_FRACTION,
+		),
+	);
+}
+
+/**
+ * Deals a shipped data set unevenly: each class to the sites in proportions drawn from a symmetric
+ * Dirichlet(alpha), so that a small alpha leaves most sites with few classes.
+ * @param records of the set that are dealt, at most
+ */
+export async function dealUnevenly(
+	spec: ResolvedJobSpec,
+	{ sites, alpha, records, seed }: { sites: number; alpha: number; records: number; seed: number },
+): Promise<SiteData[]> {
+	const all = prepare(await loadCatalogDataset(spec.data.set, "data"), spec.data.description);
+	const kept = Math.min(records, all.rows);
+	// Every so-many-th record, so that no order of the file decides which classes there are.
+	const chosen = gather(
+		all,
+		Int32Array.from({ length: kept }, (_, i) => Math.floor((i * all.rows) / kept)),
+	);
+	const parts = dirichletPartitionForTestnets({
+		labels: chosen.labels,
+		sites,
+		concentration: alpha,
+		leastRows: LEAST_ROWS,
+		seed,
+	});
+	return parts.map((rows, site) =>
+		splitHeldOut(gather(chosen, rows), new Uint8Array(32).fill(16 * seed + site), HELD_OUT_FRACTION),
+	);
+}
+
+/** A site with fewer would have next to no held-out records. */
+const LEAST_ROWS = 40;
+
+export interface Trained {
+	/** On all sites' held-out records, without noise: in [0, 1]. */
+	readonly accuracy: number;
+	readonly noiseMultiplier: number;
+	readonly trainingRecords: number;
+	readonly parameters: Float32Array;
+	/** Each site's own model on its own held-out records; the common one where the job asks for no other. */
+	readonly ownAccuracies: readonly number[];
+}
+
+/** Runs every round of a job over the sites. */
+export async function trainTogether(
+	spec: ResolvedJobSpec,
+	who: Participation,
+	sites: readonly SiteData[],
+	seed: number,
+): Promise<Trained> {
+	const plan = planTraining(spec, who);
+	const { model, noiseMultiplier } = plan;
+	const trainer = await createTrainer({ model });
+	try {
+		const { state, members } = await trainNetwork(
+			{ spec, plan, trainer },
+			sites,
+			new Uint8Array(32).fill(seed),
+		);
+		const [common] = commonModels(plan, state) as [Float32Array];
+		const ownAccuracies: number[] = [];
+		for (const [site, member] of members.entries()) {
+			const { evaluation } = await member.siteTrainer.finish(
+				spec.training.rounds,
+				state,
+				member.memory.own ?? NEW_SITE,
+			);
+			ownAccuracies.push(
+				evaluation?.personal.accuracy ?? (await accuracyOf(trainer, common, [sites[site]!])),
+			);
+		}
+		return {
+			accuracy: await accuracyOf(trainer, common, sites),
+			noiseMultiplier,
+			trainingRecords: sites.reduce((sum, { train }) => sum + train.rows, 0),
+			parameters: common,
+			ownAccuracies,
+		};
+	} finally {
+		await trainer.dispose();
+	}
+}
+
+async function accuracyOf(
+	trainer: Trainer,
+	parameters: Float32Array,
+	sites: readonly SiteData[],
+): Promise<number> {
+	let correct = 0;
+	let examples = 0;
+	for (const { heldOut } of sites) {
+		const found = await trainer.evaluate(parameters, heldOut as Dataset, 8);
+		correct += found.correct;
+		examples += found.examples;
+	}
+	return correct / examples;
+}

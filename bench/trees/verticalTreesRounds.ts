@@ -1,0 +1,82 @@
+/** The rounds of vertical trees among organizations in one process, without network or masks. */
+import { hashFields } from "../../crypto/hash.ts";
+import type { Dataset } from "../../src/data/dataset.ts";
+import type { DataDescription } from "../../src/data/description.ts";
+import type { SiteContribution } from "../../src/jobs/sumRounds.ts";
+import type { FillWords } from "../../src/privacy/samplers/randomWords.ts";
+import { initialState, modelIn, nextState } from "../../src/vertical/trees/commonState.ts";
+import { addPartScores, probabilitiesOf, type VerticalTreesModel } from "../../src/vertical/trees/model.ts";
+import { planVerticalTrees } from "../../src/vertical/trees/plan.ts";
+import { contribution } from "../../src/vertical/trees/siteTasks.ts";
+import { roundsOf, type VerticalTreesJob } from "../../src/vertical/trees/specification.ts";
+
+/** One organization's columns of the common records. The first of a list has the labels. */
+export interface Columns {
+	readonly description: DataDescription;
+	readonly dataset: Dataset;
+}
+
+export const DIGEST = hashFields("the common order");
+
+export function sumOf(vectors: readonly Uint32Array[]): Uint32Array {
+	return vectors.reduce((sum, vector) => sum.map((value, i) => value + vector[i]!));
+}
+
+/**
+ * @param isLost whether an organization's contribution misses a round's sum
+ * @returns with all contributions, by round and organization
+ */
+export function trainTrees(
+	spec: VerticalTreesJob,
+	organizations: readonly Columns[],
+	words: FillWords,
+	isLost: (round: number, organization: number) => boolean = () => false,
+): { model: VerticalTreesModel; rounds: SiteContribution[][] } {
+	const plan = planVerticalTrees(spec, {
+		participants: organizations.length,
+		corruption: 0,
+		minimumSurvivors: 2,
+	});
+	const kept = new Map<number, { own: Uint8Array }>();
+	let uncertified: SiteContribution[] = [];
+	let state = initialState();
+	const rounds = Array.from({ length: roundsOf(spec) }, (_, round) => {
+		const made = organizations.map(({ description, dataset }, i) => {
+			const records = { kind: "whole", dataset, digest: DIGEST } as const;
+			return contribution(
+				{ spec, plan, description, records, submitted: i === 0 },
+				{ round, state, ...kept.get(i) },
+				words,
+			);
+		});
+		// As on a node, what a site keeps of a round counts once the next one has certified it.
+		for (const [i, { own }] of uncertified.entries())
+			if (own !== undefined && !isLost(round - 1, i)) kept.set(i, { own });
+		uncertified = made;
+		const summed = made.filter((_, i) => !isLost(round, i));
+		const shown = { parts: summed.map(({ publicPart }) => publicPart!), beacon: DIGEST };
+		const sum = sumOf(summed.map(({ vector }) => vector));
+		state = nextState(spec, plan, { round, state, sum, survivors: summed.length, shown });
+		return made;
+	});
+	return { model: modelIn(spec, plan, state)!, rounds };
+}
+
+/** Accuracy and mean cross-entropy on the records from `firstRow` on. */
+export function evaluate(model: VerticalTreesModel, organizations: readonly Columns[], firstRow: number) {
+	const { rows, labels } = organizations[0]!.dataset;
+	const outputs = model.intercept.length;
+	const scores = new Float64Array(rows * outputs);
+	for (const part of model.parts) {
+		const { dataset } = organizations.find(({ description }) => description.name === part.description.name)!;
+		addPartScores(part, dataset, scores);
+	}
+	let right = 0;
+	let loss = 0;
+	for (let row = firstRow; row < rows; row++) {
+		const probabilities = probabilitiesOf(model, [scores.subarray(row * outputs, (row + 1) * outputs)]);
+		if (probabilities.indexOf(Math.max(...probabilities)) === labels[row]) right++;
+		loss -= Math.log(probabilities[labels[row]!]!);
+	}
+	return { accuracy: right / (rows - firstRow), loss: loss / (rows - firstRow) };
+}
