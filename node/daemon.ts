@@ -28,6 +28,7 @@ import { Datasets } from "./data/datasets.ts";
 import { createForecastThread, type ForecastThread } from "./evaluation/forecasts.ts";
 import { Federation } from "./federation/federation.ts";
 import { tellTime } from "./federation/memberClocks.ts";
+import { type Integrations, startIntegrations } from "./integrations/integrations.ts";
 import { AllJobs } from "./jobs/allJobs.ts";
 import { Jobs, type JobsOptions } from "./jobs/jobs.ts";
 import { nobodyElse, ownCharter, ownFederationId } from "./jobs/organizationAlone.ts";
@@ -168,6 +169,7 @@ class Daemon {
 	#siteStates: SiteStates | undefined;
 	#privacy: Privacy | undefined;
 	#controls: Controls | undefined;
+	#integrations: Integrations | undefined;
 	#tunings: Tunings | undefined;
 	#federation: Federation | undefined;
 	#keys: Keys | undefined;
@@ -233,6 +235,7 @@ class Daemon {
 			{ name: "own jobs", start: () => this.#openOwnJobs(), stop: async () => this.#ownJobs?.stop() },
 			// Started with the RPC, whose tokens they observe.
 			{ name: "controls", start: async () => {}, stop: async () => this.#controls?.stop() },
+			{ name: "integrations", start: async () => {}, stop: async () => this.#integrations?.stop() },
 			this.#rpc(directory),
 			{
 				name: "health",
@@ -592,8 +595,9 @@ class Daemon {
 					clock: this.#wallClock,
 					audit: this.#openedStore().audit,
 				});
+				const services = this.#services(tokens);
 				const server = createRpcServer({
-					services: this.#services(tokens),
+					services,
 					tokens,
 					events: this.#events,
 					calls: this.#entries?.calls,
@@ -604,6 +608,11 @@ class Daemon {
 					clock: this.#wallClock,
 				});
 				this.#controls = this.#startControls(tokens);
+				this.#integrations = startIntegrations(
+					config,
+					{ services, tokens, events: this.#events },
+					{ directory, store: this.#openedStore(), log: log.child({ component: "integrations" }) },
+				);
 				await server.start();
 				stop = () => server.stop();
 			},

@@ -10,6 +10,7 @@ import { checkpointEntries } from "./checkpoints.ts";
 import { controlEntries } from "./controls.ts";
 import { dataEntries } from "./data.ts";
 import { federationEntries } from "./federation.ts";
+import { integrationEntries } from "./integrations.ts";
 import { jobEntries } from "./jobs.ts";
 import { messageEntries } from "./messages.ts";
 import { nodeEntries } from "./node.ts";
@@ -22,6 +23,7 @@ export const ENTRY_TYPES = {
 	...controlEntries,
 	...dataEntries,
 	...federationEntries,
+	...integrationEntries,
 	...jobEntries,
 	...messageEntries,
 	...nodeEntries,

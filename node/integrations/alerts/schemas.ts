@@ -1,0 +1,53 @@
+/** Alerts as the admin RPC shows them. */
+import { z } from "zod";
+
+/** Ascending. */
+export const SEVERITIES = ["info", "warning", "critical"] as const;
+export type Severity = (typeof SEVERITIES)[number];
+
+const time = z.iso.datetime();
+const count = z.int().min(0);
+
+export const alertView = z.object({
+	id: z.string(),
+	rule: z.string(),
+	severity: z.enum(SEVERITIES),
+	state: z.enum(["firing", "resolved"]),
+	summary: z.string(),
+	remedy: z.string(),
+	subject: z.string().optional().describe("Name of the account, job or member. Never sent to a route."),
+	labels: z.record(z.string(), z.string()).describe("Ids and codes, such as `job`, `peer` and `check`."),
+	entry: count.optional().describe("Index of its cause in the audit log."),
+	resolvable: z.boolean().describe("It tells of an event, and `alert.resolve` ends it."),
+	firedAt: time,
+	resolvedAt: time.optional(),
+});
+export type AlertView = z.output<typeof alertView>;
+
+export const routeView = z.object({
+	name: z.string(),
+	kind: z.string(),
+	destination: z.string(),
+	waiting: count.describe("Notifications that are still being tried."),
+	undeliverable: count.describe("Notifications that are kept for `alert.retry`."),
+	lastDeliveredAt: time.optional(),
+	lastError: z.string().optional(),
+});
+export type RouteView = z.output<typeof routeView>;
+
+export const listRequest = z.strictObject({
+	resolved: z.boolean().default(false).describe("Also those that were resolved lately."),
+});
+
+export const alertList = z.object({
+	alerts: z.array(alertView).describe("Firing ones first, the most severe first; then the newest first."),
+	routes: z.array(routeView),
+});
+
+export const routeRequest = z.strictObject({
+	route: z.string().max(64).optional().describe("Default: all."),
+});
+
+export const testResult = z.object({
+	routes: z.array(z.object({ name: z.string(), delivered: z.boolean(), error: z.string().optional() })),
+});

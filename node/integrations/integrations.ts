@@ -1,0 +1,39 @@
+/** The daemon's component that runs integrations. Each is loaded when it is needed, and none can stop the node. */
+import type { NodeConfig } from "../config/schema.ts";
+import type { IntegrationParts } from "./integration.ts";
+import { localRpc, type ServedRpc } from "./localRpc.ts";
+
+export interface Integrations {
+	stop(): Promise<void>;
+}
+
+export function startIntegrations(
+	config: NodeConfig,
+	rpc: ServedRpc,
+	node: Pick<IntegrationParts, "directory" | "store" | "log">,
+): Integrations {
+	const stopping = new AbortController();
+	const { signal } = stopping;
+	const parts: IntegrationParts = {
+		...node,
+		signal,
+		rpcAs: (role) => localRpc(rpc, role, signal),
+		publish: (event) => rpc.events.publish(event),
+	};
+	const running: Promise<void>[] = [];
+
+	/** @param work ends when the signal has aborted, and it writes no more to the store */
+	function run(integration: string, work: () => Promise<void>): void {
+		const ended = work().catch((error: unknown) => {
+			if (!signal.aborted) node.log.warn({ err: error, integration }, "an integration has ended");
+		});
+		running.push(ended);
+	}
+
+	return {
+		async stop() {
+			stopping.abort();
+			await Promise.all(running);
+		},
+	};
+}

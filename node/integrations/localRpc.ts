@@ -1,0 +1,41 @@
+/** Calls of the admin RPC from within the daemon. They are no entries of the audit log: what leaves the node is. */
+import { AlthingError } from "../../crypto/error.ts";
+import type { EventHub } from "../rpc/events.ts";
+import { methods, type ResultOf } from "../rpc/methods/index.ts";
+import { withoutOwnFigures } from "../rpc/ownFigures.ts";
+import { type Method, permits } from "../rpc/registry.ts";
+import type { Role, Services } from "../rpc/services.ts";
+import type { TokenStore } from "../rpc/tokens.ts";
+import type { LocalRpc } from "./integration.ts";
+
+export interface ServedRpc {
+	readonly services: Services;
+	readonly tokens: TokenStore;
+	readonly events: EventHub;
+}
+
+export function localRpc({ services, tokens, events }: ServedRpc, role: Role, signal: AbortSignal): LocalRpc {
+	const context = { caller: { tokenId: "", tokenName: "integration", role }, signal, services, tokens };
+	const isScientist = role === "data_scientist";
+	function permitted(name: string): Method {
+		const method = methods.get(name);
+		if (method !== undefined && permits(method, role)) return method;
+		throw new AlthingError("rpc.forbidden", `The role ${role} may not use ${name}.`, { role });
+	}
+	return {
+		async call(name, params) {
+			const method = permitted(name);
+			const whole = await method.handler(context, method.params.parse(params));
+			const shown = isScientist && method.forDataScientists ? method.forDataScientists(whole) : whole;
+			return method.result.parse(shown) as ResultOf<typeof name>;
+		},
+		async *events(until, filter) {
+			for await (const event of events.follow(until, filter))
+				yield isScientist ? withoutOwnFigures(event) : event;
+		},
+		async modelFiles(params) {
+			permitted("model.export");
+			return services.models.artifacts(params, context);
+		},
+	};
+}

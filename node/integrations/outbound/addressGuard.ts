@@ -1,0 +1,44 @@
+/** Which addresses an integration may connect to. Threat: whoever controls a name points it into the node's network. */
+import { isIP } from "node:net";
+import ipaddr from "ipaddr.js";
+import { AlthingError } from "../../../crypto/error.ts";
+
+const PRIVATE_RANGES = new Set(["loopback", "private", "carrierGradeNat", "uniqueLocal"]);
+/** Metadata services of clouds that are not link-local: AWS (two), Google, Alibaba, Azure. */
+const METADATA = new Set([
+	"fd00:ec2::254",
+	"fd00:ec2::23",
+	"fd20:ce::254",
+	"100.100.100.200",
+	"168.63.129.16",
+]);
+const GLOBAL_UNICAST = ipaddr.IPv6.parseCIDR("2000::/3");
+const NAT64 = ipaddr.IPv6.parseCIDR("64:ff9b::/96");
+
+/** IPv4 in IPv6 (mapped, NAT64) counts as what it carries; tunnels (6to4, Teredo) and all else are `reserved`. */
+export function scopeOf(text: string): "public" | "private" | "reserved" {
+	if (isIP(text) === 0 || text.includes("%")) return "reserved";
+	// In the URL's spelling, as the library would take ::a.b.c.d for a mapped address.
+	const address = ipaddr.parse(isIP(text) === 6 ? new URL(`http://[${text}]`).hostname.slice(1, -1) : text);
+	const isV6 = address instanceof ipaddr.IPv6;
+	if (isV6 && (address.isIPv4MappedAddress() || address.match(NAT64)))
+		return scopeOf(address.toByteArray().slice(-4).join("."));
+	if (METADATA.has(address.toString())) return "reserved";
+	if (PRIVATE_RANGES.has(address.range())) return "private";
+	return address.range() === "unicast" && (!isV6 || address.match(GLOBAL_UNICAST)) ? "public" : "reserved";
+}
+
+/** @throws AlthingError `egress.address_refused` */
+export function requireAllowed(
+	host: string,
+	address: string,
+	{ allowPrivate, isEncrypted }: { readonly allowPrivate: boolean; readonly isEncrypted: boolean },
+): void {
+	const named = host === address ? host : `${host} (${address})`;
+	const refuse = (why: string) => new AlthingError("egress.address_refused", `${named} ${why}.`, { host });
+	const scope = scopeOf(address);
+	if (scope === "reserved") throw refuse("is a link-local or reserved address: nothing is ever sent there");
+	if (scope === "private" && !allowPrivate)
+		throw refuse("is a private address. If that is meant, set allowPrivate: true for it in node.yaml");
+	if (scope === "public" && !isEncrypted) throw refuse("is a public address: use TLS");
+}

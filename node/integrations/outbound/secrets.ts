@@ -1,0 +1,34 @@
+/** Files that a destination names. They are read at each use, so that they can be replaced without a restart. */
+import { readFile, stat } from "node:fs/promises";
+import { resolve } from "node:path";
+import { AlthingError } from "../../../crypto/error.ts";
+
+const MOST_BYTES = 2 ** 20;
+/** The group may read: that is how Kubernetes hands a secret to a user other than root. */
+const FORBIDDEN_SECRET_MODE = 0o027;
+
+/** A secret, without the end of its last line. @throws AlthingError `egress.bad_file`, which never quotes the file */
+export function readSecret(directory: string, file: string): Promise<string> {
+	return read(resolve(directory, file), FORBIDDEN_SECRET_MODE);
+}
+
+/** @throws AlthingError `egress.bad_file` */
+export function readCertificates(directory: string, file: string): Promise<string> {
+	return read(resolve(directory, file), 0);
+}
+
+export function badFile(path: string, why: string): AlthingError {
+	return new AlthingError("egress.bad_file", `The file ${path} ${why}.`, { path });
+}
+
+async function read(path: string, forbiddenMode: number): Promise<string> {
+	const unreadable = ({ code }: NodeJS.ErrnoException): never => {
+		throw badFile(path, `cannot be read (${code})`);
+	};
+	const found = await stat(path).catch(unreadable);
+	if (!found.isFile() || found.size > MOST_BYTES) throw badFile(path, "is no plain file of at most 1 MiB");
+	if ((found.mode & forbiddenMode) !== 0) throw badFile(path, "is open to other users: chmod 600 it");
+	const text = (await readFile(path, "utf8").catch(unreadable)).replace(/\r?\n$/, "");
+	if (text === "") throw badFile(path, "is empty");
+	return text;
+}

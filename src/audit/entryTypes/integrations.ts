@@ -1,0 +1,20 @@
+/** Entries about what goes to the organization's other systems. */
+import { z } from "zod";
+import { count, digest, label } from "./facts.ts";
+
+export const integrationEntries = {
+	"egress.sent": z
+		.object({
+			/** `mlflow`, or the kind of an alert route. */
+			integration: label,
+			/** Scheme, host and port. A path may hold a secret. */
+			destination: label,
+			/** What it is, in the integration's words: `metrics`, `model`, `alert`. */
+			content: label,
+			/** Which one: a run, a file, a notification. */
+			reference: label.optional(),
+			sizeBytes: count,
+			sha256: digest,
+		})
+		.describe("Something is about to be sent to another system. Repeats of the same content add no entry."),
+};
