@@ -15,6 +15,7 @@ import type { AllJobs } from "./jobs/allJobs.ts";
 import type { WorkerResult, WorkerTask } from "./jobs/trainingTasks.ts";
 import type { Keys } from "./keys/keys.ts";
 import type { Models } from "./models/models.ts";
+import { Resources } from "./monitoring/resources.ts";
 import { Queries } from "./queries/queries.ts";
 import type { NodeStatus, PeerView, Services } from "./rpc/services.ts";
 import type { TokenStore } from "./rpc/tokens.ts";
@@ -44,6 +45,7 @@ export interface StartedParts
 export function servicesOf(parts: StartedParts): Services {
 	const { store, datasets, budgets, federation, jobs, models, tokens } = parts;
 	const { auditProofs, keys, openings, privacy, controls, trainers, tuning } = parts;
+	const resources = new Resources({ ...parts, threads: parts.config.training.threads });
 	return {
 		node: {
 			status: parts.status,
@@ -51,6 +53,7 @@ export function servicesOf(parts: StartedParts): Services {
 			stop: async ({ caller }) =>
 				void setTimeout(() => parts.stop(`asked to with token ${caller.tokenName}`), 50),
 			doctor: () => examined(parts),
+			resources: () => resources.read(),
 		},
 		federation,
 		auditLog: store.audit,

@@ -1,5 +1,5 @@
 /** What a running node can tell of its own health: clock, disk, training engine, federation, peers. */
-import { access, constants, statfs } from "node:fs/promises";
+import { access, constants } from "node:fs/promises";
 import { type Electorate, quorum } from "../protocols/decision/index.ts";
 import { type Charter, electorateOf } from "../protocols/federation/index.ts";
 import { describeBackends } from "../src/learning/trainer.ts";
@@ -8,19 +8,15 @@ import type { NodeConfig } from "./config/schema.ts";
 import type { Federation } from "./federation/federation.ts";
 import { askTime } from "./federation/memberClocks.ts";
 import { keyChecks } from "./keys/keyCheck.ts";
+import { CLOCK_DRIFT_MS, diskOf } from "./monitoring/resources.ts";
 import { upgradeNotes } from "./network/upgrades.ts";
 import type { DoctorReport, KeyStatus } from "./rpc/services.ts";
 
 type Check = DoctorReport["checks"][number];
 
 const GiB = 1024 ** 3;
-/** Below the first the node will soon fail, below the second somebody should look. */
-const LEAST_DISK_BYTES = 0.5 * GiB;
-const COMFORTABLE_DISK_BYTES = 5 * GiB;
 /** Of a budget: no job of use fits in less. */
 const SPENT_SHARE = 0.01;
-/** Clocks this far apart still agree on whether a ticket has expired. */
-const CLOCK_DRIFT_MS = 120_000;
 
 /** A privacy budget, as far as jobs may be refused for it. */
 interface AccountStanding {
@@ -64,11 +60,9 @@ export async function examineNode(node: {
 }
 
 async function disk(directory: string): Promise<Check> {
-	const { bavail, bsize } = await statfs(directory);
-	const free = bavail * bsize;
-	const detail = `${(free / GiB).toFixed(1)} GiB free for ${directory}`;
-	if (free >= COMFORTABLE_DISK_BYTES) return { name: "disk", state: "ok", detail };
-	const state = free < LEAST_DISK_BYTES ? "failed" : "warning";
+	const { state, freeBytes } = await diskOf(directory);
+	const detail = `${(freeBytes / GiB).toFixed(1)} GiB free for ${directory}`;
+	if (state === "ok") return { name: "disk", state, detail };
 	return { name: "disk", state, detail, remedy: "free space or move the data directory to a larger disk" };
 }
 

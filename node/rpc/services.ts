@@ -22,6 +22,7 @@ import type {
 import type * as keySchemas from "./keySchemas.ts";
 import type * as keyUse from "./keyUseSchemas.ts";
 import type * as privacy from "./privacySchemas.ts";
+import type { NodeResources } from "./resourceSchemas.ts";
 import type * as schemas from "./schemas.ts";
 
 export type Role = z.infer<typeof schemas.role>;
@@ -88,6 +89,7 @@ interface NodeService {
 	status(context: CallContext): Promise<NodeStatus>;
 	/** Online preflight: ports, clock, disk, keys, backend, reachability of peers. */
 	doctor(context: CallContext): Promise<DoctorReport>;
+	resources(): Promise<NodeResources>;
 	/** Resolves at once; the node ends when everything is drained. */
 	stop(context: CallContext): Promise<void>;
 }

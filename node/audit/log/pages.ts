@@ -18,6 +18,7 @@ const typeOrArea = name.refine(
 
 export const entryQuerySchema = z.strictObject({
 	from: z.int().min(0).optional().describe("first index; without it the newest entries"),
+	to: z.int().min(0).optional().describe("index after the last; for paging back from the newest entries"),
 	limit: z.int().min(0).max(1000).default(100),
 	types: z
 		.array(typeOrArea)
@@ -36,7 +37,7 @@ export const entryQuerySchema = z.strictObject({
 interface Page {
 	/** Oldest first. */
 	readonly entries: Entry[];
-	/** `from` of the next page. Below `size` there is more to look through, even after an empty page. */
+	/** `from` of the next page. Below `size` and `to` there is more to look through, even after an empty page. */
 	readonly next: number;
 	readonly size: number;
 }
@@ -46,7 +47,7 @@ export async function pageOf(
 	query: z.output<typeof entryQuerySchema>,
 	signal: AbortSignal,
 ): Promise<Page> {
-	const { from, limit, types, since, until, waitSeconds, ...subject } = query;
+	const { from, to: end = Infinity, limit, types, since, until, waitSeconds, ...subject } = query;
 	const filter = {
 		...subject,
 		types: types?.flatMap(typesOf),
@@ -55,15 +56,16 @@ export async function pageOf(
 	};
 	if (from !== undefined && waitSeconds > 0) await reached(log, from, waitSeconds, signal);
 	const { size } = log;
+	const last = Math.min(size, end);
 	const entries: Entry[] = [];
 	if (from === undefined) {
-		for (let to = size; to > 0 && entries.length < limit && !signal.aborted; to -= SEARCHED_ENTRIES) {
+		for (let to = last; to > 0 && entries.length < limit && !signal.aborted; to -= SEARCHED_ENTRIES) {
 			const range = { from: Math.max(0, to - SEARCHED_ENTRIES), to };
 			entries.unshift(...(await log.latest(limit - entries.length, { ...filter, ...range })));
 		}
-		return { entries, next: size, size };
+		return { entries, next: last, size };
 	}
-	const to = Math.min(size, from + SEARCHED_ENTRIES);
+	const to = Math.min(last, from + SEARCHED_ENTRIES);
 	for await (const entry of log.entries({ ...filter, from, to })) {
 		if (entries.length === limit) return { entries, next: entry.index, size };
 		entries.push(entry);

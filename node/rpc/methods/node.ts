@@ -1,6 +1,7 @@
 /** Methods about the node itself. */
 import { z } from "zod";
 import { defineMethod } from "../registry.ts";
+import { nodeResources } from "../resourceSchemas.ts";
 import { doctorReport, nodeStatus, peerView } from "../schemas.ts";
 
 const nothing = z.strictObject({});
@@ -23,6 +24,14 @@ export const nodeMethods = [
 		// Waits for peers that may be down.
 		timeoutMs: 60_000,
 		handler: (context) => context.services.node.doctor(context),
+	}),
+	defineMethod({
+		name: "node.resources",
+		summary: "Disk, clock, worker load, memory and links of this node, as figures",
+		roles: ["privacy_officer", "auditor"],
+		params: nothing,
+		result: nodeResources,
+		handler: ({ services }) => services.node.resources(),
 	}),
 	defineMethod({
 		name: "node.stop",

@@ -6,6 +6,7 @@ methods_of <- function(call) {
     node = list(
       status = function() call("node.status", list()),
       doctor = function() call("node.doctor", list()),
+      resources = function() call("node.resources", list()),
       stop = function() call("node.stop", list())
     ),
     peer = list(
@@ -94,7 +95,7 @@ methods_of <- function(call) {
       audit = function() call("budget.audit", list())
     ),
     audit = list(
-      entries = function(from = NULL, limit = NULL, types = NULL, job = NULL, dataset = NULL, actor = NULL, since = NULL, until = NULL, waitSeconds = NULL) call("audit.entries", list(from = from, limit = limit, types = as_array(types), job = job, dataset = dataset, actor = actor, since = since, until = until, waitSeconds = waitSeconds)),
+      entries = function(from = NULL, to = NULL, limit = NULL, types = NULL, job = NULL, dataset = NULL, actor = NULL, since = NULL, until = NULL, waitSeconds = NULL) call("audit.entries", list(from = from, to = to, limit = limit, types = as_array(types), job = job, dataset = dataset, actor = actor, since = since, until = until, waitSeconds = waitSeconds)),
       show = function(index) call("audit.show", list(index = index)),
       checkpoint = function(member = NULL) call("audit.checkpoint", list(member = member)),
       policy = function(member = NULL) call("audit.policy", list(member = member)),

@@ -13,6 +13,8 @@ error of the class that is named here.
     Roles: admin, data_scientist, privacy_officer, auditor.}
   \item{\code{node$node$doctor()}}{Check ports, clock, disk, keys, training backend and the reachability of peers.
     Roles: admin, privacy_officer, auditor.}
+  \item{\code{node$node$resources()}}{Disk, clock, worker load, memory and links of this node, as figures.
+    Roles: admin, privacy_officer, auditor.}
   \item{\code{node$node$stop()}}{Stop this node: what is under way comes to a safe point first.
     Roles: admin.}
 }}
@@ -351,8 +353,9 @@ error of the class that is named here.
 }}
 \section{audit}{
 \describe{
-  \item{\code{node$audit$entries(from = NULL, limit = NULL, types = NULL, job = NULL, dataset = NULL, actor = NULL, since = NULL, until = NULL, waitSeconds = NULL)}}{Read the audit log: the newest entries that match, or those from an index on; `next` is where to go on.
+  \item{\code{node$audit$entries(from = NULL, to = NULL, limit = NULL, types = NULL, job = NULL, dataset = NULL, actor = NULL, since = NULL, until = NULL, waitSeconds = NULL)}}{Read the audit log: the newest entries that match, or those from an index on; `next` is where to go on.
     \code{from}: whole number.
+    \code{to}: whole number.
     \code{limit}: whole number.
     \code{types}: several: text.
     \code{job}: text.

@@ -264,6 +264,12 @@ export function fakeServices(): Fakes {
 					// Declared nowhere: must not reach a client.
 					identitySeed: "secret",
 				}) as Awaited<ReturnType<Services["node"]["status"]>>,
+			resources: async () => ({
+				disk: { state: "ok", freeBytes: 2 ** 36, sizeBytes: 2 ** 37 },
+				clock: { state: "ok", now: "2026-03-01T09:30:00.000Z", members: [], hasJumped: false },
+				workers: { threads: 1, runningTasks: 0, waitingTasks: 0 },
+				process: { residentBytes: 2 ** 27, cpuSeconds: 1 },
+			}),
 			doctor: async () => ({ healthy: true, checks: [{ name: "clock", state: "ok", detail: "in step" }] }),
 		},
 		federation: {

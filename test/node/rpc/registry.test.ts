@@ -11,6 +11,7 @@ const root = join(import.meta.dirname, "../../..");
 const everybody = ["data_scientist", "privacy_officer", "auditor"];
 const expected: Record<string, readonly string[]> = {
 	"node.status": everybody,
+	"node.resources": ["privacy_officer", "auditor"],
 	"node.doctor": ["privacy_officer", "auditor"],
 	"node.stop": [],
 	"peer.list": everybody,

@@ -61,6 +61,50 @@ class DoctorReport(TypedDict):
     checks: List[DoctorReportChecks]
 
 
+class NodeResourcesResultDisk(TypedDict):
+    state: Literal["ok", "warning", "failed"]
+    freeBytes: float
+    sizeBytes: float
+
+
+class NodeResourcesResultClockMembers(TypedDict):
+    peer: str
+    aheadMs: float
+
+
+class NodeResourcesResultClock(TypedDict):
+    state: Literal["ok", "warning", "failed"]
+    now: str
+    aheadMs: NotRequired[float]
+    members: List[NodeResourcesResultClockMembers]
+    hasJumped: bool
+
+
+class NodeResourcesResultWorkers(TypedDict):
+    threads: int
+    runningTasks: int
+    waitingTasks: int
+
+
+class NodeResourcesResultProcess(TypedDict):
+    residentBytes: float
+    cpuSeconds: float
+
+
+class NodeResourcesResultLinks(TypedDict):
+    members: int
+    reachable: int
+    quorum: int
+
+
+class NodeResourcesResult(TypedDict):
+    disk: NodeResourcesResultDisk
+    clock: NodeResourcesResultClock
+    workers: NodeResourcesResultWorkers
+    process: NodeResourcesResultProcess
+    links: NotRequired[NodeResourcesResultLinks]
+
+
 class NodeStopResult(TypedDict):
     stopping: Literal[True]
 
@@ -1318,6 +1362,13 @@ class NodeMethods(Group):
         """
         return self._call("node.doctor", {})
 
+    def resources(self) -> NodeResourcesResult:
+        """Disk, clock, worker load, memory and links of this node, as figures.
+
+        Roles: admin, privacy_officer, auditor.
+        """
+        return self._call("node.resources", {})
+
     def stop(self) -> NodeStopResult:
         """Stop this node: what is under way comes to a safe point first.
 
@@ -1856,12 +1907,12 @@ class BudgetMethods(Group):
 
 
 class AuditMethods(Group):
-    def entries(self, *, from_: int | None = None, limit: int | None = None, types: List[str] | None = None, job: str | None = None, dataset: str | None = None, actor: str | None = None, since: str | None = None, until: str | None = None, waitSeconds: int | None = None) -> AuditEntriesResult:
+    def entries(self, *, from_: int | None = None, to: int | None = None, limit: int | None = None, types: List[str] | None = None, job: str | None = None, dataset: str | None = None, actor: str | None = None, since: str | None = None, until: str | None = None, waitSeconds: int | None = None) -> AuditEntriesResult:
         """Read the audit log: the newest entries that match, or those from an index on; `next` is where to go on.
 
         Roles: admin, privacy_officer, auditor.
         """
-        return self._call("audit.entries", {"from": from_, "limit": limit, "types": types, "job": job, "dataset": dataset, "actor": actor, "since": since, "until": until, "waitSeconds": waitSeconds})
+        return self._call("audit.entries", {"from": from_, "to": to, "limit": limit, "types": types, "job": job, "dataset": dataset, "actor": actor, "since": since, "until": until, "waitSeconds": waitSeconds})
 
     def show(self, *, index: int) -> AuditShowResult:
         """Show one entry of the audit log, with its hash in the tree.

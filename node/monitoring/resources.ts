@@ -1,0 +1,101 @@
+/** Disk, clock, workers and links as figures, cheap enough to be read every few seconds. */
+import { statfs } from "node:fs/promises";
+import type { PeerId } from "../../crypto/identity.ts";
+import { quorum } from "../../protocols/decision/index.ts";
+import { electorateOf } from "../../protocols/federation/index.ts";
+import type { Budgets } from "../budget/budgets.ts";
+import type { Federation } from "../federation/federation.ts";
+import { askTime } from "../federation/memberClocks.ts";
+import type { NodeResources } from "../rpc/resourceSchemas.ts";
+import type { WorkerPool } from "../workers/workerPool.ts";
+
+const GiB = 1024 ** 3;
+/** Below the first the node will soon fail, below the second somebody should look. */
+const LEAST_DISK_BYTES = 0.5 * GiB;
+const COMFORTABLE_DISK_BYTES = 5 * GiB;
+/** Clocks this far apart still agree on whether a ticket has expired. */
+export const CLOCK_DRIFT_MS = 120_000;
+/** However often this node is read, the same members are not asked for the time more often. */
+const ASK_EVERY_MS = 60_000;
+
+export interface ResourceParts {
+	readonly directory: string;
+	readonly threads: number;
+	readonly pool: Pick<WorkerPool<unknown, unknown>, "load">;
+	readonly budgets: Pick<Budgets, "time">;
+	readonly federation: Pick<Federation, "chain" | "isMember"> & {
+		readonly network: Parameters<typeof askTime>[0] | undefined;
+	};
+}
+
+/** Of the file system that holds a directory. What is reserved for root is not free. */
+export async function diskOf(directory: string): Promise<NodeResources["disk"]> {
+	const { bavail, blocks, bsize } = await statfs(directory);
+	const freeBytes = bavail * bsize;
+	const low = freeBytes < LEAST_DISK_BYTES ? "failed" : "warning";
+	return { state: freeBytes < COMFORTABLE_DISK_BYTES ? low : "ok", freeBytes, sizeBytes: blocks * bsize };
+}
+
+export class Resources {
+	readonly #parts: ResourceParts;
+	#asked: { atMs: number; whom: string; answers: Promise<ReadonlyMap<PeerId, number>> } | undefined;
+
+	constructor(parts: ResourceParts) {
+		this.#parts = parts;
+	}
+
+	/** Waits up to two seconds for a member that is connected and does not answer. */
+	async read(): Promise<NodeResources> {
+		const { directory, threads, pool } = this.#parts;
+		const [disk, members] = await Promise.all([diskOf(directory), this.#memberClocks()]);
+		const { running, waiting } = pool.load();
+		const { user, system } = process.cpuUsage();
+		return {
+			disk,
+			clock: this.#clock(members),
+			workers: { threads, runningTasks: running, waitingTasks: waiting },
+			process: { residentBytes: process.memoryUsage.rss(), cpuSeconds: (user + system) / 1e6 },
+			links: this.#links(),
+		};
+	}
+
+	#clock(members: NodeResources["clock"]["members"]): NodeResources["clock"] {
+		const { wallMs, hasJumped } = this.#parts.budgets.time;
+		const sorted = members.map(({ aheadMs }) => -aheadMs).sort((a, b) => a - b);
+		// Of two in the middle the nearer one: a single member with a wrong clock raises no alarm here.
+		const middle = sorted.slice((sorted.length - 1) >> 1, (sorted.length >> 1) + 1);
+		const [aheadMs] = middle.sort((a, b) => Math.abs(a) - Math.abs(b));
+		const state = hasJumped || Math.abs(aheadMs ?? 0) >= CLOCK_DRIFT_MS ? "warning" : "ok";
+		return { state, now: new Date(wallMs).toISOString(), aheadMs, members, hasJumped };
+	}
+
+	async #memberClocks(): Promise<NodeResources["clock"]["members"]> {
+		const { network } = this.#parts.federation;
+		if (network === undefined) return [];
+		const connected = this.#connectedMembers();
+		const [atMs, whom] = [performance.now(), connected.join()];
+		if (this.#asked?.whom !== whom || atMs - this.#asked.atMs >= ASK_EVERY_MS)
+			this.#asked = { atMs, whom, answers: askTime(network, Date.now) };
+		const answers = await this.#asked.answers;
+		return connected.flatMap((peer) => {
+			const aheadMs = answers.get(peer);
+			return aheadMs === undefined ? [] : { peer, aheadMs };
+		});
+	}
+
+	#links(): NodeResources["links"] {
+		const { chain, isMember } = this.#parts.federation;
+		if (chain === undefined || !isMember) return undefined;
+		return {
+			members: chain.head.members.length,
+			reachable: this.#connectedMembers().length + 1,
+			quorum: quorum(electorateOf(chain.head)),
+		};
+	}
+
+	#connectedMembers(): PeerId[] {
+		const { chain, network } = this.#parts.federation;
+		const linked = new Set(network?.peers().flatMap(({ peer, connected }) => (connected ? peer : [])));
+		return (chain?.head.members ?? []).map(({ peer }) => peer).filter((peer) => linked.has(peer));
+	}
+}
