@@ -1,0 +1,65 @@
+/** A button that asks before it acts. The browser's own modal dialog keeps the focus inside, and gives it back. */
+import type { ComponentChildren } from "preact";
+import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useAction } from "../rpc/hooks.ts";
+import { Failure } from "./states.tsx";
+
+interface ConfirmProps {
+	/** A verb, on the button that opens the dialog and on the one that confirms. */
+	readonly label: string;
+	/** The question. */
+	readonly title: string;
+	readonly kind?: "primary" | "danger";
+	readonly disabled?: boolean;
+	/** Gets the named fields among `children`. What it throws is shown in the dialog, which stays open. */
+	readonly onConfirm: (fields: Readonly<Record<string, string>>) => unknown;
+	/** What will happen, and any fields. */
+	readonly children?: ComponentChildren;
+}
+
+export function Confirm(props: ConfirmProps) {
+	const [isOpen, setIsOpen] = useState(false);
+	return (
+		<>
+			<button
+				type="button"
+				class={props.kind}
+				disabled={props.disabled}
+				aria-haspopup="dialog"
+				onClick={() => setIsOpen(true)}
+			>
+				{props.label}
+			</button>
+			{isOpen && <Dialog {...props} onClose={() => setIsOpen(false)} />}
+		</>
+	);
+}
+
+function Dialog(props: ConfirmProps & { readonly onClose: () => void }) {
+	const dialog = useRef<HTMLDialogElement>(null);
+	const titleId = useId();
+	const action = useAction(props.onConfirm);
+	useLayoutEffect(() => dialog.current?.showModal(), []);
+	async function submit(event: Event & { readonly currentTarget: HTMLFormElement }): Promise<void> {
+		event.preventDefault();
+		const fields = [...new FormData(event.currentTarget)].map(([name, value]) => [name, String(value)]);
+		if (await action.run(Object.fromEntries(fields))) dialog.current?.close();
+	}
+	return (
+		<dialog ref={dialog} aria-labelledby={titleId} onClose={props.onClose}>
+			<form class="stack" onSubmit={submit}>
+				<h2 id={titleId}>{props.title}</h2>
+				{props.children}
+				<Failure error={action.error} />
+				<div class="row end">
+					<button type="button" onClick={() => dialog.current?.close()}>
+						Cancel
+					</button>
+					<button type="submit" class={props.kind ?? "primary"} aria-disabled={action.isBusy}>
+						{props.label}
+					</button>
+				</div>
+			</form>
+		</dialog>
+	);
+}

@@ -1,0 +1,9 @@
+/** What pages are made of. Classes for plain elements (`stack`, `row`, `columns`, `muted`) are in `styles/base.css`. */
+export { Chart } from "./Chart.tsx";
+export { Confirm } from "./Confirm.tsx";
+export { Download, fetchFile } from "./Download.tsx";
+export { Field } from "./Field.tsx";
+export { Facts, Meter, Stat, Status, Time, type Tone } from "./figures.tsx";
+export { Code, Page, Section, Tabs } from "./layout.tsx";
+export { Empty, Failure, Loaded, Notice } from "./states.tsx";
+export { type Column, Table } from "./Table.tsx";

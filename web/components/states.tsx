@@ -1,0 +1,65 @@
+/** What stands in the place of data: loading, empty, failed, forbidden. */
+import type { ComponentChildren } from "preact";
+import type { RpcError } from "../rpc/error.ts";
+import { connection } from "../rpc/events.ts";
+import type { Query } from "../rpc/hooks.ts";
+import { type Tone, ToneIcon } from "./figures.tsx";
+
+/** Says that there is nothing, and how something comes to be there. */
+export function Empty({ children }: { readonly children: ComponentChildren }) {
+	return <div class="empty">{children}</div>;
+}
+
+/** A sentence that stands out. Screen readers announce it. */
+export function Notice({ tone, children }: { readonly tone: Tone; readonly children: ComponentChildren }) {
+	return (
+		<div class={`notice ${tone}`} role={tone === "bad" ? "alert" : "status"}>
+			<ToneIcon tone={tone} />
+			<div>{children}</div>
+		</div>
+	);
+}
+
+/** The node's own sentence about an error; nothing without one. */
+export function Failure({ error }: { readonly error: RpcError | undefined }) {
+	if (error === undefined) return null;
+	return (
+		<Notice tone="bad">
+			{error.message} <code class="muted">{error.code}</code>
+		</Notice>
+	);
+}
+
+/** Shows a query's data, or why there are none. `children` is no component: it may not use hooks. */
+export function Loaded<T>(props: {
+	readonly query: Query<T>;
+	readonly children: (data: T) => ComponentChildren;
+}) {
+	const { data, error, refetch } = props.query;
+	if (data !== undefined) {
+		return (
+			<>
+				{error && connection.value === "live" && (
+					<Notice tone="warning">This may be out of date. {error.message}</Notice>
+				)}
+				{props.children(data)}
+			</>
+		);
+	}
+	if (error === undefined) {
+		return (
+			<div class="empty" aria-busy="true">
+				Loading…
+			</div>
+		);
+	}
+	if (error.status === 403 || error.status === 404) return <Empty>{error.message}</Empty>;
+	return (
+		<div class="row">
+			<Failure error={error} />
+			<button type="button" onClick={refetch}>
+				Try again
+			</button>
+		</div>
+	);
+}

@@ -1,0 +1,35 @@
+/** Addresses of pages. They stand in the fragment, `#/jobs/ID?tab=rounds`, so the node serves one document. */
+
+export interface Route {
+	/** Its first segment; empty for the overview. */
+	readonly page: string;
+	/** The segments after it, decoded. */
+	readonly path: readonly string[];
+	readonly query: URLSearchParams;
+}
+
+/** `href(["jobs", id], { tab: "rounds" })`. Segments may be any text. */
+export function href(segments: readonly string[], query: Readonly<Record<string, string>> = {}): string {
+	const search = new URLSearchParams(query).toString();
+	return `#/${segments.map(encodeURIComponent).join("/")}${search && `?${search}`}`;
+}
+
+export function parseRoute(fragment: string): Route {
+	const [, segments = "", search] = /^#\/([^?]*)(.*)$/s.exec(fragment) ?? [];
+	const [page = "", ...path] = segments.split("/").filter(Boolean).map(decode);
+	return { page, path, query: new URLSearchParams(search) };
+}
+
+/** Goes to what {@link href} gave. */
+export function navigate(address: string): void {
+	location.hash = address;
+}
+
+function decode(segment: string): string {
+	try {
+		return decodeURIComponent(segment);
+	} catch {
+		// Typed by hand, with a stray percent sign.
+		return segment;
+	}
+}

@@ -1,0 +1,29 @@
+/** Every page, in the order of the navigation. */
+import type { ComponentType } from "preact";
+import type { Route } from "../frame/route.ts";
+import type { MethodName } from "../rpc/types.ts";
+import { Overview } from "./overview/Overview.tsx";
+
+export interface PageEntry {
+	/** First segment of its address; the view gets the rest. */
+	readonly path: string;
+	readonly title: string;
+	/** Roles that may not call this method are not offered the page. */
+	readonly needs: MethodName;
+	readonly view: ComponentType<Route>;
+}
+
+const home: PageEntry[] = [{ path: "", title: "Overview", needs: "node.status", view: Overview }];
+
+const privacy: PageEntry[] = [];
+
+const learning: PageEntry[] = [];
+
+const operations: PageEntry[] = [];
+
+export const pageGroups: readonly { readonly title?: string; readonly pages: readonly PageEntry[] }[] = [
+	{ pages: home },
+	{ title: "Privacy", pages: privacy },
+	{ title: "Learning", pages: learning },
+	{ title: "Operations", pages: operations },
+];

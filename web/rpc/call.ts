@@ -1,0 +1,45 @@
+/** Calls of the admin RPC: `const { jobs } = await call("job.list", {})`. */
+import { RpcError } from "./error.ts";
+import { endSession, session } from "./session.ts";
+import type { MethodName, ParamsOf, ProblemDocument, ResultOf } from "./types.ts";
+
+interface Sending {
+	readonly method?: "GET" | "POST" | "DELETE";
+	readonly json?: unknown;
+	/** Default: the session's. */
+	readonly secret?: string;
+	readonly signal?: AbortSignal | undefined;
+}
+
+/**
+ * Sends one request to the node. A 401 ends the session.
+ * @throws RpcError what the node answers, or `rpc.not_running`
+ */
+export async function send(path: string, sending: Sending = {}): Promise<Response> {
+	const { method = "GET", json, secret = session.peek()?.secret, signal = null } = sending;
+	const response = await fetch(path, {
+		method,
+		signal,
+		headers: { authorization: `Bearer ${secret}`, "content-type": "application/json" },
+		body: json === undefined ? null : JSON.stringify(json),
+	}).catch(() => undefined);
+	if (response?.ok) return response;
+	// A proxy answers in a form of its own.
+	const error = new RpcError(
+		response?.headers.get("content-type") === "application/problem+json"
+			? ((await response.json()) as ProblemDocument)
+			: { code: "rpc.not_running", status: 0, detail: "The node does not answer.", facts: {} },
+	);
+	if (error.status === 401 && secret === session.peek()?.secret) endSession(error.message);
+	throw error;
+}
+
+/** @throws RpcError */
+export async function call<Name extends MethodName>(
+	name: Name,
+	params: ParamsOf<Name>,
+	signal?: AbortSignal,
+): Promise<ResultOf<Name>> {
+	const response = await send(`/rpc/v1/${name}`, { method: "POST", json: params, signal });
+	return (await response.json()) as ResultOf<Name>;
+}

@@ -1,0 +1,28 @@
+import type { ProblemDocument } from "./types.ts";
+
+/** A refusal by the node, with the code, sentence and facts of its problem document. */
+export class RpcError extends Error {
+	readonly code: string;
+	/** HTTP status; 0 where the node did not answer. */
+	readonly status: number;
+	readonly facts: Readonly<Record<string, unknown>>;
+
+	constructor(problem: Pick<ProblemDocument, "code" | "status" | "detail" | "facts">) {
+		super(problem.detail);
+		this.code = problem.code;
+		this.status = problem.status;
+		this.facts = problem.facts;
+	}
+
+	/** Whether the same call may succeed a little later. */
+	get isTransient(): boolean {
+		return [0, 429, 502, 503, 504].includes(this.status);
+	}
+
+	/** Any thrown value, in the one form that pages show. */
+	static from(thrown: unknown): RpcError {
+		if (thrown instanceof RpcError) return thrown;
+		const detail = thrown instanceof Error ? thrown.message : String(thrown);
+		return new RpcError({ code: "dashboard.failed", status: 0, detail, facts: {} });
+	}
+}

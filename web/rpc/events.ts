@@ -1,0 +1,73 @@
+/**
+ * One event stream for the whole page. It is never resumed by id: after any interruption every query is asked again,
+ * which is right however much was missed.
+ */
+import { signal } from "@preact/signals";
+import { sseEvents } from "../../node/rpc/eventStreamReader.ts";
+import { GAP_EVENT } from "../../node/rpc/eventTypes.ts";
+import { send } from "./call.ts";
+import type { NodeEvent } from "./types.ts";
+
+/** The node sends a keep-alive every 15 s. */
+const SILENCE_MS = 40_000;
+const WATCH_MS = 2_000;
+const FIRST_RETRY_MS = 500;
+const LONGEST_RETRY_MS = 10_000;
+
+/** `stale`: anything may have changed. */
+type Listener = (event: NodeEvent | "stale") => void;
+const listeners = new Set<Listener>();
+
+export const connection = signal<"connecting" | "live" | "lost">("connecting");
+
+/** @returns what ends the subscription */
+export function subscribe(listener: Listener): () => void {
+	listeners.add(listener);
+	return () => void listeners.delete(listener);
+}
+
+function publish(event: NodeEvent | "stale"): void {
+	for (const listener of listeners) listener(event);
+}
+
+/** Has every query on the page asked again. */
+export function refetchAll(): void {
+	publish("stale");
+}
+
+/** Follows the node's events, and connects again whenever the stream ends, until `stop` aborts. */
+export async function followEvents(stop: AbortSignal): Promise<void> {
+	let retryMs = FIRST_RETRY_MS;
+	while (!stop.aborted) {
+		// However it ends, the remedy is the same.
+		await readStream(stop).catch(() => undefined);
+		if (stop.aborted) return;
+		retryMs = connection.peek() === "live" ? FIRST_RETRY_MS : Math.min(2 * retryMs, LONGEST_RETRY_MS);
+		connection.value = "lost";
+		await new Promise((resolve) => setTimeout(resolve, retryMs));
+	}
+}
+
+async function readStream(stop: AbortSignal): Promise<void> {
+	const silent = new AbortController();
+	let heardAtMs = Date.now();
+	// By the wall clock: timers stand still while a laptop sleeps, and its connections die without a word.
+	const watch = setInterval(() => Date.now() - heardAtMs > SILENCE_MS && silent.abort(), WATCH_MS);
+	async function* chunksOf(reader: ReadableStreamDefaultReader<Uint8Array>) {
+		for (let next = await reader.read(); !next.done; next = await reader.read()) {
+			heardAtMs = Date.now();
+			yield next.value;
+		}
+	}
+	try {
+		// Not EventSource, which cannot send an Authorization header.
+		const { body } = await send("/events", { signal: AbortSignal.any([stop, silent.signal]) });
+		refetchAll();
+		connection.value = "live";
+		for await (const event of sseEvents(chunksOf(body!.getReader())))
+			publish(event.type === GAP_EVENT ? "stale" : event);
+	} finally {
+		clearInterval(watch);
+		silent.abort();
+	}
+}

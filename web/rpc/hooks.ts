@@ -1,0 +1,145 @@
+/**
+ * What pages read and change the node with.
+ *
+ * ```tsx
+ * const job = useQuery("job.show", { job: id }, { on: ["job."], job: id });
+ * return <Loaded query={job}>{(job) => <h2>{job.name}</h2>}</Loaded>;
+ * ```
+ */
+import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import { call } from "./call.ts";
+import { coalesce } from "./coalesce.ts";
+import { RpcError } from "./error.ts";
+import { refetchAll, subscribe } from "./events.ts";
+import { may } from "./session.ts";
+import type { MethodName, NodeEvent, ParamsOf, ResultOf } from "./types.ts";
+
+const RETRY_MS = 5_000;
+
+/** Loading while it has neither data nor error. Has both where data could not be renewed. */
+export interface Query<T> {
+	readonly data: T | undefined;
+	readonly error: RpcError | undefined;
+	readonly refetch: () => void;
+}
+
+/** When a query is asked again, besides after a gap in the events, a reconnection and any action. */
+interface Liveness {
+	/** Beginnings of event types, e.g. `job.` or `job.state`. */
+	readonly on?: readonly string[];
+	/** Only events of this job (full id). */
+	readonly job?: string | undefined;
+	/** For what changes without an event. */
+	readonly everyMs?: number;
+	/** For what is costly: only by `refetch`. */
+	readonly once?: boolean;
+}
+
+/**
+ * A method's result, kept current. One that the role may not call is not asked: its error is `rpc.forbidden`.
+ * @param params undefined: not asked yet
+ */
+export function useQuery<Name extends MethodName>(
+	name: Name,
+	params: ParamsOf<Name> | undefined,
+	liveness: Liveness = {},
+): Query<ResultOf<Name>> {
+	const load = async (signal: AbortSignal) => {
+		if (may(name)) return call(name, params!, signal);
+		const detail = `Your role may not use ${name}.`;
+		throw new RpcError({ code: "rpc.forbidden", status: 403, detail, facts: {} });
+	};
+	return useLive(params && JSON.stringify([name, params]), load, liveness);
+}
+
+/**
+ * As {@link useQuery}, for what takes several calls.
+ * @param key names what is loaded: another key starts afresh, undefined loads nothing
+ */
+export function useLive<T>(
+	key: string | undefined,
+	load: (signal: AbortSignal) => Promise<T>,
+	liveness: Liveness = {},
+): Query<T> {
+	const [state, setState] = useState<{ key?: string; data?: T | undefined; error?: RpcError }>({});
+	const latest = useRef({ load, liveness, request: () => {} });
+	Object.assign(latest.current, { load, liveness });
+	const { everyMs } = liveness;
+
+	useLayoutEffect(() => {
+		if (key === undefined) return;
+		const stop = new AbortController();
+		let timer: ReturnType<typeof setTimeout> | undefined;
+		const request = coalesce(async () => {
+			clearTimeout(timer);
+			const outcome = await latest.current.load(stop.signal).then((data) => ({ data }), RpcError.from);
+			if (stop.signal.aborted) return;
+			const isTransient = outcome instanceof RpcError && outcome.isTransient;
+			setState((before) =>
+				outcome instanceof RpcError
+					? { key, error: outcome, data: isTransient && before.key === key ? before.data : undefined }
+					: { key, ...outcome },
+			);
+			const againMs = isTransient && !latest.current.liveness.once ? RETRY_MS : everyMs;
+			// A hidden tab asks for nothing; all is asked again when it is shown.
+			if (againMs !== undefined) timer = setTimeout(() => document.hidden || request(), againMs);
+		}, stop.signal);
+		latest.current.request = request;
+		request();
+		const unsubscribe = subscribe((event) => outdates(event, latest.current.liveness) && request());
+		return () => {
+			stop.abort();
+			clearTimeout(timer);
+			unsubscribe();
+		};
+	}, [key, everyMs]);
+
+	const current = state.key === key ? state : {};
+	return { data: current.data, error: current.error, refetch: () => latest.current.request() };
+}
+
+function outdates(event: NodeEvent | "stale", { on = [], job, once }: Liveness): boolean {
+	if (event === "stale") return !once;
+	return (job === undefined || event.job === job) && on.some((start) => event.type.startsWith(start));
+}
+
+export interface Action<Args extends unknown[]> {
+	/** Never rejects. Resolves with whether it succeeded; does nothing while an earlier run is under way. */
+	readonly run: (...args: Args) => Promise<boolean>;
+	readonly isBusy: boolean;
+	readonly error: RpcError | undefined;
+}
+
+/** Something that a person sets off. Afterwards the page's queries are asked again. */
+export function useAction<Args extends unknown[]>(work: (...args: Args) => unknown): Action<Args> {
+	const [state, setState] = useState<{ isBusy: boolean; error?: RpcError }>({ isBusy: false });
+	// A double click is faster than a render.
+	const isRunning = useRef(false);
+	async function run(...args: Args): Promise<boolean> {
+		if (isRunning.current) return false;
+		isRunning.current = true;
+		setState({ isBusy: true });
+		try {
+			await work(...args);
+			setState({ isBusy: false });
+			return true;
+		} catch (thrown) {
+			setState({ isBusy: false, error: RpcError.from(thrown) });
+			return false;
+		} finally {
+			isRunning.current = false;
+			refetchAll();
+		}
+	}
+	return { run, isBusy: state.isBusy, error: state.error };
+}
+
+/** @returns what gives the organization's name of a peer id; the id's end for a peer that is unknown */
+export function useOrganizations(): (peer: string) => string {
+	const self = useQuery("node.status", {}).data;
+	const others = useQuery("peer.list", {}, { on: ["federation."] }).data;
+	return useMemo(() => {
+		const names = new Map([self, ...(others?.peers ?? [])].map((one) => [one?.peer, one?.organization]));
+		return (peer) => names.get(peer) ?? `…${peer.slice(-8)}`;
+	}, [self, others]);
+}

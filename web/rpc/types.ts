@@ -1,0 +1,3 @@
+/** The admin RPC's types, inferred from the node's own schemas. None of the node's code reaches the browser. */
+export type { MethodName, ParamsOf, ResultOf } from "../../node/rpc/methods/index.ts";
+export type { NodeEvent, ProblemDocument, Role } from "../../node/rpc/services.ts";
