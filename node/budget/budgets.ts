@@ -294,20 +294,20 @@ export class Budgets {
 	async spentBy(
 		dataset: string,
 		jobId: string,
-		promise: { readonly delta?: number; readonly filterEpsilon?: number } = {},
+		promise: { readonly epsilon?: number; readonly delta?: number; readonly filterEpsilon?: number } = {},
 	): Promise<number> {
 		const account = this.ledger.account(dataset);
 		if (account === undefined) return 0;
 		const delta = promise.delta ?? account.limits.delta;
-		await this.settleJob(dataset, jobId, delta);
+		await this.settleJob(dataset, jobId, delta, promise.epsilon);
 		const { train, heldOut } = this.ledger.jobSpent(dataset, jobId, delta, promise.filterEpsilon);
 		return Math.max(train.epsilon, heldOut.epsilon);
 	}
 
 	/** Has the tight accountant work out what one job has spent, at a delta; charges made meanwhile included. */
-	async settleJob(dataset: string, jobId: string, delta: number): Promise<void> {
+	async settleJob(dataset: string, jobId: string, delta: number, promisedEpsilon?: number): Promise<void> {
 		for (;;) {
-			const questions = this.ledger.jobQuestions(dataset, jobId, delta);
+			const questions = this.ledger.jobQuestions(dataset, jobId, delta, promisedEpsilon);
 			if (questions.length === 0) return;
 			await this.answers(questions, jobId);
 		}

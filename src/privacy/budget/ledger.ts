@@ -421,11 +421,22 @@ export class BudgetLedger {
 		return { train: { epsilon: chosen, method: "rdp-filter" }, heldOut };
 	}
 
-	/** What a tight accountant is asked for {@link BudgetLedger.jobSpent}; answers are given by `learn`. */
-	jobQuestions(dataset: string, jobId: string, delta: number): readonly TightQuestion[] {
-		return questionsOf(this.#spendingOfJob(dataset, jobId), delta).filter(
+	/**
+	 * What a tight accountant is asked for {@link BudgetLedger.jobSpent}; answers are given by `learn`.
+	 * @param promisedEpsilon of a job that asks after every round, which makes the answers quicker
+	 */
+	jobQuestions(
+		dataset: string,
+		jobId: string,
+		delta: number,
+		promisedEpsilon?: number,
+	): readonly TightQuestion[] {
+		const open = questionsOf(this.#spendingOfJob(dataset, jobId), delta).filter(
 			(question) => question.delta > 0 && this.#balances.tight.known(question) === undefined,
 		);
+		if (promisedEpsilon === undefined) return open;
+		const limits = this.#tree.pathOf(dataset, jobId).map(({ limits }) => limits.epsilon);
+		return open.map((question) => ({ ...question, epsilonLimit: Math.min(promisedEpsilon, ...limits) }));
 	}
 
 	// --- inside -------------------------------------------------------------------------------

@@ -2,6 +2,7 @@
 import { epsilonBounds } from "../accounting/accountant.ts";
 import type { PrivacyEvent } from "../accounting/events.ts";
 import { type FilterLimits, type FilterWeights, RdpFilter } from "../accounting/filter.ts";
+import { repeatedStepEpsilon } from "../accounting/pld/repeatedStep.ts";
 import { epsilonFromRdp } from "../accounting/rdp.ts";
 import type { Limits } from "./account.ts";
 import type { Loss } from "./loss.ts";
@@ -12,7 +13,12 @@ export interface TightQuestion {
 	readonly event: PrivacyEvent;
 	/** In (0, 1). */
 	readonly delta: number;
+	/** Set where the question comes again after every round: the least limit that its answer is compared with. */
+	readonly epsilonLimit?: number;
 }
+
+/** From this share of a limit on, only the computation that sized the noise is sure to stay within it. */
+const NEAR_LIMIT = 0.999;
 
 const filters = new Map<string, RdpFilter>();
 const MAXIMUM_FILTERS = 4096;
@@ -83,7 +89,11 @@ export class TightBounds {
 }
 
 /** The best proven bound on epsilon where all parameters were fixed beforehand; may take tens of milliseconds. */
-export function tightAnswer({ event, delta }: TightQuestion): Stated {
+export function tightAnswer({ event, delta, epsilonLimit }: TightQuestion): Stated {
+	if (epsilonLimit !== undefined) {
+		const epsilon = repeatedStepEpsilon(event, delta);
+		if (epsilon !== undefined && epsilon < NEAR_LIMIT * epsilonLimit) return { epsilon, method: "pld" };
+	}
 	const { upper, method } = epsilonBounds(event, delta);
 	return { epsilon: upper, method };
 }

@@ -24,7 +24,12 @@ const MOST_ATTEMPTS = 4;
 /** log of a delta that nobody asks for. */
 const NEVER = -300;
 /** For the rounding of the sums over a window and of atoms put on nodes. */
-const OUTWARD = 1 + 1e-9;
+export const OUTWARD = 1 + 1e-9;
+
+/** What rounding may take from any sum of the masses of so many composed steps. */
+export function roundingOf(copies: number): number {
+	return ROUNDING_PER_COPY * (copies + 20);
+}
 
 /** What one part is composed of: its two distributions, how often. */
 export interface BoundedPart {
@@ -69,7 +74,7 @@ export function boundsOnGrid(
 	const lowers = parts.map((part) => ({ ...part, distribution: part.lower }));
 	const cumulants = new Cumulants(uppers, spacing);
 	const lowerCumulants = new Cumulants(lowers, spacing);
-	const rounding = ROUNDING_PER_COPY * (copies + 20);
+	const rounding = roundingOf(copies);
 
 	// The Chernoff bound says where the answer lies and how small a delta is at stake.
 	let epsilonGuess: number;

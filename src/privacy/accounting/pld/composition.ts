@@ -28,7 +28,7 @@ export interface RepeatedStep {
 
 /** First grid: this share of the standard deviation of a step's loss. The error is a share of h^2 / variance. */
 const FIRST_SPACING = 0.03;
-const NODE_DENSITY = 200;
+export const NODE_DENSITY = 200;
 /** Upper and lower bound are brought this close, relatively: the truth is three times nearer to the upper. */
 const TOLERANCE = 4e-4;
 /** Standard deviations the window of a nearly normal composition spans, with a margin. */
@@ -44,7 +44,7 @@ const SETTLED = 1e-6;
  * Of delta, per end, what cutting off the tails of each step, and of the whole, may cost. It moves epsilon by no more
  * than that share.
  */
-const TAIL_SHARE = 1e-6;
+export const TAIL_SHARE = 1e-6;
 /**
  * So many steps have losses far smaller than their rare large ones. A finer grid within a narrower window is worth more
  * there than the last digits: at tiny epsilon the upper bound is then 1 or 2 % too large instead of a quarter.
@@ -216,7 +216,7 @@ function gridOffset(
 }
 
 /** Mean and variance of a step's loss, to a per cent: only the choice of the grid depends on them. */
-function firstSpacing(
+export function firstSpacing(
 	pairs: readonly RepeatedStep[],
 	direction: Direction,
 ): { readonly spacing: number; readonly centres: readonly number[] } {

@@ -139,7 +139,8 @@ function massAndDeviation(index: Float64Array, masses: Float64Array): { mass: nu
 	return mass > 0 ? { mass, deviation: Math.sqrt(second / mass) } : { mass: 0, deviation: 0 };
 }
 
-function folded(index: Float64Array, masses: Float64Array, points: number): Float64Array {
+/** The masses on a circle of `points` positions, a power of two. */
+export function folded(index: Float64Array, masses: Float64Array, points: number): Float64Array {
 	const array = new Float64Array(points);
 	for (let k = 0; k < index.length; k++) {
 		const at = index[k]! & (points - 1);
@@ -149,7 +150,7 @@ function folded(index: Float64Array, masses: Float64Array, points: number): Floa
 }
 
 /** The frequency at a position of a transform in bit-reversed order. */
-function reversed(position: number, points: number): number {
+export function reversed(position: number, points: number): number {
 	let result = 0;
 	for (let bit = 1, mirror = points >> 1; bit < points; bit <<= 1, mirror >>= 1) {
 		if ((position & bit) !== 0) result |= mirror;
