@@ -1,4 +1,5 @@
 /** What the admin RPC calls, made of the parts of a daemon that has started. */
+
 import type { SigningKey } from "../crypto/identity.ts";
 import type { AuditProofs } from "./audit/proofs/auditProofs.ts";
 import type { Budgets } from "./budget/budgets.ts";
@@ -11,6 +12,7 @@ import { Evaluations } from "./evaluation/evaluations.ts";
 import { Forecasts, type ForecastThread } from "./evaluation/forecasts.ts";
 import type { Federation } from "./federation/federation.ts";
 import { NamedBudgets } from "./federation/namedBudgets.ts";
+import { Inbox } from "./inbox/inbox.ts";
 import type { AllJobs } from "./jobs/allJobs.ts";
 import type { WorkerResult, WorkerTask } from "./jobs/trainingTasks.ts";
 import type { Keys } from "./keys/keys.ts";
@@ -46,6 +48,8 @@ export function servicesOf(parts: StartedParts): Services {
 	const { store, datasets, budgets, federation, jobs, models, tokens } = parts;
 	const { auditProofs, keys, openings, privacy, controls, trainers, tuning } = parts;
 	const resources = new Resources({ ...parts, threads: parts.config.training.threads });
+	const forecasts = new Forecasts({ store, datasets, jobs, thread: parts.forecastThread });
+	const registers = new Registers({ store, datasets, jobs });
 	return {
 		node: {
 			status: parts.status,
@@ -70,7 +74,8 @@ export function servicesOf(parts: StartedParts): Services {
 			jobs,
 			members: () => federation.chain?.head.members ?? [],
 		}),
-		forecasts: new Forecasts({ store, datasets, jobs, thread: parts.forecastThread }),
+		forecasts,
+		inbox: new Inbox({ self: parts.self.peer, jobs, federation, openings, datasets, registers, forecasts }),
 		queries: new Queries({ store, pool: () => parts.pool, datasets, budgets }),
 		budgets: new NamedBudgets(
 			{ budgets, store, key: parts.self },
@@ -81,7 +86,7 @@ export function servicesOf(parts: StartedParts): Services {
 		),
 		privacy,
 		controls,
-		registers: new Registers({ store, datasets, jobs }),
+		registers,
 		reports: new Reports(store),
 		trainers,
 		tuning,

@@ -57,10 +57,9 @@ export class BudgetOffice implements BudgetService {
 		// The account that the node opened says nothing once every data set was placed elsewhere.
 		const above = new Set(ledger.accounts().map(({ parent }) => parent));
 		const accounts = ledger.accounts().filter(({ id, provisional }) => !provisional || above.has(id));
+		const children = Map.groupBy(accounts, ({ parent }) => parent);
 		const below = (parent: string | undefined): BudgetAccount[] =>
-			accounts
-				.filter((account) => account.parent === parent)
-				.flatMap(({ id }) => [accountView(ledger, id), ...below(id)]);
+			(children.get(parent) ?? []).flatMap(({ id }) => [accountView(ledger, id), ...below(id)]);
 		return below(undefined);
 	}
 

@@ -317,8 +317,9 @@ export class Budgets {
 	async answers(questions: readonly TightQuestion[], asking = NODE): Promise<Stated[]> {
 		const answers: Stated[] = [];
 		for (const question of questions) {
-			const answer = await this.#tight(question, asking);
-			this.ledger.learn(question, answer);
+			const known = this.ledger.learned(question);
+			const answer = known ?? (await this.#tight(question, asking));
+			if (known === undefined) this.ledger.learn(question, answer);
 			answers.push(answer);
 		}
 		return answers;

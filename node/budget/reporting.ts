@@ -1,4 +1,5 @@
 /** Reports on charges, with the executions that they paid for. */
+import type { ChargeView } from "../../src/privacy/budget/charges.ts";
 import { mechanismOf, passes, type ReportRow, reportRows } from "../../src/privacy/budget/report.ts";
 import type { BudgetReport, BudgetReportQuery } from "../rpc/services.ts";
 import type { MechanismExecution, Store } from "../store/index.ts";
@@ -12,10 +13,11 @@ export async function reportOf(
 	query: BudgetReportQuery,
 ): Promise<BudgetReport> {
 	const { ledger } = budgets;
-	const { account, job, ...filter } = query;
-	const charges = ledger
+	const { account, job, latestJobs, ...filter } = query;
+	const asked = ledger
 		.history(account)
 		.filter((charge) => (job === undefined || charge.jobId.startsWith(job)) && passes(charge, filter));
+	const charges = latestJobs === undefined ? asked : ofLatestJobs(asked, latestJobs);
 	const deltaOf = (dataset: string): number => ledger.account(dataset)?.limits.delta ?? 0;
 	const executed = new Map<string, MechanismExecution[]>();
 	for (const charge of charges) {
@@ -42,6 +44,12 @@ export async function reportOf(
 		});
 	}
 	return { rows, totals };
+}
+
+function ofLatestJobs(charges: readonly ChargeView[], count: number): ChargeView[] {
+	const latestFirst = new Set(charges.map(({ jobId }) => jobId).reverse());
+	const kept = new Set([...latestFirst].slice(0, count));
+	return charges.filter(({ jobId }) => kept.has(jobId));
 }
 
 async function rowOf(

@@ -4,6 +4,7 @@
  * Commands are declared in `commands/*.ts`; whatever is slow to load (YAML, keystore,
  * daemon) is imported by the one command that needs it.
  */
+
 import { Command, CommanderError } from "commander";
 import { AlthingError } from "../../crypto/error.ts";
 import { VERSION } from "../version.ts";
@@ -15,6 +16,7 @@ import { registerCompletion } from "./commands/completion.ts";
 import { registerCompliance } from "./commands/compliance.ts";
 import { registerData } from "./commands/data.ts";
 import { registerFederation } from "./commands/federation.ts";
+import { registerInbox } from "./commands/inbox.ts";
 import { registerJob } from "./commands/job.ts";
 import { registerKeys } from "./commands/keys.ts";
 import { registerModel } from "./commands/model.ts";
@@ -64,6 +66,7 @@ export function buildProgram(bind: Bind, testnet: LaunchTestnet = noTestnet): Co
 	registerModel(program, bind);
 	registerTrainer(program, bind);
 	registerOpening(program, bind);
+	registerInbox(program, bind);
 	registerBudget(program, bind);
 	registerQuery(program, bind);
 	registerPsi(program, bind);

@@ -2,6 +2,7 @@
  * This node's federation: its charter chain, the membership protocol, and the network that
  * exists only inside a federation (its id is part of every handshake).
  */
+
 import { decodeCanonical, encodeCanonical, toHex } from "../../crypto/encoding.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId, SigningKey } from "../../crypto/identity.ts";
@@ -37,6 +38,7 @@ import {
 	requireListenable,
 } from "../network/libp2p/index.ts";
 import type {
+	CallContext,
 	CharterFile,
 	FederationService,
 	FederationSignature,
@@ -87,6 +89,8 @@ export interface FederationOptions {
 }
 
 type Driver = MachineDriver<FederationMessage, never, never, FederationOutput, Uint8Array>;
+
+type Answered = Parameters<FederationService["reject"]>[0];
 
 export class Federation implements FederationService {
 	readonly #options: FederationOptions;
@@ -245,12 +249,12 @@ export class Federation implements FederationService {
 		return this.#pendingViews();
 	}
 
-	async approve(params: { requestId: string }): Promise<PendingView> {
-		return this.#judge(params.requestId, true);
+	async approve(params: { requestId: string }, context?: CallContext): Promise<PendingView> {
+		return this.#judge(params, true, context);
 	}
 
-	async reject(params: { requestId: string }): Promise<PendingView> {
-		return this.#judge(params.requestId, false);
+	async reject(params: Answered, context?: CallContext): Promise<PendingView> {
+		return this.#judge(params, false, context);
 	}
 
 	async show(): Promise<FederationView> {
@@ -330,7 +334,11 @@ export class Federation implements FederationService {
 
 	// --- internals --------------------------------------------------------------------------
 
-	#judge(requestId: string, approve: boolean): PendingView {
+	async #judge(
+		{ requestId, reason }: Answered,
+		approve: boolean,
+		context?: CallContext,
+	): Promise<PendingView> {
 		const machine = this.#requireMember();
 		const [found, another] = this.#pendingViews().filter((known) => known.requestId.startsWith(requestId));
 		// A short prefix must never approve another organization than the one that was meant.
@@ -352,9 +360,16 @@ export class Federation implements FederationService {
 				{ requestId },
 			);
 		}
-		const id = found.requestId;
+		const { requestId: id, kind, subject } = found;
+		// In the journal before the verdict is, and so before anybody hears it. A verdict has no room for the reason.
+		const entered = this.#options.store.audit.append({
+			type: "charter.answered",
+			actor: context?.caller.tokenName,
+			facts: { request: id, kind, subject, approves: approve, reason },
+		});
 		this.#driver?.step((nowMs) => (approve ? machine.approve(id, nowMs) : machine.reject(id, nowMs)));
 		const waiting = this.#pendingViews().find((known) => known.requestId === id);
+		await entered;
 		if (waiting !== undefined) return waiting;
 		// It took effect with this very verdict.
 		const joined = (peers: readonly string[]) => [...new Set([...peers, this.#options.self.peer])];
@@ -668,6 +683,8 @@ function pendingView(pending: PendingRequest, rules: object): PendingView {
 		kind: change.kind === "rules" ? "amend" : change.kind,
 		subject: change.kind === "expel" ? change.peer : author,
 		...(joins ? { organization: change.declaration.organization } : {}),
+		sponsor: joins ? change.ticket.inviter : author,
+		...(change.kind === "expel" ? { reason: change.reason } : {}),
 		requestedAt: request.requestedAt,
 		...(joins ? { expiresAt: change.ticket.expiresAt } : {}),
 		approvals: [...approvals],

@@ -36,6 +36,10 @@ export class AllJobs implements JobService {
 		return this.#taking(params).training(params.spec);
 	}
 
+	waitingForPerson(): ReturnType<Jobs["waitingForPerson"]> {
+		return this.#each((jobs) => jobs.waitingForPerson());
+	}
+
 	/** Their ids, the newest first. */
 	completed(isWanted: (spec: ResolvedSpecification) => boolean): string[] {
 		return this.#each((jobs) => jobs.completed())

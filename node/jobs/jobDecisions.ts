@@ -45,6 +45,7 @@ interface DecisionParts {
 export class JobDecisions {
 	readonly #options: JobDecisionsOptions;
 	readonly #parts: DecisionParts;
+	readonly #beingJudged = new WeakSet<JobRuntime>();
 
 	constructor(options: JobDecisionsOptions, parts: DecisionParts) {
 		this.#options = options;
@@ -53,7 +54,9 @@ export class JobDecisions {
 
 	/** By policy, which may leave it to a person. */
 	async decide(job: JobRuntime): Promise<void> {
+		this.#beingJudged.add(job);
 		const verdict = this.#recounted(job, await this.#prepared(job, await this.#judge(job)));
+		this.#beingJudged.delete(job);
 		// Decided by a person, or this node is being stopped, while it was planned.
 		if (job.agreement.ownResponse !== undefined || job.paused) return;
 		if (verdict.decision === "accept") await this.respond(job, true, "within our policy", { by: "policy" });
@@ -64,6 +67,11 @@ export class JobDecisions {
 			const data = { message: `job ${name} waits for a person's approval`, name };
 			this.#options.publish({ type: "job.approval_wanted", job: job.jobId, data });
 		}
+	}
+
+	/** Whether it can still be answered, and the policy has not. */
+	isLeftToPerson(job: JobRuntime): boolean {
+		return job.agreement.ownResponse === undefined && job.agreement.isOpen && !this.#beingJudged.has(job);
 	}
 
 	/**

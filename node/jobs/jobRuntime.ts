@@ -224,6 +224,10 @@ export class JobRuntime {
 		return this.#run?.outOfReach?.();
 	}
 
+	get awaitsAgreement(): boolean {
+		return this.#run?.awaitsAgreement ?? false;
+	}
+
 	/** People of this organization agree that the job goes on. @returns false when it does not wait for that */
 	agree(): boolean {
 		return this.#run?.agree?.() ?? false;

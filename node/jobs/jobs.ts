@@ -325,6 +325,14 @@ export class Jobs implements JobService {
 		return this.#protocols.training(spec);
 	}
 
+	/** To be approved, or to be let go on. */
+	waitingForPerson(): JobRuntime[] {
+		return [...this.#jobs.values()].filter(
+			(job) =>
+				!this.#states.hasEnded(job.jobId) && (job.awaitsAgreement || this.#decisions.isLeftToPerson(job)),
+		);
+	}
+
 	completed(): JobRuntime[] {
 		return [...this.#jobs.values()].filter((job) => this.#isCompleted(job));
 	}

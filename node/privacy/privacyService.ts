@@ -32,6 +32,7 @@ export interface PrivacyParts {
 	readonly nowMs: () => number;
 }
 
+const FORECAST_KEPT_MS = 3_600_000;
 const DAY_MS = 86_400_000;
 const LONGEST_TASK_MS = 3_600_000;
 const MOST_AUDITED_ROUNDS = 200;
@@ -44,6 +45,8 @@ type Result<Name extends keyof PrivacyService> = ReturnType<PrivacyService[Name]
 export class Privacy implements PrivacyService {
 	readonly #parts: PrivacyParts;
 	readonly #pool: WorkerPool<PrivacyTask, PrivacyResult>;
+	/** By account: a page that stays open asks again after every round, which changes one of them. */
+	readonly #ends = new Map<string, { readonly basis: string; readonly atMs: number | undefined }>();
 
 	constructor(parts: PrivacyParts) {
 		this.#parts = parts;
@@ -86,6 +89,27 @@ export class Privacy implements PrivacyService {
 			...(exhaustedAtMs === undefined ? {} : { exhaustedAt: isoTime(exhaustedAtMs) }),
 			course: course.map(({ atMs, epsilon }) => ({ at: isoTime(atMs), epsilon })),
 		};
+	}
+
+	async exhaustion({ windowDays }: Params<"exhaustion">, context: CallContext): Result<"exhaustion"> {
+		const nowMs = this.#parts.nowMs();
+		const windowMs = windowDays * DAY_MS;
+		const since = isoTime(nowMs - windowMs);
+		const accounts: { account: string; exhaustedAt: string }[] = [];
+		for (const [account, charges] of Map.groupBy(this.#parts.ledger.history(), ({ dataset }) => dataset)) {
+			if (!charges.some(({ at }) => at > since)) continue;
+			const states = this.#states(account, charges);
+			const summed = states.map(({ charged, ...limits }) => [limits, charged.length, charged.at(-1)?.atMs]);
+			const basis = JSON.stringify([windowMs, Math.floor(nowMs / FORECAST_KEPT_MS), summed]);
+			let end = this.#ends.get(account);
+			if (end?.basis !== basis) {
+				const { exhaustedAtMs } = await this.#ask("forecast", { states, nowMs, windowMs }, context);
+				end = { basis, atMs: exhaustedAtMs };
+				this.#ends.set(account, end);
+			}
+			if (end.atMs !== undefined) accounts.push({ account, exhaustedAt: isoTime(end.atMs) });
+		}
+		return { accounts };
 	}
 
 	async optimize(params: Params<"optimize">, context: CallContext): Result<"optimize"> {
@@ -136,7 +160,7 @@ export class Privacy implements PrivacyService {
 	}
 
 	/** What the ledger holds for each partition of a data set in the account's present period. */
-	#states(dataset: string): BudgetState[] {
+	#states(dataset: string, charges = this.#parts.ledger.history(dataset)): BudgetState[] {
 		const { ledger } = this.#parts;
 		const account = ledger.account(dataset);
 		if (account === undefined) throw noDataset(dataset);
@@ -144,9 +168,7 @@ export class Privacy implements PrivacyService {
 		const { delegated } = ledger.spent(dataset);
 		const delta =
 			composition === "adaptive" ? limits.delta - delegated.delta : ledger.remaining(dataset).delta;
-		const counting = ledger
-			.history(dataset)
-			.filter(({ state, at }) => state !== "refunded" && at >= period.startedAt);
+		const counting = charges.filter(({ state, at }) => state !== "refunded" && at >= period.startedAt);
 		// Where records were dealt anew, one may have been in both parts.
 		const isDealtAnew = ledger.periodQuestions(dataset).length === 1;
 		const parts = isDealtAnew ? [PARTITIONS] : PARTITIONS.map((partition) => [partition]);

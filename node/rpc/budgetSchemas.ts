@@ -103,6 +103,7 @@ export const budgetReportQuery = z.strictObject({
 	mechanism: z.string().min(1).max(64).optional(),
 	since: time.optional(),
 	until: time.optional(),
+	latestJobs: z.int().min(1).optional().describe("only so many jobs and questions: those charged last"),
 });
 
 export const budgetReport = z.object({

@@ -88,6 +88,11 @@ export const forecastView = z.object({
 	course: z.array(z.object({ at: time, epsilon: nonnegative })),
 });
 
+/** Data sets that were not charged in the window, or last beyond the horizon, are left out. */
+export const exhaustion = z.object({
+	accounts: z.array(z.object({ account: z.string(), exhaustedAt: time })),
+});
+
 export const optimizeRequest = z.strictObject({
 	...target,
 	/** Over all sites: public, or a public estimate. */

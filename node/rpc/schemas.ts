@@ -84,6 +84,10 @@ export const pendingRequest = z.object({
 	kind: z.enum(["join", "leave", "expel", "amend"]),
 	/** The peer the request is about. */
 	subject: peerId,
+	/** The member that made the request, or the invitation. */
+	sponsor: peerId.optional(),
+	/** For an expulsion. */
+	reason: z.string().optional(),
 	organization: z.string().optional(),
 	requestedAt: time,
 	expiresAt: time.optional(),

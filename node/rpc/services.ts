@@ -13,6 +13,7 @@ import type { AuditProofService } from "../audit/proofs/auditProofs.ts";
 import type { ControlService } from "../compliance/controls/controls.ts";
 import type { RegisterService } from "../compliance/registers/registers.ts";
 import type { ReportService } from "../compliance/reporting/reports.ts";
+import type { InboxService } from "../inbox/inbox.ts";
 import type * as budgetSchemas from "./budgetSchemas.ts";
 import type {
 	FederatedEvaluationRequest,
@@ -271,6 +272,11 @@ export interface PrivacyService {
 		params: z.output<typeof privacy.forecastRequest>,
 		context: CallContext,
 	): Promise<z.input<typeof privacy.forecastView>>;
+	/** The forecasts of all data sets that have an end. */
+	exhaustion(
+		params: { windowDays: number },
+		context: CallContext,
+	): Promise<z.input<typeof privacy.exhaustion>>;
 	optimize(
 		params: z.output<typeof privacy.optimizeRequest>,
 		context: CallContext,
@@ -326,6 +332,7 @@ export interface Services {
 	readonly models: ModelService;
 	readonly evaluations: EvaluationService;
 	readonly forecasts: ForecastService;
+	readonly inbox: InboxService;
 	readonly queries: QueryService;
 	readonly budgets: BudgetService;
 	readonly privacy: PrivacyService;

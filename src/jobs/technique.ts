@@ -162,6 +162,8 @@ export interface JobTraits {
 	readonly siteState: "none" | "if_summed" | "if_certified" | "standing";
 	/** Whether an organization takes part with records of its own; every one does where absent. @param peer its id */
 	bringsRecords?(peer: string): boolean;
+	/** The only columns that it reads beside keys, of whichever organization; undefined where it reads all. */
+	columns?(): readonly string[] | undefined;
 	/** Records are put in one order with those of the other organizations first; absent where each has its own. */
 	readonly alignment?: Alignment;
 	/** Its result is exact: whoever asks twice, once with a record more, sees what that record is. */

@@ -1,4 +1,5 @@
 /** Jobs that organizations compute together, on shares or as garbled circuits: nobody sees anything but the results. */
+import { z } from "zod";
 import { encodeCanonical } from "../../crypto/encoding.ts";
 import { hashFields } from "../../crypto/hash.ts";
 import { described, otherDescription } from "../jobs/describedRecords.ts";
@@ -14,6 +15,7 @@ import {
 import { PARTITIONS } from "../privacy/budget/records.ts";
 import { alignmentOf as alignmentFor } from "../psi/alignment.ts";
 import { comparisonBytes } from "../psi/keyRecords.ts";
+import { namedColumns } from "../queries/namedColumns.ts";
 import { type MpcPlan, planMpc } from "./plan.ts";
 import {
 	type MpcJob,
@@ -41,6 +43,7 @@ export const secureMpc: Technique<MpcJob, ResolvedMpcJob, MpcPlan> = {
 			sums: "none",
 			bringsRecords: (peer) => data.from?.includes(peer) ?? true,
 			promise: privacy.mechanism === "none" ? undefined : privacy,
+			columns: () => (readsAllFeatures(spec) ? undefined : namedColumns(program)),
 			isExact: privacy.mechanism === "none",
 			...(spec.data.records === undefined ? {} : { alignment: alignmentOf(spec), comparesKeys: true }),
 			recorded: { privacy, mechanism: privacy.mechanism, model: program },
@@ -57,6 +60,13 @@ export const secureMpc: Technique<MpcJob, ResolvedMpcJob, MpcPlan> = {
 		spec.data.records === undefined ? otherDescription(spec, own) : otherRecords(spec, own),
 	siteTasks: async () => (await import("./siteTasks.ts")).mpcSiteTasks,
 };
+
+/** A program that learns takes all features unless its job names some. */
+function readsAllFeatures(spec: MpcJob): boolean {
+	if (spec.protocol === "garbled_circuits" || "features" in spec.program) return false;
+	const { schema } = programOf(spec);
+	return schema instanceof z.ZodObject && "features" in schema.shape;
+}
 
 function alignmentOf({ data, keys }: MpcJob): Alignment {
 	const { records = 0, maximumRecords } = data;

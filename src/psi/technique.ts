@@ -1,4 +1,5 @@
 /** Private set intersection: organizations learn which records they have in common, and nothing of the others. */
+
 import { encodeCanonical } from "../../crypto/encoding.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { hashFields } from "../../crypto/hash.ts";
@@ -11,6 +12,7 @@ import {
 	type Unfit,
 } from "../jobs/technique.ts";
 import { PARTITIONS } from "../privacy/budget/records.ts";
+import { namedColumns } from "../queries/namedColumns.ts";
 import { type CountNoise, eventOf, planCountNoise } from "./countNoise.ts";
 import { comparisonBytes } from "./keyRecords.ts";
 import { canBeEnough, ENOUGH, MOST_COMPARED } from "./organizations.ts";
@@ -46,6 +48,7 @@ export const setIntersection: Technique<PsiJob, PsiJob, PsiPlan> = {
 		promise: privacy.mechanism === "none" ? undefined : privacy,
 		isExact: privacy.mechanism === "none",
 		comparesKeys: true,
+		columns: () => namedColumns(results),
 		recorded: { privacy, mechanism: privacy.mechanism, model: { protocol } },
 	}),
 	plan: (spec, { corruption }) => {

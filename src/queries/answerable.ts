@@ -1,6 +1,8 @@
 /** Whether a question can be asked of described records, found out without any. */
+
 import type { DataDescription } from "../data/description.ts";
 import { columnsOf } from "../data/features/featureColumns.ts";
+import { namedColumns } from "./namedColumns.ts";
 import { layoutOf } from "./plan.ts";
 import { exactSums } from "./siteVector.ts";
 import type { QuerySpec } from "./spec.ts";
@@ -17,7 +19,7 @@ export function requireAnswerable(spec: QuerySpec, { features, label }: DataDesc
 		labels: new Float32Array(0),
 		rows: 0,
 		// Which columns there are is known to the sites alone where the description only counts them.
-		columns: isNamed ? features.columns.map(({ name }) => name) : columnsIn(spec),
+		columns: isNamed ? features.columns.map(({ name }) => name) : namedColumns(spec),
 		labelNames: label.kind === "class" ? label.classes : [],
 	};
 	exactSums(
@@ -25,12 +27,4 @@ export function requireAnswerable(spec: QuerySpec, { features, label }: DataDesc
 		spec,
 		layoutOf(spec).length,
 	);
-}
-
-/** Names of all columns that a question speaks of. */
-function columnsIn(question: object): string[] {
-	return Object.entries(question).flatMap(([key, value]) => {
-		if (key === "column") return [String(value)];
-		return typeof value === "object" && value !== null ? columnsIn(value) : [];
-	});
 }

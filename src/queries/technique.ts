@@ -1,4 +1,5 @@
 /** A question to the records of all participants: one round, whose answer everybody learns. */
+
 import { z } from "zod";
 import { encodeCanonical } from "../../crypto/encoding.ts";
 import { hashFields } from "../../crypto/hash.ts";
@@ -13,6 +14,7 @@ import { PARTITIONS, type Partition } from "../privacy/budget/records.ts";
 import { slackDelta } from "../privacy/noiseShares.ts";
 import { slackEpsilon } from "../privacy/slack.ts";
 import { requireAnswerable } from "./answerable.ts";
+import { namedColumns } from "./namedColumns.ts";
 import { planQuery, type QueryPlan } from "./plan.ts";
 import { answerIn, UNANSWERED } from "./queryRound.ts";
 import { federatedQuerySchema } from "./spec.ts";
@@ -46,6 +48,7 @@ export const queries: Technique<QueryJob, ResolvedQueryJob, QueryPlan> = {
 	traits: ({ query }) => ({
 		...PLAIN_ROUNDS,
 		rounds: 1,
+		columns: () => namedColumns(query),
 		promise: { mechanism: "distributed_gaussian", ...query.privacy },
 		recorded: { privacy: query.privacy, mechanism: "distributed_gaussian", model: query },
 	}),

@@ -107,7 +107,15 @@ describe("admission", () => {
 			code: "federation.already_member",
 		});
 		await other.call("federation.join", { ticket: good });
-		await a.call("federation.reject", { requestId: await pendingJoin(a, other) });
+		const requestId = await pendingJoin(a, other);
+		const { facts } = await a.call("inbox.show", { request: requestId });
+		expect(facts).toContainEqual({ name: "Invited by", text: a.organization });
+		await a.call("federation.reject", { requestId, reason: "no contract" });
+		expect(await a.call("inbox.list", {})).toEqual({ requests: [] });
+		const { entries } = await a.call("audit.entries", { types: ["charter.answered"], limit: 1 });
+		expect(entries).toMatchObject([
+			{ facts: { request: requestId, approves: false, reason: "no contract" } },
+		]);
 		await other.stop();
 	});
 

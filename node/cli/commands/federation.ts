@@ -80,7 +80,7 @@ export function registerFederation(program: Command, bind: Bind): void {
 		federation
 			.command("reject <request>")
 			.description("reject a pending request")
-			.option("--reason <text>", "told to the other members"),
+			.option("--reason <text>", "kept in the audit log"),
 		async ({ client, out }, [requestId = ""], { reason }) => {
 			out.result(await (await client()).call("federation.reject", { requestId, reason }), decisionText);
 		},

@@ -57,6 +57,8 @@ export interface Run {
 	heardOfRound?(from: PeerId, round: number): void;
 	/** Why it cannot go on at present, as far as this node's links tell. */
 	outOfReach?(): string | undefined;
+	/** Whether it stands still until {@link agree} is called. */
+	readonly awaitsAgreement?: boolean;
 	/** People of this organization agree that the job goes on. @returns false when it does not wait for that */
 	agree?(): boolean;
 	/** When all rounds are over: what is left to be done for this organization alone. @returns whether anything was */

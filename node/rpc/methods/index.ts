@@ -9,6 +9,7 @@ import { controlMethods } from "./controls.ts";
 import { dataMethods } from "./data.ts";
 import { evaluationMethods } from "./evaluations.ts";
 import { federationMethods } from "./federation.ts";
+import { inboxMethods } from "./inbox.ts";
 import { jobMethods } from "./jobs.ts";
 import { keyMethods } from "./keys.ts";
 import { modelMethods } from "./models.ts";
@@ -32,6 +33,7 @@ const definitions = [
 	...evaluationMethods,
 	...trainerMethods,
 	...openingMethods,
+	...inboxMethods,
 	...queryMethods,
 	...budgetMethods,
 	...auditLogMethods,

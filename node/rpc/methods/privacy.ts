@@ -4,6 +4,7 @@ import {
 	auditRequest,
 	auditView,
 	cost,
+	exhaustion,
 	forecastRequest,
 	forecastView,
 	optimization,
@@ -48,6 +49,15 @@ export const privacyMethods = [
 		errors: ["data.not_found"],
 		timeoutMs: PLANNING_TIMEOUT_MS,
 		handler: (context, params) => context.services.privacy.forecast(params, context),
+	}),
+	defineMethod({
+		name: "privacy.exhaustion",
+		summary: "When the budget of each data set is gone, as `privacy.forecast` has it",
+		roles: planners,
+		params: forecastRequest.omit({ dataset: true }),
+		result: exhaustion,
+		timeoutMs: 120_000,
+		handler: (context, params) => context.services.privacy.exhaustion(params, context),
 	}),
 	defineMethod({
 		name: "privacy.optimize",

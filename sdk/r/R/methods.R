@@ -71,6 +71,11 @@ methods_of <- function(call) {
       reject = function(request, reason = NULL) call("opening.reject", list(request = request, reason = reason)),
       log = function() call("opening.log", list())
     ),
+    inbox = list(
+      list = function() call("inbox.list", list()),
+      show = function(request) call("inbox.show", list(request = request)),
+      forecast = function(request) call("inbox.forecast", list(request = request))
+    ),
     query = list(
       ask = function(dataset, query) call("query.ask", list(dataset = dataset, query = as_object(query))),
       release = function(dataset, release) call("query.release", list(dataset = dataset, release = as_object(release)))
@@ -88,7 +93,7 @@ methods_of <- function(call) {
       expire = function(account, expiresAt) call("budget.expire", list(account = account, expiresAt = expiresAt)),
       renew = function(account) call("budget.renew", list(account = account)),
       limit = function(account, analyst, epsilon = NULL) call("budget.limit", list(account = account, analyst = analyst, epsilon = epsilon)),
-      report = function(account = NULL, job = NULL, mechanism = NULL, since = NULL, until = NULL) call("budget.report", list(account = account, job = job, mechanism = mechanism, since = since, until = until)),
+      report = function(account = NULL, job = NULL, mechanism = NULL, since = NULL, until = NULL, latestJobs = NULL) call("budget.report", list(account = account, job = job, mechanism = mechanism, since = since, until = until, latestJobs = latestJobs)),
       state = function(account, ceiling = NULL, show = NULL) call("budget.state", list(account = account, ceiling = ceiling, show = as_array(show))),
       clock = function() call("budget.clock", list()),
       confirmClock = function() call("budget.confirmClock", list()),
@@ -109,6 +114,7 @@ methods_of <- function(call) {
       plan = function(epsilon, delta, phases, strategy = NULL, ratio = NULL) call("privacy.plan", list(epsilon = epsilon, delta = delta, phases = as_array(phases), strategy = strategy, ratio = ratio)),
       cost = function(dataset, samplingProbability, noiseMultiplier, rounds) call("privacy.cost", list(dataset = dataset, samplingProbability = samplingProbability, noiseMultiplier = noiseMultiplier, rounds = rounds)),
       forecast = function(dataset, windowDays = NULL) call("privacy.forecast", list(dataset = dataset, windowDays = windowDays)),
+      exhaustion = function(windowDays = NULL) call("privacy.exhaustion", list(windowDays = windowDays)),
       optimize = function(epsilon, delta, records, parameters, utilityLimit = NULL, clipping = NULL, largestWork = NULL, samplingProbabilities = NULL, rounds = NULL, frontier = NULL) call("privacy.optimize", list(epsilon = epsilon, delta = delta, records = records, parameters = parameters, utilityLimit = utilityLimit, clipping = as_array(clipping), largestWork = largestWork, samplingProbabilities = as_array(samplingProbabilities), rounds = as_array(rounds), frontier = as_array(frontier))),
       audit = function(dataset, spec, attacker = NULL, canaries = NULL, rounds = NULL, participants = NULL, corruption = NULL, significance = NULL) call("privacy.audit", list(dataset = dataset, spec = as_object(spec), attacker = attacker, canaries = canaries, rounds = rounds, participants = participants, corruption = corruption, significance = significance))
     ),

@@ -249,6 +249,19 @@ error of the class that is named here.
   \item{\code{node$opening$log()}}{List what this organization has signed and opened with its share of the federation's key.
     Roles: admin, privacy_officer, auditor.}
 }}
+\section{inbox}{
+\describe{
+  \item{\code{node$inbox$list()}}{List what waits for this organization's decision: jobs, changes of the charter, openings.
+    Roles: admin, privacy_officer, auditor.}
+  \item{\code{node$inbox$show(request)}}{Show a waiting request: purpose, columns, privacy, its cost here, and what others decided.
+    \code{request}: text.
+    Roles: admin, privacy_officer, auditor.
+    Errors: \code{inbox.not_found}.}
+  \item{\code{node$inbox$forecast(request)}}{Forecast the accuracy of a training that waits; no records are read, and nothing is charged.
+    \code{request}: text.
+    Roles: admin, privacy_officer.
+    Errors: \code{inbox.not_found}.}
+}}
 \section{query}{
 \describe{
   \item{\code{node$query$ask(dataset, query)}}{Ask this organization's own records; charged to the data set's budget, answered with noise.
@@ -330,12 +343,13 @@ error of the class that is named here.
     \code{epsilon}: number.
     Roles: admin, privacy_officer.
     Errors: \code{budget.not_found}.}
-  \item{\code{node$budget$report(account = NULL, job = NULL, mechanism = NULL, since = NULL, until = NULL)}}{Sum charges up by data set, job, mechanism and part of the data, over a time.
+  \item{\code{node$budget$report(account = NULL, job = NULL, mechanism = NULL, since = NULL, until = NULL, latestJobs = NULL)}}{Sum charges up by data set, job, mechanism and part of the data, over a time.
     \code{account}: text.
     \code{job}: text.
     \code{mechanism}: text.
     \code{since}: text.
     \code{until}: text.
+    \code{latestJobs}: whole number.
     Roles: admin, data_scientist, privacy_officer, auditor.
     Errors: \code{budget.not_found}.}
   \item{\code{node$budget$state(account, ceiling = NULL, show = NULL)}}{State a data set's budget in commitments, signed, with what a proof that it is kept is made of.
@@ -419,6 +433,9 @@ error of the class that is named here.
     \code{windowDays}: number.
     Roles: admin, data_scientist, privacy_officer, auditor.
     Errors: \code{data.not_found}.}
+  \item{\code{node$privacy$exhaustion(windowDays = NULL)}}{When the budget of each data set is gone, as `privacy.forecast` has it.
+    \code{windowDays}: number.
+    Roles: admin, data_scientist, privacy_officer, auditor.}
   \item{\code{node$privacy$optimize(epsilon, delta, records, parameters, utilityLimit = NULL, clipping = NULL, largestWork = NULL, samplingProbabilities = NULL, rounds = NULL, frontier = NULL)}}{Sampling, rounds and noise that leave most of the signal within a target, and by how much a utility limit is met or missed.
     \code{epsilon}: number.
     \code{delta}: number.

@@ -13,6 +13,15 @@ export const federationEntries = {
 			rules: settings,
 		})
 		.describe("A version of the charter is in force here."),
+	"charter.answered": z
+		.object({
+			request: label,
+			kind: label,
+			subject: label,
+			approves: z.boolean(),
+			reason: z.string().max(500).optional(),
+		})
+		.describe("A person approved or refused a change of the charter."),
 	"key.changed": z
 		.object({
 			change: z.enum(["made", "refreshed", "reshared", "recovered", "destroyed"]),

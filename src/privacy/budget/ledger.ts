@@ -183,6 +183,11 @@ export class BudgetLedger {
 		this.#balances.tight.learn(question, answer);
 	}
 
+	/** What {@link learn} was told, while it is remembered. */
+	learned(question: TightQuestion): Stated | undefined {
+		return this.#balances.tight.known(question);
+	}
+
 	/**
 	 * The entry that takes an attempt back, since nothing of it was released or ever will
 	 * be. The charge itself is returned when no attempt at it is left alive. It takes

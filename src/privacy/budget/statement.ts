@@ -25,7 +25,8 @@ const MAXIMUM_FILTERS = 4096;
 const MAXIMUM_ANSWERS = 1024;
 
 /** One filter for each pair of limits: building its weights costs more than using them. */
-function filterFor(limits: FilterLimits): RdpFilter {
+/** Its weights take longer to make than to use: they are kept. */
+export function filterFor(limits: FilterLimits): RdpFilter {
 	const key = `${limits.epsilonLimit}/${limits.deltaLimit}/${limits.weights}`;
 	let filter = filters.get(key);
 	if (filter === undefined) {

@@ -6,8 +6,9 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import { epsilonBounds } from "../accounting/accountant.ts";
 import { composed, type PrivacyEvent, selfComposed } from "../accounting/events.ts";
-import { type FilterWeights, RdpFilter } from "../accounting/filter.ts";
+import type { FilterWeights } from "../accounting/filter.ts";
 import { rdpOf } from "../accounting/rdp.ts";
+import { filterFor } from "../budget/statement.ts";
 
 /** How an account adds up: `adaptive` by the filter that it enforces, `planned` by the tightest accountant. */
 type Composition = "adaptive" | "planned";
@@ -53,7 +54,7 @@ export function epsilonOfState(state: Omit<BudgetState, "charged">, events: read
 	const event = composed(...grouped(events));
 	if (state.composition === "planned") return epsilonBounds(event, state.delta).upper;
 	const { filterEpsilon: epsilonLimit, filterWeights: weights, delta: deltaLimit } = state;
-	const filter = new RdpFilter({ epsilonLimit, deltaLimit, weights });
+	const filter = filterFor({ epsilonLimit, deltaLimit, weights });
 	return filter.epsilonOf(rdpOf(event));
 }
 

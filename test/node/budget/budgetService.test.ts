@@ -63,6 +63,13 @@ async function asked(id: string, recorded = true): Promise<void> {
 }
 
 describe("the budgets as the admin RPC sees them", () => {
+	it("report the jobs that were charged last, where asked to", async () => {
+		for (const id of ["query-1", "query-2", "query-3"]) await asked(id);
+		const { rows, totals } = await office.report({ latestJobs: 2 });
+		expect(rows.map(({ job }) => job)).toEqual(["query-2", "query-3"]);
+		expect(totals).toEqual((await office.report({})).totals);
+	});
+
 	it("fit their schemas, for data sets, groups, and one account in detail", async () => {
 		await office.open(
 			{

@@ -205,3 +205,24 @@ describe("an audit of a job on the node's own records", () => {
 		);
 	});
 });
+
+describe("when the budgets of all data sets are gone", () => {
+	const endOf = async (account: string, windowDays = 30) =>
+		(await privacy.exhaustion({ windowDays }, context)).accounts.find((end) => end.account === account)
+			?.exhaustedAt;
+
+	it("is each one's forecast, also after its limit has changed", async () => {
+		const ends = [];
+		for (const epsilonLimit of [2, 3]) {
+			await budgets.change({ type: "limits", account: "small", epsilonLimit, deltaLimit: 1e-6 }, "officer");
+			const { exhaustedAt } = await privacy.forecast({ dataset: "small", windowDays: 30 }, context);
+			expect(await endOf("small")).toBe(exhaustedAt);
+			ends.push(Date.parse(exhaustedAt!));
+		}
+		expect(ends[1]).toBeGreaterThan(ends[0]!);
+	});
+
+	it("is not said of one that was not charged lately", async () => {
+		expect(await endOf("small", 0.5)).toBeUndefined();
+	});
+});

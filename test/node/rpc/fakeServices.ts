@@ -1,6 +1,7 @@
 /** Small stand-ins for the daemon's services: enough state to be asked about, nothing behind it. */
 
 import { AlthingError } from "../../../crypto/error.ts";
+import { openingRequest as inboxOpening } from "../../../node/inbox/memberRequests.ts";
 import type {
 	Budget,
 	BudgetAccount,
@@ -416,6 +417,11 @@ export function fakeServices(): Fakes {
 			},
 		},
 		forecasts: { make: async () => ({}), checked: async () => undefined },
+		inbox: {
+			list: async () => [inboxOpening(openingRequest)],
+			show: async () => inboxOpening(openingRequest),
+			forecast: async () => ({}),
+		},
 		evaluations: {
 			evaluate: async () => ({ model: "m-r1", dataset: "digits", records: 100, measures: {} }),
 			propose: async () => fakes.job,
@@ -467,6 +473,7 @@ export function fakeServices(): Fakes {
 			audit: async () => fakes.budgetAudit,
 		},
 		privacy: {
+			exhaustion: async () => ({ accounts: [] }),
 			plan: async ({ epsilon, delta, phases }) => ({
 				phases: phases.map(({ name, rounds, sensitivity }) => ({
 					name,

@@ -196,6 +196,10 @@ class AlignedRun implements Run {
 		return this.#run?.outOfReach?.();
 	}
 
+	get awaitsAgreement(): boolean {
+		return this.#run?.awaitsAgreement ?? false;
+	}
+
 	agree(): boolean {
 		return this.#run?.agree?.() ?? false;
 	}

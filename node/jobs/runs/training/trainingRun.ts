@@ -161,6 +161,10 @@ class TrainingRun implements Run {
 		this.#channel.step((nowMs) => this.#machine.admit(participants, nowMs));
 	}
 
+	get awaitsAgreement(): boolean {
+		return this.#machine.waits;
+	}
+
 	agree(): boolean {
 		if (!this.#machine.waits) return false;
 		this.#channel.step((nowMs) => this.#machine.agree(nowMs));

@@ -143,6 +143,8 @@ class PendingRequest(TypedDict):
     requestId: str
     kind: Literal["join", "leave", "expel", "amend"]
     subject: str
+    sponsor: NotRequired[str]
+    reason: NotRequired[str]
     organization: NotRequired[str]
     requestedAt: str
     expiresAt: NotRequired[str]
@@ -701,6 +703,53 @@ class OpeningLogResult(TypedDict):
     uses: List[OpeningLogResultUses]
 
 
+class InboxListResultRequests(TypedDict):
+    id: str
+    kind: Literal["job", "continuation", "charter", "opening"]
+    title: str
+    askedBy: str
+    askedAt: NotRequired[str]
+    summary: str
+
+
+class InboxListResult(TypedDict):
+    requests: List[InboxListResultRequests]
+
+
+class InboxShowResultFacts(TypedDict):
+    name: str
+    text: str
+
+
+class InboxShowResultDecisions(TypedDict):
+    peer: str
+    organization: str
+    decision: Literal["pending", "accepted", "rejected"]
+    reason: NotRequired[str]
+    self: bool
+
+
+class InboxShowResult(TypedDict):
+    id: str
+    kind: Literal["job", "continuation", "charter", "opening"]
+    title: str
+    askedBy: str
+    askedAt: NotRequired[str]
+    summary: str
+    facts: List[InboxShowResultFacts]
+    stated: List[InboxShowResultFacts]
+    warnings: List[str]
+    refusal: NotRequired[str]
+    budget: NotRequired[JobDetailHereBudget]
+    decisions: List[InboxShowResultDecisions]
+    spec: NotRequired[dict[str, Any]]
+
+
+class InboxForecastResult(TypedDict):
+    forecast: NotRequired[JobPlanForecast]
+    noForecast: NotRequired[str]
+
+
 class LocalAnswerCharged(TypedDict):
     epsilon: float
     delta: float
@@ -1055,6 +1104,15 @@ class ForecastView(TypedDict):
     recentCharges: int
     exhaustedAt: NotRequired[str]
     course: List[ForecastViewCourse]
+
+
+class ExhaustionAccounts(TypedDict):
+    account: str
+    exhaustedAt: str
+
+
+class Exhaustion(TypedDict):
+    accounts: List[ExhaustionAccounts]
 
 
 class PrivacyOptimizeClipping(TypedDict):
@@ -1754,6 +1812,31 @@ class OpeningMethods(Group):
         return self._call("opening.log", {})
 
 
+class InboxMethods(Group):
+    def list(self) -> InboxListResult:
+        """List what waits for this organization's decision: jobs, changes of the charter, openings.
+
+        Roles: admin, privacy_officer, auditor.
+        """
+        return self._call("inbox.list", {})
+
+    def show(self, *, request: str) -> InboxShowResult:
+        """Show a waiting request: purpose, columns, privacy, its cost here, and what others decided.
+
+        Roles: admin, privacy_officer, auditor.
+        Errors: inbox.not_found.
+        """
+        return self._call("inbox.show", {"request": request})
+
+    def forecast(self, *, request: str) -> InboxForecastResult:
+        """Forecast the accuracy of a training that waits; no records are read, and nothing is charged.
+
+        Roles: admin, privacy_officer.
+        Errors: inbox.not_found.
+        """
+        return self._call("inbox.forecast", {"request": request})
+
+
 class QueryMethods(Group):
     def ask(self, *, dataset: str, query: dict[str, Any]) -> LocalAnswer:
         """Ask this organization's own records; charged to the data set's budget, answered with noise.
@@ -1868,13 +1951,13 @@ class BudgetMethods(Group):
         """
         return self._call("budget.limit", {"account": account, "analyst": analyst, "epsilon": epsilon})
 
-    def report(self, *, account: str | None = None, job: str | None = None, mechanism: str | None = None, since: str | None = None, until: str | None = None) -> BudgetReport:
+    def report(self, *, account: str | None = None, job: str | None = None, mechanism: str | None = None, since: str | None = None, until: str | None = None, latestJobs: int | None = None) -> BudgetReport:
         """Sum charges up by data set, job, mechanism and part of the data, over a time.
 
         Roles: admin, data_scientist, privacy_officer, auditor.
         Errors: budget.not_found.
         """
-        return self._call("budget.report", {"account": account, "job": job, "mechanism": mechanism, "since": since, "until": until})
+        return self._call("budget.report", {"account": account, "job": job, "mechanism": mechanism, "since": since, "until": until, "latestJobs": latestJobs})
 
     def state(self, *, account: str, ceiling: float | None = None, show: List[str] | None = None) -> StatedBudget:
         """State a data set's budget in commitments, signed, with what a proof that it is kept is made of.
@@ -2001,6 +2084,13 @@ class PrivacyMethods(Group):
         Errors: data.not_found.
         """
         return self._call("privacy.forecast", {"dataset": dataset, "windowDays": windowDays})
+
+    def exhaustion(self, *, windowDays: float | None = None) -> Exhaustion:
+        """When the budget of each data set is gone, as `privacy.forecast` has it.
+
+        Roles: admin, data_scientist, privacy_officer, auditor.
+        """
+        return self._call("privacy.exhaustion", {"windowDays": windowDays})
 
     def optimize(self, *, epsilon: float, delta: float, records: int, parameters: int, utilityLimit: float | None = None, clipping: List[PrivacyOptimizeClipping] | None = None, largestWork: float | None = None, samplingProbabilities: List[float] | None = None, rounds: List[int] | None = None, frontier: List[float] | None = None) -> Optimization:
         """Sampling, rounds and noise that leave most of the signal within a target, and by how much a utility limit is met or missed.
@@ -2232,6 +2322,7 @@ class Methods:
         self.model = ModelMethods(call)
         self.trainer = TrainerMethods(call)
         self.opening = OpeningMethods(call)
+        self.inbox = InboxMethods(call)
         self.query = QueryMethods(call)
         self.budget = BudgetMethods(call)
         self.audit = AuditMethods(call)

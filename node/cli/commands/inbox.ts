@@ -1,0 +1,87 @@
+/** `althing inbox` */
+import type { Command } from "commander";
+import type { InboxDetail, InboxForecast, InboxItem } from "../../inbox/schemas.ts";
+import { forecastText } from "../forecastText.ts";
+import type { Output } from "../output.ts";
+import type { Bind } from "../session.ts";
+import { fields, figure, printable, shortId, table, timeText } from "../text.ts";
+
+/** The commands that approve and refuse. */
+const COMMANDS: Readonly<Record<InboxItem["kind"], readonly [string, string]>> = {
+	job: ["job approve", "job reject"],
+	continuation: ["job continue", "job abort"],
+	charter: ["federation approve", "federation reject"],
+	opening: ["opening approve", "opening reject"],
+};
+
+export function registerInbox(program: Command, bind: Bind): void {
+	bind<{ forecast?: boolean }>(
+		program
+			.command("inbox [request]")
+			.description("list what waits for this organization's decision, or show all about one request")
+			.option("--forecast", "with a training's expected accuracy, simulated without your records"),
+		async ({ client, out }, [request], options) => {
+			const rpc = await client();
+			if (request === undefined) {
+				out.result(await rpc.call("inbox.list", {}), ({ requests }) => listText(requests, out));
+				return;
+			}
+			const detail = await rpc.call("inbox.show", { request });
+			const expected = options.forecast ? await rpc.call("inbox.forecast", { request }) : {};
+			out.result({ ...detail, ...expected }, (shown) => requestText(shown, out));
+		},
+	);
+}
+
+function listText(requests: readonly InboxItem[], out: Output): string {
+	return table(
+		["REQUEST", "KIND", "TITLE", "ASKED BY", "SINCE", "ABOUT"],
+		requests.map(({ id, kind, title, askedBy, askedAt, summary }) => [
+			shortId(id),
+			kind,
+			title,
+			askedBy,
+			askedAt && timeText(askedAt),
+			summary,
+		]),
+		"Nothing waits for this organization.",
+		out.colors.bold,
+	);
+}
+
+function requestText(request: InboxDetail & InboxForecast, out: Output): string {
+	const { id, kind, askedBy, askedAt, budget, stated, refusal, forecast, noForecast } = request;
+	const [approve, refuse] = COMMANDS[kind];
+	const lines = (facts: InboxDetail["facts"]) => facts.map(({ name, text }) => [name, text] as const);
+	const decisions = request.decisions.map(({ organization, self, decision, reason }) => [
+		self ? `${organization} (you)` : organization,
+		decision,
+		reason,
+	]);
+	return [
+		out.colors.bold(printable(request.title)),
+		fields([
+			["Asked by", askedAt === undefined ? askedBy : `${askedBy}, ${timeText(askedAt)}`],
+			...lines(request.facts),
+			...(budget === undefined ? [] : [["Cost here", costText(budget)] as const]),
+			...request.warnings.map((warning) => ["Warning", warning] as const),
+		]),
+		stated.length > 0 && `Stated of the data set:\n${fields(lines(stated))}`,
+		forecast && forecastText(forecast),
+		noForecast && `No forecast: ${printable(noForecast)}`,
+		table(["ORGANIZATION", "DECISION", "REASON"], decisions, "", out.colors.bold),
+		fields([
+			refusal === undefined
+				? ["Approve", `althing ${approve} ${shortId(id)}`]
+				: ["Cannot be approved", refusal],
+			["Refuse", `althing ${refuse} ${shortId(id)} --reason TEXT`],
+		]),
+	]
+		.filter(Boolean)
+		.join("\n\n");
+}
+
+function costText({ epsilonBefore, epsilonAfter, epsilonLimit }: NonNullable<InboxDetail["budget"]>): string {
+	const left = figure(Math.max(0, epsilonLimit - epsilonAfter));
+	return `from epsilon ${figure(epsilonBefore)} to ${figure(epsilonAfter)} of ${epsilonLimit}, which leaves ${left}`;
+}

@@ -1,0 +1,28 @@
+/** Values in words. */
+import type { InboxDetail } from "./schemas.ts";
+
+/** In the order given, without those that say nothing. */
+export function factsOf(texts: Readonly<Record<string, string | undefined>>): InboxDetail["facts"] {
+	return Object.entries(texts).flatMap(([name, text]) => (text ? [{ name, text }] : []));
+}
+
+export function words(name: string): string {
+	return name.replaceAll("_", " ");
+}
+
+const MOST_LISTED = 12;
+
+/** Keys of a job file on one line; long lists are cut, and say so. */
+export function settingsText(settings: object): string {
+	return Object.entries(settings)
+		.filter(([, value]) => value !== undefined && !(Array.isArray(value) && value.length === 0))
+		.map(([key, value]) => `${key.replace(/[A-Z]/g, " $&").toLowerCase()} ${valueText(value)}`)
+		.join(", ");
+}
+
+function valueText(value: unknown): string {
+	if (!Array.isArray(value))
+		return typeof value === "object" && value !== null ? `(${settingsText(value)})` : String(value);
+	const more = value.length > MOST_LISTED ? ` and ${value.length - MOST_LISTED} more` : "";
+	return `[${value.slice(0, MOST_LISTED).map(valueText).join(", ")}${more}]`;
+}

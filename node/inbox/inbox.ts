@@ -1,0 +1,92 @@
+/** Everything that waits for a person of this organization. It keeps nothing: each area has its own requests. */
+import { AlthingError } from "../../crypto/error.ts";
+import type { PeerId } from "../../crypto/identity.ts";
+import type { RegisterService } from "../compliance/registers/registers.ts";
+import type { Datasets } from "../data/datasets.ts";
+import type { Federation } from "../federation/federation.ts";
+import type { AllJobs } from "../jobs/allJobs.ts";
+import type { CallContext, ForecastService, OpeningService } from "../rpc/services.ts";
+import { jobItem, jobRequest, type WaitingJob } from "./jobRequests.ts";
+import { charterRequests, openingRequest } from "./memberRequests.ts";
+import type { InboxDetail, InboxForecast, InboxItem } from "./schemas.ts";
+
+export interface InboxParts {
+	readonly self: PeerId;
+	readonly jobs: Pick<AllJobs, "show"> & { waitingForPerson(): WaitingJob[] };
+	readonly federation: Pick<Federation, "chain" | "show" | "organizations">;
+	readonly openings: Pick<OpeningService, "list">;
+	readonly datasets: Pick<Datasets, "get">;
+	readonly registers: Pick<RegisterService, "statement">;
+	readonly forecasts: Pick<ForecastService, "make">;
+}
+
+export type InboxService = Pick<Inbox, "list" | "show" | "forecast">;
+
+export class Inbox {
+	readonly #parts: InboxParts;
+	/** A simulation takes seconds, and a job does not change while it waits. */
+	readonly #forecasts = new WeakMap<WaitingJob, InboxForecast>();
+
+	constructor(parts: InboxParts) {
+		this.#parts = parts;
+	}
+
+	/** What has waited longest comes first. */
+	async list(context: CallContext): Promise<InboxItem[]> {
+		const nameOf = this.#names();
+		const jobs = this.#parts.jobs.waitingForPerson().map((job) => jobItem(job, nameOf));
+		const items = [...jobs, ...(await this.#ofMembers(context))];
+		return items.sort((a, b) => (a.askedAt ?? "").localeCompare(b.askedAt ?? ""));
+	}
+
+	/** @param prefix of an id @throws AlthingError `inbox.not_found` for none, or several */
+	async show(prefix: string, context: CallContext): Promise<InboxDetail> {
+		const found = await this.#find(prefix, context);
+		if (!("jobId" in found)) return found;
+		const { self, jobs, datasets, registers } = this.#parts;
+		const own = datasets.get(found.spec.data.set);
+		return jobRequest(found, {
+			detail: await jobs.show({ job: found.jobId }),
+			self,
+			nameOf: this.#names(),
+			own,
+			statement: own === undefined ? {} : await registers.statement(own.name),
+			today: new Date().toISOString().slice(0, 10),
+		});
+	}
+
+	/** Empty for what is no training. Reads no records and charges nothing. @throws as {@link show} */
+	async forecast(prefix: string, context: CallContext): Promise<InboxForecast> {
+		const found = await this.#find(prefix, context);
+		if (!("jobId" in found)) return {};
+		const made =
+			this.#forecasts.get(found) ?? (await this.#parts.forecasts.make({ spec: { ...found.spec } }, context));
+		this.#forecasts.set(found, made);
+		return made;
+	}
+
+	async #find(prefix: string, context: CallContext): Promise<WaitingJob | InboxDetail> {
+		const [found, another] = [
+			...this.#parts.jobs.waitingForPerson().filter(({ jobId }) => jobId.startsWith(prefix)),
+			...(await this.#ofMembers(context)).filter(({ id }) => id.startsWith(prefix)),
+		];
+		if (found !== undefined && another === undefined) return found;
+		const why =
+			found === undefined
+				? `no request ${prefix} waits for this organization`
+				: `several requests begin with ${prefix}; give more of the id`;
+		throw new AlthingError("inbox.not_found", `${why}; \`althing inbox\` lists them`, { request: prefix });
+	}
+
+	async #ofMembers(context: CallContext): Promise<InboxDetail[]> {
+		const { federation, openings } = this.#parts;
+		const view = federation.chain && (await federation.show());
+		if (view?.standing !== "member") return [];
+		return [...charterRequests(view), ...openings.list(context).waiting.map(openingRequest)];
+	}
+
+	#names(): (peer: PeerId) => string {
+		const organizations = this.#parts.federation.organizations();
+		return (peer) => organizations.get(peer) ?? peer;
+	}
+}

@@ -1,0 +1,132 @@
+/** A job of any technique, for the person who decides whether this organization's records take part. */
+import type { PeerId } from "../../crypto/identity.ts";
+import type { Statement } from "../../src/compliance/registers/statement.ts";
+import { normalText } from "../../src/data/features/text.ts";
+import type { ResolvedSpecification } from "../../src/jobs/specification.ts";
+import type { OwnRecords } from "../../src/jobs/technique.ts";
+import { traitsOf } from "../../src/jobs/techniques.ts";
+import type { JobDetail } from "../rpc/services.ts";
+import { factsOf, settingsText, words } from "./facts.ts";
+import type { InboxDetail, InboxItem } from "./schemas.ts";
+
+export interface WaitingJob {
+	readonly jobId: string;
+	readonly spec: ResolvedSpecification;
+	readonly proposal: { readonly submitter: PeerId; readonly createdAt: string };
+	/** It has lost a sum without noise, and goes on only if people agree. */
+	readonly awaitsAgreement: boolean;
+}
+
+type OwnColumns = Pick<OwnRecords, "description" | "columns">;
+
+export interface JobCircumstances {
+	readonly detail: Pick<JobDetail, "participants" | "here" | "notices" | "reason" | "spec" | "parameters">;
+	readonly self: PeerId;
+	readonly nameOf: (peer: PeerId) => string;
+	/** Absent where no data set of the job's name is registered. */
+	readonly own: OwnColumns | undefined;
+	readonly statement: Statement;
+	/** As 2026-01-31. */
+	readonly today: string;
+}
+
+export function jobItem(job: WaitingJob, nameOf: (peer: PeerId) => string): InboxItem {
+	const { jobId, spec, proposal, awaitsAgreement } = job;
+	const { promise } = traitsOf(spec);
+	const privacy = promise === undefined ? "without noise" : `epsilon ${promise.epsilon}`;
+	return {
+		id: jobId,
+		kind: awaitsAgreement ? "continuation" : "job",
+		title: spec.name,
+		askedBy: nameOf(proposal.submitter),
+		askedAt: proposal.createdAt,
+		summary: `${words(spec.technique)} on ${spec.data.set}, ${privacy}`,
+	};
+}
+
+export function jobRequest(job: WaitingJob, around: JobCircumstances): InboxDetail {
+	const { detail, statement, self, nameOf } = around;
+	return {
+		...jobItem(job, nameOf),
+		...detail.here,
+		facts: jobFacts(job.spec, around),
+		stated: factsOf({
+			Purpose: statement.purpose,
+			"Legal basis": statement.legalBasis && words(statement.legalBasis),
+			"HIPAA permission": statement.hipaaPermission && words(statement.hipaaPermission),
+			"Special categories": statement.specialCategories?.join(", "),
+			"Kept until": statement.retainUntil,
+		}),
+		warnings: warningsOf(job, around),
+		decisions: detail.participants.map((member) => ({ ...member, self: member.peer === self })),
+		spec: detail.spec,
+	};
+}
+
+/** Keys of the jobs in which not everybody brings records, or learns the result. */
+interface Parties {
+	readonly data: { readonly from?: readonly PeerId[] };
+	readonly results?: { readonly to?: readonly PeerId[] };
+}
+
+function jobFacts(spec: ResolvedSpecification, around: JobCircumstances): InboxDetail["facts"] {
+	const { detail, own, self, nameOf } = around;
+	const { promise, rounds, recorded, bringsRecords } = traitsOf(spec);
+	const { data, results: { to, ...result } = {} } = spec as Parties;
+	const isLent = bringsRecords?.(self) ?? true;
+	return factsOf({
+		Purpose: spec.description || "not stated",
+		"Data set": isLent ? spec.data.set : "none: this organization only computes",
+		Columns: isLent && own !== undefined ? columnsText(spec, own) : undefined,
+		Technique: `${words(spec.technique)}, ${rounds} ${rounds === 1 ? "round" : "rounds"}`,
+		Computes: settingsText({ ...recorded.model, privacy: undefined, parameters: detail.parameters }),
+		Privacy:
+			promise === undefined
+				? "none"
+				: `epsilon ${promise.epsilon}, delta ${promise.delta.toExponential()} over all rounds (${words(promise.mechanism)})`,
+		"Records of": data.from?.map(nameOf).join(", "),
+		Result: settingsText(result),
+		"Result goes to": to?.map(nameOf).join(", ") ?? "all who take part",
+	});
+}
+
+/** Columns of this organization's file on which the job's result depends. */
+export function columnsRead(
+	spec: ResolvedSpecification,
+	{ description, columns = [] }: OwnColumns,
+): string[] {
+	const { label, key } = description;
+	const traits = traitsOf(spec);
+	const all = [...(label.kind === "none" ? [] : [label.column]), ...columns];
+	const named = traits.columns?.();
+	const asked = new Set((named ?? all).map(normalText));
+	const usesKey = key !== undefined && (traits.comparesKeys === true || traits.alignment !== undefined);
+	// Where organizations join their columns, a job names those of the others too.
+	return [...(usesKey ? [key] : []), ...all.filter((column) => asked.has(normalText(column)))];
+}
+
+function columnsText(spec: ResolvedSpecification, own: OwnColumns): string {
+	if (own.columns?.length === 0 && traitsOf(spec).columns === undefined)
+		return "all that this organization's trainer reads";
+	const { label, key } = own.description;
+	const marked = columnsRead(spec, own).map((column) => {
+		if (column === key) return `${column} (key)`;
+		return label.kind !== "none" && column === label.column ? `${column} (label)` : column;
+	});
+	return marked.join(", ") || "none";
+}
+
+function warningsOf(job: WaitingJob, { detail, statement, today }: JobCircumstances): string[] {
+	const { promise, showsContributions, start } = traitsOf(job.spec);
+	const { retainUntil = today } = statement;
+	return [
+		job.awaitsAgreement && detail.reason,
+		promise === undefined &&
+			"No noise is added: the result may tell of single records, and no budget bounds it.",
+		showsContributions && "The others see this organization's contribution by itself, not only in a sum.",
+		start?.noised === false &&
+			"It starts from a model that its submitter chose, which can single out records.",
+		retainUntil < today && `The data set was to be kept until ${retainUntil} only.`,
+		...(detail.notices ?? []),
+	].filter((warning) => typeof warning === "string");
+}

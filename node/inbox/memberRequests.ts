@@ -1,0 +1,72 @@
+/** What members ask for beside jobs: a change of the charter, or the opening of a sealed file. */
+import type { Declaration } from "../../protocols/federation/index.ts";
+import type { FederationView, OpeningRequest, PendingRequest } from "../rpc/services.ts";
+import { factsOf } from "./facts.ts";
+import type { InboxDetail } from "./schemas.ts";
+
+type Members = FederationView["members"];
+
+/** Those that need approval, and that this organization has not answered. */
+export function charterRequests({
+	pending,
+	members,
+}: Pick<FederationView, "pending" | "members">): InboxDetail[] {
+	return pending
+		.filter(({ kind }) => kind !== "leave")
+		.map((request) => charterRequest(request, members))
+		.filter(({ decisions }) => decisions.some(({ self, decision }) => self && decision === "pending"));
+}
+
+function charterRequest(request: PendingRequest, members: Members): InboxDetail {
+	const { kind, subject, sponsor = subject, approvals, rejections, approvalsNeeded } = request;
+	const nameOf = (id: string) => members.find(({ peer }) => peer === id)?.organization ?? id;
+	const { organization = nameOf(subject) } = request;
+	const declared = (request.declaration as Declaration | undefined)?.declared;
+	const joins = kind === "join";
+	return {
+		id: request.requestId,
+		kind: "charter",
+		title: kind === "amend" ? "Amend the charter" : `${joins ? "Admit" : "Expel"} ${organization}`,
+		askedBy: joins ? organization : nameOf(sponsor),
+		askedAt: request.requestedAt,
+		summary: `${approvals.length} of ${approvalsNeeded} approvals`,
+		facts: factsOf({
+			"Invited by": joins ? nameOf(sponsor) : undefined,
+			"Peer id": kind === "amend" ? undefined : subject,
+			"Declared records": declared?.records?.toString(),
+			"Declared software": declared?.software,
+			"Invitation expires": request.expiresAt,
+			Reason: request.reason,
+			Changes: request.changes?.join("; "),
+			"Approvals needed": `${approvalsNeeded} of ${members.length} members`,
+		}),
+		stated: [],
+		warnings: joins
+			? ["Whoever holds the invitation can ask: confirm the peer id with the organization."]
+			: [],
+		decisions: members.map(({ peer, organization, self }) => ({
+			peer,
+			organization,
+			self,
+			decision: approvals.includes(peer) ? "accepted" : rejections.includes(peer) ? "rejected" : "pending",
+		})),
+	};
+}
+
+export function openingRequest({ id, organization, files, sealedAt, note }: OpeningRequest): InboxDetail {
+	return {
+		id,
+		kind: "opening",
+		title: `Open ${files.map(({ name }) => name).join(", ")}`,
+		askedBy: organization,
+		summary: "sealed to the federation",
+		facts: factsOf({
+			Files: files.map(({ name, sizeBytes }) => `${name} (${sizeBytes} bytes)`).join(", "),
+			Sealed: sealedAt,
+			"Note of who sealed it": note,
+		}),
+		stated: [],
+		warnings: [`Once enough members agree, ${organization} can read these files for good.`],
+		decisions: [],
+	};
+}

@@ -1,0 +1,65 @@
+import { describe, expect, it } from "vitest";
+import { Inbox, type InboxParts } from "../../../node/inbox/inbox.ts";
+import type { CallContext, PendingRequest } from "../../../node/rpc/services.ts";
+
+const context = {} as CallContext;
+const at = "2026-01-01T00:00:00Z";
+const members = ["a", "b", "c"].map((peer) => ({ peer, organization: `Clinic ${peer}`, self: peer === "a" }));
+const asked = {
+	subject: "b",
+	sponsor: "b",
+	requestedAt: at,
+	approvals: ["b"],
+	rejections: [],
+	approvalsNeeded: 2,
+};
+const pending: PendingRequest[] = [
+	{ ...asked, requestId: "1110", kind: "join", subject: "d", organization: "Lab" },
+	{ ...asked, requestId: "1111", kind: "expel", subject: "c", reason: "silent", rejections: ["c"] },
+	{ ...asked, requestId: "2222", kind: "amend", changes: ["corruption: 0 to 1"] },
+	{ ...asked, requestId: "3333", kind: "amend", rejections: ["a"] },
+	{ ...asked, requestId: "4444", kind: "leave" },
+];
+
+function inboxOf(standing: string | undefined): Inbox {
+	const waiting = [
+		{ id: "5555", organization: "Clinic c", files: [{ name: "m.onnx", sizeBytes: 9 }], sealedAt: at },
+	];
+	return new Inbox({
+		jobs: { waitingForPerson: () => [] },
+		federation: {
+			chain: standing && {},
+			show: async () => ({ standing, members, pending }),
+			organizations: () => new Map(),
+		},
+		openings: { list: () => ({ waiting }) },
+	} as unknown as InboxParts);
+}
+
+describe("the inbox", () => {
+	it("lists what needs an answer that this organization has not given", async () => {
+		expect((await inboxOf("member").list(context)).map(({ title, askedBy }) => [title, askedBy])).toEqual([
+			["Open m.onnx", "Clinic c"],
+			["Admit Lab", "Lab"],
+			["Expel Clinic c", "Clinic b"],
+			["Amend the charter", "Clinic b"],
+		]);
+	});
+
+	it.each([undefined, "former"])("is empty for the standing %s", async (standing) => {
+		expect(await inboxOf(standing).list(context)).toEqual([]);
+	});
+
+	it("shows why a member is to be expelled, and who said what", async () => {
+		const { facts, decisions } = await inboxOf("member").show("1111", context);
+		expect(facts).toContainEqual({ name: "Reason", text: "silent" });
+		expect(decisions.map(({ decision }) => decision)).toEqual(["pending", "accepted", "rejected"]);
+	});
+
+	it.each([
+		["111", /several/],
+		["3333", /no request/],
+	])("shows nothing for %s", async (prefix, why) => {
+		await expect(inboxOf("member").show(prefix, context)).rejects.toThrow(why);
+	});
+});

@@ -1,0 +1,95 @@
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, it } from "vitest";
+import { settingsText } from "../../../node/inbox/facts.ts";
+import { columnsRead, type JobCircumstances, jobRequest } from "../../../node/inbox/jobRequests.ts";
+import { catalog } from "../../../src/data/catalog.ts";
+import { parseAnyJob, resolveSpecification } from "../../../src/jobs/specification.ts";
+
+const EXAMPLES = join(import.meta.dirname, "../../../configs/jobs");
+const description = { ...catalog.get("breast-cancer")!.description, key: "patient" };
+const columns = ["radius_mean", "area_mean", "concavity_mean", "cholesterol", "months", "outcome", "arm"];
+const own = { description, columns };
+
+function example(file: string) {
+	return resolveSpecification(parseAnyJob(readFileSync(join(EXAMPLES, file), "utf8"), file), description);
+}
+
+function requestFor(
+	spec: ReturnType<typeof example>,
+	around: Partial<JobCircumstances> = {},
+	awaitsAgreement = false,
+) {
+	const proposal = { submitter: "b", createdAt: "2026-01-01T00:00:00Z" };
+	const request = jobRequest(
+		{ jobId: "1234", spec, proposal, awaitsAgreement },
+		{
+			detail: { participants: [], spec: {}, reason: "a sum was lost" },
+			self: "a",
+			nameOf: (peer) => `Clinic ${peer}`,
+			own,
+			statement: {},
+			today: "2026-01-02",
+			...around,
+		},
+	);
+	return { ...request, facts: Object.fromEntries(request.facts.map(({ name, text }) => [name, text])) };
+}
+
+describe("the columns that a job reads here", () => {
+	it.each([
+		["mpc-mean", ["diagnosis", "radius_mean"]],
+		["encrypted-mean", ["diagnosis", "radius_mean"]],
+		["garbled-largest-site", ["area_mean"]],
+		["mpc-survival", ["months", "outcome", "arm"]],
+		["mpc-linear-regression", ["radius_mean", "concavity_mean"]],
+		["mpc-joined-correlation", ["patient", "cholesterol"]],
+		["mpc-logistic-regression", ["diagnosis", ...columns]],
+		["mpc-perceptron", ["diagnosis", ...columns]],
+		["mpc-scoring", ["diagnosis", ...columns]],
+		["breast-cancer-vertical", ["patient", "diagnosis", ...columns]],
+		["breast-cancer-encrypted", ["patient", "diagnosis", ...columns]],
+		["psi", ["patient"]],
+	])("of %s", (name, expected) => {
+		expect(columnsRead(example(`${name}.yaml`), own)).toEqual(expected);
+	});
+});
+
+describe("a job as a request", () => {
+	it("is in words for every example, and warns of those without noise", () => {
+		for (const file of readdirSync(EXAMPLES).filter((name) => name.endsWith(".yaml"))) {
+			const { facts, warnings } = requestFor(example(file));
+			expect(Object.keys(facts), file).toEqual(expect.arrayContaining(["Purpose", "Columns", "Computes"]));
+			expect(JSON.stringify(facts), file).not.toMatch(/undefined|\[object/);
+			expect(warnings.join().includes("No noise"), file).toBe(facts.Privacy === "none");
+		}
+	});
+
+	it("names who brings records and who learns, and no columns where ours stay out", () => {
+		const spec = example("mpc-sum.yaml");
+		const ofOthers = { ...spec, data: { ...spec.data, from: ["b", "c"] }, results: { to: ["b"] } };
+		const { facts } = requestFor(ofOthers);
+		expect(facts).toMatchObject({ "Records of": "Clinic b, Clinic c", "Result goes to": "Clinic b" });
+		expect(facts.Columns).toBeUndefined();
+	});
+
+	it("warns of a data set that is kept beyond its time", () => {
+		const warnings = (retainUntil: string) =>
+			requestFor(example("mpc-mean.yaml"), { statement: { retainUntil } }).warnings;
+		expect(warnings("2026-01-02")).toEqual([]);
+		expect(warnings("2026-01-01")).toEqual([expect.stringContaining("until 2026-01-01")]);
+	});
+
+	it("says why a job that has begun needs people again", () => {
+		expect(requestFor(example("mpc-mean.yaml"), {}, true)).toMatchObject({
+			kind: "continuation",
+			warnings: ["a sum was lost"],
+		});
+	});
+
+	it("says where it cuts a long list", () => {
+		expect(settingsText({ cellEdges: Array(500).fill(1) })).toMatch(
+			/^cell edges \[(1, ){11}1 and 488 more\]$/,
+		);
+	});
+});
