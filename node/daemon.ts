@@ -603,6 +603,8 @@ class Daemon {
 					calls: this.#entries?.calls,
 					socketPath: socketPathOf(directory, config),
 					http: config.rpc.http,
+					dashboard: config.dashboard,
+					audit: this.#openedStore().audit,
 					version: VERSION,
 					log,
 					clock: this.#wallClock,

@@ -17,7 +17,7 @@ export function builtProgram(name: "althing.mjs" | "testnet.mjs"): string {
 export default async function buildPackage(): Promise<void> {
 	const manifest = join(BUILT, "package.json");
 	// Folders too: theirs changes when a file is deleted.
-	const sources = globSync(["package.json", "{bin,crypto,node,protocols,src,testnet}/**"], { cwd: ROOT });
+	const sources = globSync(["package.json", "{bin,crypto,node,protocols,src,testnet,web}/**"], { cwd: ROOT });
 	const changed = Math.max(...sources.map((path) => statSync(join(ROOT, path)).mtimeMs));
 	if (existsSync(manifest) && statSync(manifest).mtimeMs > changed) return;
 	const started = new Date();

@@ -2,6 +2,7 @@
 import { copyFileSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { build } from "rolldown";
+import { bundleWeb } from "./web.ts";
 
 const root = join(import.meta.dirname, "..");
 
@@ -47,6 +48,7 @@ export async function bundle(directory: string, onnxRuntime = "onnxruntime-node"
 		],
 		output: { dir: directory, format: "esm", paths: { "onnxruntime-node": onnxRuntime } },
 	});
+	await bundleWeb(join(directory, "dashboard"));
 	// The encryption library looks for it beside its own script.
 	const compiled = "seal_throws.wasm";
 	copyFileSync(join(root, "node_modules/node-seal/dist", compiled), join(directory, compiled));

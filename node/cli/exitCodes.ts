@@ -36,6 +36,7 @@ const byCode: Readonly<Record<string, ExitCode>> = {
 	"rpc.stopping": exitCodes.notRunning,
 	"rpc.unauthenticated": exitCodes.notPermitted,
 	"rpc.forbidden": exitCodes.notPermitted,
+	"dashboard.disabled": exitCodes.notPermitted,
 	"rpc.invalid_params": exitCodes.usage,
 	"evaluation.bad_groups": exitCodes.usage,
 	"compliance.always_applies": exitCodes.usage,

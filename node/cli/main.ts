@@ -14,6 +14,7 @@ import { registerAuditProofs } from "./commands/auditProofs.ts";
 import { registerBudget } from "./commands/budget.ts";
 import { registerCompletion } from "./commands/completion.ts";
 import { registerCompliance } from "./commands/compliance.ts";
+import { registerDashboard } from "./commands/dashboard.ts";
 import { registerData } from "./commands/data.ts";
 import { registerFederation } from "./commands/federation.ts";
 import { registerInbox } from "./commands/inbox.ts";
@@ -79,6 +80,7 @@ export function buildProgram(bind: Bind, testnet: LaunchTestnet = noTestnet): Co
 	registerAuditLog(audit, bind);
 	registerAuditProofs(audit, bind);
 	registerToken(program, bind);
+	registerDashboard(program, bind);
 	registerTestnet(program, bind, testnet);
 	registerCompletion(program, bind);
 	return program;

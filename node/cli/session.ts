@@ -24,6 +24,8 @@ export interface Session {
 	readonly dataDirectory: string;
 	/** The node is that of the data directory, not one that a socket or an address names. */
 	readonly isLocal: boolean;
+	/** Of the node, where it is reached over HTTP. */
+	readonly url: string | undefined;
 	/** A client with the token of `--token-file` or the data directory. Throws `usage.no_token`, `rpc.not_running`. */
 	client(): Promise<RpcClient>;
 }
@@ -39,12 +41,13 @@ export function createSession(options: GlobalOptions, out: Output): Session {
 		options.dataDir ?? environment.ALTHING_DATA_DIR ?? join(homedir(), ".althing"),
 	);
 	const named = [options.url, options.socket, environment.ALTHING_URL, environment.ALTHING_SOCKET];
+	const url = options.url ?? environment.ALTHING_URL;
 	return {
 		out,
+		url,
 		dataDirectory,
 		isLocal: named.every((where) => where === undefined),
 		async client() {
-			const url = options.url ?? environment.ALTHING_URL;
 			const socketPath = options.socket ?? environment.ALTHING_SOCKET ?? (await findSocket(dataDirectory));
 			const tokenPath =
 				options.tokenFile ?? environment.ALTHING_TOKEN_FILE ?? join(dataDirectory, ADMIN_TOKEN_FILE);

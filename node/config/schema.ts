@@ -4,6 +4,7 @@
  */
 import { z } from "zod";
 import { characteristicsSchema } from "../../src/selection/selectionChoice.ts";
+import { dashboardSettings } from "../dashboard/settings.ts";
 import { LOG_LEVELS } from "../logging/logger.ts";
 
 const multiaddr = z
@@ -273,6 +274,7 @@ export const nodeConfigSchema = z.strictObject({
 	organization,
 	network: network.prefault({}),
 	rpc: rpc.prefault({}),
+	dashboard: dashboardSettings.prefault({}),
 	log: log.prefault({}),
 	policy: policy.prefault({}),
 	budgets: budgets.prefault({}),

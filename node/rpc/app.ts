@@ -1,7 +1,7 @@
 /**
  * The admin RPC as an HTTP application, without its listeners.
  *
- * Every request passes, in this order: Host and Origin check, token, rate, permission,
+ * Every request passes, in this order: Host and Origin check, token or session, rate, permission,
  * size, validation, time limit. Threats: a web page that reaches loopback through DNS
  * rebinding or a plain form (Host, Origin and content type are checked, no CORS headers
  * are ever sent), another local user (token), a runaway client (limits).
@@ -10,6 +10,7 @@ import { type Context, Hono } from "hono";
 import type { z } from "zod";
 import { AlthingError } from "../../crypto/error.ts";
 import type { CallEntries } from "../audit/entries/calls.ts";
+import type { DashboardOnDemand } from "../dashboard/onDemand.ts";
 import type { Clock } from "./clock.ts";
 import { eventStreamResponse } from "./eventStream.ts";
 import type { EventHub } from "./events.ts";
@@ -22,7 +23,7 @@ import { RateLimiter } from "./rateLimit.ts";
 import { type Method, permits } from "./registry.ts";
 import { modelFormat } from "./schemas.ts";
 import type { CallContext, Caller, Role, Services } from "./services.ts";
-import type { TokenStore } from "./tokens.ts";
+import { SESSION_PREFIX, type TokenStore } from "./tokens.ts";
 
 /** The part of a pino logger the RPC uses. */
 export interface Log {
@@ -34,7 +35,9 @@ export interface Log {
 /** Set by the listener a request came in on. */
 export interface ListenerBindings {
 	/** Values of the Host header that mean this listener; undefined where TLS already proves the name. */
-	readonly hosts: ReadonlySet<string> | undefined;
+	readonly hosts: Pick<ReadonlySet<string>, "has"> | undefined;
+	/** The dashboard's own port. Any role can have it opened, so it must not become a way in for tokens. */
+	readonly sessionsOnly?: boolean;
 }
 
 type Env = { Bindings: ListenerBindings; Variables: { caller: Caller; method?: string } };
@@ -42,6 +45,7 @@ type Env = { Bindings: ListenerBindings; Variables: { caller: Caller; method?: s
 export interface AppOptions {
 	readonly services: Services;
 	readonly tokens: TokenStore;
+	readonly dashboard: DashboardOnDemand;
 	readonly events: EventHub;
 	/** Enters calls and refusals in the audit log. */
 	readonly calls?: CallEntries | undefined;
@@ -55,30 +59,42 @@ export interface AppOptions {
 
 const readers: readonly Exclude<Role, "admin">[] = ["data_scientist", "privacy_officer", "auditor"];
 
+const UNAUTHENTICATED = {
+	missing: "The request carries no access token (Authorization: Bearer ...).",
+	unknown: "The access token is not known to this node.",
+	expired: "The access token has expired. Ask an administrator for a new one.",
+	revoked: "The access token was revoked. Ask an administrator for a new one.",
+	link: "This link was used before, or has expired.",
+	session: "The session has ended.",
+	listener: "This port serves the dashboard alone. Use access tokens on the socket, or on rpc.http.",
+};
+type Unauthenticated = keyof typeof UNAUTHENTICATED;
+
 export function createApp(options: AppOptions): Hono<Env> {
-	const { services, tokens, events, calls, log, limits, stopping } = options;
+	const { services, tokens, dashboard, events, calls, log, limits, stopping } = options;
 	const rates = new RateLimiter(limits.rate, options.clock);
 	const unauthenticated = new RateLimiter(limits.unauthenticatedRate, options.clock);
 	const openApi = JSON.stringify(openApiDocument(methods.values(), options.version));
 	let streams = 0;
 
-	function authenticate(context: Context<Env>): void {
-		const header = context.req.header("authorization") ?? "";
-		const token = /^Bearer ([\x21-\x7e]{1,200})$/i.exec(header)?.[1];
-		const outcome = token === undefined ? "missing" : tokens.authenticate(token);
-		if (typeof outcome === "object") {
-			context.set("caller", outcome);
-			refuseWhenOver(rates.take(outcome.tokenId));
-			return;
-		}
+	function callerOf(context: Context<Env>): Caller | Unauthenticated {
+		const token = bearerOf(context);
+		if (token === undefined) return "missing";
+		if (token.startsWith(SESSION_PREFIX)) return dashboard.authenticate(token) ?? "session";
+		return context.env.sessionsOnly ? "listener" : tokens.authenticate(token);
+	}
+
+	function refuseStranger(reason: Unauthenticated): never {
 		refuseWhenOver(unauthenticated.take(""));
-		const sentence = {
-			missing: "The request carries no access token (Authorization: Bearer ...).",
-			unknown: "The access token is not known to this node.",
-			expired: "The access token has expired. Ask an administrator for a new one.",
-			revoked: "The access token was revoked. Ask an administrator for a new one.",
-		}[outcome];
-		throw new AlthingError("rpc.unauthenticated", sentence, { token: outcome });
+		throw new AlthingError("rpc.unauthenticated", UNAUTHENTICATED[reason], { token: reason });
+	}
+
+	function authenticate(context: Context<Env>): void {
+		const caller = callerOf(context);
+		if (typeof caller === "string") refuseStranger(caller);
+		context.set("caller", caller);
+		// A token's sessions share a rate beside its own: an open page does not hold up the command line.
+		refuseWhenOver(rates.take(caller.session === undefined ? caller.tokenId : `${caller.tokenId} sessions`));
 	}
 
 	/** Runs `work` under the time limit; the signal it gets also aborts with the client or the server. */
@@ -115,7 +131,7 @@ export function createApp(options: AppOptions): Hono<Env> {
 		if (!params.success) throw invalidParams(method.name, params.error);
 		await calls?.called(context.get("caller"), method.name);
 		const result = await withinTime(context, method.timeoutMs ?? limits.callTimeoutMs, (call) =>
-			method.handler({ ...call, services, tokens }, params.data),
+			method.handler({ ...call, services, tokens, dashboard }, params.data),
 		);
 		const { forDataScientists = (whole: unknown) => whole } = method;
 		const shown = context.get("caller").role === "data_scientist" ? forDataScientists(result) : result;
@@ -132,6 +148,15 @@ export function createApp(options: AppOptions): Hono<Env> {
 
 	// Without a token: it describes the software, not this node.
 	app.get("/openapi.json", () => new Response(openApi, { headers: { "content-type": "application/json" } }));
+
+	app.get("/", async (context, next) =>
+		context.env.sessionsOnly ? context.redirect("/dashboard/") : next(),
+	);
+	app.all("/dashboard/*", async (context) => {
+		const name = context.req.path.slice("/dashboard/".length);
+		const answer = await (await dashboard.load()).answer(context.req.raw, name, bearerOf(context) ?? "");
+		return typeof answer === "string" ? refuseStranger(answer) : answer;
+	});
 
 	app.use(async (context, next) => {
 		authenticate(context);
@@ -166,7 +191,8 @@ export function createApp(options: AppOptions): Hono<Env> {
 		const followed = events.follow(signal, { after, job: context.req.query("job") });
 		return eventStreamResponse({
 			events: caller.role === "data_scientist" ? mapped(followed, withoutOwnFigures) : followed,
-			mayContinue: () => tokens.isLive(caller.tokenId),
+			mayContinue: () =>
+				caller.session === undefined ? tokens.isLive(caller.tokenId) : callerOf(context) === caller,
 			onEnd: () => {
 				streams -= 1;
 				closed.abort();
@@ -238,6 +264,10 @@ function enterRefusal(calls: CallEntries, context: Context<Env>, error: unknown)
 	return calls.refused(caller, context.get("method") ?? "unknown", code);
 }
 
+function bearerOf(context: Context<Env>): string | undefined {
+	return /^Bearer ([\x21-\x7e]{1,200})$/i.exec(context.req.header("authorization") ?? "")?.[1];
+}
+
 function refuseWhenOver(retryAfterSeconds: number): void {
 	if (retryAfterSeconds === 0) return;
 	throw new AlthingError("rpc.rate_limited", `Too many requests. Try again in ${retryAfterSeconds} s.`, {
@@ -264,9 +294,12 @@ async function* mapped<T>(items: AsyncGenerator<T, void, void>, change: (item: T
 	for await (const item of items) yield change(item);
 }
 
-function refuseRole(context: Context<Env>, method: Pick<Method, "name" | "roles">): void {
+function refuseRole(context: Context<Env>, method: Pick<Method, "name" | "roles" | "needsToken">): void {
 	const caller = context.get("caller");
 	context.set("method", method.name);
+	if (method.needsToken && caller.session !== undefined) {
+		throw new AlthingError("rpc.forbidden", `${method.name} takes an access token, not a dashboard session.`);
+	}
 	if (permits(method, caller.role)) return;
 	throw new AlthingError(
 		"rpc.forbidden",

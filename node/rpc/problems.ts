@@ -29,6 +29,7 @@ const statusByCode: Readonly<Record<string, number>> = {
 	"rpc.too_many_streams": 503,
 	"rpc.stopping": 503,
 	"rpc.timeout": 504,
+	"dashboard.disabled": 403,
 	"federation.none": 404,
 	"job.refused_by_policy": 409,
 	// A target that no noise reaches: nothing to try again later.

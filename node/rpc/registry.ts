@@ -12,6 +12,7 @@
  * ```
  */
 import type { z } from "zod";
+import type { DashboardOnDemand } from "../dashboard/onDemand.ts";
 import type { CallContext, Role, Services } from "./services.ts";
 import type { TokenStore } from "./tokens.ts";
 
@@ -19,6 +20,8 @@ import type { TokenStore } from "./tokens.ts";
 interface MethodContext extends CallContext {
 	readonly services: Services;
 	readonly tokens: TokenStore;
+	/** Absent in calls from within the daemon. */
+	readonly dashboard?: Pick<DashboardOnDemand, "link">;
 }
 
 export interface Method<
@@ -31,6 +34,8 @@ export interface Method<
 	readonly summary: string;
 	/** Roles that may call it beside `admin`, which may call everything. */
 	readonly roles: readonly Exclude<Role, "admin">[];
+	/** Refused to a dashboard session, which would gain by it what outlasts its own end. */
+	readonly needsToken?: boolean;
 	/** A strict object: unknown keys are refused. */
 	readonly params: Params;
 	readonly result: Result;

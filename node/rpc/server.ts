@@ -1,6 +1,6 @@
 /**
  * The admin RPC's listeners: a unix socket in the data directory, and HTTP on loopback
- * or, with a certificate alone, beyond it.
+ * or, with a certificate alone, beyond it. The dashboard gets a port on loopback when it is first opened.
  *
  * ```ts
  * const rpc = await createRpcServer({ services, tokens, events, socketPath, version, log, clock });
@@ -10,11 +10,14 @@
 import { chmod, lstat, readFile, stat, unlink } from "node:fs/promises";
 import { createServer, type Server, type ServerOptions } from "node:http";
 import { createServer as createTlsServer } from "node:https";
-import { connect, isIPv4, isIPv6 } from "node:net";
+import { type AddressInfo, connect, isIPv4, isIPv6 } from "node:net";
 import { dirname } from "node:path";
 import { getRequestListener } from "@hono/node-server";
 import { AlthingError } from "../../crypto/error.ts";
+import type { AuditLog } from "../audit/auditLog.ts";
 import type { CallEntries } from "../audit/entries/calls.ts";
+import { DashboardOnDemand } from "../dashboard/onDemand.ts";
+import { type DashboardSettings, dashboardSettings } from "../dashboard/settings.ts";
 import { whyNotListening } from "../network/listenFailure.ts";
 import { createApp, type ListenerBindings, type Log } from "./app.ts";
 import type { Clock } from "./clock.ts";
@@ -24,6 +27,9 @@ import { checkSocketPath } from "./paths.ts";
 import { problemResponse } from "./problems.ts";
 import type { Services } from "./services.ts";
 import type { TokenStore } from "./tokens.ts";
+
+/** With any port: the near end of a tunnel may have another. DNS rebinding needs a name of its own. */
+const LOOPBACK_HOST = /^(localhost|127\.0\.0\.1|\[::1\])(:\d+)?$/;
 
 export interface HttpListener {
 	readonly host: string;
@@ -42,6 +48,9 @@ export interface RpcServerOptions {
 	/** In a directory that is nobody else's (0700). */
 	readonly socketPath: string;
 	readonly http?: HttpListener | undefined;
+	readonly dashboard?: Partial<DashboardSettings> | undefined;
+	/** Where sessions are entered. */
+	readonly audit?: Pick<AuditLog, "append"> | undefined;
 	/** The node's version, for the OpenAPI document. */
 	readonly version: string;
 	readonly log: Log;
@@ -67,7 +76,12 @@ export function createRpcServer(options: RpcServerOptions): RpcServer {
 	const { socketPath, http, log } = options;
 	const limits = { ...defaultLimits, ...options.limits };
 	const stopping = new AbortController();
-	const app = createApp({ ...options, limits, stopping: stopping.signal });
+	const dashboard = new DashboardOnDemand({
+		...options,
+		settings: dashboardSettings.parse(options.dashboard ?? {}),
+		listen: startDashboard,
+	});
+	const app = createApp({ ...options, dashboard, limits, stopping: stopping.signal });
 	const listening: Server[] = [];
 	let url: string | undefined;
 
@@ -127,6 +141,19 @@ export function createRpcServer(options: RpcServerOptions): RpcServer {
 		url = `${listener.tls === undefined ? "http" : "https"}://${literal}:${port}`;
 	}
 
+	async function startDashboard(port: number): Promise<string> {
+		const hosts = { has: (host: string) => LOOPBACK_HOST.test(host) };
+		const server = createServer(serverOptions, listenerOf({ hosts, sessionsOnly: true }));
+		server.maxConnections = limits.connections;
+		await listen(server, { host: "127.0.0.1", port });
+		listening.push(server);
+		const origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+		log.info({ url: origin }, "dashboard listens");
+		// The node may have begun to stop while the dashboard was loaded.
+		if (stopping.signal.aborted) await stop();
+		return origin;
+	}
+
 	async function stop(): Promise<void> {
 		stopping.abort();
 		const servers = listening.splice(0);
@@ -139,6 +166,7 @@ export function createRpcServer(options: RpcServerOptions): RpcServer {
 				return closed.finally(() => clearTimeout(cut));
 			}),
 		);
+		await dashboard.stop();
 	}
 
 	return {

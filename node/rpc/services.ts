@@ -78,6 +78,8 @@ export interface Caller {
 	readonly tokenId: string;
 	readonly tokenName: string;
 	readonly role: Role;
+	/** Id of the dashboard session that calls in the name of the token. */
+	readonly session?: string;
 }
 
 /** Travels with every call. `signal` aborts when the time limit passes or the client goes away. */

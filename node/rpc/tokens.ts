@@ -23,6 +23,8 @@ import type { Caller, Role, TokenView } from "./services.ts";
 /** Name of the record behind `admin.token`. */
 const ADMIN_TOKEN_NAME = "data-directory";
 const TOKEN_PREFIX = "althing_";
+/** Tells the secret of a dashboard session from an access token. */
+export const SESSION_PREFIX = "althing-session_";
 /** Every request is compared with every record; this keeps that well under a millisecond. */
 const MAX_TOKENS = 500;
 const DAY_MS = 86_400_000;

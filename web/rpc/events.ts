@@ -35,8 +35,30 @@ export function refetchAll(): void {
 	publish("stale");
 }
 
+/**
+ * Follows the node's events while the tab is in sight. A browser opens six connections to a host at most, so the
+ * streams of a few forgotten tabs would block every call.
+ * @returns what ends it
+ */
+export function followWhileVisible(): () => void {
+	let following = new AbortController();
+	const restart = () => {
+		following.abort();
+		following = new AbortController();
+		if (!document.hidden) void followEvents(following.signal);
+	};
+	const listening = new AbortController();
+	document.addEventListener("visibilitychange", restart, { signal: listening.signal });
+	addEventListener("online", restart, { signal: listening.signal });
+	restart();
+	return () => {
+		listening.abort();
+		following.abort();
+	};
+}
+
 /** Follows the node's events, and connects again whenever the stream ends, until `stop` aborts. */
-export async function followEvents(stop: AbortSignal): Promise<void> {
+async function followEvents(stop: AbortSignal): Promise<void> {
 	let retryMs = FIRST_RETRY_MS;
 	while (!stop.aborted) {
 		// However it ends, the remedy is the same.

@@ -1,17 +1,8 @@
 /** Who is signed in. */
 import { signal } from "@preact/signals";
-import type { MethodName, Role } from "./types.ts";
+import type { MethodName, SessionView } from "./types.ts";
 
-export interface Session {
-	/** Sent as a bearer token. */
-	readonly secret: string;
-	readonly tokenName: string;
-	readonly role: Role;
-	/** Those that the role may call. */
-	readonly methods: readonly string[];
-}
-
-export const session = signal<Session | undefined>(undefined);
+export const session = signal<SessionView | undefined>(undefined);
 /** Why there is no session, once that is known. */
 export const whySignedOut = signal<string | undefined>(undefined);
 

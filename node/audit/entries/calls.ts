@@ -19,21 +19,21 @@ export class CallEntries {
 		this.#repeats = repeats;
 	}
 
-	async called({ tokenName: actor, tokenId, role }: Caller, method: string): Promise<void> {
+	async called({ tokenName: actor, tokenId, role, session }: Caller, method: string): Promise<void> {
 		const counted = (calls: number): NewEntry => ({
 			type: "rpc.called",
 			actor,
-			facts: { method, role, tokenId, calls },
+			facts: { method, role, tokenId, session, calls },
 		});
 		await (POLLED.test(method) ? this.#repeats.note(counted) : this.#log.append(counted(1)));
 	}
 
 	/** @param method of the registry, never as a caller wrote it */
-	refused({ tokenName: actor, tokenId, role }: Caller, method: string, code: string): Promise<void> {
+	refused({ tokenName: actor, tokenId, role, session }: Caller, method: string, code: string): Promise<void> {
 		return this.#repeats.note((calls) => ({
 			type: "rpc.refused",
 			actor,
-			facts: { method, role, tokenId, code, calls },
+			facts: { method, role, tokenId, session, code, calls },
 		}));
 	}
 

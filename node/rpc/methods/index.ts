@@ -6,6 +6,7 @@ import { auditLogMethods } from "./auditLog.ts";
 import { auditProofMethods } from "./auditProofs.ts";
 import { budgetMethods } from "./budgets.ts";
 import { controlMethods } from "./controls.ts";
+import { dashboardMethods } from "./dashboard.ts";
 import { dataMethods } from "./data.ts";
 import { evaluationMethods } from "./evaluations.ts";
 import { federationMethods } from "./federation.ts";
@@ -44,6 +45,7 @@ const definitions = [
 	...registerMethods,
 	...tuningMethods,
 	...tokenMethods,
+	...dashboardMethods,
 ] as const;
 
 type Definition = (typeof definitions)[number];

@@ -8,6 +8,7 @@ export const tokenMethods = [
 		name: "token.create",
 		summary: "Create an access token; its text is shown this once and not stored",
 		roles: [],
+		needsToken: true,
 		params: z.strictObject({ name: shortName, role, expiresInDays: z.int().min(1).max(366).default(90) }),
 		result: z.object({ token: z.string(), view: tokenView }),
 		errors: ["token.exists", "token.too_many"],
@@ -26,6 +27,7 @@ export const tokenMethods = [
 		summary:
 			"Replace a token by a new one of the same name, role and lifetime; the old one ends. The data directory's own goes into its file",
 		roles: [],
+		needsToken: true,
 		params: z.strictObject({ token: z.string().min(1).max(100) }),
 		result: z.union([
 			z.object({ token: z.string(), view: tokenView }),

@@ -12,6 +12,7 @@ export const trainerMethods = [
 		summary: "Approve the code in a folder to train for this organization",
 		// Names a path the daemon will read: the operator alone.
 		roles: [],
+		needsToken: true,
 		params: z.strictObject({
 			name: shortName,
 			folder: z.string().max(4096).startsWith("/", "must be an absolute path"),

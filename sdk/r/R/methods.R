@@ -153,6 +153,9 @@ methods_of <- function(call) {
       list = function() call("token.list", list()),
       rotate = function(token) call("token.rotate", list(token = token)),
       revoke = function(id) call("token.revoke", list(id = id))
+    ),
+    dashboard = list(
+      link = function(role = NULL, origin = NULL) call("dashboard.link", list(role = role, origin = origin))
     )
   )
 }

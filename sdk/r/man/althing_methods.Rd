@@ -611,4 +611,12 @@ error of the class that is named here.
     Roles: admin.
     Errors: \code{token.not_found}.}
 }}
+\section{dashboard}{
+\describe{
+  \item{\code{node$dashboard$link(role = NULL, origin = NULL)}}{Make a link that signs a browser in to the dashboard, once and within five minutes.
+    \code{role}: "admin", "data_scientist", "privacy_officer", "auditor".
+    \code{origin}: text.
+    Roles: admin, data_scientist, privacy_officer, auditor.
+    Errors: \code{dashboard.disabled}, \code{dashboard.unavailable}, \code{rpc.port_taken}.}
+}}
 \seealso{\code{\link{althing_connect}}, \code{\link{althing_events}}, \code{\link{althing_follow}}}

@@ -4,22 +4,33 @@ import { count, label } from "./facts.ts";
 
 /** Calls that the entry stands for: repeated reads and refusals are counted, not written one by one. */
 const calls = count;
+/** Id of the dashboard session that called, if one did. */
+const session = label.optional();
 const token = z.object({ tokenId: label, name: label, role: label, expiresAt: label.optional() });
 
 export const accessEntries = {
 	"rpc.called": z
-		.object({ method: label, role: label, tokenId: label, calls })
+		.object({ method: label, role: label, tokenId: label, session, calls })
 		.describe("A permitted call, before it is carried out. Never its parameters."),
 	"rpc.refused": z
-		.object({ method: label, role: label, tokenId: label, code: label, calls })
+		.object({ method: label, role: label, tokenId: label, session, code: label, calls })
 		.describe("A call with a valid token was forbidden or failed."),
 	"auth.failed": z
 		.object({
-			/** `missing`, `unknown`, `expired` or `revoked` of a token; else the code of the refusal. */
+			/** `missing`, `unknown`, `expired` or `revoked` of a token; `link`, `session` or `listener` of the dashboard; else an error code. */
 			reason: label,
 			calls,
 		})
 		.describe("Requests without a valid token."),
 	"token.created": token.describe("An access token was issued."),
 	"token.revoked": token.describe("An access token was revoked or replaced."),
+	"session.opened": z
+		.object({ session: label, tokenId: label, role: label, idleMinutes: count, sessionHours: count })
+		.describe("A browser signed in to the dashboard, under these limits."),
+	"session.ended": z
+		.object({
+			session: label,
+			reason: z.enum(["signed_out", "idle", "expired", "token_ended", "displaced", "node_stopped"]),
+		})
+		.describe("A dashboard session ended."),
 };

@@ -3,7 +3,9 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { type IncomingHttpHeaders, request } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { AuditLog } from "../../../node/audit/auditLog.ts";
 import type { CallEntries } from "../../../node/audit/entries/calls.ts";
+import type { DashboardSettings } from "../../../node/dashboard/settings.ts";
 import { EventHub } from "../../../node/rpc/events.ts";
 import type { RpcLimits } from "../../../node/rpc/limits.ts";
 import { createRpcServer, type HttpListener, type RpcServer } from "../../../node/rpc/server.ts";
@@ -29,6 +31,8 @@ export async function startHarness(
 	options: {
 		limits?: Partial<RpcLimits>;
 		http?: HttpListener;
+		dashboard?: Partial<DashboardSettings>;
+		audit?: Pick<AuditLog, "append">;
 		capacity?: number;
 		calls?: CallEntries;
 		log?: typeof silentLog;
@@ -53,6 +57,8 @@ export async function startHarness(
 		events,
 		socketPath,
 		http: options.http,
+		dashboard: options.dashboard,
+		audit: options.audit,
 		calls: options.calls,
 		version: "0.0.0-test",
 		log: options.log ?? silentLog,

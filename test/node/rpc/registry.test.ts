@@ -15,6 +15,7 @@ const expected: Record<string, readonly string[]> = {
 	"node.doctor": ["privacy_officer", "auditor"],
 	"node.stop": [],
 	"peer.list": everybody,
+	"dashboard.link": everybody,
 	"federation.create": [],
 	"federation.invite": [],
 	"federation.join": [],

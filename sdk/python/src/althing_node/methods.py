@@ -1405,6 +1405,12 @@ class TokenRotateResult2(TypedDict):
     view: TokenView
 
 
+class DashboardLinkResult(TypedDict):
+    url: str
+    role: Literal["admin", "data_scientist", "privacy_officer", "auditor"]
+    expiresAt: str
+
+
 class NodeMethods(Group):
     def status(self) -> NodeStatus:
         """Identity, version, federation and load of this node.
@@ -2309,6 +2315,16 @@ class TokenMethods(Group):
         return self._call("token.revoke", {"id": id})
 
 
+class DashboardMethods(Group):
+    def link(self, *, role: Literal["admin", "data_scientist", "privacy_officer", "auditor"] | None = None, origin: str | None = None) -> DashboardLinkResult:
+        """Make a link that signs a browser in to the dashboard, once and within five minutes.
+
+        Roles: admin, data_scientist, privacy_officer, auditor.
+        Errors: dashboard.disabled, dashboard.unavailable, rpc.port_taken.
+        """
+        return self._call("dashboard.link", {"role": role, "origin": origin})
+
+
 class Methods:
     """All methods, by area."""
 
@@ -2333,3 +2349,4 @@ class Methods:
         self.erasure = ErasureMethods(call)
         self.tuning = TuningMethods(call)
         self.token = TokenMethods(call)
+        self.dashboard = DashboardMethods(call)

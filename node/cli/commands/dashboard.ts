@@ -1,0 +1,56 @@
+/** `althing dashboard` */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdir, rm, writeFile } from "node:fs/promises";
+import { homedir, hostname } from "node:os";
+import { dirname, join } from "node:path";
+import { type Command, Option } from "commander";
+import { roles } from "../../rpc/roles.ts";
+import type { Role } from "../../rpc/services.ts";
+import type { Bind } from "../session.ts";
+
+const OPENERS: Partial<Record<NodeJS.Platform, string>> = { darwin: "open", win32: "explorer.exe" };
+
+export function registerDashboard(program: Command, bind: Bind): void {
+	bind<{ role?: Role; open?: boolean }>(
+		program
+			.command("dashboard")
+			.description("open the dashboard in a browser, with a link that works once")
+			.addOption(new Option("--role <role>", "for admin: sign in with a narrower role").choices(roles))
+			.option("--open", "start the browser (BROWSER); the default in a terminal on a desktop")
+			.option("--no-open", "only print the link"),
+		async ({ client, out, url: origin }, _, { role, open = isAtDesktop() }) => {
+			const link = await (await client()).call("dashboard.link", { role, origin });
+			out.result(link, ({ url }) => url);
+			out.note(`This link signs in as ${link.role}. It works once, within five minutes.`);
+			if (open) {
+				await openBrowser(link.url).catch(() =>
+					out.note("No browser could be started. Open the link yourself."),
+				);
+			} else if (origin === undefined) {
+				const { port } = new URL(link.url);
+				out.note(`From another machine, first run: ssh -N -L ${port}:127.0.0.1:${port} ${hostname()}`);
+			}
+		},
+	);
+}
+
+function isAtDesktop(): boolean {
+	const { DISPLAY, WAYLAND_DISPLAY, SSH_CONNECTION } = process.env;
+	const hasScreen = process.platform in OPENERS || Boolean(DISPLAY || WAYLAND_DISPLAY);
+	return process.stdout.isTTY && hasScreen && SSH_CONNECTION === undefined;
+}
+
+/** By way of a private file that redirects: every user of a machine can read the arguments of a process. */
+async function openBrowser(url: string): Promise<void> {
+	const path = join(process.env.XDG_CACHE_HOME || join(homedir(), ".cache"), "althing", "dashboard.html");
+	const escaped = url.replaceAll(/[&"<>]/g, (character) => `&#${character.charCodeAt(0)};`);
+	const page = `<!doctype html><title>Althing</title><meta http-equiv="refresh" content="0;url=${escaped}">\n`;
+	await mkdir(dirname(path), { recursive: true, mode: 0o700 });
+	await rm(path, { force: true });
+	await writeFile(path, page, { mode: 0o600, flag: "wx" });
+	const opener = process.env.BROWSER || (OPENERS[process.platform] ?? "xdg-open");
+	const browser = spawn(opener, [path], { stdio: "ignore", detached: true });
+	await once(browser, "spawn");
+	browser.unref();
+}

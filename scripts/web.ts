@@ -1,0 +1,24 @@
+/** Builds the dashboard's files from `web/`. Usage: `node scripts/web.ts DIRECTORY`. */
+import { copyFileSync, globSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { build } from "rolldown";
+
+const root = join(import.meta.dirname, "..");
+
+/** In the order of the cascade: a page's own rules come last. */
+const STYLES = ["node_modules/uplot/dist/uPlot.min.css", "web/styles/*.css", "web/pages/**/*.css"];
+
+export async function bundleWeb(directory: string): Promise<void> {
+	await build({
+		cwd: root,
+		platform: "browser",
+		input: { app: "web/main.tsx" },
+		output: { dir: directory, format: "esm", minify: true, codeSplitting: false },
+	});
+	const sheets = STYLES.flatMap((pattern) => globSync(pattern, { cwd: root }).sort());
+	const css = sheets.map((path) => readFileSync(join(root, path), "utf8")).join("\n");
+	writeFileSync(join(directory, "app.css"), css.replaceAll(/\/\*.*?\*\/|\n\t*/gs, " "));
+	for (const name of ["index.html", "icon.svg"]) copyFileSync(join(root, "web", name), join(directory, name));
+}
+
+if (import.meta.main) await bundleWeb(process.argv[2] ?? join(root, "dist/dashboard"));

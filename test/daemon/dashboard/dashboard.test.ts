@@ -1,0 +1,14 @@
+/** The dashboard in Chromium, on a federation of three daemons. Each group of cases also runs alone: `-t "the frame"`. */
+import { afterAll, afterEach, beforeAll, describe, expect } from "vitest";
+import { CHROMIUM } from "./browser.ts";
+import { frameCases } from "./frameCases.ts";
+import { Stage } from "./stage.ts";
+
+describe.skipIf(CHROMIUM === undefined && process.env.ALTHING_TEST_ALL !== "1")("the dashboard", () => {
+	const stage = new Stage();
+	beforeAll(() => stage.start());
+	afterAll(() => stage.end());
+	afterEach(() => expect(stage.faults.splice(0)).toEqual([]));
+
+	describe("the frame", () => frameCases(stage));
+});

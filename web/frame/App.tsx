@@ -1,0 +1,83 @@
+/** The frame around every page. */
+import { signal } from "@preact/signals";
+import { useErrorBoundary, useLayoutEffect, useRef } from "preact/hooks";
+import { Code, Empty, Failure, Notice, Page } from "../components/index.ts";
+import { pageGroups } from "../pages/index.ts";
+import { RpcError } from "../rpc/error.ts";
+import { connection, followWhileVisible } from "../rpc/events.ts";
+import { may, session, whySignedOut } from "../rpc/session.ts";
+import type { SessionView } from "../rpc/types.ts";
+import { Expiry } from "./Expiry.tsx";
+import { href, parseRoute, type Route } from "./route.ts";
+import { Sidebar } from "./Sidebar.tsx";
+
+const route = signal(parseRoute(location.hash));
+addEventListener("hashchange", () => {
+	route.value = parseRoute(location.hash);
+});
+
+export function App() {
+	if (session.value !== undefined) return <SignedIn session={session.value} />;
+	if (whySignedOut.value === undefined) return <Empty>Signing in…</Empty>;
+	return (
+		<main class="card signed-out">
+			<Page title="Sign in">
+				<p role="alert">{whySignedOut.value}</p>
+				<p class="muted">This command gives you a new link to the dashboard:</p>
+				<Code>althing dashboard</Code>
+			</Page>
+		</main>
+	);
+}
+
+function SignedIn({ session }: { readonly session: SessionView }) {
+	const main = useRef<HTMLElement>(null);
+	const address = href([route.value.page, ...route.value.path]);
+	const shown = useRef(address);
+	useLayoutEffect(followWhileVisible, []);
+	// As after loading a document: keyboard and screen reader go on at the top of the new page.
+	useLayoutEffect(() => {
+		if (shown.current === address) return;
+		shown.current = address;
+		main.current?.focus();
+		scrollTo(0, 0);
+	}, [address]);
+	return (
+		<div class="frame">
+			<Sidebar session={session} current={route.value.page} onSkip={() => main.current?.focus()} />
+			<main ref={main} tabIndex={-1}>
+				<div class="banners stack">
+					{connection.value === "lost" && (
+						<Notice tone="warning">
+							The connection to the node is lost. What you see may be out of date.
+						</Notice>
+					)}
+					<Expiry session={session} />
+				</div>
+				<CurrentPage key={address} {...route.value} />
+			</main>
+		</div>
+	);
+}
+
+function CurrentPage(route: Route) {
+	const [defect] = useErrorBoundary((error) => reportError(error));
+	const entry = pageGroups.flatMap(({ pages }) => pages).find(({ path }) => path === route.page);
+	if (entry === undefined) {
+		return (
+			<Page title="Not found">
+				<Empty>There is no page at this address.</Empty>
+			</Page>
+		);
+	}
+	if (defect === undefined && may(entry.needs)) return <entry.view {...route} />;
+	return (
+		<Page title={entry.title}>
+			{defect === undefined ? (
+				<Empty>Your role may not see this page.</Empty>
+			) : (
+				<Failure error={RpcError.from(defect)} />
+			)}
+		</Page>
+	);
+}

@@ -1,0 +1,63 @@
+/** Tells the node while a person is there, warns before the session ends, and then clears the screen. */
+import { useLayoutEffect, useState } from "preact/hooks";
+import { Notice } from "../components/index.ts";
+import { send } from "../rpc/call.ts";
+import { endSession } from "../rpc/session.ts";
+import type { SessionView } from "../rpc/types.ts";
+
+const TICK_MS = 5_000;
+const REPORT_MS = 30_000;
+const WARNING_MS = 60_000;
+const INPUTS = ["pointerdown", "click", "keydown", "wheel"];
+
+const LIMITS = {
+	idle: {
+		warning: "You will be signed out within a minute. Press a key or click to stay.",
+		end: "You were signed out after a time without activity.",
+	},
+	lifetime: {
+		warning: "This session reaches its time limit within a minute.",
+		end: "The session has reached its time limit.",
+	},
+};
+
+export function Expiry({ session }: { readonly session: SessionView }) {
+	const [warning, setWarning] = useState<string | undefined>(undefined);
+	useLayoutEffect(() => watchExpiry(session, setWarning), [session]);
+	return warning && <Notice tone="warning">{warning}</Notice>;
+}
+
+/** @returns what ends the watch */
+function watchExpiry(first: SessionView, warn: (warning: string | undefined) => void): () => void {
+	const nextEnd = ({ idleInMs, expiresInMs }: SessionView) => ({
+		atMs: Date.now() + Math.min(idleInMs, expiresInMs),
+		...LIMITS[idleInMs < expiresInMs ? "idle" : "lifetime"],
+	});
+	let next = nextEnd(first);
+	let reportedAtMs = Date.now();
+	const isNear = () => next.atMs - Date.now() < WARNING_MS;
+
+	async function ask(method: "GET" | "POST", path: string): Promise<void> {
+		try {
+			next = nextEnd(await (await send(path, { method, signal: AbortSignal.timeout(TICK_MS) })).json());
+		} catch {
+			// Out of the node's reach, the last known limit holds.
+		}
+		if (Date.now() >= next.atMs) endSession(next.end);
+		warn(isNear() ? next.warning : undefined);
+	}
+
+	function onInput(): void {
+		if (Date.now() - reportedAtMs < REPORT_MS) return;
+		reportedAtMs = Date.now();
+		void ask("POST", "/dashboard/activity");
+	}
+
+	// The node is asked first: the person may be at work in another tab.
+	const tick = setInterval(() => isNear() && ask("GET", "/dashboard/session"), TICK_MS);
+	for (const type of INPUTS) addEventListener(type, onInput, { passive: true });
+	return () => {
+		clearInterval(tick);
+		for (const type of INPUTS) removeEventListener(type, onInput);
+	};
+}

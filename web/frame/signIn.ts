@@ -1,0 +1,59 @@
+/**
+ * How a tab comes by its session: from a link, from before a reload, or from another tab. The secret stays in
+ * `sessionStorage`, which unlike a cookie belongs to one port and goes with the tab.
+ */
+import { effect } from "@preact/signals";
+import { send } from "../rpc/call.ts";
+import { RpcError } from "../rpc/error.ts";
+import { endSession, session } from "../rpc/session.ts";
+import type { SessionView } from "../rpc/types.ts";
+
+const STORED = "althing.session";
+const LINK = /^#link=([\w-]*)/;
+const OTHER_TABS_MS = 3_000;
+const SIGNED_OUT = "You have signed out.";
+
+type TabMessage = { kind: "wanted" } | { kind: "offered" | "ended"; secret: string };
+const tabs = new BroadcastChannel(STORED);
+const tellTabs = (message: TabMessage) => tabs.postMessage(message);
+
+export async function signIn(): Promise<void> {
+	// A new link pasted into this tab changes only the fragment.
+	addEventListener("hashchange", () => LINK.test(location.hash) && location.reload());
+	const link = LINK.exec(location.hash)?.[1];
+	if (link !== undefined) history.replaceState(null, "", "#/");
+	const secret = link ?? sessionStorage.getItem(STORED) ?? (await askOtherTabs());
+	if (secret === undefined) return endSession("You are not signed in.");
+	try {
+		const path = link === undefined ? "/dashboard/activity" : "/dashboard/session";
+		session.value = (await (await send(path, { method: "POST", secret })).json()) as SessionView;
+	} catch (thrown) {
+		const { status, message } = RpcError.from(thrown);
+		if (status === 401 && link === undefined) sessionStorage.removeItem(STORED);
+		return endSession(message);
+	}
+	effect(() => {
+		if (session.value === undefined) sessionStorage.removeItem(STORED);
+		else sessionStorage.setItem(STORED, session.value.secret);
+	});
+	tabs.onmessage = ({ data }: MessageEvent<TabMessage>) => {
+		const own = session.value?.secret;
+		if (data.kind === "wanted" && own !== undefined) tellTabs({ kind: "offered", secret: own });
+		if (data.kind === "ended" && data.secret === own) endSession(SIGNED_OUT);
+	};
+}
+
+function askOtherTabs(): Promise<string | undefined> {
+	return new Promise((resolve) => {
+		tabs.onmessage = ({ data }: MessageEvent<TabMessage>) => data.kind === "offered" && resolve(data.secret);
+		tellTabs({ kind: "wanted" });
+		setTimeout(() => resolve(undefined), OTHER_TABS_MS);
+	});
+}
+
+/** Every tab forgets the secret at once, whether or not the node can be told. */
+export function signOut({ secret }: SessionView): void {
+	endSession(SIGNED_OUT);
+	tellTabs({ kind: "ended", secret });
+	send("/dashboard/session", { method: "DELETE", secret }).catch(() => undefined);
+}
