@@ -648,6 +648,7 @@ class Daemon {
 			stop,
 			tokens,
 			self: this.#self,
+			registry: this.#registry,
 			status: () => this.status(),
 			store: this.#openedStore(),
 			pool: this.#openedPool(),

@@ -1,5 +1,6 @@
 /** What the admin RPC calls, made of the parts of a daemon that has started. */
 
+import type { Registry } from "prom-client";
 import type { SigningKey } from "../crypto/identity.ts";
 import type { AuditProofs } from "./audit/proofs/auditProofs.ts";
 import type { Budgets } from "./budget/budgets.ts";
@@ -18,6 +19,7 @@ import type { WorkerResult, WorkerTask } from "./jobs/trainingTasks.ts";
 import type { Keys } from "./keys/keys.ts";
 import type { Models } from "./models/models.ts";
 import { Resources } from "./monitoring/resources.ts";
+import { declareState } from "./monitoring/scrape.ts";
 import { Queries } from "./queries/queries.ts";
 import type { NodeStatus, PeerView, Services } from "./rpc/services.ts";
 import type { TokenStore } from "./rpc/tokens.ts";
@@ -29,6 +31,8 @@ export interface StartedParts
 	readonly directory: string;
 	readonly config: NodeConfig;
 	readonly self: SigningKey;
+	/** Gets the metrics that are read off the same parts. */
+	readonly registry: Registry;
 	readonly tokens: TokenStore;
 	readonly store: Store;
 	readonly pool: WorkerPool<WorkerTask, WorkerResult>;
@@ -50,6 +54,11 @@ export function servicesOf(parts: StartedParts): Services {
 	const resources = new Resources({ ...parts, threads: parts.config.training.threads });
 	const forecasts = new Forecasts({ store, datasets, jobs, thread: parts.forecastThread });
 	const registers = new Registers({ store, datasets, jobs });
+	declareState(parts.registry, {
+		...parts,
+		resources: () => resources.read(),
+		peers: () => peersOf(federation),
+	});
 	return {
 		node: {
 			status: parts.status,

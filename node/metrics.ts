@@ -1,4 +1,4 @@
-/** Every metric of the node itself, declared once; libp2p adds its own to the same registry. */
+/** Metrics of rounds, jobs and the process. monitoring/stateMetrics.ts and libp2p add theirs to the same registry. */
 import { Counter, collectDefaultMetrics, Gauge, Histogram, type Registry } from "prom-client";
 import type { JobUse } from "./jobs/jobUse.ts";
 
@@ -8,14 +8,13 @@ export interface NodeMetrics {
 	readonly roundBytes: Counter<"direction">;
 	readonly retries: Counter;
 	readonly faults: Counter<"code">;
-	readonly epsilonSpent: Gauge<"dataset">;
 	readonly charterVersion: Gauge;
 }
 
 /** Declares the metrics in a registry; called once. */
 export function declareMetrics(registry: Registry): NodeMetrics {
 	const registers = [registry];
-	return {
+	const metrics: NodeMetrics = {
 		rounds: new Counter({
 			name: "althing_rounds_total",
 			help: "Certified training rounds, by outcome.",
@@ -45,18 +44,16 @@ export function declareMetrics(registry: Registry): NodeMetrics {
 			labelNames: ["code"],
 			registers,
 		}),
-		epsilonSpent: new Gauge({
-			name: "althing_epsilon_spent",
-			help: "Epsilon spent of a data set at its budget's delta.",
-			labelNames: ["dataset"],
-			registers,
-		}),
 		charterVersion: new Gauge({
 			name: "althing_charter_version",
 			help: "Version of the charter in force.",
 			registers,
 		}),
 	};
+	// Prometheus sees no increase in the first value of a series.
+	for (const outcome of ["released", "void"]) metrics.rounds.inc({ outcome }, 0);
+	for (const direction of ["sent", "received"]) metrics.roundBytes.inc({ direction }, 0);
+	return metrics;
 }
 
 /** What the jobs take at the moment a scrape asks. */

@@ -230,7 +230,7 @@ export class JobProgress {
 		await Promise.all([entries.released(job, finished, epsilonSpent), keeping.round(job, finished)]);
 		const view: RoundView = roundViewOf(finished, epsilonSpent);
 		await history.put(job.jobId, view);
-		this.#measure(job, finished);
+		this.#measure(finished);
 		if (usage.coordinator === self.peer) this.#announceRound(job.jobId, round);
 		await onRound(job, finished);
 		const { cpuSeconds } = usage;
@@ -258,14 +258,12 @@ export class JobProgress {
 		work.forget(jobId);
 	}
 
-	#measure(job: JobRuntime, { outcome, usage }: FinishedRound): void {
-		const { metrics, budgets } = this.#options;
+	#measure({ outcome, usage }: FinishedRound): void {
+		const { metrics } = this.#options;
 		metrics.rounds.inc({ outcome });
 		metrics.roundSeconds.observe(usage.seconds);
 		metrics.roundBytes.inc({ direction: "sent" }, usage.bytesSent);
 		metrics.roundBytes.inc({ direction: "received" }, usage.bytesReceived);
-		const dataset = job.spec.data.set;
-		if (budgets.has(dataset)) metrics.epsilonSpent.set({ dataset }, budgets.ledger.spent(dataset).epsilon);
 	}
 
 	#announceRound(jobId: string, round: number): void {

@@ -1,0 +1,81 @@
+/** How much of each privacy budget is used, in a number of series that does not grow with the accounts. */
+import { setImmediate } from "node:timers/promises";
+import { type Account, isExpired, periodEndsAt } from "../../src/privacy/budget/account.ts";
+import type { BudgetLedger, Spent } from "../../src/privacy/budget/ledger.ts";
+
+export const LISTED_ACCOUNTS = 100;
+/** The shipped alert rules have the same thresholds. No job of use fits in the last hundredth. */
+const LOW_RATIO = 0.8;
+const SPENT_RATIO = 0.99;
+/** Between turns of the event loop, so that a scrape holds up no round. */
+const ACCOUNTS_AT_ONCE = 50;
+
+type AccountState = "open" | "low" | "spent" | "frozen" | "expired";
+
+export interface AccountUse {
+	readonly account: Account;
+	readonly datasets: readonly string[];
+	readonly state: AccountState;
+	readonly epsilonSpent: number;
+	readonly epsilonRemaining: number;
+	/** 0 to 1, of the limit less what is delegated. */
+	readonly usedRatio: number;
+}
+
+export interface BudgetUse {
+	/** The most used accounts that have not expired. */
+	readonly listed: readonly AccountUse[];
+	/** Of the most used one that found no room in the list; 0 without one. */
+	readonly unlistedRatio: number;
+	readonly counts: Readonly<Record<AccountState, number>>;
+}
+
+export class BudgetMeter {
+	readonly #ledger: BudgetLedger;
+	readonly #spent = new Map<string, Spent>();
+	#revision: number | undefined;
+
+	constructor(ledger: BudgetLedger) {
+		this.#ledger = ledger;
+	}
+
+	/**
+	 * Leaves out the accounts of single jobs, which are there to be used up.
+	 * @param revision differs whenever the ledger may have changed; while it does not, no epsilon is computed again
+	 * @param nowMs the time by which budgets are renewed and expire
+	 */
+	async read(revision: number, nowMs: number): Promise<BudgetUse> {
+		if (revision !== this.#revision) this.#spent.clear();
+		this.#revision = revision;
+		const now = new Date(nowMs).toISOString();
+		const counts = { open: 0, low: 0, spent: 0, frozen: 0, expired: 0 };
+		const uses: Omit<AccountUse, "datasets">[] = [];
+		for (const account of this.#ledger.accounts().filter(({ kind }) => kind !== "job")) {
+			if (isExpired(account, now)) counts.expired++;
+			else if (uses.push(this.#useOf(account, nowMs)) % ACCOUNTS_AT_ONCE === 0) await setImmediate();
+		}
+		for (const { state } of uses) counts[state]++;
+		uses.sort((a, b) => b.usedRatio - a.usedRatio);
+		const listed = uses
+			.slice(0, LISTED_ACCOUNTS)
+			.map((use) => ({ ...use, datasets: this.#ledger.datasetsOf(use.account.id) }));
+		return { listed, unlistedRatio: uses[LISTED_ACCOUNTS]?.usedRatio ?? 0, counts };
+	}
+
+	#useOf(account: Account, nowMs: number): Omit<AccountUse, "datasets"> {
+		const spent = this.#spent.get(account.id) ?? this.#ledger.spent(account.id);
+		this.#spent.set(account.id, spent);
+		// The ledger renews an account only with the next charge; an alert must not last until then.
+		const epsilonSpent = (periodEndsAt(account) ?? Infinity) <= nowMs ? 0 : spent.epsilon;
+		const available = account.limits.epsilon - spent.delegated.epsilon;
+		const usedRatio = epsilonSpent === 0 ? 0 : Math.min(1, epsilonSpent / available);
+		const epsilonRemaining = Math.max(0, available - epsilonSpent);
+		return { account, state: stateOf(account, usedRatio), epsilonSpent, epsilonRemaining, usedRatio };
+	}
+}
+
+function stateOf({ frozen }: Account, usedRatio: number): AccountState {
+	if (frozen !== undefined) return "frozen";
+	if (usedRatio >= SPENT_RATIO) return "spent";
+	return usedRatio >= LOW_RATIO ? "low" : "open";
+}
