@@ -17,6 +17,8 @@ const COMFORTABLE_DISK_BYTES = 5 * GiB;
 export const CLOCK_DRIFT_MS = 120_000;
 /** However often this node is read, the same members are not asked for the time more often. */
 const ASK_EVERY_MS = 60_000;
+/** Unless one did not answer, as in the moment when it joins or starts. */
+const ASK_AGAIN_MS = 3_000;
 
 export interface ResourceParts {
 	readonly directory: string;
@@ -39,6 +41,7 @@ export async function diskOf(directory: string): Promise<NodeResources["disk"]> 
 export class Resources {
 	readonly #parts: ResourceParts;
 	#asked: { atMs: number; whom: string; answers: Promise<ReadonlyMap<PeerId, number>> } | undefined;
+	#lacksAnswers = false;
 
 	constructor(parts: ResourceParts) {
 		this.#parts = parts;
@@ -73,10 +76,12 @@ export class Resources {
 		const { network } = this.#parts.federation;
 		if (network === undefined) return [];
 		const connected = this.#connectedMembers();
+		const everyMs = this.#lacksAnswers ? ASK_AGAIN_MS : ASK_EVERY_MS;
 		const [atMs, whom] = [performance.now(), connected.join()];
-		if (this.#asked?.whom !== whom || atMs - this.#asked.atMs >= ASK_EVERY_MS)
+		if (this.#asked?.whom !== whom || atMs - this.#asked.atMs >= everyMs)
 			this.#asked = { atMs, whom, answers: askTime(network, Date.now) };
 		const answers = await this.#asked.answers;
+		this.#lacksAnswers = connected.some((peer) => !answers.has(peer));
 		return connected.flatMap((peer) => {
 			const aheadMs = answers.get(peer);
 			return aheadMs === undefined ? [] : { peer, aheadMs };

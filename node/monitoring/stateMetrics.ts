@@ -31,7 +31,11 @@ const seconds = (ms: number | undefined) => (ms === undefined ? undefined : ms /
 
 const single = (help: string, samples: (reading: Reading) => Value): StateMetric => ({ help, samples });
 
-const by = (label: string, help: string, values: (reading: Reading) => Record<string, number>): StateMetric => ({
+const by = (
+	label: string,
+	help: string,
+	values: (reading: Reading) => Record<string, number>,
+): StateMetric => ({
 	help,
 	labelNames: [label],
 	samples: (reading) => Object.entries(values(reading)).map(([name, value]) => [value, name]),
@@ -57,46 +61,113 @@ const perMember = (help: string, value: (link: PeerView | undefined) => Value): 
 
 /** Those that end in `_total` are counters, the others gauges. */
 export const STATE_METRICS: Readonly<Record<string, StateMetric>> = {
-	althing_build_info: by("version", "Always 1, with the release that runs.", ({ status }) => ({ [status.version]: 1 })),
+	althing_build_info: by("version", "Always 1, with the release that runs.", ({ status }) => ({
+		[status.version]: 1,
+	})),
 
-	althing_budget_limit_epsilon: perAccount("An account's limit on epsilon.", ({ account }) => account.limits.epsilon),
-	althing_budget_limit_delta: perAccount("An account's limit on delta.", ({ account }) => account.limits.delta),
-	althing_budget_spent_epsilon: perAccount("Epsilon spent in the present period.", (use) => use.epsilonSpent),
-	althing_budget_remaining_epsilon: perAccount("The limit less what is spent or delegated.", (use) => use.epsilonRemaining),
-	althing_budget_used_ratio: perAccount("Epsilon spent over the limit less what is delegated.", (use) => use.usedRatio),
-	althing_budget_expiry_timestamp_seconds: perAccount("When an account expires, if it does.", ({ account }) =>
-		account.expiresAt === undefined ? undefined : seconds(Date.parse(account.expiresAt)),
+	althing_budget_limit_epsilon: perAccount(
+		"An account's limit on epsilon.",
+		({ account }) => account.limits.epsilon,
 	),
-	althing_budget_unlisted_used_ratio: single("The highest used ratio among accounts without series of their own.", ({ budgets }) => budgets.unlistedRatio),
-	althing_budget_accounts: by("state", "Accounts other than those of single jobs.", ({ budgets }) => budgets.counts),
+	althing_budget_limit_delta: perAccount(
+		"An account's limit on delta.",
+		({ account }) => account.limits.delta,
+	),
+	althing_budget_spent_epsilon: perAccount("Epsilon spent in the present period.", (use) => use.epsilonSpent),
+	althing_budget_remaining_epsilon: perAccount(
+		"The limit less what is spent or delegated.",
+		(use) => use.epsilonRemaining,
+	),
+	althing_budget_used_ratio: perAccount(
+		"Epsilon spent over the limit less what is delegated.",
+		(use) => use.usedRatio,
+	),
+	althing_budget_expiry_timestamp_seconds: perAccount(
+		"When an account expires, if it does.",
+		({ account }) => (account.expiresAt === undefined ? undefined : seconds(Date.parse(account.expiresAt))),
+	),
+	althing_budget_unlisted_used_ratio: single(
+		"The highest used ratio among accounts without series of their own.",
+		({ budgets }) => budgets.unlistedRatio,
+	),
+	althing_budget_accounts: by(
+		"state",
+		"Accounts other than those of single jobs.",
+		({ budgets }) => budgets.counts,
+	),
 	althing_epsilon_spent: {
 		help: "Epsilon spent of a data set at its budget's delta.",
 		labelNames: ["dataset"],
-		samples: ({ budgets }) => budgets.listed.flatMap(({ datasets, epsilonSpent }) => datasets.map((name): [number, string] => [epsilonSpent, name])),
+		samples: ({ budgets }) =>
+			budgets.listed.flatMap(({ datasets, epsilonSpent }) =>
+				datasets.map((name): [number, string] => [epsilonSpent, name]),
+			),
 	},
 
-	althing_jobs_running: single("Jobs that run here, or wait for other members.", ({ status }) => status.runningJobs),
+	althing_jobs_running: single(
+		"Jobs that run here, or wait for other members.",
+		({ status }) => status.runningJobs,
+	),
 	althing_jobs_ended_total: by("state", "Jobs that ended here.", ({ counts }) => counts.endedJobs),
-	althing_worker_threads: single("Threads that may compute at once.", ({ resources }) => resources.workers.threads),
+	althing_worker_threads: single(
+		"Threads that may compute at once.",
+		({ resources }) => resources.workers.threads,
+	),
 	althing_worker_tasks: by("state", "Tasks of the worker threads.", ({ resources: { workers } }) => ({
 		running: workers.runningTasks,
 		waiting: workers.waitingTasks,
 	})),
 
 	althing_federation_members: single("Members by the charter.", ({ resources }) => resources.links?.members),
-	althing_federation_reachable_members: single("Connected members, and this one.", ({ resources }) => resources.links?.reachable),
-	althing_federation_quorum_members: single("Members that a decision needs.", ({ resources }) => resources.links?.quorum),
-	althing_peer_connected: perMember("1 while there is a link to a member.", (link) => link?.connected === true),
-	althing_peer_round_trip_seconds: perMember("Round-trip time of the last heartbeat.", (link) => (link?.connected ? seconds(link.rttMs) : undefined)),
+	althing_federation_reachable_members: single(
+		"Connected members, and this one.",
+		({ resources }) => resources.links?.reachable,
+	),
+	althing_federation_quorum_members: single(
+		"Members that a decision needs.",
+		({ resources }) => resources.links?.quorum,
+	),
+	althing_peer_connected: perMember(
+		"1 while there is a link to a member.",
+		(link) => link?.connected === true,
+	),
+	althing_peer_round_trip_seconds: perMember("Round-trip time of the last heartbeat.", (link) =>
+		link?.connected ? seconds(link.rttMs) : undefined,
+	),
 
-	althing_disk_free_bytes: single("Free space for the data directory.", ({ resources }) => resources.disk.freeBytes),
-	althing_disk_size_bytes: single("Size of the data directory's file system.", ({ resources }) => resources.disk.sizeBytes),
-	althing_clock_offset_seconds: single("How far this clock is ahead of the other members' median.", ({ resources }) => seconds(resources.clock.aheadMs)),
-	althing_clock_jumped: single("1 while budgets are not renewed because the clock has jumped.", ({ resources }) => resources.clock.hasJumped),
+	althing_disk_free_bytes: single(
+		"Free space for the data directory.",
+		({ resources }) => resources.disk.freeBytes,
+	),
+	althing_disk_size_bytes: single(
+		"Size of the data directory's file system.",
+		({ resources }) => resources.disk.sizeBytes,
+	),
+	althing_clock_offset_seconds: single(
+		"How far this clock is ahead of the other members' median.",
+		({ resources }) => seconds(resources.clock.aheadMs),
+	),
+	althing_clock_jumped: single(
+		"1 while budgets are not renewed because the clock has jumped.",
+		({ resources }) => resources.clock.hasJumped,
+	),
 
 	althing_audit_entries: single("Entries of the audit log.", ({ witnessing }) => witnessing.size),
-	althing_audit_witnessed_entries: single("Entries under a checkpoint with enough cosignatures.", ({ witnessing }) => witnessing.logs.find(({ self }) => self)?.cosignedSize),
-	althing_audit_witnesses_overdue: single("1 while a checkpoint has had time to be cosigned, and is not.", ({ lacksWitnesses }) => lacksWitnesses),
-	althing_audit_alarms: single("Members whose logs have checkpoints that contradict each other.", ({ witnessing }) => witnessing.logs.filter(({ alarm, member, self }) => alarm && (member || self)).length),
-	althing_audit_events_total: by("type", "Events of the audit log that an operator watches.", ({ counts }) => counts.events),
+	althing_audit_witnessed_entries: single(
+		"Entries under a checkpoint with enough cosignatures.",
+		({ witnessing }) => witnessing.logs.find(({ self }) => self)?.cosignedSize,
+	),
+	althing_audit_witnesses_overdue: single(
+		"1 while a checkpoint has had time to be cosigned, and is not.",
+		({ lacksWitnesses }) => lacksWitnesses,
+	),
+	althing_audit_alarms: single(
+		"Members whose logs have checkpoints that contradict each other.",
+		({ witnessing }) => witnessing.logs.filter(({ alarm, member, self }) => alarm && (member || self)).length,
+	),
+	althing_audit_events_total: by(
+		"type",
+		"Events of the audit log that an operator watches.",
+		({ counts }) => counts.events,
+	),
 };

@@ -205,6 +205,8 @@ it("pages through entries, and waits for the next", async () => {
 		next: 2,
 	});
 	expect(await page({ limit: 1 })).toMatchObject({ entries: [{ index: 2 }], next: 3, size: 3 });
+	expect(await page({ limit: 1, to: 2 })).toMatchObject({ entries: [{ index: 1 }], next: 2, size: 3 });
+	expect(await page({ from: 1, to: 2 })).toMatchObject({ entries: [{ index: 1 }], next: 2 });
 	const waiting = page({ from: 3, waitSeconds: 20 });
 	const entry = await store.audit.append({ type: "node.stopped", facts: {} });
 	expect(await waiting).toEqual({ entries: [entry], next: 4, size: 4 });
