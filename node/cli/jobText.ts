@@ -3,7 +3,8 @@
 import type { QueryAnswer } from "../../src/queries/answer.ts";
 import { isTreeJob } from "../../src/trees/job/treeJob.ts";
 import { upgradeNotes } from "../network/upgrades.ts";
-import type { JobDetail, JobSummary } from "../rpc/services.ts";
+import type { JobStatus } from "../rpc/jobSchemas.ts";
+import type { JobDetail } from "../rpc/services.ts";
 import { evaluationText } from "./evaluationText.ts";
 import { checkedForecastText } from "./forecastText.ts";
 import { mpcText } from "./mpcText.ts";
@@ -25,7 +26,7 @@ import {
 } from "./text.ts";
 import { verticalText } from "./verticalText.ts";
 
-export function jobLine(job: JobSummary): string {
+export function jobLine(job: JobStatus): string {
 	return fields([
 		["job", job.id],
 		["name", job.name],
@@ -33,7 +34,20 @@ export function jobLine(job: JobSummary): string {
 		["decision here", job.decision],
 		["round", `${job.round} of ${job.rounds}`],
 		...(job.reason === undefined ? [] : ([["reason", job.reason]] as const)),
+		...(job.now === undefined ? [] : ([["now", job.now.message]] as const)),
 	]);
+}
+
+export function jobStatusText(job: JobStatus, out: Output): string {
+	if (job.now === undefined) return jobLine(job);
+	const { members, coordinator } = job.now;
+	const rows = members.map(({ peer, organization, part, connected, awaited }) => [
+		organization,
+		`${words(part)}${peer === coordinator ? ", coordinates" : ""}`,
+		connected,
+		awaited,
+	]);
+	return `${jobLine(job)}\n\n${table(["ORGANIZATION", "PART", "CONNECTED", "AWAITED"], rows, "", out.colors.bold)}`;
 }
 
 /** What a question was answered, once it was. */
@@ -51,7 +65,7 @@ export function resultText(job: JobDetail, out: Output): string {
 	);
 }
 
-export function jobText(job: JobDetail, out: Output): string {
+export function jobText(job: JobDetail & JobStatus, out: Output): string {
 	const names = new Map(job.participants.map(({ peer, organization }) => [peer, organization]));
 	const participants = table(
 		["ORGANIZATION", "PEER", "DECISION", "REASON"],

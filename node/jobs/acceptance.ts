@@ -43,10 +43,11 @@ export type Acceptance =
  */
 export function requireCharter(spec: ResolvedSpecification, charter: Charter): Participation {
 	const { privacyFloor } = charter.rules;
-	const refuse = (why: string): never => {
+	const refuse = (why: string, key?: string): never => {
 		throw new AlthingError(
 			"job.below_privacy_floor",
 			`the federation's charter does not allow this job: ${why}`,
+			{ key },
 		);
 	};
 	const { promise } = traitsOf(spec);
@@ -54,15 +55,18 @@ export function requireCharter(spec: ResolvedSpecification, charter: Charter): P
 		if (privacyFloor.requireDifferentialPrivacy) refuse("it requires differential privacy");
 	} else {
 		if (promise.epsilon > privacyFloor.maximumEpsilon) {
-			refuse(`epsilon ${promise.epsilon} is above the allowed ${privacyFloor.maximumEpsilon}`);
+			refuse(
+				`epsilon ${promise.epsilon} is above the allowed ${privacyFloor.maximumEpsilon}`,
+				"privacy.epsilon",
+			);
 		}
 		if (promise.delta > privacyFloor.maximumDelta) {
-			refuse(`delta ${promise.delta} is above the allowed ${privacyFloor.maximumDelta}`);
+			refuse(`delta ${promise.delta} is above the allowed ${privacyFloor.maximumDelta}`, "privacy.delta");
 		}
 	}
 	const mechanism = promise?.mechanism ?? "none";
 	if (!(privacyFloor.techniques as readonly string[]).includes(mechanism)) {
-		refuse(`technique ${mechanism} is not among ${privacyFloor.techniques.join(", ")}`);
+		refuse(`technique ${mechanism} is not among ${privacyFloor.techniques.join(", ")}`, "privacy.mechanism");
 	}
 	const minimum = spec.aggregation.minimumSurvivors;
 	const charterMinimum = charterMinimumOf(spec, charter, charter.members.length);

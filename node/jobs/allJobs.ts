@@ -3,6 +3,7 @@
 import { AlthingError } from "../../crypto/error.ts";
 import { ALL_TECHNIQUES } from "../../src/jobs/allTechniques.ts";
 import type { ResolvedSpecification } from "../../src/jobs/specification.ts";
+import type { JobCheck, JobStatus } from "../rpc/jobSchemas.ts";
 import type {
 	CallContext,
 	JobDetail,
@@ -14,6 +15,7 @@ import type {
 } from "../rpc/services.ts";
 import type { Jobs } from "./jobs.ts";
 import type { JobUse } from "./jobUse.ts";
+import { checkJobFile } from "./status/jobCheck.ts";
 
 export class AllJobs implements JobService {
 	readonly #own: Jobs;
@@ -26,6 +28,10 @@ export class AllJobs implements JobService {
 
 	async submit(params: { spec: JsonObject }, context?: CallContext): Promise<JobSummary> {
 		return this.#taking(params).submit(params, context);
+	}
+
+	check({ file }: { file: string }): Promise<JobCheck> {
+		return checkJobFile(file, (spec) => this.#taking({ spec }).judge(spec));
 	}
 
 	async plan(params: JobPlanRequest): Promise<JobPlan> {
@@ -58,6 +64,14 @@ export class AllJobs implements JobService {
 
 	async show(params: { job: string }): Promise<JobDetail> {
 		return this.#with(params).show(params);
+	}
+
+	async status(params: { job: string }): Promise<JobStatus> {
+		return this.#with(params).status(params);
+	}
+
+	async rounds(params: { job: string; first: number }): ReturnType<JobService["rounds"]> {
+		return this.#with(params).rounds(params);
 	}
 
 	async approve(params: { job: string }, context?: CallContext): Promise<JobSummary> {

@@ -11,7 +11,7 @@ const YEAR_MS = 365 * 24 * 3600 * 1000;
  * @param job not counted itself
  */
 export function exactResultsBefore(
-	job: JobRuntime,
+	job: Pick<JobRuntime, "spec">,
 	all: readonly JobRuntime[],
 	{
 		self,
@@ -24,7 +24,7 @@ export function exactResultsBefore(
 		readonly knownSince: (jobId: string) => string | undefined;
 	},
 ): number {
-	const accountOf = ({ spec }: JobRuntime) => ledger.account(spec.data.set)?.id ?? spec.data.set;
+	const accountOf = ({ spec }: typeof job) => ledger.account(spec.data.set)?.id ?? spec.data.set;
 	const own = accountOf(job);
 	const since = Date.now() - YEAR_MS;
 	const isOld = ({ jobId }: JobRuntime) => Date.parse(knownSince(jobId) ?? "") < since;

@@ -20,6 +20,7 @@ export function summaryOf(job: JobRuntime, states: JobStates, roundsOver: number
 		id: jobId,
 		name: spec.name,
 		technique: spec.technique,
+		dataset: spec.data.set,
 		state: states.of(jobId),
 		decision: own === undefined ? "pending" : own.accept ? "accepted" : "rejected",
 		proposer: proposal.submitter,

@@ -28,6 +28,7 @@ import type { Datasets } from "../data/datasets.ts";
 import type { EvaluatedModels } from "../models/evaluatedModels.ts";
 import type { StartingModels } from "../models/startingModels.ts";
 import { MAX_ANNOUNCEMENT_BYTES, type Network } from "../network/port.ts";
+import type { JobCheck, JobStatus } from "../rpc/jobSchemas.ts";
 import type { CallContext, Caller, JobDetail, JobService, JobSummary, JsonObject } from "../rpc/services.ts";
 import type { Store } from "../store/index.ts";
 import type { WorkerPool } from "../workers/workerPool.ts";
@@ -52,6 +53,9 @@ import type { SiteStates } from "./siteStates.ts";
 import { SiteWork } from "./siteWork.ts";
 import { StartBeacons } from "./startBeacons.ts";
 import { StartingParameters } from "./startingParameters.ts";
+import { CoordinatorWaits } from "./status/coordinatorWaits.ts";
+import { type Draft, judgeDraft } from "./status/jobCheck.ts";
+import { jobNow } from "./status/jobNow.ts";
 import type { WorkerResult, WorkerTask } from "./trainingTasks.ts";
 
 /** What the jobs need of the daemon. */
@@ -99,7 +103,7 @@ const SLOT_PATIENCE_MS = 120_000;
 const SLOT_CHECK_MS = 5_000;
 const roundAnnouncementSchema = z.strictObject({ jobId: z.string().max(64), round: z.int().min(0) });
 
-export class Jobs implements JobService {
+export class Jobs implements Omit<JobService, "check"> {
 	readonly #options: JobsOptions;
 	readonly #jobs = new Map<string, JobRuntime>();
 	#dropped: Promise<unknown> = Promise.resolve();
@@ -117,6 +121,7 @@ export class Jobs implements JobService {
 	readonly #unsubscribe: (() => void)[] = [];
 	readonly #starting: StartingParameters;
 	readonly #startBeacons: StartBeacons;
+	readonly #waits: CoordinatorWaits;
 	readonly #clock = new AttendedClock();
 	#stopping = false;
 
@@ -132,6 +137,7 @@ export class Jobs implements JobService {
 		this.#slots = new JobSlots(running, SLOT_PATIENCE_MS);
 		this.#starting = new StartingParameters({ ...options, models: options.startingModels });
 		this.#startBeacons = new StartBeacons(options.store, options.beacons);
+		this.#waits = new CoordinatorWaits(options);
 		this.#keeping = new RecordKeeping(options.store, options.budgets);
 		this.#entries = new JobEntries(options);
 		this.#progress = new JobProgress(options, {
@@ -151,12 +157,7 @@ export class Jobs implements JobService {
 			starting: this.#starting,
 			progress: this.#progress,
 			entries: this.#entries,
-			exactResults: (job) =>
-				exactResultsBefore(job, [...this.#jobs.values()], {
-					self: options.self.peer,
-					ledger: options.budgets.ledger,
-					knownSince: (jobId) => states.knownSince(jobId),
-				}),
+			exactResults: (job) => this.#exactResultsBefore(job),
 		});
 	}
 
@@ -221,6 +222,7 @@ export class Jobs implements JobService {
 				}),
 			),
 			this.#starting.serve((jobId) => this.#jobs.get(jobId)),
+			this.#waits.serve((jobId) => this.#jobs.get(jobId)),
 			network.onAnnouncement(ROUNDS_TOPIC, (from, body) => this.#heardOfRound(from, body)),
 			network.onPeerChange((peer, connected) => {
 				for (const job of this.#jobs.values()) {
@@ -295,17 +297,9 @@ export class Jobs implements JobService {
 	}
 
 	async submit(params: { spec: JsonObject }, context?: CallContext): Promise<JobSummary> {
-		const { self, federationId, datasets, log } = this.#options;
+		const { self, federationId } = this.#options;
 		const charter = this.#options.charter();
-		const spec = checkAnyJob(
-			await this.#protocols.named(await datasets.attachedJobs.named(params.spec)),
-			(note) => log.warn(note),
-		);
-		const own = datasets.get(spec.data.set);
-		const resolved = resolveSpecification(spec, own?.description);
-		const plan = await this.#work.plan(resolved, requireCharter(resolved, charter), self.peer);
-		requireMessageRoom(plan, this.#options.limits.messageBytes);
-		await this.#requireStart(resolved);
+		const { spec: resolved } = await this.#draft(params.spec, charter);
 		const proposal = signProposal(self, {
 			federationId,
 			charterHash: charterHash(charter),
@@ -314,6 +308,34 @@ export class Jobs implements JobService {
 			nonce: randomBytes(16),
 		});
 		return this.#summary(this.#take(proposal, [], context?.caller));
+	}
+
+	/** What this organization would answer to its own job, and what that costs. Throws as {@link submit} does. */
+	async judge(spec: JsonObject): Promise<JobCheck> {
+		const draft = await this.#draft(spec, this.#options.charter());
+		return judgeDraft(draft, this.#options, () => this.#exactResultsBefore(draft));
+	}
+
+	async #draft(job: JsonObject, charter: Charter): Promise<Draft> {
+		const { self, datasets, log } = this.#options;
+		const spec = checkAnyJob(await this.#protocols.named(await datasets.attachedJobs.named(job)), (note) =>
+			log.warn(note),
+		);
+		const own = datasets.get(spec.data.set);
+		const resolved = resolveSpecification(spec, own?.description);
+		const who = requireCharter(resolved, charter);
+		const plan = await this.#work.plan(resolved, who, self.peer);
+		requireMessageRoom(plan, this.#options.limits.messageBytes);
+		await this.#requireStart(resolved);
+		return { spec: resolved, who, plan };
+	}
+
+	#exactResultsBefore(job: Pick<JobRuntime, "spec">): number {
+		return exactResultsBefore(job, [...this.#jobs.values()], {
+			self: this.#options.self.peer,
+			ledger: this.#options.budgets.ledger,
+			knownSince: (jobId) => this.#states.knownSince(jobId),
+		});
 	}
 
 	plan({ spec, ...given }: Parameters<JobService["plan"]>[0]): ReturnType<JobService["plan"]> {
@@ -358,6 +380,27 @@ export class Jobs implements JobService {
 			...(here === undefined ? {} : { here }),
 			...(notices.length === 0 ? {} : { notices }),
 		};
+	}
+
+	async status(params: { job: string }): Promise<JobStatus> {
+		const job = this.find(params.job);
+		const {
+			self: { peer: self },
+			network,
+		} = this.#options;
+		const answers = await this.#answers.of(job);
+		const wait = await this.#waits.of(job, this.#clock.nowMs());
+		const summary = await this.#summary(job);
+		if (this.#states.hasEnded(job.jobId)) return summary;
+		const connected = new Set([self, ...network.peers().flatMap((one) => (one.connected ? [one.peer] : []))]);
+		const known = { self, connected, answers, wait, queue: this.#slots.queue, nowMs: this.#clock.nowMs() };
+		return { ...summary, now: jobNow(job, known) };
+	}
+
+	async rounds(params: { job: string; first: number }): ReturnType<JobService["rounds"]> {
+		const { jobId, spec } = this.find(params.job);
+		const history = await this.#history.from(jobId, params.first);
+		return { history, ownFigures: traitsOf(spec).run === "gossip" };
 	}
 
 	async approve(params: { job: string }, context?: CallContext): Promise<JobSummary> {

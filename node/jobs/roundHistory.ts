@@ -21,6 +21,8 @@ export class RoundHistory {
 	readonly #stored: Collection<RoundView>;
 	/** Lost with the rounds, as the index alone has both. */
 	readonly #completion: Collection<z.infer<typeof completionSchema>>;
+	/** {@link roundsOver} by job, once asked for: lists of jobs ask again and again. */
+	readonly #over = new Map<string, number>();
 
 	constructor(store: HistoryStore, of: JobsOf) {
 		this.#completionKey = COMPLETION[of];
@@ -40,8 +42,29 @@ export class RoundHistory {
 		return views;
 	}
 
+	/** From a round on, in order; takes no longer for all the rounds before it. */
+	async from(jobId: string, first: number): Promise<RoundView[]> {
+		if (first === 0) return this.of(jobId);
+		const views: RoundView[] = [];
+		for (let round = first, over = await this.roundsOver(jobId); round < over; round++) {
+			const view = await this.#stored.get(keyOf(jobId, round));
+			if (view !== undefined) views.push(view);
+		}
+		return views;
+	}
+
 	/** Rounds up to the last one that is told. */
 	async roundsOver(jobId: string): Promise<number> {
+		return this.#over.get(jobId) ?? this.#noteOver(jobId, await this.#storedOver(jobId));
+	}
+
+	#noteOver(jobId: string, rounds: number): number {
+		const over = Math.max(rounds, this.#over.get(jobId) ?? 0);
+		this.#over.set(jobId, over);
+		return over;
+	}
+
+	async #storedOver(jobId: string): Promise<number> {
 		let last: string | undefined;
 		for await (const key of this.#stored.keys(keyOf(jobId))) last = key;
 		return last === undefined ? 0 : Number(last.slice(keyOf(jobId).length)) + 1;
@@ -50,6 +73,7 @@ export class RoundHistory {
 	/** Takes the place of what was told of that round before. */
 	async put(jobId: string, view: RoundView): Promise<void> {
 		await this.#stored.put(keyOf(jobId, view.round), view);
+		this.#noteOver(jobId, Math.max(view.round + 1, await this.roundsOver(jobId)));
 	}
 
 	/** Whether the rounds of the whole journal are told: {@link complete} then needs its newest ones alone. */

@@ -21,7 +21,7 @@ export function withBoundAlone({ norm }: { readonly norm: number }): { norm: num
 }
 
 /** Without a coordinator there is no sum of all: loss and accuracy are of this organization's own held-out records. */
-function withoutOwnLoss<Round extends Partial<RoundView>>(round: Round): Round {
+export function withoutOwnLoss<Round extends Partial<RoundView>>(round: Round): Round {
 	if (round.coordinator !== undefined) return round;
 	const { evaluationLoss: _loss, accuracy: _accuracy, ...rest } = round;
 	return rest as Round;

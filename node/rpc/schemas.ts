@@ -220,6 +220,7 @@ export const jobSummary = z.object({
 	id: z.string(),
 	name: z.string(),
 	technique: z.string(),
+	dataset: z.string().optional(),
 	state: jobState,
 	/** This organization's decision. */
 	decision: z.enum(["pending", "accepted", "rejected"]),

@@ -20,6 +20,7 @@ import type {
 	LocalEvaluation,
 	LocalEvaluationRequest,
 } from "./evaluationSchemas.ts";
+import type { JobCheck, JobStatus } from "./jobSchemas.ts";
 import type * as keySchemas from "./keySchemas.ts";
 import type * as keyUse from "./keyUseSchemas.ts";
 import type * as privacy from "./privacySchemas.ts";
@@ -151,11 +152,15 @@ export interface DataService {
 export interface JobService {
 	/** Throws `job.invalid` naming the key for a spec that does not validate; unknown keys are refused. */
 	submit(params: { spec: JsonObject }, context: CallContext): Promise<JobSummary>;
+	/** What `submit` would throw for the text of a job file is among its problems. */
+	check(params: { file: string }): Promise<JobCheck>;
 	/** What the job would take under each protocol that can carry it out. Throws as `submit` does; proposes nothing. */
 	plan(params: JobPlanRequest, context: CallContext): Promise<JobPlan>;
 	list(context: CallContext): Promise<JobSummary[]>;
 	/** Throws `job.not_found`, as every method below does. `job` is the id or an unambiguous prefix. */
 	show(params: { job: string }, context: CallContext): Promise<JobDetail>;
+	status(params: { job: string }): Promise<JobStatus>;
+	rounds(params: { job: string; first: number }): Promise<{ history: RoundView[]; ownFigures: boolean }>;
 	approve(params: { job: string }, context: CallContext): Promise<JobSummary>;
 	reject(params: { job: string; reason?: string | undefined }, context: CallContext): Promise<JobSummary>;
 	abort(params: { job: string; reason?: string | undefined }, context: CallContext): Promise<JobSummary>;

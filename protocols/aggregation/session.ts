@@ -2,6 +2,7 @@
 import { toHex } from "../../crypto/encoding.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import type { Effects, Outgoing, PeerId } from "../contract.ts";
+import type { Wait } from "../wait.ts";
 import { type AggregationConfig, type AggregationOutput, checkConfig } from "./configuration.ts";
 import { Context } from "./context.ts";
 import { Coordinator } from "./coordinator/coordinator.ts";
@@ -36,6 +37,21 @@ export class AggregationSession {
 	/** True once this node knows what became of the decided sum. */
 	get ended(): boolean {
 		return this.#participant.ended;
+	}
+
+	/** Who does not collect knows of nothing that is missing but its own input. */
+	get wait(): Wait {
+		const { self } = this.#context;
+		const { sharing, meta, rosterRoot } = this.#participant.contributor;
+		const remaining = (this.#coordinator?.sharing ?? sharing)?.cohort;
+		const collecting = this.#collector?.wait ?? this.#coordinator?.wait;
+		if (collecting !== undefined) return { ...collecting, remaining };
+		if (remaining === undefined) return { step: rosterRoot === undefined ? "keys" : "shares", awaited: [] };
+		return {
+			step: "input",
+			awaited: meta === undefined && remaining.includes(self) ? [self] : [],
+			remaining,
+		};
 	}
 
 	/** Whether this node finds a proposal acceptable, and holds all that it stands for. */

@@ -117,6 +117,10 @@ export class JobAgreement {
 		return this.#options.proposal;
 	}
 
+	get acceptancesNeeded(): number {
+		return acceptancesNeeded(this.#options);
+	}
+
 	get responses(): readonly JobResponse[] {
 		return [...this.#responses.values()];
 	}

@@ -4,6 +4,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/identity.ts";
 import type { Machine, PersistedStep } from "../contract.ts";
 import { EffectCollector } from "../effects.ts";
+import type { Wait } from "../wait.ts";
 import type {
 	Collector,
 	GossipJobOptions,
@@ -67,6 +68,17 @@ export class GossipJob
 
 	get done(): boolean {
 		return this.#round >= this.#options.rounds;
+	}
+
+	get wait(): Wait {
+		const { peer: self } = this.#options.self;
+		const { peers } = this.#neighbourhood;
+		const invited = [self, ...peers];
+		if (this.#phase !== "exchanging")
+			return { step: this.#phase === "training" ? "training" : "result", awaited: [self], invited };
+		const missing = this.#neighbourhood.missing(this.#round);
+		// With no neighbour linked, any of them would do.
+		return { step: "exchange", awaited: missing.length > 0 ? missing : peers, invited };
 	}
 
 	/** This node's own model after its last exchange. */

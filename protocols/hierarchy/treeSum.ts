@@ -18,6 +18,7 @@ import {
 import type { PeerId } from "../contract.ts";
 import type { Certificate, Slot } from "../decision/index.ts";
 import { EffectCollector } from "../effects.ts";
+import type { Wait } from "../wait.ts";
 import { cohortIn, type DealtCohort, dealingHash } from "./dealing.ts";
 import { type RootEffects, RootSum, type RootSumOptions } from "./rootSum.ts";
 
@@ -94,6 +95,12 @@ export class TreeSum implements RoundSum {
 
 	get opened(): number | undefined {
 		return this.#sum.opened;
+	}
+
+	/** Who is still in the other cohorts is not known before the total is. */
+	get wait(): Wait {
+		if (this.#sum.value === undefined) return { ...this.#sum.wait, remaining: undefined };
+		return { step: "cohorts", awaited: [], coordinator: this.leader, remaining: this.survivors };
 	}
 
 	get written(): Pick<SecureSumOptions, "records" | "held"> {

@@ -15,6 +15,7 @@ import {
 import type { Machine, PersistedStep } from "../contract.ts";
 import { EffectCollector } from "../effects.ts";
 import { TreeSum } from "../hierarchy/index.ts";
+import type { Wait } from "../wait.ts";
 import { ASK_MS, CatchUp, type Fetched } from "./catchUp.ts";
 import { type CertifiedResult, proofOf, stepSlot } from "./certified.ts";
 import {
@@ -160,6 +161,21 @@ export class TrainingJob
 	/** The job stands still, and people can agree that it goes on ({@link agree}). */
 	get waits(): boolean {
 		return this.#waits;
+	}
+
+	/** Of the round that is worked on; undefined when the job is done. */
+	get wait(): Wait | undefined {
+		if (this.done) return undefined;
+		const awaited = [this.#options.self.peer];
+		const { round } = this.#head;
+		const present = this.#rounds.get(round);
+		if (present === undefined) return { step: "catch_up", awaited };
+		const { sum, rules, openedMs: sinceMs, opened, released } = present;
+		const invited = round < this.#options.rounds ? rules.invitedTo(sum.opened ?? sum.iteration) : undefined;
+		const wait = { ...sum.wait, round, sinceMs, invited };
+		if (this.#waits) return { ...wait, step: "consent", awaited };
+		if (released !== undefined) return { ...wait, step: "result", awaited };
+		return opened === undefined ? wait : { ...wait, step: "beacon", awaited };
 	}
 
 	/** Who leads the round that is worked on. */

@@ -8,7 +8,7 @@ import type { Repeats } from "./repeats.ts";
 
 /** Last words of the methods that change nothing and that programs call in loops. Any other call is an entry. */
 const POLLED =
-	/(^|\.)(charter|clock|doctor|entries|events|exhaustion|list|log|pending|predict|resources|show|status|tree|witnesses)$|^budget\.report$/;
+	/(^|\.)(charter|clock|doctor|entries|events|exhaustion|list|log|pending|predict|resources|show|status|tree|witnesses)$|^budget\.report$|^job\.(check|rounds)$/;
 
 export class CallEntries {
 	readonly #log: Pick<AuditLog, "append">;

@@ -2,7 +2,7 @@
 import { resolve } from "node:path";
 import { type Command, Option } from "commander";
 import { parsePositive } from "../arguments.ts";
-import { jobLine, jobText } from "../jobText.ts";
+import { jobLine, jobStatusText, jobText } from "../jobText.ts";
 import type { Bind } from "../session.ts";
 import { shortId, table, timeText } from "../text.ts";
 
@@ -66,7 +66,19 @@ export function registerJob(program: Command, bind: Bind): void {
 	bind(
 		job.command("show <job>").description("show a job and its rounds"),
 		async ({ client, out }, [id = ""]) => {
-			out.result(await (await client()).call("job.show", { job: id }), (detail) => jobText(detail, out));
+			const node = await client();
+			const detail = await node.call("job.show", { job: id });
+			const { now } = await node.call("job.status", { job: detail.id });
+			out.result({ ...detail, now }, (shown) => jobText(shown, out));
+		},
+	);
+
+	bind(
+		job.command("status <job>").description("tell who is in a job's round, whom it waits for and why"),
+		async ({ client, out }, [id = ""]) => {
+			out.result(await (await client()).call("job.status", { job: id }), (status) =>
+				jobStatusText(status, out),
+			);
 		},
 	);
 

@@ -9,6 +9,7 @@ import type { LeaderTiming } from "../../../protocols/aggregation/index.ts";
 import type { JobStart } from "../../../protocols/agreement/index.ts";
 import type { Fault } from "../../../protocols/contract.ts";
 import type { Charter } from "../../../protocols/federation/index.ts";
+import type { Wait } from "../../../protocols/wait.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
 import type { ResolvedSpecification } from "../../../src/jobs/specification.ts";
 import type { JobPlan } from "../../../src/jobs/technique.ts";
@@ -55,6 +56,8 @@ export interface Run {
 	isDecided?(round: number): boolean;
 	/** Somebody says that this round is over for all: who is behind asks for it. */
 	heardOfRound?(from: PeerId, round: number): void;
+	/** What its protocol waits for at this moment. */
+	wait?(): Wait | undefined;
 	/** Why it cannot go on at present, as far as this node's links tell. */
 	outOfReach?(): string | undefined;
 	/** Whether it stands still until {@link agree} is called. */

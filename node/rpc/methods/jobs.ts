@@ -1,8 +1,9 @@
 /** Methods about jobs. */
 import { z } from "zod";
-import { withoutOwnLosses } from "../ownFigures.ts";
+import { jobCheck, jobStatus } from "../jobSchemas.ts";
+import { withoutOwnLoss, withoutOwnLosses } from "../ownFigures.ts";
 import { defineMethod } from "../registry.ts";
-import { jobDetail, jobPlan, jobPlanRequest, jobSummary, jsonObject } from "../schemas.ts";
+import { jobDetail, jobPlan, jobPlanRequest, jobSummary, jsonObject, roundView } from "../schemas.ts";
 
 /** A job's id or an unambiguous prefix of it. */
 const job = z.string().min(4).max(128);
@@ -18,6 +19,15 @@ export const jobMethods = [
 		result: jobSummary,
 		errors: ["job.invalid", "job.no_starting_model", "trainer.away", "trainer.not_found", "federation.none"],
 		handler: (context, params) => context.services.jobs.submit(params, context),
+	}),
+	defineMethod({
+		name: "job.check",
+		summary:
+			"Check a job file against charter, policy and budget, and tell its cost; nothing is proposed or spent",
+		roles: ["data_scientist"],
+		params: z.strictObject({ file: z.string().max(65_536).describe("the file's text, YAML or JSON") }),
+		result: jobCheck,
+		handler: (context, params) => context.services.jobs.check(params),
 	}),
 	defineMethod({
 		name: "job.plan",
@@ -53,6 +63,31 @@ export const jobMethods = [
 			return { ...detail, forecast: await context.services.forecasts.checked(detail) };
 		},
 		forDataScientists: withoutOwnLosses,
+	}),
+	defineMethod({
+		name: "job.status",
+		summary: "Tell who is in a job's present round, whom it waits for and why",
+		roles: ["data_scientist", "privacy_officer", "auditor"],
+		params: one,
+		result: jobStatus,
+		errors: ["job.not_found"],
+		handler: (context, params) => context.services.jobs.status(params),
+	}),
+	defineMethod({
+		name: "job.rounds",
+		summary: "List a job's finished rounds from one on, counted from 0",
+		roles: ["data_scientist", "privacy_officer", "auditor"],
+		params: z.strictObject({ job, first: z.int().nonnegative().default(0) }),
+		result: z.object({
+			history: z.array(roundView),
+			ownFigures: z.boolean().describe("loss and accuracy are of this organization's records, without noise"),
+		}),
+		errors: ["job.not_found"],
+		handler: (context, params) => context.services.jobs.rounds(params),
+		forDataScientists: ({ history, ownFigures }) => ({
+			history: ownFigures ? history.map(withoutOwnLoss) : history,
+			ownFigures,
+		}),
 	}),
 	defineMethod({
 		name: "job.approve",

@@ -3,6 +3,7 @@
  * decides nothing that the participants do not check.
  */
 import type { PeerId } from "../../contract.ts";
+import type { Wait } from "../../wait.ts";
 import type { Sharing } from "../cohort/cohort.ts";
 import type { Context } from "../context.ts";
 import type { AggregationTaskResult } from "../masking.ts";
@@ -49,6 +50,10 @@ export class Coordinator {
 	/** The signed inputs that are in the sum. */
 	get metas(): readonly InputMeta[] {
 		return this.#collection.metas();
+	}
+
+	get wait(): Wait | undefined {
+		return this.#phases.wait;
 	}
 
 	receive(from: PeerId, message: AggregationMessage, blob: Uint8Array | undefined, out: Outbox): void {

@@ -16,6 +16,7 @@ const DEALT_AT_ONCE = 80;
 
 /** Phase 0: fixes the roster. */
 export class AdvertisePhase implements Phase {
+	readonly step = "keys";
 	readonly #state: CoordinatorState;
 	/** Timeouts before the buffer could be used. */
 	#inVain = 0;
@@ -61,6 +62,7 @@ export class AdvertisePhase implements Phase {
 
 /** Phase 1, first half: everybody shares its secrets among its holders. */
 class SharePhase implements Phase {
+	readonly step = "shares";
 	readonly inTurns = true;
 	readonly #state: CoordinatorState;
 	readonly #header: RosterHeader;
@@ -90,6 +92,7 @@ class SharePhase implements Phase {
 
 /** Phase 1, second half: holders verify their shares; complaints are answered in public. Fixes U2. */
 class VerifyPhase implements Phase {
+	readonly step = "shares";
 	readonly inTurns = true;
 	readonly #state: CoordinatorState;
 
@@ -150,6 +153,7 @@ class VerifyPhase implements Phase {
 
 /** Phase 2: masked inputs. */
 class InputPhase implements Phase {
+	readonly step = "input";
 	readonly carriesVectors = true;
 	readonly timeoutMs: number | undefined;
 	readonly #state: CoordinatorState;

@@ -3,6 +3,7 @@
  * slowly, and goes on when everybody answered or the phase's time is over. Each phase is an object of its own.
  */
 import type { PeerId } from "../../contract.ts";
+import type { Step, Wait } from "../../wait.ts";
 import type { Context } from "../context.ts";
 import type { AggregationTaskResult } from "../masking.ts";
 import type { AggregationMessage } from "../messages.ts";
@@ -22,6 +23,7 @@ export interface Waited {
 export type Next = Phase | "ended" | { readonly gaveUp: string } | undefined;
 
 export interface Phase {
+	readonly step: Step;
 	/** What is sent is large: members are asked a few at a time. */
 	readonly inTurns?: boolean;
 	/** What is sent or awaited has the size of a vector: it is repeated later, or it would be under way twice. */
@@ -68,6 +70,11 @@ export class Phases {
 
 	get ended(): boolean {
 		return this.#phase === undefined;
+	}
+
+	get wait(): Wait | undefined {
+		const phase = this.#phase;
+		return phase && { step: phase.step, awaited: this.#context.awaited(phase.missing()) };
 	}
 
 	enter(phase: Phase, out: Outbox): void {

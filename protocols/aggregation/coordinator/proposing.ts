@@ -29,6 +29,7 @@ const AUDIT_PATIENCE = 3;
 
 /** Waits for the last addition, and makes the proposal. */
 export class SumPhase implements Phase {
+	readonly step = "vote";
 	readonly #state: CoordinatorState;
 	readonly #screening: Screening | undefined;
 
@@ -89,6 +90,7 @@ export class SumPhase implements Phase {
  * when enough members can open it: some may have lost their secrets since they sent their input.
  */
 class ProposePhase implements Phase {
+	readonly step = "vote";
 	readonly inTurns = true;
 	readonly carriesVectors = true;
 	readonly #state: CoordinatorState;

@@ -38,6 +38,7 @@ function summing(
 
 /** Collects sketches, then confirmations, then statements; statements alone without a selection. */
 class ScreenPhase implements Phase {
+	readonly step = "screening";
 	readonly worksOnVectors = true;
 	readonly #state: CoordinatorState;
 	readonly #examination: Examination;
@@ -70,6 +71,7 @@ class ScreenPhase implements Phase {
 
 /** Workers check the statements' proofs, and compare what they say of the inputs with the inputs themselves. */
 class StatementsPhase implements Phase {
+	readonly step = "screening";
 	readonly #state: CoordinatorState;
 	readonly #examination: Examination;
 	#asked = false;
@@ -123,6 +125,7 @@ class StatementsPhase implements Phase {
 
 /** Settles what the statements say of each other. */
 class DisputePhase implements Phase {
+	readonly step = "screening";
 	readonly #state: CoordinatorState;
 	readonly #examination: Examination;
 
@@ -155,6 +158,7 @@ class DisputePhase implements Phase {
  * one by one, and added up.
  */
 class AgainPhase implements Phase {
+	readonly step = "input";
 	readonly inTurns = true;
 	readonly carriesVectors = true;
 	readonly #state: CoordinatorState;

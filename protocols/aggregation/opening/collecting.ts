@@ -4,6 +4,7 @@
  */
 import { equalBytes } from "../../../crypto/encoding.ts";
 import type { PeerId } from "../../contract.ts";
+import type { Wait } from "../../wait.ts";
 import type { Sharing } from "../cohort/cohort.ts";
 import type { Context } from "../context.ts";
 import { type Next, type Phase, Phases, type Waited } from "../coordinator/phases.ts";
@@ -62,6 +63,10 @@ export class OpeningCollector {
 		);
 	}
 
+	get wait(): Wait | undefined {
+		return this.#phases.wait;
+	}
+
 	receive(from: PeerId, message: AggregationMessage, blob: Uint8Array | undefined, out: Outbox): void {
 		this.#phases.receive(from, message, blob, out);
 	}
@@ -82,6 +87,7 @@ export class OpeningCollector {
 
 /** Asks one member after another for the outcome. */
 class AskPhase implements Phase {
+	readonly step = "opening";
 	readonly #context: Context;
 	readonly #participant: Participant;
 	readonly #proposalHash: Uint8Array;
@@ -113,6 +119,7 @@ class AskPhase implements Phase {
 
 /** A participant of a sparse cohort knows its neighbours' keys and sharings only: the others' are asked for. */
 class RecordsPhase implements Phase {
+	readonly step = "opening";
 	readonly #collected: Collected;
 
 	constructor(collected: Collected) {
@@ -141,6 +148,7 @@ class RecordsPhase implements Phase {
 
 /** Survivors open their own seeds; for those that are silent, and for the dropped, their share holders do. */
 class RevealPhase implements Phase {
+	readonly step = "opening";
 	readonly inTurns = true;
 	readonly #collected: Collected;
 	readonly #disclosure: Disclosure;
@@ -225,6 +233,7 @@ class RevealPhase implements Phase {
 
 /** Gives the outcome to everybody: who has no part in the sum has its masked total all the same, having voted. */
 class SpreadPhase implements Phase {
+	readonly step = "opening";
 	readonly carriesVectors = true;
 	readonly #collected: Collected;
 	readonly #message: MessageOf<"opening"> | MessageOf<"conviction">;

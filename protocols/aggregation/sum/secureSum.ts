@@ -11,6 +11,7 @@ import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import type { Effects, Machine, PeerId } from "../../contract.ts";
 import type { Certificate } from "../../decision/index.ts";
 import { EffectCollector } from "../../effects.ts";
+import type { Wait } from "../../wait.ts";
 import { smallestRoster } from "../cohort/cohort.ts";
 import type { PublicComputations } from "../computations.ts";
 import { type AggregationConfig, type AggregationOutput, checkConfig } from "../configuration.ts";
@@ -82,6 +83,7 @@ export interface RoundSum
 	readonly survivors: readonly PeerId[] | undefined;
 	/** Iteration whose session has this member's input, if it is in the decided sum. */
 	readonly opened: number | undefined;
+	readonly wait: Wait;
 	/** All that this member wrote down of the slot, in this life and before. */
 	readonly written: Pick<SecureSumOptions, "records" | "held">;
 	/** Whether this member's input to an iteration may still be of use. */
@@ -182,6 +184,16 @@ export class SecureSum implements RoundSum {
 
 	get opened(): number | undefined {
 		return this.value?.sum?.iteration;
+	}
+
+	get wait(): Wait {
+		const { leader: coordinator, iteration, opened } = this;
+		const known = this.#sessions.get(opened ?? iteration)?.wait;
+		let step = known?.step ?? "keys";
+		if (opened !== undefined) step = "opening";
+		else if (this.#held.has(iteration) || !this.isOpen(iteration)) step = "vote";
+		const awaited = known?.step === step ? known.awaited : [];
+		return { step, awaited, coordinator, remaining: this.survivors ?? known?.remaining };
 	}
 
 	get written(): Pick<SecureSumOptions, "records" | "held"> {

@@ -12,6 +12,7 @@ import type { PeerId } from "../../../crypto/identity.ts";
 import type { Machine, PersistedStep } from "../../contract.ts";
 import type { DecisionMessage, DecisionSink, Kept } from "../../decision/index.ts";
 import { EffectCollector } from "../../effects.ts";
+import type { Wait } from "../../wait.ts";
 import type { End, MpcOutput, MpcTaskResult, Step } from "../contract.ts";
 import { MpcJob } from "../job.ts";
 import { standingIn } from "../promises.ts";
@@ -100,6 +101,11 @@ export class MpcRounds
 
 	get done(): boolean {
 		return this.round >= this.#options.rounds;
+	}
+
+	get wait(): Wait | undefined {
+		const current = this.#current;
+		return current && { step: "computation", awaited: current.job.missing, remaining: current.parties };
 	}
 
 	get last(): AppliedRound | undefined {

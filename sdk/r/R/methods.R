@@ -38,9 +38,12 @@ methods_of <- function(call) {
     ),
     job = list(
       submit = function(spec) call("job.submit", list(spec = as_object(spec))),
+      check = function(file) call("job.check", list(file = file)),
       plan = function(spec, records = NULL, roundTripMs = NULL, megabitsPerSecond = NULL, standIn = NULL, ceiling = NULL) call("job.plan", list(spec = as_object(spec), records = records, roundTripMs = roundTripMs, megabitsPerSecond = megabitsPerSecond, standIn = standIn, ceiling = ceiling)),
       list = function() call("job.list", list()),
       show = function(job) call("job.show", list(job = job)),
+      status = function(job) call("job.status", list(job = job)),
+      rounds = function(job, first = NULL) call("job.rounds", list(job = job, first = first)),
       approve = function(job) call("job.approve", list(job = job)),
       reject = function(job, reason = NULL) call("job.reject", list(job = job, reason = reason)),
       abort = function(job, reason = NULL) call("job.abort", list(job = job, reason = reason)),

@@ -118,6 +118,9 @@ error of the class that is named here.
     \code{spec}: named list.
     Roles: admin, data_scientist.
     Errors: \code{job.invalid}, \code{job.no_starting_model}, \code{trainer.away}, \code{trainer.not_found}, \code{federation.none}.}
+  \item{\code{node$job$check(file)}}{Check a job file against charter, policy and budget, and tell its cost; nothing is proposed or spent.
+    \code{file}: text.
+    Roles: admin, data_scientist.}
   \item{\code{node$job$plan(spec, records = NULL, roundTripMs = NULL, megabitsPerSecond = NULL, standIn = NULL, ceiling = NULL)}}{Estimate what a job takes under each protocol that can carry it out, or forecast a training's accuracy; nothing is proposed.
     \code{spec}: named list.
     \code{records}: whole number.
@@ -131,6 +134,15 @@ error of the class that is named here.
     Roles: admin, data_scientist, privacy_officer, auditor.}
   \item{\code{node$job$show(job)}}{Show a job: its spec, participants and rounds.
     \code{job}: text.
+    Roles: admin, data_scientist, privacy_officer, auditor.
+    Errors: \code{job.not_found}.}
+  \item{\code{node$job$status(job)}}{Tell who is in a job's present round, whom it waits for and why.
+    \code{job}: text.
+    Roles: admin, data_scientist, privacy_officer, auditor.
+    Errors: \code{job.not_found}.}
+  \item{\code{node$job$rounds(job, first = NULL)}}{List a job's finished rounds from one on, counted from 0.
+    \code{job}: text.
+    \code{first}: whole number.
     Roles: admin, data_scientist, privacy_officer, auditor.
     Errors: \code{job.not_found}.}
   \item{\code{node$job$approve(job)}}{Accept a job in this organization's name.

@@ -15,6 +15,7 @@ import {
 	type MpcTask,
 	type MpcTaskResult,
 } from "../../../../protocols/mpc/index.ts";
+import type { Wait } from "../../../../protocols/wait.ts";
 import type { Packet } from "../../../network/port.ts";
 import type { JsonObject } from "../../../rpc/services.ts";
 import type { SiteWork } from "../../siteWork.ts";
@@ -149,6 +150,10 @@ class MpcRun implements Run {
 		const connected = connectedAmong(participants, this.#node);
 		if (connected === participants.length) return undefined;
 		return `${connected} of ${participants.length} participants are connected, and all are needed; it goes on by itself`;
+	}
+
+	wait(): Wait {
+		return { step: "computation", awaited: this.#machine.missing };
 	}
 
 	/** The result, once all that it takes has been opened to this organization. */

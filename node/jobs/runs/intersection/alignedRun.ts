@@ -7,6 +7,7 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import { hashFields } from "../../../../crypto/hash.ts";
 import type { PeerId } from "../../../../crypto/identity.ts";
 import type { Learned, ManyOutput } from "../../../../protocols/psi/many/index.ts";
+import type { Wait } from "../../../../protocols/wait.ts";
 import type { Alignment } from "../../../../src/jobs/technique.ts";
 import { traitsOf } from "../../../../src/jobs/techniques.ts";
 import type { KeyRecords } from "../../../../src/psi/keyRecords.ts";
@@ -210,6 +211,10 @@ class AlignedRun implements Run {
 
 	held(hash: string): Uint8Array | undefined {
 		return this.#run?.held?.(hash);
+	}
+
+	wait(): Wait | undefined {
+		return this.#run?.wait?.();
 	}
 
 	view(): RunView {

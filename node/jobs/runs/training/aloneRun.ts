@@ -5,6 +5,7 @@
 import { encodeCanonical, fromHex } from "../../../../crypto/encoding.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { hashFields } from "../../../../crypto/hash.ts";
+import type { Wait } from "../../../../protocols/wait.ts";
 import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
 import type { SiteWork } from "../../siteWork.ts";
 import { endsJobHere, isOwnFailure } from "../failures.ts";
@@ -111,6 +112,10 @@ class AloneRun implements Run {
 	}
 
 	connectivity(): void {}
+
+	wait(): Wait {
+		return { step: "training", awaited: [this.#node.self.peer] };
+	}
 
 	view(): RunView {
 		return {};

@@ -14,6 +14,7 @@ import {
 	type GossipTask,
 	type GossipTaskResult,
 } from "../../../../protocols/gossip/index.ts";
+import type { Wait } from "../../../../protocols/wait.ts";
 import type { GossipPlan } from "../../../../src/training/gossip/gossipPlan.ts";
 import { drawTopology, type Neighbour, neighboursOf } from "../../../../src/training/gossip/topology.ts";
 import type { Packet } from "../../../network/port.ts";
@@ -123,6 +124,10 @@ class GossipRun implements Run {
 
 	connectivity(peer: PeerId, connected: boolean): void {
 		this.#channel.connectivity(peer, connected);
+	}
+
+	wait(): Wait {
+		return this.#machine.wait;
 	}
 
 	view(): RunView {

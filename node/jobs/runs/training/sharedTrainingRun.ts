@@ -19,6 +19,7 @@ import {
 	type RoundTaskResult,
 	roundBytesNeeded,
 } from "../../../../protocols/mpc/index.ts";
+import type { Wait } from "../../../../protocols/wait.ts";
 import { placesFor, type SharedPlan, withoutSites } from "../../../../src/training/shares/sharedRounds.ts";
 import type { Packet } from "../../../network/port.ts";
 import { type JobEventData, organizationOf } from "../../jobEvents.ts";
@@ -155,6 +156,10 @@ class SharedTrainingRun implements Run {
 	finish(): Promise<boolean> {
 		const { round, state } = this.#machine;
 		return this.#work.personalize(this.#started, { round, state, lastRound: this.#lastRound });
+	}
+
+	wait(): Wait | undefined {
+		return this.#machine.wait;
 	}
 
 	view(): RunView {

@@ -26,6 +26,7 @@ import {
 	type TrainingTask,
 	type TrainingTaskResult,
 } from "../../../../protocols/training/index.ts";
+import type { Wait } from "../../../../protocols/wait.ts";
 import { contributionMsOf } from "../../../../src/jobs/commonKeys.ts";
 import type { ResolvedSpecification } from "../../../../src/jobs/specification.ts";
 import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
@@ -201,6 +202,10 @@ class TrainingRun implements Run {
 	finish(): Promise<boolean> {
 		const readState = async () => (await this.#read(this.#machine.state)).state;
 		return this.#work.personalize(this.#jobOf(this.generation), this.#machine, readState);
+	}
+
+	wait(): Wait | undefined {
+		return this.#machine.wait;
 	}
 
 	view(): RunView {

@@ -303,6 +303,7 @@ class JobSummary(TypedDict):
     id: str
     name: str
     technique: str
+    dataset: NotRequired[str]
     state: Literal["proposed", "queued", "running", "waiting", "completed", "failed", "aborted", "rejected"]
     decision: Literal["pending", "accepted", "rejected"]
     proposer: str
@@ -310,6 +311,39 @@ class JobSummary(TypedDict):
     round: int
     rounds: int
     reason: NotRequired[str]
+
+
+class JobCheckResultProblems(TypedDict):
+    code: str
+    message: str
+    key: NotRequired[str]
+    line: NotRequired[int]
+
+
+class JobCheckResultCostPromise(TypedDict):
+    epsilon: float
+    delta: float
+
+
+class JobCheckResultCostBudget(TypedDict):
+    epsilonBefore: float
+    epsilonAfter: float
+    epsilonLimit: float
+
+
+class JobCheckResultCost(TypedDict):
+    participants: int
+    rounds: int
+    parameters: NotRequired[int]
+    messageBytes: float
+    promise: NotRequired[JobCheckResultCostPromise]
+    budget: NotRequired[JobCheckResultCostBudget]
+
+
+class JobCheckResult(TypedDict):
+    problems: List[JobCheckResultProblems]
+    spec: NotRequired[dict[str, Any]]
+    cost: NotRequired[JobCheckResultCost]
 
 
 class JobPlanForecast(TypedDict):
@@ -444,6 +478,7 @@ class JobDetail(TypedDict):
     id: str
     name: str
     technique: str
+    dataset: NotRequired[str]
     state: Literal["proposed", "queued", "running", "waiting", "completed", "failed", "aborted", "rejected"]
     decision: Literal["pending", "accepted", "rejected"]
     proposer: str
@@ -466,6 +501,43 @@ class JobDetail(TypedDict):
     secureSum: NotRequired[JobDetailSecureSum]
     model: NotRequired[str]
     answer: NotRequired[dict[str, Any]]
+
+
+class JobStatusResultNowMembers(TypedDict):
+    peer: str
+    organization: str
+    connected: bool
+    awaited: bool
+    part: Literal["undecided", "accepted", "rejected", "in_round", "not_asked", "dropped_out"]
+
+
+class JobStatusResultNow(TypedDict):
+    step: Literal["approval", "start", "queue", "preparation", "quorum", "keys", "shares", "input", "screening", "vote", "opening", "cohorts", "beacon", "result", "catch_up", "consent", "training", "exchange", "computation"]
+    message: str
+    round: NotRequired[int]
+    seconds: NotRequired[float]
+    coordinator: NotRequired[str]
+    members: List[JobStatusResultNowMembers]
+
+
+class JobStatusResult(TypedDict):
+    id: str
+    name: str
+    technique: str
+    dataset: NotRequired[str]
+    state: Literal["proposed", "queued", "running", "waiting", "completed", "failed", "aborted", "rejected"]
+    decision: Literal["pending", "accepted", "rejected"]
+    proposer: str
+    createdAt: str
+    round: int
+    rounds: int
+    reason: NotRequired[str]
+    now: NotRequired[JobStatusResultNow]
+
+
+class JobRoundsResult(TypedDict):
+    history: List[RoundView]
+    ownFigures: bool
 
 
 class ModelSummary(TypedDict):
@@ -1608,6 +1680,13 @@ class JobMethods(Group):
         """
         return self._call("job.submit", {"spec": spec})
 
+    def check(self, *, file: str) -> JobCheckResult:
+        """Check a job file against charter, policy and budget, and tell its cost; nothing is proposed or spent.
+
+        Roles: admin, data_scientist.
+        """
+        return self._call("job.check", {"file": file})
+
     def plan(self, *, spec: dict[str, Any], records: int | None = None, roundTripMs: float | None = None, megabitsPerSecond: float | None = None, standIn: str | None = None, ceiling: float | None = None) -> JobPlan:
         """Estimate what a job takes under each protocol that can carry it out, or forecast a training's accuracy; nothing is proposed.
 
@@ -1630,6 +1709,22 @@ class JobMethods(Group):
         Errors: job.not_found.
         """
         return self._call("job.show", {"job": job})
+
+    def status(self, *, job: str) -> JobStatusResult:
+        """Tell who is in a job's present round, whom it waits for and why.
+
+        Roles: admin, data_scientist, privacy_officer, auditor.
+        Errors: job.not_found.
+        """
+        return self._call("job.status", {"job": job})
+
+    def rounds(self, *, job: str, first: int | None = None) -> JobRoundsResult:
+        """List a job's finished rounds from one on, counted from 0.
+
+        Roles: admin, data_scientist, privacy_officer, auditor.
+        Errors: job.not_found.
+        """
+        return self._call("job.rounds", {"job": job, "first": first})
 
     def approve(self, *, job: str) -> JobSummary:
         """Accept a job in this organization's name.

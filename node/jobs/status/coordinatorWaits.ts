@@ -1,0 +1,75 @@
+/**
+ * Whose answers a round lacks only its coordinator sees. When somebody looks at a slow round, the coordinator is
+ * asked; it tells the job's participants alone. Its word is shown to people, and nothing else goes by it.
+ */
+import { z } from "zod";
+import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding.ts";
+import type { PeerId } from "../../../crypto/identity.ts";
+import { STEPS, type Wait } from "../../../protocols/wait.ts";
+import type { JobRuntime } from "../jobRuntime.ts";
+import type { JobsOptions } from "../jobs.ts";
+
+const METHOD = "round-wait";
+/** Of a younger round nobody is asked, and of one job no more often. */
+const SLOW_MS = 2000;
+const TIMEOUT_MS = 1500;
+const MOST_TOLD = 256;
+const MAX_BODY_BYTES = 32 * 1024;
+
+const answerSchema = z
+	.strictObject({ round: z.int(), step: z.enum(STEPS), awaited: z.array(z.string()).max(MOST_TOLD) })
+	.nullable();
+type Answer = z.infer<typeof answerSchema>;
+type Job = Pick<JobRuntime, "jobId" | "participants" | "run">;
+type Options = Pick<JobsOptions, "network" | "log">;
+
+export class CoordinatorWaits {
+	readonly #options: Options;
+	readonly #asked = new WeakMap<Job, { readonly atMs: number; readonly answer: Promise<Answer> }>();
+
+	constructor(options: Options) {
+		this.#options = options;
+	}
+
+	/** @returns what ends it */
+	serve(find: (jobId: string) => Job | undefined): () => void {
+		const { network } = this.#options;
+		return network.onRequest(METHOD, (from, { body }) => {
+			const job = find(z.string().parse(decodeCanonical(body, MAX_BODY_BYTES)));
+			const wait = job?.participants?.includes(from) ? job.run?.wait?.() : undefined;
+			if (wait?.coordinator !== network.self) return { body: encodeCanonical(null) };
+			const { round = 0, step, awaited } = wait;
+			return { body: encodeCanonical({ round, step, awaited: awaited.slice(0, MOST_TOLD) }) };
+		});
+	}
+
+	/** What the job's run waits for; as this node alone sees it where the coordinator does not answer. */
+	async of(job: Job, nowMs: number): Promise<Wait | undefined> {
+		const { self } = this.#options.network;
+		const wait = job.run?.wait?.();
+		if (wait === undefined) return undefined;
+		const { coordinator = self, sinceMs = nowMs } = wait;
+		if (coordinator === self || wait.awaited.length > 0 || nowMs - sinceMs < SLOW_MS) return wait;
+		let asked = this.#asked.get(job);
+		if (asked === undefined || nowMs - asked.atMs >= SLOW_MS) {
+			asked = { atMs: nowMs, answer: this.#ask(coordinator, job.jobId) };
+			this.#asked.set(job, asked);
+		}
+		const told = await asked.answer;
+		if (told === null || told.round !== wait.round) return wait;
+		const awaited = job.participants?.filter((peer) => told.awaited.includes(peer)) ?? [];
+		return { ...wait, step: told.step, awaited };
+	}
+
+	async #ask(coordinator: PeerId, jobId: string): Promise<Answer> {
+		const { network, log } = this.#options;
+		try {
+			const question = { body: encodeCanonical(jobId) };
+			const { body } = await network.request(coordinator, METHOD, question, { timeoutMs: TIMEOUT_MS });
+			return answerSchema.parse(decodeCanonical(body, MAX_BODY_BYTES));
+		} catch (error) {
+			log.debug({ peer: coordinator, err: error }, "the coordinator did not say whom it waits for");
+			return null;
+		}
+	}
+}

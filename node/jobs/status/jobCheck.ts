@@ -1,0 +1,107 @@
+/** What would come of submitting a job file here. Nothing is signed, sent, charged or stored, and no record is read. */
+import { AlthingError } from "../../../crypto/error.ts";
+import type { Participation } from "../../../src/jobs/participation.ts";
+import { parseOpenJob } from "../../../src/jobs/protocolChoice.ts";
+import type { ResolvedSpecification } from "../../../src/jobs/specification.ts";
+import type { JobPlan } from "../../../src/jobs/technique.ts";
+import { traitsOf } from "../../../src/jobs/techniques.ts";
+import type { JobCheck } from "../../rpc/jobSchemas.ts";
+import type { JsonObject } from "../../rpc/services.ts";
+import { judgeJob } from "../acceptance.ts";
+import { costsOf, outlookOf } from "../budgetOutlook.ts";
+import type { JobsOptions } from "../jobs.ts";
+
+/** A job as it would be signed, planned for all members. */
+export interface Draft {
+	readonly spec: ResolvedSpecification;
+	readonly who: Participation;
+	readonly plan: JobPlan;
+}
+
+type Problem = JobCheck["problems"][number];
+
+/** Errors name a job that came over RPC so. */
+const FILE = "job";
+
+/** Keys that refusals are about, where their words do not begin with one. */
+const KEY_BY_CODE: Readonly<Record<string, string>> = {
+	"budget.exceeded": "privacy.epsilon",
+	"policy.epsilon": "privacy.epsilon",
+	"policy.delta": "privacy.delta",
+	"policy.technique": "technique",
+	"federation.not_member": "technique",
+	"budget.frozen": "data.set",
+	"budget.expired": "data.set",
+	"job.unknown_data": "data.set",
+	"policy.data": "data.set",
+	"policy.no_data": "data.set",
+	"policy.few_records": "data.set",
+	"job.model_mismatch": "model",
+	"policy.model_size": "model",
+};
+
+/** @param judge of a job that can be read; may throw what submitting it would */
+export async function checkJobFile(
+	text: string,
+	judge: (spec: JsonObject) => Promise<JobCheck>,
+): Promise<JobCheck> {
+	let spec: JsonObject = {};
+	let found: JobCheck;
+	try {
+		spec = { ...parseOpenJob(text, FILE) };
+		found = await judge(spec);
+	} catch (error) {
+		if (!(error instanceof AlthingError)) throw error;
+		found = { problems: problemsOf(error) };
+	}
+	if (found.problems.length === 0) return { ...found, spec };
+	return { ...found, problems: found.problems.map((problem) => withKey(problem, spec)) };
+}
+
+/** By this organization's policy, data and budget, as if it had proposed the job. @throws AlthingError `model.*` */
+export async function judgeDraft(
+	{ spec, who, plan }: Draft,
+	{ self, charter, policy, limits, budgets: { ledger }, datasets, evaluatedModels }: JobsOptions,
+	exactResults: () => number,
+): Promise<JobCheck> {
+	const verdict = await judgeJob({
+		spec,
+		charter: charter(),
+		policy,
+		messageBytes: limits.messageBytes,
+		ledger,
+		plan: async () => plan,
+		dataset: (name) => datasets.offered(name),
+		jobId: "draft",
+		exactResults,
+		submitter: self.peer,
+		self: self.peer,
+		at: new Date().toISOString(),
+	});
+	const { promise, rounds, model, evaluates } = traitsOf(spec);
+	if (evaluates !== undefined) await evaluatedModels.released(evaluates.models, spec.data.description!);
+	const budget = promise && outlookOf(ledger, { dataset: spec.data.set, costs: costsOf(plan) });
+	return {
+		problems: verdict.decision === "refuse" ? [{ code: verdict.code, message: verdict.reason }] : [],
+		cost: {
+			participants: who.participants,
+			rounds,
+			parameters: model?.parameters(),
+			messageBytes: plan.messageBytes,
+			promise,
+			budget: Number.isFinite(budget?.epsilonAfter) ? budget : undefined,
+		},
+	};
+}
+
+function problemsOf({ code, message, facts }: AlthingError): Problem[] {
+	const { problems, key, line } = facts as Partial<Problem> & { problems?: Omit<Problem, "code">[] };
+	if (code === "job.invalid_file" && problems !== undefined) return problems.map((one) => ({ ...one, code }));
+	return [{ code, message: message.replace(/^job(:\d+:\d+)?: /, ""), key, line }];
+}
+
+function withKey(problem: Problem, spec: JsonObject): Problem {
+	const key = problem.key || (/^[a-z]+(\.\w+)+/.exec(problem.message)?.[0] ?? KEY_BY_CODE[problem.code]);
+	// A query has its promise inside its question.
+	return { ...problem, key: "query" in spec && key?.startsWith("privacy.") ? `query.${key}` : key };
+}

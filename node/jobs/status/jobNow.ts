@@ -1,0 +1,140 @@
+/** Who is in a job's present round, whom it waits for and why: from its machines and this node's links. */
+import type { PeerId } from "../../../crypto/identity.ts";
+import type { Step, Wait } from "../../../protocols/wait.ts";
+import { traitsOf } from "../../../src/jobs/techniques.ts";
+import type { JobNow } from "../../rpc/jobSchemas.ts";
+import { organizationOf } from "../jobEvents.ts";
+import type { JobRuntime } from "../jobRuntime.ts";
+import type { MemberAnswer } from "../memberAnswers.ts";
+
+interface Known {
+	readonly self: PeerId;
+	/** This node among them. */
+	readonly connected: ReadonlySet<PeerId>;
+	readonly answers: ReadonlyMap<PeerId, MemberAnswer>;
+	/** Jobs that wait for a slot here, in order. */
+	readonly queue: readonly string[];
+	/** Of the job's run, where its protocol tells. */
+	readonly wait: Wait | undefined;
+	/** By the machines' clock. */
+	readonly nowMs: number;
+}
+
+type Finding = Pick<JobNow, "step" | "message"> & Pick<Wait, "awaited">;
+
+const MOST_NAMES = 5;
+
+/** Ends the sentence "Waiting for somebody to". */
+const OWED: Readonly<Record<Step, string>> = {
+	keys: "send keys for the round",
+	shares: "deal and check the shares of the masks",
+	input: "compute and send a contribution",
+	screening: "answer the screening of contributions",
+	vote: "bring the round to a decision",
+	opening: "open the decided sum",
+	cohorts: "add up the sums of all cohorts",
+	beacon: "draw the round's beacon from the federation's key",
+	result: "work out the round's result",
+	catch_up: "catch up with the others",
+	consent: "agree that the job goes on after a lost sum",
+	training: "train on its own records",
+	exchange: "send a model",
+	computation: "take the next step of the computation",
+};
+
+/** For a job that has not ended here; undefined where it goes on without this organization for good. */
+export function jobNow(job: JobRuntime, known: Known): JobNow | undefined {
+	if (!job.participates && !job.agreement.isOpen) return undefined;
+	const { wait, connected, nowMs } = known;
+	const { awaited, ...found } = job.participates ? afterStart(job, known) : beforeStart(job, known);
+	const partOf = partsIn(job, known);
+	const owing = new Set(awaited);
+	return {
+		...found,
+		// The last round's result is certified by one more decision.
+		round: job.run && Math.min(wait?.round ?? job.run.round, traitsOf(job.spec).rounds - 1),
+		seconds: wait?.sinceMs === undefined ? undefined : (nowMs - wait.sinceMs) / 1000,
+		coordinator: wait?.coordinator,
+		members: job.charter.members.map(({ peer, organization }) => ({
+			peer,
+			organization,
+			connected: connected.has(peer),
+			awaited: owing.has(peer),
+			part: partOf(peer),
+		})),
+	};
+}
+
+function beforeStart(job: JobRuntime, known: Known): Finding {
+	const { answers, self, connected } = known;
+	const members = job.charter.members.map(({ peer }) => peer);
+	if (job.participants !== undefined) {
+		return answers.has(self)
+			? { step: "start", awaited: [], message: "The participants are taking this organization in." }
+			: waiting("approval", [self], "decide whether it joins; the others have started", job, known);
+	}
+	const accepted = members.filter((peer) => answers.get(peer)?.accept);
+	const needed = job.agreement.acceptancesNeeded;
+	if (accepted.length < needed) {
+		const undecided = members.filter((peer) => !answers.has(peer));
+		return waiting(
+			"approval",
+			undecided,
+			`decide: ${accepted.length} of ${needed} needed approvals`,
+			job,
+			known,
+		);
+	}
+	const away = accepted.filter((peer) => !connected.has(peer));
+	return accepted.length - away.length < needed
+		? waiting("quorum", away, `come back: the start needs ${needed} who accepted`, job, known)
+		: { step: "start", awaited: [], message: "Enough have accepted, and are agreeing on who takes part." };
+}
+
+function afterStart(job: JobRuntime, known: Known): Finding {
+	const { self, queue, connected, wait } = known;
+	const place = queue.indexOf(job.jobId) + 1;
+	if (place > 0)
+		return waiting("queue", [self], `finish another job: this is number ${place} in its queue`, job, known);
+	const away = job.participants?.filter((peer) => !connected.has(peer)) ?? [];
+	if (job.run === undefined)
+		return waiting("preparation", [self], "plan the job and get the beacon of its start", job, known);
+	const outOfReach = job.outOfReach();
+	if (outOfReach !== undefined) return waiting("quorum", away, `come back: ${outOfReach}`, job, known);
+	if (wait === undefined)
+		return { step: "computation", awaited: [], message: "The computation is under way." };
+	const { step, coordinator = self, awaited } = wait;
+	if (awaited.length > 0) return waiting(step, awaited, OWED[step], job, known);
+	if (coordinator === self) return waiting(step, [self], OWED[step], job, known);
+	return waiting(step, [coordinator], "go on as coordinator", job, known);
+}
+
+function waiting(
+	step: JobNow["step"],
+	awaited: readonly PeerId[],
+	owed: string,
+	{ charter }: JobRuntime,
+	{ connected }: Known,
+): Finding {
+	const names = awaited
+		.slice(0, MOST_NAMES)
+		.map((peer) => `${organizationOf(charter, peer)}${connected.has(peer) ? "" : " (not connected)"}`);
+	const more = awaited.length > MOST_NAMES ? ` and ${awaited.length - MOST_NAMES} more` : "";
+	return { step, awaited, message: `Waiting for ${names.join(", ") || "the others"}${more} to ${owed}.` };
+}
+
+function partsIn(
+	job: JobRuntime,
+	{ answers, wait }: Known,
+): (peer: PeerId) => JobNow["members"][number]["part"] {
+	const participants = new Set(job.run && job.participants);
+	const invited = new Set(wait?.invited ?? participants);
+	const remaining = new Set(wait?.remaining ?? invited);
+	return (peer) => {
+		if (invited.has(peer)) return remaining.has(peer) ? "in_round" : "dropped_out";
+		if (participants.has(peer)) return "not_asked";
+		const answer = answers.get(peer);
+		if (answer === undefined) return "undecided";
+		return answer.accept ? "accepted" : "rejected";
+	};
+}
