@@ -39,6 +39,8 @@ it("trains a private model over a kill, pays each round once, and keeps it for p
 	expect(planned.forecast?.value).toBeGreaterThan(0.6);
 	expect(forecast).toMatchObject({ ...planned.forecast, outcome: { releasedBy: job } });
 	expect(history.map(({ round }) => round)).toEqual(Array.from({ length: ROUNDS }, (_, round) => round));
+	expect((await node.call("job.rounds", { job, first: 2 })).history).toEqual(history.slice(2));
+	expect((await node.call("job.rounds", { job, first: 1e9 })).history).toEqual([]);
 	const { rows } = await node.call("budget.report", { job });
 	for (const row of rows) {
 		expect(row).toMatchObject({ executions: row.released });
@@ -62,6 +64,37 @@ it("is refused without privacy, with keys about others, and beyond its budget", 
 	const { id } = await submit(alone({ epsilon: 8 }));
 	const refused = await node.untilJob(id, ({ state }) => state !== "proposed");
 	expect(refused).toMatchObject({ state: "rejected", reason: expect.stringMatching(/budget/) });
+});
+
+it("checks job files as often as asked, without a job, a charge or an entry for each", async () => {
+	const check = (spec: object) => node.call("job.check", { file: JSON.stringify(spec, null, 1) });
+	const traces = async () => [await node.call("job.list", {}), (await node.call("budget.audit", {})).charges];
+	const before = await traces();
+	const { problems, spec, cost } = await check(alone({ epsilon: 1 }));
+	expect({ problems, spec, cost }).toMatchObject({
+		problems: [],
+		spec: alone({ epsilon: 1 }),
+		cost: { rounds: ROUNDS, parameters: 650 },
+	});
+	expect(cost!.budget!.epsilonAfter).toBeGreaterThan(cost!.budget!.epsilonBefore);
+	for (const [wrong, problem] of [
+		[alone({ epsilon: 8 }), { code: "budget.exceeded", key: "privacy.epsilon" }],
+		[alone({ rounds: 0 }), { key: "training.rounds", line: expect.any(Number) }],
+		[{ ...alone(), training: { rounds: 2 } }, { key: "training.expectedBatch" }],
+		[{ ...alone(), model: { kind: "logistic_regression" } }, { key: "model" }],
+		[{ ...alone(), data: { set: "unknown" } }, { key: "data.set" }],
+		[digitsJob(), { key: "technique" }],
+		[[], { code: "job.invalid_file" }],
+	] as const) {
+		const found = await check(wrong);
+		expect(found.problems).toMatchObject([problem]);
+		expect(found.spec).toBeUndefined();
+	}
+	expect((await node.call("job.check", { file: "a: 1\na: 2" })).problems).toMatchObject([{ line: 2 }]);
+	expect(await traces()).toEqual(before);
+	const { entries } = await node.call("audit.entries", { types: ["rpc.called"] });
+	// The first call, and the count of the others if that was due.
+	expect(entries.filter(({ facts }) => facts.method === "job.check").length).toBeOneOf([1, 2]);
 });
 
 /** Semicolons, decimal commas, text columns and gaps; who was long in hospital comes back. */

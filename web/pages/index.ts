@@ -2,6 +2,10 @@
 import type { ComponentType } from "preact";
 import type { Route } from "../frame/route.ts";
 import type { MethodName } from "../rpc/types.ts";
+import { Compare } from "./compare/Compare.tsx";
+import { Jobs } from "./jobs/Jobs.tsx";
+import { Models } from "./models/Models.tsx";
+import { NewJob } from "./newJob/NewJob.tsx";
 import { Overview } from "./overview/Overview.tsx";
 
 export interface PageEntry {
@@ -17,7 +21,12 @@ const home: PageEntry[] = [{ path: "", title: "Overview", needs: "node.status", 
 
 const privacy: PageEntry[] = [];
 
-const learning: PageEntry[] = [];
+const learning: PageEntry[] = [
+	{ path: "jobs", title: "Jobs", needs: "job.list", view: Jobs },
+	{ path: "compare", title: "Compare", needs: "job.show", view: Compare },
+	{ path: "models", title: "Models", needs: "model.list", view: Models },
+	{ path: "new-job", title: "New job", needs: "job.check", view: NewJob },
+];
 
 const operations: PageEntry[] = [];
 

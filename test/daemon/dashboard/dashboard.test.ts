@@ -2,6 +2,7 @@
 import { afterAll, afterEach, beforeAll, describe, expect } from "vitest";
 import { CHROMIUM } from "./browser.ts";
 import { frameCases } from "./frameCases.ts";
+import { scientistCases } from "./scientistCases.ts";
 import { Stage } from "./stage.ts";
 
 describe.skipIf(CHROMIUM === undefined && process.env.ALTHING_TEST_ALL !== "1")("the dashboard", () => {
@@ -11,4 +12,5 @@ describe.skipIf(CHROMIUM === undefined && process.env.ALTHING_TEST_ALL !== "1")(
 	afterEach(() => expect(stage.faults.splice(0)).toEqual([]));
 
 	describe("the frame", () => frameCases(stage));
+	describe("the data scientist", () => scientistCases(stage));
 });

@@ -1,0 +1,109 @@
+import { expect, it } from "vitest";
+import { escapeMarkdown, markdownTable } from "../../src/learning/formats/modelCard.ts";
+import { answerTables, cellText } from "../../web/pages/jobs/answerTables.ts";
+import { headline, linesOf, measuresIn, type Round } from "../../web/pages/jobs/rounds.ts";
+import { differences } from "../../web/pages/jobs/settings.ts";
+import { cardSections } from "../../web/pages/models/card.ts";
+
+const round = (round: number, accuracy?: number) =>
+	({ round, accuracy, epsilonSpent: 0, bytesSent: 400, bytesReceived: 600 }) as Round;
+
+it("shows the measures that a job has, and no epsilon of 0 for one without privacy", () => {
+	const history = [round(0, 0.5), round(1, 0.75), round(2)];
+	expect(measuresIn(history).map((one) => `${one.title} ${headline(one, history)}`)).toEqual([
+		"Accuracy 75%",
+		"Traffic 3 kB",
+	]);
+});
+
+it("aligns jobs by round, whichever rounds they evaluated or missed", () => {
+	const jobs = [
+		{ label: "a", history: [round(1, 0), round(2), round(9, 0.9)] },
+		{ label: "b", history: [round(4, 0.4)] },
+	];
+	expect(linesOf(measuresIn([round(0, 1)])[0]!, jobs)).toMatchObject({
+		x: { values: [2, 5, 10] },
+		series: [{ values: [0, undefined, 0.9] }, { values: [undefined, 0.4, undefined] }],
+	});
+});
+
+it("lists the settings that differ, and no others", () => {
+	expect(
+		differences([
+			{ name: "a", model: { kind: "x", hidden: [8] } },
+			{ name: "b", model: { kind: "x" } },
+		]),
+	).toEqual([{ key: "model.hidden", values: ["[8]", undefined] }]);
+});
+
+it("names a contingency table's cells, and says where noise hides an answer", () => {
+	const rowsOf = (answer: Record<string, unknown>) =>
+		answerTables({ technique: "query", spec: {}, answer })[0]!.rows;
+	const total = { value: 10, interval: [8, 12] };
+	const axes = [
+		{ column: "sex", cells: ["f", "m"] },
+		{ column: "ward", cells: ["a", "b"] },
+	];
+	expect(rowsOf({ kind: "contingencyTable", axes, counts: [1, 2, 3, 4], halfWidth95: 1, total })[1]).toEqual([
+		"sex: f, ward: b",
+		2,
+		"1 to 3",
+	]);
+	expect(rowsOf({ kind: "mean", estimate: null, records: total })[0]![1]).toMatch(/too few/);
+});
+
+it("makes tables of any other answer, and rounds no whole number", () => {
+	const answer = {
+		sum: { standardError: 2 },
+		groups: [
+			{ name: "a", mean: null },
+			{ name: "b", mean: 3 },
+		],
+	};
+	expect(answerTables({ technique: "secure_mpc", spec: {}, answer })).toMatchObject([
+		{ rows: [["Sum standard error", 2]] },
+		{
+			title: "Groups",
+			head: ["Name", "Mean"],
+			rows: [
+				["a", undefined],
+				["b", 3],
+			],
+		},
+	]);
+	expect([12_345_678, 0.001234567].map(cellText)).toEqual(["12,345,678", "0.0012346"]);
+});
+
+it("reads a model card, in which others' text stays as it was written", () => {
+	const text = "## <b>a|b</b> \\ `c` **d** ![e](f)";
+	const escaped = escapeMarkdown(text);
+	const card = [
+		"# Card",
+		"",
+		...markdownTable(["", ""], [["Job", text]]),
+		"",
+		"## Data",
+		"",
+		escaped,
+		"",
+		"- Features:",
+		`  - ${escaped}`,
+		"",
+		"    signed",
+		"",
+		"    text",
+	];
+	expect(cardSections(card.join("\n"))).toMatchObject([
+		{
+			blocks: [
+				{
+					rows: [
+						["", ""],
+						["Job", text],
+					],
+				},
+			],
+		},
+		{ title: "Data", blocks: [{ text }, { items: [{ inner: [text] }] }, { lines: ["signed", "", "text"] }] },
+	]);
+});

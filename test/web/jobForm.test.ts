@@ -1,0 +1,86 @@
+import { expect, it } from "vitest";
+import { parse } from "yaml";
+import { catalog } from "../../src/data/catalog.ts";
+import { type DataDescription, dataDescriptionSchema } from "../../src/data/description.ts";
+import { columnsOf } from "../../src/data/features/featureColumns.ts";
+import { parseAnyJob, resolveSpecification } from "../../src/jobs/specification.ts";
+import { traitsOf } from "../../src/jobs/techniques.ts";
+import { formOf, type Typed, withTyped } from "../../web/pages/newJob/form.ts";
+import { fieldAt } from "../../web/pages/newJob/jobFile.ts";
+
+const STAYS = dataDescriptionSchema.parse({
+	name: "stays",
+	label: { kind: "number", column: "days", bounds: [0, 60] },
+	features: {
+		scale: "unit",
+		columns: {
+			"weight: kg": { kind: "number", bounds: [30, 200] },
+			ward: { kind: "category", values: ["007", "no", "a, b"] },
+			smokes: { kind: "yes-no" },
+		},
+	},
+});
+
+function formFor(typed: Typed, records: DataDescription = STAYS, rows = 1234) {
+	const columns = columnsOf(records.features).map(({ name }) => ({ name, kind: "feature" }));
+	return formOf(
+		{ dataset: { name: records.name, rows, columns, records }, datasets: [records.name], members: 3 },
+		typed,
+	);
+}
+
+/** Of every way through the form's choices, up to six at each. */
+function filesFor(records: DataDescription, typed: Typed = {}): string[] {
+	const { fields, file } = formFor(typed, records);
+	const open = fields.find(({ key, options }) => options !== undefined && !(key in typed));
+	if (open === undefined) return [file];
+	return [...open.options!.keys()]
+		.slice(0, 6)
+		.flatMap((value) => filesFor(records, { ...typed, [open.key]: value }));
+}
+
+it.each([STAYS, catalog.get("breast-cancer")!.description, catalog.get("digits-8x8")!.description])(
+	"every choice for $name makes a valid private job",
+	(records) => {
+		const files = filesFor(records);
+		expect(files.length).toBeGreaterThan(20);
+		for (const file of files) {
+			const { promise, model } = traitsOf(resolveSpecification(parseAnyJob(file, "form"), records));
+			expect(promise).toMatchObject({ epsilon: 1, delta: 1e-6 });
+			if (model !== undefined) expect(model.parameters()).toBeGreaterThan(0);
+		}
+	},
+);
+
+it.each(["null", "1e3", 'a: "b" # c', "x\nprivacy: { mechanism: none }", "*a"])(
+	"keeps %j as text",
+	(description) => {
+		expect(parse(formFor({ description }).file)).toEqual({ ...parse(formFor({}).file), description });
+	},
+);
+
+it("leaves what is no number for the node to refuse, and finds the field again", () => {
+	const { file, fields } = formFor({
+		"model.kind": "multilayer_perceptron",
+		"model.hidden": "8, x",
+		"privacy.epsilon": "0,5",
+	});
+	expect(() => parseAnyJob(file, "form")).toThrow(/model\.hidden\.1.*privacy\.epsilon/s);
+	const labels = ["model.hidden.1", "model", "privacy.epsilon", "privacy.eps", undefined].map(
+		(key) => fieldAt(fields, key)?.label,
+	);
+	expect(labels).toEqual(["Hidden layers", "Model", "Epsilon", undefined, undefined]);
+});
+
+it("writes nothing that tells the exact number of records", () => {
+	expect(formFor({}, STAYS, 1001).file).toBe(formFor({}, STAYS, 2000).file);
+});
+
+it("suggests the bounds of the column that is chosen", () => {
+	const typed = withTyped(
+		{ technique: "query", "query.kind": "mean", "query.bounds": "0, 7" },
+		"query.column",
+		"weight: kg",
+	);
+	expect(parse(formFor(typed).file).query.bounds).toEqual([30, 200]);
+});

@@ -1,0 +1,111 @@
+/** Several jobs side by side. The address names them, so a comparison can be passed on. */
+import type { ComponentChildren } from "preact";
+import { Loaded, Page, Section, Table } from "../../components/index.ts";
+import { formatDuration } from "../../format.ts";
+import { href, navigate, type Route } from "../../frame/route.ts";
+import { Charts } from "../jobs/History.tsx";
+import { promiseText } from "../jobs/JobPage.tsx";
+import { JobState } from "../jobs/JobState.tsx";
+import { useJobColumns, useJobList } from "../jobs/Jobs.tsx";
+import { headline, type Job, measuresIn } from "../jobs/rounds.ts";
+import { differences } from "../jobs/settings.ts";
+import { useJobs } from "../jobs/useJobs.ts";
+
+/** As many as a chart has colours. */
+const MOST_JOBS = 6;
+
+export function Compare({ query }: Route) {
+	const ids = [...new Set(query.get("jobs")?.split(",").filter(Boolean))].slice(0, MOST_JOBS);
+	const list = useJobList();
+	const columns = useJobColumns();
+	const chosen = useJobs(ids);
+	const choice = ({ id, name }: Pick<Job, "id" | "name">) => {
+		const isChosen = ids.includes(id);
+		const next = isChosen ? ids.filter((one) => one !== id) : [...ids, id];
+		return (
+			<input
+				type="checkbox"
+				aria-label={`Compare ${name}`}
+				checked={isChosen}
+				disabled={next.length > MOST_JOBS}
+				onChange={() => navigate(href(["compare"], { jobs: next.join() }))}
+			/>
+		);
+	};
+	return (
+		<Page
+			title="Compare jobs"
+			description={`Choose up to ${MOST_JOBS} jobs. The figures of private jobs carry noise: a small difference may be chance.`}
+			actions={
+				ids.length > 0 && (
+					<a class="button" href={href(["compare"])}>
+						Clear
+					</a>
+				)
+			}
+		>
+			<div class="card">
+				<Loaded query={list}>
+					{(jobs) => (
+						<Table
+							label="Jobs to compare"
+							rows={jobs.filter(({ round }) => round > 0)}
+							rowKey={({ id }) => id}
+							columns={[{ title: "Show", cell: choice }, ...columns]}
+							pageSize={MOST_JOBS}
+							empty="No job has finished a round yet."
+						/>
+					)}
+				</Loaded>
+			</div>
+			{ids.length > 0 && <Loaded query={chosen}>{(jobs) => <Comparison jobs={jobs} />}</Loaded>}
+		</Page>
+	);
+}
+
+function Comparison({ jobs }: { readonly jobs: readonly Job[] }) {
+	const lines = jobs.map(({ id, name, history }) => ({
+		label: jobs.some((other) => other.name === name && other.id !== id)
+			? `${name} (${id.slice(0, 6)})`
+			: name,
+		history,
+	}));
+	const row = (key: string, cell: (job: Job) => ComponentChildren) => ({ key, values: jobs.map(cell) });
+	const outcomes = [
+		row("State", ({ state }) => <JobState state={state} />),
+		row("Promise", promiseText),
+		...measuresIn(jobs.flatMap(({ history }) => history)).map((measure) =>
+			row(measure.title, ({ history }) => headline(measure, history)),
+		),
+		row("Time in rounds", ({ history }) =>
+			formatDuration(history.reduce((sum, { seconds }) => sum + seconds, 0)),
+		),
+	];
+	const section = (title: string, head: string, rows: typeof outcomes) => (
+		<Section title={title}>
+			<Table
+				label={title}
+				rows={rows}
+				rowKey={({ key }) => key}
+				filterable={false}
+				empty="They have the same settings."
+				columns={[
+					{ title: head, cell: ({ key }) => key },
+					...lines.map(({ label }, at) => ({
+						title: label,
+						cell: ({ values }: (typeof rows)[number]) => values[at],
+					})),
+				]}
+			/>
+		</Section>
+	);
+	return (
+		<>
+			<div class={jobs.length > 2 ? "stack" : "columns"}>
+				{section("Outcomes", "Figure", outcomes)}
+				{jobs.length > 1 && section("Settings that differ", "Key", differences(jobs.map(({ spec }) => spec)))}
+			</div>
+			<Charts jobs={lines} />
+		</>
+	);
+}

@@ -1,0 +1,110 @@
+/** A job's finished rounds, and what came of them. */
+import { useMemo } from "preact/hooks";
+import { Chart, type Column, Download, Section, Table } from "../../components/index.ts";
+import { formatBytes, formatDuration } from "../../format.ts";
+import { answerTables, cellText } from "./answerTables.ts";
+import { type Job, linesOf, measuresIn, type Round, TRAFFIC } from "./rounds.ts";
+
+/** By the charter that the job names: who has left since keeps its name. Other text stays as it is. */
+export function namesIn({ participants }: Job): (peer: string | undefined) => string | undefined {
+	const names = new Map(participants.map(({ peer, organization }) => [peer, organization]));
+	return (peer) => peer && (names.get(peer) ?? peer);
+}
+
+/** One chart for each measure, with one line for each job. */
+export function Charts({
+	jobs,
+}: {
+	readonly jobs: readonly { readonly label?: string; readonly history: readonly Round[] }[];
+}) {
+	return (
+		<div class="job-charts">
+			{measuresIn(jobs.flatMap(({ history }) => history)).map((measure) => (
+				<div key={measure.title} class="card">
+					<Chart
+						{...measure}
+						{...linesOf(
+							measure,
+							jobs.map((job) => ({ label: measure.title, ...job })),
+						)}
+					/>
+				</div>
+			))}
+		</div>
+	);
+}
+
+export function RoundTable({ job }: { readonly job: Job }) {
+	const { history } = job;
+	const nameOf = namesIn(job);
+	const figure = (
+		title: string,
+		of: (round: Round) => number | undefined,
+		format: typeof TRAFFIC.format,
+		secondary = true,
+	): Column<Round> => ({ title, value: of, cell: (round) => format(of(round)), numeric: true, secondary });
+	const members = ({ cohort, survivors, leftOut = [], excluded = [], attempt }: Round) =>
+		[
+			`${survivors.length} of ${cohort.length}`,
+			...cohort.filter((peer) => !survivors.includes(peer)).map((peer) => `without ${nameOf(peer)}`),
+			...leftOut.map((peer) => `${nameOf(peer)} screened out`),
+			...excluded.map((peer) => `${nameOf(peer)} excluded`),
+			...(attempt > 0 ? [`attempt ${attempt + 1}`] : []),
+		].join(", ");
+	const columns: Column<Round>[] = [
+		{ title: "Round", value: ({ round }) => round + 1 },
+		{ title: "Contributors", value: members },
+		...(history.some(({ coordinator }) => coordinator)
+			? [{ title: "Coordinator", value: ({ coordinator }: Round) => nameOf(coordinator), secondary: true }]
+			: []),
+		...measuresIn(history)
+			.filter((measure) => measure !== TRAFFIC)
+			.map(({ title, of, format }, at) => figure(title, of, format, at > 0)),
+		figure("Sent", (round) => round.bytesSent, formatBytes),
+		figure("Received", (round) => round.bytesReceived, formatBytes),
+		figure("Took", (round) => round.seconds, formatDuration, false),
+	];
+	return (
+		<Section title="Rounds" description="Epsilon, bytes and time are this organization's.">
+			<Table
+				label="Rounds"
+				rows={history}
+				rowKey={({ round }) => round}
+				columns={columns}
+				sort={{ by: "Round", descending: true }}
+				pageSize={10}
+			/>
+		</Section>
+	);
+}
+
+export function Answer({ job }: { readonly job: Job }) {
+	const tables = useMemo(() => answerTables(job), [job.answer]);
+	const nameOf = namesIn(job);
+	const file = () => ({ name: `${job.name}.json`, content: JSON.stringify(job.answer, null, 2) });
+	const { kind, column } = (job.spec.query ?? {}) as { kind?: string; column?: string };
+	return (
+		<Section
+			title="Result"
+			description={column && `The ${kind} of ${column}.`}
+			actions={<Download file={file}>JSON</Download>}
+		>
+			{tables.map(({ title, head, rows }) => (
+				<div key={title}>
+					{tables.length > 1 && <h3>{title}</h3>}
+					<Table
+						label={title}
+						rows={[...rows.keys()]}
+						rowKey={(row) => row}
+						columns={head.map((name, at) => ({
+							title: name,
+							value: (row) => rows[row]![at],
+							cell: (row) => nameOf(cellText(rows[row]![at])),
+							numeric: at > 0 && rows.every((row) => String(row[at]).length < 30),
+						}))}
+					/>
+				</div>
+			))}
+		</Section>
+	);
+}

@@ -1,0 +1,183 @@
+/** One job, round by round. */
+import {
+	Confirm,
+	Facts,
+	Field,
+	Loaded,
+	Notice,
+	Page,
+	Section,
+	Stat,
+	Table,
+	Time,
+} from "../../components/index.ts";
+import { formatCount, formatNumber, formatWords } from "../../format.ts";
+import { href } from "../../frame/route.ts";
+import { call } from "../../rpc/call.ts";
+import { useQuery } from "../../rpc/hooks.ts";
+import { may } from "../../rpc/session.ts";
+import { Answer, Charts, namesIn, RoundTable } from "./History.tsx";
+import { isUnderWay, JobState } from "./JobState.tsx";
+import { Now } from "./Now.tsx";
+import { headline, type Job, measuresIn } from "./rounds.ts";
+import { settingsOf } from "./settings.ts";
+import { useJobs } from "./useJobs.ts";
+
+type Props = { readonly job: Job };
+
+export function JobPage({ id }: { readonly id: string }) {
+	const query = useJobs([id]);
+	const job = query.data?.[0];
+	return (
+		<Page
+			title={job?.name ?? "Job"}
+			parent={{ title: "Jobs", href: href(["jobs"]) }}
+			actions={job && <Actions job={job} />}
+			description={
+				job && (
+					<>
+						<span role="status">
+							<JobState state={job.state} />
+						</span>{" "}
+						{formatWords(job.technique)} on {job.dataset}, proposed by {namesIn(job)(job.proposer)}{" "}
+						<Time at={job.createdAt} />
+					</>
+				)
+			}
+		>
+			<Loaded query={query}>{([job]) => <Course job={job!} />}</Loaded>
+		</Page>
+	);
+}
+
+function Course({ job }: Props) {
+	const { history } = job;
+	return (
+		<>
+			{job.reason && (
+				<Notice tone={job.state === "failed" ? "bad" : "warning"}>
+					{formatWords(job.state)}: {job.reason}
+				</Notice>
+			)}
+			{job.notices?.map((notice) => (
+				<Notice key={notice} tone="neutral">
+					Note: {notice}
+				</Notice>
+			))}
+			{history.length > 0 && (
+				<div class="stats">
+					<Stat label="Rounds" value={`${formatCount(job.round)} of ${formatCount(job.rounds)}`} />
+					{measuresIn(history).map((measure) => (
+						<Stat key={measure.title} label={measure.title} value={headline(measure, history)} />
+					))}
+				</div>
+			)}
+			{isUnderWay(job) && <Now job={job.id} />}
+			{job.answer && <Answer job={job} />}
+			{history.length > 1 && <Charts jobs={[{ history }]} />}
+			{history.length > 0 && <RoundTable job={job} />}
+			<About job={job} />
+		</>
+	);
+}
+
+export function promiseText({
+	promise,
+}: {
+	readonly promise?: { epsilon: number; delta: number } | undefined;
+}): string {
+	return promise
+		? `Epsilon ${formatNumber(promise.epsilon)}, delta ${formatNumber(promise.delta)}`
+		: "No differential privacy";
+}
+
+function About({ job }: Props) {
+	const { secureSum, parameters } = job;
+	const settings = settingsOf(job.spec);
+	const kind = settings.get("model.kind") ?? settings.get("program.name") ?? settings.get("query.kind");
+	return (
+		<div class="columns">
+			<Section title="Specification">
+				<Facts
+					facts={{
+						Purpose: settings.get("description"),
+						Computes: kind && formatWords(kind),
+						Parameters: parameters && formatCount(parameters),
+						Promise: promiseText(job),
+						"Secure sum":
+							secureSum &&
+							`Of at least ${secureSum.minimumSurvivors} of ${secureSum.participants}; ${secureSum.assumedCorrupt} assumed corrupt`,
+						Id: <code>{job.id}</code>,
+					}}
+				/>
+				<details>
+					<summary>All settings</summary>
+					<Facts facts={Object.fromEntries(settings)} />
+				</details>
+			</Section>
+			<Section title="Decisions">
+				<Table
+					label="Decisions"
+					rows={job.participants}
+					rowKey={({ peer }) => peer}
+					pageSize={10}
+					sort={{ by: "Organization" }}
+					columns={[
+						{ title: "Organization", value: (one) => one.organization },
+						{
+							title: "Decision",
+							value: (one) => `${formatWords(one.decision)}${one.reason ? `: ${one.reason}` : ""}`,
+						},
+					]}
+				/>
+			</Section>
+		</div>
+	);
+}
+
+function Actions({ job }: Props) {
+	const self = useQuery("node.status", {}).data?.peer;
+	const { id, state, name } = job;
+	return (
+		<>
+			{may("job.approve") && state === "proposed" && job.decision === "pending" && (
+				<a class="button primary" href={href(["requests", id])}>
+					Decide
+				</a>
+			)}
+			{job.model && (
+				<a class="button" href={href(["models", id])}>
+					Model
+				</a>
+			)}
+			{job.history.length > 1 && (
+				<a class="button" href={href(["compare"], { jobs: id })}>
+					Compare
+				</a>
+			)}
+			{may("job.resume") && (state === "failed" || state === "waiting") && (
+				<Confirm label="Resume" title={`Resume ${name}?`} onConfirm={() => call("job.resume", { job: id })}>
+					<p>This node takes the job up again from its last agreed round.</p>
+				</Confirm>
+			)}
+			{may("job.abort") && self !== undefined && (isUnderWay(job) || state === "failed") && (
+				<Confirm
+					label="Abort"
+					kind="danger"
+					title={`Abort ${name}?`}
+					onConfirm={({ reason }) => call("job.abort", { job: id, reason: reason || undefined })}
+				>
+					<p>
+						{job.proposer === self
+							? "The job ends for good, at every organization."
+							: "This organization leaves the job; the others may go on."}{" "}
+						What it has spent of the budget stays spent.
+					</p>
+					<Field label="Reason" hint="Told to the other organizations.">
+						<input name="reason" maxLength={500} />
+					</Field>
+				</Confirm>
+			)}
+		</>
+	);
+}

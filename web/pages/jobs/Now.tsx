@@ -1,0 +1,62 @@
+/** Who is in the round, whom it waits for and why. */
+import { Loaded, Section, Status, Table } from "../../components/index.ts";
+import { formatDuration, formatWords } from "../../format.ts";
+import { useQuery } from "../../rpc/hooks.ts";
+
+/** A member's answer to a step is no event. */
+const EVERY_MS = 1000;
+
+export function Now({ job }: { readonly job: string }) {
+	const status = useQuery(
+		"job.status",
+		{ job },
+		{ on: ["job.state", "job.response"], job, everyMs: EVERY_MS },
+	);
+	const { round, seconds } = status.data?.now ?? {};
+	return (
+		<Section
+			title={round === undefined ? "Now" : `Now: round ${round + 1}`}
+			actions={seconds !== undefined && <span class="muted">for {formatDuration(seconds)}</span>}
+		>
+			<Loaded query={status}>
+				{({ now }) =>
+					now === undefined ? (
+						<p>It waits for nothing here.</p>
+					) : (
+						<>
+							<p class="job-now">{now.message}</p>
+							<Table
+								label="Members now"
+								rows={now.members}
+								rowKey={({ peer }) => peer}
+								pageSize={10}
+								sort={{ by: "Organization" }}
+								columns={[
+									{ title: "Organization", value: (one) => one.organization },
+									{
+										title: "Part",
+										value: (one) =>
+											`${formatWords(one.part)}${one.peer === now.coordinator ? ", coordinates" : ""}`,
+									},
+									{
+										title: "Link",
+										value: (one) => Number(one.connected),
+										cell: (one) => (one.connected ? "Connected" : <Status tone="bad">Away</Status>),
+									},
+									{
+										title: "Waited for",
+										value: (one) => Number(!one.awaited),
+										cell: (one) =>
+											one.awaited ? (
+												<Status tone={one.connected ? "active" : "warning"}>{formatWords(now.step)}</Status>
+											) : undefined,
+									},
+								]}
+							/>
+						</>
+					)
+				}
+			</Loaded>
+		</Section>
+	);
+}

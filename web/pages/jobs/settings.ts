@@ -1,0 +1,31 @@
+/** A job's specification as a flat list. */
+type Spec = Readonly<Record<string, unknown>>;
+
+export function isObject(value: unknown): value is Spec {
+	return typeof value === "object" && value !== null && !Array.isArray(value);
+}
+
+/** Values by their dotted keys; a list is one value. */
+export function flattened(value: Spec, prefix = ""): [key: string, value: unknown][] {
+	return Object.entries(value).flatMap(([key, inner]) =>
+		isObject(inner) ? flattened(inner, `${prefix}${key}.`) : [[prefix + key, inner]],
+	);
+}
+
+/** Without the description of its records, which may have thousands of columns. */
+export function settingsOf(spec: Spec): Map<string, string> {
+	const shown = flattened(spec).filter(([key]) => key !== "name" && !key.startsWith("data.description."));
+	shown.sort(([a], [b]) => a.localeCompare(b));
+	return new Map(
+		shown.map(([key, value]) => [key, typeof value === "string" ? value : JSON.stringify(value)]),
+	);
+}
+
+/** Keys in which the jobs differ, each with one value a job. */
+export function differences(specs: readonly Spec[]): { key: string; values: (string | undefined)[] }[] {
+	const all = specs.map(settingsOf);
+	return [...new Set(all.flatMap((settings) => [...settings.keys()]))]
+		.sort()
+		.map((key) => ({ key, values: all.map((settings) => settings.get(key)) }))
+		.filter(({ values }) => new Set(values).size > 1);
+}

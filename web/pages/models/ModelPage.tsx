@@ -1,0 +1,106 @@
+/** One model: its files and its card. */
+import { Code, Facts, Loaded, Page, Section, Stat, Table, Time } from "../../components/index.ts";
+import { counted, formatCount, formatNumber, formatPercent } from "../../format.ts";
+import { href } from "../../frame/route.ts";
+import { useQuery } from "../../rpc/hooks.ts";
+import { may } from "../../rpc/session.ts";
+import { type Block, cardSections } from "./card.ts";
+import { Files } from "./Files.tsx";
+
+/** Longer inner lists, of features, are folded. */
+const MOST_UNFOLDED = 8;
+
+export function ModelPage({ job }: { readonly job: string }) {
+	const query = useQuery("model.show", { job }, { on: ["job.state", "job.round", "job.personal"], job });
+	const { data } = query;
+	return (
+		<Page
+			title={data?.name ?? "Model"}
+			parent={{ title: "Models", href: href(["models"]) }}
+			description={
+				data && (
+					<>
+						The model after {counted(data.round, "round")}, made <Time at={data.createdAt} />
+					</>
+				)
+			}
+			actions={
+				data && (
+					<a class="button" href={href(["jobs", data.job])}>
+						Job
+					</a>
+				)
+			}
+		>
+			<Loaded query={query}>
+				{(model) => (
+					<>
+						<div class="stats">
+							{model.meanError === undefined ? (
+								<Stat label="Accuracy" value={formatPercent(model.accuracy)} />
+							) : (
+								<Stat label="Mean error" value={formatNumber(model.meanError)} />
+							)}
+							<Stat label="Held-out loss" value={formatNumber(model.evaluationLoss)} />
+							<Stat label="Epsilon spent" value={formatNumber(model.epsilon)} />
+							<Stat label="Parameters" value={formatCount(model.parameterCount)} />
+						</div>
+						{may("model.export") && <Files model={model} />}
+						<Section title="Model card">
+							{cardSections(model.card).map(({ title, blocks }) => (
+								<div key={title} class="model-card">
+									<h3>{title}</h3>
+									<div class="stack">
+										{blocks.map((block, at) => (
+											<CardBlock key={at} block={block} label={`${title} ${at + 1}`} />
+										))}
+									</div>
+								</div>
+							))}
+						</Section>
+					</>
+				)}
+			</Loaded>
+		</Page>
+	);
+}
+
+function CardBlock({ block, label }: { readonly block: Block; readonly label: string }) {
+	if (block.kind === "text") return <p>{block.text}</p>;
+	if (block.kind === "code") return <Code>{block.lines.join("\n")}</Code>;
+	if (block.kind === "list") {
+		return (
+			<ul>
+				{block.items.map(({ text, inner }) => (
+					<li key={text}>
+						{inner.length === 0 ? (
+							text
+						) : (
+							<details open={inner.length <= MOST_UNFOLDED}>
+								<summary>{text}</summary>
+								<ul>
+									{inner.map((one) => (
+										<li key={one}>{one}</li>
+									))}
+								</ul>
+							</details>
+						)}
+					</li>
+				))}
+			</ul>
+		);
+	}
+	const [head = [], ...rows] = block.rows;
+	if (head.length === 2 && rows.length > 0) return <Facts facts={Object.fromEntries(rows)} />;
+	if (rows.length === 1)
+		return <Facts facts={Object.fromEntries(head.map((name, at) => [name, rows[0]![at]]))} />;
+	return (
+		<Table
+			label={label}
+			rows={rows}
+			rowKey={(row) => row.join()}
+			filterable={false}
+			columns={head.map((title, at) => ({ title, cell: (row) => row[at] }))}
+		/>
+	);
+}

@@ -1,0 +1,74 @@
+/** The latest model of every training, or the one whose job the address names. */
+import { Loaded, Page, Table, Time } from "../../components/index.ts";
+import { formatCount, formatNumber, formatPercent } from "../../format.ts";
+import { href, type Route } from "../../frame/route.ts";
+import { useQuery } from "../../rpc/hooks.ts";
+import { ModelPage } from "./ModelPage.tsx";
+
+export function Models({ path: [job] }: Route) {
+	return job === undefined ? <ModelList /> : <ModelPage key={job} job={job} />;
+}
+
+function ModelList() {
+	const list = useQuery("model.list", {}, { on: ["job.state", "job.round"] });
+	return (
+		<Page title="Models" description="The latest model of each training that this organization took part in.">
+			<div class="card">
+				<Loaded query={list}>
+					{({ models }) => (
+						<Table
+							label="Models"
+							rows={models}
+							rowKey={({ id }) => id}
+							empty="No model yet. One appears after the first round of a training."
+							columns={[
+								{
+									title: "Model",
+									value: (one) => one.name,
+									cell: (one) => <a href={href(["models", one.job])}>{one.name}</a>,
+								},
+								{
+									title: "Accuracy",
+									value: (one) => one.accuracy,
+									cell: (one) =>
+										one.meanError === undefined
+											? formatPercent(one.accuracy)
+											: `off by ${formatNumber(one.meanError)}`,
+									numeric: true,
+								},
+								{
+									title: "Loss",
+									value: (one) => one.evaluationLoss,
+									cell: (one) => formatNumber(one.evaluationLoss),
+									numeric: true,
+									secondary: true,
+								},
+								{
+									title: "Epsilon",
+									value: (one) => one.epsilon,
+									cell: (one) => formatNumber(one.epsilon),
+									numeric: true,
+								},
+								{ title: "Rounds", value: (one) => one.round, numeric: true, secondary: true },
+								{
+									title: "Parameters",
+									value: (one) => one.parameterCount,
+									cell: (one) => formatCount(one.parameterCount),
+									numeric: true,
+									secondary: true,
+								},
+								{
+									title: "Made",
+									value: (one) => one.createdAt,
+									cell: (one) => <Time at={one.createdAt} />,
+									numeric: true,
+									secondary: true,
+								},
+							]}
+						/>
+					)}
+				</Loaded>
+			</div>
+		</Page>
+	);
+}

@@ -1,0 +1,76 @@
+/** What the node says of a job file, what the job costs, and the way to submit it. */
+import { Confirm, Facts, Failure, Meter, Notice, Section, Status } from "../../components/index.ts";
+import { counted, formatBytes, formatCount, formatNumber } from "../../format.ts";
+import { href, navigate } from "../../frame/route.ts";
+import { call } from "../../rpc/call.ts";
+import type { RpcError } from "../../rpc/error.ts";
+import type { ResultOf } from "../../rpc/types.ts";
+import { promiseText } from "../jobs/JobPage.tsx";
+
+type Check = ResultOf<"job.check">;
+
+interface VerdictProps extends Omit<Check, "problems"> {
+	readonly problems: readonly string[];
+	readonly error: RpcError | undefined;
+	readonly isCurrent: boolean;
+}
+
+export function Verdict({ problems, spec, cost, error, isCurrent }: VerdictProps) {
+	const submit = async () => navigate(href(["jobs", (await call("job.submit", { spec: spec ?? {} })).id]));
+	const status = isCurrent ? (
+		<Status tone={spec ? "good" : "bad"}>
+			{spec ? "Ready to submit" : counted(problems.length, "problem")}
+		</Status>
+	) : (
+		<Status tone="neutral">{error ? "Not checked" : "Checking"}</Status>
+	);
+	return (
+		<Section title="Check and cost" actions={<span role="status">{status}</span>}>
+			<Failure error={error} />
+			{problems.map((text) => (
+				<Notice key={text} tone="warning">
+					{text}
+				</Notice>
+			))}
+			{cost && <Cost cost={cost} />}
+			<div class="row">
+				<Confirm
+					label="Submit"
+					kind="primary"
+					title={`Submit ${spec?.name ?? "the job"}?`}
+					disabled={!isCurrent || spec === undefined}
+					onConfirm={submit}
+				>
+					<p>
+						The job is signed in this organization's name, and starts once enough members accept it. What its
+						rounds spend cannot be taken back.
+					</p>
+					{cost && <Cost cost={cost} />}
+				</Confirm>
+			</div>
+		</Section>
+	);
+}
+
+function Cost({ cost }: { readonly cost: NonNullable<Check["cost"]> }) {
+	const { budget, parameters, participants, rounds, messageBytes } = cost;
+	return (
+		<Facts
+			facts={{
+				Promise: promiseText(cost),
+				"Budget here": budget && (
+					<Meter
+						label="Budget here"
+						value={budget.epsilonBefore}
+						pending={budget.epsilonAfter - budget.epsilonBefore}
+						max={budget.epsilonLimit}
+						text={`from ${formatNumber(budget.epsilonBefore)} to ${formatNumber(budget.epsilonAfter)} of ${formatNumber(budget.epsilonLimit)}`}
+					/>
+				),
+				Work: `${counted(rounds, "round")} at ${counted(participants, "organization")}`,
+				Parameters: parameters && formatCount(parameters),
+				"Each update": participants > 1 && messageBytes > 0 && formatBytes(messageBytes),
+			}}
+		/>
+	);
+}

@@ -1,0 +1,204 @@
+/** What the form asks about a data set, given what has been typed so far. Suggestions come from its public description. */
+import type { DataDescription } from "../../../src/data/description.ts";
+import { formatWords } from "../../format.ts";
+import type { ResultOf } from "../../rpc/types.ts";
+import { type FormField, jobFile } from "./jobFile.ts";
+
+export interface Surroundings {
+	readonly dataset: Pick<ResultOf<"data.show">, "name" | "rows" | "columns" | "records">;
+	/** Names of all that are registered. */
+	readonly datasets: readonly string[];
+	/** Of the federation; 1 without one. */
+	readonly members: number;
+}
+
+/** By dotted key. */
+export type Typed = Readonly<Record<string, string>>;
+
+interface QueriedColumn {
+	readonly name: string;
+	readonly bounds?: readonly number[] | undefined;
+	readonly categories?: readonly string[];
+}
+
+const TREES = ["boosted_trees", "explainable_boosting"];
+const TECHNIQUES: Typed = {
+	federated_learning: "Train with the federation",
+	query: "Ask the federation a question",
+	differential_privacy: "Train here alone",
+};
+const TRAINING_SHARE = 0.8;
+const BINS = 10;
+
+class Form {
+	readonly groups: { readonly title: string; readonly fields: FormField[] }[] = [];
+	readonly fixed: Record<string, string | readonly string[]> = {};
+	readonly #typed: Typed;
+
+	constructor(typed: Typed) {
+		this.#typed = typed;
+	}
+
+	group(title: string): void {
+		this.groups.push({ title, fields: [] });
+	}
+
+	ask(
+		type: NonNullable<FormField["type"]>,
+		key: string,
+		label: string,
+		suggested: string | number,
+		hint: string,
+	): string {
+		return this.#add({ type, key, label, hint, text: this.#typed[key] ?? String(suggested) });
+	}
+
+	/** The first value, unless another that is still on offer was chosen. */
+	choose(key: string, label: string, values: readonly string[], labelOf = formatWords): string {
+		const text = values.find((value) => value === this.#typed[key]) ?? values[0] ?? "";
+		return this.#add({ key, label, text, options: new Map(values.map((value) => [value, labelOf(value)])) });
+	}
+
+	#add(field: FormField): string {
+		this.groups.at(-1)!.fields.push(field);
+		return field.text;
+	}
+}
+
+export function formOf({ dataset, datasets, members }: Surroundings, typed: Typed) {
+	const form = new Form({ ...typed, "data.set": dataset.name });
+	form.group("Job");
+	form.ask(
+		"text",
+		"name",
+		"Name",
+		dataset.name.replace(/[._]/g, "-"),
+		"Lower-case letters, digits, hyphens.",
+	);
+	form.ask("text", "description", "Purpose", "", "Read by those who approve it.");
+	form.choose("data.set", "Data set", datasets, String);
+	const techniques = members > 1 ? Object.keys(TECHNIQUES) : ["differential_privacy"];
+	const technique = form.choose("technique", "Technique", techniques, (name) => TECHNIQUES[name]!);
+	if (technique === "query") askQuery(form, dataset);
+	else askTraining(form, dataset, technique === "federated_learning" ? members : 1);
+	const fields = form.groups.flatMap((group) => group.fields);
+	return { groups: form.groups, fields, file: jobFile(fields, form.fixed) };
+}
+
+/** Bounds and edges that were typed for one column say nothing of another. */
+export function withTyped(typed: Typed, key: string, text: string): Typed {
+	const { "query.bounds": _bounds, "query.by.edges": _edges, ...others } = typed;
+	return { ...(key === "data.set" || key.endsWith(".column") ? others : typed), [key]: text };
+}
+
+function askTraining(form: Form, { records, rows }: Surroundings["dataset"], sites: number): void {
+	const { label, features } = records as DataDescription;
+	const classes = label.kind === "class" ? label.classes.length : 0;
+	const linear = `${classes === 0 ? "linear" : classes === 2 ? "logistic" : "softmax"}_regression`;
+	form.group("Training");
+	const kind = form.choose(
+		"model.kind",
+		"Model",
+		"heldBy" in features ? ["trainer"] : [linear, "multilayer_perceptron", ...TREES],
+	);
+	const isTrees = TREES.includes(kind);
+	if (kind === "trainer") form.ask("text", "model.name", "Trainer", "", "As it was added to this node.");
+	if (kind === "multilayer_perceptron")
+		form.ask("numbers", "model.hidden", "Hidden layers", 32, "Units of each, with commas.");
+	form.ask("number", "training.rounds", "Rounds", isTrees ? 100 : 30, "All of them share the epsilon.");
+	form.ask(
+		"number",
+		`training.${isTrees ? "learningRate" : "serverLearningRate"}`,
+		"Learning rate",
+		isTrees ? 0.3 : 0.5,
+		"Step size of the common model.",
+	);
+	if (!isTrees) form.ask("number", "training.momentum", "Momentum", 0.9, "From 0 to below 1.");
+	form.ask(
+		"number",
+		"training.evaluateEveryRounds",
+		"Evaluate every",
+		isTrees ? 10 : 5,
+		"Rounds. More often is noisier.",
+	);
+	askPrivacy(form, "privacy");
+	form.fixed["privacy.mechanism"] = "distributed_gaussian";
+	if (isTrees) return;
+	form.ask("number", "privacy.clippingNorm", "Clipping norm", 1, "Bound on a record's gradient.");
+	const rate = form.ask(
+		"number",
+		"privacy.samplingRate",
+		"Sampling rate",
+		0.5,
+		"Share of the records in a round.",
+	);
+	// Every member reads the file, and an administrator's page knows the exact number of records.
+	const unit = 10 ** Math.max(1, String(rows).length - 1);
+	const batch = Math.round(Number(rate) * TRAINING_SHARE * sites * Math.ceil(rows / unit) * unit);
+	form.ask(
+		"number",
+		"training.expectedBatch",
+		"Expected batch",
+		batch > 0 ? batch : 1,
+		"Records in a round at all sites, roughly. Every member sees it.",
+	);
+}
+
+function askPrivacy(form: Form, under: string): void {
+	form.group("Privacy");
+	form.ask("number", `${under}.epsilon`, "Epsilon", 1, "For each record, over the whole job.");
+	form.ask("number", `${under}.delta`, "Delta", "1e-6", "Well below 1 / records.");
+}
+
+function askQuery(form: Form, dataset: Surroundings["dataset"]): void {
+	form.group("Question");
+	const kind = form.choose("query.kind", "Statistic", [
+		"count",
+		"histogram",
+		"mean",
+		"sum",
+		"variance",
+		"quantiles",
+	]);
+	if (kind !== "count") {
+		const isHistogram = kind === "histogram";
+		const columns = columnsOf(dataset).filter(({ bounds }) => isHistogram || bounds !== undefined);
+		const name = form.choose(
+			isHistogram ? "query.by.column" : "query.column",
+			"Column",
+			columns.map((one) => one.name),
+			String,
+		);
+		const { bounds: [least = 0, most = 1] = [], categories } = columns.find((one) => one.name === name) ?? {};
+		const edges = Array.from({ length: BINS + 1 }, (_, at) =>
+			Number((least + (at * (most - least)) / BINS).toPrecision(7)),
+		);
+		if (categories !== undefined) form.fixed["query.by.categories"] = categories;
+		else if (isHistogram)
+			form.ask("numbers", "query.by.edges", "Edges", edges.join(", "), "Of the bins, ascending.");
+		else form.ask("numbers", "query.bounds", "Bounds", `${least}, ${most}`, "Values beyond are clamped.");
+	}
+	askPrivacy(form, "query.privacy");
+}
+
+/** The label first; dates are left to the file. */
+function columnsOf({ records, columns }: Surroundings["dataset"]): QueriedColumn[] {
+	const { label, features } = records as DataDescription;
+	const found: QueriedColumn[] = [];
+	if (label.kind === "class") found.push({ name: label.column, categories: label.classes });
+	if (label.kind === "number") found.push({ name: label.column, bounds: label.bounds });
+	if ("count" in features) {
+		const bounds = features.bounds.flat();
+		for (const [place, { name }] of columns.slice(0, features.count).entries())
+			found.push({ name, bounds: bounds.length === 2 ? bounds : bounds.slice(2 * place, 2 * place + 2) });
+	}
+	for (const column of "columns" in features ? features.columns : []) {
+		if (column.kind === "number") found.push(column);
+		else if (column.kind !== "date")
+			found.push({
+				name: column.name,
+				categories: column.kind === "category" ? column.values : ["no", "yes"],
+			});
+	}
+	return found;
+}
