@@ -1,12 +1,16 @@
 /** Every page, in the order of the navigation. */
+
 import type { ComponentType } from "preact";
 import type { Route } from "../frame/route.ts";
 import type { MethodName } from "../rpc/types.ts";
+import { Budgets } from "./budgets/Budgets.tsx";
 import { Compare } from "./compare/Compare.tsx";
+import { Compliance } from "./compliance/Compliance.tsx";
 import { Jobs } from "./jobs/Jobs.tsx";
 import { Models } from "./models/Models.tsx";
 import { NewJob } from "./newJob/NewJob.tsx";
 import { Overview } from "./overview/Overview.tsx";
+import { Requests } from "./requests/Requests.tsx";
 
 export interface PageEntry {
 	/** First segment of its address; the view gets the rest. */
@@ -19,7 +23,11 @@ export interface PageEntry {
 
 const home: PageEntry[] = [{ path: "", title: "Overview", needs: "node.status", view: Overview }];
 
-const privacy: PageEntry[] = [];
+const privacy: PageEntry[] = [
+	{ path: "requests", title: "Requests", needs: "inbox.list", view: Requests },
+	{ path: "budgets", title: "Budgets", needs: "budget.tree", view: Budgets },
+	{ path: "compliance", title: "Compliance", needs: "compliance.status", view: Compliance },
+];
 
 const learning: PageEntry[] = [
 	{ path: "jobs", title: "Jobs", needs: "job.list", view: Jobs },

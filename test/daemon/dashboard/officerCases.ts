@@ -1,0 +1,150 @@
+/** The privacy officer's pages: requests, budgets, compliance. */
+import { createHash } from "node:crypto";
+import type { Locator, Page } from "playwright-core";
+import { expect, it } from "vitest";
+import { formatNumber } from "../../../web/format.ts";
+import { digitsJob } from "../fleet.ts";
+import { settled, violations, visit } from "./browser.ts";
+import type { Stage } from "./stage.ts";
+
+const MARKUP = "<img src=x onerror=alert(1)>";
+const QUERY = {
+	kind: "count",
+	where: [{ column: "digit", equals: "7" }],
+	privacy: { epsilon: 1, delta: 1e-6 },
+};
+
+const button = (within: Page | Locator, name: string) => within.getByRole("button", { name, exact: true });
+const row = (page: Page, hasText: RegExp) => page.getByRole("row").filter({ hasText });
+const fact = (page: Page, name: string) => page.locator(`dt:text-is("${name}") + dd`).innerText();
+
+async function confirm(page: Page, verb: string, fields: Record<string, string> = {}): Promise<void> {
+	await button(page, verb).click();
+	const dialog = page.getByRole("dialog");
+	for (const [label, text] of Object.entries(fields))
+		await dialog.getByLabel(label, { exact: true }).fill(text);
+	await button(dialog, verb).click();
+}
+
+async function proposeQuery({ fleet }: Stage, name: string): Promise<string> {
+	const spec = {
+		name,
+		technique: "query",
+		data: digitsJob({ rounds: 1 }).data,
+		query: QUERY,
+		aggregation: { minimumSurvivors: 3 },
+	};
+	const { id } = await fleet.node(2).call("job.submit", { spec });
+	await fleet.node(0).untilEvent("job.approval_wanted", ({ job }) => job === id);
+	return id;
+}
+
+export function officerCases(stage: Stage): void {
+	it("approves a job as it arrives, watches it finish, and finds the foretold cost", () => approves(stage));
+	it("refuses a query with a reason, which lesser roles cannot decide", () => refuses(stage));
+	it("cannot approve against a budget that was frozen, nor limit one below what is spent", () =>
+		freezes(stage));
+	it("reaches a control's evidence with one click, and attests", () => attests(stage));
+}
+
+async function approves(stage: Stage): Promise<void> {
+	const page = await stage.open("privacy_officer", "#/requests");
+	const spec = {
+		...digitsJob({ name: "reading-forms", rounds: 2, epsilon: 3 }),
+		description: MARKUP,
+		aggregation: { minimumSurvivors: 3, phaseTimeoutMs: 10_000 },
+	};
+	const { id } = await stage.fleet.node(1).call("job.submit", { spec });
+	await row(page, /reading-forms.*Lakeside Clinic.*epsilon 3/)
+		.getByRole("link")
+		.click();
+	expect(await fact(page, "Purpose")).toBe(MARKUP);
+	expect((await fact(page, "Columns")).split(", ")).toHaveLength(65);
+	expect(await fact(page, "Accuracy")).toMatch(/^[\d.]+%$/);
+	await row(page, /St. Brigid's Institute.*Approved/).waitFor();
+	const foretold = Number(await fact(page, "Left afterwards"));
+	expect(await violations(page)).toEqual([]);
+
+	await confirm(page, "Approve");
+	await page.getByRole("status").getByText("Completed").waitFor();
+	const node = stage.fleet.node(0);
+	const { history } = await node.call("job.show", { job: id });
+	expect(history.map(({ survivors }) => survivors.includes(node.peer))).toEqual([true, true]);
+
+	await visit(page, "#/budgets");
+	const { epsilonRemaining } = (await node.call("budget.show", { dataset: "digits-8x8" })).budgets[0]!;
+	expect(epsilonRemaining).toBeCloseTo(foretold, 0);
+	expect(await row(page, /^digits-8x8.*in \d+ (days|years)/).innerText()).toContain(
+		formatNumber(epsilonRemaining),
+	);
+	await row(page, /Lakeside Clinic.*reading-forms.*digits-8x8/).waitFor();
+	expect(await violations(page)).toEqual([]);
+}
+
+async function refuses(stage: Stage): Promise<void> {
+	const job = await proposeQuery(stage, "sevens");
+	for (const role of ["data_scientist", "auditor"] as const) {
+		const page = await stage.open(role, `#/requests/${job}`);
+		expect(await page.getByRole("heading", { name: "sevens" }).count()).toBe(role === "auditor" ? 1 : 0);
+		expect(await page.getByRole("button", { name: /Approve|Refuse/ }).count()).toBe(0);
+		// It is the node that refuses, not the page.
+		const [sent] = await Promise.all([page.waitForRequest("**/budget.tree"), visit(page, "#/budgets")]);
+		const status = await page.evaluate(async ({ url, ...request }) => (await fetch(url, request)).status, {
+			url: sent.url().replace("budget.tree", "job.approve"),
+			method: "POST",
+			headers: sent.headers(),
+			body: JSON.stringify({ job }),
+		});
+		expect(status).toBe(403);
+	}
+	const page = await stage.open("privacy_officer", `#/requests/${job}`);
+	expect(await fact(page, "Columns")).toBe("digit (label)");
+	await confirm(page, "Refuse", { Reason: "not covered by consent" });
+	await page.getByText("Refused: sevens").waitFor();
+	await settled(page);
+	expect(await row(page, /sevens/).count()).toBe(0);
+	const heard = await stage.fleet
+		.node(2)
+		.untilEvent("job.response", (event) => event.job === job && !event.data.accept);
+	expect(heard.data).toMatchObject({ peer: stage.fleet.node(0).peer, reason: "not covered by consent" });
+}
+
+async function freezes(stage: Stage): Promise<void> {
+	const job = await proposeQuery(stage, "sevens-again");
+	const page = await stage.open("privacy_officer", "#/budgets/digits-8x8");
+	await confirm(page, "Change limit", { Epsilon: "0.1" });
+	await page.getByText("budget.below_spent").waitFor();
+	await page.keyboard.press("Escape");
+	await confirm(page, "Freeze", { Reason: "inquiry" });
+	await page.getByText("Frozen: inquiry").waitFor();
+	try {
+		await visit(page, `#/requests/${job}`);
+		await page.getByText(/cannot be approved.*frozen: inquiry/).waitFor();
+		expect(await button(page, "Approve").isDisabled()).toBe(true);
+		await stage.fleet.node(2).call("job.abort", { job });
+		await page.getByText("decided or withdrawn").waitFor();
+	} finally {
+		await stage.fleet.node(0).call("budget.unfreeze", { account: "digits-8x8" });
+	}
+}
+
+async function attests(stage: Stage): Promise<void> {
+	const node = stage.fleet.node(0);
+	const page = await stage.open("privacy_officer", "#/compliance/hipaa");
+	const { laws } = await node.call("compliance.status", { laws: ["hipaa"] });
+	const control = laws[0]!.controls.find(
+		({ checks, attestations }) => checks[0]?.entries.length && attestations.length,
+	)!;
+	await page.getByRole("link", { name: control.title, exact: true }).click();
+	const cited = page.locator(".evidence details").first();
+	await cited.locator("summary").click();
+	const text = await cited.innerText();
+	expect(text).toContain((await node.call("audit.show", { index: Number(/\d+/.exec(text)) })).leafHash);
+
+	await button(page, "Attest").first().click();
+	const buffer = Buffer.from("Our policy");
+	await page.getByLabel("Document").setInputFiles({ name: "policy.txt", mimeType: "text/plain", buffer });
+	await button(page.getByRole("dialog"), "Attest").click();
+	await page.getByRole("definition").getByText(createHash("sha256").update(buffer).digest("hex")).waitFor();
+	expect(await violations(page)).toEqual([]);
+}

@@ -1,0 +1,186 @@
+/** One account: its balance, who spent it, its rules and who changed them. */
+import {
+	Chart,
+	Confirm,
+	Facts,
+	Field,
+	Loaded,
+	Notice,
+	Section,
+	Stat,
+	Table,
+	Time,
+} from "../../components/index.ts";
+import { formatDate, formatNumber, formatPercent, MISSING } from "../../format.ts";
+import { call } from "../../rpc/call.ts";
+import { useQuery } from "../../rpc/hooks.ts";
+import { may } from "../../rpc/session.ts";
+import type { ResultOf } from "../../rpc/types.ts";
+import { type Balance, changeText, courseOf, endText, shareUsed } from "./balances.ts";
+import { AccountLink, Accounts, kindText, Spending, Spent, WHEN_CHARGED, WINDOW_DAYS } from "./tables.tsx";
+
+interface OfBudget {
+	readonly budget: ResultOf<"budget.show">["budgets"][number];
+}
+
+export function AccountDetail({
+	balance,
+	below,
+}: {
+	readonly balance: Balance;
+	readonly below: readonly Balance[];
+}) {
+	const { account, kind, epsilon, delta, epsilonSpent = Number.POSITIVE_INFINITY, frozen } = balance;
+	const shown = useQuery("budget.show", { dataset: account }, WHEN_CHARGED);
+	return (
+		<>
+			{frozen && <Notice tone="warning">Frozen: {frozen}</Notice>}
+			<div class="stats">
+				<Stat
+					label="Epsilon spent"
+					value={formatNumber(epsilonSpent)}
+					detail={`of ${formatNumber(epsilon)}, at delta ${formatNumber(delta)}`}
+				/>
+				<Stat
+					label="Left"
+					value={formatNumber(balance.epsilonRemaining)}
+					detail={`${formatPercent(1 - shareUsed(balance))} of the limit`}
+				/>
+				{kind === "dataset" && (
+					<Stat
+						label="Gone"
+						value={endText(balance, Date.now()) ?? MISSING}
+						detail={`at the pace of the last ${WINDOW_DAYS} days`}
+					/>
+				)}
+			</div>
+			{below.length > 0 && <Accounts title="Accounts below" balances={below} />}
+			<Spending account={account} />
+			<Loaded query={shown}>
+				{({ budgets: [budget] }) =>
+					budget && (
+						<>
+							<div class="columns">
+								{kind === "dataset" && <Course budget={budget} />}
+								<Rules budget={budget} />
+							</div>
+							<Changes budget={budget} />
+						</>
+					)
+				}
+			</Loaded>
+		</>
+	);
+}
+
+function Course({ budget }: OfBudget) {
+	const course = courseOf(budget);
+	const spent = [...course.values()];
+	return (
+		<div class="card">
+			<Chart
+				title="Epsilon in this period"
+				x={{ label: "Time", values: [...course.keys()], isTime: true }}
+				series={[
+					{ label: "Spent", values: spent },
+					{ label: "Limit", values: spent.map(() => budget.epsilon) },
+				]}
+				empty="Nothing has been charged in this period."
+				fromZero
+				stepped
+			/>
+		</div>
+	);
+}
+
+function Rules({ budget }: OfBudget) {
+	const { parent, period, expiresAt, epsilonDelegated, analysts } = budget;
+	const limits = analysts.map(({ analyst, name = analyst, ...limit }) => [
+		`Limit of ${name}`,
+		<Spent key={analyst} name={name} of={limit} />,
+	]);
+	return (
+		<Section title="Account">
+			<Facts
+				facts={{
+					Kind: kindText(budget),
+					[budget.delegated ? "Reserved in" : "Below"]: parent && <AccountLink name={parent} />,
+					Composition:
+						budget.composition === "adaptive"
+							? "Adaptive: jobs may depend on earlier results"
+							: "Planned: all jobs were fixed in advance",
+					"Spent, had all been planned":
+						budget.composition === "adaptive" && formatNumber(budget.epsilonPlanned),
+					"Spent in all periods": period.number > 0 && formatNumber(budget.epsilonLifetime),
+					"Set aside below": epsilonDelegated > 0 && formatNumber(epsilonDelegated),
+					"Period began": formatDate(period.startedAt),
+					Renewed: period.endsAt ? formatDate(period.endsAt) : "Only by an officer",
+					Expires: expiresAt && formatDate(expiresAt),
+					...Object.fromEntries(limits),
+				}}
+			/>
+		</Section>
+	);
+}
+
+function Changes({ budget: { changes = [] } }: OfBudget) {
+	return (
+		<Section title="Changes">
+			<Table
+				label="Changes"
+				rows={changes.map((change, place) => ({ ...change, place })).reverse()}
+				rowKey={({ place }) => place}
+				pageSize={10}
+				columns={[
+					{ title: "When", cell: ({ at }) => <Time at={at} /> },
+					{ title: "By", value: ({ by }) => by.replace(/ \([\w-]+\)$/, "") },
+					{ title: "Change", value: ({ change }) => changeText(change) },
+				]}
+			/>
+		</Section>
+	);
+}
+
+export function AccountActions({ balance }: { readonly balance: Balance }) {
+	const { account, epsilon, delta, frozen, delegated } = balance;
+	if (!may("budget.set")) return null;
+	const setLimit = (limit: number) =>
+		delegated
+			? call("budget.delegate", { account, epsilon: limit, delta })
+			: call("budget.set", { dataset: account, epsilon: limit, delta });
+	return (
+		<>
+			<Confirm
+				label="Change limit"
+				title={`Change the limit of ${account}?`}
+				onConfirm={(given) => setLimit(Number(given.epsilon))}
+			>
+				<Field
+					label="Epsilon"
+					hint={`Now ${epsilon}. A higher limit weakens what is promised to each person in the data.`}
+				>
+					<input name="epsilon" type="number" min="0" step="any" required />
+				</Field>
+			</Confirm>
+			{frozen === undefined ? (
+				<Confirm
+					label="Freeze"
+					kind="danger"
+					title={`Freeze ${account}?`}
+					onConfirm={({ reason }) => call("budget.freeze", { account, reason })}
+				>
+					<p>Nothing can be charged to it or to any account below it, not even by a running job.</p>
+					<Field label="Reason" hint="Members whose jobs are refused for it can read it.">
+						<input name="reason" maxLength={200} required />
+					</Field>
+				</Confirm>
+			) : (
+				<Confirm
+					label="Unfreeze"
+					title={`Let ${account} be charged again?`}
+					onConfirm={() => call("budget.unfreeze", { account })}
+				/>
+			)}
+		</>
+	);
+}

@@ -1,0 +1,121 @@
+/** What the ledger's figures mean for somebody who wants to spend. */
+import { formatWords } from "../../format.ts";
+import type { ResultOf } from "../../rpc/types.ts";
+
+export type Account = ResultOf<"budget.tree">["accounts"][number];
+type ReportRow = ResultOf<"budget.report">["rows"][number];
+type Budget = ResultOf<"budget.show">["budgets"][number];
+
+/** From the best to the worst. */
+const STANDINGS = ["open", "low", "used_up", "expired", "frozen"] as const;
+export type Standing = (typeof STANDINGS)[number];
+
+const LOW_SHARE = 0.8;
+/** Hardly any budget ends at exactly its limit: the last charge that fits leaves a crumb. */
+const USED_UP_SHARE = 0.99;
+
+export interface Balance extends Account {
+	/** The worst of this account and those above it: a charge has to fit them all. */
+	readonly standing: Standing;
+	/** Whose standing that is. */
+	readonly limitedBy: string;
+	readonly exhaustedAt: string | undefined;
+}
+
+/** Of its limit, spent or set aside. */
+export function shareUsed({ epsilon, epsilonRemaining }: Account): number {
+	return 1 - epsilonRemaining / epsilon;
+}
+
+function standingOf(account: Account, nowMs: number): Standing {
+	const isPast = (at: string | undefined) => at !== undefined && Date.parse(at) <= nowMs;
+	if (account.frozen !== undefined) return "frozen";
+	if (isPast(account.expiresAt)) return "expired";
+	// The next charge begins a new period.
+	if (isPast(account.period.endsAt)) return "open";
+	const share = shareUsed(account);
+	return share >= USED_UP_SHARE ? "used_up" : share >= LOW_SHARE ? "low" : "open";
+}
+
+/** @param accounts each after the one above it */
+export function balancesOf(
+	accounts: readonly Account[],
+	ends: ResultOf<"privacy.exhaustion">["accounts"],
+	nowMs: number,
+): Balance[] {
+	const exhausted = new Map(ends.map(({ account, exhaustedAt }) => [account, exhaustedAt]));
+	const byName = new Map<string | undefined, Account>(accounts.map((one) => [one.account, one]));
+	return accounts.map((account) => {
+		let worst = { standing: standingOf(account, nowMs), limitedBy: account.account };
+		for (
+			let below = account, above = byName.get(below.parent);
+			above;
+			below = above, above = byName.get(above.parent)
+		) {
+			const standing = standingOf(above, nowMs);
+			// What siblings spend takes nothing from a reservation, nor from a set of other people.
+			const isApart = below.delegated || above.children === "disjoint";
+			if (isApart && (standing === "low" || standing === "used_up")) continue;
+			if (STANDINGS.indexOf(standing) > STANDINGS.indexOf(worst.standing))
+				worst = { standing, limitedBy: above.account };
+		}
+		return { ...account, ...worst, exhaustedAt: exhausted.get(account.account) };
+	});
+}
+
+/** What one job or question took of one data set. */
+export interface Expense extends Pick<ReportRow, "dataset" | "job" | "spender" | "purpose" | "lastAt"> {
+	/** One for each mechanism that was charged to that part of the records; infinite where none is proven. */
+	readonly epsilons: Readonly<Record<ReportRow["partition"], number[]>>;
+}
+
+/** The latest first. Epsilons are never added: composition is less than their sum. */
+export function expensesOf(rows: readonly ReportRow[]): Expense[] {
+	const expenses = new Map<string, Expense>();
+	for (const row of rows.toSorted((a, b) => b.lastAt.localeCompare(a.lastAt))) {
+		const key = `${row.dataset} ${row.job}`;
+		const expense: Expense = expenses.get(key) ?? { ...row, epsilons: { train: [], heldOut: [] } };
+		expense.epsilons[row.partition].push(row.epsilon ?? Number.POSITIVE_INFINITY);
+		expenses.set(key, expense);
+	}
+	return [...expenses.values()];
+}
+
+/** A data set's spent epsilon in its present period, by ascending milliseconds since 1970. */
+export function courseOf({
+	charges,
+	period,
+}: Pick<Budget, "charges" | "period">): Map<number, number | undefined> {
+	return new Map(
+		charges
+			.filter(({ at, state }) => state !== "refunded" && at >= period.startedAt)
+			.map(({ at, epsilonAfter }) => [Date.parse(at), epsilonAfter] as const)
+			.sort(([a], [b]) => a - b),
+	);
+}
+
+/** Undefined without a forecast. */
+export function endText(
+	{ exhaustedAt, period }: Pick<Balance, "exhaustedAt" | "period">,
+	nowMs: number,
+): string | undefined {
+	if (exhaustedAt === undefined) return undefined;
+	if (period.endsAt !== undefined && period.endsAt <= exhaustedAt) return "renewed before";
+	const days = Math.round((Date.parse(exhaustedAt) - nowMs) / 86_400_000);
+	if (days < 2) return "any day";
+	if (days < 730) return `in ${days} days`;
+	return days < 3650 ? `in ${Math.round(days / 365)} years` : "in over 10 years";
+}
+
+/** Keys of a journal record that say nothing to people. */
+const INTERNAL = ["dealing", "weights", "provisional", "earlier"];
+
+/** @param change as `budget.show` has it: a record's type, a space, and the rest of it as JSON */
+export function changeText(change: string): string {
+	const space = change.indexOf(" ");
+	const { account = "", ...rest } = JSON.parse(change.slice(space));
+	const details = Object.entries(rest)
+		.filter(([key]) => !INTERNAL.includes(key))
+		.map(([key, value]) => `${key.replace(/[A-Z]/g, " $&").toLowerCase()} ${value}`);
+	return [`${formatWords(change.slice(0, space))} ${account}`.trim(), ...details].join(" · ");
+}

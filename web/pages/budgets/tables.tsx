@@ -1,0 +1,183 @@
+/** Accounts and what was spent of them, for the list and for one account's page. */
+
+import { useState } from "preact/hooks";
+import {
+	type Column,
+	Loaded,
+	Meter,
+	Section,
+	Status,
+	Table,
+	Time,
+	type Tone,
+} from "../../components/index.ts";
+import { formatNumber, formatWords } from "../../format.ts";
+import { href } from "../../frame/route.ts";
+import { useQuery } from "../../rpc/hooks.ts";
+import {
+	type Account,
+	type Balance,
+	type Expense,
+	endText,
+	expensesOf,
+	type Standing,
+	shareUsed,
+} from "./balances.ts";
+
+/** Local questions, and changes by other officers, come without an event. */
+export const WHEN_CHARGED = { on: ["job.round", "job.state"], everyMs: 15_000 };
+export const WINDOW_DAYS = 30;
+const FIRST_JOBS = 10;
+
+const TONES: Readonly<Record<Standing, Tone>> = {
+	open: "good",
+	low: "warning",
+	used_up: "bad",
+	expired: "bad",
+	frozen: "bad",
+};
+
+export function AccountLink({ name }: { readonly name: string }) {
+	return <a href={href(["budgets", name])}>{name}</a>;
+}
+
+export function kindText({ kind }: Account): string {
+	return kind === "dataset" ? "Data set" : formatWords(kind);
+}
+
+export function StandingOf({ balance: { account, standing, limitedBy } }: { readonly balance: Balance }) {
+	return (
+		<>
+			<Status tone={TONES[standing]}>{formatWords(standing)}</Status>
+			{limitedBy !== account && <small class="muted"> by {limitedBy}</small>}
+		</>
+	);
+}
+
+export function Spent(props: {
+	readonly name: string;
+	readonly of: Pick<Account, "epsilon" | "epsilonSpent"> & { readonly epsilonDelegated?: number };
+}) {
+	const { epsilon, epsilonSpent = Number.POSITIVE_INFINITY, epsilonDelegated } = props.of;
+	const text = `${formatNumber(epsilonSpent)} of ${formatNumber(epsilon)}`;
+	return (
+		<Meter
+			label={`Spent: ${props.name}`}
+			value={epsilonSpent}
+			max={epsilon}
+			pending={epsilonDelegated}
+			text={text}
+		/>
+	);
+}
+
+const ACCOUNT_COLUMNS: Column<Balance>[] = [
+	{ title: "Account", value: (one) => one.account, cell: (one) => <AccountLink name={one.account} /> },
+	{ title: "Kind", value: kindText, secondary: true },
+	{ title: "Below", value: (one) => one.parent, secondary: true },
+	{
+		title: "Epsilon spent",
+		value: (one) => Math.round(100 * shareUsed(one)),
+		cell: (one) => <Spent name={one.account} of={one} />,
+	},
+	{
+		title: "Left",
+		value: (one) => Number(one.epsilonRemaining.toPrecision(3)),
+		numeric: true,
+		secondary: true,
+	},
+	{
+		title: "Gone",
+		value: (one) => one.exhaustedAt?.slice(0, 10),
+		cell: (one) => endText(one, Date.now()),
+		secondary: true,
+	},
+	{ title: "State", value: (one) => one.standing, cell: (one) => <StandingOf balance={one} /> },
+];
+
+export function Accounts({
+	title,
+	balances,
+}: {
+	readonly title: string;
+	readonly balances: readonly Balance[];
+}) {
+	return (
+		<Section
+			title={title}
+			description={`A data set’s end is forecast from its own limit and its last ${WINDOW_DAYS} days.`}
+		>
+			<Table
+				label={title}
+				rows={balances}
+				columns={ACCOUNT_COLUMNS}
+				rowKey={(one) => one.account}
+				sort={{ by: "Epsilon spent", descending: true }}
+				pageSize={15}
+				empty={
+					<>
+						No accounts yet. <code>althing data add</code> opens one for each data set.
+					</>
+				}
+			/>
+		</Section>
+	);
+}
+
+function epsilonColumn(title: string, part: keyof Expense["epsilons"]): Column<Expense> {
+	return {
+		title,
+		value: ({ epsilons }) => Math.max(0, ...epsilons[part]),
+		cell: ({ epsilons }) => epsilons[part].map(formatNumber).join(" and ") || undefined,
+		numeric: true,
+	};
+}
+
+const EXPENSE_COLUMNS: Column<Expense>[] = [
+	{ title: "Who", value: (one) => one.spender },
+	{
+		title: "For what",
+		value: (one) => one.purpose,
+		// What a node charges without a job has an id such as `query-…`.
+		cell: ({ job, purpose = job.slice(0, 12) }) =>
+			job.includes("-") ? `Local ${purpose}` : <a href={href(["jobs", job])}>{purpose}</a>,
+	},
+	{ title: "Data set", value: (one) => one.dataset, cell: (one) => <AccountLink name={one.dataset} /> },
+	epsilonColumn("Epsilon, training", "train"),
+	epsilonColumn("Epsilon, held-out", "heldOut"),
+	{ title: "When", value: (one) => one.lastAt, cell: (one) => <Time at={one.lastAt} />, secondary: true },
+];
+
+/** Of one account and all below it, or of all. Each row takes the tight accountant, so earlier ones come on request. */
+export function Spending({ account }: { readonly account?: string }) {
+	const [latestJobs, setLatestJobs] = useState(FIRST_JOBS);
+	const report = useQuery("budget.report", { account, latestJobs }, WHEN_CHARGED);
+	const jobs = report.data && new Set(report.data.rows.map(({ job }) => job)).size;
+	// While more are loaded the button stays, and keeps the focus.
+	const mayHaveMore = jobs === undefined ? latestJobs > FIRST_JOBS : jobs === latestJobs;
+	return (
+		<Section
+			title="Who spent what"
+			description="What each cost a training record and a held-out record by itself. These figures do not add up to an account’s."
+			actions={
+				mayHaveMore && (
+					<button type="button" onClick={() => jobs && setLatestJobs(4 * jobs)}>
+						Show earlier
+					</button>
+				)
+			}
+		>
+			<Loaded query={report}>
+				{({ rows }) => (
+					<Table
+						label="Spending"
+						rows={expensesOf(rows)}
+						columns={EXPENSE_COLUMNS}
+						rowKey={({ dataset, job }) => `${dataset} ${job}`}
+						empty="Nothing has been charged."
+					/>
+				)}
+			</Loaded>
+		</Section>
+	);
+}

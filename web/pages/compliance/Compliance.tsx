@@ -1,0 +1,144 @@
+/** Where the controls of each law stand: `#/compliance/LAW`, and `#/compliance/LAW/CONTROL` with its evidence. */
+import {
+	type Column,
+	Download,
+	Empty,
+	Loaded,
+	Notice,
+	Page,
+	Section,
+	Stat,
+	Table,
+	Tabs,
+} from "../../components/index.ts";
+import { formatCount, formatTime, formatWords } from "../../format.ts";
+import { href, type Route } from "../../frame/route.ts";
+import { call } from "../../rpc/call.ts";
+import { useQuery } from "../../rpc/hooks.ts";
+import { type Control, ControlDetail, type Law, provisionsOf, Verdict } from "./ControlDetail.tsx";
+
+/** What needs somebody comes first. */
+const STATES: readonly Control["state"][] = [
+	"check_failed",
+	"attestation_missing",
+	"too_little_evidence",
+	"checks_passed",
+	"not_applicable",
+];
+
+function tally<Item>(items: readonly Item[], counts: (item: Item) => boolean): string | undefined {
+	return items.length === 0 ? undefined : `${items.filter(counts).length} of ${items.length}`;
+}
+
+const COLUMNS: Column<Control>[] = [
+	{ title: "Id", value: ({ id }) => id, cell: ({ id }) => <span class="nowrap">{id}</span>, secondary: true },
+	{
+		title: "Control",
+		value: (one) => `${one.title} ${provisionsOf(one)}`,
+		cell: (one) => (
+			<>
+				<a href={href(["compliance", one.law, one.id])}>{one.title}</a>{" "}
+				<small class="muted secondary">{provisionsOf(one)}</small>
+			</>
+		),
+	},
+	{ title: "State", value: ({ state }) => state, cell: ({ state }) => <Verdict outcome={state} /> },
+	{
+		title: "Passed",
+		cell: ({ checks }) => tally(checks, (one) => one.outcome === "passed"),
+		numeric: true,
+		secondary: true,
+	},
+	{
+		title: "Attested",
+		cell: ({ attestations }) => tally(attestations, (one) => one.standing === "valid"),
+		numeric: true,
+		secondary: true,
+	},
+];
+
+export function Compliance({ path: [name = "gdpr", id] }: Route) {
+	const status = useQuery("compliance.status", {}, { on: ["compliance."] });
+	const { laws = [], integrity, logSize, asOf } = status.data ?? {};
+	const law = laws.find((one) => one.law === name);
+	const tampered = integrity?.verified === false && (
+		<Notice tone="bad">The audit log fails verification: {integrity.problem}</Notice>
+	);
+	if (id !== undefined) {
+		const control = law?.controls.find((one) => one.id === id);
+		return (
+			<Page
+				key={id}
+				title={control?.title ?? id}
+				parent={{ title: name.toUpperCase(), href: href(["compliance", name]) }}
+				description={
+					control && (
+						<>
+							{id} <Verdict outcome={control.state} />
+						</>
+					)
+				}
+			>
+				{tampered}
+				<Loaded query={status}>
+					{() => (control ? <ControlDetail control={control} /> : <Empty>There is no such control.</Empty>)}
+				</Loaded>
+			</Page>
+		);
+	}
+	const tabs = laws.map(({ law: each, counts }) => ({
+		title: each.toUpperCase() + (counts.check_failed > 0 ? ` · ${counts.check_failed} failed` : ""),
+		href: href(["compliance", each]),
+		isCurrent: each === name,
+	}));
+	const basis = asOf
+		? ` By ${formatCount(logSize)} entries of the audit log, as of ${formatTime(asOf)}.`
+		: "";
+	return (
+		<Page
+			title="Compliance"
+			description={`Evidence, not a legal verdict.${basis}`}
+			actions={law && <Reports law={law.law} />}
+		>
+			{tampered}
+			<Loaded query={status}>
+				{() => (
+					<>
+						<Tabs label="Laws" tabs={tabs} />
+						{law ? <Controls key={name} law={law} /> : <Empty>There are no controls for this law.</Empty>}
+					</>
+				)}
+			</Loaded>
+		</Page>
+	);
+}
+
+function Controls({ law: { title, lawStatus, counts, controls } }: { readonly law: Law }) {
+	const rows = controls.toSorted((a, b) => STATES.indexOf(a.state) - STATES.indexOf(b.state));
+	return (
+		<>
+			<div class="stats">
+				{STATES.map((state) => (
+					<Stat key={state} label={formatWords(state)} value={counts[state]} />
+				))}
+			</div>
+			<Section title={title}>
+				<Table label="Controls" rows={rows} columns={COLUMNS} rowKey={({ id }) => id} pageSize={50} />
+				<small class="muted">{lawStatus}</small>
+			</Section>
+		</>
+	);
+}
+
+function Reports({ law }: Pick<Law, "law">) {
+	async function report(format: "pdf" | "oscal") {
+		const { name, base64 } = await call("compliance.report", { laws: [law], format });
+		return { name, content: Uint8Array.from(atob(base64), (byte) => byte.charCodeAt(0)) };
+	}
+	return (
+		<>
+			<Download file={() => report("pdf")}>PDF report</Download>
+			<Download file={() => report("oscal")}>OSCAL</Download>
+		</>
+	);
+}

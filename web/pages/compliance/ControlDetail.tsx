@@ -1,0 +1,137 @@
+/** One control: what the law requires, what the node found and where, and what people attested. */
+import { useRef } from "preact/hooks";
+import { Confirm, Facts, Field, Section, Status, type Tone } from "../../components/index.ts";
+import { formatDate, formatWords } from "../../format.ts";
+import { call } from "../../rpc/call.ts";
+import { may } from "../../rpc/session.ts";
+import type { ResultOf } from "../../rpc/types.ts";
+import { Evidence } from "./Evidence.tsx";
+
+export type Law = ResultOf<"compliance.status">["laws"][number];
+export type Control = Law["controls"][number];
+type Attestation = Control["attestations"][number];
+type Outcome = Control["state"] | Control["checks"][number]["outcome"] | Attestation["standing"];
+
+const TONES: Readonly<Record<Outcome, Tone>> = {
+	checks_passed: "good",
+	check_failed: "bad",
+	attestation_missing: "warning",
+	too_little_evidence: "neutral",
+	not_applicable: "neutral",
+	passed: "good",
+	failed: "bad",
+	no_evidence: "neutral",
+	valid: "good",
+	missing: "warning",
+	expired: "warning",
+	withdrawn: "warning",
+};
+
+export function Verdict({ outcome }: { readonly outcome: Outcome }) {
+	return <Status tone={TONES[outcome]}>{formatWords(outcome)}</Status>;
+}
+
+export function provisionsOf({ references }: Control): string {
+	return references.map(({ provision }) => provision).join(", ");
+}
+
+export function ControlDetail({ control }: { readonly control: Control }) {
+	const { requirement, appliesWhen, notes, exclusion, checks, attestations } = control;
+	return (
+		<>
+			<Section title="Requirement">
+				<Facts
+					facts={{
+						Provisions: provisionsOf(control),
+						Requires: requirement,
+						"Applies when": appliesWhen,
+						Note: notes,
+						"Not applicable":
+							exclusion && `${exclusion.reason} (${exclusion.by}, ${formatDate(exclusion.at)})`,
+					}}
+				/>
+			</Section>
+			{checks.length > 0 && (
+				<Section
+					title="Checks"
+					description="What the node found, with the entries of its audit log that show it."
+				>
+					{checks.map(({ id, outcome, text, finding, entries }) => (
+						<article key={id} class="stack finding">
+							<h3 class="row">
+								{id} <Verdict outcome={outcome} />
+							</h3>
+							<p class="muted">{text}</p>
+							<p>{finding}</p>
+							{entries.length > 0 && <Evidence ranges={entries} />}
+						</article>
+					))}
+				</Section>
+			)}
+			{attestations.length > 0 && (
+				<Section title="Attestations" description="What no node can see, and a person has to state.">
+					{attestations.map((attestation) => (
+						<Attested key={attestation.id} attestation={attestation} />
+					))}
+				</Section>
+			)}
+		</>
+	);
+}
+
+function Attested({ attestation }: { readonly attestation: Attestation }) {
+	const { id, standing, statement, role, filed } = attestation;
+	return (
+		<article class="stack finding">
+			<div class="heading">
+				<h3 class="row">
+					{id} <Verdict outcome={standing} />
+				</h3>
+				{may("compliance.attest") && <Attest attestation={attestation} />}
+			</div>
+			<p>{statement}</p>
+			<Facts
+				facts={{
+					Role: filed?.role ?? role,
+					Expires: filed && formatDate(filed.expiresAt),
+					"Document’s SHA-256": filed && <code>{filed.documentSha256}</code>,
+					"Kept at": filed?.reference,
+				}}
+			/>
+			{filed && <Evidence ranges={[[filed.entry, filed.entry]]} />}
+		</article>
+	);
+}
+
+function Attest({ attestation: { id, statement, role } }: { readonly attestation: Attestation }) {
+	const chosen = useRef<HTMLInputElement>(null);
+	async function attest(given: Readonly<Record<string, string>>): Promise<void> {
+		const digest = await crypto.subtle.digest("SHA-256", await chosen.current!.files![0]!.arrayBuffer());
+		await call("compliance.attest", {
+			attestation: id,
+			role: given.role!,
+			documentSha256: Array.from(new Uint8Array(digest), (byte) => byte.toString(16).padStart(2, "0")).join(
+				"",
+			),
+			reference: given.reference || undefined,
+		});
+	}
+	return (
+		<Confirm label="Attest" title={`Attest ${id}?`} onConfirm={attest}>
+			<p>{statement}</p>
+			<Field label="Your role">
+				<select name="role">
+					{role.split(" or ").map((one) => (
+						<option key={one}>{one}</option>
+					))}
+				</select>
+			</Field>
+			<Field label="Document" hint="It stays on this device. Only its hash goes to the audit log.">
+				<input ref={chosen} type="file" required />
+			</Field>
+			<Field label="Kept at" hint="Optional: where an auditor finds it.">
+				<input name="reference" maxLength={200} />
+			</Field>
+		</Confirm>
+	);
+}

@@ -1,0 +1,17 @@
+/** The entries of the audit log that a check cites, as ascending ranges with both ends included. */
+type Ranges = readonly (readonly [number, number])[];
+
+export function citedCount(ranges: Ranges): number {
+	return ranges.reduce((sum, [first, last]) => sum + last - first + 1, 0);
+}
+
+/** Up to `count` indices, the newest first, after the `skipped` newest. Costs by ranges, however long they are. */
+export function citedIndices(ranges: Ranges, skipped: number, count: number): number[] {
+	const indices: number[] = [];
+	let toSkip = skipped;
+	for (const [first, last] of ranges.toReversed()) {
+		for (let index = last - toSkip; index >= first && indices.length < count; index--) indices.push(index);
+		toSkip = Math.max(0, toSkip - (last - first + 1));
+	}
+	return indices;
+}

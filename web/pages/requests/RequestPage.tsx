@@ -1,0 +1,189 @@
+/** One request, with all that is needed to decide. */
+import {
+	Code,
+	Empty,
+	Facts,
+	Loaded,
+	Meter,
+	Notice,
+	Page,
+	Section,
+	Status,
+	Table,
+	Time,
+} from "../../components/index.ts";
+import { formatNumber, formatPercent } from "../../format.ts";
+import { href } from "../../frame/route.ts";
+import { useQuery } from "../../rpc/hooks.ts";
+import { may } from "../../rpc/session.ts";
+import { Decision, KINDS, type Request } from "./Decision.tsx";
+
+export const WHEN_ASKED = {
+	on: ["job.approval_wanted", "job.response", "job.state", "federation.", "opening."],
+	everyMs: 15_000,
+};
+
+const DECISIONS = {
+	accepted: ["good", "Approved"],
+	rejected: ["bad", "Refused"],
+	pending: ["neutral", "Undecided"],
+} as const;
+
+export function RequestPage({ id }: { readonly id: string }) {
+	const query = useQuery("inbox.show", { request: id }, WHEN_ASKED);
+	const request = query.data;
+	return (
+		<Page
+			title={request?.title ?? "Request"}
+			parent={{ title: "Requests", href: href(["requests"]) }}
+			description={
+				request && (
+					<>
+						{KINDS[request.kind].name} · asked by <strong>{request.askedBy}</strong>{" "}
+						{request.askedAt && <Time at={request.askedAt} />}
+					</>
+				)
+			}
+			actions={request && <Decision request={request} />}
+		>
+			{query.error?.code === "inbox.not_found" ? (
+				<Empty>No such request waits here. It may have been decided or withdrawn.</Empty>
+			) : (
+				<Loaded query={query}>{(shown) => <Grounds request={shown} />}</Loaded>
+			)}
+		</Page>
+	);
+}
+
+function NamedFacts({ facts }: Pick<Request, "facts">) {
+	return <Facts facts={Object.fromEntries(facts.map(({ name, text }) => [name, text]))} />;
+}
+
+function Grounds({ request }: { readonly request: Request }) {
+	const { id, kind, refusal, warnings, facts, stated, budget, decisions, spec } = request;
+	return (
+		<>
+			{refusal && <Notice tone="bad">It cannot be approved: {refusal}</Notice>}
+			{warnings.map((warning) => (
+				<Notice key={warning} tone="warning">
+					{warning}
+				</Notice>
+			))}
+			<div class="columns">
+				<div class="stack">
+					<Section title="What is asked">
+						<NamedFacts facts={facts} />
+						{spec && (
+							<details>
+								<summary>The job as it was signed</summary>
+								<Code>{JSON.stringify(spec, null, "\t")}</Code>
+							</details>
+						)}
+					</Section>
+					{spec && (
+						<Section title="What the data set is kept for">
+							{stated.length > 0 ? (
+								<NamedFacts facts={stated} />
+							) : (
+								<p class="muted">No purpose or legal basis has been stated for it.</p>
+							)}
+						</Section>
+					)}
+				</div>
+				{decisions.length > 0 && (
+					<div class="stack">
+						{budget && <Cost {...budget} />}
+						<Decisions decisions={decisions} />
+						{kind === "job" && may("inbox.forecast") && <Utility id={id} />}
+					</div>
+				)}
+			</div>
+		</>
+	);
+}
+
+function Cost({ epsilonBefore, epsilonAfter, epsilonLimit, delta }: NonNullable<Request["budget"]>) {
+	const added = epsilonAfter - epsilonBefore;
+	const left = epsilonLimit - epsilonAfter;
+	return (
+		<Section
+			title="What it costs here"
+			description={`Epsilon of the data set’s account, at delta ${formatNumber(delta)}. Rounds that other jobs have yet to run are not in it.`}
+		>
+			<Meter
+				label="Spent after this job"
+				value={epsilonBefore}
+				pending={added}
+				max={epsilonLimit}
+				text={`${formatNumber(epsilonAfter)} of ${formatNumber(epsilonLimit)}`}
+			/>
+			<Facts
+				facts={{
+					"Spent so far": formatNumber(epsilonBefore),
+					"This job adds": formatNumber(added),
+					[left < 0 ? "Over the limit by" : "Left afterwards"]: (
+						<strong>{formatNumber(Math.abs(left))}</strong>
+					),
+				}}
+			/>
+		</Section>
+	);
+}
+
+function Decisions({ decisions }: Pick<Request, "decisions">) {
+	return (
+		<Section title="What members decided">
+			<Table
+				label="Decisions"
+				rows={decisions}
+				rowKey={({ peer }) => peer}
+				pageSize={10}
+				columns={[
+					{
+						title: "Organization",
+						value: ({ organization, self }) => (self ? `${organization} (you)` : organization),
+					},
+					{
+						title: "Decision",
+						value: ({ decision }) => DECISIONS[decision][1],
+						cell: ({ decision, reason }) => (
+							<>
+								<Status tone={DECISIONS[decision][0]}>{DECISIONS[decision][1]}</Status> {reason}
+							</>
+						),
+					},
+				]}
+			/>
+		</Section>
+	);
+}
+
+/** Nothing for a job that trains no model. */
+function Utility({ id }: { readonly id: string }) {
+	const query = useQuery("inbox.forecast", { request: id }, { once: true });
+	const { forecast, noForecast } = query.data ?? {};
+	if (query.data && !forecast && !noForecast) return null;
+	const isAccuracy = forecast?.measure === "accuracy";
+	const format = isAccuracy ? formatPercent : formatNumber;
+	return (
+		<Section title="Expected utility" description="Simulated without your records; nothing is charged.">
+			<Loaded query={query}>
+				{() =>
+					forecast ? (
+						<Facts
+							facts={{
+								[isAccuracy ? "Accuracy" : "Mean error"]: <strong>{format(forecast.value)}</strong>,
+								[forecast.basis === "public_records" ? "95% band" : "Rough band"]: forecast.band
+									.map(format)
+									.join(" to "),
+								"Rests on": `${forecast.restsOn}, with all ${forecast.participants} members taking part`,
+							}}
+						/>
+					) : (
+						<p class="muted">No forecast: {noForecast}.</p>
+					)
+				}
+			</Loaded>
+		</Section>
+	);
+}

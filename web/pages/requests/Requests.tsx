@@ -1,0 +1,90 @@
+/** Everything that waits for a person; `#/requests/ID` is one request. */
+import { useEffect } from "preact/hooks";
+import { type Column, Loaded, Notice, Page, Section, Status, Table, Time } from "../../components/index.ts";
+import { formatWords } from "../../format.ts";
+import { href, type Route } from "../../frame/route.ts";
+import { useQuery } from "../../rpc/hooks.ts";
+import type { ResultOf } from "../../rpc/types.ts";
+import { KINDS, lastDecision } from "./Decision.tsx";
+import { RequestPage, WHEN_ASKED } from "./RequestPage.tsx";
+
+const OF_MEMBERS: Column<ResultOf<"inbox.list">["requests"][number]>[] = [
+	{
+		title: "Request",
+		value: (one) => one.title,
+		cell: ({ id, title }) => <a href={href(["requests", id])}>{title}</a>,
+	},
+	{ title: "Kind", value: (one) => KINDS[one.kind].name, secondary: true },
+	{ title: "Asked by", value: (one) => one.askedBy },
+	{ title: "About", value: (one) => one.summary, secondary: true },
+	{ title: "Asked", value: (one) => one.askedAt, cell: (one) => <Time at={one.askedAt} /> },
+];
+
+const OF_INDIVIDUALS: Column<ResultOf<"request.list">["requests"][number]>[] = [
+	{ title: "Reference", value: (one) => one.reference },
+	{ title: "Right", value: (one) => formatWords(one.right) },
+	{ title: "Provision", value: (one) => one.provision, secondary: true },
+	{ title: "Data set", value: (one) => one.dataset, secondary: true },
+	{
+		title: "Due",
+		value: (one) => one.dueOn,
+		cell: ({ dueOn, standing }) => (
+			<>
+				<time>{dueOn}</time> {standing === "overdue" && <Status tone="bad">Overdue</Status>}
+			</>
+		),
+	},
+];
+
+export function Requests({ path: [id] }: Route) {
+	return id === undefined ? <Inbox /> : <RequestPage key={id} id={id} />;
+}
+
+function Inbox() {
+	const inbox = useQuery("inbox.list", {}, WHEN_ASKED);
+	const individuals = useQuery("request.list", {}, { everyMs: 60_000 });
+	useEffect(
+		() => () => {
+			lastDecision.value = undefined;
+		},
+		[],
+	);
+	return (
+		<Page title="Requests" description="What waits for this organization’s decision.">
+			{lastDecision.value && <Notice tone="good">{lastDecision.value}</Notice>}
+			<Section title="From the federation">
+				<Loaded query={inbox}>
+					{({ requests }) => (
+						<Table
+							label="Waiting requests"
+							rows={requests}
+							columns={OF_MEMBERS}
+							rowKey={({ id }) => id}
+							empty="Nothing waits. Jobs, queries, changes of the charter and requests to open sealed files appear here."
+						/>
+					)}
+				</Loaded>
+			</Section>
+			<Section
+				title="From individuals"
+				description={
+					<>
+						Entered and closed with <code>althing compliance request</code>.
+					</>
+				}
+			>
+				<Loaded query={individuals}>
+					{({ requests }) => (
+						<Table
+							label="Requests of individuals"
+							rows={requests.filter(({ closedOn }) => closedOn === null)}
+							columns={OF_INDIVIDUALS}
+							rowKey={({ reference }) => reference}
+							empty="No request is open."
+						/>
+					)}
+				</Loaded>
+			</Section>
+		</Page>
+	);
+}
