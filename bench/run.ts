@@ -31,6 +31,7 @@ const benches: Readonly<Record<string, () => Promise<AnyBench>>> = {
 	screening: async () => (await import("./robustness/screening.ts")).screening as unknown as AnyBench,
 	crashes: async () => (await import("./daemons/crashes.ts")).crashes as unknown as AnyBench,
 	jobs: async () => (await import("./daemons/jobs.ts")).jobs as unknown as AnyBench,
+	dashboard: async () => (await import("./daemons/dashboard.ts")).dashboard as unknown as AnyBench,
 	large: async () => (await import("./daemons/large.ts")).large as unknown as AnyBench,
 	mpc: async () => (await import("./computing/mpc.ts")).mpc as unknown as AnyBench,
 	"mpc-programs": async () => (await import("./computing/mpcPrograms.ts")).mpcPrograms as unknown as AnyBench,

@@ -1,6 +1,6 @@
 /**
  * Enforces the one direction of imports, node -> protocols -> src -> crypto, and keeps network
- * and disk out of the layers that are free of them (ARCHITECTURE.md).
+ * and disk out of the layers that are free of them (ARCHITECTURE.md). web/ takes types from them, and no code.
  * Usage: `node scripts/check-imports.ts [ROOT]`; prints each violation, exit code 1 if any.
  */
 import { readdirSync, readFileSync } from "node:fs";
@@ -12,7 +12,13 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
 	src: ["src", "crypto"],
 	protocols: ["protocols", "src", "crypto"],
 	node: ["node", "protocols", "src", "crypto"],
+	web: ["web"],
 };
+
+/** But for these, which are the client's side of the event stream. */
+const SHARED_WITH_WEB = /\/node\/rpc\/event(?:StreamReader|Types)\.ts$/;
+const WEB_PACKAGES = /^(?:preact(?:\/hooks)?|@preact\/signals|uplot)$/;
+const TYPES_ONLY = /^\s*(?:import|export) type\s/;
 
 /** Imports, re-exports, dynamic imports, imports for effect, and scripts started by URL. */
 const IMPORT =
@@ -26,6 +32,7 @@ const DISK = /^(?:node:fs(?:\/|$)|level$|classic-level|datastore-level)/;
 function forbiddenPackage(file: string, name: string): string | undefined {
 	const [folder = "", ...path] = file.split(sep);
 	if (folder === "node") return undefined;
+	if (folder === "web") return WEB_PACKAGES.test(name) ? undefined : "web/ has preact, signals and uPlot";
 	if (NETWORK.test(name)) return `${folder}/ is free of network`;
 	// These get their paths as arguments; nothing else below node/ sees the disk.
 	const hasPaths = folder === "src" && WITH_FILES.some((area) => path.join("/").startsWith(area));
@@ -45,6 +52,7 @@ export function violations(root: string): string[] {
 			for (const match of text.matchAll(IMPORT)) {
 				const target = match[1] ?? match[2] ?? match[3] ?? match[4] ?? "";
 				const line = text.slice(0, match.index + match[0].length).split("\n").length;
+				if (folder === "web" && (TYPES_ONLY.test(match[0]) || SHARED_WITH_WEB.test(target))) continue;
 				if (target.startsWith(".")) {
 					const top = relative(root, resolve(dirname(path), target)).split(sep)[0] ?? "";
 					if (!allowed.includes(top))
@@ -61,7 +69,7 @@ export function violations(root: string): string[] {
 
 function typescriptFiles(folder: string): string[] {
 	return readdirSync(folder, { withFileTypes: true, recursive: true })
-		.filter((entry) => entry.isFile() && entry.name.endsWith(".ts"))
+		.filter((entry) => entry.isFile() && /\.tsx?$/.test(entry.name))
 		.map((entry) => join(entry.parentPath, entry.name));
 }
 

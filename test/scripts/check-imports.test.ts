@@ -8,7 +8,7 @@ let root: string;
 
 beforeEach(() => {
 	root = mkdtempSync(join(tmpdir(), "althing-imports-"));
-	for (const folder of ["crypto", "src", "protocols", "node"]) mkdirSync(join(root, folder));
+	for (const folder of ["crypto", "src", "protocols", "node", "web"]) mkdirSync(join(root, folder));
 });
 afterEach(() => rmSync(root, { recursive: true, force: true }));
 
@@ -48,6 +48,9 @@ describe("the direction of imports", () => {
 		["protocols/p/a.ts", "../../node/b.ts"],
 		["node/a.ts", "../testnet/b.ts"],
 		["node/a.ts", "../test/b.ts"],
+		["node/a.ts", "../web/b.ts"],
+		["web/A.tsx", "../node/rpc/schemas.ts"],
+		["web/A.tsx", "zod"],
 	])("refuses %s importing %s", (from, target) => {
 		file(from, `import "${target}";\n`);
 		expect(violations(root)).toHaveLength(1);
@@ -74,6 +77,11 @@ describe("the direction of imports", () => {
 	it("keeps files out of src/ outside of src/data/", () => {
 		file("src/learning/a.ts", `import { readFileSync } from "node:fs";\n`);
 		expect(violations(root)).toHaveLength(1);
+	});
+
+	it("gives web/ the types of the node", () => {
+		file("web/A.tsx", `import { h } from "preact";\nimport type { Y } from "../node/c.ts";\n`);
+		expect(violations(root)).toEqual([]);
 	});
 
 	it("finds nothing to object to in this tree", () => {

@@ -6,6 +6,8 @@ import { type Case, type Check, isStale, judged, latestState, unknown } from "./
 const NO_TOKEN = "No token but the data directory's own was observed lately: see `althing token create`.";
 const DORMANT_DAYS = 90;
 const LONGEST_LIFETIME_DAYS = 90;
+const LONGEST_IDLE_MINUTES = 30;
+const LONGEST_SESSION_HOURS = 12;
 const MOST_FAILURES_PER_HOUR = 100;
 
 type Token = FactsOf<"observed.tokens">["live"][number];
@@ -49,6 +51,23 @@ export const accessChecks = {
 			const days = Math.ceil((Date.parse(expiresAt) - Date.parse(createdAt)) / DAY_MS);
 			return judged(name, days > LONGEST_LIFETIME_DAYS && `it lasts ${days} days`);
 		}),
+	},
+	"access.sessions": {
+		evidence: "cfg.session",
+		text: `The latest dashboard session, if there was one, was limited to ${LONGEST_IDLE_MINUTES} idle minutes and ${LONGEST_SESSION_HOURS} hours, or less.`,
+		none: "The period has no entries.",
+		cases: ({ log }) => {
+			if (log.period === undefined) return [];
+			if (log.latest("session.opened") === undefined)
+				return [judged("the period, which has no session", false, log.period)];
+			return latestState(
+				log,
+				"session.opened",
+				({ facts: { idleMinutes, sessionHours } }) =>
+					(idleMinutes > LONGEST_IDLE_MINUTES || sessionHours > LONGEST_SESSION_HOURS) &&
+					`a session ends after ${idleMinutes} idle minutes or ${sessionHours} hours`,
+			);
+		},
 	},
 	"access.granted": {
 		evidence: "log.admin",

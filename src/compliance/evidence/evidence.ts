@@ -44,6 +44,7 @@ const KEPT = [
 	"request.closed",
 	"request.extended",
 	"request.received",
+	"session.opened",
 	"store.damaged",
 	"token.created",
 ] as const satisfies readonly EntryType[];

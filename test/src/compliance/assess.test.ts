@@ -59,11 +59,15 @@ const unwatched = changed("node.started", { configuration: configuration({ autoA
 const refund = draft("budget.refunded", { chargeId: "j1", attempt: 0 }, { job: "j1" });
 const tokens = (token: Partial<typeof TOKEN>) =>
 	changed("observed.tokens", { live: [{ ...TOKEN, ...token }] });
+const session = (idleMinutes: number, sessionHours: number) =>
+	draft("session.opened", { session: "s1", tokenId: TOKEN.id, role: TOKEN.role, idleMinutes, sessionHours });
 const refuted = changed("observed.attack", { violated: true });
 
 const FAILING: [CheckId, Draft[]][] = [
 	["access.roles", tokens({ role: "admin" })],
 	["access.expiry", tokens({ expiresAt: day(91) })],
+	["access.sessions", [...KEPT, session(31, 12)]],
+	["access.sessions", [...KEPT, session(30, 13)]],
 	["access.granted", tokens({ role: "auditor" })],
 	["access.granted", without("token.created")],
 	["access.dormant", tokens({ createdAt: day(-91) })],
@@ -151,6 +155,7 @@ const reviewed = (through: number) => draft("compliance.reviewed", { through, do
 const reference = "ccpa-access";
 
 const PASSING: [CheckId, Draft[]][] = [
+	["access.sessions", [...KEPT, session(60, 24), session(30, 12)]],
 	["alarms.reviewed", [...KEPT, damaged, reviewed(KEPT.length)]],
 	["access.failures", [...KEPT, failedCalls, { ...failedCalls, time: day(0.5) }]],
 	["access.failures", [...KEPT, failedCalls, failedCalls, reviewed(KEPT.length + 1)]],
