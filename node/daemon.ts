@@ -662,6 +662,7 @@ class Daemon {
 			models: this.#models as Models,
 			forecastThread: this.#forecastThread,
 			privacy: this.#privacy as Privacy,
+			alerts: () => (this.#integrations as Integrations).alerts(),
 			controls: () => (this.#controls as Controls).office(),
 			trainers: this.#trainers as Trainers,
 			tuning: this.#tunings as Tunings,

@@ -27,7 +27,7 @@ import type { Store } from "./store/index.ts";
 import type { WorkerPool } from "./workers/workerPool.ts";
 
 export interface StartedParts
-	extends Pick<Services, "openings" | "privacy" | "controls" | "trainers" | "tuning"> {
+	extends Pick<Services, "alerts" | "openings" | "privacy" | "controls" | "trainers" | "tuning"> {
 	readonly directory: string;
 	readonly config: NodeConfig;
 	readonly self: SigningKey;
@@ -96,6 +96,7 @@ export function servicesOf(parts: StartedParts): Services {
 		privacy,
 		controls,
 		registers,
+		alerts: parts.alerts,
 		reports: new Reports(store),
 		trainers,
 		tuning,

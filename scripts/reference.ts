@@ -11,6 +11,7 @@ import type { Command } from "commander";
 import { z } from "zod";
 import { buildProgram } from "../node/cli/main.ts";
 import { nodeConfigJsonSchema } from "../node/config/schema.ts";
+import { RULES } from "../node/integrations/alerts/rules.ts";
 import { methods } from "../node/rpc/methods/index.ts";
 import { CONTROLS } from "../src/compliance/catalogs/catalog.ts";
 import { CHECKS, type CheckId } from "../src/compliance/checks/allChecks.ts";
@@ -252,6 +253,12 @@ function trainingKeyTable(part: "personalization" | "selection" | "compression" 
 /** Generated parts by file (in docs/) and by the name in their markers. */
 export function references(): Readonly<Record<string, Readonly<Record<string, string>>>> {
 	return {
+		"alerts.md": {
+			rules: table(
+				["rule", "severity", "meaning"],
+				Object.entries(RULES).map(([rule, { severity, summary }]) => [code(rule), severity, summary]),
+			),
+		},
 		"cli.md": { commands: commandTable() },
 		"configuration.md": { keys: keyTable(nodeConfigJsonSchema() as JsonSchema) },
 		"encryption.md": {

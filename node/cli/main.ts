@@ -8,6 +8,7 @@
 import { Command, CommanderError } from "commander";
 import { AlthingError } from "../../crypto/error.ts";
 import { VERSION } from "../version.ts";
+import { registerAlert } from "./commands/alert.ts";
 import { registerAnalyze } from "./commands/analyze.ts";
 import { registerAuditLog } from "./commands/auditLog.ts";
 import { registerAuditProofs } from "./commands/auditProofs.ts";
@@ -74,6 +75,7 @@ export function buildProgram(bind: Bind, testnet: LaunchTestnet = noTestnet): Co
 	registerVertical(program, bind);
 	registerPrivacy(program, bind);
 	registerCompliance(program, bind);
+	registerAlert(program, bind);
 	registerAnalyze(program, bind);
 	registerTune(program, bind);
 	const audit = program.command("audit").description("the audit log: read it, and prove it to others");

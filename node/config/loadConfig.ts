@@ -83,7 +83,7 @@ function describe(issue: z.core.$ZodIssue, document: Document, content: unknown)
 		return issue.keys.map((name) => ({
 			offset: offsetOfKey(document, [...path, name]),
 			key: [...path, name].join("."),
-			message: unknownKey(name, knownKeys(path)),
+			message: unknownKey(name, knownKeys(path, content)),
 		}));
 	}
 	if (issue.code === "invalid_type" && valueAt(content, path) === undefined) {
@@ -112,18 +112,31 @@ function unknownKey(name: string, known: readonly string[]): string {
 }
 
 /** The keys the schema has at a path, read from the schema itself so that they cannot disagree. */
-function knownKeys(path: readonly (string | number)[]): string[] {
+function knownKeys(path: readonly (string | number)[], content: unknown): string[] {
 	let schema: unknown = nodeConfigSchema;
-	for (const part of path) schema = shapeOf(schema)[part];
+	for (const [depth, part] of path.entries()) {
+		const outer = unwrapped(schema);
+		schema = outer instanceof z.ZodArray ? outer.element : shapeOf(outer)[part];
+		if (schema instanceof z.ZodDiscriminatedUnion) {
+			const key = schema.def.discriminator;
+			const kind = valueAt(content, [...path.slice(0, depth + 1), key]);
+			schema = schema.options.find((option) => (shapeOf(option)[key] as z.ZodLiteral).value === kind);
+		}
+	}
 	return Object.keys(shapeOf(schema));
 }
 
 function shapeOf(schema: unknown): Readonly<Record<string, unknown>> {
+	const inner = unwrapped(schema);
+	return inner instanceof z.ZodObject ? inner.shape : {};
+}
+
+function unwrapped(schema: unknown): unknown {
 	let inner = schema;
 	while (inner instanceof z.ZodPrefault || inner instanceof z.ZodOptional || inner instanceof z.ZodDefault) {
 		inner = inner.unwrap();
 	}
-	return inner instanceof z.ZodObject ? inner.shape : {};
+	return inner;
 }
 
 function valueAt(content: unknown, path: readonly (string | number)[]): unknown {

@@ -5,6 +5,7 @@
 import { z } from "zod";
 import { characteristicsSchema } from "../../src/selection/selectionChoice.ts";
 import { dashboardSettings } from "../dashboard/settings.ts";
+import { alertsConfig } from "../integrations/alerts/config.ts";
 import { LOG_LEVELS } from "../logging/logger.ts";
 
 const multiaddr = z
@@ -281,6 +282,7 @@ export const nodeConfigSchema = z.strictObject({
 	data: data.prefault({}),
 	training: training.prefault({}),
 	jobs: jobs.prefault({}),
+	alerts: alertsConfig.prefault({}),
 	health: health.prefault({}),
 });
 

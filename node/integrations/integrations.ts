@@ -1,9 +1,12 @@
 /** The daemon's component that runs integrations. Each is loaded when it is needed, and none can stop the node. */
 import type { NodeConfig } from "../config/schema.ts";
+import type { AlertService } from "./alerts/alerts.ts";
+import { startAlerts } from "./alerts/start.ts";
 import type { IntegrationParts } from "./integration.ts";
 import { localRpc, type ServedRpc } from "./localRpc.ts";
 
 export interface Integrations {
+	alerts(): Promise<AlertService>;
 	stop(): Promise<void>;
 }
 
@@ -30,7 +33,12 @@ export function startIntegrations(
 		running.push(ended);
 	}
 
+	const activity = () => rpc.events.newest + node.store.audit.size;
+	const alerts = startAlerts(config.alerts.routes, { ...parts, activity });
+	run("alerts", alerts.run);
+
 	return {
+		alerts: alerts.load,
 		async stop() {
 			stopping.abort();
 			await Promise.all(running);

@@ -7,6 +7,8 @@
  * | `job.state` | `{ state, reason? }`: the job changed its state |
  * | `job.stage` | `{ round, attempt, stage }`: a phase of the aggregation began |
  * | `compliance.control` | `{ control, state, before, message }`: a control changed its state |
+ * | `alert.firing`, `alert.resolved` | `{ alert }`: its id; `alert.list` has the rest |
+ * | `alert.delivery` | `{ route, delivered }`: an attempt has ended |
  * | `stream.gap` | `{ requested, oldest }`: events between the two are gone |
  *
  * Any other `job.*`, `federation.*`, `peer.*` or `opening.*` event carries a sentence in `data.message`.

@@ -14,6 +14,7 @@ import type { ControlService } from "../compliance/controls/controls.ts";
 import type { RegisterService } from "../compliance/registers/registers.ts";
 import type { ReportService } from "../compliance/reporting/reports.ts";
 import type { InboxService } from "../inbox/inbox.ts";
+import type { AlertService } from "../integrations/alerts/alerts.ts";
 import type * as budgetSchemas from "./budgetSchemas.ts";
 import type {
 	FederatedEvaluationRequest,
@@ -345,6 +346,7 @@ export interface Services {
 	readonly privacy: PrivacyService;
 	/** Loaded when first needed. */
 	readonly controls: () => Promise<ControlService>;
+	readonly alerts: () => Promise<AlertService>;
 	readonly registers: RegisterService;
 	readonly reports: ReportService;
 	readonly trainers: TrainerService;

@@ -8,6 +8,7 @@ import type { EntryType } from "../../../src/audit/entry.ts";
 import { backupNotes } from "../../backup/backupNotes.ts";
 import type { NodeConfig } from "../../config/schema.ts";
 import type { Datasets } from "../../data/datasets.ts";
+import { loggedAlertsConfig } from "../../integrations/alerts/config.ts";
 import type { JsonObject } from "../../rpc/services.ts";
 import type { Store } from "../../store/index.ts";
 import { SOFTWARE } from "../../version.ts";
@@ -49,6 +50,7 @@ export class NodeEntries {
 
 	async start(): Promise<void> {
 		const { config, peer, store, onFatal } = this.#options;
+		const configuration = { ...config, alerts: loggedAlertsConfig(config.alerts) };
 		const from = Math.max(0, this.#log.size - LAST_ENTRIES);
 		const [last] = await this.#log.latest(1, {
 			from,
@@ -60,8 +62,8 @@ export class NodeEntries {
 				software: SOFTWARE,
 				peer,
 				organization: config.organization.name,
-				configuration: config,
-				configurationHash: toHex(sha256(Buffer.from(JSON.stringify(config)))),
+				configuration,
+				configurationHash: toHex(sha256(Buffer.from(JSON.stringify(configuration)))),
 				afterCrash: last === undefined ? from > 0 : last.type === "node.started",
 			},
 		});

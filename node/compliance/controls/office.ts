@@ -36,10 +36,10 @@ export class ControlOffice {
 
 	/** @throws AlthingError `compliance.scope_not_found`, `compliance.bad_period` */
 	async status(
-		{ laws, ...scope }: z.infer<typeof schemas.statusRequest>,
+		{ laws, observe = true, ...scope }: z.infer<typeof schemas.liveStatusRequest>,
 		{ signal }: Call,
 	): Promise<Assessment> {
-		await this.monitor.refresh(true);
+		await this.monitor.refresh(observe);
 		return this.monitor.assess(laws, resolvedScope(this.monitor.evidence, scope), signal);
 	}
 

@@ -21,6 +21,9 @@ export const statusRequest = scope.extend({
 		.max(LAWS.length)
 		.default([...LAWS]),
 });
+export const liveStatusRequest = statusRequest.extend({
+	observe: z.boolean().optional().describe("False: take recent observations of files and peers as they are."),
+});
 export const attestRequest = z.strictObject({
 	attestation: name,
 	role: name,

@@ -14,7 +14,7 @@ export const controlMethods = [
 		name: "compliance.status",
 		summary: "Where each control stands, with its checks, their entries and its attestations",
 		...reading,
-		params: schemas.statusRequest,
+		params: schemas.liveStatusRequest,
 		result: schemas.assessmentView,
 		errors: ["compliance.scope_not_found", "compliance.bad_period"],
 		handler: async (context, params) => (await context.services.controls()).status(params, context),

@@ -2,6 +2,7 @@
 
 import type { z } from "zod";
 import type { Method } from "../registry.ts";
+import { alertMethods } from "./alerts.ts";
 import { auditLogMethods } from "./auditLog.ts";
 import { auditProofMethods } from "./auditProofs.ts";
 import { budgetMethods } from "./budgets.ts";
@@ -43,6 +44,7 @@ const definitions = [
 	...controlMethods,
 	...reportMethods,
 	...registerMethods,
+	...alertMethods,
 	...tuningMethods,
 	...tokenMethods,
 	...dashboardMethods,

@@ -122,7 +122,7 @@ methods_of <- function(call) {
       audit = function(dataset, spec, attacker = NULL, canaries = NULL, rounds = NULL, participants = NULL, corruption = NULL, significance = NULL) call("privacy.audit", list(dataset = dataset, spec = as_object(spec), attacker = attacker, canaries = canaries, rounds = rounds, participants = participants, corruption = corruption, significance = significance))
     ),
     compliance = list(
-      status = function(job = NULL, account = NULL, federation = NULL, from = NULL, to = NULL, laws = NULL) call("compliance.status", list(job = job, account = account, federation = federation, from = from, to = to, laws = as_array(laws))),
+      status = function(job = NULL, account = NULL, federation = NULL, from = NULL, to = NULL, laws = NULL, observe = NULL) call("compliance.status", list(job = job, account = account, federation = federation, from = from, to = to, laws = as_array(laws), observe = observe)),
       attest = function(attestation, role, documentSha256, reference = NULL, expiresAt = NULL) call("compliance.attest", list(attestation = attestation, role = role, documentSha256 = documentSha256, reference = reference, expiresAt = expiresAt)),
       withdraw = function(attestation) call("compliance.withdraw", list(attestation = attestation)),
       profile = function(name, country, roles, contact) call("compliance.profile", list(name = name, country = country, roles = as_array(roles), contact = contact)),
@@ -130,7 +130,7 @@ methods_of <- function(call) {
       agreement = function(member, documentSha256, country, validFrom, expiresAt, reference = NULL, transferInstrument = NULL) call("compliance.agreement", list(member = member, documentSha256 = documentSha256, country = country, validFrom = validFrom, expiresAt = expiresAt, reference = reference, transferInstrument = transferInstrument)),
       review = function(through, documentSha256, reference = NULL) call("compliance.review", list(through = through, documentSha256 = documentSha256, reference = reference)),
       records = function(kind, job = NULL, after = NULL, limit = NULL) call("compliance.records", list(kind = kind, job = job, after = after, limit = limit)),
-      report = function(job = NULL, account = NULL, federation = NULL, from = NULL, to = NULL, laws = NULL, format = NULL, table = NULL, logSize = NULL) call("compliance.report", list(job = job, account = account, federation = federation, from = from, to = to, laws = as_array(laws), format = format, table = table, logSize = logSize))
+      report = function(job = NULL, account = NULL, federation = NULL, from = NULL, to = NULL, laws = NULL, observe = NULL, format = NULL, table = NULL, logSize = NULL) call("compliance.report", list(job = job, account = account, federation = federation, from = from, to = to, laws = as_array(laws), observe = observe, format = format, table = table, logSize = logSize))
     ),
     processing = list(
       state = function(dataset, statement) call("processing.state", list(dataset = dataset, statement = as_object(statement))),
@@ -146,6 +146,12 @@ methods_of <- function(call) {
       list = function(dataset) call("erasure.list", list(dataset = dataset)),
       order = function(dataset, reference = NULL) call("erasure.order", list(dataset = dataset, reference = reference)),
       retrain = function(job, start = NULL) call("erasure.retrain", list(job = job, start = start))
+    ),
+    alert = list(
+      list = function(resolved = NULL) call("alert.list", list(resolved = resolved)),
+      resolve = function(id) call("alert.resolve", list(id = id)),
+      test = function(route = NULL) call("alert.test", list(route = route)),
+      retry = function(route = NULL) call("alert.retry", list(route = route))
     ),
     tuning = list(
       start = function(spec, tuning) call("tuning.start", list(spec = as_object(spec), tuning = as_object(tuning))),

@@ -475,13 +475,14 @@ error of the class that is named here.
 }}
 \section{compliance}{
 \describe{
-  \item{\code{node$compliance$status(job = NULL, account = NULL, federation = NULL, from = NULL, to = NULL, laws = NULL)}}{Where each control stands, with its checks, their entries and its attestations.
+  \item{\code{node$compliance$status(job = NULL, account = NULL, federation = NULL, from = NULL, to = NULL, laws = NULL, observe = NULL)}}{Where each control stands, with its checks, their entries and its attestations.
     \code{job}: text.
     \code{account}: text.
     \code{federation}: text.
     \code{from}: text.
     \code{to}: text.
     \code{laws}: several: "gdpr", "hipaa", "ccpa".
+    \code{observe}: TRUE or FALSE.
     Roles: admin, privacy_officer, auditor.
     Errors: \code{compliance.scope_not_found}, \code{compliance.bad_period}.}
   \item{\code{node$compliance$attest(attestation, role, documentSha256, reference = NULL, expiresAt = NULL)}}{Attest a statement of a control in a named role, with a document's hash and an expiry.
@@ -529,13 +530,14 @@ error of the class that is named here.
     \code{after}: text.
     \code{limit}: whole number.
     Roles: admin, privacy_officer, auditor.}
-  \item{\code{node$compliance$report(job = NULL, account = NULL, federation = NULL, from = NULL, to = NULL, laws = NULL, format = NULL, table = NULL, logSize = NULL)}}{Controls and registers as a file: HTML, PDF, JSON, OSCAL, DPV or CSV.
+  \item{\code{node$compliance$report(job = NULL, account = NULL, federation = NULL, from = NULL, to = NULL, laws = NULL, observe = NULL, format = NULL, table = NULL, logSize = NULL)}}{Controls and registers as a file: HTML, PDF, JSON, OSCAL, DPV or CSV.
     \code{job}: text.
     \code{account}: text.
     \code{federation}: text.
     \code{from}: text.
     \code{to}: text.
     \code{laws}: several: "gdpr", "hipaa", "ccpa".
+    \code{observe}: TRUE or FALSE.
     \code{format}: "html", "pdf", "json", "oscal", "dpv", "csv".
     \code{table}: "controls", "processing", "impact", "jobs", "disclosures", "exports", "requests", "erasures".
     \code{logSize}: whole number.
@@ -591,6 +593,24 @@ error of the class that is named here.
     \code{start}: text or "random".
     Roles: admin, data_scientist, privacy_officer.
     Errors: \code{job.not_found}, \code{compliance.not_affected}, \code{compliance.already_retrained}, \code{compliance.same_records}, \code{compliance.affected_start}.}
+}}
+\section{alert}{
+\describe{
+  \item{\code{node$alert$list(resolved = NULL)}}{List alerts, and what each route is still owed.
+    \code{resolved}: TRUE or FALSE.
+    Roles: admin, privacy_officer, auditor.}
+  \item{\code{node$alert$resolve(id)}}{End an alert about an event that has been dealt with.
+    \code{id}: text.
+    Roles: admin, privacy_officer.
+    Errors: \code{alert.not_found}, \code{alert.still_holds}.}
+  \item{\code{node$alert$test(route = NULL)}}{Send a test alert, and enter in the audit log whether it was delivered.
+    \code{route}: text.
+    Roles: admin, privacy_officer.
+    Errors: \code{alert.route_not_found}.}
+  \item{\code{node$alert$retry(route = NULL)}}{Try waiting and undeliverable notifications again now.
+    \code{route}: text.
+    Roles: admin, privacy_officer.
+    Errors: \code{alert.route_not_found}.}
 }}
 \section{tuning}{
 \describe{

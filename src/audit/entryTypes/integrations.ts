@@ -16,5 +16,14 @@ export const integrationEntries = {
 			sizeBytes: count,
 			sha256: digest,
 		})
-		.describe("Something is about to be sent to another system. Repeats of the same content add no entry."),
+		.describe("Something is about to be sent to another system."),
+	"alert.tested": z
+		.object({
+			route: label,
+			destination: label,
+			/** Of the failure; absent where it was delivered. */
+			code: label.optional(),
+		})
+		.describe("A test was sent over an alert route."),
+	"alert.resolved": z.object({ alert: label, rule: label }).describe("A person has ended an alert."),
 };

@@ -14,7 +14,7 @@ export const nodeEntries = {
 			software: label,
 			peer: label,
 			organization: label,
-			/** node.yaml with its defaults filled in. */
+			/** node.yaml with its defaults filled in; of alert routes neither paths nor mailboxes. */
 			configuration: settings,
 			configurationHash: digest,
 			/** The run before did not stop in order: its last counted calls and messages may be missing. */

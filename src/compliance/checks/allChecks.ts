@@ -1,6 +1,7 @@
 /** Every check that a catalog may name. */
 import { accessChecks } from "./access.ts";
 import { accountabilityChecks } from "./accountability.ts";
+import { alertChecks } from "./alerts.ts";
 import { dataChecks } from "./data.ts";
 import { jobChecks } from "./jobs.ts";
 import { memberChecks } from "./members.ts";
@@ -10,6 +11,7 @@ import { safeguardChecks } from "./safeguards.ts";
 export const CHECKS = {
 	...accessChecks,
 	...accountabilityChecks,
+	...alertChecks,
 	...dataChecks,
 	...jobChecks,
 	...memberChecks,

@@ -9,6 +9,7 @@ import { Activity } from "./activity.ts";
 export const DAY_MS = 86_400_000;
 
 const KEPT = [
+	"alert.tested",
 	"attestation.filed",
 	"attestation.withdrawn",
 	"backup.made",

@@ -536,6 +536,12 @@ export function fakeServices(): Fakes {
 				};
 			},
 		},
+		alerts: async () => ({
+			list: async () => ({ alerts: [], routes: [] }),
+			resolve: async () => {},
+			test: async () => ({ routes: [] }),
+			retry: async () => ({ waiting: 0 }),
+		}),
 		controls: async () => fakeControls,
 		...fakeRegisters(sampleJob()),
 		keys: {

@@ -121,6 +121,10 @@ const expected: Record<string, readonly string[]> = {
 	"erasure.list": everybody,
 	"erasure.order": ["privacy_officer"],
 	"erasure.retrain": ["data_scientist", "privacy_officer"],
+	"alert.list": ["privacy_officer", "auditor"],
+	"alert.resolve": ["privacy_officer"],
+	"alert.test": ["privacy_officer"],
+	"alert.retry": ["privacy_officer"],
 	"token.create": [],
 	"token.list": ["auditor"],
 	"token.revoke": [],
@@ -128,6 +132,7 @@ const expected: Record<string, readonly string[]> = {
 };
 
 const sample: Record<string, unknown> = {
+	"alert.resolve": { id: "a" },
 	"federation.create": { name: "demo" },
 	"federation.invite": { organization: "Clinic B" },
 	"federation.join": { ticket: "t" },

@@ -73,6 +73,8 @@ const FAILING: [CheckId, Draft[]][] = [
 	["access.dormant", tokens({ createdAt: day(-91) })],
 	["access.failures", [...KEPT, failedCalls, failedCalls]],
 	["alarms.reviewed", [...KEPT, damaged]],
+	["alerts.tested", changed("alert.tested", { code: "egress.timeout" })],
+	["alerts.tested", daysLater(93)],
 	["backups.recent", daysLater(8)],
 	["budgets.limits", changed("budget.charged", { epsilonAfter: 10.01 })],
 	["budgets.replayed", changed("observed.ledger", { differences: 1 })],

@@ -35,8 +35,10 @@ export function written(drafts: readonly Draft[]): Entry[] {
 	return drafts.map((entry, index) => decodeEntry(encodeEntry({ time: day(0), ...entry, index, salt: "" })));
 }
 
+const ROUTE = { name: "duty", destination: "https://alerts.example" };
+
 export function configuration(policy = {}) {
-	return nodeConfigSchema.parse({ organization: { name: "A" }, policy });
+	return { ...nodeConfigSchema.parse({ organization: { name: "A" }, policy }), alerts: { routes: [ROUTE] } };
 }
 
 export const TOKEN = {
@@ -179,6 +181,7 @@ export const KEPT: readonly Draft[] = [
 	),
 	draft("observed.ledger", { differences: 0, overdrawn: 0, logSize: 40 }),
 	draft("log.checkpoint", { size: 40, root: HASH, note: "", witnesses: ["peerB"], required: 1 }),
+	draft("alert.tested", { route: ROUTE.name, destination: ROUTE.destination }),
 	draft("backup.made", { takenAt: day(0), sizeBytes: 1 }),
 	draft("report.made", { laws: [...LAWS], format: "html", logSize: 1, sha256: HASH }),
 	...CONTROLS.flatMap(({ attestations }) => attestations).map(({ id, roles }) =>

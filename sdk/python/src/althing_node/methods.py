@@ -1438,6 +1438,50 @@ class ErasureRetrainResult(TypedDict):
     withOwnRecords: bool
 
 
+class AlertListResultAlerts(TypedDict):
+    id: str
+    rule: str
+    severity: Literal["info", "warning", "critical"]
+    state: Literal["firing", "resolved"]
+    summary: str
+    remedy: str
+    subject: NotRequired[str]
+    labels: dict[str, str]
+    entry: NotRequired[int]
+    resolvable: bool
+    firedAt: str
+    resolvedAt: NotRequired[str]
+
+
+class AlertListResultRoutes(TypedDict):
+    name: str
+    kind: str
+    destination: str
+    waiting: int
+    undeliverable: int
+    lastDeliveredAt: NotRequired[str]
+    lastError: NotRequired[str]
+
+
+class AlertListResult(TypedDict):
+    alerts: List[AlertListResultAlerts]
+    routes: List[AlertListResultRoutes]
+
+
+class AlertTestResultRoutes(TypedDict):
+    name: str
+    delivered: bool
+    error: NotRequired[str]
+
+
+class AlertTestResult(TypedDict):
+    routes: List[AlertTestResultRoutes]
+
+
+class AlertRetryResult(TypedDict):
+    waiting: int
+
+
 class TuningViewChosen(TypedDict):
     index: int
     settings: dict[str, Any]
@@ -2211,13 +2255,13 @@ class PrivacyMethods(Group):
 
 
 class ComplianceMethods(Group):
-    def status(self, *, job: str | None = None, account: str | None = None, federation: str | None = None, from_: str | None = None, to: str | None = None, laws: List[Literal["gdpr", "hipaa", "ccpa"]] | None = None) -> ComplianceStatusResult:
+    def status(self, *, job: str | None = None, account: str | None = None, federation: str | None = None, from_: str | None = None, to: str | None = None, laws: List[Literal["gdpr", "hipaa", "ccpa"]] | None = None, observe: bool | None = None) -> ComplianceStatusResult:
         """Where each control stands, with its checks, their entries and its attestations.
 
         Roles: admin, privacy_officer, auditor.
         Errors: compliance.scope_not_found, compliance.bad_period.
         """
-        return self._call("compliance.status", {"job": job, "account": account, "federation": federation, "from": from_, "to": to, "laws": laws})
+        return self._call("compliance.status", {"job": job, "account": account, "federation": federation, "from": from_, "to": to, "laws": laws, "observe": observe})
 
     def attest(self, *, attestation: str, role: str, documentSha256: str, reference: str | None = None, expiresAt: str | None = None) -> ComplianceStatusResultLawsControlsAttestations:
         """Attest a statement of a control in a named role, with a document's hash and an expiry.
@@ -2273,13 +2317,13 @@ class ComplianceMethods(Group):
         """
         return self._call("compliance.records", {"kind": kind, "job": job, "after": after, "limit": limit})
 
-    def report(self, *, job: str | None = None, account: str | None = None, federation: str | None = None, from_: str | None = None, to: str | None = None, laws: List[Literal["gdpr", "hipaa", "ccpa"]] | None = None, format: Literal["html", "pdf", "json", "oscal", "dpv", "csv"] | None = None, table: Literal["controls", "processing", "impact", "jobs", "disclosures", "exports", "requests", "erasures"] | None = None, logSize: int | None = None) -> ComplianceReportResult:
+    def report(self, *, job: str | None = None, account: str | None = None, federation: str | None = None, from_: str | None = None, to: str | None = None, laws: List[Literal["gdpr", "hipaa", "ccpa"]] | None = None, observe: bool | None = None, format: Literal["html", "pdf", "json", "oscal", "dpv", "csv"] | None = None, table: Literal["controls", "processing", "impact", "jobs", "disclosures", "exports", "requests", "erasures"] | None = None, logSize: int | None = None) -> ComplianceReportResult:
         """Controls and registers as a file: HTML, PDF, JSON, OSCAL, DPV or CSV.
 
         Roles: admin, privacy_officer, auditor.
         Errors: compliance.scope_not_found, compliance.bad_period, compliance.empty_period, compliance.entries_not_found, compliance.report_too_large.
         """
-        return self._call("compliance.report", {"job": job, "account": account, "federation": federation, "from": from_, "to": to, "laws": laws, "format": format, "table": table, "logSize": logSize})
+        return self._call("compliance.report", {"job": job, "account": account, "federation": federation, "from": from_, "to": to, "laws": laws, "observe": observe, "format": format, "table": table, "logSize": logSize})
 
 
 class ProcessingMethods(Group):
@@ -2357,6 +2401,39 @@ class ErasureMethods(Group):
         Errors: job.not_found, compliance.not_affected, compliance.already_retrained, compliance.same_records, compliance.affected_start.
         """
         return self._call("erasure.retrain", {"job": job, "start": start})
+
+
+class AlertMethods(Group):
+    def list(self, *, resolved: bool | None = None) -> AlertListResult:
+        """List alerts, and what each route is still owed.
+
+        Roles: admin, privacy_officer, auditor.
+        """
+        return self._call("alert.list", {"resolved": resolved})
+
+    def resolve(self, *, id: str) -> ComplianceRecordsResultRecords:
+        """End an alert about an event that has been dealt with.
+
+        Roles: admin, privacy_officer.
+        Errors: alert.not_found, alert.still_holds.
+        """
+        return self._call("alert.resolve", {"id": id})
+
+    def test(self, *, route: str | None = None) -> AlertTestResult:
+        """Send a test alert, and enter in the audit log whether it was delivered.
+
+        Roles: admin, privacy_officer.
+        Errors: alert.route_not_found.
+        """
+        return self._call("alert.test", {"route": route})
+
+    def retry(self, *, route: str | None = None) -> AlertRetryResult:
+        """Try waiting and undeliverable notifications again now.
+
+        Roles: admin, privacy_officer.
+        Errors: alert.route_not_found.
+        """
+        return self._call("alert.retry", {"route": route})
 
 
 class TuningMethods(Group):
@@ -2442,6 +2519,7 @@ class Methods:
         self.processing = ProcessingMethods(call)
         self.request = RequestMethods(call)
         self.erasure = ErasureMethods(call)
+        self.alert = AlertMethods(call)
         self.tuning = TuningMethods(call)
         self.token = TokenMethods(call)
         self.dashboard = DashboardMethods(call)

@@ -1,0 +1,86 @@
+/** `althing alert ...` */
+import type { Command } from "commander";
+import type { ResultOf } from "../../rpc/methods/index.ts";
+import { exitCodes } from "../exitCodes.ts";
+import type { Bind } from "../session.ts";
+import { printable, table, timeText } from "../text.ts";
+
+export function registerAlert(program: Command, bind: Bind): void {
+	const alert = program.command("alert").description("what needs attention, and the routes that are told");
+
+	bind<{ resolved?: boolean }>(
+		alert
+			.command("list")
+			.alias("ls")
+			.description("list firing alerts, and the state of each route")
+			.option("--resolved", "also those of the last 30 days that are resolved"),
+		async ({ client, out }, _, { resolved = false }) => {
+			const list = await (await client()).call("alert.list", { resolved });
+			out.result(list, () => listText(list, out.colors.bold));
+		},
+	);
+
+	bind(
+		alert.command("resolve <id>").description("end an alert about an event that has been dealt with"),
+		async ({ client, out }, [id = ""]) => {
+			out.result(await (await client()).call("alert.resolve", { id }), () => `Resolved ${id}.`);
+		},
+	);
+
+	bind(
+		alert.command("test [route]").description("send a test alert to one route or all; fails if one does"),
+		async ({ client, out }, [route]) => {
+			const tested = await (await client()).call("alert.test", { route });
+			out.result(tested, ({ routes }) =>
+				routes
+					.map(({ name, error }) => printable(`${name}: ${error ? `failed. ${error}` : "delivered"}`))
+					.join("\n"),
+			);
+			return tested.routes.every(({ delivered }) => delivered) ? exitCodes.ok : exitCodes.failed;
+		},
+	);
+
+	bind(
+		alert.command("retry [route]").description("try waiting and undeliverable notifications again now"),
+		async ({ client, out }, [route]) => {
+			out.result(await (await client()).call("alert.retry", { route }), ({ waiting }) =>
+				waiting === 0
+					? "Nothing waits."
+					: `Trying ${waiting} again. \`althing alert list\` shows the outcome.`,
+			);
+		},
+	);
+}
+
+function listText({ alerts, routes }: ResultOf<"alert.list">, bold: (text: string) => string): string {
+	const alertRows = alerts.map(({ id, severity, resolvedAt, firedAt, rule, subject }) => [
+		id,
+		resolvedAt ? "resolved" : severity,
+		timeText(resolvedAt ?? firedAt),
+		rule,
+		subject,
+	]);
+	const advice = alerts
+		.filter(({ state }) => state === "firing")
+		.map(({ rule, summary, remedy }) => `${rule}: ${summary} ${remedy}`);
+	const routeRows = routes.map(({ name, destination, waiting, undeliverable, lastDeliveredAt }) => [
+		name,
+		destination,
+		waiting,
+		undeliverable,
+		lastDeliveredAt && timeText(lastDeliveredAt),
+	]);
+	return [
+		table(["ID", "STATE", "SINCE", "RULE", "ABOUT"], alertRows, "No alerts.", bold),
+		[...new Set(advice)].join("\n"),
+		table(
+			["ROUTE", "DESTINATION", "WAITING", "UNDELIVERABLE", "LAST DELIVERY"],
+			routeRows,
+			"No routes: alerts are sent nowhere. See docs/alerts.md.",
+			bold,
+		),
+		routes.flatMap(({ name, lastError }) => (lastError ? printable(`${name}: ${lastError}`) : [])).join("\n"),
+	]
+		.filter((part) => part !== "")
+		.join("\n\n");
+}

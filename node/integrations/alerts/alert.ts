@@ -1,0 +1,66 @@
+/** An alert as it is stored. What routes are still owed is part of it, so that one write makes both durable. */
+import { z } from "zod";
+import { RULE_NAMES, RULES } from "./rules.ts";
+import { type AlertView, SEVERITIES } from "./schemas.ts";
+
+const time = z.iso.datetime();
+
+const causeSchema = z.object({
+	rule: z.enum(RULE_NAMES),
+	/** Tells it from other causes of its rule. */
+	key: z.string(),
+	/** A name that people chose. It stays in the node. */
+	subject: z.string().optional(),
+	labels: z.partialRecord(z.enum(["job", "peer", "check", "attestation", "route"]), z.string()).optional(),
+	/** Of an event: its index in the audit log. */
+	entry: z.int().optional(),
+});
+
+const deliverySchema = z.object({
+	route: z.string(),
+	/** Notifications yet to be sent, in order. */
+	owed: z.array(z.enum(["firing", "resolved"])),
+	since: time,
+	/** Why they are not tried any more. */
+	undeliverable: z.string().optional(),
+	deliveredAt: time.optional(),
+});
+
+export const alertSchema = causeSchema.extend({
+	id: z.string(),
+	/** What found its cause. */
+	source: z.string(),
+	firedAt: time,
+	resolvedAt: time.optional(),
+	deliveries: z.array(deliverySchema),
+});
+
+export type Cause = z.output<typeof causeSchema>;
+export type Delivery = z.output<typeof deliverySchema>;
+export type Alert = z.output<typeof alertSchema>;
+
+export function fingerprintOf({ rule, key }: Cause): string {
+	return `${rule}/${key}`;
+}
+
+export function viewOf({ id, rule, subject, labels, entry, firedAt, resolvedAt }: Alert): AlertView {
+	const state = resolvedAt === undefined ? "firing" : "resolved";
+	const resolvable = state === "firing" && entry !== undefined;
+	return {
+		id,
+		rule,
+		state,
+		...RULES[rule],
+		subject,
+		labels: { ...labels },
+		entry,
+		resolvable,
+		firedAt,
+		resolvedAt,
+	};
+}
+
+export function byUrgency(a: AlertView, b: AlertView): number {
+	const rank = ({ state, severity }: AlertView) => (state === "firing" ? SEVERITIES.indexOf(severity) : -1);
+	return rank(b) - rank(a) || Date.parse(b.resolvedAt ?? b.firedAt) - Date.parse(a.resolvedAt ?? a.firedAt);
+}

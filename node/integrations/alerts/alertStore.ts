@@ -1,0 +1,129 @@
+/** All alerts, in memory and in the journal. Nobody sees a change before it is on the disk. */
+import { randomBytes } from "node:crypto";
+import { DAY_MS } from "../../../src/compliance/evidence/evidence.ts";
+import type { Collection } from "../../store/collection.ts";
+import type { IntegrationParts } from "../integration.ts";
+import { type Alert, alertSchema, type Cause, type Delivery } from "./alert.ts";
+import { type Route, takes } from "./config.ts";
+
+const KEPT_MS = 30 * DAY_MS;
+const MOST_KEPT = 1000;
+
+/** Random: an id that followed from its cause would give away the subject's name. */
+export function newAlertId(): string {
+	return randomBytes(6).toString("hex");
+}
+
+export class AlertStore {
+	readonly #collection: Collection<Alert>;
+	readonly #routes: readonly Route[];
+	readonly #onState: (alert: Alert) => void;
+	readonly #alerts = new Map<string, Alert>();
+	#last: Promise<unknown> = Promise.resolve();
+
+	/** @param onState told of each alert that fires or resolves */
+	constructor(store: IntegrationParts["store"], routes: readonly Route[], onState: (alert: Alert) => void) {
+		this.#collection = store.collection("alerts", alertSchema);
+		this.#routes = routes;
+		this.#onState = onState;
+	}
+
+	/** A route that is new is owed what fires already. */
+	async load(): Promise<void> {
+		const stored = await this.#collection.list();
+		stored.sort((a, b) => Date.parse(a.firedAt) - Date.parse(b.firedAt));
+		for (const alert of stored) this.#alerts.set(alert.id, alert);
+		for (const alert of this.firing()) {
+			const routed = this.#routed(alert);
+			if (routed.deliveries.length > alert.deliveries.length) await this.#put(routed);
+		}
+	}
+
+	/** Oldest first. */
+	all(): Alert[] {
+		return [...this.#alerts.values()];
+	}
+
+	firing(): Alert[] {
+		return this.all().filter(({ resolvedAt }) => resolvedAt === undefined);
+	}
+
+	/** Made or not, the oldest alert's first. */
+	deliveriesTo(route: string): (Delivery & { alert: Alert })[] {
+		return this.all().flatMap((alert) =>
+			alert.deliveries.filter((one) => one.route === route).map((one) => ({ ...one, alert })),
+		);
+	}
+
+	async fire(source: string, cause: Cause, firedAt = new Date().toISOString()): Promise<void> {
+		const alert = this.#routed({ ...cause, id: newAlertId(), source, firedAt, deliveries: [] });
+		await this.#put(alert);
+		this.#onState(alert);
+	}
+
+	resolve(id: string): Promise<void> {
+		return this.#inTurn(id, async (alert) => {
+			if (alert.resolvedAt !== undefined) return;
+			// The clock may have been set back, and receivers refuse an end before the start.
+			const resolvedAt = new Date(Math.max(Date.now(), Date.parse(alert.firedAt))).toISOString();
+			const deliveries = alert.deliveries
+				.filter((delivery) => delivery.owed.length > 0 || this.#isConfigured(delivery))
+				.map(
+					(delivery): Delivery => ({ ...delivery, owed: [...delivery.owed, "resolved"], since: resolvedAt }),
+				);
+			const resolved = { ...alert, resolvedAt, deliveries };
+			await this.#put(resolved);
+			this.#onState(resolved);
+		});
+	}
+
+	changeDelivery(id: string, route: string, change: (delivery: Delivery) => Delivery): Promise<void> {
+		return this.#inTurn(id, (alert) =>
+			this.#put({
+				...alert,
+				deliveries: alert.deliveries.map((one) => (one.route === route ? change(one) : one)),
+			}),
+		);
+	}
+
+	/** Forgets old resolved alerts, but none that a configured route is still owed. */
+	async prune(): Promise<void> {
+		const isOwed = (delivery: Delivery) => delivery.owed.length > 0 && this.#isConfigured(delivery);
+		const settled = this.all()
+			.filter(({ deliveries }) => !deliveries.some(isOwed))
+			.flatMap(({ id, resolvedAt }) => (resolvedAt ? { id, ageMs: Date.now() - Date.parse(resolvedAt) } : []))
+			.sort((a, b) => a.ageMs - b.ageMs);
+		for (const { id } of settled.filter(({ ageMs }, rank) => rank >= MOST_KEPT || ageMs > KEPT_MS)) {
+			await this.#collection.delete(id);
+			this.#alerts.delete(id);
+		}
+	}
+
+	#isConfigured({ route }: Delivery): boolean {
+		return this.#routes.some(({ name }) => name === route);
+	}
+
+	#routed(alert: Alert): Alert {
+		const since = new Date().toISOString();
+		const added = this.#routes
+			.filter((route) => takes(route, alert.rule) && route.name !== alert.labels?.route)
+			.filter(({ name }) => !alert.deliveries.some(({ route }) => route === name))
+			.map(({ name }): Delivery => ({ route: name, owed: ["firing"], since }));
+		return { ...alert, deliveries: [...alert.deliveries, ...added] };
+	}
+
+	async #put(alert: Alert): Promise<void> {
+		await this.#collection.put(alert.id, alert);
+		this.#alerts.set(alert.id, alert);
+	}
+
+	/** Routes change the same alert side by side. */
+	#inTurn(id: string, change: (alert: Alert) => Promise<void>): Promise<void> {
+		const turn = this.#last.then(() => {
+			const alert = this.#alerts.get(id);
+			return alert && change(alert);
+		});
+		this.#last = turn.catch(() => undefined);
+		return turn;
+	}
+}

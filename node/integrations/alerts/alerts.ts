@@ -1,0 +1,172 @@
+/**
+ * The node's alerts. Causes (causes/) become durable alerts (alertStore.ts), which each route's outbox sends
+ * (outbox.ts, routes/). Sources and routes run side by side, so that a slow one delays no other.
+ */
+import { setTimeout as delay } from "node:timers/promises";
+import type { z } from "zod";
+import { AlthingError } from "../../../crypto/error.ts";
+import type { IntegrationParts } from "../integration.ts";
+import { type Alert, byUrgency, viewOf } from "./alert.ts";
+import { AlertStore } from "./alertStore.ts";
+import { nameOf, SOURCES } from "./causes/conditions.ts";
+import { type Condition, ConditionWatch } from "./causes/conditionWatch.ts";
+import { EventWatch } from "./causes/events.ts";
+import { Poll, type PollOptions } from "./causes/poll.ts";
+import type { Route } from "./config.ts";
+import { Outbox } from "./outbox.ts";
+import { transportOf } from "./routes/transports.ts";
+import type { alertList, RouteView, testResult } from "./schemas.ts";
+
+/** A list does not wait longer for a source, such as the first assessment of a long log. */
+const LONGEST_WAIT_MS = 3000;
+const FAILING_MS = 600_000;
+const EAGER = { busyMs: 0, idleMs: 600_000 };
+
+type AlertParts = IntegrationParts & Pick<PollOptions, "activity">;
+export type AlertService = Pick<Alerts, "list" | "resolve" | "test" | "retry">;
+
+export class Alerts {
+	readonly #parts: AlertParts;
+	readonly #store: AlertStore;
+	readonly #outboxes: Outbox[] = [];
+	readonly #polls: Poll[] = [];
+	readonly #eventPoll: Poll;
+
+	static async open(routes: readonly Route[], parts: AlertParts): Promise<Alerts> {
+		const opened = new Alerts(routes, parts);
+		const alerts = opened.#store;
+		await alerts.load();
+		const sender = await parts.rpcAs("auditor").call("node.status", {});
+		for (const route of routes)
+			opened.#outboxes.push(
+				new Outbox({ ...parts, route, alerts, sender, transport: await transportOf(route) }),
+			);
+		return opened;
+	}
+
+	private constructor(routes: readonly Route[], parts: AlertParts) {
+		this.#parts = parts;
+		this.#store = new AlertStore(parts.store, routes, (alert) => this.#tell(alert));
+		const rpc = parts.rpcAs("auditor");
+		const events = new EventWatch(parts, this.#store);
+		this.#eventPoll = this.#poll("log", EAGER, async () => {
+			await events.catchUp((cause) => nameOf(rpc, cause));
+			await this.#store.prune();
+			return Infinity;
+		});
+		const sources = { ...SOURCES, routes: { ...EAGER, read: async () => this.#failingRoutes() } };
+		for (const [name, { read, ...pace }] of Object.entries(sources)) {
+			const watch = new ConditionWatch(name, this.#store);
+			this.#poll(name, pace, () => watch.update((firing) => read(rpc, firing)));
+		}
+	}
+
+	/** Begins what is due. */
+	tick(): void {
+		for (const poll of this.#polls) void poll.run(false);
+		for (const outbox of this.#outboxes) void outbox.flush();
+	}
+
+	/** Resolves when nothing is being read or sent. */
+	async settled(): Promise<void> {
+		await Promise.all(this.#polls.map((poll) => poll.settled()));
+		await Promise.all(this.#outboxes.map((outbox) => outbox.flush()));
+	}
+
+	async list(withResolved: boolean): Promise<z.input<typeof alertList>> {
+		const read = Promise.all(this.#polls.map((poll) => poll.run(true)));
+		await Promise.race([read, delay(LONGEST_WAIT_MS, undefined, { ref: false })]);
+		return {
+			alerts: (withResolved ? this.#store.all() : this.#store.firing()).map(viewOf).sort(byUrgency),
+			routes: [...this.#outboxes.map((outbox) => outbox.view()), ...this.#removedRoutes()],
+		};
+	}
+
+	/** @throws AlthingError `alert.not_found`, `alert.still_holds` */
+	async resolve(id: string, actor: string): Promise<void> {
+		const alert = this.#store.firing().find((one) => one.id === id);
+		if (alert === undefined)
+			throw new AlthingError("alert.not_found", "No alert of this id is firing. See `althing alert list`.");
+		const { resolvable, remedy, rule } = viewOf(alert);
+		if (!resolvable)
+			throw new AlthingError(
+				"alert.still_holds",
+				`This alert resolves by itself when its cause is gone. ${remedy}`,
+			);
+		await this.#parts.store.audit.append({ type: "alert.resolved", actor, facts: { alert: id, rule } });
+		await this.#eventPoll.run(true);
+	}
+
+	/** @throws AlthingError `alert.route_not_found` */
+	async test(route: string | undefined, actor: string): Promise<z.input<typeof testResult>> {
+		return { routes: await Promise.all(this.#named(route).map((outbox) => outbox.test(actor))) };
+	}
+
+	/** @throws AlthingError `alert.route_not_found` */
+	async retry(route: string | undefined): Promise<{ waiting: number }> {
+		let waiting = 0;
+		for (const outbox of this.#named(route)) {
+			waiting += await outbox.retry();
+			void outbox.flush();
+		}
+		return { waiting };
+	}
+
+	#poll(source: string, pace: typeof EAGER, read: PollOptions["read"]): Poll {
+		const { activity, signal, log } = this.#parts;
+		const onError = (error: unknown) => {
+			if (!signal.aborted) log.warn({ err: error, source }, "a source of alerts could not be read");
+		};
+		const poll = new Poll({ ...pace, activity, read, onError });
+		this.#polls.push(poll);
+		return poll;
+	}
+
+	/** The id alone: roles that may not list alerts read the event stream too. */
+	#tell(alert: Alert): void {
+		const { id, rule, state } = viewOf(alert);
+		this.#parts.log.info({ alert: id, rule }, `an alert is ${state}`);
+		this.#parts.publish({ type: `alert.${state}`, data: { alert: id } });
+		for (const outbox of this.#outboxes) void outbox.flush();
+	}
+
+	#named(route: string | undefined): Outbox[] {
+		const found = this.#outboxes.filter(({ name }) => route === undefined || name === route);
+		if (found.length > 0) return found;
+		const names = this.#outboxes.map(({ name }) => name).join(", ");
+		throw new AlthingError(
+			"alert.route_not_found",
+			names === ""
+				? "There is no alert route. Add one under alerts.routes in node.yaml (docs/alerts.md), and restart the node."
+				: `There is no such alert route. There are: ${names}.`,
+		);
+	}
+
+	#failingRoutes(): Condition[] {
+		return this.#outboxes
+			.map((outbox) => outbox.view())
+			.filter(({ waiting, lastError }) => waiting > 0 || lastError !== undefined)
+			.map(({ name }) => ({
+				rule: "route.failing",
+				key: name,
+				subject: name,
+				labels: { route: name },
+				forMs: FAILING_MS,
+			}));
+	}
+
+	#removedRoutes(): RouteView[] {
+		const stranded = this.#store
+			.all()
+			.flatMap(({ deliveries }) => deliveries)
+			.filter(({ route, owed }) => owed.length > 0 && !this.#outboxes.some(({ name }) => name === route));
+		return [...Map.groupBy(stranded, ({ route }) => route)].map(([name, deliveries]) => ({
+			name,
+			kind: "removed",
+			destination: "",
+			waiting: 0,
+			undeliverable: deliveries.flatMap(({ owed }) => owed).length,
+			lastError: "It is not in node.yaml any more. A route of this name would get what it is owed.",
+		}));
+	}
+}

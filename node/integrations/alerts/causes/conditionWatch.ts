@@ -1,0 +1,39 @@
+/** Alerts about what is the case: they fire while a source finds their condition, and resolve when it does not. */
+import { type Cause, fingerprintOf } from "../alert.ts";
+import type { AlertStore } from "../alertStore.ts";
+
+export interface Condition extends Cause {
+	/** How long it has to hold before it fires; counted anew after a restart. */
+	readonly forMs?: number;
+}
+
+export class ConditionWatch {
+	readonly #source: string;
+	readonly #alerts: AlertStore;
+	/** When each condition fires that does not yet, by the monotonic clock. */
+	#pending = new Map<string, number>();
+
+	constructor(source: string, alerts: AlertStore) {
+		this.#source = source;
+		this.#alerts = alerts;
+	}
+
+	/**
+	 * A source that throws changes nothing.
+	 * @returns when the next pending condition fires if it lasts, by the monotonic clock
+	 */
+	async update(read: (firing: readonly Cause[]) => Promise<Condition[]>): Promise<number> {
+		const firing = this.#alerts.firing().filter(({ source }) => source === this.#source);
+		const found = new Map((await read(firing)).map((condition) => [fingerprintOf(condition), condition]));
+		for (const alert of firing) if (!found.delete(fingerprintOf(alert))) await this.#alerts.resolve(alert.id);
+		const pending = new Map<string, number>();
+		const nowMs = performance.now();
+		for (const [fingerprint, { forMs = 0, ...cause }] of found) {
+			const dueMs = this.#pending.get(fingerprint) ?? nowMs + forMs;
+			if (dueMs <= nowMs) await this.#alerts.fire(this.#source, cause);
+			else pending.set(fingerprint, dueMs);
+		}
+		this.#pending = pending;
+		return Math.min(...pending.values());
+	}
+}

@@ -1,0 +1,144 @@
+/** The conditions that rules fire on, as the admin RPC shows them. */
+import { hasCode } from "../../../../crypto/error.ts";
+import type { CheckId } from "../../../../src/compliance/checks/allChecks.ts";
+import { afterDayMs } from "../../../../src/compliance/evidence/deadlines.ts";
+import { DAY_MS } from "../../../../src/compliance/evidence/evidence.ts";
+import type { LocalRpc } from "../../integration.ts";
+import type { Cause } from "../alert.ts";
+import type { Rule } from "../rules.ts";
+import type { Condition } from "./conditionWatch.ts";
+
+type Rpc = Pick<LocalRpc, "call">;
+
+const MINUTE_MS = 60_000;
+/** What the policy decides by itself is pending for a moment too. */
+const UNDECIDED_MS = 5000;
+const AWAY_MS = 5 * MINUTE_MS;
+/** No job of use fits in the last hundredth. */
+const SPENT_SHARES = [
+	[0.99, "budget.spent"],
+	[0.95, "budget.nearly_spent"],
+	[0.8, "budget.low"],
+] as const;
+
+/** Any other is `check.failed`; false where another rule tells of the same. */
+const RULES_OF_CHECKS: Partial<Record<CheckId, Rule | false>> = {
+	"access.failures": "auth.burst",
+	"alarms.reviewed": false,
+	"backups.recent": "backup.old",
+	"budgets.limits": "privacy.violated",
+	"budgets.replayed": "privacy.violated",
+	"cryptography.known_answers": "safeguard.failed",
+	"keys.refreshed": "key.old",
+	"log.witnessed": false,
+	"network.clock": false,
+	"network.encrypted": false,
+	"node.orderly": false,
+	"storage.sealed": "safeguard.failed",
+};
+
+async function budgets(rpc: Rpc): Promise<Condition[]> {
+	const { accounts } = await rpc.call("budget.tree", {});
+	return accounts.flatMap(({ account, kind, epsilonSpent, epsilonRemaining }) => {
+		const share = epsilonSpent === undefined ? 1 : epsilonSpent / (epsilonSpent + epsilonRemaining);
+		const [, rule] = SPENT_SHARES.find(([least]) => share >= least) ?? [];
+		// A job's account is there to be spent.
+		return rule === undefined || kind === "job" ? [] : { rule, key: account, subject: account };
+	});
+}
+
+async function jobs(rpc: Rpc): Promise<Condition[]> {
+	const listed = await rpc.call("job.list", {}).catch(unlessAlone);
+	return (listed?.jobs ?? []).flatMap(({ id, name, state, decision, round }): Condition | [] => {
+		const job = { subject: name, labels: { job: id } };
+		const isUnderWay = state === "running" || state === "waiting";
+		if (decision === "pending" && (state === "proposed" || isUnderWay))
+			return { rule: "decision.job", key: id, ...job, forMs: UNDECIDED_MS };
+		if (decision !== "accepted" || !isUnderWay) return [];
+		return { rule: "job.stuck", key: `${id}/${round}`, ...job, forMs: 30 * MINUTE_MS };
+	});
+}
+
+async function federation(rpc: Rpc): Promise<Condition[]> {
+	const view = await rpc.call("federation.show", {}).catch(unlessAlone);
+	const self = view?.members.find((member) => member.self);
+	if (view === undefined || self === undefined) return [];
+	const found: Condition[] = [];
+	const away = view.members.filter((member) => !member.self && !member.connected);
+	for (const { peer, organization: subject } of away)
+		found.push({ rule: "member.away", key: peer, subject, labels: { peer }, forMs: AWAY_MS });
+	if (away.length > view.mayBeDown) found.push({ rule: "quorum.lost", key: "", forMs: AWAY_MS });
+	for (const { requestId: key, subject: peer, organization: subject, approvals, rejections } of view.pending)
+		if (![...approvals, ...rejections].includes(self.peer))
+			found.push({ rule: "decision.charter", key, subject, labels: { peer }, forMs: UNDECIDED_MS });
+	for (const { id: key, asker: peer, organization: subject } of (await rpc.call("opening.list", {})).waiting)
+		found.push({ rule: "decision.opening", key, subject, labels: { peer } });
+	const { logs, signedSize, required } = await rpc.call("audit.witnesses", {});
+	const cosignedSize = logs.find((log) => log.self)?.cosignedSize ?? 0;
+	if (required > 0 && cosignedSize < signedSize)
+		found.push({ rule: "log.unwitnessed", key: `${cosignedSize}`, forMs: 15 * MINUTE_MS });
+	return found;
+}
+
+async function machine(rpc: Rpc): Promise<Condition[]> {
+	const { disk, clock } = await rpc.call("node.resources", {});
+	const found: Condition[] = [];
+	if (disk.state !== "ok") found.push({ rule: "disk.low", key: "", forMs: MINUTE_MS });
+	if (disk.state === "failed") found.push({ rule: "disk.full", key: "" });
+	if (clock.state !== "ok") found.push({ rule: "clock.off", key: "" });
+	return found;
+}
+
+async function compliance(rpc: Rpc, firing: readonly Cause[]): Promise<Condition[]> {
+	const { laws, integrity } = await rpc.call("compliance.status", { observe: false });
+	const failed = (rule: Rule, check: string) => ({ rule, key: check, subject: check, labels: { check } });
+	// Then every check fails, and says nothing of its own matter.
+	if (!integrity.verified) return [...firing, failed("safeguard.failed", "log.verified")];
+	const controls = laws.flatMap((law) => law.controls).filter(({ state }) => state !== "not_applicable");
+	const found: Condition[] = [];
+	// What has a rule of its own matters whichever laws apply.
+	for (const { state, checks } of laws.flatMap((law) => law.controls))
+		for (const { id } of checks.filter(({ outcome }) => outcome === "failed")) {
+			const rule = RULES_OF_CHECKS[id as CheckId] ?? (state !== "not_applicable" && "check.failed");
+			// A question under way looks like a difference until the next replay, and a new data set lacks its papers.
+			const forMs = rule === "check.failed" || id === "budgets.replayed" ? 10 * MINUTE_MS : 0;
+			if (rule !== false) found.push({ ...failed(rule, id), forMs });
+		}
+	for (const { id, standing, filed } of controls.flatMap(({ attestations }) => attestations))
+		if (filed && standing !== "withdrawn" && Date.parse(filed.expiresAt) - Date.now() <= 30 * DAY_MS)
+			found.push({ rule: "attestation.expiring", key: id, subject: id, labels: { attestation: id } });
+	return found;
+}
+
+/** The reference stays in the node: the organization's case file links it to a person. */
+async function deadlines(rpc: Rpc): Promise<Condition[]> {
+	const { requests } = await rpc.call("request.list", {});
+	return requests.flatMap(({ reference, dueOn, closedOn }): Condition | [] => {
+		const leftMs = afterDayMs(dueOn) - Date.now();
+		if (closedOn !== null || leftMs > 7 * DAY_MS) return [];
+		return { rule: leftMs > 0 ? "deadline.near" : "deadline.missed", key: reference, subject: reference };
+	});
+}
+
+/** Each is read at most every `busyMs` while something happens in the node, and every `idleMs` when nothing does. */
+export const SOURCES = {
+	budgets: { read: budgets, busyMs: 0, idleMs: 10 * MINUTE_MS },
+	jobs: { read: jobs, busyMs: 0, idleMs: 10 * MINUTE_MS },
+	federation: { read: federation, busyMs: 0, idleMs: MINUTE_MS },
+	machine: { read: machine, busyMs: MINUTE_MS, idleMs: MINUTE_MS },
+	compliance: { read: compliance, busyMs: MINUTE_MS, idleMs: 60 * MINUTE_MS },
+	deadlines: { read: deadlines, busyMs: MINUTE_MS, idleMs: 60 * MINUTE_MS },
+};
+
+/** Of the job or the member that a cause is about, where it is still known. */
+export async function nameOf(rpc: Rpc, { labels = {} }: Cause): Promise<string | undefined> {
+	const { job, peer } = labels;
+	const unknown = () => undefined;
+	if (job !== undefined) return rpc.call("job.show", { job }).then(({ name }) => name, unknown);
+	const listed = await rpc.call("peer.list", {}).catch(unknown);
+	return listed?.peers.find((one) => one.peer === peer)?.organization;
+}
+
+function unlessAlone(error: unknown): undefined {
+	if (!hasCode(error, "federation.none") && !hasCode(error, "federation.not_member")) throw error;
+}

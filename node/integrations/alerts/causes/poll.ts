@@ -1,0 +1,55 @@
+/** When a source of alerts is read: one reading at a time, seldom in an idle node, and within a share of a busy one. */
+
+/** Of the time, for readings that nobody asked for. */
+const TIME_SHARE = 0.02;
+const LONGEST_REST_MS = 60_000;
+
+export interface PollOptions {
+	readonly busyMs: number;
+	readonly idleMs: number;
+	/** Changes whenever something happens in the node. */
+	readonly activity: () => number;
+	/** Resolves with when it wants to run again at the latest, by the monotonic clock. */
+	readonly read: () => Promise<number>;
+	readonly onError: (error: unknown) => void;
+}
+
+export class Poll {
+	readonly #options: PollOptions;
+	#seen: number | undefined;
+	#earliestMs: number;
+	#latestMs = Infinity;
+	#reading: Promise<void> | undefined;
+
+	constructor(options: PollOptions) {
+		this.#options = options;
+		this.#earliestMs = performance.now() + options.busyMs;
+	}
+
+	/** Reads if that is due. Never rejects. @param isAsked somebody waits for what is the case now */
+	async run(isAsked: boolean): Promise<void> {
+		if (isAsked) await this.#reading;
+		const nowMs = performance.now();
+		const isStale = this.#seen !== this.#options.activity();
+		if (nowMs >= this.#latestMs || (isStale && (isAsked || nowMs >= this.#earliestMs)))
+			this.#reading ??= this.#read(nowMs);
+		await this.#reading;
+	}
+
+	async settled(): Promise<void> {
+		await this.#reading;
+	}
+
+	async #read(startMs: number): Promise<void> {
+		const { busyMs, idleMs, activity, read, onError } = this.#options;
+		this.#seen = activity();
+		const wantedMs = await read().catch((error: unknown) => {
+			onError(error);
+			return startMs + LONGEST_REST_MS;
+		});
+		const restMs = Math.min(LONGEST_REST_MS, (performance.now() - startMs) / TIME_SHARE);
+		this.#earliestMs = startMs + Math.max(busyMs, restMs);
+		this.#latestMs = Math.min(wantedMs, startMs + idleMs);
+		this.#reading = undefined;
+	}
+}

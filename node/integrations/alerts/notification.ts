@@ -1,0 +1,74 @@
+/**
+ * All that a route learns of an alert: its rule's fixed words, times, and ids of a fixed form. Names of jobs, data
+ * sets, tokens and members are typed by people and may name a person, so they have no place here.
+ */
+import type { Alert } from "./alert.ts";
+import { ROUTE_NAME } from "./config.ts";
+import { RULES } from "./rules.ts";
+
+/** Ids of jobs and peers come from hashes and keys, the next two from the catalogs, the last from node.yaml. */
+const LABEL_FORMS: Readonly<Record<string, RegExp>> = {
+	job: /^[0-9a-f]{16,64}$/,
+	peer: /^12D3KooW[1-9A-Za-z]{44}$/,
+	check: /^[a-z]+\.[a-z_]+$/,
+	attestation: /^[A-Z]+-[A-Z]?\d+-[a-z]$/,
+	route: ROUTE_NAME,
+};
+
+export interface Sender {
+	readonly peer: string;
+	readonly organization: string;
+}
+
+export function notificationOf(
+	{
+		id,
+		rule,
+		labels = {},
+		entry,
+		firedAt,
+		resolvedAt,
+	}: Omit<Alert, "key" | "subject" | "source" | "deliveries">,
+	state: "firing" | "resolved",
+	{ peer, organization }: Sender,
+) {
+	return {
+		alert: id,
+		rule,
+		state,
+		...RULES[rule],
+		node: peer,
+		organization,
+		labels: Object.fromEntries(
+			Object.entries(labels).filter(([name, text]) => LABEL_FORMS[name]?.test(text)),
+		),
+		entry,
+		firedAt,
+		resolvedAt: state === "resolved" ? resolvedAt : undefined,
+	};
+}
+
+export type Notification = ReturnType<typeof notificationOf>;
+
+/** The same at every attempt, so that receivers can drop repeats. */
+export function idOf({ alert, state }: Notification): string {
+	return `${alert}-${state}`;
+}
+
+export function timeOf({ firedAt, resolvedAt }: Notification): string {
+	return resolvedAt ?? firedAt;
+}
+
+/** CloudEvents 1.0, JSON format. */
+export function cloudEventOf(notification: Notification): string {
+	return JSON.stringify({
+		specversion: "1.0",
+		id: idOf(notification),
+		source: `urn:althing:node:${notification.node}`,
+		type: `althing.alert.${notification.state}`,
+		subject: notification.rule,
+		time: timeOf(notification),
+		datacontenttype: "application/json",
+		data: notification,
+	});
+}

@@ -1,0 +1,33 @@
+/** Alertmanager's API v2. It keeps alerts in memory alone, and ends those that it is not reminded of. */
+import { sendHttp } from "../../outbound/http.ts";
+import type { RouteOf } from "../config.ts";
+import type { Notification } from "../notification.ts";
+import { type Message, requireAccepted, type Transport } from "./transport.ts";
+
+/** So long that a node which is down over a weekend is not taken for mended. */
+const FIRING_MS = 72 * 3_600_000;
+const TEST_MS = 300_000;
+
+export function alertmanager(route: RouteOf<"alertmanager">): Transport {
+	const url = new URL(route.url);
+	url.pathname = `${url.pathname.replace(/\/$/, "")}/api/v2/alerts`;
+	function post(notifications: readonly Notification[]): Message {
+		const body = JSON.stringify(notifications.map(postable));
+		const request = { method: "POST", url, headers: { "content-type": "application/json" }, body } as const;
+		return { body, send: async (outbound) => requireAccepted(await sendHttp(route, request, outbound)) };
+	}
+	return { message: (notification) => post([notification]), reminder: post };
+}
+
+function postable(notification: Notification) {
+	const { alert, rule, severity, node, organization, summary, remedy, firedAt, resolvedAt } = notification;
+	// To Prometheus, `job` is what it scrapes.
+	const { job, ...labels } = notification.labels;
+	const alertname = `Althing${rule.replace(/(?:^|[._])(.)/g, (_, initial: string) => initial.toUpperCase())}`;
+	return {
+		labels: { alertname, severity, alert, node, organization, job_id: job, ...labels },
+		annotations: { summary, description: remedy },
+		startsAt: firedAt,
+		endsAt: resolvedAt ?? new Date(Date.now() + (rule === "test" ? TEST_MS : FIRING_MS)).toISOString(),
+	};
+}

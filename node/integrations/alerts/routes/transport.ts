@@ -1,0 +1,28 @@
+/** What each kind of route implements. */
+import { AlthingError } from "../../../../crypto/error.ts";
+import type { Outbound } from "../../outbound/connection.ts";
+import type { Notification } from "../notification.ts";
+
+/** Made before it is sent, so that the audit log can have its hash first. */
+export interface Message {
+	readonly body: string;
+	/** Throws `egress.rejected` where another attempt would fare no better, else another `egress.*`. */
+	send(outbound: Outbound): Promise<void>;
+}
+
+export interface Transport {
+	message(notification: Notification): Message | Promise<Message>;
+	/** For a receiver that forgets what it is not told again. */
+	reminder?(firing: readonly Notification[]): Message;
+}
+
+/** They are about the message. Others, such as 401 and 404, pass when somebody mends the receiver. */
+const FINAL_STATUSES = new Set([400, 410, 413, 415, 422]);
+
+/** @throws AlthingError `egress.rejected`, `egress.bad_answer` */
+export function requireAccepted({ status }: { readonly status: number }): void {
+	if (status >= 200 && status < 300) return;
+	const advice = status >= 300 && status < 400 ? " Redirects are not followed: give the final address." : "";
+	const code = FINAL_STATUSES.has(status) ? "egress.rejected" : "egress.bad_answer";
+	throw new AlthingError(code, `The receiver answered with HTTP status ${status}.${advice}`, { status });
+}

@@ -1,0 +1,16 @@
+/** Only the kinds of routes that are configured are loaded. */
+import type { Route } from "../config.ts";
+import type { Transport } from "./transport.ts";
+
+export async function transportOf(route: Route): Promise<Transport> {
+	switch (route.kind) {
+		case "webhook":
+			return (await import("./webhook.ts")).webhook(route);
+		case "alertmanager":
+			return (await import("./alertmanager.ts")).alertmanager(route);
+		case "smtp":
+			return (await import("./smtp.ts")).smtp(route);
+		case "syslog":
+			return (await import("./syslog.ts")).syslog(route);
+	}
+}

@@ -1,0 +1,46 @@
+/** Methods about alerts. Routes are set in node.yaml alone: no caller chooses where the node connects to. */
+import { z } from "zod";
+import { alertList, listRequest, routeRequest, testResult } from "../../integrations/alerts/schemas.ts";
+import { defineMethod } from "../registry.ts";
+
+export const alertMethods = [
+	defineMethod({
+		name: "alert.list",
+		summary: "List alerts, and what each route is still owed",
+		roles: ["privacy_officer", "auditor"],
+		params: listRequest,
+		result: alertList,
+		handler: async ({ services }, { resolved }) => (await services.alerts()).list(resolved),
+	}),
+	defineMethod({
+		name: "alert.resolve",
+		summary: "End an alert about an event that has been dealt with",
+		roles: ["privacy_officer"],
+		params: z.strictObject({ id: z.string().max(64) }),
+		result: z.object({ id: z.string() }),
+		errors: ["alert.not_found", "alert.still_holds"],
+		handler: async ({ services, caller }, { id }) => {
+			await (await services.alerts()).resolve(id, caller.tokenName);
+			return { id };
+		},
+	}),
+	defineMethod({
+		name: "alert.test",
+		summary: "Send a test alert, and enter in the audit log whether it was delivered",
+		roles: ["privacy_officer"],
+		params: routeRequest,
+		result: testResult,
+		errors: ["alert.route_not_found"],
+		handler: async ({ services, caller }, { route }) =>
+			(await services.alerts()).test(route, caller.tokenName),
+	}),
+	defineMethod({
+		name: "alert.retry",
+		summary: "Try waiting and undeliverable notifications again now",
+		roles: ["privacy_officer"],
+		params: routeRequest,
+		result: z.object({ waiting: z.int() }),
+		errors: ["alert.route_not_found"],
+		handler: async ({ services }, { route }) => (await services.alerts()).retry(route),
+	}),
+] as const;

@@ -1,0 +1,35 @@
+/** The check that alerts reach somebody. */
+import { z } from "zod";
+import { type Check, judged, unknown } from "./check.ts";
+
+const TEST_VALID_DAYS = 92;
+
+/** As `node.started` has them. */
+const configuredSchema = z.object({
+	routes: z.array(z.object({ name: z.string(), destination: z.string() })),
+});
+
+export const alertChecks = {
+	"alerts.tested": {
+		evidence: "cfg.alerts",
+		text: `Each configured alert route took its last test, at its present host and port and within ${TEST_VALID_DAYS} days. Whether a person read it is not known.`,
+		none: "No alert route is configured: see docs/alerts.md.",
+		cases: ({ log }) => {
+			const started = log.latest("node.started");
+			const routes = configuredSchema.safeParse(started?.facts.configuration.alerts).data?.routes ?? [];
+			return routes.map(({ name, destination }) => {
+				const test = log
+					.all("alert.tested")
+					.findLast(({ facts }) => facts.route === name && facts.destination === destination);
+				if (test === undefined) return unknown(name, "never tested with `althing alert test`", started);
+				if (test.facts.code !== undefined) return judged(name, `its test failed (${test.facts.code})`, test);
+				return judged(
+					name,
+					log.daysSince(test.time) > TEST_VALID_DAYS && `last tested ${test.time}`,
+					started,
+					test,
+				);
+			});
+		},
+	},
+} satisfies Record<string, Check>;
