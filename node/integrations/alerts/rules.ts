@@ -22,20 +22,10 @@ export const RULES = {
 		summary: "A charge to a privacy budget was refused.",
 		remedy: "Nothing was released. The audit log says who asked.",
 	},
-	"decision.job": {
+	"decision.waiting": {
 		severity: "warning",
-		summary: "A job waits for this organization's decision.",
-		remedy: "Decide with `althing job approve` or `althing job reject`.",
-	},
-	"decision.charter": {
-		severity: "warning",
-		summary: "A change of members or rules waits for this organization's decision.",
-		remedy: "See `althing federation pending`.",
-	},
-	"decision.opening": {
-		severity: "warning",
-		summary: "A request to open a sealed file waits for this organization's decision.",
-		remedy: "Decide with `althing opening approve` or `althing opening reject`.",
+		summary: "A request waits for this organization's decision.",
+		remedy: "See the dashboard, or `althing inbox`.",
 	},
 	"job.stuck": {
 		severity: "warning",

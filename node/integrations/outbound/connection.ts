@@ -77,16 +77,20 @@ export async function withConnection<Result>(
 		if (cause instanceof AlthingError || signal.aborted) throw cause;
 		// The code alone: a message may quote the server, and the server what it was sent.
 		const { code = "no reason given" } = cause as NodeJS.ErrnoException;
-		const advice = /CERT|SIGNATURE/.test(code) ? " Check its certificate and certificateAuthority." : "";
 		throw new AlthingError(
 			"egress.unreachable",
-			`The connection to ${host}:${port} failed (${code}).${advice}`,
+			`The connection to ${host}:${port} failed (${code}).${adviceOn(code)}`,
 		);
 	} finally {
 		clearTimeout(timer);
 		signal.removeEventListener("abort", abort);
 		socket?.destroy();
 	}
+}
+
+function adviceOn(code: string): string {
+	if (code.endsWith("CERTIFICATE_REQUIRED")) return " It demands a client certificate.";
+	return /CERT|SIGNATURE/.test(code) ? " Check its certificate and certificateAuthority." : "";
 }
 
 async function tlsOptions(server: Server, directory: string): Promise<ConnectionOptions> {

@@ -130,7 +130,7 @@ methods_of <- function(call) {
       agreement = function(member, documentSha256, country, validFrom, expiresAt, reference = NULL, transferInstrument = NULL) call("compliance.agreement", list(member = member, documentSha256 = documentSha256, country = country, validFrom = validFrom, expiresAt = expiresAt, reference = reference, transferInstrument = transferInstrument)),
       review = function(through, documentSha256, reference = NULL) call("compliance.review", list(through = through, documentSha256 = documentSha256, reference = reference)),
       records = function(kind, job = NULL, after = NULL, limit = NULL) call("compliance.records", list(kind = kind, job = job, after = after, limit = limit)),
-      report = function(job = NULL, account = NULL, federation = NULL, from = NULL, to = NULL, laws = NULL, observe = NULL, format = NULL, table = NULL, logSize = NULL) call("compliance.report", list(job = job, account = account, federation = federation, from = from, to = to, laws = as_array(laws), observe = observe, format = format, table = table, logSize = logSize))
+      report = function(job = NULL, account = NULL, federation = NULL, from = NULL, to = NULL, laws = NULL, format = NULL, table = NULL, logSize = NULL) call("compliance.report", list(job = job, account = account, federation = federation, from = from, to = to, laws = as_array(laws), format = format, table = table, logSize = logSize))
     ),
     processing = list(
       state = function(dataset, statement) call("processing.state", list(dataset = dataset, statement = as_object(statement))),

@@ -530,14 +530,13 @@ error of the class that is named here.
     \code{after}: text.
     \code{limit}: whole number.
     Roles: admin, privacy_officer, auditor.}
-  \item{\code{node$compliance$report(job = NULL, account = NULL, federation = NULL, from = NULL, to = NULL, laws = NULL, observe = NULL, format = NULL, table = NULL, logSize = NULL)}}{Controls and registers as a file: HTML, PDF, JSON, OSCAL, DPV or CSV.
+  \item{\code{node$compliance$report(job = NULL, account = NULL, federation = NULL, from = NULL, to = NULL, laws = NULL, format = NULL, table = NULL, logSize = NULL)}}{Controls and registers as a file: HTML, PDF, JSON, OSCAL, DPV or CSV.
     \code{job}: text.
     \code{account}: text.
     \code{federation}: text.
     \code{from}: text.
     \code{to}: text.
     \code{laws}: several: "gdpr", "hipaa", "ccpa".
-    \code{observe}: TRUE or FALSE.
     \code{format}: "html", "pdf", "json", "oscal", "dpv", "csv".
     \code{table}: "controls", "processing", "impact", "jobs", "disclosures", "exports", "requests", "erasures".
     \code{logSize}: whole number.

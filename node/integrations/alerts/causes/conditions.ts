@@ -11,8 +11,6 @@ import type { Condition } from "./conditionWatch.ts";
 type Rpc = Pick<LocalRpc, "call">;
 
 const MINUTE_MS = 60_000;
-/** What the policy decides by itself is pending for a moment too. */
-const UNDECIDED_MS = 5000;
 const AWAY_MS = 5 * MINUTE_MS;
 /** No job of use fits in the last hundredth. */
 const SPENT_SHARES = [
@@ -39,7 +37,9 @@ const RULES_OF_CHECKS: Partial<Record<CheckId, Rule | false>> = {
 
 async function budgets(rpc: Rpc): Promise<Condition[]> {
 	const { accounts } = await rpc.call("budget.tree", {});
-	return accounts.flatMap(({ account, kind, epsilonSpent, epsilonRemaining }) => {
+	return accounts.flatMap(({ account, kind, epsilonSpent, epsilonRemaining, period, expiresAt }) => {
+		// The ledger renews an account only with its next charge.
+		if ([period.endsAt, expiresAt].some((end) => end && Date.parse(end) <= Date.now())) return [];
 		const share = epsilonSpent === undefined ? 1 : epsilonSpent / (epsilonSpent + epsilonRemaining);
 		const [, rule] = SPENT_SHARES.find(([least]) => share >= least) ?? [];
 		// A job's account is there to be spent.
@@ -47,32 +47,38 @@ async function budgets(rpc: Rpc): Promise<Condition[]> {
 	});
 }
 
+async function decisions(rpc: Rpc): Promise<Condition[]> {
+	const { requests } = await rpc.call("inbox.list", {});
+	return requests.map(({ id, kind, title }) => ({
+		rule: "decision.waiting",
+		key: `${kind}/${id}`,
+		subject: title,
+		labels: kind === "job" || kind === "continuation" ? { job: id } : {},
+	}));
+}
+
+/** Each round is a condition of its own, which the next one ends. */
 async function jobs(rpc: Rpc): Promise<Condition[]> {
 	const listed = await rpc.call("job.list", {}).catch(unlessAlone);
-	return (listed?.jobs ?? []).flatMap(({ id, name, state, decision, round }): Condition | [] => {
-		const job = { subject: name, labels: { job: id } };
-		const isUnderWay = state === "running" || state === "waiting";
-		if (decision === "pending" && (state === "proposed" || isUnderWay))
-			return { rule: "decision.job", key: id, ...job, forMs: UNDECIDED_MS };
-		if (decision !== "accepted" || !isUnderWay) return [];
-		return { rule: "job.stuck", key: `${id}/${round}`, ...job, forMs: 30 * MINUTE_MS };
-	});
+	return (listed?.jobs ?? [])
+		.filter(({ state, decision }) => decision === "accepted" && (state === "running" || state === "waiting"))
+		.map(({ id, name, round }) => ({
+			rule: "job.stuck",
+			key: `${id}/${round}`,
+			subject: name,
+			labels: { job: id },
+			forMs: 30 * MINUTE_MS,
+		}));
 }
 
 async function federation(rpc: Rpc): Promise<Condition[]> {
 	const view = await rpc.call("federation.show", {}).catch(unlessAlone);
-	const self = view?.members.find((member) => member.self);
-	if (view === undefined || self === undefined) return [];
+	if (!view?.members.some(({ self }) => self)) return [];
 	const found: Condition[] = [];
 	const away = view.members.filter((member) => !member.self && !member.connected);
 	for (const { peer, organization: subject } of away)
 		found.push({ rule: "member.away", key: peer, subject, labels: { peer }, forMs: AWAY_MS });
 	if (away.length > view.mayBeDown) found.push({ rule: "quorum.lost", key: "", forMs: AWAY_MS });
-	for (const { requestId: key, subject: peer, organization: subject, approvals, rejections } of view.pending)
-		if (![...approvals, ...rejections].includes(self.peer))
-			found.push({ rule: "decision.charter", key, subject, labels: { peer }, forMs: UNDECIDED_MS });
-	for (const { id: key, asker: peer, organization: subject } of (await rpc.call("opening.list", {})).waiting)
-		found.push({ rule: "decision.opening", key, subject, labels: { peer } });
 	const { logs, signedSize, required } = await rpc.call("audit.witnesses", {});
 	const cosignedSize = logs.find((log) => log.self)?.cosignedSize ?? 0;
 	if (required > 0 && cosignedSize < signedSize)
@@ -123,7 +129,8 @@ async function deadlines(rpc: Rpc): Promise<Condition[]> {
 /** Each is read at most every `busyMs` while something happens in the node, and every `idleMs` when nothing does. */
 export const SOURCES = {
 	budgets: { read: budgets, busyMs: 0, idleMs: 10 * MINUTE_MS },
-	jobs: { read: jobs, busyMs: 0, idleMs: 10 * MINUTE_MS },
+	decisions: { read: decisions, busyMs: 0, idleMs: MINUTE_MS },
+	jobs: { read: jobs, busyMs: MINUTE_MS, idleMs: 10 * MINUTE_MS },
 	federation: { read: federation, busyMs: 0, idleMs: MINUTE_MS },
 	machine: { read: machine, busyMs: MINUTE_MS, idleMs: MINUTE_MS },
 	compliance: { read: compliance, busyMs: MINUTE_MS, idleMs: 60 * MINUTE_MS },

@@ -91,6 +91,8 @@ export class EventWatch {
 			return await Array.fromAsync(this.#parts.store.audit.entries({ from, to, types: TYPES }));
 		} catch (error) {
 			if (!hasCode(error, "store.corrupt")) throw error;
+			// It may have held the first start with alerts.
+			if (this.#position !== undefined) this.#position.hasBegun = true;
 			const time = new Date().toISOString();
 			return [{ type: "store.damaged", facts: { part: "audit log" }, index: from, time, salt: "" }];
 		}

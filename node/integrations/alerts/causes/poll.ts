@@ -2,7 +2,8 @@
 
 /** Of the time, for readings that nobody asked for. */
 const TIME_SHARE = 0.02;
-const LONGEST_REST_MS = 60_000;
+const LONGEST_REST_MS = 15_000;
+const AFTER_ERROR_MS = 60_000;
 
 export interface PollOptions {
 	readonly busyMs: number;
@@ -45,7 +46,7 @@ export class Poll {
 		this.#seen = activity();
 		const wantedMs = await read().catch((error: unknown) => {
 			onError(error);
-			return startMs + LONGEST_REST_MS;
+			return startMs + AFTER_ERROR_MS;
 		});
 		const restMs = Math.min(LONGEST_REST_MS, (performance.now() - startMs) / TIME_SHARE);
 		this.#earliestMs = startMs + Math.max(busyMs, restMs);

@@ -2317,13 +2317,13 @@ class ComplianceMethods(Group):
         """
         return self._call("compliance.records", {"kind": kind, "job": job, "after": after, "limit": limit})
 
-    def report(self, *, job: str | None = None, account: str | None = None, federation: str | None = None, from_: str | None = None, to: str | None = None, laws: List[Literal["gdpr", "hipaa", "ccpa"]] | None = None, observe: bool | None = None, format: Literal["html", "pdf", "json", "oscal", "dpv", "csv"] | None = None, table: Literal["controls", "processing", "impact", "jobs", "disclosures", "exports", "requests", "erasures"] | None = None, logSize: int | None = None) -> ComplianceReportResult:
+    def report(self, *, job: str | None = None, account: str | None = None, federation: str | None = None, from_: str | None = None, to: str | None = None, laws: List[Literal["gdpr", "hipaa", "ccpa"]] | None = None, format: Literal["html", "pdf", "json", "oscal", "dpv", "csv"] | None = None, table: Literal["controls", "processing", "impact", "jobs", "disclosures", "exports", "requests", "erasures"] | None = None, logSize: int | None = None) -> ComplianceReportResult:
         """Controls and registers as a file: HTML, PDF, JSON, OSCAL, DPV or CSV.
 
         Roles: admin, privacy_officer, auditor.
         Errors: compliance.scope_not_found, compliance.bad_period, compliance.empty_period, compliance.entries_not_found, compliance.report_too_large.
         """
-        return self._call("compliance.report", {"job": job, "account": account, "federation": federation, "from": from_, "to": to, "laws": laws, "observe": observe, "format": format, "table": table, "logSize": logSize})
+        return self._call("compliance.report", {"job": job, "account": account, "federation": federation, "from": from_, "to": to, "laws": laws, "format": format, "table": table, "logSize": logSize})
 
 
 class ProcessingMethods(Group):
