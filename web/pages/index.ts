@@ -3,12 +3,16 @@
 import type { ComponentType } from "preact";
 import type { Route } from "../frame/route.ts";
 import type { MethodName } from "../rpc/types.ts";
+import { Alerts } from "./alerts/Alerts.tsx";
+import { AuditLog } from "./audit/AuditLog.tsx";
 import { Budgets } from "./budgets/Budgets.tsx";
 import { Compare } from "./compare/Compare.tsx";
 import { Compliance } from "./compliance/Compliance.tsx";
 import { Jobs } from "./jobs/Jobs.tsx";
 import { Models } from "./models/Models.tsx";
 import { NewJob } from "./newJob/NewJob.tsx";
+import { NodePage } from "./node/NodePage.tsx";
+import { Peers } from "./node/Peers.tsx";
 import { Overview } from "./overview/Overview.tsx";
 import { Requests } from "./requests/Requests.tsx";
 
@@ -36,7 +40,12 @@ const learning: PageEntry[] = [
 	{ path: "new-job", title: "New job", needs: "job.check", view: NewJob },
 ];
 
-const operations: PageEntry[] = [];
+const operations: PageEntry[] = [
+	{ path: "node", title: "Node", needs: "node.resources", view: NodePage },
+	{ path: "peers", title: "Peers", needs: "peer.list", view: Peers },
+	{ path: "alerts", title: "Alerts", needs: "alert.list", view: Alerts },
+	{ path: "audit", title: "Audit log", needs: "audit.entries", view: AuditLog },
+];
 
 export const pageGroups: readonly { readonly title?: string; readonly pages: readonly PageEntry[] }[] = [
 	{ pages: home },

@@ -2,6 +2,7 @@
 import { afterAll, afterEach, beforeAll, describe, expect } from "vitest";
 import { CHROMIUM } from "./browser.ts";
 import { frameCases } from "./frameCases.ts";
+import { operatorCases } from "./operatorCases.ts";
 import { scientistCases } from "./scientistCases.ts";
 import { Stage } from "./stage.ts";
 
@@ -13,4 +14,5 @@ describe.skipIf(CHROMIUM === undefined && process.env.ALTHING_TEST_ALL !== "1")(
 
 	describe("the frame", () => frameCases(stage));
 	describe("the data scientist", () => scientistCases(stage));
+	describe("the operator", () => operatorCases(stage));
 });

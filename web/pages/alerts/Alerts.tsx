@@ -1,0 +1,115 @@
+/** The node's own alerts, each with what to do. */
+import { type Column, Confirm, Loaded, Page, Section, Status, Table, Time } from "../../components/index.ts";
+import { formatWords } from "../../format.ts";
+import { href } from "../../frame/route.ts";
+import { call } from "../../rpc/call.ts";
+import { useQuery } from "../../rpc/hooks.ts";
+import { may } from "../../rpc/session.ts";
+import type { ResultOf } from "../../rpc/types.ts";
+import { Sentence } from "../node/parts.tsx";
+import { Routes } from "./Routes.tsx";
+
+type Alert = ResultOf<"alert.list">["alerts"][number];
+
+const TONES = { critical: "bad", warning: "warning", info: "neutral" } as const;
+const searched = ({ summary, subject = "", rule }: Alert) => `${summary} ${subject} ${rule}`;
+
+const FIRING: Column<Alert>[] = [
+	{
+		title: "Severity",
+		value: ({ severity }) => Object.keys(TONES).indexOf(severity),
+		cell: ({ severity }) => <Status tone={TONES[severity]}>{formatWords(severity)}</Status>,
+	},
+	{ title: "Alert", value: searched, cell: (alert) => <Firing {...alert} /> },
+	{
+		title: "Since",
+		secondary: true,
+		value: ({ firedAt }) => firedAt,
+		cell: ({ firedAt }) => <Time at={firedAt} />,
+	},
+];
+
+const RESOLVED: Column<Alert>[] = [
+	{ title: "Alert", value: searched, cell: (alert) => <Summary {...alert} /> },
+	{ title: "Fired", secondary: true, cell: ({ firedAt }) => <Time at={firedAt} /> },
+	{
+		title: "Resolved",
+		value: ({ resolvedAt }) => resolvedAt,
+		cell: ({ resolvedAt }) => <Time at={resolvedAt} />,
+	},
+];
+
+export function Alerts() {
+	const list = useQuery("alert.list", { resolved: true }, { on: ["alert."], everyMs: 30_000 });
+	return (
+		<Page title="Alerts" description="What this node wants a person to look at.">
+			<Loaded query={list}>
+				{({ alerts, routes }) => (
+					<>
+						<Section title="Firing">
+							<Table
+								label="Firing alerts"
+								rows={alerts.filter(({ state }) => state === "firing")}
+								columns={FIRING}
+								rowKey={({ id }) => id}
+								empty="No alert is firing."
+							/>
+						</Section>
+						<Routes routes={routes} />
+						<Section title="Resolved lately">
+							<Table
+								label="Resolved alerts"
+								rows={alerts.filter(({ state }) => state === "resolved")}
+								columns={RESOLVED}
+								rowKey={({ id }) => id}
+								sort={{ by: "Resolved", descending: true }}
+								pageSize={10}
+								empty="None."
+							/>
+						</Section>
+					</>
+				)}
+			</Loaded>
+		</Page>
+	);
+}
+
+function Summary({ subject, summary }: Alert) {
+	return (
+		<div class="sentences">
+			{subject && (
+				<>
+					<strong>{subject}</strong>
+					{" · "}
+				</>
+			)}
+			{summary}
+		</div>
+	);
+}
+
+function Firing(alert: Alert) {
+	const { id, rule, remedy, entry, resolvable } = alert;
+	return (
+		<div class="heading">
+			<div>
+				<Summary {...alert} />
+				<div class="muted">
+					<Sentence text={remedy} />{" "}
+					{entry !== undefined && <a href={href(["audit", `${entry}`])}>Entry {entry}</a>}
+					{rule.startsWith("decision.") && <a href={href(["requests"])}>Open the requests</a>}
+				</div>
+			</div>
+			{resolvable && may("alert.resolve") && (
+				<Confirm
+					label="Resolve"
+					title="Has this been dealt with?"
+					onConfirm={() => call("alert.resolve", { id })}
+				>
+					<Summary {...alert} />
+					<p>The audit log will say who resolved it.</p>
+				</Confirm>
+			)}
+		</div>
+	);
+}

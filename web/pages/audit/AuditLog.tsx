@@ -1,0 +1,142 @@
+/** The audit log: its entries, those of them that tell what left this node, and its checkpoints. */
+import {
+	Download,
+	Failure,
+	Loaded,
+	Notice,
+	Page,
+	Section,
+	Stat,
+	Tabs,
+	Time,
+} from "../../components/index.ts";
+import { counted, formatCount } from "../../format.ts";
+import { href, type Route } from "../../frame/route.ts";
+import { call } from "../../rpc/call.ts";
+import { useAction, useQuery } from "../../rpc/hooks.ts";
+import { Sentence } from "../node/parts.tsx";
+import {
+	Checkpoints,
+	type Verification,
+	WitnessedLogs,
+	type Witnessing,
+	witnessedSize,
+} from "./Checkpoints.tsx";
+import { Entries } from "./Entries.tsx";
+import { EntryPage } from "./EntryPage.tsx";
+
+const VIEWS = { entries: "Entries", left: "What left this node", checkpoints: "Checkpoints" };
+
+export function AuditLog(route: Route) {
+	const [first = ""] = route.path;
+	if (/^\d+$/.test(first)) return <EntryPage index={Number(first)} />;
+	return <Views route={route} view={Object.hasOwn(VIEWS, first) ? first : "entries"} />;
+}
+
+function Views({ route, view }: { readonly route: Route; readonly view: string }) {
+	const witnessing = useQuery("audit.witnesses", {}, { on: ["audit."], everyMs: 5_000 });
+	const last = useQuery(
+		"audit.entries",
+		{ types: ["log.verified", "backup.restored"], limit: 1 },
+		{ everyMs: 60_000 },
+	);
+	// What was verified before a restore is another disk's log.
+	const verification = last.data?.entries.find(({ type }) => type === "log.verified") as
+		| Verification
+		| undefined;
+	const verify = useAction(() => call("audit.verify", {}));
+	const tabs = Object.entries(VIEWS).map(([name, title]) => ({
+		title,
+		href: href(["audit", name]),
+		isCurrent: name === view,
+	}));
+	return (
+		<Page
+			title="Audit log"
+			description="What this node did, in a log that it cannot change unnoticed once others have witnessed it."
+			actions={
+				<button type="button" aria-disabled={verify.isBusy} onClick={() => verify.run()}>
+					{verify.isBusy ? "Verifying…" : "Verify now"}
+				</button>
+			}
+		>
+			<Failure error={verify.error ?? last.error} />
+			<Loaded query={witnessing}>
+				{(known) => <Standing witnessing={known} verification={verification} />}
+			</Loaded>
+			<Tabs label="Views of the audit log" tabs={tabs} />
+			{view === "entries" && (
+				<div class="card stack">
+					<Entries route={route} witnessing={witnessing.data} />
+				</div>
+			)}
+			{view === "left" && (
+				<Section
+					title={VIEWS.left}
+					description="Messages of jobs appear within 30 seconds. Not listed: messages about the charter and the key, and other answers of the admin RPC."
+				>
+					<Entries route={route} witnessing={witnessing.data} departures />
+				</Section>
+			)}
+			{view === "checkpoints" && <Checkpoints verification={verification} />}
+			{view === "checkpoints" && witnessing.data && <WitnessedLogs {...witnessing.data} />}
+		</Page>
+	);
+}
+
+function Standing(props: {
+	readonly witnessing: Witnessing;
+	readonly verification: Verification | undefined;
+}) {
+	const { witnessing, verification } = props;
+	const { size, signedSize, required, logs } = witnessing;
+	const found = verification?.facts;
+	return (
+		<>
+			{logs.map(
+				({ peer, alarm }) =>
+					alarm && (
+						<Notice key={peer} tone="bad">
+							<Sentence text={`${alarm.message} ${alarm.remedy} `} />
+							<Download file={() => ({ name: "alarm.json", content: JSON.stringify(alarm) })}>
+								Evidence
+							</Download>
+						</Notice>
+					),
+			)}
+			{found?.holds === false && (
+				<Notice tone="bad">
+					<Sentence text={`The last verification found ${found.flaw}. \`althing audit verify\` says more.`} />
+				</Notice>
+			)}
+			<div class="stats">
+				<Stat
+					label="Entries"
+					value={formatCount(size)}
+					detail={`${formatCount(signedSize)} signed by this node`}
+				/>
+				<Stat
+					label="Witnessed"
+					value={formatCount(witnessedSize(witnessing))}
+					detail={
+						required === 0 ? "No other member cosigns" : `By at least ${counted(required, "other member")}`
+					}
+				/>
+				<Stat
+					label="Last verification"
+					value={
+						<span role="status">{found === undefined ? "None yet" : found.holds ? "Intact" : "Failed"}</span>
+					}
+					detail={
+						found && (
+							<>
+								{counted(found.size, "entry", "entries")}, {counted(found.checkpoints, "checkpoint")},{" "}
+								<Time at={verification?.time} />
+							</>
+						)
+					}
+				/>
+			</div>
+		</>
+	);
+}

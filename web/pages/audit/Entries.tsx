@@ -1,0 +1,148 @@
+/** The log's entries, newest first. The node filters and pages, so the log may have any length. */
+import { useLayoutEffect, useRef } from "preact/hooks";
+import type { Entry } from "../../../src/audit/entry.ts";
+import { type Column, Field, Loaded, Table } from "../../components/index.ts";
+import { formatTime } from "../../format.ts";
+import { href, navigate, type Route } from "../../frame/route.ts";
+import { useOrganizations, useQuery } from "../../rpc/hooks.ts";
+import { useJobLinks } from "../node/parts.tsx";
+import { Cover, type Witnessing } from "./Checkpoints.tsx";
+import { departureOf, named, summaryOf } from "./entryText.ts";
+import { ALL_KINDS, DEPARTURE_KINDS, type Kinds, PAGE_ENTRIES, selectionOf } from "./selection.ts";
+
+interface EntriesProps {
+	readonly route: Route;
+	readonly witnessing: Witnessing | undefined;
+	/** Only what left this node. */
+	readonly departures?: boolean;
+}
+
+export function Entries(props: EntriesProps) {
+	const { route, departures } = props;
+	const kinds = departures ? DEPARTURE_KINDS : ALL_KINDS;
+	const selection = selectionOf(route.query, kinds);
+	// Older pages do not change, and a search by data set or actor may read the whole log.
+	const isLive = (selection.to ?? selection.dataset ?? selection.actor) === undefined;
+	const found = useQuery("audit.entries", selection, isLive ? { everyMs: 5_000 } : {});
+	const columns = useColumns(props);
+	const entries = (found.data?.entries ?? []) as Entry[];
+	const rows = entries.slice(-PAGE_ENTRIES).reverse();
+	const hasOlder = entries.length > PAGE_ENTRIES;
+	return (
+		<>
+			<Filters route={route} kinds={kinds} />
+			<Loaded query={found}>
+				{() => (
+					<Table
+						label="Entries"
+						rows={rows}
+						columns={columns}
+						rowKey={({ index }) => index}
+						pageSize={PAGE_ENTRIES}
+						filterable={false}
+						empty="The log has no such entry."
+					/>
+				)}
+			</Loaded>
+			<nav class="row end" aria-label="Pages of entries">
+				<button type="button" aria-disabled={selection.to === undefined} onClick={() => select(route, {})}>
+					Newest
+				</button>
+				<button
+					type="button"
+					aria-disabled={!hasOlder}
+					onClick={() => hasOlder && select(route, { to: `${rows.at(-1)?.index}` })}
+				>
+					Older
+				</button>
+			</nav>
+		</>
+	);
+}
+
+function select({ page, path, query }: Route, changes: Record<string, string>): void {
+	const wanted = Object.entries({ ...Object.fromEntries(query), to: "", ...changes });
+	navigate(href([page, ...path], Object.fromEntries(wanted.filter(([, value]) => value !== ""))));
+}
+
+function Filters({ route, kinds }: { readonly route: Route; readonly kinds: Kinds }) {
+	const jobs = useQuery("job.list", {}).data?.jobs ?? [];
+	const given = (name: string) => route.query.get(name) ?? "";
+	const change = (name: string) => (event: { currentTarget: { value: string } }) =>
+		select(route, { [name]: event.currentTarget.value });
+	const job = given("job");
+	return (
+		<div class="fields audit-filters">
+			<Field label="Kind">
+				<select value={given("kind") || Object.keys(kinds)[0]} onChange={change("kind")}>
+					{Object.keys(kinds).map((title) => (
+						<option key={title}>{title}</option>
+					))}
+				</select>
+			</Field>
+			<Field label="Job">
+				<select value={job} onChange={change("job")}>
+					<option value="">Any</option>
+					{job && !jobs.some(({ id }) => id === job) && <option>{job}</option>}
+					{jobs.map(({ id, name }) => (
+						<option key={id} value={id}>
+							{name} ({id.slice(0, 8)})
+						</option>
+					))}
+				</select>
+			</Field>
+			<Typed label="Data set" value={given("dataset")} onChange={change("dataset")} />
+			<Typed label="Token" value={given("actor")} onChange={change("actor")} />
+			<Typed label="Up to" type="date" value={given("until")} onChange={change("until")} />
+		</div>
+	);
+}
+
+/** Follows the address only when that changes: new entries must not undo what is being typed. */
+function Typed(props: {
+	readonly label: string;
+	readonly type?: "date";
+	readonly value: string;
+	readonly onChange: (event: { currentTarget: { value: string } }) => void;
+}) {
+	const input = useRef<HTMLInputElement>(null);
+	useLayoutEffect(() => {
+		if (input.current && input.current.value !== props.value) input.current.value = props.value;
+	}, [props.value]);
+	return (
+		<Field label={props.label}>
+			<input ref={input} type={props.type} placeholder="Any" onChange={props.onChange} />
+		</Field>
+	);
+}
+
+function useColumns({ witnessing, departures }: EntriesProps): Column<Entry>[] {
+	const nameOf = useOrganizations();
+	const linkTo = useJobLinks();
+	const what: Column<Entry> = {
+		title: "What",
+		cell: (entry) => <div class="sentences">{summaryOf(entry, nameOf)}</div>,
+	};
+	const told: Column<Entry>[] = departures
+		? [
+				what,
+				{ title: "To", cell: (entry) => departureOf(entry, nameOf).to },
+				{ title: "Size", numeric: true, secondary: true, cell: (entry) => departureOf(entry, nameOf).size },
+			]
+		: [
+				{ title: "Type", cell: ({ type }) => type },
+				what,
+				{ title: "By", secondary: true, cell: ({ actor }) => actor && named(actor, nameOf) },
+			];
+	return [
+		{ title: "Entry", cell: ({ index }) => <a href={href(["audit", `${index}`])}>{index}</a> },
+		{ title: "Time", secondary: true, cell: ({ time }) => <time class="muted">{formatTime(time)}</time> },
+		...told,
+		{ title: "Job or data", secondary: true, cell: ({ job, dataset }) => (job ? linkTo(job) : dataset) },
+		{
+			title: "Checkpoint",
+			secondary: true,
+			cell: ({ index }) => witnessing && <Cover index={index} witnessing={witnessing} />,
+		},
+	];
+}

@@ -1,0 +1,61 @@
+/** One entry with all its facts, and its proof. */
+import { Code, Download, Facts, Loaded, Page, Section } from "../../components/index.ts";
+import { formatTime, MISSING } from "../../format.ts";
+import { href } from "../../frame/route.ts";
+import { call } from "../../rpc/call.ts";
+import { useOrganizations, useQuery } from "../../rpc/hooks.ts";
+import { Sentence, useJobLinks } from "../node/parts.tsx";
+import { Cover } from "./Checkpoints.tsx";
+import { factRows, named } from "./entryText.ts";
+
+export function EntryPage({ index }: { readonly index: number }) {
+	const shown = useQuery("audit.show", { index });
+	const witnessing = useQuery("audit.witnesses", {}, { everyMs: 10_000 }).data;
+	const nameOf = useOrganizations();
+	const linkTo = useJobLinks();
+	const proof = async () => ({
+		name: `entry-${index}.tlog-proof`,
+		content: (await call("audit.prove", { index })).proof,
+	});
+	return (
+		<Page title={`Entry ${index}`} parent={{ title: "Audit log", href: href(["audit"]) }}>
+			<Loaded query={shown}>
+				{({ entry, leafHash }) => (
+					<>
+						<Section title={entry.type} description="As it was entered. The log counts rounds from 0.">
+							<Facts
+								facts={{
+									Time: formatTime(entry.time),
+									By: entry.actor ? named(entry.actor, nameOf) : "The node itself",
+									Job: entry.job && linkTo(entry.job),
+									"Data set": entry.dataset,
+									...Object.fromEntries(
+										factRows(entry.facts, nameOf).map(([name, text]) => [name, text || MISSING]),
+									),
+								}}
+							/>
+							<details>
+								<summary>JSON</summary>
+								<Code>{JSON.stringify(entry, undefined, "\t")}</Code>
+							</details>
+						</Section>
+						<Section
+							title="Proof"
+							description={
+								<Sentence text="It shows this entry and no other. `althing audit verify` checks it without a node." />
+							}
+							actions={<Download file={proof}>Proof</Download>}
+						>
+							<Facts
+								facts={{
+									Checkpoint: witnessing && <Cover index={index} witnessing={witnessing} />,
+									"Leaf hash": <code>{leafHash}</code>,
+								}}
+							/>
+						</Section>
+					</>
+				)}
+			</Loaded>
+		</Page>
+	);
+}

@@ -1,0 +1,87 @@
+/** Entries of the audit log in words. */
+import type { Entry, EntryType, FactsOf } from "../../../src/audit/entry.ts";
+import { counted, formatBytes, formatNumber } from "../../format.ts";
+
+/** The organization of a peer id. */
+type NameOf = (peer: string) => string;
+
+const PEER_ID = /^12D3KooW\w{44}$/;
+const words = (identifier: string) => identifier.replaceAll("_", " ");
+const times = (calls: number) => (calls === 1 ? "" : `, ${counted(calls, "time")}`);
+
+const SUMMARIES: { readonly [Type in EntryType]?: (facts: FactsOf<Type>, nameOf: NameOf) => string } = {
+	"job.proposed": ({ submitter, technique }) => `${submitter.organization} proposes ${words(technique)}`,
+	"job.accepted": ({ by }) => `Accepted by ${by === "person" ? "a person" : by}`,
+	"job.started": ({ participants }) => `With ${counted(participants.length, "organization")}`,
+	"budget.charged": ({ epsilonAfter, epsilonLimit }) =>
+		`The account is at ε ${formatNumber(epsilonAfter)} of ${formatNumber(epsilonLimit)}`,
+	"release.made": ({ kind, round = 0, contributed, mechanism, epsilonSpent }) => {
+		// The log counts rounds from 0, people from 1.
+		const result = `Result of ${kind === "round" ? `round ${round + 1}` : `a ${kind}`}`;
+		if (!contributed) return `${result}, without this organization's records`;
+		if (mechanism === "none") return `${result}, without differential privacy`;
+		if (epsilonSpent === undefined) return `${result}: ${words(mechanism)}`;
+		return `${result}: ${words(mechanism)}, ε ${formatNumber(epsilonSpent)}${kind === "round" ? " so far" : ""}`;
+	},
+	"messages.sent": ({ messages, peer }, nameOf) => `${counted(messages, "message")} to ${nameOf(peer)}`,
+	"messages.received": ({ messages, peer }, nameOf) => `${counted(messages, "message")} from ${nameOf(peer)}`,
+	"model.exported": ({ file }) => `Model file ${file}`,
+	"egress.sent": ({ content, integration }) => `By ${integration}: ${content}`,
+	"key.used": ({ use }) => `This node's part of ${use === "opening" ? "an opening" : "a signature"}`,
+	"log.exported": ({ from, to }) => `Audit entries ${from} to ${to - 1}`,
+	"backup.made": () => "A backup",
+	"report.made": () => "A compliance report",
+	"log.checkpoint": ({ size, witnesses }) =>
+		`${counted(size, "entry", "entries")}, ${counted(witnesses.length, "cosignature")}`,
+	"log.verified": ({ holds, flaw }) => (holds ? "The log is intact" : `Failed: ${flaw}`),
+	"compliance.changed": ({ states }) => `${counted(Object.keys(states).length, "control")} changed state`,
+	"rpc.called": ({ method, calls }) => method + times(calls),
+	"rpc.refused": ({ method, code, calls }) => `${method}: ${code}${times(calls)}`,
+};
+
+/** One line. Types without a sentence of their own give their first short facts. */
+export function summaryOf({ type, facts }: Entry, nameOf: NameOf): string {
+	return (
+		SUMMARIES[type]?.(facts as never, nameOf) ??
+		factRows(facts, nameOf)
+			.filter(([name, text]) => !/Ids?$/.test(name) && text !== "" && text.length < 60)
+			.slice(0, 3)
+			.map(([name, text]) => `${name}: ${text}`)
+			.join(", ")
+	);
+}
+
+/** Each value under its dotted path, with organizations in place of peer ids. */
+export function factRows(facts: object, nameOf: NameOf, path = ""): [string, string][] {
+	const isNested = (value: unknown): value is object => typeof value === "object" && value !== null;
+	return Object.entries(facts).flatMap(([key, value]): [string, string][] => {
+		const values = [value].flat();
+		if (values.some(isNested)) return factRows(value, nameOf, `${path}${key}.`);
+		return [[path + key, values.map((one) => named(`${one}`, nameOf)).join(", ")]];
+	});
+}
+
+/** An actor is a token's name or a peer id. */
+export function named(text: string, nameOf: NameOf): string {
+	return PEER_ID.test(text) ? nameOf(text) : text;
+}
+
+/** Who got what an entry says has left, and how much. */
+export function departureOf(entry: Entry, nameOf: NameOf): { to: string | undefined; size?: string } {
+	const caller = entry.actor && `Token ${entry.actor}`;
+	switch (entry.type) {
+		case "messages.sent":
+			return { to: nameOf(entry.facts.peer), size: `≤ ${formatBytes(entry.facts.bytesAtMost)}` };
+		case "egress.sent":
+			return { to: entry.facts.destination, size: formatBytes(entry.facts.sizeBytes) };
+		case "backup.made":
+		case "model.exported":
+			return { to: caller, size: formatBytes(entry.facts.sizeBytes) };
+		case "key.used":
+			return { to: named(entry.facts.asker, nameOf) };
+		case "release.made":
+			return { to: entry.facts.kind === "round" ? "The job's participants" : caller };
+		default:
+			return { to: caller };
+	}
+}

@@ -1,0 +1,224 @@
+/** This node's machine: disk, clock, worker load, and what the doctor finds. */
+import { useEffect, useState } from "preact/hooks";
+import {
+	Chart,
+	Facts,
+	Loaded,
+	Meter,
+	Page,
+	Section,
+	Stat,
+	Status,
+	Table,
+	Time,
+} from "../../components/index.ts";
+import { counted, formatBytes, formatDuration, formatPercent, formatWords } from "../../format.ts";
+import { useQuery } from "../../rpc/hooks.ts";
+import type { ResultOf } from "../../rpc/types.ts";
+import { type LoadSample, withSample } from "./load.ts";
+import { formatOffset, Sentence, useJobLinks } from "./parts.tsx";
+
+type Resources = ResultOf<"node.resources">;
+type NodeStatus = ResultOf<"node.status">;
+
+const LIVE = { everyMs: 2_000 };
+const TONES = { failed: "bad", warning: "warning", ok: "good" } as const;
+
+export function NodePage() {
+	const status = useQuery("node.status", {}, LIVE);
+	const resources = useQuery("node.resources", {}, LIVE);
+	return (
+		<Page title="Node" description="The machine that this organization's node runs on.">
+			<Loaded query={resources}>{(now) => <Headlines {...now} />}</Loaded>
+			<Section title="Worker load" description="Since this page was opened.">
+				{resources.data && <LoadCharts now={resources.data} />}
+				<Loaded query={status}>{(node) => <Work {...node} />}</Loaded>
+			</Section>
+			<Checks />
+			<Section title="Identity">
+				<Loaded query={status}>{(node) => <Identity {...node} />}</Loaded>
+			</Section>
+		</Page>
+	);
+}
+
+function Headlines({ disk, clock, workers, process }: Resources) {
+	const compared =
+		clock.members.length === 0
+			? "No member to compare with"
+			: `Compared with ${counted(clock.members.length, "member")}`;
+	return (
+		<div class="stats">
+			<Stat
+				label="Workers busy"
+				value={`${workers.runningTasks} of ${workers.threads}`}
+				detail={`${counted(workers.waitingTasks, "task")} waiting`}
+			/>
+			<Stat label="Memory" value={formatBytes(process.residentBytes)} detail="Resident, all threads" />
+			<Stat
+				label="Disk free"
+				value={formatBytes(disk.freeBytes)}
+				detail={
+					disk.state === "ok" ? (
+						<Meter
+							label="Disk used"
+							value={disk.sizeBytes - disk.freeBytes}
+							max={disk.sizeBytes}
+							tone="active"
+							text={`${formatPercent(1 - disk.freeBytes / disk.sizeBytes)} used`}
+						/>
+					) : (
+						<Status tone={TONES[disk.state]}>Running out</Status>
+					)
+				}
+			/>
+			<Stat
+				label="Clock"
+				value={formatOffset(clock.aheadMs)}
+				detail={
+					clock.state === "ok" ? (
+						compared
+					) : (
+						<Status tone="warning">{clock.hasJumped ? "Has jumped" : "Set it by NTP"}</Status>
+					)
+				}
+			/>
+		</div>
+	);
+}
+
+function LoadCharts({ now }: { readonly now: Resources }) {
+	const [samples, setSamples] = useState<readonly LoadSample[]>([]);
+	useEffect(() => setSamples((before) => withSample(before, now)), [now]);
+	const valuesOf = (key: keyof LoadSample) =>
+		samples.map((sample) => (samples.length > 1 ? sample[key] : null));
+	const shared = {
+		x: { label: "Time", values: samples.map(({ atMs }) => atMs), isTime: true },
+		fromZero: true,
+		empty: "Measuring…",
+	};
+	return (
+		<div class="columns">
+			<Chart
+				{...shared}
+				title="Processor"
+				format={formatPercent}
+				series={[{ label: "Of one core", values: valuesOf("cores") }]}
+			/>
+			<Chart
+				{...shared}
+				title="Tasks"
+				stepped
+				series={[
+					{ label: "Running", values: valuesOf("runningTasks") },
+					{ label: "Waiting", values: valuesOf("waitingTasks") },
+				]}
+			/>
+		</div>
+	);
+}
+
+function Work({ work, queuedJobs }: NodeStatus) {
+	const linkTo = useJobLinks();
+	return (
+		<>
+			<Table
+				label="Load by job"
+				rows={work}
+				rowKey={({ job }) => job}
+				sort={{ by: "Thread time", descending: true }}
+				filterable={false}
+				pageSize={10}
+				empty="No job uses the workers."
+				columns={[
+					{ title: "Job", cell: ({ job }) => linkTo(job) },
+					{ title: "Open tasks", numeric: true, value: (use) => use.outstanding },
+					{
+						title: "Thread time",
+						numeric: true,
+						value: (use) => use.threadSeconds,
+						cell: (use) => formatDuration(use.threadSeconds),
+					},
+					{
+						title: "Longest wait",
+						numeric: true,
+						value: (use) => use.longestWaitSeconds,
+						cell: (use) => formatDuration(use.longestWaitSeconds),
+					},
+				]}
+			/>
+			{queuedJobs.length > 0 && <p>{counted(queuedJobs.length, "job is", "jobs are")} queued.</p>}
+		</>
+	);
+}
+
+function Checks() {
+	const doctor = useQuery("node.doctor", {}, { on: ["peer.", "federation.", "audit."] });
+	return (
+		<Section
+			title="Checks"
+			description={<Sentence text="What `althing doctor` finds." />}
+			actions={
+				<button type="button" onClick={doctor.refetch}>
+					Check again
+				</button>
+			}
+		>
+			<Loaded query={doctor}>
+				{({ checks }) => (
+					<Table
+						label="Checks"
+						rows={checks}
+						rowKey={({ name, detail }) => name + detail}
+						sort={{ by: "State" }}
+						filterable={false}
+						columns={[
+							{
+								title: "State",
+								value: ({ state }) => Object.keys(TONES).indexOf(state),
+								cell: ({ state }) => (
+									<Status tone={TONES[state]}>{state === "ok" ? "OK" : formatWords(state)}</Status>
+								),
+							},
+							{ title: "Check", value: ({ name }) => name },
+							{
+								title: "Finding",
+								cell: ({ detail, remedy }) => (
+									<div class="sentences">
+										<Sentence text={detail} />
+										{remedy && (
+											<div class="muted">
+												To do: <Sentence text={remedy} />
+											</div>
+										)}
+									</div>
+								),
+							},
+						]}
+					/>
+				)}
+			</Loaded>
+		</Section>
+	);
+}
+
+function Identity(node: NodeStatus) {
+	const addresses = node.addresses.map((address) => (
+		<div key={address}>
+			<code>{address}</code>
+		</div>
+	));
+	return (
+		<Facts
+			facts={{
+				Organization: node.organization,
+				Release: node.version,
+				Started: <Time at={node.startedAt} />,
+				"Training backend": node.backend,
+				"Data directory": <code>{node.dataDirectory}</code>,
+				"Peer id": <code>{node.peer}</code>,
+				Addresses: addresses.length > 0 && addresses,
+			}}
+		/>
+	);
+}

@@ -1,0 +1,29 @@
+/** What the operator's pages share. */
+import { formatDuration, MISSING } from "../../format.ts";
+import { href } from "../../frame/route.ts";
+import { useQuery } from "../../rpc/hooks.ts";
+
+/** A sentence of the node, whose commands stand between backticks. */
+export function Sentence({ text }: { readonly text: string }) {
+	return <>{text.split("`").map((part, at) => (at % 2 === 1 ? <code key={at}>{part}</code> : part))}</>;
+}
+
+/** Less than a second may be the way there and back. */
+export function formatOffset(aheadMs: number | undefined): string {
+	if (aheadMs === undefined) return MISSING;
+	if (Math.abs(aheadMs) < 1000) return "In step";
+	return `${formatDuration(Math.abs(aheadMs) / 1000)} ${aheadMs > 0 ? "ahead" : "behind"}`;
+}
+
+/** @returns what links to a job by its name; questions and tunings have an id, but no page */
+export function useJobLinks() {
+	const { data } = useQuery("job.list", {}, { on: ["job.state"] });
+	return (job: string) => {
+		const name = data?.jobs.find(({ id }) => id === job)?.name;
+		return name === undefined ? (
+			<code class="nowrap">{job.slice(0, 12)}</code>
+		) : (
+			<a href={href(["jobs", job])}>{name}</a>
+		);
+	};
+}
