@@ -33,7 +33,9 @@ export function jobLine(job: JobStatus): string {
 		["state", job.state],
 		["decision here", job.decision],
 		["round", `${job.round} of ${job.rounds}`],
-		...(job.reason === undefined ? [] : ([["reason", job.reason]] as const)),
+		...(job.reason === undefined || job.now?.message.includes(job.reason)
+			? []
+			: ([["reason", job.reason]] as const)),
 		...(job.now === undefined ? [] : ([["now", job.now.message]] as const)),
 	]);
 }

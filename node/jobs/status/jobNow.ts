@@ -44,7 +44,10 @@ const OWED: Readonly<Record<Step, string>> = {
 
 /** For a job that has not ended here; undefined where it goes on without this organization for good. */
 export function jobNow(job: JobRuntime, known: Known): JobNow | undefined {
-	if (!job.participates && !job.agreement.isOpen) return undefined;
+	// The agreement knows of a start before the job has taken it up.
+	const { started, isOpen } = job.agreement;
+	if (!isOpen && !started?.start.participants.some(({ response }) => response.peer === known.self))
+		return undefined;
 	const { wait, connected, nowMs } = known;
 	const { awaited, ...found } = job.participates ? afterStart(job, known) : beforeStart(job, known);
 	const partOf = partsIn(job, known);

@@ -35,6 +35,7 @@ function exact({ services }: Harness["fakes"]): Services {
 		},
 		jobs: {
 			...jobs,
+			rounds: async ({ job }) => ({ history: [round], ownFigures: job === "gossip" }),
 			show: async (params, context): Promise<JobDetail> => {
 				const spec = { training: { schedule: params.job === "gossip" ? "gossip" : "synchronous" } };
 				return { ...(await jobs.show({ job: "job-0001" }, context)), spec, history: [round] };
@@ -87,6 +88,9 @@ it("sees the losses of sums, which carry noise, and not those of its own records
 	expect(await lossOf(scientist, "gossip")).toBeUndefined();
 	expect(await lossOf(auditor, "gossip")).toBe(0.123);
 	expect(await lossOf(scientist, "synchronous")).toBe(0.123);
+	const roundOf = async (job: string) => (await scientist.call("job.rounds", { job })).history[0];
+	expect(await roundOf("gossip")).not.toHaveProperty("evaluationLoss");
+	expect(await roundOf("synchronous")).toHaveProperty("evaluationLoss");
 	const { personal } = await scientist.call("model.show", { job: "job-0001" });
 	expect(personal).toEqual({ id: "m-personal", rounds: 3 });
 });

@@ -109,6 +109,8 @@ describe("churn", () => {
 		expect(net.allDone([1, 2, 3, 4, 5, 6, 7])).toBe(true);
 		expect(net.jobs.get(net.peer(0))!.round).toBeLessThanOrEqual(at + 1);
 		expect(net.outputs(0, "isolated").length).toBe(1);
+		const { step, awaited } = net.jobs.get(net.peer(0))!.wait;
+		expect([step, awaited.length]).toEqual(["exchange", net.neighbours(0).length]);
 		net.heal();
 		net.run();
 		expect(net.jobs.get(net.peer(0))!.done).toBe(true);

@@ -17,7 +17,7 @@ const MOST_JOBS = 6;
 export function Compare({ query }: Route) {
 	const ids = [...new Set(query.get("jobs")?.split(",").filter(Boolean))].slice(0, MOST_JOBS);
 	const list = useJobList();
-	const columns = useJobColumns();
+	const columns = useJobColumns().filter(({ title }) => title !== "Proposed by");
 	const chosen = useJobs(ids);
 	const choice = ({ id, name }: Pick<Job, "id" | "name">) => {
 		const isChosen = ids.includes(id);
@@ -101,11 +101,9 @@ function Comparison({ jobs }: { readonly jobs: readonly Job[] }) {
 	);
 	return (
 		<>
-			<div class={jobs.length > 2 ? "stack" : "columns"}>
-				{section("Outcomes", "Figure", outcomes)}
-				{jobs.length > 1 && section("Settings that differ", "Key", differences(jobs.map(({ spec }) => spec)))}
-			</div>
+			{section("Outcomes", "Figure", outcomes)}
 			<Charts jobs={lines} />
+			{jobs.length > 1 && section("Settings that differ", "Key", differences(jobs.map(({ spec }) => spec)))}
 		</>
 	);
 }

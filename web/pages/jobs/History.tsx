@@ -82,7 +82,11 @@ export function Answer({ job }: { readonly job: Job }) {
 	const tables = useMemo(() => answerTables(job), [job.answer]);
 	const nameOf = namesIn(job);
 	const file = () => ({ name: `${job.name}.json`, content: JSON.stringify(job.answer, null, 2) });
-	const { kind, column } = (job.spec.query ?? {}) as { kind?: string; column?: string };
+	const {
+		name,
+		kind = name,
+		column,
+	} = (job.spec.query ?? job.spec.program ?? {}) as Partial<Record<string, string>>;
 	return (
 		<Section
 			title="Result"
@@ -90,7 +94,7 @@ export function Answer({ job }: { readonly job: Job }) {
 			actions={<Download file={file}>JSON</Download>}
 		>
 			{tables.map(({ title, head, rows }) => (
-				<div key={title}>
+				<div key={title} class={head.length > 3 ? "" : "job-answer"}>
 					{tables.length > 1 && <h3>{title}</h3>}
 					<Table
 						label={title}
@@ -98,8 +102,8 @@ export function Answer({ job }: { readonly job: Job }) {
 						rowKey={(row) => row}
 						columns={head.map((name, at) => ({
 							title: name,
-							value: (row) => rows[row]![at],
-							cell: (row) => nameOf(cellText(rows[row]![at])),
+							value: (row: number) => rows[row]![at],
+							cell: (row: number) => nameOf(cellText(rows[row]![at])),
 							numeric: at > 0 && rows.every((row) => String(row[at]).length < 30),
 						}))}
 					/>

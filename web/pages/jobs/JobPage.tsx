@@ -17,9 +17,9 @@ import { call } from "../../rpc/call.ts";
 import { useQuery } from "../../rpc/hooks.ts";
 import { may } from "../../rpc/session.ts";
 import { Answer, Charts, namesIn, RoundTable } from "./History.tsx";
-import { isUnderWay, JobState } from "./JobState.tsx";
+import { isUnderWay, JobState, techniqueName } from "./JobState.tsx";
 import { Now } from "./Now.tsx";
-import { headline, type Job, measuresIn } from "./rounds.ts";
+import { caveat, headline, type Job, measuresIn } from "./rounds.ts";
 import { settingsOf } from "./settings.ts";
 import { useJobs } from "./useJobs.ts";
 
@@ -39,7 +39,7 @@ export function JobPage({ id }: { readonly id: string }) {
 						<span role="status">
 							<JobState state={job.state} />
 						</span>{" "}
-						{formatWords(job.technique)} on {job.dataset}, proposed by {namesIn(job)(job.proposer)}{" "}
+						{techniqueName(job)} on {job.dataset}, proposed by {namesIn(job)(job.proposer)}{" "}
 						<Time at={job.createdAt} />
 					</>
 				)
@@ -54,7 +54,7 @@ function Course({ job }: Props) {
 	const { history } = job;
 	return (
 		<>
-			{job.reason && (
+			{job.reason && !isUnderWay(job) && (
 				<Notice tone={job.state === "failed" ? "bad" : "warning"}>
 					{formatWords(job.state)}: {job.reason}
 				</Notice>
@@ -68,12 +68,23 @@ function Course({ job }: Props) {
 				<div class="stats">
 					<Stat label="Rounds" value={`${formatCount(job.round)} of ${formatCount(job.rounds)}`} />
 					{measuresIn(history).map((measure) => (
-						<Stat key={measure.title} label={measure.title} value={headline(measure, history)} />
+						<Stat
+							key={measure.title}
+							label={measure.title}
+							value={headline(measure, history)}
+							detail={caveat(measure, job)}
+						/>
 					))}
 				</div>
 			)}
 			{isUnderWay(job) && <Now job={job.id} />}
 			{job.answer && <Answer job={job} />}
+			{job.neighbours && (
+				<p class="muted">
+					Gossip has no common model. Loss and accuracy are of this organization's own records, without noise:
+					the role of a data scientist does not see them.
+				</p>
+			)}
 			{history.length > 1 && <Charts jobs={[{ history }]} />}
 			{history.length > 0 && <RoundTable job={job} />}
 			<About job={job} />

@@ -13,6 +13,16 @@ const TONES: Readonly<Record<Job["state"], Tone>> = {
 	rejected: "bad",
 };
 
+const TECHNIQUES: Readonly<Record<string, string>> = {
+	secure_mpc: "Secure MPC",
+	psi: "Set intersection",
+	differential_privacy: "Training alone",
+};
+
+export function techniqueName({ technique }: Pick<Job, "technique">): string {
+	return TECHNIQUES[technique] ?? formatWords(technique);
+}
+
 export function isUnderWay({ state }: Pick<Job, "state">): boolean {
 	return ["proposed", "queued", "running", "waiting"].includes(state);
 }

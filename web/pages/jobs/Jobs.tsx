@@ -8,7 +8,7 @@ import { useLive, useOrganizations } from "../../rpc/hooks.ts";
 import { may } from "../../rpc/session.ts";
 import type { ResultOf } from "../../rpc/types.ts";
 import { JobPage } from "./JobPage.tsx";
-import { isUnderWay, JobProgress, JobState } from "./JobState.tsx";
+import { isUnderWay, JobProgress, JobState, techniqueName } from "./JobState.tsx";
 import { JOB_CHANGES } from "./useJobs.ts";
 
 type Summary = ResultOf<"job.list">["jobs"][number];
@@ -47,7 +47,7 @@ export function useJobColumns(): Column<Summary>[] {
 		},
 		{ title: "State", value: (job) => job.state, cell: (job) => <JobState state={job.state} /> },
 		{ title: "Rounds", value: (job) => job.round, cell: (job) => <JobProgress job={job} /> },
-		{ title: "Technique", value: (job) => formatWords(job.technique), secondary: true },
+		{ title: "Technique", value: (job) => techniqueName(job), secondary: true },
 		{ title: "Data set", value: (job) => job.dataset, secondary: true },
 		{ title: "Proposed by", value: (job) => nameOf(job.proposer), secondary: true },
 		{

@@ -1,5 +1,5 @@
 /** Who is in the round, whom it waits for and why. */
-import { Loaded, Section, Status, Table } from "../../components/index.ts";
+import { Loaded, Notice, Section, Status, Table } from "../../components/index.ts";
 import { formatDuration, formatWords } from "../../format.ts";
 import { useQuery } from "../../rpc/hooks.ts";
 
@@ -13,18 +13,24 @@ export function Now({ job }: { readonly job: string }) {
 		{ on: ["job.state", "job.response"], job, everyMs: EVERY_MS },
 	);
 	const { round, seconds } = status.data?.now ?? {};
+	const certifies = round !== undefined && round > status.data!.round;
 	return (
 		<Section
-			title={round === undefined ? "Now" : `Now: round ${round + 1}`}
+			title={
+				round === undefined
+					? "Now"
+					: `Now: round ${round + 1}${certifies ? `, which also certifies round ${round}` : ""}`
+			}
 			actions={seconds !== undefined && <span class="muted">for {formatDuration(seconds)}</span>}
 		>
 			<Loaded query={status}>
-				{({ now }) =>
+				{({ now, reason }) =>
 					now === undefined ? (
-						<p>It waits for nothing here.</p>
+						<p>It waits for nothing here{reason && `: ${reason}`}.</p>
 					) : (
 						<>
 							<p class="job-now">{now.message}</p>
+							{reason && !now.message.includes(reason) && <Notice tone="warning">{reason}</Notice>}
 							<Table
 								label="Members now"
 								rows={now.members}
@@ -40,6 +46,7 @@ export function Now({ job }: { readonly job: string }) {
 									},
 									{
 										title: "Link",
+										secondary: true,
 										value: (one) => Number(one.connected),
 										cell: (one) => (one.connected ? "Connected" : <Status tone="bad">Away</Status>),
 									},

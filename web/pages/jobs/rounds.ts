@@ -44,6 +44,14 @@ export function headline(measure: Measure, rounds: readonly Round[]): string {
 	return measure.format(measure === TRAFFIC ? values.reduce((sum, bytes) => sum + bytes, 0) : values.at(-1));
 }
 
+/** What to know of a {@link headline}. */
+export function caveat(measure: Measure, { history, promise, neighbours }: Job): string | undefined {
+	if (measure === TRAFFIC) return "sent and received";
+	if (measure === EPSILON) return promise && `of ${formatNumber(promise.epsilon)}`;
+	const last = history.findLast((round) => measure.of(round) !== undefined);
+	return last && `round ${last.round + 1}${promise && !neighbours ? ", with noise" : ""}`;
+}
+
 /** Lines over all rounds in which any of them has a value. */
 export function linesOf(
 	{ of }: Measure,

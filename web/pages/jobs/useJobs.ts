@@ -17,8 +17,8 @@ export function useJobs(ids: readonly string[]): Query<Job[]> {
 }
 
 async function renewed(job: string, before: Job | undefined, signal: AbortSignal): Promise<Job> {
-	if (before?.state === "completed") return before;
 	const last = before?.history.at(-1);
+	if (before?.state === "completed" && last?.round === before.round - 1) return before;
 	if (before !== undefined && last !== undefined) {
 		const { state, round, reason, now } = await call("job.status", { job }, signal);
 		const hasAnswered = now?.members.some(

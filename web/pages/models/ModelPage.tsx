@@ -100,7 +100,7 @@ function CardBlock({ block, label }: { readonly block: Block; readonly label: st
 			rows={rows}
 			rowKey={(row) => row.join()}
 			filterable={false}
-			columns={head.map((title, at) => ({ title, cell: (row) => row[at] }))}
+			columns={head.map((title, at) => ({ title, cell: (row: string[]) => row[at] }))}
 		/>
 	);
 }
