@@ -10,13 +10,28 @@ export function words(name: string): string {
 	return name.replaceAll("_", " ");
 }
 
+/** Leaves none out: four or more that count upwards, such as an image's pixels, become `p0 to p63`. */
+export function namesText(names: readonly string[]): string {
+	const runs: string[][] = [];
+	for (const name of names) {
+		const run = runs.at(-1);
+		if (run?.at(-1)?.replace(/\d{1,9}$/, (number) => String(Number(number) + 1)) === name) run.push(name);
+		else runs.push([name]);
+	}
+	return runs.flatMap((run) => (run.length < 4 ? run : `${run[0]} to ${run.at(-1)}`)).join(", ");
+}
+
 const MOST_LISTED = 12;
 
 /** Keys of a job file on one line; long lists are cut, and say so. */
 export function settingsText(settings: object): string {
 	return Object.entries(settings)
 		.filter(([, value]) => value !== undefined && !(Array.isArray(value) && value.length === 0))
-		.map(([key, value]) => `${key.replace(/[A-Z]/g, " $&").toLowerCase()} ${valueText(value)}`)
+		.map(([key, value]) =>
+			key === "kind" || key === "name"
+				? words(String(value))
+				: `${key.replace(/[A-Z]/g, " $&").toLowerCase()} ${valueText(value)}`,
+		)
 		.join(", ");
 }
 

@@ -6,7 +6,7 @@ import type { ResolvedSpecification } from "../../src/jobs/specification.ts";
 import type { OwnRecords } from "../../src/jobs/technique.ts";
 import { traitsOf } from "../../src/jobs/techniques.ts";
 import type { JobDetail } from "../rpc/services.ts";
-import { factsOf, settingsText, words } from "./facts.ts";
+import { factsOf, namesText, settingsText, words } from "./facts.ts";
 import type { InboxDetail, InboxItem } from "./schemas.ts";
 
 export interface WaitingJob {
@@ -113,14 +113,15 @@ function columnsText(spec: ResolvedSpecification, own: OwnColumns): string {
 		if (column === key) return `${column} (key)`;
 		return label.kind !== "none" && column === label.column ? `${column} (label)` : column;
 	});
-	return marked.join(", ") || "none";
+	return namesText(marked) || "none";
 }
 
 function warningsOf(job: WaitingJob, { detail, statement, today }: JobCircumstances): string[] {
 	const { promise, showsContributions, start } = traitsOf(job.spec);
 	const { retainUntil = today } = statement;
 	return [
-		job.awaitsAgreement && detail.reason,
+		// Why it has halted, or that it has begun without this organization.
+		detail.reason,
 		promise === undefined &&
 			"No noise is added: the result may tell of single records, and no budget bounds it.",
 		showsContributions && "The others see this organization's contribution by itself, not only in a sum.",

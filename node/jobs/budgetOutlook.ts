@@ -4,8 +4,6 @@ import type { JobPlan } from "../../src/jobs/technique.ts";
 import type { Account } from "../../src/privacy/budget/account.ts";
 import type { ChargeRequest } from "../../src/privacy/budget/charges.ts";
 import type { BudgetLedger } from "../../src/privacy/budget/ledger.ts";
-import { PARTITIONS } from "../../src/privacy/budget/records.ts";
-import { epsilonOfState } from "../../src/privacy/planning/forecast.ts";
 
 type Cost = Pick<ChargeRequest, "partition" | "event" | "extraDelta">;
 
@@ -74,41 +72,21 @@ interface BudgetOutlook {
 }
 
 /**
- * What the data set's account states before and after a job, by its own way of adding up; undefined without an account.
- * Where an account's parameters are fixed in advance that takes the tight accountant, which is not asked here.
+ * What the data set's account states before and after a job, by its own way of adding up; undefined without an account
+ * or a finite figure. For a planned account it is an upper bound: the tight accountant is not asked here.
  */
 export function outlookOf(
 	ledger: BudgetLedger,
 	{ dataset, costs }: Pick<Asked, "dataset" | "costs">,
 ): BudgetOutlook | undefined {
 	const account = ledger.account(dataset);
-	if (account === undefined || account.composition !== "adaptive") return undefined;
-	const { limits, period } = account;
-	const { filterEpsilon, filterWeights } = period;
-	const delta = limits.delta - ledger.spent(account.id).delegated.delta;
-	const state = {
-		epsilonLimit: limits.epsilon,
-		filterEpsilon,
-		filterWeights,
-		delta,
-		composition: "adaptive",
-	} as const;
-	const charged = ledger
-		.history(account.id)
-		.filter((charge) => charge.state !== "refunded" && charge.at >= period.startedAt);
-	// Where records were dealt anew, one may have been in both parts.
-	const isDealtAnew = ledger.periodQuestions(account.id).length === 1;
-	const parts = isDealtAnew ? [PARTITIONS] : PARTITIONS.map((partition) => [partition]);
-	const epsilonAfter = parts.map((partitions) => {
-		const events = [...charged, ...costs].filter(({ partition }) => partitions.includes(partition));
-		return epsilonOfState(
-			state,
-			events.map(({ event }) => event),
-		);
-	});
+	if (account === undefined) return undefined;
+	const { limits } = account;
+	const epsilonAfter = ledger.spentAfter(dataset, costs).epsilon;
+	if (!Number.isFinite(epsilonAfter)) return undefined;
 	return {
 		epsilonBefore: ledger.spent(account.id).epsilon,
-		epsilonAfter: Math.max(...epsilonAfter),
+		epsilonAfter,
 		epsilonLimit: limits.epsilon,
 		delta: limits.delta,
 	};

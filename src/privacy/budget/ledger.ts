@@ -305,6 +305,12 @@ export class BudgetLedger {
 		);
 	}
 
+	/** What a data set's account would state after these costs. Charges nothing. @throws as {@link affords} */
+	spentAfter(dataset: string, costs: readonly Cost[]): Spent {
+		const supposed = costs.map((cost) => this.#registered({ ...cost, dataset, jobId: "" }));
+		return this.#balances.supposing(supposed, () => this.spent(dataset));
+	}
+
 	/** All accounts by name. */
 	accounts(): readonly Account[] {
 		return this.#tree.all();

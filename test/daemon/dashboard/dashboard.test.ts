@@ -1,7 +1,9 @@
 /** The dashboard in Chromium, on a federation of three daemons. Each group of cases also runs alone: `-t "the frame"`. */
+
 import { afterAll, afterEach, beforeAll, describe, expect } from "vitest";
 import { CHROMIUM } from "./browser.ts";
 import { frameCases } from "./frameCases.ts";
+import { officerCases } from "./officerCases.ts";
 import { operatorCases } from "./operatorCases.ts";
 import { scientistCases } from "./scientistCases.ts";
 import { Stage } from "./stage.ts";
@@ -13,6 +15,7 @@ describe.skipIf(CHROMIUM === undefined && process.env.ALTHING_TEST_ALL !== "1")(
 	afterEach(() => expect(stage.faults.splice(0)).toEqual([]));
 
 	describe("the frame", () => frameCases(stage));
+	describe("the privacy officer", () => officerCases(stage));
 	describe("the data scientist", () => scientistCases(stage));
 	describe("the operator", () => operatorCases(stage));
 });

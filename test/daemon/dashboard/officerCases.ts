@@ -16,7 +16,7 @@ const QUERY = {
 
 const button = (within: Page | Locator, name: string) => within.getByRole("button", { name, exact: true });
 const row = (page: Page, hasText: RegExp) => page.getByRole("row").filter({ hasText });
-const fact = (page: Page, name: string) => page.locator(`dt:text-is("${name}") + dd`).innerText();
+const fact = (page: Page, name: string) => page.locator(`dt:text-is("${name}") + dd`).textContent();
 
 async function confirm(page: Page, verb: string, fields: Record<string, string> = {}): Promise<void> {
 	await button(page, verb).click();
@@ -59,7 +59,7 @@ async function approves(stage: Stage): Promise<void> {
 		.getByRole("link")
 		.click();
 	expect(await fact(page, "Purpose")).toBe(MARKUP);
-	expect((await fact(page, "Columns")).split(", ")).toHaveLength(65);
+	expect(await fact(page, "Columns")).toBe("digit (label), p0 to p63");
 	expect(await fact(page, "Accuracy")).toMatch(/^[\d.]+%$/);
 	await row(page, /St. Brigid's Institute.*Approved/).waitFor();
 	const foretold = Number(await fact(page, "Left afterwards"));
@@ -74,7 +74,7 @@ async function approves(stage: Stage): Promise<void> {
 	await visit(page, "#/budgets");
 	const { epsilonRemaining } = (await node.call("budget.show", { dataset: "digits-8x8" })).budgets[0]!;
 	expect(epsilonRemaining).toBeCloseTo(foretold, 0);
-	expect(await row(page, /^digits-8x8.*in \d+ (days|years)/).innerText()).toContain(
+	expect(await row(page, /^digits-8x8.*in \d+ (days|years)/).textContent()).toContain(
 		formatNumber(epsilonRemaining),
 	);
 	await row(page, /Lakeside Clinic.*reading-forms.*digits-8x8/).waitFor();
@@ -138,7 +138,7 @@ async function attests(stage: Stage): Promise<void> {
 	await page.getByRole("link", { name: control.title, exact: true }).click();
 	const cited = page.locator(".evidence details").first();
 	await cited.locator("summary").click();
-	const text = await cited.innerText();
+	const text = (await cited.textContent())!;
 	expect(text).toContain((await node.call("audit.show", { index: Number(/\d+/.exec(text)) })).leafHash);
 
 	await button(page, "Attest").first().click();

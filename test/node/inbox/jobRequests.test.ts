@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { settingsText } from "../../../node/inbox/facts.ts";
+import { namesText, settingsText } from "../../../node/inbox/facts.ts";
 import { columnsRead, type JobCircumstances, jobRequest } from "../../../node/inbox/jobRequests.ts";
 import { catalog } from "../../../src/data/catalog.ts";
 import { parseAnyJob, resolveSpecification } from "../../../src/jobs/specification.ts";
@@ -24,7 +24,7 @@ function requestFor(
 	const request = jobRequest(
 		{ jobId: "1234", spec, proposal, awaitsAgreement },
 		{
-			detail: { participants: [], spec: {}, reason: "a sum was lost" },
+			detail: { participants: [], spec: {} },
 			self: "a",
 			nameOf: (peer) => `Clinic ${peer}`,
 			own,
@@ -81,10 +81,20 @@ describe("a job as a request", () => {
 	});
 
 	it("says why a job that has begun needs people again", () => {
-		expect(requestFor(example("mpc-mean.yaml"), {}, true)).toMatchObject({
+		expect(
+			requestFor(
+				example("mpc-mean.yaml"),
+				{ detail: { participants: [], spec: {}, reason: "a sum was lost" } },
+				true,
+			),
+		).toMatchObject({
 			kind: "continuation",
 			warnings: ["a sum was lost"],
 		});
+	});
+
+	it("folds numbered columns, but not across a gap", () => {
+		expect(namesText(["age", "p8", "p9", "p10", "p11", "p13", "p14"])).toBe("age, p8 to p11, p13, p14");
 	});
 
 	it("says where it cuts a long list", () => {

@@ -358,6 +358,24 @@ describe("a budget that is in the way of a job", () => {
 		);
 	});
 
+	it("is told of a planned account too, and leaves it as it was", () => {
+		const ledger = ledgerWith();
+		const limits = { epsilonLimit: 10, deltaLimit: 1e-5 };
+		ledger.prepareChange(
+			{
+				type: "open",
+				account: "study",
+				kind: "dataset",
+				composition: "planned",
+				children: "sequential",
+				...limits,
+			},
+			{ at, by: "test" },
+		);
+		expect(outlookOf(ledger, { dataset: "study", costs })?.epsilonAfter).toBeGreaterThan(0);
+		expect(ledger.spent("study").epsilon).toBe(0);
+	});
+
 	it("is told before the job begins as it will be stated afterwards", () => {
 		const ledger = ledgerWith();
 		const outlook = outlookOf(ledger, { dataset, costs });

@@ -83,7 +83,7 @@ function Course({ budget }: OfBudget) {
 				x={{ label: "Time", values: [...course.keys()], isTime: true }}
 				series={[
 					{ label: "Spent", values: spent },
-					{ label: "Limit", values: spent.map(() => budget.epsilon) },
+					{ label: "Present limit", values: spent.map(() => budget.epsilon) },
 				]}
 				empty="Nothing has been charged in this period."
 				fromZero

@@ -143,8 +143,8 @@ const EXPENSE_COLUMNS: Column<Expense>[] = [
 			job.includes("-") ? `Local ${purpose}` : <a href={href(["jobs", job])}>{purpose}</a>,
 	},
 	{ title: "Data set", value: (one) => one.dataset, cell: (one) => <AccountLink name={one.dataset} /> },
-	epsilonColumn("Epsilon, training", "train"),
-	epsilonColumn("Epsilon, held-out", "heldOut"),
+	epsilonColumn("Training", "train"),
+	epsilonColumn("Held-out", "heldOut"),
 	{ title: "When", value: (one) => one.lastAt, cell: (one) => <Time at={one.lastAt} />, secondary: true },
 ];
 
@@ -158,7 +158,7 @@ export function Spending({ account }: { readonly account?: string }) {
 	return (
 		<Section
 			title="Who spent what"
-			description="What each cost a training record and a held-out record by itself. These figures do not add up to an account’s."
+			description="Each job’s own epsilon, for training and for held-out records. An account’s figure is not their sum."
 			actions={
 				mayHaveMore && (
 					<button type="button" onClick={() => jobs && setLatestJobs(4 * jobs)}>

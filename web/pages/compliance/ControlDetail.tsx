@@ -1,4 +1,5 @@
 /** One control: what the law requires, what the node found and where, and what people attested. */
+
 import { useRef } from "preact/hooks";
 import { Confirm, Facts, Field, Section, Status, type Tone } from "../../components/index.ts";
 import { formatDate, formatWords } from "../../format.ts";
@@ -6,6 +7,7 @@ import { call } from "../../rpc/call.ts";
 import { may } from "../../rpc/session.ts";
 import type { ResultOf } from "../../rpc/types.ts";
 import { Evidence } from "./Evidence.tsx";
+import { useNames } from "./names.tsx";
 
 export type Law = ResultOf<"compliance.status">["laws"][number];
 export type Control = Law["controls"][number];
@@ -37,6 +39,7 @@ export function provisionsOf({ references }: Control): string {
 
 export function ControlDetail({ control }: { readonly control: Control }) {
 	const { requirement, appliesWhen, notes, exclusion, checks, attestations } = control;
+	const withNames = useNames();
 	return (
 		<>
 			<Section title="Requirement">
@@ -62,8 +65,8 @@ export function ControlDetail({ control }: { readonly control: Control }) {
 								{id} <Verdict outcome={outcome} />
 							</h3>
 							<p class="muted">{text}</p>
-							<p>{finding}</p>
-							{entries.length > 0 && <Evidence ranges={entries} />}
+							<p>{withNames(finding)}</p>
+							{entries.length > 0 && <Evidence ranges={entries} withNames={withNames} />}
 						</article>
 					))}
 				</Section>
@@ -93,12 +96,12 @@ function Attested({ attestation }: { readonly attestation: Attestation }) {
 			<Facts
 				facts={{
 					Role: filed?.role ?? role,
+					Filed: filed && `${formatDate(filed.at)} by ${filed.by}, entry ${filed.entry}`,
 					Expires: filed && formatDate(filed.expiresAt),
 					"Document’s SHA-256": filed && <code>{filed.documentSha256}</code>,
 					"Kept at": filed?.reference,
 				}}
 			/>
-			{filed && <Evidence ranges={[[filed.entry, filed.entry]]} />}
 		</article>
 	);
 }

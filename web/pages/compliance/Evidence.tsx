@@ -1,14 +1,22 @@
 /** The entries that a check rests on, read from the audit log a few at a time. */
+
 import { useState } from "preact/hooks";
 import { Code, Loaded } from "../../components/index.ts";
 import { formatCount, formatTime } from "../../format.ts";
 import { call } from "../../rpc/call.ts";
 import { useLive } from "../../rpc/hooks.ts";
 import { citedCount, citedIndices } from "./citations.ts";
+import type { WithNames } from "./names.tsx";
 
 const AT_ONCE = 4;
 
-export function Evidence({ ranges }: { readonly ranges: Parameters<typeof citedCount>[0] }) {
+export function Evidence({
+	ranges,
+	withNames,
+}: {
+	readonly withNames: WithNames;
+	readonly ranges: Parameters<typeof citedCount>[0];
+}) {
 	const [page, setPage] = useState(0);
 	const total = citedCount(ranges);
 	const lastPage = Math.ceil(total / AT_ONCE) - 1;
@@ -27,7 +35,9 @@ export function Evidence({ ranges }: { readonly ranges: Parameters<typeof citedC
 							<summary>
 								Entry {entry.index} <code>{entry.type}</code>{" "}
 								<span class="muted">
-									{[formatTime(entry.time), entry.actor, entry.dataset].filter(Boolean).join(" · ")}
+									{withNames(
+										[formatTime(entry.time), entry.actor, entry.dataset].filter(Boolean).join(" · "),
+									)}
 								</span>
 							</summary>
 							<Code>{JSON.stringify({ job: entry.job, ...entry.facts, leafHash }, null, "\t")}</Code>

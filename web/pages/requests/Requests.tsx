@@ -21,7 +21,11 @@ const OF_MEMBERS: Column<ResultOf<"inbox.list">["requests"][number]>[] = [
 ];
 
 const OF_INDIVIDUALS: Column<ResultOf<"request.list">["requests"][number]>[] = [
-	{ title: "Reference", value: (one) => one.reference },
+	{
+		title: "Reference",
+		value: (one) => one.reference,
+		cell: (one) => <span class="nowrap">{one.reference}</span>,
+	},
 	{ title: "Right", value: (one) => formatWords(one.right) },
 	{ title: "Provision", value: (one) => one.provision, secondary: true },
 	{ title: "Data set", value: (one) => one.dataset, secondary: true },

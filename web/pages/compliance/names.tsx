@@ -1,0 +1,23 @@
+/** The audit log speaks of members and jobs by their ids. */
+import type { ComponentChildren } from "preact";
+import { href } from "../../frame/route.ts";
+import { useOrganizations, useQuery } from "../../rpc/hooks.ts";
+
+export type WithNames = (text: string) => ComponentChildren;
+
+const SHORT_ID_LENGTH = 12;
+/** A peer id, or the beginning of a job's id. */
+const ID = /\b(12D3KooW\w{44}|[0-9a-f]{12})\b/;
+
+/** @returns what puts organizations' names, and links to jobs, in the place of the ids in a text */
+export function useNames(): WithNames {
+	const organizationOf = useOrganizations();
+	const { jobs = [] } = useQuery("job.list", {}).data ?? {};
+	const byId = new Map(jobs.map((job) => [job.id.slice(0, SHORT_ID_LENGTH), job]));
+	function named(id: string): ComponentChildren {
+		if (id.length > SHORT_ID_LENGTH) return organizationOf(id);
+		const job = byId.get(id);
+		return job ? <a href={href(["jobs", job.id])}>{job.name}</a> : id;
+	}
+	return (text) => text.split(ID).map((part, place) => (place % 2 === 0 ? part : named(part)));
+}
