@@ -1,8 +1,9 @@
 // Starts a program of the package on a Node that is new enough: this one, or the one that was installed with it. Written
 // for any Node, so that an old one does not stumble over the sources.
-import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { createRequire } from "node:module";
+import { dirname } from "node:path";
+import { useCompileCache } from "./compileCache.mjs";
 
 const LEAST = [24, 7];
 
@@ -44,6 +45,7 @@ function installedNode() {
 export async function start(script, program) {
 	if (isNewEnough()) {
 		endWithNpx(() => process.kill(process.pid, "SIGTERM"));
+		useCompileCache(dirname(import.meta.dirname));
 		const source = new URL(program.source, import.meta.url);
 		return import(
 			existsSync(source) ? source.href : new URL(`../dist/${program.built}`, import.meta.url).href
@@ -56,6 +58,7 @@ export async function start(script, program) {
 		);
 		process.exit(1);
 	}
+	const { spawn } = await import("node:child_process");
 	const child = spawn(node, [new URL(script).pathname, ...process.argv.slice(2)], { stdio: "inherit" });
 	endWithNpx(() => child.kill("SIGTERM"));
 	for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => child.kill(signal));

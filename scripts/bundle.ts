@@ -1,26 +1,72 @@
 /** Puts the sources and the libraries that they use into a few JavaScript files, each worker's script among them. */
 import { copyFileSync, readFileSync } from "node:fs";
-import { basename, join } from "node:path";
-import { build } from "rolldown";
+import { basename, dirname, join } from "node:path";
+import { build, type Plugin } from "rolldown";
 import { bundleWeb } from "./web.ts";
 
 const root = join(import.meta.dirname, "..");
 
 /** Started by name: a file of their own each. */
 const WORKERS = [
-	"node/jobs/trainingWorker.ts",
 	"node/jobs/runs/computing/partyWorker.ts",
 	"node/sweeps/trialWorker.ts",
 	"node/tuning/tuningWorker.ts",
 	"node/budget/summaryWorker.ts",
-	"node/budget/tightAccountingWorker.ts",
 	"node/compliance/reporting/reportWorker.ts",
-	"node/data/streaming/streamWorker.ts",
 	"node/privacy/privacyWorker.ts",
 	"node/evaluation/forecastWorker.ts",
 	"node/trainers/jobWorker.ts",
-	"testnet/attacks/attackingNode.ts",
 ];
+
+const named = (...paths: string[]) => Object.fromEntries(paths.map((path) => [basename(path, ".ts"), path]));
+
+/**
+ * Entries that are bundled together. What every node starts is bundled by itself: it then loads a few files with only
+ * the code that it can reach, in place of a hundred that it shares with other entries.
+ */
+const BUNDLES: Readonly<Record<string, Record<string, string>>> = {
+	error: named("crypto/error.ts"),
+	daemon: named("node/daemon.ts"),
+	cli: { althing: "node/cli/main.ts" },
+	testnet: { testnet: "testnet/launch.ts" },
+	// The attacker replaces a method of the worker's trainer.
+	training: named("node/jobs/trainingWorker.ts", "testnet/attacks/attackingNode.ts"),
+	stream: named("node/data/streaming/streamWorker.ts"),
+	accounting: named("node/budget/tightAccountingWorker.ts"),
+	library: { index: "node/index.ts", ...named(...WORKERS) },
+};
+
+/**
+ * Importing a module of Node reads all its exports, those that are loaded on demand too: `node:http` then loads the
+ * whole of `fetch`, for 50 ms. These are required instead.
+ */
+const requiredBuiltins: Plugin = {
+	name: "required-builtins",
+	resolveId: {
+		filter: { id: /^(node:)?(http|process|util)$/ },
+		handler: (id) => `builtin:${id.replace("node:", "")}`,
+	},
+	load: {
+		filter: { id: /^builtin:/ },
+		handler: (id) => `module.exports = process.getBuiltinModule("${id.replace("builtin:", "")}");`,
+	},
+};
+
+/** The bundles of one thread have one class of errors, and one daemon. */
+const builtOnce: Plugin = {
+	name: "built-once",
+	resolveId: {
+		filter: { id: /\/(error|daemon)\.ts$/ },
+		handler(id, importer) {
+			const path = importer && join(dirname(importer), id);
+			if (path !== join(root, "crypto/error.ts") && path !== join(root, "node/daemon.ts")) return null;
+			return { id: `./${basename(id, ".ts")}.js`, external: true };
+		},
+	},
+};
+
+/** Modules that do nothing but define their exports, and are left out where none is used: ours, and some libraries. */
+const ONLY_DEFINING = [/\.ts$/, /node_modules.(yaml|libsodium[\w-]*|protobufjs.light\.js)\b/];
 
 /**
  * @param directory where the files go
@@ -30,24 +76,44 @@ export async function bundle(directory: string, onnxRuntime = "onnxruntime-node"
 	const { dependencies } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as {
 		readonly dependencies: Readonly<Record<string, string>>;
 	};
-	await build({
-		cwd: root,
-		platform: "node",
-		input: {
-			index: "node/index.ts",
-			althing: "node/cli/main.ts",
-			testnet: "testnet/launch.ts",
-			...Object.fromEntries(WORKERS.map((path) => [basename(path, ".ts"), path])),
-		},
-		external: [
-			...Object.keys(dependencies).map((name) => new RegExp(`^${name}(/|$)`)),
-			// Used where somebody has installed them.
-			"@tensorflow/tfjs-node",
-			"pg-native",
-			"onnxruntime-node",
-		],
-		output: { dir: directory, format: "esm", paths: { "onnxruntime-node": onnxRuntime } },
-	});
+	for (const [name, input] of Object.entries(BUNDLES))
+		await build({
+			cwd: root,
+			platform: "node",
+			input,
+			// What one bundle loads on demand, another needs from the start.
+			checks: { ineffectiveDynamicImport: false, pluginTimings: false },
+			preserveEntrySignatures: name === "library" ? "exports-only" : "allow-extension",
+			plugins: [requiredBuiltins, builtOnce],
+			treeshake: {
+				moduleSideEffects: ONLY_DEFINING.map((test) => ({ test, sideEffects: false })),
+			},
+			external: [
+				...Object.keys(dependencies).map((name) => new RegExp(`^${name}(/|$)`)),
+				// Used where somebody has installed them.
+				"@tensorflow/tfjs-node",
+				"pg-native",
+				"onnxruntime-node",
+			],
+			output: {
+				dir: directory,
+				format: "esm",
+				paths: { "onnxruntime-node": onnxRuntime },
+				chunkFileNames: `${name}.[name]-[hash].js`,
+				codeSplitting: name === "library" || {
+					groups: [
+						{
+							name: "start",
+							tags: ["$initial"],
+							test: (id) => !/testnet.attacks.attackingNode|Worker\.ts$/.test(id),
+						},
+					],
+				},
+				// V8 keeps every source in memory, at two bytes a character unless all of it is Latin-1.
+				charset: "ascii",
+				comments: { legal: true, annotation: false, jsdoc: false },
+			},
+		});
 	await bundleWeb(join(directory, "dashboard"));
 	// The encryption library looks for it beside its own script.
 	const compiled = "seal_throws.wasm";

@@ -14,6 +14,8 @@ import { organizationName } from "./names.ts";
 const SPARE_EPSILON = 1.25;
 const LEAST_EPSILON = 10;
 const DELTA = 1e-5;
+/** Stretching protects passphrases that can be guessed. These are 128 random bits; a changed one is stretched as usual. */
+const RANDOM_PASSPHRASE_COST = { memoryKiB: 256, passes: 1, lanes: 1 };
 
 export interface Organization {
 	readonly name: string;
@@ -53,6 +55,7 @@ export async function foundOrganizations(
 				directory: join(home, "node"),
 				organization: name,
 				passphraseFile,
+				cost: RANDOM_PASSPHRASE_COST,
 			});
 			const organization = {
 				name,

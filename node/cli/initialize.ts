@@ -2,6 +2,7 @@
 import { type FileHandle, open, unlink } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
+import { PASSPHRASE_COST, type PassphraseCost } from "../../crypto/passphraseSealing.ts";
 import { createKeystore } from "../keystore/keystore.ts";
 import { readPassphrase } from "../keystore/passphrase.ts";
 import { prepareDataDirectory } from "../lifecycle/dataDirectory.ts";
@@ -27,6 +28,8 @@ export async function initialize(options: {
 	passphraseFile?: string;
 	/** Asked for where it is absent. */
 	passphrase?: string;
+	/** Of stretching the passphrase, for the testnet. No command sets it. */
+	cost?: PassphraseCost;
 }): Promise<Initialized> {
 	checkSocketPath(join(resolve(options.directory), SOCKET_NAME));
 	const organization = checkedName(options.organization ?? (await askOrganization()));
@@ -36,7 +39,11 @@ export async function initialize(options: {
 	const configFile = join(dataDirectory, CONFIG_FILE);
 	await writeConfiguration(configFile, organization);
 	try {
-		const { peer } = await createKeystore({ directory: dataDirectory, passphrase });
+		const { peer } = await createKeystore({
+			directory: dataDirectory,
+			passphrase,
+			cost: options.cost ?? PASSPHRASE_COST,
+		});
 		return { dataDirectory, configFile, organization, peer };
 	} catch (error) {
 		// Ours from a moment ago; without keys it would only be in the way of the next try.

@@ -1,7 +1,7 @@
 /** A job for people: what is being decided, who takes part, and how its rounds went. */
 
 import type { QueryAnswer } from "../../src/queries/answer.ts";
-import { isTreeJob } from "../../src/trees/job/treeJob.ts";
+import { isTreeJob } from "../../src/trees/job/treeKinds.ts";
 import { upgradeNotes } from "../network/upgrades.ts";
 import type { JobStatus } from "../rpc/jobSchemas.ts";
 import type { JobDetail } from "../rpc/services.ts";

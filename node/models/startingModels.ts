@@ -10,7 +10,6 @@ import { parameterCount } from "../../src/learning/model.ts";
 import { type StartingModel, trainableModel } from "../../src/training/job/startingModel.ts";
 import type { ImportedModel, JsonObject } from "../rpc/services.ts";
 import type { Collection, Store } from "../store/index.ts";
-import { readModelFile } from "./modelFile.ts";
 
 const keptSchema = z.strictObject({ hash: z.string(), blob: z.string() });
 
@@ -33,10 +32,10 @@ export class StartingModels {
 		this.#kept = options.store.collection("starting-models", keptSchema);
 	}
 
-	/** @throws AlthingError as {@link readModelFile} */
+	/** @throws AlthingError as `readModelFile` */
 	async import({ path }: { path: string }): Promise<ImportedModel> {
 		const { model, parameters, choice } = trainableModel(
-			await readModelFile(path, this.#options.largestBytes),
+			await (await import("./modelFile.ts")).readModelFile(path, this.#options.largestBytes),
 		);
 		await this.#keep(choice.start, parameters);
 		return {

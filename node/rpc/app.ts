@@ -74,7 +74,7 @@ export function createApp(options: AppOptions): Hono<Env> {
 	const { services, tokens, dashboard, events, calls, log, limits, stopping } = options;
 	const rates = new RateLimiter(limits.rate, options.clock);
 	const unauthenticated = new RateLimiter(limits.unauthenticatedRate, options.clock);
-	const openApi = JSON.stringify(openApiDocument(methods.values(), options.version));
+	let openApi: string | undefined;
 	let streams = 0;
 
 	function callerOf(context: Context<Env>): Caller | Unauthenticated {
@@ -147,7 +147,10 @@ export function createApp(options: AppOptions): Hono<Env> {
 	});
 
 	// Without a token: it describes the software, not this node.
-	app.get("/openapi.json", () => new Response(openApi, { headers: { "content-type": "application/json" } }));
+	app.get("/openapi.json", () => {
+		openApi ??= JSON.stringify(openApiDocument(methods.values(), options.version));
+		return new Response(openApi, { headers: { "content-type": "application/json" } });
+	});
 
 	app.get("/", async (context, next) =>
 		context.env.sessionsOnly ? context.redirect("/dashboard/") : next(),

@@ -11,7 +11,6 @@
  * sentence and facts.
  */
 import { request as httpRequest, type IncomingMessage } from "node:http";
-import { request as httpsRequest } from "node:https";
 import { AlthingError } from "../../crypto/error.ts";
 import { sseEvents } from "./eventStreamReader.ts";
 import type { MethodName, ParamsOf, ResultOf } from "./methods/index.ts";
@@ -59,7 +58,7 @@ export function createRpcClient(options: { endpoint: Endpoint; token: string }):
 			signal?: AbortSignal | undefined;
 		},
 	): Promise<IncomingMessage> {
-		const send = base.startsWith("https:") ? httpsRequest : httpRequest;
+		const send = base.startsWith("https:") ? process.getBuiltinModule("node:https").request : httpRequest;
 		return new Promise((resolve, reject) => {
 			const request = send(base + path, {
 				method,

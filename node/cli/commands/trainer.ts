@@ -1,7 +1,6 @@
 /** `althing trainer ...` */
 import { resolve } from "node:path";
 import type { Command } from "commander";
-import { stringify } from "yaml";
 import type { TrainerView } from "../../rpc/services.ts";
 import type { Bind } from "../session.ts";
 import { fields, figure, table } from "../text.ts";
@@ -18,7 +17,8 @@ export function registerTrainer(program: Command, bind: Bind): void {
 		async ({ client, out }, [name = "", folder = "", ...command]) => {
 			const start = command.length === 0 ? {} : { start: { command, directory: process.cwd() } };
 			const added = await (await client()).call("trainer.add", { name, folder: resolve(folder), ...start });
-			out.result(added, trainerText);
+			const text = await trainerText(added);
+			out.result(added, () => text);
 		},
 	);
 
@@ -44,7 +44,9 @@ export function registerTrainer(program: Command, bind: Bind): void {
 			.command("show <name>")
 			.description("show a trainer and, while its process is attached, the `model` section for a job file"),
 		async ({ client, out }, [name = ""]) => {
-			out.result(await (await client()).call("trainer.show", { name }), trainerText);
+			const shown = await (await client()).call("trainer.show", { name });
+			const text = await trainerText(shown);
+			out.result(shown, () => text);
 		},
 	);
 
@@ -74,7 +76,8 @@ export function registerTrainer(program: Command, bind: Bind): void {
 	);
 }
 
-function trainerText({ name, folder, code, addedAt, attached, records, model, start }: TrainerView): string {
+async function trainerText(trainer: TrainerView): Promise<string> {
+	const { name, folder, code, addedAt, attached, records, model, start } = trainer;
 	const about = fields([
 		["trainer", name],
 		["folder", folder],
@@ -90,7 +93,7 @@ function trainerText({ name, folder, code, addedAt, attached, records, model, st
 		],
 		["records", records],
 	]);
-	return model === undefined
-		? about
-		: `${about}\n\n${stringify({ model }, { flowCollectionPadding: false }).trimEnd()}`;
+	if (model === undefined) return about;
+	const { stringify } = await import("yaml");
+	return `${about}\n\n${stringify({ model }, { flowCollectionPadding: false }).trimEnd()}`;
 }

@@ -6,9 +6,7 @@ import type { DataDescription } from "../../../src/data/description.ts";
 import { changed } from "../../../src/data/streamedPass.ts";
 import { fileKind } from "../files/fileKind.ts";
 import { textFormat, textFormatSchema } from "../files/textFormat.ts";
-import { openFile } from "./fileSource.ts";
-import { openPostgres } from "./postgresSource.ts";
-import { openRemote, type RemoteSettings } from "./remoteSource.ts";
+import type { RemoteSettings } from "./remoteSource.ts";
 import type { TableSourceOptions } from "./tableSource.ts";
 
 const fileLocationSchema = z.strictObject({
@@ -61,6 +59,7 @@ export interface StreamSettings {
 }
 
 /**
+ * Loads the reader of this kind of location: a thread that only knows where records lie has none.
  * @param options what is read
  * @throws AlthingError `data.*`; `data.changed` when a file is not the one that was registered
  */
@@ -75,12 +74,20 @@ export async function openLocation(
 		case "file":
 			return openLocation(await recognized(location, description), description, settings, options);
 		case "postgres":
-			return openPostgres(location, description);
+			return (await import("./postgresSource.ts")).openPostgres(location, description);
 		case "remote":
-			return openRemote(location, description, { ...options, limits, remote: settings.remote });
+			return (await import("./remoteSource.ts")).openRemote(location, description, {
+				...options,
+				limits,
+				remote: settings.remote,
+			});
 		default:
 			await requireUnchanged(location);
-			return openFile(location, description, { ...options, limits, copiesFolder: settings.copiesFolder });
+			return (await import("./fileSource.ts")).openFile(location, description, {
+				...options,
+				limits,
+				copiesFolder: settings.copiesFolder,
+			});
 	}
 }
 

@@ -19,7 +19,6 @@ import { fittingFormat, networkFormats } from "../../rpc/modelFormats.ts";
 import type { ModelArtifact, ModelFormat, PredictedRow, Predictions } from "../../rpc/services.ts";
 import { type JobModel, type ModelIdentity, type ModelSource, noPersonalModel } from "../jobModel.ts";
 import { featuresOf, predictionsOf } from "../rows.ts";
-import { artifactsOf, fileHashesOf } from "./artifacts.ts";
 import { commonModelLimits, type PersonalModel, personalCardFacts, personalModelOf } from "./personal.ts";
 
 export interface NetworkOptions {
@@ -72,11 +71,13 @@ export class JobNetwork implements JobModel {
 		const own = personal ? await this.#requirePersonal() : undefined;
 		const trained = own?.trained ?? (await this.#requireOnlyCommon());
 		const { description } = this.#source.spec.data;
+		const { artifactsOf } = await import("./artifacts.ts");
 		return artifactsOf(trained, fitting, description, (files) => this.#facts({ ...facts, files }, own));
 	}
 
 	async fileHashes(): Promise<Record<string, string> | undefined> {
 		const trained = await this.onlyCommon();
+		const { fileHashesOf } = await import("./artifacts.ts");
 		return trained && (await fileHashesOf(trained, this.#source.spec.data.description));
 	}
 

@@ -1,8 +1,6 @@
 import { noise } from "@chainsafe/libp2p-noise";
 import { yamux } from "@chainsafe/libp2p-yamux";
-import { autoNAT } from "@libp2p/autonat";
 import { circuitRelayServer, circuitRelayTransport } from "@libp2p/circuit-relay-v2";
-import { dcutr } from "@libp2p/dcutr";
 import type { GossipSub } from "@libp2p/gossipsub";
 import { gossipsub } from "@libp2p/gossipsub";
 import { identify, identifyPush } from "@libp2p/identify";
@@ -145,7 +143,10 @@ export async function createNode(
 				: {}),
 			...((relay.use ?? []).length === 0
 				? {}
-				: { autonat: autoNAT({ protocolPrefix: PREFIX }), dcutr: dcutr() }),
+				: {
+						autonat: (await import("@libp2p/autonat")).autoNAT({ protocolPrefix: PREFIX }),
+						dcutr: (await import("@libp2p/dcutr")).dcutr(),
+					}),
 		},
 	})) as unknown as Node;
 }

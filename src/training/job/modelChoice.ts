@@ -14,6 +14,7 @@ import {
 	softmaxRegression,
 	tensorsSchema,
 } from "../../learning/model.ts";
+import { TREE_KINDS } from "../../trees/job/treeKinds.ts";
 
 const activation = z.enum(["relu", "tanh", "sigmoid"]);
 const size = z.int().min(1).max(MODEL_LIMITS.inputs);
@@ -96,7 +97,6 @@ const networks = [
 ] as const;
 
 /** Models for tables have job files of their own (src/trees); a misspelt kind of theirs ends up here. */
-export const TREE_KINDS = ["explainable_boosting", "boosted_trees"] as const;
 const KINDS = [...networks.map(({ shape }) => shape.kind.value), ...TREE_KINDS];
 
 export const modelChoiceSchema = z.discriminatedUnion("kind", networks, {

@@ -14,9 +14,8 @@ import { describedData } from "../../jobs/describedRecords.ts";
 import { selectionContradiction, selectionSchema } from "../../selection/selectionChoice.ts";
 import { cohortTreeContradiction } from "../../training/job/cohortTreeChoice.ts";
 import { contributionTimeContradiction, contributionTimeoutMs } from "../../training/job/contributionTime.ts";
-import { TREE_KINDS } from "../../training/job/modelChoice.ts";
 
-export { TREE_KINDS };
+export { isTreeJob, TREE_KINDS } from "./treeKinds.ts";
 
 const MOST_BINS = 256;
 const MOST_PAIRS = 64;
@@ -157,14 +156,6 @@ export const treeJobSchema = z.strictObject({
 
 export type TreeJob = z.infer<typeof treeJobSchema>;
 export type ResolvedTreeJob = TreeJob & { data: { description: DataDescription } };
-
-/** Whether a checked job trains a model for tables on records that all organizations have in one shape. */
-export function isTreeJob<Spec extends { technique: string; model?: unknown }>(
-	spec: Spec,
-): spec is Spec & TreeJob {
-	const kind = (spec.model as { kind?: unknown } | undefined)?.kind;
-	return spec.technique !== "vertical_learning" && TREE_KINDS.some((known) => known === kind);
-}
 
 /**
  * Rules between keys.

@@ -1,0 +1,12 @@
+/** Which jobs train trees. Apart from their schema, which a command that only shows a job need not load. */
+import type { TreeJob } from "./treeJob.ts";
+
+export const TREE_KINDS = ["explainable_boosting", "boosted_trees"] as const;
+
+/** Whether a checked job trains a model for tables on records that all organizations have in one shape. */
+export function isTreeJob<Spec extends { technique: string; model?: unknown }>(
+	spec: Spec,
+): spec is Spec & TreeJob {
+	const kind = (spec.model as { kind?: unknown } | undefined)?.kind;
+	return spec.technique !== "vertical_learning" && TREE_KINDS.some((known) => known === kind);
+}
