@@ -45,7 +45,7 @@ type Result<Name extends keyof PrivacyService> = ReturnType<PrivacyService[Name]
 export class Privacy implements PrivacyService {
 	readonly #parts: PrivacyParts;
 	readonly #pool: WorkerPool<PrivacyTask, PrivacyResult>;
-	/** By account: a page that stays open asks again after every round, which changes one of them. */
+	/** By account: a page that stays open asks again after every job, which changes one of them. */
 	readonly #ends = new Map<string, { readonly basis: string; readonly atMs: number | undefined }>();
 
 	constructor(parts: PrivacyParts) {

@@ -47,7 +47,25 @@ export function adaptiveEpsilon(loss: Loss, { epsilon, delta }: Limits, weights?
 	if (isNothing(loss)) return 0;
 	if (!(delta > 0 && epsilon > 0)) return Number.POSITIVE_INFINITY;
 	const filter = filterFor({ epsilonLimit: epsilon, deltaLimit: delta, weights });
-	return loss.slackDelta <= filter.slackLimit ? filter.epsilonOf(loss.curve) : Number.POSITIVE_INFINITY;
+	return loss.slackDelta <= filter.slackLimit ? keptEpsilon(filter, loss) : Number.POSITIVE_INFINITY;
+}
+
+/** What each filter last said of a loss: whoever lists all accounts finds nearly all of them unchanged. */
+const lastStated = new WeakMap<
+	RdpFilter,
+	WeakMap<Loss, { readonly curve: Loss["curve"]; readonly epsilon: number }>
+>();
+
+function keptEpsilon(filter: RdpFilter, loss: Loss): number {
+	if (!lastStated.has(filter)) lastStated.set(filter, new WeakMap());
+	const byLoss = lastStated.get(filter)!;
+	const { curve } = loss;
+	const last = byLoss.get(loss);
+	// Losses change in place: only an equal curve has the same epsilon.
+	if (last?.curve.every((value, i) => value === curve[i])) return last.epsilon;
+	const epsilon = filter.epsilonOf(curve);
+	byLoss.set(loss, { curve: curve.slice(), epsilon });
+	return epsilon;
 }
 
 /** Epsilon where all parameters were fixed beforehand: the best order may be picked afterwards. */

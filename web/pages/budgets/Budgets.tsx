@@ -11,7 +11,11 @@ import { Accounts, Spending, StandingOf, WHEN_CHARGED, WINDOW_DAYS } from "./tab
 
 export function Budgets({ path: [name] }: Route) {
 	const tree = useQuery("budget.tree", {}, WHEN_CHARGED);
-	const ends = useQuery("privacy.exhaustion", { windowDays: WINDOW_DAYS }, WHEN_CHARGED);
+	const ends = useQuery(
+		"privacy.exhaustion",
+		{ windowDays: WINDOW_DAYS },
+		{ on: ["job.state"], everyMs: 60_000 },
+	);
 	const balances = balancesOf(tree.data?.accounts ?? [], ends.data?.accounts ?? [], Date.now());
 	const noForecast = <Failure error={tree.error ? undefined : ends.error} />;
 	if (name === undefined) {
