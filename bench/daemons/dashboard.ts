@@ -37,7 +37,7 @@ export const dashboard: Bench<Options> = {
 			await startFleet(daemons, SETTING, stopping);
 			const { client } = daemons[0]!;
 			await openAccounts(client, accounts);
-			const page = await browser.newPage();
+			const page = await browser.newPage({ locale: "en-US" });
 			const probe = await probeOf(page);
 			await page.goto((await client.call("dashboard.link", {})).url);
 			await settled(page);

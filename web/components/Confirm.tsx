@@ -19,6 +19,8 @@ interface ConfirmProps {
 
 export function Confirm(props: ConfirmProps) {
 	const [isOpen, setIsOpen] = useState(false);
+	// Live data may turn "Freeze" into "Unfreeze": an open dialog must not change its meaning.
+	useLayoutEffect(() => setIsOpen(false), [props.label]);
 	return (
 		<>
 			<button

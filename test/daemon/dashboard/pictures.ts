@@ -62,5 +62,14 @@ async function everyPage(page: Page, client: RpcClient): Promise<string[]> {
 	const listed = await links.evaluateAll((all) => all.map((link) => link.getAttribute("href")!.slice(2)));
 	const { jobs } = await client.call("job.list", {});
 	const completed = jobs.filter(({ state }) => state === "completed").map(({ id }) => id);
-	return [...listed, `jobs/${completed[0]}`];
+	const proposed = jobs.filter(({ state }) => state === "proposed").slice(0, 1);
+	const below = [
+		...proposed.map(({ id }) => `requests/${id}`),
+		"budgets/digits-8x8",
+		"compliance/hipaa/HIPAA-S09",
+		`jobs/${completed.at(-1)}`,
+		`models/${completed.at(-1)}`,
+		`compare?jobs=${completed.slice(-2).join()}`,
+	];
+	return [...listed, ...below.filter((address) => listed.includes(address.split(/[/?]/)[0]!))];
 }

@@ -1,12 +1,94 @@
-/** The first page: what waits for somebody, and what is under way. */
-import { Facts, Loaded, Page } from "../../components/index.ts";
+/** The first page: what waits for somebody, what is under way, and with whom. */
+import { Facts, Loaded, Notice, Page, Section, Stat, Time } from "../../components/index.ts";
+import { counted, formatCount, MISSING } from "../../format.ts";
+import { href } from "../../frame/route.ts";
 import { useQuery } from "../../rpc/hooks.ts";
+import { may } from "../../rpc/session.ts";
+import type { ResultOf } from "../../rpc/types.ts";
+import { isUnderWay } from "../jobs/JobState.tsx";
+import { useJobList } from "../jobs/Jobs.tsx";
+import { WHEN_ASKED } from "../requests/RequestPage.tsx";
+import { FullestBudgets, LatestJobs, Members } from "./excerpts.tsx";
+
+const WHEN_LINKS_CHANGE = { on: ["peer.", "federation."] };
 
 export function Overview() {
-	const status = useQuery("node.status", {}, { on: ["job.state", "peer."] });
+	const node = useQuery("node.status", {}, WHEN_LINKS_CHANGE);
+	const federation = useQuery("federation.show", {}, WHEN_LINKS_CHANGE);
+	const jobs = useJobList();
+	const { members, quorum = 0, standing } = federation.data ?? {};
+	const inReach = members?.filter(({ connected }) => connected).length ?? 0;
 	return (
 		<Page title="Overview">
-			<Loaded query={status}>{(node) => <Facts facts={{ Organization: node.organization }} />}</Loaded>
+			{standing === "member" && inReach < quorum && (
+				<Notice tone="warning">
+					Too few members are in reach for a quorum. Decisions wait until more are back.
+				</Notice>
+			)}
+			<div class="stats">
+				{may("inbox.list") && <WaitingRequests />}
+				<Stat
+					label="Jobs under way"
+					href={href(["jobs"], { view: "under-way" })}
+					value={formatCount(jobs.data?.filter(isUnderWay).length)}
+					detail={jobs.data && `${counted(jobs.data.length, "job")} in all`}
+				/>
+				<Stat
+					label="Members in reach"
+					href={href(["peers"])}
+					value={members ? `${inReach} of ${members.length}` : MISSING}
+					detail={members && `the quorum is ${quorum}`}
+				/>
+				{may("alert.list") && <FiringAlerts />}
+			</div>
+			<LatestJobs jobs={jobs} />
+			<FullestBudgets />
+			<div class="columns">
+				<Members federation={federation} />
+				<Section title="This node">
+					<Loaded query={node}>{(status) => <Identity status={status} />}</Loaded>
+				</Section>
+			</div>
 		</Page>
+	);
+}
+
+function WaitingRequests() {
+	const requests = useQuery("inbox.list", {}, WHEN_ASKED).data?.requests;
+	return (
+		<Stat
+			label="Waiting requests"
+			href={href(["requests"])}
+			value={formatCount(requests?.length)}
+			detail="for this organization to decide"
+		/>
+	);
+}
+
+function FiringAlerts() {
+	const alerts = useQuery("alert.list", {}, { on: ["alert."], everyMs: 60_000 }).data?.alerts;
+	const critical = alerts?.filter(({ severity }) => severity === "critical");
+	return (
+		<Stat
+			label="Firing alerts"
+			href={href(["alerts"])}
+			value={formatCount(alerts?.length)}
+			detail={critical && `${critical.length} critical`}
+		/>
+	);
+}
+
+function Identity({ status }: { readonly status: ResultOf<"node.status"> }) {
+	const { organization, federation, version, startedAt, peer } = status;
+	return (
+		<Facts
+			facts={{
+				Organization: organization,
+				Federation: federation && `${federation.name}, charter version ${federation.charterVersion}`,
+				Software: `althing ${version}`,
+				Started: <Time at={startedAt} />,
+				"Peer id": <code>{peer}</code>,
+			}}
+		/>
 	);
 }
