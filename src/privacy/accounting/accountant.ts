@@ -179,7 +179,7 @@ interface Leaf extends SelfComposedEvent {
 }
 
 /** The event as a list of leaves. */
-function leavesOf(event: PrivacyEvent, count: number): Leaf[] {
+export function leavesOf(event: PrivacyEvent, count: number): Leaf[] {
 	if (event.kind === "composed") return event.events.flatMap((part) => leavesOf(part, count));
 	if (event.kind === "selfComposed") return leavesOf(event.event, count * event.count);
 	return [{ kind: "selfComposed", event, count }];

@@ -4,6 +4,7 @@
  *
  * Upper bounds alone. An answer depends on its question, never on what was asked before.
  */
+import { leavesOf } from "../accountant.ts";
 import type { PrivacyEvent } from "../events.ts";
 import { OUTWARD, roundingOf } from "./composedLoss.ts";
 import { composedBounds, firstSpacing, NODE_DENSITY, type RepeatedStep, TAIL_SHARE } from "./composition.ts";
@@ -37,8 +38,8 @@ const ranges = new Map<string, EpsilonOfCount>();
  * @returns undefined for any other event, and where this way is no faster than `pldEpsilon` or less tight
  */
 export function repeatedStepEpsilon(event: PrivacyEvent, delta: number): number | undefined {
-	const only = event.kind === "composed" && event.events.length === 1 ? event.events[0]! : event;
-	if (only.kind !== "selfComposed" || only.event.kind !== "poissonSampled") return undefined;
+	const [only, ...others] = leavesOf(event, 1);
+	if (only?.event.kind !== "poissonSampled" || others.length > 0) return undefined;
 	const { event: noise, samplingProbability } = only.event;
 	if (noise.kind !== "gaussian" || !(delta > 0 && delta < 1)) return undefined;
 	const counted = countedPairs(only, "addRemove");

@@ -39,6 +39,11 @@ it("is never below the proven lower bound, and within a thousandth of the upper 
 	expect(answered).toBeGreaterThan(20);
 });
 
+it("counts the local steps of every round", () => {
+	const epsilon = repeatedStepEpsilon(selfComposed(steps(0.1, 1, 5), 10), 1e-6);
+	expect(epsilon).toBeCloseTo(pldEpsilon(steps(0.1, 1, 50), 1e-6).upper, 3);
+});
+
 it("leaves other events, and deltas that its rounding would spoil, to the whole computation", () => {
 	expect(repeatedStepEpsilon(composed(steps(0.1, 1, 50), gaussian(1)), 1e-6)).toBeUndefined();
 	expect(repeatedStepEpsilon(steps(0.1, 1, 50), 1e-16)).toBeUndefined();
