@@ -33,9 +33,9 @@ export class Alerts {
 	readonly #eventPoll: Poll;
 
 	static async open(routes: readonly Route[], parts: AlertParts): Promise<Alerts> {
-		const opened = new Alerts(routes, parts);
-		const alerts = opened.#store;
+		const alerts = new AlertStore(parts.store, routes, (alert) => opened.#tell(alert));
 		await alerts.load();
+		const opened: Alerts = new Alerts(alerts, parts);
 		const sender = await parts.rpcAs("auditor").call("node.status", {});
 		for (const route of routes)
 			opened.#outboxes.push(
@@ -44,9 +44,9 @@ export class Alerts {
 		return opened;
 	}
 
-	private constructor(routes: readonly Route[], parts: AlertParts) {
+	private constructor(store: AlertStore, parts: AlertParts) {
 		this.#parts = parts;
-		this.#store = new AlertStore(parts.store, routes, (alert) => this.#tell(alert));
+		this.#store = store;
 		const rpc = parts.rpcAs("auditor");
 		const events = new EventWatch(parts, this.#store);
 		this.#eventPoll = this.#poll("log", EAGER, async () => {
@@ -54,9 +54,12 @@ export class Alerts {
 			await this.#store.prune();
 			return Infinity;
 		});
-		const sources = { ...SOURCES, routes: { ...EAGER, read: async () => this.#failingRoutes() } };
-		for (const [name, { read, ...pace }] of Object.entries(sources)) {
-			const watch = new ConditionWatch(name, this.#store);
+		const sources: typeof SOURCES = {
+			...SOURCES,
+			routes: { ...EAGER, read: async () => this.#failingRoutes() },
+		};
+		for (const [name, { read, warmUpMs, ...pace }] of Object.entries(sources)) {
+			const watch = new ConditionWatch(name, this.#store, warmUpMs);
 			this.#poll(name, pace, () => watch.update((firing) => read(rpc, firing)));
 		}
 	}

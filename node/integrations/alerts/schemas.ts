@@ -8,7 +8,7 @@ export type Severity = (typeof SEVERITIES)[number];
 const time = z.iso.datetime();
 const count = z.int().min(0);
 
-export const alertView = z.object({
+const alertView = z.object({
 	id: z.string(),
 	rule: z.string(),
 	severity: z.enum(SEVERITIES),
@@ -24,7 +24,7 @@ export const alertView = z.object({
 });
 export type AlertView = z.output<typeof alertView>;
 
-export const routeView = z.object({
+const routeView = z.object({
 	name: z.string(),
 	kind: z.string(),
 	destination: z.string(),

@@ -12,8 +12,14 @@ export class ConditionWatch {
 	readonly #alerts: AlertStore;
 	/** When each condition fires that does not yet, by the monotonic clock. */
 	#pending = new Map<string, number>();
+	/** Ids of alerts from before the start whose condition has not been seen since. */
+	readonly #unconfirmed: Set<string>;
+	readonly #warmAtMs: number;
 
-	constructor(source: string, alerts: AlertStore) {
+	/** @param warmUpMs how long after a start the source may miss a condition that still holds */
+	constructor(source: string, alerts: AlertStore, warmUpMs = 0) {
+		this.#unconfirmed = new Set(alerts.firing().map(({ id }) => id));
+		this.#warmAtMs = performance.now() + warmUpMs;
 		this.#source = source;
 		this.#alerts = alerts;
 	}
@@ -25,7 +31,11 @@ export class ConditionWatch {
 	async update(read: (firing: readonly Cause[]) => Promise<Condition[]>): Promise<number> {
 		const firing = this.#alerts.firing().filter(({ source }) => source === this.#source);
 		const found = new Map((await read(firing)).map((condition) => [fingerprintOf(condition), condition]));
-		for (const alert of firing) if (!found.delete(fingerprintOf(alert))) await this.#alerts.resolve(alert.id);
+		if (performance.now() >= this.#warmAtMs) this.#unconfirmed.clear();
+		for (const alert of firing) {
+			if (found.delete(fingerprintOf(alert))) this.#unconfirmed.delete(alert.id);
+			else if (!this.#unconfirmed.has(alert.id)) await this.#alerts.resolve(alert.id);
+		}
 		const pending = new Map<string, number>();
 		const nowMs = performance.now();
 		for (const [fingerprint, { forMs = 0, ...cause }] of found) {

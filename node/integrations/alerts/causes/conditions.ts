@@ -126,13 +126,24 @@ async function deadlines(rpc: Rpc): Promise<Condition[]> {
 	});
 }
 
-/** Each is read at most every `busyMs` while something happens in the node, and every `idleMs` when nothing does. */
-export const SOURCES = {
+interface Source {
+	read(rpc: Rpc, firing: readonly Cause[]): Promise<Condition[]>;
+	/** Least time between two readings while something happens in the node. */
+	readonly busyMs: number;
+	/** Time between two readings when nothing does. */
+	readonly idleMs: number;
+	readonly warmUpMs?: number;
+}
+
+/** After a start, jobs are judged again and members have to be reached first. */
+const warmUpMs = 2 * MINUTE_MS;
+
+export const SOURCES: Readonly<Record<string, Source>> = {
 	budgets: { read: budgets, busyMs: 0, idleMs: 10 * MINUTE_MS },
-	decisions: { read: decisions, busyMs: 0, idleMs: MINUTE_MS },
-	jobs: { read: jobs, busyMs: MINUTE_MS, idleMs: 10 * MINUTE_MS },
+	decisions: { read: decisions, warmUpMs, busyMs: 0, idleMs: MINUTE_MS },
+	jobs: { read: jobs, warmUpMs, busyMs: MINUTE_MS, idleMs: 10 * MINUTE_MS },
 	federation: { read: federation, busyMs: 0, idleMs: MINUTE_MS },
-	machine: { read: machine, busyMs: MINUTE_MS, idleMs: MINUTE_MS },
+	machine: { read: machine, warmUpMs, busyMs: MINUTE_MS, idleMs: MINUTE_MS },
 	compliance: { read: compliance, busyMs: MINUTE_MS, idleMs: 60 * MINUTE_MS },
 	deadlines: { read: deadlines, busyMs: MINUTE_MS, idleMs: 60 * MINUTE_MS },
 };

@@ -11,9 +11,9 @@ const env = { PATH: `${process.env.PATH}:/usr/sbin` };
 
 export const isSkipped =
 	process.env.ALTHING_TEST_ALL !== "1" &&
-	[spawnSync("rsyslogd", ["-v"], { env }), spawnSync("prometheus-alertmanager", ["--version"], { env })].some(
-		({ error }) => error,
-	);
+	["rsyslogd", "prometheus-alertmanager"]
+		.map((program) => spawnSync(program, ["--help"], { env }))
+		.some(({ error }) => error);
 
 async function serve(program: string, args: string[]): Promise<void> {
 	const child = spawn(program, args, { env, stdio: ["ignore", "ignore", "inherit"] });

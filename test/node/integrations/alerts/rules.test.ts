@@ -88,6 +88,17 @@ describe("a condition", () => {
 		expect(hook.bodies.join()).not.toMatch(/jane/i);
 	});
 
+	it("is not resolved while the inbox fills again after a start", async () => {
+		const site = await openSite();
+		site.set(waits("job"));
+		await site.firing();
+		site.set({});
+		await site.restart();
+		expect(await site.firing()).toEqual(["decision.waiting"]);
+		await site.pass(2 * MINUTE_MS);
+		expect(await site.firing()).toEqual([]);
+	});
+
 	it("is none where all is well", async () => {
 		const site = await openSite();
 		for (const answers of [
