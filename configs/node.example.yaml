@@ -66,6 +66,8 @@ training:
 jobs:
   running: 100 # at the same time; further ones are queued and start by themselves
   taskSeconds: 300 # longest that one task of a job may take a worker thread
+  drainSeconds: 0 # how long a stop waits for the rounds in flight
 
 health:
+  host: 127.0.0.1
   port: 7421

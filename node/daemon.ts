@@ -120,7 +120,7 @@ function inPrivate(config: NodeConfig): NodeConfig {
 	return {
 		...config,
 		log: { ...config.log, level: "error" },
-		health: { ...config.health, port: 0 },
+		health: { host: "127.0.0.1", port: 0 },
 		network: {
 			...network,
 			listen: ["/ip4/127.0.0.1/tcp/0"],
@@ -178,6 +178,7 @@ class Daemon {
 	#federatedJobs: Jobs | undefined;
 	#ownJobs: Jobs | undefined;
 	#jobs: AllJobs | undefined;
+	#isDraining = false;
 
 	constructor(parts: DaemonParts) {
 		const fail = (error: unknown) => {
@@ -197,11 +198,12 @@ class Daemon {
 	components(): Component[] {
 		const { config, directory, log } = this.#parts;
 		const health = createHealthServer({
-			port: config.health.port,
+			...config.health,
 			registry: this.#registry,
 			ready: () => ({
 				store: this.#store !== undefined || "not open",
 				federation: this.#federation?.isMember || "no member of a federation yet",
+				...(this.#isDraining ? { running: "stopping: the rounds in flight are ending" } : {}),
 			}),
 		});
 		return [
@@ -233,6 +235,7 @@ class Daemon {
 				},
 			},
 			{ name: "own jobs", start: () => this.#openOwnJobs(), stop: async () => this.#ownJobs?.stop() },
+			{ name: "rounds", start: async () => {}, drain: () => this.#drain(), stop: async () => {} },
 			// Started with the RPC, whose tokens they observe.
 			{ name: "controls", start: async () => {}, stop: async () => this.#controls?.stop() },
 			{ name: "integrations", start: async () => {}, stop: async () => this.#integrations?.stop() },
@@ -246,6 +249,16 @@ class Daemon {
 				stop: () => health.stop(),
 			},
 		];
+	}
+
+	async #drain(): Promise<void> {
+		const { config, log } = this.#parts;
+		const { drainSeconds } = config.jobs;
+		if (drainSeconds === 0) return;
+		this.#isDraining = true;
+		log.info({ drainSeconds }, "draining");
+		const jobs = (await this.#jobs?.drain(drainSeconds * 1000)) ?? [];
+		if (jobs.length > 0) log.warn({ jobs }, "rounds did not end within jobs.drainSeconds: leaving them");
 	}
 
 	async #openStore(): Promise<void> {

@@ -63,8 +63,10 @@ export function servicesOf(parts: StartedParts): Services {
 		node: {
 			status: parts.status,
 			// After the answer has gone out: the RPC is the first to stop.
-			stop: async ({ caller }) =>
-				void setTimeout(() => parts.stop(`asked to with token ${caller.tokenName}`), 50),
+			stop: async ({ caller }) => {
+				setTimeout(() => parts.stop(`asked to with token ${caller.tokenName}`), 50);
+				return { drainSeconds: parts.config.jobs.drainSeconds };
+			},
 			doctor: () => examined(parts),
 			resources: () => resources.read(),
 		},

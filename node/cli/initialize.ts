@@ -1,11 +1,12 @@
 /** `althing init`: a data directory with sealed keys and a first configuration. */
+import { existsSync } from "node:fs";
 import { type FileHandle, open, unlink } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
 import { PASSPHRASE_COST, type PassphraseCost } from "../../crypto/passphraseSealing.ts";
-import { createKeystore } from "../keystore/keystore.ts";
+import { createKeystore, KEYSTORE_FILE } from "../keystore/keystore.ts";
 import { readPassphrase } from "../keystore/passphrase.ts";
-import { prepareDataDirectory } from "../lifecycle/dataDirectory.ts";
+import { hasRunBefore, prepareDataDirectory } from "../lifecycle/dataDirectory.ts";
 import { explainDiskFailure } from "../lifecycle/diskFailure.ts";
 import { checkSocketPath, SOCKET_NAME } from "../rpc/paths.ts";
 import { CONFIG_FILE } from "./session.ts";
@@ -50,6 +51,23 @@ export async function initialize(options: {
 		await unlink(configFile);
 		throw error;
 	}
+}
+
+/**
+ * `althing start --init`: makes what a first start lacks. Where a node has run and its keys are gone, it makes none:
+ * the start then says what to do. Throws as {@link initialize}.
+ * @param options.config a configuration outside the data directory
+ */
+export async function initializeIfNew(options: {
+	directory: string;
+	passphrase: string;
+	config?: string;
+	organization?: string;
+}): Promise<void> {
+	const { directory, passphrase, config } = options;
+	if (existsSync(join(directory, KEYSTORE_FILE)) || (await hasRunBefore(directory))) return;
+	if (config === undefined && !existsSync(join(directory, CONFIG_FILE))) await initialize(options);
+	else await createKeystore({ directory: await prepareDataDirectory(directory), passphrase });
 }
 
 async function writeConfiguration(path: string, organization: string): Promise<void> {

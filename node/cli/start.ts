@@ -27,11 +27,15 @@ function greeting({ organization, version, peer, federation, addresses }: NodeSt
 /** Resolves when the daemon has stopped, with its exit code (`node/lifecycle/exitCodes.ts`). */
 export async function start(
 	{ dataDirectory, out }: Session,
-	options: { config?: string; passphraseFile?: string },
+	options: { config?: string; passphraseFile?: string; init?: boolean; organization?: string },
 ): Promise<number> {
 	try {
 		const passphrase = await readPassphrase({ file: options.passphraseFile });
 		const { startDaemon } = await import("../daemon.ts");
+		if (options.init) {
+			const { initializeIfNew } = await import("./initialize.ts");
+			await initializeIfNew({ ...options, directory: dataDirectory, passphrase });
+		}
 		const { stopped, status } = await startDaemon({
 			dataDirectory,
 			passphrase,
@@ -40,7 +44,7 @@ export async function start(
 		// Service managers and scripts read the log.
 		if (process.stderr.isTTY) out.note(greeting(status));
 		const code = await stopped;
-		// A part given up at the drain deadline may still hold a handle; the process ends all the same.
+		// A part given up at the deadline may still hold a handle; the process ends all the same.
 		process.exit(code);
 	} catch (error) {
 		out.error(error);

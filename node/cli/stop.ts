@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { AlthingError } from "../../crypto/error.ts";
 import { LOCK_FILE } from "../lifecycle/instanceLock.ts";
-import { DRAIN_DEADLINE_MS } from "../lifecycle/lifecycle.ts";
+import { STOP_DEADLINE_MS } from "../lifecycle/lifecycle.ts";
 import type { Session } from "./session.ts";
 
 const LOOK_MS = 100;
@@ -12,11 +12,12 @@ const LOOK_MS = 100;
 /** Throws `rpc.not_running`, `node.stop_timeout`. */
 export async function stop({ client, dataDirectory }: Session): Promise<void> {
 	const node = await client();
-	await node.call("node.stop", {});
+	// A node of an earlier release does not drain.
+	const { drainSeconds = 0 } = await node.call("node.stop", {});
 	const lock = join(dataDirectory, LOCK_FILE);
 	// A node elsewhere has no lock here; its RPC is the first part of it that ends.
 	const isThere = existsSync(lock) ? async () => existsSync(lock) : () => answers(node);
-	for (let waitedMs = 0; waitedMs < DRAIN_DEADLINE_MS + 5_000; waitedMs += LOOK_MS) {
+	for (let waitedMs = 0; waitedMs < drainSeconds * 1000 + STOP_DEADLINE_MS + 5_000; waitedMs += LOOK_MS) {
 		if (!(await isThere())) return;
 		await delay(LOOK_MS);
 	}

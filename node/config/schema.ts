@@ -260,14 +260,25 @@ const jobs = z
 			.max(86_400)
 			.default(300)
 			.describe("Longest that one task of a job, such as a round's training, may take a worker thread."),
+		drainSeconds: z
+			.int()
+			.min(0)
+			.max(86_400)
+			.default(0)
+			.describe(
+				"Longest that a node which is told to stop waits for the rounds in flight to end; 0 leaves them at once.",
+			),
 	})
 	.describe("What jobs may take of this node.");
 
 const health = z
 	.strictObject({
-		port: port
-			.default(7421)
-			.describe("Port of /healthz, /readyz and /metrics on 127.0.0.1; 0 picks a free one."),
+		host: z
+			.string()
+			.min(1)
+			.default("127.0.0.1")
+			.describe("Address to listen on. Whoever reaches it can read the metrics, without a token."),
+		port: port.default(7421).describe("Port of /healthz, /readyz and /metrics; 0 picks a free one."),
 	})
 	.describe("Health endpoints.");
 
@@ -297,6 +308,6 @@ export function nodeConfigJsonSchema(): Record<string, unknown> {
 	};
 }
 
-function isLoopback(host: string): boolean {
+export function isLoopback(host: string): boolean {
 	return host === "localhost" || host === "::1" || /^127\.\d{1,3}\.\d{1,3}\.\d{1,3}$/.test(host);
 }

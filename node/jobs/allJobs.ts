@@ -100,6 +100,11 @@ export class AllJobs implements JobService {
 		return this.#with(params).continue(params);
 	}
 
+	/** As {@link Jobs.drain}. */
+	async drain(deadlineMs: number): Promise<string[]> {
+		return (await Promise.all(this.#each((jobs) => [jobs.drain(deadlineMs)]))).flat();
+	}
+
 	get running(): number {
 		return this.#each((jobs) => [jobs.running]).reduce((sum, count) => sum + count, 0);
 	}

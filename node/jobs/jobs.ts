@@ -48,6 +48,7 @@ import { hasRoom, outdated, type UnstartedJob } from "./proposalLimits.ts";
 import { type ProposedTraining, Protocols } from "./protocols.ts";
 import { RecordKeeping } from "./recordKeeping.ts";
 import { RoundHistory } from "./roundHistory.ts";
+import { RoundsInFlight } from "./roundsInFlight.ts";
 import { type JobsOf, Runs } from "./runs/runs.ts";
 import type { SiteStates } from "./siteStates.ts";
 import { SiteWork } from "./siteWork.ts";
@@ -124,6 +125,7 @@ export class Jobs implements Omit<JobService, "check"> {
 	readonly #waits: CoordinatorWaits;
 	readonly #clock = new AttendedClock();
 	#stopping = false;
+	#inFlight: RoundsInFlight | undefined;
 
 	private constructor(options: JobsOptions, states: JobStates, history: RoundHistory) {
 		this.#options = options;
@@ -214,7 +216,8 @@ export class Jobs implements Omit<JobService, "check"> {
 			network.onMessage("agreement/", (from, channel, packet) => {
 				const job = this.#jobs.get(channel.slice("agreement/".length));
 				if (job !== undefined) job.receiveAgreement(from, packet);
-				else this.#receiveUnknown(from, packet.body);
+				// Its submitter repeats a proposal that is dropped.
+				else if (!this.#stopping) this.#receiveUnknown(from, packet.body);
 			}),
 			...this.#runs.channels.map((prefix) =>
 				network.onMessage(prefix, (from, channel, packet) => {
@@ -236,6 +239,13 @@ export class Jobs implements Omit<JobService, "check"> {
 			this.#admitNext();
 		}, SLOT_CHECK_MS);
 		this.#unsubscribe.push(() => clearInterval(slotCheck));
+	}
+
+	/** Begins nothing more. @returns as {@link RoundsInFlight.finish} */
+	drain(deadlineMs: number): Promise<string[]> {
+		this.#stopping = true;
+		this.#inFlight = new RoundsInFlight(this.#jobs.values(), this.#states);
+		return this.#inFlight.finish(deadlineMs);
 	}
 
 	async stop(): Promise<void> {
@@ -297,6 +307,7 @@ export class Jobs implements Omit<JobService, "check"> {
 	}
 
 	async submit(params: { spec: JsonObject }, context?: CallContext): Promise<JobSummary> {
+		this.#refuseWhileStopping();
 		const { self, federationId } = this.#options;
 		const charter = this.#options.charter();
 		const { spec: resolved } = await this.#draft(params.spec, charter);
@@ -446,6 +457,7 @@ export class Jobs implements Omit<JobService, "check"> {
 	}
 
 	async resume(params: { job: string }): Promise<JobSummary> {
+		this.#refuseWhileStopping();
 		const job = this.find(params.job);
 		const state = this.#states.of(job.jobId);
 		const ended = state === "completed" || state === "rejected";
@@ -504,6 +516,14 @@ export class Jobs implements Omit<JobService, "check"> {
 		);
 	}
 
+	#refuseWhileStopping(): void {
+		if (!this.#stopping) return;
+		throw new AlthingError(
+			"rpc.stopping",
+			"The node is stopping and begins no job. Try again when it is back.",
+		);
+	}
+
 	#requireOpen(job: JobRuntime): void {
 		const state = this.#states.of(job.jobId);
 		if (state === "completed" || state === "aborted" || state === "rejected") {
@@ -543,10 +563,14 @@ export class Jobs implements Omit<JobService, "check"> {
 				blobs: options.store.blobs,
 				plan: (spec, who) => this.#work.plan(spec, who, proposal.submitter),
 				admitted: (runtime) =>
-					this.#slots.holds(runtime.jobId) || (this.#isCompleted(runtime) && !this.#isOver(runtime)),
+					!this.#stopping &&
+					(this.#slots.holds(runtime.jobId) || (this.#isCompleted(runtime) && !this.#isOver(runtime))),
 				isOver: (runtime) => this.#isOver(runtime),
 				runs: this.#runs,
-				onEvent: (runtime, event) => this.#progress.onEvent(runtime, event),
+				onEvent: (runtime, event) => {
+					this.#inFlight?.check(runtime);
+					return this.#progress.onEvent(runtime, event);
+				},
 				onFatal: options.onFatal,
 			},
 			{

@@ -1,12 +1,14 @@
 /**
- * Health over plain HTTP on loopback, for service managers and monitoring:
+ * Health over plain HTTP, on loopback by default, for service managers and monitoring:
  * `/healthz` (the process answers), `/readyz` (it can take part in rounds), `/metrics`
- * (Prometheus text). Nothing here is secret, and nothing can be changed through it.
+ * (Prometheus text). It asks for no token, and nothing can be changed through it.
+ * `/readyz?exclude=NAME` leaves a check out, as in Kubernetes' own API.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { Registry } from "prom-client";
 import { AlthingError } from "../../crypto/error.ts";
+import { isLoopback } from "../config/schema.ts";
 import type { Component } from "./lifecycle.ts";
 
 /** Each check by name: true, or why not. */
@@ -17,9 +19,8 @@ export interface HealthServer extends Component {
 	readonly port: number;
 }
 
-const HOST = "127.0.0.1";
 /** A page in a browser can reach loopback under its own name (DNS rebinding); these names are ours. */
-const OWN_HOST = /^(?:127\.0\.0\.1|localhost|\[::1\])(?::\d+)?$/;
+const OWN_HOST = /^(?:127(?:\.\d+){3}|localhost|\[::1\])(?::\d+)?$/;
 
 /**
  * @param options.port 0 picks a free one
@@ -27,6 +28,7 @@ const OWN_HOST = /^(?:127\.0\.0\.1|localhost|\[::1\])(?::\d+)?$/;
  * `start` throws `health.port_taken`.
  */
 export function createHealthServer(options: {
+	host: string;
 	port: number;
 	registry: Registry;
 	ready: () => Readiness | Promise<Readiness>;
@@ -45,7 +47,7 @@ export function createHealthServer(options: {
 		get port() {
 			return (server.address() as AddressInfo | null)?.port ?? 0;
 		},
-		start: () => listen(server, options.port),
+		start: () => listen(server, options.host, options.port),
 		stop: () =>
 			new Promise((resolve) => {
 				server.close(() => resolve());
@@ -57,19 +59,28 @@ export function createHealthServer(options: {
 async function answer(
 	request: IncomingMessage,
 	response: ServerResponse,
-	{ registry, ready }: { registry: Registry; ready: () => Readiness | Promise<Readiness> },
+	{
+		host,
+		registry,
+		ready,
+	}: { host: string; registry: Registry; ready: () => Readiness | Promise<Readiness> },
 ): Promise<void> {
-	if (!OWN_HOST.test(request.headers.host ?? ""))
+	// On another address it is called by whatever name the pod or the machine has.
+	if (isLoopback(host) && !OWN_HOST.test(request.headers.host ?? ""))
 		return reply(response, 421, "text/plain", "not this host\n");
 	if (request.method !== "GET" && request.method !== "HEAD") {
 		response.setHeader("allow", "GET, HEAD");
 		return reply(response, 405, "text/plain", "only GET\n");
 	}
-	switch (request.url) {
+	const [path, query] = (request.url ?? "").split("?", 2);
+	switch (path) {
 		case "/healthz":
 			return reply(response, 200, "text/plain", "ok\n");
 		case "/readyz": {
-			const checks = await ready();
+			const excluded = new URLSearchParams(query).getAll("exclude");
+			const checks = Object.fromEntries(
+				Object.entries(await ready()).filter(([name]) => !excluded.includes(name)),
+			);
 			const isReady = Object.values(checks).every((check) => check === true);
 			return reply(
 				response,
@@ -90,7 +101,7 @@ function reply(response: ServerResponse, status: number, contentType: string, bo
 	response.end(body);
 }
 
-function listen(server: Server, port: number): Promise<void> {
+function listen(server: Server, host: string, port: number): Promise<void> {
 	return new Promise((resolve, reject) => {
 		const failed = (cause: NodeJS.ErrnoException) => {
 			const taken = cause.code === "EADDRINUSE";
@@ -98,15 +109,15 @@ function listen(server: Server, port: number): Promise<void> {
 				new AlthingError(
 					taken ? "health.port_taken" : "health.listen_failed",
 					taken
-						? `Port ${port} on ${HOST} for the health endpoints is taken. Set health.port in the configuration to another, or 0 for a free one.`
-						: `The health endpoints cannot listen on ${HOST}:${port}: ${cause.message}.`,
-					{ host: HOST, port },
+						? `Port ${port} on ${host} for the health endpoints is taken. Set health.port in the configuration to another, or 0 for a free one.`
+						: `The health endpoints cannot listen on ${host}:${port}: ${cause.message}.`,
+					{ host, port },
 					{ cause },
 				),
 			);
 		};
 		server.once("error", failed);
-		server.listen(port, HOST, () => {
+		server.listen(port, host, () => {
 			server.off("error", failed);
 			resolve();
 		});

@@ -14,6 +14,8 @@ import { EXIT, type ExitCode, exitCodeOf } from "./exitCodes.ts";
 export interface Component {
 	readonly name: string;
 	start(): Promise<void>;
+	/** Before an orderly stop, while all parts still run: ends work that needs them. Keeps a deadline of its own. */
+	drain?(): Promise<void>;
 	stop(): Promise<void>;
 }
 
@@ -27,7 +29,7 @@ export interface Lifecycle {
 	 * its error is thrown. Throws `lifecycle.stopping` when asked to stop meanwhile.
 	 */
 	start(components: readonly Component[]): Promise<void>;
-	/** Stops in reverse order; after the deadline the rest is given up. Calling it again changes nothing. */
+	/** Drains, then stops in reverse order; after the deadline the rest is given up. Calling it again changes nothing. */
 	stop(reason: string): Promise<ExitCode>;
 	/** Ends because of an error no part can recover from (a failed journal): stops, with the error's exit code. */
 	fail(error: unknown): Promise<ExitCode>;
@@ -39,33 +41,34 @@ export interface Lifecycle {
 	handleSignals(): void;
 }
 
-export const DRAIN_DEADLINE_MS = 10_000;
+export const STOP_DEADLINE_MS = 10_000;
 
 /** @param options.explain what an error of a part means to the operator */
 export function createLifecycle(options: {
 	log: Logger;
-	drainDeadlineMs?: number;
+	stopDeadlineMs?: number;
 	explain?: (error: unknown) => unknown;
 }): Lifecycle {
-	const { log, drainDeadlineMs = DRAIN_DEADLINE_MS, explain = (error) => error } = options;
-	return new OrderedLifecycle(log, drainDeadlineMs, explain);
+	const { log, stopDeadlineMs = STOP_DEADLINE_MS, explain = (error) => error } = options;
+	return new OrderedLifecycle(log, stopDeadlineMs, explain);
 }
 
 class OrderedLifecycle implements Lifecycle {
 	readonly stopped: Promise<ExitCode>;
 	readonly #resolveStopped: (code: ExitCode) => void;
 	readonly #log: Logger;
-	readonly #drainDeadlineMs: number;
+	readonly #stopDeadlineMs: number;
 	readonly #explain: (error: unknown) => unknown;
 	readonly #started: Component[] = [];
 	#starting: Promise<void> = Promise.resolve();
 	#stopping: Promise<ExitCode> | undefined;
 	#ready = false;
+	readonly #failed = Promise.withResolvers<ExitCode>();
 
-	constructor(log: Logger, drainDeadlineMs: number, explain: (error: unknown) => unknown) {
+	constructor(log: Logger, stopDeadlineMs: number, explain: (error: unknown) => unknown) {
 		this.#log = log;
 		this.#explain = explain;
-		this.#drainDeadlineMs = drainDeadlineMs;
+		this.#stopDeadlineMs = stopDeadlineMs;
 		const { promise, resolve } = Promise.withResolvers<ExitCode>();
 		this.stopped = promise;
 		this.#resolveStopped = resolve;
@@ -103,6 +106,7 @@ class OrderedLifecycle implements Lifecycle {
 	fail(cause: unknown): Promise<ExitCode> {
 		const error = this.#explain(cause);
 		this.#log.fatal(reported(error), "the node cannot go on");
+		this.#failed.resolve(exitCodeOf(error));
 		return this.#stopOnce("an error", exitCodeOf(error));
 	}
 
@@ -127,18 +131,21 @@ class OrderedLifecycle implements Lifecycle {
 		return this.#stopping;
 	}
 
-	async #stopAll(reason: string, code: ExitCode): Promise<ExitCode> {
+	async #stopAll(reason: string, asked: ExitCode): Promise<ExitCode> {
+		const isOrderly = this.#ready && asked === EXIT.stopped;
 		this.#ready = false;
 		this.#log.info({ reason }, "stopping");
+		// A node that cannot keep its promises must not go on with a round.
+		const code = isOrderly ? await Promise.race([this.#drain(), this.#failed.promise]) : asked;
 		let timer: NodeJS.Timeout | undefined;
 		const deadline = new Promise<"late">((resolve) => {
-			timer = setTimeout(() => resolve("late"), this.#drainDeadlineMs);
+			timer = setTimeout(() => resolve("late"), this.#stopDeadlineMs);
 		});
-		const outcome = await Promise.race([this.#drain(), deadline]);
+		const outcome = await Promise.race([this.#stopStarted(), deadline]);
 		clearTimeout(timer);
 		if (outcome === "late") {
 			this.#log.error(
-				{ deadlineMs: this.#drainDeadlineMs, waitingFor: this.#started.at(-1)?.name },
+				{ deadlineMs: this.#stopDeadlineMs, waitingFor: this.#started.at(-1)?.name },
 				"not drained in time: giving up",
 			);
 		}
@@ -147,7 +154,17 @@ class OrderedLifecycle implements Lifecycle {
 		return exitCode;
 	}
 
-	async #drain(): Promise<"drained" | "failed"> {
+	async #drain(): Promise<ExitCode> {
+		try {
+			await Promise.all(this.#started.map((component) => component.drain?.()));
+			return EXIT.stopped;
+		} catch (error) {
+			this.#log.error({ err: error }, "could not drain");
+			return EXIT.forced;
+		}
+	}
+
+	async #stopStarted(): Promise<"drained" | "failed"> {
 		await this.#starting;
 		// Lets `start` note the component that has just settled.
 		await new Promise(setImmediate);

@@ -96,7 +96,7 @@ interface NodeService {
 	doctor(context: CallContext): Promise<DoctorReport>;
 	resources(): Promise<NodeResources>;
 	/** Resolves at once; the node ends when everything is drained. */
-	stop(context: CallContext): Promise<void>;
+	stop(context: CallContext): Promise<{ readonly drainSeconds: number }>;
 }
 
 export interface FederationService {

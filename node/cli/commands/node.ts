@@ -33,10 +33,15 @@ export function registerNode(program: Command, bind: Bind): void {
 		},
 	);
 
-	bind<{ config?: string; passphraseFile?: string }>(
+	bind<{ config?: string; passphraseFile?: string; init?: boolean; organization?: string }>(
 		program
 			.command("start")
 			.description("run the node in the foreground until it is told to stop")
+			.option("--init", "make keys first where no node has been yet, as on a container's empty volume")
+			.option(
+				"--organization <name>",
+				"with --init: this organization's name, where there is no configuration",
+			)
 			.option("--config <file>", "configuration (default node.yaml in the data directory)")
 			.option("--passphrase-file <file>", "opens the keys (or ALTHING_PASSPHRASE, or a prompt)")
 			.addHelpText(

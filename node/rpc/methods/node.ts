@@ -38,10 +38,13 @@ export const nodeMethods = [
 		summary: "Stop this node: what is under way comes to a safe point first",
 		roles: [],
 		params: nothing,
-		result: z.object({ stopping: z.literal(true) }),
+		result: z.object({
+			stopping: z.literal(true),
+			drainSeconds: z.int().describe("Longest that it waits for rounds in flight first."),
+		}),
 		handler: async (context) => {
-			await context.services.node.stop(context);
-			return { stopping: true as const };
+			const { drainSeconds } = await context.services.node.stop(context);
+			return { stopping: true as const, drainSeconds };
 		},
 	}),
 	defineMethod({

@@ -29,7 +29,7 @@ try {
 	say(lock.tookOver ? "took over" : "locked");
 	const lifecycle = createLifecycle({
 		log: createLogger({ level: "error" }),
-		drainDeadlineMs: Number(deadline),
+		stopDeadlineMs: Number(deadline),
 	});
 	lifecycle.handleSignals();
 	const heartbeat = setInterval(() => undefined, 1000);

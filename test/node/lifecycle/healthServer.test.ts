@@ -14,7 +14,7 @@ beforeEach(async () => {
 	const registry = new Registry();
 	new Counter({ name: "althing_rounds_total", help: "Rounds", registers: [registry] }).inc(3);
 	readiness = () => ({ store: true, network: true });
-	server = createHealthServer({ port: 0, registry, ready: () => readiness() });
+	server = createHealthServer({ host: "127.0.0.1", port: 0, registry, ready: () => readiness() });
 	await server.start();
 });
 afterEach(() => server.stop());
@@ -61,6 +61,12 @@ describe("health endpoints", () => {
 		expect((await get("/readyz")).status).toBe(500);
 	});
 
+	test("readyz leaves out the checks that are excluded, and no others", async () => {
+		readiness = () => ({ store: true, federation: "no member" });
+		expect((await get("/readyz?exclude=federation")).status).toBe(200);
+		expect((await get("/readyz?exclude=store")).status).toBe(503);
+	});
+
 	test("other paths, methods and hosts are refused", async () => {
 		expect((await get("/")).status).toBe(404);
 		expect((await get("/healthz", { method: "POST" })).status).toBe(405);
@@ -69,7 +75,12 @@ describe("health endpoints", () => {
 	});
 
 	test("a taken port is named", async () => {
-		const second = createHealthServer({ port: server.port, registry: new Registry(), ready: () => ({}) });
+		const second = createHealthServer({
+			host: "127.0.0.1",
+			port: server.port,
+			registry: new Registry(),
+			ready: () => ({}),
+		});
 		await expect(second.start()).rejects.toMatchObject({
 			code: "health.port_taken",
 			facts: { port: server.port },

@@ -9,7 +9,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { prepareDataDirectory } from "../../../node/lifecycle/dataDirectory.ts";
 import { EXIT, exitCodeOf } from "../../../node/lifecycle/exitCodes.ts";
 import { acquireInstanceLock } from "../../../node/lifecycle/instanceLock.ts";
-import { type Component, createLifecycle, DRAIN_DEADLINE_MS } from "../../../node/lifecycle/lifecycle.ts";
+import { type Component, createLifecycle, STOP_DEADLINE_MS } from "../../../node/lifecycle/lifecycle.ts";
 import { createLogger } from "../../../node/logging/logger.ts";
 
 let directory: string;
@@ -25,7 +25,7 @@ afterEach(async () => {
 });
 
 /** Starts the test daemon; `until` waits for a line, `ended` for the exit. */
-function daemon(behaviour = "plain", deadlineMs = DRAIN_DEADLINE_MS) {
+function daemon(behaviour = "plain", deadlineMs = STOP_DEADLINE_MS) {
 	const script = new URL("./daemonProcess.ts", import.meta.url).pathname;
 	const child = spawn(process.execPath, [script, directory, behaviour, String(deadlineMs)], {
 		stdio: ["ignore", "pipe", "ignore"],
@@ -67,7 +67,7 @@ describe("as a process", () => {
 	});
 
 	test("a part that never stops is given up after the deadline, with code 1", async () => {
-		expect(DRAIN_DEADLINE_MS).toBe(10_000);
+		expect(STOP_DEADLINE_MS).toBe(10_000);
 		const running = daemon("hangs", 300);
 		await running.until("ready");
 		running.child.kill("SIGTERM");
@@ -237,4 +237,41 @@ test("exit codes tell scripts what kind of error it was", () => {
 	expect(codes.map((code) => exitCodeOf(new AlthingError(code, "")))).toEqual([78, 77, 74, 75, 78]);
 	expect(exitCodeOf(new TypeError("x"))).toBe(70);
 	expect(exitCodeOf(undefined)).toBe(70);
+});
+
+describe("draining", () => {
+	async function started(drain: () => Promise<void>) {
+		const steps: string[] = [];
+		const lifecycle = createLifecycle({ log });
+		await lifecycle.start([
+			{
+				name: "jobs",
+				start: async () => {},
+				drain: () => drain().then(() => void steps.push("drained")),
+				stop: async () => {},
+			},
+			{ name: "rpc", start: async () => {}, stop: async () => void steps.push("stopped") },
+		]);
+		return { lifecycle, steps };
+	}
+	const corrupt = new AlthingError("store.corrupt", "damaged");
+
+	test("ends before any part stops", async () => {
+		const { lifecycle, steps } = await started(() => new Promise((resolve) => setImmediate(resolve)));
+		expect(await lifecycle.stop("asked")).toBe(EXIT.stopped);
+		expect(steps).toEqual(["drained", "stopped"]);
+	});
+
+	test("is left out after a failure", async () => {
+		const { lifecycle, steps } = await started(async () => {});
+		await lifecycle.fail(corrupt);
+		expect(steps).toEqual(["stopped"]);
+	});
+
+	test("is cut short by a failure, whose exit code counts", async () => {
+		const { lifecycle, steps } = await started(() => new Promise(() => {}));
+		void lifecycle.stop("asked");
+		expect(await lifecycle.fail(corrupt)).toBe(exitCodeOf(corrupt));
+		expect(steps).toEqual(["stopped"]);
+	});
 });

@@ -246,7 +246,7 @@ export function fakeServices(): Fakes {
 		};
 	const services: Services = {
 		node: {
-			stop: async () => undefined,
+			stop: async () => ({ drainSeconds: 0 }),
 			status: async () =>
 				({
 					peer: "12D3KooWSelf",

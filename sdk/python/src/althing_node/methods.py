@@ -107,6 +107,7 @@ class NodeResourcesResult(TypedDict):
 
 class NodeStopResult(TypedDict):
     stopping: Literal[True]
+    drainSeconds: int
 
 
 class PeerViewUpgrade(TypedDict):

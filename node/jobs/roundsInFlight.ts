@@ -1,0 +1,52 @@
+/** Lets each job end the round that it is in before the node stops, and keeps it out of the next one. */
+import { traitsOf } from "../../src/jobs/techniques.ts";
+import type { JobRuntime } from "./jobRuntime.ts";
+import type { JobStates } from "./jobStates.ts";
+
+/** For what no event of a job tells, such as an abort or a lost link. */
+const CHECK_MS = 100;
+
+/**
+ * A job leaves when its round's sum is opened and applied. It does not wait for the round's certificate: that is the
+ * next round's decision, by when this site has paid for another sum, which needs its shares to be opened.
+ */
+export class RoundsInFlight {
+	readonly #states: Pick<JobStates, "of" | "isRunning">;
+	readonly #rounds = new Map<JobRuntime, number>();
+	readonly #over = Promise.withResolvers<void>();
+
+	constructor(jobs: Iterable<JobRuntime>, states: Pick<JobStates, "of" | "isRunning">) {
+		this.#states = states;
+		for (const job of jobs) if (states.isRunning(job.jobId)) this.#rounds.set(job, job.run?.round ?? 0);
+	}
+
+	/** Resolves when all have ended, or at the deadline. @returns ids of the jobs that are still in their round */
+	async finish(deadlineMs: number): Promise<string[]> {
+		const checkAll = () => {
+			for (const job of this.#rounds.keys()) this.check(job);
+			if (this.#rounds.size === 0) this.#over.resolve();
+		};
+		const checks = setInterval(checkAll, CHECK_MS);
+		const deadline = setTimeout(this.#over.resolve, deadlineMs);
+		checkAll();
+		await this.#over.promise;
+		clearInterval(checks);
+		clearTimeout(deadline);
+		return [...this.#rounds.keys()].map(({ jobId }) => jobId);
+	}
+
+	/** Call at each event of the job, so that it leaves before the next round is charged for. */
+	check(job: JobRuntime): void {
+		const round = this.#rounds.get(job);
+		if (round === undefined || this.#isInFlight(job, round)) return;
+		this.#rounds.delete(job);
+		// A completed job goes on answering the others. Stopping the job waits for this pause, and reports its failure.
+		if (this.#states.isRunning(job.jobId)) job.pause().catch(() => undefined);
+	}
+
+	/** A job that is `waiting` may wait for days. After the last round only the closing decision is left. */
+	#isInFlight({ jobId, run, spec }: JobRuntime, round: number): boolean {
+		if (run === undefined || this.#states.of(jobId) !== "running") return false;
+		return run.round <= round || run.round >= traitsOf(spec).rounds;
+	}
+}

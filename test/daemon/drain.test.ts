@@ -1,0 +1,75 @@
+/** A node with `jobs.drainSeconds` that is told to stop while it trains. Every sum here needs all three members. */
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, it } from "vitest";
+import { LOCK_FILE } from "../../node/lifecycle/instanceLock.ts";
+import { digitsJob, Fleet, type FleetNode } from "./fleet.ts";
+
+const ROUNDS = 30;
+const LEFT = "rounds did not end";
+
+let fleet: Fleet;
+let job: string;
+
+beforeAll(async () => {
+	fleet = await Fleet.start(3, () => ({ jobs: { drainSeconds: 600 } }));
+	await fleet.found();
+	await fleet.addDigits();
+	const spec = digitsJob({ rounds: ROUNDS, phaseTimeoutMs: 3000 });
+	job = (await fleet.node(0).call("job.submit", { spec })).id;
+});
+
+afterAll(() => fleet?.end());
+
+/** Freezes a member for the time of `act`, which holds the round in flight. */
+async function whileFrozen<T>({ directory }: FleetNode, act: () => Promise<T>): Promise<T> {
+	const { pid } = JSON.parse(await readFile(join(directory, LOCK_FILE), "utf8")) as { pid: number };
+	process.kill(pid, "SIGSTOP");
+	try {
+		return await act();
+	} finally {
+		process.kill(pid, "SIGCONT");
+	}
+}
+
+/** Resolves with the first round from `least` on that the node has worked on. */
+async function roundBegun(node: FleetNode, least: number): Promise<number> {
+	const { data } = await node.untilEvent("job.stage", ({ data }) => Number(data.round) >= least);
+	return Number(data.round);
+}
+
+it("takes no new job, ends the round in flight, and pays for no further one", async () => {
+	const node = fleet.node(1);
+	const begun = await roundBegun(node, 1);
+	const { ended } = await whileFrozen(fleet.node(2), async () => {
+		const ended = node.stop();
+		await node.untilLogged(({ msg }) => msg === "draining");
+		expect((await node.health("/readyz?exclude=federation")).status).toBe(503);
+		expect((await node.health("/healthz")).status).toBe(200);
+		await expect(node.call("job.submit", { spec: digitsJob() })).rejects.toMatchObject({
+			code: "rpc.stopping",
+		});
+		return { ended };
+	});
+	expect(await ended).toMatchObject({ code: 0, stderr: expect.not.stringContaining(LEFT) });
+	// The others begin the next round only with this one's sum opened.
+	await roundBegun(fleet.node(0), begun + 1);
+	await fleet.node(0).untilJob(job, ({ state }) => state === "waiting");
+	const next = Math.max(...fleet.node(0).eventsOf("job.stage").map(({ data }) => Number(data.round)));
+
+	await node.configure({ jobs: { drainSeconds: 1 } });
+	await node.start();
+	const { entries } = await node.call("audit.entries", {
+		from: 0,
+		types: ["budget.charged", "node.started"],
+	});
+	const beforeStop = entries[entries.findLastIndex(({ type }) => type === "node.started") - 1];
+	expect(beforeStop).toMatchObject({ type: "budget.charged", facts: { round: next - 1 } });
+});
+
+it("trains on when it is back, and leaves a round that does not end in time", async () => {
+	const node = fleet.node(1);
+	await roundBegun(node, (await node.call("job.show", { job })).round + 2);
+	const ended = await whileFrozen(fleet.node(2), () => node.stop());
+	expect(ended).toMatchObject({ code: 0, stderr: expect.stringContaining(LEFT) });
+});
