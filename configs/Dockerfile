@@ -1,30 +1,37 @@
-# Althing node. From the project's root:
+# Althing node; docs/containers.md says how to run it. From the project's root:
 #
 #   docker build -f configs/Dockerfile -t althing .
-#   docker run --init -p 4001:4001 -v althing:/data \
-#     -v ./passphrase:/run/secrets/passphrase:ro althing start --passphrase-file /run/secrets/passphrase
-#
-# The passphrase file must belong to user 10001 and have mode 0600.
 
-FROM node:24-bookworm-slim AS build
+# Any image with glibc, Node.js 24.7 or newer, npm, a shell and useradd.
+ARG BASE_IMAGE=docker.io/library/node:24-bookworm-slim
+
+FROM ${BASE_IMAGE} AS build
 WORKDIR /build
 COPY . .
-# Not `npm ci`: the lock may lack other platforms' optional binaries. Scripts stay off.
-RUN npm install --ignore-scripts --no-audit --no-fund \
-	&& npm pack --pack-destination / \
-	&& npm install --prefix /app --ignore-scripts --no-audit --no-fund /althing-*.tgz
+# Not `npm ci`: the lock may lack other platforms' optional binaries. Install scripts stay off.
+# Left out: ONNX Runtime for other platforms, and the package's own Node.js.
+RUN npm pkg delete optionalDependencies \
+	&& npm install --ignore-scripts --no-audit --no-fund \
+	&& find node_modules/onnxruntime-node/bin -type f ! -path "*/linux/$(node -p process.arch)/*" -delete \
+	&& npm pack --loglevel warn \
+	&& npm install --prefix /app --ignore-scripts --no-audit --no-fund ./althing-*.tgz \
+	&& find /app -name "*.map" -delete \
+	&& rm -rf node_modules dist althing-*.tgz
 
-FROM node:24-bookworm-slim
+FROM ${BASE_IMAGE}
+LABEL org.opencontainers.image.title="Althing" org.opencontainers.image.licenses="Apache-2.0"
 RUN groupadd --gid 10001 althing \
 	&& useradd --uid 10001 --gid althing --home-dir /data --shell /usr/sbin/nologin althing \
-	&& install -d -m 0700 -o althing -g althing /data
-COPY --from=build --chown=root:root /app /app
-USER althing
+	&& install -d -m 0700 -o althing -g althing /data \
+	&& ln -s /app/node_modules/althing/bin/althing.mjs /usr/local/bin/althing
+COPY --from=build /app /app
+# By number: Kubernetes cannot check runAsNonRoot against a name.
+USER 10001:10001
 ENV NODE_ENV=production ALTHING_DATA_DIR=/data
 VOLUME /data
 EXPOSE 4001
 STOPSIGNAL SIGTERM
-HEALTHCHECK --interval=30s --timeout=5s --start-period=30s \
+HEALTHCHECK --interval=30s --timeout=5s --start-period=5m \
 	CMD ["node", "-e", "fetch('http://127.0.0.1:7421/healthz').then((r) => process.exit(r.ok ? 0 : 1), () => process.exit(1))"]
-ENTRYPOINT ["node", "/app/node_modules/althing/bin/althing.mjs"]
+ENTRYPOINT ["althing"]
 CMD ["start"]

@@ -1,24 +1,71 @@
 /**
- * Packs the package, installs it in an empty folder outside the checkout, as a user does, and lets three nodes of it train
- * together. Usage: `node scripts/try-package.ts`.
+ * Packs the package, installs it outside the checkout, and lets three nodes of it train together.
+ *
+ * The image's build packs and installs too. So where it can be built (as root, with the programs below), that is the
+ * installation which is tried, and the container and the chart's pod with it. Elsewhere, or with `--no-image`, it is
+ * one in an empty folder. With ALTHING_TEST_ALL=1 a missing program is a failure.
+ *
+ * Usage: `node scripts/try-package.ts [--no-image]`.
  */
-import { execFileSync } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { parseArgs } from "node:util";
+import { buildImage, makeBaseImage } from "./containers/image.ts";
+import { Podman } from "./containers/podman.ts";
+import { isInstalled, run } from "./containers/programs.ts";
+import { runConfined, tryContainer, tryPod } from "./containers/trials.ts";
 
-const root = join(import.meta.dirname, "..");
-const folder = mkdtempSync(join(tmpdir(), "althing-installed-"));
-const run = (cwd: string, command: string, ...args: string[]) =>
-	execFileSync(command, args, { cwd, stdio: ["ignore", "pipe", "inherit"], encoding: "utf8" });
+const PROGRAMS = ["podman", "runc", "debootstrap", "helm"];
+const TESTNET = ["testnet", "--nodes", "3", "--rounds", "3"];
 
-try {
-	const packed = run(root, "npm", "pack", "--json", "--pack-destination", folder);
+async function step(name: string, act: () => Promise<unknown>): Promise<void> {
+	const startedMs = performance.now();
+	await act();
+	console.log(`${name}: passed after ${Math.round((performance.now() - startedMs) / 1000)} s`);
+}
+
+async function tryInFolder(folder: string): Promise<void> {
+	const packed = await run("npm", ["pack", "--json", "--pack-destination", folder], join(import.meta.dirname, ".."));
 	const [{ filename }] = JSON.parse(packed.slice(packed.indexOf("[\n"))) as [{ filename: string }];
-	writeFileSync(join(folder, "package.json"), '{ "private": true }');
-	run(folder, "npm", "install", "--no-audit", "--no-fund", `./${filename}`);
-	const said = run(folder, "npx", "althing", "testnet", "--nodes", "3", "--rounds", "3");
-	console.log(said.trimEnd().split("\n").slice(-1).join());
+	await writeFile(join(folder, "package.json"), '{ "private": true }');
+	await run("npm", ["install", "--prefer-offline", "--no-audit", "--no-fund", `./${filename}`], folder);
+	await step("three nodes", () => run("npx", ["althing", ...TESTNET], folder));
+}
+
+async function tryInImage(folder: string): Promise<void> {
+	const podman = new Podman(folder);
+	try {
+		await step("base image", () => makeBaseImage(podman, join(folder, "base")));
+		await step("image", () => buildImage(podman));
+		// All end before their containers are removed.
+		const trials = await Promise.allSettled([
+			step("three nodes", () => runConfined(podman, TESTNET)),
+			step("container", () => tryContainer(podman, folder)),
+			step("pod", () => tryPod(podman, join(folder, "pod"))),
+		]);
+		const failures = trials.flatMap((trial) => (trial.status === "rejected" ? [trial.reason] : []));
+		if (failures.length > 0) throw new AggregateError(failures, "The image failed its trials.");
+	} finally {
+		await podman.close();
+	}
+}
+
+function canBuildImage(): boolean {
+	const missing = PROGRAMS.filter((program) => !isInstalled(program));
+	if (process.getuid?.() !== 0) missing.push("root");
+	if (missing.length === 0) return true;
+	const message = `The image cannot be tried without ${missing.join(", ")}.`;
+	if (process.env.ALTHING_TEST_ALL === "1") throw new Error(message);
+	console.log(message);
+	return false;
+}
+
+const { values } = parseArgs({ options: { image: { type: "boolean", default: true } }, allowNegative: true });
+const trial = values.image && canBuildImage() ? tryInImage : tryInFolder;
+const folder = await mkdtemp(join(tmpdir(), "althing-trial-"));
+try {
+	await trial(folder);
 } finally {
-	rmSync(folder, { recursive: true, force: true });
+	await rm(folder, { recursive: true, force: true });
 }

@@ -1,0 +1,15 @@
+/** Other programs, as the trials of package, image and chart call them. */
+import { execFile, spawnSync } from "node:child_process";
+import { promisify } from "node:util";
+
+const TIMEOUT_MS = 900_000;
+
+/** @returns its standard output @throws Error with its standard error, and its exit code as `code` */
+export async function run(program: string, args: readonly string[], cwd?: string): Promise<string> {
+	const { stdout } = await promisify(execFile)(program, args, { cwd, timeout: TIMEOUT_MS });
+	return stdout.trim();
+}
+
+export function isInstalled(program: string): boolean {
+	return spawnSync(program, ["--help"], { stdio: "ignore" }).error === undefined;
+}

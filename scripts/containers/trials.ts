@@ -1,0 +1,111 @@
+/** What the image has to do, by itself and as the chart's pod. Each trial throws where it does not. */
+import assert from "node:assert/strict";
+import { chown, readFile, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { render } from "./chart.ts";
+import { IMAGE } from "./image.ts";
+import { Pod } from "./pod.ts";
+import type { Podman } from "./podman.ts";
+
+const CONFINED = ["--read-only", "--tmpfs=/tmp", "--cap-drop=ALL", "--security-opt=no-new-privileges"];
+const PASSPHRASE = "a passphrase for trials\n";
+const START_MS = 120_000;
+const DIGITS = "/app/node_modules/althing/data/digits-8x8.csv.gz";
+const JOB = {
+	name: "digits",
+	technique: "differential_privacy",
+	data: { set: "digits-8x8" },
+	model: { kind: "softmax_regression" },
+	training: { algorithm: "fedsgd", rounds: 3, serverLearningRate: 2, expectedBatch: 600 },
+	privacy: { mechanism: "distributed_gaussian", epsilon: 4, delta: 1e-6, samplingRate: 0.4, clippingNorm: 1 },
+};
+
+/** One command in a container of its own. @returns its output */
+export function runConfined(podman: Podman, args: readonly string[]): Promise<string> {
+	return podman.run("--rm", ...CONFINED, "--workdir=/tmp", IMAGE, ...args);
+}
+
+/** The `docker run` of docs/containers.md. */
+export async function tryContainer(podman: Podman, folder: string): Promise<void> {
+	const name = "plain";
+	const passphrase = join(folder, "passphrase");
+	await writeFile(passphrase, PASSPHRASE, { mode: 0o600 });
+	await chown(passphrase, 10_001, 10_001);
+	const volumes = ["--volume=althing:/data", `--volume=${passphrase}:/run/secrets/passphrase:ro`];
+	const start = ["start", "--init", "--organization=Hospital A", "--passphrase-file=/run/secrets/passphrase"];
+	await podman.run("--detach", `--name=${name}`, ...CONFINED, ...volumes, IMAGE, ...start);
+	await untilPasses(podman, name, () => podman.call("healthcheck", "run", name));
+	await assertConfined(podman, name);
+	await podman.call("stop", name);
+	assert.equal(await podman.call("wait", name), "0");
+}
+
+/** From an empty volume to a trained model, which outlasts a move to another machine and a kill. */
+export async function tryPod(podman: Podman, folder: string): Promise<void> {
+	const chart = await render({ "image.tag": IMAGE.split(":")[1] });
+	const pod = new Pod(podman, folder, chart["StatefulSet/althing"].spec.template.spec, {
+		althing: chart["ConfigMap/althing"].data,
+		"althing-passphrase": { passphrase: PASSPHRASE },
+	});
+	const althing = (...args: string[]) => podman.call("exec", pod.name, "althing", ...args);
+	const ask = async (...args: string[]) => JSON.parse(await althing("--json", ...args));
+	const started = () => untilPasses(podman, pod.name, async () => assert.equal(await pod.probe("startupProbe"), 200));
+
+	await pod.create();
+	await started();
+	await assertConfined(podman, pod.name);
+	assert.equal(await pod.probe("livenessProbe"), 200);
+	assert.equal(await pod.probe("readinessProbe"), 200, "ready before it has a federation");
+	await althing("federation", "create", "trial");
+	await althing("data", "add", "digits-8x8", DIGITS, "--description=digits-8x8");
+	await writeFile(join(folder, "tmp/job.yaml"), JSON.stringify(JOB));
+	const { id } = await ask("job", "submit", "/tmp/job.yaml");
+	await althing("job", "watch", id, "--timeout=120");
+	const kept = async () => ({
+		peer: (await ask("status")).peer,
+		model: (await ask("model", "show", id)).hash,
+		epsilon: (await ask("budget", "show")).budgets[0].epsilonSpent,
+	});
+	const before = await kept();
+	assert.ok(before.peer && before.model && before.epsilon > 0);
+	assert.equal(await pod.terminate(), 0);
+
+	await pod.create();
+	await started();
+	await podman.call("kill", pod.name);
+	await podman.call("wait", pod.name);
+	const lock = JSON.parse(await readFile(join(folder, "data/node/daemon.lock"), "utf8"));
+	assert.equal(lock.pid, 1, "the lock names the pid that the next process has too");
+	await pod.create();
+	await started();
+	assert.deepEqual(await kept(), before);
+	await althing("doctor");
+	assert.equal(await pod.terminate(), 0);
+
+	await rm(join(folder, "data/node/keystore"));
+	await pod.create();
+	assert.equal(await podman.call("wait", pod.name), "77", "lost keys are not replaced");
+}
+
+async function assertConfined(podman: Podman, name: string): Promise<void> {
+	const seen = await podman.call("exec", name, "cat", "/proc/1/status", "/proc/1/mounts");
+	for (const line of [/^Uid:\s+10001\s/m, /^CapBnd:\s+0+$/m, /^NoNewPrivs:\s+1$/m, /^Seccomp:\s+2$/m, /^\S+ \/ \S+ ro,/m])
+		assert.match(seen, line);
+}
+
+/** Probes as a container engine does. @throws Error with the container's log when it ends, or takes too long */
+async function untilPasses(podman: Podman, name: string, probe: () => Promise<unknown>): Promise<void> {
+	const deadline = Date.now() + START_MS;
+	for (;;) {
+		await delay(1000);
+		try {
+			await probe();
+			return;
+		} catch (cause) {
+			const [{ State, HostConfig }] = JSON.parse(await podman.call("container", "inspect", name));
+			if (State.Running && Date.now() < deadline) continue;
+			throw new Error(`${name} did not start:\n${await readFile(HostConfig.LogConfig.Path, "utf8")}`, { cause });
+		}
+	}
+}

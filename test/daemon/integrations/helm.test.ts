@@ -1,0 +1,68 @@
+/** The Helm chart, by helm itself. `npm run try:package` runs the pod that it renders. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, it } from "vitest";
+import { parse } from "yaml";
+import { nodeConfigSchema } from "../../../node/config/schema.ts";
+import { STOP_DEADLINE_MS } from "../../../node/lifecycle/lifecycle.ts";
+import { VERSION } from "../../../node/version.ts";
+import { CHART, helm, render } from "../../../scripts/containers/chart.ts";
+import { chartSchema } from "../../../scripts/containers/chartSchema.ts";
+import { isInstalled } from "../../../scripts/containers/programs.ts";
+
+const PROMETHEUS = [{ namespaceSelector: { matchLabels: { team: "monitoring" } } }];
+const MONITORED = { "serviceMonitor.enabled": true, "networkPolicy.enabled": true, "networkPolicy.metricsFrom": PROMETHEUS };
+
+it("has the node's version, and the schema that `npm run docs` writes", () => {
+	expect(parse(readFileSync(join(CHART, "Chart.yaml"), "utf8")).appVersion).toBe(VERSION);
+	expect(readFileSync(join(CHART, "values.schema.json"), "utf8")).toBe(chartSchema());
+});
+
+describe.runIf(process.env.ALTHING_TEST_ALL === "1" || isInstalled("helm"))("the chart", () => {
+	it("passes a strict lint", async () => {
+		expect(await helm(["lint", "--strict"], MONITORED)).toContain("0 chart(s) failed");
+	});
+
+	it("writes a configuration that the node takes, with an address that outlasts the pod", async () => {
+		const name = 'St. Mary\'s: "{{ north }}" #1';
+		const chart = await render({ "config.organization.name": name, "config.policy": { maximumDelta: 1e-7, maximumParameters: 50_000_000 } });
+		expect(nodeConfigSchema.parse(parse(chart["ConfigMap/althing"].data["node.yaml"]))).toMatchObject({
+			organization: { name },
+			policy: { maximumDelta: 1e-7, maximumParameters: 50_000_000 },
+			network: { announce: ["/dns/althing.research.svc.cluster.local/tcp/4001"] },
+		});
+	});
+
+	it("lets its one pod be evicted, with time to drain and within the members' reach", async () => {
+		const chart = await render({ "config.jobs.drainSeconds": 900 });
+		const { replicas, template } = chart["StatefulSet/althing"].spec;
+		const budget = chart["PodDisruptionBudget/althing"].spec;
+		expect([replicas, budget.maxUnavailable]).toEqual([1, 1]);
+		expect(template.metadata.labels).toMatchObject(budget.selector.matchLabels);
+		expect(template.spec.terminationGracePeriodSeconds).toBeGreaterThan(900 + STOP_DEADLINE_MS / 1000);
+		expect(chart["Service/althing"].spec.publishNotReadyAddresses).toBe(true);
+		const unchanged = (await render())["StatefulSet/althing"].spec.template;
+		expect(template.metadata.annotations).not.toEqual(unchanged.metadata.annotations);
+	});
+
+	it("opens the configured ports to members, and the metrics to Prometheus alone", async () => {
+		const chart = await render({ ...MONITORED, "config.network.webSocket.listen": ["/ip4/0.0.0.0/tcp/4002/ws"] });
+		const ports = [{ port: 4001 }, { port: 4002 }];
+		expect(chart["Service/althing"].spec.ports).toMatchObject(ports);
+		expect(chart["NetworkPolicy/althing"].spec.ingress).toEqual([{ ports }, { ports: [{ port: 7421 }], from: PROMETHEUS }]);
+		const { matchLabels } = chart["ServiceMonitor/althing"].spec.selector;
+		expect(chart["Service/althing-health"].metadata.labels).toMatchObject(matchLabels);
+		expect(chart["Service/althing"].metadata.labels).not.toMatchObject(matchLabels);
+	});
+
+	it.each([
+		[{ replicas: 2 }, /'replicas' not allowed|replicas is not allowed/],
+		[{ "config.policy.maximumEpsilom": 1 }, /maximumEpsilom('| is) not allowed/],
+		[{ "config.health.host": "127.0.0.1" }, /must be one of/],
+		[{ "config.network.listen": ["/ip4/0.0.0.0/tcp/0"] }, /needs a fixed TCP port/],
+		[{ "passphrase.existingSecret": "" }, /Set passphrase.existingSecret/],
+		[{ ...MONITORED, "networkPolicy.metricsFrom": [] }, /Prometheus cannot reach/],
+	])("refuses %j", async (values, reason) => {
+		await expect(render(values)).rejects.toThrow(reason);
+	});
+});
