@@ -24,6 +24,7 @@ import { jobSpecSchema } from "../src/training/job/jobSpec.ts";
 import { treeJobSchema } from "../src/trees/job/treeJob.ts";
 import { verticalTreesSchema } from "../src/vertical/trees/specification.ts";
 import { verticalJobSchema } from "../src/vertical/verticalSpec.ts";
+import { CHART_SCHEMA, chartSchema } from "./containers/chartSchema.ts";
 import { GRAFANA_BOARD, grafanaBoard } from "./grafanaBoard.ts";
 import { PYTHON_METHODS, pythonMethods } from "./pythonMethods.ts";
 import { R_MANUAL, R_METHODS, rManual, rMethods } from "./rMethods.ts";
@@ -329,6 +330,7 @@ if (process.argv[1] && resolve(process.argv[1]) === import.meta.filename) {
 	const whole = {
 		"configs/node.schema.json": `${JSON.stringify(nodeConfigJsonSchema(), undefined, "\t")}\n`,
 		[GRAFANA_BOARD]: grafanaBoard(),
+		[CHART_SCHEMA]: chartSchema(),
 		[PYTHON_METHODS]: pythonMethods(),
 		[R_METHODS]: rMethods(),
 		[R_MANUAL]: rManual(),

@@ -26,7 +26,11 @@ async function step(name: string, act: () => Promise<unknown>): Promise<void> {
 }
 
 async function tryInFolder(folder: string): Promise<void> {
-	const packed = await run("npm", ["pack", "--json", "--pack-destination", folder], join(import.meta.dirname, ".."));
+	const packed = await run(
+		"npm",
+		["pack", "--json", "--pack-destination", folder],
+		join(import.meta.dirname, ".."),
+	);
 	const [{ filename }] = JSON.parse(packed.slice(packed.indexOf("[\n"))) as [{ filename: string }];
 	await writeFile(join(folder, "package.json"), '{ "private": true }');
 	await run("npm", ["install", "--prefer-offline", "--no-audit", "--no-fund", `./${filename}`], folder);

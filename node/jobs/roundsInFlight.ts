@@ -17,7 +17,7 @@ export class RoundsInFlight {
 
 	constructor(jobs: Iterable<JobRuntime>, states: Pick<JobStates, "of" | "isRunning">) {
 		this.#states = states;
-		for (const job of jobs) if (states.isRunning(job.jobId)) this.#rounds.set(job, job.run?.round ?? 0);
+		for (const job of jobs) if (states.isRunning(job.jobId)) this.#rounds.set(job, roundOf(job.run));
 	}
 
 	/** Resolves when all have ended, or at the deadline. @returns ids of the jobs that are still in their round */
@@ -47,6 +47,10 @@ export class RoundsInFlight {
 	/** A job that is `waiting` may wait for days. After the last round only the closing decision is left. */
 	#isInFlight({ jobId, run, spec }: JobRuntime, round: number): boolean {
 		if (run === undefined || this.#states.of(jobId) !== "running") return false;
-		return run.round <= round || run.round >= traitsOf(spec).rounds;
+		return roundOf(run) <= round || roundOf(run) >= traitsOf(spec).rounds;
 	}
+}
+
+function roundOf(run: JobRuntime["run"]): number {
+	return run?.roundInFlight ?? run?.round ?? 0;
 }

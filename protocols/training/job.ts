@@ -134,6 +134,11 @@ export class TrainingJob
 		return Math.max(this.#certified.round, this.#recorded);
 	}
 
+	/** Whose sum is being made: the one before it is applied here, though perhaps not certified yet. */
+	get roundInFlight(): number {
+		return this.#head.round;
+	}
+
 	/** All rounds are certified, and the state after the last one is here. */
 	get done(): boolean {
 		return this.#certified.round >= this.#options.rounds;

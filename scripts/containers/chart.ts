@@ -16,7 +16,11 @@ const REQUIRED: Values = {
 
 export function helm(command: readonly string[], values: Values = {}): Promise<string> {
 	const settings = Object.entries({ ...REQUIRED, ...values });
-	return run("helm", [...command, CHART, ...settings.map(([path, value]) => `--set-json=${path}=${JSON.stringify(value)}`)]);
+	return run("helm", [
+		...command,
+		CHART,
+		...settings.map(([path, value]) => `--set-json=${path}=${JSON.stringify(value)}`),
+	]);
 }
 
 /** The manifests of a release named althing, by `kind/name`. */

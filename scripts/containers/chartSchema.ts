@@ -45,7 +45,11 @@ const valuesSchema = z.strictObject({
 	}),
 	clusterDomain: text.min(1),
 	podDisruptionBudget: z.strictObject({ enabled: z.boolean(), maxUnavailable: z.literal([0, 1]) }),
-	serviceMonitor: z.strictObject({ enabled: z.boolean(), interval: text.regex(/^[0-9]+[smh]$/), labels: texts }),
+	serviceMonitor: z.strictObject({
+		enabled: z.boolean(),
+		interval: text.regex(/^[0-9]+[smh]$/),
+		labels: texts,
+	}),
 	networkPolicy: z.strictObject({
 		enabled: z.boolean(),
 		peersFrom: objects,

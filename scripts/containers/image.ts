@@ -19,22 +19,34 @@ export async function makeBaseImage(podman: Podman, root: string): Promise<void>
 	await run("debootstrap", ["--variant=minbase", "--foreign", "bookworm", root, mirror]);
 	for (const list of ["passwd", "group"])
 		await cp(join(root, `usr/share/base-passwd/${list}.master`), join(root, "etc", list));
-	await addNode(join(root, "usr/local"));
+	await addNode(root);
 	const unused = ["proc", "dev", "var/cache", "var/lib", "usr/share"].map((path) => `--exclude=./${path}`);
 	await run("tar", ["--create", `--file=${root}.tar`, ...unused, "."], root);
-	await podman.call("import", "--change=ENV PATH=/usr/local/bin:/usr/sbin:/usr/bin", `${root}.tar`, BASE_IMAGE);
+	await podman.call(
+		"import",
+		"--change=ENV PATH=/usr/local/bin:/usr/sbin:/usr/bin",
+		`${root}.tar`,
+		BASE_IMAGE,
+	);
 }
 
 /** With this machine's registry, and the certificates that it trusts for it. */
-async function addNode(prefix: string): Promise<void> {
+async function addNode(root: string): Promise<void> {
+	const prefix = join(root, "usr/local");
 	await cp(process.execPath, join(prefix, "bin/node"));
 	const npm = join(await realpath(await run("which", ["npm"])), "../..");
 	await cp(npm, join(prefix, "lib/node_modules/npm"), { recursive: true, dereference: true });
 	await symlink("../lib/node_modules/npm/bin/npm-cli.js", join(prefix, "bin/npm"));
 	await cp("/etc/ssl/certs/ca-certificates.crt", join(prefix, "etc/ca.pem"));
 	const registry = await run("npm", ["config", "get", "registry"]);
-	const settings = [`registry=${registry}`, `cache=${NPM_CACHE}`, "cafile=/usr/local/etc/ca.pem", "prefer-offline=true", "update-notifier=false"];
-	await writeFile(join(prefix, "etc/npmrc"), settings.join("\n"));
+	const settings = [
+		`registry=${registry}`,
+		`cache=${NPM_CACHE}`,
+		"cafile=/usr/local/etc/ca.pem",
+		"prefer-offline=true",
+		"update-notifier=false",
+	];
+	await writeFile(join(root, "root/.npmrc"), settings.join("\n"));
 }
 
 /** With this machine's npm cache, which has nearly all packages since the checkout was installed. */

@@ -54,7 +54,10 @@ export class Pod {
 
 	/** A new pod, on the volumes of the one before. */
 	async create(): Promise<void> {
-		const { initContainers, containers: [main] } = this.#spec;
+		const {
+			initContainers,
+			containers: [main],
+		} = this.#spec;
 		for (const { name } of main.volumeMounts) await this.#mount(name);
 		for (const container of initContainers) await this.#podman.run("--rm", ...this.#argumentsOf(container));
 		await this.#podman.run("--detach", "--replace", `--name=${this.name}`, ...this.#argumentsOf(main));
@@ -104,7 +107,10 @@ export class Pod {
 			...securityContext.capabilities.drop.map((name) => `--cap-drop=${name}`),
 			...(securityContext.allowPrivilegeEscalation ? [] : ["--security-opt=no-new-privileges"]),
 			...env.map(({ name, value }) => `--env=${name}=${value}`),
-			...volumeMounts.map(({ name, mountPath, readOnly }) => `--volume=${join(this.#folder, name)}:${mountPath}:${readOnly ? "ro" : "rw"}`),
+			...volumeMounts.map(
+				({ name, mountPath, readOnly }) =>
+					`--volume=${join(this.#folder, name)}:${mountPath}:${readOnly ? "ro" : "rw"}`,
+			),
 			...(command === undefined ? [] : [`--entrypoint=${JSON.stringify(command)}`]),
 			image,
 			...args,

@@ -26,12 +26,28 @@ export class Podman {
 
 	/** On the host's network, for npm's registry; in Docker's format, which keeps the health check. */
 	build(...args: string[]): Promise<string> {
-		return this.call("build", "--pull-never", "--network=host", "--format=docker", "--layers=false", ...LIMITS, ...args);
+		return this.call(
+			"build",
+			"--pull-never",
+			"--network=host",
+			"--format=docker",
+			"--layers=false",
+			...LIMITS,
+			...args,
+		);
 	}
 
 	/** With loopback alone, and without the writable folders that podman adds to a read-only root and others do not. */
 	run(...args: string[]): Promise<string> {
-		return this.call("run", "--pull=never", "--network=none", "--read-only-tmpfs=false", "--log-driver=k8s-file", ...LIMITS, ...args);
+		return this.call(
+			"run",
+			"--pull=never",
+			"--network=none",
+			"--read-only-tmpfs=false",
+			"--log-driver=k8s-file",
+			...LIMITS,
+			...args,
+		);
 	}
 
 	/** Ends the containers of this folder, so that it can be deleted. */

@@ -2,7 +2,7 @@
 import { execFile, spawnSync } from "node:child_process";
 import { promisify } from "node:util";
 
-const TIMEOUT_MS = 900_000;
+const TIMEOUT_MS = 420_000;
 
 /** @returns its standard output @throws Error with its standard error, and its exit code as `code` */
 export async function run(program: string, args: readonly string[], cwd?: string): Promise<string> {

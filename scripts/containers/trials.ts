@@ -50,7 +50,8 @@ export async function tryPod(podman: Podman, folder: string): Promise<void> {
 	});
 	const althing = (...args: string[]) => podman.call("exec", pod.name, "althing", ...args);
 	const ask = async (...args: string[]) => JSON.parse(await althing("--json", ...args));
-	const started = () => untilPasses(podman, pod.name, async () => assert.equal(await pod.probe("startupProbe"), 200));
+	const started = () =>
+		untilPasses(podman, pod.name, async () => assert.equal(await pod.probe("startupProbe"), 200));
 
 	await pod.create();
 	await started();
@@ -90,7 +91,13 @@ export async function tryPod(podman: Podman, folder: string): Promise<void> {
 
 async function assertConfined(podman: Podman, name: string): Promise<void> {
 	const seen = await podman.call("exec", name, "cat", "/proc/1/status", "/proc/1/mounts");
-	for (const line of [/^Uid:\s+10001\s/m, /^CapBnd:\s+0+$/m, /^NoNewPrivs:\s+1$/m, /^Seccomp:\s+2$/m, /^\S+ \/ \S+ ro,/m])
+	for (const line of [
+		/^Uid:\s+10001\s/m,
+		/^CapBnd:\s+0+$/m,
+		/^NoNewPrivs:\s+1$/m,
+		/^Seccomp:\s+2$/m,
+		/^\S+ \/ \S+ ro,/m,
+	])
 		assert.match(seen, line);
 }
 
@@ -105,7 +112,9 @@ async function untilPasses(podman: Podman, name: string, probe: () => Promise<un
 		} catch (cause) {
 			const [{ State, HostConfig }] = JSON.parse(await podman.call("container", "inspect", name));
 			if (State.Running && Date.now() < deadline) continue;
-			throw new Error(`${name} did not start:\n${await readFile(HostConfig.LogConfig.Path, "utf8")}`, { cause });
+			throw new Error(`${name} did not start:\n${await readFile(HostConfig.LogConfig.Path, "utf8")}`, {
+				cause,
+			});
 		}
 	}
 }

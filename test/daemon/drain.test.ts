@@ -10,6 +10,7 @@ const LEFT = "rounds did not end";
 
 let fleet: Fleet;
 let job: string;
+let drainedRound: number;
 
 beforeAll(async () => {
 	fleet = await Fleet.start(3, () => ({ jobs: { drainSeconds: 600 } }));
@@ -40,7 +41,7 @@ async function roundBegun(node: FleetNode, least: number): Promise<number> {
 
 it("takes no new job, ends the round in flight, and pays for no further one", async () => {
 	const node = fleet.node(1);
-	const begun = await roundBegun(node, 1);
+	await roundBegun(node, 1);
 	const { ended } = await whileFrozen(fleet.node(2), async () => {
 		const ended = node.stop();
 		await node.untilLogged(({ msg }) => msg === "draining");
@@ -52,10 +53,8 @@ it("takes no new job, ends the round in flight, and pays for no further one", as
 		return { ended };
 	});
 	expect(await ended).toMatchObject({ code: 0, stderr: expect.not.stringContaining(LEFT) });
-	// The others begin the next round only with this one's sum opened.
-	await roundBegun(fleet.node(0), begun + 1);
-	await fleet.node(0).untilJob(job, ({ state }) => state === "waiting");
-	const next = Math.max(...fleet.node(0).eventsOf("job.stage").map(({ data }) => Number(data.round)));
+	// So many are certified; the sum of the next, which has this number, is decided.
+	const { round } = await fleet.node(0).untilJob(job, (seen) => seen.state === "waiting" && seen.round >= 1);
 
 	await node.configure({ jobs: { drainSeconds: 1 } });
 	await node.start();
@@ -64,12 +63,15 @@ it("takes no new job, ends the round in flight, and pays for no further one", as
 		types: ["budget.charged", "node.started"],
 	});
 	const beforeStop = entries[entries.findLastIndex(({ type }) => type === "node.started") - 1];
-	expect(beforeStop).toMatchObject({ type: "budget.charged", facts: { round: next - 1 } });
+	expect(beforeStop).toMatchObject({ type: "budget.charged", facts: { round } });
+	drainedRound = round;
 });
 
 it("trains on when it is back, and leaves a round that does not end in time", async () => {
 	const node = fleet.node(1);
-	await roundBegun(node, (await node.call("job.show", { job })).round + 2);
+	// It did not leave between decision and opening: it has the result, and never takes that round up again.
+	expect(await roundBegun(node, 0)).toBeGreaterThan(drainedRound);
+	await roundBegun(node, drainedRound + 2);
 	const ended = await whileFrozen(fleet.node(2), () => node.stop());
 	expect(ended).toMatchObject({ code: 0, stderr: expect.stringContaining(LEFT) });
 });

@@ -39,6 +39,8 @@ export interface RunKind {
 export interface Run {
 	/** That it is in; so many are over. */
 	readonly round: number;
+	/** That it works on, where this is ahead of `round`: a round is over only once the next one certifies it. */
+	readonly roundInFlight?: number;
 	/** Whose participants the present round is for; the first where nobody joins later. */
 	readonly generation?: number;
 	/** Called once. */

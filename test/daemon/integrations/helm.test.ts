@@ -11,7 +11,11 @@ import { chartSchema } from "../../../scripts/containers/chartSchema.ts";
 import { isInstalled } from "../../../scripts/containers/programs.ts";
 
 const PROMETHEUS = [{ namespaceSelector: { matchLabels: { team: "monitoring" } } }];
-const MONITORED = { "serviceMonitor.enabled": true, "networkPolicy.enabled": true, "networkPolicy.metricsFrom": PROMETHEUS };
+const MONITORED = {
+	"serviceMonitor.enabled": true,
+	"networkPolicy.enabled": true,
+	"networkPolicy.metricsFrom": PROMETHEUS,
+};
 
 it("has the node's version, and the schema that `npm run docs` writes", () => {
 	expect(parse(readFileSync(join(CHART, "Chart.yaml"), "utf8")).appVersion).toBe(VERSION);
@@ -25,7 +29,10 @@ describe.runIf(process.env.ALTHING_TEST_ALL === "1" || isInstalled("helm"))("the
 
 	it("writes a configuration that the node takes, with an address that outlasts the pod", async () => {
 		const name = 'St. Mary\'s: "{{ north }}" #1';
-		const chart = await render({ "config.organization.name": name, "config.policy": { maximumDelta: 1e-7, maximumParameters: 50_000_000 } });
+		const chart = await render({
+			"config.organization.name": name,
+			"config.policy": { maximumDelta: 1e-7, maximumParameters: 50_000_000 },
+		});
 		expect(nodeConfigSchema.parse(parse(chart["ConfigMap/althing"].data["node.yaml"]))).toMatchObject({
 			organization: { name },
 			policy: { maximumDelta: 1e-7, maximumParameters: 50_000_000 },
@@ -46,10 +53,16 @@ describe.runIf(process.env.ALTHING_TEST_ALL === "1" || isInstalled("helm"))("the
 	});
 
 	it("opens the configured ports to members, and the metrics to Prometheus alone", async () => {
-		const chart = await render({ ...MONITORED, "config.network.webSocket.listen": ["/ip4/0.0.0.0/tcp/4002/ws"] });
+		const chart = await render({
+			...MONITORED,
+			"config.network.webSocket.listen": ["/ip4/0.0.0.0/tcp/4002/ws"],
+		});
 		const ports = [{ port: 4001 }, { port: 4002 }];
 		expect(chart["Service/althing"].spec.ports).toMatchObject(ports);
-		expect(chart["NetworkPolicy/althing"].spec.ingress).toEqual([{ ports }, { ports: [{ port: 7421 }], from: PROMETHEUS }]);
+		expect(chart["NetworkPolicy/althing"].spec.ingress).toEqual([
+			{ ports },
+			{ ports: [{ port: 7421 }], from: PROMETHEUS },
+		]);
 		const { matchLabels } = chart["ServiceMonitor/althing"].spec.selector;
 		expect(chart["Service/althing-health"].metadata.labels).toMatchObject(matchLabels);
 		expect(chart["Service/althing"].metadata.labels).not.toMatchObject(matchLabels);

@@ -136,6 +136,10 @@ class TrainingRun implements Run {
 		return this.#machine.round;
 	}
 
+	get roundInFlight(): number {
+		return this.#machine.roundInFlight;
+	}
+
 	get generation(): number {
 		return this.#machine.generation;
 	}
