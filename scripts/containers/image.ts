@@ -1,5 +1,5 @@
 /** Builds configs/Dockerfile without a container registry, on Debian from apt's mirror with this Node.js and npm. */
-import { cp, realpath, symlink, writeFile } from "node:fs/promises";
+import { cp, glob, realpath, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Podman } from "./podman.ts";
 import { run } from "./programs.ts";
@@ -9,25 +9,35 @@ const BASE_IMAGE = "localhost/althing-base";
 /** Inside the image, while it is built. */
 const NPM_CACHE = "/npm-cache";
 const ROOT = join(import.meta.dirname, "../..");
+/** What Node.js and the Dockerfile's commands link to. Resolving dependencies would be most of debootstrap's time. */
+const LIBRARIES =
+	"libc6,libgcc-s1,libstdc++6,libacl1,libattr1,libaudit1,libbz2-1.0,libcap-ng0,libpcre2-8-0,libselinux1,libsemanage2,libsepol2";
 
 /** @param root a folder to make, for the root file system */
 export async function makeBaseImage(podman: Podman, root: string): Promise<void> {
-	const mirrors = await run("apt-get", ["indextargets", "--format", "$(REPO_URI)", "Label: Debian"]);
-	const [mirror] = mirrors.split("\n");
-	if (!mirror) throw new Error("apt knows no mirror of Debian: run apt-get update.");
-	// Unpacked and not configured: of the second stage only the lists of users and groups are needed.
-	await run("debootstrap", ["--variant=minbase", "--foreign", "bookworm", root, mirror]);
-	for (const list of ["passwd", "group"])
-		await cp(join(root, `usr/share/base-passwd/${list}.master`), join(root, "etc", list));
+	await unpackDebian(root);
 	await addNode(root);
 	const unused = ["proc", "dev", "var/cache", "var/lib", "usr/share"].map((path) => `--exclude=./${path}`);
 	await run("tar", ["--create", `--file=${root}.tar`, ...unused, "."], root);
 	await podman.call(
 		"import",
-		"--change=ENV PATH=/usr/local/bin:/usr/sbin:/usr/bin",
+		"--change=ENV PATH=/usr/local/bin:/usr/sbin:/usr/bin:/bin",
 		`${root}.tar`,
 		BASE_IMAGE,
 	);
+}
+
+/** Unpacked and not configured: of debootstrap's second stage only the lists of users and groups are needed. */
+async function unpackDebian(root: string): Promise<void> {
+	const mirrors = await run("apt-get", ["indextargets", "--format", "$(REPO_URI)", "Label: Debian"]);
+	const [mirror] = mirrors.split("\n");
+	if (!mirror) throw new Error("apt knows no mirror of Debian: run apt-get update.");
+	const options = ["--variant=minbase", "--foreign", "--no-merged-usr", "--no-resolve-deps"];
+	await run("debootstrap", [...options, `--include=${LIBRARIES}`, "bookworm", root, mirror]);
+	for await (const file of glob(join(root, `var/cache/apt/archives/{${LIBRARIES}}_*.deb`)))
+		await run("dpkg-deb", ["--extract", file, root]);
+	for (const list of ["passwd", "group"])
+		await cp(join(root, `usr/share/base-passwd/${list}.master`), join(root, "etc", list));
 }
 
 /** With this machine's registry, and the certificates that it trusts for it. */
