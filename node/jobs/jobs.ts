@@ -244,7 +244,7 @@ export class Jobs implements Omit<JobService, "check"> {
 	/** Begins nothing more. @returns as {@link RoundsInFlight.finish} */
 	drain(deadlineMs: number): Promise<string[]> {
 		this.#stopping = true;
-		this.#inFlight = new RoundsInFlight(this.#jobs.values(), this.#states);
+		this.#inFlight = new RoundsInFlight(this.#jobs.values(), this.#states, this.#options.log);
 		return this.#inFlight.finish(deadlineMs);
 	}
 

@@ -1,5 +1,6 @@
 /** Lets each job end the round that it is in before the node stops, and keeps it out of the next one. */
 import { traitsOf } from "../../src/jobs/techniques.ts";
+import type { Logger } from "../logging/logger.ts";
 import type { JobRuntime } from "./jobRuntime.ts";
 import type { JobStates } from "./jobStates.ts";
 
@@ -12,10 +13,12 @@ const CHECK_MS = 100;
  */
 export class RoundsInFlight {
 	readonly #states: Pick<JobStates, "of" | "isRunning">;
+	readonly #log: Logger;
 	readonly #rounds = new Map<JobRuntime, number>();
 	readonly #over = Promise.withResolvers<void>();
 
-	constructor(jobs: Iterable<JobRuntime>, states: Pick<JobStates, "of" | "isRunning">) {
+	constructor(jobs: Iterable<JobRuntime>, states: Pick<JobStates, "of" | "isRunning">, log: Logger) {
+		this.#log = log;
 		this.#states = states;
 		for (const job of jobs) if (states.isRunning(job.jobId)) this.#rounds.set(job, roundOf(job.run));
 	}
@@ -40,8 +43,11 @@ export class RoundsInFlight {
 		const round = this.#rounds.get(job);
 		if (round === undefined || this.#isInFlight(job, round)) return;
 		this.#rounds.delete(job);
-		// A completed job goes on answering the others. Stopping the job waits for this pause, and reports its failure.
-		if (this.#states.isRunning(job.jobId)) job.pause().catch(() => undefined);
+		// A completed job goes on answering the others.
+		if (!this.#states.isRunning(job.jobId)) return;
+		this.#log.info({ job: job.jobId, roundsApplied: roundOf(job.run) }, "job drained");
+		// Stopping the job waits for this pause, and reports its failure.
+		job.pause().catch(() => undefined);
 	}
 
 	/** A job that is `waiting` may wait for days. After the last round only the closing decision is left. */

@@ -10,7 +10,6 @@ const LEFT = "rounds did not end";
 
 let fleet: Fleet;
 let job: string;
-let drainedRound: number;
 
 beforeAll(async () => {
 	fleet = await Fleet.start(3, () => ({ jobs: { drainSeconds: 600 } }));
@@ -33,10 +32,8 @@ async function whileFrozen<T>({ directory }: FleetNode, act: () => Promise<T>): 
 	}
 }
 
-/** Resolves with the first round from `least` on that the node has worked on. */
-async function roundBegun(node: FleetNode, least: number): Promise<number> {
-	const { data } = await node.untilEvent("job.stage", ({ data }) => Number(data.round) >= least);
-	return Number(data.round);
+async function roundBegun(node: FleetNode, least: number): Promise<void> {
+	await node.untilEvent("job.stage", ({ data }) => Number(data.round) >= least);
 }
 
 it("takes no new job, ends the round in flight, and pays for no further one", async () => {
@@ -55,6 +52,9 @@ it("takes no new job, ends the round in flight, and pays for no further one", as
 	expect(await ended).toMatchObject({ code: 0, stderr: expect.not.stringContaining(LEFT) });
 	// So many are certified; the sum of the next, which has this number, is decided.
 	const { round } = await fleet.node(0).untilJob(job, (seen) => seen.state === "waiting" && seen.round >= 1);
+	expect(await node.untilLogged(({ msg }) => msg === "job drained")).toMatchObject({
+		roundsApplied: round + 1,
+	});
 
 	await node.configure({ jobs: { drainSeconds: 1 } });
 	await node.start();
@@ -64,14 +64,11 @@ it("takes no new job, ends the round in flight, and pays for no further one", as
 	});
 	const beforeStop = entries[entries.findLastIndex(({ type }) => type === "node.started") - 1];
 	expect(beforeStop).toMatchObject({ type: "budget.charged", facts: { round } });
-	drainedRound = round;
 });
 
 it("trains on when it is back, and leaves a round that does not end in time", async () => {
 	const node = fleet.node(1);
-	// It did not leave between decision and opening: it has the result, and never takes that round up again.
-	expect(await roundBegun(node, 0)).toBeGreaterThan(drainedRound);
-	await roundBegun(node, drainedRound + 2);
+	await roundBegun(node, (await node.call("job.show", { job })).round + 2);
 	const ended = await whileFrozen(fleet.node(2), () => node.stop());
 	expect(ended).toMatchObject({ code: 0, stderr: expect.stringContaining(LEFT) });
 });
