@@ -50,6 +50,7 @@ export function operatorCases(stage: Stage): void {
 	});
 
 	it("verifies the checkpoints, pages back without a gap, and tells what left the node", async () => {
+		await stage.fleet.node(0).call("audit.checkpoint", {});
 		const page = await stage.open("auditor", "#/audit/checkpoints");
 		await page.getByRole("button", { name: "Verify now" }).click();
 		await page.getByText("Intact").waitFor();

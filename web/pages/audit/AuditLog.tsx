@@ -73,7 +73,7 @@ function Views({ route, view }: { readonly route: Route; readonly view: string }
 			{view === "left" && (
 				<Section
 					title={VIEWS.left}
-					description="Messages of jobs appear within 30 seconds. Not listed: messages about the charter and the key, and other answers of the admin RPC."
+					description="Messages of jobs appear within 30 seconds. Not listed: messages about the charter and the key, starting models, Prometheus scrapes, and other answers of the admin RPC."
 				>
 					<Entries route={route} witnessing={witnessing.data} departures />
 				</Section>

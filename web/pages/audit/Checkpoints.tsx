@@ -70,7 +70,7 @@ export function Checkpoints({ verification }: { readonly verification: Verificat
 							{
 								title: "Cosigned by",
 								secondary: true,
-								cell: ({ facts }) => facts.witnesses.map(nameOf).join(", ") || "Nobody",
+								cell: ({ facts }) => facts.witnesses.map(nameOf).sort().join(", ") || "Nobody",
 							},
 							{ title: "Verification", cell: verdict },
 						]}

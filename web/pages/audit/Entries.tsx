@@ -111,7 +111,11 @@ function Typed(props: {
 	}, [props.value]);
 	return (
 		<Field label={props.label}>
-			<input ref={input} type={props.type} placeholder="Any" onChange={props.onChange} />
+			{props.type === "date" ? (
+				<input ref={input} type="date" onChange={props.onChange} />
+			) : (
+				<input ref={input} placeholder="Any" onChange={props.onChange} />
+			)}
 		</Field>
 	);
 }
@@ -121,24 +125,40 @@ function useColumns({ witnessing, departures }: EntriesProps): Column<Entry>[] {
 	const linkTo = useJobLinks();
 	const what: Column<Entry> = {
 		title: "What",
-		cell: (entry) => <div class="sentences">{summaryOf(entry, nameOf)}</div>,
+		cell: (entry) => (
+			<div class="sentences">
+				{summaryOf(entry, nameOf)}
+				<div class="phone-only muted">
+					{formatTime(entry.time)} · {departures ? departureOf(entry, nameOf).to : entry.type}
+				</div>
+			</div>
+		),
 	};
 	const told: Column<Entry>[] = departures
 		? [
 				what,
-				{ title: "To", cell: (entry) => departureOf(entry, nameOf).to },
+				{ title: "To", secondary: true, cell: (entry) => departureOf(entry, nameOf).to },
 				{ title: "Size", numeric: true, secondary: true, cell: (entry) => departureOf(entry, nameOf).size },
 			]
 		: [
-				{ title: "Type", cell: ({ type }) => type },
+				{ title: "Type", secondary: true, cell: ({ type }) => type },
 				what,
-				{ title: "By", secondary: true, cell: ({ actor }) => actor && named(actor, nameOf) },
+				{
+					title: "By",
+					secondary: true,
+					cell: ({ actor }) => actor && <div class="audit-name">{named(actor, nameOf)}</div>,
+				},
 			];
 	return [
 		{ title: "Entry", cell: ({ index }) => <a href={href(["audit", `${index}`])}>{index}</a> },
 		{ title: "Time", secondary: true, cell: ({ time }) => <time class="muted">{formatTime(time)}</time> },
 		...told,
-		{ title: "Job or data", secondary: true, cell: ({ job, dataset }) => (job ? linkTo(job) : dataset) },
+		{
+			title: "Job or data",
+			secondary: true,
+			cell: ({ job, dataset }) =>
+				(job ?? dataset) && <div class="audit-name">{job ? linkTo(job) : dataset}</div>,
+		},
 		{
 			title: "Checkpoint",
 			secondary: true,

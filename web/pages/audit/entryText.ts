@@ -1,6 +1,6 @@
 /** Entries of the audit log in words. */
 import type { Entry, EntryType, FactsOf } from "../../../src/audit/entry.ts";
-import { counted, formatBytes, formatNumber } from "../../format.ts";
+import { counted, formatBytes, formatNumber, formatWords } from "../../format.ts";
 
 /** The organization of a peer id. */
 type NameOf = (peer: string) => string;
@@ -26,7 +26,7 @@ const SUMMARIES: { readonly [Type in EntryType]?: (facts: FactsOf<Type>, nameOf:
 	"messages.sent": ({ messages, peer }, nameOf) => `${counted(messages, "message")} to ${nameOf(peer)}`,
 	"messages.received": ({ messages, peer }, nameOf) => `${counted(messages, "message")} from ${nameOf(peer)}`,
 	"model.exported": ({ file }) => `Model file ${file}`,
-	"egress.sent": ({ content, integration }) => `By ${integration}: ${content}`,
+	"egress.sent": ({ content, integration }) => `${formatWords(content)} (${integration})`,
 	"key.used": ({ use }) => `This node's part of ${use === "opening" ? "an opening" : "a signature"}`,
 	"log.exported": ({ from, to }) => `Audit entries ${from} to ${to - 1}`,
 	"backup.made": () => "A backup",

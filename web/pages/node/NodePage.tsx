@@ -12,7 +12,14 @@ import {
 	Table,
 	Time,
 } from "../../components/index.ts";
-import { counted, formatBytes, formatDuration, formatPercent, formatWords } from "../../format.ts";
+import {
+	counted,
+	formatBytes,
+	formatDuration,
+	formatNumber,
+	formatPercent,
+	formatWords,
+} from "../../format.ts";
 import { useQuery } from "../../rpc/hooks.ts";
 import type { ResultOf } from "../../rpc/types.ts";
 import { type LoadSample, withSample } from "./load.ts";
@@ -21,6 +28,8 @@ import { formatOffset, Sentence, useJobLinks } from "./parts.tsx";
 type Resources = ResultOf<"node.resources">;
 type NodeStatus = ResultOf<"node.status">;
 
+/** As the doctor and the alerts count. */
+const GiB = 2 ** 30;
 const LIVE = { everyMs: 2_000 };
 const TONES = { failed: "bad", warning: "warning", ok: "good" } as const;
 
@@ -57,7 +66,7 @@ function Headlines({ disk, clock, workers, process }: Resources) {
 			<Stat label="Memory" value={formatBytes(process.residentBytes)} detail="Resident, all threads" />
 			<Stat
 				label="Disk free"
-				value={formatBytes(disk.freeBytes)}
+				value={`${formatNumber(disk.freeBytes / GiB)} GiB`}
 				detail={
 					disk.state === "ok" ? (
 						<Meter
@@ -108,6 +117,7 @@ function LoadCharts({ now }: { readonly now: Resources }) {
 			<Chart
 				{...shared}
 				title="Tasks"
+				format={(tasks) => (Number.isInteger(tasks) ? `${tasks}` : "")}
 				stepped
 				series={[
 					{ label: "Running", values: valuesOf("runningTasks") },
@@ -180,15 +190,16 @@ function Checks() {
 									<Status tone={TONES[state]}>{state === "ok" ? "OK" : formatWords(state)}</Status>
 								),
 							},
-							{ title: "Check", value: ({ name }) => name },
+							{ title: "Check", secondary: true, value: ({ name }) => name },
 							{
 								title: "Finding",
-								cell: ({ detail, remedy }) => (
+								cell: ({ name, detail, remedy }) => (
 									<div class="sentences">
+										<strong class="phone-only">{name}: </strong>
 										<Sentence text={detail} />
 										{remedy && (
 											<div class="muted">
-												To do: <Sentence text={remedy} />
+												<Sentence text={remedy} />
 											</div>
 										)}
 									</div>
