@@ -135,8 +135,8 @@ describe("completion", () => {
 				.split(" ");
 		expect(complete("althing", "fed")).toEqual(["federation"]);
 		expect(complete("althing", "job", "a")).toEqual(["approve", "abort"]);
-		expect(complete("althing", "--json", "job", "s")).toEqual(["submit", "show"]);
-		expect(complete("althing", "--data-dir", "/srv/node", "job", "s")).toEqual(["submit", "show"]);
+		expect(complete("althing", "--json", "job", "s")).toEqual(["submit", "show", "status"]);
+		expect(complete("althing", "--data-dir", "/srv/node", "job", "s")).toEqual(["submit", "show", "status"]);
 		expect(complete("althing", "budget", "set", "digits", "--e")).toEqual(["--epsilon"]);
 	});
 
