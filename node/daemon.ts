@@ -679,6 +679,7 @@ class Daemon {
 			controls: () => (this.#controls as Controls).office(),
 			trainers: this.#trainers as Trainers,
 			tuning: this.#tunings as Tunings,
+			mlflow: () => (this.#integrations as Integrations).mlflow(),
 		});
 	}
 

@@ -27,7 +27,7 @@ import type { Store } from "./store/index.ts";
 import type { WorkerPool } from "./workers/workerPool.ts";
 
 export interface StartedParts
-	extends Pick<Services, "alerts" | "openings" | "privacy" | "controls" | "trainers" | "tuning"> {
+	extends Pick<Services, "alerts" | "openings" | "privacy" | "controls" | "trainers" | "tuning" | "mlflow"> {
 	readonly directory: string;
 	readonly config: NodeConfig;
 	readonly self: SigningKey;
@@ -72,6 +72,7 @@ export function servicesOf(parts: StartedParts): Services {
 		},
 		federation,
 		auditLog: store.audit,
+		mlflow: parts.mlflow,
 		auditProofs,
 		keys,
 		openings,

@@ -21,6 +21,7 @@ import { registerFederation } from "./commands/federation.ts";
 import { registerInbox } from "./commands/inbox.ts";
 import { registerJob } from "./commands/job.ts";
 import { registerKeys } from "./commands/keys.ts";
+import { registerMlflow } from "./commands/mlflow.ts";
 import { registerModel } from "./commands/model.ts";
 import { registerNode } from "./commands/node.ts";
 import { registerOpening } from "./commands/opening.ts";
@@ -66,6 +67,7 @@ export function buildProgram(bind: Bind, testnet: LaunchTestnet = noTestnet): Co
 	registerData(program, bind);
 	registerJob(program, bind);
 	registerModel(program, bind);
+	registerMlflow(program, bind);
 	registerTrainer(program, bind);
 	registerOpening(program, bind);
 	registerInbox(program, bind);

@@ -6,6 +6,7 @@ import { z } from "zod";
 import { characteristicsSchema } from "../../src/selection/selectionChoice.ts";
 import { dashboardSettings } from "../dashboard/settings.ts";
 import { alertsConfig } from "../integrations/alerts/config.ts";
+import { mlflowConfig } from "../integrations/mlflow/config.ts";
 import { LOG_LEVELS } from "../logging/logger.ts";
 
 const multiaddr = z
@@ -294,6 +295,7 @@ export const nodeConfigSchema = z.strictObject({
 	training: training.prefault({}),
 	jobs: jobs.prefault({}),
 	alerts: alertsConfig.prefault({}),
+	mlflow: mlflowConfig.optional().describe("Sends private trainings and their models to MLflow."),
 	health: health.prefault({}),
 });
 

@@ -1,5 +1,7 @@
 /** The daemon's component that runs integrations. Each is loaded when it is needed, and none can stop the node. */
+import { AlthingError } from "../../crypto/error.ts";
 import type { NodeConfig } from "../config/schema.ts";
+import type { MlflowService } from "../rpc/mlflowSchemas.ts";
 import type { AlertService } from "./alerts/alerts.ts";
 import { startAlerts } from "./alerts/start.ts";
 import type { IntegrationParts } from "./integration.ts";
@@ -8,6 +10,8 @@ import { localRpc, type ServedRpc } from "./localRpc.ts";
 export interface Integrations {
 	alerts(): Promise<AlertService>;
 	stop(): Promise<void>;
+	/** @throws AlthingError `mlflow.not_configured` */
+	mlflow(): Promise<MlflowService>;
 }
 
 export function startIntegrations(
@@ -37,8 +41,20 @@ export function startIntegrations(
 	const alerts = startAlerts(config.alerts.routes, { ...parts, activity });
 	run("alerts", alerts.run);
 
+	const { mlflow } = config;
+	const tracking =
+		mlflow && import("./mlflow/tracking.ts").then(({ MlflowTracking }) => new MlflowTracking(mlflow, parts));
+	if (tracking !== undefined) run("mlflow", async () => (await tracking).run());
+
 	return {
 		alerts: alerts.load,
+		async mlflow() {
+			if (tracking !== undefined) return tracking;
+			throw new AlthingError(
+				"mlflow.not_configured",
+				"No MLflow is configured. Set mlflow.url in node.yaml and restart the node.",
+			);
+		},
 		async stop() {
 			stopping.abort();
 			await Promise.all(running);

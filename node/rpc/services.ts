@@ -24,6 +24,7 @@ import type {
 import type { JobCheck, JobStatus } from "./jobSchemas.ts";
 import type * as keySchemas from "./keySchemas.ts";
 import type * as keyUse from "./keyUseSchemas.ts";
+import type { MlflowService } from "./mlflowSchemas.ts";
 import type * as privacy from "./privacySchemas.ts";
 import type { NodeResources } from "./resourceSchemas.ts";
 import type * as schemas from "./schemas.ts";
@@ -351,6 +352,7 @@ export interface Services {
 	readonly reports: ReportService;
 	readonly trainers: TrainerService;
 	readonly tuning: TuningService;
+	readonly mlflow: () => Promise<MlflowService>;
 	readonly openings: OpeningService;
 	readonly peers: PeerService;
 }

@@ -14,6 +14,7 @@ import { federationMethods } from "./federation.ts";
 import { inboxMethods } from "./inbox.ts";
 import { jobMethods } from "./jobs.ts";
 import { keyMethods } from "./keys.ts";
+import { mlflowMethods } from "./mlflow.ts";
 import { modelMethods } from "./models.ts";
 import { nodeMethods } from "./node.ts";
 import { openingMethods } from "./openings.ts";
@@ -33,6 +34,7 @@ const definitions = [
 	...jobMethods,
 	...modelMethods,
 	...evaluationMethods,
+	...mlflowMethods,
 	...trainerMethods,
 	...openingMethods,
 	...inboxMethods,

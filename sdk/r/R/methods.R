@@ -59,6 +59,10 @@ methods_of <- function(call) {
       evaluate = function(job, dataset = NULL, by = NULL, against = NULL, personal = NULL) call("model.evaluate", list(job = job, dataset = dataset, by = by, against = against, personal = personal)),
       proposeEvaluation = function(job, epsilon, delta, dataset = NULL, by = NULL, against = NULL, sites = NULL, maximumRecordsPerSite = NULL) call("model.proposeEvaluation", list(job = job, epsilon = epsilon, delta = delta, dataset = dataset, by = by, against = against, sites = sites, maximumRecordsPerSite = maximumRecordsPerSite))
     ),
+    mlflow = list(
+      status = function() call("mlflow.status", list()),
+      test = function() call("mlflow.test", list())
+    ),
     trainer = list(
       add = function(name, folder, start = NULL) call("trainer.add", list(name = name, folder = folder, start = as_object(start))),
       list = function() call("trainer.list", list()),

@@ -212,6 +212,15 @@ error of the class that is named here.
     Roles: admin, data_scientist.
     Errors: \code{model.not_found}, \code{model.clustered}, \code{data.not_found}, \code{evaluation.other_records}, \code{evaluation.bad_groups}, \code{query.unknown_column}, \code{evaluation.not_released}, \code{job.invalid}, \code{federation.none}.}
 }}
+\section{mlflow}{
+\describe{
+  \item{\code{node$mlflow$status()}}{Show what MLflow has of each training, and what is retried or withheld.
+    Roles: admin, data_scientist, privacy_officer, auditor.
+    Errors: \code{mlflow.not_configured}.}
+  \item{\code{node$mlflow$test()}}{Create a run in MLflow, upload a file, read the registry, and delete the run.
+    Roles: admin.
+    Errors: \code{mlflow.not_configured}, \code{mlflow.not_permitted}, \code{mlflow.unavailable}, \code{mlflow.refused}, \code{mlflow.bad_answer}, \code{mlflow.deleted_experiment}, \code{mlflow.no_artifact_proxy}, \code{egress.address_refused}, \code{egress.bad_file}, \code{egress.timeout}, \code{egress.unreachable}.}
+}}
 \section{trainer}{
 \describe{
   \item{\code{node$trainer$add(name, folder, start = NULL)}}{Approve the code in a folder to train for this organization.

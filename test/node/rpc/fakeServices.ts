@@ -429,6 +429,10 @@ export function fakeServices(): Fakes {
 			evaluate: async () => ({ model: "m-r1", dataset: "digits", records: 100, measures: {} }),
 			propose: async () => fakes.job,
 		},
+		mlflow: async () => ({
+			status: async () => ({ url: "https://mlflow.example", experiment: "althing", jobs: [] }),
+			test: async () => ({ experiment: "https://mlflow.example/#/experiments/1" }),
+		}),
 		tuning: {
 			start: async () => tuning,
 			show: async ({ tuning: id }) => {

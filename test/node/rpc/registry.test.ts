@@ -78,6 +78,8 @@ const expected: Record<string, readonly string[]> = {
 	"trainer.show": everybody,
 	"trainer.check": ["data_scientist", "privacy_officer"],
 	"trainer.remove": [],
+	"mlflow.status": everybody,
+	"mlflow.test": [],
 	"tuning.start": ["data_scientist"],
 	"tuning.show": ["data_scientist"],
 	"budget.show": everybody,

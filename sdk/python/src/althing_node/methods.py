@@ -682,6 +682,26 @@ class ModelEvaluateResult(TypedDict):
     distance: NotRequired[ModelEvaluateResultDistance]
 
 
+class MlflowStatusResultJobs(TypedDict):
+    job: str
+    name: str
+    state: Literal["sent", "pending", "retrying", "withheld"]
+    rounds: int
+    run: NotRequired[str]
+    model: NotRequired[str]
+    reason: NotRequired[str]
+
+
+class MlflowStatusResult(TypedDict):
+    url: str
+    experiment: str
+    jobs: List[MlflowStatusResultJobs]
+
+
+class MlflowTestResult(TypedDict):
+    experiment: str
+
+
 class TrainerAddStart(TypedDict):
     command: List[str]
     directory: str
@@ -1869,6 +1889,24 @@ class ModelMethods(Group):
         return self._call("model.proposeEvaluation", {"job": job, "epsilon": epsilon, "delta": delta, "dataset": dataset, "by": by, "against": against, "sites": sites, "maximumRecordsPerSite": maximumRecordsPerSite})
 
 
+class MlflowMethods(Group):
+    def status(self) -> MlflowStatusResult:
+        """Show what MLflow has of each training, and what is retried or withheld.
+
+        Roles: admin, data_scientist, privacy_officer, auditor.
+        Errors: mlflow.not_configured.
+        """
+        return self._call("mlflow.status", {})
+
+    def test(self) -> MlflowTestResult:
+        """Create a run in MLflow, upload a file, read the registry, and delete the run.
+
+        Roles: admin.
+        Errors: mlflow.not_configured, mlflow.not_permitted, mlflow.unavailable, mlflow.refused, mlflow.bad_answer, mlflow.deleted_experiment, mlflow.no_artifact_proxy, egress.address_refused, egress.bad_file, egress.timeout, egress.unreachable.
+        """
+        return self._call("mlflow.test", {})
+
+
 class TrainerMethods(Group):
     def add(self, *, name: str, folder: str, start: TrainerAddStart | None = None) -> TrainerView:
         """Approve the code in a folder to train for this organization.
@@ -2509,6 +2547,7 @@ class Methods:
         self.data = DataMethods(call)
         self.job = JobMethods(call)
         self.model = ModelMethods(call)
+        self.mlflow = MlflowMethods(call)
         self.trainer = TrainerMethods(call)
         self.opening = OpeningMethods(call)
         self.inbox = InboxMethods(call)

@@ -1,0 +1,46 @@
+/** Which jobs have something to send, and when to try. Each backs off by itself, so none holds up another. */
+
+const FIRST_RETRY_MS = 1000;
+const LONGEST_RETRY_MS = 300_000;
+
+export class Backlog {
+	/** In the order of their turns. */
+	readonly #waiting = new Set<string>();
+	readonly #pauses = new Map<string, { readonly untilMs: number; readonly retryMs: number }>();
+
+	/** A pause that the job is in goes on. */
+	add(job: string): void {
+		this.#waiting.add(job);
+	}
+
+	has(job: string): boolean {
+		return this.#waiting.has(job);
+	}
+
+	/** Takes out the first job that is due, or tells how long it is until one is: Infinity if none waits. */
+	take(nowMs: number): { job: string } | { waitMs: number } {
+		let waitMs = Number.POSITIVE_INFINITY;
+		for (const job of this.#waiting) {
+			waitMs = Math.min(waitMs, (this.#pauses.get(job)?.untilMs ?? nowMs) - nowMs);
+			if (waitMs > 0) continue;
+			this.#waiting.delete(job);
+			return { job };
+		}
+		return { waitMs };
+	}
+
+	/** What the job does next is gathered until `untilMs`. */
+	succeeded(job: string, untilMs: number): void {
+		this.#pauses.set(job, { untilMs, retryMs: FIRST_RETRY_MS });
+	}
+
+	failed(job: string, nowMs: number): void {
+		const retryMs = this.#pauses.get(job)?.retryMs ?? FIRST_RETRY_MS;
+		this.#pauses.set(job, { untilMs: nowMs + retryMs, retryMs: Math.min(LONGEST_RETRY_MS, 2 * retryMs) });
+		this.#waiting.add(job);
+	}
+
+	endPauses(): void {
+		this.#pauses.clear();
+	}
+}

@@ -1,0 +1,119 @@
+/** What MLflow may learn of a job. Everything is picked by name, so a new field of the RPC stays at the node. */
+import { z } from "zod";
+import { keepsOwnLayers, type Personalization } from "../../../src/training/job/personalizationChoice.ts";
+import type { JobDetail, JobSummary, RoundView } from "../../rpc/services.ts";
+import type { LocalRpc } from "../integration.ts";
+
+export interface Metric {
+	readonly key: string;
+	readonly value: number;
+	/** Unix time in ms. */
+	readonly timestamp: number;
+	readonly step: number;
+}
+
+const TECHNIQUES = ["federated_learning", "differential_privacy"];
+const SECTIONS = [
+	"technique",
+	"model",
+	"training",
+	"privacy",
+	"personalization",
+	"selection",
+	"aggregation",
+	"compression",
+	"robustness",
+];
+/** Divided by the sampling rate, it is about the number of records. */
+const EXPECTED_BATCH = "training.expectedBatch";
+/** Their keys are people's words, such as columns, which MLflow may refuse in a name. */
+const MAPPINGS = ["model.bins.edges", "selection.weights", "selection.strata"];
+/** MLflow's limit. */
+const LONGEST_PARAMETER = 6000;
+
+const trainingSpec = z.object({
+	data: z.object({ set: z.string() }),
+	model: z.object({ start: z.string().optional() }),
+	training: z.object({ schedule: z.string().optional() }),
+});
+
+/** Whether it trains a model, and has begun with this organization. */
+export function isTraining({ technique, decision, state }: JobSummary): boolean {
+	return (
+		TECHNIQUES.includes(technique) && decision === "accepted" && state !== "proposed" && state !== "rejected"
+	);
+}
+
+/**
+ * Why nothing of a training may leave; undefined if it may. Epsilon does not cover what a starting model has learnt, so
+ * each ancestor must be private too, back to random parameters or to a public model.
+ */
+export async function whyWithheld(
+	job: JobDetail,
+	rpc: Pick<LocalRpc, "call">,
+	publicModels: readonly string[],
+): Promise<string | undefined> {
+	if (job.promise === undefined) return "It trains without differential privacy.";
+	const seen = new Set<string>();
+	for (let child = job; ; ) {
+		const { start } = trainingSpec.parse(child.spec).model;
+		if (start === undefined || publicModels.includes(start)) return undefined;
+		seen.add(child.id);
+		const { models } = await rpc.call("model.list", {});
+		// The oldest, for a job whose rounds were all void has the hash of its start.
+		const origin = models.findLast(({ hash, job }) => hash === start && !seen.has(job));
+		const parent = origin && (await rpc.call("job.show", { job: origin.job }));
+		if (parent?.promise === undefined)
+			return `It descends from a model that was not trained here with differential privacy. If that model is public, add ${start} to mlflow.publicModels.`;
+		child = parent;
+	}
+}
+
+/** Whether a model that everybody has is of use by itself. */
+export function hasCommonModel({ spec }: Pick<JobDetail, "spec">): boolean {
+	const personalization = spec.personalization as Personalization;
+	return personalization?.method !== "clustered" && !keepsOwnLayers(personalization);
+}
+
+/** Settings by their dotted keys in the job's file; lists as JSON. */
+export function parametersOf({ spec }: Pick<JobDetail, "spec">): Record<string, string> {
+	const settings = SECTIONS.flatMap((section) => flattened(section, spec[section]));
+	return Object.fromEntries([["data.set", trainingSpec.parse(spec).data.set], ...settings]);
+}
+
+function flattened(key: string, value: unknown): [string, string][] {
+	if (value === undefined || value === null || key === EXPECTED_BATCH) return [];
+	if (typeof value === "object" && !Array.isArray(value) && !MAPPINGS.includes(key))
+		return Object.entries(value).flatMap(([name, inner]) => flattened(`${key}.${name}`, inner));
+	const text = typeof value === "string" ? value : JSON.stringify(value);
+	return [
+		[
+			key,
+			text.length > LONGEST_PARAMETER ? `${text.slice(0, LONGEST_PARAMETER - 3).toWellFormed()}...` : text,
+		],
+	];
+}
+
+/** At most eight for each round. Steps count from 1. */
+export function metricsOf({ spec }: Pick<JobDetail, "spec">, rounds: readonly RoundView[]): Metric[] {
+	// In gossip a site measures its model on its own records, without noise.
+	const isNoised = trainingSpec.parse(spec).training.schedule !== "gossip";
+	return rounds.flatMap((view) => {
+		const values = {
+			epsilon: view.epsilonSpent,
+			contributors: view.survivors.length,
+			bytes_sent: view.bytesSent,
+			bytes_received: view.bytesReceived,
+			...(isNoised && {
+				loss: view.evaluationLoss,
+				accuracy: view.accuracy,
+				mean_error: view.meanError,
+				mean_error_margin: view.meanErrorMargin,
+			}),
+		};
+		const when = { timestamp: Date.parse(view.finishedAt), step: view.round + 1 };
+		return Object.entries(values).flatMap(([key, value]) =>
+			value === undefined ? [] : [{ key, value, ...when }],
+		);
+	});
+}

@@ -1,0 +1,147 @@
+/**
+ * Brings one job's run in MLflow up to date. MLflow itself is asked how far it is: the run is found by its tags, and
+ * a tag is set after each step. So any request may fail, or lose its answer, and the whole can be repeated.
+ */
+import { toHex } from "../../../crypto/encoding.ts";
+import { codeOf } from "../../../crypto/error.ts";
+import { sha256 } from "../../../crypto/hash.ts";
+import { signatureFiles } from "../../keys/signatureFiles.ts";
+import type { JobDetail, JobState, ModelDetail, ModelFile, NodeStatus } from "../../rpc/services.ts";
+import type { IntegrationParts, LocalRpc } from "../integration.ts";
+import { artifactFolder, batches, type MlflowApi, type Run, type RunStatus } from "./api.ts";
+import type { MlflowConfig } from "./config.ts";
+import { hasCommonModel, metricsOf, parametersOf } from "./disclosure.ts";
+import { MODEL_FOLDER, packageFiles, versionDescription } from "./modelPackage.ts";
+
+export interface RunParts {
+	readonly config: MlflowConfig;
+	readonly api: MlflowApi;
+	readonly rpc: LocalRpc;
+	readonly audit: IntegrationParts["store"]["audit"];
+}
+
+export interface Outcome {
+	readonly run: Run;
+	/** URI of the registered version. */
+	readonly model?: string;
+	/** Why there will be none. */
+	readonly reason?: string;
+}
+
+export const RUN_STATUS: Readonly<Record<JobState, RunStatus>> = {
+	proposed: "SCHEDULED",
+	queued: "SCHEDULED",
+	running: "RUNNING",
+	waiting: "RUNNING",
+	completed: "FINISHED",
+	failed: "FAILED",
+	aborted: "KILLED",
+	rejected: "KILLED",
+};
+const ROUNDS_TAG = "althing.rounds";
+const MODEL_TAG = "althing.model";
+const ROUNDS_PER_BATCH = 100;
+
+/**
+ * @param job one that may leave (disclosure.ts)
+ * @param model of a completed job
+ */
+export async function updateRun(
+	job: JobDetail,
+	model: ModelDetail | undefined,
+	parts: RunParts,
+): Promise<Outcome> {
+	const { api, rpc } = parts;
+	const run = await openRun(job, await rpc.call("node.status", {}), parts);
+	if (run.isDeleted) return { run, reason: "Its run was deleted in MLflow." };
+	const logged = Number(run.tags.get(ROUNDS_TAG)) || 0;
+	if (logged === 0) await api.logParameters(run, parametersOf(job));
+	const missing = job.history.filter(({ round }) => round >= logged);
+	for (const rounds of batches(missing, ROUNDS_PER_BATCH))
+		await api.logMetrics(run, metricsOf(job, rounds), { [ROUNDS_TAG]: `${rounds.at(-1)!.round + 1}` });
+	try {
+		return { run, ...(model && (await sendModel(job, model, run, parts))) };
+	} finally {
+		// A server that takes no files still learns of the end. Not of its reason, which may speak of records.
+		const status = RUN_STATUS[job.state];
+		const hasEnded = status !== "RUNNING" && status !== "SCHEDULED";
+		const endMs = Date.parse(job.history.at(-1)?.finishedAt ?? job.createdAt);
+		if (run.status !== status) await api.setStatus(run, status, hasEnded ? endMs : undefined);
+	}
+}
+
+async function openRun(job: JobDetail, node: NodeStatus, { api, config }: RunParts): Promise<Run> {
+	const experiment = await api.experiment(config.experiment);
+	const identity = { "althing.job": job.id, "althing.node": node.peer };
+	const found = await api.findRun(experiment, identity);
+	if (found !== undefined) return found;
+	return await api.createRun(experiment, job.name, Date.parse(job.createdAt), {
+		...identity,
+		"mlflow.user": node.organization,
+		"mlflow.source.name": `althing ${node.version}`,
+		"mlflow.source.type": "LOCAL",
+	});
+}
+
+async function sendModel(
+	job: JobDetail,
+	model: ModelDetail,
+	run: Run,
+	parts: RunParts,
+): Promise<Omit<Outcome, "run">> {
+	const { api, config } = parts;
+	if (!hasCommonModel(job)) return { reason: "Its models are personal and stay at the node." };
+	const folder = `${artifactFolder(run)}/${MODEL_FOLDER}`;
+	// The federation signs a little after the job's end, so often after the version was registered.
+	for (const file of model.signature === undefined ? [] : signatureFiles(model.signature))
+		await api.upload(folder, file);
+	const name = config.modelPrefix + job.name;
+	// By the tag, a version that somebody has deleted stays deleted.
+	let version =
+		/^models:\/.*\/(\d{1,10})$/.exec(run.tags.get(MODEL_TAG) ?? "")?.[1] ??
+		(await api.findVersion(name, run));
+	if (version === undefined) {
+		const { files, reason } = await exported(model, parts);
+		for (const file of files) await api.upload(folder, file);
+		if (reason !== undefined) return { reason };
+		for (const file of await packageFiles(model, run.id)) await api.upload(folder, file);
+		version = await api.createVersion(name, run, {
+			folder: MODEL_FOLDER,
+			description: versionDescription(model.card),
+			tags: {
+				"althing.job": job.id,
+				"althing.hash": model.hash,
+				epsilon: `${model.epsilon}`,
+				delta: `${model.delta}`,
+			},
+		});
+	}
+	const uri = `models:/${name}/${version}`;
+	if (!run.tags.has(MODEL_TAG)) await api.setTags(run, { [MODEL_TAG]: uri });
+	return { model: uri };
+}
+
+/** @returns a reason too, where MLflow could not load the files */
+async function exported(
+	model: ModelDetail,
+	{ rpc, audit }: RunParts,
+): Promise<{ files: readonly ModelFile[]; reason?: string }> {
+	async function filesIn(format: "onnx" | "safetensors"): Promise<readonly ModelFile[]> {
+		const files = await rpc.modelFiles({ model: model.id, format });
+		const { name: file, bytes } = files[0]!;
+		// Reports and requests for erasure find copies of a model by this entry.
+		const facts = { model: model.id, format, file, sha256: toHex(sha256(bytes)), sizeBytes: bytes.length };
+		await audit.append({ type: "model.exported", actor: "mlflow", job: model.job, facts });
+		return files;
+	}
+	try {
+		if (model.architecture.kind !== "trainer") return { files: await filesIn("onnx") };
+		return {
+			files: await filesIn("safetensors"),
+			reason: "Only its trainer can run the model. The run has the weights.",
+		};
+	} catch (error) {
+		if (codeOf(error) === "learning.not_finite") return { files: [], reason: "Its training diverged." };
+		throw error;
+	}
+}

@@ -1,0 +1,85 @@
+/** The files that make an exported ONNX model an MLflow model, and the texts of its registered version. */
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { stringify } from "yaml";
+import { type DataDescription, dataDescriptionSchema } from "../../../src/data/description.ts";
+import type { ModelDetail } from "../../rpc/services.ts";
+
+/** Among a run's artifacts. */
+export const MODEL_FOLDER = "model";
+/** Python loads a module once for all models of a process: a loader that behaves otherwise needs another name. */
+const LOADER = "althing_onnx_v1";
+/** The package's root, seen from this file, or in a build from dist/. */
+const ROOT = join(import.meta.dirname, import.meta.url.endsWith(".js") ? ".." : "../../..");
+const PYTHON_VERSION = "3.11";
+const REQUIREMENTS = ["mlflow", "numpy", "onnxruntime>=1.18", "pandas"];
+/** The column in MLflow's database has 5,000 characters. */
+const LONGEST_DESCRIPTION = 4900;
+
+/** What goes beside model.onnx. */
+export async function packageFiles(
+	model: ModelDetail,
+	runId: string,
+): Promise<{ name: string; bytes: Uint8Array }[]> {
+	const manifest = {
+		artifact_path: MODEL_FOLDER,
+		run_id: runId,
+		flavors: {
+			onnx: { data: "model.onnx", providers: ["CPUExecutionProvider"] },
+			// MLflow's own loader for ONNX passes columns without their second axis, and flattens the classes.
+			python_function: {
+				loader_module: LOADER,
+				code: "code",
+				data: "model.onnx",
+				env: { conda: "conda.yaml", virtualenv: "python_env.yaml" },
+				python_version: PYTHON_VERSION,
+			},
+		},
+		signature: signatureOf(dataDescriptionSchema.parse(model.records)),
+	};
+	// Python reads YAML 1.1, where more words need quotation marks.
+	const yaml = (value: object) => stringify(value, { version: "1.1", lineWidth: 0 });
+	const texts = {
+		MLmodel: yaml(manifest),
+		"requirements.txt": `${REQUIREMENTS.join("\n")}\n`,
+		"python_env.yaml": yaml({
+			python: PYTHON_VERSION,
+			build_dependencies: ["pip"],
+			dependencies: ["-r requirements.txt"],
+		}),
+		"conda.yaml": yaml({
+			name: "althing-model",
+			channels: ["conda-forge"],
+			dependencies: [`python=${PYTHON_VERSION}`, "pip", { pip: REQUIREMENTS }],
+		}),
+		[`code/${LOADER}.py`]: await readFile(join(ROOT, `configs/mlflow/${LOADER}.py`), "utf8"),
+	};
+	return Object.entries(texts).map(([name, text]) => ({ name, bytes: Buffer.from(text) }));
+}
+
+/** Inputs are of type `any`: for `double` MLflow would refuse a column of whole numbers. The loader checks the cells. */
+function signatureOf({ features, label }: DataDescription): { inputs: string | null; outputs: string } {
+	const column = (type: string, name: string) => ({ type, name, required: true });
+	const outputs =
+		label.kind === "class"
+			? [
+					column("string", label.column),
+					...label.classes.map((name) => column("double", `probability of ${name}`)),
+				]
+			: [column("double", label.kind === "number" ? label.column : "value")];
+	return {
+		inputs:
+			"columns" in features ? JSON.stringify(features.columns.map(({ name }) => column("any", name))) : null,
+		outputs: JSON.stringify(outputs),
+	};
+}
+
+/** The card; of a long one the sections that fit, the shortest first, since those about privacy are short. */
+export function versionDescription(card: string): string {
+	if (card.length <= LONGEST_DESCRIPTION) return card;
+	const sections = card.split(/^(?=## )/m);
+	const kept = new Set(sections);
+	for (const longest of sections.toSorted((a, b) => b.length - a.length))
+		if ([...kept].join("").length > LONGEST_DESCRIPTION) kept.delete(longest);
+	return `${[...kept].join("")}\nThe whole card is \`${MODEL_FOLDER}/model-card.md\` in the source run.\n`;
+}

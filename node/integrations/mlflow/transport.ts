@@ -1,0 +1,109 @@
+/** Requests to MLflow. Each is in the audit log, durably, before it leaves. */
+import { subtle } from "node:crypto";
+import { z } from "zod";
+import { toHex } from "../../../crypto/encoding.ts";
+import { AlthingError } from "../../../crypto/error.ts";
+import type { IntegrationParts } from "../integration.ts";
+import { type HttpRequest, sendHttp } from "../outbound/http.ts";
+import type { MlflowConfig } from "./config.ts";
+
+export interface MlflowRequest {
+	readonly method: HttpRequest["method"];
+	/** Below /api/2.0/, with the query. */
+	readonly path: string;
+	/** A file, or JSON. */
+	readonly body?: Uint8Array | object;
+	/** These three are for the audit log. */
+	readonly content: "lookup" | "experiment" | "run" | "parameters" | "metrics" | "file" | "model";
+	readonly reference?: string;
+	readonly job?: string | undefined;
+}
+
+const TIMEOUT_MS = 30_000;
+/** A file has the time that it takes at 1 Mbit/s, too. */
+const SLOWEST_BYTES_PER_MS = 125;
+const REMEMBERED_REQUESTS = 1024;
+/** The code alone is told: a message may quote the request, with its credentials. */
+const refusal = z.object({ error_code: z.string().regex(/^[A-Z_]{1,64}$/) });
+
+export class Transport {
+	readonly #config: MlflowConfig;
+	readonly #parts: Pick<IntegrationParts, "directory" | "signal" | "store">;
+	/** So that retries during an outage do not fill the audit log. */
+	readonly #entered = new Set<string>();
+	/** Without a slash at its end. */
+	readonly url: string;
+
+	constructor(config: MlflowConfig, parts: Pick<IntegrationParts, "directory" | "signal" | "store">) {
+		this.#config = config;
+		this.#parts = parts;
+		this.url = config.url.replace(/\/+$/, "");
+	}
+
+	/**
+	 * @throws AlthingError `mlflow.not_permitted`, `mlflow.unavailable`, `mlflow.not_found`, `mlflow.exists`,
+	 *   `mlflow.refused`, `mlflow.bad_answer`, and as {@link sendHttp}
+	 */
+	async send<Answer>(request: MlflowRequest, schema: z.ZodType<Answer>): Promise<Answer> {
+		const { directory, signal } = this.#parts;
+		const { method, path, body: given } = request;
+		const isFile = given instanceof Uint8Array;
+		const body = isFile ? given : given && Buffer.from(JSON.stringify(given));
+		signal.throwIfAborted();
+		await this.#enter(request, body ?? Buffer.from(path));
+		const headers = body && { "content-type": isFile ? "application/octet-stream" : "application/json" };
+		const timeoutMs = TIMEOUT_MS + Math.floor((body?.length ?? 0) / SLOWEST_BYTES_PER_MS);
+		const answer = await sendHttp(
+			this.#config,
+			{ method, url: `${this.url}/api/2.0/${path}`, body, headers: { ...headers } },
+			{ directory, signal, timeoutMs },
+		);
+		const json = jsonOf(answer.body);
+		const parsed = schema.safeParse(json);
+		if (answer.status === 200 && parsed.success) return parsed.data;
+		const asked = isFile ? "an upload" : path.replace(/^mlflow\/|\?.*/g, "");
+		throw failure(asked, answer.status, refusal.safeParse(json).data?.error_code);
+	}
+
+	async #enter({ path, content, reference, job }: MlflowRequest, bytes: Uint8Array): Promise<void> {
+		// Off the event loop: a model may be large.
+		const sha256 = toHex(new Uint8Array(await subtle.digest("SHA-256", bytes as Uint8Array<ArrayBuffer>)));
+		const key = `${path} ${sha256}`;
+		if (this.#entered.has(key)) return;
+		const destination = new URL(this.url).origin;
+		const facts = { integration: "mlflow", destination, content, reference, sizeBytes: bytes.length, sha256 };
+		await this.#parts.store.audit.append({ type: "egress.sent", job, facts });
+		if (this.#entered.size >= REMEMBERED_REQUESTS) this.#entered.clear();
+		this.#entered.add(key);
+	}
+}
+
+function jsonOf(body: Buffer): unknown {
+	try {
+		return JSON.parse(body.toString());
+	} catch {
+		return undefined;
+	}
+}
+
+function failure(asked: string, status: number, code: string | undefined): AlthingError {
+	const told = `The server answered ${asked} with HTTP ${status}${code === undefined ? "" : ` (${code})`}.`;
+	const error = (name: string, advice: string) => new AlthingError(name, `${told} ${advice}`, { status });
+	if (status === 401)
+		return error("mlflow.not_permitted", "Check mlflow.tokenFile or mlflow.login in node.yaml.");
+	if (status === 403)
+		return error(
+			"mlflow.not_permitted",
+			"Check this user's permissions in MLflow, and the server's --allowed-hosts.",
+		);
+	if (status === 413) return error("mlflow.refused", "Raise the size limit of the proxy in front of MLflow.");
+	if (status === 429 || status >= 500) return error("mlflow.unavailable", "MLflow is down or overloaded.");
+	if (code === "RESOURCE_DOES_NOT_EXIST")
+		return error("mlflow.not_found", "It may have been deleted in MLflow.");
+	if (code === "RESOURCE_ALREADY_EXISTS") return error("mlflow.exists", "Somebody else has just created it.");
+	if (code !== undefined) return error("mlflow.refused", "See MLflow's log.");
+	return error(
+		"mlflow.bad_answer",
+		"The answer is not MLflow's: check mlflow.url in node.yaml. Redirects are not followed.",
+	);
+}

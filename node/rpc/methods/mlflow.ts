@@ -1,0 +1,38 @@
+/** Methods about the integration with MLflow. */
+import { z } from "zod";
+import { mlflowStatus } from "../mlflowSchemas.ts";
+import { defineMethod } from "../registry.ts";
+
+export const mlflowMethods = [
+	defineMethod({
+		name: "mlflow.status",
+		summary: "Show what MLflow has of each training, and what is retried or withheld",
+		roles: ["data_scientist", "privacy_officer", "auditor"],
+		params: z.strictObject({}),
+		result: mlflowStatus,
+		errors: ["mlflow.not_configured"],
+		handler: async ({ services }) => (await services.mlflow()).status(),
+	}),
+	defineMethod({
+		name: "mlflow.test",
+		summary: "Create a run in MLflow, upload a file, read the registry, and delete the run",
+		roles: [],
+		params: z.strictObject({}),
+		result: z.object({ experiment: z.string().describe("address of the experiment's page") }),
+		errors: [
+			"mlflow.not_configured",
+			"mlflow.not_permitted",
+			"mlflow.unavailable",
+			"mlflow.refused",
+			"mlflow.bad_answer",
+			"mlflow.deleted_experiment",
+			"mlflow.no_artifact_proxy",
+			"egress.address_refused",
+			"egress.bad_file",
+			"egress.timeout",
+			"egress.unreachable",
+		],
+		timeoutMs: 120_000,
+		handler: async ({ services }) => (await services.mlflow()).test(),
+	}),
+] as const;

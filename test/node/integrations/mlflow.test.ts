@@ -1,0 +1,59 @@
+/** The parts of the integration with MLflow that need no server. */
+import { expect, it } from "vitest";
+import { artifactFolder } from "../../../node/integrations/mlflow/api.ts";
+import { Backlog } from "../../../node/integrations/mlflow/backlog.ts";
+import { mlflowConfig } from "../../../node/integrations/mlflow/config.ts";
+import { parametersOf } from "../../../node/integrations/mlflow/disclosure.ts";
+import { versionDescription } from "../../../node/integrations/mlflow/modelPackage.ts";
+
+it("backs off for one job up to five minutes, whatever it does meanwhile, and serves the others", () => {
+	const backlog = new Backlog();
+	for (const seconds of [1, 2, 4, 8, 16, 32, 64, 128, 256, 300, 300]) {
+		backlog.failed("a", 0);
+		backlog.add("a");
+		backlog.add("b");
+		expect([backlog.take(0), backlog.take(0)]).toEqual([{ job: "b" }, { waitMs: 1000 * seconds }]);
+	}
+	backlog.endPauses();
+	expect([backlog.take(0), backlog.take(0)]).toEqual([{ job: "a" }, { waitMs: Number.POSITIVE_INFINITY }]);
+});
+
+it("takes settings as parameters, in names and lengths that MLflow accepts, and nothing else", () => {
+	const spec = {
+		description: "1,204 patients",
+		data: { set: "patients", description: { name: "wards" } },
+		model: { bins: { count: 4, edges: { "weight (kg)": [70] } }, layout: Array(5000).fill(10) },
+		training: { rounds: 3, expectedBatch: 120.4 },
+	};
+	expect(parametersOf({ spec })).toEqual({
+		"data.set": "patients",
+		"model.bins.count": "4",
+		"model.bins.edges": '{"weight (kg)":[70]}',
+		"model.layout": expect.stringMatching(/^.{5997}\.\.\.$/),
+		"training.rounds": "3",
+	});
+});
+
+it("shortens a card by its longest sections", () => {
+	const card = `# Card\n## Data\n${"a column\n".repeat(900)}## Privacy\nepsilon 1\n`;
+	expect(versionDescription(card)).toMatch(/^# Card\n## Privacy\nepsilon 1\n\nThe whole card/);
+});
+
+it("uploads below the tracking server's artifacts alone", () => {
+	expect(artifactFolder({ artifactUri: "mlflow-artifacts:/../%2e%2e/1/run?x#y" })).toBe("1/run");
+	for (const artifactUri of [
+		"s3://bucket/1",
+		"/tmp/1",
+		"mlflow-artifacts://other.example/1",
+		"mlflow-artifacts:../1",
+		"mlflow-artifacts:/..\\1",
+	])
+		expect(() => artifactFolder({ artifactUri })).toThrow("--serve-artifacts");
+});
+
+it("refuses the address of a page, and models without a prefix", () => {
+	const url = "https://mlflow.example";
+	expect(mlflowConfig.parse({ url })).toMatchObject({ allowPrivate: false, publicModels: [] });
+	for (const config of [{ url: `${url}/#/experiments/1` }, { url, modelPrefix: "" }])
+		expect(mlflowConfig.safeParse(config).success).toBe(false);
+});
