@@ -81,6 +81,8 @@ export async function startDaemon(options: DaemonOptions): Promise<{
 	/** As it was when the node had started. */
 	status: NodeStatus;
 }> {
+	// ONNX Runtime reports to its makers otherwise. Native code sees what the main thread sets, not what a worker does.
+	process.env.ORT_DISABLE_TELEMETRY = "1";
 	const directory = await prepareDataDirectory(options.dataDirectory);
 	const configured = await loadConfig(options.configFile ?? join(directory, "node.yaml"));
 	const config = options.forCommand ? inPrivate(configured) : configured;
