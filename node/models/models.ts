@@ -57,7 +57,9 @@ export class Models implements ModelService {
 	 * The files written last. A client asks for their names first and then for one after the
 	 * other; meanwhile a running job may have gone on, and they must belong together.
 	 */
-	#latest: { readonly key: string; readonly artifacts: readonly ModelFile[] } | undefined;
+	#latest:
+		| { readonly key: string; readonly isSigned: boolean; readonly artifacts: readonly ModelFile[] }
+		| undefined;
 	/** What is signed of released models: their files are hashed once for all members that ask. */
 	readonly #released = new Map<string, { readonly state: string; readonly model: ReleasedModel }>();
 
@@ -113,6 +115,9 @@ export class Models implements ModelService {
 		const { record, spec, model } = loaded;
 		const personal = await model.personalEvaluation();
 		const signed = await this.#signed(record.jobId);
+		// Every export begins here: files from before the federation signed are not given out again.
+		if ("signature" in signed && this.#latest?.key.startsWith(`${record.id}/`) && !this.#latest.isSigned)
+			this.#latest = undefined;
 		return {
 			...summaryOf(loaded),
 			architecture: record.architecture as JsonObject,
@@ -142,7 +147,7 @@ export class Models implements ModelService {
 		if (!asked && this.#latest?.key === key) return this.#latest.artifacts;
 		const files = await loaded.model.artifacts(format, { ...cardFacts(loaded), ...signed }, asked);
 		const artifacts = files.map((file) => ({ ...file, model: id, job: loaded.record.jobId }));
-		this.#latest = { key, artifacts };
+		this.#latest = { key, isSigned: "signature" in signed, artifacts };
 		return artifacts;
 	}
 

@@ -150,6 +150,19 @@ async function refusal(
 	);
 }
 
+test("an export has the federation's signature, though the last one came before it", async () => {
+	const signatures: { statement: string; signature: string; publicKey: string }[] = [];
+	models = new Models({ ...noTrees, store, predict, own, signature: async () => signatures[0] });
+	await finish(19);
+	const exported = async () => {
+		const { id } = await models.show({ job: jobId });
+		return (await models.artifacts({ model: id, format: "onnx" })).map(({ name }) => name);
+	};
+	expect(await exported()).not.toContain("signed.txt");
+	signatures.push({ statement: "signed", signature: "00".repeat(64), publicKey: "58".padEnd(64, "6") });
+	expect(await exported()).toContain("signed.txt");
+});
+
 describe("recording", () => {
 	test("a job has one current model; its state and the one before are kept, older ones go", async () => {
 		const hashes = [];
