@@ -1,5 +1,8 @@
 import { defineConfig } from "vitest/config";
 
+// ONNX Runtime reads this from the process, which a test's thread cannot change.
+process.env.ORT_DISABLE_TELEMETRY = "1";
+
 /** Tests that start daemons, sockets or other processes; everything else computes. */
 const PROCESS_TESTS = [
 	"test/node/**/*.test.ts",
