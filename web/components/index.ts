@@ -5,5 +5,5 @@ export { Download, fetchFile } from "./Download.tsx";
 export { Field } from "./Field.tsx";
 export { Facts, Meter, Stat, Status, Time, type Tone } from "./figures.tsx";
 export { Code, Page, Section, Tabs } from "./layout.tsx";
-export { Empty, Failure, Loaded, Notice } from "./states.tsx";
+export { Empty, Failure, Loaded, Notice, Sentence } from "./states.tsx";
 export { type Column, Table } from "./Table.tsx";

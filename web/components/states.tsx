@@ -20,12 +20,17 @@ export function Notice({ tone, children }: { readonly tone: Tone; readonly child
 	);
 }
 
+/** A sentence of the node, whose commands stand between backticks. */
+export function Sentence({ text }: { readonly text: string }) {
+	return <>{text.split("`").map((part, at) => (at % 2 === 1 ? <code key={at}>{part}</code> : part))}</>;
+}
+
 /** The node's own sentence about an error; nothing without one. */
 export function Failure({ error }: { readonly error: RpcError | undefined }) {
 	if (error === undefined) return null;
 	return (
 		<Notice tone="bad">
-			{error.message} <code class="muted">{error.code}</code>
+			<Sentence text={error.message} /> <code class="muted">{error.code}</code>
 		</Notice>
 	);
 }
@@ -53,7 +58,12 @@ export function Loaded<T>(props: {
 			</div>
 		);
 	}
-	if (error.status === 403 || error.status === 404) return <Empty>{error.message}</Empty>;
+	if (error.status === 403 || error.status === 404)
+		return (
+			<Empty>
+				<Sentence text={error.message} />
+			</Empty>
+		);
 	return (
 		<div class="row">
 			<Failure error={error} />
