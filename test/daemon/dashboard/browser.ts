@@ -9,7 +9,7 @@ export const CHROMIUM = (process.env.PATH ?? "")
 	.map((folder) => join(folder, "chromium"))
 	.find(existsSync);
 
-export const LOOKS = {
+const LOOKS = {
 	light: { colorScheme: "light", viewport: { width: 1280, height: 800 } },
 	dark: { colorScheme: "dark", viewport: { width: 1280, height: 800 } },
 	phone: { colorScheme: "light", viewport: { width: 390, height: 800 } },

@@ -16,7 +16,7 @@ beforeEach(() => {
 		settings: { idleMinutes: 15, sessionHours: 1 },
 		tokens: { isLive: () => isLive },
 		clock: { nowMs: () => 60_000 * minutes },
-		audit: { append },
+		audit: { append: append as AuditLog["append"] },
 	});
 });
 
