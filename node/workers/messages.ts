@@ -1,6 +1,9 @@
 /** What crosses between the pool and its workers. */
 import { AlthingError } from "../../crypto/error.ts";
 
+/** The id of a notice: no task's. */
+export const NOTICE = 0;
+
 export interface TaskMessage {
 	readonly id: number;
 	readonly task: unknown;

@@ -1,7 +1,7 @@
 /** The worker's side of the pool. */
 import { parentPort, type Transferable } from "node:worker_threads";
 import { AlthingError } from "../../crypto/error.ts";
-import { describeError, type ReplyMessage, type TaskMessage } from "./messages.ts";
+import { describeError, NOTICE, type ReplyMessage, type TaskMessage } from "./messages.ts";
 
 /** A task's result and the buffers to move, not copy, to the other side. */
 export interface TaskOutcome<Result> {
@@ -27,4 +27,6 @@ export function serveTasks<Task, Result>(
 			port.postMessage({ id, error: describeError(error) } satisfies ReplyMessage);
 		}
 	});
+	// The script is loaded: from now on the pool may end this thread.
+	setImmediate(() => port.postMessage({ id: NOTICE, result: undefined } satisfies ReplyMessage));
 }

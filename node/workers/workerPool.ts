@@ -12,7 +12,7 @@ import { type Transferable, Worker } from "node:worker_threads";
 import { AlthingError } from "../../crypto/error.ts";
 import { builtScript } from "./builtScript.ts";
 import { FairQueue, type Served } from "./fairQueue.ts";
-import { type ReplyMessage, restoreError, type TaskMessage } from "./messages.ts";
+import { NOTICE, type ReplyMessage, restoreError, type TaskMessage } from "./messages.ts";
 
 interface RunOptions {
 	/** Groups of tasks (say, jobs) share the threads' time evenly, see FairQueue; default one common group. */
@@ -80,8 +80,8 @@ const HEAP_ROOM = 2;
 const MiB = 2 ** 20;
 /** Node's code where a thread's objects alone exceed its limit. */
 const OUT_OF_MEMORY = "ERR_WORKER_OUT_OF_MEMORY";
-/** The id of a notice: no task's. */
-const NOTICE = 0;
+/** A script that takes longer to load is ended all the same. */
+const LONGEST_LOAD_MS = 10_000;
 
 export function createWorkerPool<Task, Result>(options: WorkerPoolOptions): WorkerPool<Task, Result> {
 	if (!Number.isInteger(options.threads) || options.threads < 1) {
@@ -114,6 +114,7 @@ interface Running<Task, Result> {
 
 interface Thread<Task, Result> {
 	readonly worker: Worker;
+	readonly loaded: Promise<unknown>;
 	running: Running<Task, Result> | undefined;
 	deadline: NodeJS.Timeout | undefined;
 	memoryWatch: NodeJS.Timeout | undefined;
@@ -209,6 +210,10 @@ class ThreadPool<Task, Result> implements WorkerPool<Task, Result> {
 		const worker = new Worker(builtScript(script), { workerData, resourceLimits });
 		const thread: Thread<Task, Result> = {
 			worker,
+			loaded: new Promise((resolve) => {
+				worker.once("message", resolve).once("exit", resolve);
+				setTimeout(resolve, LONGEST_LOAD_MS).unref();
+			}),
 			running: undefined,
 			deadline: undefined,
 			memoryWatch: undefined,
@@ -317,6 +322,8 @@ class ThreadPool<Task, Result> implements WorkerPool<Task, Result> {
 		this.#leave(thread);
 		job?.reject(error);
 		if (!this.#stopped) this.#assign();
+		// V8 may abort the whole process when a thread is ended while it loads its modules.
+		await thread.loaded;
 		await thread.worker.terminate();
 	}
 

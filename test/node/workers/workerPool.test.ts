@@ -195,3 +195,20 @@ test("a notice reaches every thread that has started, beside its task, and answe
 	await two.stop();
 	expect(new Int32Array(counter)[0]).toBe(2);
 });
+
+test("a thread is not ended while it loads, though its task is refused at once", async () => {
+	const stage = new Int32Array(new SharedArrayBuffer(4));
+	const slow = createWorkerPool({
+		script: new URL("./loadingWorker.ts", import.meta.url),
+		threads: 1,
+		workerData: stage,
+	});
+	const task = slow.run(echo(1));
+	await Atomics.waitAsync(stage, 0, 0).value;
+	const stopped = slow.stop();
+	await expect(task).rejects.toMatchObject({ code: "workers.stopped" });
+	Atomics.store(stage, 0, 2);
+	Atomics.notify(stage, 0);
+	await stopped;
+	expect(stage[0]).toBe(3);
+});
