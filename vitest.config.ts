@@ -1,3 +1,4 @@
+import { globSync, readFileSync } from "node:fs";
 import { defineConfig } from "vitest/config";
 
 // ONNX Runtime reads this from the process, which a test's thread cannot change.
@@ -20,6 +21,9 @@ const ALONE_TESTS = [
 	"test/src/learning/backendUnavailable.test.ts",
 	"test/src/psi/lists.test.ts",
 ];
+const ALONE_PROCESS_TESTS = globSync(PROCESS_TESTS, { cwd: import.meta.dirname }).filter((file) =>
+	/\bvi\.(mock|doMock)\(/.test(readFileSync(new URL(file, import.meta.url), "utf8")),
+);
 
 /** Computes, in two threads. */
 const COMPUTING = {
@@ -29,6 +33,16 @@ const COMPUTING = {
 	testTimeout: 60_000,
 	hookTimeout: 60_000,
 	sequence: { groupOrder: 0 },
+};
+
+const WITH_PROCESSES = {
+	globalSetup: ["scripts/builtPackage.ts"],
+	setupFiles: ["test/seededProperties.ts"],
+	pool: "forks" as const,
+	maxWorkers: 2,
+	testTimeout: 120_000,
+	hookTimeout: 120_000,
+	sequence: { groupOrder: 1 },
 };
 
 /**
@@ -51,17 +65,14 @@ export default defineConfig({
 			{ test: { ...COMPUTING, name: "alone", include: ALONE_TESTS } },
 			{
 				test: {
+					...WITH_PROCESSES,
 					name: "process",
 					include: PROCESS_TESTS,
-					globalSetup: ["scripts/builtPackage.ts"],
-					setupFiles: ["test/seededProperties.ts"],
-					pool: "forks",
-					maxWorkers: 2,
-					testTimeout: 120_000,
-					hookTimeout: 120_000,
-					sequence: { groupOrder: 1 },
+					exclude: ALONE_PROCESS_TESTS,
+					isolate: false,
 				},
 			},
+			{ test: { ...WITH_PROCESSES, name: "process alone", include: ALONE_PROCESS_TESTS } },
 		],
 	},
 });
