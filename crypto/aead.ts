@@ -1,13 +1,12 @@
 /** Authenticated encryption: AES-256-GCM (NIST SP 800-38D) through node:crypto. */
-import { createCipheriv, createDecipheriv, createSecretKey } from "node:crypto";
+import { createCipheriv, createDecipheriv } from "node:crypto";
+import { cipherKey } from "./cipherKey.ts";
 import { AlthingError } from "./error.ts";
 
 const KEY_BYTES = 32;
 const NONCE_BYTES = 12;
 /** What sealing adds to a plaintext. */
 export const AEAD_TAG_BYTES = 16;
-
-// A KeyObject is made and taken several times as fast as a key in bytes is looked at.
 
 /**
  * Encrypts and authenticates. A nonce must never repeat under one key: repeating it gives
@@ -24,7 +23,7 @@ export function seal(
 	associatedData: Uint8Array,
 ): Uint8Array {
 	checkLengths(key, nonce);
-	const cipher = createCipheriv("aes-256-gcm", createSecretKey(key), nonce, {
+	const cipher = createCipheriv("aes-256-gcm", cipherKey(key), nonce, {
 		authTagLength: AEAD_TAG_BYTES,
 	});
 	cipher.setAAD(associatedData);
@@ -47,7 +46,7 @@ export function open(
 ): Uint8Array {
 	checkLengths(key, nonce);
 	if (sealed.length < AEAD_TAG_BYTES) throw notAuthentic();
-	const decipher = createDecipheriv("aes-256-gcm", createSecretKey(key), nonce, {
+	const decipher = createDecipheriv("aes-256-gcm", cipherKey(key), nonce, {
 		authTagLength: AEAD_TAG_BYTES,
 	});
 	decipher.setAAD(associatedData);

@@ -1,14 +1,9 @@
-/** Key agreement: X25519 (RFC 7748) and HKDF-SHA256 (RFC 5869), through node:crypto. */
-import {
-	createPrivateKey,
-	createPublicKey,
-	createSecretKey,
-	diffieHellman,
-	hkdfSync,
-	type KeyObject,
-} from "node:crypto";
-import { toHex } from "./encoding.ts";
+/** Key agreement: X25519 (RFC 7748) and HKDF-SHA256 (RFC 5869). */
+import { createPrivateKey, createPublicKey, diffieHellman, type KeyObject } from "node:crypto";
+import { fusedCurve25519 } from "./curve/curve25519.ts";
+import { equalBytes, toHex } from "./encoding.ts";
 import { AlthingError } from "./error.ts";
+import { hmacSha256 } from "./hash.ts";
 import { randomBytes } from "./random.ts";
 
 export interface AgreementKey {
@@ -19,6 +14,7 @@ export interface AgreementKey {
 }
 
 const KEY_BYTES = 32;
+const ALL_ZERO = new Uint8Array(KEY_BYTES);
 /** DER headers of RFC 8410 for id-X25519. */
 const PKCS8_PREFIX = Buffer.from("302e020100300506032b656e04220420", "hex");
 const SPKI_PREFIX = Buffer.from("302a300506032b656e032100", "hex");
@@ -53,7 +49,25 @@ export function agree(secret: Uint8Array, publicKey: Uint8Array): Uint8Array {
 		// OpenSSL itself refuses the all-zero result.
 		throw lowOrder(cause);
 	}
-	if (shared.every((byte) => byte === 0)) throw lowOrder();
+	if (equalBytes(shared, ALL_ZERO)) throw lowOrder();
+	return shared;
+}
+
+/** Fewer agreements do not earn back what compiling the kernel takes. */
+const LEAST_TOGETHER = 16;
+
+/**
+ * {@link agree} with each of the public keys, in their order; for many in less than half the time.
+ * @throws AlthingError `crypto.low_order` when any of them is refused; `crypto.bad_key`
+ */
+export function agreeWithEach(secret: Uint8Array, publicKeys: readonly Uint8Array[]): Uint8Array[] {
+	const curve = publicKeys.length < LEAST_TOGETHER ? undefined : fusedCurve25519();
+	if (curve === undefined) return publicKeys.map((publicKey) => agree(secret, publicKey));
+	for (const { length } of [secret, ...publicKeys]) if (length !== KEY_BYTES) throw badKey(length);
+	const products = curve.multiply(secret, Buffer.concat(publicKeys));
+	const shared = publicKeys.map((_, i) => products.slice(i * KEY_BYTES, (i + 1) * KEY_BYTES));
+	products.fill(0);
+	if (shared.some((one) => equalBytes(one, ALL_ZERO))) throw lowOrder();
 	return shared;
 }
 
@@ -73,7 +87,7 @@ const LOW_ORDER = new Set([
 
 /** True for a public key that {@link agree} refuses whatever the own secret. */
 export function isLowOrder(publicKey: Uint8Array): boolean {
-	const u = Uint8Array.from(publicKey);
+	const u = new Uint8Array(publicKey);
 	u[31] = (u[31] ?? 0) & 0x7f;
 	return LOW_ORDER.has(toHex(u));
 }
@@ -82,6 +96,7 @@ export function isLowOrder(publicKey: Uint8Array): boolean {
  * HKDF-SHA256 extract and expand.
  * @param info purpose of the key (text is UTF-8): different purposes give independent keys
  * @param lengthBytes 1 to 8160, default 32
+ * @throws AlthingError `crypto.bad_length`
  */
 export function deriveKey(
 	secret: Uint8Array,
@@ -89,7 +104,19 @@ export function deriveKey(
 	info: string | Uint8Array,
 	lengthBytes: number = KEY_BYTES,
 ): Uint8Array {
-	return new Uint8Array(hkdfSync("sha256", createSecretKey(secret), salt, info, lengthBytes));
+	if (!Number.isInteger(lengthBytes) || lengthBytes < 1 || lengthBytes > 255 * KEY_BYTES)
+		throw new AlthingError("crypto.bad_length", `HKDF gives 1 to 8160 bytes, not ${lengthBytes}.`);
+	const purpose = typeof info === "string" ? Buffer.from(info) : info;
+	const extracted = hmacSha256(salt, secret);
+	const key = new Uint8Array(lengthBytes);
+	let block: Uint8Array = new Uint8Array();
+	for (let at = 0; at < lengthBytes; at += KEY_BYTES) {
+		block = hmacSha256(extracted, block, purpose, Uint8Array.of(at / KEY_BYTES + 1));
+		key.set(at + KEY_BYTES <= lengthBytes ? block : block.subarray(0, lengthBytes - at), at);
+	}
+	extracted.fill(0);
+	block.fill(0);
+	return key;
 }
 
 /** Parsed keys, of which a session agrees on a secret with each neighbour's more than once. */

@@ -43,7 +43,7 @@ class Reader {
 			case MAJOR.negative:
 				return negative(size);
 			case MAJOR.bytes:
-				return this.#take(size).slice();
+				return this.#bytes.slice(this.#take(size), this.#at);
 			case MAJOR.text:
 				return this.#text(size);
 			case MAJOR.array:
@@ -96,11 +96,14 @@ class Reader {
 	}
 
 	#text(size: number | bigint): string {
-		const bytes = this.#take(size);
-		if (bytes.length > SHORT_TEXT) return utf8.decode(bytes);
+		const bytes = this.#bytes;
+		const from = this.#take(size);
+		const end = this.#at;
+		if (end - from > SHORT_TEXT) return utf8.decode(bytes.subarray(from, end));
 		let text = "";
-		for (const byte of bytes) {
-			if (byte > 127) return utf8.decode(bytes);
+		for (let at = from; at < end; at++) {
+			const byte = bytes[at] as number;
+			if (byte > 127) return utf8.decode(bytes.subarray(from, end));
 			text += String.fromCharCode(byte);
 		}
 		return text;
@@ -169,10 +172,11 @@ class Reader {
 		this.#at += size;
 	}
 
-	#take(size: number | bigint): Uint8Array {
+	/** @returns where the bytes begin that it passes */
+	#take(size: number | bigint): number {
 		const at = this.#at;
 		this.#skip(Number(size));
-		return this.#bytes.subarray(at, this.#at);
+		return at;
 	}
 }
 

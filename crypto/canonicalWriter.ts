@@ -7,11 +7,14 @@ import type { Encodable } from "./encoding.ts";
 
 const MAJOR = { unsigned: 0, negative: 1, bytes: 2, text: 3, array: 4, map: 5 } as const;
 const SIMPLE = { false: 0xf4, true: 0xf5, null: 0xf6, half: 0xf9, single: 0xfa, double: 0xfb } as const;
-const FIRST_BYTES = 256;
+const FIRST_BYTES = 4096;
+/** A writer's buffer up to this size serves the next one. */
+const KEPT_BYTES = 2 ** 20;
 /** Byte strings from here on are parts of their own: nothing grows around them. */
 const OWN_PART_BYTES = 2 ** 16;
 /** Native encoding costs more than a short loop up to about here. */
 const SHORT_TEXT = 48;
+const FEW_KEYS = 16;
 
 /** @throws Error saying what of the value has no encoding */
 export function writeCanonical(value: Encodable): Uint8Array {
@@ -27,15 +30,30 @@ export function writeCanonicalParts(value: Encodable): readonly Uint8Array[] {
 	return writer.written();
 }
 
+/** Overwritten with zeros. A writer takes it away, so that one that a getter starts meanwhile has its own. */
+let spare: Buffer | undefined;
+
 class Writer {
 	readonly #parts: Uint8Array[] = [];
-	#bytes = Buffer.alloc(FIRST_BYTES);
+	#bytes = spare ?? Buffer.alloc(FIRST_BYTES);
 	#at = 0;
 
-	/** Each part that is not the value's own is a copy of its own size. */
+	constructor() {
+		spare = undefined;
+	}
+
+	/** Ends the writing. Each part that is not the value's own is a copy of its own size. */
 	written(): readonly Uint8Array[] {
-		const last = new Uint8Array(this.#bytes.buffer.slice(0, this.#at));
-		return this.#parts.length === 0 ? [last] : [...this.#parts, last];
+		this.#endPart();
+		if (this.#bytes.length <= KEPT_BYTES) spare = this.#bytes;
+		return this.#parts;
+	}
+
+	#endPart(): void {
+		const part = new Uint8Array(this.#bytes.buffer, 0, this.#at);
+		this.#parts.push(new Uint8Array(part));
+		part.fill(0);
+		this.#at = 0;
 	}
 
 	value(value: Encodable | undefined): void {
@@ -61,16 +79,19 @@ class Writer {
 	}
 
 	#binary(value: ArrayBufferView): void {
-		const bytes = new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
-		this.#head(MAJOR.bytes, value.byteLength);
-		if (value.byteLength >= OWN_PART_BYTES) {
-			this.#parts.push(new Uint8Array(this.#bytes.buffer.slice(0, this.#at)), bytes);
-			this.#at = 0;
+		const bytes =
+			value.constructor === Uint8Array
+				? (value as Uint8Array)
+				: new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
+		this.#head(MAJOR.bytes, bytes.length);
+		if (bytes.length >= OWN_PART_BYTES) {
+			this.#endPart();
+			this.#parts.push(bytes);
 			return;
 		}
-		this.#reserve(value.byteLength);
+		this.#reserve(bytes.length);
 		this.#bytes.set(bytes, this.#at);
-		this.#at += value.byteLength;
+		this.#at += bytes.length;
 	}
 
 	#map(values: { readonly [key: string]: Encodable | undefined }): void {
@@ -82,7 +103,7 @@ class Writer {
 		let size = keys.length;
 		for (const key of keys) if (values[key] === undefined) size -= 1;
 		this.#head(MAJOR.map, size);
-		for (const key of keys.sort(byEncoding)) {
+		for (const key of sorted(keys)) {
 			const value = values[key];
 			if (value === undefined) continue;
 			this.#text(key);
@@ -166,12 +187,25 @@ function isAscii(text: string): boolean {
 	return true;
 }
 
+/** In place. The few keys of a message are sorted by insertion before `sort` has set itself up. */
+function sorted(keys: string[]): string[] {
+	if (keys.length > FEW_KEYS || !keys.every(isAscii)) return keys.sort(byEncoding);
+	for (let i = 1; i < keys.length; i++) {
+		const key = keys[i] as string;
+		let at = i;
+		for (; at > 0 && byAscii(key, keys[at - 1] as string) < 0; at--) keys[at] = keys[at - 1] as string;
+		keys[at] = key;
+	}
+	return keys;
+}
+
+function byAscii(a: string, b: string): number {
+	return a.length - b.length || (a < b ? -1 : 1);
+}
+
 /** Orders keys by their encodings, of which the first bytes hold the length. */
 function byEncoding(a: string, b: string): number {
-	if (isAscii(a) && isAscii(b)) {
-		if (a.length !== b.length) return a.length - b.length;
-		return a < b ? -1 : 1;
-	}
+	if (isAscii(a) && isAscii(b)) return byAscii(a, b);
 	const [first, second] = [Buffer.from(a), Buffer.from(b)];
 	return first.length - second.length || Buffer.compare(first, second);
 }

@@ -80,9 +80,21 @@ export function decodeCanonical(bytes: Uint8Array, maxBytes: number = DEFAULT_MA
 	}
 }
 
+/**
+ * V8 keeps arrays of up to so many bytes in its heap, and allocates a buffer for one as soon as native code is handed it,
+ * or its `buffer` or a `subarray` is asked for: that costs ten times what reading it does.
+ */
+const SHORT_BYTES = 64;
+const short = Buffer.alloc(SHORT_BYTES);
+
 /** Lower-case hexadecimal text. */
 export function toHex(bytes: Uint8Array): string {
-	return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("hex");
+	if (bytes.length > SHORT_BYTES)
+		return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("hex");
+	short.set(bytes);
+	const text = short.toString("hex", 0, bytes.length);
+	short.fill(0);
+	return text;
 }
 
 /**
@@ -100,7 +112,12 @@ export function fromHex(text: string): Uint8Array {
 
 /** True when both have the same bytes; constant time in the contents (the lengths are public). */
 export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
-	return a.length === b.length && timingSafeEqual(a, b);
+	if (a.length !== b.length) return false;
+	if (a.length > SHORT_BYTES || !(a instanceof Uint8Array && b instanceof Uint8Array))
+		return timingSafeEqual(a, b);
+	let difference = 0;
+	for (let i = 0; i < a.length; i++) difference |= (a[i] as number) ^ (b[i] as number);
+	return difference === 0;
 }
 
 function plain(bytes: Uint8Array): Uint8Array {

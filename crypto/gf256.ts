@@ -55,6 +55,24 @@ export function evaluate(coefficients: Uint32Array, width: number, x: number): U
 	return value;
 }
 
+/**
+ * The sum of rows of 16 elements, each times its (secret) factor.
+ * @param factors one for each row, 1 to 255 of them
+ * @returns four words
+ */
+export function linearCombination(rows: Uint8Array, factors: Uint8Array): Uint32Array {
+	if (rows.length !== 16 * factors.length || factors.length < 1 || factors.length > MAX_ROWS)
+		throw new RangeError(`${rows.length} bytes are not ${factors.length} rows of 16`);
+	const kernel = gf256Evaluation();
+	kernel.coefficients.set(rows);
+	kernel.coefficients.set(factors, rows.length);
+	kernel.combine(factors.length);
+	const value = kernel.value.slice(0, 4);
+	kernel.coefficients.fill(0, 0, rows.length + factors.length);
+	kernel.value.fill(0);
+	return value;
+}
+
 const products: Uint8Array[] = [];
 
 /** Products of a public element with 0 to 15, then with 0, 16, .. 240. */

@@ -11,13 +11,14 @@ interface WasmExports {
 	readonly valueAt: WasmGlobal;
 	readonly coefficientsAt: WasmGlobal;
 	evaluate(rows: number, widthBytes: number): void;
+	combine(rows: number): void;
 }
 
 export const MAX_ROWS = 255;
 export const MAX_WIDTH_BYTES = 128;
 
 /** `evaluate` leaves in `value` what the coefficients are worth at the point whose products are given. */
-export interface Gf256Evaluation extends Pick<WasmExports, "evaluate"> {
+export interface Gf256Evaluation extends Pick<WasmExports, "evaluate" | "combine"> {
 	readonly products: Uint8Array;
 	readonly value: Uint32Array;
 	readonly coefficients: Uint8Array;
@@ -39,5 +40,6 @@ function instantiate(): Gf256Evaluation {
 		value: new Uint32Array(buffer, wasm.valueAt.value, MAX_WIDTH_BYTES / 4),
 		coefficients: new Uint8Array(buffer, wasm.coefficientsAt.value, MAX_ROWS * MAX_WIDTH_BYTES),
 		evaluate: wasm.evaluate,
+		combine: wasm.combine,
 	};
 }

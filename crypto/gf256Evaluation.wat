@@ -36,4 +36,29 @@
         (br_if $degrees (i32.gt_u (local.get $at) (local.get $first))))
       (v128.store offset=64 (local.get $column) (local.get $value))
       (local.set $column (i32.add (local.get $column) (i32.const 16)))
-      (br_if $columns (i32.lt_u (local.get $column) (local.get $width))))))
+      (br_if $columns (i32.lt_u (local.get $column) (local.get $width)))))
+
+  ;; value = the sum of the first rows, of 16 bytes, each times its factor; the factors follow the rows. By Horner's rule
+  ;; over the factors' bits, each of which becomes a mask.
+  (func (export "combine") (param $rows i32)
+    (local $value v128) (local $bit v128) (local $row i32) (local $factors i32)
+    (local.set $factors (i32.shl (local.get $rows) (i32.const 4)))
+    (local.set $bit (i8x16.splat (i32.const 128)))
+    (loop $bits
+      (local.set $value
+        (v128.xor
+          (i8x16.add (local.get $value) (local.get $value))
+          (v128.and (i8x16.shr_s (local.get $value) (i32.const 7)) (i8x16.splat (i32.const 27)))))
+      (local.set $row (i32.const 0))
+      (loop $next
+        (local.set $value
+          (v128.xor
+            (local.get $value)
+            (v128.and
+              (v128.load offset=256 (i32.shl (local.get $row) (i32.const 4)))
+              (i8x16.eq
+                (v128.and (v128.load8_splat offset=256 (i32.add (local.get $factors) (local.get $row))) (local.get $bit))
+                (local.get $bit)))))
+        (br_if $next (i32.lt_u (local.tee $row (i32.add (local.get $row) (i32.const 1))) (local.get $rows))))
+      (br_if $bits (v128.any_true (local.tee $bit (i8x16.shr_u (local.get $bit) (i32.const 1))))))
+    (v128.store offset=64 (i32.const 0) (local.get $value))))

@@ -43,6 +43,33 @@ export function sha256(...parts: readonly Uint8Array[]): Uint8Array {
 	return digested;
 }
 
+const BLOCK_BYTES = 64;
+const paddedKey = new Uint8Array(BLOCK_BYTES);
+
+/** HMAC (RFC 2104) of the concatenation of `parts`. Node's own spends most of its time on the objects around it. */
+export function hmacSha256(key: Uint8Array, ...parts: readonly Uint8Array[]): Uint8Array {
+	try {
+		paddedKey.set(key.length > BLOCK_BYTES ? sha256(key) : key);
+		for (let i = 0; i < BLOCK_BYTES; i++) paddedKey[i] = (paddedKey[i] as number) ^ 0x36;
+		const inner = sha256(paddedKey, ...parts);
+		for (let i = 0; i < BLOCK_BYTES; i++) paddedKey[i] = (paddedKey[i] as number) ^ 0x36 ^ 0x5c;
+		return sha256(paddedKey, inner);
+	} finally {
+		paddedKey.fill(0);
+	}
+}
+
+const room = new Uint8Array(512);
+/** The beginnings of `room`, by their length: making a view takes as long as hashing it. */
+const rooms = new Array<Uint8Array | undefined>(room.length + 1).fill(undefined);
+
+/** Where bytes are laid out to be hashed at once. They may be secret: the caller overwrites them. */
+function roomFor(size: number): Uint8Array {
+	if (size > room.length) return Buffer.allocUnsafe(size);
+	rooms[size] ??= room.subarray(0, size);
+	return rooms[size];
+}
+
 /** A short string costs a third of what a buffer of its own does. */
 function digest(data: Uint8Array): Uint8Array {
 	const known = data.length >= LARGE_BYTES ? rememberedHash(data) : undefined;
@@ -53,14 +80,11 @@ function digest(data: Uint8Array): Uint8Array {
 	return bytes;
 }
 
-/**
- * One call on joined bytes is several times as fast as one for each short field. They come from a pool and may
- * hold a secret: the caller overwrites them.
- */
+/** One call on joined bytes is several times as fast as one for each short field. */
 function concatenated(parts: readonly Uint8Array[]): Uint8Array {
 	let size = 0;
 	for (const part of parts) size += part.length;
-	const joined = Buffer.allocUnsafe(size);
+	const joined = roomFor(size);
 	let at = 0;
 	for (const part of parts) {
 		joined.set(part, at);
@@ -84,12 +108,11 @@ export function hashFields(domain: string, ...fields: (Uint8Array | string | num
 	const start = domainField(domain);
 	let size = start.length;
 	for (const field of fields) size += PREFIX_BYTES + sizeOf(field);
-	const laidOut = Buffer.allocUnsafe(size);
+	const laidOut = roomFor(size);
 	laidOut.set(start);
 	let at = start.length;
 	for (const field of fields) at = writeField(laidOut, at, field);
 	const digested = digest(laidOut);
-	// As above: it comes from a pool and may have held a secret.
 	laidOut.fill(0);
 	return digested;
 }
@@ -110,10 +133,13 @@ function hashLargeFields(domain: string, fields: readonly (Uint8Array | string |
 }
 
 /** @returns the position behind it */
-function writeField(to: Buffer, at: number, field: Uint8Array | string | number): number {
+function writeField(to: Uint8Array, at: number, field: Uint8Array | string | number): number {
 	if (typeof field === "string") {
-		const start = writePrefix(to, at, TYPE.text, sizeOf(field));
-		return start + to.write(field, start);
+		const size = sizeOf(field);
+		const start = writePrefix(to, at, TYPE.text, size);
+		if (size === field.length) for (let i = 0; i < size; i++) to[start + i] = field.charCodeAt(i);
+		else Buffer.from(to.buffer, to.byteOffset + start, size).write(field);
+		return start + size;
 	}
 	if (typeof field === "number")
 		return writeInteger(to, writePrefix(to, at, TYPE.integer, INTEGER_BYTES), field);
@@ -147,18 +173,27 @@ function sizeOf(field: Uint8Array | string | number): number {
 }
 
 /** @returns the position behind it */
-function writePrefix(to: Buffer, at: number, type: number, length: number): number {
+function writePrefix(to: Uint8Array, at: number, type: number, length: number): number {
 	to[at] = type;
 	// Lengths are below 2^32 in memory; the upper half of the eight bytes stays zero.
-	to.writeUInt32BE(0, at + 1);
-	return to.writeUInt32BE(length, at + 5);
+	writeWord(to, at + 1, 0);
+	return writeWord(to, at + 5, length);
 }
 
-function writeInteger(to: Buffer, at: number, value: number): number {
+function writeInteger(to: Uint8Array, at: number, value: number): number {
 	if (!Number.isSafeInteger(value)) {
 		throw new AlthingError("crypto.bad_field", `Only safe integers can be hashed as a field, not ${value}.`);
 	}
 	// Two's complement: the quotient rounds down, the remainder is below 2^32.
-	to.writeInt32BE(Math.floor(value / 2 ** 32), at);
-	return to.writeUInt32BE(value >>> 0, at + 4);
+	writeWord(to, at, Math.floor(value / 2 ** 32));
+	return writeWord(to, at + 4, value);
+}
+
+/** The low 32 bits, big-endian. @returns the position behind them */
+function writeWord(to: Uint8Array, at: number, word: number): number {
+	to[at] = word >>> 24;
+	to[at + 1] = word >>> 16;
+	to[at + 2] = word >>> 8;
+	to[at + 3] = word;
+	return at + 4;
 }

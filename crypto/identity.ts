@@ -7,7 +7,9 @@
  */
 import { createPrivateKey, createPublicKey, hash, type KeyObject, sign, verify } from "node:crypto";
 import { base58btc } from "multiformats/bases/base58";
-import { equalBytes, toHex } from "./encoding.ts";
+import { combVerifier, type Verifier } from "./curve/combs.ts";
+import { isSmallOrder } from "./curve/smallOrder.ts";
+import { equalBytes } from "./encoding.ts";
 import { AlthingError } from "./error.ts";
 import { randomBytes } from "./random.ts";
 
@@ -30,23 +32,18 @@ const PEER_ID_PREFIX = Uint8Array.of(0x00, 0x24, 0x08, 0x01, 0x12, 0x20);
 const PKCS8_PREFIX = Buffer.from("302e020100300506032b657004220420", "hex");
 const SPKI_PREFIX = Buffer.from("302a300506032b6570032100", "hex");
 
-/**
- * y coordinates of the points of order 1, 2, 4 and 8, canonical and not, sign bit cleared.
- * Anybody can sign anything under such a key, so its owner could deny every signature.
- */
-const SMALL_ORDER = new Set([
-	"0000000000000000000000000000000000000000000000000000000000000000",
-	"0100000000000000000000000000000000000000000000000000000000000000",
-	"26e8958fc2b227b045c3f489f2ef98f0d5dfac05d3c63339b13802886d53fc05",
-	"c7176a703d4dd84fba3c0b760d10670f2a2053fa2c39ccc64ec7fd7792ac037a",
-	"ecffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f",
-	"edffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f",
-	"eeffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f",
-]);
-
 /** Parsed keys kept; a federation has at most a few hundred members. */
 const CACHED_KEYS = 2048;
-const keyObjects = new Map<PeerId, KeyObject>();
+const verifyingKeys = new Map<PeerId, VerifyingKey>();
+/** Signatures that a thread checks before it compiles the code for combs: a short command never earns that back. */
+const CHECKS_WITHOUT_COMBS = 128;
+
+/** Both forms are made when they are first needed. */
+interface VerifyingKey {
+	readonly raw: Uint8Array;
+	byComb?: Verifier | undefined;
+	parsed?: KeyObject;
+}
 
 /** A fresh secret seed of 32 bytes from the system CSPRNG. */
 export function generateIdentitySeed(): Uint8Array {
@@ -105,7 +102,7 @@ export function peerIdFromPublicKey(raw: Uint8Array): PeerId {
 /** True for the canonical text of an Ed25519 peer id. */
 export function isPeerId(text: string): boolean {
 	// Only sound ones have a key there.
-	if (keyObjects.has(text)) return true;
+	if (verifyingKeys.has(text)) return true;
 	const bytes = peerIdBytes(text);
 	return bytes !== undefined && !isSmallOrder(bytes.subarray(PEER_ID_PREFIX.length));
 }
@@ -137,9 +134,9 @@ function isSignature(peer: PeerId, message: Uint8Array, digest: string, signatur
 		digest + Buffer.from(signature.buffer, signature.byteOffset, signature.length).toString("latin1") + peer;
 	verification.asked++;
 	if (verifiedSignatures.has(name)) return true;
-	const key = keyObjectOf(peer);
+	const key = verifyingKeyOf(peer);
 	verification.computed++;
-	if (key === undefined || !verify(null, message, key, signature)) return false;
+	if (key === undefined || !verifies(key, message, signature)) return false;
 	if (verifiedSignatures.size >= REMEMBERED_SIGNATURES) verifiedSignatures.clear();
 	verifiedSignatures.add(name);
 	return true;
@@ -152,20 +149,26 @@ const REMEMBERED_SIGNATURES = 16_384;
 /** How many signatures were to be verified in this process, and how many had not been seen before. */
 export const verification = { asked: 0, computed: 0 };
 
-function keyObjectOf(peer: PeerId): KeyObject | undefined {
-	const cached = keyObjects.get(peer);
+/** Both ways give one verdict. A refusal gets somebody blamed, so it never rests on the comb alone. */
+function verifies(key: VerifyingKey, message: Uint8Array, signature: Uint8Array): boolean {
+	if (verification.computed > CHECKS_WITHOUT_COMBS) key.byComb ??= combVerifier(key.raw);
+	if (key.byComb?.(message, signature) === true) return true;
+	// RFC 8032 allows such an R and Node refuses it: the verdict must not depend on a member's build of Node.
+	if (isSmallOrder(signature.subarray(0, PUBLIC_KEY_BYTES))) return false;
+	key.parsed ??= createPublicKey({ key: Buffer.concat([SPKI_PREFIX, key.raw]), format: "der", type: "spki" });
+	return verify(null, message, key.parsed, signature);
+}
+
+function verifyingKeyOf(peer: PeerId): VerifyingKey | undefined {
+	const cached = verifyingKeys.get(peer);
 	if (cached !== undefined) return cached;
 	if (!isPeerId(peer)) return undefined;
-	const key = createPublicKey({
-		key: Buffer.concat([SPKI_PREFIX, publicKeyOf(peer)]),
-		format: "der",
-		type: "spki",
-	});
-	if (keyObjects.size >= CACHED_KEYS) {
-		const oldest = keyObjects.keys().next().value;
-		if (oldest !== undefined) keyObjects.delete(oldest);
+	const key = { raw: publicKeyOf(peer) };
+	if (verifyingKeys.size >= CACHED_KEYS) {
+		const oldest = verifyingKeys.keys().next().value;
+		if (oldest !== undefined) verifyingKeys.delete(oldest);
 	}
-	keyObjects.set(peer, key);
+	verifyingKeys.set(peer, key);
 	return key;
 }
 
@@ -181,10 +184,4 @@ function peerIdBytes(text: string): Uint8Array | undefined {
 	if (bytes.length !== PEER_ID_PREFIX.length + PUBLIC_KEY_BYTES) return undefined;
 	if (!equalBytes(bytes.subarray(0, PEER_ID_PREFIX.length), PEER_ID_PREFIX)) return undefined;
 	return base58btc.baseEncode(bytes) === text ? bytes : undefined;
-}
-
-function isSmallOrder(key: Uint8Array): boolean {
-	const y = Uint8Array.from(key);
-	y[31] = (y[31] ?? 0) & 0x7f;
-	return SMALL_ORDER.has(toHex(y));
 }

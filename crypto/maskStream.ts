@@ -6,10 +6,12 @@
  *
  * Each key must mask one vector only; callers derive it per session and pair.
  */
-import { type Cipheriv, createCipheriv, createSecretKey } from "node:crypto";
+import { type Cipheriv, createCipheriv } from "node:crypto";
+import { cipherKey } from "./cipherKey.ts";
 import { AlthingError } from "./error.ts";
 import { maskAddition } from "./maskAddition.ts";
 import { releaseMemory } from "./releaseMemory.ts";
+import { packRing, unpackRing } from "./ringPacking.ts";
 
 const KEY_BYTES = 32;
 const BLOCK_WORDS = 4;
@@ -17,6 +19,7 @@ const BLOCK_WORDS = 4;
 export const ALIGNMENT = 2 * BLOCK_WORDS;
 const CHUNK_WORDS = 16 * 1024;
 const zeros = new Uint8Array(CHUNK_WORDS * 4);
+const counter = Buffer.alloc(16);
 const littleEndianHost = new Uint8Array(Uint32Array.of(1).buffer)[0] === 1;
 /** Masks that are added chunk by chunk side by side, so that the sum of a chunk stays in the cache. */
 const KEYS_AT_ONCE = 64;
@@ -27,7 +30,7 @@ const KEYS_AT_ONCE = 64;
  * @throws AlthingError `crypto.bad_key`
  */
 export function addMask(accumulator: Uint32Array, key32: Uint8Array): void {
-	addStreams(accumulator, "add32", [key32], 0);
+	applyMasks(accumulator, 32, [key32], []);
 }
 
 /**
@@ -46,26 +49,36 @@ export function applyMasks(
 	first = 0,
 ): void {
 	if (modulusBits > 16) {
-		addStreams(values, "add32", add, first);
-		addStreams(values, "subtract32", subtract, first);
+		const bytes = Buffer.from(values.buffer, values.byteOffset, values.byteLength);
+		if (!littleEndianHost) bytes.swap32();
+		maskPacked(bytes, 32, add, subtract, first);
+		if (!littleEndianHost) bytes.swap32();
 		return;
 	}
-	const lanes = new Uint32Array(Math.ceil(values.length / 2));
-	for (let i = 0, at = 0; i < lanes.length; i++, at += 2) {
-		lanes[i] = ((values[at] as number) & 0xffff) | ((values[at + 1] ?? 0) << 16);
-	}
-	addStreams(lanes, "add16", add, first / 2);
-	addStreams(lanes, "subtract16", subtract, first / 2);
-	for (let i = 0; i < values.length; i++) {
-		const word = lanes[i >> 1] as number;
-		values[i] = i & 1 ? word >>> 16 : word & 0xffff;
-	}
-	lanes.fill(0);
+	const packed = packRing(values, 16);
+	maskPacked(packed, 16, add, subtract, first);
+	const masked = unpackRing(packed, 16, values.length);
+	values.set(masked);
+	releaseMemory(packed.fill(0));
+	releaseMemory(masked.fill(0));
 }
 
-/** Adds the keystreams of all keys to the words, in lanes of 16 or 32 bits, or takes them away. */
+/** {@link applyMasks} to a packed vector of 16 or 32 bits, whose bytes lie as those of the keystream do. */
+export function maskPacked(
+	packed: Uint8Array,
+	modulusBits: 16 | 32,
+	add: Iterable<Uint8Array>,
+	subtract: Iterable<Uint8Array>,
+	first: number,
+): void {
+	const firstWord = (first * modulusBits) / 32;
+	addStreams(packed, `add${modulusBits}`, add, firstWord);
+	addStreams(packed, `subtract${modulusBits}`, subtract, firstWord);
+}
+
+/** Adds the keystreams of all keys to little-endian lanes of 16 or 32 bits, or takes them away. */
 function addStreams(
-	words: Uint32Array,
+	lanes: Uint8Array,
 	operation: "add16" | "subtract16" | "add32" | "subtract32",
 	keys: Iterable<Uint8Array>,
 	firstWord: number,
@@ -74,31 +87,29 @@ function addStreams(
 	for (const key of keys) {
 		some.push(keystream(key, firstWord));
 		if (some.length < KEYS_AT_ONCE) continue;
-		addSome(words, operation, some);
+		addSome(lanes, operation, some);
 		some = [];
 	}
-	if (some.length > 0) addSome(words, operation, some);
+	if (some.length > 0) addSome(lanes, operation, some);
 }
 
 function addSome(
-	words: Uint32Array,
+	lanes: Uint8Array,
 	operation: "add16" | "subtract16" | "add32" | "subtract32",
 	streams: readonly Cipheriv[],
 ): void {
 	const block = maskAddition();
-	const total = new Uint32Array(block.total.buffer, block.total.byteOffset, CHUNK_WORDS);
-	for (let offset = 0; offset < words.length; offset += CHUNK_WORDS) {
-		const some = words.subarray(offset, offset + CHUNK_WORDS);
-		const wanted = zeros.subarray(0, some.length * 4);
+	const { total } = block;
+	for (let offset = 0; offset < lanes.length; offset += total.length) {
+		const some = lanes.subarray(offset, offset + total.length);
+		const wanted = zeros.subarray(0, some.length);
 		total.set(some);
-		if (!littleEndianHost) Buffer.from(total.buffer, total.byteOffset, wanted.length).swap32();
 		for (const stream of streams) {
 			const piece = stream.update(wanted);
 			block.stream.set(piece);
 			releaseMemory(piece);
 			block[operation](wanted.length);
 		}
-		if (!littleEndianHost) Buffer.from(total.buffer, total.byteOffset, wanted.length).swap32();
 		some.set(total.subarray(0, some.length));
 	}
 	block.wipe();
@@ -133,7 +144,6 @@ function keystream(key32: Uint8Array, firstWord: number): Cipheriv {
 	const block = firstWord / BLOCK_WORDS;
 	if (!Number.isSafeInteger(block) || block < 0)
 		throw new AlthingError("crypto.bad_offset", `No block of a keystream begins at word ${firstWord}.`);
-	const counter = Buffer.alloc(16);
 	counter.writeBigUInt64BE(BigInt(block), 8);
-	return createCipheriv("aes-256-ctr", createSecretKey(key32), counter);
+	return createCipheriv("aes-256-ctr", cipherKey(key32), counter);
 }

@@ -32,9 +32,8 @@ export function merkleTree(leaves: readonly Uint8Array[], given: "data" | "hashe
 	for (let level = levels[0] as Uint8Array; level.length > HASH_BYTES; ) {
 		const above = new Uint8Array(HASH_BYTES * Math.ceil(level.length / (2 * HASH_BYTES)));
 		for (let from = 0; from < level.length; from += 2 * HASH_BYTES) {
-			const left = level.subarray(from, from + HASH_BYTES);
-			const right = level.subarray(from + HASH_BYTES, from + 2 * HASH_BYTES);
-			above.set(right.length === 0 ? left : nodeHash(left, right), from / 2);
+			const pair = level.subarray(from, from + 2 * HASH_BYTES);
+			above.set(pair.length === HASH_BYTES ? pair : sha256(NODE, pair), from / 2);
 		}
 		levels.push(above);
 		level = above;
@@ -64,7 +63,7 @@ export function merkleTree(leaves: readonly Uint8Array[], given: "data" | "hashe
 				proof.set(sibling, end);
 				end += HASH_BYTES;
 			}
-			return proof.subarray(0, end);
+			return end === proof.length ? proof : proof.subarray(0, end);
 		},
 	};
 }

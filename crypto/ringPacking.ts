@@ -40,19 +40,17 @@ export function requirePacked(bytes: Uint8Array, modulusBits: ModulusBits, lengt
 	);
 }
 
+/** True when every value is below 2^modulusBits. */
+export function isReduced(values: Uint32Array, modulusBits: ModulusBits): boolean {
+	if (modulusBits === 32) return true;
+	let all = 0;
+	for (let i = 0; i < values.length; i++) all |= values[i] as number;
+	return all >>> modulusBits === 0;
+}
+
 /** The low `modulusBits` bits of each value, packed into {@link packedSize} bytes. */
 export function packRing(values: Uint32Array, modulusBits: ModulusBits): Uint8Array {
-	if (modulusBits === 16 && littleEndianHost) return new Uint8Array(new Uint16Array(values).buffer);
-	const bytes = new Uint8Array(packedSize(values.length, modulusBits));
-	const bits = threadsBits();
-	for (let first = 0; first < values.length; first += bits.values.length) {
-		const some = values.subarray(first, first + bits.values.length);
-		bits.values.set(some);
-		if (!littleEndianHost) swap(bits.values);
-		bits.pack(some.length, BigInt(modulusBits));
-		bytes.set(bits.packed.subarray(0, packedSize(some.length, modulusBits)), (first * modulusBits) / 8);
-	}
-	return bytes;
+	return packedSum({ values, packed: [] }, modulusBits, values.length);
 }
 
 /**
@@ -60,23 +58,65 @@ export function packRing(values: Uint32Array, modulusBits: ModulusBits): Uint8Ar
  * @throws AlthingError `crypto.bad_length` when `bytes` is not the encoding of `length` values
  */
 export function unpackRing(bytes: Uint8Array, modulusBits: ModulusBits, length: number): Uint32Array {
-	requirePacked(bytes, modulusBits, length);
-	if (modulusBits === 16 && littleEndianHost)
-		return new Uint32Array(new Uint16Array(new Uint8Array(bytes).buffer));
+	return unpackedSum({ packed: [bytes] }, modulusBits, length);
+}
+
+/** Vectors of one length. They are added block by block, in the cache; none is unpacked as a whole. */
+export interface Summands {
+	readonly values?: Uint32Array | undefined;
+	readonly packed: readonly Uint8Array[];
+}
+
+/** The sum mod 2^modulusBits, packed. @throws AlthingError `crypto.bad_length` */
+export function packedSum(summands: Summands, modulusBits: ModulusBits, length: number): Uint8Array {
+	const bytes = new Uint8Array(packedSize(length, modulusBits));
+	forEachBlock(summands, modulusBits, length, (bits, first, count) => {
+		if (modulusBits % 8 === 0) bits.packBytes(count, modulusBits / 8);
+		else bits.pack(count, BigInt(modulusBits));
+		bytes.set(bits.packed.subarray(0, packedSize(count, modulusBits)), (first * modulusBits) / 8);
+	});
+	return bytes;
+}
+
+/** The sum; below 2^modulusBits if any summand is packed. @throws AlthingError `crypto.bad_length` */
+export function unpackedSum(summands: Summands, modulusBits: ModulusBits, length: number): Uint32Array {
 	const values = new Uint32Array(length);
-	const bits = threadsBits();
-	for (let first = 0; first < length; first += bits.values.length) {
-		const count = Math.min(bits.values.length, length - first);
-		const start = (first * modulusBits) / 8;
-		bits.packed.set(bytes.subarray(start, start + packedSize(count, modulusBits)));
-		bits.unpack(count, modulusBits);
+	forEachBlock(summands, modulusBits, length, (bits, first, count) => {
 		if (!littleEndianHost) swap(bits.values);
 		values.set(bits.values.subarray(0, count), first);
-	}
+	});
 	return values;
 }
 
-/** Where 16-bit values lie in memory as they are packed, which is the usual modulus. */
+/** Calls `use` while the module's values are the sum's from `first` on. */
+function forEachBlock(
+	{ values, packed }: Summands,
+	modulusBits: ModulusBits,
+	length: number,
+	use: (bits: Bits, first: number, count: number) => void,
+): void {
+	for (const bytes of packed) requirePacked(bytes, modulusBits, length);
+	if (values !== undefined && values.length !== length)
+		throw new AlthingError("crypto.bad_length", `A summand has ${values.length} values, not ${length}.`);
+	const bits = threadsBits();
+	for (let first = 0; first < length; first += bits.values.length) {
+		const count = Math.min(bits.values.length, length - first);
+		if (values === undefined) bits.values.fill(0, 0, count);
+		else bits.values.set(values.subarray(first, first + count));
+		if (!littleEndianHost) swap(bits.values);
+		const start = (first * modulusBits) / 8;
+		for (const bytes of packed) {
+			bits.packed.set(bytes.subarray(start, start + packedSize(count, modulusBits)));
+			if (modulusBits % 8 === 0) bits.addBytes(count, modulusBits / 8);
+			else bits.add(count, modulusBits);
+		}
+		use(bits, first, count);
+	}
+	// They may have been an input.
+	bits.values.fill(0, 0, length);
+	bits.packed.fill(0, 0, packedSize(length, modulusBits));
+}
+
 const littleEndianHost = new Uint8Array(Uint16Array.of(1).buffer)[0] === 1;
 
 /** The instance of ringPackingBits.wat that serves one thread; synchronous, so that nobody finds it in use. */
@@ -84,7 +124,9 @@ interface Bits {
 	readonly values: Uint32Array;
 	readonly packed: Uint8Array;
 	pack(count: number, bits: bigint): void;
-	unpack(count: number, bits: number): void;
+	add(count: number, bits: number): void;
+	packBytes(count: number, bytes: number): void;
+	addBytes(count: number, bytes: number): void;
 }
 
 let instance: Bits | undefined;
@@ -95,8 +137,8 @@ function threadsBits(): Bits {
 }
 
 function instantiate(): Bits {
-	const { memory, blockValues, valuesAt, packedAt, pack, unpack } = wasmInstance<
-		Pick<Bits, "pack" | "unpack"> & {
+	const { memory, blockValues, valuesAt, packedAt, ...functions } = wasmInstance<
+		Omit<Bits, "values" | "packed"> & {
 			readonly memory: { readonly buffer: ArrayBuffer };
 			readonly blockValues: WasmGlobal;
 			readonly valuesAt: WasmGlobal;
@@ -105,7 +147,7 @@ function instantiate(): Bits {
 	>(RING_PACKING_BITS_BYTES);
 	const { buffer } = memory;
 	const values = new Uint32Array(buffer, valuesAt.value, blockValues.value);
-	return { values, packed: new Uint8Array(buffer, packedAt.value, values.byteLength), pack, unpack };
+	return { values, packed: new Uint8Array(buffer, packedAt.value, values.byteLength), ...functions };
 }
 
 /** The module's memory is little-endian wherever it runs. */

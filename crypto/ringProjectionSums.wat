@@ -2,6 +2,7 @@
 ;; Four coordinates have sixteen subset sums, whose low and high bytes are two registers; a byte of keystream
 ;; looks up two such subsets, for sixteen projections at once. `npm run wasm` writes these instructions as bytes
 ;; to ringProjectionSumsBytes.ts.
+;; Indices are below 16, for which the relaxed swizzle gives the same on every processor.
 ;;
 ;; Memory, in bytes:
 ;;            0  values   4096 x u16
@@ -66,10 +67,10 @@
           (i8x16.add
             (i8x16.add
               (local.get $high)
-              (i8x16.swizzle (v128.load offset=16 (local.get $table)) (local.get $one)))
-            (i8x16.swizzle (v128.load offset=48 (local.get $table)) (local.get $other))))
-        (local.set $one (i8x16.swizzle (v128.load (local.get $table)) (local.get $one)))
-        (local.set $other (i8x16.swizzle (v128.load offset=32 (local.get $table)) (local.get $other)))
+              (i8x16.relaxed_swizzle (v128.load offset=16 (local.get $table)) (local.get $one)))
+            (i8x16.relaxed_swizzle (v128.load offset=48 (local.get $table)) (local.get $other))))
+        (local.set $one (i8x16.relaxed_swizzle (v128.load (local.get $table)) (local.get $one)))
+        (local.set $other (i8x16.relaxed_swizzle (v128.load offset=32 (local.get $table)) (local.get $other)))
         (local.set $low
           (i16x8.add
             (i16x8.add (local.get $low) (i16x8.extend_low_i8x16_u (local.get $one)))

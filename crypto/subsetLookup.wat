@@ -2,6 +2,7 @@
 ;; coordinates have sixteen subset sums, kept as four registers, one for each byte of the sums; so a register of
 ;; keystream looks up subsets for sixteen projections at once. `npm run wasm` writes these instructions as bytes to
 ;; subsetLookupBytes.ts.
+;; Indices are below 16, for which the relaxed swizzle gives the same on every processor.
 ;;
 ;; Memory, in bytes:
 ;;            0  values  1024 x u32
@@ -73,8 +74,8 @@
         (local.set $key (v128.load (local.get $stream)))
         (local.set $one (v128.and (local.get $key) (v128.const i32x4 0x0f0f0f0f 0x0f0f0f0f 0x0f0f0f0f 0x0f0f0f0f)))
         (local.set $other (i8x16.shr_u (local.get $key) (i32.const 4)))
-        (local.set $first (i8x16.swizzle (v128.load offset=0 (local.get $table)) (local.get $one)))
-        (local.set $second (i8x16.swizzle (v128.load offset=64 (local.get $table)) (local.get $other)))
+        (local.set $first (i8x16.relaxed_swizzle (v128.load offset=0 (local.get $table)) (local.get $one)))
+        (local.set $second (i8x16.relaxed_swizzle (v128.load offset=64 (local.get $table)) (local.get $other)))
         (local.set $p0l
           (i16x8.add
             (local.get $p0l)
@@ -83,8 +84,8 @@
           (i16x8.add
             (local.get $p0h)
             (i16x8.add (i16x8.extend_high_i8x16_u (local.get $first)) (i16x8.extend_high_i8x16_u (local.get $second)))))
-        (local.set $first (i8x16.swizzle (v128.load offset=16 (local.get $table)) (local.get $one)))
-        (local.set $second (i8x16.swizzle (v128.load offset=80 (local.get $table)) (local.get $other)))
+        (local.set $first (i8x16.relaxed_swizzle (v128.load offset=16 (local.get $table)) (local.get $one)))
+        (local.set $second (i8x16.relaxed_swizzle (v128.load offset=80 (local.get $table)) (local.get $other)))
         (local.set $p1l
           (i16x8.add
             (local.get $p1l)
@@ -93,8 +94,8 @@
           (i16x8.add
             (local.get $p1h)
             (i16x8.add (i16x8.extend_high_i8x16_u (local.get $first)) (i16x8.extend_high_i8x16_u (local.get $second)))))
-        (local.set $first (i8x16.swizzle (v128.load offset=32 (local.get $table)) (local.get $one)))
-        (local.set $second (i8x16.swizzle (v128.load offset=96 (local.get $table)) (local.get $other)))
+        (local.set $first (i8x16.relaxed_swizzle (v128.load offset=32 (local.get $table)) (local.get $one)))
+        (local.set $second (i8x16.relaxed_swizzle (v128.load offset=96 (local.get $table)) (local.get $other)))
         (local.set $p2l
           (i16x8.add
             (local.get $p2l)
@@ -107,8 +108,8 @@
           (i8x16.add
             (local.get $p3)
             (i8x16.add
-              (i8x16.swizzle (v128.load offset=48 (local.get $table)) (local.get $one))
-              (i8x16.swizzle (v128.load offset=112 (local.get $table)) (local.get $other)))))
+              (i8x16.relaxed_swizzle (v128.load offset=48 (local.get $table)) (local.get $one))
+              (i8x16.relaxed_swizzle (v128.load offset=112 (local.get $table)) (local.get $other)))))
         (local.set $stream (i32.add (local.get $stream) (i32.const 128)))
         (local.set $table (i32.add (local.get $table) (i32.const 128)))
         (br_if $next (i32.lt_u (local.get $table) (local.get $end))))
@@ -177,8 +178,8 @@
       (local.set $key (v128.load (local.get $stream)))
       (local.set $one (v128.and (local.get $key) (v128.const i32x4 0x0f0f0f0f 0x0f0f0f0f 0x0f0f0f0f 0x0f0f0f0f)))
       (local.set $other (i8x16.shr_u (local.get $key) (i32.const 4)))
-      (local.set $first (i8x16.swizzle (v128.load offset=0 (local.get $table)) (local.get $one)))
-      (local.set $second (i8x16.swizzle (v128.load offset=0 (local.get $table)) (local.get $other)))
+      (local.set $first (i8x16.relaxed_swizzle (v128.load offset=0 (local.get $table)) (local.get $one)))
+      (local.set $second (i8x16.relaxed_swizzle (v128.load offset=0 (local.get $table)) (local.get $other)))
       (local.set $p0l
         (i16x8.add
           (local.get $p0l)
@@ -187,8 +188,8 @@
         (i16x8.add
           (local.get $p0h)
           (i16x8.sub (i16x8.extend_high_i8x16_u (local.get $first)) (i16x8.extend_high_i8x16_u (local.get $second)))))
-      (local.set $first (i8x16.swizzle (v128.load offset=16 (local.get $table)) (local.get $one)))
-      (local.set $second (i8x16.swizzle (v128.load offset=16 (local.get $table)) (local.get $other)))
+      (local.set $first (i8x16.relaxed_swizzle (v128.load offset=16 (local.get $table)) (local.get $one)))
+      (local.set $second (i8x16.relaxed_swizzle (v128.load offset=16 (local.get $table)) (local.get $other)))
       (local.set $p1l
         (i16x8.add
           (local.get $p1l)
@@ -197,8 +198,8 @@
         (i16x8.add
           (local.get $p1h)
           (i16x8.sub (i16x8.extend_high_i8x16_u (local.get $first)) (i16x8.extend_high_i8x16_u (local.get $second)))))
-      (local.set $first (i8x16.swizzle (v128.load offset=32 (local.get $table)) (local.get $one)))
-      (local.set $second (i8x16.swizzle (v128.load offset=32 (local.get $table)) (local.get $other)))
+      (local.set $first (i8x16.relaxed_swizzle (v128.load offset=32 (local.get $table)) (local.get $one)))
+      (local.set $second (i8x16.relaxed_swizzle (v128.load offset=32 (local.get $table)) (local.get $other)))
       (local.set $p2l
         (i16x8.add
           (local.get $p2l)
@@ -211,8 +212,8 @@
         (i8x16.add
           (local.get $p3)
           (i8x16.sub
-            (i8x16.swizzle (v128.load offset=48 (local.get $table)) (local.get $one))
-            (i8x16.swizzle (v128.load offset=48 (local.get $table)) (local.get $other)))))
+            (i8x16.relaxed_swizzle (v128.load offset=48 (local.get $table)) (local.get $one))
+            (i8x16.relaxed_swizzle (v128.load offset=48 (local.get $table)) (local.get $other)))))
       (local.set $stream (i32.add (local.get $stream) (i32.const 16)))
       (local.set $table (i32.add (local.get $table) (i32.const 64)))
       (br_if $next (i32.lt_u (local.get $table) (local.get $end))))

@@ -24,11 +24,12 @@
  *
  * Secret bytes never index memory nor steer a branch (see gf256.ts).
  */
-import { createCipheriv, createSecretKey } from "node:crypto";
+import { createCipheriv } from "node:crypto";
 import { AEAD_TAG_BYTES } from "./aead.ts";
+import { cipherKey } from "./cipherKey.ts";
 import { equalBytes } from "./encoding.ts";
 import { AlthingError } from "./error.ts";
-import { double, evaluate, multiplyByPublic, weightsAtZero } from "./gf256.ts";
+import { evaluate, linearCombination, multiplyByPublic, weightsAtZero } from "./gf256.ts";
 import { hashFields } from "./hash.ts";
 import { leafHash, type MerkleTree, merkleTree, verifyLeafHash, verifyMerkleProof } from "./merkle.ts";
 
@@ -96,7 +97,7 @@ export function dealShares(request: {
 	if (secret.length !== SHARED_SECRET_BYTES) {
 		throw badParameters(`the secret must have ${SHARED_SECRET_BYTES} bytes, not ${secret.length}`);
 	}
-	const coefficientBytes = Uint8Array.from(random(threshold * SHARE_BYTES));
+	const coefficientBytes = new Uint8Array(random(threshold * SHARE_BYTES));
 	coefficientBytes.set(secret);
 	const coefficients = toWords(coefficientBytes);
 	const salts = random(holders * SHARE_SALT_BYTES);
@@ -117,16 +118,16 @@ export function dealShares(request: {
 	plain.fill(0);
 	const tree = sharingTree(leaves, sealed);
 	const challenge = challengeOf(context, tree.root, seedCommitment);
-	const response = new Uint8Array(threshold * CHECKS);
+	const response = new Uint32Array(threshold * CHECK_WORDS);
 	for (let row = 0; row < threshold; row++) {
 		const values = coefficientBytes.subarray(row * SHARE_BYTES, (row + 1) * SHARE_BYTES);
-		response.set(toBytes(combine(challenge, values)), row * CHECKS);
+		response.set(combine(challenge, values), row * CHECK_WORDS);
 	}
 	coefficientBytes.fill(0);
 	coefficients.fill(0);
 	return {
 		root: tree.root,
-		response,
+		response: toBytes(response),
 		leaves,
 		sealed,
 		shares: dealt.map((share) => ({ ...share, proof: tree.proof(2 * share.index - 2) })),
@@ -171,7 +172,7 @@ export function committedShare(
 	if (!isHolder(index, holders) || path.length < SHARE_LEAF_BYTES) return undefined;
 	const hashOfSealed = leafHash(sealed);
 	if (!verifyLeafHash(root, hashOfSealed, 2 * index - 1, 2 * holders, path)) return undefined;
-	const proof = Uint8Array.from(path);
+	const proof = new Uint8Array(path);
 	proof.set(hashOfSealed);
 	return { leafHash: path.slice(0, SHARE_LEAF_BYTES), proof };
 }
@@ -346,33 +347,21 @@ function partSaltOf(salt: Uint8Array, part: (typeof PARTS)[number]): Uint8Array 
 	return salt.slice(start, start + PART_SALT_BYTES);
 }
 
+const FIRST_COUNTER = new Uint8Array(16);
 const NO_CHALLENGE = new Uint8Array(SHARED_SECRET_BYTES * CHECKS);
 
-/** E as 64 columns of 16 bytes (4 words): column b multiplies secret byte b in all 16 checks. */
-function challengeOf(context: Uint8Array, root: Uint8Array, seedCommitment: Uint8Array): Uint32Array {
+/** E as 64 columns of 16 bytes: column b multiplies secret byte b in all 16 checks. */
+function challengeOf(context: Uint8Array, root: Uint8Array, seedCommitment: Uint8Array): Uint8Array {
 	const key = hashFields("althing/sharing/challenge/v2", context, root, seedCommitment);
-	const cipher = createCipheriv("aes-256-ctr", createSecretKey(key), new Uint8Array(16));
-	return toWords(cipher.update(NO_CHALLENGE));
+	const cipher = createCipheriv("aes-256-ctr", cipherKey(key), FIRST_COUNTER);
+	return cipher.update(NO_CHALLENGE);
 }
 
-/**
- * `blinding + E * secret`: the public columns are scaled by secret bytes, so each doubling
- * of a column is taken or not by a mask made of the secret bit, never by a branch.
- */
-function combine(challenge: Uint32Array, values: Uint8Array): Uint32Array {
-	const result = toWords(values.subarray(SHARED_SECRET_BYTES)).slice();
-	for (let b = 0; b < SHARED_SECRET_BYTES; b++) {
-		const secret = values[b] as number;
-		for (let w = 0; w < CHECK_WORDS; w++) {
-			let word = challenge[b * CHECK_WORDS + w] as number;
-			let sum = result[w] as number;
-			for (let bit = 0; bit < 8; bit++) {
-				sum ^= word & -((secret >>> bit) & 1);
-				word = double(word);
-			}
-			result[w] = sum;
-		}
-	}
+/** `blinding + E * secret` */
+function combine(challenge: Uint8Array, values: Uint8Array): Uint32Array {
+	const result = linearCombination(challenge, values.subarray(0, SHARED_SECRET_BYTES));
+	const blinding = toWords(values.subarray(SHARED_SECRET_BYTES));
+	for (let w = 0; w < CHECK_WORDS; w++) result[w] = (result[w] as number) ^ (blinding[w] as number);
 	return result;
 }
 

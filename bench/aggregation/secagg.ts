@@ -38,22 +38,24 @@ export const secagg: Bench<Options> = {
 		},
 		bits: { description: "ring modulus, 8 to 32", default: [16] },
 		threads: { description: "worker threads of participants", default: [availableParallelism()] },
+		memory: { description: "1 to measure peak memory, in a second run", default: [0] },
 	},
 	libraries: ["cborg"],
 	notes: [
 		"The coordinator runs in one thread, everybody else in the others; every message is encoded, decoded, signed and verified as on a network, and has no latency.",
 		"Participants drop out after the cohort is masked against each other and before they send their input, which is the dearest moment: their masks must be recovered and removed.",
-		"Computed once a thread instead of by every participant, since the bytes and so the result are the same: checks of signatures (of adverts, sharings, inputs, projections, votes), decoding and hashing of statements that the coordinator passes on to many (adverts, sharings, signed inputs), the check of the survivors' certificate, the check of the opening, the removal of the masks from the sum; parsed public keys and the order of the ring. `aloneSeconds` adds them all but the last two: what a participant on a machine of its own computes. Nothing else is shared. The columns `spared` say what each would have been.",
+		"Computed once a thread instead of by every participant, since the bytes and so the result are the same: checks of signatures (of adverts, sharings, inputs, projections, votes), decoding and hashing of statements that the coordinator passes on to many (adverts, sharings, signed inputs), the check of the survivors' certificate, the check of the opening, the removal of the masks from the sum; the tables of signers' keys and the order of the ring. `aloneSeconds` adds them all but the last: what a participant computes on a machine of its own, once its code is compiled. Nothing else is shared. The columns `spared` say what each would have been.",
 		"Per-participant figures are means over the survivors that do not coordinate, and the largest where it says so; bytes are sent and received together. Naive bytes are 4 per parameter, sent once in the clear.",
 		"coordinatorPeakMiB is the most that heap and buffers of the coordinator's thread held above those before, looked at three times a stage after collecting garbage: what it keeps of everybody, its part as a participant, and encoded messages on their way. It sums inputs as they come.",
 		"participantPeakMiB is the same for the threads that play participants, by participant: its own vector, the masked one, the masked sum and the opened one, as far as it holds them at a time, but not what its worker thread has for a moment, a few MiB.",
 		"criticalSeconds is the CPU on the longest path if every participant had a machine: the coordinator's, and in each phase the slowest participant's with the median's share of what was computed once.",
 		"Phases sum a participant's own steps by the phase it was in, encoding and decoding included, and its vector work by kind. The thread's CPU clock moves with the scheduler's ticks, so figures of a few milliseconds are coarse.",
 	],
-	async run({ participants, parameters, dropout, tolerated, bits, threads }) {
+	async run({ participants, parameters, dropout, tolerated, bits, threads, memory }) {
 		const costs: Row[] = [];
 		const phases: Row[] = [];
 		const graphs: Row[] = [];
+		const threadCount = Math.max(1, threads[0] ?? 1);
 		const checkSeconds = verificationSeconds();
 		for (const members of participants) {
 			for (const rate of dropout) {
@@ -69,9 +71,10 @@ export const secagg: Bench<Options> = {
 								modulusBits,
 								random: randomBytes,
 							});
-							const run = await runCohort(setting, Math.max(1, threads[0] ?? 1));
+							const run = await runCohort(setting, threadCount);
+							const peaks = memory?.[0] === 1 ? peaksOf(await runCohort(setting, threadCount, true)) : {};
 							const label = { participants: members, dropout: rate, parameters: length, bits: modulusBits };
-							costs.push({ ...label, ...costOf(setting, run, checkSeconds) });
+							costs.push({ ...label, ...costOf(setting, run, checkSeconds), ...peaks });
 							phases.push({ ...label, ...phasesOf(setting, run, checkSeconds) });
 							if (graphs.every((row) => row.participants !== members || row.dropout !== rate))
 								graphs.push(graphOf(setting, rate));
@@ -124,10 +127,14 @@ function costOf(setting: Setting, run: CohortRun, checkSeconds: number): Row {
 		naiveBytes,
 		coordinatorBytesSent: run.coordinator.sent,
 		coordinatorBytesReceived: run.coordinator.received,
-		participantPeakMiB:
-			run.shared.reduce((total, { peakMiB }) => total + peakMiB, 0) / (setting.peers.length - 1),
-		coordinatorPeakMiB: run.coordinator.peakMiB,
 		vectorMiB: (setting.length * setting.modulusBits) / 8 / MIB,
+	};
+}
+
+function peaksOf({ shared, rows, coordinator }: CohortRun): Row {
+	return {
+		participantPeakMiB: shared.reduce((total, { peakMiB }) => total + peakMiB, 0) / rows.length,
+		coordinatorPeakMiB: coordinator.peakMiB,
 	};
 }
 

@@ -38,17 +38,23 @@ export interface CohortRun {
 	};
 }
 
-export async function runCohort(setting: Setting, threads: number): Promise<CohortRun> {
+/** @param measuresMemory by collecting garbage again and again, which makes the run's times worthless; else peaks are 0 */
+export async function runCohort(
+	setting: Setting,
+	threads: number,
+	measuresMemory = false,
+): Promise<CohortRun> {
 	const indices = setting.peers.map((_, index) => index).slice(1);
 	const workers = Array.from({ length: Math.min(threads, indices.length) }, (_, thread) => {
 		const own = indices.filter((_, place) => place % threads === thread);
 		const url = new URL("./secaggParticipants.ts", import.meta.url);
 		const resourceLimits = { maxYoungGenerationSizeMb: YOUNG_MIB };
-		return { worker: new Worker(url, { workerData: { setting, indices: own }, resourceLimits }), own };
+		const workerData = { setting, indices: own, measuresMemory };
+		return { worker: new Worker(url, { workerData, resourceLimits }), own };
 	});
 	try {
 		await Promise.all(workers.map(({ worker }) => ready(worker)));
-		return await new Coordination(setting, workers).run();
+		return await new Coordination(setting, workers, measuresMemory).run();
 	} finally {
 		await Promise.all(workers.map(({ worker }) => worker.terminate()));
 	}
@@ -64,7 +70,7 @@ class Coordination {
 	readonly #sum: SecureSum;
 	readonly #self: PeerId;
 	readonly #seconds = new Map<string, number>();
-	readonly #memory: ThreadMemory;
+	readonly #memory: ThreadMemory | undefined;
 	readonly #blobs = new WeakMap<Uint8Array, Uint8Array>();
 	#outgoing: Packet[][];
 	#phase = "start";
@@ -76,6 +82,7 @@ class Coordination {
 	constructor(
 		setting: Setting,
 		workers: readonly { readonly worker: Worker; readonly own: readonly number[] }[],
+		measuresMemory: boolean,
 	) {
 		this.#setting = setting;
 		this.#workers = workers;
@@ -84,7 +91,7 @@ class Coordination {
 		this.#outgoing = workers.map(() => []);
 		const self = signingKeyFromSeed(setting.seeds[0] as Uint8Array);
 		this.#self = self.peer;
-		this.#memory = new ThreadMemory(setting.peers.length);
+		this.#memory = measuresMemory ? new ThreadMemory(setting.peers.length) : undefined;
 		this.#sum = sumOf(setting, self, randomBytes);
 	}
 
@@ -129,7 +136,7 @@ class Coordination {
 				seconds: Object.fromEntries(this.#seconds),
 				sent: this.#sent,
 				received: this.#received,
-				peakMiB: this.#memory.peakMiB,
+				peakMiB: this.#memory?.peakMiB ?? 0,
 			},
 		};
 	}
@@ -143,7 +150,7 @@ class Coordination {
 		const { from, body, blob } = packet;
 		this.#received += body.length + (blob?.length ?? 0);
 		this.#perform(this.#metered(() => this.#sum.receive(from, decodeSumMessage(body), 0, blob)));
-		this.#memory.look();
+		this.#memory?.look();
 	}
 
 	#perform(effects: RoundEffects): void {
@@ -216,14 +223,23 @@ function report(worker: Worker): Promise<Extract<FromParticipants, { kind: "repo
 // All cores play participants: a collector with threads of its own would only take turns with them.
 setFlagsFromString("--single-threaded-gc");
 
-/** What one signature check costs on this machine now, in seconds. */
+/** Advert, sharing, input, vote: what a participant checks of one neighbour in a round, at least. */
+const SIGNATURES_OF_A_KEY = 4;
+
+/** What one signature check costs a running node now, in seconds, with its share of reading a key never seen before. */
 export function verificationSeconds(): number {
-	const key = signingKeyFromSeed(randomBytes(32));
-	const messages = Array.from({ length: 500 }, () => randomBytes(64));
-	const signatures = messages.map((message) => key.sign(message));
-	const before = process.cpuUsage();
-	for (const [i, message] of messages.entries())
-		verifySignature(key.peer, message, signatures[i] as Uint8Array);
-	const { user, system } = process.cpuUsage(before);
-	return (user + system) / 1e6 / messages.length;
+	// The first ones have the code compiled.
+	secondsOfChecks(300);
+	return secondsOfChecks(300);
+}
+
+function secondsOfChecks(signers: number): number {
+	const keys = Array.from({ length: signers }, () => signingKeyFromSeed(randomBytes(32)));
+	const signed = Array.from({ length: SIGNATURES_OF_A_KEY }, () => randomBytes(256)).flatMap((message) =>
+		keys.map((key) => [key.peer, message, key.sign(message)] as const),
+	);
+	const before = process.threadCpuUsage();
+	for (const check of signed) verifySignature(...check);
+	const { user, system } = process.threadCpuUsage(before);
+	return (user + system) / 1e6 / signed.length;
 }

@@ -83,7 +83,11 @@ export interface SharedCost {
 /** Packets that reach the coordinator together: as on a network, it is not handed hundreds of vectors at a time. */
 const SENT_AT_ONCE = 8;
 
-const { setting, indices } = workerData as { setting: Setting; indices: number[] };
+const { setting, indices, measuresMemory } = workerData as {
+	setting: Setting;
+	indices: number[];
+	measuresMemory: boolean;
+};
 const port = parentPort;
 if (port === null) throw new Error("this script runs as a worker thread");
 
@@ -100,7 +104,7 @@ const tasks = new Worker(new URL("./secaggTasks.ts", import.meta.url));
 type Done = Exclude<FromTasks, "ready">;
 const underWay = new Map<number, (done: Done) => void>();
 let nextTask = 0;
-const memory = new ThreadMemory(indices.length);
+const memory = measuresMemory ? new ThreadMemory(indices.length) : undefined;
 const shared = { unmaskSeconds: 0, unmasked: 0 };
 let expected: Uint32Array | undefined;
 /** To participants of this thread: they get bytes like everybody. */
@@ -154,7 +158,7 @@ port.on("message", (message: ToParticipants) => {
 			shared: {
 				...shared,
 				verificationsComputed: verification.computed,
-				peakMiB: memory.peakMiB,
+				peakMiB: memory?.peakMiB ?? 0,
 				computations: [...computations.costs].map(([kind, cost]) => ({ kind, ...cost })),
 			},
 		} satisfies FromParticipants);
@@ -198,7 +202,7 @@ function deliver({ from, to, body, blob }: Packet): void {
 	const participant = participants.get(to);
 	if (participant === undefined || participant.gone) return;
 	participant.received += body.length + (blob?.length ?? 0);
-	memory.look();
+	memory?.look();
 	const verified = verification.asked;
 	const asked = new Map(computations.asked);
 	const effects = metered(participant, participant.phase, () => {
@@ -258,7 +262,7 @@ function run(task: AggregationTask, then: (result: AggregationTaskResult, second
 	const done = aggregateInPieces(task, async (piece, transfer) => {
 		const { result, seconds } = await elsewhereDone(piece, transfer);
 		elsewhere += seconds;
-		memory.look();
+		memory?.look();
 		return result;
 	});
 	void done.then((result) => {

@@ -45,7 +45,7 @@ export class Curve25519 {
 	 * @returns points in their order; zeros for one of small order, and then for others, too
 	 */
 	multiply(scalar: Uint8Array, points: Uint8Array): Uint8Array {
-		const clamped = scalar.slice();
+		const clamped = Uint8Array.from(scalar);
 		clamped[0] = (clamped[0] as number) & 248;
 		clamped[31] = ((clamped[31] as number) & 127) | 64;
 		return this.#withScalar(clamped, () =>
@@ -85,7 +85,8 @@ export class Curve25519 {
 	/** @param scalar overwritten afterwards */
 	#withScalar<T>(scalar: Uint8Array, run: () => T): T {
 		const { memory, scalarAt } = this.#kernel;
-		const secret = new Uint8Array(memory.buffer, scalarAt.value, POINT_BYTES);
+		// All that follows the scalar is computed from it.
+		const secret = new Uint8Array(memory.buffer, scalarAt.value);
 		secret.set(scalar);
 		scalar.fill(0);
 		try {
@@ -128,8 +129,15 @@ const GENERATOR = new Uint8Array(
 	Buffer.from("e2f2ae0a6abc4e71a884a961c500515f58e30b6aa582dd8db6a65945e08d2d76", "hex"),
 );
 
-/** The faster one where the processor has fused multiply-add, as nearly all since 2013; virtual machines may hide it. */
+let fused: Curve25519 | undefined;
+
+/** This thread's, where the processor has fused multiply-add, as nearly all since 2013; virtual machines may hide it. */
+export function fusedCurve25519(): Curve25519 | undefined {
+	fused ??= new Curve25519(CURVE25519_BYTES);
+	return fused.isExact ? fused : undefined;
+}
+
+/** The faster one that is right on this processor. */
 export function openCurve25519(): Curve25519 {
-	const fused = new Curve25519(CURVE25519_BYTES);
-	return fused.isExact ? fused : new Curve25519(UNFUSED_CURVE25519_BYTES);
+	return fusedCurve25519() ?? new Curve25519(UNFUSED_CURVE25519_BYTES);
 }

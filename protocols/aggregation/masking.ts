@@ -24,7 +24,7 @@ import {
 	type VectorPiece,
 } from "./pieces.ts";
 import type { NormStatement } from "./screening/normProof.ts";
-import { pairSeed, selfMaskKey } from "./sessionId.ts";
+import { pairSeeds, selfMaskKey } from "./sessionId.ts";
 
 interface Ring {
 	readonly length: number;
@@ -254,7 +254,8 @@ function* partsOf(
 
 function packedPart(packed: Uint8Array, { modulusBits, first, count }: VectorPart): Uint8Array {
 	const start = (first * modulusBits) / 8;
-	return packed.slice(start, start + packedSize(count, modulusBits));
+	// A copy, since it is used up: the `slice` of a Buffer would be none.
+	return new Uint8Array(packed.subarray(start, start + packedSize(count, modulusBits)));
 }
 
 function answer<Kind extends PieceResult["kind"]>(
@@ -392,9 +393,6 @@ export function* droppedMaskKeys({
 }: MaskRemoval): Generator<{ readonly survivor: PeerId; readonly gone: PeerId; readonly key: Uint8Array }> {
 	for (const { survivor, gone, seed } of edges) yield { survivor, gone, key: seed };
 	for (const { peer, secret, mates } of secrets) {
-		for (const mate of mates) {
-			const key = pairSeed(sid, secret, peer, mate.maskKey, mate.peer);
-			yield { survivor: mate.peer, gone: peer, key };
-		}
+		for (const [survivor, key] of pairSeeds(sid, secret, peer, mates)) yield { survivor, gone: peer, key };
 	}
 }

@@ -4,8 +4,16 @@
  */
 import { projectOnDirection, roundedDirection } from "../../crypto/directionProjection.ts";
 import { sha256 } from "../../crypto/hash.ts";
-import { ALIGNMENT, applyMasks } from "../../crypto/maskStream.ts";
-import { type ModulusBits, packRing, unpackRing } from "../../crypto/ringPacking.ts";
+import { ALIGNMENT, applyMasks, maskPacked } from "../../crypto/maskStream.ts";
+import { releaseMemory } from "../../crypto/releaseMemory.ts";
+import {
+	type ModulusBits,
+	packedSum,
+	packRing,
+	type Summands,
+	unpackedSum,
+	unpackRing,
+} from "../../crypto/ringPacking.ts";
 import { projectRing } from "../../crypto/ringProjection.ts";
 import { projectSigns } from "../../crypto/signProjection.ts";
 import { combinedRows, projectOnRows, sketchOf } from "../../crypto/signSketch.ts";
@@ -44,10 +52,9 @@ export type Rows =
 	| { readonly kind: "sketch"; readonly seed: Uint8Array };
 
 export type VectorPiece =
-	/** The sum of parts of vectors and of masks. */
+	/** The sum of parts of vectors, which are used up, and of masks. */
 	| (Part & {
 			readonly kind: "add";
-			/** Used up. */
 			readonly values?: Uint32Array | undefined;
 			readonly packed: readonly Uint8Array[];
 			readonly add: readonly Uint8Array[];
@@ -55,7 +62,7 @@ export type VectorPiece =
 			/** In which form the sum is wanted. */
 			readonly as: "packed" | "values";
 	  })
-	/** What the part adds to the projections of its vectors, and of the masks that keys expand to. */
+	/** What the part adds to the projections of its vectors, which are used up, and of the masks that keys expand to. */
 	| (Part & {
 			readonly kind: "project";
 			readonly rows: Rows;
@@ -95,9 +102,9 @@ export type PieceResult =
 export function runPiece(piece: VectorPiece): PieceResult {
 	switch (piece.kind) {
 		case "add":
-			return added(piece);
+			return usingUp(piece, added);
 		case "project":
-			return { kind: "projected", projections: projected(piece) };
+			return { kind: "projected", projections: usingUp(piece, projected) };
 		case "digest":
 			return { kind: "digested", packed: piece.packed, hash: sha256(piece.packed) };
 		case "commit":
@@ -119,16 +126,36 @@ export function buffersOf(piece: VectorPiece | PieceResult): ArrayBuffer[] {
 	return [...(values === undefined ? [] : [values]), ...vectors].map(({ buffer }) => buffer as ArrayBuffer);
 }
 
+/** Left to the garbage collector, the parts of a large vector would cost more than the work on them. */
+function usingUp<Piece extends Summands, Result>(piece: Piece, work: (piece: Piece) => Result): Result {
+	const result = work(piece);
+	if (piece.values !== undefined) releaseMemory(piece.values);
+	for (const part of piece.packed) releaseMemory(part);
+	return result;
+}
+
 function added(piece: Extract<VectorPiece, { kind: "add" }>): PieceResult {
-	const { modulusBits, first, count, packed, as } = piece;
-	const [start, ...others] = packed.map((part) => unpackRing(part, modulusBits, count));
-	const total = piece.values ?? start ?? new Uint32Array(count);
-	if (piece.values !== undefined && start !== undefined) others.push(start);
-	for (const values of others) addInto(total, values);
-	applyMasks(total, modulusBits, piece.add, piece.subtract, first);
-	if (as === "packed") return { kind: "packed", packed: packRing(total, modulusBits) };
-	reduce(total, modulusBits);
-	return { kind: "values", values: total };
+	const { modulusBits, count, add, subtract, as } = piece;
+	const packed = add.length + subtract.length === 0 ? packedSum(piece, modulusBits, count) : maskedSum(piece);
+	if (as === "packed") return { kind: "packed", packed };
+	const values = unpackRing(packed, modulusBits, count);
+	releaseMemory(packed);
+	return { kind: "values", values };
+}
+
+/** Packed. */
+function maskedSum(piece: Extract<VectorPiece, { kind: "add" }>): Uint8Array {
+	const { modulusBits, first, count, add, subtract } = piece;
+	if (modulusBits === 16 || modulusBits === 32) {
+		const packed = packedSum(piece, modulusBits, count);
+		maskPacked(packed, modulusBits, add, subtract, first);
+		return packed;
+	}
+	const values = unpackedSum(piece, modulusBits, count);
+	applyMasks(values, modulusBits, add, subtract, first);
+	const packed = packRing(values, modulusBits);
+	releaseMemory(values);
+	return packed;
 }
 
 function projected(piece: Extract<VectorPiece, { kind: "project" }>): (Uint32Array | Float64Array)[] {
@@ -144,7 +171,11 @@ function projected(piece: Extract<VectorPiece, { kind: "project" }>): (Uint32Arr
 		}
 	};
 	// One after the other: a part of each at once would be many times the piece.
-	return Array.from(unpacked(), (one) => project(one.subarray(0, coordinates)));
+	return Array.from(unpacked(), (one) => {
+		const projections = project(one.subarray(0, coordinates));
+		if (one !== values) releaseMemory(one);
+		return projections;
+	});
 }
 
 function projectionOn(

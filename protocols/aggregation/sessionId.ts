@@ -5,10 +5,10 @@
  * |-|-|
  * | sidPre | {@link preliminarySessionId}: job, round, iteration, model, config, parameters |
  * | sid | {@link sessionId}: sidPre and the roster |
- * | s_uv, K_uv | {@link pairSeed}, {@link channelKeys} |
+ * | s_uv, K_uv | {@link pairSeeds}, {@link channelKeys} |
  * | cb | {@link seedCommitment} |
  */
-import { agree, deriveKey } from "../../crypto/agreement.ts";
+import { agreeWithEach, deriveKey } from "../../crypto/agreement.ts";
 import { encodeCanonical } from "../../crypto/encoding.ts";
 import { hashFields, sha256 } from "../../crypto/hash.ts";
 import type { ModulusBits } from "../../crypto/ringPacking.ts";
@@ -80,16 +80,25 @@ export function seedCommitment(sid: Uint8Array, dealer: PeerId, seed: Uint8Array
 	return hashFields(`${DOMAIN}/b`, sid, dealer, seed);
 }
 
-/** s_uv: 32 bytes, the same for both ends; the AES-256 key of their mask, from whose hash commitments to it are blinded. @throws AlthingError `crypto.low_order` */
-export function pairSeed(
+/**
+ * s_uv towards each mate, in their order: 32 bytes, the same for both ends; the AES-256 key of their mask, from whose hash
+ * commitments to it are blinded.
+ * @throws AlthingError `crypto.low_order`
+ */
+export function pairSeeds(
 	sid: Uint8Array,
 	maskSecret: Uint8Array,
 	own: PeerId,
-	otherMaskKey: Uint8Array,
-	other: PeerId,
-): Uint8Array {
-	const [low, high] = own < other ? [own, other] : [other, own];
-	return deriveKey(agree(maskSecret, otherMaskKey), sid, `${DOMAIN} mask ${low} ${high}`);
+	mates: readonly { readonly peer: PeerId; readonly maskKey: Uint8Array }[],
+): Map<PeerId, Uint8Array> {
+	const maskKeys = mates.map(({ maskKey }) => maskKey);
+	const shared = agreeWithEach(maskSecret, maskKeys);
+	return new Map(
+		mates.map(({ peer }, i) => {
+			const [low, high] = own < peer ? [own, peer] : [peer, own];
+			return [peer, deriveKey(shared[i] as Uint8Array, sid, `${DOMAIN} mask ${low} ${high}`)];
+		}),
+	);
 }
 
 /** Keys of 32 bytes that seal exactly one share each. */
@@ -100,7 +109,7 @@ export interface ChannelKeys {
 	readonly opening: Uint8Array;
 }
 
-/** One derivation serves both directions. @param sharedSecret of their channel keys ({@link agree}) */
+/** One derivation serves both directions. @param sharedSecret of their channel keys ({@link agreeWithEach}) */
 export function channelKeys(
 	sid: Uint8Array,
 	sharedSecret: Uint8Array,
@@ -109,7 +118,7 @@ export function channelKeys(
 ): ChannelKeys {
 	const [low, high] = own < other ? [own, other] : [other, own];
 	const both = deriveKey(sharedSecret, sid, `${DOMAIN} share ${low} ${high}`, 64);
-	const [fromLow, fromHigh] = [both.subarray(0, 32), both.subarray(32)];
+	const [fromLow, fromHigh] = [both.slice(0, 32), both.slice(32)];
 	return own === low ? { sealing: fromLow, opening: fromHigh } : { sealing: fromHigh, opening: fromLow };
 }
 
@@ -125,7 +134,7 @@ export function sketchKey(
 
 /** 16 public bytes by which both ends of an edge show that they hold the same seed. */
 export function edgeTag(sid: Uint8Array, seed: Uint8Array): Uint8Array {
-	return hashFields(`${DOMAIN}/edge`, sid, seed).subarray(0, 16);
+	return hashFields(`${DOMAIN}/edge`, sid, seed).slice(0, 16);
 }
 
 /** AES-256 key of the mask expanded from a self seed, which is committed to and feeds the beacon besides. */

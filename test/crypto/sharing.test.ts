@@ -24,9 +24,9 @@ vi.mock("../../crypto/gf256.ts", async (original) => {
 	const real = await original<typeof import("../../crypto/gf256.ts")>();
 	return {
 		...real,
-		double: (word: number) => {
-			trace.push("double");
-			return real.double(word);
+		linearCombination: (rows: Uint8Array, factors: Uint8Array) => {
+			trace.push(`combine ${factors.length}`);
+			return real.linearCombination(rows, factors);
 		},
 		multiplyByPublic: (word: number, publicElement: number) => {
 			trace.push(`multiply ${publicElement}`);

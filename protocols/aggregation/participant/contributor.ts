@@ -1,10 +1,11 @@
 /** A participant's phases 0 to 2: keys, verifiable sharing, masked input. */
 
 import { open, seal } from "../../../crypto/aead.ts";
-import { type AgreementKey, agree, generateAgreementKey } from "../../../crypto/agreement.ts";
+import { type AgreementKey, agree, agreeWithEach, generateAgreementKey } from "../../../crypto/agreement.ts";
 import { equalBytes } from "../../../crypto/encoding.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { hashFields } from "../../../crypto/hash.ts";
+import { isReduced } from "../../../crypto/ringPacking.ts";
 import {
 	type CommittedShare,
 	checkShare,
@@ -39,7 +40,7 @@ import {
 	channelKeys,
 	DOMAIN,
 	edgeTag,
-	pairSeed,
+	pairSeeds,
 	seedCommitment,
 	selfMaskKey,
 	sharingContext,
@@ -259,6 +260,7 @@ export class Contributor {
 		const { config, graph } = this.#context;
 		const { self, random } = config;
 		const holders = graph.holdersOf(self.peer);
+		this.#agreeOnSecrets(roster, keys);
 		const selfSeed = random(32);
 		const commitment = seedCommitment(roster.sid, self.peer, selfSeed);
 		const secret = new Uint8Array(64);
@@ -282,10 +284,6 @@ export class Contributor {
 		secret.fill(0);
 		this.#selfSeed = selfSeed;
 		this.#dealt = new Map(holders.map((holder, i) => [holder, dealt.shares[i] as DealtShare]));
-		for (const mate of rosterMates(roster, self.peer)) {
-			const { maskKey: key } = roster.adverts.get(mate) as Advert;
-			this.#pairSeeds.set(mate, pairSeed(roster.sid, keys.mask.secret, self.peer, key, mate));
-		}
 		const mates = graph.matesOf(self.peer);
 		const edgeTags = new Uint8Array(TAG_BYTES * mates.length);
 		for (const [i, mate] of mates.entries()) {
@@ -302,6 +300,21 @@ export class Contributor {
 		});
 		this.#bundles.set(self.peer, bundle);
 		return { kind: "bundle", bundle, leaves: dealt.leaves, sealed: dealt.sealed };
+	}
+
+	/** With all holders and mates on the roster at once. */
+	#agreeOnSecrets(roster: Roster, keys: Keys): void {
+		const { self, graph } = this.#context;
+		const holders = graph.holdersOf(self).flatMap((holder) => roster.adverts.get(holder) ?? []);
+		const publicKeys = holders.map(({ channelKey }) => channelKey);
+		const shared = agreeWithEach(keys.channel.secret, publicKeys);
+		for (const [i, { author }] of holders.entries()) this.#channels.set(author, shared[i] as Uint8Array);
+		const mates = rosterMates(roster, self).map((peer) => ({
+			peer,
+			maskKey: (roster.adverts.get(peer) as Advert).maskKey,
+		}));
+		for (const [mate, seed] of pairSeeds(roster.sid, keys.mask.secret, self, mates))
+			this.#pairSeeds.set(mate, seed);
 	}
 
 	/** What seals and opens the one share in either direction. */
@@ -654,18 +667,12 @@ function requireInput(
 			`The input has ${values.length} values; the session sums vectors of ${length}.`,
 		);
 	}
-	if (exceeds(values, 2 ** modulusBits)) {
+	if (!isReduced(values, modulusBits)) {
 		throw new AlthingError(
 			"aggregation.bad_input",
 			`The input has a value outside 0 to 2^${modulusBits} - 1.`,
 		);
 	}
-}
-
-/** Not `some`: a callback for each value takes ten times as long as the loop. */
-function exceeds(values: Uint32Array, bound: number): boolean {
-	for (let i = 0; i < values.length; i++) if ((values[i] as number) >= bound) return true;
-	return false;
 }
 
 function sealedData(sid: Uint8Array, dealer: PeerId, holder: PeerId): Uint8Array {

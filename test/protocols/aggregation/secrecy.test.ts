@@ -7,7 +7,7 @@ import { runAggregationTask, sumRecordSchema } from "../../../protocols/aggregat
 import {
 	channelKeys,
 	edgeTag,
-	pairSeed,
+	pairSeeds,
 	preliminarySessionId,
 	sessionId,
 } from "../../../protocols/aggregation/sessionId.ts";
@@ -36,6 +36,8 @@ describe("what a session's names bind", () => {
 		const modelHash = new Uint8Array(32).fill(model);
 		return sessionId(preliminarySessionId({ ...config, modelHash }), new Uint8Array(32));
 	}) as [Uint8Array, Uint8Array];
+	const pairSeed = (sid: Uint8Array, secret: Uint8Array, own: string, maskKey: Uint8Array, peer: string) =>
+		pairSeeds(sid, secret, own, [{ peer, maskKey }]).get(peer) as Uint8Array;
 
 	test("both ends of an edge derive one seed, and masks made for one model cancel", () => {
 		const sid = sids[0];
