@@ -20,10 +20,10 @@ export function withBoundAlone({ norm }: { readonly norm: number }): { norm: num
 	return { norm, largest: norm };
 }
 
-/** Without a coordinator there is no sum of all: loss and accuracy are of this organization's own held-out records. */
+/** Without a coordinator there is no sum of all: loss, accuracy and error are of this organization's own held-out records. */
 export function withoutOwnLoss<Round extends Partial<RoundView>>(round: Round): Round {
 	if (round.coordinator !== undefined) return round;
-	const { evaluationLoss: _loss, accuracy: _accuracy, ...rest } = round;
+	const { evaluationLoss: _loss, accuracy: _accuracy, meanError: _error, ...rest } = round;
 	return rest as Round;
 }
 

@@ -15,6 +15,7 @@ const round = {
 	survivors: [],
 	evaluationLoss: 0.123,
 	accuracy: 0.75,
+	meanError: 4.56,
 	epsilonSpent: 1,
 	bytesSent: 0,
 	bytesReceived: 0,
@@ -103,6 +104,7 @@ it("is told of rounds without them", async () => {
 	await connected.promise;
 	one.events.publish({ type: "job.round", job: "gossip", data: round });
 	one.events.publish({ type: "job.round", job: "other", data: { ...round, coordinator: "12D3KooWOther" } });
+	expect((await first).value?.data).not.toHaveProperty("meanError");
 	expect((await first).value?.data).not.toHaveProperty("accuracy");
 	expect((await events.next()).value?.data).toMatchObject({ accuracy: 0.75 });
 	stop.abort();
