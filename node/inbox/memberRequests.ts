@@ -1,5 +1,6 @@
 /** What members ask for beside jobs: a change of the charter, or the opening of a sealed file. */
 import type { Declaration } from "../../protocols/federation/index.ts";
+import { requestIdOf } from "../keys/requests/openingRequestId.ts";
 import type { FederationView, OpeningRequest, PendingRequest } from "../rpc/services.ts";
 import { factsOf } from "./facts.ts";
 import type { InboxDetail } from "./schemas.ts";
@@ -53,9 +54,10 @@ function charterRequest(request: PendingRequest, members: Members): InboxDetail 
 	};
 }
 
-export function openingRequest({ id, organization, files, sealedAt, note }: OpeningRequest): InboxDetail {
+export function openingRequest(request: OpeningRequest): InboxDetail {
+	const { organization, files, sealedAt, note } = request;
 	return {
-		id,
+		id: requestIdOf(request),
 		kind: "opening",
 		title: `Open ${files.map(({ name }) => name).join(", ")}`,
 		askedBy: organization,

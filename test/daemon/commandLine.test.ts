@@ -231,7 +231,8 @@ describe("the federation's key", () => {
 			return waiting[0];
 		});
 		expect(request).toMatchObject({ organization: asker.organization, note: "for the review" });
-		const { stdout } = await althing(other, "inbox", request.id.slice(0, 12));
+		const [shown = ""] = /^[0-9a-f]{8,}/m.exec((await althing(other, "opening", "ls")).stdout) ?? [];
+		const { stdout } = await althing(other, "inbox", shown);
 		expect(stdout).toMatch(/for the review.*althing opening approve/s);
 		await json(other, "opening", "approve", request.id.slice(0, 12));
 		const { files } = await json(asker, "model", "open", sealed, "--output", directory);

@@ -1,5 +1,7 @@
 /** `althing opening ...` */
+
 import type { Command } from "commander";
+import { requestIdOf } from "../../keys/requests/openingRequestId.ts";
 import type { OpeningRequest, OpeningView } from "../../rpc/services.ts";
 import type { Output } from "../output.ts";
 import type { Bind } from "../session.ts";
@@ -79,8 +81,8 @@ export function openingLine({ state, agreed, needed, waiting, refused }: Opening
 function waitingText(waiting: readonly OpeningRequest[], out: Output): string {
 	return table(
 		["REQUEST", "ASKED BY", "FILES", "SEALED", "NOTE"],
-		waiting.map(({ id, organization, files, sealedAt, note }) => [
-			shortId(id),
+		waiting.map(({ id, asker, organization, files, sealedAt, note }) => [
+			shortId(requestIdOf({ id, asker })),
 			organization,
 			fileNames(files),
 			timeText(sealedAt),

@@ -16,6 +16,7 @@ import {
 } from "../../../protocols/threshold/requests/index.ts";
 import type { JsonObject, OpeningRequest, OpeningView, SealedHeadingParameters } from "../../rpc/services.ts";
 import { readDescription, type SealedDescription } from "../sealedFile.ts";
+import { requestIdOf } from "./openingRequestId.ts";
 import { noKey, type RequestDriver } from "./requestDriver.ts";
 import type { UseLog } from "./useLog.ts";
 
@@ -151,7 +152,7 @@ export class Openings {
 	announce(held: HeldRequest): void {
 		const request = this.#requestOf(held);
 		const files = request.files.map(({ name }) => name).join(", ");
-		const message = `${request.organization} asks to open ${files}: \`althing opening approve ${held.id.slice(0, 12)}\``;
+		const message = `${request.organization} asks to open ${files}: \`althing opening approve ${requestIdOf(held).slice(0, 12)}\``;
 		this.#options.publish({ type: "opening.asked", data: { message, ...request } });
 	}
 
@@ -207,10 +208,10 @@ export class Openings {
 	#heldBy(prefix: string): HeldRequest {
 		const held = this.#held();
 		const id = this.#found(
-			held.map((one) => one.id),
+			held.flatMap((one) => [one.id, requestIdOf(one)]),
 			prefix,
 		);
-		return held.find((one) => one.id === id) as HeldRequest;
+		return held.find((one) => one.id === id || requestIdOf(one) === id) as HeldRequest;
 	}
 
 	/** A short prefix must never stand for another request than the one that was meant. */

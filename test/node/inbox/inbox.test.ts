@@ -1,5 +1,8 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
+import { encodeCanonical } from "../../../crypto/encoding.ts";
 import { Inbox, type InboxParts } from "../../../node/inbox/inbox.ts";
+import { openingRequest } from "../../../node/inbox/memberRequests.ts";
+import { Openings } from "../../../node/keys/requests/openings.ts";
 import type { CallContext, PendingRequest } from "../../../node/rpc/services.ts";
 
 const context = {} as CallContext;
@@ -23,7 +26,13 @@ const pending: PendingRequest[] = [
 
 function inboxOf(standing: string | undefined): Inbox {
 	const waiting = [
-		{ id: "5555", organization: "Clinic c", files: [{ name: "m.onnx", sizeBytes: 9 }], sealedAt: at },
+		{
+			id: "5555",
+			asker: "c",
+			organization: "Clinic c",
+			files: [{ name: "m.onnx", sizeBytes: 9 }],
+			sealedAt: at,
+		},
 	];
 	return new Inbox({
 		jobs: { waitingForPerson: () => [] },
@@ -62,4 +71,23 @@ describe("the inbox", () => {
 	])("shows nothing for %s", async (prefix, why) => {
 		await expect(inboxOf("member").show(prefix, context)).rejects.toThrow(why);
 	});
+});
+
+it("opens a file for the member whose request was shown, and for no other that asks for it", async () => {
+	const id = "ab".repeat(32);
+	const files = [{ name: "m.onnx", sizeBytes: 9 }];
+	const sealed = { format: "althing/sealed-files/1", federationId: id, key: id, files, sealedAt: at };
+	const use = { kind: "opening", description: encodeCanonical(sealed) };
+	let askers = ["b"];
+	const judge = vi.fn();
+	const openings = new Openings({ organizationOf: String, uses: { note() {} } } as never);
+	openings.start({ waiting: () => askers.map((asker) => ({ asker, id, use })), judge } as never);
+	const shown = openingRequest(openings.list().waiting[0]!);
+
+	askers = ["c"];
+	await expect(openings.approve(shown.id, "olga")).rejects.toMatchObject({ code: "opening.not_found" });
+	expect(await openings.approve(id, "olga")).toMatchObject({ asker: "c" });
+	askers = ["c", "b"];
+	await openings.approve(shown.id, "olga");
+	expect(judge.mock.calls.map(([asker]) => asker)).toEqual(["c", "b"]);
 });
