@@ -34,6 +34,7 @@ export const federationMethods = [
 		name: "federation.invite",
 		summary: "Issue a single-use, expiring invitation ticket for an organization",
 		roles: [],
+		needsToken: true,
 		params: z.strictObject({ organization, expiresInHours: z.int().min(1).max(720).default(72) }),
 		result: z.object({ ticket: z.string(), expiresAt: time }),
 		errors: ["federation.none"],

@@ -92,7 +92,7 @@ describe("a session", () => {
 		expect([await statusOf(session, "job.list"), await statusOf(session, "token.list")]).toEqual([200, 403]);
 	});
 
-	it.each(["dashboard.link", "token.create", "token.rotate", "trainer.add"])(
+	it.each(["dashboard.link", "token.create", "token.rotate", "trainer.add", "federation.invite"])(
 		"may not use %s",
 		async (method) => {
 			expect(await statusOf(await signIn(), method)).toBe(403);
