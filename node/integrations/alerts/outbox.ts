@@ -3,6 +3,7 @@ import { toHex } from "../../../crypto/encoding.ts";
 import { AlthingError, codeOf, hasCode } from "../../../crypto/error.ts";
 import { sha256 } from "../../../crypto/hash.ts";
 import type { IntegrationParts } from "../integration.ts";
+import { EgressLog } from "../outbound/egressLog.ts";
 import type { Alert, Delivery } from "./alert.ts";
 import { type AlertStore, newAlertId } from "./alertStore.ts";
 import { destinationOf, type Route } from "./config.ts";
@@ -25,6 +26,7 @@ interface OutboxParts extends Omit<IntegrationParts, "rpcAs"> {
 export class Outbox {
 	readonly name: string;
 	readonly #parts: OutboxParts;
+	readonly #egress: EgressLog;
 	/** By alert, when it last failed. The others go first, so that a message which is never taken blocks none. */
 	readonly #failedMs = new Map<string, number>();
 	#failures = 0;
@@ -36,6 +38,7 @@ export class Outbox {
 	constructor(parts: OutboxParts) {
 		this.name = parts.route.name;
 		this.#parts = parts;
+		this.#egress = new EgressLog(parts.store.audit);
 	}
 
 	view(): RouteView {
@@ -158,10 +161,10 @@ export class Outbox {
 	}
 
 	async #send(message: Message, content: string, reference?: string): Promise<void> {
-		const { route, store, directory, signal } = this.#parts;
+		const { route, directory, signal } = this.#parts;
 		signal.throwIfAborted();
 		const bytes = Buffer.from(message.body);
-		await store.audit.append({
+		await this.#egress.enter({
 			type: "egress.sent",
 			facts: {
 				integration: route.kind,

@@ -7,7 +7,8 @@ import { codeOf } from "../../../crypto/error.ts";
 import { sha256 } from "../../../crypto/hash.ts";
 import { signatureFiles } from "../../keys/signatureFiles.ts";
 import type { JobDetail, JobState, ModelDetail, ModelFile, NodeStatus } from "../../rpc/services.ts";
-import type { IntegrationParts, LocalRpc } from "../integration.ts";
+import type { LocalRpc } from "../integration.ts";
+import type { EgressLog } from "../outbound/egressLog.ts";
 import { artifactFolder, batches, type MlflowApi, type Run, type RunStatus } from "./api.ts";
 import type { MlflowConfig } from "./config.ts";
 import { hasCommonModel, metricsOf, parametersOf } from "./disclosure.ts";
@@ -17,7 +18,7 @@ export interface RunParts {
 	readonly config: MlflowConfig;
 	readonly api: MlflowApi;
 	readonly rpc: LocalRpc;
-	readonly audit: IntegrationParts["store"]["audit"];
+	readonly egress: EgressLog;
 }
 
 export interface Outcome {
@@ -124,14 +125,14 @@ async function sendModel(
 /** @returns a reason too, where MLflow could not load the files */
 async function exported(
 	model: ModelDetail,
-	{ rpc, audit }: RunParts,
+	{ rpc, egress }: RunParts,
 ): Promise<{ files: readonly ModelFile[]; reason?: string }> {
 	async function filesIn(format: "onnx" | "safetensors"): Promise<readonly ModelFile[]> {
 		const files = await rpc.modelFiles({ model: model.id, format });
 		const { name: file, bytes } = files[0]!;
 		// Reports and requests for erasure find copies of a model by this entry.
 		const facts = { model: model.id, format, file, sha256: toHex(sha256(bytes)), sizeBytes: bytes.length };
-		await audit.append({ type: "model.exported", actor: "mlflow", job: model.job, facts });
+		await egress.enter({ type: "model.exported", actor: "mlflow", job: model.job, facts });
 		return files;
 	}
 	try {

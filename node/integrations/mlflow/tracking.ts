@@ -16,6 +16,7 @@ import {
 import type { JobDetail, JobSummary } from "../../rpc/services.ts";
 import type { Collection } from "../../store/index.ts";
 import type { IntegrationParts, LocalRpc } from "../integration.ts";
+import { EgressLog } from "../outbound/egressLog.ts";
 import { artifactFolder, MlflowApi } from "./api.ts";
 import { Backlog } from "./backlog.ts";
 import type { MlflowConfig } from "./config.ts";
@@ -37,6 +38,7 @@ export class MlflowTracking implements MlflowService {
 	readonly #parts: IntegrationParts;
 	readonly #rpc: LocalRpc;
 	readonly #transport: Transport;
+	readonly #egress: EgressLog;
 	readonly #sent: Collection<z.infer<typeof sentSchema>>;
 	/** Begins the keys of `#sent`: another server or experiment gets everything anew. */
 	readonly #destination: string;
@@ -54,6 +56,7 @@ export class MlflowTracking implements MlflowService {
 		// The role that sees no exact counts and no figures of this organization's own.
 		this.#rpc = parts.rpcAs("data_scientist");
 		this.#transport = new Transport(config, parts);
+		this.#egress = new EgressLog(parts.store.audit);
 		this.#sent = parts.store.collection("mlflow-sent", sentSchema, "index");
 		const destination = hashFields("althing/mlflow-destination/1", this.#transport.url, config.experiment);
 		this.#destination = `${toHex(destination).slice(0, 16)}/`;
@@ -189,12 +192,7 @@ export class MlflowTracking implements MlflowService {
 		// After a failure MLflow may have more than it has confirmed.
 		if (isSame && !this.#obstacles.has(job.id)) return;
 		const api = new MlflowApi(this.#transport, job.id);
-		const { run, ...outcome } = await updateRun(job, model, {
-			config,
-			api,
-			rpc,
-			audit: this.#parts.store.audit,
-		});
+		const { run, ...outcome } = await updateRun(job, model, { config, api, rpc, egress: this.#egress });
 		const page = `${this.#pageOf(run.experiment)}/runs/${run.id}`;
 		await this.#sent.put(this.#destination + job.id, { status, rounds, isSigned, run: page, ...outcome });
 		this.#obstacles.delete(job.id);

@@ -4,6 +4,7 @@ import { z } from "zod";
 import { toHex } from "../../../crypto/encoding.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { IntegrationParts } from "../integration.ts";
+import { EgressLog } from "../outbound/egressLog.ts";
 import { type HttpRequest, sendHttp } from "../outbound/http.ts";
 import type { MlflowConfig } from "./config.ts";
 
@@ -22,21 +23,20 @@ export interface MlflowRequest {
 const TIMEOUT_MS = 30_000;
 /** A file has the time that it takes at 1 Mbit/s, too. */
 const SLOWEST_BYTES_PER_MS = 125;
-const REMEMBERED_REQUESTS = 1024;
 /** The code alone is told: a message may quote the request, with its credentials. */
 const refusal = z.object({ error_code: z.string().regex(/^[A-Z_]{1,64}$/) });
 
 export class Transport {
 	readonly #config: MlflowConfig;
 	readonly #parts: Pick<IntegrationParts, "directory" | "signal" | "store">;
-	/** So that retries during an outage do not fill the audit log. */
-	readonly #entered = new Set<string>();
+	readonly #egress: EgressLog;
 	/** Without a slash at its end. */
 	readonly url: string;
 
 	constructor(config: MlflowConfig, parts: Pick<IntegrationParts, "directory" | "signal" | "store">) {
 		this.#config = config;
 		this.#parts = parts;
+		this.#egress = new EgressLog(parts.store.audit);
 		this.url = config.url.replace(/\/+$/, "");
 	}
 
@@ -68,13 +68,9 @@ export class Transport {
 	async #enter({ path, content, reference, job }: MlflowRequest, bytes: Uint8Array): Promise<void> {
 		// Off the event loop: a model may be large.
 		const sha256 = toHex(new Uint8Array(await subtle.digest("SHA-256", bytes as Uint8Array<ArrayBuffer>)));
-		const key = `${path} ${sha256}`;
-		if (this.#entered.has(key)) return;
 		const destination = new URL(this.url).origin;
 		const facts = { integration: "mlflow", destination, content, reference, sizeBytes: bytes.length, sha256 };
-		await this.#parts.store.audit.append({ type: "egress.sent", job, facts });
-		if (this.#entered.size >= REMEMBERED_REQUESTS) this.#entered.clear();
-		this.#entered.add(key);
+		await this.#egress.enter({ type: "egress.sent", job, facts }, path);
 	}
 }
 

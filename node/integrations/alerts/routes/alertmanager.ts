@@ -1,11 +1,12 @@
 /** Alertmanager's API v2. It keeps alerts in memory alone, and ends those that it is not reminded of. */
+import { DAY_MS } from "../../../../src/compliance/evidence/evidence.ts";
 import { sendHttp } from "../../outbound/http.ts";
 import type { RouteOf } from "../config.ts";
 import type { Notification } from "../notification.ts";
 import { type Message, requireAccepted, type Transport } from "./transport.ts";
 
 /** So long that a node which is down over a weekend is not taken for mended. */
-const FIRING_MS = 72 * 3_600_000;
+const FIRING_DAYS = 3;
 const TEST_MS = 300_000;
 
 export function alertmanager(route: RouteOf<"alertmanager">): Transport {
@@ -24,10 +25,12 @@ function postable(notification: Notification) {
 	// To Prometheus, `job` is what it scrapes.
 	const { job, ...labels } = notification.labels;
 	const alertname = `Althing${rule.replace(/(?:^|[._])(.)/g, (_, initial: string) => initial.toUpperCase())}`;
+	// At midnight, so that the repeats of one day are one message, with one entry in the audit log.
+	const expiresAtMs = (Math.ceil(Date.now() / DAY_MS) + FIRING_DAYS) * DAY_MS;
 	return {
 		labels: { alertname, severity, alert, node, organization, job_id: job, ...labels },
 		annotations: { summary, description: remedy },
 		startsAt: firedAt,
-		endsAt: resolvedAt ?? new Date(Date.now() + (rule === "test" ? TEST_MS : FIRING_MS)).toISOString(),
+		endsAt: resolvedAt ?? new Date(rule === "test" ? Date.now() + TEST_MS : expiresAtMs).toISOString(),
 	};
 }

@@ -2,7 +2,7 @@
 import { hash } from "node:crypto";
 import { appendFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
 import { addDataset } from "../../../../node/cli/addDataset.ts";
 import type { JsonObject, Predictions } from "../../../../node/rpc/services.ts";
 import { runCli } from "../../../node/cli/cli.ts";
@@ -221,6 +221,7 @@ describe.skipIf(IS_SKIPPED)("scripted jobs", () => {
 		mlflow.gateway.fault = ({ path }) => (path.includes("artifacts") ? 413 : undefined);
 		const site = scripted();
 		const job = site.add("large");
+		const entering = vi.spyOn(site, "append");
 		const tracking = await site.start();
 		expect(await site.tried(job)).toMatchObject({
 			state: "retrying",
@@ -230,6 +231,7 @@ describe.skipIf(IS_SKIPPED)("scripted jobs", () => {
 		expect(info.status).toBe("FINISHED");
 		mlflow.gateway.fault = works;
 		await expect.poll(() => tracking.status(), PATIENCE).toMatchObject({ jobs: [{ state: "sent" }] });
+		expect(JSON.stringify(entering.mock.calls).match(/model\.exported/g)).toHaveLength(1);
 		await mlflow.ask("model-versions/delete", { name: "althing-large", version: "1" }, "DELETE");
 		await site.start();
 		await site.tried(job);

@@ -26,7 +26,7 @@ async function tested(route: object, secret = SECRET, mode = 0o640) {
 }
 
 describe("the outbox", () => {
-	it("backs off, repeats the same event, and enters each attempt", async () => {
+	it("backs off, repeats the same event, and enters it once", async () => {
 		const { hook, site } = await failingWith(503);
 		const attempts = [];
 		for (let second = 1; second <= 7; second += 1) {
@@ -35,7 +35,7 @@ describe("the outbox", () => {
 		}
 		expect(attempts).toEqual([2, 2, 3, 3, 3, 3, 4]);
 		const entered = await site.store.audit.latest(9, { types: ["egress.sent"] });
-		expect(entered.map(({ facts }) => facts.sha256)).toEqual(Array(4).fill(hash("sha256", hook.bodies[3]!)));
+		expect(entered.map(({ facts }) => facts.sha256)).toEqual([hash("sha256", hook.bodies[3]!)]);
 		expect(await site.routes()).toMatchObject([{ waiting: 1, lastError: expect.stringContaining("503") }]);
 	});
 
@@ -53,6 +53,19 @@ describe("the outbox", () => {
 		await site.pass();
 		expect(hook.taken.map(({ state }) => state)).toEqual(["firing", "resolved"]);
 		expect(await site.firing()).toEqual([]);
+	});
+
+	it.each(["smtp", "alertmanager"])("enters an hour's attempts at a failing %s route once", async (kind) => {
+		const port = await listen(createServer().on("connection", (socket) => socket.destroy()));
+		const where =
+			kind === "smtp"
+				? { host: "127.0.0.1", port, from: "node@example.org", to: ["olga@example.org"] }
+				: { url: `http://127.0.0.1:${port}` };
+		const site = await openSite([{ name: "down", kind, allowPrivate: true, ...where }]);
+		site.set(spent(10));
+		for (let attempt = 0; attempt < 6; attempt++) await site.pass(10 * MINUTE_MS);
+		expect(await site.routes()).toMatchObject([{ waiting: 1 }]);
+		expect(await site.store.audit.latest(9, { types: ["egress.sent"] })).toHaveLength(1);
 	});
 
 	it("lets others pass a message that is never taken", async () => {
@@ -94,7 +107,7 @@ describe("the outbox", () => {
 			for (const minutes of [0, 5, 5]) await site.pass(minutes * MINUTE_MS);
 		}
 		expect(posts).toMatchObject(
-			["04T01:00", "04T01:10", "01T01:10"].map((end) => [
+			["05T00:00", "05T00:00", "01T01:10"].map((end) => [
 				"/prefix/api/v2/alerts",
 				`Bearer ${SECRET}`,
 				[{ endsAt: `2030-03-${end}:00.000Z` }],

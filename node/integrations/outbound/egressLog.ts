@@ -1,0 +1,23 @@
+/** Enters what is about to leave. Identical repeats share an entry, so that an outage does not fill the audit log. */
+import type { NewEntry } from "../../../src/audit/entry.ts";
+import type { AuditLog } from "../../audit/auditLog.ts";
+
+const MOST_REMEMBERED = 1024;
+
+export class EgressLog {
+	readonly #audit: Pick<AuditLog, "append">;
+	readonly #entered = new Set<string>();
+
+	constructor(audit: Pick<AuditLog, "append">) {
+		this.#audit = audit;
+	}
+
+	/** Durable when it resolves. @param path tells apart equal bytes that go to different places of one host */
+	async enter(entry: NewEntry, path = ""): Promise<void> {
+		const key = JSON.stringify([entry, path]);
+		if (this.#entered.has(key)) return;
+		await this.#audit.append(entry);
+		if (this.#entered.size >= MOST_REMEMBERED) this.#entered.clear();
+		this.#entered.add(key);
+	}
+}
