@@ -1,4 +1,4 @@
-/** How much of each privacy budget is used, in a number of series that does not grow with the accounts. */
+/** How much of each privacy budget is used. Only the most used accounts are told in detail. */
 import { setImmediate } from "node:timers/promises";
 import { type Account, isExpired, periodEndsAt } from "../../src/privacy/budget/account.ts";
 import type { BudgetLedger, Spent } from "../../src/privacy/budget/ledger.ts";
@@ -14,7 +14,6 @@ type AccountState = "open" | "low" | "spent" | "frozen" | "expired";
 
 export interface AccountUse {
 	readonly account: Account;
-	readonly datasets: readonly string[];
 	readonly state: AccountState;
 	readonly epsilonSpent: number;
 	readonly epsilonRemaining: number;
@@ -28,6 +27,8 @@ export interface BudgetUse {
 	/** Of the most used one that found no room in the list; 0 without one. */
 	readonly unlistedRatio: number;
 	readonly counts: Readonly<Record<AccountState, number>>;
+	/** Spent, of every data set. */
+	readonly epsilonByDataset: Readonly<Record<string, number>>;
 }
 
 export class BudgetMeter {
@@ -47,22 +48,29 @@ export class BudgetMeter {
 	async read(revision: number, nowMs: number): Promise<BudgetUse> {
 		if (revision !== this.#revision) this.#spent.clear();
 		this.#revision = revision;
-		const now = new Date(nowMs).toISOString();
 		const counts = { open: 0, low: 0, spent: 0, frozen: 0, expired: 0 };
-		const uses: Omit<AccountUse, "datasets">[] = [];
+		const all = new Map<string, AccountUse>();
 		for (const account of this.#ledger.accounts().filter(({ kind }) => kind !== "job")) {
-			if (isExpired(account, now)) counts.expired++;
-			else if (uses.push(this.#useOf(account, nowMs)) % ACCOUNTS_AT_ONCE === 0) await setImmediate();
+			all.set(account.id, this.#useOf(account, nowMs));
+			if (all.size % ACCOUNTS_AT_ONCE === 0) await setImmediate();
 		}
-		for (const { state } of uses) counts[state]++;
+		for (const { state } of all.values()) counts[state]++;
+		const uses = [...all.values()].filter(({ state }) => state !== "expired");
 		uses.sort((a, b) => b.usedRatio - a.usedRatio);
-		const listed = uses
-			.slice(0, LISTED_ACCOUNTS)
-			.map((use) => ({ ...use, datasets: this.#ledger.datasetsOf(use.account.id) }));
-		return { listed, unlistedRatio: uses[LISTED_ACCOUNTS]?.usedRatio ?? 0, counts };
+		return {
+			listed: uses.slice(0, LISTED_ACCOUNTS),
+			unlistedRatio: uses[LISTED_ACCOUNTS]?.usedRatio ?? 0,
+			counts,
+			epsilonByDataset: Object.fromEntries(
+				[...this.#ledger.registrations].map(([name, { account }]) => [
+					name,
+					all.get(account)?.epsilonSpent ?? 0,
+				]),
+			),
+		};
 	}
 
-	#useOf(account: Account, nowMs: number): Omit<AccountUse, "datasets"> {
+	#useOf(account: Account, nowMs: number): AccountUse {
 		const spent = this.#spent.get(account.id) ?? this.#ledger.spent(account.id);
 		this.#spent.set(account.id, spent);
 		// The ledger renews an account only with the next charge; an alert must not last until then.
@@ -70,7 +78,8 @@ export class BudgetMeter {
 		const available = account.limits.epsilon - spent.delegated.epsilon;
 		const usedRatio = epsilonSpent === 0 ? 0 : Math.min(1, epsilonSpent / available);
 		const epsilonRemaining = Math.max(0, available - epsilonSpent);
-		return { account, state: stateOf(account, usedRatio), epsilonSpent, epsilonRemaining, usedRatio };
+		const state = isExpired(account, new Date(nowMs).toISOString()) ? "expired" : stateOf(account, usedRatio);
+		return { account, state, epsilonSpent, epsilonRemaining, usedRatio };
 	}
 }
 

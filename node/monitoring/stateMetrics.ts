@@ -95,14 +95,11 @@ export const STATE_METRICS: Readonly<Record<string, StateMetric>> = {
 		"Accounts other than those of single jobs.",
 		({ budgets }) => budgets.counts,
 	),
-	althing_epsilon_spent: {
-		help: "Epsilon spent of a data set at its budget's delta.",
-		labelNames: ["dataset"],
-		samples: ({ budgets }) =>
-			budgets.listed.flatMap(({ datasets, epsilonSpent }) =>
-				datasets.map((name): [number, string] => [epsilonSpent, name]),
-			),
-	},
+	althing_epsilon_spent: by(
+		"dataset",
+		"Epsilon spent of a data set at its budget's delta.",
+		({ budgets }) => budgets.epsilonByDataset,
+	),
 
 	althing_jobs_running: single(
 		"Jobs that run here, or wait for other members.",

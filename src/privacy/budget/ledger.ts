@@ -326,6 +326,11 @@ export class BudgetLedger {
 		return this.#tree.registrationOf(dataset);
 	}
 
+	/** Of all data sets, by name. */
+	get registrations(): ReadonlyMap<string, Registration> {
+		return this.#tree.registrations;
+	}
+
 	/** Names of the data sets whose records have an account. */
 	datasetsOf(account: string): readonly string[] {
 		return this.#tree.datasetsOf(account);

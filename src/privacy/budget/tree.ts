@@ -83,6 +83,10 @@ export class AccountTree implements TreeShape {
 		);
 	}
 
+	get registrations(): ReadonlyMap<string, Registration> {
+		return this.#datasets;
+	}
+
 	/** @throws AlthingError `budget.not_found`, `budget.bad_place` */
 	requireRegistrable({ dataset, account: id }: RegisterRecord): void {
 		const account = this.#accounts.get(id) ?? this.require(id);

@@ -48,6 +48,18 @@ describe("the use of budgets", () => {
 		expect(unlistedRatio).toBe(ledger.spent("ward-949").epsilon / 3);
 	});
 
+	it("tells what every data set has spent, listed or not, expired or not", async () => {
+		const { ledger, open, charge, meter } = budgets();
+		const names = Array.from({ length: LISTED_ACCOUNTS + 2 }, (_, index) => `ward-${index}`);
+		for (const dataset of names) {
+			open(dataset, dataset === "ward-0" ? { expiresAt: new Date(day(1)).toISOString() } : {});
+			ledger.prepareChange({ type: "register", dataset, account: dataset, dealing: "00" }, stamp);
+			charge(dataset, 10);
+		}
+		const { epsilonByDataset } = await meter.read(1, day(2));
+		expect(Object.entries(epsilonByDataset)).toEqual(names.map((name) => [name, ledger.spent(name).epsilon]));
+	});
+
 	it("follows renewal and expiry without computing again", async () => {
 		const { ledger, open, charge, meter } = budgets();
 		open("ward", { renewEveryDays: 30, expiresAt: new Date(day(90)).toISOString() });
