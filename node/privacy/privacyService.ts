@@ -5,6 +5,8 @@
 import { AlthingError } from "../../crypto/error.ts";
 import { roundEvent } from "../../src/privacy/accounting/calibration.ts";
 import { selfComposed } from "../../src/privacy/accounting/events.ts";
+import { periodEndsAt } from "../../src/privacy/budget/account.ts";
+import type { ChargeView } from "../../src/privacy/budget/charges.ts";
 import type { BudgetLedger } from "../../src/privacy/budget/ledger.ts";
 import { PARTITIONS } from "../../src/privacy/budget/records.ts";
 import type { Strategy } from "../../src/privacy/planning/allocation.ts";
@@ -18,6 +20,7 @@ import { trainerOf } from "../data/registered.ts";
 import { checkNetworkJob } from "../jobs/networkJob.ts";
 import type { CallContext, PrivacyService } from "../rpc/services.ts";
 import { createWorkerPool, type WorkerPool } from "../workers/workerPool.ts";
+import { groupStates } from "./groupStates.ts";
 import type { PrivacyResult, PrivacyResults, PrivacyTask } from "./privacyTasks.ts";
 
 export interface PrivacyParts {
@@ -39,6 +42,8 @@ const MOST_AUDITED_ROUNDS = 200;
 /** Passes over the records that an optimization may spend unless told otherwise. */
 const DEFAULT_PASSES = 100;
 
+/** When one account's limit is reached, for each data set that it holds for. */
+type Ends = readonly (readonly [dataset: string, atMs: number])[];
 type Params<Name extends keyof PrivacyService> = Parameters<PrivacyService[Name]>[0];
 type Result<Name extends keyof PrivacyService> = ReturnType<PrivacyService[Name]>;
 
@@ -46,7 +51,7 @@ export class Privacy implements PrivacyService {
 	readonly #parts: PrivacyParts;
 	readonly #pool: WorkerPool<PrivacyTask, PrivacyResult>;
 	/** By account: a page that stays open asks again after every job, which changes one of them. */
-	readonly #ends = new Map<string, { readonly basis: string; readonly atMs: number | undefined }>();
+	readonly #ends = new Map<string, { readonly basis: string; readonly ends: Ends }>();
 
 	constructor(parts: PrivacyParts) {
 		this.#parts = parts;
@@ -95,21 +100,50 @@ export class Privacy implements PrivacyService {
 		const nowMs = this.#parts.nowMs();
 		const windowMs = windowDays * DAY_MS;
 		const since = isoTime(nowMs - windowMs);
-		const accounts: { account: string; exhaustedAt: string }[] = [];
-		for (const [account, charges] of Map.groupBy(this.#parts.ledger.history(), ({ dataset }) => dataset)) {
-			if (!charges.some(({ at }) => at > since)) continue;
+		const { ledger } = this.#parts;
+		const ends = new Map<string, { atMs: number; limitedBy?: string }>();
+		const recent = new Map<string, ChargeView[]>();
+		for (const [account, charges] of Map.groupBy(ledger.history(), ({ dataset }) => dataset)) {
+			const latest = charges.filter(({ at }) => at > since);
+			if (latest.length === 0) continue;
+			recent.set(account, latest);
 			const states = this.#states(account, charges);
 			const summed = states.map(({ charged, ...limits }) => [limits, charged.length, charged.at(-1)?.atMs]);
-			const basis = JSON.stringify([windowMs, Math.floor(nowMs / FORECAST_KEPT_MS), summed]);
-			let end = this.#ends.get(account);
-			if (end?.basis !== basis) {
+			const own = await this.#kept(account, [windowMs, summed], async () => {
 				const { exhaustedAtMs } = await this.#ask("forecast", { states, nowMs, windowMs }, context);
-				end = { basis, atMs: exhaustedAtMs };
-				this.#ends.set(account, end);
-			}
-			if (end.atMs !== undefined) accounts.push({ account, exhaustedAt: isoTime(end.atMs) });
+				return exhaustedAtMs === undefined ? [] : [[account, exhaustedAtMs]];
+			});
+			for (const [, atMs] of own) ends.set(account, { atMs });
 		}
-		return { accounts };
+		const isReached = (id: string, atMs: number) => atMs < (periodEndsAt(ledger.account(id)!) ?? Infinity);
+		for (const [{ id }, group] of groupStates(ledger, recent)) {
+			const basis = [windowMs, group.accounts, group.limits, group.recent.length, ledger.spent(id).epsilon];
+			const shared = await this.#kept(id, basis, async () => {
+				const left = await this.#ask("groupForecast", { group, windowMs }, context);
+				return [...left].map(([account, leftMs]) => [account, nowMs + leftMs]);
+			});
+			for (const [account, atMs] of shared) {
+				const known = ends.get(account);
+				const isLater = known && known.atMs <= atMs && isReached(known.limitedBy ?? account, known.atMs);
+				if (!isLater && isReached(id, atMs)) ends.set(account, { atMs, limitedBy: id });
+			}
+		}
+		return {
+			accounts: [...ends].map(([account, { atMs, ...by }]) => ({
+				account,
+				exhaustedAt: isoTime(atMs),
+				...by,
+			})),
+		};
+	}
+
+	/** @param grounds what the forecast of this account depends on, beside the time */
+	async #kept(account: string, grounds: unknown, forecast: () => Promise<Ends>): Promise<Ends> {
+		const basis = JSON.stringify([Math.floor(this.#parts.nowMs() / FORECAST_KEPT_MS), grounds]);
+		const known = this.#ends.get(account);
+		const ends = known?.basis === basis ? known.ends : await forecast();
+		this.#ends.set(account, { basis, ends });
+		return ends;
 	}
 
 	async optimize(params: Params<"optimize">, context: CallContext): Result<"optimize"> {

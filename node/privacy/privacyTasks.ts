@@ -6,6 +6,7 @@ import type { TrainerOptions } from "../../src/learning/trainer.ts";
 import type { PrivacyEvent } from "../../src/privacy/accounting/events.ts";
 import type { Allocation, AllocationRequest } from "../../src/privacy/planning/allocation.ts";
 import type { BudgetState, Forecast } from "../../src/privacy/planning/forecast.ts";
+import type { GroupState } from "../../src/privacy/planning/groupForecast.ts";
 import type {
 	Optimization,
 	OptimizationRequest,
@@ -29,6 +30,7 @@ export type PrivacyTask =
 			readonly nowMs: number;
 			readonly windowMs: number;
 	  }
+	| { readonly kind: "groupForecast"; readonly group: GroupState; readonly windowMs: number }
 	| {
 			readonly kind: "optimize";
 			readonly request: OptimizationRequest;
@@ -50,6 +52,7 @@ export interface PrivacyResults {
 	readonly plan: Allocation;
 	readonly cost: { before: number; after: number; cost: number; largestRounds: number };
 	readonly forecast: Forecast;
+	readonly groupForecast: ReadonlyMap<string, number>;
 	readonly optimize: Optimization & {
 		readonly frontier: readonly (TrainingSetting & { readonly epsilon: number })[];
 	};

@@ -11,6 +11,7 @@ import {
 	forecast,
 	largestJob,
 } from "../../src/privacy/planning/forecast.ts";
+import { timeLeftInGroup } from "../../src/privacy/planning/groupForecast.ts";
 import { optimizeNoise, paretoFrontier } from "../../src/privacy/planning/optimizeNoise.ts";
 import { planTraining } from "../../src/training/plan/plan.ts";
 import { serveTasks } from "../workers/serveTasks.ts";
@@ -24,6 +25,8 @@ async function run(task: PrivacyTask): Promise<PrivacyResult> {
 			return { kind: "cost", value: costOf(task) };
 		case "forecast":
 			return { kind: "forecast", value: earliest(task.states, task.nowMs, task.windowMs) };
+		case "groupForecast":
+			return { kind: "groupForecast", value: timeLeftInGroup(task.group, task.windowMs) };
 		case "optimize": {
 			const { request, frontier } = task;
 			const value = { ...optimizeNoise(request), frontier: paretoFrontier(request, frontier) };

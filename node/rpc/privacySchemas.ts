@@ -90,7 +90,13 @@ export const forecastView = z.object({
 
 /** Data sets that were not charged in the window, or last beyond the horizon, are left out. */
 export const exhaustion = z.object({
-	accounts: z.array(z.object({ account: z.string(), exhaustedAt: time })),
+	accounts: z.array(
+		z.object({
+			account: z.string(),
+			exhaustedAt: time,
+			limitedBy: z.string().optional().describe("the account above it whose limit is reached first"),
+		}),
+	),
 });
 
 export const optimizeRequest = z.strictObject({

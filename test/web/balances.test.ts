@@ -46,6 +46,8 @@ it("tells a budget's end roughly, unless it is renewed first", () => {
 	expect(endText({ exhaustedAt: day(40), period: { ...period, endsAt: day(5) } }, NOW_MS)).toBe(
 		"renewed before",
 	);
+	const shared = { exhaustedAt: day(40), exhaustedIn: "clinic", period: { ...period, endsAt: day(5) } };
+	expect(endText(shared, NOW_MS)).toBe("in 40 days");
 });
 
 it("puts a job's rows on one line, adds no epsilons, and never takes an unproven one for zero", () => {

@@ -52,7 +52,7 @@ export const privacyMethods = [
 	}),
 	defineMethod({
 		name: "privacy.exhaustion",
-		summary: "When the budget of each data set is gone, as `privacy.forecast` has it",
+		summary: "When the budget of each data set is gone, by its own limit or one above it",
 		roles: planners,
 		params: forecastRequest.omit({ dataset: true }),
 		result: exhaustion,

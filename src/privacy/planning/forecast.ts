@@ -137,7 +137,7 @@ function courseOf(
 }
 
 /** The largest count with `fits`, which holds up to some count and not beyond; undefined if it holds at `most`. */
-function largestFitting(fits: (count: number) => boolean, most: number): number | undefined {
+export function largestFitting(fits: (count: number) => boolean, most: number): number | undefined {
 	let high = 1;
 	while (high < most && fits(high)) high = Math.min(most, high * 2);
 	if (fits(high)) return undefined;

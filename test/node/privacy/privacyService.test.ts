@@ -226,3 +226,59 @@ describe("when the budgets of all data sets are gone", () => {
 		expect(await endOf("small", 0.5)).toBeUndefined();
 	});
 });
+
+describe("when data sets below a tighter account are gone", () => {
+	/** A clinic with a busy ward, one half as busy and an idle one. @returns what makes one day's charges */
+	async function clinic(name: string, settings: object) {
+		const usual = {
+			type: "open",
+			deltaLimit: 1e-6,
+			composition: "adaptive",
+			children: "sequential",
+		} as const;
+		await budgets.change({ ...usual, account: name, kind: "unit", epsilonLimit: 2, ...settings }, "officer");
+		for (const account of ["busy", "calm", "idle"].map((ward) => `${name}-${ward}`))
+			await budgets.change({ ...usual, account, kind: "dataset", parent: name, epsilonLimit: 9 }, "officer");
+		const cost = { partition: "train", event: roundEvent(1, 20), extraDelta: 0, attempt: 0 } as const;
+		return (round: number) =>
+			budgets.charge(
+				["busy", "busy", "calm"].map((ward, i) => ({
+					...cost,
+					dataset: `${name}-${ward}`,
+					jobId: `${name}-${i}`,
+					round,
+					chargeId: `${name}-${i}-${round}`,
+				})),
+			);
+	}
+	const endsIn = async (name: string) =>
+		(await privacy.exhaustion({ windowDays: 1 }, context)).accounts.filter((end) => end.limitedBy === name);
+
+	it.each([
+		["sequential", ["busy", "calm", "idle"]],
+		["disjoint", ["busy", "calm"]],
+	])("is the day on which the ledger refuses: %s", async (children, wards) => {
+		const chargeDay = await clinic(children, { children });
+		await chargeDay(0);
+		const ends = await endsIn(children);
+		expect(ends.map(({ account }) => account)).toEqual(wards.map((ward) => `${children}-${ward}`));
+		const days = Math.floor((Date.parse(ends[0]!.exhaustedAt) - clock.atMs) / DAY);
+		for (let day = 1; day <= days; day++) await chargeDay(day);
+		await expect(chargeDay(days + 1)).rejects.toMatchObject({ facts: { account: children } });
+	});
+
+	it("does not go by an account that is renewed before", async () => {
+		await (await clinic("weekly", { renewEveryDays: 7 }))(0);
+		expect(await endsIn("weekly")).toEqual([]);
+	});
+
+	it("does not go by it for a data set with a reservation", async () => {
+		const chargeDay = await clinic("reserved", {});
+		await budgets.change({ type: "delegate", account: "reserved-idle", epsilon: 1, delta: 1e-7 }, "officer");
+		await chargeDay(0);
+		expect(await endsIn("reserved")).toMatchObject([
+			{ account: "reserved-busy" },
+			{ account: "reserved-calm" },
+		]);
+	});
+});

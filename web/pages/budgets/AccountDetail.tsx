@@ -50,7 +50,7 @@ export function AccountDetail({
 					<Stat
 						label="Gone"
 						value={endText(balance, Date.now()) ?? MISSING}
-						detail={`at the pace of the last ${WINDOW_DAYS} days`}
+						detail={`${balance.exhaustedIn ? `by the limit of ${balance.exhaustedIn}, ` : ""}at the pace of the last ${WINDOW_DAYS} days`}
 					/>
 				)}
 			</div>

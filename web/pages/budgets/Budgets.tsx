@@ -6,7 +6,7 @@ import { call } from "../../rpc/call.ts";
 import { useQuery } from "../../rpc/hooks.ts";
 import { may } from "../../rpc/session.ts";
 import { AccountActions, AccountDetail } from "./AccountDetail.tsx";
-import { type Balance, balancesOf, endText, type Standing } from "./balances.ts";
+import { type Balance, balancesOf, endText, runsOut, type Standing } from "./balances.ts";
 import { Accounts, Spending, StandingOf, WHEN_CHARGED, WINDOW_DAYS } from "./tables.tsx";
 
 export function Budgets({ path: [name] }: Route) {
@@ -63,7 +63,7 @@ function Headlines({ balances }: { readonly balances: readonly Balance[] }) {
 	const datasets = balances.filter(({ kind }) => kind === "dataset");
 	const that = (...standings: Standing[]) => datasets.filter(({ standing }) => standings.includes(standing));
 	const [next] = that("open", "low")
-		.filter(({ exhaustedAt, period: { endsAt } }) => exhaustedAt && !(endsAt && endsAt <= exhaustedAt))
+		.filter(runsOut)
 		.sort((a, b) => (a.exhaustedAt! < b.exhaustedAt! ? -1 : 1));
 	return (
 		<div class="stats">

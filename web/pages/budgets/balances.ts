@@ -20,6 +20,8 @@ export interface Balance extends Account {
 	/** Whose standing that is. */
 	readonly limitedBy: string;
 	readonly exhaustedAt: string | undefined;
+	/** The account above whose limit is reached then; absent where it is this one's. */
+	readonly exhaustedIn?: string | undefined;
 }
 
 /** Of its limit, spent or set aside. */
@@ -43,7 +45,7 @@ export function balancesOf(
 	ends: ResultOf<"privacy.exhaustion">["accounts"],
 	nowMs: number,
 ): Balance[] {
-	const exhausted = new Map(ends.map(({ account, exhaustedAt }) => [account, exhaustedAt]));
+	const exhausted = new Map(ends.map((end) => [end.account, end]));
 	const byName = new Map<string | undefined, Account>(accounts.map((one) => [one.account, one]));
 	return accounts.map((account) => {
 		let worst = { standing: standingOf(account, nowMs), limitedBy: account.account };
@@ -59,7 +61,8 @@ export function balancesOf(
 			if (STANDINGS.indexOf(standing) > STANDINGS.indexOf(worst.standing))
 				worst = { standing, limitedBy: above.account };
 		}
-		return { ...account, ...worst, exhaustedAt: exhausted.get(account.account) };
+		const end = exhausted.get(account.account);
+		return { ...account, ...worst, exhaustedAt: end?.exhaustedAt, exhaustedIn: end?.limitedBy };
 	});
 }
 
@@ -94,14 +97,19 @@ export function courseOf({
 	);
 }
 
+type End = Pick<Balance, "exhaustedAt" | "exhaustedIn" | "period">;
+
+/** Whether it is forecast to be gone before a renewal helps. Its own renewal does nothing for an account above. */
+export function runsOut({ exhaustedAt, exhaustedIn, period: { endsAt } }: End): boolean {
+	if (exhaustedAt === undefined) return false;
+	return exhaustedIn !== undefined || endsAt === undefined || exhaustedAt < endsAt;
+}
+
 /** Undefined without a forecast. */
-export function endText(
-	{ exhaustedAt, period }: Pick<Balance, "exhaustedAt" | "period">,
-	nowMs: number,
-): string | undefined {
-	if (exhaustedAt === undefined) return undefined;
-	if (period.endsAt !== undefined && period.endsAt <= exhaustedAt) return "renewed before";
-	const days = Math.round((Date.parse(exhaustedAt) - nowMs) / 86_400_000);
+export function endText(end: End, nowMs: number): string | undefined {
+	if (end.exhaustedAt === undefined) return undefined;
+	if (!runsOut(end)) return "renewed before";
+	const days = Math.round((Date.parse(end.exhaustedAt) - nowMs) / 86_400_000);
 	if (days < 2) return "any day";
 	if (days < 730) return `in ${days} days`;
 	return days < 3650 ? `in ${Math.round(days / 365)} years` : "in over 10 years";
