@@ -197,6 +197,10 @@ class AlignedRun implements Run {
 		return this.#run?.outOfReach?.();
 	}
 
+	get roundInFlight(): number {
+		return this.#run?.roundInFlight ?? this.round;
+	}
+
 	get awaitsAgreement(): boolean {
 		return this.#run?.awaitsAgreement ?? false;
 	}

@@ -19,7 +19,10 @@ function opened(round: number, keys: readonly string[] | undefined) {
 			return orderByKey(...given);
 		},
 	};
-	const kind = { name: "training", open: async () => ({ round, start: () => {} }) as never as Run };
+	const kind = {
+		name: "training",
+		open: async () => ({ round, roundInFlight: round + 1, start: () => {} }) as never as Run,
+	};
 	const data = { set: "patients", records: 10, classes: ["a", "b"] };
 	const spec = {
 		technique: "vertical_learning",
@@ -44,4 +47,8 @@ it("are still served to others when they are over and their records are gone", a
 	const { run, orders } = opened(5, undefined);
 	expect((await run).round).toBe(5);
 	expect(orders.size).toBe(0);
+});
+
+it("tell a node that drains which round they work on", async () => {
+	expect((await opened(3, KEYS).run).roundInFlight).toBe(4);
 });
