@@ -2,6 +2,7 @@
 
 import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/identity.ts";
+import type { JobPlan } from "../../src/jobs/technique.ts";
 import { traitsOf } from "../../src/jobs/techniques.ts";
 import type { Decision, JobEntries } from "../audit/entries/jobs.ts";
 import type { Budgets } from "../budget/budgets.ts";
@@ -39,8 +40,13 @@ interface DecisionParts {
 	readonly progress: JobProgress;
 	readonly entries: JobEntries;
 	/** See `Judgement` in acceptance.ts. */
-	readonly exactResults: (job: JobRuntime) => number;
+	readonly exactResults: (job: Judged) => number;
 }
+
+/** A job that was proposed, or might be. */
+type Judged = Pick<JobRuntime, "jobId" | "spec" | "charter" | "hasOldNoise"> & {
+	readonly proposal: { readonly submitter: PeerId };
+};
 
 export class JobDecisions {
 	readonly #options: JobDecisionsOptions;
@@ -55,14 +61,14 @@ export class JobDecisions {
 	/** By policy, which may leave it to a person. */
 	async decide(job: JobRuntime): Promise<void> {
 		this.#beingJudged.add(job);
-		const verdict = this.#recounted(job, await this.#prepared(job, await this.#judge(job)));
+		const verdict = this.#recounted(job, await this.#prepared(job, await this.judge(job)));
 		this.#beingJudged.delete(job);
 		// Decided by a person, or this node is being stopped, while it was planned.
 		if (job.agreement.ownResponse !== undefined || job.paused) return;
 		if (verdict.decision === "accept") await this.respond(job, true, "within our policy", { by: "policy" });
 		else if (verdict.decision === "refuse")
 			await this.#refuse(job, verdict.reason, { by: "policy", code: verdict.code });
-		else {
+		else if (job.agreement.isOpen) {
 			const { name } = job.spec;
 			const data = { message: `job ${name} waits for a person's approval`, name };
 			this.#options.publish({ type: "job.approval_wanted", job: job.jobId, data });
@@ -81,25 +87,29 @@ export class JobDecisions {
 	async outlook(job: JobRuntime): Promise<JobDetail["here"]> {
 		const { jobId, spec, charter, proposal, agreement } = job;
 		if (agreement.ownResponse !== undefined || !agreement.isOpen) return undefined;
-		const verdict = await this.#judge(job);
+		const verdict = await this.judge(job);
 		const refusal = verdict.decision === "refuse" ? { refusal: verdict.reason } : {};
 		try {
 			const plan = await this.#parts.work.plan(spec, requireCharter(spec, charter), proposal.submitter);
-			const budget = outlookOf(this.#options.budgets.ledger, {
-				dataset: spec.data.set,
-				costs: costsOf(plan),
-			});
-			return { ...refusal, ...(budget === undefined || plan.total.length === 0 ? {} : { budget }) };
+			const budget = this.costOf(spec, plan);
+			return { ...refusal, ...(budget && { budget }) };
 		} catch (error) {
 			this.#options.log.debug({ job: jobId, err: error }, "no outlook on the budget");
 			return refusal;
 		}
 	}
 
+	/** What a job would make of its data set's account here; undefined where it charges this organization nothing. */
+	costOf(spec: Judged["spec"], plan: JobPlan): ReturnType<typeof outlookOf> {
+		const { self, budgets } = this.#options;
+		if (plan.total.length === 0 || traitsOf(spec).bringsRecords?.(self.peer) === false) return undefined;
+		return outlookOf(budgets.ledger, { dataset: spec.data.set, costs: costsOf(plan) });
+	}
+
 	/** By a person, within the policy. @throws AlthingError `job.decided`, `job.refused_by_policy`, `job.no_starting_model` */
 	async approve(job: JobRuntime, caller?: Caller): Promise<void> {
 		requireUndecided(job);
-		const verdict = await this.#judge(job);
+		const verdict = await this.judge(job);
 		requireAllowed(job, verdict);
 		await this.#parts.starting.of(job);
 		requireAllowed(job, this.#recounted(job, verdict));
@@ -146,7 +156,8 @@ export class JobDecisions {
 		return refusalByExactResults({ spec: job.spec, policy, self: self.peer, exactResults }) ?? verdict;
 	}
 
-	async #judge(job: JobRuntime): Promise<Acceptance> {
+	/** By charter, policy, data and budget. Nothing is answered. @param plan of the job, where it is known */
+	async judge(job: Judged, plan?: JobPlan): Promise<Acceptance> {
 		const { jobId, spec, charter, proposal } = job;
 		const { submitter } = proposal;
 		const { policy, budgets, datasets, self, limits } = this.#options;
@@ -164,7 +175,7 @@ export class JobDecisions {
 			policy,
 			messageBytes: limits.messageBytes,
 			ledger: budgets.ledger,
-			plan: (planned, who) => this.#parts.work.plan(planned, who, submitter),
+			plan: async (planned, who) => plan ?? this.#parts.work.plan(planned, who, submitter),
 			dataset: (name) => datasets.offered(name),
 			jobId,
 			exactResults: () => this.#parts.exactResults(job),
@@ -176,7 +187,7 @@ export class JobDecisions {
 	}
 
 	/** Nobody agrees to measure a model that it does not have. */
-	async #refusalByModels({ spec }: JobRuntime): Promise<Acceptance | undefined> {
+	async #refusalByModels({ spec }: Judged): Promise<Acceptance | undefined> {
 		const { evaluates } = traitsOf(spec);
 		if (evaluates === undefined) return undefined;
 		try {

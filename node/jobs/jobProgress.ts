@@ -54,7 +54,7 @@ export interface JobParts {
 /** Gossip topic on which coordinators announce certified rounds. */
 export const ROUNDS_TOPIC = "rounds";
 const MISSED = "the others started it without this organization";
-const JOINABLE = "the others have started it; who accepts it joins them from a later round on";
+const JOINABLE = "the others have started it; who approves it joins them from a later round on";
 
 export class JobProgress {
 	readonly #options: JobProgressOptions;
@@ -144,7 +144,7 @@ export class JobProgress {
 			ends && entries.ended(job, { state, code: cause.code }, cause.caller),
 			states.set(job, state, reason),
 		]);
-		if (state === "completed") job.agreement.end();
+		if (state === "completed") job.endAgreement();
 		if (states.hasEnded(job.jobId)) {
 			this.#forget(job.jobId);
 			this.#diverged.progressed(job.jobId);
@@ -154,6 +154,11 @@ export class JobProgress {
 		await keeping.job(job, state, state === "completed" ? new Date().toISOString() : undefined);
 		const data = { state, ...(reason === undefined ? {} : { reason }) };
 		this.#publish(job, { type: "job.state", data });
+	}
+
+	/** Whether it is on record that this organization did not answer while it could. */
+	wasMissed({ jobId, agreement }: JobRuntime): boolean {
+		return agreement.ownResponse === undefined && this.#parts.states.reasonOf(jobId) === MISSED;
 	}
 
 	/** Ends a job whose training diverges here, and that the others cannot go on with either. */
@@ -192,6 +197,9 @@ export class JobProgress {
 				return;
 			case "started":
 				await this.#onStarted(job, output.generation);
+				return;
+			case "missed":
+				if (this.#parts.states.of(job.jobId) === "proposed") await this.setState(job, "proposed", MISSED);
 				return;
 			case "refused":
 				await this.setState(job, "rejected", output.reason);

@@ -179,6 +179,12 @@ export class JobRuntime {
 		this.#agreementDriver.step(() => this.agreement.abort(reason));
 	}
 
+	/** Nobody joins the job any more. */
+	endAgreement(): void {
+		const told = this.agreement.end();
+		this.#agreementDriver.step(() => told);
+	}
+
 	receiveAgreement(from: PeerId, packet: Packet): void {
 		this.#decoded(
 			from,

@@ -323,8 +323,7 @@ export class Jobs implements Omit<JobService, "check"> {
 
 	/** What this organization would answer to its own job, and what that costs. Throws as {@link submit} does. */
 	async judge(spec: JsonObject): Promise<JobCheck> {
-		const draft = await this.#draft(spec, this.#options.charter());
-		return judgeDraft(draft, this.#options, () => this.#exactResultsBefore(draft));
+		return judgeDraft(await this.#draft(spec, this.#options.charter()), this.#decisions);
 	}
 
 	async #draft(job: JsonObject, charter: Charter): Promise<Draft> {
@@ -338,7 +337,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		const plan = await this.#work.plan(resolved, who, self.peer);
 		requireMessageRoom(plan, this.#options.limits.messageBytes);
 		await this.#requireStart(resolved);
-		return { spec: resolved, who, plan };
+		return { spec: resolved, charter, submitter: self.peer, who, plan };
 	}
 
 	#exactResultsBefore(job: Pick<JobRuntime, "spec">): number {
@@ -580,7 +579,7 @@ export class Jobs implements Omit<JobService, "check"> {
 			{ paused: this.#states.isStopped(jobId) },
 		);
 		this.#jobs.set(jobId, job);
-		if (this.#isCompleted(job)) job.agreement.end();
+		if (this.#isCompleted(job) || this.#progress.wasMissed(job)) job.agreement.end();
 		// Not waited for: the proposal is journaled after it, before anything is said of the job.
 		if (agreementRecords.length === 0) this.#entries.proposed(job, caller).catch(options.onFatal);
 		job.open();

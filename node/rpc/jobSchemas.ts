@@ -1,7 +1,7 @@
 /** Where a job stands at this moment, and what is found of a job file before it is proposed. */
 import { z } from "zod";
 import { STEPS } from "../../protocols/wait.ts";
-import { jobSummary, jsonObject, peerId } from "./schemas.ts";
+import { jobDetail, jobSummary, jsonObject, peerId } from "./schemas.ts";
 
 const count = z.int().nonnegative();
 
@@ -56,9 +56,7 @@ export const jobCheck = z.object({
 			/** Absent without differential privacy. */
 			promise: z.object({ epsilon: z.number(), delta: z.number() }).optional(),
 			/** Of the data set here, before the job and after all of its rounds. */
-			budget: z
-				.object({ epsilonBefore: z.number(), epsilonAfter: z.number(), epsilonLimit: z.number() })
-				.optional(),
+			budget: jobDetail.shape.here.unwrap().shape.budget,
 		})
 		.optional(),
 });

@@ -37,6 +37,8 @@ export type AgreementOutput =
 	| { readonly kind: "response"; readonly response: JobResponse }
 	/** Generation 0 starts the job; each further one has the same participants and more. */
 	| ({ readonly kind: "started" } & CertifiedStart)
+	/** It is over before this member has answered. */
+	| { readonly kind: "missed" }
 	| { readonly kind: "refused"; readonly reason: string }
 	| { readonly kind: "aborted"; readonly by: PeerId; readonly reason: string };
 
@@ -212,9 +214,13 @@ export class JobAgreement {
 		return out.effects();
 	}
 
-	/** The job has come to its end here: nobody joins it any more. */
-	end(): void {
+	/** The job has come to its end here: nobody joins it any more. Members that are still deciding are told. */
+	end(): Step {
+		const out = this.#collector();
+		const undecided = this.#unheard.filter((peer) => !this.#participants.has(peer));
+		if (this.isOpen) out.sendAll(undecided, { kind: "over" });
 		this.#over = true;
+		return out.effects();
 	}
 
 	/** Asks a member for starts that it seems to know, and this one does not. */
@@ -285,7 +291,9 @@ export class JobAgreement {
 			case "over":
 				this.#saidOver.add(from);
 				// One of them at least is honest.
-				if (this.#saidOver.size > this.#options.electorate.corruption) this.#over = true;
+				if (this.#saidOver.size <= this.#options.electorate.corruption) break;
+				if (this.isOpen && this.ownResponse === undefined) out.output({ kind: "missed" });
+				this.#over = true;
 				break;
 		}
 	}

@@ -90,9 +90,12 @@ export const abortSchema = z.strictObject({
 });
 export type JobAbort = z.infer<typeof abortSchema>;
 
+/** Stricter than what a journal may hold: its time goes into records and lists, which take nothing else. */
+const receivedProposalSchema = proposalSchema.extend({ createdAt: z.iso.datetime().max(40) });
+
 export const agreementMessageSchema = z.discriminatedUnion("kind", [
 	/** With the first generation whose start the sender lacks: who knows it answers with the start. */
-	z.strictObject({ kind: z.literal("proposal"), proposal: proposalSchema, generation }),
+	z.strictObject({ kind: z.literal("proposal"), proposal: receivedProposalSchema, generation }),
 	z.strictObject({ kind: z.literal("response"), response: responseSchema }),
 	z.strictObject({ kind: z.literal("reveal"), reveal: revealSchema }),
 	z.strictObject({

@@ -1,5 +1,7 @@
 /** What would come of submitting a job file here. Nothing is signed, sent, charged or stored, and no record is read. */
 import { AlthingError } from "../../../crypto/error.ts";
+import type { PeerId } from "../../../crypto/identity.ts";
+import type { Charter } from "../../../protocols/federation/index.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
 import { parseOpenJob } from "../../../src/jobs/protocolChoice.ts";
 import type { ResolvedSpecification } from "../../../src/jobs/specification.ts";
@@ -7,13 +9,13 @@ import type { JobPlan } from "../../../src/jobs/technique.ts";
 import { traitsOf } from "../../../src/jobs/techniques.ts";
 import type { JobCheck } from "../../rpc/jobSchemas.ts";
 import type { JsonObject } from "../../rpc/services.ts";
-import { judgeJob } from "../acceptance.ts";
-import { costsOf, outlookOf } from "../budgetOutlook.ts";
-import type { JobsOptions } from "../jobs.ts";
+import type { JobDecisions } from "../jobDecisions.ts";
 
 /** A job as it would be signed, planned for all members. */
 export interface Draft {
 	readonly spec: ResolvedSpecification;
+	readonly charter: Charter;
+	readonly submitter: PeerId;
 	readonly who: Participation;
 	readonly plan: JobPlan;
 }
@@ -58,29 +60,14 @@ export async function checkJobFile(
 	return { ...found, problems: found.problems.map((problem) => withKey(problem, spec)) };
 }
 
-/** By this organization's policy, data and budget, as if it had proposed the job. @throws AlthingError `model.*` */
+/** By this organization's policy, data and budget, as if it had proposed the job. */
 export async function judgeDraft(
-	{ spec, who, plan }: Draft,
-	{ self, charter, policy, limits, budgets: { ledger }, datasets, evaluatedModels }: JobsOptions,
-	exactResults: () => number,
+	{ spec, charter, submitter, who, plan }: Draft,
+	decisions: Pick<JobDecisions, "judge" | "costOf">,
 ): Promise<JobCheck> {
-	const verdict = await judgeJob({
-		spec,
-		charter: charter(),
-		policy,
-		messageBytes: limits.messageBytes,
-		ledger,
-		plan: async () => plan,
-		dataset: (name) => datasets.offered(name),
-		jobId: "draft",
-		exactResults,
-		submitter: self.peer,
-		self: self.peer,
-		at: new Date().toISOString(),
-	});
-	const { promise, rounds, model, evaluates } = traitsOf(spec);
-	if (evaluates !== undefined) await evaluatedModels.released(evaluates.models, spec.data.description!);
-	const budget = promise && outlookOf(ledger, { dataset: spec.data.set, costs: costsOf(plan) });
+	const job = { jobId: "draft", spec, charter, proposal: { submitter }, hasOldNoise: false };
+	const verdict = await decisions.judge(job, plan);
+	const { promise, rounds, model } = traitsOf(spec);
 	return {
 		problems: verdict.decision === "refuse" ? [{ code: verdict.code, message: verdict.reason }] : [],
 		cost: {
@@ -89,7 +76,7 @@ export async function judgeDraft(
 			parameters: model?.parameters(),
 			messageBytes: plan.messageBytes,
 			promise,
-			budget: Number.isFinite(budget?.epsilonAfter) ? budget : undefined,
+			budget: decisions.costOf(spec, plan),
 		},
 	};
 }

@@ -90,8 +90,8 @@ function beforeStart(job: JobRuntime, known: Known): Finding {
 	}
 	const away = accepted.filter((peer) => !connected.has(peer));
 	return accepted.length - away.length < needed
-		? waiting("quorum", away, `come back: the start needs ${needed} who accepted`, job, known)
-		: { step: "start", awaited: [], message: "Enough have accepted, and are agreeing on who takes part." };
+		? waiting("quorum", away, `come back: the start needs ${needed} who approved`, job, known)
+		: { step: "start", awaited: [], message: "Enough have approved, and are agreeing on who takes part." };
 }
 
 function afterStart(job: JobRuntime, known: Known): Finding {

@@ -73,6 +73,30 @@ it("takes a proposal up only from a member of the charter that it names", async 
 	expect(node.fatal).toEqual([]);
 });
 
+it("takes no proposal up whose time is none", async () => {
+	const sound = node.proposal(1);
+	node.hear(1, signProposal(node.keys[1]!, { ...sound, createdAt: "yesterday" }));
+	node.hear(1, sound);
+	await node.untilAnswered(sound);
+	expect(node.fatal).toEqual([]);
+	expect(await node.jobs.list()).toMatchObject([{ id: jobIdOf(sound) }]);
+});
+
+it("asks nobody about a training that the others have finished, nor after a restart", async () => {
+	node.hasData = true;
+	const [finished, open] = [node.proposal(1), node.proposal(1)];
+	const waiting = () => node.jobs.waitingForPerson().map(({ proposal }) => jobIdOf(proposal));
+	for (const proposal of [finished, open]) node.hear(1, proposal);
+	await expect.poll(waiting, { timeout: 30_000 }).toHaveLength(2);
+	for (const member of [1, 2, 3]) node.hear(member, finished, { kind: "over" });
+	const reason = async () => (await node.jobs.show({ job: jobIdOf(finished) })).reason;
+	await expect.poll(reason, { timeout: 30_000 }).toContain("without this organization");
+	await node.close();
+	await node.open();
+	await expect(node.jobs.approve({ job: jobIdOf(finished) })).rejects.toMatchObject({ code: "job.decided" });
+	await expect.poll(waiting, { timeout: 30_000 }).toEqual([jobIdOf(open)]);
+});
+
 it("tells all rounds of a job though a start reads the last ones alone, also when its index is lost", async () => {
 	const proposal = node.proposal(1);
 	node.hear(1, proposal);

@@ -148,6 +148,16 @@ describe("who accepts after the start", () => {
 		expect(job.agreed.generation).toBe(1);
 	});
 
+	test("is told of the job's end while it is still deciding", () => {
+		const job = startedWithout(4);
+		job.run(job.simulation.nowMs + 1000, () => false);
+		expect(job.agreement(4).isOpen).toBe(true);
+		for (const index of [0, 1, 2, 3, 5, 6])
+			job.simulation.perform(job.peer(index), job.agreement(index).end());
+		job.run(job.simulation.nowMs + 1000, () => false);
+		expect(job.agreement(4).isOpen).toBe(false);
+	});
+
 	test("gives up when the others say that the job is over, not when a corrupt one does", () => {
 		const job = startedWithout(4);
 		const others = [0, 1, 2, 3, 5, 6];
