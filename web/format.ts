@@ -65,6 +65,17 @@ export function formatWords(identifier: string): string {
 	return identifier.replaceAll(/[_-]/g, " ").replace(/^./, (first) => first.toUpperCase());
 }
 
+const STATE_WORDS: Readonly<Record<string, string>> = {
+	accepted: "Approved",
+	rejected: "Refused",
+	pending: "Undecided",
+};
+
+/** A job's state or a member's decision, in the words of the buttons that decide. */
+export function formatState(state: string): string {
+	return STATE_WORDS[state] ?? formatWords(state);
+}
+
 /** `1 job`, `2 jobs` */
 export function counted(count: number, one: string, many = `${one}s`): string {
 	return `${formatCount(count)} ${count === 1 ? one : many}`;

@@ -67,6 +67,7 @@ async function approves(stage: Stage): Promise<void> {
 
 	await confirm(page, "Approve");
 	await page.getByRole("status").getByText("Completed").waitFor();
+	await row(page, /Northfield Hospital.*Approved/).waitFor();
 	const node = stage.fleet.node(0);
 	const { history } = await node.call("job.show", { job: id });
 	expect(history.map(({ survivors }) => survivors.includes(node.peer))).toEqual([true, true]);
@@ -99,6 +100,16 @@ async function refuses(stage: Stage): Promise<void> {
 	}
 	const page = await stage.open("privacy_officer", `#/requests/${job}`);
 	expect(await fact(page, "Columns")).toBe("digit (label)");
+	await button(page, "Approve").click();
+	await page.route("**/inbox.show", async (route) =>
+		route.fulfill({ json: { ...(await (await route.fetch()).json()), kind: "continuation" } }),
+	);
+	const another = await proposeQuery(stage, "eights");
+	await page.getByText("Halted job").waitFor();
+	expect(await page.getByRole("dialog").count(), "a dialog about another question").toBe(0);
+	await page.unrouteAll({ behavior: "wait" });
+	await stage.fleet.node(2).call("job.abort", { job: another });
+	await page.getByText("Halted job").waitFor({ state: "detached" });
 	await confirm(page, "Refuse", { Reason: "not covered by consent" });
 	await page.getByText("Refused: sevens").waitFor();
 	await settled(page);

@@ -11,7 +11,7 @@ const times = (calls: number) => (calls === 1 ? "" : `, ${counted(calls, "time")
 
 const SUMMARIES: { readonly [Type in EntryType]?: (facts: FactsOf<Type>, nameOf: NameOf) => string } = {
 	"job.proposed": ({ submitter, technique }) => `${submitter.organization} proposes ${words(technique)}`,
-	"job.accepted": ({ by }) => `Accepted by ${by === "person" ? "a person" : by}`,
+	"job.accepted": ({ by }) => `Approved by ${by === "person" ? "a person" : by}`,
 	"job.started": ({ participants }) => `With ${counted(participants.length, "organization")}`,
 	"budget.charged": ({ epsilonAfter, epsilonLimit }) =>
 		`The account is at ε ${formatNumber(epsilonAfter)} of ${formatNumber(epsilonLimit)}`,

@@ -11,7 +11,7 @@ import {
 	Table,
 	Time,
 } from "../../components/index.ts";
-import { formatCount, formatNumber, formatWords } from "../../format.ts";
+import { formatCount, formatNumber, formatState, formatWords } from "../../format.ts";
 import { href } from "../../frame/route.ts";
 import { call } from "../../rpc/call.ts";
 import { useQuery } from "../../rpc/hooks.ts";
@@ -56,7 +56,7 @@ function Course({ job }: Props) {
 		<>
 			{job.reason && !isUnderWay(job) && (
 				<Notice tone={job.state === "failed" ? "bad" : "warning"}>
-					{formatWords(job.state)}: {job.reason}
+					{formatState(job.state)}: {job.reason}
 				</Notice>
 			)}
 			{job.notices?.map((notice) => (
@@ -137,7 +137,7 @@ function About({ job }: Props) {
 						{ title: "Organization", value: (one) => one.organization },
 						{
 							title: "Decision",
-							value: (one) => `${formatWords(one.decision)}${one.reason ? `: ${one.reason}` : ""}`,
+							value: (one) => `${formatState(one.decision)}${one.reason ? `: ${one.reason}` : ""}`,
 						},
 					]}
 				/>
@@ -151,7 +151,7 @@ function Actions({ job }: Props) {
 	const { id, state, name } = job;
 	return (
 		<>
-			{may("job.approve") && state === "proposed" && job.decision === "pending" && (
+			{may("job.approve") && state === "proposed" && job.here && (
 				<a class="button primary" href={href(["requests", id])}>
 					Decide
 				</a>

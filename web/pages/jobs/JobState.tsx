@@ -1,5 +1,5 @@
 import { Meter, Status, type Tone } from "../../components/index.ts";
-import { formatCount, formatWords } from "../../format.ts";
+import { formatCount, formatState, formatWords } from "../../format.ts";
 import type { Job } from "./rounds.ts";
 
 const TONES: Readonly<Record<Job["state"], Tone>> = {
@@ -28,7 +28,7 @@ export function isUnderWay({ state }: Pick<Job, "state">): boolean {
 }
 
 export function JobState({ state }: Pick<Job, "state">) {
-	return <Status tone={TONES[state]}>{formatWords(state)}</Status>;
+	return <Status tone={TONES[state]}>{formatState(state)}</Status>;
 }
 
 export function JobProgress({ job }: { readonly job: Pick<Job, "state" | "round" | "rounds"> }) {

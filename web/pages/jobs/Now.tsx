@@ -1,6 +1,6 @@
 /** Who is in the round, whom it waits for and why. */
 import { Loaded, Notice, Section, Status, Table } from "../../components/index.ts";
-import { formatDuration, formatWords } from "../../format.ts";
+import { formatDuration, formatState, formatWords } from "../../format.ts";
 import { useQuery } from "../../rpc/hooks.ts";
 
 /** A member's answer to a step is no event. */
@@ -42,7 +42,7 @@ export function Now({ job }: { readonly job: string }) {
 									{
 										title: "Part",
 										value: (one) =>
-											`${formatWords(one.part)}${one.peer === now.coordinator ? ", coordinates" : ""}`,
+											`${formatState(one.part)}${one.peer === now.coordinator ? ", coordinates" : ""}`,
 									},
 									{
 										title: "Link",

@@ -42,7 +42,7 @@ export function Verdict({ problems, spec, cost, error, isCurrent }: VerdictProps
 					onConfirm={submit}
 				>
 					<p>
-						The job is signed in this organization's name, and starts once enough members accept it. What its
+						The job is signed in this organization's name, and starts once enough members approve it. What its
 						rounds spend cannot be taken back.
 					</p>
 					{cost && <Cost cost={cost} />}

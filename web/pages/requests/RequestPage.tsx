@@ -12,7 +12,7 @@ import {
 	Table,
 	Time,
 } from "../../components/index.ts";
-import { formatNumber, formatPercent } from "../../format.ts";
+import { formatNumber, formatPercent, formatState } from "../../format.ts";
 import { href } from "../../frame/route.ts";
 import { useQuery } from "../../rpc/hooks.ts";
 import { may } from "../../rpc/session.ts";
@@ -23,11 +23,7 @@ export const WHEN_ASKED = {
 	everyMs: 15_000,
 };
 
-const DECISIONS = {
-	accepted: ["good", "Approved"],
-	rejected: ["bad", "Refused"],
-	pending: ["neutral", "Undecided"],
-} as const;
+const TONES = { accepted: "good", rejected: "bad", pending: "neutral" } as const;
 
 export function RequestPage({ id }: { readonly id: string }) {
 	const query = useQuery("inbox.show", { request: id }, WHEN_ASKED);
@@ -44,7 +40,8 @@ export function RequestPage({ id }: { readonly id: string }) {
 					</>
 				)
 			}
-			actions={request && <Decision request={request} />}
+			// Another key closes an open dialog: a colleague may approve the job, which then halts under the same id.
+			actions={request && <Decision key={`${request.kind} ${request.id}`} request={request} />}
 		>
 			{query.error?.code === "inbox.not_found" ? (
 				<Empty>No such request waits here. It may have been decided or withdrawn.</Empty>
@@ -145,10 +142,10 @@ function Decisions({ decisions }: Pick<Request, "decisions">) {
 					},
 					{
 						title: "Decision",
-						value: ({ decision }) => DECISIONS[decision][1],
+						value: ({ decision }) => formatState(decision),
 						cell: ({ decision, reason }) => (
 							<>
-								<Status tone={DECISIONS[decision][0]}>{DECISIONS[decision][1]}</Status> {reason}
+								<Status tone={TONES[decision]}>{formatState(decision)}</Status> {reason}
 							</>
 						),
 					},
