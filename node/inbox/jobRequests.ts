@@ -71,9 +71,11 @@ interface Parties {
 
 function jobFacts(spec: ResolvedSpecification, around: JobCircumstances): InboxDetail["facts"] {
 	const { detail, own, self, nameOf } = around;
-	const { promise, rounds, recorded, bringsRecords } = traitsOf(spec);
+	const { promise, rounds, recorded, bringsRecords, comparesKeys, alignment } = traitsOf(spec);
 	const { data, results: { to, ...result } = {} } = spec as Parties;
 	const isLent = bringsRecords?.(self) ?? true;
+	// Of a set intersection only those hear whose keys are compared.
+	const recipients = to ?? (comparesKeys && alignment === undefined ? data.from : undefined);
 	return factsOf({
 		Purpose: spec.description || "not stated",
 		"Data set": isLent ? spec.data.set : "none: this organization only computes",
@@ -86,7 +88,7 @@ function jobFacts(spec: ResolvedSpecification, around: JobCircumstances): InboxD
 				: `epsilon ${promise.epsilon}, delta ${promise.delta.toExponential()} over all rounds (${words(promise.mechanism)})`,
 		"Records of": data.from?.map(nameOf).join(", "),
 		Result: settingsText(result),
-		"Result goes to": to?.map(nameOf).join(", ") ?? "all who take part",
+		"Result goes to": recipients?.map(nameOf).join(", ") ?? "all who take part",
 	});
 }
 

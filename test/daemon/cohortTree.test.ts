@@ -1,5 +1,6 @@
 /** A job over a tree of cohorts, of whole nodes: eight in two cohorts of four, of which one each may be away. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { approveFromInbox, pageText } from "./asPeopleDo.ts";
 import { digitsJob, Fleet, type FleetNode } from "./fleet.ts";
 
 const TEST_MS = 120_000;
@@ -9,7 +10,10 @@ const ROUNDS = 26;
 let fleet: Fleet;
 
 beforeAll(async () => {
-	fleet = await Fleet.start(8, () => ({ budgets: { epsilon: 60, delta: 1e-5 } }));
+	fleet = await Fleet.start(8, () => ({
+		budgets: { epsilon: 60, delta: 1e-5 },
+		policy: { autoApproveJobs: false },
+	}));
 	// One of eight may be corrupt: of cohorts of four, no more could be.
 	await fleet.found({ minimumSurvivorFraction: 0.75, assumedCorruptFraction: 0.125 });
 	await fleet.addDigits();
@@ -37,6 +41,8 @@ describe("a job over a tree of cohorts", () => {
 			aggregation: { cohortSize: 4, phaseTimeoutMs: 3000 },
 		};
 		const { id } = await fleet.node(0).call("job.submit", { spec });
+		const { facts } = await approveFromInbox(fleet.nodes.slice(1), id);
+		expect(facts.Technique).toBe(`federated learning, ${ROUNDS} rounds`);
 		await fleet
 			.node(0)
 			.untilJob(id, ({ history }) => history.some(({ survivors }) => survivors.length === 8));
@@ -56,6 +62,10 @@ describe("a job over a tree of cohorts", () => {
 		);
 		// Of both cohorts at least three each: the cohort of whoever is away is not left out for that.
 		expect(history.at(-1)?.survivors.length).toBeGreaterThanOrEqual(6);
+		const { now } = await witness.call("job.status", { job: id });
+		expect(now?.message).toMatch(/^Waiting for /);
+		expect(now?.members.filter(({ connected }) => !connected)).toMatchObject([{ peer: victim.peer }]);
+		expect(pageText(await witness.call("job.show", { job: id }))).toMatch(/^Epsilon spent,\d/m);
 		await victim.start();
 
 		// Another epoch may have begun, with another coordinator.

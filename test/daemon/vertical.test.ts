@@ -6,6 +6,7 @@ import { loadCatalogDataset } from "../../node/data/catalogRecords.ts";
 import { catalog } from "../../src/data/catalog.ts";
 import type { VerticalTreesModel } from "../../src/vertical/trees/model.ts";
 import { startCli } from "../node/cli/cli.ts";
+import { approveFromInbox, pageText, untilMissed } from "./asPeopleDo.ts";
 import { Fleet, type FleetNode } from "./fleet.ts";
 
 const TEST_MS = 90_000;
@@ -17,9 +18,13 @@ const classes = label.kind === "class" ? label.classes : [];
 let fleet: Fleet;
 
 beforeAll(async () => {
-	fleet = await Fleet.start(3, () => ({
+	fleet = await Fleet.start(3, (index) => ({
 		budgets: { epsilon: 60, delta: 1e-5 },
-		policy: { maximumEpsilon: 40, techniques: ["vertical_learning", "homomorphic_encryption"] },
+		policy: {
+			maximumEpsilon: 40,
+			techniques: ["vertical_learning", "homomorphic_encryption", "psi"],
+			autoApproveJobs: index !== 2,
+		},
 	}));
 	await fleet.found({
 		privacyFloor: {
@@ -85,14 +90,19 @@ function verticalJob(changes: Record<string, unknown> = {}) {
 	};
 }
 
+const approve = (job: string) => approveFromInbox([fleet.node(2)], job);
+
 describe("vertical learning among nodes", () => {
 	it("trains over columns of the records that all have, over a restart, and charges each ledger what its rows pay", {
 		timeout: TEST_MS,
 	}, async () => {
 		const { id } = await fleet.node(0).call("job.submit", { spec: verticalJob() });
+		const { facts, budget } = await approve(id);
+		expect(facts.Columns).toMatch(new RegExp(`^patient \\(key\\), ${whole.columns[2]}, ${whole.columns[5]}`));
 		const away = fleet.node(2);
 		await away.untilJob(id, ({ round }) => (round ?? 0) >= 2);
 		await away.kill();
+		await untilMissed(away, fleet.node(0), id);
 		await away.start();
 		const done = await Promise.all(
 			fleet.nodes.map((node) =>
@@ -104,6 +114,9 @@ describe("vertical learning among nodes", () => {
 		);
 		// 1 comparison of orders, then twice 2 x 2 batches, 1 held-out chunk and 1 score.
 		expect(done[0]?.history).toHaveLength(13);
+		expect(pageText(done[0]!)).toMatch(/^Epsilon spent,\d/m);
+		const paid = (await away.call("budget.show", { dataset: "people" })).budgets[0]!.epsilonSpent!;
+		expect(budget?.epsilonAfter).toBeGreaterThanOrEqual(0.999 * paid);
 		const { budgets } = await fleet.node(0).call("budget.show", { dataset: "people" });
 		const { budgets: others } = await fleet.node(1).call("budget.show", { dataset: "people" });
 		expect(others[0]?.epsilonSpent).toBeGreaterThan(0);
@@ -115,6 +128,7 @@ describe("vertical learning among nodes", () => {
 	}, async () => {
 		const data = { set: "people", records: RECORDS + 1, classes: [...classes] };
 		const { id } = await fleet.node(0).call("job.submit", { spec: verticalJob({ name: "too-few", data }) });
+		await approve(id);
 		for (const node of fleet.nodes) {
 			const failed = await node.untilJob(id, ({ state }) => state === "failed");
 			expect(failed.reason).toMatch(/fewer than 201 records in common/);
@@ -141,9 +155,13 @@ describe("vertical learning among nodes", () => {
 			privacy: { mechanism: "none" },
 		};
 		const { id } = await fleet.node(0).call("job.submit", { spec });
+		expect(await approve(id)).toMatchObject({
+			facts: { "Data set": expect.stringMatching(/^none/), Privacy: "none" },
+		});
 		const away = fleet.node(1);
 		await away.untilJob(id, ({ round }) => (round ?? 0) >= 1);
 		await away.kill();
+		await untilMissed(away, fleet.node(0), id);
 		await away.start();
 		const over = ({ state }: { state: string }) => state === "completed" || state === "failed";
 		const done = await Promise.all(fleet.nodes.map((node) => node.untilJob(id, over)));
@@ -155,6 +173,29 @@ describe("vertical learning among nodes", () => {
 		expect(submitter?.accuracy).toBeGreaterThan(0.85);
 		expect(other).toEqual(submitter);
 		expect(third).toBeUndefined();
+		expect(pageText(done[0]!)).toContain("Held out records,40");
+	});
+
+	it("counts the records that two of them have in common, at no cost to the third", {
+		timeout: TEST_MS,
+	}, async () => {
+		const spec = {
+			name: "overlap",
+			technique: "psi",
+			data: { set: "people", maximumRecords: 1000, from: [fleet.node(0).peer, fleet.node(1).peer] },
+			results: { kind: "count" },
+			privacy: { mechanism: "site_gaussian", epsilon: 2, delta: 1e-6 },
+		};
+		const { id } = await fleet.node(0).call("job.submit", { spec });
+		const { facts, budget } = await approve(id);
+		expect([facts.Result, facts.Columns, budget]).toEqual(["count", undefined, undefined]);
+		expect(facts["Result goes to"]).toBe(facts["Records of"]);
+		await fleet.node(0).until("the comparison", async () => {
+			const { state, now } = await fleet.node(0).call("job.status", { job: id });
+			expect(now?.members.length).toBe(state === "completed" ? undefined : 3);
+			return state === "completed" || undefined;
+		});
+		expect(pageText(await fleet.node(0).call("job.show", { job: id }))).toMatch(/^Matches,[12]\d\d/m);
 	});
 });
 
@@ -176,6 +217,7 @@ describe("vertical trees among nodes", () => {
 		});
 		const holder = fleet.node(0);
 		({ id } = await holder.call("job.submit", { spec }));
+		expect((await approve(id)).facts.Computes).toContain("boosted trees");
 		await holder.untilJob(id, ({ round }) => (round ?? 0) >= 1);
 		await holder.kill();
 		await holder.start();
@@ -184,6 +226,7 @@ describe("vertical trees among nodes", () => {
 				node.untilJob(id, ({ state }) => state === "completed" || state === "failed"),
 			),
 		);
+		expect(pageText(done[0]!)).toContain("Absent,0");
 		model = done[0]!.answer as unknown as VerticalTreesModel;
 		expect(model).toMatchObject({ absent: 0, parts: { length: 3 } });
 		for (const [i, node] of fleet.nodes.entries()) {
