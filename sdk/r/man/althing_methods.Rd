@@ -454,7 +454,7 @@ error of the class that is named here.
     \code{windowDays}: number.
     Roles: admin, data_scientist, privacy_officer, auditor.
     Errors: \code{data.not_found}.}
-  \item{\code{node$privacy$exhaustion(windowDays = NULL)}}{When the budget of each data set is gone, as `privacy.forecast` has it.
+  \item{\code{node$privacy$exhaustion(windowDays = NULL)}}{When the budget of each data set is gone, by its own limit or one above it.
     \code{windowDays}: number.
     Roles: admin, data_scientist, privacy_officer, auditor.}
   \item{\code{node$privacy$optimize(epsilon, delta, records, parameters, utilityLimit = NULL, clipping = NULL, largestWork = NULL, samplingProbabilities = NULL, rounds = NULL, frontier = NULL)}}{Sampling, rounds and noise that leave most of the signal within a target, and by how much a utility limit is met or missed.

@@ -330,6 +330,7 @@ class JobCheckResultCostBudget(TypedDict):
     epsilonBefore: float
     epsilonAfter: float
     epsilonLimit: float
+    delta: float
 
 
 class JobCheckResultCost(TypedDict):
@@ -408,16 +409,9 @@ class JobDetailPromise(TypedDict):
     delta: float
 
 
-class JobDetailHereBudget(TypedDict):
-    epsilonBefore: float
-    epsilonAfter: float
-    epsilonLimit: float
-    delta: float
-
-
 class JobDetailHere(TypedDict):
     refusal: NotRequired[str]
-    budget: NotRequired[JobDetailHereBudget]
+    budget: NotRequired[JobCheckResultCostBudget]
 
 
 class RoundView(TypedDict):
@@ -833,7 +827,7 @@ class InboxShowResult(TypedDict):
     stated: List[InboxShowResultFacts]
     warnings: List[str]
     refusal: NotRequired[str]
-    budget: NotRequired[JobDetailHereBudget]
+    budget: NotRequired[JobCheckResultCostBudget]
     decisions: List[InboxShowResultDecisions]
     spec: NotRequired[dict[str, Any]]
 
@@ -1202,6 +1196,7 @@ class ForecastView(TypedDict):
 class ExhaustionAccounts(TypedDict):
     account: str
     exhaustedAt: str
+    limitedBy: NotRequired[str]
 
 
 class Exhaustion(TypedDict):
@@ -2270,7 +2265,7 @@ class PrivacyMethods(Group):
         return self._call("privacy.forecast", {"dataset": dataset, "windowDays": windowDays})
 
     def exhaustion(self, *, windowDays: float | None = None) -> Exhaustion:
-        """When the budget of each data set is gone, as `privacy.forecast` has it.
+        """When the budget of each data set is gone, by its own limit or one above it.
 
         Roles: admin, data_scientist, privacy_officer, auditor.
         """
