@@ -1,12 +1,21 @@
 /** The node's own alerts, each with what to do. */
-import { type Column, Confirm, Loaded, Page, Section, Status, Table, Time } from "../../components/index.ts";
+import {
+	type Column,
+	Confirm,
+	Loaded,
+	Page,
+	Section,
+	Sentence,
+	Status,
+	Table,
+	Time,
+} from "../../components/index.ts";
 import { formatWords } from "../../format.ts";
 import { href } from "../../frame/route.ts";
 import { call } from "../../rpc/call.ts";
 import { useQuery } from "../../rpc/hooks.ts";
 import { may } from "../../rpc/session.ts";
 import type { ResultOf } from "../../rpc/types.ts";
-import { Sentence } from "../node/parts.tsx";
 import { Routes } from "./Routes.tsx";
 
 type Alert = ResultOf<"alert.list">["alerts"][number];

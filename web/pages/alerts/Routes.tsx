@@ -1,11 +1,10 @@
 /** Where alerts are sent, and whether they arrive. */
 import { useState } from "preact/hooks";
-import { Failure, Notice, Section, Status, Table, Time } from "../../components/index.ts";
+import { Failure, Notice, Section, Sentence, Status, Table, Time } from "../../components/index.ts";
 import { call } from "../../rpc/call.ts";
 import { useAction } from "../../rpc/hooks.ts";
 import { may } from "../../rpc/session.ts";
 import type { ResultOf } from "../../rpc/types.ts";
-import { Sentence } from "../node/parts.tsx";
 
 type AlertRoute = ResultOf<"alert.list">["routes"][number];
 

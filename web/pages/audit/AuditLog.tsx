@@ -6,6 +6,7 @@ import {
 	Notice,
 	Page,
 	Section,
+	Sentence,
 	Stat,
 	Tabs,
 	Time,
@@ -14,7 +15,6 @@ import { counted, formatCount } from "../../format.ts";
 import { href, type Route } from "../../frame/route.ts";
 import { call } from "../../rpc/call.ts";
 import { useAction, useQuery } from "../../rpc/hooks.ts";
-import { Sentence } from "../node/parts.tsx";
 import {
 	Checkpoints,
 	type Verification,

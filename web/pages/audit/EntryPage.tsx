@@ -1,10 +1,10 @@
 /** One entry with all its facts, and its proof. */
-import { Code, Download, Facts, Loaded, Page, Section } from "../../components/index.ts";
+import { Code, Download, Facts, Loaded, Page, Section, Sentence } from "../../components/index.ts";
 import { formatTime, MISSING } from "../../format.ts";
 import { href } from "../../frame/route.ts";
 import { call } from "../../rpc/call.ts";
 import { useOrganizations, useQuery } from "../../rpc/hooks.ts";
-import { Sentence, useJobLinks } from "../node/parts.tsx";
+import { useJobLinks } from "../node/parts.tsx";
 import { Cover } from "./Checkpoints.tsx";
 import { factRows, named } from "./entryText.ts";
 

@@ -7,6 +7,7 @@ import {
 	Meter,
 	Page,
 	Section,
+	Sentence,
 	Stat,
 	Status,
 	Table,
@@ -23,7 +24,7 @@ import {
 import { useQuery } from "../../rpc/hooks.ts";
 import type { ResultOf } from "../../rpc/types.ts";
 import { type LoadSample, withSample } from "./load.ts";
-import { formatOffset, Sentence, useJobLinks } from "./parts.tsx";
+import { formatOffset, useJobLinks } from "./parts.tsx";
 
 type Resources = ResultOf<"node.resources">;
 type NodeStatus = ResultOf<"node.status">;

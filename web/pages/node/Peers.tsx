@@ -6,6 +6,7 @@ import {
 	Notice,
 	Page,
 	Section,
+	Sentence,
 	Stat,
 	Status,
 	Table,
@@ -15,7 +16,7 @@ import { counted, formatBytes, formatDuration } from "../../format.ts";
 import { useQuery } from "../../rpc/hooks.ts";
 import { may } from "../../rpc/session.ts";
 import type { ResultOf } from "../../rpc/types.ts";
-import { formatOffset, Sentence } from "./parts.tsx";
+import { formatOffset } from "./parts.tsx";
 
 type Federation = ResultOf<"federation.show">;
 type Peer = ResultOf<"peer.list">["peers"][number];

@@ -3,11 +3,6 @@ import { formatDuration, MISSING } from "../../format.ts";
 import { href } from "../../frame/route.ts";
 import { useQuery } from "../../rpc/hooks.ts";
 
-/** A sentence of the node, whose commands stand between backticks. */
-export function Sentence({ text }: { readonly text: string }) {
-	return <>{text.split("`").map((part, at) => (at % 2 === 1 ? <code key={at}>{part}</code> : part))}</>;
-}
-
 /** Less than a second may be the way there and back. */
 export function formatOffset(aheadMs: number | undefined): string {
 	if (aheadMs === undefined) return MISSING;
