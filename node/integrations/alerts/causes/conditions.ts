@@ -12,6 +12,8 @@ type Rpc = Pick<LocalRpc, "call">;
 
 const MINUTE_MS = 60_000;
 const AWAY_MS = 5 * MINUTE_MS;
+/** A request that the policy answers is in the inbox for a moment, and nobody should get mail about it. */
+const POLICY_ANSWER_MS = 6000;
 /** No job of use fits in the last hundredth. */
 const SPENT_SHARES = [
 	[0.99, "budget.spent"],
@@ -54,6 +56,7 @@ async function decisions(rpc: Rpc): Promise<Condition[]> {
 		key: `${kind}/${id}`,
 		subject: title,
 		labels: kind === "job" || kind === "continuation" ? { job: id } : {},
+		forMs: POLICY_ANSWER_MS,
 	}));
 }
 

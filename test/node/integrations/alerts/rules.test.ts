@@ -42,7 +42,7 @@ describe("a condition", () => {
 		["budget.low", 0, spent(8)],
 		["budget.nearly_spent", 0, spent(9.5)],
 		["budget.spent", 0, spent(10)],
-		["decision.waiting", 0, waits("job")],
+		["decision.waiting", 0.1, waits("job")],
 		["job.stuck", 30, running(1)],
 		["member.away", 5, { "federation.show": { members, mayBeDown: 1 } }],
 		["quorum.lost", 5, { "federation.show": { members, mayBeDown: 0 } }],
@@ -70,7 +70,7 @@ describe("a condition", () => {
 				"2030-03-20T00:00:00Z",
 			),
 		],
-	])("fires %s after %i minutes, resolves, and sends no name", async (rule, minutes, answers) => {
+	])("fires %s after %d minutes, resolves, and sends no name", async (rule, minutes, answers) => {
 		const hook = await webhookReceiver();
 		const site = await openSite([hook.route]);
 		site.set(answers);
@@ -92,6 +92,7 @@ describe("a condition", () => {
 		const site = await openSite();
 		site.set(waits("job"));
 		await site.firing();
+		await site.pass(MINUTE_MS);
 		site.set({});
 		await site.restart();
 		expect(await site.firing()).toEqual(["decision.waiting"]);
