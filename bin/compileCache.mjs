@@ -1,6 +1,8 @@
 import { lstatSync, mkdirSync, statSync } from "node:fs";
 import module from "node:module";
-import { join } from "node:path";
+import { basename, join } from "node:path";
+
+const FOLDER = ".compiled";
 
 /**
  * Keeps what V8 compiles for the next start, that of worker threads too. Whoever can write the cache can run code as
@@ -9,9 +11,11 @@ import { join } from "node:path";
  * @param root the package's folder
  */
 export function useCompileCache(root) {
-	if (process.env.NODE_COMPILE_CACHE !== undefined) return;
+	const named = process.env.NODE_COMPILE_CACHE;
+	// One of this name was handed down by another package, as by a checkout to its build.
+	if (named !== undefined && basename(named) !== FOLDER) return;
 	const user = process.geteuid?.();
-	const folder = join(root, ".compiled");
+	const folder = join(root, FOLDER);
 	try {
 		if (statSync(root).uid !== user) return;
 		mkdirSync(folder, { recursive: true, mode: 0o700 });

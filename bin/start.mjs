@@ -2,10 +2,12 @@
 // for any Node, so that an old one does not stumble over the sources.
 import { existsSync } from "node:fs";
 import { createRequire } from "node:module";
-import { dirname } from "node:path";
+import { dirname, join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { useCompileCache } from "./compileCache.mjs";
 
 const LEAST = [24, 7];
+const isCheckout = existsSync(new URL("../node/cli/main.ts", import.meta.url));
 
 const isNewEnough = () => {
 	const [major, minor] = process.versions.node.split(".").map(Number);
@@ -39,18 +41,51 @@ function installedNode() {
 }
 
 /**
+ * Runs a command line, in a checkout from the sources.
  * @param script URL of the file that was called
- * @param program its name in `dist/`, and its source for a checkout, relative to bin/
+ * @returns the exit code
  */
-export async function start(script, program) {
-	if (isNewEnough()) {
-		endWithNpx(() => process.kill(process.pid, "SIGTERM"));
-		useCompileCache(dirname(import.meta.dirname));
-		const source = new URL(program.source, import.meta.url);
-		return import(
-			existsSync(source) ? source.href : new URL(`../dist/${program.built}`, import.meta.url).href
-		);
+export async function startCommand(script, args) {
+	await requireNewNode(script);
+	forgetHeapFlag();
+	// zod would generate a parser for each of hundreds of schemas, most of which check a few values only.
+	globalThis.__zod_globalConfig = { jitless: true };
+	useCompileCache(dirname(import.meta.dirname));
+	const { main } = await import(isCheckout ? "../node/cli/main.ts" : "../dist/althing.js");
+	return main(args, launchTestnet);
+}
+
+/** As {@link startCommand}, for the testnet's arguments. */
+export async function startTestnet(script, args) {
+	await requireNewNode(script);
+	return launchTestnet(args);
+}
+
+/** In a checkout from a build, which is made again when a source has changed: that takes less than five starts from source. */
+async function launchTestnet(args) {
+	let root = dirname(import.meta.dirname);
+	if (isCheckout) {
+		const built = await import("../scripts/builtPackage.ts");
+		await built.default();
+		root = built.BUILT;
 	}
+	useCompileCache(root);
+	const { launch } = await import(pathToFileURL(join(root, "dist/testnet.js")).href);
+	return launch(args);
+}
+
+/**
+ * This flag has done its work once the main thread has its heap. Left set, it would overrule the limits of worker
+ * threads, and V8 would refuse all code that was compiled without it, Node's own too.
+ */
+function forgetHeapFlag() {
+	if (process.execArgv.some((flag) => flag.startsWith("--max-semi-space-size")))
+		process.getBuiltinModule("node:v8").setFlagsFromString("--max-semi-space-size=0");
+}
+
+/** Returns on a Node that is new enough; any other runs the script on the installed one, and ends with it. */
+async function requireNewNode(script) {
+	if (isNewEnough()) return endWithNpx(() => process.kill(process.pid, "SIGTERM"));
 	const node = installedNode();
 	if (node === undefined) {
 		process.stderr.write(

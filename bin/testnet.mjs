@@ -1,5 +1,4 @@
 #!/usr/bin/env node
-import { start } from "./start.mjs";
+import { startTestnet } from "./start.mjs";
 
-const { launch } = await start(import.meta.url, { source: "../testnet/launch.ts", built: "testnet.js" });
-process.exitCode = await launch(process.argv.slice(2));
+process.exitCode = await startTestnet(import.meta.url, process.argv.slice(2));

@@ -40,6 +40,7 @@ import { openKeystore } from "./keystore/keystore.ts";
 import { emptyFolder, hasRunBefore, prepareDataDirectory } from "./lifecycle/dataDirectory.ts";
 import { explainDiskFailure } from "./lifecycle/diskFailure.ts";
 import { createHealthServer } from "./lifecycle/healthServer.ts";
+import { idleMemory } from "./lifecycle/idleMemory.ts";
 import { acquireInstanceLock, type InstanceLock } from "./lifecycle/instanceLock.ts";
 import { type Component, createLifecycle } from "./lifecycle/lifecycle.ts";
 import { createLogger, type Logger } from "./logging/logger.ts";
@@ -155,7 +156,8 @@ class Daemon {
 	readonly #metrics = declareMetrics(this.#registry);
 	readonly #wallClock = { nowMs: () => Date.now() };
 	readonly #events = new EventHub({ clock: this.#wallClock });
-	readonly #tightAccountant = createTightAccountant();
+	readonly #runsNoJob = () => (this.#jobs?.running ?? 0) === 0;
+	readonly #tightAccountant = createTightAccountant(this.#runsNoJob);
 	readonly #forecastThread: ForecastThread;
 	#store: Store | undefined;
 	#entries: NodeEntries | undefined;
@@ -238,6 +240,7 @@ class Daemon {
 			},
 			{ name: "own jobs", start: () => this.#openOwnJobs(), stop: async () => this.#ownJobs?.stop() },
 			{ name: "rounds", start: async () => {}, drain: () => this.#drain(), stop: async () => {} },
+			idleMemory(this.#runsNoJob),
 			// Started with the RPC, whose tokens they observe.
 			{ name: "controls", start: async () => {}, stop: async () => this.#controls?.stop() },
 			{ name: "integrations", start: async () => {}, stop: async () => this.#integrations?.stop() },
@@ -317,6 +320,7 @@ class Daemon {
 		this.#pool = createWorkerPool<WorkerTask, WorkerResult>({
 			script: new URL("./jobs/trainingWorker.ts", import.meta.url),
 			threads: this.#parts.config.training.threads,
+			mayEndIdle: this.#runsNoJob,
 			maximumMemoryMiB: this.#threadMemoryMiB,
 		});
 	}
@@ -489,7 +493,6 @@ class Daemon {
 		tellTime(network, this.#wallClock.nowMs);
 		const { chain } = federation;
 		if (chain === undefined) return;
-		this.#warmEngine();
 		this.#reconciliation = new Reconciliation({
 			network,
 			audit: this.#openedStore().audit,
@@ -522,14 +525,6 @@ class Daemon {
 			charterByHash: () => charter,
 		});
 		this.#jobs = new AllJobs(this.#ownJobs, () => this.#federatedJobs);
-	}
-
-	/** Loading the engine takes a second or two: better now than in the first round. */
-	#warmEngine(): void {
-		const { config, log } = this.#parts;
-		this.#openedPool()
-			.run({ kind: "warm", backend: config.training.backend })
-			.catch((error: unknown) => log.warn({ err: error }, "the training engine did not load"));
 	}
 
 	#openJobs(

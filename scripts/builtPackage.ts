@@ -2,6 +2,7 @@
  * The program as it is installed, for the testnet, tests and benches: a built daemon starts several times as fast as
  * one from source. Made again only after a source has changed.
  */
+import { spawnSync } from "node:child_process";
 import {
 	cpSync,
 	existsSync,
@@ -16,7 +17,7 @@ import {
 import { join } from "node:path";
 
 const ROOT = join(import.meta.dirname, "..");
-const BUILT = join(ROOT, "reports/package");
+export const BUILT = join(ROOT, "reports/package");
 const SOURCE_FOLDERS = ["bin", "crypto", "node", "protocols", "scripts", "src", "testnet", "web"];
 
 /** Path of a program in `bin/`. */
@@ -46,4 +47,8 @@ export default async function buildPackage(): Promise<void> {
 	cpSync(join(ROOT, "package.json"), manifest);
 	// A source that was saved while this ran is newer.
 	utimesSync(manifest, started, started);
+	spawnSync(process.execPath, [join(ROOT, "scripts/precompile.mjs"), BUILT], {
+		env: { ...process.env, NODE_COMPILE_CACHE: undefined },
+		stdio: "inherit",
+	});
 }

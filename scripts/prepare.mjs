@@ -1,4 +1,4 @@
-// npm runs this in a checkout, where nothing is to be built, and in its own clone when somebody installs from git.
+// npm runs this in its own clone when somebody installs from git, and in a checkout, where it builds the testnet.
 import { spawnSync } from "node:child_process";
 import { join, relative } from "node:path";
 
@@ -8,3 +8,5 @@ if (relative(root, startedIn).startsWith("..")) {
 	const { status } = spawnSync("node", [join(root, "scripts/build.ts")], { stdio: "inherit", shell: false });
 	process.exit(status ?? 1);
 }
+// Should it fail, the testnet says why when it tries again.
+spawnSync("node", [join(root, "bin/testnet.mjs"), "--help"], { stdio: "ignore", shell: false });

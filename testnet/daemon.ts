@@ -15,6 +15,9 @@ const START_TIMEOUT_MS = 60_000;
 /** Longer than the daemon's own drain deadline of 10 s. */
 const STOP_TIMEOUT_MS = 15_000;
 const TAIL_BYTES = 4096;
+/** Many nodes share this machine's memory: these save each of them some 55 MB while it works. */
+const SMALL_HEAP = "--max-semi-space-size=4";
+const FEW_ARENAS = { MALLOC_ARENA_MAX: "2" };
 
 /** A call to a node that is about to answer fails so. */
 const NOT_YET = new Set(["rpc.not_running", "rpc.connection_lost", "rpc.stopping"]);
@@ -86,10 +89,11 @@ export class Daemon {
 		const child = spawn(
 			process.execPath,
 			[
+				SMALL_HEAP,
 				...(this.#preload === undefined ? [] : ["--import", this.#preload]),
 				...[this.#program, "--data-dir", dataDirectory, "start", "--passphrase-file", passphraseFile],
 			],
-			{ stdio: ["ignore", log, log] },
+			{ stdio: ["ignore", log, log], env: { ...FEW_ARENAS, ...process.env } },
 		);
 		closeSync(log);
 		this.#child = child;

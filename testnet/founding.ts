@@ -71,7 +71,8 @@ export async function foundFederation(
 			await client.call("federation.join", { ticket });
 		}),
 	);
-	await Promise.all(daemons.map((daemon) => untilAdmitted(daemon, daemons.length, signal)));
+	// In turn, the founder first: being asked takes the nodes time too.
+	for (const daemon of daemons) await untilAdmitted(daemon, daemons.length, signal);
 	const { charterVersion, quorum, corruption, mayBeDown } = await founder.client.call("federation.show", {});
 	reporter.say(
 		"federation.complete",
@@ -104,18 +105,16 @@ async function untilAdmitted(daemon: Daemon, members: number, signal: AbortSigna
 
 /** Waits until every node has a link to every other: found through the one bootstrap address. */
 export async function linkedUp(daemons: readonly Daemon[], signal: AbortSignal): Promise<void> {
-	await Promise.all(
-		daemons.map(async (daemon) => {
-			let missing: string[] = [];
-			await until(
-				async () => {
-					const { members } = await daemon.client.call("federation.show", {});
-					missing = members.filter(({ connected, self }) => !connected && !self).map((m) => m.organization);
-					return missing.length === 0 ? true : undefined;
-				},
-				{ what: `${daemon.name} to be linked to all members`, timeoutMs: LINKS_TIMEOUT_MS, signal },
-				() => `it has no link to ${missing.join(", ")}`,
-			);
-		}),
-	);
+	for (const daemon of daemons) {
+		let missing: string[] = [];
+		await until(
+			async () => {
+				const { members } = await daemon.client.call("federation.show", {});
+				missing = members.filter(({ connected, self }) => !connected && !self).map((m) => m.organization);
+				return missing.length === 0 ? true : undefined;
+			},
+			{ what: `${daemon.name} to be linked to all members`, timeoutMs: LINKS_TIMEOUT_MS, signal },
+			() => `it has no link to ${missing.join(", ")}`,
+		);
+	}
 }

@@ -55,6 +55,7 @@ export function createForecastThread(maximumMemoryMiB: number): ForecastThread {
 		script: new URL("./forecastWorker.ts", import.meta.url),
 		threads: 1,
 		maximumMemoryMiB,
+		mayEndIdle: () => true,
 	});
 }
 

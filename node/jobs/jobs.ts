@@ -167,7 +167,6 @@ export class Jobs implements Omit<JobService, "check"> {
 	static async open(options: JobsOptions): Promise<Jobs> {
 		const { store, nowMs, records } = options;
 		const jobs = new Jobs(options, await JobStates.open(store, nowMs), new RoundHistory(store, options.of));
-		jobs.#clock.start();
 		jobs.#unsubscribe.push(() => jobs.#clock.stop());
 		await jobs.#recover();
 		await jobs.#work.deleteFilesOfEnded((jobId) => jobs.#states.hasEnded(jobId));
@@ -541,6 +540,8 @@ export class Jobs implements Omit<JobService, "check"> {
 			);
 		}
 		const jobId = jobIdOf(proposal);
+		// Not before: it wakes the node ten times a second.
+		this.#clock.start();
 		const job = new JobRuntime(
 			proposal,
 			{

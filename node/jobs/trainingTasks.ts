@@ -5,7 +5,6 @@ import type { Participation } from "../../src/jobs/participation.ts";
 import type { Circumstances, OpenJob, ProtocolEstimate } from "../../src/jobs/protocolChoice.ts";
 import type { ResolvedSpecification } from "../../src/jobs/specification.ts";
 import type { SiteJob } from "../../src/jobs/technique.ts";
-import type { BackendName } from "../../src/learning/trainer.ts";
 import type { ResolvedJobSpec } from "../../src/training/job/jobSpec.ts";
 import type { TreeAnswers, TreeTask } from "../models/trees/treeTasks.ts";
 import type { Asked, QueriedData, Question, QuestionAnswer, QuestionCost } from "../queries/queryWork.ts";
@@ -39,8 +38,6 @@ export type WorkerTask =
 			readonly question: Question;
 			readonly asked: Asked;
 	  }
-	/** Loads the engine, so that the first round need not wait for it. */
-	| { readonly kind: "warm"; readonly backend: BackendName }
 	| { readonly kind: "forget"; readonly jobId: string };
 
 export type WorkerResult =

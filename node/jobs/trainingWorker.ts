@@ -5,14 +5,11 @@ import { compareProtocols, quickestProtocol } from "../../src/jobs/protocolChoic
 import type { SiteJob, SiteOutcome, Technique } from "../../src/jobs/technique.ts";
 import { techniqueOf } from "../../src/jobs/techniques.ts";
 import { WARM_BYTES, WarmSites } from "../../src/jobs/warmSites.ts";
-import { softmaxRegression } from "../../src/learning/model.ts";
 import { createTrainer } from "../../src/learning/trainer.ts";
 import { modelOf } from "../../src/training/plan/plan.ts";
 import { answerQuestion, costOfQuestion } from "../queries/queryWork.ts";
 import { serveTasks, type TaskOutcome } from "../workers/serveTasks.ts";
 import type { WorkerResult, WorkerTask } from "./trainingTasks.ts";
-
-const EMPTY = { features: new Float32Array(2), labels: new Float32Array(1), rows: 1 };
 
 /** Jobs this worker has taken up. */
 const sites = new WarmSites(WARM_BYTES);
@@ -78,15 +75,6 @@ async function run(task: WorkerTask): Promise<TaskOutcome<WorkerResult>> {
 			return {
 				result: { kind: "questionAnswer", answer: answerQuestion(task.data, task.question, task.asked) },
 			};
-		case "warm": {
-			const trainer = await createTrainer({ model: softmaxRegression(2, 2), backend: task.backend });
-			await trainer.clippedGradientSum(new Float32Array(trainer.parameterCount), EMPTY, {
-				mode: "flat",
-				norm: 1,
-			});
-			await trainer.dispose();
-			return { result: { kind: "done" } };
-		}
 		case "forget": {
 			await sites.forget(task.jobId);
 			return { result: { kind: "done" } };

@@ -56,7 +56,11 @@ export class Privacy implements PrivacyService {
 	constructor(parts: PrivacyParts) {
 		this.#parts = parts;
 		// Threads of their own: planning must not wait for a job's training, nor for an audit.
-		this.#pool = createWorkerPool({ script: new URL("./privacyWorker.ts", import.meta.url), threads: 2 });
+		this.#pool = createWorkerPool({
+			script: new URL("./privacyWorker.ts", import.meta.url),
+			threads: 2,
+			mayEndIdle: () => true,
+		});
 	}
 
 	stop(): Promise<void> {

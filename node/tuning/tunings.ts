@@ -48,7 +48,11 @@ export class Tunings implements TuningService {
 	constructor(options: TuningsOptions) {
 		this.#options = options;
 		// Threads of their own: trials must not hold up the rounds of jobs, nor the plan of the next tuning.
-		this.#pool = createWorkerPool({ script: new URL("./tuningWorker.ts", import.meta.url), threads: 2 });
+		this.#pool = createWorkerPool({
+			script: new URL("./tuningWorker.ts", import.meta.url),
+			threads: 2,
+			mayEndIdle: () => true,
+		});
 	}
 
 	/** Ends what runs; its outcome says so. */

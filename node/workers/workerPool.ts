@@ -61,6 +61,11 @@ export interface WorkerPoolOptions {
 	readonly maximumMemoryMiB?: number;
 	/** Most tasks of one group that may wait; one more is refused. Other groups do not notice. */
 	readonly maximumWaiting?: number;
+	/**
+	 * Asked whenever a thread has had no task for {@link IDLE_MS}: whether it may end, and give its memory back.
+	 * Without it threads stay, with what they keep between tasks.
+	 */
+	readonly mayEndIdle?: () => boolean;
 	/** Default `performance.now`. */
 	readonly nowMs?: () => number;
 	/** Handed to each worker as its `workerData`. */
@@ -68,6 +73,7 @@ export interface WorkerPoolOptions {
 }
 
 const DEFAULT_TIMEOUT_MS = 300_000;
+const IDLE_MS = 20_000;
 const DEFAULT_MAXIMUM_WAITING = 1024;
 /** How often a thread's memory is looked at, and how many times in a row it may be above its limit: some of it may be garbage. */
 const MEMORY_LOOK_MS = 250;
@@ -118,6 +124,7 @@ interface Thread<Task, Result> {
 	running: Running<Task, Result> | undefined;
 	deadline: NodeJS.Timeout | undefined;
 	memoryWatch: NodeJS.Timeout | undefined;
+	idleWatch: NodeJS.Timeout | undefined;
 }
 
 class ThreadPool<Task, Result> implements WorkerPool<Task, Result> {
@@ -204,7 +211,7 @@ class ThreadPool<Task, Result> implements WorkerPool<Task, Result> {
 	}
 
 	#startThread(): Thread<Task, Result> {
-		const { script, workerData, maximumMemoryMiB } = this.#options;
+		const { script, workerData, maximumMemoryMiB, mayEndIdle } = this.#options;
 		const resourceLimits =
 			maximumMemoryMiB === undefined ? {} : { maxOldGenerationSizeMb: HEAP_ROOM * maximumMemoryMiB };
 		const worker = new Worker(builtScript(script), { workerData, resourceLimits });
@@ -217,6 +224,11 @@ class ThreadPool<Task, Result> implements WorkerPool<Task, Result> {
 			running: undefined,
 			deadline: undefined,
 			memoryWatch: undefined,
+			idleWatch:
+				mayEndIdle &&
+				setInterval(() => {
+					if (thread.running === undefined && mayEndIdle()) void this.#end(thread, stopped());
+				}, IDLE_MS).unref(),
 		};
 		this.#threads.add(thread);
 		worker.on("message", (reply: ReplyMessage) => this.#finish(thread, reply));
@@ -310,6 +322,7 @@ class ThreadPool<Task, Result> implements WorkerPool<Task, Result> {
 		if (job === undefined || job.id !== reply.id) return;
 		this.#leave(thread);
 		thread.worker.unref();
+		thread.idleWatch?.refresh();
 		if ("error" in reply) job.reject(restoreError(reply.error));
 		else job.resolve(reply.result as Result);
 		this.#assign();
@@ -318,6 +331,7 @@ class ThreadPool<Task, Result> implements WorkerPool<Task, Result> {
 	/** Drops a thread, rejecting its task; a waiting task gets a fresh one in its place. */
 	async #end(thread: Thread<Task, Result>, error: AlthingError): Promise<void> {
 		if (!this.#threads.delete(thread)) return;
+		clearInterval(thread.idleWatch);
 		const job = thread.running?.job;
 		this.#leave(thread);
 		job?.reject(error);

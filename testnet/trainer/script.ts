@@ -12,8 +12,10 @@ import type { TrainerView } from "../../node/rpc/services.ts";
 import { until, within } from "../deadline.ts";
 import type { Organization } from "../organizations.ts";
 
-/** In a checkout; elsewhere the package is installed. */
-const PACKAGE = fileURLToPath(new URL("../../sdk/python/src", import.meta.url));
+/** In a checkout and its build; elsewhere the package is installed. */
+const PACKAGE = fileURLToPath(
+	new URL(`${import.meta.url.endsWith(".js") ? ".." : "../.."}/sdk/python/src`, import.meta.url),
+);
 const SHOWN_LINES = 20;
 /** Large models are loaded as often as there are organizations. */
 const ATTACH_TIMEOUT_MS = 600_000;

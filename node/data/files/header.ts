@@ -18,7 +18,10 @@ export function separated(
 ): { readonly separator: string; readonly rows: readonly string[][] } {
 	// Excel's own word for it.
 	const told = /^\ufeff?"?sep=(.)"?[\r\n]/i.exec(sample)?.[1];
-	const choices = (told === undefined ? SEPARATORS : [told]).map((separator) => {
+	// All that do not occur give the same single column: the first of them stands for the others.
+	const absent = SEPARATORS.filter((separator) => !sample.includes(separator)).slice(1);
+	const tried = SEPARATORS.filter((separator) => !absent.includes(separator));
+	const choices = (told === undefined ? tried : [told]).map((separator) => {
 		const rows = rowsOf(sample, separator, isWhole);
 		const known = Math.max(0, ...rows.slice(0, MOST_ROWS_ABOVE).map((row) => knownNames(row, names)));
 		const { width, share } = commonWidth(rows);

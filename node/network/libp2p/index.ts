@@ -11,9 +11,9 @@
  * await network.stop();
  * ```
  */
-import { generateKeyPairFromSeed } from "@libp2p/crypto/keys";
-import { peerIdFromPrivateKey } from "@libp2p/peer-id";
+import { privateKeyFromRaw } from "@libp2p/crypto/keys";
 import { MemoryDatastore } from "datastore-core/memory";
+import { publicKeyOf, signingKeyFromSeed } from "../../../crypto/identity.ts";
 import { openAddressBook } from "./addressBook.ts";
 import { createNode, openProtocols } from "./config.ts";
 import { federationNames } from "./names.ts";
@@ -37,8 +37,9 @@ export type {
 export async function createLibp2pNetwork(options: NetworkOptions): Promise<Libp2pNetwork> {
 	const limits = { ...DEFAULT_LIMITS, ...options.limits };
 	const names = federationNames(options.federationId, options.federationName);
-	const privateKey = await generateKeyPairFromSeed("Ed25519", options.identitySeed);
-	const self = peerIdFromPrivateKey(privateKey).toString();
+	const self = signingKeyFromSeed(options.identitySeed).peer;
+	// libp2p would derive the public key in JavaScript, for 40 ms.
+	const privateKey = privateKeyFromRaw(Uint8Array.of(...options.identitySeed, ...publicKeyOf(self)));
 	const network = new Libp2pNetwork(options, self, limits, names, openProtocols(names));
 	const { dataDirectory, log } = options;
 	// libp2p neither opens nor closes the datastore it is given.

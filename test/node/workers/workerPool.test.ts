@@ -1,4 +1,5 @@
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { Worker } from "node:worker_threads";
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { createWorkerPool, type WorkerPool } from "../../../node/workers/workerPool.ts";
 import type { EchoTask } from "./echoWorker.ts";
 
@@ -211,4 +212,26 @@ test("a thread is not ended while it loads, though its task is refused at once",
 	Atomics.notify(stage, 0);
 	await stopped;
 	expect(stage[0]).toBe(3);
+});
+
+test("an idle thread ends once it may, never one at work, and the next task gets a new one", async () => {
+	vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
+	const terminate = vi.spyOn(Worker.prototype, "terminate");
+	onTestFinished(() => {
+		vi.useRealTimers();
+		terminate.mockRestore();
+	});
+	let mayEnd = true;
+	pool = createWorkerPool({ script, threads: 1, mayEndIdle: () => mayEnd });
+	const held = gate();
+	await vi.advanceTimersByTimeAsync(60_000);
+	held.open();
+	await held.done;
+	mayEnd = false;
+	await vi.advanceTimersByTimeAsync(60_000);
+	expect(terminate).not.toHaveBeenCalled();
+	mayEnd = true;
+	await vi.advanceTimersByTimeAsync(60_000);
+	expect(terminate).toHaveBeenCalledOnce();
+	expect(await pool.run(echo(7))).toBe(7);
 });
