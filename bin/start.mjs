@@ -9,6 +9,9 @@ import { useCompileCache } from "./compileCache.mjs";
 const LEAST = [24, 7];
 const isCheckout = existsSync(new URL("../node/cli/main.ts", import.meta.url));
 
+// As the daemon does: the testnet's baseline and local analyses run ONNX Runtime without one.
+process.env.ORT_DISABLE_TELEMETRY = "1";
+
 const isNewEnough = () => {
 	const [major, minor] = process.versions.node.split(".").map(Number);
 	return major > LEAST[0] || (major === LEAST[0] && minor >= LEAST[1]);

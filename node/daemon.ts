@@ -4,7 +4,6 @@
  */
 
 import { join, resolve } from "node:path";
-import { Registry } from "prom-client";
 import { toHex } from "../crypto/encoding.ts";
 import { type SigningKey, signingKeyFromSeed } from "../crypto/identity.ts";
 import { DEFAULT_TIMING } from "../protocols/aggregation/index.ts";
@@ -44,7 +43,7 @@ import { idleMemory } from "./lifecycle/idleMemory.ts";
 import { acquireInstanceLock, type InstanceLock } from "./lifecycle/instanceLock.ts";
 import { type Component, createLifecycle } from "./lifecycle/lifecycle.ts";
 import { createLogger, type Logger } from "./logging/logger.ts";
-import { declareLoad, declareMetrics } from "./metrics.ts";
+import { declareLoad, declareMetrics, NodeRegistry } from "./metrics.ts";
 import { Models } from "./models/models.ts";
 import type { Libp2pNetwork } from "./network/libp2p/index.ts";
 import { Privacy } from "./privacy/privacyService.ts";
@@ -152,7 +151,7 @@ class Daemon {
 	readonly #parts: DaemonParts;
 	readonly #self: SigningKey;
 	readonly #startedAt = new Date().toISOString();
-	readonly #registry = new Registry();
+	readonly #registry = new NodeRegistry();
 	readonly #metrics = declareMetrics(this.#registry);
 	readonly #wallClock = { nowMs: () => Date.now() };
 	readonly #events = new EventHub({ clock: this.#wallClock });

@@ -1,5 +1,5 @@
 /** Metrics of rounds, jobs and the process. monitoring/stateMetrics.ts and libp2p add theirs to the same registry. */
-import { Counter, collectDefaultMetrics, Gauge, Histogram, type Registry } from "prom-client";
+import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from "prom-client";
 import type { JobUse } from "./jobs/jobUse.ts";
 
 export interface NodeMetrics {
@@ -63,12 +63,22 @@ export interface JobLoad {
 }
 
 /**
- * Metrics that are read off the node when they are scraped: the jobs' load, and the process's CPU
- * time, memory and event-loop delay under prom-client's usual names. A job's series ends with it.
+ * With the process's CPU time, memory and event-loop delay under prom-client's usual names. They count from the first
+ * scrape: sampling the delay wakes the node a hundred times a second, which takes 0.4 % of a core.
  */
+export class NodeRegistry extends Registry {
+	#isScraped = false;
+
+	override metrics(): Promise<string> {
+		if (!this.#isScraped) collectDefaultMetrics({ register: this });
+		this.#isScraped = true;
+		return super.metrics();
+	}
+}
+
+/** The jobs' load, read off the node when it is scraped. A job's series ends with it. */
 export function declareLoad(registry: Registry, load: () => JobLoad): void {
 	const registers = [registry];
-	collectDefaultMetrics({ register: registry });
 	const perJob = (name: string, help: string, value: (use: JobUse) => number) =>
 		new Gauge({
 			name,
