@@ -81,8 +81,6 @@ export async function bundle(directory: string, onnxRuntime = "onnxruntime-node"
 			cwd: root,
 			platform: "node",
 			input,
-			// Names each module above its code, for readers of stack traces and the test of what a start loads.
-			experimental: { attachDebugInfo: "simple" },
 			// What one bundle loads on demand, another needs from the start.
 			checks: { ineffectiveDynamicImport: false, pluginTimings: false },
 			preserveEntrySignatures: name === "library" ? "exports-only" : "allow-extension",

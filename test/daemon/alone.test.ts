@@ -68,7 +68,10 @@ it("is refused without privacy, with keys about others, and beyond its budget", 
 
 it("checks job files as often as asked, without a job, a charge or an entry for each", async () => {
 	const check = (spec: object) => node.call("job.check", { file: JSON.stringify(spec, null, 1) });
-	const traces = async () => [await node.call("job.list", {}), (await node.call("budget.audit", {})).charges];
+	const traces = async () => [
+		(await node.call("job.list", {})).jobs.map(({ id }) => id),
+		(await node.call("budget.audit", {})).charges,
+	];
 	const before = await traces();
 	const { problems, spec, cost } = await check(alone({ epsilon: 1 }));
 	expect({ problems, spec, cost }).toMatchObject({

@@ -18,7 +18,7 @@ function loadedBy(file: string, texts = new Map<string, string>()): Map<string, 
 
 /** Paths of the bundled modules, and names of the imported packages. */
 function modulesIn(text: string): string[] {
-	return [...text.matchAll(/^\/\/#region (.*)$|^import (?:.* from )?"([^.].*)";$/gm)].map(
+	return [...text.matchAll(/^\/\/ (\S+)$|^import (?:.* from )?"([^.].*)";$/gm)].map(
 		([, path, name]) => (path ?? name)!,
 	);
 }
