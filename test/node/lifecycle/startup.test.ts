@@ -24,16 +24,26 @@ function modulesIn(text: string): string[] {
 }
 
 const ON_DEMAND =
-	/duckdb|onnxruntime|tensorflow|node-seal|protobufjs|pdfkit|fontkit|nodemailer|@clack|node_modules\/pg\//;
+	/onnxruntime|tensorflow|node-seal|protobufjs|pdfkit|fontkit|nodemailer|@clack|node_modules\/pg\//;
 
 test.each([
-	{ entry: "daemon.js", mostKB: 7500, has: "node/daemon.ts", lacks: /compliance\/assess\.ts|commander/ },
-	{ entry: "althing.js", mostKB: 450, has: "node/cli/main.ts", lacks: /node_modules\/(zod|yaml|libsodium)/ },
+	{
+		entry: "daemon.js",
+		mostKB: 7500,
+		has: "node/daemon.ts",
+		lacks: /duckdb|compliance\/assess\.ts|commander/,
+	},
+	{
+		entry: "althing.js",
+		mostKB: 450,
+		has: "node/cli/main.ts",
+		lacks: /duckdb|node_modules\/(zod|yaml|libsodium)/,
+	},
 	{
 		entry: "trainingWorker.js",
 		mostKB: 2400,
 		has: "src/jobs/warmSites.ts",
-		lacks: /libp2p|node_modules\/yaml/,
+		lacks: /duckdb|libp2p|node_modules\/yaml/,
 	},
 	{ entry: "streamWorker.js", mostKB: 1000, has: "src/data/collect.ts", lacks: /libp2p|libsodium/ },
 ])("$entry starts without what is heavy and seldom used", ({ entry, mostKB, has, lacks }) => {
