@@ -26,7 +26,7 @@ export function seal(
 	const cipher = createCipheriv("aes-256-gcm", cipherKey(key), nonce, {
 		authTagLength: AEAD_TAG_BYTES,
 	});
-	cipher.setAAD(associatedData);
+	cipher.setAAD(pooled(associatedData));
 	const sealed = new Uint8Array(plaintext.length + AEAD_TAG_BYTES);
 	sealed.set(cipher.update(plaintext));
 	cipher.final();
@@ -49,7 +49,7 @@ export function open(
 	const decipher = createDecipheriv("aes-256-gcm", cipherKey(key), nonce, {
 		authTagLength: AEAD_TAG_BYTES,
 	});
-	decipher.setAAD(associatedData);
+	decipher.setAAD(pooled(associatedData));
 	decipher.setAuthTag(sealed.subarray(sealed.length - AEAD_TAG_BYTES));
 	const plaintext = new Uint8Array(decipher.update(sealed.subarray(0, sealed.length - AEAD_TAG_BYTES)));
 	try {
@@ -59,6 +59,11 @@ export function open(
 		throw notAuthentic();
 	}
 	return plaintext;
+}
+
+/** Public bytes in Node's shared buffer: a hash that is handed to native code would be given one of its own. */
+function pooled(bytes: Uint8Array): Uint8Array {
+	return Buffer.from(bytes);
 }
 
 function checkLengths(key: Uint8Array, nonce: Uint8Array): void {

@@ -73,16 +73,15 @@ export function signingKeyFromSeed(seed: Uint8Array): SigningKey {
  * @throws AlthingError `crypto.bad_peer_id` for anything but the canonical text of a sound key
  */
 export function publicKeyOf(peer: PeerId): Uint8Array {
-	const bytes = peerIdBytes(peer);
-	const key = bytes?.subarray(PEER_ID_PREFIX.length);
-	if (bytes === undefined || key === undefined || isSmallOrder(key)) {
+	const key = soundKeyIn(peer);
+	if (key === undefined) {
 		throw new AlthingError(
 			"crypto.bad_peer_id",
 			"This is not an Ed25519 peer id; one looks like 12D3KooW... (52 characters).",
 			{ peer: peer.slice(0, 64) },
 		);
 	}
-	return Uint8Array.from(key);
+	return key;
 }
 
 /**
@@ -102,9 +101,7 @@ export function peerIdFromPublicKey(raw: Uint8Array): PeerId {
 /** True for the canonical text of an Ed25519 peer id. */
 export function isPeerId(text: string): boolean {
 	// Only sound ones have a key there.
-	if (verifyingKeys.has(text)) return true;
-	const bytes = peerIdBytes(text);
-	return bytes !== undefined && !isSmallOrder(bytes.subarray(PEER_ID_PREFIX.length));
+	return verifyingKeys.has(text) || soundKeyIn(text) !== undefined;
 }
 
 /** True when `signature` is the Ed25519 signature of `message` by `peer`; false for anything malformed. */
@@ -129,21 +126,21 @@ export function verifySignatures(
 }
 
 function isSignature(peer: PeerId, message: Uint8Array, digest: string, signature: Uint8Array): boolean {
-	// Digest and signature have fixed lengths: no two checks share a name.
-	const name =
-		digest + Buffer.from(signature.buffer, signature.byteOffset, signature.length).toString("latin1") + peer;
 	verification.asked++;
-	if (verifiedSignatures.has(name)) return true;
+	const known = verifiedSignatures.get(digest)?.get(peer);
+	if (known !== undefined && equalBytes(known, signature)) return true;
 	const key = verifyingKeyOf(peer);
 	verification.computed++;
 	if (key === undefined || !verifies(key, message, signature)) return false;
-	if (verifiedSignatures.size >= REMEMBERED_SIGNATURES) verifiedSignatures.clear();
-	verifiedSignatures.add(name);
+	if (++rememberedSignatures % REMEMBERED_SIGNATURES === 0) verifiedSignatures.clear();
+	const signers = verifiedSignatures.get(digest) ?? new Map<PeerId, Uint8Array>();
+	verifiedSignatures.set(digest, signers.set(peer, new Uint8Array(signature)));
 	return true;
 }
 
-/** Sound signatures seen lately: a ballot comes alone, then in certificates, again and again. */
-const verifiedSignatures = new Set<string>();
+/** Sound signatures seen lately, by digest and signer: a ballot comes alone, then in certificates, again and again. */
+const verifiedSignatures = new Map<string, Map<PeerId, Uint8Array>>();
+let rememberedSignatures = 0;
 const REMEMBERED_SIGNATURES = 16_384;
 
 /** How many signatures were to be verified in this process, and how many had not been seen before. */
@@ -162,14 +159,20 @@ function verifies(key: VerifyingKey, message: Uint8Array, signature: Uint8Array)
 function verifyingKeyOf(peer: PeerId): VerifyingKey | undefined {
 	const cached = verifyingKeys.get(peer);
 	if (cached !== undefined) return cached;
-	if (!isPeerId(peer)) return undefined;
-	const key = { raw: publicKeyOf(peer) };
+	const raw = soundKeyIn(peer);
+	if (raw === undefined) return undefined;
+	const key = { raw };
 	if (verifyingKeys.size >= CACHED_KEYS) {
 		const oldest = verifyingKeys.keys().next().value;
 		if (oldest !== undefined) verifyingKeys.delete(oldest);
 	}
 	verifyingKeys.set(peer, key);
 	return key;
+}
+
+function soundKeyIn(text: string): Uint8Array | undefined {
+	const key = peerIdBytes(text)?.slice(PEER_ID_PREFIX.length);
+	return key === undefined || isSmallOrder(key) ? undefined : key;
 }
 
 function peerIdBytes(text: string): Uint8Array | undefined {

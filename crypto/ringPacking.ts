@@ -43,8 +43,12 @@ export function requirePacked(bytes: Uint8Array, modulusBits: ModulusBits, lengt
 /** True when every value is below 2^modulusBits. */
 export function isReduced(values: Uint32Array, modulusBits: ModulusBits): boolean {
 	if (modulusBits === 32) return true;
+	// Four at a time, and as signed words, which stay small integers.
+	const words = new Int32Array(values.buffer, values.byteOffset, values.length);
 	let all = 0;
-	for (let i = 0; i < values.length; i++) all |= values[i] as number;
+	let i = 0;
+	for (; i < words.length % 4; i++) all |= words[i]!;
+	for (; i < words.length; i += 4) all |= words[i]! | words[i + 1]! | words[i + 2]! | words[i + 3]!;
 	return all >>> modulusBits === 0;
 }
 

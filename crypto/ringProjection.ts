@@ -6,7 +6,8 @@
  * committed. Linear: projections of a sum are the sum of projections.
  */
 import { forEachChunk } from "./maskStream.ts";
-import type { ModulusBits } from "./ringPacking.ts";
+import { releaseMemory } from "./releaseMemory.ts";
+import { type ModulusBits, requirePacked, unpackRing } from "./ringPacking.ts";
 import { ringProjectionSums } from "./ringProjectionSums.ts";
 import { chosenSums } from "./subsetLookup.ts";
 
@@ -39,10 +40,33 @@ export function projectRing(
 		: projectWide(seed32, values, modulusBits, before);
 }
 
+/** {@link projectRing} of a packed vector of so many values. @throws AlthingError `crypto.bad_key`, `crypto.bad_length` */
+export function projectPacked(
+	seed32: Uint8Array,
+	packed: Uint8Array,
+	modulusBits: ModulusBits,
+	length: number,
+	before: number,
+): Uint32Array {
+	requirePacked(packed, modulusBits, length);
+	const { buffer, byteOffset } = packed;
+	if (littleEndianHost && byteOffset % 4 === 0) {
+		// Such values lie in memory as they are packed.
+		if (modulusBits === 16)
+			return projectShort(seed32, new Uint16Array(buffer, byteOffset, length), 16, before);
+		if (modulusBits === 32)
+			return projectWide(seed32, new Uint32Array(buffer, byteOffset, length), 32, before);
+	}
+	const values = unpackRing(packed, modulusBits, length);
+	const projections = projectRing(seed32, values, modulusBits, before);
+	releaseMemory(values);
+	return projections;
+}
+
 /** Sixteen projections at once (ringProjectionSums.wat). */
 function projectShort(
 	seed32: Uint8Array,
-	values: Uint32Array,
+	values: Uint32Array | Uint16Array,
 	modulusBits: ModulusBits,
 	before: number,
 ): Uint32Array {

@@ -101,9 +101,12 @@ export function dealShares(request: {
 	coefficientBytes.set(secret);
 	const coefficients = toWords(coefficientBytes);
 	const salts = random(holders * SHARE_SALT_BYTES);
+	const values = new Uint32Array(holders * SHARE_WORDS);
+	for (let x = 1; x <= holders; x++)
+		values.set(evaluate(coefficients, SHARE_WORDS, x), (x - 1) * SHARE_WORDS);
 	const dealt = Array.from({ length: holders }, (_, position) => ({
 		index: position + 1,
-		share: toBytes(evaluate(coefficients, SHARE_WORDS, position + 1)),
+		share: new Uint8Array(values.buffer, position * SHARE_BYTES, SHARE_BYTES),
 		salt: salts.slice(position * SHARE_SALT_BYTES, (position + 1) * SHARE_SALT_BYTES),
 	}));
 	const leaves = new Uint8Array(holders * SHARE_LEAF_BYTES);
@@ -120,8 +123,8 @@ export function dealShares(request: {
 	const challenge = challengeOf(context, tree.root, seedCommitment);
 	const response = new Uint32Array(threshold * CHECK_WORDS);
 	for (let row = 0; row < threshold; row++) {
-		const values = coefficientBytes.subarray(row * SHARE_BYTES, (row + 1) * SHARE_BYTES);
-		response.set(combine(challenge, values), row * CHECK_WORDS);
+		const ofDegree = coefficientBytes.subarray(row * SHARE_BYTES, (row + 1) * SHARE_BYTES);
+		response.set(combine(challenge, ofDegree), row * CHECK_WORDS);
 	}
 	coefficientBytes.fill(0);
 	coefficients.fill(0);

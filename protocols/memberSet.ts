@@ -1,12 +1,20 @@
 /** Subsets of a cohort as one bit a member, in the cohort's own order: what messages say instead of lists. */
 import type { PeerId } from "../crypto/identity.ts";
 
-/** Bit i, counted from the low end of byte i / 8, says whether `cohort[i]` belongs. */
+/** Bit i, counted from the low end of byte i / 8, says whether `cohort[i]` belongs. @param cohort distinct */
 export function encodeMembers(cohort: readonly PeerId[], subset: Iterable<PeerId>): Uint8Array {
-	const chosen = new Set(subset);
 	const bits = new Uint8Array(Math.ceil(cohort.length / 8));
-	for (const [i, member] of cohort.entries()) {
-		if (chosen.has(member)) bits[i >> 3] = (bits[i >> 3] as number) | (1 << (i & 7));
+	let places: ReadonlyMap<PeerId, number> | undefined;
+	let next = 0;
+	for (const member of subset) {
+		// Most subsets come in the cohort's order, and are found in one pass.
+		let i = places === undefined ? cohort.indexOf(member, next) : -1;
+		if (i < 0) {
+			places ??= new Map(cohort.map((one, place) => [one, place]));
+			i = places.get(member) ?? -1;
+		}
+		if (i >= 0) bits[i >> 3] = (bits[i >> 3] as number) | (1 << (i & 7));
+		next = i + 1;
 	}
 	return bits;
 }

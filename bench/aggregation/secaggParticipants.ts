@@ -2,7 +2,6 @@
  * Worker thread of the secagg bench: some participants' sessions, driven by messages in bytes. Nothing waits
  * for a timer: a member that is gone is reported, as the network does.
  */
-import { hash } from "node:crypto";
 import { parentPort, Worker, workerData } from "node:worker_threads";
 import { signingKeyFromSeed, verification } from "../../crypto/identity.ts";
 import { randomBytes } from "../../crypto/random.ts";
@@ -95,10 +94,11 @@ const computations = new SharedComputations();
 const participants = new Map<PeerId, Participant>();
 /** The unmasking of one certified sum is the same computation at every participant. */
 interface Unmasking {
+	readonly packed: Uint8Array;
 	result?: AggregationTaskResult;
 	readonly waiting: ((result: AggregationTaskResult) => void)[];
 }
-const unmaskings = new Map<string, Unmasking>();
+const unmaskings: Unmasking[] = [];
 /** Vectors are worked on in a thread of their own, as in a node, where garbage is cheap to collect. */
 const tasks = new Worker(new URL("./secaggTasks.ts", import.meta.url));
 type Done = Exclude<FromTasks, "ready">;
@@ -288,13 +288,15 @@ function work(peer: PeerId, participant: Participant, id: string, task: Aggregat
 		});
 		return;
 	}
-	const key = hash("sha256", task.packed);
-	const known = unmaskings.get(key);
+	const known = unmaskings.find(({ packed }) => Buffer.compare(packed, task.packed) === 0);
 	if (known?.result !== undefined) completed(peer, participant, id, known.result);
 	else if (known !== undefined) known.waiting.push((result) => completed(peer, participant, id, result));
 	else {
-		const unmasking: Unmasking = { waiting: [(result) => completed(peer, participant, id, result)] };
-		unmaskings.set(key, unmasking);
+		const unmasking: Unmasking = {
+			packed: task.packed,
+			waiting: [(result) => completed(peer, participant, id, result)],
+		};
+		unmaskings.push(unmasking);
 		run(task, (result, seconds) => {
 			shared.unmaskSeconds += seconds;
 			shared.unmasked++;

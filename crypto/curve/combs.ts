@@ -4,7 +4,7 @@
  * [S]B - [k mod l]A encodes to the very bytes of R, without the cofactor (RFC 8032, section 5.1.7). A batch would accept
  * signatures that a single check refuses, and members would disagree (Chalkias, Garillot, Nikolaenko 2020).
  */
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { equalBytes, fromHex } from "../encoding.ts";
 import { encodedInteger, integerOf } from "../littleEndian.ts";
 import { type WasmGlobal, wasmInstance } from "../wasmModule.ts";
@@ -72,7 +72,7 @@ class Combs {
 		const r = signature.subarray(0, POINT_BYTES);
 		this.#s.set(signature.subarray(POINT_BYTES));
 		if (integerOf(this.#s) >= ORDER || isSmallOrder(r)) return false;
-		const k = createHash("sha512").update(r).update(publicKey).update(message).digest();
+		const k = Buffer.from(hash("sha512", Buffer.concat([r, publicKey, message]), "binary"), "binary");
 		this.#k.set(encodedInteger(BigInt(`0x${k.reverse().toString("hex")}`) % ORDER));
 		this.#comb.set(comb);
 		this.#kernel.combine();

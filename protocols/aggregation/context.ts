@@ -47,6 +47,7 @@ export class Context {
 
 	/** Those among `peers` whose answer is worth waiting for. */
 	awaited(peers: readonly PeerId[]): PeerId[] {
+		if (this.unreachable.size === 0) return [...peers];
 		return peers.filter((peer) => !this.unreachable.has(peer));
 	}
 
@@ -57,7 +58,7 @@ export class Context {
 
 	get admission(): Admission {
 		const { round, buffer } = this.config;
-		return { selected: this.selected, round, buffer };
+		return { isSelected: (member) => this.graph.positionOf(member) >= 0, round, buffer };
 	}
 
 	/** Whose signed inputs a member is shown: those around it; all where everybody needs their public parts. */

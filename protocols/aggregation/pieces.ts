@@ -14,7 +14,7 @@ import {
 	unpackedSum,
 	unpackRing,
 } from "../../crypto/ringPacking.ts";
-import { projectRing } from "../../crypto/ringProjection.ts";
+import { projectPacked, projectRing } from "../../crypto/ringProjection.ts";
 import { projectSigns } from "../../crypto/signProjection.ts";
 import { combinedRows, projectOnRows, sketchOf } from "../../crypto/signSketch.ts";
 import { maskCommitment, type NormStatement, proveNorm, verifyNorms } from "./screening/normProof.ts";
@@ -161,21 +161,25 @@ function maskedSum(piece: Extract<VectorPiece, { kind: "add" }>): Uint8Array {
 function projected(piece: Extract<VectorPiece, { kind: "project" }>): (Uint32Array | Float64Array)[] {
 	const { rows, modulusBits, first, count, coordinates, values, packed, keys } = piece;
 	const project = projectionOn(rows, piece);
-	const unpacked = function* () {
-		if (values !== undefined) yield values;
-		for (const part of packed) yield unpackRing(part, modulusBits, count);
-		for (const key of keys) {
+	// One after the other: a part of each at once would be many times the piece.
+	const projectOwn = (vector: Uint32Array) => {
+		const projections = project(vector.subarray(0, coordinates));
+		releaseMemory(vector);
+		return projections;
+	};
+	return [
+		...(values === undefined ? [] : [project(values.subarray(0, coordinates))]),
+		...packed.map((part) =>
+			rows.kind === "ring" && coordinates === count
+				? projectPacked(rows.seed, part, modulusBits, count, first)
+				: projectOwn(unpackRing(part, modulusBits, count)),
+		),
+		...keys.map((key) => {
 			const mask = new Uint32Array(coordinates);
 			applyMasks(mask, modulusBits, [key], [], first);
-			yield mask;
-		}
-	};
-	// One after the other: a part of each at once would be many times the piece.
-	return Array.from(unpacked(), (one) => {
-		const projections = project(one.subarray(0, coordinates));
-		if (one !== values) releaseMemory(one);
-		return projections;
-	});
+			return projectOwn(mask);
+		}),
+	];
 }
 
 function projectionOn(

@@ -22,8 +22,8 @@ export function survivorsOf(graph: CohortGraph, proposal: Proposal): PeerId[] {
 
 /** U2 \ U3, sorted. */
 export function droppedOf(graph: CohortGraph, proposal: Proposal): PeerId[] {
-	const survivors = new Set(survivorsOf(graph, proposal));
-	return (decodeMembers(graph.members, proposal.cohort) ?? []).filter((member) => !survivors.has(member));
+	const dropped = proposal.cohort.map((byte, i) => byte & ~(proposal.survivors[i] ?? 0));
+	return decodeMembers(graph.members, dropped) ?? [];
 }
 
 /**
@@ -52,10 +52,10 @@ export function proposalFlaw(
 		if (!equalBytes(shareSetOf(sidPre, proposal), sharing.shareSetHash))
 			return "it follows from another share set";
 	}
-	const shared = new Set(cohort);
 	if ((proposal.screening !== undefined) !== (config.screening !== undefined))
 		return "it does not say how its inputs were screened, or should not";
-	if (survivors.some((member) => !shared.has(member))) return "its survivors are not among its cohort";
+	if (proposal.survivors.some((byte, i) => (byte & ~(proposal.cohort[i] as number)) !== 0))
+		return "its survivors are not among its cohort";
 	if (survivors.length < config.minimumSurvivors) {
 		return `it has ${survivors.length} survivors; at least ${config.minimumSurvivors} are required`;
 	}
@@ -77,12 +77,9 @@ export function evidenceFlaw(
 	const shareSetHash = shareSetOf(sidPre, proposal);
 	const around = context.shownTo(viewer);
 	const near = new Set(around);
-	const survivors = new Set(survivorsOf(graph, proposal));
+	const survivors = new Set(survivorsOf(graph, proposal).filter((member) => near.has(member)));
 	const byAuthor = new Map(metas.map((meta) => [meta.author, meta]));
-	if (
-		byAuthor.size !== metas.length ||
-		metas.some(({ author }) => !survivors.has(author) || !near.has(author))
-	)
+	if (byAuthor.size !== metas.length || metas.some(({ author }) => !survivors.has(author)))
 		return "it shows inputs of others than the survivors around the node it is for";
 	for (const meta of metas) {
 		// A member that was shown another roster or share set masked against other mates: with its self mask opened,

@@ -17,7 +17,7 @@ export interface BufferRules {
 
 export interface Admission {
 	/** Who may contribute at all. */
-	readonly selected: readonly PeerId[];
+	readonly isSelected: (member: PeerId) => boolean;
 	/** The newest version there is. */
 	readonly round: number;
 	readonly buffer?: BufferRules | undefined;
@@ -26,9 +26,9 @@ export interface Admission {
 /** What is wrong with an author or with the version it declares; undefined where nothing is. */
 export function admissionFlaw(
 	{ author, version }: Pick<Advert, "author" | "version">,
-	{ selected, round, buffer }: Admission,
+	{ isSelected, round, buffer }: Admission,
 ): string | undefined {
-	if (!selected.includes(author)) return "it is none of those selected to contribute";
+	if (!isSelected(author)) return "it is none of those selected to contribute";
 	if (buffer === undefined)
 		return version === undefined ? undefined : "it declares a version in a round without a buffer";
 	if (version === undefined) return "it does not declare which version it trained from";

@@ -106,8 +106,8 @@ export function shownRoster(
 	const { capacity = Number.POSITIVE_INFINITY } = admission.buffer ?? {};
 	if (members.length > capacity)
 		throw badRoster(`The roster has ${members.length} members; the buffer holds ${capacity}.`);
-	const present = new Set(members);
-	const expected = neighbourhoodOf(graph, self).filter((peer) => present.has(peer));
+	const near = new Set(neighbourhoodOf(graph, self));
+	const expected = members.filter((peer) => near.has(peer));
 	const adverts = new Map(shown.adverts.map((advert) => [advert.author, advert]));
 	if (adverts.size !== expected.length || expected.some((peer) => !adverts.has(peer)))
 		throw badRoster("The roster does not show the keys of exactly this node's neighbours.");

@@ -85,6 +85,7 @@ export class Holder {
 		proposal: Proposal,
 		targets: readonly PeerId[],
 	): MessageOf<"shareReply">["parts"] {
+		if (targets.length === 0) return [];
 		const { graph } = this.#context;
 		const survivors = new Set(survivorsOf(graph, proposal));
 		const dropped = new Set(droppedOf(graph, proposal));

@@ -456,7 +456,8 @@ export class Contributor {
 			this.#sendInput(out);
 			return;
 		}
-		const flaw = this.#shareSetFlaw(roster, cohort, message);
+		const shared = new Set(cohort);
+		const flaw = this.#shareSetFlaw(roster, shared, message);
 		if (flaw !== undefined) {
 			// A member left out of U2 may simply have missed the sharings.
 			if (cohort.includes(config.self.peer)) {
@@ -464,30 +465,29 @@ export class Contributor {
 			}
 			return;
 		}
-		this.sharing = { roster, cohort, bundles: this.#bundlesIn(cohort), shareSetHash: header.shareSetHash };
+		this.sharing = { roster, cohort, bundles: this.#bundlesIn(shared), shareSetHash: header.shareSetHash };
 		// Complaints are over: nobody is shown these any more.
 		this.#dealt = new Map();
+		this.#shareKeys.clear();
 		if (this.#retired || !cohort.includes(config.self.peer)) return;
 		out.output({ kind: "phase", phase: "input" });
 		out.output({ kind: "input_wanted", sid: roster.sid, cohort });
 	}
 
 	/** Of this node and its neighbours in U2. */
-	#bundlesIn(cohort: readonly PeerId[]): Map<PeerId, Bundle> {
-		const shared = new Set(cohort);
+	#bundlesIn(shared: ReadonlySet<PeerId>): Map<PeerId, Bundle> {
 		return new Map([...this.#bundles].filter(([dealer]) => shared.has(dealer)));
 	}
 
 	#shareSetFlaw(
 		roster: Roster,
-		cohort: readonly PeerId[],
+		shared: ReadonlySet<PeerId>,
 		{ header, cohort: bits, root, proof, opened }: MessageOf<"shareSet">,
 	): string | undefined {
 		const { config, graph, self } = this.#context;
-		if (cohort.length < config.minimumSurvivors) return "it has too few members";
-		const present = new Set(roster.members);
-		if (cohort.some((member) => !present.has(member))) return "it has members that are not in the roster";
-		const shared = new Set(cohort);
+		if (shared.size < config.minimumSurvivors) return "it has too few members";
+		if (roster.members.filter((member) => shared.has(member)).length < shared.size)
+			return "it has members that are not in the roster";
 		const holders = new Set(graph.holdersOf(self));
 		for (const dealer of neighbourhoodOf(graph, self)) {
 			if (!shared.has(dealer)) continue;
@@ -502,7 +502,7 @@ export class Contributor {
 		}
 		if (!equalBytes(header.shareSetHash, shareSetHashOf(roster.sid, bits, root)))
 			return "it is not the one that was signed";
-		return provesPart(graph, neighbourhoodOf(graph, self), this.#bundlesIn(cohort), bundleLeaf, {
+		return provesPart(graph, neighbourhoodOf(graph, self), this.#bundlesIn(shared), bundleLeaf, {
 			root,
 			proof,
 		})
