@@ -66,14 +66,22 @@ export function unpackRing(bytes: Uint8Array, modulusBits: ModulusBits, length: 
 }
 
 /** Vectors of one length. They are added block by block, in the cache; none is unpacked as a whole. */
-export interface Summands {
+interface Summands {
 	readonly values?: Uint32Array | undefined;
 	readonly packed: readonly Uint8Array[];
 }
 
-/** The sum mod 2^modulusBits, packed. @throws AlthingError `crypto.bad_length` */
-export function packedSum(summands: Summands, modulusBits: ModulusBits, length: number): Uint8Array {
-	const bytes = new Uint8Array(packedSize(length, modulusBits));
+/**
+ * The sum mod 2^modulusBits, packed.
+ * @param bytes where it is written; may be one of the summands
+ * @throws AlthingError `crypto.bad_length`
+ */
+export function packedSum(
+	summands: Summands,
+	modulusBits: ModulusBits,
+	length: number,
+	bytes: Uint8Array = new Uint8Array(packedSize(length, modulusBits)),
+): Uint8Array {
 	forEachBlock(summands, modulusBits, length, (bits, first, count) => {
 		if (modulusBits % 8 === 0) bits.packBytes(count, modulusBits / 8);
 		else bits.pack(count, BigInt(modulusBits));

@@ -3,7 +3,7 @@
  * thread one part of them after the other, and puts the results together. All values are mod 2^modulusBits.
  */
 import { rememberHash } from "../../crypto/hash.ts";
-import { releaseMemory } from "../../crypto/releaseMemory.ts";
+import { releaseBuffer, releaseMemory } from "../../crypto/releaseMemory.ts";
 import {
 	type ModulusBits,
 	packedSize,
@@ -191,7 +191,7 @@ function* stepsOf(task: AggregationTask): Steps<AggregationTaskResult> {
 			for (const part of partsOf(task, 1)) {
 				const some =
 					values instanceof Uint8Array
-						? { packed: [packedPart(values, part)] }
+						? { packed: packedParts([values], part) }
 						: { packed: [], values: values.slice(part.first, part.first + part.count) };
 				yield* addTo(masked, { ...part, ...some, kind: "add", add, subtract, as: "packed" });
 			}
@@ -203,7 +203,7 @@ function* stepsOf(task: AggregationTask): Steps<AggregationTaskResult> {
 			const total = into ?? new Uint8Array(packedSize(length, modulusBits));
 			const summed = into === undefined ? inputs : [into, ...inputs];
 			for (const part of partsOf(task, summed.length)) {
-				const packed = summed.map((input) => packedPart(input, part));
+				const packed = packedParts(summed, part);
 				yield* addTo(total, { ...part, kind: "add", packed, add: [], subtract: [], as: "packed" });
 			}
 			return { kind: "sum", packed: total };
@@ -252,10 +252,22 @@ function* partsOf(
 	}
 }
 
-function packedPart(packed: Uint8Array, { modulusBits, first, count }: VectorPart): Uint8Array {
+/**
+ * Copies of one part of each vector, in one buffer. The allocator hands that out again for the next piece; several it would
+ * give back to the system, whose new pages cost more than the work on them.
+ */
+function packedParts(
+	vectors: readonly Uint8Array[],
+	{ modulusBits, first, count }: VectorPart,
+): Uint8Array[] {
 	const start = (first * modulusBits) / 8;
-	// A copy, since it is used up: the `slice` of a Buffer would be none.
-	return new Uint8Array(packed.subarray(start, start + packedSize(count, modulusBits)));
+	const sizeBytes = packedSize(count, modulusBits);
+	const { buffer } = Buffer.allocUnsafeSlow(vectors.length * sizeBytes);
+	return vectors.map((vector, i) => {
+		const part = new Uint8Array(buffer, i * sizeBytes, sizeBytes);
+		part.set(vector.subarray(start, start + sizeBytes));
+		return part;
+	});
 }
 
 function answer<Kind extends PieceResult["kind"]>(
@@ -270,7 +282,7 @@ function answer<Kind extends PieceResult["kind"]>(
 function* addTo(total: Uint8Array, piece: Extract<VectorPiece, { kind: "add" }>): Steps<void> {
 	const { packed } = answer(yield piece, "packed");
 	total.set(packed, (piece.first * piece.modulusBits) / 8);
-	releaseMemory(packed);
+	releaseBuffer(packed);
 }
 
 function* digest(whole: Uint8Array): Steps<{ readonly packed: Uint8Array; readonly hash: Uint8Array }> {
@@ -302,7 +314,7 @@ function* project(
 				kind: "project",
 				rows: partOfRows(rows, part),
 				values: values?.slice(first, first + count),
-				packed: packed.map((vector) => packedPart(vector, part)),
+				packed: packedParts(packed, part),
 				keys,
 				coordinates: Math.min(count, coordinates - first),
 			},
@@ -369,7 +381,7 @@ function* unmask(task: UnmaskTask): Steps<Uint32Array> {
 	for (const { survivor, gone, key } of droppedMaskKeys(masks)) (survivor < gone ? subtract : add).push(key);
 	const sum = new Uint32Array(length);
 	for (const part of partsOf(task, 1)) {
-		const some = [packedPart(packed, part)];
+		const some = packedParts([packed], part);
 		const { values } = answer(
 			yield { ...part, kind: "add", packed: some, add, subtract, as: "values" },
 			"values",

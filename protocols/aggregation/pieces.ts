@@ -5,12 +5,11 @@
 import { projectOnDirection, roundedDirection } from "../../crypto/directionProjection.ts";
 import { sha256 } from "../../crypto/hash.ts";
 import { ALIGNMENT, applyMasks, maskPacked } from "../../crypto/maskStream.ts";
-import { releaseMemory } from "../../crypto/releaseMemory.ts";
+import { releaseBuffer, releaseMemory } from "../../crypto/releaseMemory.ts";
 import {
 	type ModulusBits,
+	packedSize,
 	packedSum,
-	packRing,
-	type Summands,
 	unpackedSum,
 	unpackRing,
 } from "../../crypto/ringPacking.ts";
@@ -102,9 +101,9 @@ export type PieceResult =
 export function runPiece(piece: VectorPiece): PieceResult {
 	switch (piece.kind) {
 		case "add":
-			return usingUp(piece, added);
+			return added(piece);
 		case "project":
-			return { kind: "projected", projections: usingUp(piece, projected) };
+			return { kind: "projected", projections: projected(piece) };
 		case "digest":
 			return { kind: "digested", packed: piece.packed, hash: sha256(piece.packed) };
 		case "commit":
@@ -123,39 +122,28 @@ export function runPiece(piece: VectorPiece): PieceResult {
 export function buffersOf(piece: VectorPiece | PieceResult): ArrayBuffer[] {
 	const { values, packed = [] } = piece as { values?: Uint32Array; packed?: Uint8Array | Uint8Array[] };
 	const vectors = packed instanceof Uint8Array ? [packed] : packed;
-	return [...(values === undefined ? [] : [values]), ...vectors].map(({ buffer }) => buffer as ArrayBuffer);
-}
-
-/** Left to the garbage collector, the parts of a large vector would cost more than the work on them. */
-function usingUp<Piece extends Summands, Result>(piece: Piece, work: (piece: Piece) => Result): Result {
-	const result = work(piece);
-	if (piece.values !== undefined) releaseMemory(piece.values);
-	for (const part of piece.packed) releaseMemory(part);
-	return result;
+	const all = [...(values === undefined ? [] : [values]), ...vectors];
+	return [...new Set(all.map(({ buffer }) => buffer as ArrayBuffer))];
 }
 
 function added(piece: Extract<VectorPiece, { kind: "add" }>): PieceResult {
-	const { modulusBits, count, add, subtract, as } = piece;
-	const packed = add.length + subtract.length === 0 ? packedSum(piece, modulusBits, count) : maskedSum(piece);
+	const { modulusBits, first, count, add, subtract, as } = piece;
+	const packed = piece.packed[0] ?? new Uint8Array(packedSize(count, modulusBits));
+	if (add.length + subtract.length === 0) packedSum(piece, modulusBits, count, packed);
+	else if (modulusBits === 16 || modulusBits === 32) {
+		if (piece.values !== undefined || piece.packed.length > 1) packedSum(piece, modulusBits, count, packed);
+		maskPacked(packed, modulusBits, add, subtract, first);
+	} else {
+		const values = unpackedSum(piece, modulusBits, count);
+		applyMasks(values, modulusBits, add, subtract, first);
+		packedSum({ values, packed: [] }, modulusBits, count, packed);
+		releaseMemory(values);
+	}
+	if (piece.values !== undefined) releaseMemory(piece.values);
 	if (as === "packed") return { kind: "packed", packed };
 	const values = unpackRing(packed, modulusBits, count);
-	releaseMemory(packed);
+	releaseBuffer(packed);
 	return { kind: "values", values };
-}
-
-/** Packed. */
-function maskedSum(piece: Extract<VectorPiece, { kind: "add" }>): Uint8Array {
-	const { modulusBits, first, count, add, subtract } = piece;
-	if (modulusBits === 16 || modulusBits === 32) {
-		const packed = packedSum(piece, modulusBits, count);
-		maskPacked(packed, modulusBits, add, subtract, first);
-		return packed;
-	}
-	const values = unpackedSum(piece, modulusBits, count);
-	applyMasks(values, modulusBits, add, subtract, first);
-	const packed = packRing(values, modulusBits);
-	releaseMemory(values);
-	return packed;
 }
 
 function projected(piece: Extract<VectorPiece, { kind: "project" }>): (Uint32Array | Float64Array)[] {
@@ -167,7 +155,7 @@ function projected(piece: Extract<VectorPiece, { kind: "project" }>): (Uint32Arr
 		releaseMemory(vector);
 		return projections;
 	};
-	return [
+	const all = [
 		...(values === undefined ? [] : [project(values.subarray(0, coordinates))]),
 		...packed.map((part) =>
 			rows.kind === "ring" && coordinates === count
@@ -180,6 +168,8 @@ function projected(piece: Extract<VectorPiece, { kind: "project" }>): (Uint32Arr
 			return projectOwn(mask);
 		}),
 	];
+	for (const buffer of buffersOf(piece)) buffer.transfer(0);
+	return all;
 }
 
 function projectionOn(

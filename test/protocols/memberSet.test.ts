@@ -1,0 +1,14 @@
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import { decodeMembers, encodeMembers } from "../../protocols/memberSet.ts";
+
+test("a subset has one encoding, in whatever order it comes, with repetitions and strangers", () => {
+	const cohort = [..."abcdefghijk"];
+	fc.assert(
+		fc.property(fc.array(fc.constantFrom(...cohort, "z")), (subset) => {
+			const expected = cohort.filter((member) => subset.includes(member));
+			for (const given of [subset, expected])
+				expect(decodeMembers(cohort, encodeMembers(cohort, given))).toEqual(expected);
+		}),
+	);
+});
