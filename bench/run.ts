@@ -4,6 +4,7 @@
  */
 import { parseArgs } from "node:util";
 import { AlthingError } from "../crypto/error.ts";
+import { disableTelemetry } from "../src/learning/engine/telemetry.ts";
 import type { Bench, BenchOption, OptionValue, Table } from "./bench.ts";
 import { describeCommit, describeMachine, loadAverage, versionsOf } from "./machine.ts";
 
@@ -182,6 +183,7 @@ function figure(value: number): string {
 	return magnitude >= 100 ? value.toFixed(0) : value.toPrecision(3);
 }
 
+disableTelemetry();
 try {
 	await main(process.argv.slice(2));
 } catch (error) {

@@ -6,6 +6,7 @@ import type { TrialResult } from "../../src/analysis/sweeps/sweep.ts";
 import type { TrialTask } from "../../src/analysis/sweeps/trialMeter.ts";
 import { sharedFloats } from "../../src/data/collect.ts";
 import type { Dataset } from "../../src/data/dataset.ts";
+import { disableTelemetry } from "../../src/learning/engine/telemetry.ts";
 import { VERSION } from "../version.ts";
 import { createWorkerPool } from "../workers/workerPool.ts";
 import type { TrialLog } from "./trialLog.ts";
@@ -26,6 +27,7 @@ const TRIAL_TIMEOUT_MS = 24 * 3_600_000;
 export function createTrialPool(records: Dataset, log: TrialLog, threads: number): TrialPool {
 	const features = sharedFloats(records.features.length);
 	features.set(records.features);
+	disableTelemetry();
 	const workers = createWorkerPool<TrialTask, TrialResult>({
 		script: new URL("./trialWorker.ts", import.meta.url),
 		threads,
