@@ -72,8 +72,12 @@ export const eagerOperations: TensorOperations<tf.Tensor> = {
 		return tf.stridedSlice(a, [0, 0, row, column], [rows, channels, end[0]!, end[1]!], [1, 1, ...strides]);
 	},
 
-	convolve,
-	convolveTransposed,
+	convolve: (x, kernel, bias, { windows, filters }) => {
+		const output = convolve(x, kernel, windows);
+		return bias === undefined ? output : tf.add(output, tf.reshape(bias, [1, filters, 1, 1]));
+	},
+	convolveTransposed: (error, kernel, { windows, shape }) =>
+		convolveTransposed(error, kernel, windows, shape),
 	convolveDepthwise: (x, kernel, windows) => {
 		const image = channelsLast(padImage(x, windows.padding));
 		return channelsFirst(tf.depthwiseConv2d(image, kernel as tf.Tensor4D, [...windows.strides], "valid"));

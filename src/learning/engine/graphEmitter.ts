@@ -1,6 +1,7 @@
 /** The tensor operations as ONNX nodes: what a program computes becomes a graph to compile. */
 import type { ActivationFunction } from "../layers.ts";
 import { averageShares, type Windows } from "../shapes.ts";
+import { maxPoolByRows, poolsByRows, type RowOperations } from "./images/poolingByRows.ts";
 import {
 	floatTensor,
 	integerTensor,
@@ -8,8 +9,9 @@ import {
 	type OnnxNode,
 	type OnnxTensor,
 	onnxNode,
+	RUNTIME_DOMAIN,
 } from "./onnxProtobuf.ts";
-import type { ImageSize, TensorOperations } from "./operations.ts";
+import type { Convolution, ImageSize, Pooled } from "./operations.ts";
 
 const LARGEST_FLOAT32 = 3.4028234663852886e38;
 const ACTIVATIONS: Readonly<Record<ActivationFunction, string>> = {
@@ -23,9 +25,10 @@ const INT64 = 7;
 const DOUBLE = 11;
 
 /** Emits nodes; a tensor is the name of a value. */
-export class GraphEmitter implements TensorOperations<string> {
+export class GraphEmitter implements RowOperations<string> {
 	readonly nodes: OnnxNode[] = [];
 	readonly initializers: OnnxTensor[] = [];
+	readonly #emitted = new Map<string, string>();
 	readonly #constants = new Map<string, string>();
 
 	constant(value: number): string {
@@ -39,43 +42,51 @@ export class GraphEmitter implements TensorOperations<string> {
 	}
 
 	add(a: string, b: string): string {
-		return this.#emit("Add", [a, b]);
+		return this.emit("Add", [a, b]);
 	}
 
 	subtract(a: string, b: string): string {
-		return this.#emit("Sub", [a, b]);
+		return this.emit("Sub", [a, b]);
 	}
 
 	multiply(a: string, b: string): string {
-		return this.#emit("Mul", [a, b]);
+		return this.emit("Mul", [a, b]);
 	}
 
 	divide(a: string, b: string): string {
-		return this.#emit("Div", [a, b]);
+		return this.emit("Div", [a, b]);
 	}
 
 	minimum(a: string, b: string): string {
-		return this.#emit("Min", [a, b]);
+		return this.emit("Min", [a, b]);
+	}
+
+	maximum(a: string, b: string): string {
+		return this.emit("Max", [a, b]);
 	}
 
 	squareRoot(a: string): string {
-		return this.#emit("Sqrt", [a]);
+		return this.emit("Sqrt", [a]);
 	}
 
 	activate(activation: ActivationFunction, a: string): string {
-		return this.#emit(ACTIVATIONS[activation], [a]);
+		return this.emit(ACTIVATIONS[activation], [a]);
 	}
 
 	isPositive(a: string): string {
-		return this.#cast(this.#emit("Greater", [a, this.constant(0)]), FLOAT);
+		return this.isGreater(a, this.constant(0));
+	}
+
+	isGreater(a: string, b: string): string {
+		return this.#cast(this.emit("Greater", [a, b]), FLOAT);
 	}
 
 	isEqual(a: string, b: string): string {
-		return this.#cast(this.#emit("Equal", [a, b]), FLOAT);
+		return this.#cast(this.emit("Equal", [a, b]), FLOAT);
 	}
 
 	softmax(a: string): string {
-		return this.#emit("Softmax", [a], { axis: 1 });
+		return this.emit("Softmax", [a], { axis: 1 });
 	}
 
 	oneHot(labels: string, classes: number): string {
@@ -91,7 +102,7 @@ export class GraphEmitter implements TensorOperations<string> {
 
 	sumLast(a: string, length: number): string {
 		// Not ReduceSum: how that groups a row's terms depends on the row's alignment in memory.
-		return this.#emit("MatMul", [a, this.#ones([length, 1])]);
+		return this.emit("MatMul", [a, this.#ones([length, 1])]);
 	}
 
 	squaredNorm(a: string, length: number): string {
@@ -99,93 +110,98 @@ export class GraphEmitter implements TensorOperations<string> {
 	}
 
 	sumSteps(a: string, steps: number, features: number): string {
-		return this.reshape(this.#emit("MatMul", [this.#ones([1, steps]), a]), [-1, features]);
+		return this.reshape(this.emit("MatMul", [this.#ones([1, steps]), a]), [-1, features]);
 	}
 
 	sumOverRows(a: string): string {
-		return this.#emit("ReduceSum", [a, this.#integers([0])], { keepdims: 0 });
+		return this.emit("ReduceSum", [a, this.#integers([0])], { keepdims: 0 });
 	}
 
 	keepFiniteRows(test: string, value: string): string {
 		// Every comparison with NaN is false.
-		const finite = this.#emit("LessOrEqual", [test, this.constant(LARGEST_FLOAT32)]);
-		return this.#emit("Where", [finite, value, this.constant(0)]);
+		const finite = this.emit("LessOrEqual", [test, this.constant(LARGEST_FLOAT32)]);
+		return this.emit("Where", [finite, value, this.constant(0)]);
 	}
 
 	matmul(a: string, b: string, transposed: { readonly a?: boolean; readonly b?: boolean } = {}): string {
-		return this.#emit("Gemm", [a, b], { transA: transposed.a ? 1 : 0, transB: transposed.b ? 1 : 0 });
+		return this.emit("Gemm", [a, b], { transA: transposed.a ? 1 : 0, transB: transposed.b ? 1 : 0 });
 	}
 
 	wideMatmul(a: string, b: string): string {
-		const product = this.#emit("Gemm", [this.#cast(a, DOUBLE), this.#cast(b, DOUBLE)], { transA: 1 });
+		const product = this.emit("Gemm", [this.#cast(a, DOUBLE), this.#cast(b, DOUBLE)], { transA: 1 });
 		return this.#cast(product, FLOAT);
 	}
 
 	batchMatmul(a: string, b: string, transposed: { readonly a?: boolean; readonly b?: boolean } = {}): string {
-		// The runtime fuses the transposes into the product.
-		const swapped = (x: string, swap = false) => (swap ? this.transpose(x, [0, 2, 1]) : x);
-		return this.#emit("MatMul", [swapped(a, transposed.a), swapped(b, transposed.b)]);
+		const attributes = { transA: transposed.a ? 1 : 0, transB: transposed.b ? 1 : 0 };
+		return this.emit("FusedMatMul", [a, b], attributes, RUNTIME_DOMAIN);
 	}
 
 	affine(x: string, weights: string, bias: string | undefined): string {
-		return this.#emit("Gemm", bias === undefined ? [x, weights] : [x, weights, bias]);
+		return this.emit("Gemm", bias === undefined ? [x, weights] : [x, weights, bias]);
 	}
 
 	reshape(a: string, shape: readonly number[]): string {
-		return this.#emit("Reshape", [a, this.#integers(shape)]);
+		return this.emit("Reshape", [a, this.#integers(shape)]);
 	}
 
 	transpose(a: string, permutation: readonly number[]): string {
-		return this.#emit("Transpose", [a], { perm: permutation });
+		return this.emit("Transpose", [a], { perm: permutation });
 	}
 
 	concat(parts: readonly string[], axis: number): string {
-		return this.#emit("Concat", parts, { axis });
+		return this.emit("Concat", parts, { axis });
 	}
 
 	slice(a: string, axis: number, start: number, length: number): string {
-		return this.#emit("Slice", [a, ...[start, start + length, axis].map((value) => this.#integers([value]))]);
+		return this.emit("Slice", [a, ...[start, start + length, axis].map((value) => this.#integers([value]))]);
+	}
+
+	takeRows(a: string, rows: readonly number[]): string {
+		return this.emit("Gather", [a, this.#integers(rows)], { axis: 0 });
+	}
+
+	withZeroRow(a: string): string {
+		return this.emit("Pad", [a, this.#integers([0, 0, 1, 0])]);
 	}
 
 	padImage(a: string, [top, left, bottom, right]: readonly [number, number, number, number]): string {
-		return this.#emit("Pad", [a, this.#integers([0, 0, top, left, 0, 0, bottom, right])]);
+		return this.emit("Pad", [a, this.#integers([0, 0, top, left, 0, 0, bottom, right])]);
 	}
 
 	windowPixels(a: string, { strides, count }: Windows, offset: readonly [number, number]): string {
 		const ends = [0, 1].map((side) => offset[side]! + (count[side]! - 1) * strides[side]! + 1);
-		return this.#emit("Slice", [
+		return this.emit("Slice", [
 			a,
 			...[offset, ends, [2, 3], strides].map((values) => this.#integers(values)),
 		]);
 	}
 
-	convolve(x: string, kernel: string, windows: Windows): string {
-		return this.#emit("Conv", [x, this.#filters(kernel)], windowAttributes(windows));
+	convolve(x: string, kernel: string, bias: string | undefined, { windows }: Convolution): string {
+		const inputs = [x, this.#filters(kernel), ...(bias === undefined ? [] : [bias])];
+		return this.emit("Conv", inputs, windowAttributes(windows));
 	}
 
-	convolveTransposed(error: string, kernel: string, windows: Windows, shape: ImageSize): string {
-		return this.#emit("ConvTranspose", [error, this.#filters(kernel)], transposedAttributes(windows, shape));
+	convolveTransposed(error: string, kernel: string, { windows, shape }: Convolution): string {
+		return this.emit("ConvTranspose", [error, this.#filters(kernel)], transposedAttributes(windows, shape));
 	}
 
 	convolveDepthwise(x: string, kernel: string, windows: Windows, shape: ImageSize): string {
-		return this.#emit("Conv", [x, this.#channelFilters(kernel)], {
+		return this.emit("Conv", [x, this.#channelFilters(kernel)], {
 			...windowAttributes(windows),
 			group: shape[2],
 		});
 	}
 
 	convolveDepthwiseTransposed(error: string, kernel: string, windows: Windows, shape: ImageSize): string {
-		return this.#emit("ConvTranspose", [error, this.#channelFilters(kernel)], {
+		return this.emit("ConvTranspose", [error, this.#channelFilters(kernel)], {
 			...transposedAttributes(windows, shape),
 			group: shape[2],
 		});
 	}
 
-	maxPool(
-		x: string,
-		windows: Windows,
-		shape: ImageSize,
-	): { output: string; backward: (error: string) => string } {
+	maxPool(x: string, windows: Windows, shape: ImageSize): Pooled<string> {
+		if (poolsByRows(windows, shape)) return maxPoolByRows(this, x, windows, shape);
 		const [height, width, channels] = shape;
 		const size = height * width * channels;
 		const [output, places] = [`v${this.nodes.length}`, `v${this.nodes.length}places`];
@@ -197,10 +213,10 @@ export class GraphEmitter implements TensorOperations<string> {
 				// Places count through the whole batch, and for a window that holds no number they are no
 				// place at all. Within each example, and clamped, no record reaches another one's errors.
 				const rows = this.reshape(places, [-1, pooled]);
-				const within = this.#emit("Mod", [rows, this.#integers([size])]);
-				const zeros = this.#emit("ConstantOfShape", [this.#emit("Shape", [this.reshape(x, [-1, size])])]);
+				const within = this.emit("Mod", [rows, this.#integers([size])]);
+				const zeros = this.emit("ConstantOfShape", [this.emit("Shape", [this.reshape(x, [-1, size])])]);
 				const overlap = windows.strides[0] < windows.size[0] || windows.strides[1] < windows.size[1];
-				const scattered = this.#emit(
+				const scattered = this.emit(
 					"ScatterElements",
 					[zeros, within, this.reshape(error, [-1, pooled])],
 					overlap ? { axis: 1, reduction: "add" } : { axis: 1 },
@@ -210,11 +226,7 @@ export class GraphEmitter implements TensorOperations<string> {
 		};
 	}
 
-	averagePool(
-		x: string,
-		windows: Windows,
-		shape: ImageSize,
-	): { output: string; backward: (error: string) => string } {
+	averagePool(x: string, windows: Windows, shape: ImageSize): Pooled<string> {
 		const [rows, columns] = windows.count;
 		const shares = this.table([1, 1, rows, columns], averageShares(windows, shape));
 		const channels = shape[2];
@@ -224,9 +236,9 @@ export class GraphEmitter implements TensorOperations<string> {
 			new Float32Array(channels * windows.size[0] * windows.size[1]).fill(1),
 		);
 		return {
-			output: this.#emit("AveragePool", [x], { ...windowAttributes(windows), count_include_pad: 0 }),
+			output: this.emit("AveragePool", [x], { ...windowAttributes(windows), count_include_pad: 0 }),
 			backward: (error) =>
-				this.#emit("ConvTranspose", [this.multiply(error, shares), ones], {
+				this.emit("ConvTranspose", [this.multiply(error, shares), ones], {
 					...transposedAttributes(windows, shape),
 					group: channels,
 				}),
@@ -234,21 +246,21 @@ export class GraphEmitter implements TensorOperations<string> {
 	}
 
 	gather(table: string, indices: string, count: number): string {
-		return this.#emit("Gather", [table, this.#places(indices, count)], { axis: 0 });
+		return this.emit("Gather", [table, this.#places(indices, count)], { axis: 0 });
 	}
 
 	scatterAdd(values: string, indices: string, count: number, features: number): string {
-		const zeros = this.#emit("ConstantOfShape", [this.#integers([count, features])]);
+		const zeros = this.emit("ConstantOfShape", [this.#integers([count, features])]);
 		const places = this.reshape(this.#places(indices, count), [-1, 1]);
-		return this.#emit("ScatterND", [zeros, places, this.reshape(values, [-1, features])], {
+		return this.emit("ScatterND", [zeros, places, this.reshape(values, [-1, features])], {
 			reduction: "add",
 		});
 	}
 
 	nanUnlessIndex(a: string, count: number): string {
-		const whole = this.#emit("Equal", [a, this.#emit("Floor", [a])]);
-		const valid = this.#emit("And", [whole, this.#isWithin(a, count)]);
-		return this.#emit("Where", [valid, this.constant(0), this.constant(Number.NaN)]);
+		const whole = this.emit("Equal", [a, this.emit("Floor", [a])]);
+		const valid = this.emit("And", [whole, this.#isWithin(a, count)]);
+		return this.emit("Where", [valid, this.constant(0), this.constant(Number.NaN)]);
 	}
 
 	/** Gives an emitted value the name of a graph output. */
@@ -258,15 +270,12 @@ export class GraphEmitter implements TensorOperations<string> {
 
 	/** Whole numbers to places in a table; what is none becomes 0. */
 	#places(indices: string, count: number): string {
-		return this.#cast(
-			this.#emit("Where", [this.#isWithin(indices, count), indices, this.constant(0)]),
-			INT64,
-		);
+		return this.#cast(this.emit("Where", [this.#isWithin(indices, count), indices, this.constant(0)]), INT64);
 	}
 
 	#isWithin(a: string, count: number): string {
-		const above = this.#emit("GreaterOrEqual", [a, this.constant(0)]);
-		return this.#emit("And", [above, this.#emit("LessOrEqual", [a, this.constant(count - 1)])]);
+		const above = this.emit("GreaterOrEqual", [a, this.constant(0)]);
+		return this.emit("And", [above, this.emit("LessOrEqual", [a, this.constant(count - 1)])]);
 	}
 
 	/** [height, width, channels, filters] in ONNX' order. */
@@ -280,12 +289,23 @@ export class GraphEmitter implements TensorOperations<string> {
 	}
 
 	#cast(a: string, to: number): string {
-		return this.#emit("Cast", [a], { to });
+		return this.emit("Cast", [a], { to });
 	}
 
-	#emit(opType: string, inputs: readonly string[], attributes?: OnnxAttributes): string {
-		const output = `v${this.nodes.length}`;
-		this.nodes.push(onnxNode(opType, inputs, output, attributes));
+	/** What was computed before is not computed again. */
+	protected emit(
+		opType: string,
+		inputs: readonly string[],
+		attributes?: OnnxAttributes,
+		domain?: string,
+	): string {
+		const key = JSON.stringify([opType, inputs, attributes]);
+		let output = this.#emitted.get(key);
+		if (output === undefined) {
+			output = `v${this.nodes.length}`;
+			this.#emitted.set(key, output);
+			this.nodes.push(onnxNode(opType, inputs, output, attributes, domain));
+		}
 		return output;
 	}
 

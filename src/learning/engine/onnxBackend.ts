@@ -3,22 +3,24 @@
  * Runtime fuses and runs natively. Training needs no training API this way: a step's forward and
  * backward pass is an ordinary inference graph.
  */
-import { InferenceSession, Tensor } from "onnxruntime-node";
+import { Tensor } from "onnxruntime-node";
 import { toHex } from "../../../crypto/encoding.ts";
 import { clippingGroups } from "../clipping.ts";
 import { type Model, modelHash, outputUnits, parameterLayout } from "../model.ts";
-import { dropoutSizes } from "../shapes.ts";
+import { dropoutSizes, inputShapeOf } from "../shapes.ts";
 import { CompiledGraphs } from "./compiledGraphs.ts";
 import { GraphEmitter } from "./graphEmitter.ts";
+import { BlockedEmitter } from "./images/blockedEmitter.ts";
+import { channelBlock } from "./images/channelBlock.ts";
 import { encodeOnnxModel, type OnnxValue } from "./onnxProtobuf.ts";
+import { createSession } from "./onnxSession.ts";
 import type { Backend, ProgramInputs, ProgramKind, ProgramOutputs } from "./operations.ts";
 import { buildProgram } from "./programs.ts";
 
 const graphs = new CompiledGraphs();
 
 /** The ONNX file of one program of one model at one batch size, with a float32 input for each tensor. */
-function compileProgram(model: Model, kind: ProgramKind, size: number): Uint8Array {
-	const ops = new GraphEmitter();
+function compileProgram(ops: GraphEmitter, model: Model, kind: ProgramKind, size: number): Uint8Array {
 	const slots = parameterLayout(model);
 	const masks = dropoutSizes(model).map((values, i) => ({ name: maskName(i), shape: [size, values] }));
 	const result = buildProgram(ops, model, kind, {
@@ -74,16 +76,14 @@ export function createOnnxBackend(model: Model, threads = 1): Backend {
 	graphs.open(owner);
 	let open = true;
 
-	const compile = (kind: ProgramKind, size: number): Promise<InferenceSession> =>
-		InferenceSession.create(compileProgram(model, kind, size), {
-			intraOpNumThreads: threads,
-			interOpNumThreads: 1,
-			executionMode: "sequential",
-			graphOptimizationLevel: "all",
-			// A plan of the whole memory in advance takes a third more than reusing blocks, and saves no time.
-			enableMemPattern: false,
-			logSeverityLevel: 3,
-		});
+	const compile = async (kind: ProgramKind, size: number) => {
+		const block = inputShapeOf(model).length === 3 ? await channelBlock() : undefined;
+		const ops = block === undefined ? new GraphEmitter() : new BlockedEmitter(block, size);
+		const file = compileProgram(ops, model, kind, size);
+		// Threads that scatter to one row lose each other's terms, and clipping would bound nothing.
+		const scatters = ops.nodes.some(({ opType }) => opType === "ScatterND");
+		return await createSession(file, scatters ? 1 : threads);
+	};
 
 	return {
 		name: "onnxruntime-node (CPU)",

@@ -17,7 +17,14 @@ export const OPERATOR_SET = 17;
 export const TEXT_OPERATOR_SET = 20;
 /** Operators on classes and texts, of every runtime that takes models of scikit-learn. */
 export const CLASSIC_DOMAIN = "ai.onnx.ml";
-const CLASSIC_OPERATOR_SET = 2;
+/** ONNX Runtime's own operators: for the graphs of steps, never for exported models. */
+export const RUNTIME_DOMAIN = "com.microsoft";
+export const BLOCKED_DOMAIN = "com.microsoft.nchwc";
+const OTHER_OPERATOR_SETS = [
+	{ domain: CLASSIC_DOMAIN, version: 2 },
+	{ domain: RUNTIME_DOMAIN, version: 1 },
+	{ domain: BLOCKED_DOMAIN, version: 1 },
+];
 
 export interface OnnxTensor {
 	readonly name: string;
@@ -200,7 +207,6 @@ export function onnxNode(
 /** Encodes a graph as an ONNX model file. */
 export function encodeOnnxModel(graph: OnnxGraph): Uint8Array {
 	const { operatorSet = OPERATOR_SET } = graph;
-	const isClassic = graph.nodes.some(({ domain }) => domain === CLASSIC_DOMAIN);
 	const value = ({ name, shape, isText }: OnnxValue) => ({
 		name,
 		type: {
@@ -218,7 +224,7 @@ export function encodeOnnxModel(graph: OnnxGraph): Uint8Array {
 		producerName: "althing",
 		opsetImport: [
 			{ domain: "", version: operatorSet },
-			...(isClassic ? [{ domain: CLASSIC_DOMAIN, version: CLASSIC_OPERATOR_SET }] : []),
+			...OTHER_OPERATOR_SETS.filter(({ domain }) => graph.nodes.some((node) => node.domain === domain)),
 		],
 		metadataProps: Object.entries(graph.metadata ?? {}).map(([key, text]) => ({ key, value: text })),
 		graph: {

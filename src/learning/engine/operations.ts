@@ -67,10 +67,12 @@ export interface TensorOperations<T> {
 	/** Of padded images, the pixel at one offset (row, column) of every window. */
 	windowPixels(a: T, windows: Windows, offset: readonly [number, number]): T;
 
-	/** Convolution of images (without kernel flip), kernel [height, width, channels, filters]. */
-	convolve(x: T, kernel: T, windows: Windows): T;
-	/** Its transpose: from errors of the output to those of the image of `shape` [height, width, channels]. */
-	convolveTransposed(error: T, kernel: T, windows: Windows, shape: ImageSize): T;
+	/** Convolution of images (without kernel flip), kernel [height, width, channels, filters], bias [filters]. */
+	convolve(x: T, kernel: T, bias: T | undefined, convolution: Convolution): T;
+	/** Its transpose: from errors of the output to those of the image. */
+	convolveTransposed(error: T, kernel: T, convolution: Convolution): T;
+	/** Each example's gradient of the kernel, [rows, window values, filters], if there is a way without unfolding. */
+	kernelGradients?(x: T, error: T, convolution: Convolution): T | undefined;
 	/** Convolution of each channel with its own filter, kernel [height, width, channels, 1]. */
 	convolveDepthwise(x: T, kernel: T, windows: Windows, shape: ImageSize): T;
 	convolveDepthwiseTransposed(error: T, kernel: T, windows: Windows, shape: ImageSize): T;
@@ -90,12 +92,19 @@ export interface TensorOperations<T> {
 /** Height, width, channels. */
 export type ImageSize = readonly [number, number, number];
 
+export interface Convolution {
+	readonly windows: Windows;
+	/** Of its input. */
+	readonly shape: ImageSize;
+	readonly filters: number;
+}
+
 interface Transposed {
 	readonly a?: boolean;
 	readonly b?: boolean;
 }
 
-interface Pooled<T> {
+export interface Pooled<T> {
 	readonly output: T;
 	/** From errors of the output to errors of the input. */
 	backward(error: T): T;
@@ -124,6 +133,7 @@ export interface ProgramInputs {
 	readonly parameters: Float32Array;
 }
 
+/** The arrays are the caller's own. */
 export interface ProgramOutputs {
 	/** size x outputs, row-major. */
 	readonly logits: Float32Array;

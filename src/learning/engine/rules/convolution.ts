@@ -14,7 +14,7 @@ export function conv2d<T>(layer: LayerOf<"conv2d">, context: LayerContext<T>): L
 	const shape = context.shape as ImageSize;
 	const [kernel, bias] = parameters;
 	const windows = windowsOf(layer, shape);
-	const output = ops.convolve(input, kernel!, windows);
+	const convolution = { windows, shape, filters: layer.filters };
 	const size = {
 		positions: windows.count[0] * windows.count[1],
 		d: windows.size[0] * windows.size[1] * shape[2],
@@ -23,21 +23,20 @@ export function conv2d<T>(layer: LayerOf<"conv2d">, context: LayerContext<T>): L
 	const kernelShape = [...windows.size, shape[2], layer.filters];
 
 	const kernelGradient = (error: T): ParameterGradient<T> => {
-		const unfolded = () => unfold(ops, input, windows, size.d);
-		const errors = ops.reshape(error, [-1, size.p, size.positions]);
+		const unfolded = () => unfold(ops, input, windows, shape);
+		const errors = () => ops.reshape(error, [-1, size.p, size.positions]);
 		if (ghostIsCheaper(size)) {
 			const byPosition = (matrix: T) => ops.transpose(matrix, [0, 2, 1]);
-			return positional(ops, byPosition(unfolded()), byPosition(errors), size, kernelShape);
+			return positional(ops, byPosition(unfolded()), byPosition(errors()), size, kernelShape);
 		}
-		return instantiated(ops, () => ops.batchMatmul(unfolded(), errors, { b: true }), {
-			shape: kernelShape,
-			columns: size.p,
-		});
+		const gradients = () =>
+			ops.kernelGradients?.(input, error, convolution) ?? ops.batchMatmul(unfolded(), errors(), { b: true });
+		return instantiated(ops, gradients, { shape: kernelShape, columns: size.p });
 	};
 	return {
-		output: bias === undefined ? output : ops.add(output, ops.reshape(bias, [1, layer.filters, 1, 1])),
+		output: ops.convolve(input, kernel!, bias, convolution),
 		backward: (error) => ({
-			input: () => ops.convolveTransposed(error, kernel!, windows, shape),
+			input: () => ops.convolveTransposed(error, kernel!, convolution),
 			parameters:
 				bias === undefined
 					? [kernelGradient(error)]
@@ -68,7 +67,7 @@ export function depthwiseConv2d<T>(
 			() => {
 				// [rows, offsets x channels, positions] and [rows, channels, positions], by channel.
 				const offsets = windows.size[0] * windows.size[1];
-				const unfolded = unfold(ops, input, windows, offsets * channels);
+				const unfolded = unfold(ops, input, windows, shape);
 				const byChannel = ops.transpose(
 					ops.reshape(unfolded, [-1, offsets, channels, positions]),
 					[0, 2, 1, 3],
@@ -107,16 +106,22 @@ export function channelSums<T>(
 }
 
 /** Every window as a column: [rows, d, positions], d running over window rows, columns, then channels. */
-function unfold<T>(ops: TensorOperations<T>, input: T, windows: Windows, d: number): T {
-	const positions = windows.count[0] * windows.count[1];
-	const padded = windows.padding.every((pixels) => pixels === 0)
-		? input
-		: ops.padImage(input, windows.padding);
-	const parts: T[] = [];
-	for (let row = 0; row < windows.size[0]; row++) {
-		for (let column = 0; column < windows.size[1]; column++) {
-			parts.push(ops.windowPixels(padded, windows, [row, column]));
-		}
-	}
-	return ops.reshape(parts.length === 1 ? parts[0]! : ops.concat(parts, 1), [-1, d, positions]);
+function unfold<T>(ops: TensorOperations<T>, input: T, windows: Windows, shape: ImageSize): T {
+	const { size, strides, count, padding } = windows;
+	const padded = padding.every((pixels) => pixels === 0) ? input : ops.padImage(input, padding);
+	const stacked = (length: number, part: (offset: number) => T) =>
+		length === 1
+			? part(0)
+			: ops.concat(
+					Array.from({ length }, (_, offset) => part(offset)),
+					1,
+				);
+	// One side after the other: the short pieces of rows are cut once for each column of a window, and
+	// the bulk is copied in whole planes.
+	const height = padding[0] + shape[0] + padding[2];
+	const across: Windows = { ...windows, strides: [1, strides[1]], count: [height, count[1]] };
+	const down: Windows = { ...windows, strides: [strides[0], 1] };
+	const columns = stacked(size[1], (column) => ops.windowPixels(padded, across, [0, column]));
+	const all = stacked(size[0], (row) => ops.windowPixels(columns, down, [row, 0]));
+	return ops.reshape(all, [-1, size[0] * size[1] * shape[2], count[0] * count[1]]);
 }

@@ -11,11 +11,12 @@ import { groupNorm, layerNorm } from "./normalization.ts";
 import { activation, dropout } from "./pointwise.ts";
 import { recurrent } from "./recurrent.ts";
 
-/** The forward pass through `layers`; `context` is that of the first, its parameters those of all. */
+/** The forward pass through the layers; `context` is that of the first, its parameters those of all. */
 export function chain<T>(
-	layers: readonly Layer[],
+	described: readonly Layer[],
 	context: LayerContext<T>,
 ): { readonly output: T; backward(error: T): LayerGradient<T>[] } {
+	const layers = poolingFirst(described);
 	const shapes = chainShapes(layers, context.shape);
 	const passes: LayerPass<T>[] = [];
 	let input = context.input;
@@ -40,6 +41,17 @@ export function chain<T>(
 			return gradients;
 		},
 	};
+}
+
+/** ReLU and max pooling commute, gradients included, and after pooling there are fewer values. */
+function poolingFirst(layers: readonly Layer[]): Layer[] {
+	const ordered = [...layers];
+	layers.forEach((layer, i) => {
+		const next = layers[i + 1];
+		if (layer.kind === "activation" && layer.function === "relu" && next?.kind === "maxPool2d")
+			ordered.splice(i, 2, next, layer);
+	});
+	return ordered;
 }
 
 function passOf<T>(layer: Layer, context: LayerContext<T>): LayerPass<T> {

@@ -1,5 +1,9 @@
 import { expect, test } from "vitest";
-import { compactTanhNetwork, recurrentNetwork } from "../../../../src/learning/architectures.ts";
+import {
+	compactTanhNetwork,
+	convolutionalNetwork,
+	recurrentNetwork,
+} from "../../../../src/learning/architectures.ts";
 import { createOnnxBackend } from "../../../../src/learning/engine/onnxBackend.ts";
 import { createTfjsBackend } from "../../../../src/learning/engine/tfjsBackend.ts";
 import { type Model, multilayerPerceptron, parameterCount } from "../../../../src/learning/model.ts";
@@ -11,6 +15,7 @@ const MODELS: Record<string, Model> = {
 	...LAYER_MODELS,
 	"perceptron of odd widths": multilayerPerceptron(33, [17, 5], 3, "relu"),
 	"compact tanh network": compactTanhNetwork([15, 13, 1], 3),
+	"convolutions of whole blocks of channels": convolutionalNetwork([11, 9, 1], 3, { filters: [16, 16] }),
 	"gated recurrent network": recurrentNetwork([5, 7], "gru", 11, 3),
 };
 

@@ -1,0 +1,99 @@
+/**
+ * Max pooling on a matrix [pixels, examples x channels].
+ *
+ * ONNX Runtime finds the places of maxima, and scatters to them, one value at a time. With a row for each
+ * pixel, moving a window copies long rows and all else is vector arithmetic. Columns never meet, so neither
+ * do examples. Pixels, windows and the offsets within a window are all counted row by row.
+ */
+import { sizeOf, type Windows } from "../../shapes.ts";
+import type { ImageSize, Pooled, TensorOperations } from "../operations.ts";
+
+export interface RowOperations<T> extends TensorOperations<T> {
+	/** Rows of a matrix, by numbers known when the program is built. */
+	takeRows(a: T, rows: readonly number[]): T;
+	/** A matrix with a last row of zeros added. */
+	withZeroRow(a: T): T;
+	/** NaN where either is. */
+	maximum(a: T, b: T): T;
+	/** 1 where a > b, else 0. */
+	isGreater(a: T, b: T): T;
+}
+
+/** Each pixel of a window takes six nodes and two matrices. */
+const MOST_WINDOW_PIXELS = 9;
+/** Larger images come few to a chunk: their rows are too short to gain, and their tables long. */
+const MOST_IMAGE_PIXELS = 2 ** 14;
+
+/** By the layer alone, never by the batch: an example is computed alike in batches of every size. */
+export function poolsByRows({ size }: Windows, [height, width]: ImageSize): boolean {
+	return sizeOf(size) <= MOST_WINDOW_PIXELS && height * width <= MOST_IMAGE_PIXELS;
+}
+
+/** Of equal values in a window the first has the gradient. */
+export function maxPoolByRows<T>(ops: RowOperations<T>, x: T, windows: Windows, shape: ImageSize): Pooled<T> {
+	const pooled: ImageSize = [...windows.count, shape[2]];
+	const image = toPixelRows(ops, x, shape);
+	const pixels = pixelsByOffset(windows, shape);
+	const values = pixels.map((rows) => ops.takeRows(image, rows));
+	const largestSoFar: T[] = [values[0]!];
+	for (const value of values.slice(1)) largestSoFar.push(ops.maximum(largestSoFar.at(-1)!, value));
+	return {
+		output: fromPixelRows(ops, largestSoFar.at(-1)!, pooled),
+		backward: (error) => {
+			// The last offset that beat all before it takes the error, and leaves exactly zero.
+			let left = toPixelRows(ops, error, pooled);
+			const parts: T[] = [];
+			for (let offset = values.length - 1; offset > 0; offset--) {
+				const part = ops.multiply(left, ops.isGreater(values[offset]!, largestSoFar[offset - 1]!));
+				parts.unshift(part);
+				left = ops.subtract(left, part);
+			}
+			const rows = ops.concat([ops.withZeroRow(left), ...parts], 0);
+			const targets = [pixels[0]!, undefined, ...pixels.slice(1)].flat();
+			const sum = sourceRows(targets, shape[0] * shape[1])
+				.map((term) => ops.takeRows(rows, term))
+				.reduce((total, term) => ops.add(total, term));
+			return fromPixelRows(ops, sum, shape);
+		},
+	};
+}
+
+/**
+ * [offsets][windows]: the pixel there. In place of padding stands the nearest pixel, which is one of the
+ * same window and so changes no maximum.
+ */
+function pixelsByOffset({ size, strides, count, padding }: Windows, shape: ImageSize): number[][] {
+	const place = (side: 0 | 1, window: number, offset: number) =>
+		Math.min(Math.max(window * strides[side] + offset - padding[side], 0), shape[side] - 1);
+	return Array.from({ length: sizeOf(size) }, (_, offset) =>
+		Array.from({ length: sizeOf(count) }, (_, window) => {
+			const row = place(0, Math.floor(window / count[1]), Math.floor(offset / size[1]));
+			return row * shape[1] + place(1, window % count[1], offset % size[1]);
+		}),
+	);
+}
+
+/**
+ * Turns adding rows into pixels into a sum of gathers, whose order is fixed on any number of threads.
+ * @param targets the pixel that each row is added to; undefined for the row of zeros
+ * @returns [terms][pixels]: the row to take
+ */
+function sourceRows(targets: readonly (number | undefined)[], pixels: number): number[][] {
+	const terms: number[][] = [];
+	const taken = new Uint32Array(pixels);
+	targets.forEach((pixel, row) => {
+		if (pixel === undefined) return;
+		const term = taken[pixel]!++;
+		terms[term] ??= new Array<number>(pixels).fill(targets.indexOf(undefined));
+		terms[term][pixel] = row;
+	});
+	return terms;
+}
+
+function toPixelRows<T>(ops: RowOperations<T>, images: T, [height, width]: ImageSize): T {
+	return ops.transpose(ops.reshape(images, [-1, height * width]), [1, 0]);
+}
+
+function fromPixelRows<T>(ops: RowOperations<T>, rows: T, [height, width, channels]: ImageSize): T {
+	return ops.reshape(ops.transpose(rows, [1, 0]), [-1, channels, height, width]);
+}

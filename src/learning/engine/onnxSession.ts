@@ -1,0 +1,18 @@
+import { InferenceSession } from "onnxruntime-node";
+import { disableTelemetry } from "./telemetry.ts";
+
+/** Compiles an ONNX file. @param threads CPU threads within the graph */
+export function createSession(file: Uint8Array, threads: number): Promise<InferenceSession> {
+	disableTelemetry();
+	return InferenceSession.create(file, {
+		intraOpNumThreads: threads,
+		interOpNumThreads: 1,
+		executionMode: "sequential",
+		// Its rewrites turn fast transposes of matrices into slow ones of four axes, and double the time to
+		// compile. Without them the arithmetic is also exactly that which the bounds of clipping assume.
+		graphOptimizationLevel: "disabled",
+		// A plan of the whole memory in advance takes a third more than reusing blocks, and saves no time.
+		enableMemPattern: false,
+		logSeverityLevel: 3,
+	});
+}
