@@ -34,10 +34,10 @@ def main():
     features = torch.rand(batch, 784)
     labels = torch.randint(0, 10, (batch,))
 
-    def stepper(model, optimizer):
+    def stepper(model, optimizer, loss=torch.nn.functional.cross_entropy):
         def step():
             optimizer.zero_grad()
-            torch.nn.functional.cross_entropy(model(features), labels).backward()
+            loss(model(features), labels).backward()
             optimizer.step()
         return step
 
@@ -45,18 +45,20 @@ def main():
     steps = {"plain": stepper(model, torch.optim.SGD(model.parameters(), lr=0.01))}
     try:
         import opacus
-        from opacus.grad_sample import GradSampleModule
-        from opacus.optimizers import DPOptimizer
+        from opacus.grad_sample import GradSampleModuleFastGradientClipping
+        from opacus.optimizers import DPOptimizerFastGradientClipping
+        from opacus.utils.fast_gradient_clipping_utils import DPLossFastGradientClipping
 
         report["opacus"] = opacus.__version__
-        model = GradSampleModule(network(torch, name))
-        optimizer = DPOptimizer(
+        model = GradSampleModuleFastGradientClipping(network(torch, name), max_grad_norm=clipping_norm)
+        optimizer = DPOptimizerFastGradientClipping(
             torch.optim.SGD(model.parameters(), lr=0.01),
             noise_multiplier=noise_multiplier,
             max_grad_norm=clipping_norm,
             expected_batch_size=batch,
         )
-        steps["private"] = stepper(model, optimizer)
+        loss = DPLossFastGradientClipping(model, optimizer, torch.nn.CrossEntropyLoss())
+        steps["private"] = stepper(model, optimizer, loss)
     except ImportError:
         pass
     times = {kind: {"wall": [], "cpu": []} for kind in steps}

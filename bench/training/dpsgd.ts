@@ -56,7 +56,7 @@ export const dpsgd: Bench<Options> = {
 		"dense is 784-256-10, convolutional two 5x5 convolutions of 16 and 32 with pooling and a dense layer on 28x28 images. A step takes the batch's rows, computes the sum of the gradients (private: each clipped to 1), adds noise of multiplier 1.1 on the integer grid (private) and moves the parameters. One thread.",
 		"Plain and private steps alternate within one process; their ratio is between steps under the same load. CPU is that of the whole process, its garbage collector included.",
 		"Memory is measured in a process for each kind of step: megabytes (10^6 bytes) that were resident before the first step, and the most there ever were.",
-		"PyTorch and Opacus run in a process of their own after ours, also one thread and interleaved; Opacus materializes per-example gradients, as it does by default.",
+		"PyTorch and Opacus run in a process of their own after ours, also one thread and interleaved; Opacus uses ghost clipping.",
 	],
 	async run({ models, backends, batch: [batch = 256], seconds: [seconds = 8] }) {
 		const names = models === "both" ? (Object.keys(MODELS) as ModelName[]) : [models as ModelName];

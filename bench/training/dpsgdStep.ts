@@ -2,6 +2,7 @@
 import { randomBytes } from "../../crypto/random.ts";
 import { convolutionalNetwork } from "../../src/learning/architectures.ts";
 import { type Batch, takeRows } from "../../src/learning/batch.ts";
+import { Descent } from "../../src/learning/localDescent.ts";
 import {
 	initialParameters,
 	type Model,
@@ -9,7 +10,7 @@ import {
 	parameterCount,
 } from "../../src/learning/model.ts";
 import { type BackendName, createTrainer } from "../../src/learning/trainer.ts";
-import { inDoubles } from "../../src/learning/values.ts";
+import { discard, inDoubles } from "../../src/learning/values.ts";
 import { type EncodingPlan, planEncoding } from "../../src/privacy/fixedPoint.ts";
 import { sigmaFor } from "../../src/privacy/integerNoise.ts";
 import { addNoiseOnGrid } from "../../src/privacy/samplers/bulkEncoding.ts";
@@ -47,6 +48,7 @@ export async function prepareSteps(name: ModelName, backend: BackendName, batch:
 	const data = randomBatch(model.inputs, batch);
 	const rows = Uint32Array.from({ length: batch }, (_, row) => row);
 	const { grid, sampler } = siteNoise(length, batch);
+	const descent = new Descent({ learningRate: LEARNING_RATE }, parameters);
 	const zeros = new Float64Array(length);
 	return {
 		parameterCount: length,
@@ -58,7 +60,9 @@ export async function prepareSteps(name: ModelName, backend: BackendName, batch:
 					? await trainer.gradientSum(parameters, sample)
 					: await trainer.clippedGradientSum(parameters, sample, { mode: "flat", norm: CLIPPING_NORM });
 			if (kind === "private") addNoiseOnGrid(inDoubles(sum), grid, sampler);
-			for (let i = 0; i < length; i++) parameters[i]! -= (LEARNING_RATE / batch) * sum[i]!;
+			descent.step(sum, batch);
+			discard(sum);
+			discard(sample.features);
 		},
 		noise() {
 			zeros.fill(0);

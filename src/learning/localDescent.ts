@@ -43,6 +43,10 @@ export class Descent {
 		const { learningRate, momentum = 0, proximal, correction, moving } = this.#rule;
 		const parameters = this.#parameters;
 		const velocity = this.#velocity;
+		if ((moving ?? proximal ?? correction ?? velocity) === undefined) {
+			descend(parameters, sum, learningRate / divisor);
+			return;
+		}
 		for (let i = 0; i < parameters.length; i++) {
 			if (moving !== undefined && moving[i] === 0) continue;
 			let gradient = sum[i]! / divisor;
@@ -55,6 +59,19 @@ export class Descent {
 			parameters[i]! -= learningRate * gradient;
 		}
 	}
+}
+
+/** Four values a turn, so that the arrays are looked up a quarter as often. */
+function descend(parameters: Float32Array, sum: Vector, rate: number): void {
+	const { length } = parameters;
+	let i = 0;
+	for (; i + 3 < length; i += 4) {
+		parameters[i]! -= rate * sum[i]!;
+		parameters[i + 1]! -= rate * sum[i + 1]!;
+		parameters[i + 2]! -= rate * sum[i + 2]!;
+		parameters[i + 3]! -= rate * sum[i + 3]!;
+	}
+	for (; i < length; i++) parameters[i]! -= rate * sum[i]!;
 }
 
 /**

@@ -13,7 +13,7 @@ import type { Clipping } from "./clipping.ts";
 import { allFinite } from "./finite.ts";
 import { Descent, type DescentRule } from "./localDescent.ts";
 import type { Trainer } from "./trainer.ts";
-import { inDoubles, type Vector } from "./values.ts";
+import { discard, inDoubles, type Vector } from "./values.ts";
 
 export interface LocalUpdate {
 	/** Local parameters minus those that training started from. */
@@ -52,7 +52,9 @@ export async function trainLocally(
 	return await trainOverEpochs(trainer, start, plan, async (_epoch, take) => {
 		const order = shuffledRows(data.rows, random);
 		for (let first = 0; first < order.length && steps < mostSteps; first += batchSize) {
-			await take(takeRows(data, order.subarray(first, first + batchSize)));
+			const batch = takeRows(data, order.subarray(first, first + batchSize));
+			await take(batch);
+			discard(batch.features);
 			steps += 1;
 		}
 	});
@@ -76,12 +78,24 @@ export async function trainOverEpochs(
 	let steps = 0;
 	for (let number = 0; number < plan.epochs; number++) {
 		await epoch(number, async (batch) => {
-			const { sum } = await trainer.gradientSum(parameters, batch);
-			descent.step(sum, batch.rows);
+			await plainStep(trainer, descent, parameters, batch);
 			steps += 1;
 		});
 	}
 	return { delta: difference(parameters, start), steps };
+}
+
+/** One step of `descent`, which moves `parameters`, against the batch's mean gradient. */
+export async function plainStep(
+	trainer: Trainer,
+	descent: Descent,
+	parameters: Float32Array,
+	batch: Batch,
+): Promise<void> {
+	const { sum } = await trainer.gradientSum(parameters, batch);
+	descent.step(sum, batch.rows);
+	// One in float32 is an attached trainer's answer, which that gives back itself.
+	if (sum instanceof Float64Array) discard(sum);
 }
 
 export interface PrivateLocalTrainingPlan extends DescentRule {
@@ -95,7 +109,7 @@ export interface PrivateLocalTrainingPlan extends DescentRule {
 	readonly expectedBatchSize: number;
 	/** The Poisson sample of this step: row numbers of the data, each record independently with the accounted rate. */
 	sampleRows(step: number): Uint32Array;
-	/** Adds this step's accounted noise to the clipped sum, in place; called for empty samples too. */
+	/** Adds this step's accounted noise to the clipped sum, in place, and does not keep it; called for empty samples too. */
 	addNoise(sum: Float64Array, step: number): void;
 }
 
@@ -121,6 +135,8 @@ export async function trainLocallyInPrivate(
 		const sum = inDoubles(clipped.sum);
 		plan.addNoise(sum, step);
 		descent.step(sum, plan.expectedBatchSize);
+		discard(sum);
+		discard(batch.features);
 	}
 	return { delta: difference(parameters, start), steps: plan.steps };
 }

@@ -17,9 +17,10 @@ export function exampleLoss(task: Task, logits: Float32Array, label: number): nu
 			// log(1 + e^z) - y z without overflow.
 			return Math.max(z, 0) - z * label + Math.log1p(Math.exp(-Math.abs(z)));
 		case "multiclass": {
-			const largest = logits.reduce((a, b) => Math.max(a, b), Number.NEGATIVE_INFINITY);
+			let largest = z;
+			for (let i = 1; i < logits.length; i++) largest = Math.max(largest, logits[i]!);
 			let total = 0;
-			for (const logit of logits) total += Math.exp(logit - largest);
+			for (let i = 0; i < logits.length; i++) total += Math.exp(logits[i]! - largest);
 			return Math.log(total) + largest - logits[label]!;
 		}
 	}
@@ -42,10 +43,14 @@ export function isCorrect(task: Task, logits: Float32Array, label: number): bool
 			return false;
 		case "binary":
 			return Number.isFinite(logits[0]) && (logits[0]! > 0 ? 1 : 0) === label;
-		case "multiclass":
-			return logits.every((logit, i) =>
-				i === label ? !Number.isNaN(logit) : logit < logits[label]! || (logit === logits[label] && i > label),
-			);
+		case "multiclass": {
+			const own = logits[label]!;
+			// Of equal logits the first wins; a NaN anywhere is wrong.
+			for (let i = 0; i < logits.length; i++) {
+				if (!(i < label ? logits[i]! < own : logits[i]! <= own)) return false;
+			}
+			return true;
+		}
 	}
 }
 

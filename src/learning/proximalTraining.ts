@@ -6,8 +6,15 @@ import { AlthingError } from "../../crypto/error.ts";
 import { randomBytes } from "../../crypto/random.ts";
 import { type Batch, takeRows } from "./batch.ts";
 import { Descent } from "./localDescent.ts";
-import { difference, type LocalTrainingPlan, type LocalUpdate, shuffledRows } from "./localTraining.ts";
+import {
+	difference,
+	type LocalTrainingPlan,
+	type LocalUpdate,
+	plainStep,
+	shuffledRows,
+} from "./localTraining.ts";
 import type { Trainer } from "./trainer.ts";
+import { discard } from "./values.ts";
 
 export interface ProximalPlan extends Pick<LocalTrainingPlan, "epochs" | "batchSize" | "learningRate"> {
 	/** lambda, > 0; learningRate x lambda at most 1, or the shared model would step over the personal ones. */
@@ -49,8 +56,8 @@ export async function trainByProximalModels(
 		const order = shuffledRows(data.rows, random);
 		for (let first = 0; first < order.length; first += batchSize) {
 			const batch = takeRows(data, order.subarray(first, first + batchSize));
-			for (let inner = 0; inner < innerSteps; inner++)
-				descent.step((await trainer.gradientSum(personal, batch)).sum, batch.rows);
+			for (let inner = 0; inner < innerSteps; inner++) await plainStep(trainer, descent, personal, batch);
+			discard(batch.features);
 			for (let i = 0; i < shared.length; i++) shared[i]! -= rate * (shared[i]! - personal[i]!);
 			steps += 1;
 		}

@@ -12,20 +12,13 @@ import { chunkSizes } from "./engine/chunkSizes.ts";
 import type { Backend, ProgramKind, ProgramOutputs } from "./engine/operations.ts";
 import { allFinite } from "./finite.ts";
 import { exampleLoss, exampleScore, predictionsFromLogits } from "./loss.ts";
-import {
-	type Model,
-	outputUnits,
-	parameterCount,
-	parameterLayout,
-	parseModel,
-	requireParameterCount,
-} from "./model.ts";
-import type { Vector } from "./values.ts";
+import { type Model, outputUnits, parameterCount, parseModel, requireParameterCount } from "./model.ts";
+import { discard, type Vector } from "./values.ts";
 
 export type { Batch } from "./batch.ts";
 
 export interface GradientSum {
-	/** In the order of the flat parameter vector. */
+	/** In the order of the flat parameter vector. In double precision it is the caller's own. */
 	readonly sum: Vector;
 	/** Unclipped loss over the examples whose loss is finite; the site's own diagnostic, not private. */
 	readonly lossSum: number;
@@ -74,7 +67,7 @@ export interface TrainerOptions {
 	readonly model: Model;
 	/** Default `onnx`. */
 	readonly backend?: BackendName;
-	/** CPU threads within one graph of the onnx backend. Default 1. */
+	/** CPU threads within one graph of the onnx backend; gradients of an embedding take one. Default 1. */
 	readonly threads?: number;
 }
 
@@ -175,7 +168,7 @@ class BatchedTrainer implements Trainer {
 		this.#backend = backend;
 		this.#sizes = chunkSizes(model);
 		this.backend = backend.name;
-		this.parameterCount = parameterLayout(model).reduce((count, slot) => count + slot.length, 0);
+		this.parameterCount = parameterCount(model);
 	}
 
 	async clippedGradientSum(
@@ -192,10 +185,7 @@ class BatchedTrainer implements Trainer {
 			norms,
 			({ squaredNorms }, { rows }) => {
 				for (let row = 0; row < rows; row++) {
-					const within = norms.every(
-						(norm, group) => squaredNorms[row * norms.length + group]! <= norm * norm,
-					);
-					if (within) withinNorm += 1;
+					if (isWithin(norms, squaredNorms, row)) withinNorm += 1;
 				}
 			},
 		);
@@ -253,15 +243,16 @@ class BatchedTrainer implements Trainer {
 		see: (outputs: ProgramOutputs, chunk: Chunk) => void = () => {},
 	): Promise<GradientSum> {
 		this.#check(parameters, batch);
-		const slots = parameterLayout(this.#model);
 		const sum = new Float64Array(this.parameterCount);
 		let lossSum = 0;
 		await this.#inChunks(kind, parameters, batch, clippingNorms, (outputs, chunk) => {
 			see(outputs, chunk);
-			slots.forEach(({ offset }, slot) => {
-				const gradient = outputs.gradients[slot]!;
-				for (let i = 0; i < gradient.length; i++) sum[offset + i]! += gradient[i]!;
-			});
+			let offset = 0;
+			for (const gradient of outputs.gradients) {
+				if (chunk.start === 0) sum.set(gradient, offset);
+				else addTo(sum, offset, gradient);
+				offset += gradient.length;
+			}
 			chunk.forEachRow((logits, label) => {
 				const loss = exampleLoss(this.#model.task, logits, label);
 				if (Number.isFinite(loss)) lossSum += loss;
@@ -289,26 +280,32 @@ class BatchedTrainer implements Trainer {
 			);
 			const labels = padded(batch.labels.subarray(start, start + rows), size);
 			const weights = new Float32Array(size).fill(1, 0, rows);
+			const dropoutMasks = kind === "logits" ? [] : drawDropoutMasks(this.#model, size);
 			const outputs = await this.#backend.run(kind, {
 				size,
 				features,
 				labels,
 				weights,
 				clippingNorms,
-				dropoutMasks: kind === "logits" ? [] : drawDropoutMasks(this.#model, size),
+				dropoutMasks,
 				parameters,
 			});
 			const forEachRow: Chunk["forEachRow"] = (visit) => {
+				const logits = new Float32Array(width);
 				for (let row = 0; row < rows; row++) {
-					visit(outputs.logits.subarray(row * width, (row + 1) * width), labels[row]!);
+					for (let i = 0; i < width; i++) logits[i] = outputs.logits[row * width + i]!;
+					visit(logits, labels[row]!);
 				}
 			};
 			take(outputs, { start, rows, forEachRow });
+			for (const used of [outputs.logits, ...outputs.gradients, ...dropoutMasks]) discard(used);
+			// Without padding they are the caller's.
+			if (rows < size) discard(features);
 		}
 	}
 
 	#check(parameters: Float32Array, batch: Batch): void {
-		requireParameterCount(this.#model, parameters.length);
+		if (parameters.length !== this.parameterCount) requireParameterCount(this.#model, parameters.length);
 		if (!allFinite(parameters)) {
 			throw new AlthingError(
 				"learning.not_finite",
@@ -322,7 +319,19 @@ class BatchedTrainer implements Trainer {
 interface Chunk {
 	readonly start: number;
 	readonly rows: number;
+	/** @param visit is given logits that the next row overwrites */
 	forEachRow(visit: (logits: Float32Array, label: number) => void): void;
+}
+
+function addTo(sum: Float64Array, offset: number, terms: Float32Array): void {
+	for (let i = 0; i < terms.length; i++) sum[offset + i]! += terms[i]!;
+}
+
+function isWithin(norms: Float32Array, squaredNorms: Float32Array, row: number): boolean {
+	for (let group = 0; group < norms.length; group++) {
+		if (!(squaredNorms[row * norms.length + group]! <= norms[group]! * norms[group]!)) return false;
+	}
+	return true;
 }
 
 function padded(values: Float32Array, length: number): Float32Array {

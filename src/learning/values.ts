@@ -1,4 +1,5 @@
 /** Long vectors that are computed block by block when read: whole, in double precision, nothing else in memory would be as large. */
+import { releaseBuffer } from "../../crypto/releaseMemory.ts";
 
 export type Vector = Float32Array | Float64Array;
 
@@ -22,6 +23,18 @@ export function valuesOf(vector: Vector): Values {
 /** In double precision: the vector itself where it is. */
 export function inDoubles(vector: Vector): Float64Array {
 	return vector instanceof Float64Array ? vector : Float64Array.from(vector);
+}
+
+/** Shorter vectors cost the garbage collector less than giving them back does. */
+const LEAST_RELEASED_BYTES = 2 ** 13;
+
+/**
+ * Gives back at once the memory of a vector that nothing reads any more, unless it is part of a longer one. The
+ * next step then works in the same memory, still in the cache, and no collection of the whole heap is set off.
+ */
+export function discard(vector: Vector): void {
+	const { byteLength } = vector;
+	if (byteLength >= LEAST_RELEASED_BYTES && byteLength === vector.buffer.byteLength) releaseBuffer(vector);
 }
 
 /** All of them at once. */
