@@ -151,7 +151,10 @@ class Organization {
 }
 
 /** One organization's side of an exchange with another that has as many keys. */
-async function row(count: number, protocol: "x25519" | "ristretto255"): Promise<Table["rows"][number]> {
+export async function curveRow(
+	count: number,
+	protocol: "x25519" | "ristretto255",
+): Promise<Table["rows"][number]> {
 	const context = randomBytes(32);
 	const [one, other] = ["a", "b"].map((name) => new Organization(name, count, context, protocol)) as [
 		Organization,
@@ -284,7 +287,7 @@ interface OpenMinedClient {
 }
 
 /** Both sides, of which one learns the result. */
-async function besides(folder: string, count: number): Promise<Table["rows"][number]> {
+export async function openMinedRow(folder: string, count: number): Promise<Table["rows"][number]> {
 	const load = createRequire(import.meta.url)(resolve(folder)) as () => Promise<OpenMined>;
 	const psi = await load();
 	const [server, client] = [psi.server.createWithNewKey(true), psi.client.createWithNewKey(true)];
@@ -324,9 +327,9 @@ export const psi: Bench<Options> = {
 	notes: ["Both organizations learn the result; each does what one row says. Nothing is sent."],
 	run: async ({ keys, transfer, many, enough, openmined }) => {
 		const rows: Table["rows"][number][] = [];
-		for (const count of keys) rows.push(await row(count, "x25519"));
+		for (const count of keys) rows.push(await curveRow(count, "x25519"));
 		const proven: Table["rows"][number][] = [];
-		for (const count of keys) proven.push(await row(count, "ristretto255"));
+		for (const count of keys) proven.push(await curveRow(count, "ristretto255"));
 		const transferred: Table["rows"][number][] = [];
 		for (const count of transfer) transferred.push(await transferRow(count));
 		const ofMany: Table["rows"][number][] = [];
@@ -348,7 +351,7 @@ export const psi: Bench<Options> = {
 		];
 		if (openmined === "") return tables;
 		const others: Table["rows"][number][] = [];
-		for (const count of keys) others.push(await besides(openmined, count));
+		for (const count of keys) others.push(await openMinedRow(openmined, count));
 		return [...tables, { title: "@openmined/psi.js", rows: others }];
 	},
 };

@@ -1,0 +1,60 @@
+/** The peers' pinned versions, and their installation into a cache folder: the only step that uses the network. */
+import { execFile } from "node:child_process";
+import { existsSync, globSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { promisify } from "node:util";
+
+/** Each gets a virtual environment, because their requirements conflict. */
+const PYTHON_PINS = {
+	flower: { flwr: "1.42.0", numpy: "2.4.6" },
+	flare: { nvflare: "2.9.0", numpy: "2.4.6" },
+	torch: { torch: "2.16.0", opacus: "1.6.0", numpy: "2.4.6" },
+	numeric: { "dp-accounting": "0.6.0", mpyc: "0.11", gmpy2: "2.3.2", scipy: "1.17.1", numpy: "2.4.6" },
+} as const;
+const PSI = { name: "@openmined/psi.js", version: "2.0.6" };
+
+export type PythonEnvironment = keyof typeof PYTHON_PINS;
+export type Environment = PythonEnvironment | "psi";
+
+const run = promisify(execFile);
+
+/**
+ * Installs an environment unless the cache has it at the pinned versions.
+ * @returns versions by package
+ * @throws Error with the output of pip or npm
+ */
+export function install(cache: string, environment: Environment): Promise<Record<string, string>> {
+	return environment === "psi" ? installPsi(cache) : installPython(cache, environment);
+}
+
+export function pythonOf(cache: string, environment: PythonEnvironment): string {
+	return join(cache, environment, "bin/python");
+}
+
+export function psiFolder(cache: string): string {
+	return join(cache, "psi/node_modules", PSI.name);
+}
+
+async function installPython(cache: string, environment: PythonEnvironment): Promise<Record<string, string>> {
+	const cwd = join(cache, environment);
+	const python = pythonOf(cache, environment);
+	const pins = Object.entries(PYTHON_PINS[environment]);
+	const isInstalled = ([name, version]: [string, string]) =>
+		globSync(`lib/*/site-packages/${name.replaceAll("-", "_")}-${version}.dist-info`, { cwd }).length > 0;
+	if (!pins.every(isInstalled)) {
+		await run("python3", ["-m", "venv", cwd]);
+		const flags = ["--quiet", "--disable-pip-version-check"];
+		await run(python, ["-m", "pip", "install", ...flags, ...pins.map((pin) => pin.join("=="))]);
+	}
+	const { stdout } = await run(python, ["--version"]);
+	return { python: stdout.replace("Python", "").trim(), ...PYTHON_PINS[environment] };
+}
+
+async function installPsi(cache: string): Promise<Record<string, string>> {
+	const manifest = join(psiFolder(cache), "package.json");
+	if (!existsSync(manifest) || JSON.parse(readFileSync(manifest, "utf8")).version !== PSI.version) {
+		const flags = ["--ignore-scripts", "--no-audit", "--no-fund", "--no-update-notifier"];
+		await run("npm", ["install", "--prefix", join(cache, "psi"), ...flags, `${PSI.name}@${PSI.version}`]);
+	}
+	return { [PSI.name]: PSI.version };
+}

@@ -1,0 +1,87 @@
+/** What the machine's primitives cost, and the floors that follow from them. docs/performance.md states each model. */
+import { availableParallelism } from "node:os";
+import { launchedIn, memoryOf } from "./processes.ts";
+import type { Runner } from "./runner.ts";
+import { amount } from "./table.ts";
+
+export const SITES = 5;
+export const CORES = availableParallelism();
+/** Exchanges with the coordinator in a secure sum: keys, shares, masked inputs, unmasking. */
+const EXCHANGES = 4;
+
+/** Each with its name, its unit and the size of that unit. Rates are of one core. */
+const PRIMITIVES = {
+	copyBytesPerSecond: ["memory copy", "GB/s", 1e9],
+	aesBytesPerSecond: ["AES-256-CTR", "GB/s", 1e9],
+	agreementSeconds: ["X25519", "µs", 1e-6],
+	flopsPerSecond: ["matrix products", "GFLOP/s", 1e9],
+	loopbackBytesPerSecond: ["loopback", "GB/s", 1e9],
+	roundTripSeconds: ["round trip", "µs", 1e-6],
+	fsyncSeconds: ["fsync", "ms", 1e-3],
+	startSeconds: ["bare Node's start", "ms", 1e-3],
+	rssMB: ["its RSS", "MB", 1],
+	pssMB: ["its PSS", "MB", 1],
+} as const;
+
+/** NaN where the measurement failed. */
+export type Primitives = Readonly<Record<keyof typeof PRIMITIVES, number>>;
+
+export async function measurePrimitives(runner: Runner): Promise<Primitives> {
+	const program = runner.node("primitives", { bareNodes: SITES });
+	const node = await runner.measure("primitives", "Node", program, async ({ pid, next }) => {
+		const { event: _, ...rates } = await next("result");
+		const { rssMB, pssMB } = memoryOf(launchedIn(pid));
+		return { ...rates, rssMB: rssMB / SITES, pssMB: pssMB / SITES };
+	});
+	const blas = await runner.measure("primitives", "NumPy", runner.python("numeric", "matrix_rate", {}));
+	const figures = { ...node.figures, ...blas.figures };
+	return Object.fromEntries(
+		Object.keys(PRIMITIVES).map((key) => [key, figures[key] ?? Number.NaN]),
+	) as Primitives;
+}
+
+export function describePrimitives(primitives: Primitives): { primitive: string; measured: string }[] {
+	return Object.entries(PRIMITIVES).map(([key, [primitive, unit, size]]) => ({
+		primitive,
+		measured: amount(primitives[key as keyof Primitives] / size, unit),
+	}));
+}
+
+/** CPU seconds to mask a vector: a key agreement and a keystream for each neighbour, an own keystream, one pass. */
+export function maskingSeconds(machine: Primitives, neighbours: number, vectorBytes: number): number {
+	return (
+		neighbours * machine.agreementSeconds +
+		((neighbours + 1) * vectorBytes) / machine.aesBytesPerSecond +
+		vectorBytes / machine.copyBytesPerSecond
+	);
+}
+
+/** CPU seconds to read everybody's vector and remove its own mask. */
+export function unmaskingSeconds(machine: Primitives, participants: number, vectorBytes: number): number {
+	return participants * vectorBytes * (1 / machine.aesBytesPerSecond + 1 / machine.copyBytesPerSecond);
+}
+
+/**
+ * Operations of one record's gradient: forward, to the weights, and to the inputs of all layers but the first.
+ * @param multiplications of each layer's forward pass
+ */
+export function gradientFlops(multiplications: readonly number[]): number {
+	return multiplications.reduce((sum, count, layer) => sum + 2 * count * (layer === 0 ? 2 : 3), 0);
+}
+
+/** A round of a perceptron with these layer widths, all sites on this machine. CPU is that of all. */
+export function roundLimit(
+	machine: Primitives,
+	sites: number,
+	{ widths, expectedBatch }: { readonly widths: readonly number[]; readonly expectedBatch: number },
+): { readonly cpuSeconds: number; readonly seconds: number } {
+	const layers = widths.slice(1).map((outputs, layer) => (widths[layer]! + 1) * outputs);
+	const vectorBytes = 4 * layers.reduce((sum, count) => sum + count);
+	const cpuSeconds =
+		(expectedBatch * gradientFlops(layers)) / machine.flopsPerSecond +
+		sites * maskingSeconds(machine, sites - 1, vectorBytes) +
+		unmaskingSeconds(machine, sites, vectorBytes) +
+		(2 * (sites - 1) * vectorBytes) / machine.loopbackBytesPerSecond;
+	const waitSeconds = EXCHANGES * machine.roundTripSeconds + machine.fsyncSeconds;
+	return { cpuSeconds, seconds: cpuSeconds / Math.min(CORES, sites) + waitSeconds };
+}

@@ -1,0 +1,103 @@
+/** Althing beside its peers, in one run on one machine. docs/performance.md has the method, and gets the table. */
+import { mkdir, readFile, writeFile } from "node:fs/promises";
+import { homedir } from "node:os";
+import { join, resolve } from "node:path";
+import { AlthingError } from "../../crypto/error.ts";
+import buildPackage from "../../scripts/builtPackage.ts";
+import type { Bench } from "../bench.ts";
+import { describeCommit, describeMachine, loadAverage, versionsOf } from "../machine.ts";
+import { type Environment, install } from "./installation.ts";
+import { describePrimitives, measurePrimitives } from "./limits.ts";
+import type { Comparison } from "./rows/comparison.ts";
+import { accountant, mpc, psi, steps } from "./rows/computations.ts";
+import { federation } from "./rows/federation.ts";
+import { idle, jobs } from "./rows/fleet.ts";
+import { sum } from "./rows/sum.ts";
+import { Runner } from "./runner.ts";
+import { requireSandbox } from "./sandbox.ts";
+import { type Cells, cellsOf, withTable } from "./table.ts";
+
+const ROOT = join(import.meta.dirname, "../..");
+const PAGE = join(ROOT, "docs/performance.md");
+const LOGS = join(ROOT, "reports/peers");
+const LIBRARIES = ["libp2p", "onnxruntime-node"];
+const COMPARISONS = new Map(Object.entries({ federation, sum, steps, accountant, mpc, psi, jobs, idle }));
+const NAMES = [...COMPARISONS.keys()].join(", ");
+
+type Options = { readonly only: string; readonly length: string; readonly cache: string };
+
+export const peers: Bench<Options> = {
+	name: "peers",
+	summary: "Althing beside Flower, NVIDIA FLARE, PyTorch, Opacus, dp-accounting, MPyC and psi.js",
+	options: {
+		only: { description: `rows to measure, with commas between: ${NAMES}`, default: "all" },
+		length: { description: "full, or short to try the set-up", default: "full", choices: ["full", "short"] },
+		cache: {
+			description: "folder that the peers are installed in",
+			default: join(process.env.XDG_CACHE_HOME || join(homedir(), ".cache"), "althing/peers"),
+		},
+	},
+	libraries: LIBRARIES,
+	notes: [
+		"Less is better in every row. docs/performance.md has the method; a full run of all rows rewrites its table.",
+		"Each system's output is in reports/peers.",
+	],
+	async run({ only, length, cache }) {
+		const chosen = only === "all" ? [...COMPARISONS.values()] : only.split(",").map(comparisonOf);
+		await requireSandbox();
+		const runner = new Runner(resolve(cache), LOGS);
+		const versions = await installAll(runner.cache, ["numeric", ...chosen.flatMap(({ needs }) => needs)]);
+		await buildPackage();
+		await mkdir(LOGS, { recursive: true });
+
+		const conditions = describeStart(versions);
+		const machine = await measurePrimitives(runner);
+		const rows: Cells[] = [];
+		for (const { measure } of chosen)
+			rows.push(...(await measure({ runner, machine, isShort: length === "short" })).map(cellsOf));
+
+		const primitives = describePrimitives(machine);
+		conditions.push(`Primitives: ${primitives.map((row) => `${row.primitive} ${row.measured}`).join(", ")}.`);
+		if (only === "all" && length === "full")
+			await writeFile(PAGE, withTable(await readFile(PAGE, "utf8"), rows, conditions));
+		return [
+			{ title: "comparison", rows },
+			{ title: "primitives", rows: primitives },
+			{ title: "versions of the peers", rows: [versions] },
+		];
+	},
+};
+
+function comparisonOf(name: string): Comparison {
+	const comparison = COMPARISONS.get(name);
+	if (comparison !== undefined) return comparison;
+	throw new AlthingError("bench.bad_option", `--only takes some of ${NAMES}, not "${name}".`);
+}
+
+/** @returns versions by package, and a remark for each environment that could not be installed */
+async function installAll(cache: string, needed: readonly Environment[]): Promise<Record<string, string>> {
+	const versions: Record<string, string> = {};
+	for (const environment of new Set(needed)) {
+		console.error(`Preparing ${join(cache, environment)}`);
+		try {
+			Object.assign(versions, await install(cache, environment));
+		} catch (error) {
+			console.error(String(error));
+			versions[environment] = "failed to install";
+		}
+	}
+	return versions;
+}
+
+function describeStart(peerVersions: Readonly<Record<string, string>>): string[] {
+	const { cpu, cores, memoryGiB, system } = describeMachine();
+	const commit = describeCommit();
+	const source =
+		commit === null ? "" : `, commit ${commit.id.slice(0, 8)}${commit.changed ? " with local changes" : ""}`;
+	const versions = Object.entries({ ...versionsOf(LIBRARIES), ...peerVersions });
+	return [
+		`Machine: ${cpu}, ${cores} cores, ${memoryGiB} GiB, ${system}.`,
+		`Run: ${new Date().toISOString().slice(0, 10)}${source}. Load at its start: ${loadAverage().join(", ")} (1, 5, 15 minutes).`,
+		`Versions: ${versions.map((pair) => pair.join(" ")).join(", ")}.`,
+	];
+}

@@ -1,0 +1,62 @@
+/** Memory and CPU of a sandbox's processes, read from outside in /proc, the same way for every system. */
+import { readdirSync, readFileSync } from "node:fs";
+
+/** USER_HZ, the unit of times in /proc/PID/stat. */
+const TICKS_PER_SECOND = 100;
+
+/** In 10^6 bytes. RSS counts a shared page in every process that maps it; PSS divides it among them. */
+export interface Memory {
+	readonly rssMB: number;
+	readonly pssMB: number;
+}
+
+/** All that a sandbox's program started. The program itself only launches, and is left out. */
+export function launchedIn(sandboxPid: number): number[] {
+	return withDescendants([sandboxPid]).slice(2);
+}
+
+/** These processes and all below them, parents first. */
+export function withDescendants(pids: readonly number[]): number[] {
+	const all = readdirSync("/proc").map(Number).filter(Number.isInteger);
+	const children = Map.groupBy(all, (pid) => statOf(pid).parent);
+	const below = (pid: number): number[] => [pid, ...(children.get(pid) ?? []).flatMap(below)];
+	return pids.flatMap(below);
+}
+
+/** The id that a process has inside its sandbox. */
+export function innerPid(pid: number): number {
+	return Number(/^NSpid:.*\s(\d+)$/m.exec(procFile(pid, "status"))?.[1]);
+}
+
+export function memoryOf(pids: readonly number[]): Memory {
+	const text = pids.map((pid) => procFile(pid, "smaps_rollup")).join("");
+	const megabytes = (line: RegExp) =>
+		([...text.matchAll(line)].reduce((sum, [, kibibytes]) => sum + Number(kibibytes), 0) * 1024) / 1e6;
+	return { rssMB: megabytes(/^Rss: +(\d+)/gm), pssMB: megabytes(/^Pss: +(\d+)/gm) };
+}
+
+/** Of all their threads, and of their children that have ended. */
+export function cpuSecondsOf(pids: readonly number[]): number {
+	return pids.reduce((sum, pid) => sum + statOf(pid).ticks, 0) / TICKS_PER_SECOND;
+}
+
+/** Fields 4 and 14 to 17 of proc_pid_stat(5). The name before them may hold spaces. */
+function statOf(pid: number): { readonly parent: number; readonly ticks: number } {
+	const text = procFile(pid, "stat");
+	const fields = text.slice(text.lastIndexOf(")") + 2).split(" ");
+	return {
+		parent: Number(fields[1]),
+		ticks: fields.slice(11, 15).reduce((sum, one) => sum + Number(one), 0),
+	};
+}
+
+/** Empty for a process that has ended. */
+function procFile(pid: number, name: string): string {
+	try {
+		return readFileSync(`/proc/${pid}/${name}`, "utf8");
+	} catch (error) {
+		const { code } = error as NodeJS.ErrnoException;
+		if (code === "ENOENT" || code === "ESRCH") return "";
+		throw error;
+	}
+}

@@ -1,0 +1,15 @@
+/** One kind of work that Althing and its peers all do, and the rows that it gives. */
+import type { Environment } from "../installation.ts";
+import type { Primitives } from "../limits.ts";
+import type { Runner } from "../runner.ts";
+import type { Row } from "../table.ts";
+
+export interface Comparison {
+	readonly needs: readonly Environment[];
+	measure(run: {
+		readonly runner: Runner;
+		readonly machine: Primitives;
+		/** Smaller work, to try the set-up; goals are those of the full work. */
+		readonly isShort: boolean;
+	}): Promise<Row[]>;
+}

@@ -1,0 +1,71 @@
+/** The testnet's jobs as the peers get them, and the check of what Althing's nodes trained. */
+import { globSync } from "node:fs";
+import { readFile, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { parse } from "yaml";
+import { AlthingError } from "../../../crypto/error.ts";
+import { createRpcClient } from "../../../node/rpc/client.ts";
+import type { Dataset } from "../../../src/data/dataset.ts";
+import { prepare } from "../../../src/data/description.ts";
+import { importSafetensors } from "../../../src/learning/formats/safetensors.ts";
+import { calibrateNoiseMultiplier } from "../../../src/privacy/accounting/calibration.ts";
+import { sliceDataset } from "../../../testnet/dataSlices.ts";
+import { qualityOf } from "../../../testnet/pooledBaseline.ts";
+import { SITES } from "../limits.ts";
+
+/** Four times chance, which even a short run reaches. */
+const LEAST_ACCURACY = 0.4;
+
+/** With the keys of the job file's `training` and `privacy`, for python/federated_task.py. */
+export interface FederatedJob {
+	readonly name: string;
+	readonly rounds: number;
+	/** Of the perceptron, from features to classes. */
+	readonly widths: readonly number[];
+	readonly expectedBatch: number;
+}
+
+export interface SharedJob {
+	readonly job: FederatedJob;
+	/** Records that no site has. */
+	readonly test: Dataset;
+}
+
+/** Reads the job of a shipped data set, and writes each site's records into `folder` as float32. */
+export async function shareJob(name: string, rounds: number, folder: string): Promise<SharedJob> {
+	const file = new URL(`../../../configs/jobs/${name}.yaml`, import.meta.url);
+	const { model, training, privacy } = parse(await readFile(file, "utf8"));
+	const { sites, description, test } = await sliceDataset(name, SITES);
+	const records = join(folder, name);
+	for (const [site, slice] of sites.entries()) {
+		const { features, labels } = prepare(slice, description);
+		await writeFile(`${records}-${site}.features`, features);
+		await writeFile(`${records}-${site}.labels`, labels);
+	}
+	const { epsilon, delta, samplingRate: samplingProbability } = privacy;
+	const noiseMultiplier = calibrateNoiseMultiplier({ epsilon, delta, samplingProbability, steps: rounds });
+	const widths = [test.features.length / test.rows, ...(model.hidden ?? []), test.labelNames.length];
+	return { job: { ...training, ...privacy, name, rounds, widths, records, noiseMultiplier }, test };
+}
+
+/**
+ * Asks the nodes of a running testnet, whose own verdict waits for a baseline that takes longer than the job.
+ * @param home has their directories
+ * @throws AlthingError `bench.wrong_result` unless all have the same model, and it has learned
+ */
+export async function checkTestnet(home: string, job: string, test: Dataset): Promise<void> {
+	const clients = await Promise.all(
+		globSync(`${home}/**/rpc.sock`).map(async (socketPath) => {
+			const token = (await readFile(join(dirname(socketPath), "admin.token"), "utf8")).trim();
+			return createRpcClient({ endpoint: { socketPath }, token });
+		}),
+	);
+	const models = await Promise.all(clients.map((client) => client.call("model.show", { job })));
+	if (models.filter(({ hash }) => hash === models[0]?.hash).length !== SITES)
+		throw new AlthingError("bench.wrong_result", "the models differ");
+	const { files } = await clients[0]!.call("model.export", { job, format: "safetensors", personal: false });
+	const { model, parameters } = importSafetensors(await clients[0]!.download(files[0]!.path));
+	const { accuracy } = await qualityOf(model, parameters, test);
+	if (!(accuracy >= LEAST_ACCURACY))
+		throw new AlthingError("bench.wrong_result", `accuracy ${accuracy.toFixed(2)}`);
+}

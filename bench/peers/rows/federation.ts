@@ -1,0 +1,121 @@
+/** Five organizations train together. One clock and one look at /proc, both outside, measure every system. */
+import { AlthingError } from "../../../crypto/error.ts";
+import { builtProgram } from "../../../scripts/builtPackage.ts";
+import { LEAST_ROUNDS_FOR_SCRIPT } from "../../../testnet/scenario.ts";
+import { median } from "../../bench.ts";
+import { CORES, roundLimit, SITES } from "../limits.ts";
+import { cpuSecondsOf, launchedIn, type Memory, memoryOf } from "../processes.ts";
+import { ALTHING, type Figures, type Outcome, type Runner } from "../runner.ts";
+import type { Program, Running } from "../sandbox.ts";
+import type { Comparison } from "./comparison.ts";
+import { checkTestnet, type FederatedJob, type SharedJob, shareJob } from "./federatedJobs.ts";
+
+const [SMALL, LARGE] = ["digits-8x8", "mnist10k"];
+/** With more, the testnet kills nodes. */
+const ROUNDS = LEAST_ROUNDS_FOR_SCRIPT - 1;
+const MEMORY_SAMPLE_MS = 1000;
+/** How often FLARE's clients ask for a task; its default is 2 s. */
+const FLARE_POLL_SECONDS = { deployed: 0.05, simulated: 0.1 };
+
+export const federation: Comparison = {
+	needs: ["flower", "flare"],
+	async measure({ runner, machine, isShort }) {
+		const small = await shareJob(SMALL, isShort ? 6 : ROUNDS, runner.folder);
+		const large = await shareJob(LARGE, isShort ? 6 : ROUNDS, runner.folder);
+		// The large job goes first and fills Node's compile cache, as pip has filled Python's.
+		const ofLarge = await measureTestnet(runner, large);
+		const ofSmall = await measureTestnet(runner, small);
+		const peers = await measurePeers(runner, small.job, large.job);
+		const row = (work: string, unit: string, job: string, figure: string, limit: number, goal?: number) => {
+			return {
+				work,
+				unit,
+				figure: `${job} ${figure}`,
+				ours: job === SMALL ? ofSmall : ofLarge,
+				peers,
+				limit,
+				goal,
+			};
+		};
+		const smallRound = roundLimit(machine, SITES, small.job);
+		const largeRound = roundLimit(machine, SITES, large.job);
+		const first = (SITES * machine.startSeconds) / Math.min(CORES, SITES) + smallRound.seconds;
+		return [
+			row("five organizations, digits: command to first round", "s", SMALL, "first", first, 6),
+			row("a round of it", "s", SMALL, "round", smallRound.seconds, 0.15),
+			row("memory of all five, RSS", "MB", SMALL, "rssMB", SITES * machine.rssMB, 1000),
+			row("memory of all five, PSS", "MB", SMALL, "pssMB", SITES * machine.pssMB, 1000),
+			row("a round of 100,000 parameters", "s", LARGE, "round", largeRound.seconds, 0.4),
+			row("its CPU for each organization", "s", LARGE, "cpu", largeRound.cpuSeconds / SITES),
+		];
+	},
+};
+
+function measureTestnet(runner: Runner, { job, test }: SharedJob): Promise<Outcome> {
+	const options = [`--nodes=${SITES}`, `--data=${job.name}`, `--rounds=${job.rounds}`, "--keep", "--json"];
+	const program: Program = { command: [process.execPath, builtProgram("testnet.mjs"), ...options] };
+	return runner.measure(job.name, ALTHING, program, async (running) => {
+		const submitted = await running.next("job.submitted");
+		const figures = await watchRounds(running, job);
+		await checkTestnet(running.home, String(submitted.job), test);
+		return figures;
+	});
+}
+
+/** Each peer starts once, and trains one job after the other. */
+async function measurePeers(runner: Runner, small: FederatedJob, large: FederatedJob): Promise<Outcome[]> {
+	const measure = (system: string, peer: "flower" | "flare", jobs: FederatedJob[], options = {}) => {
+		const program = runner.python(peer, `${peer}_deployment`, { sites: SITES, jobs, ...options });
+		return runner.measure("federation", system, program, async (running) => {
+			const figures = {};
+			for (const job of jobs) Object.assign(figures, await watchRounds(running, job));
+			await running.next("result");
+			return figures;
+		});
+	};
+	return [
+		await measure("FLARE", "flare", [small, large], { pollSeconds: FLARE_POLL_SECONDS.deployed }),
+		await measure("FLARE simulator", "flare", [small, large], {
+			simulated: true,
+			pollSeconds: FLARE_POLL_SECONDS.simulated,
+		}),
+		// Flower's rounds are long, and each starts new processes, so that more of them would warm nothing up.
+		await measure("Flower", "flower", [
+			{ ...small, rounds: 2 },
+			{ ...large, rounds: 1 },
+		]),
+	];
+}
+
+/** Follows a job to its last round. Rounds count from the end of the first; a single one from its start, "round 0". */
+async function watchRounds(
+	{ pid, next, startedMs }: Running,
+	{ name, rounds }: FederatedJob,
+): Promise<Figures> {
+	const endOf = async (wanted: number): Promise<number> => {
+		const { round, survivors } = await next("round");
+		if (Array.isArray(survivors) && survivors.length < SITES)
+			throw new AlthingError("bench.wrong_result", `a site missed round ${round}`);
+		return round === wanted ? (performance.now() - startedMs) / 1000 : endOf(wanted);
+	};
+	const from = Math.min(1, rounds - 1);
+	const ends = [await endOf(from)];
+	const cpuBefore = cpuSecondsOf(launchedIn(pid));
+	const samples: Memory[] = [];
+	const sample = () => samples.push(memoryOf(launchedIn(pid)));
+	const sampling = setInterval(sample, MEMORY_SAMPLE_MS);
+	try {
+		for (let round = from + 1; round <= rounds; round++) ends.push(await endOf(round));
+	} finally {
+		clearInterval(sampling);
+	}
+	const cpuSeconds = cpuSecondsOf(launchedIn(pid)) - cpuBefore;
+	sample();
+	return {
+		[`${name} first`]: ends[1 - from]!,
+		[`${name} round`]: median(ends.slice(1).map((end, i) => end - ends[i]!)),
+		[`${name} cpu`]: cpuSeconds / (rounds - from) / SITES,
+		[`${name} rssMB`]: Math.max(...samples.map(({ rssMB }) => rssMB)),
+		[`${name} pssMB`]: Math.max(...samples.map(({ pssMB }) => pssMB)),
+	};
+}

@@ -1,0 +1,62 @@
+/** Nodes with many jobs, and nodes with none. */
+import { setTimeout as sleep } from "node:timers/promises";
+import { AlthingError } from "../../../crypto/error.ts";
+import { CORES, roundLimit, SITES } from "../limits.ts";
+import { cpuSecondsOf, innerPid, launchedIn, memoryOf, withDescendants } from "../processes.ts";
+import { ALTHING, type Figures } from "../runner.ts";
+import type { Running } from "../sandbox.ts";
+import type { Comparison } from "./comparison.ts";
+
+/** As in bench/daemons/fleetOfJobs.ts. */
+const FLEET_JOB = { widths: [64, 10], expectedBatch: 700 };
+
+export const jobs: Comparison = {
+	needs: [],
+	async measure({ runner, machine, isShort }) {
+		const setting = { nodes: 3, jobs: isShort ? 4 : 40, rounds: 3 };
+		const row = async (how: string, atOnce: boolean) => {
+			const work = `${setting.jobs} jobs ${how}`;
+			const ours = await runner.measure(work, ALTHING, runner.node("jobs", { ...setting, atOnce }));
+			const { cpuSeconds, seconds } = roundLimit(machine, setting.nodes, FLEET_JOB);
+			const limit = setting.jobs * setting.rounds * (atOnce ? cpuSeconds / CORES : seconds);
+			return { work, unit: "s", figure: "seconds", ours, peers: [], limit };
+		};
+		const inARow = await row("in a row", false);
+		return [inARow, { ...(await row("at once", true)), goal: inARow.ours.figures.seconds }];
+	},
+};
+
+export const idle: Comparison = {
+	needs: ["flower", "flare"],
+	async measure({ runner, machine, isShort }) {
+		const setting = { sites: SITES, jobs: [] };
+		const watch = (running: Running) => watchIdle(running, isShort ? 1 : 30, isShort ? 2 : 10);
+		// Side by side, since idle nodes do not compete.
+		const [ours, ...peers] = await Promise.all([
+			runner.measure("idle", ALTHING, runner.node("idle", setting), watch),
+			runner.measure("idle", "Flower", runner.python("flower", "flower_deployment", setting), watch),
+			runner.measure("idle", "FLARE", runner.python("flare", "flare_deployment", setting), watch),
+		]);
+		return [
+			{ work: "idle node, RSS", unit: "MB", figure: "rssMB", ours, peers, goal: 120, limit: machine.rssMB },
+			{ work: "idle node, PSS", unit: "MB", figure: "pssMB", ours, peers, goal: 120, limit: machine.pssMB },
+			// The goal is no measurable CPU: one tick of the kernel's count while the node is watched.
+			{ work: "idle node, share of a core", unit: "%", figure: "percent", ours, peers, goal: 0.1, limit: 0 },
+		];
+	},
+};
+
+/** Means over the nodes that the launcher names, each with the processes that it started. */
+async function watchIdle({ pid, next }: Running, settleSeconds: number, seconds: number): Promise<Figures> {
+	const named = (await next("idle")).pids as number[];
+	await sleep(settleSeconds * 1000);
+	const nodes = launchedIn(pid).filter((one) => named.includes(innerPid(one)));
+	const before = cpuSecondsOf(withDescendants(nodes));
+	await sleep(seconds * 1000);
+	if (nodes.filter((node) => memoryOf([node]).rssMB > 0).length < SITES)
+		throw new AlthingError("bench.program_ended", "a node ended");
+	const processes = withDescendants(nodes);
+	const { rssMB, pssMB } = memoryOf(processes);
+	const percent = (100 * (cpuSecondsOf(processes) - before)) / seconds;
+	return { rssMB: rssMB / SITES, pssMB: pssMB / SITES, percent: percent / SITES };
+}

@@ -1,0 +1,43 @@
+/** One secure sum without a network, beside Flower's SecAgg+. */
+import { CORES, maskingSeconds, unmaskingSeconds } from "../limits.ts";
+import { ALTHING } from "../runner.ts";
+import { amount } from "../table.ts";
+import type { Comparison } from "./comparison.ts";
+
+const BITS = 16;
+/** Flower leaves the number to its user; this is a client and 20 neighbours. */
+const FLOWER_SHARES = 21;
+/** A larger cohort takes Flower minutes. */
+const MOST_FLOWER_PARTICIPANTS = 100;
+
+export const sum: Comparison = {
+	needs: ["flower"],
+	async measure({ runner, machine, isShort }) {
+		const measured = async (participants: number, parameters: number) => {
+			const work = `secure sum of ${amount(participants)} x ${amount(parameters)}`;
+			const setting = { participants, parameters, bits: BITS, shares: Math.min(participants, FLOWER_SHARES) };
+			const ours = await runner.measure(work, ALTHING, runner.node("sum", setting));
+			const peers =
+				participants > MOST_FLOWER_PARTICIPANTS
+					? []
+					: [await runner.measure(work, "Flower", runner.python("flower", "flower_sum", setting))];
+			const vectorBytes = (parameters * BITS) / 8;
+			const participant = maskingSeconds(machine, ours.figures.neighbours ?? Number.NaN, vectorBytes);
+			const coordinator = unmaskingSeconds(machine, participants, vectorBytes);
+			const all = participants * participant + coordinator;
+			const limits = { participant, coordinator, all, elapsed: all / CORES };
+			return (figure: keyof typeof limits, what: string, goal: number) => {
+				return { work: `${work}, ${what}`, unit: "s", figure, ours, peers, goal, limit: limits[figure] };
+			};
+		};
+		const many = await measured(isShort ? 10 : 100, 100_000);
+		const long = await measured(5, isShort ? 500_000 : 10_000_000);
+		const most = await measured(isShort ? 130 : 1000, 100_000);
+		return [
+			many("participant", "CPU of a participant", 0.08),
+			long("coordinator", "CPU of the coordinator", 0.6),
+			long("all", "CPU of all", 3),
+			most("elapsed", "elapsed", 15),
+		];
+	},
+};

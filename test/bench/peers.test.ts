@@ -1,0 +1,114 @@
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, afterEach, describe, expect, it, vi } from "vitest";
+import { readSetting } from "../../bench/peers/node/measurement.ts";
+import { innerPid, launchedIn, memoryOf } from "../../bench/peers/processes.ts";
+import { type Outcome, Runner } from "../../bench/peers/runner.ts";
+import { inSandbox, type Program, requireSandbox } from "../../bench/peers/sandbox.ts";
+import { cellsOf, withTable } from "../../bench/peers/table.ts";
+
+const folder = mkdtempSync(join(tmpdir(), "althing-peers-"));
+afterAll(() => rmSync(folder, { recursive: true }));
+afterEach(() => vi.unstubAllEnvs());
+
+describe("the table", () => {
+	const took = (system: string, seconds: number): Outcome => ({ system, figures: { seconds } });
+	const failed: Outcome = { system: "A", figures: {}, failure: "exit 1" };
+	const row = {
+		work: "sum",
+		unit: "s",
+		figure: "seconds",
+		ours: took("Althing", 3),
+		goal: 2,
+		limit: 0.12345,
+	};
+
+	it("compares with the best peer, and shows one that failed", () => {
+		expect(cellsOf({ ...row, peers: [failed, took("B", 10), took("C", 2)] })).toEqual({
+			work: "sum",
+			Althing: "3 s",
+			"best peer": "C 2 s",
+			"Althing / peer": "1.5",
+			goal: "2 s, missed",
+			limit: "0.123 s",
+			"other peers": "B 10 s; A failed (exit 1)",
+		});
+	});
+
+	it("calls a goal met only on a figure", () => {
+		expect(cellsOf({ ...row, peers: [], goal: 3 }).goal).toBe("3 s, met");
+		expect(cellsOf({ ...row, ours: failed, peers: [took("B", 1)] })).toMatchObject({
+			Althing: "failed (exit 1)",
+			"Althing / peer": "-",
+			goal: "2 s",
+		});
+	});
+
+	it("replaces what is between the page's markers, and needs them", () => {
+		const page = readFileSync(new URL("../../docs/performance.md", import.meta.url), "utf8");
+		const written = withTable(page, [{ work: "new" }], ["Machine."]);
+		expect(written).toContain("| work |\n| --- |\n| new |\n\n- Machine.\n");
+		expect(written).toMatch(/^# Performance.*## Limits/s);
+		expect(withTable(withTable(page, [{ work: "old" }], []), [{ work: "new" }], ["Machine."])).toBe(written);
+		expect(() => withTable("# Performance", [], [])).toThrow("no markers");
+	});
+});
+
+it("refuses to measure without a sandbox", async () => {
+	expect(readSetting).toThrow("loopback-only");
+	vi.stubEnv("PATH", folder);
+	await expect(requireSandbox()).rejects.toMatchObject({ code: "bench.no_sandbox" });
+});
+
+const hasSandbox = await requireSandbox().then(
+	() => true,
+	() => false,
+);
+
+describe.runIf(hasSandbox)("a sandbox", () => {
+	const script = (code: string): Program => ({ command: [process.execPath, "-e", code] });
+	const limits = { logFile: join(folder, "log"), timeoutMs: 30_000 };
+
+	it("has loopback alone, telemetry off, and none of the caller's variables", async () => {
+		vi.stubEnv("CALLERS", "1");
+		const program = script(
+			`console.log(JSON.stringify({ event: "result", links: Object.keys(os.networkInterfaces()), ...process.env }))`,
+		);
+		const seen = await inSandbox(program, limits, ({ next }) => next("result"));
+		expect(seen).toMatchObject({ links: ["lo"], FLWR_TELEMETRY_ENABLED: "0", ORT_DISABLE_TELEMETRY: "1" });
+		expect(seen).not.toHaveProperty("CALLERS");
+	});
+
+	it("measures and ends what its program detached", async () => {
+		const child = `globalThis.kept = Buffer.alloc(1e8, 1); setInterval(() => {}, 1000); console.log(JSON.stringify({ event: "idle", pid: process.pid }))`;
+		const program = script(
+			`child_process.spawn(process.execPath, ["-e", '${child}'], { detached: true, stdio: "inherit" })`,
+		);
+		const launched = await inSandbox(program, limits, async ({ pid, next }) => {
+			const idle = await next("idle");
+			const pids = launchedIn(pid);
+			expect(pids.map(innerPid)).toEqual([idle.pid]);
+			const { rssMB, pssMB } = memoryOf(pids);
+			expect(pssMB).toBeGreaterThan(100);
+			expect(rssMB).toBeGreaterThan(pssMB);
+			return pids;
+		});
+		expect(memoryOf(launched).rssMB).toBe(0);
+	});
+
+	it("gives up on a program that hangs", async () => {
+		const hanging = inSandbox(
+			script("setInterval(() => {}, 1000)"),
+			{ ...limits, timeoutMs: 500 },
+			({ next }) => next("result"),
+		);
+		await expect(hanging).rejects.toThrow("no result in 0.5 s");
+	});
+
+	it("reports a peer that is not installed as failed", async () => {
+		const runner = new Runner(folder, folder);
+		const outcome = await runner.measure("sum", "Flower", runner.python("flower", "flower_sum", {}));
+		expect(outcome).toEqual({ system: "Flower", figures: {}, failure: "exit 127" });
+	});
+});
