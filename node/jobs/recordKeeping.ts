@@ -3,10 +3,10 @@
  * executions and budgets. They describe; the journal decides.
  */
 import { toHex } from "../../crypto/encoding.ts";
+import type { PeerId } from "../../crypto/identity.ts";
 import type { Specification } from "../../src/jobs/technique.ts";
 import { traitsOf } from "../../src/jobs/techniques.ts";
 import type { ChargeView } from "../../src/privacy/budget/charges.ts";
-import type { Partition } from "../../src/privacy/budget/records.ts";
 import { mechanismOf } from "../../src/privacy/budget/report.ts";
 import type { Budgets } from "../budget/budgets.ts";
 import type { MechanismExecution, Store } from "../store/index.ts";
@@ -52,9 +52,11 @@ export class RecordKeeping {
 	async round(job: JobRuntime, finished: FinishedRound): Promise<void> {
 		const { session, payment, usage, ...round } = finished;
 		const at = new Date().toISOString();
-		await this.#participants(job, finished, at);
-		if (session !== undefined) await this.#session(job, session, finished, at);
-		await this.executed(job, { ...round, seconds: usage.seconds }, payment);
+		await Promise.all([
+			...(job.participants ?? []).map((peer) => this.#participant(job, peer, finished, at)),
+			session && this.#session(job, session, finished, at),
+			this.executed(job, { ...round, seconds: usage.seconds }, payment),
+		]);
 	}
 
 	/** What a release ran and spent here. */
@@ -67,18 +69,20 @@ export class RecordKeeping {
 		const at = new Date().toISOString();
 		const { spec, jobId } = job;
 		await this.#settle(spec, jobId);
-		for (const charge of charges) {
-			await this.#execution(charge, {
-				mechanism: traitsOf(spec).recorded.mechanism,
-				delta: this.#deltaOf(spec),
-				filterEpsilon: traitsOf(spec).promise?.filterEpsilon,
-				parameters: facts(mechanism),
-				metrics,
-				durationMs: seconds * 1000,
-				at,
-			});
-		}
-		await this.#budget(spec, jobId, at);
+		const { recorded, promise } = traitsOf(spec);
+		const ran = {
+			mechanism: recorded.mechanism,
+			delta: this.#deltaOf(spec),
+			filterEpsilon: promise?.filterEpsilon,
+			parameters: facts(mechanism),
+			metrics,
+			durationMs: seconds * 1000,
+			at,
+		};
+		await Promise.all([
+			...charges.map((charge) => this.#execution(charge, ran)),
+			this.#budget(spec, jobId, at),
+		]);
 	}
 
 	/**
@@ -111,33 +115,32 @@ export class RecordKeeping {
 		return traitsOf(spec).promise?.delta ?? this.#budgets.ledger.account(spec.data.set)?.limits.delta ?? 0;
 	}
 
-	async #participants(
+	async #participant(
 		job: JobRuntime,
+		peer: PeerId,
 		{ survivors, invited, usage }: FinishedRound,
 		at: string,
 	): Promise<void> {
-		for (const peer of job.participants ?? []) {
-			const id = `${job.jobId}/${peer}`;
-			const before = await this.#store.participants.get(id);
-			const survived = survivors.includes(peer);
-			const member = job.charter.members.find((known) => known.peer === peer);
-			await this.#store.participants.put(id, {
-				id,
-				jobId: job.jobId,
-				peer,
-				type: peer === usage.coordinator ? "coordinator" : "client",
-				connection: { addresses: [...(member?.addresses ?? [])] },
-				dataCharacteristics: facts(member?.declared ?? {}),
-				participationRounds: (before?.participationRounds ?? 0) + (survived ? 1 : 0),
-				status: survived
-					? "active"
-					: invited.includes(peer)
-						? "missed the last round"
-						: "not selected for the last round",
-				registeredAt: before?.registeredAt ?? at,
-				lastSeenAt: survived ? at : (before?.lastSeenAt ?? at),
-			});
-		}
+		const id = `${job.jobId}/${peer}`;
+		const before = await this.#store.participants.get(id);
+		const survived = survivors.includes(peer);
+		const member = job.charter.members.find((known) => known.peer === peer);
+		await this.#store.participants.put(id, {
+			id,
+			jobId: job.jobId,
+			peer,
+			type: peer === usage.coordinator ? "coordinator" : "client",
+			connection: { addresses: [...(member?.addresses ?? [])] },
+			dataCharacteristics: facts(member?.declared ?? {}),
+			participationRounds: (before?.participationRounds ?? 0) + (survived ? 1 : 0),
+			status: survived
+				? "active"
+				: invited.includes(peer)
+					? "missed the last round"
+					: "not selected for the last round",
+			registeredAt: before?.registeredAt ?? at,
+			lastSeenAt: survived ? at : (before?.lastSeenAt ?? at),
+		});
 	}
 
 	async #session(
@@ -167,7 +170,9 @@ export class RecordKeeping {
 		const spent = this.#budgets.ledger.jobSpent(dataset, jobId, ran.delta, ran.filterEpsilon)[partition]
 			.epsilon;
 		const part = `${id}/${partition}`;
-		const earlier = this.#consumed.get(part) ?? (await this.#consumedEarlier(id, partition));
+		const stored = this.#consumed.has(part) ? 0 : await this.#consumedEarlier(charge);
+		// Another charge of this part may have been counted meanwhile.
+		const earlier = this.#consumed.get(part) ?? stored;
 		this.#consumed.set(part, Math.max(spent, earlier));
 		await this.#store.mechanismExecutions.put(chargeId, {
 			id: chargeId,
@@ -182,9 +187,10 @@ export class RecordKeeping {
 		});
 	}
 
-	async #consumedEarlier(id: string, partition: Partition): Promise<number> {
+	async #consumedEarlier({ dataset, jobId, partition }: ChargeView): Promise<number> {
+		const id = budgetId(dataset, jobId);
 		let consumed = 0;
-		for await (const [, execution] of this.#store.mechanismExecutions.entries()) {
+		for await (const [, execution] of this.#store.mechanismExecutions.entries(`${jobId}/`)) {
 			if (execution.budgetId === id && execution.parameters.partition === partition)
 				consumed += execution.epsilonConsumed;
 		}

@@ -377,7 +377,7 @@ export class SiteWork {
 			for (const { chargeId } of chargesBuried(charges, one)) await budgets.refund(chargeId, one);
 		if (outcome !== "released" || !survivors.includes(this.self)) return [];
 		const released = chargesReleased(charges, attempt);
-		for (const { chargeId } of released) await budgets.finalise(chargeId);
+		await Promise.all(released.map(({ chargeId }) => budgets.finalise(chargeId)));
 		return released;
 	}
 

@@ -11,11 +11,13 @@ import type { PeerId } from "../../crypto/identity.ts";
 /** A small message (at most {@link MAX_MESSAGE_BYTES}) with an optional large payload. */
 export interface Packet {
 	readonly body: Uint8Array;
-	/** Transferred by offer and grant in slices, hash-checked, resumed after a broken link. */
+	/** Unless it is short, transferred by offer and grant in slices, hash-checked, resumed after a broken link. */
 	readonly blob?: Uint8Array | undefined;
 }
 
 export interface SendOptions {
+	/** Nobody waits for the acknowledgement: it may come a quarter of a second later, with others. */
+	readonly unhurried?: boolean;
 	/**
 	 * The message does not wait for earlier ones of its channel whose payloads are still on their way, which can take
 	 * minutes. Messages sent so arrive in their own order.

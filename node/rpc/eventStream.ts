@@ -21,10 +21,10 @@ export function eventStreamResponse(options: {
 }): Response {
 	const { events, mayContinue, onEnd } = options;
 	const encoder = new TextEncoder();
-	let pending: Promise<IteratorResult<NodeEvent, void>> | undefined;
+	let keepAlive: NodeJS.Timeout | undefined;
 	let ended = false;
-	let cancelled = false;
 	const end = () => {
+		clearInterval(keepAlive);
 		if (!ended) onEnd();
 		ended = true;
 	};
@@ -34,28 +34,20 @@ export function eventStreamResponse(options: {
 			controller.enqueue(encoder.encode("retry: 1000\n\n"));
 		},
 		async pull(controller) {
-			pending ??= events.next();
-			const timer = Promise.withResolvers<"idle">();
-			const timeout = setTimeout(() => timer.resolve("idle"), KEEP_ALIVE_MS);
-			const next = await Promise.race([pending, timer.promise]);
-			clearTimeout(timeout);
-			if (!mayContinue() || (next !== "idle" && next.done === true)) {
+			const close = () => {
 				end();
-				if (!cancelled) controller.close();
-				return;
-			}
-			if (cancelled) return;
-			if (next === "idle") {
-				controller.enqueue(encoder.encode(": keep-alive\n\n"));
-				return;
-			}
-			pending = undefined;
-			controller.enqueue(encoder.encode(encodeEvent(next.value as NodeEvent)));
+				controller.close();
+			};
+			keepAlive = setInterval(() => {
+				if (!mayContinue()) close();
+				else if ((controller.desiredSize ?? 0) > 0) controller.enqueue(encoder.encode(": keep-alive\n\n"));
+			}, KEEP_ALIVE_MS);
+			const next = await events.next().finally(() => clearInterval(keepAlive));
+			if (ended) return;
+			if (next.done === true || !mayContinue()) close();
+			else controller.enqueue(encoder.encode(encodeEvent(next.value)));
 		},
-		cancel() {
-			cancelled = true;
-			end();
-		},
+		cancel: end,
 	});
 	return new Response(body, {
 		headers: { "content-type": "text/event-stream", "cache-control": "no-store", "x-accel-buffering": "no" },

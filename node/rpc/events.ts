@@ -20,7 +20,8 @@ export class EventHub {
 	readonly #capacity: number;
 	readonly #ring: NodeEvent[] = [];
 	#newest: number;
-	#published = Promise.withResolvers<void>();
+	/** Wakes each reader that waits. */
+	readonly #readers = new Set<() => void>();
 
 	constructor(options: { clock: Clock; capacity?: number }) {
 		this.#clock = options.clock;
@@ -39,9 +40,7 @@ export class EventHub {
 		const full: NodeEvent = { id: this.#newest, at: new Date(this.#clock.nowMs()).toISOString(), ...event };
 		this.#ring.push(full);
 		if (this.#ring.length > this.#capacity) this.#ring.shift();
-		const published = this.#published;
-		this.#published = Promise.withResolvers<void>();
-		published.resolve();
+		for (const wake of this.#readers) wake();
 		return full;
 	}
 
@@ -54,12 +53,15 @@ export class EventHub {
 		filter: { after?: number | undefined; job?: string | undefined } = {},
 	): AsyncGenerator<NodeEvent, void, void> {
 		let position = filter.after ?? this.#newest;
-		const aborted = Promise.withResolvers<void>();
-		const onAbort = () => aborted.resolve();
-		signal.addEventListener("abort", onAbort, { once: true });
+		// No race with a promise of the abort: that would keep something of every wait until the end.
+		let waiting: PromiseWithResolvers<void> | undefined;
+		const wake = () => {
+			this.#readers.delete(wake);
+			waiting?.resolve();
+		};
+		signal.addEventListener("abort", wake, { once: true });
 		try {
 			while (!signal.aborted) {
-				const wake = this.#published.promise;
 				const oldest = this.#newest - this.#ring.length + 1;
 				// Too old, or from a run of the node whose clock was ahead.
 				if (position < oldest - 1 || position > this.#newest) {
@@ -69,14 +71,16 @@ export class EventHub {
 				}
 				const next = this.#ring[position + 1 - oldest];
 				if (next === undefined) {
-					await Promise.race([wake, aborted.promise]);
+					waiting = Promise.withResolvers();
+					this.#readers.add(wake);
+					await waiting.promise;
 					continue;
 				}
 				position = next.id;
 				if (filter.job === undefined || next.job === filter.job) yield next;
 			}
 		} finally {
-			signal.removeEventListener("abort", onAbort);
+			signal.removeEventListener("abort", wake);
 		}
 	}
 

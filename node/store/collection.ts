@@ -45,8 +45,10 @@ export class StoredCollection<T extends Encodable | object> implements Collectio
 	readonly #index: SealedIndex;
 	readonly #changes: ChangeLog | undefined;
 	readonly #onDamaged: (key: string) => void;
-	/** Changes go one at a time, so that journal and index see one order. */
-	#last: Promise<unknown> = Promise.resolve();
+	/** Over when all changes and repairs so far are. */
+	#last: Promise<void> = Promise.resolve();
+	/** A repair runs alone: it must not put an older value in the place of a newer one. */
+	#repaired: Promise<void> = Promise.resolve();
 
 	constructor(
 		name: string,
@@ -106,12 +108,19 @@ export class StoredCollection<T extends Encodable | object> implements Collectio
 		await this.#last;
 	}
 
+	/** Journal and index each keep the order of the calls, so changes that come together share one fsync. */
 	#change(key: string, value: T | undefined): Promise<void> {
-		return this.#inTurn(async () => {
+		const change = this.#repaired.then(async () => {
 			const sequence = (await this.#changes?.append(encodeChange(this.name, key, value))) ?? 0;
 			if (value === undefined) await this.#index.delete(this.name, key, sequence);
 			else await this.#index.put(this.name, key, { sequence, value });
 		});
+		const before = this.#last;
+		this.#last = change.then(
+			() => before,
+			() => before,
+		);
+		return change;
 	}
 
 	async #opened(key: string, open: () => Promise<Versioned | undefined>): Promise<Versioned | undefined> {
@@ -119,7 +128,7 @@ export class StoredCollection<T extends Encodable | object> implements Collectio
 			return await open();
 		} catch (error) {
 			if (!hasCode(error, "store.corrupt_record")) throw error;
-			return await this.#inTurn(async () => {
+			return await this.#alone(async () => {
 				const stored = await this.#changes?.latest(this.name, key);
 				if (stored === undefined) await this.#index.delete(this.name, key, 0);
 				else await this.#index.put(this.name, key, stored);
@@ -129,9 +138,13 @@ export class StoredCollection<T extends Encodable | object> implements Collectio
 		}
 	}
 
-	#inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
+	#alone<Result>(work: () => Promise<Result>): Promise<Result> {
 		const turn = this.#last.then(work);
-		this.#last = turn.catch(() => undefined);
+		this.#last = turn.then(
+			() => undefined,
+			() => undefined,
+		);
+		this.#repaired = this.#last;
 		return turn;
 	}
 }

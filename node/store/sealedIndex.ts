@@ -5,6 +5,7 @@ import { levelFailure } from "./levelFailure.ts";
 import { openValue, sealValue, type Versioned } from "./sealedValue.ts";
 
 type Bytes = Uint8Array;
+type Operation = { type: "put"; key: Bytes; value: Bytes } | { type: "del"; key: Bytes };
 /** Separates collection and key; refused in both. */
 const SEPARATOR = "\u0000";
 /**
@@ -44,6 +45,10 @@ export class SealedIndex {
 	readonly #database: Level<string, Bytes>;
 	readonly #key: Uint8Array;
 	#head = 0;
+	/** Changes that have not been handed to level yet: they go together, after those before them. */
+	#next: { readonly operations: Operation[]; readonly written: Promise<void> } | undefined;
+	#written: Promise<void> = Promise.resolve();
+	#writtenHead: number | undefined;
 
 	private constructor(directory: string, database: Level<string, Bytes>, key: Uint8Array) {
 		this.#directory = directory;
@@ -89,7 +94,8 @@ export class SealedIndex {
 	/** Throws `store.corrupt_record` when the value does not open. */
 	async get(collection: string, name: string): Promise<Versioned | undefined> {
 		const key = levelKey(collection, name);
-		const sealed = await this.#read(() => this.#database.get(key));
+		// The hand-over to a thread takes many times as long as level does to find a value.
+		const sealed = await this.#read(async () => this.#database.getSync(key));
 		return sealed && openValue(this.#key, collection, name, sealed);
 	}
 
@@ -143,8 +149,9 @@ export class SealedIndex {
 		return this.#head;
 	}
 
-	close(): Promise<void> {
-		return this.#database.close();
+	async close(): Promise<void> {
+		await this.#written;
+		await this.#database.close();
 	}
 
 	async *#scan(from: string, to?: string): AsyncGenerator<IndexEntry, void> {
@@ -189,18 +196,33 @@ export class SealedIndex {
 		return new AlthingError(code, message, { directory }, { cause });
 	}
 
-	async #write(
-		operations: ({ type: "put"; key: Bytes; value: Bytes } | { type: "del"; key: Bytes })[],
-		sequence: number,
-	): Promise<void> {
+	#write(operations: readonly Operation[], sequence: number): Promise<void> {
 		this.#head = Math.max(this.#head, sequence);
-		const sealedHead = sealValue(this.#key, "", SEALED_HEAD, { sequence: this.#head, value: null });
-		const heads = [
-			{ type: "put" as const, key: utf8(HEAD), value: utf8(String(this.#head)) },
-			{ type: "put" as const, key: utf8(SEPARATOR + SEALED_HEAD), value: sealedHead },
-		];
+		if (this.#next === undefined) {
+			const batch: Operation[] = [];
+			const written = this.#written.then(() => this.#writeBatch(batch));
+			this.#next = { operations: batch, written };
+			this.#written = written.catch(() => undefined);
+		}
+		for (const operation of operations) this.#next.operations.push(operation);
+		return this.#next.written;
+	}
+
+	async #writeBatch(operations: Operation[]): Promise<void> {
+		// After all promises that are settled now: their changes join this batch.
+		await new Promise((resolve) => process.nextTick(resolve));
+		this.#next = undefined;
+		const head = this.#head;
+		if (head !== this.#writtenHead) {
+			const sealedHead = sealValue(this.#key, "", SEALED_HEAD, { sequence: head, value: null });
+			operations.push(
+				{ type: "put", key: utf8(HEAD), value: utf8(String(head)) },
+				{ type: "put", key: utf8(SEPARATOR + SEALED_HEAD), value: sealedHead },
+			);
+		}
 		try {
-			await this.#database.batch<Bytes, Bytes>([...operations, ...heads], { keyEncoding: "view" });
+			await this.#database.batch<Bytes, Bytes>(operations, { keyEncoding: "view" });
+			this.#writtenHead = head;
 		} catch (cause) {
 			throw new AlthingError(
 				"store.index_failed",
@@ -213,7 +235,7 @@ export class SealedIndex {
 }
 
 function utf8(text: string): Bytes {
-	return new TextEncoder().encode(text);
+	return Buffer.from(text);
 }
 
 function levelKey(collection: string, name: string): string {

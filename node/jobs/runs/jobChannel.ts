@@ -60,7 +60,7 @@ export class JobChannel<Message, Task, Result, Output, Step extends Uint8Array |
 			const body = encode(message);
 			if (blob === undefined) {
 				this.#meter.sent({ body });
-				return network.send(to, name, { body }, { overtakes });
+				return network.send(to, name, { body }, { overtakes, unhurried: true });
 			}
 			return this.#sendOnce(to, { body, blob }, (packet) => {
 				this.#meter.sent(packet);

@@ -59,7 +59,8 @@ export class RequestDriver {
 		this.#machine = new KeyRequests({ self, random: randomBytes });
 		this.#driver = new MachineDriver(this.#machine, {
 			persist: () => Promise.reject(new Error("key requests promise nothing")),
-			send: (to, message) => network.send(to, CHANNEL, { body: encodeKeyRequestMessage(message) }),
+			send: (to, message) =>
+				network.send(to, CHANNEL, { body: encodeKeyRequestMessage(message) }, { unhurried: true }),
 			execute: () => Promise.reject(new Error("key requests have no work")),
 			onOutput: (output) => this.#onOutput(output),
 			onFault: (fault) => {

@@ -1,6 +1,6 @@
 import { fromHex, toHex } from "../../../crypto/encoding.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { MAX_MESSAGE_BYTES } from "../port.ts";
+import { MAX_MESSAGE_BYTES, type Packet } from "../port.ts";
 
 /**
  * Control frames: `u32 length | u8 type | u32 id | u8 nameLength | u8 transferLength |
@@ -17,6 +17,10 @@ export const FRAME = {
 	failure: 8,
 	ping: 9,
 	pong: 10,
+	/** A message that may be acknowledged later, with others. */
+	unhurriedMessage: 11,
+	/** A message whose body has a short payload in it: see {@link inlinePayload}. */
+	inlineMessage: 12,
 } as const;
 
 export type FrameType = (typeof FRAME)[keyof typeof FRAME];
@@ -36,20 +40,22 @@ const HEADER_BYTES = 11;
 export const MAX_FRAME_BYTES = MAX_MESSAGE_BYTES + 1024;
 const TYPES: ReadonlySet<number> = new Set(Object.values(FRAME));
 const EMPTY = new Uint8Array(0);
+const NAMES = new TextDecoder();
+/** Of body and payload together. A stream of its own takes three round trips, far longer than so many bytes do. */
+export const MAX_INLINE_BYTES = 64 * 1024;
 
 export function encodeFrame(
 	type: FrameType,
 	id: number,
 	fields: { name?: string; transfer?: string; body?: Uint8Array } = {},
 ): Uint8Array {
-	const name = new TextEncoder().encode(fields.name ?? "");
+	const name = fields.name ? Buffer.from(fields.name) : EMPTY;
 	const transfer = fields.transfer ? fromHex(fields.transfer) : EMPTY;
 	const body = fields.body ?? EMPTY;
-	const bytes = new Uint8Array(HEADER_BYTES + name.length + transfer.length + body.length);
-	const view = new DataView(bytes.buffer);
-	view.setUint32(0, bytes.length - 4);
+	const bytes = Buffer.allocUnsafe(HEADER_BYTES + name.length + transfer.length + body.length);
+	bytes.writeUint32BE(bytes.length - 4, 0);
 	bytes[4] = type;
-	view.setUint32(5, id);
+	bytes.writeUint32BE(id, 5);
 	bytes[9] = name.length;
 	bytes[10] = transfer.length;
 	bytes.set(name, HEADER_BYTES);
@@ -69,14 +75,36 @@ export function decodeFrame(bytes: Uint8Array): Frame {
 	if (bodyAt > bytes.length) {
 		throw malformed("a control frame whose fields are longer than itself");
 	}
-	const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 	return {
 		type: type as FrameType,
-		id: view.getUint32(1),
-		name: new TextDecoder().decode(bytes.subarray(fixed, fixed + nameLength)),
-		transfer: toHex(bytes.subarray(fixed + nameLength, bodyAt)),
-		body: bytes.subarray(bodyAt),
+		id: uint32At(bytes, 1),
+		name: nameLength === 0 ? "" : NAMES.decode(bytes.subarray(fixed, fixed + nameLength)),
+		transfer: transferLength === 0 ? "" : toHex(bytes.subarray(fixed + nameLength, bodyAt)),
+		body: bodyAt === bytes.length ? EMPTY : bytes.subarray(bodyAt),
 	};
+}
+
+/** `u32 length of the body | body | payload` */
+export function inlinePayload({ body, blob = EMPTY }: Packet): Uint8Array {
+	const bytes = Buffer.concat([new Uint8Array(4), body, blob]);
+	bytes.writeUint32BE(body.length);
+	return bytes;
+}
+
+/** Throws `network.malformed`. */
+export function readInlinePayload(bytes: Uint8Array, maxBlobBytes: number): Packet {
+	const blobAt = 4 + uint32At(bytes, 0);
+	if (blobAt >= bytes.length || bytes.length > Math.min(4 + MAX_INLINE_BYTES, blobAt + maxBlobBytes))
+		throw malformed("a message whose payload is missing or too long");
+	// Memory of its own, as every payload has: it is moved to workers, and read as words.
+	return { body: bytes.subarray(4, blobAt), blob: new Uint8Array(bytes.subarray(blobAt)) };
+}
+
+/** Big-endian; bytes beyond the end count as zeros. */
+function uint32At(bytes: Uint8Array, at: number): number {
+	let value = 0;
+	for (let i = at; i < at + 4; i++) value = value * 256 + (bytes[i] ?? 0);
+	return value;
 }
 
 export function malformed(what: string): AlthingError {
@@ -109,7 +137,7 @@ export class FrameCutter {
 				this.#lengthFill += take;
 				at += take;
 				if (this.#lengthFill < 4) break;
-				const length = new DataView(this.#length.buffer).getUint32(0);
+				const length = uint32At(this.#length, 0);
 				if (length > this.#maxBytes) {
 					throw new AlthingError(
 						"network.too_large",

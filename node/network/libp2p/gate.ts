@@ -6,6 +6,7 @@ import type {
 	Topology,
 } from "@libp2p/interface";
 import type { PeerId } from "../../../crypto/identity.ts";
+import { joinWrites } from "./batching/writes.ts";
 import type { Conduct } from "./conduct.ts";
 import type { PeerClass } from "./options.ts";
 import type { TrafficMeter } from "./traffic.ts";
@@ -56,12 +57,14 @@ export class Gate {
 			denyInboundEncryptedConnection: (peer, connection) => {
 				const id = peer.toString();
 				if (this.#refuses(id, true)) return true;
+				joinWrites(connection);
 				this.#traffic.track(id, connection);
 				return false;
 			},
 			denyOutboundEncryptedConnection: (peer, connection) => {
 				const id = peer.toString();
 				if (this.#refuses(id, false)) return true;
+				joinWrites(connection);
 				this.#traffic.track(id, connection);
 				return false;
 			},

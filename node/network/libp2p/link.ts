@@ -2,7 +2,15 @@ import type { Connection } from "@libp2p/interface";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/identity.ts";
 import type { Packet } from "../port.ts";
-import { decodeFrame, encodeFrame, FRAME, type Frame, MAX_FRAME_BYTES, malformed } from "./frames.ts";
+import {
+	decodeFrame,
+	encodeFrame,
+	FRAME,
+	type Frame,
+	type FrameType,
+	MAX_FRAME_BYTES,
+	malformed,
+} from "./frames.ts";
 import { encodeHello, type Hello, type Refusal, readHello, readRefusal, VersionMismatch } from "./hello.ts";
 import type { NetworkLimits } from "./options.ts";
 import { SendQueue } from "./sendQueue.ts";
@@ -134,32 +142,37 @@ export class Link {
 	 * Writes a message or request frame (those of one name leave in the order of the calls) and
 	 * waits for its answer. Rejects with `network.unreachable` when the link ends first, with
 	 * `network.busy` when too much of that name waits to leave, or with the signal's reason.
+	 * @param until a signal, or the ms after which it rejects with a `TimeoutError`: a timer costs far less
 	 */
-	async ask(
-		type: typeof FRAME.message | typeof FRAME.request,
+	ask(
+		type: FrameType,
 		name: string,
 		packet: Packet,
 		transfer: string,
-		signal: AbortSignal,
+		until: AbortSignal | number,
 	): Promise<Frame> {
 		const id = this.newId();
-		return await new Promise<Frame>((resolve, reject) => {
+		return new Promise<Frame>((resolve, reject) => {
 			if (this.#closed) {
 				reject(unreachable(this.peer, "the link is closed"));
 				return;
 			}
-			const onAbort = (): void => finish(() => reject(signal.reason));
+			const signal = typeof until === "number" ? undefined : until;
+			const onAbort = (): void =>
+				finish(() => reject(signal ? signal.reason : new DOMException("no answer", "TimeoutError")));
+			const timer = typeof until === "number" ? setTimeout(onAbort, until).unref() : undefined;
 			const finish = (settle: () => void): void => {
 				this.#pending.delete(id);
-				signal.removeEventListener("abort", onAbort);
+				clearTimeout(timer);
+				signal?.removeEventListener("abort", onAbort);
 				settle();
 			};
-			signal.addEventListener("abort", onAbort);
+			signal?.addEventListener("abort", onAbort);
 			this.#pending.set(id, {
 				resolve: (answer) => finish(() => resolve(answer)),
 				reject: (error) => finish(() => reject(error)),
 			});
-			if (signal.aborted) onAbort();
+			if (signal?.aborted) onAbort();
 			else {
 				try {
 					this.#sending.push(name, encodeFrame(type, id, { name, transfer, body: packet.body }));

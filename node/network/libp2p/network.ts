@@ -19,7 +19,7 @@ import { Conduct, PROTOCOL_FAULT_POINTS } from "./conduct.ts";
 import type { Node } from "./config.ts";
 import { dialInTurn } from "./dialing.ts";
 import { type Discovered, Discovery } from "./discovery.ts";
-import { FRAME, type Frame } from "./frames.ts";
+import { FRAME, type Frame, inlinePayload, MAX_INLINE_BYTES } from "./frames.ts";
 import { Gate } from "./gate.ts";
 import { Gossip } from "./gossip.ts";
 import { type Hello, readRefusal, VersionMismatch } from "./hello.ts";
@@ -221,6 +221,7 @@ export class Libp2pNetwork implements Network {
 		this.#state = "stopped";
 		this.#redialer.stop();
 		this.#discovery?.stop();
+		this.#server.acknowledge();
 		for (const link of [...this.#links.values()]) link.close(new Error("this node stops"));
 		this.#received.stop();
 		await this.#node?.stop();
@@ -236,7 +237,7 @@ export class Libp2pNetwork implements Network {
 		to: PeerId,
 		channel: string,
 		packet: Packet,
-		{ overtakes = false }: SendOptions = {},
+		{ overtakes = false, unhurried = false }: SendOptions = {},
 	): Promise<void> {
 		checkName(channel);
 		checkPacket(packet, this.#limits.maxBlobBytes);
@@ -249,38 +250,52 @@ export class Libp2pNetwork implements Network {
 				},
 			);
 		}
-		// Each send of a channel writes its frame after the one before has written its own,
-		// but does not wait for that one's answer.
-		const key = `${to}|${channel}|${overtakes ? "ahead" : ""}`;
-		const before = this.#queues.get(key);
-		const hasPayload = Boolean(packet.blob?.length);
-		const prepare = async () => {
-			const prepared = await this.#prepare(to, packet);
+		const { acknowledgeMs } = this.#limits;
+		const payloadBytes = packet.blob?.length ?? 0;
+		const isInline = payloadBytes > 0 && packet.body.length + payloadBytes <= MAX_INLINE_BYTES;
+		const ask = (link: Link, transfer: string): Promise<Frame> => {
 			// Without it this would be another message than the one that the audit log tells of.
-			if (hasPayload && prepared.transfer === "")
+			if (payloadBytes > 0 && transfer === "" && packet.blob?.length === 0)
 				throw unreachable(to, "the memory of a payload was given back while it waited");
-			return prepared;
+			if (!isInline)
+				return link.ask(
+					unhurried ? FRAME.unhurriedMessage : FRAME.message,
+					channel,
+					packet,
+					transfer,
+					acknowledgeMs,
+				);
+			requireRoom(link, payloadBytes);
+			return link.ask(FRAME.inlineMessage, channel, { body: inlinePayload(packet) }, "", acknowledgeMs);
 		};
+		const key = `${to}|${channel}|${overtakes ? "ahead" : ""}`;
+		const frame = await this.#inOrder(key, to, isInline ? { body: packet.body } : packet, (link, transfer) =>
+			ask(link, transfer).catch((error) => {
+				throw timedOut(error, `${to} did not acknowledge a message on "${channel}"`);
+			}),
+		);
+		if (frame.type !== FRAME.acknowledge) throw this.#refusal(to, frame);
+	}
+
+	/** Each send of a key writes its frame after the one before has written its own, but does not wait for that one's answer. */
+	#inOrder(
+		key: string,
+		to: PeerId,
+		packet: Packet,
+		ask: (link: Link, transfer: string) => Promise<Frame>,
+	): Promise<Frame> {
+		const before = this.#queues.get(key);
+		const linked = this.#links.get(to);
+		if (before === undefined && linked !== undefined && packet.blob === undefined) return ask(linked, "");
+		const prepare = () => this.#prepare(to, packet);
 		const ready = before === undefined ? prepare() : before.then(prepare);
-		const asked = ready.then(({ link, transfer }) => ({
-			answer: link.ask(
-				FRAME.message,
-				channel,
-				packet,
-				transfer,
-				AbortSignal.timeout(this.#limits.acknowledgeMs),
-			),
-		}));
+		const asked = ready.then(({ link, transfer }) => ({ answer: ask(link, transfer) }));
 		const turn = asked.catch(() => {});
 		this.#queues.set(key, turn);
 		void turn.then(() => {
 			if (this.#queues.get(key) === turn) this.#queues.delete(key);
 		});
-		const { answer } = await asked;
-		const frame = await answer.catch((error) => {
-			throw timedOut(error, `${to} did not acknowledge a message on "${channel}"`);
-		});
-		if (frame.type !== FRAME.acknowledge) throw this.#refusal(to, frame);
+		return asked.then(({ answer }) => answer);
 	}
 
 	onMessage(
@@ -304,6 +319,8 @@ export class Libp2pNetwork implements Network {
 		try {
 			permit = await this.#asking.acquire(to, signal);
 			const { link, transfer } = await this.#prepare(to, packet, signal);
+			// Whoever is asked about its messages knows by then which of them arrived.
+			this.#server.acknowledge(to);
 			const frame = await link.ask(FRAME.request, method, packet, transfer, signal);
 			if (frame.type !== FRAME.response) throw this.#refusal(to, frame);
 			if (frame.transfer === "") return { body: frame.body };
@@ -427,9 +444,7 @@ export class Libp2pNetwork implements Network {
 	): Promise<{ link: Link; transfer: string }> {
 		let link = await this.#reach(to, signal);
 		if (packet.blob === undefined || packet.blob.length === 0) return { link, transfer: "" };
-		if (packet.blob.length > link.remote.maxBlobBytes) {
-			throw tooLarge(`payload (for ${to})`, packet.blob.length, link.remote.maxBlobBytes);
-		}
+		requireRoom(link, packet.blob.length);
 		const transfer = await this.#sender.send(to, packet.blob, 0, signal);
 		if (!link.open) link = await this.#reach(to, signal);
 		return { link, transfer };
@@ -731,6 +746,11 @@ export class Libp2pNetwork implements Network {
 			peer,
 		});
 	}
+}
+
+function requireRoom({ peer, remote }: Link, payloadBytes: number): void {
+	if (payloadBytes > remote.maxBlobBytes)
+		throw tooLarge(`payload (for ${peer})`, payloadBytes, remote.maxBlobBytes);
 }
 
 function timedOut(error: unknown, what: string): unknown {

@@ -3,8 +3,17 @@ import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/identity.ts";
 import { checkName, checkPacket, type Handlers } from "../channels.ts";
 import type { Packet } from "../port.ts";
+import { DelayedAcknowledgements } from "./batching/acknowledgements.ts";
 import { type Conduct, FAULT_POINTS } from "./conduct.ts";
-import { decodeFrame, encodeFrame, FRAME, type Frame, MAX_FRAME_BYTES, malformed } from "./frames.ts";
+import {
+	decodeFrame,
+	encodeFrame,
+	FRAME,
+	type Frame,
+	MAX_FRAME_BYTES,
+	malformed,
+	readInlinePayload,
+} from "./frames.ts";
 import {
 	encodeHello,
 	encodeRefusal,
@@ -38,6 +47,7 @@ export interface ServeDeps {
 export class ControlServer {
 	readonly #deps: ServeDeps;
 	readonly #answering = new Map<PeerId, number>();
+	readonly #streams = new Map<Wire, { peer: PeerId; delayed: DelayedAcknowledgements }>();
 
 	constructor(deps: ServeDeps) {
 		this.#deps = deps;
@@ -64,11 +74,22 @@ export class ControlServer {
 				greeted = this.#greet(connection, frame, wire);
 			},
 			onEnd: (error) => {
+				this.#streams.delete(wire);
 				if (error instanceof AlthingError && error.code === "network.too_large") {
 					this.#deps.conduct.fault(peer, error.code, FAULT_POINTS.serious);
 				}
 			},
 		});
+		this.#streams.set(wire, {
+			peer,
+			delayed: new DelayedAcknowledgements((bytes) => this.#write(wire, bytes)),
+		});
+	}
+
+	/** Writes the delayed acknowledgements now: to one peer, or to all. */
+	acknowledge(to?: PeerId): void {
+		for (const { peer, delayed } of this.#streams.values())
+			if (to === undefined || peer === to) delayed.flush();
 	}
 
 	#decode(peer: PeerId, bytes: Uint8Array): Frame {
@@ -124,6 +145,8 @@ export class ControlServer {
 				this.#write(wire, encodeFrame(FRAME.pong, frame.id));
 				return;
 			case FRAME.message:
+			case FRAME.unhurriedMessage:
+			case FRAME.inlineMessage:
 				this.#message(peer, peerClass, frame, wire);
 				return;
 			case FRAME.request:
@@ -159,7 +182,8 @@ export class ControlServer {
 			}
 			this.#handlerFailed(peer, frame.name, error);
 		}
-		this.#write(wire, encodeFrame(FRAME.acknowledge, frame.id));
+		if (frame.type === FRAME.unhurriedMessage) this.#streams.get(wire)?.delayed.add(frame.id);
+		else this.#write(wire, encodeFrame(FRAME.acknowledge, frame.id));
 	}
 
 	async #request(peer: PeerId, peerClass: PeerClass, frame: Frame, wire: Wire): Promise<void> {
@@ -213,9 +237,11 @@ export class ControlServer {
 	#packet(peer: PeerId, frame: Frame, wire: Wire): Packet | undefined {
 		try {
 			checkName(frame.name);
+			if (frame.type === FRAME.inlineMessage)
+				return readInlinePayload(frame.body, this.#deps.limits.maxBlobBytes);
 		} catch {
 			this.#deps.conduct.fault(peer, "network.malformed", FAULT_POINTS.serious);
-			throw malformed("a name that is not one");
+			throw malformed("a name or a payload that is not one");
 		}
 		if (frame.transfer === "") return { body: frame.body };
 		const blob = this.#deps.payloads.claim(peer, frame.transfer);

@@ -39,8 +39,8 @@ interface Held extends HeldRequest {
 	signed?: KeyRequestMessage | undefined;
 }
 
-/** Answers about values that are kept, since everybody asks for the same ones. */
-const KEPT_ANSWERS = 16;
+/** Answers about values that are kept, since everybody asks for the same ones: one for each job under way. */
+const KEPT_ANSWERS = 256;
 /** Requests of one member that are remembered at once; the oldest goes first. */
 const MAX_HELD = 64;
 

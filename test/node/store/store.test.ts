@@ -69,6 +69,26 @@ describe("collections", () => {
 		await again.close();
 	});
 
+	test("changes that come together leave in the index what the journal says", async () => {
+		const store = await openStore({ directory, key });
+		const notes = store.collection("notes", noteSchema);
+		const expected = new Map<string, z.infer<typeof noteSchema>>();
+		const changes: Promise<void>[] = [];
+		for (let at = 0; at < 300; at++) {
+			const [name, note] = [`n${at % 11}`, { text: "x", at }];
+			if (at % 3 === 0) expected.delete(name);
+			else expected.set(name, note);
+			changes.push(at % 3 === 0 ? notes.delete(name) : notes.put(name, note));
+			if (at % 17 === 0) await new Promise(setImmediate);
+		}
+		await Promise.all(changes);
+		expect(new Map(await Array.fromAsync(notes.entries()))).toEqual(expected);
+		await store.close();
+		const again = await openStore({ directory, key });
+		expect(again.recovery.repairedRecords).toBe(0);
+		await again.close();
+	});
+
 	test("concurrent changes of one key end with the last one asked for", async () => {
 		const store = await openStore({ directory, key });
 		const notes = store.collection("notes", noteSchema);

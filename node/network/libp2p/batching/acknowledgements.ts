@@ -1,0 +1,27 @@
+/** Acknowledgements that nobody is waiting for leave together, so that a message does not cost a second one. */
+import { encodeFrame, FRAME } from "../frames.ts";
+
+/** Far below the time after which a sender gives a message up. */
+const DELAY_MS = 250;
+
+export class DelayedAcknowledgements {
+	readonly #write: (frames: Uint8Array) => void;
+	readonly #ids: number[] = [];
+	#timer: NodeJS.Timeout | undefined;
+
+	constructor(write: (frames: Uint8Array) => void) {
+		this.#write = write;
+	}
+
+	add(id: number): void {
+		this.#ids.push(id);
+		this.#timer ??= setTimeout(() => this.flush(), DELAY_MS).unref();
+	}
+
+	flush(): void {
+		if (this.#timer === undefined) return;
+		clearTimeout(this.#timer);
+		this.#timer = undefined;
+		this.#write(Buffer.concat(this.#ids.splice(0).map((id) => encodeFrame(FRAME.acknowledge, id))));
+	}
+}

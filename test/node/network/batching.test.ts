@@ -1,0 +1,106 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
+import fc from "fast-check";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { AlthingError } from "../../../crypto/error.ts";
+import { batchFrames } from "../../../node/network/libp2p/batching/writes.ts";
+import { inlinePayload, MAX_INLINE_BYTES, readInlinePayload } from "../../../node/network/libp2p/frames.ts";
+import type { Packet } from "../../../node/network/port.ts";
+import { codeOf, pattern } from "./contract.ts";
+import { bytes, startLinked } from "./fixtures.ts";
+
+function header(type: number, length: number, flags = 0): Buffer {
+	const frame = Buffer.of(0, type, 0, flags, 0, 0, 0, 1, 0, 0, 0, 0);
+	frame.writeUint32BE(length, 8);
+	return frame;
+}
+const data = (length: number) => Buffer.concat([header(0, length), Buffer.alloc(length, length)]);
+const credit = (length: number) => header(1, length);
+
+function batched() {
+	const send = vi.fn((_: unknown) => true);
+	const connection = { send, abort: vi.fn(), writableNeedsDrain: false };
+	batchFrames(connection);
+	return { connection, send, writes: () => send.mock.calls.map(([written]) => written as Buffer) };
+}
+
+it("writes the bytes that were sent, in their order, before it goes away", async () => {
+	const frame = fc.oneof(fc.nat(40_000).map(data), fc.nat(40_000).map(credit));
+	await fc.assert(
+		fc.asyncProperty(fc.array(fc.tuple(frame, fc.boolean())), async (steps) => {
+			const { connection, writes } = batched();
+			for (const [sent, waits] of steps) {
+				connection.send(sent);
+				if (waits) await nextTurn();
+			}
+			connection.send(header(3, 0));
+			return Buffer.concat(writes()).equals(Buffer.concat([...steps.map(([sent]) => sent), header(3, 0)]));
+		}),
+	);
+});
+
+it.each([
+	["data", data(5)],
+	["much credit", credit(32 * 1024)],
+	["the end of a stream", header(1, 0, 4)],
+])("holds a little credit back until %s follows", async (_, frame) => {
+	const { connection, writes } = batched();
+	connection.send(credit(100));
+	await nextTurn();
+	connection.send(frame);
+	connection.send(credit(1));
+	await nextTurn();
+	expect(writes()).toEqual([Buffer.concat([credit(100), frame, credit(1)])]);
+});
+
+it("passes back-pressure on, and aborts a connection that fails after a frame was taken", async () => {
+	const { connection, send } = batched();
+	connection.writableNeedsDrain = true;
+	send.mockReturnValue(false);
+	expect(connection.send(data(1))).toBe(false);
+	connection.writableNeedsDrain = false;
+	send.mockImplementation(() => {
+		throw new Error("closed");
+	});
+	connection.send(data(1));
+	await nextTurn();
+	expect(connection.abort).toHaveBeenCalledOnce();
+});
+
+it("delivers payloads alike and in order on both sides of the inline limit", async () => {
+	const [a, b] = await startLinked(["a", "b"]);
+	const arrived: Packet[] = [];
+	b!.onMessage("test", (_from, _channel, packet) => void arrived.push(packet));
+	const blobs = [1, MAX_INLINE_BYTES, MAX_INLINE_BYTES - 1, 7].map((length) => pattern(length));
+	await Promise.all(blobs.map((blob) => a!.send(b!.self, "test", { body: bytes("x"), blob })));
+	expect(arrived.map(({ body }) => body)).toEqual(blobs.map(() => bytes("x")));
+	expect(arrived.map(({ blob }, i) => Buffer.compare(new Uint8Array(blob!.buffer), blobs[i]!))).toEqual([
+		0, 0, 0, 0,
+	]);
+});
+
+it("refuses an inline payload that is missing or above a limit", () => {
+	const of = (length: number) => inlinePayload({ body: bytes("x"), blob: new Uint8Array(length) });
+	expect(readInlinePayload(of(10), 10).blob).toHaveLength(10);
+	for (const bad of [of(0), of(11), Uint8Array.of(0), Uint8Array.of(255, 255, 255, 255, 1)])
+		expect(() => readInlinePayload(bad, 10)).toThrow(/missing or too long/);
+	expect(() => readInlinePayload(of(MAX_INLINE_BYTES), Infinity)).toThrow(/too long/);
+});
+
+it("acknowledges unhurried messages in time, or before a request or a stop, and refuses at once", async () => {
+	const [a, b] = await startLinked(["a", "b"]);
+	a!.onRequest("echo", (_from, packet) => packet);
+	b!.onMessage("test", (_from, channel) => {
+		if (channel === "test/full") throw new AlthingError("network.busy", "no room");
+	});
+	const send = (channel: string) => a!.send(b!.self, channel, { body: bytes("x") }, { unhurried: true });
+	await send("test");
+	vi.useFakeTimers({ toFake: ["setTimeout"] });
+	onTestFinished(() => void vi.useRealTimers());
+	for (const flush of [() => b!.request(a!.self, "echo", { body: bytes("") }), () => b!.stop()]) {
+		const acknowledged = vi.fn();
+		const sent = send("test").then(acknowledged);
+		expect(await codeOf(send("test/full"))).toBe("network.busy");
+		expect(acknowledged).not.toHaveBeenCalled();
+		await Promise.all([flush(), sent]);
+	}
+});
