@@ -53,6 +53,8 @@ export interface JobParts {
 
 /** Gossip topic on which coordinators announce certified rounds. */
 export const ROUNDS_TOPIC = "rounds";
+/** Between two announcements of a job: every member checks and forwards each, and only one that is behind needs any. */
+const ANNOUNCEMENT_PAUSE_MS = 2000;
 const MISSED = "the others started it without this organization";
 const JOINABLE = "the others have started it; who approves it joins them from a later round on";
 
@@ -61,6 +63,8 @@ export class JobProgress {
 	readonly #parts: JobParts;
 	/** Jobs that wait for no more than links to participants. */
 	readonly #outOfReach = new Set<string>();
+	/** By job. */
+	readonly #announcedMs = new Map<string, number>();
 	readonly #diverged = new DivergedSites();
 
 	constructor(options: JobProgressOptions, parts: JobParts) {
@@ -239,7 +243,7 @@ export class JobProgress {
 		const view: RoundView = roundViewOf(finished, epsilonSpent);
 		await history.put(job.jobId, view);
 		this.#measure(finished);
-		if (usage.coordinator === self.peer) this.#announceRound(job.jobId, round);
+		if (usage.coordinator === self.peer) this.#announceRound(job.jobId, round, round + 1 >= rounds);
 		await onRound(job, finished);
 		const { cpuSeconds } = usage;
 		const data = { ...view, outcome, stateHash: toHex(stateHash), cpuSeconds, rounds };
@@ -262,6 +266,7 @@ export class JobProgress {
 
 	#forget(jobId: string): void {
 		const { work, runs } = this.#parts;
+		this.#announcedMs.delete(jobId);
 		runs.forget(jobId);
 		work.forget(jobId);
 	}
@@ -274,8 +279,10 @@ export class JobProgress {
 		metrics.roundBytes.inc({ direction: "received" }, usage.bytesReceived);
 	}
 
-	#announceRound(jobId: string, round: number): void {
-		const { network, log } = this.#options;
+	#announceRound(jobId: string, round: number, isLast: boolean): void {
+		const { network, log, nowMs } = this.#options;
+		if (!isLast && nowMs() - (this.#announcedMs.get(jobId) ?? -Infinity) < ANNOUNCEMENT_PAUSE_MS) return;
+		this.#announcedMs.set(jobId, nowMs());
 		network.announce(ROUNDS_TOPIC, encodeCanonical({ jobId, round })).catch((error: unknown) => {
 			// Only a hint: members learn of the round from the others' messages as well.
 			log.debug({ err: error }, "a round could not be announced");

@@ -3,6 +3,7 @@
  * renamed, so that a blob is there whole or not at all. The file name is the SHA-256 of the
  * content and tells whoever reads the disk that a known content is present.
  */
+import { existsSync } from "node:fs";
 import { type FileHandle, mkdir, open as openFile, readdir, rename, stat, unlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { AEAD_TAG_BYTES } from "../../crypto/aead.ts";
@@ -35,6 +36,8 @@ export interface Blobs {
 const NONCE_BYTES = 12;
 /** Sealed or opened at a time: models are large, and nobody waits long for the event loop. */
 const PIECE_BYTES = 2 ** 20;
+/** Up to this size a blob takes one write, not one for each part. */
+const JOINED_BYTES = 2 ** 16;
 const TEMPORARY = ".writing-";
 /** Behind the name of a file that does not open: kept for whoever wants to look into it. */
 const DAMAGED = ".damaged";
@@ -74,16 +77,21 @@ class FileBlobs implements Blobs {
 		const hash = toHex(hashOf(bytes));
 		const path = this.#pathOf(hash);
 		await this.#leaving.get(hash)?.catch(() => undefined);
-		// Not only a look whether there is a file: it may be damaged.
-		if ((await this.#read(hash, NOTHING_KEPT)) !== undefined) return hash;
+		// A file that is there may be damaged. Names are looked up at once: a thread would take ten times as long.
+		if (existsSync(path) && (await this.#read(hash, NOTHING_KEPT)) !== undefined) return hash;
 		const temporary = join(this.#directory, `${TEMPORARY}${toHex(randomBytes(8))}`);
-		if ((await mkdir(dirname(path), { recursive: true, mode: 0o700 })) !== undefined) {
+		if (
+			!existsSync(dirname(path)) &&
+			(await mkdir(dirname(path), { recursive: true, mode: 0o700 })) !== undefined
+		) {
 			await syncDirectory(this.#directory);
 		}
 		try {
 			const file = await openFile(temporary, "wx", 0o600);
 			try {
-				await file.writeFile(this.#sealed(hash, parts));
+				const sealed = this.#sealed(hash, parts);
+				const isShort = parts.reduce((sum, { length }) => sum + length, 0) <= JOINED_BYTES;
+				await file.writeFile(isShort ? Buffer.concat([...sealed]) : sealed);
 				await file.sync();
 			} finally {
 				await file.close();

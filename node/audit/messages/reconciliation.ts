@@ -1,5 +1,4 @@
 /** Stands between jobs and the network, and drives protocols/audit/reconciliation with each member. */
-import { setImmediate } from "node:timers/promises";
 import { encodeCanonical } from "../../../crypto/encoding.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/identity.ts";
@@ -154,8 +153,6 @@ export class Reconciliation {
 		if (member.questions >= QUESTIONS_PER_INTERVAL)
 			throw new AlthingError("network.busy", "messages were compared a moment ago; ask again later");
 		member.questions += 1;
-		// Acknowledgements that came with the question count first.
-		await setImmediate();
 		return { body: encodeCanonical((await member.outgoing.answer(question)) as never) };
 	}
 

@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
 import type { Connection, Stream } from "@libp2p/interface";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/identity.ts";
@@ -211,6 +212,8 @@ export class ControlServer {
 		}
 		this.#answering.set(peer, answering + 1);
 		try {
+			// Acknowledgements that came with the request take effect first.
+			await nextTurn();
 			const answer = await method.handler(peer, packet);
 			checkPacket(answer, this.#deps.limits.maxBlobBytes);
 			const transfer = answer.blob?.length ? await this.#deps.sendPayload(peer, answer.blob, frame.id) : "";

@@ -1,5 +1,7 @@
-import { afterEach, describe, expect, it } from "vitest";
+import { queryObjects } from "node:v8";
+import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { createRpcClient } from "../../../node/rpc/client.ts";
+import { eventStreamResponse } from "../../../node/rpc/eventStream.ts";
 import { sseEvents } from "../../../node/rpc/eventStreamReader.ts";
 import { EventHub } from "../../../node/rpc/events.ts";
 import type { NodeEvent } from "../../../node/rpc/services.ts";
@@ -46,6 +48,36 @@ describe("the event hub", () => {
 		expect(numbers(await next)).toEqual([5, 6]);
 		stop.abort();
 		expect((await events.next()).done).toBe(true);
+	});
+
+	it("keeps nothing of the waits of a reader that goes on", async () => {
+		const hub = new EventHub({ clock, capacity: 10 });
+		const stop = new AbortController();
+		const events = hub.follow(stop.signal);
+		const promises = () => queryObjects(Promise, { format: "count" });
+		const before = promises();
+		for (let n = 0; n < 2000; n++) await Promise.all([events.next(), publish(hub, n, n)]);
+		expect(promises() - before).toBeLessThan(1000);
+		const last = events.next();
+		stop.abort();
+		expect((await last).done).toBe(true);
+	});
+
+	it("keeps a quiet stream alive until its token is revoked", async () => {
+		vi.useFakeTimers();
+		onTestFinished(() => void vi.useRealTimers());
+		const stop = new AbortController();
+		const text = eventStreamResponse({
+			events: new EventHub({ clock }).follow(stop.signal),
+			mayContinue: vi
+				.fn(() => false)
+				.mockReturnValueOnce(true)
+				.mockReturnValueOnce(true),
+			onEnd: () => stop.abort(),
+		}).text();
+		await vi.advanceTimersByTimeAsync(60_000);
+		expect(await text).toBe("retry: 1000\n\n: keep-alive\n\n: keep-alive\n\n");
+		expect([stop.signal.aborted, vi.getTimerCount()]).toEqual([true, 0]);
 	});
 
 	it.each([

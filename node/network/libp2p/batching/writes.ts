@@ -21,6 +21,7 @@ export function batching(yamux: StreamMuxerFactory): StreamMuxerFactory {
 	const create = yamux.createStreamMuxer.bind(yamux);
 	yamux.createStreamMuxer = (connection) => {
 		batchFrames(connection);
+		endReadsQuietly(connection);
 		return create(connection);
 	};
 	return yamux;
@@ -67,6 +68,17 @@ export function batchFrames(connection: Outlet): void {
 		if (!isCredit || creditBytes > HELD_CREDIT_BYTES) turn ??= setImmediate(flush);
 		return true;
 	};
+}
+
+/**
+ * @chainsafe/libp2p-noise 17 ends every read by throwing a RangeError at its empty buffer, and the stack trace takes
+ * longer than the decryption. Told a length of 0, its decoder waits for the two bytes of the length just the same.
+ */
+function endReadsQuietly(connection: object): void {
+	const { decoder } = connection as { decoder?: { lengthDecoder(bytes: { length: number }): number } };
+	if (decoder === undefined) return;
+	const { lengthDecoder } = decoder;
+	decoder.lengthDecoder = (bytes) => (bytes.length < 2 ? 0 : lengthDecoder(bytes));
 }
 
 /** @param socket below the encryption, which hands it a length and a ciphertext at a time */
