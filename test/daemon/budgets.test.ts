@@ -37,7 +37,7 @@ describe("the ledgers of nodes", () => {
 		const victim = fleet.node(2);
 		await fleet.node(0).untilJob(job, ({ history }) => history.length >= 2);
 		await victim.kill();
-		await victim.start();
+		await fleet.startInMidJob(victim);
 		await fleet.node(0).untilJob(job, ({ history }) => history.length >= 4);
 		await fleet.node(1).kill();
 		await fleet.node(1).start();

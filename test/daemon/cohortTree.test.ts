@@ -4,7 +4,7 @@ import { approveFromInbox, pageText } from "./asPeopleDo.ts";
 import { digitsJob, Fleet, type FleetNode } from "./fleet.ts";
 
 const TEST_MS = 120_000;
-/** More than go by while a node starts again: its coordinator is to die in the middle of the job. */
+/** More than go by while a node links up again: its coordinator is to die in the middle of the job. */
 const ROUNDS = 26;
 
 let fleet: Fleet;
@@ -66,7 +66,7 @@ describe("a job over a tree of cohorts", () => {
 		expect(now?.message).toMatch(/^Waiting for /);
 		expect(now?.members.filter(({ connected }) => !connected)).toMatchObject([{ peer: victim.peer }]);
 		expect(pageText(await witness.call("job.show", { job: id }))).toMatch(/^Epsilon spent,\d/m);
-		await victim.start();
+		await fleet.startInMidJob(victim);
 
 		// Another epoch may have begun, with another coordinator.
 		const latest = await coordinatorOf(witness, id);

@@ -7,7 +7,8 @@ import { runCli } from "../node/cli/cli.ts";
 import { digitsJob, Fleet, type FleetNode } from "./fleet.ts";
 
 const TEST_MS = 90_000;
-const ROUNDS = 8;
+/** Several go by between a look at a job and the kill that follows it. */
+const ROUNDS = 12;
 
 let fleet: Fleet;
 
@@ -58,8 +59,8 @@ describe("a node killed without warning", () => {
 		const victim = fleet.nodes.find((node) => node !== coordinator && node !== fleet.node(0)) as FleetNode;
 		await victim.kill();
 		const others = fleet.nodes.filter((node) => node !== victim);
-		await reached(fleet.node(0), job, 5);
-		const during = (await fleet.node(0).call("job.show", { job })).history[4];
+		await reached(fleet.node(0), job, ROUNDS);
+		const during = (await fleet.node(0).call("job.show", { job })).history.at(-1);
 		expect(during?.survivors).not.toContain(victim.peer);
 		expect(during?.survivors).toHaveLength(3);
 		await Promise.all(others.map((node) => node.untilJob(job, ({ state }) => state === "completed")));

@@ -1,11 +1,8 @@
 /** A node with `jobs.drainSeconds` that is told to stop while it trains. Every sum here needs all three members. */
-import { readFile } from "node:fs/promises";
-import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { LOCK_FILE } from "../../node/lifecycle/instanceLock.ts";
 import { digitsJob, Fleet, type FleetNode } from "./fleet.ts";
 
-const ROUNDS = 30;
+const ROUNDS = 60;
 const LEFT = "rounds did not end";
 
 let fleet: Fleet;
@@ -21,17 +18,6 @@ beforeAll(async () => {
 
 afterAll(() => fleet?.end());
 
-/** Freezes a member for the time of `act`, which holds the round in flight. */
-async function whileFrozen<T>({ directory }: FleetNode, act: () => Promise<T>): Promise<T> {
-	const { pid } = JSON.parse(await readFile(join(directory, LOCK_FILE), "utf8")) as { pid: number };
-	process.kill(pid, "SIGSTOP");
-	try {
-		return await act();
-	} finally {
-		process.kill(pid, "SIGCONT");
-	}
-}
-
 async function roundBegun(node: FleetNode, least: number): Promise<void> {
 	await node.untilEvent("job.stage", ({ data }) => Number(data.round) >= least);
 }
@@ -39,7 +25,7 @@ async function roundBegun(node: FleetNode, least: number): Promise<void> {
 it("takes no new job, ends the round in flight, and pays for no further one", async () => {
 	const node = fleet.node(1);
 	await roundBegun(node, 1);
-	const { ended } = await whileFrozen(fleet.node(2), async () => {
+	const { ended } = await fleet.node(2).frozenWhile(async () => {
 		const ended = node.stop();
 		await node.untilLogged(({ msg }) => msg === "draining");
 		expect((await node.health("/readyz?exclude=federation")).status).toBe(503);
@@ -69,6 +55,6 @@ it("takes no new job, ends the round in flight, and pays for no further one", as
 it("trains on when it is back, and leaves a round that does not end in time", async () => {
 	const node = fleet.node(1);
 	await roundBegun(node, (await node.call("job.show", { job })).round + 2);
-	const ended = await whileFrozen(fleet.node(2), () => node.stop());
+	const ended = await fleet.node(2).frozenWhile(() => node.stop());
 	expect(ended).toMatchObject({ code: 0, stderr: expect.stringContaining(LEFT) });
 });

@@ -195,6 +195,16 @@ export class FleetNode {
 		return this.#ended;
 	}
 
+	/** Freezes the process for the time of `act`. Its links stay up, so the others wait for it. */
+	async frozenWhile<T>(act: () => Promise<T>): Promise<T> {
+		this.#child?.kill("SIGSTOP");
+		try {
+			return await act();
+		} finally {
+			this.#child?.kill("SIGCONT");
+		}
+	}
+
 	/** `kill -9`. */
 	async kill(): Promise<void> {
 		await this.#signal("SIGKILL");
@@ -401,6 +411,13 @@ export class Fleet {
 				await addDataset(node.client, { name: "digits-8x8", path, description: "digits-8x8" });
 			}),
 		);
+	}
+
+	/** Starts a node while the others stand still: a start takes as long as dozens of rounds, and their job is to last. */
+	startInMidJob(node: FleetNode): Promise<void> {
+		const freeze = ([next, ...rest]: readonly FleetNode[]): Promise<void> =>
+			next === undefined ? node.start() : next.frozenWhile(() => freeze(rest));
+		return freeze(this.nodes.filter((other) => other !== node));
 	}
 
 	/** Ends what still runs and removes the directories. */

@@ -166,7 +166,7 @@ describe("a person", () => {
 		await node.untilJob(job, ({ history }) => history.length >= 1);
 		await node.call("job.abort", { job, reason: "we need the machine" });
 		await node.stop();
-		await node.start();
+		await fleet.startInMidJob(node);
 		const rounds = (await fleet.node(0).call("job.show", { job })).history.length;
 		await fleet.node(0).untilJob(job, ({ history }) => history.length > rounds + 1);
 		expect(await node.call("job.show", { job })).toMatchObject({
