@@ -332,6 +332,8 @@ export class TrainingJob
 
 	expired(timerId: string, nowMs: number): JobEffects {
 		const out = this.#collector();
+		// A job that is done only answers: who is behind gets the last result, and needs no sum any more.
+		if (this.done) return {};
 		if (timerId === "tick") {
 			this.#tick(out, nowMs);
 			out.timer("tick", TICK_MS);

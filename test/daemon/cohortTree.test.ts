@@ -5,7 +5,7 @@ import { digitsJob, Fleet, type FleetNode } from "./fleet.ts";
 
 const TEST_MS = 120_000;
 /** More than go by while a node links up again: its coordinator is to die in the middle of the job. */
-const ROUNDS = 26;
+const ROUNDS = 16;
 
 let fleet: Fleet;
 

@@ -198,7 +198,7 @@ async function exhaust(node: FleetNode): Promise<void> {
 }
 
 /** So many that the job is still running when a budget is changed in its first rounds. */
-const BUDGET_ROUNDS = 8;
+const BUDGET_ROUNDS = 16;
 /** On a busy machine a node must not be left out as too slow: who is asked for nothing is refused nothing. */
 const LASTING = { epsilon: 4, rounds: BUDGET_ROUNDS, phaseTimeoutMs: 2500 };
 
