@@ -35,6 +35,8 @@ export class ThreadMemory {
 
 /** Heap and buffers of this thread. */
 function usedBytes(): number {
+	// Buffers that one collection finds dead are counted until the next.
+	collectGarbage();
 	collectGarbage();
 	const { heapUsed, external } = process.memoryUsage();
 	return heapUsed + external;
