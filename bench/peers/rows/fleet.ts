@@ -30,7 +30,7 @@ export const idle: Comparison = {
 	needs: ["flower", "flare"],
 	async measure({ runner, machine, isShort }) {
 		const setting = { sites: SITES, jobs: [] };
-		const watch = (running: Running) => watchIdle(running, isShort ? 1 : 30, isShort ? 2 : 10);
+		const watch = (running: Running) => watchIdle(running, isShort ? 1 : 50, isShort ? 2 : 10);
 		// Side by side, since idle nodes do not compete.
 		const [ours, ...peers] = await Promise.all([
 			runner.measure("idle", ALTHING, runner.node("idle", setting), watch),
