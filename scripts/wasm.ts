@@ -24,6 +24,7 @@ export const WASM_TEXTS: Readonly<Record<string, string>> = {
 	"crypto/ringPackingBits": "RING_PACKING_BITS_BYTES",
 	"crypto/ringProjectionSums": "RING_PROJECTION_SUMS_BYTES",
 	"crypto/subsetLookup": "SUBSET_LOOKUP_BYTES",
+	"src/learning/vectors/passes": "PASSES_BYTES",
 	"src/privacy/samplers/wasmNoise": "WASM_NOISE_BYTES",
 };
 

@@ -1,10 +1,19 @@
-/** True when no value is NaN or infinite. Those alone give NaN when multiplied by zero, which takes no branch. */
-export function allFinite(values: Float32Array | Float64Array): boolean {
-	const { length } = values;
-	let zero = 0;
-	let i = 0;
-	for (; i + 3 < length; i += 4)
-		zero += values[i]! * 0 + values[i + 1]! * 0 + values[i + 2]! * 0 + values[i + 3]! * 0;
-	for (; i < length; i++) zero += values[i]! * 0;
-	return zero === 0;
+import type { Vector } from "./values.ts";
+import { passes } from "./vectors/passes.ts";
+
+/** Values that one instruction reads. */
+const MOST_LANES = 4;
+
+/** True when no value is NaN or infinite. */
+export function allFinite(values: Vector): boolean {
+	const { wasm, singles, doubles } = passes();
+	const [room, check] =
+		values.BYTES_PER_ELEMENT === 4 ? [singles, wasm.finiteSingles] : [doubles, wasm.finiteDoubles];
+	for (let from = 0; from < values.length; from += room.length) {
+		const block = values.subarray(from, from + room.length);
+		room.set(block);
+		room.fill(0, block.length, block.length + MOST_LANES);
+		if (check(block.byteLength) === 0) return false;
+	}
+	return true;
 }

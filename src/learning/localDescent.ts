@@ -5,6 +5,7 @@
  */
 import { AlthingError } from "../../crypto/error.ts";
 import type { Vector } from "./values.ts";
+import { descend } from "./vectors/passes.ts";
 
 export interface DescentRule {
 	/** Step size, > 0. */
@@ -59,19 +60,6 @@ export class Descent {
 			parameters[i]! -= learningRate * gradient;
 		}
 	}
-}
-
-/** Four values a turn, so that the arrays are looked up a quarter as often. */
-function descend(parameters: Float32Array, sum: Vector, rate: number): void {
-	const { length } = parameters;
-	let i = 0;
-	for (; i + 3 < length; i += 4) {
-		parameters[i]! -= rate * sum[i]!;
-		parameters[i + 1]! -= rate * sum[i + 1]!;
-		parameters[i + 2]! -= rate * sum[i + 2]!;
-		parameters[i + 3]! -= rate * sum[i + 3]!;
-	}
-	for (; i < length; i++) parameters[i]! -= rate * sum[i]!;
 }
 
 /**

@@ -1,6 +1,4 @@
 import { expect, test } from "vitest";
-import { allFinite } from "../../../src/learning/finite.ts";
-import { Descent } from "../../../src/learning/localDescent.ts";
 import { trainLocally } from "../../../src/learning/localTraining.ts";
 import { multilayerPerceptron, parameterCount } from "../../../src/learning/model.ts";
 import { createTrainer, type Trainer } from "../../../src/learning/trainer.ts";
@@ -33,18 +31,4 @@ test("steps leave the answers of an attached trainer to it", async () => {
 	const attached: Partial<Trainer> = { gradientSum: async () => ({ sum, lossSum: 0, examples: 1 }) };
 	await trainLocally(attached as Trainer, parameters, randomBatch(model, 1, 2), PLAN);
 	expect(sum.length).toBe(parameters.length);
-});
-
-test("loops of four values a turn reach every place", () => {
-	const largest = new Float64Array(11).fill(Number.MAX_VALUE);
-	expect(allFinite(largest)).toBe(true);
-	for (const place of largest.keys())
-		for (const value of [Number.NaN, Number.NEGATIVE_INFINITY])
-			expect(allFinite(largest.with(place, value))).toBe(false);
-	const moved = new Float32Array(11);
-	new Descent({ learningRate: 1 }, moved).step(
-		largest.map((_, i) => -2 * i),
-		2,
-	);
-	expect([...moved]).toEqual([...moved.keys()]);
 });

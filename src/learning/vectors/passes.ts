@@ -1,0 +1,38 @@
+/** Passes over all parameters, with vector instructions (passes.wat): as plain loops they are a fifth of a dense step. */
+import { type WasmGlobal, wasmInstance } from "../../../crypto/wasmModule.ts";
+import type { Vector } from "../values.ts";
+import { PASSES_BYTES } from "./passesBytes.ts";
+
+interface Exports {
+	readonly memory: { readonly buffer: ArrayBuffer };
+	readonly blockValues: WasmGlobal;
+	finiteSingles(bytes: number): number;
+	finiteDoubles(bytes: number): number;
+	descend(bytes: number, rate: number): void;
+}
+
+let started: ReturnType<typeof start> | undefined;
+
+/** This thread's instance, and the room for a block of either precision. */
+export function passes(): ReturnType<typeof start> {
+	started ??= start();
+	return started;
+}
+
+function start() {
+	const wasm = wasmInstance<Exports>(PASSES_BYTES);
+	const doubles = new Float64Array(wasm.memory.buffer, 0, wasm.blockValues.value);
+	return { wasm, doubles, singles: new Float32Array(wasm.memory.buffer, doubles.byteLength, doubles.length) };
+}
+
+/** parameters -= rate x sum, in place. @param sum as long as the parameters */
+export function descend(parameters: Float32Array, sum: Vector, rate: number): void {
+	const { wasm, singles, doubles } = passes();
+	for (let from = 0; from < parameters.length; from += singles.length) {
+		const block = parameters.subarray(from, from + singles.length);
+		singles.set(block);
+		doubles.set(sum.subarray(from, from + block.length));
+		wasm.descend(block.byteLength, rate);
+		block.set(singles.subarray(0, block.length));
+	}
+}
