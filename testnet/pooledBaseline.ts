@@ -55,11 +55,12 @@ async function converged(
 ): Promise<{ parameters: Float32Array; loss: number }> {
 	let parameters = initialParameters(model, randomBytes(32));
 	let { loss } = await evaluated(trainer, parameters, data);
+	const random = bufferedRandom();
 	const startedMs = performance.now();
 	for (let epochs = 0; epochs < MOST_EPOCHS; epochs += EPOCHS_BETWEEN_LOOKS) {
 		if (performance.now() - startedMs > MOST_MS) break;
 		const plan = { epochs: EPOCHS_BETWEEN_LOOKS, batchSize: BATCH_SIZE, learningRate };
-		const { delta } = await trainLocally(trainer, parameters, data, plan);
+		const { delta } = await trainLocally(trainer, parameters, data, plan, random);
 		const next = parameters.map((value, i) => value + delta[i]!);
 		const { loss: nextLoss } = await evaluated(trainer, next, data);
 		if (nextLoss >= loss) break;
@@ -69,6 +70,17 @@ async function converged(
 		if (improvement < LEAST_IMPROVEMENT) break;
 	}
 	return { parameters, loss };
+}
+
+/** A shuffle asks for four bytes a record; asking the system each time is slow. */
+function bufferedRandom(): (length: number) => Uint8Array {
+	let left: Uint8Array = new Uint8Array(0);
+	return (length) => {
+		if (left.length < length) left = randomBytes(Math.max(length, 2 ** 16));
+		const taken = left.subarray(0, length);
+		left = left.subarray(length);
+		return taken;
+	};
 }
 
 async function evaluated(trainer: Trainer, parameters: Float32Array, data: Dataset): Promise<Quality> {
