@@ -16,10 +16,12 @@ interface Options {
 	readonly nodes: readonly number[];
 	readonly running: readonly number[];
 	readonly heavy: readonly number[];
+	readonly order: string;
 	readonly minutes: readonly number[];
 }
 
 const SAMPLE_MS = 2000;
+const LOOK_MS = 10;
 const SHARES = [0.1, 0.25, 0.5, 0.75, 0.9, 1];
 
 export const jobs: Bench<Options> = {
@@ -37,6 +39,10 @@ export const jobs: Bench<Options> = {
 			description: "jobs among them that train a perceptron of 64-512-512-10 instead of a softmax regression",
 			default: [0],
 		},
+		order: {
+			description: "together, or serial: each job is submitted when the one before has completed",
+			default: "together",
+		},
 		minutes: { description: "give up after so many", default: [15] },
 	},
 	libraries: ["libp2p", "onnxruntime-node", "level"],
@@ -45,7 +51,9 @@ export const jobs: Bench<Options> = {
 		"Progress is the certified rounds of each job at the first node at a share of the whole time; Jain's index is (sum x)^2 / (n sum x^2), 1 when all jobs have had as many rounds.",
 		"CPU, memory and event-loop delay are those of the daemons' own metrics, all threads, from the first submission to the last completion; memory per job is the growth from before the submission to the peak, divided by the jobs. Waits are of tasks for the worker thread.",
 	],
-	async run({ jobs: counts, rounds, nodes, running, heavy, minutes }) {
+	async run({ jobs: counts, rounds, nodes, running, heavy, order, minutes }) {
+		if (order !== "together" && order !== "serial")
+			throw new AlthingError("bench.bad_option", `--order is together or serial, not ${order}.`);
 		const totals: Row[] = [];
 		const progress: Row[] = [];
 		const retries: Row[] = [];
@@ -58,6 +66,7 @@ export const jobs: Bench<Options> = {
 						nodes: nodes[0] ?? 3,
 						running: limit,
 						heavy: large,
+						isSerial: order === "serial",
 						timeoutMs: (minutes[0] ?? 15) * 60_000,
 					});
 					totals.push(figures.total);
@@ -82,6 +91,7 @@ interface Setting {
 	readonly nodes: number;
 	readonly running: number;
 	readonly heavy: number;
+	readonly isSerial: boolean;
 	readonly timeoutMs: number;
 }
 
@@ -126,24 +136,22 @@ async function train(daemons: readonly Daemon[], setting: Setting, signal: Abort
 	const before = await Promise.all(daemons.map(metricsOf));
 	const samples: Metrics[][] = [before];
 	const startedMs = performance.now();
-	// Each node is given its jobs one after the other, as a person or a script would.
-	const submitted = await Promise.all(
-		daemons.map(async ({ client }, node) => {
-			const own: string[] = [];
-			for (let number = node; number < setting.jobs; number += daemons.length)
-				own.push((await client.call("job.submit", { spec: { ...fleetJob(setting, number) } })).id);
-			return own;
-		}),
-	);
-	const ids = submitted.flat();
+	const isOpen = (id: string) =>
+		completions.get(id) !== daemons.length &&
+		failed === 0 &&
+		performance.now() - startedMs < setting.timeoutMs;
+	const ids = await submit(daemons, setting, async (id) => {
+		while (setting.isSerial && isOpen(id)) await sleep(LOOK_MS, undefined, { signal });
+	});
 	const submittedMs = performance.now();
 	const done = () => ids.filter((id) => completions.get(id) === daemons.length).length;
-	while (done() < ids.length && failed === 0 && performance.now() - startedMs < setting.timeoutMs) {
+	while (ids.some(isOpen)) {
 		await sleep(SAMPLE_MS, undefined, { signal });
 		samples.push(await Promise.all(daemons.map(metricsOf)));
 	}
 	const endedMs = performance.now();
 	const after = await Promise.all(daemons.map(metricsOf));
+	samples.push(after);
 	feeding.abort();
 	const seconds = (endedMs - startedMs) / 1000;
 	const waits = samples.flat().flatMap(({ longestWaits }) => longestWaits);
@@ -198,6 +206,27 @@ async function train(daemons: readonly Daemon[], setting: Setting, signal: Abort
 			};
 		}),
 	};
+}
+
+/** Each node is given its jobs one after the other, as a person or a script would. @returns their ids */
+async function submit(
+	daemons: readonly Daemon[],
+	setting: Setting,
+	afterEach: (id: string) => Promise<void>,
+): Promise<string[]> {
+	const lanes = setting.isSerial ? 1 : daemons.length;
+	const ids: string[] = [];
+	await Promise.all(
+		Array.from({ length: lanes }, async (_, lane) => {
+			for (let number = lane; number < setting.jobs; number += lanes) {
+				const { client } = daemons[number % daemons.length] as Daemon;
+				const { id } = await client.call("job.submit", { spec: { ...fleetJob(setting, number) } });
+				ids.push(id);
+				await afterEach(id);
+			}
+		}),
+	);
+	return ids;
 }
 
 /** Jain, Chiu and Hawe, DEC-TR-301 (1984): from 1/n, one has all, to 1, all have as much. */
