@@ -39,7 +39,7 @@ export interface Program {
 }
 
 /** A JSON line that the program printed, or sent to `events.sock` in its home. */
-export interface ProgramEvent {
+interface ProgramEvent {
 	readonly event: string;
 	readonly [fact: string]: unknown;
 }

@@ -4,9 +4,16 @@ import { createCipheriv, diffieHellman, generateKeyPairSync, randomBytes } from 
 import { once } from "node:events";
 import { fsyncSync, openSync, writeSync } from "node:fs";
 import { type AddressInfo, connect, createServer } from "node:net";
+import {
+	BLIND_BYTES,
+	multiplyPoints,
+	POINT_BYTES,
+	pointsOfHashes,
+} from "../../../crypto/intersection/x25519Points.ts";
 import { readSetting, say } from "./measurement.ts";
 
-const TRIALS = 10;
+const TRIALS = 40;
+const POINTS = 64;
 
 /** Seconds of one call, in the fastest of several trials of so many calls. */
 async function leastSeconds(calls: number, work: () => unknown): Promise<number> {
@@ -42,12 +49,17 @@ const [source, target] = [Buffer.alloc(2 ** 27, 1), Buffer.alloc(2 ** 27)];
 const [block, message] = [source.subarray(0, 2 ** 16), source.subarray(0, 2 ** 22)];
 const cipher = createCipheriv("aes-256-ctr", randomBytes(32), randomBytes(16));
 const keys = generateKeyPairSync("x25519");
+const [blind, points] = [randomBytes(BLIND_BYTES), pointsOfHashes(randomBytes(POINTS * POINT_BYTES))];
 const journal = openSync("journal", "a");
 const figures = {
 	startSeconds: await leastSeconds(1, () => spawnSync(process.execPath, ["-e", ""])),
 	copyBytesPerSecond: source.length / (await leastSeconds(1, () => target.set(source))),
-	aesBytesPerSecond: block.length / (await leastSeconds(400, () => cipher.update(block))),
-	agreementSeconds: await leastSeconds(100, () => diffieHellman(keys)),
+	aesBytesPerSecond: block.length / (await leastSeconds(100, () => cipher.update(block))),
+	// The faster of OpenSSL and our own WebAssembly.
+	agreementSeconds: Math.min(
+		await leastSeconds(POINTS, () => diffieHellman(keys)),
+		(await leastSeconds(1, () => multiplyPoints(blind, points))) / POINTS,
+	),
 	loopbackBytesPerSecond: message.length / (await exchangeSeconds(4, message)),
 	roundTripSeconds: await exchangeSeconds(200, new Uint8Array(1)),
 	fsyncSeconds: await leastSeconds(5, () => {
