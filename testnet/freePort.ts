@@ -1,18 +1,29 @@
+import { createSocket } from "node:dgram";
+import { once } from "node:events";
 import { createServer } from "node:net";
 
+const HOST = "127.0.0.1";
+/** Below the range that systems give to outgoing connections, so that a node finds its port free when it restarts. */
+const anyPort = () => 20_000 + Math.floor(Math.random() * 10_000);
+
 /**
- * A port that nobody listens on, below the range that systems give to outgoing connections:
- * a node must find it free again when it restarts, for its address is in the charter.
+ * A TCP port that nobody listens on. While this process lives, no other call gets it, in any process.
+ * @param candidate names the next port to try
  */
-export async function freePort(): Promise<number> {
+export async function freePort(candidate: () => number = anyPort): Promise<number> {
 	for (let attempt = 0; attempt < 50; attempt++) {
-		const port = 20_000 + Math.floor(Math.random() * 10_000);
+		const port = candidate();
+		// A node listens only once it has a federation. Until then the UDP port of the same number marks it as taken.
+		const claim = createSocket("udp4").unref();
 		const server = createServer();
-		const free = await new Promise<boolean>((resolve) => {
-			server.once("error", () => resolve(false));
-			server.listen(port, "127.0.0.1", () => server.close(() => resolve(true)));
-		});
-		if (free) return port;
+		try {
+			await once(claim.bind(port, HOST), "listening");
+			await once(server.listen(port, HOST), "listening");
+			await once(server.close(), "close");
+			return port;
+		} catch {
+			claim.close();
+		}
 	}
 	throw new Error("no free port found");
 }

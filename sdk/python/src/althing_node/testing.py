@@ -7,7 +7,6 @@ import contextlib
 import inspect
 import json
 import shutil
-import socket
 import subprocess
 import sys
 import tempfile
@@ -180,7 +179,7 @@ def _run_all(commands: Iterable[Sequence[str]]) -> None:
 
 def _configure(directory: Path, name: str, more: Mapping[str, Any]) -> None:
     configuration = {
-        "network": {"listen": [f"/ip4/127.0.0.1/tcp/{_free_port()}"]},
+        "network": {"listen": ["/ip4/127.0.0.1/tcp/0"]},
         "health": {"port": 0},
         **more,
         "organization": {"name": name, **more.get("organization", {})},
@@ -188,12 +187,6 @@ def _configure(directory: Path, name: str, more: Mapping[str, Any]) -> None:
     }
     # JSON is YAML as well.
     (directory / "node.yaml").write_text(json.dumps(configuration, indent=2))
-
-
-def _free_port() -> int:
-    with socket.socket() as one:
-        one.bind(("127.0.0.1", 0))
-        return int(one.getsockname()[1])
 
 
 def _when_ready(directory: Path, process: subprocess.Popen[bytes]) -> LocalNode:

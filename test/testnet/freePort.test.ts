@@ -1,0 +1,22 @@
+import { once } from "node:events";
+import { createServer } from "node:net";
+import { expect, it, onTestFinished } from "vitest";
+import { freePort } from "../../testnet/freePort.ts";
+
+async function listen(port) {
+	const server = createServer().listen(port, "127.0.0.1");
+	onTestFinished(() => void server.close());
+	await once(server, "listening");
+	return server.address().port;
+}
+
+it("gives a port once, even before anybody listens on it", async () => {
+	const port = await freePort();
+	await expect(freePort(() => port)).rejects.toThrow("no free port");
+	expect(await listen(port)).toBe(port);
+});
+
+it("gives no port that another program listens on", async () => {
+	const port = await listen(0);
+	await expect(freePort(() => port)).rejects.toThrow("no free port");
+});
