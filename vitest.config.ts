@@ -21,8 +21,9 @@ const ALONE_TESTS = [
 	"test/src/learning/backendUnavailable.test.ts",
 	"test/src/psi/lists.test.ts",
 ];
+/** Also those with fake timers, which would catch what the stopped nodes of earlier files still schedule. */
 const ALONE_PROCESS_TESTS = globSync(PROCESS_TESTS, { cwd: import.meta.dirname }).filter((file) =>
-	/\bvi\.(mock|doMock)\(/.test(readFileSync(new URL(file, import.meta.url), "utf8")),
+	/\bvi\.(mock|doMock|useFakeTimers)\(/.test(readFileSync(new URL(file, import.meta.url), "utf8")),
 );
 
 /** Computes, in two threads. */
