@@ -1,6 +1,7 @@
 /**
  * Prints one line, `N passed, N failed`, from vitest's JSON report (and `, N skipped` if any were).
  * A test file that could not be loaded, or failed outside of a test, counts as one failure.
+ * The reasons go to standard error, so that the end of a long log has them.
  * Usage: `node scripts/test-summary.ts [REPORT]`; exit code 1 when something failed, when no
  * test ran, or when there is no report.
  */
@@ -9,8 +10,13 @@ import { join, resolve } from "node:path";
 
 interface Report {
 	readonly testResults: readonly {
+		readonly name: string;
 		readonly status: string;
-		readonly assertionResults: readonly { readonly status: string }[];
+		readonly message?: string;
+		readonly assertionResults: readonly {
+			readonly status: string;
+			readonly failureMessages?: readonly string[] | null;
+		}[];
 	}[];
 }
 
@@ -32,6 +38,22 @@ export function summarize(report: Report): Summary {
 	return { passed, failed, skipped };
 }
 
+const REASON_LINES = 4;
+const LINE_CHARACTERS = 300;
+
+/** Each failure in a few lines: its first, and its last ones, where a Python traceback names the error. */
+export function reasonsOf(report: Report): string[] {
+	return report.testResults.flatMap(({ name, message = "", assertionResults }) =>
+		[message, ...assertionResults.flatMap((test) => test.failureMessages ?? [])]
+			.filter((text) => text !== "")
+			.map((text) => {
+				const lines = text.split("\n").filter((line) => !/^\s*(at |$)/.test(line));
+				lines.splice(1, lines.length - REASON_LINES);
+				return [name, ...lines.map((line) => line.slice(0, LINE_CHARACTERS))].join("\n  ");
+			}),
+	);
+}
+
 /** The closing line that continuous integration reads. */
 export function closingLine({ passed, failed, skipped }: Summary): string {
 	return `${passed} passed, ${failed} failed${skipped === 0 ? "" : `, ${skipped} skipped`}`;
@@ -39,7 +61,9 @@ export function closingLine({ passed, failed, skipped }: Summary): string {
 
 if (process.argv[1] && resolve(process.argv[1]) === import.meta.filename) {
 	const path = resolve(process.argv[2] ?? join(import.meta.dirname, "../reports/tests.json"));
-	const summary = summarize(JSON.parse(readFileSync(path, "utf8")) as Report);
+	const report = JSON.parse(readFileSync(path, "utf8")) as Report;
+	const summary = summarize(report);
+	for (const reason of reasonsOf(report)) console.error(reason);
 	console.log(closingLine(summary));
 	process.exitCode = summary.failed === 0 && summary.passed > 0 ? 0 : 1;
 }

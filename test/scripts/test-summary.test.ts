@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { closingLine, summarize } from "../../scripts/test-summary.ts";
+import { closingLine, reasonsOf, summarize } from "../../scripts/test-summary.ts";
 
 const file = (status: string, ...tests: string[]) => ({
 	status,
@@ -31,6 +31,22 @@ describe("the closing line", () => {
 			"1 passed, 0 failed, 3 skipped",
 		);
 	});
+});
+
+it("gives the reason of each failure, without stacks", () => {
+	const failed = {
+		status: "failed",
+		failureMessages: ["Command failed\n1\n2\n3\nOSError\n\n    at run (a.ts)"],
+	};
+	const testResults = [
+		{ name: "a", status: "failed", message: "", assertionResults: [failed] },
+		{ name: "b", ...file("failed"), message: "no such module" },
+		{ name: "c", ...file("passed", "passed") },
+	];
+	expect(reasonsOf({ testResults })).toEqual([
+		"a\n  Command failed\n  2\n  3\n  OSError",
+		"b\n  no such module",
+	]);
 });
 
 describe("the command", () => {
