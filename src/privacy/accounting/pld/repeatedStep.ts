@@ -7,7 +7,7 @@
 import { leavesOf } from "../accountant.ts";
 import type { PrivacyEvent } from "../events.ts";
 import { OUTWARD, roundingOf } from "./composedLoss.ts";
-import { composedBounds, firstSpacing, NODE_DENSITY, type RepeatedStep, TAIL_SHARE } from "./composition.ts";
+import { firstSpacing, NODE_DENSITY, type RepeatedStep, TAIL_SHARE } from "./composition.ts";
 import { Cumulants, leastOverScale } from "./cumulants.ts";
 import { type Direction, discretised } from "./discretise.ts";
 import { folded, reversed, SpectralTail } from "./fewFrequencies.ts";
@@ -18,9 +18,10 @@ import { decreasingRoot } from "./root.ts";
 /** Ranges of counts end at 32, 128, 512, ... */
 const FIRST_RANGE = 32;
 const RANGE_GROWTH = 4;
-/** A grid is fine enough if its bound exceeds that of `composedBounds` by no more than this, relatively. */
+/** A grid is fine enough if its bound exceeds the true epsilon by about this, relatively. */
 const TOLERANCE = 2e-4;
-const SPACING_FACTORS = [1, 0.5, 0.25];
+const SPACING_FACTORS = [8, 4, 2, 1, 0.5, 0.25];
+const DIRECTIONS = ["remove", "add"] as const;
 const MOST_POINTS = 1 << 18;
 /** With more frequencies a whole composition is as fast. */
 const MOST_FREQUENCIES = 4096;
@@ -59,18 +60,20 @@ export function repeatedStepEpsilon(event: PrivacyEvent, delta: number): number 
 	return range(only.count, delta);
 }
 
-/** Epsilon for counts up to that of `longest`, on the coarsest grid that is tight in the middle of the range. */
+/**
+ * Epsilon for counts up to that of `longest`, on the coarsest grid that is tight in the middle of the range. Every grid
+ * gives an upper bound, whose excess falls with the square of the spacing: it is a third of the last change.
+ */
 function rangeOf(longest: RepeatedStep, leastDelta: number): EpsilonOfCount {
-	const middle = longest.count / 2;
-	const { upper } = composedBounds([{ ...longest, count: middle }], { delta: leastDelta });
+	let coarser = Number.POSITIVE_INFINITY;
 	for (const factor of SPACING_FACTORS) {
-		const removed = stepSpectrum(longest, "remove", leastDelta, factor);
-		const added = removed && stepSpectrum(longest, "add", leastDelta, factor);
-		if (removed === undefined || added === undefined) break;
-		const range: EpsilonOfCount = (count, delta) => epsilonOf([removed, added], count, delta);
-		const epsilon = range(middle, leastDelta);
+		const spectra = DIRECTIONS.map((direction) => stepSpectrum(longest, direction, leastDelta, factor));
+		if (!spectra.every((spectrum) => spectrum !== undefined)) break;
+		const epsilon = epsilonOf(spectra, longest.count / 2, leastDelta);
 		if (epsilon === undefined) break;
-		if (epsilon <= upper * (1 + TOLERANCE)) return range;
+		if (Math.abs(coarser - epsilon) <= 3 * TOLERANCE * epsilon)
+			return (count, delta) => epsilonOf(spectra, count, delta);
+		coarser = epsilon;
 	}
 	return () => undefined;
 }
@@ -86,6 +89,8 @@ interface StepSpectrum {
 	readonly firstIndex: number;
 	readonly spacing: number;
 	readonly size: number;
+	/** Largest finite loss of one step. */
+	readonly largestLoss: number;
 	/** Mass of one step at infinite loss. */
 	readonly infinity: number;
 	/** log of the most mass that a composition has above the window. */
@@ -116,7 +121,7 @@ function stepSpectrum(
 	const re = folded(upper.index, upper.mass, size);
 	const im = new Float64Array(size);
 	fftOf(size).forward(re, im);
-	const kept = Math.min(MOST_FREQUENCIES, size / 2);
+	const kept = Math.min(MOST_FREQUENCIES, size / 2) + 1;
 	const logModulus = new Float64Array(kept);
 	const phase = new Float64Array(kept);
 	const logModulusFrom = new Float64Array(kept);
@@ -129,13 +134,16 @@ function stepSpectrum(
 		phase[k] = Math.atan2(im[position]!, re[position]!);
 		logModulusFrom[k] = 0.5 * Math.log(largest);
 	}
-	return { logModulus, phase, logModulusFrom, firstIndex, spacing, size, infinity: upper.infinity, logTail };
+	const ends = { largestLoss: upper.index.at(-1)! * spacing, infinity: upper.infinity, logTail };
+	return { logModulus, phase, logModulusFrom, firstIndex, spacing, size, ...ends };
 }
 
 /** The larger epsilon of both directions. */
 function epsilonOf(directions: readonly StepSpectrum[], count: number, delta: number): number | undefined {
 	let epsilon = 0;
 	for (const step of directions) {
+		// Adding a record has bounded losses, which over few steps stay below the epsilon of removing one.
+		if (count * step.largestLoss <= epsilon && count * step.infinity <= delta) continue;
 		const deltaAt = deltaCurve(step, count);
 		if (deltaAt === undefined) return undefined;
 		if (deltaAt(epsilon) <= delta) continue;
@@ -151,12 +159,14 @@ function deltaCurve(step: StepSpectrum, count: number): ((epsilon: number) => nu
 	const { logModulus, phase, logModulusFrom, firstIndex, spacing, size, logTail } = step;
 	// A frequency moves delta by at most its modulus, so all that are left out move it by at most e^logTail.
 	const negligible = (logTail - Math.log(size)) / count;
-	const frequencies = logModulusFrom.findIndex((value) => value <= negligible);
-	if (frequencies < 1) return undefined;
+	const needed = logModulusFrom.findIndex((value) => value <= negligible);
+	const frequencies = needed < 0 ? size / 2 + 1 : needed;
+	if (frequencies < 1 || frequencies > logModulus.length) return undefined;
 	const re = new Float64Array(frequencies);
 	const im = new Float64Array(frequencies);
 	for (let k = 0; k < frequencies; k++) {
-		const modulus = Math.exp(count * logModulus[k]!);
+		// The highest frequency is its own negative, and must not count twice.
+		const modulus = Math.exp(count * logModulus[k]!) / (k === size / 2 ? 2 : 1);
 		re[k] = modulus * Math.cos(count * phase[k]!);
 		im[k] = modulus * Math.sin(count * phase[k]!);
 	}

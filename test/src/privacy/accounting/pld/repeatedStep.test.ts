@@ -39,9 +39,16 @@ it("is never below the proven lower bound, and within a thousandth of the upper 
 	expect(answered).toBeGreaterThan(20);
 });
 
+it.each([2, 3, 7])("is tight for %i steps, of whose spectrum nothing is negligible", (count) => {
+	const { lower, upper } = pldEpsilon(steps(0.02, 0.82, count), 1e-6, { tolerance: 1e-4 });
+	const epsilon = repeatedStepEpsilon(steps(0.02, 0.82, count), 1e-6);
+	expect(epsilon).toBeGreaterThanOrEqual(lower);
+	expect(epsilon).toBeLessThanOrEqual(upper * 1.001);
+});
+
 it("counts the local steps of every round", () => {
 	const epsilon = repeatedStepEpsilon(selfComposed(steps(0.1, 1, 5), 10), 1e-6);
-	expect(epsilon).toBeCloseTo(pldEpsilon(steps(0.1, 1, 50), 1e-6).upper, 3);
+	expect(Math.abs(epsilon / pldEpsilon(steps(0.1, 1, 50), 1e-6).upper - 1)).toBeLessThan(2e-4);
 });
 
 it("leaves other events, and deltas that its rounding would spoil, to the whole computation", () => {
