@@ -10,6 +10,7 @@
  */
 import { type Transferable, Worker } from "node:worker_threads";
 import { AlthingError } from "../../crypto/error.ts";
+import { UninterruptedCalls } from "../../src/learning/engine/uninterrupted.ts";
 import { builtScript } from "./builtScript.ts";
 import { FairQueue, type Served } from "./fairQueue.ts";
 import { NOTICE, type ReplyMessage, restoreError, type TaskMessage } from "./messages.ts";
@@ -121,6 +122,8 @@ interface Running<Task, Result> {
 interface Thread<Task, Result> {
 	readonly worker: Worker;
 	readonly loaded: Promise<unknown>;
+	readonly exited: Promise<unknown>;
+	readonly calls: UninterruptedCalls;
 	running: Running<Task, Result> | undefined;
 	deadline: NodeJS.Timeout | undefined;
 	memoryWatch: NodeJS.Timeout | undefined;
@@ -130,6 +133,8 @@ interface Thread<Task, Result> {
 class ThreadPool<Task, Result> implements WorkerPool<Task, Result> {
 	readonly #options: WorkerPoolOptions;
 	readonly #threads = new Set<Thread<Task, Result>>();
+	/** Of the threads that were dropped, and are not gone yet. */
+	readonly #ending = new Set<Promise<void>>();
 	readonly #waiting = new FairQueue<Job<Task, Result>>();
 	#nextId = 1;
 	#stopped = false;
@@ -192,7 +197,8 @@ class ThreadPool<Task, Result> implements WorkerPool<Task, Result> {
 	async stop(): Promise<void> {
 		this.#stopped = true;
 		for (let next = this.#waiting.shift(); next; next = this.#waiting.shift()) next.item.reject(stopped());
-		await Promise.all([...this.#threads].map((thread) => this.#end(thread, stopped())));
+		for (const thread of this.#threads) this.#end(thread, stopped());
+		await Promise.all(this.#ending);
 	}
 
 	/** Gives waiting jobs to idle threads, starting threads up to the limit. */
@@ -214,11 +220,14 @@ class ThreadPool<Task, Result> implements WorkerPool<Task, Result> {
 		const { script, workerData, maximumMemoryMiB, mayEndIdle } = this.#options;
 		const resourceLimits =
 			maximumMemoryMiB === undefined ? {} : { maxOldGenerationSizeMb: HEAP_ROOM * maximumMemoryMiB };
-		const worker = new Worker(builtScript(script), { workerData, resourceLimits });
+		const calls = new UninterruptedCalls();
+		const worker = calls.watch(() => new Worker(builtScript(script), { workerData, resourceLimits }));
 		const thread: Thread<Task, Result> = {
 			worker,
+			calls,
+			exited: new Promise((resolve) => worker.once("exit", resolve)),
 			loaded: new Promise((resolve) => {
-				worker.once("message", resolve).once("exit", resolve);
+				worker.once("message", resolve);
 				setTimeout(resolve, LONGEST_LOAD_MS).unref();
 			}),
 			running: undefined,
@@ -227,7 +236,7 @@ class ThreadPool<Task, Result> implements WorkerPool<Task, Result> {
 			idleWatch:
 				mayEndIdle &&
 				setInterval(() => {
-					if (thread.running === undefined && mayEndIdle()) void this.#end(thread, stopped());
+					if (thread.running === undefined && mayEndIdle()) this.#end(thread, stopped());
 				}, IDLE_MS).unref(),
 		};
 		this.#threads.add(thread);
@@ -237,13 +246,13 @@ class ThreadPool<Task, Result> implements WorkerPool<Task, Result> {
 			const error = outOfMemory
 				? this.#tooMuchMemory(thread)
 				: crashed(`it threw outside a task: ${cause instanceof Error ? cause.message : cause}`, cause);
-			void this.#end(thread, error);
+			this.#end(thread, error);
 		});
 		worker.on("messageerror", (cause) => {
-			void this.#end(thread, crashed("its answer could not be read", cause));
+			this.#end(thread, crashed("its answer could not be read", cause));
 		});
 		worker.on("exit", (exitCode) => {
-			void this.#end(thread, crashed(`it exited with code ${exitCode}`));
+			this.#end(thread, crashed(`it exited with code ${exitCode}`));
 		});
 		// An idle pool does not keep the process alive.
 		worker.unref();
@@ -269,7 +278,7 @@ class ThreadPool<Task, Result> implements WorkerPool<Task, Result> {
 		thread.worker.ref();
 		// A computation cannot be interrupted from outside, so the thread goes with its task.
 		thread.deadline = setTimeout(() => {
-			void this.#end(
+			this.#end(
 				thread,
 				new AlthingError(
 					"workers.timeout",
@@ -297,7 +306,7 @@ class ThreadPool<Task, Result> implements WorkerPool<Task, Result> {
 			looking = false;
 			if (thread.running !== running) return;
 			above = total_heap_size + external_memory > maximumMemoryMiB * MiB ? above + 1 : 0;
-			if (above >= MEMORY_LOOKS) await this.#end(thread, this.#tooMuchMemory(thread));
+			if (above >= MEMORY_LOOKS) this.#end(thread, this.#tooMuchMemory(thread));
 		};
 		thread.memoryWatch = setInterval(() => {
 			// A thread that is starting or ending cannot be looked into.
@@ -329,16 +338,15 @@ class ThreadPool<Task, Result> implements WorkerPool<Task, Result> {
 	}
 
 	/** Drops a thread, rejecting its task; a waiting task gets a fresh one in its place. */
-	async #end(thread: Thread<Task, Result>, error: AlthingError): Promise<void> {
+	#end(thread: Thread<Task, Result>, error: AlthingError): void {
 		if (!this.#threads.delete(thread)) return;
 		clearInterval(thread.idleWatch);
 		const job = thread.running?.job;
 		this.#leave(thread);
 		job?.reject(error);
 		if (!this.#stopped) this.#assign();
-		// V8 may abort the whole process when a thread is ended while it loads its modules.
-		await thread.loaded;
-		await thread.worker.terminate();
+		const ending = terminate(thread).finally(() => this.#ending.delete(ending));
+		this.#ending.add(ending);
 	}
 
 	/** The thread's task, if it has one, is over: its group is charged for the time. */
@@ -363,8 +371,20 @@ class ThreadPool<Task, Result> implements WorkerPool<Task, Result> {
 			job.reject(aborted());
 			return;
 		}
-		for (const thread of this.#threads) if (thread.running?.job === job) void this.#end(thread, aborted());
+		for (const thread of this.#threads) if (thread.running?.job === job) this.#end(thread, aborted());
 	}
+}
+
+/** The whole process may abort when a thread is ended while it loads its modules, or in a call of native code. */
+async function terminate<Task, Result>({
+	worker,
+	loaded,
+	exited,
+	calls,
+}: Thread<Task, Result>): Promise<void> {
+	worker.ref();
+	await Promise.race([exited, loaded.then(() => calls.end())]);
+	await worker.terminate();
 }
 
 function crashed(how: string, cause?: unknown): AlthingError {

@@ -2,14 +2,14 @@
  * The compiled graphs of this thread: shared between trainers of one model, the least recently used
  * released when there are too many, all of a model's when its last trainer is closed.
  */
-import type { InferenceSession } from "onnxruntime-node";
+import type { Session } from "./onnxSession.ts";
 
 /** A few models with a few programs and batch sizes each. Every one holds the memory of its step. */
 const CAPACITY = 16;
 
 interface Graph {
 	readonly owner: string;
-	readonly session: Promise<InferenceSession>;
+	readonly session: Promise<Session>;
 	/** Steps running on it; it is not released under them. */
 	running: number;
 	released: boolean;
@@ -47,8 +47,8 @@ export class CompiledGraphs {
 	async use<R>(
 		owner: string,
 		name: string,
-		compile: () => Promise<InferenceSession>,
-		step: (session: InferenceSession) => Promise<R>,
+		compile: () => Promise<Session>,
+		step: (session: Session) => Promise<R>,
 	): Promise<R> {
 		const key = `${owner} ${name}`;
 		const graph = this.#graphs.get(key) ?? { owner, session: compile(), running: 0, released: false };

@@ -1,10 +1,17 @@
 import { InferenceSession } from "onnxruntime-node";
 import { disableTelemetry } from "./telemetry.ts";
+import { uninterrupted } from "./uninterrupted.ts";
+
+/** A compiled graph. */
+export interface Session {
+	run(feeds: InferenceSession.FeedsType): Promise<InferenceSession.ReturnType>;
+	release(): Promise<void>;
+}
 
 /** Compiles an ONNX file. @param threads CPU threads within the graph */
-export function createSession(file: Uint8Array, threads: number): Promise<InferenceSession> {
+export async function createSession(file: Uint8Array, threads: number): Promise<Session> {
 	disableTelemetry();
-	return InferenceSession.create(file, {
+	const options: InferenceSession.SessionOptions = {
 		intraOpNumThreads: threads,
 		interOpNumThreads: 1,
 		executionMode: "sequential",
@@ -14,5 +21,10 @@ export function createSession(file: Uint8Array, threads: number): Promise<Infere
 		// A plan of the whole memory in advance takes a third more than reusing blocks, and saves no time.
 		enableMemPattern: false,
 		logSeverityLevel: 3,
-	});
+	};
+	const session = await uninterrupted(() => InferenceSession.create(file, options));
+	return {
+		run: (feeds) => uninterrupted(() => session.run(feeds)),
+		release: () => uninterrupted(() => session.release()),
+	};
 }

@@ -1,0 +1,48 @@
+/**
+ * Calls during which a worker thread must not be terminated. ONNX Runtime's add-on answers that with a C++ exception
+ * that nothing catches, and the whole process aborts.
+ *
+ * A thread and its owner share one word: how many such calls are under way, and whether the thread is to end.
+ */
+import { getEnvironmentData, setEnvironmentData } from "node:worker_threads";
+
+const KEY = "althing/uninterrupted";
+const ENDING = 1 << 30;
+/** Undefined in a thread that nobody terminates. */
+const own = getEnvironmentData(KEY) as Int32Array | undefined;
+
+/**
+ * Keeps this thread alive until the call has settled. In a thread that is to end, it neither calls nor settles.
+ * @param call must not wait for another uninterrupted call
+ */
+export async function uninterrupted<Result>(call: () => Promise<Result>): Promise<Result> {
+	if (own === undefined) return await call();
+	try {
+		if (Atomics.add(own, 0, 1) < ENDING) return await call();
+	} finally {
+		if (Atomics.sub(own, 0, 1) > ENDING) Atomics.notify(own, 0);
+	}
+	return await new Promise<never>(() => {});
+}
+
+/** The owner's side, for one thread. */
+export class UninterruptedCalls {
+	readonly #word = new Int32Array(new SharedArrayBuffer(4));
+
+	/** @param start makes the thread */
+	watch<Thread>(start: () => Thread): Thread {
+		setEnvironmentData(KEY, this.#word);
+		try {
+			return start();
+		} finally {
+			setEnvironmentData(KEY, undefined);
+		}
+	}
+
+	/** Lets no further call begin. Resolves when none is under way: never, if the thread dies in one. */
+	async end(): Promise<void> {
+		Atomics.or(this.#word, 0, ENDING);
+		for (let seen = Atomics.load(this.#word, 0); seen !== ENDING; seen = Atomics.load(this.#word, 0))
+			await Atomics.waitAsync(this.#word, 0, seen).value;
+	}
+}
