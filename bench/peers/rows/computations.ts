@@ -5,6 +5,7 @@ import { psiFolder } from "../installation.ts";
 import { gradientFlops } from "../limits.ts";
 import { ALTHING } from "../runner.ts";
 import { amount } from "../table.ts";
+import { inTurns } from "../turns.ts";
 import type { Comparison } from "./comparison.ts";
 
 const BATCH = 256;
@@ -31,9 +32,11 @@ export const steps: Comparison = {
 			noiseMultiplier: NOISE_MULTIPLIER,
 			folder: runner.folder,
 		};
-		const ours = await runner.measure("steps", ALTHING, runner.node("steps", setting));
 		const program = { ...runner.python("torch", "torch_steps", setting), environment: KEEP_FREED_MEMORY };
-		const torch = await runner.measure("steps", "PyTorch", program);
+		const [ours, torch] = await inTurns(
+			() => runner.measure("steps", ALTHING, runner.node("steps", setting)),
+			() => runner.measure("steps", "PyTorch", program),
+		);
 		return ["plain", "private"].flatMap((kind) =>
 			NETWORKS.map(({ name, multiplications, parameters, privateGoalMs }) => {
 				const figure = `${kind} ${name}`;
@@ -60,11 +63,14 @@ export const accountant: Comparison = {
 			const job = { epsilon: 3, delta: 1e-6, samplingRate: 0.02, steps: count, tolerance: 1e-3 };
 			const noiseMultiplier = calibrateNoiseMultiplier({ ...job, samplingProbability: job.samplingRate });
 			const setting = { ...job, noiseMultiplier };
-			const ours = await runner.measure(`accountant ${count}`, ALTHING, runner.node("accountant", setting));
-			const peer = await runner.measure(
-				`accountant ${count}`,
-				"dp-accounting",
-				runner.python("numeric", "accounting", setting),
+			const [ours, peer] = await inTurns(
+				() => runner.measure(`accountant ${count}`, ALTHING, runner.node("accountant", setting)),
+				() =>
+					runner.measure(
+						`accountant ${count}`,
+						"dp-accounting",
+						runner.python("numeric", "accounting", setting),
+					),
 			);
 			// Doubles for both directions, on a grid that resolves the tolerance.
 			const limit = (1000 * 2 * 8) / job.tolerance / machine.copyBytesPerSecond;

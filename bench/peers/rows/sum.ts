@@ -2,6 +2,7 @@
 import { CORES, maskingSeconds, unmaskingSeconds } from "../limits.ts";
 import { ALTHING } from "../runner.ts";
 import { amount } from "../table.ts";
+import { inTurns } from "../turns.ts";
 import type { Comparison } from "./comparison.ts";
 
 const BITS = 16;
@@ -16,11 +17,10 @@ export const sum: Comparison = {
 		const measured = async (participants: number, parameters: number) => {
 			const work = `secure sum of ${amount(participants)} x ${amount(parameters)}`;
 			const setting = { participants, parameters, bits: BITS, shares: Math.min(participants, FLOWER_SHARES) };
-			const ours = await runner.measure(work, ALTHING, runner.node("sum", setting));
-			const peers =
-				participants > MOST_FLOWER_PARTICIPANTS
-					? []
-					: [await runner.measure(work, "Flower", runner.python("flower", "flower_sum", setting))];
+			const althing = () => runner.measure(work, ALTHING, runner.node("sum", setting));
+			const flower = () => runner.measure(work, "Flower", runner.python("flower", "flower_sum", setting));
+			const [ours, ...peers] =
+				participants > MOST_FLOWER_PARTICIPANTS ? [await althing()] : await inTurns(althing, flower);
 			const vectorBytes = (parameters * BITS) / 8;
 			const participant = maskingSeconds(machine, ours.figures.neighbours ?? Number.NaN, vectorBytes);
 			const coordinator = unmaskingSeconds(machine, participants, vectorBytes);
