@@ -6,6 +6,7 @@ import { describe, expect, it } from "vitest";
 import { closingLine, reasonsOf, summarize } from "../../scripts/test-summary.ts";
 
 const file = (status: string, ...tests: string[]) => ({
+	name: "b",
 	status,
 	assertionResults: tests.map((one) => ({ status: one })),
 });
@@ -40,8 +41,8 @@ it("gives the reason of each failure, without stacks", () => {
 	};
 	const testResults = [
 		{ name: "a", status: "failed", message: "", assertionResults: [failed] },
-		{ name: "b", ...file("failed"), message: "no such module" },
-		{ name: "c", ...file("passed", "passed") },
+		{ ...file("failed"), message: "no such module" },
+		file("passed", "passed"),
 	];
 	expect(reasonsOf({ testResults })).toEqual([
 		"a\n  Command failed\n  2\n  3\n  OSError",

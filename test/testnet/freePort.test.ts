@@ -1,13 +1,13 @@
 import { once } from "node:events";
-import { createServer } from "node:net";
+import { type AddressInfo, createServer } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
 import { freePort } from "../../testnet/freePort.ts";
 
-async function listen(port) {
+async function listen(port: number) {
 	const server = createServer().listen(port, "127.0.0.1");
 	onTestFinished(() => void server.close());
 	await once(server, "listening");
-	return server.address().port;
+	return (server.address() as AddressInfo).port;
 }
 
 it("gives a port once, even before anybody listens on it", async () => {

@@ -48,7 +48,7 @@ it.each([2, 3, 7])("is tight for %i steps, of whose spectrum nothing is negligib
 
 it("counts the local steps of every round", () => {
 	const epsilon = repeatedStepEpsilon(selfComposed(steps(0.1, 1, 5), 10), 1e-6);
-	expect(Math.abs(epsilon / pldEpsilon(steps(0.1, 1, 50), 1e-6).upper - 1)).toBeLessThan(2e-4);
+	expect(Math.abs(epsilon! / pldEpsilon(steps(0.1, 1, 50), 1e-6).upper - 1)).toBeLessThan(2e-4);
 });
 
 it("leaves other events, and deltas that its rounding would spoil, to the whole computation", () => {
