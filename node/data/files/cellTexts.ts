@@ -118,7 +118,18 @@ const LONG_FROM_BYTES = 13;
 
 function shortened(text: string): string {
 	const isShort = text.length < LONG_FROM_BYTES && Buffer.byteLength(text) < LONG_FROM_BYTES;
-	return isShort || text <= ":" ? text : `${LONG}${hash("md5", text).slice(0, LONG_DIGITS)}`;
+	return isShort || text <= ":" ? text : standIn(text);
+}
+
+/** A cell of a column that no description names, as the engine hands it out: `digested` in sources/tableSource.ts. */
+export function digestedCell(cell: string): string {
+	return Buffer.byteLength(cell) >= LONG_FROM_BYTES && cell.charAt(0) > ":"
+		? standIn(normalText(cell))
+		: cell;
+}
+
+function standIn(text: string): string {
+	return `${LONG}${hash("md5", text).slice(0, LONG_DIGITS)}`;
 }
 
 /** FNV-1a over UTF-16, of 24 bits, which a float32 holds: not secret, and the same in every release. */

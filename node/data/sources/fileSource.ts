@@ -1,7 +1,6 @@
 /** Passes over a file of this machine. */
 import type { RecordSource } from "../../../src/data/columns.ts";
 import type { DataDescription } from "../../../src/data/description.ts";
-import { sourceColumns } from "../../../src/data/features/sourceColumns.ts";
 import { fileKind } from "../files/fileKind.ts";
 import { utf8Copy } from "../files/textBytes.ts";
 import { formerFormat, type TextFormat } from "../files/textFormat.ts";
@@ -10,7 +9,7 @@ import { jsonTable } from "./jsonTable.ts";
 import type { FileLocation } from "./location.ts";
 import { type EngineLimits, type LockedEngine, openLockedEngine } from "./lockedEngine.ts";
 import { parquetTable } from "./parquetTable.ts";
-import type { Table } from "./table.ts";
+import { plainPlaces, type Table } from "./table.ts";
 import { TableSource, type TableSourceOptions } from "./tableSource.ts";
 import { textTable } from "./textTable.ts";
 
@@ -31,9 +30,7 @@ export async function openFile(
 	// Release 0.1 has registered numbers alone.
 	const texts = file.format === undefined ? [] : file.texts;
 	const { table, engine } = await openTable(file, options, (columns) =>
-		texts === undefined
-			? new Set()
-			: numbersIn(description, columns, `Data file ${file.path}`).difference(new Set(texts)),
+		plainPlaces(description, columns, `Data file ${file.path}`, texts),
 	);
 	try {
 		return new TableSource(engine, table, description, options);
@@ -90,13 +87,4 @@ async function openText(
 		copy?.remove();
 		throw error;
 	}
-}
-
-/** Places of the columns that a description takes for numbers. */
-function numbersIn(description: DataDescription, header: readonly string[], source: string): Set<number> {
-	const { features, label } = sourceColumns(description, header, source);
-	const numbers = features.filter(({ as }) => as.kind === "number").map(({ place }) => place);
-	return new Set(
-		label !== undefined && description.label.kind === "number" ? [...numbers, label.place] : numbers,
-	);
 }

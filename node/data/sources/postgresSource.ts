@@ -15,7 +15,7 @@ import { caseless } from "../../../src/data/features/text.ts";
 import { type CellCode, codeOf, rawCodeOf } from "../files/cellTexts.ts";
 import { databaseCredentialsSchema, readCredentials } from "./credentials.ts";
 import { sqlName } from "./lockedEngine.ts";
-import { labelColumn } from "./tableSource.ts";
+import { labelColumn } from "./table.ts";
 
 export interface PostgresTable {
 	readonly host: string;

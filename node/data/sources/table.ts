@@ -1,5 +1,9 @@
-/** A table that the locked engine reads. */
-import type { AlthingError } from "../../../crypto/error.ts";
+/** A table that the locked engine reads, and the rules for its columns that all readers share. */
+import { AlthingError } from "../../../crypto/error.ts";
+import type { DataDescription } from "../../../src/data/description.ts";
+import type { FeatureColumn } from "../../../src/data/features/featureColumns.ts";
+import { sourceColumns } from "../../../src/data/features/sourceColumns.ts";
+import { caseless, normalText } from "../../../src/data/features/text.ts";
 import type { Notation } from "../files/notation.ts";
 
 export interface TableColumn {
@@ -30,4 +34,47 @@ export interface Table {
 	readonly notation: Notation;
 	/** The engine's error as ours: its own message may quote a record. */
 	readonly explain: (error: unknown) => AlthingError;
+}
+
+/** A label is read as a feature of its kind is. */
+export function labelColumn({ label }: DataDescription): FeatureColumn {
+	return label.kind === "class"
+		? { kind: "category", name: "", values: label.classes.map(normalText) }
+		: { kind: "number", name: "", bounds: [0, 1] };
+}
+
+/** So that neither the file's order nor its capitals matter. */
+export function inOrderOfNames(
+	names: readonly string[],
+): { readonly place: number; readonly name: string }[] {
+	return names
+		.map((name, place) => ({ place, name: caseless(name) }))
+		.sort((a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : a.place - b.place));
+}
+
+/**
+ * Places of the columns of a text that are read as plain numbers: those that a description takes for numbers.
+ * @param texts places that are known to hold more than that; undefined for all
+ */
+export function plainPlaces(
+	description: DataDescription,
+	header: readonly string[],
+	source: string,
+	texts: readonly number[] | undefined,
+): Set<number> {
+	if (texts === undefined) return new Set();
+	const { features, label } = sourceColumns(description, header, source);
+	const numbers = features.filter(({ as }) => as.kind === "number").map(({ place }) => place);
+	if (label !== undefined && description.label.kind === "number") numbers.push(label.place);
+	return new Set(numbers).difference(new Set(texts));
+}
+
+/** Its facts say in which `place` the column stands. */
+export const NOT_PLAIN = "data.not_plain";
+
+export function notPlain(path: string, place: number): AlthingError {
+	return new AlthingError(NOT_PLAIN, `Data file ${path} has a cell that is no plain number.`, {
+		path,
+		place,
+	});
 }

@@ -5,11 +5,11 @@ import type { ColumnChunk, RecordSource, SourcePart } from "../../../src/data/co
 import type { DataDescription } from "../../../src/data/description.ts";
 import type { FeatureColumn } from "../../../src/data/features/featureColumns.ts";
 import { sourceColumns } from "../../../src/data/features/sourceColumns.ts";
-import { caseless, normalText } from "../../../src/data/features/text.ts";
+import { normalText } from "../../../src/data/features/text.ts";
 import { BLANKS, type CellCode, codeOf, LONG, LONG_DIGITS, rawCodeOf } from "../files/cellTexts.ts";
 import { textsOf } from "./chunkTexts.ts";
 import { type LockedEngine, sqlName, sqlText } from "./lockedEngine.ts";
-import type { Table, TableColumn } from "./table.ts";
+import { inOrderOfNames, labelColumn, type Table, type TableColumn } from "./table.ts";
 import { SHORT_BYTES, TextColumn } from "./textColumn.ts";
 
 const NUMERIC = /^(?:U?(?:TINYINT|SMALLINT|INTEGER|BIGINT|HUGEINT)|FLOAT|DOUBLE|BOOLEAN|DECIMAL\(\d+,\d+\))$/;
@@ -64,10 +64,7 @@ export class TableSource implements RecordSource {
 		this.#features = features.map(({ place, as }) => plan.code(place, as));
 		this.#label = label && plan.code(label.place, labelColumn(description));
 		this.#key = key && textSql(table.columns[key.place]!);
-		// By name, so that neither the file's order nor its capitals matter.
-		const byName = names
-			.map((name, place) => ({ place, name: caseless(name) }))
-			.sort((a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : a.place - b.place));
+		const byName = inOrderOfNames(names);
 		this.allColumns = byName.map(({ name }) => name);
 		this.#raw = raw ? byName.map(({ place }) => plan.value(place)) : [];
 		this.#rooms = plan.rooms;
@@ -268,13 +265,6 @@ function numberSql({ sqlName: name, type }: TableColumn): string {
 
 function textSql({ sqlName: name, type }: TableColumn): string {
 	return `coalesce(${type === "VARCHAR" ? sqlName(name) : `CAST(${sqlName(name)} AS VARCHAR)`}, '')`;
-}
-
-/** A label is read as a feature of its kind is. */
-export function labelColumn({ label }: DataDescription): FeatureColumn {
-	return label.kind === "class"
-		? { kind: "category", name: "", values: label.classes.map(normalText) }
-		: { kind: "number", name: "", bounds: [0, 1] };
 }
 
 /**

@@ -3,7 +3,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { unreadable } from "../files/fileKind.ts";
 import type { TextFormat } from "../files/textFormat.ts";
 import { sqlName, sqlText } from "./lockedEngine.ts";
-import type { Table } from "./table.ts";
+import { notPlain, type Table } from "./table.ts";
 
 export interface TextTableOptions {
 	/** As people know it. */
@@ -12,13 +12,10 @@ export interface TextTableOptions {
 	readonly copy?: string | undefined;
 	/**
 	 * Places of columns that are read as numbers, which costs less than a text that is then looked at. A cell that is
-	 * neither empty nor a plain number then ends the pass with {@link NOT_PLAIN}.
+	 * neither empty nor a plain number then ends the pass with {@link notPlain}.
 	 */
 	readonly plain?: ReadonlySet<number>;
 }
-
-/** Its facts say in which `place` the column stands. */
-export const NOT_PLAIN = "data.not_plain";
 
 export function textTable(format: TextFormat, { path, copy, plain = new Set() }: TextTableOptions): Table {
 	const cells = Array.from({ length: format.cells }, (_, place) => ({
@@ -50,11 +47,7 @@ export function textTable(format: TextFormat, { path, copy, plain = new Set() }:
 function explained(path: string, error: unknown): AlthingError {
 	const said = error instanceof Error ? error.message : "";
 	const place = /^Error when converting column "c(\d+)"\./m.exec(said)?.[1];
-	if (place !== undefined)
-		return new AlthingError(NOT_PLAIN, `Data file ${path} has a cell that is no plain number.`, {
-			path,
-			place: Number(place),
-		});
+	if (place !== undefined) return notPlain(path, Number(place));
 	if (said.startsWith("Out of Memory Error"))
 		return new AlthingError(
 			"data.streaming_memory",

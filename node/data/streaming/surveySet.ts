@@ -8,7 +8,7 @@ import { type DataSummary, surveyRecords, unusable } from "../../../src/data/rec
 import { passOver } from "../../../src/data/streamedPass.ts";
 import { HELD_OUT_FRACTION } from "../../../src/training/site/siteData.ts";
 import { openLocation, recognized, requireUnchanged, type StreamedLocation } from "../sources/location.ts";
-import { NOT_PLAIN } from "../sources/textTable.ts";
+import { NOT_PLAIN } from "../sources/table.ts";
 import type { StreamedSet, Surveyed } from "./streamTasks.ts";
 
 /** Columns that turn out to hold more than plain numbers, before all are read as texts. */
