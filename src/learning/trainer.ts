@@ -10,6 +10,7 @@ import { type Clipping, clippingTargets } from "./clipping.ts";
 import { drawDropoutMasks } from "./dropout.ts";
 import { chunkSizes } from "./engine/chunkSizes.ts";
 import type { Backend, ProgramKind, ProgramOutputs } from "./engine/operations.ts";
+import { uninterrupted } from "./engine/uninterrupted.ts";
 import { allFinite } from "./finite.ts";
 import { exampleLoss, exampleScore, predictionsFromLogits } from "./loss.ts";
 import { type Model, outputUnits, parameterCount, parseModel, requireParameterCount } from "./model.ts";
@@ -104,7 +105,7 @@ function elsewhere(count: number): Trainer {
 async function createBackend(model: Model, { backend = "onnx", threads }: TrainerOptions): Promise<Backend> {
 	try {
 		if (backend === "tfjs") return await (await import("./engine/tfjsBackend.ts")).createTfjsBackend(model);
-		return (await import("./engine/onnxBackend.ts")).createOnnxBackend(model, threads);
+		return (await uninterrupted(() => import("./engine/onnxBackend.ts"))).createOnnxBackend(model, threads);
 	} catch (cause) {
 		if (cause instanceof AlthingError) throw cause;
 		throw new AlthingError(
