@@ -20,6 +20,8 @@ const FIRST_RANGE = 32;
 const RANGE_GROWTH = 4;
 /** A grid is fine enough if its bound exceeds the true epsilon by about this, relatively. */
 const TOLERANCE = 2e-4;
+/** Of delta. The allowance for rounding is the same on every grid, so comparing grids does not show what it costs. */
+const MOST_ROUNDING_SHARE = 5e-3;
 const SPACING_FACTORS = [8, 4, 2, 1, 0.5, 0.25];
 const DIRECTIONS = ["remove", "add"] as const;
 const MOST_POINTS = 1 << 18;
@@ -43,6 +45,7 @@ export function repeatedStepEpsilon(event: PrivacyEvent, delta: number): number 
 	if (only?.event.kind !== "poissonSampled" || others.length > 0) return undefined;
 	const { event: noise, samplingProbability } = only.event;
 	if (noise.kind !== "gaussian" || !(delta > 0 && delta < 1)) return undefined;
+	if (roundingOf(only.count) > MOST_ROUNDING_SHARE * delta) return undefined;
 	const counted = countedPairs(only, "addRemove");
 	if (counted.kind !== "pairs") return undefined;
 

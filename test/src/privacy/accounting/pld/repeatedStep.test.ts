@@ -54,6 +54,7 @@ it("counts the local steps of every round", () => {
 it("leaves other events, and deltas that its rounding would spoil, to the whole computation", () => {
 	expect(repeatedStepEpsilon(composed(steps(0.1, 1, 50), gaussian(1)), 1e-6)).toBeUndefined();
 	expect(repeatedStepEpsilon(steps(0.1, 1, 50), 1e-16)).toBeUndefined();
+	expect(repeatedStepEpsilon(steps(0.06, 5, 349), 6e-13)).toBeUndefined();
 	expect(repeatedStepEpsilon(steps(0.1, 1, 50), 0)).toBeUndefined();
 });
 
