@@ -125,6 +125,13 @@ export class Daemon {
 		await this.#end("SIGKILL");
 	}
 
+	/** Halts the process, except on Windows, which has no signal for it. @returns what lets it go on */
+	suspend(): () => void {
+		const child = process.platform === "win32" ? undefined : this.#child;
+		child?.kill("SIGSTOP");
+		return () => void child?.kill("SIGCONT");
+	}
+
 	/** SIGTERM, and SIGKILL if it does not drain in time. */
 	async stop(): Promise<void> {
 		await this.#end("SIGTERM");

@@ -302,6 +302,7 @@ class Testnet {
 			daemons,
 			rounds,
 			plannedRounds,
+			phaseTimeoutMs: spec.aggregation.phaseTimeoutMs,
 			job,
 			coordinator: () => latest?.coordinator,
 			inputPhase: (from) => new Promise((resolve) => inputPhases.add({ from, resolve })),

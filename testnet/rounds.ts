@@ -21,6 +21,8 @@ export class Rounds {
 	#latest: RoundReport | undefined;
 	/** Rounds whose survivors two nodes name differently; stays empty. */
 	readonly disagreements: number[] = [];
+	/** Rounds that the testnet has held up: their times say nothing. */
+	readonly slowed = new Set<number>();
 
 	/** @param onReport told each node's report of each round, once */
 	constructor(

@@ -8,6 +8,7 @@ import { AlthingError } from "../crypto/error.ts";
 import type { Daemon } from "./daemon.ts";
 import { until, within } from "./deadline.ts";
 import type { RoundReport } from "./eventFeed.ts";
+import { slowly } from "./pacing.ts";
 import type { Reporter } from "./reporter.ts";
 import type { Rounds } from "./rounds.ts";
 
@@ -25,6 +26,7 @@ export interface Stage {
 	readonly daemons: readonly Daemon[];
 	readonly rounds: Rounds;
 	readonly plannedRounds: number;
+	readonly phaseTimeoutMs: number;
 	readonly job: string;
 	/** The coordinator in office as the nodes last told. */
 	readonly coordinator: () => string | undefined;
@@ -57,14 +59,12 @@ export async function scriptedScenario(stage: Stage): Promise<Incidents> {
 	const { rounds, plannedRounds } = stage;
 	const start = await rounds.reached(Math.max(2, Math.floor(plannedRounds * 0.15)));
 	const participant = survivorOtherThan(stage, coordinatorOf(stage, start));
-	await killAndReturn(stage, incidents, participant, "participant");
+	await keepAway(stage, incidents, participant, "participant");
+	const latest = await bringBack(stage, incidents, [participant]);
 
-	const latest = await rounds.next(`${participant.name} taking part again`, (round) =>
-		round.survivors.includes(participant.peer),
-	);
 	const coordinator = daemonOf(stage, coordinatorOf(stage, latest));
-	await killAndReturn(stage, incidents, coordinator, "coordinator");
-	await takingPart(stage, [coordinator]);
+	await keepAway(stage, incidents, coordinator, "coordinator");
+	await bringBack(stage, incidents, [coordinator]);
 	return incidents;
 }
 
@@ -74,7 +74,9 @@ export async function gossipScenario(stage: Stage): Promise<Incidents> {
 	if (isTooShort(stage, LEAST_ROUNDS_FOR_SCRIPT)) return incidents;
 	const { rounds, plannedRounds, daemons } = stage;
 	await rounds.reached(Math.max(2, Math.floor(plannedRounds * 0.3)));
-	await killAndReturn(stage, incidents, daemons.at(-1)!, "participant");
+	const participant = daemons.at(-1)!;
+	await keepAway(stage, incidents, participant, "participant");
+	await comeBack(stage, incidents, participant);
 	return incidents;
 }
 
@@ -104,12 +106,12 @@ export async function dropScenario(stage: Stage, share: number): Promise<Inciden
 		"notable",
 	);
 	await awhile(stage, during + ROUNDS_AWAY);
-	await Promise.all(victims.map((victim) => comeBack(stage, incidents, victim)));
-	await takingPart(stage, victims);
+	await bringBack(stage, incidents, victims);
 	return incidents;
 }
 
-async function killAndReturn(
+/** Kills a node, and waits for the rounds that it is to miss. */
+async function keepAway(
 	stage: Stage,
 	incidents: Incidents,
 	daemon: Daemon,
@@ -141,23 +143,33 @@ async function killAndReturn(
 		);
 	}
 	await awhile(stage, before + ROUNDS_AWAY);
-	await comeBack(stage, incidents, daemon);
 }
 
 /** Until they are among a round's survivors; the job may end before that, and they hold its model all the same. */
-async function takingPart({ rounds, plannedRounds }: Stage, daemons: readonly Daemon[]): Promise<void> {
+function bringBack(stage: Stage, incidents: Incidents, daemons: readonly Daemon[]): Promise<RoundReport> {
+	const { rounds, plannedRounds, reporter } = stage;
 	const names = daemons.map(({ name }) => name).join(" and ");
-	await rounds.next(
-		`${names} taking part again`,
-		({ round, survivors }) => round >= plannedRounds || daemons.every(({ peer }) => survivors.includes(peer)),
+	reporter.say(
+		"rounds.slowed",
+		`   the testnet slows the rounds down for the return of ${names}`,
+		{},
+		"faint",
 	);
+	return slowly(stage, async () => {
+		await Promise.all(daemons.map((daemon) => comeBack(stage, incidents, daemon)));
+		return await rounds.next(
+			`${names} taking part again`,
+			({ round, survivors }) =>
+				round >= plannedRounds || daemons.every(({ peer }) => survivors.includes(peer)),
+		);
+	});
 }
 
 /** Until a round is agreed, or long enough that it will not be without those who are away. */
 async function awhile({ rounds, signal }: Stage, round: number): Promise<void> {
 	const agreed = rounds.reached(round).then(() => undefined);
 	agreed.catch(() => undefined);
-	await Promise.race([agreed, sleep(LONGEST_AWAY_MS, undefined, { signal })]);
+	await Promise.race([agreed, sleep(LONGEST_AWAY_MS, undefined, { signal, ref: false })]);
 }
 
 async function comeBack(

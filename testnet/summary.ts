@@ -35,7 +35,7 @@ export interface Outcome {
 		readonly epsilon: number;
 		readonly delta: number;
 	}[];
-	/** Means over the rounds that needed one attempt; bytes and CPU are of one participant. */
+	/** Means over the rounds that needed one attempt and were not slowed; bytes and CPU are of one participant. */
 	readonly perRound: {
 		readonly bytesSent: number;
 		readonly bytesReceived: number;
@@ -194,6 +194,7 @@ function averageCosts(rounds: Rounds) {
 	// The first round carries what happened before it, and repeated ones more than one round's work.
 	const costs = rounds.agreed
 		.filter((round) => round > 1 && [...rounds.reports(round).values()][0]?.attempt === 0)
+		.filter((round) => !rounds.slowed.has(round))
 		.map((round) => roundCosts(rounds.reports(round)));
 	const chosen = costs.length > 0 ? costs : rounds.agreed.map((round) => roundCosts(rounds.reports(round)));
 	const mean = (values: number[]) => values.reduce((sum, value) => sum + value, 0) / values.length;

@@ -1,0 +1,44 @@
+/** Slows a job down while a killed node returns: however fast rounds are, some are left for it to take part in. */
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Daemon } from "./daemon.ts";
+import type { Rounds } from "./rounds.ts";
+
+/** Below the time after which a dial is given up. */
+const LONGEST_HOLD_MS = 1000;
+/** Of a phase's timeout: who is held must not be taken for a dropout. */
+const HOLD_SHARE = 0.25;
+
+export interface Paced {
+	readonly daemons: readonly Pick<Daemon, "peer" | "running" | "suspend">[];
+	readonly rounds: Pick<Rounds, "latest" | "reached" | "slowed">;
+	readonly phaseTimeoutMs: number;
+}
+
+/**
+ * Until `work` is done, suspends one participant for a moment in each round. They take turns, and the coordinator is
+ * spared, so that all get to talk to who returns.
+ */
+export async function slowly<Result>(paced: Paced, work: () => Promise<Result>): Promise<Result> {
+	const done = new AbortController();
+	// It ends with the rounds; `work` finds out for itself when they stop coming.
+	holdRounds(paced, done.signal).catch(() => undefined);
+	try {
+		return await work();
+	} finally {
+		done.abort();
+	}
+}
+
+async function holdRounds({ daemons, rounds, phaseTimeoutMs }: Paced, signal: AbortSignal): Promise<void> {
+	const holdMs = Math.min(LONGEST_HOLD_MS, HOLD_SHARE * phaseTimeoutMs);
+	const stayed = daemons.filter(({ running }) => running);
+	while (!signal.aborted && rounds.latest !== undefined) {
+		const { round, survivors, coordinator } = rounds.latest;
+		const awaited = stayed.filter(({ peer }) => peer !== coordinator && survivors.includes(peer));
+		// A round is reported when the next one is under way.
+		rounds.slowed.add(round + 1).add(round + 2);
+		const resume = awaited[round % awaited.length]?.suspend();
+		await sleep(holdMs, undefined, { signal }).finally(resume);
+		await rounds.reached(round + 1);
+	}
+}
