@@ -41,6 +41,8 @@ export class Candidate {
 			this.#refusal = message.code;
 			return { kind: "refused", code: message.code, reason: message.reason };
 		}
+		// Members tell their status to members alone: no need to wait for the next repetition of the request.
+		if (message.kind === "status") return { kind: "more", fromVersion: (this.#chain?.head.version ?? 0) + 1 };
 		if (message.kind !== "chain") return undefined;
 		for (const link of message.links) {
 			if (this.#chain === undefined) this.#chain = CharterChain.verify([link], this.request.federationId);

@@ -37,6 +37,20 @@ test("joins with everybody online: all end with the same chain and nobody is bla
 	expectOneChain(nodes);
 });
 
+test("a candidate hears of its admission from the first link, without asking again", () => {
+	const net = new Simulation("greeted");
+	const [founder] = net.found(["a"]) as [Node];
+	const candidate = net.addNode("b");
+	net.start(candidate);
+	net.join(candidate, net.invite(founder, "b"));
+	net.intercept = (_from, _to, message) => (message.kind === "request" ? undefined : message);
+	net.run(2000);
+	expect([founder, candidate].map(versionOf)).toEqual([2, 0]);
+	net.do(founder, founder.machine.linked(candidate.key.peer, true, net.nowMs));
+	net.run(1000);
+	expect(versionOf(candidate)).toBe(2);
+});
+
 test("a join waits for members that come online one after another, never a quorum at once", () => {
 	const net = new Simulation("offline");
 	const nodes = net.found(five);
