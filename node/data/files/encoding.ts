@@ -14,7 +14,7 @@ export function encodingOf(start: Buffer): Encoding {
 	if (start[0] === 0xfe && start[1] === 0xff) return "utf-16be";
 	// Without a mark: separators, digits and line ends have a zero byte each, all on the same side.
 	const zeros = [0, 0];
-	for (const [i, byte] of start.entries()) if (byte === 0) zeros[i % 2]!++;
+	for (let i = start.indexOf(0); i >= 0; i = start.indexOf(0, i + 1)) zeros[i % 2]!++;
 	const [even = 0, odd = 0] = zeros;
 	if (Math.max(even, odd) > start.length / 8 && Math.min(even, odd) < Math.max(even, odd) / 8)
 		return odd > even ? "utf-16le" : "utf-16be";

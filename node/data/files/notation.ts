@@ -15,6 +15,8 @@ const COMMA_GROUPS = /^[+-]?[1-9]\d{0,2}(?:,\d{3}){2,}$/;
 /** One thousand two hundred, or little more than one. */
 const EITHER = /^[+-]?[1-9]\d{0,2}[.,]\d{3}$/;
 const SLASH_DATE = /^(\d{1,2})\/(\d{1,2})\/\d{4}(?:$|[ T])/;
+/** A cell without one is none of the above. */
+const MARK = /[.,/]/;
 
 /**
  * @param cells of the records that were looked at
@@ -33,6 +35,7 @@ export function notationOf(
 	const either = { ".": 0, ",": 0 };
 	let slashDates: Notation["slashDates"];
 	for (const cell of cells) {
+		if (!MARK.test(cell)) continue;
 		const text = cell.trim();
 		if (EITHER.test(text)) either[text.includes(".") ? "." : ","]++;
 		else if (POINT_NUMBER.test(text) || COMMA_GROUPS.test(text)) point++;
