@@ -36,6 +36,7 @@ import { answerOf, type WorkerResult, type WorkerTask } from "./jobs/trainingTas
 import { Keys } from "./keys/keys.ts";
 import { KeyUses } from "./keys/requests/keyUses.ts";
 import { openKeystore } from "./keystore/keystore.ts";
+import { keepCompiledCode } from "./lifecycle/compiledCode.ts";
 import { emptyFolder, hasRunBefore, prepareDataDirectory } from "./lifecycle/dataDirectory.ts";
 import { explainDiskFailure } from "./lifecycle/diskFailure.ts";
 import { createHealthServer } from "./lifecycle/healthServer.ts";
@@ -559,6 +560,7 @@ class Daemon {
 				if (event.type === "job.personal") this.#trainers?.jobs.finishOwn(`${event.job}`);
 			},
 			onRound: async (job, { round, commonMetrics, stateHash, resultHash }) => {
+				if (where.of === "federation") keepCompiledCode();
 				const { model, promise, personalizes } = traitsOf(job.spec);
 				if (model === undefined) return;
 				const { spec } = model;

@@ -2,6 +2,7 @@
 import { copyFileSync, readFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { build, type Plugin } from "rolldown";
+import { cachedScripts, START_CHUNK } from "./cachedScripts.ts";
 import { bundleWeb } from "./web.ts";
 
 const root = join(import.meta.dirname, "..");
@@ -25,7 +26,7 @@ const named = (...paths: string[]) => Object.fromEntries(paths.map((path) => [ba
  * the code that it can reach, in place of a hundred that it shares with other entries.
  */
 const BUNDLES: Readonly<Record<string, Record<string, string>>> = {
-	error: named("crypto/error.ts"),
+	shared: named("crypto/error.ts", "node/lifecycle/compiledCode.ts"),
 	daemon: named("node/daemon.ts"),
 	cli: { althing: "node/cli/main.ts" },
 	testnet: { testnet: "testnet/launch.ts" },
@@ -52,14 +53,15 @@ const requiredBuiltins: Plugin = {
 	},
 };
 
-/** The bundles of one thread have one class of errors, and one daemon. */
+/** The bundles of one thread have one class of errors, one list of compiled scripts, and one daemon. */
+const BUILT_ONCE = Object.values({ ...BUNDLES.shared, ...BUNDLES.daemon }).map((path) => join(root, path));
+
 const builtOnce: Plugin = {
 	name: "built-once",
 	resolveId: {
-		filter: { id: /\/(error|daemon)\.ts$/ },
+		filter: { id: /\/(error|compiledCode|daemon)\.ts$/ },
 		handler(id, importer) {
-			const path = importer && join(dirname(importer), id);
-			if (path !== join(root, "crypto/error.ts") && path !== join(root, "node/daemon.ts")) return null;
+			if (importer === undefined || !BUILT_ONCE.includes(join(dirname(importer), id))) return null;
 			return { id: `./${basename(id, ".ts")}.js`, external: true };
 		},
 	},
@@ -84,7 +86,7 @@ export async function bundle(directory: string, onnxRuntime = "onnxruntime-node"
 			// What one bundle loads on demand, another needs from the start.
 			checks: { ineffectiveDynamicImport: false, pluginTimings: false },
 			preserveEntrySignatures: name === "library" ? "exports-only" : "allow-extension",
-			plugins: [requiredBuiltins, builtOnce],
+			plugins: [requiredBuiltins, builtOnce, cachedScripts],
 			treeshake: {
 				moduleSideEffects: ONLY_DEFINING.map((test) => ({ test, sideEffects: false })),
 			},
@@ -100,15 +102,16 @@ export async function bundle(directory: string, onnxRuntime = "onnxruntime-node"
 				format: "esm",
 				paths: { "onnxruntime-node": onnxRuntime },
 				chunkFileNames: `${name}.[name]-[hash].js`,
-				codeSplitting: name === "library" || {
-					groups: [
-						{
-							name: "start",
-							tags: ["$initial"],
-							test: (id) => !/testnet.attacks.attackingNode|Worker\.ts$/.test(id),
-						},
-					],
-				},
+				codeSplitting: name === "library" ||
+					name === "shared" || {
+						groups: [
+							{
+								name: START_CHUNK,
+								tags: ["$initial"],
+								test: (id) => !/testnet.attacks.attackingNode|Worker\.ts$/.test(id),
+							},
+						],
+					},
 				// V8 keeps every source in memory, at two bytes a character unless all of it is Latin-1.
 				charset: "ascii",
 				comments: { legal: true, annotation: false, jsdoc: false },

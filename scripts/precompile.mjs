@@ -10,4 +10,5 @@ const AT_EVERY_START = /\.start-|^(stream|testnet)\.fileSource-|^training\.siteT
 const root = resolve(process.argv[2]);
 useCompileCache(root);
 for (const name of readdirSync(join(root, "dist")))
-	if (AT_EVERY_START.test(name)) await import(pathToFileURL(join(root, "dist", name)).href);
+	if (name.endsWith(".js") && AT_EVERY_START.test(name))
+		await import(pathToFileURL(join(root, "dist", name)).href);

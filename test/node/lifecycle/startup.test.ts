@@ -13,7 +13,8 @@ function loadedBy(file: string, texts = new Map<string, string>()): Map<string, 
 	texts.set(file, text);
 	for (const [, imported] of text.matchAll(/^(?:import|export) (?:.* from )?"\.\/(.*)";$/gm))
 		loadedBy(imported!, texts);
-	return texts;
+	const script = /"\/(.*\.cjs)"/.exec(text)?.[1];
+	return script === undefined ? texts : loadedBy(script, texts);
 }
 
 /** Paths of the bundled modules, and names of the imported packages. */
@@ -52,7 +53,7 @@ test.each([
 	const modules = modulesIn(text);
 	expect(modules).toContain(has);
 	expect(modules.filter((name) => ON_DEMAND.test(name) || lacks.test(name))).toEqual([]);
-	expect(files.size).toBeLessThanOrEqual(5);
+	expect(files.size).toBeLessThanOrEqual(7);
 	expect(text.length / 1000).toBeLessThan(mostKB);
 	// One such character doubles the memory of a whole file.
 	expect(/[\u0100-\uffff].*/.exec(text)?.[0]).toBeUndefined();
