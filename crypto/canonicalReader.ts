@@ -8,9 +8,18 @@ const MAJOR = { unsigned: 0, negative: 1, bytes: 2, text: 3, array: 4, map: 5 } 
 const SHORT_TEXT = 24;
 const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
+/**
+ * V8 keeps arrays of up to so many bytes in its heap, and allocates a buffer for one as soon as native code is handed it,
+ * or its `buffer` or a `subarray` is asked for: that costs ten times what reading it does.
+ */
+export const SHORT_BYTES = 64;
+
+/** How byte strings longer than {@link SHORT_BYTES} are read. Views keep all of the encoding alive, and need it unchanged. */
+export type ByteStrings = "copies" | "views";
+
 /** @throws Error saying why the bytes are not the canonical encoding of one value */
-export function readCanonical(bytes: Uint8Array, maximumDepth: number): unknown {
-	const reader = new Reader(bytes);
+export function readCanonical(bytes: Uint8Array, maximumDepth: number, byteStrings: ByteStrings): unknown {
+	const reader = new Reader(bytes, byteStrings);
 	const value = reader.value(maximumDepth);
 	reader.end();
 	return value;
@@ -19,9 +28,11 @@ export function readCanonical(bytes: Uint8Array, maximumDepth: number): unknown 
 class Reader {
 	readonly #bytes: Uint8Array;
 	readonly #view: DataView;
+	readonly #byteStrings: ByteStrings;
 	#at = 0;
 
-	constructor(bytes: Uint8Array) {
+	constructor(bytes: Uint8Array, byteStrings: ByteStrings) {
+		this.#byteStrings = byteStrings;
 		this.#bytes = bytes;
 		this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 	}
@@ -43,7 +54,9 @@ class Reader {
 			case MAJOR.negative:
 				return negative(size);
 			case MAJOR.bytes:
-				return this.#bytes.slice(this.#take(size), this.#at);
+				return size > SHORT_BYTES && this.#byteStrings === "views"
+					? this.#bytes.subarray(this.#take(size), this.#at)
+					: this.#bytes.slice(this.#take(size), this.#at);
 			case MAJOR.text:
 				return this.#text(size);
 			case MAJOR.array:

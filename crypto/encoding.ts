@@ -3,7 +3,7 @@
  * one byte string, so that hashes and signatures over encodings are unambiguous.
  */
 import { timingSafeEqual } from "node:crypto";
-import { readCanonical } from "./canonicalReader.ts";
+import { type ByteStrings, readCanonical, SHORT_BYTES } from "./canonicalReader.ts";
 import { writeCanonical, writeCanonicalParts } from "./canonicalWriter.ts";
 import { AlthingError } from "./error.ts";
 
@@ -56,11 +56,15 @@ function encoded<T>(write: () => T): T {
 /**
  * Decodes canonical CBOR and refuses every other form of it, so that two different byte
  * strings never stand for one signed value.
- * Integers beyond 2^53 come back as bigint. Byte strings are copies.
+ * Integers beyond 2^53 come back as bigint. Byte strings are copies by default.
  * @param maxBytes refuses longer input before looking at it (default 1 MiB)
  * @throws AlthingError `encoding.not_canonical` | `encoding.too_large`
  */
-export function decodeCanonical(bytes: Uint8Array, maxBytes: number = DEFAULT_MAX_BYTES): unknown {
+export function decodeCanonical(
+	bytes: Uint8Array,
+	maxBytes: number = DEFAULT_MAX_BYTES,
+	byteStrings: ByteStrings = "copies",
+): unknown {
 	if (bytes.length > maxBytes) {
 		throw new AlthingError(
 			"encoding.too_large",
@@ -69,7 +73,7 @@ export function decodeCanonical(bytes: Uint8Array, maxBytes: number = DEFAULT_MA
 		);
 	}
 	try {
-		return readCanonical(plain(bytes), MAX_DEPTH);
+		return readCanonical(plain(bytes), MAX_DEPTH, byteStrings);
 	} catch (cause) {
 		throw new AlthingError(
 			"encoding.not_canonical",
@@ -80,11 +84,6 @@ export function decodeCanonical(bytes: Uint8Array, maxBytes: number = DEFAULT_MA
 	}
 }
 
-/**
- * V8 keeps arrays of up to so many bytes in its heap, and allocates a buffer for one as soon as native code is handed it,
- * or its `buffer` or a `subarray` is asked for: that costs ten times what reading it does.
- */
-const SHORT_BYTES = 64;
 const short = Buffer.alloc(SHORT_BYTES);
 
 /** Lower-case hexadecimal text. */

@@ -33,8 +33,8 @@ export function multiplyByPublic(word: number, publicElement: number): number {
  * @param x public point, 1 to 255
  * @returns `width` words: the values of 4 x width polynomials
  */
-export function evaluate(coefficients: Uint32Array, width: number, x: number): Uint32Array {
-	const rows = coefficients.length / width;
+export function evaluate(coefficients: Uint32Array | Uint8Array, width: number, x: number): Uint32Array {
+	const rows = coefficients.byteLength / (4 * width);
 	if (
 		width % 4 !== 0 ||
 		4 * width > MAX_WIDTH_BYTES ||
@@ -42,7 +42,7 @@ export function evaluate(coefficients: Uint32Array, width: number, x: number): U
 		rows < 1 ||
 		rows > MAX_ROWS
 	)
-		throw new RangeError(`${coefficients.length} words are no rows of ${width}`);
+		throw new RangeError(`${coefficients.byteLength} bytes are no rows of ${width} words`);
 	const kernel = gf256Evaluation();
 	const bytes = new Uint8Array(coefficients.buffer, coefficients.byteOffset, coefficients.byteLength);
 	kernel.products.set(productsOf(x));

@@ -103,11 +103,10 @@ const TYPE = { domain: 0, bytes: 1, text: 2, integer: 3 } as const;
  * @throws AlthingError `crypto.bad_field` for a number that is not a safe integer
  */
 export function hashFields(domain: string, ...fields: (Uint8Array | string | number)[]): Uint8Array {
-	if (fields.some((field) => field instanceof Uint8Array && field.length >= LARGE_BYTES))
-		return hashLargeFields(domain, fields);
 	const start = domainField(domain);
 	let size = start.length;
 	for (const field of fields) size += PREFIX_BYTES + sizeOf(field);
+	if (size >= LARGE_BYTES) return hashLargeFields(domain, fields);
 	const laidOut = roomFor(size);
 	laidOut.set(start);
 	let at = start.length;

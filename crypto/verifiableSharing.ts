@@ -42,6 +42,8 @@ export const SEALED_SHARE_BYTES = SHARE_BYTES + SHARE_SALT_BYTES + AEAD_TAG_BYTE
 /** A leaf's hash, which is all that is public of a share. */
 export const SHARE_LEAF_BYTES = 32;
 export const MAX_HOLDERS = 255;
+/** Of a path in the {@link sharingTree}. */
+export const MAX_PROOF_BYTES = 10 * 32;
 
 const CHECKS = 16;
 const PART_BYTES = 32;
@@ -70,7 +72,8 @@ export interface DealtSharing {
 	readonly leaves: Uint8Array;
 	/** {@link SEALED_SHARE_BYTES} for each holder. */
 	readonly sealed: Uint8Array;
-	readonly shares: readonly DealtShare[];
+	/** What the holder with this x coordinate was dealt, for answering its complaint. @throws RangeError */
+	readonly shareOf: (index: number) => DealtShare;
 }
 
 /**
@@ -104,15 +107,16 @@ export function dealShares(request: {
 	const values = new Uint32Array(holders * SHARE_WORDS);
 	for (let x = 1; x <= holders; x++)
 		values.set(evaluate(coefficients, SHARE_WORDS, x), (x - 1) * SHARE_WORDS);
-	const dealt = Array.from({ length: holders }, (_, position) => ({
-		index: position + 1,
-		share: new Uint8Array(values.buffer, position * SHARE_BYTES, SHARE_BYTES),
-		salt: salts.slice(position * SHARE_SALT_BYTES, (position + 1) * SHARE_SALT_BYTES),
-	}));
+	const saltedShareOf = (index: number) => ({
+		share: new Uint8Array(values.buffer, (index - 1) * SHARE_BYTES, SHARE_BYTES),
+		salt: salts.subarray((index - 1) * SHARE_SALT_BYTES, index * SHARE_SALT_BYTES),
+	});
 	const leaves = new Uint8Array(holders * SHARE_LEAF_BYTES);
 	const sealed = new Uint8Array(holders * SEALED_SHARE_BYTES);
 	const plain = new Uint8Array(SHARE_BYTES + SHARE_SALT_BYTES);
-	for (const [position, { index, share, salt }] of dealt.entries()) {
+	for (let position = 0; position < holders; position++) {
+		const index = position + 1;
+		const { share, salt } = saltedShareOf(index);
 		leaves.set(leafOf(context, index, share, salt), position * SHARE_LEAF_BYTES);
 		plain.set(share);
 		plain.set(salt, SHARE_BYTES);
@@ -133,7 +137,7 @@ export function dealShares(request: {
 		response: toBytes(response),
 		leaves,
 		sealed,
-		shares: dealt.map((share) => ({ ...share, proof: tree.proof(2 * share.index - 2) })),
+		shareOf: (index) => ({ index, ...saltedShareOf(index), proof: tree.proof(2 * index - 2) }),
 	};
 }
 
@@ -225,7 +229,7 @@ function isWellFormed({ threshold, holders, index, share, salt, root, response }
 }
 
 function isOnPolynomials({ context, root, response, seedCommitment, index, share }: SharingClaim): boolean {
-	const expected = evaluate(toWords(response), CHECK_WORDS, index);
+	const expected = evaluate(response, CHECK_WORDS, index);
 	const actual = combine(challengeOf(context, root, seedCommitment), share);
 	let difference = 0;
 	for (let w = 0; w < CHECK_WORDS; w++) difference |= (expected[w] as number) ^ (actual[w] as number);

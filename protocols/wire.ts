@@ -1,5 +1,6 @@
 /** What every protocol's messages are built of and read with: canonical CBOR checked against a schema. */
 import { z } from "zod";
+import type { ByteStrings } from "../crypto/canonicalReader.ts";
 import { decodeCanonical } from "../crypto/encoding.ts";
 import { AlthingError } from "../crypto/error.ts";
 import { isPeerId, type PeerId } from "../crypto/identity.ts";
@@ -34,13 +35,14 @@ export function decodeMessageOf<T>(
 	schema: z.ZodType<T>,
 	encoded: Uint8Array,
 	maximumBytes: number,
+	byteStrings?: ByteStrings,
 ): T {
 	const refuse = (why: string, cause?: unknown): never => {
 		throw new AlthingError(`${protocol}.malformed`, `The ${protocol} message ${why}.`, {}, { cause });
 	};
 	let value: unknown;
 	try {
-		value = decodeCanonical(encoded, maximumBytes);
+		value = decodeCanonical(encoded, maximumBytes, byteStrings);
 	} catch (error) {
 		return refuse(`cannot be decoded: ${error instanceof Error ? error.message : error}`, error);
 	}

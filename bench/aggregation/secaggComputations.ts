@@ -1,5 +1,4 @@
 /** What a thread's participants share of each other's work on the same public bytes, and what it cost. */
-import { hash } from "node:crypto";
 import { verification } from "../../crypto/identity.ts";
 import type { PublicComputation, PublicComputations } from "../../protocols/aggregation/index.ts";
 
@@ -10,18 +9,43 @@ export interface ComputationCost {
 	signaturesChecked: number;
 }
 
+interface Known {
+	readonly kind: PublicComputation;
+	readonly inputs: readonly Uint8Array[];
+	readonly result: unknown;
+	readonly signaturesAsked: number;
+}
+
+/** Bytes of an input that its fingerprint is made of. */
+const SAMPLES = 32;
+
+/** Narrows the search, at a small part of a hash's cost, which no node pays; inputs are then compared whole. */
+function fingerprintOf(inputs: readonly Uint8Array[]): number {
+	let fingerprint = 0;
+	for (const input of inputs) {
+		const step = Math.ceil(input.length / SAMPLES);
+		for (let at = 0; at < input.length; at += step)
+			fingerprint = (Math.imul(fingerprint, 31) + (input[at] as number)) | 0;
+	}
+	return fingerprint;
+}
+
+function areEqual(a: readonly Uint8Array[], b: readonly Uint8Array[]): boolean {
+	return a.length === b.length && a.every((input, i) => Buffer.compare(input, b[i] as Uint8Array) === 0);
+}
+
 export class SharedComputations implements PublicComputations {
 	readonly costs = new Map<PublicComputation, ComputationCost>();
 	/** Results asked for so far. */
 	readonly asked = new Map<PublicComputation, number>();
-	readonly #known = new Map<string, { readonly result: unknown; readonly signaturesAsked: number }>();
+	readonly #known = new Map<number, Known[]>();
 
 	once<T>(kind: PublicComputation, inputs: () => readonly Uint8Array[], compute: () => T): T {
 		this.asked.set(kind, (this.asked.get(kind) ?? 0) + 1);
-		const name = `${kind} ${inputs()
-			.map((input) => hash("sha256", input, "base64"))
-			.join()}`;
-		const known = this.#known.get(name);
+		const given = inputs();
+		const fingerprint = fingerprintOf(given);
+		const similar = this.#known.get(fingerprint) ?? [];
+		const known = similar.find((one) => one.kind === kind && areEqual(one.inputs, given));
 		if (known !== undefined) {
 			// Whoever computes for itself asks for them, too.
 			verification.asked += known.signaturesAsked;
@@ -36,7 +60,9 @@ export class SharedComputations implements PublicComputations {
 		cost.seconds += (user + system) / 1e6;
 		cost.signaturesChecked += verification.computed - computed;
 		this.costs.set(kind, cost);
-		this.#known.set(name, { result, signaturesAsked: verification.asked - asked });
+		const kept = given.map((input) => new Uint8Array(input));
+		similar.push({ kind, inputs: kept, result, signaturesAsked: verification.asked - asked });
+		this.#known.set(fingerprint, similar);
 		return result;
 	}
 }

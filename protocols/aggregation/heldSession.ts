@@ -25,7 +25,7 @@ export interface HeldSecrets {
 	/** Towards each mate. */
 	readonly pairSeeds: ReadonlyMap<PeerId, Uint8Array>;
 	/** Of each dealer. */
-	readonly shares: ReadonlyMap<PeerId, DealtShare>;
+	readonly shares: Iterable<readonly [PeerId, DealtShare]>;
 }
 
 /** Something signed for by its hash that everybody holds beside the messages (participant/publicParts.ts). */

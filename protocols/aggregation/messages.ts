@@ -7,6 +7,7 @@ import { SIGN_PROJECTIONS } from "../../crypto/signProjection.ts";
 import { SKETCH_ROWS } from "../../crypto/signSketch.ts";
 import {
 	MAX_HOLDERS,
+	MAX_PROOF_BYTES,
 	PART_SALT_BYTES,
 	SEALED_SHARE_BYTES,
 	SHARE_BYTES,
@@ -36,7 +37,7 @@ const bytes = (length: number) =>
 const hash = bytes(32);
 const peer = z.string().min(40).max(64);
 /** Sibling hashes in a tree over what was dealt, joined (crypto/merkle.ts). */
-const path = bytesUpTo(10 * 32);
+const path = bytesUpTo(MAX_PROOF_BYTES);
 /** One bit for each of those who may contribute (memberSet.ts). */
 const members = bytesUpTo(MAX_COHORT / 8);
 /** A member's neighbourhood, itself included. */
@@ -399,6 +400,7 @@ export function encodeMessage(message: AggregationMessage): Uint8Array {
 }
 
 /**
+ * @param encoded not to be changed afterwards: long fields of the message are views of it
  * @param computations what a simulation of many members shares among them; a node has none
  * @throws AlthingError `aggregation.malformed` when the bytes are no message of this protocol.
  */
@@ -408,7 +410,7 @@ export function decodeMessage(
 ): AggregationMessage {
 	const schema = schemas.get(computations) ?? messageSchema(computations);
 	schemas.set(computations, schema);
-	return decodeMessageOf("aggregation", schema, encoded, MAX_MESSAGE_BYTES);
+	return decodeMessageOf("aggregation", schema, encoded, MAX_MESSAGE_BYTES, "views");
 }
 
 /** The message with its carried statements as bytes. */

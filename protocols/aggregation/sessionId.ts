@@ -93,10 +93,14 @@ export function pairSeeds(
 ): Map<PeerId, Uint8Array> {
 	const maskKeys = mates.map(({ maskKey }) => maskKey);
 	const shared = agreeWithEach(maskSecret, maskKeys);
+	// In one buffer, they reach a worker thread as one copy.
+	const seeds = new Uint8Array(32 * mates.length);
 	return new Map(
 		mates.map(({ peer }, i) => {
 			const [low, high] = own < peer ? [own, peer] : [peer, own];
-			return [peer, deriveKey(shared[i] as Uint8Array, sid, `${DOMAIN} mask ${low} ${high}`)];
+			const seed = seeds.subarray(32 * i, 32 * (i + 1));
+			seed.set(deriveKey(shared[i] as Uint8Array, sid, `${DOMAIN} mask ${low} ${high}`));
+			return [peer, seed];
 		}),
 	);
 }

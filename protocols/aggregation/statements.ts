@@ -83,8 +83,10 @@ export function carried<T extends Statement>(
 		});
 }
 
-function read<T extends Statement>(schema: z.ZodType<T>, bytes: Uint8Array): T {
-	const statement = decodeMessageOf("aggregation", schema, bytes, MAX_STATEMENT_BYTES);
+function read<T extends Statement>(schema: z.ZodType<T>, inMessage: Uint8Array): T {
+	// A statement outlives the message that carries it.
+	const bytes = inMessage.slice();
+	const statement = decodeMessageOf("aggregation", schema, bytes, MAX_STATEMENT_BYTES, "views");
 	encoded.set(statement, bytes);
 	hashes.set(statement, sha256(bytes));
 	return statement;

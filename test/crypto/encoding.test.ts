@@ -196,3 +196,14 @@ test("byte comparison", () => {
 	expect(equalBytes(Uint8Array.of(1, 2), Uint8Array.of(1, 3))).toBe(false);
 	expect(equalBytes(Uint8Array.of(1), Uint8Array.of(1, 2))).toBe(false);
 });
+
+test("byte strings read as views equal their copies, and only the long ones share the encoding's memory", () => {
+	const value = [0, 64, 65, 300].map((length) => Uint8Array.from({ length }, (_, i) => i + length));
+	const encoded = Uint8Array.of(0, ...encodeCanonical(value)).subarray(1);
+	const views = decodeCanonical(encoded, encoded.length, "views") as Uint8Array[];
+	const copies = decodeCanonical(encoded) as Uint8Array[];
+	expect([views, copies]).toEqual([value, value]);
+	expect(views.map(({ buffer }) => buffer === encoded.buffer)).toEqual([false, false, true, true]);
+	expect(copies.some(({ buffer }) => buffer === encoded.buffer)).toBe(false);
+	expect(() => decodeCanonical(encoded.subarray(0, -1), encoded.length, "views")).toThrow(/ends too early/);
+});

@@ -10,6 +10,7 @@ import {
 	checkShare,
 	checkUnsealed,
 	committedShare,
+	type DealtShare,
 	type DealtSharing,
 	dealShares,
 	openPart,
@@ -56,6 +57,8 @@ test("polynomials are worth what Horner's rule says, sixteen at a time", () => {
 					}
 				}
 				expect(evaluate(coefficients, width, x)).toEqual(expected);
+				const unaligned = Buffer.concat([Buffer.of(0), new Uint8Array(coefficients.buffer)]).subarray(1);
+				expect(evaluate(unaligned, width, x)).toEqual(expected);
 			},
 		),
 		{ numRuns: 200 },
@@ -76,6 +79,8 @@ const seedCommitment = new Uint8Array(32).fill(7);
 const seal = (index: number, plain: Uint8Array) => Uint8Array.of(index, ...plain, ...new Uint8Array(15));
 const sealedOf = ({ sealed }: DealtSharing, index: number) =>
 	sealed.subarray((index - 1) * SEALED_SHARE_BYTES, index * SEALED_SHARE_BYTES);
+const sharesOf = ({ leaves, shareOf }: DealtSharing) =>
+	Array.from({ length: leaves.length / 32 }, (_, i) => shareOf(i + 1));
 const deal = (holders: number, threshold: number, secret = randomBytes(64)) => ({
 	secret,
 	holders,
@@ -89,8 +94,8 @@ const check = (sharing: DealtSharing, threshold: number, position: number, chang
 		root: sharing.root,
 		response: sharing.response,
 		threshold,
-		holders: sharing.shares.length,
-		...(sharing.shares[position] as DealtSharing["shares"][number]),
+		holders: sharing.leaves.length / 32,
+		...sharing.shareOf(position + 1),
 		...changed,
 	});
 const sizes = fc
@@ -136,7 +141,7 @@ test("every honest share is accepted and any threshold of them reconstructs both
 		fc.property(sizes, fc.infiniteStream(fc.nat()), ([holders, threshold], draws) => {
 			const { secret, sharing } = deal(holders, threshold);
 			for (let i = 0; i < holders; i++) expect(check(sharing, threshold, i)).toBe(true);
-			const chosen = [...sharing.shares]
+			const chosen = [...sharesOf(sharing)]
 				.map((share) => ({ share, order: draws.next().value as number }))
 				.sort((a, b) => a.order - b.order)
 				.map(({ share }) => share)
@@ -151,13 +156,13 @@ test("every honest share is accepted and any threshold of them reconstructs both
 test("255 holders, the most there can be", () => {
 	const { secret, sharing } = deal(255, 128);
 	for (const i of [0, 100, 254]) expect(check(sharing, 128, i)).toBe(true);
-	expect(toHex(reconstruct(sharing.shares.slice(127), 128, "seed"))).toBe(toHex(secret.subarray(0, 32)));
+	expect(toHex(reconstruct(sharesOf(sharing).slice(127), 128, "seed"))).toBe(toHex(secret.subarray(0, 32)));
 });
 
 test("one share fewer fits every secret: each byte has exactly one completing share", () => {
 	const threshold = 3;
 	const { sharing } = deal(5, threshold);
-	const known = sharing.shares.slice(0, threshold - 1);
+	const known = sharesOf(sharing).slice(0, threshold - 1);
 	// Trying all values of the missing share's first byte reaches all 256 values of the secret's.
 	const reached = new Set<number>();
 	for (let guess = 0; guess < 256; guess++) {
@@ -170,7 +175,7 @@ test("one share fewer fits every secret: each byte has exactly one completing sh
 
 test("too few, repeated or malformed shares do not reconstruct", () => {
 	const { sharing } = deal(5, 3);
-	const [first, second] = sharing.shares as [DealtSharing["shares"][number], DealtSharing["shares"][number]];
+	const [first, second] = sharesOf(sharing) as [DealtShare, DealtShare];
 	const code = (expected: string) => expect.objectContaining({ code: expected });
 	expect(() => reconstruct([first, second, second], 3, "seed")).toThrow(code("sharing.too_few_shares"));
 	expect(() => reconstruct([first, { index: 0, share: second.share }], 2, "seed")).toThrow(
@@ -199,7 +204,7 @@ test("a secret of a wrong length is refused", () => {
 
 test("a share changed in any part, or shown in another place, is caught", () => {
 	const { sharing } = deal(7, 4);
-	const honest = sharing.shares[2] as DealtSharing["shares"][number];
+	const honest = sharesOf(sharing)[2] as DealtShare;
 	for (let i = 0; i < 80; i++) {
 		const share = Uint8Array.from(honest.share);
 		share[i] = (share[i] as number) ^ 1;
@@ -229,7 +234,7 @@ test("the path of a sealed share tells which share its dealer committed to", () 
 			const sealed = sealedOf(sharing, index);
 			const path = sharingTree(sharing.leaves, sharing.sealed).proof(2 * index - 1);
 			const committed = committedShare(root, holders, index, sealed, path) as CommittedShare;
-			const { proof, ...share } = sharing.shares[index - 1] as DealtSharing["shares"][number];
+			const { proof, ...share } = sharing.shareOf(index);
 			expect(committed.proof).toEqual(proof);
 			const claim = { context, seedCommitment, root, response: sharing.response, threshold, holders };
 			expect(checkUnsealed({ ...claim, ...share, committed })).toBe(true);
@@ -326,7 +331,9 @@ test("an opened part proves itself and leaves the rest hidden", () => {
 	const { sharing, secret } = deal(5, 3);
 	const claim = { context, root: sharing.root, holders: 5 };
 	for (const part of ["seed", "maskKey"] as const) {
-		const opened = sharing.shares.slice(1, 4).map((share) => openPart(context, share, part));
+		const opened = sharesOf(sharing)
+			.slice(1, 4)
+			.map((share) => openPart(context, share, part));
 		for (const one of opened) {
 			expect(checkPart({ ...claim, part, opened: one })).toBe(true);
 			expect(checkPart({ ...claim, part: part === "seed" ? "maskKey" : "seed", opened: one })).toBe(false);
@@ -356,11 +363,11 @@ test("the sequence of field operations does not depend on secrets", () => {
 	const sharings = fixedSecrets.map((secret) => deal(6, 3, secret).sharing);
 	expect(new Set(sharings.map((sharing) => traceOf(() => check(sharing, 3, 4)))).size).toBe(1);
 	const reconstructing = sharings.map((sharing) =>
-		traceOf(() => reconstruct(sharing.shares.slice(2), 3, "maskKey")),
+		traceOf(() => reconstruct(sharesOf(sharing).slice(2), 3, "maskKey")),
 	);
 	expect(new Set(reconstructing).size).toBe(1);
 	// The trace does see what is public: other points give another sequence.
-	expect(traceOf(() => reconstruct((sharings[0] as DealtSharing).shares, 3, "maskKey"))).not.toBe(
+	expect(traceOf(() => reconstruct(sharesOf(sharings[0] as DealtSharing), 3, "maskKey"))).not.toBe(
 		reconstructing[0],
 	);
 });

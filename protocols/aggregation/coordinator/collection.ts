@@ -37,7 +37,6 @@ export class Collection {
 	readonly #bundles = new Map<PeerId, Bundle>();
 	/** Until U2 is fixed. */
 	readonly #sealed = new SealedShares();
-	readonly #acknowledged = new Set<PeerId>();
 	/** Complaints not answered yet, by dealer and holder. */
 	readonly #complaints = new Map<PeerId, Map<PeerId, Complaint>>();
 	readonly #opened: OpenedShare[] = [];
@@ -50,6 +49,8 @@ export class Collection {
 	/** Those that may yet be left out: screened, if there is room for all, or without their public part until now. */
 	readonly #kept = new Map<PeerId, Uint8Array>();
 	readonly #keepsScreened: boolean;
+	/** Whose answer of each kind is not here: asked after every message, so not looked up member by member. */
+	readonly #without: Record<"advert" | "bundle" | "ack" | "input", Set<PeerId>>;
 	roster: Roster | undefined;
 	sharing: Sharing | undefined;
 	#rosterTree: MerkleTree | undefined;
@@ -59,6 +60,12 @@ export class Collection {
 	/** @param sumWorkId names the additions of inputs */
 	constructor(context: Context, sumWorkId: string) {
 		this.#context = context;
+		this.#without = {
+			advert: new Set(context.selected),
+			bundle: new Set(),
+			ack: new Set(),
+			input: new Set(),
+		};
 		this.sum = new InputSum(context.config, sumWorkId);
 		const { screening, keptInputBytes = KEPT_INPUT_BYTES, length, modulusBits } = context.config;
 		const screenedBytes = context.selected.length * packedSize(length, modulusBits);
@@ -68,7 +75,7 @@ export class Collection {
 	// Phase 0
 
 	withoutAdvert(): PeerId[] {
-		return this.#context.selected.filter((member) => !this.#adverts.has(member));
+		return [...this.#without.advert];
 	}
 
 	/** True when nothing is gained by waiting for further adverts: everybody answered, or the buffer is full. */
@@ -87,8 +94,10 @@ export class Collection {
 	addAdvert(advert: Advert, from: PeerId, out: Outbox): void {
 		const { sidPre, admission } = this.#context;
 		const flaw = advert.author === from ? advertFlaw(advert, sidPre, admission) : "it was signed by another";
-		if (flaw === undefined) this.#adverts.set(from, advert);
-		else out.fault(from, "bad_advert", `The session keys of ${from} are refused: ${flaw}.`);
+		if (flaw === undefined) {
+			this.#adverts.set(from, advert);
+			this.#without.advert.delete(from);
+		} else out.fault(from, "bad_advert", `The session keys of ${from} are refused: ${flaw}.`);
 	}
 
 	/** @throws AlthingError `aggregation.bad_roster` when too few answered */
@@ -100,6 +109,7 @@ export class Collection {
 		const { roster, tree } = rosterOf(adverts, graph, sidPre, config.minimumSurvivors);
 		this.#rosterTree = tree;
 		this.roster = roster;
+		this.#without.bundle = new Set(roster.members);
 		return roster;
 	}
 
@@ -119,7 +129,7 @@ export class Collection {
 	// Phase 1
 
 	withoutBundle(): PeerId[] {
-		return this.roster?.members.filter((member) => !this.#bundles.has(member)) ?? [];
+		return [...this.#without.bundle];
 	}
 
 	addBundle({ bundle, leaves, sealed }: MessageOf<"bundle">, from: PeerId, out: Outbox): void {
@@ -150,6 +160,7 @@ export class Collection {
 			return;
 		}
 		this.#bundles.set(from, bundle);
+		this.#without.bundle.delete(from);
 		this.#sealed.keep(from, { leaves, sealed });
 	}
 
@@ -170,17 +181,19 @@ export class Collection {
 		return [...this.#bundles.keys()].sort();
 	}
 
-	/** In the graph's order, so that those who follow each other have most of their dealers in common. */
+	/** No further sharings come. In the graph's order, so that those who follow each other have most of their dealers in common. */
+	awaitAcks(): void {
+		this.#without.ack = new Set(this.#context.graph.order.filter((dealer) => this.#bundles.has(dealer)));
+	}
+
 	withoutAck(): PeerId[] {
-		return this.#context.graph.order.filter(
-			(dealer) => this.#bundles.has(dealer) && !this.#acknowledged.has(dealer),
-		);
+		return [...this.#without.ack];
 	}
 
 	addAck({ complaints }: MessageOf<"ack">, from: PeerId): void {
 		const sid = this.roster?.sid;
 		if (sid === undefined || !this.#bundles.has(from)) return;
-		this.#acknowledged.add(from);
+		this.#without.ack.delete(from);
 		for (const complaint of complaints) {
 			const { author, dealer } = complaint;
 			if (author !== from || !this.#bundles.has(dealer) || !equalBytes(complaint.sid, sid)) continue;
@@ -229,7 +242,7 @@ export class Collection {
 		const { graph } = this.#context;
 		const doubted = this.openComplaints();
 		const cohort = this.dealers().filter(
-			(dealer) => this.#acknowledged.has(dealer) && !doubted.has(dealer) && !this.#disproved.has(dealer),
+			(dealer) => !this.#without.ack.has(dealer) && !doubted.has(dealer) && !this.#disproved.has(dealer),
 		);
 		const roster = this.roster as Roster;
 		const bundles = new Map(cohort.map((dealer) => [dealer, this.#bundles.get(dealer) as Bundle]));
@@ -237,6 +250,7 @@ export class Collection {
 		const bits = encodeMembers(graph.members, cohort);
 		const shareSetHash = shareSetHashOf(roster.sid, bits, this.#shareTree.root);
 		this.sharing = { roster, cohort, bundles, shareSetHash };
+		this.#without.input = new Set(cohort);
 		this.#sealed.clear();
 		return this.sharing;
 	}
@@ -260,6 +274,8 @@ export class Collection {
 	// Phase 2
 
 	withoutInput(): PeerId[] {
+		const { publicBytes } = this.#context.config;
+		if (publicBytes === undefined) return [...this.#without.input];
 		return this.sharing?.cohort.filter((member) => !this.#isComplete(member)) ?? [];
 	}
 
@@ -301,6 +317,7 @@ export class Collection {
 		if (!equalBytes(vectorHash(blob), meta.inputHash))
 			return refuse("it is not the vector its author signed");
 		this.#metas.set(from, meta);
+		this.#without.input.delete(from);
 		this.#kept.set(from, blob);
 		this.addComplete(out);
 		return this.#isComplete(from);

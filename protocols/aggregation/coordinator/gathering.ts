@@ -98,6 +98,7 @@ class VerifyPhase implements Phase {
 
 	constructor(state: CoordinatorState) {
 		this.#state = state;
+		state.collection.awaitAcks();
 	}
 
 	missing(): readonly PeerId[] {

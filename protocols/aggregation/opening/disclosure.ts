@@ -23,7 +23,7 @@ export class Disclosure {
 	readonly #edges = new Map<PeerId, Map<PeerId, Uint8Array>>();
 	/** Verified parts of shares, by target and holder index. */
 	readonly #parts = new Map<PeerId, Map<number, OpenedPartMessage>>();
-	readonly #revealed = new Set<PeerId>();
+	readonly #silent: Set<PeerId>;
 	#conviction: Pick<MessageOf<"conviction">, "bundle" | "parts"> | undefined;
 
 	/** @param sharing with the adverts and bundles of the whole cohort */
@@ -32,6 +32,7 @@ export class Disclosure {
 		this.#sharing = sharing;
 		const { graph } = sharing.roster;
 		this.#survivors = new Set(survivorsOf(graph, proposal));
+		this.#silent = new Set(this.#survivors);
 		this.#dropped = new Set(droppedOf(graph, proposal));
 	}
 
@@ -46,15 +47,15 @@ export class Disclosure {
 
 	/** Survivors whose reveal has not arrived. */
 	silent(): PeerId[] {
-		return this.survivors.filter((survivor) => !this.#revealed.has(survivor));
+		return [...this.#silent];
 	}
 
 	/** Takes a survivor's own seed; blames it for a seed that is not the committed one. */
 	reveal({ reveal, parts }: MessageOf<"reveal">, from: PeerId, out: Outbox): void {
 		const { author, proposalHash, seed } = reveal;
-		if (author !== from || !this.#survivors.has(author) || this.#revealed.has(author)) return;
+		if (author !== from || !this.#silent.has(author)) return;
 		if (!equalBytes(proposalHash, this.#proposalHash) || !isAuthentic(reveal)) return;
-		this.#revealed.add(author);
+		this.#silent.delete(author);
 		if (isSelfSeed(this.#sharing, author, seed)) this.#seeds.set(author, seed);
 		else out.fault(author, "wrong_reveal", `${author} revealed another self seed than it committed to.`);
 		this.#takeParts(parts, from, out);

@@ -12,6 +12,7 @@ import {
 	checkUnsealed,
 	committedShare,
 	type DealtShare,
+	type DealtSharing,
 	dealShares,
 	SHARE_BYTES,
 } from "../../../crypto/verifiableSharing.ts";
@@ -36,7 +37,6 @@ import type { AggregationTaskResult } from "../masking.ts";
 import type { Advert, Bundle, Complaint, InputMeta, MessageOf, OpenedShare } from "../messages.ts";
 import type { Outbox } from "../outbox.ts";
 import {
-	type ChannelKeys,
 	channelKeys,
 	DOMAIN,
 	edgeTag,
@@ -48,6 +48,7 @@ import {
 	vectorHash,
 } from "../sessionId.ts";
 import { canonical, isAuthentic, signStatement } from "../statements.ts";
+import { HeldShares } from "./heldShares.ts";
 
 /** Every channel key seals exactly one message, so the nonce may be constant. */
 const ONLY_NONCE = new Uint8Array(12);
@@ -96,14 +97,17 @@ export class Contributor {
 	#roster: Roster | undefined;
 	#selfSeed: Uint8Array | undefined;
 	#bundle: MessageOf<"bundle"> | undefined;
-	#dealt: ReadonlyMap<PeerId, DealtShare> = new Map();
+	/** Until complaints are over. */
+	#dealt: DealtSharing | undefined;
+	/** Secrets agreed with neighbours' channel keys, where sketches will be sealed under them. */
 	readonly #channels = new Map<PeerId, Uint8Array>();
-	readonly #shareKeys = new Map<PeerId, ChannelKeys>();
+	/** By dealer, what opens the one share that it seals for this node, until that has come. */
+	readonly #openingKeys = new Map<PeerId, Uint8Array>();
 	readonly #pairSeeds = new Map<PeerId, Uint8Array>();
 	readonly #bundles = new Map<PeerId, Bundle>();
 	/** Whose sharings came, sound or not. */
 	readonly #dealers = new Set<PeerId>();
-	readonly #held = new Map<PeerId, DealtShare>();
+	readonly #held: HeldShares;
 	readonly #complaints = new Map<PeerId, Complaint>();
 	readonly #opened = new Map<PeerId, OpenedShare>();
 	#inputGiven = false;
@@ -113,6 +117,7 @@ export class Contributor {
 
 	constructor(context: Context) {
 		this.#context = context;
+		this.#held = new HeldShares(context.graph.holdersOf(context.self).length);
 	}
 
 	/** Whether the session counts on this node: it may contribute, and in a buffered round it is on the roster. */
@@ -153,7 +158,7 @@ export class Contributor {
 		this.#roster = sharing.roster;
 		this.#selfSeed = selfSeed;
 		for (const [mate, seed] of pairSeeds) this.#pairSeeds.set(mate, seed);
-		for (const [dealer, share] of shares) this.#held.set(dealer, share);
+		for (const [dealer, share] of shares) this.#held.keep(dealer, share);
 		this.#inputGiven = true;
 	}
 
@@ -260,7 +265,7 @@ export class Contributor {
 		const { config, graph } = this.#context;
 		const { self, random } = config;
 		const holders = graph.holdersOf(self.peer);
-		this.#agreeOnSecrets(roster, keys);
+		const sealingKeys = this.#agreeOnSecrets(roster, keys);
 		const selfSeed = random(32);
 		const commitment = seedCommitment(roster.sid, self.peer, selfSeed);
 		const secret = new Uint8Array(64);
@@ -275,15 +280,14 @@ export class Contributor {
 			random,
 			seal: (index, plain) => {
 				const holder = holders[index - 1] as PeerId;
-				const advert = roster.adverts.get(holder);
-				if (advert === undefined) return new Uint8Array();
-				const { sealing } = this.#keysWith(roster.sid, advert, keys);
+				const sealing = sealingKeys.get(holder);
+				if (sealing === undefined) return new Uint8Array();
 				return seal(sealing, ONLY_NONCE, plain, sealedData(roster.sid, self.peer, holder));
 			},
 		});
 		secret.fill(0);
 		this.#selfSeed = selfSeed;
-		this.#dealt = new Map(holders.map((holder, i) => [holder, dealt.shares[i] as DealtShare]));
+		this.#dealt = dealt;
 		const mates = graph.matesOf(self.peer);
 		const edgeTags = new Uint8Array(TAG_BYTES * mates.length);
 		for (const [i, mate] of mates.entries()) {
@@ -302,28 +306,27 @@ export class Contributor {
 		return { kind: "bundle", bundle, leaves: dealt.leaves, sealed: dealt.sealed };
 	}
 
-	/** With all holders and mates on the roster at once. */
-	#agreeOnSecrets(roster: Roster, keys: Keys): void {
-		const { self, graph } = this.#context;
+	/** With all holders and mates on the roster at once. @returns what seals the share of each of these holders */
+	#agreeOnSecrets(roster: Roster, keys: Keys): Map<PeerId, Uint8Array> {
+		const { self, graph, config } = this.#context;
 		const holders = graph.holdersOf(self).flatMap((holder) => roster.adverts.get(holder) ?? []);
 		const publicKeys = holders.map(({ channelKey }) => channelKey);
 		const shared = agreeWithEach(keys.channel.secret, publicKeys);
-		for (const [i, { author }] of holders.entries()) this.#channels.set(author, shared[i] as Uint8Array);
+		const sealingKeys = new Map<PeerId, Uint8Array>();
+		for (const [i, { author }] of holders.entries()) {
+			const secret = shared[i] as Uint8Array;
+			const { sealing, opening } = channelKeys(roster.sid, secret, self, author);
+			sealingKeys.set(author, sealing);
+			this.#openingKeys.set(author, opening);
+			if (config.screening?.selection !== undefined) this.#channels.set(author, secret);
+		}
 		const mates = rosterMates(roster, self).map((peer) => ({
 			peer,
 			maskKey: (roster.adverts.get(peer) as Advert).maskKey,
 		}));
 		for (const [mate, seed] of pairSeeds(roster.sid, keys.mask.secret, self, mates))
 			this.#pairSeeds.set(mate, seed);
-	}
-
-	/** What seals and opens the one share in either direction. */
-	#keysWith(sid: Uint8Array, other: Advert, keys: Keys): ChannelKeys {
-		const known =
-			this.#shareKeys.get(other.author) ??
-			channelKeys(sid, this.#channelTo(other, keys), this.#context.self, other.author);
-		this.#shareKeys.set(other.author, known);
-		return known;
+		return sealingKeys;
 	}
 
 	/** The secret shared with a neighbour's channel key: one agreement serves both directions. */
@@ -384,7 +387,7 @@ export class Contributor {
 		}
 		this.#bundles.set(dealer, bundle);
 		const share = this.#unsealed(roster, bundle, sealed, position + 1, committed);
-		if (share !== undefined) this.#held.set(dealer, share);
+		if (share !== undefined) this.#held.keep(dealer, share);
 		else {
 			const complaint = signStatement<Complaint>(config.self, { kind: "complaint", sid: roster.sid, dealer });
 			this.#complaints.set(dealer, complaint);
@@ -400,9 +403,9 @@ export class Contributor {
 		committed: CommittedShare,
 	): DealtShare | undefined {
 		const { self } = this.#context;
-		const advert = roster.adverts.get(bundle.author) as Advert;
+		const opening = this.#openingKeys.get(bundle.author) as Uint8Array;
+		this.#openingKeys.delete(bundle.author);
 		try {
-			const { opening } = this.#keysWith(roster.sid, advert, this.#keys as Keys);
 			const plain = open(opening, ONLY_NONCE, sealed, sealedData(roster.sid, bundle.author, self));
 			const share = plain.subarray(0, SHARE_BYTES);
 			const salt = plain.subarray(SHARE_BYTES);
@@ -426,7 +429,8 @@ export class Contributor {
 		for (const complaint of message.complaints) {
 			const { author, dealer, sid } = complaint;
 			if (dealer !== config.self.peer || !equalBytes(sid, roster.sid) || !isAuthentic(complaint)) continue;
-			const share = this.#dealt.get(author);
+			const position = roster.graph.holdersOf(dealer).indexOf(author);
+			const share = position < 0 ? undefined : this.#dealt?.shareOf(position + 1);
 			if (share === undefined || this.#opened.has(author)) continue;
 			if (this.#opened.size >= config.electorate.corruption) continue;
 			const opened = signStatement<OpenedShare>(config.self, {
@@ -467,8 +471,7 @@ export class Contributor {
 		}
 		this.sharing = { roster, cohort, bundles: this.#bundlesIn(shared), shareSetHash: header.shareSetHash };
 		// Complaints are over: nobody is shown these any more.
-		this.#dealt = new Map();
-		this.#shareKeys.clear();
+		this.#dealt = undefined;
 		if (this.#retired || !cohort.includes(config.self.peer)) return;
 		out.output({ kind: "phase", phase: "input" });
 		out.output({ kind: "input_wanted", sid: roster.sid, cohort });
@@ -498,7 +501,7 @@ export class Contributor {
 			const share = answer && soundOpenedShare(roster, bundle, answer);
 			if (share === undefined)
 				return `it includes ${dealer}, whose share for this node is bad and was not opened`;
-			this.#held.set(dealer, share);
+			this.#held.keep(dealer, share);
 		}
 		if (!equalBytes(header.shareSetHash, shareSetHashOf(roster.sid, bits, root)))
 			return "it is not the one that was signed";

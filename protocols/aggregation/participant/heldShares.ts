@@ -1,0 +1,54 @@
+/** The verified shares that a member holds of others' secrets: in one piece of memory, since most are never asked for. */
+import {
+	type DealtShare,
+	MAX_PROOF_BYTES,
+	SHARE_BYTES,
+	SHARE_SALT_BYTES,
+} from "../../../crypto/verifiableSharing.ts";
+import type { PeerId } from "../../contract.ts";
+
+const PROOF_AT = SHARE_BYTES + SHARE_SALT_BYTES;
+
+export class HeldShares {
+	/** Share, salt and proof of one dealer after the other. */
+	readonly #bytes: Uint8Array;
+	readonly #rows = new Map<PeerId, { readonly index: number; readonly at: number; readonly end: number }>();
+	#end = 0;
+
+	/** @param dealers how many there can be */
+	constructor(dealers: number) {
+		this.#bytes = new Uint8Array(dealers * (PROOF_AT + MAX_PROOF_BYTES));
+	}
+
+	/** Copies a dealer's share, unless it is here: only one verifies. */
+	keep(dealer: PeerId, { index, share, salt, proof }: DealtShare): void {
+		if (this.has(dealer)) return;
+		const at = this.#end;
+		this.#bytes.set(share, at);
+		this.#bytes.set(salt, at + SHARE_BYTES);
+		this.#bytes.set(proof, at + PROOF_AT);
+		this.#end = at + PROOF_AT + proof.length;
+		this.#rows.set(dealer, { index, at, end: this.#end });
+	}
+
+	has(dealer: PeerId): boolean {
+		return this.#rows.has(dealer);
+	}
+
+	/** Views, which are not to be changed. */
+	get(dealer: PeerId): DealtShare | undefined {
+		const row = this.#rows.get(dealer);
+		if (row === undefined) return undefined;
+		const { index, at, end } = row;
+		return {
+			index,
+			share: this.#bytes.subarray(at, at + SHARE_BYTES),
+			salt: this.#bytes.subarray(at + SHARE_BYTES, at + PROOF_AT),
+			proof: this.#bytes.subarray(at + PROOF_AT, end),
+		};
+	}
+
+	*[Symbol.iterator](): Iterator<[PeerId, DealtShare]> {
+		for (const dealer of this.#rows.keys()) yield [dealer, this.get(dealer) as DealtShare];
+	}
+}
