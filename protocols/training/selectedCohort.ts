@@ -8,6 +8,7 @@ interface JobCohort {
 	readonly electorate: Electorate;
 	readonly selection?: SelectionRule | undefined;
 	readonly minimumSurvivors: number;
+	readonly graph?: "sparse" | undefined;
 }
 
 /**
@@ -16,14 +17,14 @@ interface JobCohort {
  * @throws AlthingError `aggregation.no_parameters`
  */
 export function cohortOfSelected(
-	{ electorate, selection, minimumSurvivors }: JobCohort,
+	{ electorate, selection, minimumSurvivors, graph }: JobCohort,
 	selected: number,
 ): CohortParameters {
 	const corruption =
 		selection?.choice.strategy === "uniform"
 			? corruptionAmong(electorate, selected)
 			: Math.min(electorate.corruption, selected);
-	return cohortParameters({ members: selected, corruption, dropped: selected - minimumSurvivors });
+	return cohortParameters({ members: selected, corruption, dropped: selected - minimumSurvivors }, graph);
 }
 
 /** Whether a session of so many of the participants is safe and can be opened with the fewest survivors. */
