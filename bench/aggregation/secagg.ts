@@ -38,7 +38,6 @@ export const secagg: Bench<Options> = {
 		},
 		bits: { description: "ring modulus, 8 to 32", default: [16] },
 		threads: { description: "worker threads of participants", default: [availableParallelism()] },
-		sparse: { description: "1 for the graph of aggregation.graph: sparse", default: [0] },
 		memory: { description: "1 to measure peak memory, in a second run", default: [0] },
 	},
 	libraries: ["cborg"],
@@ -52,7 +51,7 @@ export const secagg: Bench<Options> = {
 		"criticalSeconds is the CPU on the longest path if every participant had a machine: the coordinator's, and in each phase the slowest participant's with the median's share of what was computed once.",
 		"Phases sum a participant's own steps by the phase it was in, encoding and decoding included, and its vector work by kind. The thread's CPU clock moves with the scheduler's ticks, so figures of a few milliseconds are coarse.",
 	],
-	async run({ participants, parameters, dropout, tolerated, bits, threads, memory, sparse }) {
+	async run({ participants, parameters, dropout, tolerated, bits, threads, memory }) {
 		const costs: Row[] = [];
 		const phases: Row[] = [];
 		const graphs: Row[] = [];
@@ -68,7 +67,6 @@ export const secagg: Bench<Options> = {
 								corruptFraction: RULES.assumedCorruptFraction,
 								tolerated: Math.max(most, rate),
 								dropout: rate,
-								graph: sparse?.[0] === 1 ? "sparse" : undefined,
 								length,
 								modulusBits,
 								random: randomBytes,

@@ -44,7 +44,6 @@ export function settingOf(options: {
 	readonly corruptFraction: number;
 	readonly tolerated: number;
 	readonly dropout: number;
-	readonly graph?: "sparse" | undefined;
 	readonly length: number;
 	readonly modulusBits: number;
 	readonly random: RandomBytes;
@@ -56,10 +55,7 @@ export function settingOf(options: {
 	}).sort((a, b) => (a.peer < b.peer ? -1 : 1));
 	const corruption = Math.floor(corruptFraction * members + 1e-9);
 	const minimumSurvivors = Math.max(2, members - Math.floor(tolerated * members + 1e-9));
-	const cohort = cohortParameters(
-		{ members, corruption, dropped: members - minimumSurvivors },
-		options.graph,
-	);
+	const cohort = cohortParameters({ members, corruption, dropped: members - minimumSurvivors });
 	const beacon = random(32);
 	// Every k-th, so that the coordinator stays and nobody loses a whole neighbourhood.
 	const lost = Math.floor(dropout * members + 1e-9);

@@ -52,18 +52,15 @@ export function cohortSecurityOf(
 	if (who.cohorts !== undefined) return securityOfOne(who, who.cohorts);
 	const members = Math.max(minimumSurvivors, selectedOf(choice, participants));
 	const electorate = { members: new Array<string>(participants).fill(""), corruption };
-	const cohort = cohortParameters(
-		{
-			members,
-			// Only a uniform selection is a random part of the participants.
-			corruption:
-				(choice?.strategy ?? "uniform") === "uniform"
-					? corruptionAmong(electorate, members)
-					: Math.min(corruption, members),
-			dropped: members - minimumSurvivors,
-		},
-		spec.aggregation.graph,
-	);
+	const cohort = cohortParameters({
+		members,
+		// Only a uniform selection is a random part of the participants.
+		corruption:
+			(choice?.strategy ?? "uniform") === "uniform"
+				? corruptionAmong(electorate, members)
+				: Math.min(corruption, members),
+		dropped: members - minimumSurvivors,
+	});
 	return described(cohort, {
 		participants: members,
 		assumedCorrupt: corruption,

@@ -162,8 +162,6 @@ export interface TrainingJobOptions extends JobParticipants {
 	readonly later?: readonly JobParticipants[] | undefined;
 	/** Whether somebody who is no participant here may have become one; nobody where absent. */
 	readonly mayHaveJoined?: ((peer: PeerId) => boolean) | undefined;
-	/** Asks for a ring in cohorts that could have a complete graph. */
-	readonly graph?: "sparse" | undefined;
 	/** Rounds over a tree: largest cohort, and the share of a cohort that may be missing from its sum. */
 	readonly tree?: { readonly cohortSize: number; readonly toleratedDropout: number } | undefined;
 	/** Buffered rounds: contributions that a round takes, and rounds that one may have missed while it was made. */

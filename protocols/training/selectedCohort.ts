@@ -8,7 +8,6 @@ interface JobCohort {
 	readonly electorate: Electorate;
 	readonly selection?: SelectionRule | undefined;
 	readonly minimumSurvivors: number;
-	readonly graph?: "sparse" | undefined;
 }
 
 /**
@@ -17,14 +16,14 @@ interface JobCohort {
  * @throws AlthingError `aggregation.no_parameters`
  */
 export function cohortOfSelected(
-	{ electorate, selection, minimumSurvivors, graph }: JobCohort,
+	{ electorate, selection, minimumSurvivors }: JobCohort,
 	selected: number,
 ): CohortParameters {
 	const corruption =
 		selection?.choice.strategy === "uniform"
 			? corruptionAmong(electorate, selected)
 			: Math.min(electorate.corruption, selected);
-	return cohortParameters({ members: selected, corruption, dropped: selected - minimumSurvivors }, graph);
+	return cohortParameters({ members: selected, corruption, dropped: selected - minimumSurvivors });
 }
 
 /** Whether a session of so many of the participants is safe and can be opened with the fewest survivors. */

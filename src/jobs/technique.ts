@@ -37,7 +37,6 @@ export interface Specification {
 	};
 	readonly aggregation: {
 		readonly minimumSurvivors?: number | undefined;
-		readonly graph?: "sparse" | undefined;
 		readonly phaseTimeoutMs: number;
 		readonly contributionTimeoutMs?: number | undefined;
 	};

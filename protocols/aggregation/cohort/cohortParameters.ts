@@ -55,16 +55,14 @@ export interface CohortAssumptions {
 
 /**
  * The smallest graph that holds under the assumptions.
- * @param graph without it, cohorts of up to {@link LARGEST_COMPLETE_COHORT} have the complete one
  * @throws AlthingError `aggregation.no_parameters` saying which condition cannot be met
  */
-export function cohortParameters(assumed: CohortAssumptions, graph?: "sparse"): CohortParameters {
+export function cohortParameters(assumed: CohortAssumptions): CohortParameters {
 	const { members, corruption, dropped } = assumed;
 	if (![members, corruption, dropped].every((count) => Number.isInteger(count) && count >= 0)) {
 		throw unmet(assumed, "the numbers of members must be non-negative integers");
 	}
-	if (members <= LARGEST_COMPLETE_COHORT)
-		return graph === "sparse" ? ringForAnyOrder(assumed) : { graph: "complete" };
+	if (members <= LARGEST_COMPLETE_COHORT) return { graph: "complete" };
 	const key = `${members}/${corruption}/${dropped}`;
 	const known = found.get(key);
 	if (known !== undefined) return known;
@@ -95,19 +93,6 @@ export function cohortParameters(assumed: CohortAssumptions, graph?: "sparse"): 
 
 const found = new Map<string, RingCohort>();
 const REMEMBERED = 64;
-
-/**
- * A ring that leaves nothing to chance: t and w exceed the number of all corrupt members, and t holders remain when all
- * of those withhold their shares beside the dropouts. The complete graph where that takes everybody.
- */
-function ringForAnyOrder({ members, corruption, dropped }: CohortAssumptions): CohortParameters {
-	// Where nobody colludes, a single neighbour must still learn nothing.
-	const threshold = Math.max(1, corruption) + 1;
-	const even = (count: number) => count + (count % 2);
-	const holders = even(threshold + corruption + dropped);
-	if (holders >= members - 1) return { graph: "complete" };
-	return { graph: "ring", holders, threshold, mates: even(threshold + dropped), windowSurvivors: threshold };
-}
 
 /**
  * Corrupt members that a part of an electorate drawn by a beacon has at most, but for a chance of 2^-(sigma + 1).

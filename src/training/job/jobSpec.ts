@@ -27,7 +27,6 @@ import { cohortTreeContradiction } from "./cohortTreeChoice.ts";
 import { compressionContradiction, compressionSchema } from "./compressionChoice.ts";
 import { contributionTimeContradiction, contributionTimeoutMs } from "./contributionTime.ts";
 import { robustnessGap, robustnessOf, withRobustness } from "./defaultRobustness.ts";
-import { graph, graphContradiction } from "./graphChoice.ts";
 import { modelChoiceSchema } from "./modelChoice.ts";
 import { personalizationContradiction, personalizationSchema } from "./personalizationChoice.ts";
 import { contradiction, privacySchema } from "./privacyChoice.ts";
@@ -37,7 +36,6 @@ import { trainingContradiction, trainingSchema } from "./trainingChoice.ts";
 const aggregationSchema = z.strictObject({
 	minimumSurvivors,
 	cohortSize,
-	graph,
 	phaseTimeoutMs,
 	contributionTimeoutMs,
 	updateNormBound: z
@@ -117,7 +115,6 @@ export function validated(spec: JobSpec, where: string): JobSpec {
 		scheduleContradiction(spec) ??
 		contributionTimeContradiction(spec) ??
 		cohortTreeContradiction({ ...spec, robustness }) ??
-		graphContradiction({ ...spec, robustness }) ??
 		(personalization && personalizationContradiction(personalization, training, privacy)) ??
 		contradiction(privacy, training) ??
 		(selection === undefined ? undefined : selectionContradiction(selection, privacy, spec)) ??

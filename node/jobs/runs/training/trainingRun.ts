@@ -470,7 +470,6 @@ function machineOf(
 		...participantsOf(spec, charter, job),
 		later: later.map((generation) => participantsOf(spec, charter, generation)),
 		mayHaveJoined,
-		graph: spec.aggregation.graph,
 		tree: cohortTreeOf(spec, charter, participants.length),
 		rounds: plan.rounds,
 		roundsPerEpoch: buffered ? BUFFERED_ROUNDS_PER_EPOCH : ROUNDS_PER_EPOCH,
