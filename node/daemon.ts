@@ -17,7 +17,7 @@ import { Budgets } from "./budget/budgets.ts";
 import { earlierDealings, tellDealings } from "./budget/earlierDealings.ts";
 import { BUDGET_KIND } from "./budget/ledgerRecords.ts";
 import { summariseInThread } from "./budget/summaries.ts";
-import { createTightAccountant } from "./budget/tightAccounting.ts";
+import { TightAccountant } from "./budget/tightAccounting.ts";
 import { type Controls, startControls } from "./compliance/controls/controls.ts";
 import { logModel } from "./compliance/registers/descent.ts";
 import { loadConfig } from "./config/loadConfig.ts";
@@ -157,7 +157,11 @@ class Daemon {
 	readonly #wallClock = { nowMs: () => Date.now() };
 	readonly #events = new EventHub({ clock: this.#wallClock });
 	readonly #runsNoJob = () => (this.#jobs?.running ?? 0) === 0;
-	readonly #tightAccountant = createTightAccountant(this.#runsNoJob);
+	readonly #tightAccountant = new TightAccountant({
+		runningJobs: () => this.#jobs?.running ?? 0,
+		answer: async (question, group) =>
+			answerOf(await this.#openedPool().run({ kind: "account", question }, { group }), "accounted").stated,
+	});
 	readonly #forecastThread: ForecastThread;
 	#store: Store | undefined;
 	#entries: NodeEntries | undefined;
@@ -320,6 +324,7 @@ class Daemon {
 		this.#pool = createWorkerPool<WorkerTask, WorkerResult>({
 			script: new URL("./jobs/trainingWorker.ts", import.meta.url),
 			threads: this.#parts.config.training.threads,
+			youngGenerationMiB: 6,
 			mayEndIdle: this.#runsNoJob,
 			maximumMemoryMiB: this.#threadMemoryMiB,
 		});
@@ -341,7 +346,7 @@ class Daemon {
 			condensed: state.condensed.get(BUDGET_KIND),
 			records: state.records.get(BUDGET_KIND) ?? [],
 			defaults: config.budgets,
-			tight: (question, group) => this.#tightAccountant.run(question, { group }),
+			tight: (question, asking) => this.#tightAccountant.answer(question, asking),
 			earlierDealings: () => earlierDealings(store.journal),
 		});
 		this.#budgets = budgets;

@@ -17,7 +17,7 @@ import { BudgetClock, type BudgetTime } from "./budgetClock.ts";
 import { BUDGET_KIND, budgetsIn, isChange } from "./ledgerRecords.ts";
 
 /** Who charges, refunds and finalises: no person. */
-const NODE = "node";
+export const NODE = "node";
 
 const DAY_MS = 86_400_000;
 

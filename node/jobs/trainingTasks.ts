@@ -5,6 +5,7 @@ import type { Participation } from "../../src/jobs/participation.ts";
 import type { Circumstances, OpenJob, ProtocolEstimate } from "../../src/jobs/protocolChoice.ts";
 import type { ResolvedSpecification } from "../../src/jobs/specification.ts";
 import type { SiteJob } from "../../src/jobs/technique.ts";
+import type { Stated, TightQuestion } from "../../src/privacy/budget/statement.ts";
 import type { ResolvedJobSpec } from "../../src/training/job/jobSpec.ts";
 import type { TreeAnswers, TreeTask } from "../models/trees/treeTasks.ts";
 import type { Asked, QueriedData, Question, QuestionAnswer, QuestionCost } from "../queries/queryWork.ts";
@@ -19,6 +20,7 @@ export type WorkerTask =
 	/** What the job's technique does at a site, by name (src/jobs/technique.ts). */
 	| { readonly kind: "site"; readonly job: SiteJob; readonly name: string; readonly task: unknown }
 	| { readonly kind: "aggregate"; readonly piece: VectorPiece }
+	| { readonly kind: "account"; readonly question: TightQuestion }
 	/** One of keyTasks.ts, with what it is given. */
 	| { readonly kind: "keys"; readonly name: keyof KeyTasks; readonly given: readonly unknown[] }
 	/** Model files, evaluation and predictions, which need an engine too. */
@@ -46,6 +48,7 @@ export type WorkerResult =
 	| { readonly kind: "protocol"; readonly name: string }
 	| { readonly kind: "site"; readonly result: unknown }
 	| { readonly kind: "aggregated"; readonly result: PieceResult }
+	| { readonly kind: "accounted"; readonly stated: Stated }
 	| { readonly kind: "keys"; readonly result: unknown }
 	| { readonly kind: "predictions"; readonly outputs: Float32Array }
 	| { readonly kind: "trees"; readonly answer: TreeAnswers[keyof TreeAnswers] }

@@ -6,6 +6,7 @@ import type { SiteJob, SiteOutcome, Technique } from "../../src/jobs/technique.t
 import { techniqueOf } from "../../src/jobs/techniques.ts";
 import { WARM_BYTES, WarmSites } from "../../src/jobs/warmSites.ts";
 import { createTrainer } from "../../src/learning/trainer.ts";
+import { tightAnswer } from "../../src/privacy/budget/statement.ts";
 import { modelOf } from "../../src/training/plan/plan.ts";
 import { answerQuestion, costOfQuestion } from "../queries/queryWork.ts";
 import { serveTasks, type TaskOutcome } from "../workers/serveTasks.ts";
@@ -51,6 +52,8 @@ async function run(task: WorkerTask): Promise<TaskOutcome<WorkerResult>> {
 			const result = runPiece(task.piece);
 			return { result: { kind: "aggregated", result }, transfer: buffersOf(result) };
 		}
+		case "account":
+			return { result: { kind: "accounted", stated: tightAnswer(task.question) } };
 		case "keys": {
 			const { performOnKeys } = await import("./keyTasks.ts");
 			return { result: { kind: "keys", result: performOnKeys(task.name, task.given) } };

@@ -60,6 +60,8 @@ export interface WorkerPoolOptions {
 	 * with its thread. What native libraries take for themselves is not seen. Without it there is no limit.
 	 */
 	readonly maximumMemoryMiB?: number;
+	/** Most room of one thread for new objects; V8's default is up to 192 MiB. Typed arrays lie outside it. */
+	readonly youngGenerationMiB?: number;
 	/** Most tasks of one group that may wait; one more is refused. Other groups do not notice. */
 	readonly maximumWaiting?: number;
 	/**
@@ -217,9 +219,11 @@ class ThreadPool<Task, Result> implements WorkerPool<Task, Result> {
 	}
 
 	#startThread(): Thread<Task, Result> {
-		const { script, workerData, maximumMemoryMiB, mayEndIdle } = this.#options;
-		const resourceLimits =
-			maximumMemoryMiB === undefined ? {} : { maxOldGenerationSizeMb: HEAP_ROOM * maximumMemoryMiB };
+		const { script, workerData, maximumMemoryMiB, youngGenerationMiB, mayEndIdle } = this.#options;
+		const resourceLimits = {
+			maxYoungGenerationSizeMb: youngGenerationMiB,
+			maxOldGenerationSizeMb: maximumMemoryMiB && HEAP_ROOM * maximumMemoryMiB,
+		};
 		const calls = new UninterruptedCalls();
 		const worker = calls.watch(() => new Worker(builtScript(script), { workerData, resourceLimits }));
 		const thread: Thread<Task, Result> = {

@@ -136,7 +136,9 @@ export class DataStreams {
 			return await thread.run(task);
 		} finally {
 			this.#passing.delete(thread);
-			this.#keep(thread);
+			// What follows works on the records in memory, and has more use for the thread's 25 MB.
+			if (task.kind === "collect") void thread.close();
+			else this.#keep(thread);
 		}
 	}
 

@@ -3,9 +3,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { encodeCanonical } from "../../../crypto/encoding.ts";
-import { Budgets } from "../../../node/budget/budgets.ts";
+import { Budgets, NODE } from "../../../node/budget/budgets.ts";
 import { BUDGET_KIND } from "../../../node/budget/ledgerRecords.ts";
-import { createTightAccountant } from "../../../node/budget/tightAccounting.ts";
+import { TightAccountant } from "../../../node/budget/tightAccounting.ts";
 import { type Journal, openJournal } from "../../../node/store/journal.ts";
 import { planJob } from "../../../src/jobs/jobPlan.ts";
 import { gaussian, poissonSampled } from "../../../src/privacy/accounting/events.ts";
@@ -370,14 +370,31 @@ describe("a planned account", () => {
 	});
 });
 
-it("the worker's answer is the tight accountant's", async () => {
-	const pool = createTightAccountant();
-	try {
-		const question = { event, delta: 1e-5 };
-		expect(await pool.run(question)).toEqual(tightAnswer(question));
-	} finally {
-		await pool.stop();
-	}
+describe("the tight accountant", () => {
+	const question = { event, delta: 1e-5 };
+	const ofTraining = { epsilon: 123, method: "pld" } as const;
+
+	it("asks the threads that train for a job that runs alone", async () => {
+		const accountant = new TightAccountant({ runningJobs: () => 1, answer: async () => ofTraining });
+		expect(await accountant.answer(question, "a")).toBe(ofTraining);
+	});
+
+	it.each([
+		["several jobs run", 2, "a", async () => ofTraining],
+		["the node asks", 1, NODE, async () => ofTraining],
+		["those threads fail", 1, "a", () => Promise.reject(new Error("crashed"))],
+		["those threads are late", 1, "a", () => new Promise<never>(() => {})],
+	])("answers in its own thread once %s", async (_, jobs, asking, answer) => {
+		const training = { runningJobs: () => jobs, answer };
+		const accountant = new TightAccountant(training);
+		try {
+			expect(await accountant.answer(question, asking)).toEqual(tightAnswer(question));
+			Object.assign(training, { runningJobs: () => 1, answer: async () => ofTraining });
+			expect(await accountant.answer(question, "a")).toEqual(tightAnswer(question));
+		} finally {
+			await accountant.stop();
+		}
+	});
 });
 
 it("charges nothing, and says why, where the journal cannot be written", async () => {
