@@ -12,6 +12,7 @@ export class AttendedClock {
 	readonly #wallMs: () => number;
 	#attendedMs = 0;
 	#lookedMs: number;
+	#mostPerLookMs = MOST_PER_LOOK_MS;
 	#timer: NodeJS.Timeout | undefined;
 
 	/** @param wallMs a monotonic clock; default `performance.now` */
@@ -21,17 +22,23 @@ export class AttendedClock {
 	}
 
 	start(): void {
-		this.#timer ??= setInterval(() => this.look(), LOOK_MS).unref();
+		if (this.#timer !== undefined) return;
+		this.look();
+		this.#mostPerLookMs = MOST_PER_LOOK_MS;
+		this.#timer = setInterval(() => this.look(), LOOK_MS).unref();
 	}
 
+	/** Until the next start it runs with the wall clock, and wakes nobody. */
 	stop(): void {
+		this.look();
+		this.#mostPerLookMs = Number.POSITIVE_INFINITY;
 		clearInterval(this.#timer);
 		this.#timer = undefined;
 	}
 
 	/** Milliseconds attended so far; never back. */
 	nowMs(): number {
-		return this.#attendedMs + Math.min(MOST_PER_LOOK_MS, this.#wallMs() - this.#lookedMs);
+		return this.#attendedMs + Math.min(this.#mostPerLookMs, this.#wallMs() - this.#lookedMs);
 	}
 
 	/** The event loop has come round. */

@@ -236,6 +236,8 @@ export class Jobs implements Omit<JobService, "check"> {
 		const slotCheck = setInterval(() => {
 			for (const job of this.#jobs.values()) this.#progress.endHopeless(job);
 			this.#admitNext();
+			if ([...this.#jobs.keys()].every((jobId) => this.#states.hasEnded(jobId))) this.#clock.stop();
+			else this.#clock.start();
 		}, SLOT_CHECK_MS);
 		this.#unsubscribe.push(() => clearInterval(slotCheck));
 	}

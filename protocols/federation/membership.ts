@@ -12,6 +12,7 @@ import type { PeerId, SigningKey } from "../../crypto/identity.ts";
 import type { Effects, Machine, RandomBytes } from "../contract.ts";
 import { quorum } from "../decision/index.ts";
 import { EffectCollector } from "../effects.ts";
+import { GossipPace } from "../gossipPace.ts";
 import { Approvals } from "./approval/approvals.ts";
 import type { PendingRequest } from "./approval/pendingRequests.ts";
 import { Candidate, type CandidateAnswer } from "./candidate.ts";
@@ -54,6 +55,7 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 	readonly #approvals: Approvals;
 	/** What was written down, of decided versions no longer. */
 	#journal: FederationPromise[];
+	readonly #pace = new GossipPace();
 	readonly #linked = new Set<PeerId>();
 	/** Undefined until this node is a member. */
 	#chain: CharterChain | undefined;
@@ -513,7 +515,8 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 		} else {
 			if (this.#decision === undefined) return;
 			if (this.#approvals.prune(chain)) out.output({ kind: "pending", requests: this.pending() });
-			for (const peer of this.#draw(chain)) this.#sendStatus(out, peer, true);
+			const version = this.pending().length === 0 ? chain.head.version : undefined;
+			for (const peer of this.#pace.turn(this.#draw(chain), version)) this.#sendStatus(out, peer, true);
 		}
 		out.timer(GOSSIP, this.#chain === undefined ? CANDIDATE_RETRY_MS : GOSSIP_MS);
 	}

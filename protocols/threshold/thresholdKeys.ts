@@ -10,6 +10,7 @@ import type { Commitments, SecretValues } from "../../crypto/threshold/keyset.ts
 import type { Effects, Machine, RandomBytes } from "../contract.ts";
 import { EffectCollector } from "../effects.ts";
 import { type Charter, type CharterChain, memberOf } from "../federation/index.ts";
+import { GossipPace } from "../gossipPace.ts";
 import { type CertifiedEpoch, indexOf, isLater, type KnownEpoch, verifyEpoch } from "./epoch.ts";
 import { type KeyTask, Making, type Out } from "./making.ts";
 import type { KeyMessage, StatusMessage } from "./messages.ts";
@@ -65,6 +66,7 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, Commitments, 
 	#making: Making | undefined;
 	#repair: ShareRepair | undefined;
 	readonly #help: RepairHelp;
+	readonly #pace = new GossipPace();
 	readonly #linked = new Set<PeerId>();
 	/** Other holders of the latest epoch that have their shares. */
 	readonly #ready = new Set<PeerId>();
@@ -307,13 +309,22 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, Commitments, 
 			if (making.lacksContent) out.sendAll(this.#draw(), this.#status());
 		} else if (nowMs - this.#gossipedMs >= IDLE_MS) {
 			this.#gossipedMs = nowMs;
-			out.sendAll(this.#draw(), this.#status());
+			out.sendAll(this.#pace.turn(this.#draw(), this.#settledEpoch()), this.#status());
 		}
 		if (latest !== undefined) this.#help.tick(latest, out, nowMs);
 		this.#repairShare(out, nowMs);
 		const isBusy =
 			making !== undefined || this.#repair !== undefined || this.#help.isOpen || this.#isSettling(nowMs);
 		out.timer(TICK, isBusy ? BUSY_MS : IDLE_MS);
+	}
+
+	/** The key's epoch, once this node and all linked members are known to have their shares of it. */
+	#settledEpoch(): number | undefined {
+		const { keyset, share } = this.current ?? {};
+		const lacks = this.#chain.head.members.some(
+			({ peer }) => this.#linked.has(peer) && !this.#ready.has(peer),
+		);
+		return share === undefined || lacks ? undefined : keyset?.epoch;
 	}
 
 	#isSettling(nowMs: number): boolean {

@@ -88,11 +88,11 @@ export class FederationSignatures {
 			...jobs.map((jobId) => ({ kind: "model", jobId }) as const),
 		];
 		for (const subject of subjects) if (!signed.has(subjectKey(subject))) this.#want(subject);
-		this.#timer = setInterval(() => this.#look(), LOOK_MS);
+		this.#lookLater();
 	}
 
 	stop(): void {
-		clearInterval(this.#timer);
+		clearTimeout(this.#timer);
 		this.#stopping.abort(new Error("the node is stopping"));
 	}
 
@@ -167,6 +167,17 @@ export class FederationSignatures {
 		if (this.#missing.has(key)) return;
 		const dueMs = this.#options.nowMs() + FIRST_MS + TURN_MS * this.#turnOf(key);
 		this.#missing.set(key, { subject, dueMs, pauseMs: PATIENCE_MS, isAsked: false });
+		this.#lookLater();
+	}
+
+	/** For as long as a signature is missing. */
+	#lookLater(): void {
+		if (this.#driver === undefined || this.#missing.size === 0 || this.#stopping.signal.aborted) return;
+		this.#timer ??= setTimeout(() => {
+			this.#timer = undefined;
+			this.#look();
+			this.#lookLater();
+		}, LOOK_MS);
 	}
 
 	/** This node's place among the members, in an order that is another one for each statement. */

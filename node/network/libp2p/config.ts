@@ -19,6 +19,7 @@ import type { NetworkLimits, NetworkOptions } from "./options.ts";
 
 const MiB = 1024 * 1024;
 const DAY_MS = 24 * 3600 * 1000;
+const GOSSIP_BEAT_SECONDS = 5;
 const PREFIX = "althing";
 
 type Services = { gate: object; dht: KadDHT; pubsub: GossipSub };
@@ -125,7 +126,11 @@ export async function createNode(
 				// A federation's members are all linked: send one's own to each rather than to the mesh.
 				floodPublish: true,
 				msgIdFn: announcementId,
+				// The mesh only mends gaps, and need not wake the node every second.
+				heartbeatInterval: GOSSIP_BEAT_SECONDS * 1000,
 				scoreParams: {
+					decayInterval: GOSSIP_BEAT_SECONDS * 1000,
+					behaviourPenaltyDecay: 0.2 ** GOSSIP_BEAT_SECONDS,
 					// By default more than ten members behind one address, as behind a relay, silence one
 					// another. Who may speak is the charter's matter (gate.ts).
 					IPColocationFactorWeight: 0,

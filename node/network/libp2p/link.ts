@@ -18,6 +18,7 @@ import { TokenBucket } from "./tokenBucket.ts";
 import { Wire } from "./wire.ts";
 
 const HELLO_TIMEOUT_MS = 5_000;
+const LONGEST_RTT_AGE_MS = 60_000;
 
 interface Pending {
 	readonly resolve: (answer: Frame) => void;
@@ -50,6 +51,9 @@ export class Link {
 	readonly #wire: Wire;
 	readonly #pace: TokenBucket;
 	readonly #pending: Map<number, Pending>;
+	readonly #openedMs: number;
+	#askedMs = 0;
+	#rttDueMs = 0;
 	#nextId = 1;
 	#closed = false;
 	#heartbeat: NodeJS.Timeout;
@@ -115,6 +119,7 @@ export class Link {
 		this.#wire = wire;
 		this.#pending = pending;
 		this.#deps = deps;
+		this.#openedMs = deps.nowMs();
 		// Four fifths of what the peer allows, so that an honest burst is never taken for a flood.
 		const rate = remote.messagesPerSecond * 0.8;
 		this.#pace = new TokenBucket(rate, rate * 4, deps.nowMs());
@@ -152,6 +157,7 @@ export class Link {
 		until: AbortSignal | number,
 	): Promise<Frame> {
 		const id = this.newId();
+		this.#askedMs = this.#deps.nowMs();
 		return new Promise<Frame>((resolve, reject) => {
 			if (this.#closed) {
 				reject(unreachable(this.peer, "the link is closed"));
@@ -207,16 +213,24 @@ export class Link {
 		this.#pending.get(frame.id)?.resolve(frame);
 	}
 
+	/** Pings a peer whose answer is awaited, or that has long been quiet. Closes the link if no byte follows. */
 	#beat(): void {
 		const now = this.#deps.nowMs();
-		const silentMs = now - (this.#deps.lastSeenMs() ?? now);
-		if (silentMs > this.#deps.limits.silenceMs) {
-			const error = new Error(`no byte came for ${Math.round(silentMs)} ms`);
+		const { silenceMs, heartbeatMs } = this.#deps.limits;
+		const seenMs = this.#deps.lastSeenMs() ?? now;
+		// To the nearest beat: timers are not exact.
+		const isLongAgo = (ms: number) => now - ms > silenceMs - heartbeatMs / 2;
+		if (this.#pingSent !== undefined) {
+			if (!isLongAgo(Math.max(seenMs, this.#pingSent.atMs))) return;
+			const error = new Error(`no byte came for ${Math.round(now - seenMs)} ms`);
 			this.close(error);
 			this.connection.abort(error);
 			return;
 		}
-		if (this.#pingSent !== undefined) return;
+		const isAwaited = this.#pending.size > 0 || this.#askedMs > seenMs;
+		if (!isAwaited && !isLongAgo(seenMs) && now < this.#rttDueMs) return;
+		// Soon again on a new link, whose first round trips wait for all that a start has to do.
+		this.#rttDueMs = now + Math.min(now - this.#openedMs, LONGEST_RTT_AGE_MS);
 		this.#pingSent = { id: this.newId(), atMs: now };
 		this.#wire.write(encodeFrame(FRAME.ping, this.#pingSent.id)).catch((error) => this.close(error));
 	}

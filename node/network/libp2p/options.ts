@@ -46,9 +46,9 @@ export interface NetworkLimits {
 	readonly maxStrangers: number;
 	/** New inbound connections per second and IP address. */
 	readonly inboundConnectionsPerSecond: number;
-	/** Time between heartbeats on the control stream. */
+	/** Time between pings on the control stream while an answer is awaited. */
 	readonly heartbeatMs: number;
-	/** A link from which no byte came for this long is closed. */
+	/** A link is pinged when no byte came for this long, and closed when none came for this long after a ping. */
 	readonly silenceMs: number;
 	/** Longest pause between two dials of an unreachable member. */
 	readonly redialCapMs: number;
@@ -76,7 +76,7 @@ export const DEFAULT_LIMITS: NetworkLimits = {
 	maxConnections: 300,
 	maxStrangers: 64,
 	inboundConnectionsPerSecond: 100,
-	heartbeatMs: 2_000,
+	heartbeatMs: 5_000,
 	silenceMs: 15_000,
 	redialCapMs: 60_000,
 	banMs: 30_000,

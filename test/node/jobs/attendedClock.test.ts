@@ -36,3 +36,14 @@ it("never goes back, and never runs ahead", () => {
 		}),
 	);
 });
+
+it("runs with the wall clock while it is stopped, and attends again after a start", () => {
+	let wallMs = 0;
+	const clock = new AttendedClock(() => wallMs);
+	clock.stop();
+	wallMs += 60_000;
+	clock.start();
+	wallMs += 60_000;
+	clock.stop();
+	expect(clock.nowMs()).toBe(60_300);
+});
