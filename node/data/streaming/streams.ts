@@ -26,6 +26,7 @@ export class DataStreams {
 	/** Of all but jobs' rounds. */
 	readonly #passing = new Set<StreamThread>();
 	#idle: { readonly thread: StreamThread; readonly timer: NodeJS.Timeout } | undefined;
+	#collectedMs = Number.NEGATIVE_INFINITY;
 	#stopped = false;
 
 	/**
@@ -82,7 +83,11 @@ export class DataStreams {
 
 	/** Both parts as a model takes them, in memory that threads share. @throws AlthingError `data.*` */
 	async collect(set: RegisteredStream): Promise<SplitDataset> {
-		return answer(await this.#once({ kind: "collect", set }), "collected").parts;
+		const { parts } = answer(await this.#once({ kind: "collect", set }), "collected");
+		// A job that has its records needs no reader, which takes 25 MB; a series of short jobs does.
+		if (performance.now() - this.#collectedMs > IDLE_MS) void this.#takeIdle()?.close();
+		this.#collectedMs = performance.now();
+		return parts;
 	}
 
 	/** All records in the codes that `prepare` and queries take. @throws AlthingError `data.*` */
@@ -136,9 +141,7 @@ export class DataStreams {
 			return await thread.run(task);
 		} finally {
 			this.#passing.delete(thread);
-			// What follows works on the records in memory, and has more use for the thread's 25 MB.
-			if (task.kind === "collect") void thread.close();
-			else this.#keep(thread);
+			this.#keep(thread);
 		}
 	}
 
