@@ -60,8 +60,14 @@ export function publicKey(keyset: Keyset, purpose: Purpose): Element {
 export function publicShare(keyset: Keyset, purpose: Purpose, index: number): Element {
 	if (!Number.isInteger(index) || index < 1 || index > keyset.holders.length)
 		throw new RangeError(`A key of ${keyset.holders.length} holders has no share ${index}.`);
-	return committedValue(keyset.commitments, purpose, index);
+	const shares = publicShares.get(keyset.commitments[purpose]) ?? [];
+	publicShares.set(keyset.commitments[purpose], shares);
+	shares[index] ??= committedValue(keyset.commitments, purpose, index);
+	return shares[index];
 }
+
+/** By commitments and index: every beacon is checked against the same ones. */
+const publicShares = new WeakMap<readonly Element[], Element[]>();
 
 /**
  * What a committed polynomial is at an index, times the generator.

@@ -162,7 +162,8 @@ export class Holder {
 				if (this.#values.size >= KEPT_ANSWERS) this.#values.clear();
 				this.#values.set(held.id, answer);
 			}
-			out.send(asker, answer);
+			// A value whose time has come is public. What is opened is for who asked alone.
+			out.sendAll(use.kind === "value" && asker === this.#self.peer ? keyset.holders : [asker], answer);
 			// Repeated, it is judged once more, which costs little.
 			this.withdraw(asker, held.id);
 		} catch (error) {

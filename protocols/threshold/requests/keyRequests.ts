@@ -18,6 +18,7 @@ import { type HeldRequest, Holder, type Verdict } from "./holder.ts";
 import type { KeyRequestMessage, MessageOf } from "./messages.ts";
 import type { RequestEffects, RequestOutput, RequestProgress } from "./outputs.ts";
 import { Request } from "./request.ts";
+import { ToldParts } from "./toldParts.ts";
 import { type KeyUse, useIdOf } from "./uses.ts";
 
 type StepEffects = Effects<KeyRequestMessage, never, RequestOutput, never>;
@@ -31,11 +32,14 @@ export interface CurrentKey {
 /** Requests are repeated: so soon after an answer, then ever more slowly. */
 const REPEAT_FIRST_MS = 2_000;
 const REPEAT_MAX_MS = 30_000;
+/** How long a holder waits for the others to tell their parts of a value, before it asks for them. */
+const UNASKED_MS = 200;
 
 export class KeyRequests {
 	readonly #self: SigningKey;
 	readonly #holder: Holder;
 	readonly #requests = new Map<string, { readonly request: Request; repeatMs: number }>();
+	readonly #told = new ToldParts();
 	#key: CurrentKey | undefined;
 
 	constructor(options: { readonly self: SigningKey; readonly random: RandomBytes }) {
@@ -64,8 +68,13 @@ export class KeyRequests {
 		const request = new Request(use, key.keyset);
 		this.#requests.set(id, { request, repeatMs: REPEAT_FIRST_MS });
 		const effects = this.#step((out) => {
-			request.ask(out);
-			out.timer(id, REPEAT_FIRST_MS);
+			const told = use.kind === "value" ? this.#told.take(id) : [];
+			for (const { holder, part } of told) this.#receive(out, holder, part);
+			if (!this.#requests.has(id)) return;
+			// Holders want a value at about the same time, and each then tells all others its part.
+			const tells = use.kind === "value" && key.share !== undefined;
+			request.ask(out, tells ? [this.#self.peer] : key.keyset.holders);
+			out.timer(id, tells ? UNASKED_MS : REPEAT_FIRST_MS);
 		});
 		return { id, effects };
 	}
@@ -156,9 +165,11 @@ export class KeyRequests {
 				break;
 			default: {
 				const known = this.#requests.get(toHex(message.id));
-				if (known === undefined) return;
-				known.repeatMs = REPEAT_FIRST_MS;
-				this.#answered(out, known.request, from, message);
+				if (known !== undefined) {
+					known.repeatMs = REPEAT_FIRST_MS;
+					this.#answered(out, known.request, from, message);
+				} else if (message.kind === "answer" && this.#key?.keyset.holders.includes(from))
+					this.#told.keep(from, message);
 			}
 		}
 	}

@@ -41,6 +41,7 @@ export class Request {
 	/** How often they were reminded. */
 	#reminders = 0;
 	readonly #answers = new Map<PeerId, Answered>();
+	readonly #asked = new Set<PeerId>();
 	readonly #waiting = new Set<PeerId>();
 	readonly #refused = new Map<PeerId, { readonly code: string; readonly reason: string }>();
 	/** They proved themselves wrong. */
@@ -67,18 +68,19 @@ export class Request {
 		};
 	}
 
-	/** Asks everybody who has not answered yet; to be repeated, since messages get lost and holders restart. */
-	ask(out: RequestEffects): void {
+	/** Asks those who have not answered yet; to be repeated, since messages get lost and holders restart. */
+	ask(out: RequestEffects, holders = this.#keyset.holders): void {
 		const { epoch } = this.#keyset;
 		const ask = { kind: "ask", epoch, attempt: this.#attempt, use: this.use } as const;
-		const asked = this.#keyset.holders.filter((holder) => !this.#isSettled(holder));
+		const asked = holders.filter((holder) => !this.#isSettled(holder));
+		for (const holder of asked) this.#asked.add(holder);
 		out.sendAll(asked, ask);
 	}
 
 	/** Who may still hold the request. */
 	unanswered(): PeerId[] {
 		return this.#keyset.holders.filter(
-			(holder) => this.use.kind === "signature" || !this.#answers.has(holder),
+			(holder) => this.#asked.has(holder) && (this.use.kind === "signature" || !this.#answers.has(holder)),
 		);
 	}
 

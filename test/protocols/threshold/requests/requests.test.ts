@@ -10,6 +10,7 @@ import {
 	type KeyUse,
 	provesWrongAnswer,
 } from "../../../../protocols/threshold/requests/index.ts";
+import { KEPT_PARTS } from "../../../../protocols/threshold/requests/toldParts.ts";
 import { dealKey } from "../../../crypto/threshold/dealtKey.ts";
 import { RequestSimulation } from "./requestSimulation.ts";
 
@@ -166,6 +167,46 @@ test("a value is the same, whoever asks and whoever answers", () => {
 	net.simulation.crash(net.peer(0));
 	net.simulation.crash(net.peer(1));
 	expect(net.result(3, net.request(3, VALUE))).toEqual(first);
+});
+
+describe("parts that are told unasked", () => {
+	const machineOf = (net: RequestSimulation, i: number) => net.machines.get(net.peer(i))!;
+
+	/** What a holder sends when it wants something, and its organization has judged that. */
+	function sentBy(net: RequestSimulation, i: number, use: KeyUse, kind: "allow" | "later" = "allow") {
+		net.simulation.run({ untilMs: 0 });
+		const { id, effects } = machineOf(net, i).request(use);
+		return [...effects.send!, ...machineOf(net, i).judge(net.peer(i), id, { kind }).send!];
+	}
+
+	test("give the value that asking gives, with one message to each", () => {
+		const net = new RequestSimulation();
+		for (const i of [0, 1, 2]) {
+			const sent = sentBy(net, i, VALUE);
+			expect(sent.map(({ message }) => message.kind)).toEqual(Array(4).fill("answer"));
+			machineOf(net, 3).receive(net.peer(i), sent[0]!.message);
+		}
+		const { id, effects } = machineOf(net, 3).request(VALUE);
+		expect(effects.send).toEqual([]);
+		expect(effects.output).toContainEqual({ kind: "done", id, result: net.result(4, net.request(4, VALUE)) });
+	});
+
+	test("are never of an opening, nor of a value before its time", () => {
+		const net = new RequestSimulation();
+		expect(sentBy(net, 0, VALUE, "later")).toEqual([]);
+		expect(sentBy(net, 0, sealed(net).use).map(({ message }) => message.kind)).toEqual(Array(4).fill("ask"));
+	});
+
+	test("are checked, and a flood displaces only its sender's", () => {
+		const net = new RequestSimulation();
+		const { message } = sentBy(net, 0, VALUE)[0]!;
+		if (message.kind !== "answer") throw new Error("no part was told");
+		const late = machineOf(net, 4);
+		for (const i of [0, 1, 2]) late.receive(net.peer(i), message);
+		for (let i = 0; i < KEPT_PARTS; i++) late.receive(net.peer(2), { ...message, id: hashFields("test", i) });
+		expect(late.request(VALUE).effects.faults).toMatchObject([{ peer: net.peer(1) }]);
+		expect(late.progress()).toMatchObject([{ answered: [net.peer(0)] }]);
+	});
 });
 
 test("who asks too early is answered as soon as the others know", () => {

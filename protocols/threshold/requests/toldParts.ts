@@ -1,0 +1,27 @@
+/** Parts of values that holders have told before this node wanted them. They are checked when it does. */
+import { toHex } from "../../../crypto/encoding.ts";
+import type { PeerId } from "../../../crypto/identity.ts";
+import type { MessageOf } from "./messages.ts";
+
+/** Of one holder: about one for each job under way. The oldest goes first, and can still be asked for. */
+export const KEPT_PARTS = 32;
+
+export class ToldParts {
+	/** By holder, then by the value's id in hex. */
+	readonly #parts = new Map<PeerId, Map<string, MessageOf<"answer">>>();
+
+	keep(holder: PeerId, part: MessageOf<"answer">): void {
+		const parts = this.#parts.get(holder) ?? new Map<string, MessageOf<"answer">>();
+		this.#parts.set(holder, parts.set(toHex(part.id), part));
+		if (parts.size > KEPT_PARTS) parts.delete(parts.keys().next().value as string);
+	}
+
+	/** Those of one value, which are then forgotten. */
+	take(id: string): { readonly holder: PeerId; readonly part: MessageOf<"answer"> }[] {
+		return [...this.#parts].flatMap(([holder, parts]) => {
+			const part = parts.get(id);
+			parts.delete(id);
+			return part === undefined ? [] : [{ holder, part }];
+		});
+	}
+}
