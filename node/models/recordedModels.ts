@@ -39,7 +39,7 @@ export interface FinishedRound {
 
 export interface RecordedModelsOptions {
 	readonly store: Pick<Store, "models" | "blobs" | "collection">;
-	/** The state with this hash (hex) that a job still has, if the disk has lost it. */
+	/** The state with this hash (hex) that a job still has in memory. */
 	readonly held?: (hash: string) => Uint8Array | undefined;
 	readonly nowMs?: () => number;
 }
@@ -96,7 +96,7 @@ export class RecordedModels {
 			}
 			return;
 		}
-		const model = this.#modelOf({ jobId, spec, state: () => this.#state(stateHash) });
+		const model = this.#modelOf({ jobId, spec, state: () => this.#newState(stateHash) });
 		const { hash, parameterCount } = await model.identity();
 		const known = before === undefined ? undefined : factsOf(before);
 		const { loss, accuracy, error, errorMargin } = finished.metrics;
@@ -182,6 +182,12 @@ export class RecordedModels {
 		const spec = resolveSpecification(checkSignedJob(job.spec)) as ModelSpec;
 		const state = () => this.#state(record.parametersHash);
 		return { record, job, spec, model: this.#modelOf({ jobId: record.jobId, spec, state }) };
+	}
+
+	/** A state that was just written is not read back while its job has it. @returns bytes of the caller's own */
+	async #newState(hash: string): Promise<Uint8Array> {
+		const held = (await this.#store.blobs.has(hash)) ? this.#held(hash) : undefined;
+		return held === undefined ? await this.#state(hash) : new Uint8Array(held);
 	}
 
 	/** @returns bytes of the caller's own */

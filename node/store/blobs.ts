@@ -3,17 +3,19 @@
  * renamed, so that a blob is there whole or not at all. The file name is the SHA-256 of the
  * content and tells whoever reads the disk that a known content is present.
  */
-import { existsSync } from "node:fs";
-import { type FileHandle, mkdir, open as openFile, readdir, rename, stat, unlink } from "node:fs/promises";
+import { constants, existsSync, statSync } from "node:fs";
+import { type FileHandle, mkdir, open as openFile, readdir, rename, unlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { AEAD_TAG_BYTES } from "../../crypto/aead.ts";
 import { Opening, sealInPieces } from "../../crypto/aeadInPieces.ts";
 import { type ByteParts, partsOf } from "../../crypto/byteParts.ts";
 import { toHex } from "../../crypto/encoding.ts";
 import { AlthingError, hasCode } from "../../crypto/error.ts";
-import { hashOf } from "../../crypto/hash.ts";
+import { hashOf, LARGE_BYTES } from "../../crypto/hash.ts";
 import { randomBytes } from "../../crypto/random.ts";
+import { releaseMemory } from "../../crypto/releaseMemory.ts";
 import { syncDirectory } from "./directorySync.ts";
+import { openDurable, writeDurably } from "./fileBytes.ts";
 
 export interface Blobs {
 	/**
@@ -36,8 +38,6 @@ export interface Blobs {
 const NONCE_BYTES = 12;
 /** Sealed or opened at a time: models are large, and nobody waits long for the event loop. */
 const PIECE_BYTES = 2 ** 20;
-/** Up to this size a blob takes one write, not one for each part. */
-const JOINED_BYTES = 2 ** 16;
 const TEMPORARY = ".writing-";
 /** Behind the name of a file that does not open: kept for whoever wants to look into it. */
 const DAMAGED = ".damaged";
@@ -87,15 +87,11 @@ class FileBlobs implements Blobs {
 			await syncDirectory(this.#directory);
 		}
 		try {
-			const file = await openFile(temporary, "wx", 0o600);
-			try {
-				const sealed = this.#sealed(hash, parts);
-				const isShort = parts.reduce((sum, { length }) => sum + length, 0) <= JOINED_BYTES;
-				await file.writeFile(isShort ? Buffer.concat([...sealed]) : sealed);
-				await file.sync();
-			} finally {
-				await file.close();
-			}
+			await writeNew(
+				temporary,
+				this.#sealed(hash, parts),
+				parts.reduce((sum, { length }) => sum + length, 0),
+			);
 			await rename(temporary, path);
 			await syncDirectory(dirname(path));
 		} catch (cause) {
@@ -178,7 +174,7 @@ class FileBlobs implements Blobs {
 	}
 
 	async has(hash: string): Promise<boolean> {
-		return exists(this.#pathOf(hash));
+		return statSync(this.#pathOf(hash), { throwIfNoEntry: false }) !== undefined;
 	}
 
 	async delete(hash: string): Promise<void> {
@@ -214,6 +210,27 @@ class FileBlobs implements Blobs {
 	}
 }
 
+/** Durable when it resolves. @param sealed is used up: left to the collector, a model a round keeps it going through the whole heap */
+async function writeNew(path: string, sealed: Iterable<Uint8Array>, plainBytes: number): Promise<void> {
+	const isShort = plainBytes <= PIECE_BYTES;
+	const file = await (isShort
+		? openDurable(path, constants.O_CREAT | constants.O_EXCL)
+		: openFile(path, "wx", 0o600));
+	try {
+		if (isShort) {
+			const pieces = [...sealed];
+			const bytes = Buffer.concat(pieces);
+			await writeDurably(file, bytes, 0);
+			if (plainBytes >= LARGE_BYTES) [bytes, ...pieces].forEach(releaseMemory);
+		} else {
+			await file.writeFile(sealed);
+			await file.sync();
+		}
+	} finally {
+		await file.close();
+	}
+}
+
 interface Plaintext {
 	set(bytes: Uint8Array, at: number): void;
 	fill(value: 0): unknown;
@@ -243,16 +260,6 @@ async function remove(path: string): Promise<void> {
 		await unlink(path);
 	} catch (cause) {
 		if (!isAbsent(cause)) throw cause;
-	}
-}
-
-async function exists(path: string): Promise<boolean> {
-	try {
-		await stat(path);
-		return true;
-	} catch (cause) {
-		if (isAbsent(cause)) return false;
-		throw cause;
 	}
 }
 

@@ -1,14 +1,16 @@
-import { open } from "node:fs/promises";
+import { closeSync, fsync, openSync } from "node:fs";
+import { promisify } from "node:util";
 
 /**
  * Makes a directory's entries durable (a created, renamed or removed file survives power
  * loss only after its directory was synced too).
  */
 export async function syncDirectory(directory: string): Promise<void> {
-	const handle = await open(directory, "r");
+	// The directory was just used, so only the sync waits for the disk.
+	const descriptor = openSync(directory, "r");
 	try {
-		await handle.sync();
+		await promisify(fsync)(descriptor);
 	} finally {
-		await handle.close();
+		closeSync(descriptor);
 	}
 }

@@ -1,12 +1,30 @@
 /** Files that are whole or not there, and reads and writes of all that was asked for. */
+import { constants } from "node:fs";
 import { type FileHandle, open, rename } from "node:fs/promises";
 import { dirname } from "node:path";
 import { syncDirectory } from "./directorySync.ts";
 
+/**
+ * On Linux a write under O_DSYNC is a write and an fdatasync (open(2)), for one hand-over to a thread. Elsewhere the
+ * flag is missing, or leaves the drive's cache unflushed.
+ */
+const SYNCED_WRITES = process.platform === "linux" ? constants.O_DSYNC : 0;
+
+/** Opens a file to be read, and written by {@link writeDurably}. @param flags further ones, of `fs.constants` */
+export function openDurable(path: string, flags = 0): Promise<FileHandle> {
+	return open(path, constants.O_RDWR | SYNCED_WRITES | flags, 0o600);
+}
+
+/** Resolves when the bytes are on the disk. @param file from {@link openDurable} or {@link createFile} */
+export async function writeDurably(file: FileHandle, bytes: Uint8Array, offset: number): Promise<void> {
+	await writeFully(file, bytes, offset);
+	if (SYNCED_WRITES === 0) await file.datasync();
+}
+
 /** Puts a file with these bytes in the place of whatever is at `path`, durably and at once; it stays open. */
 export async function createFile(path: string, bytes: Uint8Array): Promise<FileHandle> {
 	const unfinished = `${path}.next`;
-	const file = await open(unfinished, "w+", 0o600);
+	const file = await openDurable(unfinished, constants.O_CREAT | constants.O_TRUNC);
 	try {
 		await writeFully(file, bytes, 0);
 		await file.sync();

@@ -269,7 +269,7 @@ class ArchivingJournal implements Journal {
 		// Copied: the caller may reuse its buffer before the write happens.
 		const pending = {
 			kind,
-			body: Uint8Array.from(body),
+			body: new Uint8Array(body),
 			replaces,
 			isLine,
 			...Promise.withResolvers<number>(),

@@ -1,9 +1,8 @@
 /** The file of the journal's newest records: what is appended goes here, and is moved to the archive in time. */
-import { constants } from "node:fs";
-import { type FileHandle, open } from "node:fs/promises";
+import type { FileHandle } from "node:fs/promises";
 import { randomBytes } from "../../crypto/random.ts";
 import { corruptStore } from "./corruption.ts";
-import { createFile, readExactly, writeFully } from "./fileBytes.ts";
+import { createFile, openDurable, readExactly, writeDurably } from "./fileBytes.ts";
 import type { ArchivedRecord } from "./journalArchive.ts";
 import {
 	decodeFileHeader,
@@ -54,7 +53,7 @@ export class JournalFile {
 	): Promise<{ readonly file?: JournalFile; readonly truncatedBytes: number }> {
 		let file: FileHandle;
 		try {
-			file = await open(path, constants.O_RDWR);
+			file = await openDurable(path);
 		} catch (cause) {
 			if ((cause as NodeJS.ErrnoException).code === "ENOENT") return { truncatedBytes: 0 };
 			throw cause;
@@ -132,8 +131,7 @@ export class JournalFile {
 			encoded.push(bytes);
 		}
 		const bytes = Buffer.concat(encoded);
-		await writeFully(this.#file, bytes, offset);
-		await this.#file.datasync();
+		await writeDurably(this.#file, bytes, offset);
 		offset += bytes.length;
 		this.#end = { offset, sequence, link };
 	}

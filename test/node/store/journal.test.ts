@@ -1,5 +1,6 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { constants, readdirSync, readFileSync, readlinkSync, realpathSync } from "node:fs";
 import { appendFile, mkdtemp, open, readFile, rm, stat, truncate, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -266,3 +267,25 @@ test("a write error makes the journal unusable and loses nothing acknowledged", 
 	expect(journal.recovery.truncatedBytes).toBeGreaterThan(0);
 	await journal.close();
 });
+
+test.runIf(process.platform === "linux")(
+	"the kernel syncs each write to a new, a reopened and a replaced file",
+	async () => {
+		for (const archivedBytes of [2 ** 20, 2 ** 20, 1000]) {
+			const journal = await openJournal({ path, key, archivedBytes });
+			await journal.append("vote", new Uint8Array(1000));
+			await journal.append("vote", bytes("short"));
+			const descriptor = readdirSync("/proc/self/fd").find((name) => {
+				try {
+					return readlinkSync(`/proc/self/fd/${name}`) === realpathSync(path);
+				} catch {
+					// Closed since it was listed.
+					return false;
+				}
+			});
+			const [, flags] = /flags:\s+(\d+)/.exec(readFileSync(`/proc/self/fdinfo/${descriptor}`, "utf8"))!;
+			expect(Number.parseInt(flags!, 8) & constants.O_DSYNC).toBe(constants.O_DSYNC);
+			await journal.close();
+		}
+	},
+);
