@@ -4,11 +4,11 @@ import { type ByteParts, partsOf } from "./byteParts.ts";
 import { AlthingError } from "./error.ts";
 
 /** From here on bytes are neither joined to be hashed, nor hashed again where their hash is remembered. */
-export const LARGE_BYTES = 2 ** 20;
+export const LARGE_BYTES = 2 ** 16;
 const remembered = new WeakMap<ByteParts, Uint8Array>();
 
 /**
- * Remembers what bytes hash to, so that {@link sha256} need not go through megabytes again.
+ * Remembers what bytes hash to, so that {@link sha256} need not go through large ones again.
  * @param bytes that nobody changes from now on
  */
 export function rememberHash(bytes: Uint8Array, sha256: Uint8Array): void {
@@ -19,7 +19,7 @@ export function rememberedHash(bytes: Uint8Array): Uint8Array | undefined {
 	return remembered.get(bytes);
 }
 
-/** SHA-256 of bytes that nobody changes, in parts or not: of megabytes it is worked out once. */
+/** SHA-256 of bytes that nobody changes, in parts or not: of large ones it is worked out once. */
 export function hashOf(bytes: ByteParts): Uint8Array {
 	const known = remembered.get(bytes);
 	if (known !== undefined) return known;

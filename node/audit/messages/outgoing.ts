@@ -1,5 +1,5 @@
 /** The messages to one member on their way into the audit log. */
-import { LARGE_BYTES, rememberedHash, sha256 } from "../../../crypto/hash.ts";
+import { hashOf, rememberedHash } from "../../../crypto/hash.ts";
 import type { PeerId } from "../../../crypto/identity.ts";
 import { randomBytes } from "../../../crypto/random.ts";
 import {
@@ -14,6 +14,7 @@ import { Sender } from "../../../protocols/audit/reconciliation/sender.ts";
 import { encodeEntry } from "../../../src/audit/entry.ts";
 import { inclusionProof } from "../../../src/audit/tree/proofs.ts";
 import { roundedCount } from "../../data/publicSize.ts";
+import { MAX_INLINE_BYTES } from "../../network/libp2p/frames.ts";
 import type { Packet } from "../../network/port.ts";
 import type { AuditLog } from "../auditLog.ts";
 
@@ -28,13 +29,13 @@ interface Message {
 const NO_PAYLOAD = new Uint8Array();
 
 export function packetHash(channel: string, { body, blob }: Packet): string {
-	return messageHash(channel, body, blob?.length ? sha256(blob) : NO_PAYLOAD);
+	return messageHash(channel, body, blob?.length ? hashOf(blob) : NO_PAYLOAD);
 }
 
 /** The network hashes a large payload in slices before it offers it, and that hash is remembered. */
 function hashWhenKnown(channel: string, packet: Packet): Message["hash"] {
 	const { body, blob } = packet;
-	if (blob === undefined || blob.length < LARGE_BYTES) {
+	if (blob === undefined || blob.length <= MAX_INLINE_BYTES) {
 		const hash = packetHash(channel, packet);
 		return () => hash;
 	}

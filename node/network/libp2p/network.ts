@@ -44,6 +44,8 @@ const PATIENT_DIAL_MS = 6_000;
 const DIAL_WAIT_MS = 10_000;
 /** How long a broken payload waits for the link to come back before it fails. */
 const RELINK_MS = 10_000;
+/** So short a message has its payload in its frame, however many are under way. */
+const ALWAYS_INLINE_BYTES = 64 * 1024;
 
 export interface NetworkStatus {
 	readonly self: PeerId;
@@ -85,6 +87,8 @@ export class Libp2pNetwork implements Network {
 	readonly #learned = new Map<PeerId, Set<string>>();
 	readonly #reachedAt = new Map<PeerId, string>();
 	readonly #queues = new Map<string, Promise<unknown>>();
+	/** By member: of unanswered messages whose payloads are in their frames. Nothing overtakes those. */
+	readonly #inlineBytes = new Map<PeerId, number>();
 	readonly #observers = new Set<(peer: PeerId, connected: boolean) => void>();
 	readonly #closers: (() => void | Promise<void>)[] = [];
 	readonly #nowMs = (): number => performance.now();
@@ -252,7 +256,9 @@ export class Libp2pNetwork implements Network {
 		}
 		const { acknowledgeMs } = this.#limits;
 		const payloadBytes = packet.blob?.length ?? 0;
-		const isInline = payloadBytes > 0 && packet.body.length + payloadBytes <= MAX_INLINE_BYTES;
+		const sizeBytes = packet.body.length + payloadBytes;
+		const roomBytes = MAX_INLINE_BYTES - (this.#inlineBytes.get(to) ?? 0);
+		const isInline = payloadBytes > 0 && sizeBytes <= Math.max(ALWAYS_INLINE_BYTES, roomBytes);
 		const ask = (link: Link, transfer: string): Promise<Frame> => {
 			// Without it this would be another message than the one that the audit log tells of.
 			if (payloadBytes > 0 && transfer === "" && packet.blob?.length === 0)
@@ -269,12 +275,19 @@ export class Libp2pNetwork implements Network {
 			return link.ask(FRAME.inlineMessage, channel, { body: inlinePayload(packet) }, "", acknowledgeMs);
 		};
 		const key = `${to}|${channel}|${overtakes ? "ahead" : ""}`;
-		const frame = await this.#inOrder(key, to, isInline ? { body: packet.body } : packet, (link, transfer) =>
+		const answer = this.#inOrder(key, to, isInline ? { body: packet.body } : packet, (link, transfer) =>
 			ask(link, transfer).catch((error) => {
 				throw timedOut(error, `${to} did not acknowledge a message on "${channel}"`);
 			}),
 		);
+		const frame = await (isInline ? this.#countInline(to, sizeBytes, answer) : answer);
 		if (frame.type !== FRAME.acknowledge) throw this.#refusal(to, frame);
+	}
+
+	#countInline(to: PeerId, sizeBytes: number, answer: Promise<Frame>): Promise<Frame> {
+		const add = (bytes: number) => this.#inlineBytes.set(to, (this.#inlineBytes.get(to) ?? 0) + bytes);
+		add(sizeBytes);
+		return answer.finally(() => add(-sizeBytes));
 	}
 
 	/** Each send of a key writes its frame after the one before has written its own, but does not wait for that one's answer. */

@@ -3,7 +3,7 @@ import { setImmediate as settled } from "node:timers/promises";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { toHex } from "../../../crypto/encoding.ts";
-import { hashOf, LARGE_BYTES } from "../../../crypto/hash.ts";
+import { hashOf } from "../../../crypto/hash.ts";
 import { leafHash, merkleRoot } from "../../../crypto/merkle.ts";
 import type { AuditLog } from "../../../node/audit/auditLog.ts";
 import { Reconciliation } from "../../../node/audit/messages/reconciliation.ts";
@@ -133,7 +133,7 @@ describe("comparing what was sent with what was received", () => {
 	it("gives both logs the same digest, and the receiver the place of the sender's entry", async () => {
 		const pair = await Pair.acquainted();
 		for (const madeUp of ["0".repeat(32), "abab", ""]) pair.send(9, undefined, `training/${madeUp}`);
-		for (const size of [0, 100, 100, LARGE_BYTES]) pair.send(1, new Uint8Array(size));
+		for (const size of [0, 100, 100, 2 ** 20]) pair.send(1, new Uint8Array(size));
 		await pair.compare();
 		await pair.compare();
 		const sent = pair.a.entries.at(-1) as Entry<"messages.sent">;

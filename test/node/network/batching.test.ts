@@ -70,12 +70,22 @@ it("delivers payloads alike and in order on both sides of the inline limit", asy
 	const [a, b] = await startLinked(["a", "b"]);
 	const arrived: Packet[] = [];
 	b!.onMessage("test", (_from, _channel, packet) => void arrived.push(packet));
-	const blobs = [1, MAX_INLINE_BYTES, MAX_INLINE_BYTES - 1, 7].map((length) => pattern(length));
+	const blobs = [MAX_INLINE_BYTES - 1, 1, MAX_INLINE_BYTES, 7].map((length) => pattern(length));
 	await Promise.all(blobs.map((blob) => a!.send(b!.self, "test", { body: bytes("x"), blob })));
 	expect(arrived.map(({ body }) => body)).toEqual(blobs.map(() => bytes("x")));
 	expect(arrived.map(({ blob }, i) => Buffer.compare(new Uint8Array(blob!.buffer), blobs[i]!))).toEqual([
 		0, 0, 0, 0,
 	]);
+});
+
+it("takes a burst of long payloads that would overflow the queue of frames", async () => {
+	const [a, b] = await startLinked(["a", "b"]);
+	const arrived: number[] = [];
+	b!.onMessage("test", (_from, _channel, { body }) => void arrived.push(body[0]!));
+	const blob = pattern(MAX_INLINE_BYTES - 1);
+	const numbers = [...Array(36).keys()];
+	await Promise.all(numbers.map((i) => a!.send(b!.self, "test", { body: Uint8Array.of(i), blob })));
+	expect(arrived).toEqual(numbers);
 });
 
 it("refuses an inline payload that is missing or above a limit", () => {

@@ -46,7 +46,7 @@ it("sends no message whose payload was freed while it waited, and goes on with t
 	const arrived: string[] = [];
 	b!.onMessage("test", (_from, _channel, { body }) => void arrived.push(string(body)));
 	const blob = new Uint8Array(100);
-	const long = a!.send(b!.self, "test", { body: bytes("long"), blob: pattern(100_000) });
+	const long = a!.send(b!.self, "test", { body: bytes("long"), blob: pattern(600_000) });
 	const freed = codeOf(a!.send(b!.self, "test", { body: bytes("freed"), blob }));
 	releaseMemory(blob);
 	await a!.send(b!.self, "test", { body: bytes("next") });

@@ -2,7 +2,7 @@
 import { encodeFrame, FRAME } from "../frames.ts";
 
 /** Far below the time after which a sender gives a message up. */
-const DELAY_MS = 250;
+const DELAY_MS = 1000;
 
 export class DelayedAcknowledgements {
 	readonly #write: (frames: Uint8Array) => void;
