@@ -353,8 +353,9 @@ export class TrainingJob
 		const round = Number(number);
 		if (kind === "prepare") this.#prepared(out, round, result, nowMs);
 		else if (kind === "sum") {
-			const wrong = new Error("an aggregation task was answered with something else");
-			const answer = result instanceof Error ? result : result.kind === "aggregated" ? result.result : wrong;
+			const wrong = () => new Error("an aggregation task was answered with something else");
+			const answer =
+				result instanceof Error ? result : result.kind === "aggregated" ? result.result : wrong();
 			const sum = this.#rounds.get(round)?.sum;
 			if (sum !== undefined) this.#relay(out, round, sum.completed(id.join("/"), answer, nowMs), nowMs);
 		} else if (kind === "apply") this.#applied(out, round, result, nowMs);

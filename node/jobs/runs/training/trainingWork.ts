@@ -1,6 +1,7 @@
 /** The work that rounds of certified sums ask this node for, and what it keeps between them. */
 import { AlthingError } from "../../../../crypto/error.ts";
 import { aggregateInPieces } from "../../../../protocols/aggregation/index.ts";
+import { runPiece, type VectorPiece } from "../../../../protocols/aggregation/pieces.ts";
 import {
 	CertifiedRounds,
 	type JobState,
@@ -19,6 +20,9 @@ import type { ChargedJob, SiteTasks, SiteWork } from "../../siteWork.ts";
 import { answerOf } from "../../trainingTasks.ts";
 import type { Recovered } from "../run.ts";
 import { UnsentUpdates } from "./unsentUpdates.ts";
+
+/** Work on so few vectors and masks, each so short, takes less of the event loop than handing it to a thread does. */
+const SHORT = { vectors: 16, values: 4096, hashedBytes: 2 ** 16 };
 
 /** Buffered rounds: trained, but not in a round yet. */
 interface PreparedContribution {
@@ -64,7 +68,7 @@ export class TrainingWork {
 	}
 
 	/**
-	 * Budget charges happen here, everything else on the worker pool.
+	 * Budget charges and short pieces of sums happen here, everything else on the worker pool.
 	 * @param onAway told when what a contribution is made from is not there now, and is waited for
 	 */
 	async execute(
@@ -87,6 +91,7 @@ export class TrainingWork {
 				return await this.#apply(job, task);
 			case "aggregate": {
 				const result = await aggregateInPieces(task.task, async (piece, transfer) => {
+					if (isShort(piece)) return runPiece(piece);
 					const answer = await this.#site.run(job, { kind: "aggregate", piece }, transfer);
 					return answerOf(answer, "aggregated").result;
 				});
@@ -240,6 +245,21 @@ export class TrainingWork {
 		this.#histories.delete(jobId);
 		this.#unsent.forget(jobId);
 		this.#momenta.forget(jobId);
+	}
+}
+
+function isShort(piece: VectorPiece): boolean {
+	const fits = (count: number, ...vectors: (readonly Uint8Array[])[]) =>
+		count <= SHORT.values && vectors.flat().length <= SHORT.vectors;
+	switch (piece.kind) {
+		case "digest":
+			return piece.packed.length <= SHORT.hashedBytes;
+		case "add":
+			return fits(piece.count, piece.packed, piece.add, piece.subtract);
+		case "project":
+			return piece.rows.kind === "ring" && fits(piece.count, piece.packed, piece.keys);
+		default:
+			return false;
 	}
 }
 
