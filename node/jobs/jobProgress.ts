@@ -18,6 +18,7 @@ import type { MemberAnswers } from "./memberAnswers.ts";
 import type { RecordKeeping } from "./recordKeeping.ts";
 import type { RoundHistory } from "./roundHistory.ts";
 import { DivergedSites, endsJobHere } from "./runs/failures.ts";
+import { heapRoom } from "./runs/heapRoom.ts";
 import type { FinishedRound, RoundModel } from "./runs/run.ts";
 import type { Runs } from "./runs/runs.ts";
 import type { SiteWork } from "./siteWork.ts";
@@ -235,6 +236,7 @@ export class JobProgress {
 		const { slots, keeping, entries, history } = this.#parts;
 		const { round, outcome, usage, stateHash } = finished;
 		const { promise, rounds } = traitsOf(job.spec);
+		heapRoom.roundEnded(usage);
 		slots.progressed(job.jobId, nowMs());
 		this.#diverged.progressed(job.jobId);
 		// At the delta that the job promises, like the records of its executions.
