@@ -118,6 +118,8 @@ export async function createNode(
 				// Default 10/10: enough for 1,000 nodes at a third of the traffic.
 				alpha: 3,
 				disjointPaths: 1,
+				// Every query waits for this one, by default for a second. Discovery makes its own once there are peers.
+				initialQuerySelfInterval: 0,
 			}),
 			pubsub: gossipsub({
 				globalSignaturePolicy: "StrictSign",

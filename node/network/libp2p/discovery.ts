@@ -21,8 +21,6 @@ export class Discovery {
 	readonly #provider: CID;
 	readonly #log: NetworkLog;
 	readonly #stop = new AbortController();
-	#filling: Promise<void> | undefined;
-	#provided = false;
 
 	constructor(deps: { dht: KadDHT; self: Libp2pPeerId; provider: CID; log: NetworkLog }) {
 		this.#dht = deps.dht;
@@ -32,16 +30,19 @@ export class Discovery {
 	}
 
 	/**
-	 * Looks ourselves up, which fills the routing tables on the way, then provides the
-	 * federation's record. A private DHT stays empty without it: kad-dht's first self-query
+	 * Looks ourselves up, which fills the routing tables on the way and connects to those
+	 * who are met. A private DHT stays empty without it: kad-dht's first self-query
 	 * runs on an empty table and its next comes five minutes later (1.9 of 19 entries after
 	 * 60 s, measured).
 	 */
 	fill(): Promise<void> {
-		this.#filling ??= this.#fill().finally(() => {
-			this.#filling = undefined;
-		});
-		return this.#filling;
+		const key = this.#self.toMultihash().bytes;
+		return this.#walk("filling the routing table", this.#dht.getClosestPeers(key, this.#options()));
+	}
+
+	/** Provides the federation's record. The others keep it only of a member. */
+	provide(): Promise<void> {
+		return this.#walk("providing the record", this.#dht.provide(this.#provider, this.#options()));
 	}
 
 	/** Nodes that provide the federation's record, ourselves not among them. */
@@ -68,19 +69,13 @@ export class Discovery {
 		this.#stop.abort();
 	}
 
-	async #fill(): Promise<void> {
+	async #walk(what: string, events: AsyncIterable<unknown>): Promise<void> {
 		try {
-			for await (const _ of this.#dht.getClosestPeers(this.#self.toMultihash().bytes, this.#options())) {
+			for await (const _ of events) {
 				// Only the walk matters.
 			}
-			let stored = 0;
-			for await (const event of this.#dht.provide(this.#provider, this.#options())) {
-				if (event.name === "PEER_RESPONSE") stored += 1;
-			}
-			if (!this.#provided) this.#log.debug({ stored }, "provided the federation's record");
-			this.#provided = true;
 		} catch (error) {
-			this.#log.debug({ error: String(error) }, "filling the routing table ended early");
+			this.#log.debug({ error: String(error) }, `${what} ended early`);
 		}
 	}
 

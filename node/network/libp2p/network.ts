@@ -24,6 +24,7 @@ import { Gate } from "./gate.ts";
 import { Gossip } from "./gossip.ts";
 import { type Hello, readRefusal, VersionMismatch } from "./hello.ts";
 import { Link, unreachable } from "./link.ts";
+import { MemberSearch } from "./memberSearch.ts";
 import type { FederationNames } from "./names.ts";
 import type { NetworkLimits, NetworkOptions, PeerClass } from "./options.ts";
 import { queueMs, transferDeadlineMs } from "./payloadFormat.ts";
@@ -95,6 +96,7 @@ export class Libp2pNetwork implements Network {
 	#node: Node | undefined;
 	#gossip: Gossip | undefined;
 	#discovery: Discovery | undefined;
+	#search: MemberSearch | undefined;
 	#state: "new" | "started" | "stopped" = "new";
 
 	constructor(
@@ -190,6 +192,16 @@ export class Libp2pNetwork implements Network {
 			provider: this.#names.provider,
 			log: this.#options.log,
 		});
+		const { membership } = this.#options;
+		this.#search = new MemberSearch({
+			discovery: this.#discovery,
+			discover: () => this.discover(),
+			isMember: () => membership.classify(this.self) === "member",
+			missesSomebody: () =>
+				membership.members().length === 0 ||
+				this.#redialer.missing().some((peer) => this.#connections(peer).length === 0),
+			longestPauseMs: this.#limits.discoveryIntervalMs,
+		});
 		this.#watch(node);
 		await node.handle(this.#names.control, (stream, connection) => this.#server.handle(stream, connection), {
 			// One in use, one being replaced after a break the peer has not noticed yet.
@@ -224,6 +236,7 @@ export class Libp2pNetwork implements Network {
 		if (this.#state !== "started") return;
 		this.#state = "stopped";
 		this.#redialer.stop();
+		this.#search?.stop();
 		this.#discovery?.stop();
 		this.#server.acknowledge();
 		for (const link of [...this.#links.values()]) link.close(new Error("this node stops"));
@@ -656,32 +669,8 @@ export class Libp2pNetwork implements Network {
 			this.#versions.forget(peer);
 		});
 		node.addEventListener("peer:identify", ({ detail }) => {
-			if (detail.protocols.includes(this.#names.kad)) this.#fillSoon();
+			if (detail.protocols.includes(this.#names.kad)) this.#search?.start();
 		});
-	}
-
-	#fillTimer: NodeJS.Timeout | undefined;
-
-	/** Fills the routing table shortly after peers appeared, then looks for missing members from time to time. */
-	#fillSoon(): void {
-		if (this.#fillTimer !== undefined || this.#state !== "started") return;
-		const later = (delayMs: number): void => {
-			this.#fillTimer = setTimeout(() => void look(), delayMs);
-			this.#fillTimer.unref();
-		};
-		let pauseMs = 1_000;
-		const look = async (): Promise<void> => {
-			if (this.#state !== "started") return;
-			const nobody = this.#options.membership.members().length === 0;
-			if (nobody || this.#redialer.missing().length > 0 || pauseMs === 1_000) {
-				await this.#discovery?.fill();
-				await this.discover().catch(() => {});
-			}
-			pauseMs = Math.min(pauseMs * 2, this.#limits.discoveryIntervalMs);
-			later(pauseMs * (0.8 + 0.4 * Math.random()));
-		};
-		later(200);
-		this.#closers.push(() => clearTimeout(this.#fillTimer));
 	}
 
 	/** Dials the bootstrap addresses until one answers or another connection exists. */
@@ -723,6 +712,7 @@ export class Libp2pNetwork implements Network {
 		if (this.#state !== "started" || this.#node === undefined) return;
 		const { membership } = this.#options;
 		this.#redialer.want(membership.members().map((member) => member.peer));
+		this.#search?.hurry();
 		const present = new Set(
 			this.#node.getConnections().map((connection) => connection.remotePeer.toString()),
 		);

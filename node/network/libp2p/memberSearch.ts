@@ -1,0 +1,68 @@
+/** When the DHT is asked. A query opens a stream to each peer on its way, so none is made that can bring no news. */
+import type { Discovery } from "./discovery.ts";
+
+/** For peers that appear together. */
+const SOON_MS = 200;
+const FIRST_PAUSE_MS = 2_000;
+
+export interface MemberSearchOptions {
+	readonly discovery: Pick<Discovery, "fill" | "provide">;
+	/** Finds the federation's nodes, and has their addresses dialled. */
+	readonly discover: () => Promise<unknown>;
+	readonly isMember: () => boolean;
+	/** Whether there is a member without a connection, or none is known. */
+	readonly missesSomebody: () => boolean;
+	readonly longestPauseMs: number;
+}
+
+/** Fills the routing table shortly after peers appeared, then looks for missing members at doubling pauses. */
+export class MemberSearch {
+	readonly #options: MemberSearchOptions;
+	#state: "new" | "waiting" | "looking" | "stopped" = "new";
+	#timer: NodeJS.Timeout | undefined;
+	#pauseMs = SOON_MS;
+	#isFilled = false;
+
+	constructor(options: MemberSearchOptions) {
+		this.#options = options;
+	}
+
+	/** There is a peer to ask. */
+	start(): void {
+		if (this.#state === "new") this.#wait();
+	}
+
+	/** The members have changed: the next look comes soon. */
+	hurry(): void {
+		if (this.#pauseMs === SOON_MS) return;
+		this.#pauseMs = SOON_MS;
+		if (this.#state === "waiting") this.#wait();
+	}
+
+	stop(): void {
+		this.#state = "stopped";
+		clearTimeout(this.#timer);
+	}
+
+	#wait(): void {
+		this.#state = "waiting";
+		clearTimeout(this.#timer);
+		this.#timer = setTimeout(() => void this.#look(), this.#pauseMs * (0.8 + 0.4 * Math.random()));
+		this.#timer.unref();
+	}
+
+	async #look(): Promise<void> {
+		const { discovery, discover, isMember, missesSomebody, longestPauseMs } = this.#options;
+		this.#state = "looking";
+		this.#pauseMs = Math.min(Math.max(FIRST_PAUSE_MS, 2 * this.#pauseMs), longestPauseMs);
+		if (!this.#isFilled || missesSomebody()) {
+			// A member may have started at another address. Later its record is for those whom it misses.
+			const announces = !this.#isFilled && isMember();
+			this.#isFilled = true;
+			await discovery.fill();
+			if (announces || (isMember() && missesSomebody())) await discovery.provide();
+			if (missesSomebody()) await discover().catch(() => {});
+		}
+		if (this.#state === "looking") this.#wait();
+	}
+}
