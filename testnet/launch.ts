@@ -8,6 +8,7 @@ import { tmpdir } from "node:os";
 import { join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { AlthingError } from "../crypto/error.ts";
+import { keepCompiledCode } from "../node/lifecycle/compiledCode.ts";
 import { FeatureEncoder } from "../src/data/features/featureEncoder.ts";
 import { isTreeJob } from "../src/trees/job/treeJob.ts";
 import { answered } from "./answers.ts";
@@ -276,6 +277,7 @@ class Testnet {
 					{ seconds: secondsToFirstRound },
 					"faint",
 				);
+				keepCompiledCode();
 			}
 			progress.report(report.round, rounds.reports(report.round));
 		});

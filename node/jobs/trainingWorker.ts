@@ -8,6 +8,7 @@ import { WARM_BYTES, WarmSites } from "../../src/jobs/warmSites.ts";
 import { createTrainer } from "../../src/learning/trainer.ts";
 import { tightAnswer } from "../../src/privacy/budget/statement.ts";
 import { modelOf } from "../../src/training/plan/plan.ts";
+import { keepCompiledCode } from "../lifecycle/compiledCode.ts";
 import { answerQuestion, costOfQuestion } from "../queries/queryWork.ts";
 import { serveTasks, type TaskOutcome } from "../workers/serveTasks.ts";
 import type { WorkerResult, WorkerTask } from "./trainingTasks.ts";
@@ -80,6 +81,7 @@ async function run(task: WorkerTask): Promise<TaskOutcome<WorkerResult>> {
 			};
 		case "forget": {
 			await sites.forget(task.jobId);
+			if (siteTasks.size > 0) keepCompiledCode();
 			return { result: { kind: "done" } };
 		}
 	}
