@@ -76,10 +76,9 @@ export class JournalFile {
 			let step = await reader.next();
 			while (!step.done) step = await reader.next();
 			const end = step.value;
-			if (end.offset < size) {
-				await file.truncate(end.offset);
-				await file.sync();
-			}
+			if (end.offset < size) await file.truncate(end.offset);
+			// It may be in memory alone, as after a copy, and later writes sync only their own bytes.
+			await file.sync();
 			return {
 				file: new JournalFile(path, file, keys, { start, end, before }),
 				truncatedBytes: size - end.offset,

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import fc from "fast-check";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { type Journal, type JournalRecord, openJournal } from "../../../node/store/journal.ts";
 
 let directory: string;
@@ -289,3 +289,19 @@ test.runIf(process.platform === "linux")(
 		}
 	},
 );
+
+test("what a journal finds in its file is synced before anything is built on it", async () => {
+	await (await openJournal({ path, key })).close();
+	const file = await open(path);
+	const { ino } = await file.stat();
+	await file.close();
+	const synced: number[] = [];
+	const sync = vi.spyOn(Object.getPrototypeOf(file), "sync").mockImplementation(async function (
+		this: unknown,
+	) {
+		synced.push((await (this as typeof file).stat()).ino);
+	});
+	const journal = await openJournal({ path, key }).finally(() => sync.mockRestore());
+	await journal.close();
+	expect(synced).toContain(ino);
+});
