@@ -6,6 +6,7 @@
 import { readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { flushCompileCache, getCompileCacheDir } from "node:module";
 import { basename, join } from "node:path";
+import { cachedDataVersionTag } from "node:v8";
 import { Script } from "node:vm";
 import { threadId } from "node:worker_threads";
 import { crc32 } from "node:zlib";
@@ -53,10 +54,15 @@ export function keepCompiledCode(): void {
 	flushCompileCache();
 }
 
+/** V8 refuses bytecode that was taken under other flags, and a node changes one while it works (heapRoom.ts). */
+function pathOf(stem: string, stage: Stage): string {
+	return `${stem}.${cachedDataVersionTag()}.${stage}`;
+}
+
 function find({ checksum, stem }: Omit<Compiled, "script">): { stage: Stage; bytecode: Buffer } | undefined {
 	for (const stage of STAGES) {
 		try {
-			const file = readFileSync(`${stem}.${stage}`);
+			const file = readFileSync(pathOf(stem, stage));
 			const bytecode = file.subarray(0, -CHECKSUM_BYTES);
 			if (file.readUInt32LE(bytecode.length) === crc32(bytecode, checksum)) return { stage, bytecode };
 		} catch {
@@ -77,7 +83,7 @@ function keep({ script, checksum, stem }: Compiled, stage: Stage): void {
 	try {
 		try {
 			writeFileSync(draft, Buffer.concat([bytecode, trailer]), { mode: 0o600 });
-			renameSync(draft, `${stem}.${stage}`);
+			renameSync(draft, pathOf(stem, stage));
 		} finally {
 			rmSync(draft, { force: true });
 		}

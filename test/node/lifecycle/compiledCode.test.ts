@@ -23,7 +23,7 @@ keepCompiledCode();
 
 let folder: string;
 const write = (name: string, text: string) => writeFileSync(join(folder, name), text);
-const cached = (stage: string) => globSync(`${folder}/cache/*/chunk.cjs.${stage}`)[0]!;
+const cached = (stage: string) => globSync(`${folder}/cache/*/chunk.cjs.*.${stage}`)[0]!;
 const run = (env: NodeJS.ProcessEnv = { NODE_COMPILE_CACHE: join(folder, "cache") }) =>
 	execFileSync(process.execPath, [join(folder, "main.js")], { env, encoding: "utf8" });
 
@@ -79,3 +79,12 @@ test.each(["let count = 0;", "var other, count;"])(
 		);
 	},
 );
+
+test("bytecode that is kept under other flags of V8 does not cost later starts their cache", () => {
+	const flag = 'process.getBuiltinModule("node:v8").setFlagsFromString("--heap-growing-percent=150");';
+	write("main.js", flag + MAIN);
+	run();
+	const { ino } = statSync(cached("loaded"));
+	run();
+	expect(statSync(cached("loaded")).ino).toBe(ino);
+});
