@@ -16,7 +16,7 @@ export interface Packet {
 }
 
 export interface SendOptions {
-	/** Nobody waits for the acknowledgement: it may come a quarter of a second later, with others. */
+	/** Nobody waits for the acknowledgement: it may come a second later, with others. */
 	readonly unhurried?: boolean;
 	/**
 	 * The message does not wait for earlier ones of its channel whose payloads are still on their way, which can take
