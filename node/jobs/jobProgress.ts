@@ -236,7 +236,6 @@ export class JobProgress {
 		const { slots, keeping, entries, history } = this.#parts;
 		const { round, outcome, usage, stateHash } = finished;
 		const { promise, rounds } = traitsOf(job.spec);
-		heapRoom.roundEnded(usage);
 		slots.progressed(job.jobId, nowMs());
 		this.#diverged.progressed(job.jobId);
 		// At the delta that the job promises, like the records of its executions.
@@ -247,6 +246,7 @@ export class JobProgress {
 		this.#measure(finished);
 		if (usage.coordinator === self.peer) this.#announceRound(job.jobId, round, round + 1 >= rounds);
 		await onRound(job, finished);
+		heapRoom.roundEnded(usage);
 		const { cpuSeconds } = usage;
 		const data = { ...view, outcome, stateHash: toHex(stateHash), cpuSeconds, rounds };
 		this.#publish(job, { type: "job.round", data });

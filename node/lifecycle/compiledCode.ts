@@ -12,6 +12,10 @@ import { threadId } from "node:worker_threads";
 import { crc32 } from "node:zlib";
 
 const CHECKSUM_BYTES = 4;
+const TAG_AT_START = cachedDataVersionTag();
+
+/** The next start would refuse what is kept while a flag of V8 is changed (node/jobs/runs/heapRoom.ts). */
+const hasOtherFlags = () => cachedDataVersionTag() !== TAG_AT_START;
 
 interface Compiled {
 	readonly script: Script;
@@ -41,14 +45,14 @@ export async function runScript(filename: string, ...args: unknown[]): Promise<u
 	const script = new Script(source, { filename, cachedData: found?.bytecode });
 	const stage = script.cachedDataRejected ? undefined : found?.stage;
 	const result = await script.runInThisContext()(...args);
-	if (stage === undefined) keep({ ...place, script }, "loaded");
+	if (stage === undefined && !hasOtherFlags()) keep({ ...place, script }, "loaded");
 	if (stage !== "worked") unworked.push({ ...place, script });
 	return result;
 }
 
 /** Call when this thread has done its usual work once. Takes up to 0.1 s for a new build, and no time after that. */
 export function keepCompiledCode(): void {
-	if (unworked.length === 0) return;
+	if (unworked.length === 0 || hasOtherFlags()) return;
 	for (const compiled of unworked.splice(0)) keep(compiled, "worked");
 	// Node would wait for an orderly exit.
 	flushCompileCache();

@@ -56,6 +56,16 @@ test("functions that have run are kept, once", () => {
 	expect(statSync(cached("worked")).ino).toBe(ino);
 });
 
+test("nothing is kept under flags that the next start will not have", () => {
+	write(
+		"main.js",
+		`process.getBuiltinModule("v8").setFlagsFromString("--heap-growing-percent=150");\n${MAIN}`,
+	);
+	run();
+	expect(cached("loaded")).toBeDefined();
+	expect(cached("worked")).toBeUndefined();
+});
+
 test("bytecode of another source of the same length is not run", () => {
 	run();
 	build(CHUNK.replace("é 1", "é 2"));
