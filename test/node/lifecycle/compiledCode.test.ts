@@ -90,11 +90,13 @@ test.each(["let count = 0;", "var other, count;"])(
 	},
 );
 
-test("bytecode that is kept under other flags of V8 does not cost later starts their cache", () => {
+test("what loads under other flags, as a late thread does, leaves the usual cache alone", () => {
 	const flag = 'process.getBuiltinModule("node:v8").setFlagsFromString("--heap-growing-percent=150");';
-	write("main.js", flag + MAIN);
 	run();
-	const { ino } = statSync(cached("loaded"));
+	const usual = cached("worked");
+	const { ino } = statSync(usual);
+	write("late.js", MAIN);
+	write("main.js", `${flag} await import("./late.js");`);
 	run();
-	expect(statSync(cached("loaded")).ino).toBe(ino);
+	expect(statSync(usual).ino).toBe(ino);
 });
