@@ -5,15 +5,14 @@ import type { Outcome } from "./runner.ts";
 const TURNS = 3;
 
 type Measure = () => Promise<Outcome>;
+type Outcomes<Systems> = { [Place in keyof Systems]: Outcome };
 
-/** The median of each figure of two systems. A system that fails once has failed. */
-export async function inTurns(ours: Measure, peer: Measure): Promise<[Outcome, Outcome]> {
-	const [first, second]: [Outcome[], Outcome[]] = [[], []];
-	for (let turn = 0; turn < TURNS; turn++) {
-		first.push(await ours());
-		second.push(await peer());
-	}
-	return [medianOf(first), medianOf(second)];
+/** The median of each figure of each system. A system that fails once has failed. */
+export async function inTurns<Systems extends Measure[]>(...systems: Systems): Promise<Outcomes<Systems>> {
+	const outcomes = systems.map((): Outcome[] => []);
+	for (let turn = 0; turn < TURNS; turn++)
+		for (const [i, measure] of systems.entries()) outcomes[i]!.push(await measure());
+	return outcomes.map(medianOf) as Outcomes<Systems>;
 }
 
 function medianOf(outcomes: readonly Outcome[]): Outcome {

@@ -7,6 +7,7 @@ import { CORES, roundLimit, SITES } from "../limits.ts";
 import { cpuSecondsOf, launchedIn, type Memory, memoryOf } from "../processes.ts";
 import { ALTHING, type Figures, type Outcome, type Runner } from "../runner.ts";
 import type { Program, Running } from "../sandbox.ts";
+import { inTurns } from "../turns.ts";
 import type { Comparison } from "./comparison.ts";
 import { checkTestnet, type FederatedJob, type SharedJob, shareJob } from "./federatedJobs.ts";
 
@@ -22,10 +23,15 @@ export const federation: Comparison = {
 	async measure({ runner, machine, isShort }) {
 		const small = await shareJob(SMALL, isShort ? 6 : ROUNDS, runner.folder);
 		const large = await shareJob(LARGE, isShort ? 6 : ROUNDS, runner.folder);
-		// The large job goes first and fills Node's compile cache, as pip has filled Python's.
-		const ofLarge = await measureTestnet(runner, large);
-		const ofSmall = await measureTestnet(runner, small);
-		const peers = await measurePeers(runner, small.job, large.job);
+		const { flare, simulator, flower } = peersOf(runner, small.job, large.job);
+		const [ofLarge, ofSmall, ...ofFlare] = await inTurns(
+			// The large job goes first and fills Node's compile cache, as pip has filled Python's.
+			() => measureTestnet(runner, large),
+			() => measureTestnet(runner, small),
+			simulator,
+			flare,
+		);
+		const peers = [...ofFlare, await flower()];
 		const row = (work: string, unit: string, job: string, figure: string, limit: number, goal?: number) => {
 			return {
 				work,
@@ -63,28 +69,29 @@ function measureTestnet(runner: Runner, { job, test }: SharedJob): Promise<Outco
 }
 
 /** Each peer starts once, and trains one job after the other. */
-async function measurePeers(runner: Runner, small: FederatedJob, large: FederatedJob): Promise<Outcome[]> {
+function peersOf(runner: Runner, small: FederatedJob, large: FederatedJob) {
 	const measure = (system: string, peer: "flower" | "flare", jobs: FederatedJob[], options = {}) => {
 		const program = runner.python(peer, `${peer}_deployment`, { sites: SITES, jobs, ...options });
-		return runner.measure("federation", system, program, async (running) => {
-			const figures = {};
-			for (const job of jobs) Object.assign(figures, await watchRounds(running, job));
-			await running.next("result");
-			return figures;
-		});
+		return () =>
+			runner.measure("federation", system, program, async (running) => {
+				const figures = {};
+				for (const job of jobs) Object.assign(figures, await watchRounds(running, job));
+				await running.next("result");
+				return figures;
+			});
 	};
-	return [
-		await measure("FLARE", "flare", [small, large], { pollSeconds: FLARE_POLL_SECONDS.deployed }),
-		await measure("FLARE simulator", "flare", [small, large], {
+	return {
+		flare: measure("FLARE", "flare", [small, large], { pollSeconds: FLARE_POLL_SECONDS.deployed }),
+		simulator: measure("FLARE simulator", "flare", [small, large], {
 			simulated: true,
 			pollSeconds: FLARE_POLL_SECONDS.simulated,
 		}),
 		// Flower's rounds are long, and each starts new processes, so that more of them would warm nothing up.
-		await measure("Flower", "flower", [
+		flower: measure("Flower", "flower", [
 			{ ...small, rounds: 2 },
 			{ ...large, rounds: 1 },
 		]),
-	];
+	};
 }
 
 /** Follows a job to its last round. Rounds count from the end of the first; a single one from its start, "round 0". */

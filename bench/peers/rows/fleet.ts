@@ -30,7 +30,7 @@ export const idle: Comparison = {
 	needs: ["flower", "flare"],
 	async measure({ runner, machine, isShort }) {
 		const setting = { sites: SITES, jobs: [] };
-		const watch = (running: Running) => watchIdle(running, isShort ? 1 : 50, isShort ? 2 : 10);
+		const watch = (running: Running) => watchIdle(running, isShort ? 1 : 50, isShort ? 2 : 60);
 		// Side by side, since idle nodes do not compete.
 		const [ours, ...peers] = await Promise.all([
 			runner.measure("idle", ALTHING, runner.node("idle", setting), watch),
@@ -40,7 +40,7 @@ export const idle: Comparison = {
 		return [
 			{ work: "idle node, RSS", unit: "MB", figure: "rssMB", ours, peers, goal: 120, limit: machine.rssMB },
 			{ work: "idle node, PSS", unit: "MB", figure: "pssMB", ours, peers, goal: 120, limit: machine.pssMB },
-			// The goal is no measurable CPU: one tick of the kernel's count while the node is watched.
+			// The goal is no measurable CPU: one tick of the kernel's count in ten seconds.
 			{ work: "idle node, share of a core", unit: "%", figure: "percent", ours, peers, goal: 0.1, limit: 0 },
 		];
 	},
