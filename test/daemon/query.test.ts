@@ -188,7 +188,7 @@ describe("a computation on shares", () => {
 		for (const node of fleet.nodes) await node.untilJob(id, ({ state }) => state === "completed");
 		const shown = await runCli(["--data-dir", asker.directory, "job", "show", id]);
 		expect(shown.stdout).toMatch(/program: +histogram/);
-		const [, records] = /\b7 +([\d.]+)/.exec(shown.stdout) ?? [];
+		const [, records] = /^7 +([\d.]+)/m.exec(shown.stdout) ?? [];
 		expect(Math.abs(Number(records) - trueCount("7", 0, 1))).toBeLessThan(60);
 	});
 });
