@@ -1,5 +1,5 @@
 import { setTimeout } from "node:timers/promises";
-import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from "vitest";
 import type { Budgets } from "../../../node/budget/budgets.ts";
 import type { Datasets } from "../../../node/data/datasets.ts";
 import type { Logger } from "../../../node/logging/logger.ts";
@@ -62,7 +62,8 @@ it("tells outcomes at times that were set before the first trial, one tuning aft
 		for (const { id, state, reason, chosen } of views) {
 			expect(state, reason).not.toBe("failed");
 			expect(chosen === undefined).toBe(state === "running");
-			if (state === "done") expect(Date.now()).toBeGreaterThanOrEqual(Date.parse(toldAt.get(id) ?? ""));
+			// Timers count whole milliseconds on another clock, and so may be early.
+			if (state === "done") expect(Date.now() + 2).toBeGreaterThanOrEqual(Date.parse(toldAt.get(id) ?? ""));
 		}
 		open = views.flatMap(({ id, state }) => (state === "running" ? [id] : []));
 	}
@@ -77,8 +78,9 @@ it("tells an outcome that was found before a restart by its time", async () => {
 	const hiddenUntil = Date.parse(kept.get(`${id}/train`)?.parameters.hiddenUntil as string);
 	await tunings.stop();
 	tunings = opened();
-	if (Date.now() < hiddenUntil)
-		expect(await tunings.show({ tuning: id })).toMatchObject({ state: "running" });
-	await setTimeout(Math.max(0, hiddenUntil - Date.now()));
+	onTestFinished(() => void vi.useRealTimers());
+	vi.setSystemTime(hiddenUntil - 1);
+	expect(await tunings.show({ tuning: id })).toMatchObject({ state: "running" });
+	vi.setSystemTime(hiddenUntil);
 	expect(await tunings.show({ tuning: id })).toMatchObject({ state: "done", chosen: {} });
 });
