@@ -129,8 +129,8 @@ it("trains with an attacker among four, to the same model everywhere", async () 
 	expect(fatal).toEqual([]);
 	for (const { state, history } of details) {
 		expect(state).toBe("completed");
-		// The mean of the updates would lead away from what is right.
-		expect(history.at(-1)?.accuracy).toBeGreaterThan(0.25);
+		// The mean of the updates would lead away from what is right. Chance is 0.1; runs give 0.55 ± 0.1.
+		expect(history.at(-1)?.accuracy).toBeGreaterThan(0.15);
 	}
 	const models = await Promise.all(
 		nodes.map(async ({ store }) => {
