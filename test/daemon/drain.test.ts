@@ -22,10 +22,20 @@ async function roundBegun(node: FleetNode, least: number): Promise<void> {
 	await node.untilEvent("job.stage", ({ data }) => Number(data.round) >= least);
 }
 
+/** Freezes another member before the vote: once it has helped to open the sum, the round ends without it. */
+function whileRoundIsHeld<T>(node: FleetNode, act: () => Promise<T>): Promise<T> {
+	return node.until("a round before its vote", () =>
+		fleet.node(2).frozenWhile(async () => {
+			const { now } = await node.call("job.status", { job });
+			return ["keys", "shares", "input"].includes(now?.step ?? "") ? act() : undefined;
+		}),
+	);
+}
+
 it("takes no new job, ends the round in flight, and pays for no further one", async () => {
 	const node = fleet.node(1);
 	await roundBegun(node, 1);
-	const { ended } = await fleet.node(2).frozenWhile(async () => {
+	const { ended } = await whileRoundIsHeld(node, async () => {
 		const ended = node.stop();
 		await node.untilLogged(({ msg }) => msg === "draining");
 		expect((await node.health("/readyz?exclude=federation")).status).toBe(503);
@@ -55,6 +65,6 @@ it("takes no new job, ends the round in flight, and pays for no further one", as
 it("trains on when it is back, and leaves a round that does not end in time", async () => {
 	const node = fleet.node(1);
 	await roundBegun(node, (await node.call("job.show", { job })).round + 2);
-	const ended = await fleet.node(2).frozenWhile(() => node.stop());
+	const ended = await whileRoundIsHeld(node, () => node.stop());
 	expect(ended).toMatchObject({ code: 0, stderr: expect.stringContaining(LEFT) });
 });

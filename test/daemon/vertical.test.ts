@@ -170,7 +170,8 @@ describe("vertical learning among nodes", () => {
 		);
 		const [submitter, other, third] = done.map(({ answer }) => answer);
 		expect(submitter).toMatchObject({ heldOutRecords: 40 });
-		expect(submitter?.accuracy).toBeGreaterThan(0.85);
+		// Each job holds out another 40: two are wrong on average, six or more once in a hundred jobs.
+		expect(submitter?.accuracy).toBeGreaterThan(0.7);
 		expect(other).toEqual(submitter);
 		expect(third).toBeUndefined();
 		expect(pageText(done[0]!)).toContain("Held out records,40");
