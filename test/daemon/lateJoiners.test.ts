@@ -32,7 +32,7 @@ async function paidBy(node: FleetNode, job: string): Promise<number[]> {
 it("joins when it is back, pays for its own rounds, and goes on after a restart of all", {
 	timeout: TEST_MS,
 }, async () => {
-	const [first, , needed, late] = fleet.nodes as [FleetNode, FleetNode, FleetNode, FleetNode];
+	const [first, second, needed, late] = fleet.nodes as [FleetNode, FleetNode, FleetNode, FleetNode];
 	await late.kill();
 	const { id: job } = await first.call("job.submit", { spec: digitsJob({ rounds: ROUNDS }) });
 	await first.untilJob(job, ({ history }) => history.length >= 2);
@@ -46,7 +46,9 @@ it("joins when it is back, pays for its own rounds, and goes on after a restart 
 	expect(roundsWith(joined, first)).toContain(0);
 
 	await Promise.all(fleet.nodes.map((node) => node.kill()));
-	await Promise.all(fleet.nodes.map((node) => node.start()));
+	// Any three would go on without the fourth, and the two whose rounds are compared below must miss none.
+	await Promise.all([first.start(), late.start()]);
+	await Promise.all([second.start(), needed.start()]);
 	const done = await Promise.all(
 		fleet.nodes.map((node) => node.untilJob(job, ({ state }) => state === "completed")),
 	);
