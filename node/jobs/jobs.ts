@@ -378,6 +378,7 @@ export class Jobs implements Omit<JobService, "check"> {
 	async show(params: { job: string }): Promise<JobDetail> {
 		const job = this.find(params.job);
 		await job.wake();
+		const { state } = await this.#summary(job);
 		const known = {
 			history: await this.#history.of(job.jobId),
 			answers: await this.#answers.of(job),
@@ -385,8 +386,11 @@ export class Jobs implements Omit<JobService, "check"> {
 		};
 		const here = await this.#decisions.outlook(job);
 		const notices = noticesOf(job.spec, this.#options.datasets.get(job.spec.data.set));
+		const summary = await this.#summary(job);
+		// A job that has ended meanwhile would be shown without its last round.
+		if (summary.state !== state) return this.show(params);
 		return {
-			...(await this.#summary(job)),
+			...summary,
 			...detailOf(job, known),
 			...(here === undefined ? {} : { here }),
 			...(notices.length === 0 ? {} : { notices }),

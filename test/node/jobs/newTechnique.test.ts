@@ -10,6 +10,7 @@ import { uniqueValue, valueShare } from "../../../crypto/threshold/uniqueValue.t
 import { Budgets } from "../../../node/budget/budgets.ts";
 import { type BeaconOccasion, beaconName } from "../../../node/jobs/jobBeacons.ts";
 import { Jobs } from "../../../node/jobs/jobs.ts";
+import { RoundHistory } from "../../../node/jobs/roundHistory.ts";
 import { StartBeacons } from "../../../node/jobs/startBeacons.ts";
 import { KeyUses } from "../../../node/keys/requests/keyUses.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
@@ -144,4 +145,14 @@ it("is refused by its own keys, read, agreed on, summed, recorded and answered",
 		const start = { jobId: id, charterHash: new Uint8Array(32), participants: [], beaconKey: key };
 		expect(toHex(await new StartBeacons(store, undefined).of(start))).toBe(drawn({ jobId: id }));
 	}
+});
+
+it("shows a job that ends while it is being read with its last round", async () => {
+	const { jobs } = nodes[0]!;
+	const { id: job } = await jobs.submit({ spec: { ...parseAnyJob(FILE, "job.yaml") } } as never);
+	vi.spyOn(RoundHistory.prototype, "of").mockImplementationOnce(async () => {
+		await vi.waitUntil(async () => (await jobs.status({ job })).state === "completed", { timeout: 60_000 });
+		return [];
+	});
+	expect(await jobs.show({ job })).toMatchObject({ state: "completed", history: [{ round: 0 }] });
 });
