@@ -4,7 +4,6 @@ import { toHex } from "../../../crypto/encoding.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { hashFields, sha256 } from "../../../crypto/hash.ts";
 import type { SigningKey } from "../../../crypto/identity.ts";
-import { randomBytes } from "../../../crypto/random.ts";
 import {
 	type AggregationMessage,
 	decodeMessage,
@@ -31,6 +30,7 @@ import { decodePromise } from "../../../protocols/training/promises.ts";
 import { MachineSimulation } from "../../../testnet/simulate/machines.ts";
 import { keysForTests } from "../aggregation/cohortSimulation.ts";
 import { runSharedTask } from "../aggregation/sharedWork.ts";
+import { seededRandomForTests } from "../federation/simulation.ts";
 import { type OwnedTask, owned, ownedMachine } from "../ownedMachine.ts";
 import { contradictionsForTests } from "./contradiction.ts";
 
@@ -130,7 +130,7 @@ export class JobSimulation {
 				...(index % 2 === 0 ? {} : { leastStoredBytes: 1 }),
 				promises: [],
 				blobs: new Map(),
-				random: randomBytes,
+				random: seededRandomForTests(`${settings.seed ?? 1}/${index}`),
 				timing: { heartbeatMs: 1000, suspicionMs: 3000, stallMs: 20_000 },
 				voidAfterMs: 10_000,
 			};
