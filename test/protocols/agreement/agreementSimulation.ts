@@ -1,7 +1,6 @@
 /** A federation agreeing on one job, in the simulator. */
 import { toHex } from "../../../crypto/encoding.ts";
 import type { SigningKey } from "../../../crypto/identity.ts";
-import { randomBytes } from "../../../crypto/random.ts";
 import {
 	type AgreementMessage,
 	type AgreementOutput,
@@ -21,6 +20,7 @@ import type { Machine, PeerId } from "../../../protocols/contract.ts";
 import { contradicts } from "../../../protocols/decision/statements.ts";
 import { MachineSimulation } from "../../../testnet/simulate/machines.ts";
 import { keysForTests } from "../aggregation/cohortSimulation.ts";
+import { seededRandomForTests } from "../federation/simulation.ts";
 
 type Answer = "accept" | "refuse" | "silent";
 
@@ -33,6 +33,7 @@ export class AgreementSimulation {
 	readonly answers: Answer[];
 	readonly #options: Omit<JobAgreementOptions, "self" | "promises">;
 	readonly #beaconKey: (index: number) => Uint8Array | undefined;
+	readonly #random: (length: number) => Uint8Array;
 
 	constructor(
 		settings: {
@@ -47,6 +48,7 @@ export class AgreementSimulation {
 			readonly beaconKey?: (index: number) => Uint8Array | undefined;
 		} = {},
 	) {
+		this.#random = seededRandomForTests(String(settings.seed ?? 1));
 		const members = settings.members ?? 5;
 		this.#beaconKey = settings.beaconKey ?? (() => undefined);
 		this.keys = keysForTests(members);
@@ -66,7 +68,7 @@ export class AgreementSimulation {
 			gatherMs: 2000,
 			leaderTimeoutMs: 3000,
 			joinable: settings.joinable ?? true,
-			random: randomBytes,
+			random: this.#random,
 		};
 		this.simulation = new MachineSimulation({
 			seed: settings.seed ?? 1,

@@ -2,7 +2,6 @@
 import { joined } from "../../../crypto/byteParts.ts";
 import { decodeCanonical, encodeCanonical, toHex } from "../../../crypto/encoding.ts";
 import type { SigningKey } from "../../../crypto/identity.ts";
-import { randomBytes } from "../../../crypto/random.ts";
 import {
 	type AggregationTask,
 	type AggregationTaskResult,
@@ -24,6 +23,7 @@ import {
 } from "../../../protocols/hierarchy/index.ts";
 import { MachineSimulation } from "../../../testnet/simulate/machines.ts";
 import { keysForTests } from "../aggregation/cohortSimulation.ts";
+import { seededRandomForTests } from "../federation/simulation.ts";
 import { contradictionsForTests } from "../training/contradiction.ts";
 
 const LENGTH = 7;
@@ -34,6 +34,7 @@ const SLOT = { scope: "cd".repeat(32), subject: "step", instance: "job/2" };
 type Released = Extract<SumOutput, { kind: "released" }>;
 
 export class HierarchySimulation {
+	readonly #random = seededRandomForTests("hierarchy");
 	readonly keys: readonly SigningKey[];
 	readonly peers: readonly PeerId[];
 	readonly cohorts: readonly DealtCohort[];
@@ -105,7 +106,7 @@ export class HierarchySimulation {
 				length: LENGTH,
 				modulusBits: MODULUS_BITS,
 				phaseTimeoutMs: 5000,
-				random: randomBytes,
+				random: this.#random,
 			},
 			records,
 			held: new Map(held),
