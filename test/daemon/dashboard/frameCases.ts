@@ -142,6 +142,9 @@ function interruptionCases(stage: Stage): void {
 		await using _context = page.context();
 		await page.getByText("Live", { exact: true }).waitFor();
 		await page.route("**/events", (route) => route.abort());
+		// A query that was put off may still be asked. It succeeds, since one that failed would retry by itself.
+		const before = await stage.fleet.node(0).call("job.list", {});
+		await page.route("**/job.list", (route) => route.fulfill({ json: before }));
 		await page.clock.fastForward("05:00");
 		const lost = page.getByText("The connection to the node is lost.");
 		await lost.waitFor();
@@ -149,10 +152,10 @@ function interruptionCases(stage: Stage): void {
 		const job = await proposeJob(stage.fleet, { name: "while-asleep", rounds: 1, epsilon: 1 });
 		const missed = page.getByRole("link", { name: "while-asleep" });
 		expect(await missed.count()).toBe(0);
-		await page.unrouteAll();
+		await page.unrouteAll({ behavior: "wait" });
 		await page.clock.fastForward("10");
 		await missed.waitFor();
-		expect(await lost.count()).toBe(0);
+		await lost.waitFor({ state: "detached" });
 		await stage.fleet.node(1).call("job.abort", { job });
 		await page.getByRole("row", { name: /while-asleep Aborted/ }).waitFor();
 
