@@ -21,8 +21,15 @@ export function Notice({ tone, children }: { readonly tone: Tone; readonly child
 }
 
 /** A sentence of the node, whose commands stand between backticks. */
-export function Sentence({ text }: { readonly text: string }) {
-	return <>{text.split("`").map((part, at) => (at % 2 === 1 ? <code key={at}>{part}</code> : part))}</>;
+export function Sentence(props: {
+	readonly text: string;
+	/** Shows the parts that are no commands. */
+	readonly prose?: (part: string) => ComponentChildren;
+}) {
+	const { text, prose = (part) => part } = props;
+	return (
+		<>{text.split("`").map((part, at) => (at % 2 === 1 ? <code key={at}>{part}</code> : prose(part)))}</>
+	);
 }
 
 /** The node's own sentence about an error; nothing without one. */

@@ -44,6 +44,7 @@ export function officerCases(stage: Stage): void {
 	it("refuses a query with a reason, which lesser roles cannot decide", () => refuses(stage));
 	it("cannot approve against a budget that was frozen, nor limit one below what is spent", () =>
 		freezes(stage));
+	it("is told that a forecast is still to come", () => awaitsForecast(stage));
 	it("reaches a control's evidence with one click, and attests", () => attests(stage));
 }
 
@@ -139,6 +140,18 @@ async function freezes(stage: Stage): Promise<void> {
 	}
 }
 
+async function awaitsForecast(stage: Stage): Promise<void> {
+	const page = await stage.open("privacy_officer");
+	const released = Promise.withResolvers<void>();
+	await page.route("**/privacy.exhaustion", (route) => released.promise.then(() => route.continue()));
+	await page.getByRole("link", { name: "Budgets", exact: true }).click();
+	const next = page.locator(".stat").filter({ hasText: "Next to run out" });
+	expect(await next.textContent()).toContain("Loading…");
+	released.resolve();
+	await settled(page);
+	expect(await next.textContent()).toContain("digits-8x8");
+}
+
 async function attests(stage: Stage): Promise<void> {
 	const node = stage.fleet.node(0);
 	const page = await stage.open("privacy_officer", "#/compliance/hipaa");
@@ -158,4 +171,10 @@ async function attests(stage: Stage): Promise<void> {
 	await button(page.getByRole("dialog"), "Attest").click();
 	await page.getByRole("definition").getByText(createHash("sha256").update(buffer).digest("hex")).waitFor();
 	expect(await violations(page)).toEqual([]);
+
+	const advising = laws[0]!.controls.find(({ checks }) =>
+		checks.some(({ finding }) => finding.includes("`althing backup`")),
+	)!;
+	await visit(page, `#/compliance/hipaa/${advising.id}`);
+	await page.locator(".finding code").getByText("althing backup", { exact: true }).first().waitFor();
 }

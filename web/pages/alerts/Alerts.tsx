@@ -51,7 +51,7 @@ const RESOLVED: Column<Alert>[] = [
 export function Alerts() {
 	const list = useQuery("alert.list", { resolved: true }, { on: ["alert."], everyMs: 30_000 });
 	return (
-		<Page title="Alerts" description="What this node wants a person to look at.">
+		<Page title="Alerts" description="What needs attention on this node.">
 			<Loaded query={list}>
 				{({ alerts, routes }) => (
 					<>

@@ -1,4 +1,5 @@
 /** One account: its balance, who spent it, its rules and who changed them. */
+import type { ComponentChildren } from "preact";
 import {
 	Chart,
 	Confirm,
@@ -11,7 +12,7 @@ import {
 	Table,
 	Time,
 } from "../../components/index.ts";
-import { formatDate, formatNumber, formatPercent, MISSING } from "../../format.ts";
+import { formatDate, formatNumber, formatPercent } from "../../format.ts";
 import { call } from "../../rpc/call.ts";
 import { useQuery } from "../../rpc/hooks.ts";
 import { may } from "../../rpc/session.ts";
@@ -26,9 +27,12 @@ interface OfBudget {
 export function AccountDetail({
 	balance,
 	below,
+	withoutEnd,
 }: {
 	readonly balance: Balance;
 	readonly below: readonly Balance[];
+	/** Shown where no end is forecast. */
+	readonly withoutEnd: ComponentChildren;
 }) {
 	const { account, kind, epsilon, delta, epsilonSpent = Number.POSITIVE_INFINITY, frozen } = balance;
 	const shown = useQuery("budget.show", { dataset: account }, WHEN_CHARGED);
@@ -48,8 +52,8 @@ export function AccountDetail({
 				/>
 				{kind === "dataset" && (
 					<Stat
-						label="Gone"
-						value={endText(balance, Date.now()) ?? MISSING}
+						label="Runs out"
+						value={endText(balance, Date.now()) ?? withoutEnd}
 						detail={`${balance.exhaustedIn ? `by the limit of ${balance.exhaustedIn}, ` : ""}at the pace of the last ${WINDOW_DAYS} days`}
 					/>
 				)}

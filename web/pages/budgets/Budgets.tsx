@@ -1,4 +1,5 @@
 /** All privacy accounts; `#/budgets/NAME` is one of them. */
+import type { ComponentChildren } from "preact";
 import { Confirm, Empty, Failure, Loaded, Notice, Page, Stat } from "../../components/index.ts";
 import { counted, formatCount, formatTime, MISSING } from "../../format.ts";
 import { href, type Route } from "../../frame/route.ts";
@@ -18,6 +19,8 @@ export function Budgets({ path: [name] }: Route) {
 	);
 	const balances = balancesOf(tree.data?.accounts ?? [], ends.data?.accounts ?? [], Date.now());
 	const noForecast = <Failure error={tree.error ? undefined : ends.error} />;
+	// The forecast comes after the accounts. Until then a dash would say that no budget runs out.
+	const withoutEnd = ends.data || ends.error ? MISSING : <span aria-busy="true">Loading…</span>;
 	if (name === undefined) {
 		return (
 			<Page title="Budgets" description="How much privacy loss each data set may bear, and who has used it.">
@@ -26,7 +29,7 @@ export function Budgets({ path: [name] }: Route) {
 				<Loaded query={tree}>
 					{() => (
 						<>
-							<Headlines balances={balances} />
+							<Headlines balances={balances} withoutEnd={withoutEnd} />
 							<Accounts title="Accounts" balances={balances} />
 							<Spending />
 						</>
@@ -49,7 +52,7 @@ export function Budgets({ path: [name] }: Route) {
 			<Loaded query={tree}>
 				{() =>
 					balance ? (
-						<AccountDetail balance={balance} below={below} />
+						<AccountDetail balance={balance} below={below} withoutEnd={withoutEnd} />
 					) : (
 						<Empty>There is no account of this name.</Empty>
 					)
@@ -59,7 +62,13 @@ export function Budgets({ path: [name] }: Route) {
 	);
 }
 
-function Headlines({ balances }: { readonly balances: readonly Balance[] }) {
+function Headlines({
+	balances,
+	withoutEnd,
+}: {
+	readonly balances: readonly Balance[];
+	readonly withoutEnd: ComponentChildren;
+}) {
 	const datasets = balances.filter(({ kind }) => kind === "dataset");
 	const that = (...standings: Standing[]) => datasets.filter(({ standing }) => standings.includes(standing));
 	const [next] = that("open", "low")
@@ -79,8 +88,8 @@ function Headlines({ balances }: { readonly balances: readonly Balance[] }) {
 				detail="used up, frozen or expired"
 			/>
 			<Stat
-				label="Next to be gone"
-				value={next ? endText(next, Date.now()) : MISSING}
+				label="Next to run out"
+				value={next ? endText(next, Date.now()) : withoutEnd}
 				detail={next?.account}
 				href={next && href(["budgets", next.account])}
 			/>

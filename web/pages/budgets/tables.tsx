@@ -87,7 +87,7 @@ const ACCOUNT_COLUMNS: Column<Balance>[] = [
 		secondary: true,
 	},
 	{
-		title: "Gone",
+		title: "Runs out",
 		value: (one) => one.exhaustedAt?.slice(0, 10),
 		cell: (one) => endText(one, Date.now()),
 		secondary: true,

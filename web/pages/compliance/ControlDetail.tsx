@@ -1,7 +1,7 @@
 /** One control: what the law requires, what the node found and where, and what people attested. */
 
 import { useRef } from "preact/hooks";
-import { Confirm, Facts, Field, Section, Status, type Tone } from "../../components/index.ts";
+import { Confirm, Facts, Field, Section, Sentence, Status, type Tone } from "../../components/index.ts";
 import { formatDate, formatWords } from "../../format.ts";
 import { call } from "../../rpc/call.ts";
 import { may } from "../../rpc/session.ts";
@@ -64,8 +64,12 @@ export function ControlDetail({ control }: { readonly control: Control }) {
 							<h3 class="row">
 								{id} <Verdict outcome={outcome} />
 							</h3>
-							<p class="muted">{text}</p>
-							<p>{withNames(finding)}</p>
+							<p class="muted">
+								<Sentence text={text} />
+							</p>
+							<p>
+								<Sentence text={finding} prose={withNames} />
+							</p>
 							{entries.length > 0 && <Evidence ranges={entries} withNames={withNames} />}
 						</article>
 					))}

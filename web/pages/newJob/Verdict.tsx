@@ -1,5 +1,5 @@
 /** What the node says of a job file, what the job costs, and the way to submit it. */
-import { Confirm, Facts, Failure, Meter, Notice, Section, Status } from "../../components/index.ts";
+import { Confirm, Facts, Failure, Meter, Notice, Section, Sentence, Status } from "../../components/index.ts";
 import { counted, formatBytes, formatCount, formatNumber } from "../../format.ts";
 import { href, navigate } from "../../frame/route.ts";
 import { call } from "../../rpc/call.ts";
@@ -29,7 +29,7 @@ export function Verdict({ problems, spec, cost, error, isCurrent }: VerdictProps
 			<Failure error={error} />
 			{problems.map((text) => (
 				<Notice key={text} tone="warning">
-					{text}
+					<Sentence text={text} />
 				</Notice>
 			))}
 			{cost && <Cost cost={cost} />}
