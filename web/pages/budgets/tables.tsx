@@ -105,7 +105,7 @@ export function Accounts({
 	return (
 		<Section
 			title={title}
-			description={`A data set’s end is forecast from its own limit and its last ${WINDOW_DAYS} days.`}
+			description={`Forecasts assume the pace of the last ${WINDOW_DAYS} days, and count the limits of accounts above.`}
 		>
 			<Table
 				label={title}
