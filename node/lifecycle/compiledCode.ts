@@ -10,6 +10,7 @@ import { cachedDataVersionTag } from "node:v8";
 import { Script } from "node:vm";
 import { threadId } from "node:worker_threads";
 import { crc32 } from "node:zlib";
+import { releaseMemory } from "../../crypto/releaseMemory.ts";
 
 const CHECKSUM_BYTES = 4;
 const TAG_AT_START = cachedDataVersionTag();
@@ -43,6 +44,8 @@ export async function runScript(filename: string, ...args: unknown[]): Promise<u
 	const place = { checksum: crc32(source), stem: join(folder, basename(filename)) };
 	const found = find(place);
 	const script = new Script(source, { filename, cachedData: found?.bytecode });
+	// Megabytes, which would outlive the start and wait for a full collection.
+	if (found !== undefined) releaseMemory(found.file);
 	const stage = script.cachedDataRejected ? undefined : found?.stage;
 	const result = await script.runInThisContext()(...args);
 	if (stage === undefined && !hasOtherFlags()) keep({ ...place, script }, "loaded");
@@ -63,12 +66,15 @@ function pathOf(stem: string, stage: Stage): string {
 	return `${stem}.${cachedDataVersionTag()}.${stage}`;
 }
 
-function find({ checksum, stem }: Omit<Compiled, "script">): { stage: Stage; bytecode: Buffer } | undefined {
+function find({
+	checksum,
+	stem,
+}: Omit<Compiled, "script">): { stage: Stage; file: Buffer; bytecode: Buffer } | undefined {
 	for (const stage of STAGES) {
 		try {
 			const file = readFileSync(pathOf(stem, stage));
 			const bytecode = file.subarray(0, -CHECKSUM_BYTES);
-			if (file.readUInt32LE(bytecode.length) === crc32(bytecode, checksum)) return { stage, bytecode };
+			if (file.readUInt32LE(bytecode.length) === crc32(bytecode, checksum)) return { stage, file, bytecode };
 		} catch {
 			// Missing or cut short: it is compiled again.
 		}
