@@ -25,7 +25,7 @@ const IMPORT =
 	/(?:^|\s)(?:import|export)\s[^"';]*?from\s*["']([^"']+)["']|import\(\s*["']([^"']+)["']|^\s*import\s+["']([^"']+)["']|new URL\(\s*["'](\.[^"']+\.ts)["']/gm;
 
 const NETWORK =
-	/^(?:node:(?:net|http|https|http2|tls|dgram|dns|child_process|cluster)(?:\/|$)|libp2p|@libp2p\/|@chainsafe\/libp2p|hono|@hono\/)/;
+	/^(?:node:(?:net|http|https|http2|tls|dgram|dns|child_process|cluster)(?:\/|$)|libp2p|@libp2p\/|@chainsafe\/libp2p)/;
 const DISK = /^(?:node:fs(?:\/|$)|level$|classic-level|datastore-level)/;
 
 /** Why a file may not import a package, or undefined when it may. */

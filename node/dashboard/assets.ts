@@ -1,4 +1,5 @@
 /** The dashboard's four files, and the headers that confine them. They describe the software, not this node. */
+
 import { execFile } from "node:child_process";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -6,6 +7,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 import { AlthingError } from "../../crypto/error.ts";
+import type { Reply } from "../rpc/http/reply.ts";
 
 const MEDIA_TYPES = {
 	"index.html": "text/html; charset=utf-8",
@@ -37,7 +39,7 @@ const HEADERS = {
 };
 
 /** The answer to a request for a file; undefined where there is none of that name. */
-export type Assets = (name: string, acceptEncoding: string) => Response | undefined;
+export type Assets = (name: string, acceptEncoding: string) => Reply | undefined;
 
 /** @throws AlthingError `dashboard.unavailable` */
 export async function loadAssets(): Promise<Assets> {
@@ -73,7 +75,7 @@ async function readAssets(directory: string): Promise<Assets> {
 		if (file === undefined) return undefined;
 		const headers = { ...HEADERS, "content-type": file.mediaType };
 		return /\bgzip\b(?!\s*;\s*q=0(?!\.0*[1-9]))/.test(acceptEncoding)
-			? new Response(file.compressed, { headers: { ...headers, "content-encoding": "gzip" } })
-			: new Response(file.plain, { headers });
+			? { headers: { ...headers, "content-encoding": "gzip" }, body: file.compressed }
+			: { headers, body: file.plain };
 	};
 }

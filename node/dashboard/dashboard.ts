@@ -12,7 +12,10 @@
  * There is no cookie. A browser sends a host's cookies to all its ports (RFC 6265, section 8.5), so any program that
  * listens on localhost could collect one. Nor can a request be forged with a secret that only the page itself adds.
  */
+
 import { AlthingError } from "../../crypto/error.ts";
+import { jsonReply, type Reply } from "../rpc/http/reply.ts";
+import type { HttpRequest } from "../rpc/http/request.ts";
 import { methods } from "../rpc/methods/index.ts";
 import { permits } from "../rpc/registry.ts";
 import type { Role } from "../rpc/services.ts";
@@ -57,7 +60,7 @@ export class Dashboard {
 	 * @returns the answer, or why the request is not authenticated
 	 * @throws AlthingError `rpc.not_found`
 	 */
-	async answer(request: Request, name: string, secret: string): Promise<Response | "link" | "session"> {
+	async answer(request: HttpRequest, name: string, secret: string): Promise<Reply | "link" | "session"> {
 		switch (`${request.method} ${name}`) {
 			case "POST session": {
 				const opened = await this.sessions.open(secret);
@@ -71,9 +74,9 @@ export class Dashboard {
 			case "DELETE session":
 				if (this.sessions.find(secret) === undefined) return "session";
 				await this.sessions.signOut(secret);
-				return new Response(null, { status: 204 });
+				return { status: 204 };
 		}
-		const file = this.#assets(name || "index.html", request.headers.get("accept-encoding") ?? "");
+		const file = this.#assets(name || "index.html", request.header("accept-encoding") ?? "");
 		if (file !== undefined && ["GET", "HEAD"].includes(request.method)) return file;
 		throw new AlthingError("rpc.not_found", "The dashboard has nothing at this address.");
 	}
@@ -83,7 +86,7 @@ export class Dashboard {
 		return this.sessions.sweep("node_stopped");
 	}
 
-	#view(secret: string): Response | "session" {
+	#view(secret: string): Reply | "session" {
 		const session = this.sessions.find(secret);
 		if (session === undefined) return "session";
 		const { tokenName, role } = session.caller;
@@ -97,6 +100,6 @@ export class Dashboard {
 			idleInMs: session.idleAtMs - nowMs,
 			expiresInMs: session.expiresAtMs - nowMs,
 		};
-		return Response.json(view, { headers: { "cache-control": "no-store" } });
+		return jsonReply(view);
 	}
 }

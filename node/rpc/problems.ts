@@ -4,9 +4,11 @@
  * An {@link AlthingError} keeps its code, message and facts; its code decides the HTTP
  * status. Anything else is a defect: the caller learns only `rpc.internal`, the log the rest.
  */
+
 import { STATUS_CODES } from "node:http";
 import { toHex } from "../../crypto/encoding.ts";
 import { AlthingError } from "../../crypto/error.ts";
+import type { Reply } from "./http/reply.ts";
 import type { ProblemDocument } from "./services.ts";
 
 export const PROBLEM_MEDIA_TYPE = "application/problem+json";
@@ -100,11 +102,11 @@ function jsonFacts(facts: Readonly<Record<string, unknown>>): Record<string, unk
 }
 
 /** The answer to a failed request. */
-export function problemResponse(error: unknown): Response {
+export function problemReply(error: unknown): Reply {
 	const problem = problemOf(error);
 	const headers: Record<string, string> = { "content-type": PROBLEM_MEDIA_TYPE, "cache-control": "no-store" };
 	if (problem.status === 401) headers["www-authenticate"] = 'Bearer realm="althing"';
 	const retryAfterSeconds = problem.facts.retryAfterSeconds;
 	if (typeof retryAfterSeconds === "number") headers["retry-after"] = String(retryAfterSeconds);
-	return new Response(JSON.stringify(problem), { status: problem.status, headers });
+	return { status: problem.status, headers, body: JSON.stringify(problem) };
 }

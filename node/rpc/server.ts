@@ -8,23 +8,21 @@
  * ```
  */
 import { chmod, lstat, readFile, stat, unlink } from "node:fs/promises";
-import { createServer, type Server, type ServerOptions } from "node:http";
-import { createServer as createTlsServer } from "node:https";
+import { createServer, type RequestListener, type Server, type ServerOptions } from "node:http";
 import { type AddressInfo, connect, isIPv4, isIPv6 } from "node:net";
 import { dirname } from "node:path";
-import { getRequestListener } from "@hono/node-server";
 import { AlthingError } from "../../crypto/error.ts";
 import type { AuditLog } from "../audit/auditLog.ts";
 import type { CallEntries } from "../audit/entries/calls.ts";
 import { DashboardOnDemand } from "../dashboard/onDemand.ts";
 import { type DashboardSettings, dashboardSettings } from "../dashboard/settings.ts";
 import { whyNotListening } from "../network/listenFailure.ts";
-import { createApp, type ListenerBindings, type Log } from "./app.ts";
+import { type Log, RpcApp } from "./app.ts";
 import type { Clock } from "./clock.ts";
 import type { EventHub } from "./events.ts";
+import type { ListenerBindings } from "./http/access.ts";
 import { defaultLimits, type RpcLimits } from "./limits.ts";
 import { checkSocketPath } from "./paths.ts";
-import { problemResponse } from "./problems.ts";
 import type { Services } from "./services.ts";
 import type { TokenStore } from "./tokens.ts";
 
@@ -81,7 +79,7 @@ export function createRpcServer(options: RpcServerOptions): RpcServer {
 		settings: dashboardSettings.parse(options.dashboard ?? {}),
 		listen: startDashboard,
 	});
-	const app = createApp({ ...options, dashboard, limits, stopping: stopping.signal });
+	const app = new RpcApp({ ...options, dashboard, limits, stopping: stopping.signal });
 	const listening: Server[] = [];
 	let url: string | undefined;
 
@@ -100,13 +98,8 @@ export function createRpcServer(options: RpcServerOptions): RpcServer {
 		connectionsCheckingInterval: Math.max(100, Math.min(5_000, limits.requestTimeoutMs / 2)),
 	};
 
-	function listenerOf(bindings: ListenerBindings) {
-		return getRequestListener((request) => app.fetch(request, bindings), {
-			overrideGlobalObjects: false,
-			// Before the application sees a request: a Host header that is no host.
-			errorHandler: () =>
-				problemResponse(new AlthingError("rpc.wrong_host", "The request's Host header is not a host name.")),
-		});
+	function listenerOf(bindings: ListenerBindings): RequestListener {
+		return (request, response) => void app.serve(request, response, bindings);
 	}
 
 	async function startSocket(): Promise<void> {
@@ -126,7 +119,7 @@ export function createRpcServer(options: RpcServerOptions): RpcServer {
 		const server =
 			listener.tls === undefined
 				? createServer(serverOptions, handler)
-				: createTlsServer(
+				: (await import("node:https")).createServer(
 						{ ...serverOptions, ...(await readTls(listener.tls)), minVersion: "TLSv1.3" },
 						handler,
 					);

@@ -3,8 +3,9 @@ import { chmod, rm } from "node:fs/promises";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { AlthingError } from "../../crypto/error.ts";
 import type { TrainerMessage } from "../../src/training/site/attachedTrainer.ts";
+import { sendReply } from "../rpc/http/reply.ts";
 import { checkSocketPath } from "../rpc/paths.ts";
-import { problemResponse } from "../rpc/problems.ts";
+import { problemReply } from "../rpc/problems.ts";
 import type { Question } from "./attachment.ts";
 import { packMessage, unpackMessage } from "./trainerMessage.ts";
 
@@ -74,10 +75,8 @@ export class TrainerServer {
 		try {
 			await this.#route(request, response);
 		} catch (error) {
-			const problem = problemResponse(error);
 			if (response.headersSent || response.destroyed) return void response.destroy();
-			response.writeHead(problem.status, { ...Object.fromEntries(problem.headers), connection: "close" });
-			response.end(await problem.text());
+			await sendReply(response.setHeader("connection", "close"), problemReply(error));
 		}
 	}
 

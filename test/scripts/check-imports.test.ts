@@ -56,7 +56,7 @@ describe("the direction of imports", () => {
 		expect(violations(root)).toHaveLength(1);
 	});
 
-	it.each(["node:net", "node:fs/promises", "node:child_process", "libp2p", "@libp2p/tcp", "level", "hono"])(
+	it.each(["node:net", "node:fs/promises", "node:child_process", "libp2p", "@libp2p/tcp", "level"])(
 		"keeps %s out of crypto/ and protocols/",
 		(name) => {
 			for (const folder of ["crypto", "protocols"]) file(`${folder}/a.ts`, `import "${name}";\n`);
@@ -65,7 +65,7 @@ describe("the direction of imports", () => {
 		},
 	);
 
-	it.each(["node:net", "node:http", "node:dgram", "libp2p", "@libp2p/tcp", "hono"])(
+	it.each(["node:net", "node:http", "node:dgram", "libp2p", "@libp2p/tcp"])(
 		"keeps the network (%s) out of src/, whose readers may open files",
 		(name) => {
 			file("src/data/a.ts", `import "${name}";\n`);

@@ -51,7 +51,7 @@ async function serveFromSources(page: Page): Promise<void> {
 	const assets = await loadAssets();
 	for (const name of ["app.js", "app.css"]) {
 		const file = assets(name, "")!;
-		const answer = { contentType: file.headers.get("content-type")!, body: await file.text() };
+		const answer = { contentType: file.headers!["content-type"]!, body: file.body as Buffer };
 		await page.route(`**/dashboard/${name}`, (route) => route.fulfill(answer));
 	}
 }

@@ -1,9 +1,10 @@
+import { PassThrough } from "node:stream";
 import { queryObjects } from "node:v8";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { createRpcClient } from "../../../node/rpc/client.ts";
-import { eventStreamResponse } from "../../../node/rpc/eventStream.ts";
 import { sseEvents } from "../../../node/rpc/eventStreamReader.ts";
 import { EventHub } from "../../../node/rpc/events.ts";
+import { writeEvents } from "../../../node/rpc/http/eventStream.ts";
 import type { NodeEvent } from "../../../node/rpc/services.ts";
 import { type Harness, send, startHarness } from "./harness.ts";
 
@@ -66,18 +67,36 @@ describe("the event hub", () => {
 	it("keeps a quiet stream alive until its token is revoked", async () => {
 		vi.useFakeTimers();
 		onTestFinished(() => void vi.useRealTimers());
-		const stop = new AbortController();
-		const text = eventStreamResponse({
-			events: new EventHub({ clock }).follow(stop.signal),
+		const stream = new PassThrough();
+		const written = writeEvents(stream, {
+			follow: (signal) => new EventHub({ clock }).follow(signal),
 			mayContinue: vi
 				.fn(() => false)
 				.mockReturnValueOnce(true)
 				.mockReturnValueOnce(true),
-			onEnd: () => stop.abort(),
-		}).text();
+			signal: new AbortController().signal,
+		});
 		await vi.advanceTimersByTimeAsync(60_000);
-		expect(await text).toBe("retry: 1000\n\n: keep-alive\n\n: keep-alive\n\n");
-		expect([stop.signal.aborted, vi.getTimerCount()]).toEqual([true, 0]);
+		await written;
+		expect(String(stream.read())).toBe("retry: 1000\n\n: keep-alive\n\n: keep-alive\n\n");
+		expect(vi.getTimerCount()).toBe(0);
+	});
+
+	it("holds events back from a client that does not read, and ends when that goes away", async () => {
+		const hub = new EventHub({ clock });
+		const gone = new AbortController();
+		const stream = new PassThrough({ highWaterMark: 1 });
+		const mayContinue = vi.fn(() => true);
+		const written = writeEvents(stream, {
+			follow: (signal) => hub.follow(signal),
+			mayContinue,
+			signal: gone.signal,
+		});
+		publish(hub, 1, 100);
+		await new Promise(setImmediate);
+		expect(mayContinue).toHaveBeenCalledTimes(1);
+		gone.abort();
+		await written;
 	});
 
 	it.each([

@@ -201,6 +201,96 @@ describe("limits", () => {
 	});
 });
 
+describe("HTTP", () => {
+	/** Status lines of the answers to requests that are written as they stand, over one connection. */
+	async function statusesOf(one: Harness, ...requests: string[]): Promise<number[]> {
+		const socket = connect(one.socketPath);
+		socket.write(`${requests.join("")}GET / HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n`);
+		const answers = Buffer.concat(await socket.toArray()).toString("latin1");
+		return [...answers.matchAll(/HTTP\/1\.1 (\d+)/g)].map(([, status]) => Number(status)).slice(0, -1);
+	}
+	const get = (target: string, ...headers: string[]) =>
+		[`GET ${target} HTTP/1.1`, ...headers, "", ""].join("\r\n");
+	const HOST = "host: localhost";
+
+	it("takes no repeated header for its first value", async () => {
+		const one = await harness();
+		const bearer = `authorization: Bearer ${await one.token("admin")}`;
+		const file = "/models/model-1/tfjs";
+		const requests = [
+			get(file, HOST, bearer),
+			get(file, HOST, bearer, bearer),
+			get(file, HOST, "host: other", bearer),
+		];
+		expect(await statusesOf(one, ...requests)).toEqual([200, 401, 421]);
+	});
+
+	it.each(["", "a b", "user@localhost", "localhost/path", "localhost:70000"])(
+		"refuses the host %j",
+		async (host) => {
+			expect(await statusesOf(await harness(), get("/openapi.json", `host: ${host}`))).toEqual([421]);
+		},
+	);
+
+	it.each([
+		["/models/model%2D1/tfjs/weights%2Ebin", 200],
+		["http://localhost/models/model-1/tfjs", 200],
+		["/models/model-1/tfjs/%E0%A4%A", 404],
+		["/models/model-1/tfjs/", 404],
+		["//localhost/models/model-1/tfjs", 404],
+		["/models/model-1/tfjs/weights.bin/more", 404],
+	])("answers %s with %i", async (target, status) => {
+		const one = await harness();
+		const bearer = `authorization: Bearer ${await one.token("admin")}`;
+		expect(await statusesOf(one, get(target, HOST, bearer))).toEqual([status]);
+	});
+
+	it("asks for a token where a path only begins like an open one", async () => {
+		const targets = [
+			"/dashboard/../events",
+			"/dashboard/%2e%2e/events",
+			"/dashboard%2Fapp.js",
+			"/openapi.json/x",
+		];
+		const requests = targets.map((target) => get(target, HOST));
+		expect(await statusesOf(await harness(), ...requests)).toEqual([401, 401, 401, 401]);
+	});
+
+	it("answers HEAD without a body, and keeps no stream for it", async () => {
+		const one = await harness({ limits: { streams: 1 } });
+		const token = await one.token("admin");
+		for (const path of ["/events", "/events", "/models/model-1/tfjs"]) {
+			const { status, body } = await send({ socketPath: one.socketPath }, path, { method: "HEAD", token });
+			expect([status, body.length]).toEqual([200, 0]);
+		}
+	});
+
+	it("goes on with a connection after a body that it refused half way", async () => {
+		const one = await harness({ limits: { bodyBytes: 100 } });
+		const headers = `${HOST}\r\nauthorization: Bearer ${await one.token("admin")}\r\ncontent-type: application/json`;
+		const body = `${`10000\r\n${" ".repeat(0x10000)}\r\n`.repeat(4)}0\r\n\r\n`;
+		const call = `POST /rpc/v1/node.status HTTP/1.1\r\n${headers}\r\ntransfer-encoding: chunked\r\n\r\n${body}`;
+		expect(await statusesOf(one, call, get("/openapi.json", HOST))).toEqual([413, 200]);
+	});
+
+	it("tells the service to stop when the client goes away", async () => {
+		const asked = Promise.withResolvers<AbortSignal>();
+		const artifacts = (_: unknown, { signal }: { signal: AbortSignal }) => {
+			asked.resolve(signal);
+			return once(signal, "abort").then(() => []);
+		};
+		const one = await harness({
+			services: ({ services }) => ({ ...services, models: { ...services.models, artifacts } }),
+		});
+		const socket = connect(one.socketPath);
+		socket.write(get("/models/model-1/tfjs", HOST, `authorization: Bearer ${await one.token("admin")}`));
+		const signal = await asked.promise;
+		expect(signal.aborted).toBe(false);
+		socket.destroy();
+		await once(signal, "abort");
+	});
+});
+
 describe("model files", () => {
 	it("are served as bytes under the paths that model.export names", async () => {
 		const one = await harness();
