@@ -53,6 +53,24 @@ const requiredBuiltins: Plugin = {
 	},
 };
 
+/**
+ * Some libraries list 100,000 numbers, which the bundler would write on a line each. V8 keeps that text, the place of
+ * every line, and a pattern of the array beside the array.
+ */
+const compactTables: Plugin = {
+	name: "compact-tables",
+	transform: {
+		filter: { id: /(generated-prefix-list|wasm(Simd)?Code)\.js$/ },
+		handler: (code) => ({
+			code: code.replace(
+				/\[[\d\s,]{1000,}\]/,
+				(list) => `JSON.parse("${list.replace(/\s|,\s*(?=\])/g, "")}")`,
+			),
+			map: null,
+		}),
+	},
+};
+
 /** The bundles of one thread have one class of errors, one list of compiled scripts, and one daemon. */
 const BUILT_ONCE = Object.values({ ...BUNDLES.shared, ...BUNDLES.daemon }).map((path) => join(root, path));
 
@@ -86,7 +104,7 @@ export async function bundle(directory: string, onnxRuntime = "onnxruntime-node"
 			// What one bundle loads on demand, another needs from the start.
 			checks: { ineffectiveDynamicImport: false, pluginTimings: false },
 			preserveEntrySignatures: name === "library" ? "exports-only" : "allow-extension",
-			plugins: [requiredBuiltins, builtOnce, cachedScripts],
+			plugins: [requiredBuiltins, compactTables, builtOnce, cachedScripts],
 			treeshake: {
 				moduleSideEffects: ONLY_DEFINING.map((test) => ({ test, sideEffects: false })),
 			},

@@ -2,7 +2,8 @@
 import { randomBytes } from "../../crypto/random.ts";
 import type { Circuit } from "../../src/mpc/circuit.ts";
 import { CircuitBuilder } from "../../src/mpc/circuitBuilder.ts";
-import { PartyHost, readResult, type Turn } from "../../src/mpc/execution/host.ts";
+import { PartyHost, type Turn } from "../../src/mpc/execution/host.ts";
+import { readResult } from "../../src/mpc/result.ts";
 import { type Opened, SHARED_RULES, type SiteVectors } from "../../src/robustness/shares/sharedRule.ts";
 import { mean } from "../../src/robustness/vectors.ts";
 import { planSharedRounds } from "../../src/training/shares/sharedRounds.ts";

@@ -1,15 +1,17 @@
-/** The worker thread that trains, masks and applies: everything of a job that takes more than a few ms. */
+/**
+ * The worker thread that trains, masks and applies: everything of a job that takes more than a few ms. It starts with
+ * what training a network takes; all else loads with its first task.
+ */
+
 import { AlthingError } from "../../crypto/error.ts";
-import { buffersOf, runPiece } from "../../protocols/aggregation/index.ts";
-import { compareProtocols, quickestProtocol } from "../../src/jobs/protocolChoice.ts";
-import type { SiteJob, SiteOutcome, Technique } from "../../src/jobs/technique.ts";
-import { techniqueOf } from "../../src/jobs/techniques.ts";
+import type { SiteJob, SiteOutcome, Specification, Technique } from "../../src/jobs/technique.ts";
 import { WARM_BYTES, WarmSites } from "../../src/jobs/warmSites.ts";
 import { createTrainer } from "../../src/learning/trainer.ts";
 import { tightAnswer } from "../../src/privacy/budget/statement.ts";
 import { modelOf } from "../../src/training/plan/plan.ts";
+import { training } from "../../src/training/technique.ts";
+import { isTreeJob } from "../../src/trees/job/treeKinds.ts";
 import { keepCompiledCode } from "../lifecycle/compiledCode.ts";
-import { answerQuestion, costOfQuestion } from "../queries/queryWork.ts";
 import { serveTasks, type TaskOutcome } from "../workers/serveTasks.ts";
 import type { WorkerResult, WorkerTask } from "./trainingTasks.ts";
 
@@ -20,12 +22,17 @@ type SiteTasks = Readonly<
 	Record<string, ((job: SiteJob, task: unknown) => Promise<SiteOutcome<unknown>>) | undefined>
 >;
 
+async function techniqueOf(spec: Specification): Promise<Technique> {
+	if (spec.technique === training.name && !isTreeJob(spec)) return training;
+	return (await import("../../src/jobs/techniques.ts")).techniqueOf(spec);
+}
+
 async function atSite({
 	job,
 	name,
 	task,
 }: Extract<WorkerTask, { kind: "site" }>): Promise<TaskOutcome<WorkerResult>> {
-	const technique = techniqueOf(job.spec);
+	const technique = await techniqueOf(job.spec);
 	const tasks = siteTasks.get(technique) ?? (technique.siteTasks(sites) as Promise<SiteTasks>);
 	siteTasks.set(technique, tasks);
 	const perform = (await tasks)[name];
@@ -39,17 +46,22 @@ async function run(task: WorkerTask): Promise<TaskOutcome<WorkerResult>> {
 	switch (task.kind) {
 		case "plan": {
 			const { spec, participation } = task;
-			return { result: { kind: "planned", plan: techniqueOf(spec).plan(spec, participation) } };
+			return { result: { kind: "planned", plan: (await techniqueOf(spec)).plan(spec, participation) } };
 		}
-		case "compareProtocols":
+		case "compareProtocols": {
+			const { compareProtocols } = await import("../../src/jobs/protocolChoice.ts");
 			return {
 				result: { kind: "protocols", estimates: await compareProtocols(task.job, task.circumstances) },
 			};
-		case "quickestProtocol":
+		}
+		case "quickestProtocol": {
+			const { quickestProtocol } = await import("../../src/jobs/protocolChoice.ts");
 			return { result: { kind: "protocol", name: await quickestProtocol(task.job, task.circumstances) } };
+		}
 		case "site":
 			return atSite(task);
 		case "aggregate": {
+			const { buffersOf, runPiece } = await import("../../protocols/aggregation/pieces.ts");
 			const result = runPiece(task.piece);
 			return { result: { kind: "aggregated", result }, transfer: buffersOf(result) };
 		}
@@ -73,12 +85,16 @@ async function run(task: WorkerTask): Promise<TaskOutcome<WorkerResult>> {
 			const { performOnTrees } = await import("../models/trees/treeTasks.ts");
 			return { result: { kind: "trees", answer: performOnTrees(task.task) } };
 		}
-		case "costOfQuestion":
+		case "costOfQuestion": {
+			const { costOfQuestion } = await import("../queries/queryWork.ts");
 			return { result: { kind: "questionCost", cost: costOfQuestion(task.data, task.question) } };
-		case "answerQuestion":
+		}
+		case "answerQuestion": {
+			const { answerQuestion } = await import("../queries/queryWork.ts");
 			return {
 				result: { kind: "questionAnswer", answer: answerQuestion(task.data, task.question, task.asked) },
 			};
+		}
 		case "forget": {
 			await sites.forget(task.jobId);
 			if (siteTasks.size > 0) keepCompiledCode();

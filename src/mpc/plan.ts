@@ -19,12 +19,13 @@ import { accountedDelta, LARGEST_SAMPLER_DISTANCE, slackEpsilon } from "../priva
 import { type Circuit, circuitHash, MOST_PARTIES_WITH_INTEGERS } from "./circuit.ts";
 import { committeeFor, drawCommittee } from "./committee.ts";
 import { requireNoised } from "./disclosure.ts";
-import { type ComputingHost, PartyHost, readResult } from "./execution/host.ts";
+import { type ComputingHost, PartyHost } from "./execution/host.ts";
 import { preparationMessages } from "./execution/pairs/pairTraffic.ts";
 import { needsEncryption } from "./execution/pairs/preparedProducts.ts";
 import { ringFor } from "./execution/party.ts";
 import { largestTurnOf, scheduleOf } from "./execution/schedule.ts";
 import type { Opened } from "./program.ts";
+import { readResult } from "./result.ts";
 import { programOf, type ResolvedMpcJob } from "./specification.ts";
 import { type NoisedVector, StageCircuit } from "./stageCircuit.ts";
 

@@ -58,7 +58,6 @@ const vectorsSchema = z.record(
 	z.strictObject({ known: z.instanceof(Uint8Array), hidden: z.instanceof(Uint8Array) }),
 );
 const stateSchema = z.strictObject({ kept: vectorsSchema, outputs: vectorsSchema });
-const resultSchema = z.record(z.string(), z.array(z.string()));
 
 export class PartyHost implements ComputingHost {
 	readonly #circuits: readonly Circuit[];
@@ -190,12 +189,6 @@ export class PartyHost implements ComputingHost {
 	#circuit(stage: number): Circuit {
 		return this.#circuits[stage] as Circuit;
 	}
-}
-
-/** What {@link PartyHost.open} gave: signed integers by output. */
-export function readResult(result: Uint8Array): Record<string, bigint[]> {
-	const named = Object.entries(resultSchema.parse(decodeCanonical(result, result.length)));
-	return Object.fromEntries(named.map(([name, values]) => [name, values.map(BigInt)]));
 }
 
 /** Those that a party learns, in order. */

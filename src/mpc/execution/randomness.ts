@@ -2,6 +2,7 @@
  * Where a party's shares of random numbers come from: few parties expand keys that sets of them have in common, and send
  * nothing more; more parties deal them to each other, which bounded integers cannot be. Each of two has a key of its own.
  */
+
 import { equalBytes } from "../../../crypto/encoding.ts";
 import { DealtSharing } from "../../../crypto/fields/dealtSharing.ts";
 import type { Field } from "../../../crypto/fields/field.ts";
@@ -14,19 +15,14 @@ import { agreeOnKeys, contributionTo, type Parties } from "../../../crypto/field
 import { hashFields } from "../../../crypto/hash.ts";
 import type { ProductRing } from "../../../crypto/products/encryptedProducts.ts";
 import { randomBytes } from "../../../crypto/random.ts";
-import { type Circuit, MOST_PARTIES_WITH_INTEGERS, type Register } from "../circuit.ts";
+import type { Circuit, Register } from "../circuit.ts";
+import { demandOf, expandsKeys } from "./demand.ts";
 import { cutLike, joined } from "./elements.ts";
 import { clientsOf, INPUT_BITS, InputEncoding, inputsOf } from "./inputs.ts";
 import { cheating, decodedFrom, type Exchange, Openings, openedFrom } from "./openings.ts";
 import { PairPreparation } from "./pairs/pairPreparation.ts";
 import { OpenedPreparation, type Preparation } from "./preparation.ts";
-import { type Schedule, scheduleOf } from "./schedule.ts";
-
-/** Beyond it dealing costs less than expanding so many keys for each element. */
-const MOST_PARTIES_WITH_KEYS = 10;
-/** Elements that checks of products take, however many there are, and those that coins do. */
-const CHECKS = 2048;
-const COINS = 32;
+import type { Schedule } from "./schedule.ts";
 
 /** Turns before they agree on keys, or on what was dealt. */
 const CLIENTS_TURN = { expanded: 2, dealt: 4 };
@@ -34,13 +30,6 @@ const CLIENTS_TURN = { expanded: 2, dealt: 4 };
 /** In which organizations that compute nothing are told what hides their inputs; they answer in the next one. */
 export function clientsTurnOf(circuit: Circuit): number {
 	return CLIENTS_TURN[expandsKeys(circuit) ? "expanded" : "dealt"];
-}
-
-function expandsKeys(circuit: Circuit, schedule?: Schedule): boolean {
-	const { parties } = circuit;
-	if (parties <= MOST_PARTIES_WITH_KEYS || needsIntegers(circuit, schedule)) return true;
-	// Inputs of others are many, and what hides them costs a committee nothing that way.
-	return parties <= MOST_PARTIES_WITH_INTEGERS && clientsOf(circuit) > 0;
 }
 
 export interface Randomness {
@@ -57,15 +46,6 @@ export interface Randomness {
 	maskValues(register: Register): BigUint64Array;
 	/** What organizations said that share inputs and compute nothing, by their place after the parties'. */
 	readonly clients: readonly Uint8Array[];
-}
-
-/** Whether a circuit takes random integers of bounded size. */
-function needsIntegers(circuit: Circuit, { layers } = scheduleOf(circuit)): boolean {
-	const { instructions } = circuit;
-	return (
-		instructions.some(({ op }) => op === "masks") ||
-		layers.some(({ opened }) => opened.some(({ kind }) => kind === "truncate"))
-	);
 }
 
 /**
@@ -244,26 +224,6 @@ function* dealt(
 		maskShares: (register) => masks.get(register) as BigUint64Array,
 		maskValues: (register) => values[ownInputs.indexOf(register)] as BigUint64Array,
 	};
-}
-
-/** Elements that a party sends to have dealt what a circuit takes; none where keys are expanded. */
-export function sentForDealing(circuit: Circuit, schedule: Schedule): number {
-	if (expandsKeys(circuit, schedule)) return 0;
-	const { parties } = circuit;
-	const dealing = parties - Math.floor((parties - 1) / 2);
-	return Math.ceil(demandOf(circuit, schedule) / dealing) * (parties - 1);
-}
-
-/** Random elements that a circuit takes, with its checks. */
-function demandOf({ instructions, lengths }: Circuit, { preparations, remasked }: Schedule): number {
-	const drawn = instructions.flatMap(({ op }, register) =>
-		op === "input" || op === "random" ? [register] : [],
-	);
-	const multiplies = preparations.length > 0 || instructions.some((one) => one.op === "input" && one.bits);
-	return [...drawn, ...preparations.flat(), ...remasked].reduce(
-		(sum, register) => sum + (lengths[register] as number),
-		COINS + (multiplies ? CHECKS : 0),
-	);
 }
 
 /** By place what each other party gets; nothing for the own one. */

@@ -1,7 +1,7 @@
 import { FIELDS } from "../../../crypto/fields/field.ts";
 import type { Circuit } from "../circuit.ts";
+import { sentForDealing } from "./demand.ts";
 import { sentForProduct } from "./openings.ts";
-import { sentForDealing } from "./randomness.ts";
 import { scheduleOf } from "./schedule.ts";
 
 /** What the party that sends most sends in a circuit, in bytes; what is the same for all circuits left out. */

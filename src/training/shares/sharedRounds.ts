@@ -10,7 +10,6 @@ import type { AppliedSum, SumPlan } from "../../jobs/sumRounds.ts";
 import type { JobPlan, SiteJob, SiteOutcome } from "../../jobs/technique.ts";
 import { circuitHash } from "../../mpc/circuit.ts";
 import { committeeFor } from "../../mpc/committee.ts";
-import { PartyHost } from "../../mpc/execution/host.ts";
 import { bytesSent } from "../../mpc/execution/traffic.ts";
 import { requireBreakdown } from "../../robustness/breakdown.ts";
 import type { SharedChoice } from "../../robustness/robustnessChoice.ts";
@@ -76,11 +75,6 @@ export function sharedChoiceOf({
 	robustness,
 }: Pick<ResolvedJobSpec, "robustness">): SharedChoice | undefined {
 	return robustness?.mode === "secret_sharing" ? robustness : undefined;
-}
-
-/** One participant's side of a round's computations, for the thread that is to hold its vectors. */
-export function ruleHost({ rule, shape, threshold }: SharedRounds, party: number): PartyHost {
-	return new PartyHost(SHARED_RULES[rule].circuits(shape), party, threshold, shape.sites);
 }
 
 /**

@@ -15,7 +15,7 @@ import type { SiteJob, SiteOutcome } from "../../jobs/technique.ts";
 import type { WarmSite, WarmSites } from "../../jobs/warmSites.ts";
 import { float32ToBytes } from "../../learning/littleEndian.ts";
 import { createTrainer, type Trainer } from "../../learning/trainer.ts";
-import { readResult } from "../../mpc/execution/host.ts";
+import { readResult } from "../../mpc/result.ts";
 import { historyBuffers } from "../../privacy/correlatedNoise/encoder.ts";
 import type { SiteVectors } from "../../robustness/shares/sharedRule.ts";
 import { type Exchange, type Exchanged, exchange } from "../gossip/exchange.ts";

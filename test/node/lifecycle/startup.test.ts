@@ -30,9 +30,9 @@ const ON_DEMAND =
 test.each([
 	{
 		entry: "daemon.js",
-		mostKB: 7500,
+		mostKB: 6800,
 		has: "node/daemon.ts",
-		lacks: /duckdb|compliance\/assess\.ts|commander/,
+		lacks: /duckdb|compliance\/assess\.ts|commander|node:http2/,
 	},
 	{
 		entry: "althing.js",
@@ -42,9 +42,9 @@ test.each([
 	},
 	{
 		entry: "trainingWorker.js",
-		mostKB: 2400,
+		mostKB: 1000,
 		has: "src/jobs/warmSites.ts",
-		lacks: /duckdb|libp2p|node_modules\/yaml/,
+		lacks: /duckdb|libp2p|libsodium|node_modules\/yaml|allTechniques/,
 	},
 	{ entry: "streamWorker.js", mostKB: 1000, has: "src/data/collect.ts", lacks: /libp2p|libsodium/ },
 ])("$entry starts without what is heavy and seldom used", ({ entry, mostKB, has, lacks }) => {

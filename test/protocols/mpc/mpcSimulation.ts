@@ -17,7 +17,8 @@ import {
 } from "../../../protocols/mpc/index.ts";
 import type { Circuit } from "../../../src/mpc/circuit.ts";
 import { CircuitBuilder } from "../../../src/mpc/circuitBuilder.ts";
-import { PartyHost, readResult, type Turn } from "../../../src/mpc/execution/host.ts";
+import { PartyHost, type Turn } from "../../../src/mpc/execution/host.ts";
+import { readResult } from "../../../src/mpc/result.ts";
 import { MachineSimulation } from "../../../testnet/simulate/machines.ts";
 import { keysForTests } from "../aggregation/cohortSimulation.ts";
 import { type OwnedTask, ownedMachine } from "../ownedMachine.ts";

@@ -19,7 +19,8 @@ import {
 } from "../../../protocols/mpc/index.ts";
 import { seededRandomForTests } from "../../../src/data/testnetPartition.ts";
 import { CircuitBuilder } from "../../../src/mpc/circuitBuilder.ts";
-import { PartyHost, readResult } from "../../../src/mpc/execution/host.ts";
+import { PartyHost } from "../../../src/mpc/execution/host.ts";
+import { readResult } from "../../../src/mpc/result.ts";
 import { keysForTests } from "../aggregation/cohortSimulation.ts";
 
 const ROUNDS = 3;

@@ -2,7 +2,8 @@
 import { randomBytes } from "../../../crypto/random.ts";
 import { GarbledHost } from "../../../src/garbled/execution/host.ts";
 import type { WrittenCircuit } from "../../../src/garbled/programCircuit.ts";
-import { readResult, type Turn } from "../../../src/mpc/execution/host.ts";
+import type { Turn } from "../../../src/mpc/execution/host.ts";
+import { readResult } from "../../../src/mpc/result.ts";
 
 type Inputs = readonly Readonly<Record<string, Float64Array>>[];
 /** Replaces what a party sends in a turn; messages by receiver. */

@@ -4,10 +4,11 @@ import { thresholdAmong } from "../../../crypto/fields/setKeys.ts";
 import type { ProductRing } from "../../../crypto/products/encryptedProducts.ts";
 import { randomBytes } from "../../../crypto/random.ts";
 import type { Circuit } from "../../../src/mpc/circuit.ts";
-import { PartyHost, readResult, type Turn } from "../../../src/mpc/execution/host.ts";
+import { PartyHost, type Turn } from "../../../src/mpc/execution/host.ts";
 import { type Exchange, openedFrom } from "../../../src/mpc/execution/openings.ts";
 import { type Computed, Party, type SharedVector } from "../../../src/mpc/execution/party.ts";
 import { areSquares } from "../../../src/mpc/execution/squares.ts";
+import { readResult } from "../../../src/mpc/result.ts";
 
 type Inputs = readonly Readonly<Record<string, Float64Array>>[];
 

@@ -1,11 +1,13 @@
 /** The thread that holds one party's vectors in one computation, as long as it lasts. */
+
 import { equalBytes } from "../../../../crypto/encoding.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { EncryptedSetting } from "../../../../src/homomorphic/regression/party.ts";
-import type { ComputingHost, Turn } from "../../../../src/mpc/execution/host.ts";
+import { type ComputingHost, PartyHost, type Turn } from "../../../../src/mpc/execution/host.ts";
 import { partyHost } from "../../../../src/mpc/plan.ts";
 import type { ResolvedMpcJob } from "../../../../src/mpc/specification.ts";
-import { ruleHost, type SharedRounds } from "../../../../src/training/shares/sharedRounds.ts";
+import { SHARED_RULES } from "../../../../src/robustness/shares/sharedRule.ts";
+import type { SharedRounds } from "../../../../src/training/shares/sharedRounds.ts";
 import { serveTasks } from "../../../workers/serveTasks.ts";
 
 /** Names the computation, since a thread that crashed is followed by one that knows nothing. */
@@ -63,7 +65,10 @@ export type PartyAnswer =
 const hosts = new Map<string, ComputingHost>();
 
 async function hostOf(setting: PartySetting): Promise<ComputingHost> {
-	if ("onShares" in setting) return ruleHost(setting.onShares, setting.party);
+	if ("onShares" in setting) {
+		const { rule, shape, threshold } = setting.onShares;
+		return new PartyHost(SHARED_RULES[rule].circuits(shape), setting.party, threshold, shape.sites);
+	}
 	if ("threshold" in setting && setting.spec.technique === "secure_mpc") return partyHost(setting);
 	// With a library that no other computation loads.
 	const { encryptingHost } = await import("../../../../src/homomorphic/host.ts");

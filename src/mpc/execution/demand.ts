@@ -1,0 +1,46 @@
+/** What randomness a circuit takes, and whether keys or dealing supply it. Plans need this, and none of the protocol. */
+import { type Circuit, MOST_PARTIES_WITH_INTEGERS } from "../circuit.ts";
+import { clientsOf } from "./inputs.ts";
+import { type Schedule, scheduleOf } from "./schedule.ts";
+
+/** Beyond it dealing costs less than expanding so many keys for each element. */
+const MOST_PARTIES_WITH_KEYS = 10;
+/** Elements that checks of products take, however many there are, and those that coins do. */
+const CHECKS = 2048;
+const COINS = 32;
+
+export function expandsKeys(circuit: Circuit, schedule?: Schedule): boolean {
+	const { parties } = circuit;
+	if (parties <= MOST_PARTIES_WITH_KEYS || needsIntegers(circuit, schedule)) return true;
+	// Inputs of others are many, and what hides them costs a committee nothing that way.
+	return parties <= MOST_PARTIES_WITH_INTEGERS && clientsOf(circuit) > 0;
+}
+
+/** Whether a circuit takes random integers of bounded size. */
+function needsIntegers(circuit: Circuit, { layers } = scheduleOf(circuit)): boolean {
+	const { instructions } = circuit;
+	return (
+		instructions.some(({ op }) => op === "masks") ||
+		layers.some(({ opened }) => opened.some(({ kind }) => kind === "truncate"))
+	);
+}
+
+/** Elements that a party sends to have dealt what a circuit takes; none where keys are expanded. */
+export function sentForDealing(circuit: Circuit, schedule: Schedule): number {
+	if (expandsKeys(circuit, schedule)) return 0;
+	const { parties } = circuit;
+	const dealing = parties - Math.floor((parties - 1) / 2);
+	return Math.ceil(demandOf(circuit, schedule) / dealing) * (parties - 1);
+}
+
+/** Random elements that a circuit takes, with its checks. */
+export function demandOf({ instructions, lengths }: Circuit, { preparations, remasked }: Schedule): number {
+	const drawn = instructions.flatMap(({ op }, register) =>
+		op === "input" || op === "random" ? [register] : [],
+	);
+	const multiplies = preparations.length > 0 || instructions.some((one) => one.op === "input" && one.bits);
+	return [...drawn, ...preparations.flat(), ...remasked].reduce(
+		(sum, register) => sum + (lengths[register] as number),
+		COINS + (multiplies ? CHECKS : 0),
+	);
+}
