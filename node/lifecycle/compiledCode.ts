@@ -3,14 +3,13 @@
  * it runs, when V8 has compiled almost none of its functions. Only a script can be taken later, so the build turns its
  * large modules into scripts (scripts/cachedScripts.ts). The files lie in Node's cache; without one nothing is kept.
  */
-import { readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { closeSync, fstatSync, openSync, readSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { flushCompileCache, getCompileCacheDir } from "node:module";
 import { basename, join } from "node:path";
 import { cachedDataVersionTag } from "node:v8";
 import { Script } from "node:vm";
 import { threadId } from "node:worker_threads";
 import { crc32 } from "node:zlib";
-import { releaseMemory } from "../../crypto/releaseMemory.ts";
 
 const CHECKSUM_BYTES = 4;
 const TAG_AT_START = cachedDataVersionTag();
@@ -38,14 +37,15 @@ const unworked: Compiled[] = [];
  * @returns what it returns
  */
 export async function runScript(filename: string, ...args: unknown[]): Promise<unknown> {
-	const source = readFileSync(filename, "utf8");
+	const { source, checksum } = withFile(filename, (file) => ({
+		source: file.toString(),
+		checksum: crc32(file),
+	}));
 	const folder = getCompileCacheDir();
 	if (folder === undefined) return new Script(source, { filename }).runInThisContext()(...args);
-	const place = { checksum: crc32(source), stem: join(folder, basename(filename)) };
-	const found = find(place);
-	const script = new Script(source, { filename, cachedData: found?.bytecode });
-	// Megabytes, which would outlive the start and wait for a full collection.
-	if (found !== undefined) releaseMemory(found.file);
+	const place = { checksum, stem: join(folder, basename(filename)) };
+	const found = find(place, (cachedData) => new Script(source, { filename, cachedData }));
+	const script = found?.script ?? new Script(source, { filename });
 	const stage = script.cachedDataRejected ? undefined : found?.stage;
 	const result = await script.runInThisContext()(...args);
 	if (stage === undefined && !hasOtherFlags()) keep({ ...place, script }, "loaded");
@@ -66,20 +66,42 @@ function pathOf(stem: string, stage: Stage): string {
 	return `${stem}.${cachedDataVersionTag()}.${stage}`;
 }
 
-function find({
-	checksum,
-	stem,
-}: Omit<Compiled, "script">): { stage: Stage; file: Buffer; bytecode: Buffer } | undefined {
+function find(
+	{ checksum, stem }: Omit<Compiled, "script">,
+	compile: (bytecode: Buffer) => Script,
+): { stage: Stage; script: Script } | undefined {
 	for (const stage of STAGES) {
 		try {
-			const file = readFileSync(pathOf(stem, stage));
-			const bytecode = file.subarray(0, -CHECKSUM_BYTES);
-			if (file.readUInt32LE(bytecode.length) === crc32(bytecode, checksum)) return { stage, file, bytecode };
+			const script = withFile(pathOf(stem, stage), (file) => {
+				const bytecode = file.subarray(0, -CHECKSUM_BYTES);
+				return file.readUInt32LE(bytecode.length) === crc32(bytecode, checksum) && compile(bytecode);
+			});
+			if (script !== false) return { stage, script };
 		} catch {
 			// Missing or cut short: it is compiled again.
 		}
 	}
 	return undefined;
+}
+
+/**
+ * Lends a file's megabytes, in pages that go back to the system at once. An ordinary buffer waits for a full
+ * collection, and once malloc has freed one of that size, it keeps as much of whatever is freed later.
+ */
+function withFile<T>(path: string, use: (file: Buffer) => T): T {
+	const descriptor = openSync(path, "r");
+	try {
+		const { size } = fstatSync(descriptor);
+		const pages = new ArrayBuffer(size, { maxByteLength: size });
+		const file = Buffer.from(pages, 0, size);
+		let filled = 0;
+		for (let read = 1; read > 0; filled += read) read = readSync(descriptor, file.subarray(filled));
+		const result = use(file.subarray(0, filled));
+		pages.resize(0);
+		return result;
+	} finally {
+		closeSync(descriptor);
+	}
 }
 
 function keep({ script, checksum, stem }: Compiled, stage: Stage): void {
