@@ -1,6 +1,6 @@
 /** Turns what a bundle loads at its start into a script, whose bytecode node/lifecycle/compiledCode.ts can keep. */
 import type { Plugin } from "rolldown";
-import { parseSync } from "rolldown/utils";
+import { minifySync, parseSync } from "rolldown/utils";
 
 /** Chunks of this name are turned. */
 export const START_CHUNK = "start";
@@ -45,14 +45,35 @@ export function splitModule(code: string, scriptName: string): { module: string;
 		...importMetas.map(({ start, end }) => ({ start, end, text: "__importMeta" })),
 	].sort((a, b) => a.start - b.start);
 	const edited = edits.map(({ start, text }, i) => code.slice(edits[i - 1]?.end, start) + text);
-	const body = edited.join("") + code.slice(edits.at(-1)?.end);
+	const body = compacted(edited.join("") + code.slice(edits.at(-1)?.end));
 	const results = `{ ${[...exported].join(", ")} }`;
 	return {
-		script: `"use strict"; (async function (__importMeta, __import, { ${imported.join(", ")} }) {${body}\nreturn ${results};\n})\n`,
+		script: `"use strict"; (async function (__importMeta, __import, { ${imported.join(", ")} }) {\n${body}\nreturn ${results};\n})\n`,
 		module: [
 			'import { runScript as __runScript } from "./compiledCode.js";',
 			...statements.map(({ start, end }) => code.slice(start, end)),
 			`const ${results} = await __runScript(import.meta.dirname + "/${scriptName}", import.meta, (name, options) => import(name, options), { ${imported.join(", ")} });\n`,
 		].join("\n"),
 	};
+}
+
+/**
+ * V8 keeps a script's text for as long as it runs, and the place of each line. This drops blanks and shortens the
+ * names of local variables. Each module stays below its path and functions keep their names, so stack traces still say
+ * where they are.
+ * @throws Error where a module's text is no whole statements
+ */
+function compacted(code: string): string {
+	const modules = code.split(/^(?=\/\/ \S+\.\w+$)/m).map((text) => {
+		const path = /^\/\/ \S+\n/.exec(text)?.[0] ?? "";
+		const { code, errors } = minifySync("module.mjs", text, {
+			module: true,
+			compress: false,
+			mangle: { toplevel: false, keepNames: true },
+			codegen: { asciiOnly: true, legalComments: "inline" },
+		});
+		if (errors.length > 0) throw new Error(`${path} cannot be compacted: ${errors[0]?.message}`);
+		return path + code;
+	});
+	return modules.join("\n");
 }
