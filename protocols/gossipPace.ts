@@ -13,14 +13,14 @@ export class GossipPace {
 
 	/**
 	 * Takes a turn.
-	 * @param drawn peers for a turn at full pace, in random order
+	 * @param draw gives peers for a turn at full pace, in random order
 	 * @param version of this node's state; undefined while it is unsettled
 	 * @returns those to tell now
 	 */
-	turn<Peer>(drawn: readonly Peer[], version: number | undefined): readonly Peer[] {
+	turn<Peer>(draw: () => readonly Peer[], version: number | undefined): readonly Peer[] {
 		this.#turnsSinceNews = version !== undefined && version === this.#version ? this.#turnsSinceNews + 1 : 0;
 		this.#version = version;
-		if (this.#turnsSinceNews < LIVELY_TURNS) return drawn;
-		return this.#turnsSinceNews % QUIET_TURNS === 0 ? drawn.slice(0, 1) : [];
+		if (this.#turnsSinceNews < LIVELY_TURNS) return draw();
+		return this.#turnsSinceNews % QUIET_TURNS === 0 ? draw().slice(0, 1) : [];
 	}
 }

@@ -516,7 +516,7 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 			if (this.#decision === undefined) return;
 			if (this.#approvals.prune(chain)) out.output({ kind: "pending", requests: this.pending() });
 			const version = this.pending().length === 0 ? chain.head.version : undefined;
-			for (const peer of this.#pace.turn(this.#draw(chain), version)) this.#sendStatus(out, peer, true);
+			for (const peer of this.#pace.turn(() => this.#draw(chain), version)) this.#sendStatus(out, peer, true);
 		}
 		out.timer(GOSSIP, this.#chain === undefined ? CANDIDATE_RETRY_MS : GOSSIP_MS);
 	}

@@ -309,7 +309,10 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, Commitments, 
 			if (making.lacksContent) out.sendAll(this.#draw(), this.#status());
 		} else if (nowMs - this.#gossipedMs >= IDLE_MS) {
 			this.#gossipedMs = nowMs;
-			out.sendAll(this.#pace.turn(this.#draw(), this.#settledEpoch()), this.#status());
+			out.sendAll(
+				this.#pace.turn(() => this.#draw(), this.#settledEpoch()),
+				this.#status(),
+			);
 		}
 		if (latest !== undefined) this.#help.tick(latest, out, nowMs);
 		this.#repairShare(out, nowMs);

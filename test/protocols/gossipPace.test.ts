@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { GossipPace } from "../../protocols/gossipPace.ts";
 
 const told = (pace: GossipPace, turns: number, version?: number) =>
-	Array.from({ length: turns }, () => pace.turn(["a", "b", "c"], version).length).join("");
+	Array.from({ length: turns }, () => pace.turn(() => ["a", "b", "c"], version).length).join("");
 
 it("slows down without falling silent, and takes up the full pace with a new version", () => {
 	const pace = new GossipPace();

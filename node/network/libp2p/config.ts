@@ -64,6 +64,8 @@ export async function createNode(
 						// The initial window stays at its default: it is never advertised, so mixed
 						// settings break links (peerbit #1100). Keep-alive feeds the window's growth.
 						enableKeepAlive: true,
+						// Links have pings of their own (link.ts).
+						keepAliveInterval: 300_000,
 						streamOptions: {
 							maxStreamWindowSize: 8 * MiB,
 							// At least twice the window, or a paused stream is reset (measured at 8 MiB).

@@ -11,6 +11,7 @@ import {
 	MAX_FRAME_BYTES,
 	malformed,
 } from "./frames.ts";
+import type { Heartbeat } from "./heartbeat.ts";
 import { encodeHello, type Hello, type Refusal, readHello, readRefusal, VersionMismatch } from "./hello.ts";
 import type { NetworkLimits } from "./options.ts";
 import { SendQueue } from "./sendQueue.ts";
@@ -27,6 +28,8 @@ interface Pending {
 
 export interface LinkDeps {
 	readonly limits: NetworkLimits;
+	/** Beats every `limits.heartbeatMs`. */
+	readonly heartbeat: Heartbeat;
 	readonly protocol: string;
 	readonly hello: () => Hello;
 	readonly nowMs: () => number;
@@ -56,7 +59,7 @@ export class Link {
 	#rttDueMs = 0;
 	#nextId = 1;
 	#closed = false;
-	#heartbeat: NodeJS.Timeout;
+	readonly #endHeartbeat: () => void;
 	#pingSent: { id: number; atMs: number } | undefined;
 
 	/**
@@ -123,8 +126,7 @@ export class Link {
 		// Four fifths of what the peer allows, so that an honest burst is never taken for a flood.
 		const rate = remote.messagesPerSecond * 0.8;
 		this.#pace = new TokenBucket(rate, rate * 4, deps.nowMs());
-		this.#heartbeat = setInterval(() => this.#beat(), deps.limits.heartbeatMs);
-		this.#heartbeat.unref();
+		this.#endHeartbeat = deps.heartbeat.add(() => this.#beat());
 		this.#beat();
 	}
 
@@ -238,7 +240,7 @@ export class Link {
 	#ended(): void {
 		if (this.#closed) return;
 		this.#closed = true;
-		clearInterval(this.#heartbeat);
+		this.#endHeartbeat();
 		for (const pending of [...this.#pending.values()]) {
 			pending.reject(unreachable(this.peer, "the link broke before it answered"));
 		}

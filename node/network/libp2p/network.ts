@@ -22,6 +22,7 @@ import { type Discovered, Discovery } from "./discovery.ts";
 import { FRAME, type Frame, inlinePayload, MAX_INLINE_BYTES } from "./frames.ts";
 import { Gate } from "./gate.ts";
 import { Gossip } from "./gossip.ts";
+import { Heartbeat } from "./heartbeat.ts";
 import { type Hello, readRefusal, VersionMismatch } from "./hello.ts";
 import { Link, unreachable } from "./link.ts";
 import { MemberSearch } from "./memberSearch.ts";
@@ -69,6 +70,7 @@ export class Libp2pNetwork implements Network {
 	readonly gate: Gate;
 	readonly #options: NetworkOptions;
 	readonly #limits: NetworkLimits;
+	readonly #heartbeat: Heartbeat;
 	readonly #names: FederationNames;
 	readonly #handlers = new Handlers();
 	readonly #traffic: TrafficMeter;
@@ -109,6 +111,7 @@ export class Libp2pNetwork implements Network {
 		this.self = self;
 		this.#options = options;
 		this.#limits = limits;
+		this.#heartbeat = new Heartbeat(this.#limits.heartbeatMs);
 		this.#names = names;
 		this.#asking = new PermitPool(Number.POSITIVE_INFINITY, limits.maxConcurrentRequests);
 		const { log } = options;
@@ -516,6 +519,7 @@ export class Libp2pNetwork implements Network {
 		try {
 			link = await Link.open(connection, {
 				limits: this.#limits,
+				heartbeat: this.#heartbeat,
 				protocol: this.#names.control,
 				hello: () => this.#hello(),
 				nowMs: this.#nowMs,

@@ -1,6 +1,7 @@
 import type { Connection } from "@libp2p/interface";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { decodeFrame, encodeFrame, FRAME } from "../../../node/network/libp2p/frames.ts";
+import { Heartbeat } from "../../../node/network/libp2p/heartbeat.ts";
 import { Link } from "../../../node/network/libp2p/link.ts";
 import { DEFAULT_LIMITS } from "../../../node/network/libp2p/options.ts";
 
@@ -10,7 +11,7 @@ afterEach(() => void vi.useRealTimers());
 const pass = (seconds: number) => vi.advanceTimersByTimeAsync(seconds * 1000);
 
 /** A link of some age to a peer that answers hellos and pings alone, and has just done so. */
-async function linked() {
+async function linked(heartbeat = new Heartbeat(DEFAULT_LIMITS.heartbeatMs)) {
 	const peer = { answers: true, pings: 0, seenMs: Date.now() };
 	const stream = Object.assign(new EventTarget(), {
 		status: "open",
@@ -29,6 +30,7 @@ async function linked() {
 	const versions = { protocolVersion: 1, softwareVersion: "test", charterVersion: 1 };
 	const link = await Link.open(connection as unknown as Connection, {
 		limits: DEFAULT_LIMITS,
+		heartbeat,
 		protocol: "control",
 		hello: () => ({ ...versions, federation: "test", messagesPerSecond, maxBlobBytes }),
 		nowMs: () => Date.now(),
@@ -81,4 +83,16 @@ it.each([true, false])("takes any byte for life, and measures once a minute (pon
 		await pass(1);
 	}
 	expect([link.open, peer.pings]).toEqual([true, 1]);
+});
+
+it("has one timer for all links, which outlives a dead one and ends with the last", async () => {
+	const heartbeat = new Heartbeat(DEFAULT_LIMITS.heartbeatMs);
+	const [first, second] = [await linked(heartbeat), await linked(heartbeat)];
+	expect(vi.getTimerCount()).toBe(1);
+	first.peer.answers = false;
+	await pass(35);
+	expect([first.link.open, second.link.open]).toEqual([false, true]);
+	second.peer.answers = false;
+	await pass(35);
+	expect([second.link.open, vi.getTimerCount()]).toEqual([false, 0]);
 });
