@@ -54,20 +54,21 @@ const requiredBuiltins: Plugin = {
 };
 
 /**
- * Some libraries list 100,000 numbers, which the bundler would write on a line each. V8 keeps that text, the place of
- * every line, and a pattern of the array beside the array.
+ * Two libraries have 400 kB of data in their source: a list of numbers, and WebAssembly in base64. V8 would keep that
+ * twice more, as source and as a constant, so it is read from a file of its own.
  */
-const compactTables: Plugin = {
-	name: "compact-tables",
+const dataInFiles: Plugin = {
+	name: "data-in-files",
 	transform: {
-		filter: { id: /(generated-prefix-list|wasm(Simd)?Code)\.js$/ },
-		handler: (code) => ({
-			code: code.replace(
-				/\[[\d\s,]{1000,}\]/,
-				(list) => `JSON.parse("${list.replace(/\s|,\s*(?=\])/g, "")}")`,
-			),
-			map: null,
-		}),
+		filter: { id: /(generated-prefix-list\.js|libsodium-sumo\.mjs)$/ },
+		handler(code, id) {
+			const [data] = /\[[\d\s,]{100000,}\]|"AGFzbQ[\w+/=]{100000,}"/.exec(code) ?? [];
+			if (data === undefined) return this.error("Its data is not where it was: see scripts/bundle.ts.");
+			const fileName = basename(id).replace(/\.m?js$/, ".json");
+			this.emitFile({ type: "asset", fileName, source: JSON.stringify(JSON.parse(data)) });
+			const text = `process.getBuiltinModule("fs").readFileSync(import.meta.dirname + "/${fileName}", "utf8")`;
+			return { code: code.replace(data, `JSON.parse(${text})`), map: null };
+		},
 	},
 };
 
@@ -104,7 +105,7 @@ export async function bundle(directory: string, onnxRuntime = "onnxruntime-node"
 			// What one bundle loads on demand, another needs from the start.
 			checks: { ineffectiveDynamicImport: false, pluginTimings: false },
 			preserveEntrySignatures: name === "library" ? "exports-only" : "allow-extension",
-			plugins: [requiredBuiltins, compactTables, builtOnce, cachedScripts],
+			plugins: [requiredBuiltins, dataInFiles, builtOnce, cachedScripts],
 			treeshake: {
 				moduleSideEffects: ONLY_DEFINING.map((test) => ({ test, sideEffects: false })),
 			},

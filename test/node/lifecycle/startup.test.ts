@@ -30,7 +30,7 @@ const ON_DEMAND =
 test.each([
 	{
 		entry: "daemon.js",
-		mostKB: 6800,
+		mostKB: 4200,
 		has: "node/daemon.ts",
 		lacks: /duckdb|compliance\/assess\.ts|commander|node:http2/,
 	},
@@ -42,7 +42,7 @@ test.each([
 	},
 	{
 		entry: "trainingWorker.js",
-		mostKB: 1000,
+		mostKB: 700,
 		has: "src/jobs/warmSites.ts",
 		lacks: /duckdb|libp2p|libsodium|node_modules\/yaml|allTechniques/,
 	},
