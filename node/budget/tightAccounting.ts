@@ -1,10 +1,13 @@
 /** The tight accountant, away from the event loop: a composition may take it tens of milliseconds. */
+import type { PrivacyEvent } from "../../src/privacy/accounting/events.ts";
 import type { Stated, TightQuestion } from "../../src/privacy/budget/statement.ts";
 import { createWorkerPool, type WorkerPool } from "../workers/workerPool.ts";
 import { NODE } from "./budgets.ts";
 
 /** Longest that a question waits for the threads that train. */
 const PATIENCE_MS = 1000;
+/** A question about no more kinds of steps than one job has holds them up no longer than the job's own. */
+const FEW_MECHANISMS = 4;
 
 export interface TrainingThreads {
 	runningJobs(): number;
@@ -13,7 +16,8 @@ export interface TrainingThreads {
 
 /**
  * A release that has to be charged must not wait for another job's training, so the accountant has a thread of its
- * own. That takes 20 MB: a job that runs alone asks the threads that train, for as long as they answer in time.
+ * own. That takes 20 MB: while a job runs alone, its questions and the node's short ones go to the threads that train,
+ * for as long as those answer in time.
  */
 export class TightAccountant {
 	readonly #training: TrainingThreads;
@@ -38,7 +42,8 @@ export class TightAccountant {
 	 * @throws AlthingError `workers.*`, and the accountant's own
 	 */
 	async answer(question: TightQuestion, asking: string): Promise<Stated> {
-		if (!this.#hasThread && asking !== NODE && this.#training.runningJobs() === 1) {
+		const isShort = asking !== NODE || mechanismsIn(question.event) <= FEW_MECHANISMS;
+		if (!this.#hasThread && isShort && this.#training.runningJobs() === 1) {
 			const answer = await inTime(this.#training.answer(question, asking));
 			if (answer !== undefined) return answer;
 		}
@@ -49,6 +54,11 @@ export class TightAccountant {
 	stop(): Promise<void> {
 		return this.#own.stop();
 	}
+}
+
+function mechanismsIn(event: PrivacyEvent): number {
+	if (event.kind === "composed") return event.events.reduce((sum, part) => sum + mechanismsIn(part), 0);
+	return "event" in event ? mechanismsIn(event.event) : 1;
 }
 
 /** Undefined for an answer that is late or fails. */

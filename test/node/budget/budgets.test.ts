@@ -8,7 +8,7 @@ import { BUDGET_KIND } from "../../../node/budget/ledgerRecords.ts";
 import { TightAccountant } from "../../../node/budget/tightAccounting.ts";
 import { type Journal, openJournal } from "../../../node/store/journal.ts";
 import { planJob } from "../../../src/jobs/jobPlan.ts";
-import { gaussian, poissonSampled } from "../../../src/privacy/accounting/events.ts";
+import { composed, gaussian, poissonSampled, selfComposed } from "../../../src/privacy/accounting/events.ts";
 import type { ChargeRequest } from "../../../src/privacy/budget/charges.ts";
 import { type Stated, tightAnswer } from "../../../src/privacy/budget/statement.ts";
 import { digitsJob } from "../../src/training/federation.ts";
@@ -371,17 +371,21 @@ describe("a planned account", () => {
 });
 
 describe("the tight accountant", () => {
-	const question = { event, delta: 1e-5 };
+	const question = {
+		event: composed(...[2, 3, 4, 5, 6].map((noise) => selfComposed(gaussian(noise), 2))),
+		delta: 1e-5,
+	};
 	const ofTraining = { epsilon: 123, method: "pld" } as const;
 
 	it("asks the threads that train for a job that runs alone", async () => {
 		const accountant = new TightAccountant({ runningJobs: () => 1, answer: async () => ofTraining });
 		expect(await accountant.answer(question, "a")).toBe(ofTraining);
+		expect(await accountant.answer({ event: selfComposed(event, 1000), delta: 1e-5 }, NODE)).toBe(ofTraining);
 	});
 
 	it.each([
 		["several jobs run", 2, "a", async () => ofTraining],
-		["the node asks", 1, NODE, async () => ofTraining],
+		["the node asks about many mechanisms", 1, NODE, async () => ofTraining],
 		["those threads fail", 1, "a", () => Promise.reject(new Error("crashed"))],
 		["those threads are late", 1, "a", () => new Promise<never>(() => {})],
 	])("answers in its own thread once %s", async (_, jobs, asking, answer) => {
