@@ -1,6 +1,8 @@
 /** Turns what a bundle loads at its start into a script, whose bytecode node/lifecycle/compiledCode.ts can keep. */
+
 import type { Plugin } from "rolldown";
 import { minifySync, parseSync } from "rolldown/utils";
+import { DEFERRED_PRELUDE, deferSchemas, type ModuleText } from "./deferredSchemas.ts";
 
 /** Chunks of this name are turned. */
 export const START_CHUNK = "start";
@@ -45,7 +47,9 @@ export function splitModule(code: string, scriptName: string): { module: string;
 		...importMetas.map(({ start, end }) => ({ start, end, text: "__importMeta" })),
 	].sort((a, b) => a.start - b.start);
 	const edited = edits.map(({ start, text }, i) => code.slice(edits[i - 1]?.end, start) + text);
-	const body = compacted(edited.join("") + code.slice(edits.at(-1)?.end));
+	const modules = compacted(edited.join("") + code.slice(edits.at(-1)?.end));
+	const headed = deferSchemas(modules, exported).map((text, i) => `// ${modules[i]?.path}\n${text}`);
+	const body = [DEFERRED_PRELUDE, ...headed].join("\n");
 	const results = `{ ${[...exported].join(", ")} }`;
 	return {
 		script: `"use strict"; (async function (__importMeta, __import, { ${imported.join(", ")} }) {\n${body}\nreturn ${results};\n})\n`,
@@ -63,9 +67,9 @@ export function splitModule(code: string, scriptName: string): { module: string;
  * where they are.
  * @throws Error where a module's text is no whole statements
  */
-function compacted(code: string): string {
-	const modules = code.split(/^(?=\/\/ \S+\.\w+$)/m).map((text) => {
-		const path = /^\/\/ \S+\n/.exec(text)?.[0] ?? "";
+function compacted(code: string): ModuleText[] {
+	return code.split(/^(?=\/\/ \S+\.\w+$)/m).map((text) => {
+		const path = /^\/\/ (\S+)\n/.exec(text)?.[1] ?? "";
 		const { code, errors } = minifySync("module.mjs", text, {
 			module: true,
 			compress: false,
@@ -73,7 +77,6 @@ function compacted(code: string): string {
 			codegen: { asciiOnly: true, legalComments: "inline" },
 		});
 		if (errors.length > 0) throw new Error(`${path} cannot be compacted: ${errors[0]?.message}`);
-		return path + code;
+		return { path, code };
 	});
-	return modules.join("\n");
 }
