@@ -212,31 +212,39 @@ interface Scan {
 	readonly rounding: number;
 }
 
+/** Where a descent has ended, and at the node above: its excess, and its sum with itself counted. */
+interface Descended {
+	/** Undefined below the window. */
+	readonly loss: number | undefined;
+	readonly isExceeded: boolean;
+	readonly excessAbove: number;
+	readonly sumAbove: number;
+}
+
 /**
- * From the top down: at the node l, `excess` = sum over j above of mass_j e^(-tilt (l_j - l)) (1 - e^(l - l_j))
- * and `sum` = the same with e^(l - l_j) instead, node l included. All terms are positive but for noise, which
- * stays as it is: cutting it off at zero would add it up.
+ * From the top down to the first node whose loss is below `floor`, or whose delta of finite losses exceeds `allowed`.
+ * At the node l, `excess` = sum over j above of mass_j e^(-tilt (l_j - l)) (1 - e^(l - l_j)) and `sum` = the same
+ * with e^(l - l_j) instead, node l included. All terms are positive but for noise, which stays as it is: cutting it
+ * off at zero would add it up.
  */
-function descend(
-	scan: Scan,
-	mass: Float64Array,
-	stop: (loss: number, excess: number, sum: number, next: number) => boolean,
-): void {
-	const { offset, firstIndex, spacing, size, tilt } = scan;
+function descend(scan: Scan, mass: Float64Array, floor: number, allowed: number): Descended {
+	const { offset, firstIndex, spacing, size, tilt, logScale, rounding } = scan;
 	const fall = Math.exp(-tilt * spacing);
-	const lossFall = Math.exp(-spacing);
+	const sumFall = fall * Math.exp(-spacing);
 	const rest = -Math.expm1(-spacing);
-	let position = (firstIndex + size - 1) % size;
-	if (position < 0) position += size;
-	let excess = 0;
-	let sum = 0;
+	const level = Math.exp(logScale);
+	let excessAbove = 0;
+	let sumAbove = 0;
 	for (let k = size - 1; k >= 0; k--) {
-		excess = fall * (excess + sum * rest);
-		sum = fall * lossFall * sum;
-		if (stop(offset + k * spacing, excess, sum, mass[position]!)) return;
-		sum += mass[position]!;
-		position = position === 0 ? size - 1 : position - 1;
+		const loss = offset + k * spacing;
+		const excess = fall * (excessAbove + sumAbove * rest);
+		const isExceeded =
+			(tilt === 0 ? level : Math.exp(logScale - tilt * loss)) * (excess + rounding) > allowed;
+		if (isExceeded || loss < floor) return { loss, isExceeded, excessAbove, sumAbove };
+		excessAbove = excess;
+		sumAbove = sumFall * sumAbove + mass[(firstIndex + k) & (size - 1)]!;
 	}
+	return { loss: undefined, isExceeded: false, excessAbove, sumAbove };
 }
 
 /**
@@ -249,30 +257,14 @@ function epsilonAt(scan: Scan, delta: number, near: number): number | undefined 
 	if (infinity >= delta) return Number.POSITIVE_INFINITY;
 	if (mass instanceof SpectralTail) return rootNear(scan, delta, near);
 	const allowed = delta - infinity;
-	let result: number | undefined;
-	// At the node above: its excess, and its sum with itself counted.
-	let excessAbove = 0;
-	let sumAbove = 0;
-	descend(scan, mass, (loss, excess, sum, own) => {
-		const scale = Math.exp(logScale - tilt * loss);
-		if (scale * (excess + rounding) > allowed) {
-			const above = loss + spacing;
-			const target = allowed * Math.exp(tilt * above - logScale) - rounding * Math.exp(tilt * spacing);
-			const fraction = (target - excessAbove) / sumAbove;
-			const inside =
-				fraction < 1 && fraction > 0 ? above + Math.log1p(-fraction) : fraction > 0 ? loss : above;
-			result = Math.max(0, loss, Math.min(above, inside));
-			return true;
-		}
-		excessAbove = excess;
-		sumAbove = sum + own;
-		if (loss <= 0) {
-			result = 0;
-			return true;
-		}
-		return false;
-	});
-	return result;
+	const { loss, isExceeded, excessAbove, sumAbove } = descend(scan, mass, Number.MIN_VALUE, allowed);
+	if (loss === undefined) return undefined;
+	if (!isExceeded) return 0;
+	const above = loss + spacing;
+	const target = allowed * Math.exp(tilt * above - logScale) - rounding * Math.exp(tilt * spacing);
+	const fraction = (target - excessAbove) / sumAbove;
+	const inside = fraction < 1 && fraction > 0 ? above + Math.log1p(-fraction) : fraction > 0 ? loss : above;
+	return Math.max(0, loss, Math.min(above, inside));
 }
 
 /**
@@ -304,19 +296,9 @@ function deltaAt(scan: Scan, epsilon: number): number {
 		const inside = mass.excess(from, Math.exp(epsilon - above)) + rounding * Math.exp(tilt * spacing);
 		return infinity + Math.exp(logScale - tilt * above) * inside;
 	}
-	let result = infinity;
-	let excessAbove = 0;
-	let sumAbove = 0;
-	descend(scan, mass, (loss, excess, sum, own) => {
-		if (loss < epsilon) {
-			const above = loss + spacing;
-			const inside = excessAbove - sumAbove * Math.expm1(epsilon - above);
-			result = infinity + Math.exp(logScale - tilt * above) * (inside + rounding * Math.exp(tilt * spacing));
-			return true;
-		}
-		excessAbove = excess;
-		sumAbove = sum + own;
-		return false;
-	});
-	return result;
+	const { loss, excessAbove, sumAbove } = descend(scan, mass, epsilon, Number.POSITIVE_INFINITY);
+	if (loss === undefined) return infinity;
+	const above = loss + spacing;
+	const inside = excessAbove - sumAbove * Math.expm1(epsilon - above);
+	return infinity + Math.exp(logScale - tilt * above) * (inside + rounding * Math.exp(tilt * spacing));
 }

@@ -11,6 +11,7 @@ import {
 	type SampledPair,
 } from "./discretise.ts";
 import { sampledLoss } from "./gaussian.ts";
+import { noTails } from "./lossPair.ts";
 
 export interface PldBounds {
 	/** Proven: the mechanism's worst case has no less. */
@@ -74,9 +75,22 @@ export function composedBounds(
 	);
 	const removed = directionBounds(pairs, "remove", question, tolerance, 0, tolerance, upperOnly);
 	if (symmetric) return removed;
+	const isTight = removed.upper - removed.lower <= tolerance * removed.upper;
+	if ("delta" in question && isTight && mostAddedLoss(pairs) < removed.lower) return removed;
 	// The other direction is refined only as far as it could be the larger one.
 	const added = directionBounds(pairs, "add", question, 4 * tolerance, removed.upper, tolerance, upperOnly);
 	return { lower: Math.max(removed.lower, added.lower), upper: Math.max(removed.upper, added.upper) };
+}
+
+/**
+ * No loss of adding a record is larger, so neither is that direction's epsilon: a step leaves the record out with
+ * probability 1 - q. Infinity where a step is not sampled.
+ */
+export function mostAddedLoss(pairs: readonly RepeatedStep[]): number {
+	return pairs.reduce((sum, { components, count }) => {
+		const q = Math.max(...components.map(({ samplingProbability }) => samplingProbability));
+		return sum - count * Math.log1p(-q);
+	}, 0);
 }
 
 /**
@@ -255,15 +269,14 @@ function addMoments(
 	if (pair.continuous !== undefined) {
 		const { lowest, highest } = pair.continuous.range(-36);
 		const cells = 400;
-		const before = { pBelow: 0, pAbove: 0, qBelow: 0, qAbove: 0 };
-		const after = { pBelow: 0, pAbove: 0, qBelow: 0, qAbove: 0 };
-		pair.continuous.tails(lowest, before);
+		const at = noTails();
+		pair.continuous.tails(lowest, at);
 		for (let k = 1; k <= cells; k++) {
 			const loss = lowest + ((highest - lowest) * k) / cells;
-			pair.continuous.tails(loss, after);
+			const { pAbove, qAbove } = at;
+			pair.continuous.tails(loss, at);
 			const middle = sampledLoss(q, loss - (0.5 * (highest - lowest)) / cells);
-			add(before.pAbove - after.pAbove, before.qAbove - after.qAbove, middle);
-			Object.assign(before, after);
+			add(pAbove - at.pAbove, qAbove - at.qAbove, middle);
 		}
 	}
 	if (pair.atoms !== undefined) {

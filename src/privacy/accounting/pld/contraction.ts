@@ -22,16 +22,24 @@ interface Cells {
 	readonly toHigh: Float64Array;
 }
 
+/** The chords' P-masses on the nodes. */
+export function onNodes(atNode: Float64Array, toLow: Float64Array, toHigh: Float64Array): Float64Array {
+	const mass = atNode.slice();
+	for (let k = 0; k < toLow.length; k++) {
+		mass[k]! += toLow[k]!;
+		mass[k + 1]! += toHigh[k]!;
+	}
+	return mass;
+}
+
 /** P-masses on the nodes; all zero (a valid, empty bound) where the grid is too coarse to say anything. */
 export function contracted({ gap, atNode, toLow, toHigh }: Cells): Float64Array {
 	const count = atNode.length;
-	const mass = Float64Array.from(atNode);
+	const mass = onNodes(atNode, toLow, toHigh);
 	const overshoot = new Float64Array(count + 1);
 	for (let k = 0; k + 1 < count; k++) {
 		const low = toLow[k]!;
 		const high = toHigh[k]!;
-		mass[k] = mass[k]! + low;
-		mass[k + 1] = mass[k + 1]! + high;
 		if (low > 0 && high > 0) {
 			// The chord over the merged outcome, whose ratio is (low + high) / (low e^-a + high e^-b).
 			const d = (high * low * Math.expm1(gap[k]!)) / (high + low * Math.exp(gap[k]!));

@@ -3,7 +3,7 @@
  * imaginary part of the same complex transform.
  */
 import type { ComposedPart } from "./cumulants.ts";
-import { conjugatePosition, fftOf } from "./fft.ts";
+import { type Complexes, conjugatePosition, fftOf, folded } from "./fft.ts";
 
 export interface Tilted {
 	readonly part: ComposedPart;
@@ -13,7 +13,8 @@ export interface Tilted {
 }
 
 /**
- * Result of composing all parts of each family, with the index J at position J mod `size`.
+ * Result of composing all parts of each family, with the index J at position J mod `size`. A part's count must be
+ * the same in both.
  * Contributions whose modulus is below e^-60 of the whole are left out.
  */
 export function convolved(
@@ -22,71 +23,57 @@ export function convolved(
 	size: number,
 ): [Float64Array, Float64Array] {
 	const fft = fftOf(size);
-	const productRe = [new Float64Array(size), new Float64Array(size)] as const;
-	const productIm = [new Float64Array(size), new Float64Array(size)] as const;
-	const parts = families[0].length;
-	for (let i = 0; i < parts; i++) {
-		const re = folded(families[0][i]!, spacing, size);
-		const im = folded(families[1][i]!, spacing, size);
-		fft.forward(re, im);
-		for (let position = 0; position < size; position++) {
-			const mirror = conjugatePosition(position);
-			if (mirror < position) continue;
-			const ar = re[position]!;
-			const ai = im[position]!;
-			const br = re[mirror]!;
-			const bi = im[mirror]!;
-			// Spectra of the two real sequences from that of their complex sum.
-			multiplyPower(
-				productRe[0],
-				productIm[0],
-				position,
-				0.5 * (ar + br),
-				0.5 * (ai - bi),
-				families[0][i]!.part.count,
-				i === 0,
-			);
-			multiplyPower(
-				productRe[1],
-				productIm[1],
-				position,
-				0.5 * (ai + bi),
-				0.5 * (br - ar),
-				families[1][i]!.part.count,
-				i === 0,
-			);
-		}
+	const spectrum = () => ({ re: new Float64Array(size), im: new Float64Array(size) });
+	const products = [spectrum(), spectrum()] as const;
+	const onCircle = (tilted: Tilted) =>
+		folded(tilted.part.distribution.index, tiltedMasses(tilted, spacing), size);
+	for (const [i, tilted] of families[0].entries()) {
+		const both = { re: onCircle(tilted), im: onCircle(families[1][i]!) };
+		fft.forward(both.re, both.im);
+		multiplyPowers(products[0], products[1], both, tilted.part.count, i === 0);
 	}
-	const re = new Float64Array(size);
-	const im = new Float64Array(size);
-	for (let position = 0; position < size; position++) {
-		const mirror = conjugatePosition(position);
-		if (mirror < position) continue;
-		const ar = productRe[0][position]!;
-		const ai = productIm[0][position]!;
-		const br = productRe[1][position]!;
-		const bi = productIm[1][position]!;
-		re[position] = ar - bi;
-		im[position] = ai + br;
-		if (mirror !== position) {
-			re[mirror] = ar + bi;
-			im[mirror] = br - ai;
-		}
-	}
+	const { re, im } = spectrum();
+	writeJoined(products[0], products[1], re, im);
 	fft.inverse(re, im);
 	return [re, im];
 }
 
-function folded(tilted: Tilted, spacing: number, size: number): Float64Array {
-	const { index } = tilted.part.distribution;
-	const masses = tiltedMasses(tilted, spacing);
-	const array = new Float64Array(size);
-	for (let k = 0; k < index.length; k++) {
-		const at = index[k]! % size;
-		const position = at < 0 ? at + size : at;
-		array[position] = array[position]! + masses[k]!;
+/** Each product times the power of its own real sequence's spectrum, from `both`, that of their complex sum. */
+function multiplyPowers(
+	one: Complexes,
+	other: Complexes,
+	both: Complexes,
+	count: number,
+	first: boolean,
+): void {
+	const { re, im } = both;
+	for (let position = 0; position < re.length; position++) {
+		const mirror = conjugatePosition(position);
+		if (mirror < position) continue;
+		const ar = re[position]!;
+		const ai = im[position]!;
+		const br = re[mirror]!;
+		const bi = im[mirror]!;
+		multiplyPower(one.re, one.im, position, 0.5 * (ar + br), 0.5 * (ai - bi), count, first);
+		multiplyPower(other.re, other.im, position, 0.5 * (ai + bi), 0.5 * (br - ar), count, first);
 	}
-	return array;
+}
+
+/** The whole spectrum of one + i other, from half of that of each real sequence. */
+function writeJoined(one: Complexes, other: Complexes, re: Float64Array, im: Float64Array): void {
+	for (let position = 0; position < re.length; position++) {
+		const mirror = conjugatePosition(position);
+		if (mirror < position) continue;
+		const ar = one.re[position]!;
+		const ai = one.im[position]!;
+		const br = other.re[position]!;
+		const bi = other.im[position]!;
+		// A frequency that is its own negative keeps what is written last.
+		re[mirror] = ar + bi;
+		im[mirror] = br - ai;
+		re[position] = ar - bi;
+		im[position] = ai + br;
+	}
 }
 
 /** The masses of the part's nodes, tilted. */

@@ -8,19 +8,25 @@ export interface ComposedPart {
 	readonly count: number;
 }
 
+interface Support {
+	readonly loss: Float64Array;
+	readonly logMass: Float64Array;
+}
+
 /** log E exp(tilt * loss) of the finite losses, under P. */
 export class Cumulants {
-	readonly #parts: readonly { loss: Float64Array; logMass: Float64Array; count: number }[];
+	readonly #parts: readonly (Support & { readonly count: number })[];
 	readonly #known = new Map<number, number>();
 
 	constructor(parts: readonly ComposedPart[], spacing: number) {
-		this.#parts = parts.map(({ distribution: { index, mass }, offset, count }) => {
-			const support: number[] = [];
-			for (let k = 0; k < mass.length; k++) if (mass[k]! > 0) support.push(k);
+		this.#parts = parts.map((part) => {
+			const { mass } = part.distribution;
+			const support = { loss: new Float64Array(mass.length), logMass: new Float64Array(mass.length) };
+			const length = writeSupport(part, spacing, support);
 			return {
-				loss: Float64Array.from(support, (k) => offset + index[k]! * spacing),
-				logMass: Float64Array.from(support, (k) => Math.log(mass[k]!)),
-				count,
+				loss: support.loss.subarray(0, length),
+				logMass: support.logMass.subarray(0, length),
+				count: part.count,
 			};
 		});
 	}
@@ -28,18 +34,9 @@ export class Cumulants {
 	/** Of one copy of each part: what its tilted masses are divided by. */
 	ofPart(part: number, tilt: number): number {
 		const { loss, logMass } = this.#parts[part]!;
-		let largest = Number.NEGATIVE_INFINITY;
-		for (let k = 0; k < loss.length; k++) {
-			const term = logMass[k]! + tilt * loss[k]!;
-			if (term > largest) largest = term;
-		}
-		let sum = 0;
-		for (let k = 0; k < loss.length; k++) {
-			const term = logMass[k]! + tilt * loss[k]! - largest;
-			if (term > -46) sum += Math.exp(term);
-		}
-		// What was skipped is below 1e-20 of the largest term each.
-		return largest + Math.log(sum + 1e-20 * loss.length);
+		const largest = largestTerm(loss, logMass, tilt);
+		// What is skipped is below 1e-20 of the largest term each.
+		return largest + Math.log(sumOfTerms(loss, logMass, tilt, largest) + 1e-20 * loss.length);
 	}
 
 	at(tilt: number): number {
@@ -50,6 +47,39 @@ export class Cumulants {
 		this.#known.set(tilt, total);
 		return total;
 	}
+}
+
+/** The nodes that have mass. @returns how many they are */
+function writeSupport(
+	{ distribution: { index, mass }, offset }: ComposedPart,
+	spacing: number,
+	into: Support,
+): number {
+	let length = 0;
+	for (let k = 0; k < mass.length; k++) {
+		if (!(mass[k]! > 0)) continue;
+		into.loss[length] = offset + index[k]! * spacing;
+		into.logMass[length++] = Math.log(mass[k]!);
+	}
+	return length;
+}
+
+function largestTerm(loss: Float64Array, logMass: Float64Array, tilt: number): number {
+	let largest = Number.NEGATIVE_INFINITY;
+	for (let k = 0; k < loss.length; k++) {
+		const term = logMass[k]! + tilt * loss[k]!;
+		if (term > largest) largest = term;
+	}
+	return largest;
+}
+
+function sumOfTerms(loss: Float64Array, logMass: Float64Array, tilt: number, largest: number): number {
+	let sum = 0;
+	for (let k = 0; k < loss.length; k++) {
+		const term = logMass[k]! + tilt * loss[k]! - largest;
+		if (term > -46) sum += Math.exp(term);
+	}
+	return sum;
 }
 
 /**

@@ -5,9 +5,9 @@
  * what they are ("connect the dots", Doroshenko et al. 2022). Below: see `contraction.ts`. Both are
  * orders of the function x -> E_Q (P/Q - x)+, which composition keeps.
  */
-import { contracted } from "./contraction.ts";
+import { contracted, onNodes } from "./contraction.ts";
 import { sampledLoss, unsampledLoss } from "./gaussian.ts";
-import type { LossPair, Tails } from "./lossPair.ts";
+import { type Atoms, type LossPair, noTails, type Tails } from "./lossPair.ts";
 
 /** `remove`: P has the record, Q lacks it. `add`: the two exchanged, every loss negated. */
 export type Direction = "remove" | "add";
@@ -53,82 +53,174 @@ const ON_NODE = 1e-9;
  * @param logTail log of the P-mass that may be cut off at each end (it goes to infinity above, nowhere below)
  */
 export function discretised(
-	{ pair, samplingProbability: q }: SampledPair,
+	sampled: SampledPair,
 	direction: Direction,
 	grid: Grid,
 	logTail: number,
 ): DiscretisedPair {
+	const cells = cellsOf(sampled, direction, grid, logTail);
+	return { upper: connected(cells), lower: lowered(cells, grid.spacing) };
+}
+
+/** The upper distribution of {@link discretised} alone. */
+export function upperDistribution(
+	sampled: SampledPair,
+	direction: Direction,
+	grid: Grid,
+	logTail: number,
+): GridDistribution {
+	return connected(cellsOf(sampled, direction, grid, logTail));
+}
+
+/** In the direction asked for: rising losses, P-masses. */
+interface DirectedCells {
+	readonly index: Float64Array;
+	readonly atNode: Float64Array;
+	/** Each cell's share on its lower and on its upper node. */
+	readonly toLow: Float64Array;
+	readonly toHigh: Float64Array;
+	/** 1 for the cells that a lower bound leaves out. */
+	readonly uncertain: Uint8Array;
+	/** Beyond the first node and beyond the last. */
+	readonly below: number;
+	readonly above: number;
+	/** Of `above`, what the last node can stand for: the Q-mass there times e^loss. */
+	readonly kept: number;
+}
+
+function connected({ index, atNode, toLow, toHigh, below, above, kept }: DirectedCells): GridDistribution {
+	const mass = onNodes(atNode, toLow, toHigh);
+	mass[0]! += below;
+	mass[mass.length - 1]! += kept;
+	return { index, mass, infinity: above - kept };
+}
+
+/** Clears the uncertain cells in place. */
+function lowered(
+	{ index, atNode, toLow, toHigh, uncertain }: DirectedCells,
+	spacing: number,
+): GridDistribution {
+	for (let k = uncertain.indexOf(1); k >= 0; k = uncertain.indexOf(1, k + 1)) toLow[k] = toHigh[k] = 0;
+	return { index, mass: contracted({ gap: gaps(index, spacing), atNode, toLow, toHigh }), infinity: 0 };
+}
+
+function cellsOf(
+	{ pair, samplingProbability: q }: SampledPair,
+	direction: Direction,
+	grid: Grid,
+	logTail: number,
+): DirectedCells {
 	// Everything is laid out in the direction `remove`; `add` is its mirror image.
 	const sign = direction === "remove" ? 1 : -1;
 	const h = grid.spacing;
 	const offset = sign * grid.offset;
 	const { lowest, highest } = lossRange(pair, q, logTail);
 	const index = nodes(grid, sign, Math.floor((lowest - offset) / h), Math.ceil((highest - offset) / h));
-	const count = index.length;
-	const loss = index.map((i) => offset + i * h);
-	const node = new MassPair(count);
-	const cellLow = new MassPair(count);
-	const cellHigh = new MassPair(count);
-	const ends = { pBelow: 0, qBelow: 0, pAbove: 0, qAbove: 0 };
-	/** Cells a lower bound leaves out. */
-	const uncertain = new Uint8Array(count);
-
-	if (pair.continuous !== undefined) {
-		const { tails } = pair.continuous;
-		let previous: Tails = { pBelow: 0, pAbove: 0, qBelow: 0, qAbove: 0 };
-		let current: Tails = { pBelow: 0, pAbove: 0, qBelow: 0, qAbove: 0 };
-		let baseLow = unsampledLoss(q, loss[0]!);
-		tails(baseLow, previous);
-		ends.pBelow = (1 - q) * previous.qBelow + q * previous.pBelow;
-		ends.qBelow = previous.qBelow;
-		for (let k = 0; k + 1 < count; k++) {
-			const low = loss[k]!;
-			const high = loss[k + 1]!;
-			const baseHigh = unsampledLoss(q, high);
-			if (baseHigh === Number.NEGATIVE_INFINITY) continue;
-			tails(baseHigh, current);
-			// Of two differences the one of smaller numbers has more digits.
-			const p =
-				current.pBelow < previous.pAbove
-					? current.pBelow - previous.pBelow
-					: previous.pAbove - current.pAbove;
-			const r =
-				current.qBelow < previous.qAbove
-					? current.qBelow - previous.qBelow
-					: previous.qAbove - current.qAbove;
-			if (p > 0 || r > 0) {
-				if (p < LEAST_TAIL || r < LEAST_TAIL) uncertain[k] = 1;
-				// Both masses stay when p = yLow qLow + yHigh qHigh, r = qLow + qHigh, y = e^(unsampled loss).
-				let pHigh: number;
-				let qHigh: number;
-				let pLow: number;
-				let qLow: number;
-				if (baseLow > Number.NEGATIVE_INFINITY) {
-					const split = (p - Math.exp(baseLow) * r) / -Math.expm1(baseLow - baseHigh);
-					const up = Math.min(p, Math.max(0, split));
-					qHigh = up * Math.exp(-baseHigh);
-					qLow = (p - up) * Math.exp(-baseLow);
-					pHigh = q === 1 ? up : up * Math.exp(high - baseHigh);
-					pLow = q === 1 ? p - up : (p - up) * Math.exp(low - baseLow);
-				} else {
-					const yLow = (Math.expm1(low) + q) / q;
-					const yHigh = Math.exp(baseHigh);
-					qHigh = Math.min(r, (p - yLow * r) / (yHigh - yLow));
-					qLow = r - qHigh;
-					pHigh = Math.exp(high) * qHigh;
-					pLow = Math.exp(low) * qLow;
-				}
-				cellHigh.add(k, pHigh, qHigh);
-				cellLow.add(k, pLow, qLow);
-			}
-			baseLow = baseHigh;
-			[previous, current] = [current, previous];
-		}
-		ends.pAbove = (1 - q) * previous.qAbove + q * previous.pAbove;
-		ends.qAbove = previous.qAbove;
+	const spread = new Spread(index, offset, h, q);
+	if (pair.continuous !== undefined) spread.addContinuous(pair.continuous.tails);
+	if (pair.atoms !== undefined) spread.addAtoms(pair.atoms);
+	const { loss, node, cellLow, cellHigh, uncertain, ends } = spread;
+	if (direction === "remove") {
+		const [below, above] = [ends.pBelow, ends.pAbove];
+		const kept = Math.min(above, Math.exp(loss.at(-1)!) * ends.qAbove);
+		return { index, atNode: node.p, toLow: cellLow.p, toHigh: cellHigh.p, uncertain, below, above, kept };
 	}
-	if (pair.atoms !== undefined) {
-		const { loss: atomLoss, p: atomP, q: atomQ } = pair.atoms;
+	return {
+		index: scaled(index, 0, -1).reverse(),
+		atNode: node.q.reverse(),
+		toLow: cellHigh.q.reverse(),
+		toHigh: cellLow.q.reverse(),
+		uncertain: uncertain.reverse(),
+		below: ends.qAbove,
+		above: ends.qBelow,
+		kept: Math.min(ends.qBelow, Math.exp(-loss[0]!) * ends.pBelow),
+	};
+}
+
+/** A sampled pair's masses, spread onto the nodes. */
+class Spread {
+	readonly loss: Float64Array;
+	readonly node: MassPair;
+	/** Each cell's share on its lower and on its upper node. */
+	readonly cellLow: MassPair;
+	readonly cellHigh: MassPair;
+	readonly uncertain: Uint8Array;
+	/** Beyond the nodes. */
+	readonly ends = noTails();
+	readonly #index: Float64Array;
+	readonly #offset: number;
+	readonly #spacing: number;
+	readonly #samplingProbability: number;
+
+	constructor(index: Float64Array, offset: number, spacing: number, samplingProbability: number) {
+		this.#index = index;
+		this.#offset = offset;
+		this.#spacing = spacing;
+		this.#samplingProbability = samplingProbability;
+		this.loss = scaled(index, offset, spacing);
+		this.node = new MassPair(index.length);
+		this.cellLow = new MassPair(index.length - 1);
+		this.cellHigh = new MassPair(index.length - 1);
+		this.uncertain = new Uint8Array(index.length - 1);
+	}
+
+	addContinuous(tails: (loss: number, into: Tails) => void): void {
+		const { loss, ends } = this;
+		const q = this.#samplingProbability;
+		const at = noTails();
+		tails(unsampledLoss(q, loss[0]!), at);
+		ends.pBelow = (1 - q) * at.qBelow + q * at.pBelow;
+		ends.qBelow = at.qBelow;
+		this.#addCells(tails, at);
+		ends.pAbove = (1 - q) * at.qAbove + q * at.pAbove;
+		ends.qAbove = at.qAbove;
+	}
+
+	/** @param at the tails at the first node, and afterwards at the last */
+	#addCells(tails: (loss: number, into: Tails) => void, at: Tails): void {
+		const { loss } = this;
+		const q = this.#samplingProbability;
+		let baseLow = unsampledLoss(q, loss[0]!);
+		for (let k = 0; k + 1 < loss.length; k++) {
+			const baseHigh = unsampledLoss(q, loss[k + 1]!);
+			if (baseHigh === Number.NEGATIVE_INFINITY) continue;
+			const { pBelow, pAbove, qBelow, qAbove } = at;
+			tails(baseHigh, at);
+			const p = between(pBelow, pAbove, at.pBelow, at.pAbove);
+			const r = between(qBelow, qAbove, at.qBelow, at.qAbove);
+			if (p > 0 || r > 0) this.#addCell(k, p, r, baseLow, baseHigh);
+			baseLow = baseHigh;
+		}
+	}
+
+	/** Cell k has the unsampled masses p and r, and lies between the unsampled losses `baseLow` and `baseHigh`. */
+	#addCell(k: number, p: number, r: number, baseLow: number, baseHigh: number): void {
+		const q = this.#samplingProbability;
+		const low = this.loss[k]!;
+		const high = this.loss[k + 1]!;
+		this.uncertain[k] = p < LEAST_TAIL || r < LEAST_TAIL ? 1 : 0;
+		// Both masses stay when p = yLow qLow + yHigh qHigh, r = qLow + qHigh, y = e^(unsampled loss).
+		if (baseLow > Number.NEGATIVE_INFINITY) {
+			const split = (p - Math.exp(baseLow) * r) / -Math.expm1(baseLow - baseHigh);
+			const up = Math.min(p, Math.max(0, split));
+			this.cellHigh.add(k, q === 1 ? up : up * Math.exp(high - baseHigh), up * Math.exp(-baseHigh));
+			this.cellLow.add(
+				k,
+				q === 1 ? p - up : (p - up) * Math.exp(low - baseLow),
+				(p - up) * Math.exp(-baseLow),
+			);
+		} else {
+			const yLow = (Math.expm1(low) + q) / q;
+			const qHigh = Math.min(r, (p - yLow * r) / (Math.exp(baseHigh) - yLow));
+			this.cellHigh.add(k, Math.exp(high) * qHigh, qHigh);
+			this.cellLow.add(k, Math.exp(low) * (r - qHigh), r - qHigh);
+		}
+	}
+
+	addAtoms({ loss: atomLoss, p: atomP, q: atomQ }: Atoms): void {
+		const { loss, node, cellLow, cellHigh, ends } = this;
+		const [index, offset, h, q] = [this.#index, this.#offset, this.#spacing, this.#samplingProbability];
+		const count = index.length;
 		let k = 0;
 		for (let i = 0; i < atomLoss.length; i++) {
 			const q0 = atomQ[i]!;
@@ -159,41 +251,20 @@ export function discretised(
 			}
 		}
 	}
+}
 
-	// From here on in the direction asked for: rising losses, P-masses.
-	const forward = sign === 1;
-	const pick = (pairs: MassPair, last: number): Float64Array =>
-		forward ? pairs.p.slice(0, last) : pairs.q.slice(0, last).reverse();
-	const directedIndex = forward ? index : index.map((i) => -i).reverse();
-	const atNode = pick(node, count);
-	const toLow = forward ? pick(cellLow, count - 1) : pick(cellHigh, count - 1);
-	const toHigh = forward ? pick(cellHigh, count - 1) : pick(cellLow, count - 1);
-	const doubtful = forward ? uncertain.slice(0, count - 1) : uncertain.slice(0, count - 1).reverse();
-	const below = forward ? ends.pBelow : ends.qAbove;
-	const above = forward ? ends.pAbove : ends.qBelow;
-	const otherAbove = forward ? ends.qAbove : ends.pBelow;
+/** The mass between two losses, from the tails at both: of two differences the one of smaller numbers has more digits. */
+function between(belowLow: number, aboveLow: number, belowHigh: number, aboveHigh: number): number {
+	const fromBelow = belowHigh - belowLow;
+	const fromAbove = aboveLow - aboveHigh;
+	return belowHigh < aboveLow ? fromBelow : fromAbove;
+}
 
-	const upperMass = Float64Array.from(atNode);
-	for (let k = 0; k + 1 < count; k++) {
-		upperMass[k] = upperMass[k]! + toLow[k]!;
-		upperMass[k + 1] = upperMass[k + 1]! + toHigh[k]!;
-	}
-	upperMass[0] = upperMass[0]! + below;
-	// Beyond the last node P-mass `above` and Q-mass `otherAbove`: Q e^top stays, the rest has no loss to stand for it.
-	const top = sign * (forward ? loss[count - 1]! : loss[0]!);
-	const kept = Math.min(above, Math.exp(top) * otherAbove);
-	upperMass[count - 1] = upperMass[count - 1]! + kept;
-	for (let k = 0; k + 1 < count; k++) {
-		if (doubtful[k] === 1) toLow[k] = toHigh[k] = 0;
-	}
-	return {
-		upper: { index: directedIndex, mass: upperMass, infinity: above - kept },
-		lower: {
-			index: directedIndex,
-			mass: contracted({ gap: gaps(directedIndex, h), atNode, toLow, toHigh }),
-			infinity: 0,
-		},
-	};
+/** offset + factor * value, of each. */
+function scaled(values: Float64Array, offset: number, factor: number): Float64Array {
+	const result = new Float64Array(values.length);
+	for (let k = 0; k < values.length; k++) result[k] = offset + values[k]! * factor;
+	return result;
 }
 
 class MassPair {
@@ -246,22 +317,32 @@ const ALL_NODES = 4096;
 /** Rising indices that cover [first, last], dense about the centre, then at distances that double. */
 function nodes(grid: Grid, sign: number, first: number, last: number): Float64Array {
 	if (last <= first) return Float64Array.of(first, first + 1);
-	if (last - first <= ALL_NODES) return Float64Array.from({ length: last - first + 1 }, (_, i) => first + i);
+	if (last - first <= ALL_NODES) return consecutive(first, last - first + 1);
 	const centre = Math.min(
 		last,
 		Math.max(first, Math.round((sign * grid.centre - sign * grid.offset) / grid.spacing)),
 	);
-	const right = [centre];
-	for (let at = centre, step = 1; at < last; ) {
-		while (at - centre >= 2 * step * grid.density) step *= 2;
+	const left = distances(centre - first, grid.density);
+	const right = distances(last - centre, grid.density);
+	const index = new Float64Array(left.length + right.length - 1);
+	index.set(scaled(left, centre, -1).reverse());
+	index.set(scaled(right, centre, 1), left.length - 1);
+	return index;
+}
+
+function consecutive(first: number, count: number): Float64Array {
+	const index = new Float64Array(count);
+	for (let k = 0; k < count; k++) index[k] = first + k;
+	return index;
+}
+
+/** From 0 to at least `reach`, in steps that double whenever the distance has. */
+function distances(reach: number, density: number): Float64Array {
+	const all = [0];
+	for (let at = 0, step = 1; at < reach; ) {
+		while (at >= 2 * step * density) step *= 2;
 		at += step;
-		right.push(at);
+		all.push(at);
 	}
-	const left: number[] = [];
-	for (let at = centre, step = 1; at > first; ) {
-		while (centre - at >= 2 * step * grid.density) step *= 2;
-		at -= step;
-		left.push(at);
-	}
-	return Float64Array.from([...left.reverse(), ...right]);
+	return new Float64Array(all);
 }

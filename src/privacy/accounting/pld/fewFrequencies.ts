@@ -9,7 +9,7 @@
  * the distance of two frequencies.
  */
 import { type Tilted, tiltedMasses } from "./convolution.ts";
-import { conjugatePosition, fftOf } from "./fft.ts";
+import { type Complexes, conjugatePosition, fftOf, folded } from "./fft.ts";
 
 /** Frequencies are left out where the composed spectrum is below e^-50: 2^20 of them sum to under 1e-15. */
 const CUT = 50;
@@ -139,16 +139,6 @@ function massAndDeviation(index: Float64Array, masses: Float64Array): { mass: nu
 	return mass > 0 ? { mass, deviation: Math.sqrt(second / mass) } : { mass: 0, deviation: 0 };
 }
 
-/** The masses on a circle of `points` positions, a power of two. */
-export function folded(index: Float64Array, masses: Float64Array, points: number): Float64Array {
-	const array = new Float64Array(points);
-	for (let k = 0; k < index.length; k++) {
-		const at = index[k]! & (points - 1);
-		array[at] = array[at]! + masses[k]!;
-	}
-	return array;
-}
-
 /** The frequency at a position of a transform in bit-reversed order. */
 export function reversed(position: number, points: number): number {
 	let result = 0;
@@ -205,11 +195,6 @@ function differencesFromOne(
 		{ re: ownRe, im: ownIm },
 		{ re: otherRe, im: otherIm },
 	];
-}
-
-interface Complexes {
-	readonly re: Float64Array;
-	readonly im: Float64Array;
 }
 
 /** spectrum *= (mass + difference)^count, turned back to index 0. */
@@ -320,7 +305,7 @@ export class SpectralTail {
 }
 
 /** 1 / (1 - e^(-rate) z^k) for z = e^(2 pi i / size); frequency 0 is not used. */
-function inverses(frequencies: number, size: number, rate: number): Complexes {
+export function inverses(frequencies: number, size: number, rate: number): Complexes {
 	const re = new Float64Array(frequencies);
 	const im = new Float64Array(frequencies);
 	const fall = Math.exp(-rate);

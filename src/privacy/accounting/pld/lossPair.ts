@@ -5,7 +5,7 @@
  */
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { MechanismEvent } from "../events.ts";
-import { normalQuantileOfLogTail, normalTail } from "./normal.ts";
+import { normalQuantileOfLogTail, normalTail, normalTails } from "./normal.ts";
 
 /** Masses of the continuous part on both sides of a loss, each accurate relative to itself. */
 export interface Tails {
@@ -15,8 +15,13 @@ export interface Tails {
 	qAbove: number;
 }
 
+/** Tails to write into. */
+export function noTails(): Tails {
+	return { pBelow: 0, pAbove: 0, qBelow: 0, qAbove: 0 };
+}
+
 /** Outcomes with a mass of their own, by rising loss; p = e^loss q. */
-interface Atoms {
+export interface Atoms {
 	readonly loss: Float64Array;
 	readonly p: Float64Array;
 	readonly q: Float64Array;
@@ -42,6 +47,7 @@ export interface LossPair {
 /** Gaussian noise of standard deviation `multiplier`, mean 1 against mean 0. */
 export function gaussianPair(multiplier: number): LossPair {
 	const variance = multiplier * multiplier;
+	const sides = new Float64Array(2);
 	return {
 		symmetric: true,
 		atoms: undefined,
@@ -51,10 +57,12 @@ export function gaussianPair(multiplier: number): LossPair {
 				// L(x) = (x - 1/2) / z^2.
 				const underQ = loss * multiplier + 0.5 / multiplier;
 				const underP = loss * multiplier - 0.5 / multiplier;
-				into.pBelow = normalTail(-underP);
-				into.pAbove = normalTail(underP);
-				into.qBelow = normalTail(-underQ);
-				into.qAbove = normalTail(underQ);
+				normalTails(underP, sides);
+				into.pBelow = sides[0]!;
+				into.pAbove = sides[1]!;
+				normalTails(underQ, sides);
+				into.qBelow = sides[0]!;
+				into.qAbove = sides[1]!;
 			},
 			range(logTail) {
 				const z = normalQuantileOfLogTail(logTail);

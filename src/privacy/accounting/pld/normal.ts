@@ -25,47 +25,66 @@ const FAR_DENOMINATOR = [
 ];
 const INVERSE_SQRT_PI = 0.5641895835477563;
 
-/** Complementary error function; relative error below 1e-15 until it underflows (x > 26.5: 0). */
-function erfc(x: number): number {
-	const y = Math.abs(x);
-	if (y <= 0.46875) {
-		// Taylor's series of erf: the 14th term is below 1e-17 of the first.
-		const square = y * y;
-		let sum = 0;
-		for (let n = 13; n >= 0; n--) sum = 1 / (2 * n + 1) - (square / (n + 1)) * sum;
-		return 1 - 2 * INVERSE_SQRT_PI * x * sum;
-	}
-	let scaled: number;
-	if (y <= 4) {
-		let numerator = MIDDLE_NUMERATOR[8]! * y;
-		let denominator = y;
-		for (let i = 0; i < 7; i++) {
-			numerator = (numerator + MIDDLE_NUMERATOR[i]!) * y;
-			denominator = (denominator + MIDDLE_DENOMINATOR[i]!) * y;
-		}
-		scaled = (numerator + MIDDLE_NUMERATOR[7]!) / (denominator + MIDDLE_DENOMINATOR[7]!);
-	} else if (y >= 27) {
-		return x > 0 ? 0 : 2;
-	} else {
-		const inverse = 1 / (y * y);
-		let numerator = FAR_NUMERATOR[5]! * inverse;
-		let denominator = inverse;
-		for (let i = 0; i < 4; i++) {
-			numerator = (numerator + FAR_NUMERATOR[i]!) * inverse;
-			denominator = (denominator + FAR_DENOMINATOR[i]!) * inverse;
-		}
-		const correction = (inverse * (numerator + FAR_NUMERATOR[4]!)) / (denominator + FAR_DENOMINATOR[4]!);
-		scaled = (INVERSE_SQRT_PI - correction) / y;
-	}
+/** Up to here erf is summed, beyond it erfc approximated. */
+const NEAR_ZERO = 0.46875;
+
+/** The error function near zero, by Taylor's series: the 14th term is below 1e-17 of the first. */
+function erf(x: number): number {
+	const square = x * x;
+	let sum = 0;
+	for (let n = 13; n >= 0; n--) sum = 1 / (2 * n + 1) - (square / (n + 1)) * sum;
+	return 2 * INVERSE_SQRT_PI * x * sum;
+}
+
+/** The complementary error function for y > NEAR_ZERO; relative error below 1e-15 until it underflows (y > 26.5: 0). */
+function erfc(y: number): number {
+	if (y >= 27) return 0;
+	const scaled = y <= 4 ? scaledMiddle(y) : scaledFar(y);
 	// exp(-y^2) in two factors: y^2 rounded would lose y^2 ulp in the exponent.
 	const coarse = Math.trunc(y * 16) / 16;
-	const tail = Math.exp(-coarse * coarse) * Math.exp(-(y - coarse) * (y + coarse)) * scaled;
-	return x > 0 ? tail : 2 - tail;
+	return Math.exp(-coarse * coarse) * Math.exp(-(y - coarse) * (y + coarse)) * scaled;
 }
+
+/** exp(y^2) erfc(y) up to 4. */
+function scaledMiddle(y: number): number {
+	let numerator = MIDDLE_NUMERATOR[8]! * y;
+	let denominator = y;
+	for (let i = 0; i < 7; i++) {
+		numerator = (numerator + MIDDLE_NUMERATOR[i]!) * y;
+		denominator = (denominator + MIDDLE_DENOMINATOR[i]!) * y;
+	}
+	return (numerator + MIDDLE_NUMERATOR[7]!) / (denominator + MIDDLE_DENOMINATOR[7]!);
+}
+
+/** exp(y^2) erfc(y) beyond 4. */
+function scaledFar(y: number): number {
+	const inverse = 1 / (y * y);
+	let numerator = FAR_NUMERATOR[5]! * inverse;
+	let denominator = inverse;
+	for (let i = 0; i < 4; i++) {
+		numerator = (numerator + FAR_NUMERATOR[i]!) * inverse;
+		denominator = (denominator + FAR_DENOMINATOR[i]!) * inverse;
+	}
+	const correction = (inverse * (numerator + FAR_NUMERATOR[4]!)) / (denominator + FAR_DENOMINATOR[4]!);
+	return (INVERSE_SQRT_PI - correction) / y;
+}
+
+/** Writes P(Z < z) and P(Z > z), for the cost of one; relative accuracy 1e-15 down to 1e-300. */
+export function normalTails(z: number, into: Float64Array): void {
+	const y = Math.abs(z / SQRT2);
+	const isNear = y <= NEAR_ZERO;
+	const value = isNear ? erf(y) : erfc(y);
+	const smaller = z > 0 ? 1 : 0;
+	into[smaller] = 0.5 * (isNear ? 1 - value : value);
+	into[1 - smaller] = 0.5 * (isNear ? 1 + value : 2 - value);
+}
+
+const sides = new Float64Array(2);
 
 /** P(Z > z), relative accuracy 1e-15 down to 1e-300. */
 export function normalTail(z: number): number {
-	return 0.5 * erfc(z / SQRT2);
+	normalTails(z, sides);
+	return sides[1]!;
 }
 
 /** log P(Z > z) for any z, without underflow. */

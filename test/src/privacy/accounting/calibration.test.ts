@@ -66,3 +66,16 @@ describe("calibration", () => {
 		);
 	});
 });
+
+// Members compare plans, and stored plans are checked again: these must not change from one version to the next.
+it.each([
+	[3, 0.02, 100, 0.822739024],
+	[8, 0.01, 20, 0.444781454],
+	[1, 0.1, 140, 5.19275104],
+	[0.5, 0.004, 5000, 2.41076377],
+])(
+	"sizes the noise for epsilon %d, rate %d and %i steps as %d",
+	(epsilon, samplingProbability, steps, noise) => {
+		expect(calibrateNoiseMultiplier({ epsilon, delta: 1e-6, samplingProbability, steps })).toBe(noise);
+	},
+);
