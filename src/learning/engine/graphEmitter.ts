@@ -1,13 +1,20 @@
 /** The tensor operations as ONNX nodes: what a program computes becomes a graph to compile. */
 import type { ActivationFunction } from "../layers.ts";
 import { averageShares, type Windows } from "../shapes.ts";
-import { maxPoolByRows, poolsByRows, type RowOperations } from "./images/poolingByRows.ts";
+import {
+	maxPoolByRows,
+	type PixelRows,
+	poolsByRows,
+	type RowOperations,
+	transposedPlanes,
+} from "./images/poolingByRows.ts";
 import {
 	floatTensor,
 	integerTensor,
 	type OnnxAttributes,
 	type OnnxNode,
 	type OnnxTensor,
+	type OnnxValue,
 	onnxNode,
 	RUNTIME_DOMAIN,
 } from "./onnxProtobuf.ts";
@@ -158,11 +165,11 @@ export class GraphEmitter implements RowOperations<string> {
 	}
 
 	takeRows(a: string, rows: readonly number[]): string {
-		return this.emit("Gather", [a, this.#integers(rows)], { axis: 0 });
+		return this.emit("Gather", [a, this.#integers(rows)], { axis: -2 });
 	}
 
 	withZeroRow(a: string): string {
-		return this.emit("Pad", [a, this.#integers([0, 0, 1, 0])]);
+		return this.emit("Pad", [a, this.#integers([0, 0, 0, 0, 1, 0])]);
 	}
 
 	padImage(a: string, [top, left, bottom, right]: readonly [number, number, number, number]): string {
@@ -201,7 +208,7 @@ export class GraphEmitter implements RowOperations<string> {
 	}
 
 	maxPool(x: string, windows: Windows, shape: ImageSize): Pooled<string> {
-		if (poolsByRows(windows, shape)) return maxPoolByRows(this, x, windows, shape);
+		if (poolsByRows(windows, shape)) return maxPoolByRows(this, this.pixelRowsOf(x), x, windows, shape);
 		const [height, width, channels] = shape;
 		const size = height * width * channels;
 		const [output, places] = [`v${this.nodes.length}`, `v${this.nodes.length}places`];
@@ -266,6 +273,23 @@ export class GraphEmitter implements RowOperations<string> {
 	/** Gives an emitted value the name of a graph output. */
 	expose(value: string, name: string): void {
 		this.nodes.push(onnxNode("Identity", [value], name));
+	}
+
+	/** The nodes that the outputs depend on, in order. The runtime would compute the others too. */
+	nodesFor(outputs: readonly OnnxValue[]): OnnxNode[] {
+		const needed = new Set(outputs.map(({ name }) => name));
+		const nodes: OnnxNode[] = [];
+		for (const node of this.nodes.toReversed()) {
+			if (!node.output.some((name) => needed.has(name))) continue;
+			nodes.push(node);
+			for (const name of node.input) needed.add(name);
+		}
+		return nodes.reverse();
+	}
+
+	/** The layout in which these images are pooled. */
+	protected pixelRowsOf(_images: string): PixelRows<string> {
+		return transposedPlanes(this);
 	}
 
 	/** Whole numbers to places in a table; what is none becomes 0. */

@@ -51,7 +51,7 @@ function compileProgram(ops: GraphEmitter, model: Model, kind: ProgramKind, size
 	}
 	return encodeOnnxModel({
 		name: kind,
-		nodes: ops.nodes,
+		nodes: ops.nodesFor(outputs),
 		initializers: ops.initializers,
 		inputs: [...inputs, ...slots.map(({ name, shape }) => ({ name, shape }))],
 		outputs,

@@ -71,8 +71,10 @@ export interface TensorOperations<T> {
 	convolve(x: T, kernel: T, bias: T | undefined, convolution: Convolution): T;
 	/** Its transpose: from errors of the output to those of the image. */
 	convolveTransposed(error: T, kernel: T, convolution: Convolution): T;
-	/** Each example's gradient of the kernel, [rows, window values, filters], if there is a way without unfolding. */
-	kernelGradients?(x: T, error: T, convolution: Convolution): T | undefined;
+	/** The examples' gradients of the kernel, if there is a way without unfolding. */
+	kernelGradients?(x: T, error: T, convolution: Convolution): KernelGradients<T> | undefined;
+	/** Sums over the pixels of each channel, [rows, channels], if there is a faster way than `sumLast`. */
+	pixelSums?(images: T, channels: number, pixels: number): T | undefined;
 	/** Convolution of each channel with its own filter, kernel [height, width, channels, 1]. */
 	convolveDepthwise(x: T, kernel: T, windows: Windows, shape: ImageSize): T;
 	convolveDepthwiseTransposed(error: T, kernel: T, windows: Windows, shape: ImageSize): T;
@@ -97,6 +99,16 @@ export interface Convolution {
 	/** Of its input. */
 	readonly shape: ImageSize;
 	readonly filters: number;
+}
+
+/** The values of a gradient are in an order of the backend's own: only their sum has to be put right. */
+export interface KernelGradients<T> {
+	/** Of every example, [rows, window values, filters] in size. */
+	each(): T;
+	/** Their sum. */
+	total(): T;
+	/** A sum of them as [height, width, channels, filters]. */
+	asKernel(sum: T): T;
 }
 
 interface Transposed {

@@ -2,15 +2,30 @@
  * Convolutions by ONNX Runtime's direct kernels, which copy no windows. They take channels in blocks as wide
  * as the processor's vectors (NCHWc). The runtime chooses them by itself only for constant weights; ours
  * change with every step, so the graph reorders them. Layers that fill no whole blocks go the general way.
+ *
+ * Changing the layout costs more than most operations. So what can be computed in blocks is emitted both ways, and
+ * the graph keeps the nodes that its outputs need.
  */
 import { sizeOf } from "../../shapes.ts";
 import { GraphEmitter } from "../graphEmitter.ts";
-import { BLOCKED_DOMAIN } from "../onnxProtobuf.ts";
-import type { Convolution } from "../operations.ts";
+import { BLOCKED_DOMAIN, type OnnxAttributes } from "../onnxProtobuf.ts";
+import type { Convolution, KernelGradients } from "../operations.ts";
+import type { PixelRows } from "./poolingByRows.ts";
+
+/** Operators that treat each value by itself, in whatever layout. */
+const POINTWISE = new Set(["Add", "Sub", "Mul", "Relu", "Tanh", "Sigmoid", "Greater", "Cast"]);
+/**
+ * The kernels take windows that reach over the left or right edge one at a time, which keeps the processor busy only
+ * with many filters. With more such windows in a row and at most so many blocks of filters, writing zeros is faster.
+ */
+const FEW_EDGE_WINDOWS = 2;
+const FEW_FILTER_BLOCKS = 2;
 
 export class BlockedEmitter extends GraphEmitter {
 	readonly #block: number;
 	readonly #rows: number;
+	/** Of images, the same values in blocks; of a scalar, itself. */
+	readonly #inBlocks = new Map<string, string>();
 
 	/**
 	 * @param block channels, see channelBlock.ts
@@ -20,6 +35,12 @@ export class BlockedEmitter extends GraphEmitter {
 		super();
 		this.#block = block;
 		this.#rows = rows;
+	}
+
+	override constant(value: number): string {
+		const scalar = super.constant(value);
+		this.#inBlocks.set(scalar, scalar);
+		return scalar;
 	}
 
 	override convolve(x: string, kernel: string, bias: string | undefined, convolution: Convolution): string {
@@ -34,14 +55,22 @@ export class BlockedEmitter extends GraphEmitter {
 			channels,
 			...windows.size,
 		]);
-		const inputs = [inner === 1 ? x : this.#toBlocks(x), weights, ...(bias === undefined ? [] : [bias])];
+		const [top, left, bottom, right] = windows.padding;
+		const writesZeros =
+			(left + right) / windows.strides[1] > FEW_EDGE_WINDOWS && filters <= FEW_FILTER_BLOCKS * block;
+		let images = inner === 1 ? x : this.#toBlocks(x);
+		if (writesZeros) {
+			const lines = this.reshape(images, [1, 1, -1, shape[1] * inner]);
+			const padded = this.padImage(lines, [0, left * inner, 0, right * inner]);
+			images = this.reshape(padded, [-1, channels, shape[0], left + shape[1] + right]);
+		}
 		const output = this.emit(
 			"Conv",
-			inputs,
-			{ strides: windows.strides, pads: windows.padding },
+			[images, weights, ...(bias === undefined ? [] : [bias])],
+			{ strides: windows.strides, pads: writesZeros ? [top, 0, bottom, 0] : windows.padding },
 			BLOCKED_DOMAIN,
 		);
-		return this.emit("ReorderOutput", [output], { channels: filters }, BLOCKED_DOMAIN);
+		return this.#fromBlocks(output, filters);
 	}
 
 	/** Without strides it is a convolution with the kernel turned round. */
@@ -66,29 +95,59 @@ export class BlockedEmitter extends GraphEmitter {
 	 * An example's gradient is the convolution of each of its channels with its errors as the filters. So
 	 * channels are the batch here, and each example is a group, which sees nothing of the others.
 	 */
-	kernelGradients(x: string, error: string, { windows, shape, filters }: Convolution): string | undefined {
+	kernelGradients(
+		x: string,
+		error: string,
+		{ windows, shape, filters }: Convolution,
+	): KernelGradients<string> | undefined {
 		const { size, strides, count, padding } = windows;
 		if (!this.#fits(1, filters)) return undefined;
-		const rows = this.#rows;
+		const [rows, block, channels] = [this.#rows, this.#block, shape[2]];
 		// Negative where the last windows leave pixels over, which are cut off.
 		const beyond = (side: 0 | 1) =>
 			(count[side] - 1) * strides[side] + size[side] - padding[side] - shape[side];
-		const planes = this.padImage(this.transpose(x, [1, 0, 2, 3]), [
-			padding[0],
-			padding[1],
-			beyond(0),
-			beyond(1),
-		]);
+		const sides = [0, padding[1], Math.min(0, beyond(0)), beyond(1)] as const;
+		const planes = this.padImage(this.transpose(x, [1, 0, 2, 3]), sides);
 		const errors = this.reshape(this.#toBlocks(error), [rows * filters, 1, ...count]);
-		const blocks = this.emit("Conv", [planes, errors], { dilations: strides, group: rows }, BLOCKED_DOMAIN);
-		const sums = this.emit(
-			"ReorderOutput",
-			[blocks],
-			{ channels: rows * filters, channels_last: 1 },
-			BLOCKED_DOMAIN,
-		);
-		const byExample = this.transpose(this.reshape(sums, [shape[2], -1, rows, filters]), [2, 1, 0, 3]);
-		return this.reshape(byExample, [rows, -1, filters]);
+		const attributes = { dilations: strides, group: rows, pads: [padding[0], 0, Math.max(0, beyond(0)), 0] };
+		const blocks = this.emit("Conv", [planes, errors], attributes, BLOCKED_DOMAIN);
+		const byChannel = this.reshape(blocks, [channels, rows, -1]);
+		return {
+			each: () => this.reshape(this.transpose(byChannel, [1, 0, 2]), [rows, -1, filters]),
+			total: () => this.sumSteps(byChannel, rows, sizeOf(size) * filters),
+			asKernel: (sum) => {
+				const split = this.reshape(sum, [channels * (filters / block), sizeOf(size), block]);
+				return this.reshape(this.transpose(split, [1, 0, 2]), [...size, channels, filters]);
+			},
+		};
+	}
+
+	pixelSums(images: string, channels: number, pixels: number): string | undefined {
+		const blocks = this.#inBlocks.get(images);
+		return blocks && this.sumSteps(this.reshape(blocks, [-1, pixels, this.#block]), pixels, channels);
+	}
+
+	/** Each block of channels of an example is a group as it lies. */
+	protected override pixelRowsOf(images: string): PixelRows<string> {
+		if (!this.#inBlocks.has(images)) return super.pixelRowsOf(images);
+		return {
+			to: (x, [height, width]) => this.reshape(this.#toBlocks(x), [-1, height * width, this.#block]),
+			from: (rows, [height, width, channels]) =>
+				this.#fromBlocks(this.reshape(rows, [-1, channels, height, width]), channels),
+		};
+	}
+
+	protected override emit(
+		opType: string,
+		inputs: readonly string[],
+		attributes?: OnnxAttributes,
+		domain?: string,
+	): string {
+		const output = super.emit(opType, inputs, attributes, domain);
+		const blocks = inputs.map((input) => this.#inBlocks.get(input));
+		if (POINTWISE.has(opType) && blocks.every((input) => input !== undefined))
+			this.#inBlocks.set(output, super.emit(opType, blocks, attributes));
+		return output;
 	}
 
 	#fits(channels: number, filters: number): boolean {
@@ -96,6 +155,12 @@ export class BlockedEmitter extends GraphEmitter {
 	}
 
 	#toBlocks(images: string): string {
-		return this.emit("ReorderInput", [images], {}, BLOCKED_DOMAIN);
+		return this.#inBlocks.get(images) ?? this.emit("ReorderInput", [images], {}, BLOCKED_DOMAIN);
+	}
+
+	#fromBlocks(blocks: string, channels: number): string {
+		const images = this.emit("ReorderOutput", [blocks], { channels }, BLOCKED_DOMAIN);
+		this.#inBlocks.set(images, blocks);
+		return images;
 	}
 }

@@ -1,17 +1,17 @@
 /**
- * Max pooling on a matrix [pixels, examples x channels].
+ * Max pooling on matrices with a row for each pixel, [groups, pixels, columns].
  *
  * ONNX Runtime finds the places of maxima, and scatters to them, one value at a time. With a row for each
- * pixel, moving a window copies long rows and all else is vector arithmetic. Columns never meet, so neither
- * do examples. Pixels, windows and the offsets within a window are all counted row by row.
+ * pixel, moving a window copies whole rows and all else is vector arithmetic. Groups and columns never meet, so
+ * neither do examples. Pixels, windows and the offsets within a window are all counted row by row.
  */
 import { sizeOf, type Windows } from "../../shapes.ts";
 import type { ImageSize, Pooled, TensorOperations } from "../operations.ts";
 
 export interface RowOperations<T> extends TensorOperations<T> {
-	/** Rows of a matrix, by numbers known when the program is built. */
+	/** Rows of each matrix, by numbers known when the program is built. */
 	takeRows(a: T, rows: readonly number[]): T;
-	/** A matrix with a last row of zeros added. */
+	/** [groups, rows, columns] with a last row of zeros added to each group. */
 	withZeroRow(a: T): T;
 	/** NaN where either is. */
 	maximum(a: T, b: T): T;
@@ -29,31 +29,54 @@ export function poolsByRows({ size }: Windows, [height, width]: ImageSize): bool
 	return sizeOf(size) <= MOST_WINDOW_PIXELS && height * width <= MOST_IMAGE_PIXELS;
 }
 
+/** Images to [groups, pixels, columns] and back. */
+export interface PixelRows<T> {
+	to(images: T, shape: ImageSize): T;
+	from(rows: T, shape: ImageSize): T;
+}
+
+/** One group, with a column for each channel of each example. */
+export function transposedPlanes<T>(ops: TensorOperations<T>): PixelRows<T> {
+	const transposed = (a: T, shape: readonly number[]) => ops.transpose(ops.reshape(a, shape), [1, 0]);
+	return {
+		to: (images, [height, width]) =>
+			ops.reshape(transposed(images, [-1, height * width]), [1, height * width, -1]),
+		from: (rows, [height, width, channels]) =>
+			ops.reshape(transposed(rows, [height * width, -1]), [-1, channels, height, width]),
+	};
+}
+
 /** Of equal values in a window the first has the gradient. */
-export function maxPoolByRows<T>(ops: RowOperations<T>, x: T, windows: Windows, shape: ImageSize): Pooled<T> {
+export function maxPoolByRows<T>(
+	ops: RowOperations<T>,
+	layout: PixelRows<T>,
+	x: T,
+	windows: Windows,
+	shape: ImageSize,
+): Pooled<T> {
 	const pooled: ImageSize = [...windows.count, shape[2]];
-	const image = toPixelRows(ops, x, shape);
+	const image = layout.to(x, shape);
 	const pixels = pixelsByOffset(windows, shape);
 	const values = pixels.map((rows) => ops.takeRows(image, rows));
 	const largestSoFar: T[] = [values[0]!];
 	for (const value of values.slice(1)) largestSoFar.push(ops.maximum(largestSoFar.at(-1)!, value));
 	return {
-		output: fromPixelRows(ops, largestSoFar.at(-1)!, pooled),
+		output: layout.from(largestSoFar.at(-1)!, pooled),
 		backward: (error) => {
 			// The last offset that beat all before it takes the error, and leaves exactly zero.
-			let left = toPixelRows(ops, error, pooled);
+			let left = layout.to(error, pooled);
 			const parts: T[] = [];
 			for (let offset = values.length - 1; offset > 0; offset--) {
 				const part = ops.multiply(left, ops.isGreater(values[offset]!, largestSoFar[offset - 1]!));
 				parts.unshift(part);
 				left = ops.subtract(left, part);
 			}
-			const rows = ops.concat([ops.withZeroRow(left), ...parts], 0);
+			const rows = ops.concat([ops.withZeroRow(left), ...parts], 1);
 			const targets = [pixels[0]!, undefined, ...pixels.slice(1)].flat();
 			const sum = sourceRows(targets, shape[0] * shape[1])
 				.map((term) => ops.takeRows(rows, term))
 				.reduce((total, term) => ops.add(total, term));
-			return fromPixelRows(ops, sum, shape);
+			return layout.from(sum, shape);
 		},
 	};
 }
@@ -88,12 +111,4 @@ function sourceRows(targets: readonly (number | undefined)[], pixels: number): n
 		terms[term][pixel] = row;
 	});
 	return terms;
-}
-
-function toPixelRows<T>(ops: RowOperations<T>, images: T, [height, width]: ImageSize): T {
-	return ops.transpose(ops.reshape(images, [-1, height * width]), [1, 0]);
-}
-
-function fromPixelRows<T>(ops: RowOperations<T>, rows: T, [height, width, channels]: ImageSize): T {
-	return ops.reshape(ops.transpose(rows, [1, 0]), [-1, channels, height, width]);
 }

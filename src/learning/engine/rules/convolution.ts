@@ -29,9 +29,12 @@ export function conv2d<T>(layer: LayerOf<"conv2d">, context: LayerContext<T>): L
 			const byPosition = (matrix: T) => ops.transpose(matrix, [0, 2, 1]);
 			return positional(ops, byPosition(unfolded()), byPosition(errors()), size, kernelShape);
 		}
-		const gradients = () =>
-			ops.kernelGradients?.(input, error, convolution) ?? ops.batchMatmul(unfolded(), errors(), { b: true });
-		return instantiated(ops, gradients, { shape: kernelShape, columns: size.p });
+		const tensor = { shape: kernelShape, columns: size.p };
+		const direct = ops.kernelGradients?.(input, error, convolution);
+		if (direct === undefined)
+			return instantiated(ops, () => ops.batchMatmul(unfolded(), errors(), { b: true }), tensor);
+		const { squaredNorm, sum } = instantiated(ops, direct.each, tensor, direct.total);
+		return { squaredNorm, sum: (rows) => sum(rows).map(direct.asKernel) };
 	};
 	return {
 		output: ops.convolve(input, kernel!, bias, convolution),
@@ -98,11 +101,10 @@ export function channelSums<T>(
 	terms: () => T,
 	{ channels, pixels }: { readonly channels: number; readonly pixels: number },
 ): ParameterGradient<T> {
-	const sums = () => ops.sumLast(ops.reshape(terms(), [-1, channels, pixels]), pixels);
-	return instantiated(ops, () => ops.reshape(sums(), [-1, channels]), {
-		shape: [channels],
-		columns: channels,
-	});
+	const sums = (images: T) =>
+		ops.pixelSums?.(images, channels, pixels) ??
+		ops.reshape(ops.sumLast(ops.reshape(images, [-1, channels, pixels]), pixels), [-1, channels]);
+	return instantiated(ops, () => sums(terms()), { shape: [channels], columns: channels });
 }
 
 /** Every window as a column: [rows, d, positions], d running over window rows, columns, then channels. */
