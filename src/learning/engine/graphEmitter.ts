@@ -36,6 +36,7 @@ export class GraphEmitter implements RowOperations<string> {
 	readonly nodes: OnnxNode[] = [];
 	readonly initializers: OnnxTensor[] = [];
 	readonly #emitted = new Map<string, string>();
+	readonly #exposed = new Map<string, string>();
 	readonly #constants = new Map<string, string>();
 
 	constant(value: number): string {
@@ -121,7 +122,9 @@ export class GraphEmitter implements RowOperations<string> {
 	}
 
 	sumOverRows(a: string): string {
-		return this.emit("ReduceSum", [a, this.#integers([0])], { keepdims: 0 });
+		// ReduceSum takes five times as long.
+		const ones = this.emit("Expand", [this.constant(1), this.emit("Shape", [a], { end: 1 })]);
+		return this.emit("MatMul", [ones, a]);
 	}
 
 	keepFiniteRows(test: string, value: string): string {
@@ -131,7 +134,9 @@ export class GraphEmitter implements RowOperations<string> {
 	}
 
 	matmul(a: string, b: string, transposed: { readonly a?: boolean; readonly b?: boolean } = {}): string {
-		return this.emit("Gemm", [a, b], { transA: transposed.a ? 1 : 0, transB: transposed.b ? 1 : 0 });
+		// Gemm would transpose `a` itself, but anew for every 128 columns of `b`.
+		const left = transposed.a ? this.transpose(a, [1, 0]) : a;
+		return this.emit("Gemm", [left, b], { transB: transposed.b ? 1 : 0 });
 	}
 
 	wideMatmul(a: string, b: string): string {
@@ -270,9 +275,20 @@ export class GraphEmitter implements RowOperations<string> {
 		return this.emit("Where", [valid, this.constant(0), this.constant(Number.NaN)]);
 	}
 
-	/** Gives an emitted value the name of a graph output. */
+	/** Gives a value the name of a graph output. Its old name is gone: emit all nodes first. */
 	expose(value: string, name: string): void {
-		this.nodes.push(onnxNode("Identity", [value], name));
+		const isEmitted = this.nodes.some(({ output }) => output.includes(value));
+		// An Identity copies, so it is only for what has a name to keep: an input, a constant, another output.
+		if (!isEmitted) {
+			this.nodes.push(onnxNode("Identity", [this.#exposed.get(value) ?? value], name));
+			return;
+		}
+		this.#exposed.set(value, name);
+		const renamed = (names: readonly string[]) => names.map((one) => (one === value ? name : one));
+		for (const [i, node] of this.nodes.entries()) {
+			if (node.input.includes(value) || node.output.includes(value))
+				this.nodes[i] = { ...node, input: renamed(node.input), output: renamed(node.output) };
+		}
 	}
 
 	/** The nodes that the outputs depend on, in order. The runtime would compute the others too. */

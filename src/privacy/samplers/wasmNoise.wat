@@ -28,7 +28,7 @@
   (func (export "sample") (param $count i32) (param $lowBits i32) (param $origin i32) (result i32)
     (local $at i32) (local $end i32) (local $unsureEnd i32) (local $lanes i32)
     (local $lowMask v128) (local $aliasMask v128) (local $origins v128)
-    (local $word v128) (local $column v128) (local $entryAt v128)
+    (local $word v128) (local $column v128) (local $beyond v128) (local $isOwn v128)
     (local $entries01 v128) (local $entries23 v128)
     (local $threshold v128) (local $reach v128) (local $cell v128) (local $isUnsure v128)
     (local.set $lowMask (i32x4.splat (i32.sub (i32.shl (i32.const 1) (local.get $lowBits)) (i32.const 1))))
@@ -38,36 +38,42 @@
     (loop $four
       (local.set $word (v128.load offset=32768 (local.get $at)))
       (local.set $column (i32x4.shr_u (local.get $word) (i32.const 20)))
-      (local.set $entryAt (i32x4.shl (local.get $column) (i32.const 3)))
-      ;; Gather the four entries, then part thresholds from reaches.
+      ;; Gather the four entries, then part thresholds from reaches. Reading a word again is faster than
+      ;; taking it out of a vector.
       (local.set $entries01
-        (v128.load64_lane 1 (i32x4.extract_lane 1 (local.get $entryAt))
-          (v128.load64_zero (i32x4.extract_lane 0 (local.get $entryAt)))))
+        (v128.load64_lane 1
+          (i32.shl (i32.shr_u (i32.load offset=32772 (local.get $at)) (i32.const 20)) (i32.const 3))
+          (v128.load64_zero
+            (i32.shl (i32.shr_u (i32.load offset=32768 (local.get $at)) (i32.const 20)) (i32.const 3)))))
       (local.set $entries23
-        (v128.load64_lane 1 (i32x4.extract_lane 3 (local.get $entryAt))
-          (v128.load64_zero (i32x4.extract_lane 2 (local.get $entryAt)))))
+        (v128.load64_lane 1
+          (i32.shl (i32.shr_u (i32.load offset=32780 (local.get $at)) (i32.const 20)) (i32.const 3))
+          (v128.load64_zero
+            (i32.shl (i32.shr_u (i32.load offset=32776 (local.get $at)) (i32.const 20)) (i32.const 3)))))
       (local.set $threshold
         (i8x16.shuffle 0 1 2 3 8 9 10 11 16 17 18 19 24 25 26 27
           (local.get $entries01) (local.get $entries23)))
       (local.set $reach
         (i8x16.shuffle 4 5 6 7 12 13 14 15 20 21 22 23 28 29 30 31
           (local.get $entries01) (local.get $entries23)))
+      ;; A threshold lies within its column, so the difference is small, and its sign tells.
+      (local.set $beyond (i32x4.sub (local.get $word) (local.get $threshold)))
+      (local.set $isOwn (i32x4.shr_s (local.get $beyond) (i32.const 31)))
       (local.set $cell
         (v128.bitselect
           (local.get $column)
           (v128.and (local.get $reach) (local.get $aliasMask))
-          (i32x4.lt_u (local.get $word) (local.get $threshold))))
+          (local.get $isOwn)))
       (v128.store offset=98304 (local.get $at)
         (i32x4.sub
           (v128.or
             (i32x4.shl (local.get $cell) (local.get $lowBits))
             (v128.and (local.get $word) (local.get $lowMask)))
           (local.get $origins)))
-      ;; Below the threshold the difference wraps around, beyond any width.
       (local.set $isUnsure
-        (i32x4.lt_u
-          (i32x4.sub (local.get $word) (local.get $threshold))
-          (i32x4.shr_u (local.get $reach) (i32.const 12))))
+        (v128.andnot
+          (i32x4.lt_s (local.get $beyond) (i32x4.shr_u (local.get $reach) (i32.const 12)))
+          (local.get $isOwn)))
       (if (v128.any_true (local.get $isUnsure))
         (then
           (local.set $lanes (i32x4.bitmask (local.get $isUnsure)))

@@ -12,7 +12,7 @@ import { BLOCKED_DOMAIN, type OnnxAttributes } from "../onnxProtobuf.ts";
 import type { Convolution, KernelGradients } from "../operations.ts";
 import type { PixelRows } from "./poolingByRows.ts";
 
-/** Operators that treat each value by itself, in whatever layout. */
+/** Operators that treat each value by itself, in whatever layout. The rules give them images of one shape, or scalars. */
 const POINTWISE = new Set(["Add", "Sub", "Mul", "Relu", "Tanh", "Sigmoid", "Greater", "Cast"]);
 /**
  * The kernels take windows that reach over the left or right edge one at a time, which keeps the processor busy only

@@ -15,7 +15,8 @@ type Layers = z.input<typeof modelSchema>["layers"];
 
 const CLIPPING = { mode: "flat", norm: 1 } as const;
 const WIDE = { kind: "conv2d", filters: 16 } as const;
-const POINTWISE: Layers[number] = { ...WIDE, kernelSize: [1, 1] };
+const POINTWISE = { ...WIDE, kernelSize: [1, 1] } satisfies Layers[number];
+const TANH: Layers[number] = { kind: "activation", function: "tanh" };
 const CASES: Record<string, Layers> = {
 	"uneven padding": [POINTWISE, { ...WIDE, filters: 48, kernelSize: [2, 3], padding: "same" }],
 	"no padding, no bias": [POINTWISE, { ...WIDE, kernelSize: [3, 2], useBias: false }, POINTWISE],
@@ -30,6 +31,27 @@ const CASES: Record<string, Layers> = {
 	"tiling pools after ReLU": [POINTWISE, { kind: "activation", function: "relu" }, { kind: "maxPool2d" }],
 	"overlapping pools": [POINTWISE, { kind: "maxPool2d", poolSize: [3, 3], strides: [2, 2], padding: "same" }],
 	"pools of one pixel": [POINTWISE, { kind: "maxPool2d", poolSize: [1, 1], strides: [2, 2] }],
+	"wide kernels on planes and on blocks": [
+		{ ...WIDE, kernelSize: [5, 5], padding: "same" },
+		{ ...WIDE, filters: 32, kernelSize: [2, 6], padding: "same" },
+	],
+	"a kernel higher than the image": [
+		{ ...WIDE, kernelSize: [10, 1] },
+		{ ...WIDE, kernelSize: [7, 1], padding: "same" },
+	],
+	"pools of several blocks after tanh": [
+		{ ...POINTWISE, filters: 32 },
+		TANH,
+		{ kind: "maxPool2d" },
+		POINTWISE,
+	],
+	"pools of planes between blocks": [
+		POINTWISE,
+		{ kind: "groupNorm", groups: 2 },
+		{ kind: "maxPool2d" },
+		POINTWISE,
+	],
+	"residual sums of blocks": [POINTWISE, { kind: "residual", layers: [TANH, POINTWISE] }, TANH, POINTWISE],
 	"large pools": [POINTWISE, { kind: "maxPool2d", poolSize: [4, 3], strides: [3, 3], padding: "same" }],
 };
 
@@ -57,9 +79,12 @@ test.each(Object.entries(CASES))("the backends agree on every tensor's gradient:
 	batch.features.fill(0.5, 0, model.inputs);
 	const sumOn = async (backend: "onnx" | "tfjs") => {
 		const trainer = await createTrainer({ model, backend, threads: 2 });
-		const { sum } = await trainer.clippedGradientSum(parameters, batch, CLIPPING);
+		const clipped = await trainer.clippedGradientSum(parameters, batch, CLIPPING);
+		const plain = await trainer.gradientSum(parameters, batch);
 		await trainer.dispose();
-		return parameterLayout(model).map(({ offset, length }) => sum.subarray(offset, offset + length));
+		return [clipped, plain].flatMap(({ sum }) =>
+			parameterLayout(model).map(({ offset, length }) => sum.subarray(offset, offset + length)),
+		);
 	};
 	const expected = await sumOn("tfjs");
 	for (const [i, gradient] of (await sumOn("onnx")).entries())
