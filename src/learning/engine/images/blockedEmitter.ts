@@ -9,7 +9,7 @@
 import { sizeOf } from "../../shapes.ts";
 import { GraphEmitter } from "../graphEmitter.ts";
 import { BLOCKED_DOMAIN, type OnnxAttributes } from "../onnxProtobuf.ts";
-import type { Convolution, KernelGradients } from "../operations.ts";
+import type { Convolution, ImageSize, KernelGradients } from "../operations.ts";
 import type { PixelRows } from "./poolingByRows.ts";
 
 /** Operators that treat each value by itself, in whatever layout. The rules give them images of one shape, or scalars. */
@@ -58,12 +58,7 @@ export class BlockedEmitter extends GraphEmitter {
 		const [top, left, bottom, right] = windows.padding;
 		const writesZeros =
 			(left + right) / windows.strides[1] > FEW_EDGE_WINDOWS && filters <= FEW_FILTER_BLOCKS * block;
-		let images = inner === 1 ? x : this.#toBlocks(x);
-		if (writesZeros) {
-			const lines = this.reshape(images, [1, 1, -1, shape[1] * inner]);
-			const padded = this.padImage(lines, [0, left * inner, 0, right * inner]);
-			images = this.reshape(padded, [-1, channels, shape[0], left + shape[1] + right]);
-		}
+		const images = this.#widened(x, shape, inner, writesZeros ? [left, right] : [0, 0]);
 		const output = this.emit(
 			"Conv",
 			[images, weights, ...(bias === undefined ? [] : [bias])],
@@ -93,7 +88,8 @@ export class BlockedEmitter extends GraphEmitter {
 
 	/**
 	 * An example's gradient is the convolution of each of its channels with its errors as the filters. So
-	 * channels are the batch here, and each example is a group, which sees nothing of the others.
+	 * channels are the batch here, and each example is a group, which sees nothing of the others. A block of
+	 * channels counts as one plane that many times as wide, over which the errors are spread by dilation.
 	 */
 	kernelGradients(
 		x: string,
@@ -103,21 +99,28 @@ export class BlockedEmitter extends GraphEmitter {
 		const { size, strides, count, padding } = windows;
 		if (!this.#fits(1, filters)) return undefined;
 		const [rows, block, channels] = [this.#rows, this.#block, shape[2]];
+		const inner = channels % block === 0 ? block : 1;
+		const planes = channels / inner;
 		// Negative where the last windows leave pixels over, which are cut off.
 		const beyond = (side: 0 | 1) =>
 			(count[side] - 1) * strides[side] + size[side] - padding[side] - shape[side];
-		const sides = [0, padding[1], Math.min(0, beyond(0)), beyond(1)] as const;
-		const planes = this.padImage(this.transpose(x, [1, 0, 2, 3]), sides);
+		const widened = this.#widened(x, shape, inner, [padding[1], beyond(1)]);
+		let images = this.reshape(this.#swapped(widened, rows, planes), [planes, rows, shape[0], -1]);
+		if (beyond(0) < 0) images = this.slice(images, 2, 0, shape[0] + beyond(0));
 		const errors = this.reshape(this.#toBlocks(error), [rows * filters, 1, ...count]);
-		const attributes = { dilations: strides, group: rows, pads: [padding[0], 0, Math.max(0, beyond(0)), 0] };
-		const blocks = this.emit("Conv", [planes, errors], attributes, BLOCKED_DOMAIN);
-		const byChannel = this.reshape(blocks, [channels, rows, -1]);
+		const attributes = {
+			dilations: [strides[0], strides[1] * inner],
+			group: rows,
+			pads: [padding[0], 0, Math.max(0, beyond(0)), 0],
+		};
+		const blocks = this.emit("Conv", [images, errors], attributes, BLOCKED_DOMAIN);
 		return {
-			each: () => this.reshape(this.transpose(byChannel, [1, 0, 2]), [rows, -1, filters]),
-			total: () => this.sumSteps(byChannel, rows, sizeOf(size) * filters),
+			each: () => this.reshape(this.#swapped(blocks, planes, rows), [rows, -1, filters]),
+			total: () =>
+				this.sumSteps(this.reshape(blocks, [planes, rows, -1]), rows, sizeOf(size) * inner * filters),
 			asKernel: (sum) => {
-				const split = this.reshape(sum, [channels * (filters / block), sizeOf(size), block]);
-				return this.reshape(this.transpose(split, [1, 0, 2]), [...size, channels, filters]);
+				const split = this.reshape(sum, [planes, filters / block, sizeOf(size), inner, block]);
+				return this.reshape(this.transpose(split, [2, 0, 3, 1, 4]), [...size, channels, filters]);
 			},
 		};
 	}
@@ -131,6 +134,7 @@ export class BlockedEmitter extends GraphEmitter {
 	protected override pixelRowsOf(images: string): PixelRows<string> {
 		if (!this.#inBlocks.has(images)) return super.pixelRowsOf(images);
 		return {
+			columns: this.#block,
 			to: (x, [height, width]) => this.reshape(this.#toBlocks(x), [-1, height * width, this.#block]),
 			from: (rows, [height, width, channels]) =>
 				this.#fromBlocks(this.reshape(rows, [-1, channels, height, width]), channels),
@@ -150,8 +154,27 @@ export class BlockedEmitter extends GraphEmitter {
 		return output;
 	}
 
+	/** Values in the order [first, second, rest] to the order [second, first, rest], in any shape. */
+	#swapped(a: string, first: number, second: number): string {
+		return first === 1 || second === 1 ? a : this.transpose(this.reshape(a, [first, second, -1]), [1, 0, 2]);
+	}
+
 	#fits(channels: number, filters: number): boolean {
 		return filters % this.#block === 0 && (channels < this.#block || channels % this.#block === 0);
+	}
+
+	/** In blocks of `inner` channels, with columns of zeros at both sides; a negative number cuts columns off. */
+	#widened(
+		x: string,
+		[height, width, channels]: ImageSize,
+		inner: number,
+		[left, right]: readonly [number, number],
+	): string {
+		const images = inner === 1 ? x : this.#toBlocks(x);
+		if (left === 0 && right === 0) return images;
+		const lines = this.reshape(images, [1, 1, -1, width * inner]);
+		const padded = this.padImage(lines, [0, left * inner, 0, right * inner]);
+		return this.reshape(padded, [-1, channels, height, left + width + right]);
 	}
 
 	#toBlocks(images: string): string {

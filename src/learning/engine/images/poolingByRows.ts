@@ -31,6 +31,8 @@ export function poolsByRows({ size }: Windows, [height, width]: ImageSize): bool
 
 /** Images to [groups, pixels, columns] and back. */
 export interface PixelRows<T> {
+	/** How many there are, unless that depends on the batch. */
+	readonly columns?: number;
 	to(images: T, shape: ImageSize): T;
 	from(rows: T, shape: ImageSize): T;
 }
@@ -71,14 +73,46 @@ export function maxPoolByRows<T>(
 				parts.unshift(part);
 				left = ops.subtract(left, part);
 			}
-			const rows = ops.concat([ops.withZeroRow(left), ...parts], 1);
-			const targets = [pixels[0]!, undefined, ...pixels.slice(1)].flat();
-			const sum = sourceRows(targets, shape[0] * shape[1])
-				.map((term) => ops.takeRows(rows, term))
-				.reduce((total, term) => ops.add(total, term));
-			return layout.from(sum, shape);
+			const byOffset = [left, ...parts];
+			const rows =
+				layout.columns !== undefined && tiles(windows, shape)
+					? interleaved(ops, byOffset, windows, layout.columns)
+					: addedUp(ops, byOffset, pixels, shape[0] * shape[1]);
+			return layout.from(rows, shape);
 		},
 	};
+}
+
+/** Whether every pixel lies in exactly one window. */
+function tiles({ size, strides, count }: Windows, shape: ImageSize): boolean {
+	return [0, 1].every((side) => strides[side] === size[side] && count[side]! * size[side]! === shape[side]);
+}
+
+/** The errors of each offset of tiling windows, put in the order of the pixels. */
+function interleaved<T>(
+	ops: RowOperations<T>,
+	byOffset: readonly T[],
+	{ size, count }: Windows,
+	columns: number,
+): T {
+	const lines = Array.from({ length: size[0] }, (_, line) => {
+		const across = ops.concat(byOffset.slice(line * size[1], (line + 1) * size[1]), 2);
+		return ops.reshape(across, [-1, count[1] * size[1] * columns]);
+	});
+	return ops.concat(lines, 1);
+}
+
+/** The errors of each offset, added into their pixels. */
+function addedUp<T>(
+	ops: RowOperations<T>,
+	[first, ...others]: readonly T[],
+	pixels: readonly number[][],
+	count: number,
+): T {
+	const rows = ops.concat([ops.withZeroRow(first!), ...others], 1);
+	return sourceRows([pixels[0]!, undefined, ...pixels.slice(1)].flat(), count)
+		.map((term) => ops.takeRows(rows, term))
+		.reduce((total, term) => ops.add(total, term));
 }
 
 /**

@@ -52,6 +52,11 @@ const CASES: Record<string, Layers> = {
 		POINTWISE,
 	],
 	"residual sums of blocks": [POINTWISE, { kind: "residual", layers: [TANH, POINTWISE] }, TANH, POINTWISE],
+	"pools that fill the image exactly": [
+		{ ...WIDE, filters: 32, kernelSize: [2, 1] },
+		{ kind: "maxPool2d", poolSize: [2, 3] },
+		{ ...WIDE, kernelSize: [2, 2], padding: "same" },
+	],
 	"large pools": [POINTWISE, { kind: "maxPool2d", poolSize: [4, 3], strides: [3, 3], padding: "same" }],
 };
 

@@ -16,6 +16,7 @@ const MODELS: Record<string, Model> = {
 	"perceptron of odd widths": multilayerPerceptron(33, [17, 5], 3, "relu"),
 	"compact tanh network": compactTanhNetwork([15, 13, 1], 3),
 	"convolutions of whole blocks of channels": convolutionalNetwork([11, 9, 1], 3, { filters: [16, 16] }),
+	"pools that tile blocks of channels": convolutionalNetwork([12, 16, 1], 3, { filters: [32, 16] }),
 	"gated recurrent network": recurrentNetwork([5, 7], "gru", 11, 3),
 };
 
