@@ -15,6 +15,7 @@ import { allFinite } from "./finite.ts";
 import { exampleLoss, exampleScore, predictionsFromLogits } from "./loss.ts";
 import { type Model, outputUnits, parameterCount, parseModel, requireParameterCount } from "./model.ts";
 import { discard, type Vector } from "./values.ts";
+import { addTo } from "./vectors/passes.ts";
 
 export type { Batch } from "./batch.ts";
 
@@ -251,7 +252,7 @@ class BatchedTrainer implements Trainer {
 			let offset = 0;
 			for (const gradient of outputs.gradients) {
 				if (chunk.start === 0) sum.set(gradient, offset);
-				else addTo(sum, offset, gradient);
+				else addTo(sum.subarray(offset, offset + gradient.length), gradient);
 				offset += gradient.length;
 			}
 			chunk.forEachRow((logits, label) => {
@@ -322,10 +323,6 @@ interface Chunk {
 	readonly rows: number;
 	/** @param visit is given logits that the next row overwrites */
 	forEachRow(visit: (logits: Float32Array, label: number) => void): void;
-}
-
-function addTo(sum: Float64Array, offset: number, terms: Float32Array): void {
-	for (let i = 0; i < terms.length; i++) sum[offset + i]! += terms[i]!;
 }
 
 function isWithin(norms: Float32Array, squaredNorms: Float32Array, row: number): boolean {

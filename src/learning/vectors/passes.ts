@@ -8,6 +8,7 @@ interface Exports {
 	readonly blockValues: WasmGlobal;
 	finiteSingles(bytes: number): number;
 	finiteDoubles(bytes: number): number;
+	add(bytes: number): void;
 	descend(bytes: number, rate: number): void;
 }
 
@@ -23,6 +24,18 @@ function start() {
 	const wasm = wasmInstance<Exports>(PASSES_BYTES);
 	const doubles = new Float64Array(wasm.memory.buffer, 0, wasm.blockValues.value);
 	return { wasm, doubles, singles: new Float32Array(wasm.memory.buffer, doubles.byteLength, doubles.length) };
+}
+
+/** sum += terms, in place. @param sum as long as the terms */
+export function addTo(sum: Float64Array, terms: Float32Array): void {
+	const { wasm, singles, doubles } = passes();
+	for (let from = 0; from < sum.length; from += doubles.length) {
+		const block = sum.subarray(from, from + doubles.length);
+		doubles.set(block);
+		singles.set(terms.subarray(from, from + block.length));
+		wasm.add(block.length * singles.BYTES_PER_ELEMENT);
+		block.set(doubles.subarray(0, block.length));
+	}
 }
 
 /** parameters -= rate x sum, in place. @param sum as long as the parameters */

@@ -1,5 +1,5 @@
 ;; What every step does to each parameter, on one block of values (passes.ts). All loops take whole
-;; vectors: the checks rely on zeros behind the last value, and what descend writes there is not read.
+;; vectors: the checks rely on zeros behind the last value, and what the others write there is not read.
 (module
   (memory (export "memory") 1)
   ;; Doubles lie at 0, singles at 32768.
@@ -21,6 +21,16 @@
       (local.set $seen (v128.or (local.get $seen) (f64x2.sub (local.get $x) (local.get $x))))
       (br_if $next (i32.lt_u (local.tee $at (i32.add (local.get $at) (i32.const 16))) (local.get $bytes))))
     (i32.eqz (v128.any_true (local.get $seen))))
+
+  ;; doubles += singles; $bytes of the singles.
+  (func (export "add") (param $bytes i32)
+    (local $at i32) (local $doubleAt i32)
+    (loop $next
+      (v128.store (local.tee $doubleAt (i32.shl (local.get $at) (i32.const 1)))
+        (f64x2.add
+          (v128.load (local.get $doubleAt))
+          (f64x2.promote_low_f32x4 (v128.load64_zero offset=32768 (local.get $at)))))
+      (br_if $next (i32.lt_u (local.tee $at (i32.add (local.get $at) (i32.const 8))) (local.get $bytes)))))
 
   ;; singles -= rate * doubles, computed in double precision; $bytes of the singles.
   (func (export "descend") (param $bytes i32) (param $rate f64)

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { allFinite } from "../../../../src/learning/finite.ts";
-import { descend } from "../../../../src/learning/vectors/passes.ts";
+import { addTo, descend } from "../../../../src/learning/vectors/passes.ts";
 import { randomParameters } from "../reference.ts";
 
 /** Around the ends of vectors and of blocks. */
@@ -30,4 +30,14 @@ describe.each([
 			expect(parameters).toEqual(expected);
 		}
 	});
+});
+
+test("a sum gives the bits of a plain loop, and leaves what lies behind it", () => {
+	for (const length of LENGTHS) {
+		const terms = randomParameters(length, 1, 1);
+		const sum = new Float64Array(length + 1).map((_, i) => Math.cos(i));
+		const expected = sum.map((value, i) => value + (terms[i] ?? 0));
+		addTo(sum.subarray(0, length), terms);
+		expect(sum).toEqual(expected);
+	}
 });
