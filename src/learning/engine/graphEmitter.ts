@@ -1,13 +1,20 @@
 /** The tensor operations as ONNX nodes: what a program computes becomes a graph to compile. */
 import type { ActivationFunction } from "../layers.ts";
 import { averageShares, type Windows } from "../shapes.ts";
-import { maxPoolByRows, poolsByRows, type RowOperations } from "./images/poolingByRows.ts";
+import {
+	maxPoolByRows,
+	type PixelRows,
+	poolsByRows,
+	type RowOperations,
+	transposedPlanes,
+} from "./images/poolingByRows.ts";
 import {
 	floatTensor,
 	integerTensor,
 	type OnnxAttributes,
 	type OnnxNode,
 	type OnnxTensor,
+	type OnnxValue,
 	onnxNode,
 	RUNTIME_DOMAIN,
 } from "./onnxProtobuf.ts";
@@ -29,6 +36,7 @@ export class GraphEmitter implements RowOperations<string> {
 	readonly nodes: OnnxNode[] = [];
 	readonly initializers: OnnxTensor[] = [];
 	readonly #emitted = new Map<string, string>();
+	readonly #exposed = new Map<string, string>();
 	readonly #constants = new Map<string, string>();
 
 	constant(value: number): string {
@@ -114,7 +122,9 @@ export class GraphEmitter implements RowOperations<string> {
 	}
 
 	sumOverRows(a: string): string {
-		return this.emit("ReduceSum", [a, this.#integers([0])], { keepdims: 0 });
+		// ReduceSum takes five times as long.
+		const ones = this.emit("Expand", [this.constant(1), this.emit("Shape", [a], { end: 1 })]);
+		return this.emit("MatMul", [ones, a]);
 	}
 
 	keepFiniteRows(test: string, value: string): string {
@@ -124,7 +134,9 @@ export class GraphEmitter implements RowOperations<string> {
 	}
 
 	matmul(a: string, b: string, transposed: { readonly a?: boolean; readonly b?: boolean } = {}): string {
-		return this.emit("Gemm", [a, b], { transA: transposed.a ? 1 : 0, transB: transposed.b ? 1 : 0 });
+		// Gemm would transpose `a` itself, but anew for every 128 columns of `b`.
+		const left = transposed.a ? this.transpose(a, [1, 0]) : a;
+		return this.emit("Gemm", [left, b], { transB: transposed.b ? 1 : 0 });
 	}
 
 	wideMatmul(a: string, b: string): string {
@@ -158,11 +170,11 @@ export class GraphEmitter implements RowOperations<string> {
 	}
 
 	takeRows(a: string, rows: readonly number[]): string {
-		return this.emit("Gather", [a, this.#integers(rows)], { axis: 0 });
+		return this.emit("Gather", [a, this.#integers(rows)], { axis: -2 });
 	}
 
 	withZeroRow(a: string): string {
-		return this.emit("Pad", [a, this.#integers([0, 0, 1, 0])]);
+		return this.emit("Pad", [a, this.#integers([0, 0, 0, 0, 1, 0])]);
 	}
 
 	padImage(a: string, [top, left, bottom, right]: readonly [number, number, number, number]): string {
@@ -201,7 +213,7 @@ export class GraphEmitter implements RowOperations<string> {
 	}
 
 	maxPool(x: string, windows: Windows, shape: ImageSize): Pooled<string> {
-		if (poolsByRows(windows, shape)) return maxPoolByRows(this, x, windows, shape);
+		if (poolsByRows(windows, shape)) return maxPoolByRows(this, this.pixelRowsOf(x), x, windows, shape);
 		const [height, width, channels] = shape;
 		const size = height * width * channels;
 		const [output, places] = [`v${this.nodes.length}`, `v${this.nodes.length}places`];
@@ -263,9 +275,37 @@ export class GraphEmitter implements RowOperations<string> {
 		return this.emit("Where", [valid, this.constant(0), this.constant(Number.NaN)]);
 	}
 
-	/** Gives an emitted value the name of a graph output. */
+	/** Gives a value the name of a graph output. Its old name is gone: emit all nodes first. */
 	expose(value: string, name: string): void {
-		this.nodes.push(onnxNode("Identity", [value], name));
+		const isEmitted = this.nodes.some(({ output }) => output.includes(value));
+		// An Identity copies, so it is only for what has a name to keep: an input, a constant, another output.
+		if (!isEmitted) {
+			this.nodes.push(onnxNode("Identity", [this.#exposed.get(value) ?? value], name));
+			return;
+		}
+		this.#exposed.set(value, name);
+		const renamed = (names: readonly string[]) => names.map((one) => (one === value ? name : one));
+		for (const [i, node] of this.nodes.entries()) {
+			if (node.input.includes(value) || node.output.includes(value))
+				this.nodes[i] = { ...node, input: renamed(node.input), output: renamed(node.output) };
+		}
+	}
+
+	/** The nodes that the outputs depend on, in order. The runtime would compute the others too. */
+	nodesFor(outputs: readonly OnnxValue[]): OnnxNode[] {
+		const needed = new Set(outputs.map(({ name }) => name));
+		const nodes: OnnxNode[] = [];
+		for (const node of this.nodes.toReversed()) {
+			if (!node.output.some((name) => needed.has(name))) continue;
+			nodes.push(node);
+			for (const name of node.input) needed.add(name);
+		}
+		return nodes.reverse();
+	}
+
+	/** The layout in which these images are pooled. */
+	protected pixelRowsOf(_images: string): PixelRows<string> {
+		return transposedPlanes(this);
 	}
 
 	/** Whole numbers to places in a table; what is none becomes 0. */

@@ -2,15 +2,30 @@
  * Convolutions by ONNX Runtime's direct kernels, which copy no windows. They take channels in blocks as wide
  * as the processor's vectors (NCHWc). The runtime chooses them by itself only for constant weights; ours
  * change with every step, so the graph reorders them. Layers that fill no whole blocks go the general way.
+ *
+ * Changing the layout costs more than most operations. So what can be computed in blocks is emitted both ways, and
+ * the graph keeps the nodes that its outputs need.
  */
 import { sizeOf } from "../../shapes.ts";
 import { GraphEmitter } from "../graphEmitter.ts";
-import { BLOCKED_DOMAIN } from "../onnxProtobuf.ts";
-import type { Convolution } from "../operations.ts";
+import { BLOCKED_DOMAIN, type OnnxAttributes } from "../onnxProtobuf.ts";
+import type { Convolution, ImageSize, KernelGradients } from "../operations.ts";
+import type { PixelRows } from "./poolingByRows.ts";
+
+/** Operators that treat each value by itself, in whatever layout. The rules give them images of one shape, or scalars. */
+const POINTWISE = new Set(["Add", "Sub", "Mul", "Relu", "Tanh", "Sigmoid", "Greater", "Cast"]);
+/**
+ * The kernels take windows that reach over the left or right edge one at a time, which keeps the processor busy only
+ * with many filters. With more such windows in a row and at most so many blocks of filters, writing zeros is faster.
+ */
+const FEW_EDGE_WINDOWS = 2;
+const FEW_FILTER_BLOCKS = 2;
 
 export class BlockedEmitter extends GraphEmitter {
 	readonly #block: number;
 	readonly #rows: number;
+	/** Of images, the same values in blocks; of a scalar, itself. */
+	readonly #inBlocks = new Map<string, string>();
 
 	/**
 	 * @param block channels, see channelBlock.ts
@@ -20,6 +35,12 @@ export class BlockedEmitter extends GraphEmitter {
 		super();
 		this.#block = block;
 		this.#rows = rows;
+	}
+
+	override constant(value: number): string {
+		const scalar = super.constant(value);
+		this.#inBlocks.set(scalar, scalar);
+		return scalar;
 	}
 
 	override convolve(x: string, kernel: string, bias: string | undefined, convolution: Convolution): string {
@@ -34,14 +55,17 @@ export class BlockedEmitter extends GraphEmitter {
 			channels,
 			...windows.size,
 		]);
-		const inputs = [inner === 1 ? x : this.#toBlocks(x), weights, ...(bias === undefined ? [] : [bias])];
+		const [top, left, bottom, right] = windows.padding;
+		const writesZeros =
+			(left + right) / windows.strides[1] > FEW_EDGE_WINDOWS && filters <= FEW_FILTER_BLOCKS * block;
+		const images = this.#widened(x, shape, inner, writesZeros ? [left, right] : [0, 0]);
 		const output = this.emit(
 			"Conv",
-			inputs,
-			{ strides: windows.strides, pads: windows.padding },
+			[images, weights, ...(bias === undefined ? [] : [bias])],
+			{ strides: windows.strides, pads: writesZeros ? [top, 0, bottom, 0] : windows.padding },
 			BLOCKED_DOMAIN,
 		);
-		return this.emit("ReorderOutput", [output], { channels: filters }, BLOCKED_DOMAIN);
+		return this.#fromBlocks(output, filters);
 	}
 
 	/** Without strides it is a convolution with the kernel turned round. */
@@ -64,38 +88,102 @@ export class BlockedEmitter extends GraphEmitter {
 
 	/**
 	 * An example's gradient is the convolution of each of its channels with its errors as the filters. So
-	 * channels are the batch here, and each example is a group, which sees nothing of the others.
+	 * channels are the batch here, and each example is a group, which sees nothing of the others. A block of
+	 * channels counts as one plane that many times as wide, over which the errors are spread by dilation.
 	 */
-	kernelGradients(x: string, error: string, { windows, shape, filters }: Convolution): string | undefined {
+	kernelGradients(
+		x: string,
+		error: string,
+		{ windows, shape, filters }: Convolution,
+	): KernelGradients<string> | undefined {
 		const { size, strides, count, padding } = windows;
 		if (!this.#fits(1, filters)) return undefined;
-		const rows = this.#rows;
+		const [rows, block, channels] = [this.#rows, this.#block, shape[2]];
+		const inner = channels % block === 0 ? block : 1;
+		const planes = channels / inner;
 		// Negative where the last windows leave pixels over, which are cut off.
 		const beyond = (side: 0 | 1) =>
 			(count[side] - 1) * strides[side] + size[side] - padding[side] - shape[side];
-		const planes = this.padImage(this.transpose(x, [1, 0, 2, 3]), [
-			padding[0],
-			padding[1],
-			beyond(0),
-			beyond(1),
-		]);
+		const widened = this.#widened(x, shape, inner, [padding[1], beyond(1)]);
+		let images = this.reshape(this.#swapped(widened, rows, planes), [planes, rows, shape[0], -1]);
+		if (beyond(0) < 0) images = this.slice(images, 2, 0, shape[0] + beyond(0));
 		const errors = this.reshape(this.#toBlocks(error), [rows * filters, 1, ...count]);
-		const blocks = this.emit("Conv", [planes, errors], { dilations: strides, group: rows }, BLOCKED_DOMAIN);
-		const sums = this.emit(
-			"ReorderOutput",
-			[blocks],
-			{ channels: rows * filters, channels_last: 1 },
-			BLOCKED_DOMAIN,
-		);
-		const byExample = this.transpose(this.reshape(sums, [shape[2], -1, rows, filters]), [2, 1, 0, 3]);
-		return this.reshape(byExample, [rows, -1, filters]);
+		const attributes = {
+			dilations: [strides[0], strides[1] * inner],
+			group: rows,
+			pads: [padding[0], 0, Math.max(0, beyond(0)), 0],
+		};
+		const blocks = this.emit("Conv", [images, errors], attributes, BLOCKED_DOMAIN);
+		return {
+			each: () => this.reshape(this.#swapped(blocks, planes, rows), [rows, -1, filters]),
+			total: () =>
+				this.sumSteps(this.reshape(blocks, [planes, rows, -1]), rows, sizeOf(size) * inner * filters),
+			asKernel: (sum) => {
+				const split = this.reshape(sum, [planes, filters / block, sizeOf(size), inner, block]);
+				return this.reshape(this.transpose(split, [2, 0, 3, 1, 4]), [...size, channels, filters]);
+			},
+		};
+	}
+
+	pixelSums(images: string, channels: number, pixels: number): string | undefined {
+		const blocks = this.#inBlocks.get(images);
+		return blocks && this.sumSteps(this.reshape(blocks, [-1, pixels, this.#block]), pixels, channels);
+	}
+
+	/** Each block of channels of an example is a group as it lies. */
+	protected override pixelRowsOf(images: string): PixelRows<string> {
+		if (!this.#inBlocks.has(images)) return super.pixelRowsOf(images);
+		return {
+			columns: this.#block,
+			to: (x, [height, width]) => this.reshape(this.#toBlocks(x), [-1, height * width, this.#block]),
+			from: (rows, [height, width, channels]) =>
+				this.#fromBlocks(this.reshape(rows, [-1, channels, height, width]), channels),
+		};
+	}
+
+	protected override emit(
+		opType: string,
+		inputs: readonly string[],
+		attributes?: OnnxAttributes,
+		domain?: string,
+	): string {
+		const output = super.emit(opType, inputs, attributes, domain);
+		const blocks = inputs.map((input) => this.#inBlocks.get(input));
+		if (POINTWISE.has(opType) && blocks.every((input) => input !== undefined))
+			this.#inBlocks.set(output, super.emit(opType, blocks, attributes));
+		return output;
+	}
+
+	/** Values in the order [first, second, rest] to the order [second, first, rest], in any shape. */
+	#swapped(a: string, first: number, second: number): string {
+		return first === 1 || second === 1 ? a : this.transpose(this.reshape(a, [first, second, -1]), [1, 0, 2]);
 	}
 
 	#fits(channels: number, filters: number): boolean {
 		return filters % this.#block === 0 && (channels < this.#block || channels % this.#block === 0);
 	}
 
+	/** In blocks of `inner` channels, with columns of zeros at both sides; a negative number cuts columns off. */
+	#widened(
+		x: string,
+		[height, width, channels]: ImageSize,
+		inner: number,
+		[left, right]: readonly [number, number],
+	): string {
+		const images = inner === 1 ? x : this.#toBlocks(x);
+		if (left === 0 && right === 0) return images;
+		const lines = this.reshape(images, [1, 1, -1, width * inner]);
+		const padded = this.padImage(lines, [0, left * inner, 0, right * inner]);
+		return this.reshape(padded, [-1, channels, height, left + width + right]);
+	}
+
 	#toBlocks(images: string): string {
-		return this.emit("ReorderInput", [images], {}, BLOCKED_DOMAIN);
+		return this.#inBlocks.get(images) ?? this.emit("ReorderInput", [images], {}, BLOCKED_DOMAIN);
+	}
+
+	#fromBlocks(blocks: string, channels: number): string {
+		const images = this.emit("ReorderOutput", [blocks], { channels }, BLOCKED_DOMAIN);
+		this.#inBlocks.set(images, blocks);
+		return images;
 	}
 }

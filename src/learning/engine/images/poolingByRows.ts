@@ -1,17 +1,17 @@
 /**
- * Max pooling on a matrix [pixels, examples x channels].
+ * Max pooling on matrices with a row for each pixel, [groups, pixels, columns].
  *
  * ONNX Runtime finds the places of maxima, and scatters to them, one value at a time. With a row for each
- * pixel, moving a window copies long rows and all else is vector arithmetic. Columns never meet, so neither
- * do examples. Pixels, windows and the offsets within a window are all counted row by row.
+ * pixel, moving a window copies whole rows and all else is vector arithmetic. Groups and columns never meet, so
+ * neither do examples. Pixels, windows and the offsets within a window are all counted row by row.
  */
 import { sizeOf, type Windows } from "../../shapes.ts";
 import type { ImageSize, Pooled, TensorOperations } from "../operations.ts";
 
 export interface RowOperations<T> extends TensorOperations<T> {
-	/** Rows of a matrix, by numbers known when the program is built. */
+	/** Rows of each matrix, by numbers known when the program is built. */
 	takeRows(a: T, rows: readonly number[]): T;
-	/** A matrix with a last row of zeros added. */
+	/** [groups, rows, columns] with a last row of zeros added to each group. */
 	withZeroRow(a: T): T;
 	/** NaN where either is. */
 	maximum(a: T, b: T): T;
@@ -29,33 +29,90 @@ export function poolsByRows({ size }: Windows, [height, width]: ImageSize): bool
 	return sizeOf(size) <= MOST_WINDOW_PIXELS && height * width <= MOST_IMAGE_PIXELS;
 }
 
+/** Images to [groups, pixels, columns] and back. */
+export interface PixelRows<T> {
+	/** How many there are, unless that depends on the batch. */
+	readonly columns?: number;
+	to(images: T, shape: ImageSize): T;
+	from(rows: T, shape: ImageSize): T;
+}
+
+/** One group, with a column for each channel of each example. */
+export function transposedPlanes<T>(ops: TensorOperations<T>): PixelRows<T> {
+	const transposed = (a: T, shape: readonly number[]) => ops.transpose(ops.reshape(a, shape), [1, 0]);
+	return {
+		to: (images, [height, width]) =>
+			ops.reshape(transposed(images, [-1, height * width]), [1, height * width, -1]),
+		from: (rows, [height, width, channels]) =>
+			ops.reshape(transposed(rows, [height * width, -1]), [-1, channels, height, width]),
+	};
+}
+
 /** Of equal values in a window the first has the gradient. */
-export function maxPoolByRows<T>(ops: RowOperations<T>, x: T, windows: Windows, shape: ImageSize): Pooled<T> {
+export function maxPoolByRows<T>(
+	ops: RowOperations<T>,
+	layout: PixelRows<T>,
+	x: T,
+	windows: Windows,
+	shape: ImageSize,
+): Pooled<T> {
 	const pooled: ImageSize = [...windows.count, shape[2]];
-	const image = toPixelRows(ops, x, shape);
+	const image = layout.to(x, shape);
 	const pixels = pixelsByOffset(windows, shape);
 	const values = pixels.map((rows) => ops.takeRows(image, rows));
 	const largestSoFar: T[] = [values[0]!];
 	for (const value of values.slice(1)) largestSoFar.push(ops.maximum(largestSoFar.at(-1)!, value));
 	return {
-		output: fromPixelRows(ops, largestSoFar.at(-1)!, pooled),
+		output: layout.from(largestSoFar.at(-1)!, pooled),
 		backward: (error) => {
 			// The last offset that beat all before it takes the error, and leaves exactly zero.
-			let left = toPixelRows(ops, error, pooled);
+			let left = layout.to(error, pooled);
 			const parts: T[] = [];
 			for (let offset = values.length - 1; offset > 0; offset--) {
 				const part = ops.multiply(left, ops.isGreater(values[offset]!, largestSoFar[offset - 1]!));
 				parts.unshift(part);
 				left = ops.subtract(left, part);
 			}
-			const rows = ops.concat([ops.withZeroRow(left), ...parts], 0);
-			const targets = [pixels[0]!, undefined, ...pixels.slice(1)].flat();
-			const sum = sourceRows(targets, shape[0] * shape[1])
-				.map((term) => ops.takeRows(rows, term))
-				.reduce((total, term) => ops.add(total, term));
-			return fromPixelRows(ops, sum, shape);
+			const byOffset = [left, ...parts];
+			const rows =
+				layout.columns !== undefined && tiles(windows, shape)
+					? interleaved(ops, byOffset, windows, layout.columns)
+					: addedUp(ops, byOffset, pixels, shape[0] * shape[1]);
+			return layout.from(rows, shape);
 		},
 	};
+}
+
+/** Whether every pixel lies in exactly one window. */
+function tiles({ size, strides, count }: Windows, shape: ImageSize): boolean {
+	return [0, 1].every((side) => strides[side] === size[side] && count[side]! * size[side]! === shape[side]);
+}
+
+/** The errors of each offset of tiling windows, put in the order of the pixels. */
+function interleaved<T>(
+	ops: RowOperations<T>,
+	byOffset: readonly T[],
+	{ size, count }: Windows,
+	columns: number,
+): T {
+	const lines = Array.from({ length: size[0] }, (_, line) => {
+		const across = ops.concat(byOffset.slice(line * size[1], (line + 1) * size[1]), 2);
+		return ops.reshape(across, [-1, count[1] * size[1] * columns]);
+	});
+	return ops.concat(lines, 1);
+}
+
+/** The errors of each offset, added into their pixels. */
+function addedUp<T>(
+	ops: RowOperations<T>,
+	[first, ...others]: readonly T[],
+	pixels: readonly number[][],
+	count: number,
+): T {
+	const rows = ops.concat([ops.withZeroRow(first!), ...others], 1);
+	return sourceRows([pixels[0]!, undefined, ...pixels.slice(1)].flat(), count)
+		.map((term) => ops.takeRows(rows, term))
+		.reduce((total, term) => ops.add(total, term));
 }
 
 /**
@@ -88,12 +145,4 @@ function sourceRows(targets: readonly (number | undefined)[], pixels: number): n
 		terms[term][pixel] = row;
 	});
 	return terms;
-}
-
-function toPixelRows<T>(ops: RowOperations<T>, images: T, [height, width]: ImageSize): T {
-	return ops.transpose(ops.reshape(images, [-1, height * width]), [1, 0]);
-}
-
-function fromPixelRows<T>(ops: RowOperations<T>, rows: T, [height, width, channels]: ImageSize): T {
-	return ops.reshape(ops.transpose(rows, [1, 0]), [-1, channels, height, width]);
 }
