@@ -3,7 +3,7 @@ import { yamux } from "@chainsafe/libp2p-yamux";
 import { circuitRelayServer, circuitRelayTransport } from "@libp2p/circuit-relay-v2";
 import type { GossipSub } from "@libp2p/gossipsub";
 import { gossipsub } from "@libp2p/gossipsub";
-import { identify, identifyPush } from "@libp2p/identify";
+import { type IdentifyPush, identify, identifyPush } from "@libp2p/identify";
 import type { PrivateKey } from "@libp2p/interface";
 import { type KadDHT, kadDHT, passthroughMapper } from "@libp2p/kad-dht";
 import { ping } from "@libp2p/ping";
@@ -22,7 +22,7 @@ const DAY_MS = 24 * 3600 * 1000;
 const GOSSIP_BEAT_SECONDS = 5;
 const PREFIX = "althing";
 
-type Services = { gate: object; dht: KadDHT; pubsub: GossipSub };
+type Services = { gate: object; identifyPush: IdentifyPush; dht: KadDHT; pubsub: GossipSub };
 export type Node = Libp2p<Services>;
 
 /** Protocols a stranger may use: what it takes to search the DHT for the federation. */
@@ -110,7 +110,8 @@ export async function createNode(
 			// First, so that every later service registers through it.
 			gate: gate.service(),
 			identify: identify({ protocolPrefix: PREFIX, maxMessageSize: 8192 }),
-			identifyPush: identifyPush({ protocolPrefix: PREFIX, maxMessageSize: 8192 }),
+			// See selfUpdates.ts.
+			identifyPush: identifyPush({ protocolPrefix: PREFIX, maxMessageSize: 8192, runOnSelfUpdate: false }),
 			ping: ping({ protocolPrefix: PREFIX }),
 			dht: kadDHT({
 				protocol: names.kad,
@@ -129,6 +130,8 @@ export async function createNode(
 				ignoreDuplicatePublishError: true,
 				// A federation's members are all linked: send one's own to each rather than to the mesh.
 				floodPublish: true,
+				// Each tag is a write to the address book, and members have one already.
+				tagMeshPeers: false,
 				msgIdFn: announcementId,
 				// The mesh only mends gaps, and need not wake the node every second.
 				heartbeatInterval: GOSSIP_BEAT_SECONDS * 1000,

@@ -34,6 +34,7 @@ import { PayloadSender } from "./payloadSender.ts";
 import { PeerVersions } from "./peerVersions.ts";
 import { type Permit, PermitPool } from "./permits.ts";
 import { Redialer } from "./redial.ts";
+import { pushChanges } from "./selfUpdates.ts";
 import { ControlServer } from "./serve.ts";
 import { TrafficMeter } from "./traffic.ts";
 
@@ -228,6 +229,7 @@ export class Libp2pNetwork implements Network {
 			throw listenError(error, this.#options.listen);
 		}
 		this.#state = "started";
+		pushChanges(node, () => node.services.identifyPush.push());
 		this.#closers.push(this.#options.membership.onChange(() => this.#membershipChanged()));
 		this.#membershipChanged();
 		this.#bootstrap();
