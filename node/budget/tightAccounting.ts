@@ -16,8 +16,8 @@ export interface TrainingThreads {
 
 /**
  * A release that has to be charged must not wait for another job's training, so the accountant has a thread of its
- * own. That takes 20 MB: while a job runs alone, its questions and the node's short ones go to the threads that train,
- * for as long as those answer in time.
+ * own. That takes 20 MB: while at most one job runs, its questions and the node's short ones go to the threads that
+ * train, for as long as those answer in time.
  */
 export class TightAccountant {
 	readonly #training: TrainingThreads;
@@ -43,7 +43,7 @@ export class TightAccountant {
 	 */
 	async answer(question: TightQuestion, asking: string): Promise<Stated> {
 		const isShort = asking !== NODE || mechanismsIn(question.event) <= FEW_MECHANISMS;
-		if (!this.#hasThread && isShort && this.#training.runningJobs() === 1) {
+		if (!this.#hasThread && isShort && this.#training.runningJobs() <= 1) {
 			const answer = await inTime(this.#training.answer(question, asking));
 			if (answer !== undefined) return answer;
 		}

@@ -377,8 +377,8 @@ describe("the tight accountant", () => {
 	};
 	const ofTraining = { epsilon: 123, method: "pld" } as const;
 
-	it("asks the threads that train for a job that runs alone", async () => {
-		const accountant = new TightAccountant({ runningJobs: () => 1, answer: async () => ofTraining });
+	it.each([1, 0])("asks the threads that train while %i jobs run", async (jobs) => {
+		const accountant = new TightAccountant({ runningJobs: () => jobs, answer: async () => ofTraining });
 		expect(await accountant.answer(question, "a")).toBe(ofTraining);
 		expect(await accountant.answer({ event: selfComposed(event, 1000), delta: 1e-5 }, NODE)).toBe(ofTraining);
 	});
