@@ -147,8 +147,11 @@ async function awaitsForecast(stage: Stage): Promise<void> {
 	await page.getByRole("link", { name: "Budgets", exact: true }).click();
 	const next = page.locator(".stat").filter({ hasText: "Next to run out" });
 	expect(await next.textContent()).toContain("Loading…");
+	const accounts = page.getByRole("table", { name: "Accounts" });
+	expect(await accounts.textContent()).toContain("Loading…");
 	released.resolve();
 	await settled(page);
+	expect(await accounts.textContent()).not.toContain("Loading…");
 	expect(await next.textContent()).toContain("digits-8x8");
 }
 

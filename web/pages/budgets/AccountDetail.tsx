@@ -58,7 +58,7 @@ export function AccountDetail({
 					/>
 				)}
 			</div>
-			{below.length > 0 && <Accounts title="Accounts below" balances={below} />}
+			{below.length > 0 && <Accounts title="Accounts below" balances={below} withoutEnd={withoutEnd} />}
 			<Spending account={account} />
 			<Loaded query={shown}>
 				{({ budgets: [budget] }) =>

@@ -30,7 +30,7 @@ export function Budgets({ path: [name] }: Route) {
 					{() => (
 						<>
 							<Headlines balances={balances} withoutEnd={withoutEnd} />
-							<Accounts title="Accounts" balances={balances} />
+							<Accounts title="Accounts" balances={balances} withoutEnd={withoutEnd} />
 							<Spending />
 						</>
 					)}

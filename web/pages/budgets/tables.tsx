@@ -1,5 +1,6 @@
 /** Accounts and what was spent of them, for the list and for one account's page. */
 
+import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import {
 	type Column,
@@ -71,7 +72,7 @@ export function Spent(props: {
 	);
 }
 
-const ACCOUNT_COLUMNS: Column<Balance>[] = [
+const accountColumns = (withoutEnd: ComponentChildren): Column<Balance>[] => [
 	{ title: "Account", value: (one) => one.account, cell: (one) => <AccountLink name={one.account} /> },
 	{ title: "Kind", value: kindText, secondary: true },
 	{ title: "Below", value: (one) => one.parent, secondary: true },
@@ -89,7 +90,7 @@ const ACCOUNT_COLUMNS: Column<Balance>[] = [
 	{
 		title: "Runs out",
 		value: (one) => one.exhaustedAt?.slice(0, 10),
-		cell: (one) => endText(one, Date.now()),
+		cell: (one) => endText(one, Date.now()) ?? withoutEnd,
 		secondary: true,
 	},
 	{ title: "State", value: (one) => one.standing, cell: (one) => <StandingOf balance={one} /> },
@@ -98,9 +99,12 @@ const ACCOUNT_COLUMNS: Column<Balance>[] = [
 export function Accounts({
 	title,
 	balances,
+	withoutEnd,
 }: {
 	readonly title: string;
 	readonly balances: readonly Balance[];
+	/** Shown where no end is forecast. */
+	readonly withoutEnd: ComponentChildren;
 }) {
 	return (
 		<Section
@@ -110,7 +114,7 @@ export function Accounts({
 			<Table
 				label={title}
 				rows={balances}
-				columns={ACCOUNT_COLUMNS}
+				columns={accountColumns(withoutEnd)}
 				rowKey={(one) => one.account}
 				sort={{ by: "Epsilon spent", descending: true }}
 				pageSize={15}
