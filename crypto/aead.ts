@@ -51,7 +51,8 @@ export function open(
 	});
 	decipher.setAAD(pooled(associatedData));
 	decipher.setAuthTag(sealed.subarray(sealed.length - AEAD_TAG_BYTES));
-	const plaintext = new Uint8Array(decipher.update(sealed.subarray(0, sealed.length - AEAD_TAG_BYTES)));
+	const { buffer, byteOffset, length } = decipher.update(sealed.subarray(0, sealed.length - AEAD_TAG_BYTES));
+	const plaintext = new Uint8Array(buffer, byteOffset, length);
 	try {
 		decipher.final();
 	} catch {

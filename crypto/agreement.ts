@@ -1,9 +1,11 @@
 /** Key agreement: X25519 (RFC 7748) and HKDF-SHA256 (RFC 5869). */
 import { createPrivateKey, createPublicKey, diffieHellman, type KeyObject } from "node:crypto";
+import { type Column, columnOf, textColumn } from "./columns.ts";
 import { fusedCurve25519 } from "./curve/curve25519.ts";
 import { equalBytes, toHex } from "./encoding.ts";
 import { AlthingError } from "./error.ts";
 import { hmacSha256 } from "./hash.ts";
+import { hmacOfEach } from "./hashEach.ts";
 import { randomBytes } from "./random.ts";
 
 export interface AgreementKey {
@@ -15,9 +17,8 @@ export interface AgreementKey {
 
 const KEY_BYTES = 32;
 const ALL_ZERO = new Uint8Array(KEY_BYTES);
-/** DER headers of RFC 8410 for id-X25519. */
+/** DER header of RFC 8410 for id-X25519. */
 const PKCS8_PREFIX = Buffer.from("302e020100300506032b656e04220420", "hex");
-const SPKI_PREFIX = Buffer.from("302a300506032b656e032100", "hex");
 
 /** A fresh X25519 key pair. `random` is the system CSPRNG unless a test or simulation passes its own. */
 export function generateAgreementKey(random: (length: number) => Uint8Array = randomBytes): AgreementKey {
@@ -30,8 +31,8 @@ export function generateAgreementKey(random: (length: number) => Uint8Array = ra
  * @throws AlthingError `crypto.bad_key`
  */
 export function agreementPublicKey(secret: Uint8Array): Uint8Array {
-	const spki = createPublicKey(privateKeyObject(secret)).export({ format: "der", type: "spki" });
-	return Uint8Array.from(spki.subarray(SPKI_PREFIX.length));
+	const { x } = createPublicKey(privateKeyObject(secret)).export({ format: "jwk" });
+	return new Uint8Array(Buffer.from(x as string, "base64url"));
 }
 
 /**
@@ -64,7 +65,7 @@ export function agreeWithEach(secret: Uint8Array, publicKeys: readonly Uint8Arra
 	const curve = publicKeys.length < LEAST_TOGETHER ? undefined : fusedCurve25519();
 	if (curve === undefined) return publicKeys.map((publicKey) => agree(secret, publicKey));
 	for (const { length } of [secret, ...publicKeys]) if (length !== KEY_BYTES) throw badKey(length);
-	const products = curve.multiply(secret, Buffer.concat(publicKeys));
+	const products = curve.multiply(secret, columnOf(publicKeys, KEY_BYTES).bytes);
 	const shared = publicKeys.map((_, i) => products.slice(i * KEY_BYTES, (i + 1) * KEY_BYTES));
 	products.fill(0);
 	if (shared.some((one) => equalBytes(one, ALL_ZERO))) throw lowOrder();
@@ -84,9 +85,11 @@ const LOW_ORDER = new Set([
 	"edffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f",
 	"eeffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f",
 ]);
+const LOW_ORDER_STARTS = new Set([...LOW_ORDER].map((u) => Number.parseInt(u.slice(0, 2), 16)));
 
 /** True for a public key that {@link agree} refuses whatever the own secret. */
 export function isLowOrder(publicKey: Uint8Array): boolean {
+	if (!LOW_ORDER_STARTS.has(publicKey[0] ?? 0)) return false;
 	const u = new Uint8Array(publicKey);
 	u[31] = (u[31] ?? 0) & 0x7f;
 	return LOW_ORDER.has(toHex(u));
@@ -119,6 +122,33 @@ export function deriveKey(
 	return key;
 }
 
+/**
+ * {@link deriveKey} from each of several secrets.
+ * @param secrets of 32 bytes
+ * @param salt at most 64 bytes
+ * @param infos one for each secret: ASCII, and of one length
+ * @param keys of 32 bytes that each derivation is long, 1 to 255
+ * @returns the first key of each, then the second of each, and so on
+ * @throws AlthingError `crypto.bad_length`
+ */
+export function deriveKeysOfEach(
+	secrets: readonly Uint8Array[],
+	salt: Uint8Array,
+	infos: readonly string[],
+	keys: number,
+): Column[] {
+	const count = secrets.length;
+	const purposes = textColumn(infos);
+	const joined = columnOf(secrets, KEY_BYTES);
+	const extracted = hmacOfEach(count, salt, joined);
+	const blocks: Column[] = [];
+	for (let block = 1; block <= keys; block++)
+		blocks.push(hmacOfEach(count, extracted, ...blocks.slice(-1), purposes, Uint8Array.of(block)));
+	joined.bytes.fill(0);
+	extracted.bytes.fill(0);
+	return blocks;
+}
+
 /** Parsed keys, of which a session agrees on a secret with each neighbour's more than once. */
 const publicKeyObjects = new Map<string, KeyObject>();
 const CACHED_KEYS = 4096;
@@ -130,7 +160,9 @@ function publicKeyObject(raw: Uint8Array): KeyObject {
 	const name = toHex(raw);
 	const known = publicKeyObjects.get(name);
 	if (known !== undefined) return known;
-	const key = createPublicKey({ key: Buffer.concat([SPKI_PREFIX, raw]), format: "der", type: "spki" });
+	// As JWK: OpenSSL takes several times as long to find its decoder for DER.
+	const x = Buffer.from(raw).toString("base64url");
+	const key = createPublicKey({ key: { kty: "OKP", crv: "X25519", x }, format: "jwk" });
 	if (publicKeyObjects.size >= CACHED_KEYS) publicKeyObjects.clear();
 	publicKeyObjects.set(name, key);
 	return key;

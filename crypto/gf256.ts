@@ -27,13 +27,19 @@ export function multiplyByPublic(word: number, publicElement: number): number {
 }
 
 /**
- * Evaluates polynomials side by side at a public point, by Horner's rule.
+ * Evaluates polynomials side by side at public points, by Horner's rule.
  * @param coefficients `degree + 1` rows of `width` words, lowest degree first; at most 255 rows
  * @param width words of a row: a multiple of 4, at most 32
- * @param x public point, 1 to 255
- * @returns `width` words: the values of 4 x width polynomials
+ * @param x the first point, 1 to 255
+ * @param points how many: x and those that follow it
+ * @returns `width` words for each point: the values of 4 x width polynomials
  */
-export function evaluate(coefficients: Uint32Array | Uint8Array, width: number, x: number): Uint32Array {
+export function evaluate(
+	coefficients: Uint32Array | Uint8Array,
+	width: number,
+	x: number,
+	points = 1,
+): Uint32Array {
 	const rows = coefficients.byteLength / (4 * width);
 	if (
 		width % 4 !== 0 ||
@@ -45,14 +51,18 @@ export function evaluate(coefficients: Uint32Array | Uint8Array, width: number, 
 		throw new RangeError(`${coefficients.byteLength} bytes are no rows of ${width} words`);
 	const kernel = gf256Evaluation();
 	const bytes = new Uint8Array(coefficients.buffer, coefficients.byteOffset, coefficients.byteLength);
-	kernel.products.set(productsOf(x));
 	kernel.coefficients.set(bytes);
-	kernel.evaluate(rows, 4 * width);
-	const value = kernel.value.slice(0, width);
+	const value = kernel.value.subarray(0, width);
+	const values = new Uint32Array(points * width);
+	for (let i = 0; i < points; i++) {
+		kernel.products.set(productsOf(x + i));
+		kernel.evaluate(rows, 4 * width);
+		values.set(value, i * width);
+	}
 	// Neither secrets nor shares may be found in memory later.
 	kernel.coefficients.fill(0, 0, bytes.length);
 	kernel.value.fill(0);
-	return value;
+	return values;
 }
 
 /**

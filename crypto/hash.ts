@@ -155,7 +155,8 @@ const INTEGER_BYTES = 8;
 const domainFields = new Map<string, Uint8Array>();
 const KNOWN_DOMAINS = 256;
 
-function domainField(domain: string): Uint8Array {
+/** How {@link hashFields} begins; not to be changed. */
+export function domainField(domain: string): Uint8Array {
 	const known = domainFields.get(domain);
 	if (known !== undefined) return known;
 	const size = sizeOf(domain);
@@ -164,6 +165,20 @@ function domainField(domain: string): Uint8Array {
 	field.write(domain, PREFIX_BYTES);
 	if (domainFields.size < KNOWN_DOMAINS) domainFields.set(domain, field);
 	return field;
+}
+
+/** A field as {@link hashFields} lays it out. @throws AlthingError `crypto.bad_field` */
+export function encodedField(field: Uint8Array | string | number): Uint8Array {
+	const laidOut = new Uint8Array(PREFIX_BYTES + sizeOf(field));
+	writeField(laidOut, 0, field);
+	return laidOut;
+}
+
+/** What {@link hashFields} puts before the bytes of a field. */
+export function fieldPrefix(type: "bytes" | "text", sizeBytes: number): Uint8Array {
+	const prefix = new Uint8Array(PREFIX_BYTES);
+	writePrefix(prefix, 0, TYPE[type], sizeBytes);
+	return prefix;
 }
 
 function sizeOf(field: Uint8Array | string | number): number {

@@ -2,18 +2,25 @@
  * Merkle trees with the hashing of RFC 6962 section 2.1 (leaf 0x00, node 0x01, so that a
  * node can never pass for a leaf) and the inclusion check of RFC 9162 section 2.1.3.2.
  */
+import { type Column, column, columnOf, copyBytes } from "./columns.ts";
 import { equalBytes } from "./encoding.ts";
 import { sha256 } from "./hash.ts";
+import { sha256OfEach } from "./hashEach.ts";
 
 const HASH_BYTES = 32;
+const PAIR_BYTES = 2 * HASH_BYTES;
 const LEAF = Uint8Array.of(0);
 const NODE = Uint8Array.of(1);
 
 export interface MerkleTree {
 	/** 32 bytes; SHA-256 of nothing for no leaves. */
 	readonly root: Uint8Array;
-	/** Sibling hashes from the leaf to the root, 32 bytes each, one behind the other. @throws RangeError */
-	proof(index: number): Uint8Array;
+	/**
+	 * Sibling hashes from the leaf to the root, 32 bytes each, one behind the other.
+	 * @param room where they are written, if it is given: the result is its beginning
+	 * @throws RangeError
+	 */
+	proof(index: number, room?: Uint8Array): Uint8Array;
 	/**
 	 * The hash over leaves `from` to `to - 1`, which must be a whole subtree: `from` a multiple of the
 	 * smallest power of two that is at least their number, `to` that far on or the end.
@@ -26,20 +33,21 @@ export interface MerkleTree {
  * @param given whether `leaves` are their data or their hashes already ({@link leafHash})
  */
 export function merkleTree(leaves: readonly Uint8Array[], given: "data" | "hashed" = "data"): MerkleTree {
+	return treeOfHashes(columnOf(given === "data" ? leaves.map(leafHash) : leaves, HASH_BYTES).bytes);
+}
+
+/** @param hashes of the leaves ({@link leafHash}), one behind the other; not to be changed afterwards */
+export function treeOfHashes(hashes: Uint8Array): MerkleTree {
 	// Level by level with an odd last node carried up unchanged is the tree of RFC 6962. A level is one piece
 	// of memory: a cohort's trees have hundreds of thousands of nodes.
-	const levels = [joined(given === "data" ? leaves.map(leafHash) : leaves)];
-	for (let level = levels[0] as Uint8Array; level.length > HASH_BYTES; ) {
-		const above = new Uint8Array(HASH_BYTES * Math.ceil(level.length / (2 * HASH_BYTES)));
-		for (let from = 0; from < level.length; from += 2 * HASH_BYTES) {
-			const pair = level.subarray(from, from + 2 * HASH_BYTES);
-			above.set(pair.length === HASH_BYTES ? pair : sha256(NODE, pair), from / 2);
-		}
-		levels.push(above);
-		level = above;
+	const size = hashes.length / HASH_BYTES;
+	const levels = [hashes];
+	for (let level = hashes; level.length > HASH_BYTES; ) {
+		level = levelAbove(level);
+		levels.push(level);
 	}
 	const nodeAt = (depth: number, place: number): Uint8Array | undefined => {
-		const found = levels[depth]?.subarray(place * HASH_BYTES, (place + 1) * HASH_BYTES);
+		const found = levels[depth]?.slice(place * HASH_BYTES, (place + 1) * HASH_BYTES);
 		return found?.length === HASH_BYTES ? found : undefined;
 	};
 	return {
@@ -51,27 +59,41 @@ export function merkleTree(leaves: readonly Uint8Array[], given: "data" | "hashe
 			if (found === undefined) throw new RangeError(`leaves ${from} to ${to} are no subtree`);
 			return found;
 		},
-		proof: (index) => {
-			if (!Number.isInteger(index) || index < 0 || index >= leaves.length) {
-				throw new RangeError(`leaf ${index} is outside a tree of ${leaves.length}`);
+		proof: (index, room = new Uint8Array(HASH_BYTES * (levels.length - 1))) => {
+			if (!Number.isInteger(index) || index < 0 || index >= size) {
+				throw new RangeError(`leaf ${index} is outside a tree of ${size}`);
 			}
-			const proof = new Uint8Array(HASH_BYTES * (levels.length - 1));
 			let end = 0;
 			for (let depth = 0, at = index; depth < levels.length - 1; depth++, at >>>= 1) {
-				const sibling = nodeAt(depth, at ^ 1);
-				if (sibling === undefined) continue;
-				proof.set(sibling, end);
+				const level = levels[depth] as Uint8Array;
+				const sibling = (at ^ 1) * HASH_BYTES;
+				if (sibling >= level.length) continue;
+				copyBytes(room, end, level, sibling, HASH_BYTES);
 				end += HASH_BYTES;
 			}
-			return end === proof.length ? proof : proof.subarray(0, end);
+			if (end > room.length) throw new RangeError(`a proof of ${end} bytes has room for ${room.length}`);
+			return end === room.length ? room : room.subarray(0, end);
 		},
 	};
 }
 
-function joined(hashes: readonly Uint8Array[]): Uint8Array {
-	const all = new Uint8Array(HASH_BYTES * hashes.length);
-	for (const [i, hash] of hashes.entries()) all.set(hash, i * HASH_BYTES);
-	return all;
+function levelAbove(level: Uint8Array): Uint8Array {
+	const { bytes } = nodeHashes(Math.floor(level.length / PAIR_BYTES), level);
+	if (level.length % PAIR_BYTES === 0) return bytes;
+	const above = new Uint8Array(bytes.length + HASH_BYTES);
+	above.set(bytes);
+	copyBytes(above, bytes.length, level, level.length - HASH_BYTES, HASH_BYTES);
+	return above;
+}
+
+/** {@link leafHash} of each of so many rows. */
+export function leafHashes(count: number, data: Column): Column {
+	return sha256OfEach(count, LEAF, data);
+}
+
+/** {@link nodeHash} of each of so many pairs of hashes, which lie one behind the other. */
+export function nodeHashes(count: number, pairs: Uint8Array): Column {
+	return sha256OfEach(count, NODE, column(pairs, PAIR_BYTES));
 }
 
 /** The hash of a leaf's data. */
@@ -108,25 +130,62 @@ export function verifyLeafHash(
 	size: number,
 	proof: Uint8Array,
 ): boolean {
-	if (hashOfLeaf.length !== HASH_BYTES || proof.length % HASH_BYTES !== 0) return false;
-	if (!Number.isSafeInteger(index) || !Number.isSafeInteger(size) || index < 0 || index >= size) return false;
-	let at = index;
-	let last = size - 1;
+	const sides = sidesOf({ index, size, proof });
+	if (hashOfLeaf.length !== HASH_BYTES || sides === undefined) return false;
 	let hash = hashOfLeaf;
-	for (let from = 0; from < proof.length; from += HASH_BYTES) {
-		if (last === 0) return false;
-		const sibling = proof.subarray(from, from + HASH_BYTES);
-		if (at % 2 === 1 || at === last) {
-			hash = nodeHash(sibling, hash);
-			while (at % 2 === 0 && at !== 0) {
-				at = Math.floor(at / 2);
-				last = Math.floor(last / 2);
-			}
-		} else {
-			hash = nodeHash(hash, sibling);
-		}
-		at = Math.floor(at / 2);
-		last = Math.floor(last / 2);
+	for (const [depth, isLeft] of sides.entries()) {
+		const sibling = proof.subarray(depth * HASH_BYTES, (depth + 1) * HASH_BYTES);
+		hash = isLeft ? nodeHash(sibling, hash) : nodeHash(hash, sibling);
 	}
-	return last === 0 && equalBytes(hash, root);
+	return equalBytes(hash, root);
+}
+
+/** Says that a leaf is leaf `index` of the tree of `size` leaves with this root. */
+export interface Inclusion {
+	readonly root: Uint8Array;
+	readonly index: number;
+	readonly size: number;
+	readonly proof: Uint8Array;
+}
+
+/**
+ * {@link verifyLeafHash} for each claim, a level of all their trees at a time.
+ * @param hashesOfLeaves one for each, one behind the other
+ */
+export function verifyLeafHashes(hashesOfLeaves: Uint8Array, claims: readonly Inclusion[]): boolean[] {
+	const hashes = new Uint8Array(hashesOfLeaves);
+	const pairs = new Uint8Array(claims.length * PAIR_BYTES);
+	const sides = claims.map(sidesOf);
+	for (let depth = 0; ; depth++) {
+		const rising: number[] = [];
+		for (let i = 0; i < claims.length; i++) {
+			const isLeft = sides[i]?.[depth];
+			if (isLeft === undefined) continue;
+			const at = rising.length * PAIR_BYTES;
+			const { proof } = claims[i] as Inclusion;
+			copyBytes(pairs, isLeft ? at : at + HASH_BYTES, proof, depth * HASH_BYTES, HASH_BYTES);
+			copyBytes(pairs, isLeft ? at + HASH_BYTES : at, hashes, i * HASH_BYTES, HASH_BYTES);
+			rising.push(i);
+		}
+		if (rising.length === 0) break;
+		const { bytes } = nodeHashes(rising.length, pairs);
+		for (let row = 0; row < rising.length; row++)
+			copyBytes(hashes, (rising[row] as number) * HASH_BYTES, bytes, row * HASH_BYTES, HASH_BYTES);
+	}
+	return claims.map(
+		({ root }, i) =>
+			sides[i] !== undefined && equalBytes(hashes.subarray(i * HASH_BYTES, (i + 1) * HASH_BYTES), root),
+	);
+}
+
+/** For each hash of a proof, whether it is the left one of its pair; undefined for a proof of another place's length. */
+function sidesOf({ index, size, proof }: Omit<Inclusion, "root">): boolean[] | undefined {
+	if (!Number.isSafeInteger(index) || !Number.isSafeInteger(size) || index < 0 || index >= size)
+		return undefined;
+	const sides: boolean[] = [];
+	for (let at = index, last = size - 1; last > 0; at = Math.floor(at / 2), last = Math.floor(last / 2)) {
+		// An odd last node is carried up.
+		if (at % 2 === 1 || at < last) sides.push(at % 2 === 1);
+	}
+	return sides.length * HASH_BYTES === proof.length ? sides : undefined;
 }

@@ -4,7 +4,7 @@
  * about 2 log2(size), however many leaves the arc has.
  */
 import { equalBytes } from "./encoding.ts";
-import { type MerkleTree, nodeHash } from "./merkle.ts";
+import { type MerkleTree, merkleTree, nodeHash } from "./merkle.ts";
 
 /**
  * The hashes a verifier needs besides the leaves at `indices`.
@@ -19,7 +19,7 @@ export function subsetProof(tree: MerkleTree, size: number, indices: readonly nu
 	const proof: Uint8Array[] = [];
 	const visit = (from: number, to: number, known: readonly number[]): void => {
 		if (known.length === 0) proof.push(tree.node(from, to));
-		else if (to - from > 1) split(from, to, known, visit);
+		else if (known.length < to - from) split(from, to, known, visit);
 	};
 	if (size > 0) visit(0, size, sorted);
 	return proof;
@@ -37,10 +37,15 @@ export function verifySubset(
 ): boolean {
 	const sorted = [...leaves.keys()].sort((a, b) => a - b);
 	if (size < 1 || (sorted[0] ?? 0) < 0 || (sorted.at(-1) ?? 0) >= size) return false;
+	if (!sorted.every(Number.isInteger)) return false;
 	let used = 0;
 	const hashOf = (from: number, to: number, known: readonly number[]): Uint8Array | undefined => {
 		if (known.length === 0) return proof[used++];
-		if (to - from === 1) return leaves.get(from);
+		if (known.length === to - from) {
+			const hashes = known.map((index) => leaves.get(index) as Uint8Array);
+			if (hashes.some(({ length }) => length !== 32)) return undefined;
+			return hashes.length === 1 ? hashes[0] : merkleTree(hashes, "hashed").root;
+		}
 		const halves: (Uint8Array | undefined)[] = [];
 		split(from, to, known, (...half) => halves.push(hashOf(...half)));
 		const [left, right] = halves;

@@ -27,11 +27,13 @@
 import { createCipheriv } from "node:crypto";
 import { AEAD_TAG_BYTES } from "./aead.ts";
 import { cipherKey } from "./cipherKey.ts";
+import { type Column, column, columnOf, copyBytes, partOfRows, rowOf } from "./columns.ts";
 import { equalBytes } from "./encoding.ts";
 import { AlthingError } from "./error.ts";
 import { evaluate, linearCombination, multiplyByPublic, weightsAtZero } from "./gf256.ts";
 import { hashFields } from "./hash.ts";
-import { leafHash, type MerkleTree, merkleTree, verifyLeafHash, verifyMerkleProof } from "./merkle.ts";
+import { hashFieldsOfEach, type MessagePart } from "./hashEach.ts";
+import { leafHashes, type MerkleTree, treeOfHashes, verifyLeafHashes, verifyMerkleProof } from "./merkle.ts";
 
 const SHARED_SECRET_BYTES = 64;
 export const SHARE_BYTES = 80;
@@ -45,6 +47,7 @@ export const MAX_HOLDERS = 255;
 /** Of a path in the {@link sharingTree}. */
 export const MAX_PROOF_BYTES = 10 * 32;
 
+const HASH_BYTES = 32;
 const CHECKS = 16;
 const PART_BYTES = 32;
 const SHARE_WORDS = SHARE_BYTES / 4;
@@ -103,28 +106,26 @@ export function dealShares(request: {
 	const coefficientBytes = new Uint8Array(random(threshold * SHARE_BYTES));
 	coefficientBytes.set(secret);
 	const coefficients = toWords(coefficientBytes);
-	const salts = random(holders * SHARE_SALT_BYTES);
-	const values = new Uint32Array(holders * SHARE_WORDS);
-	for (let x = 1; x <= holders; x++)
-		values.set(evaluate(coefficients, SHARE_WORDS, x), (x - 1) * SHARE_WORDS);
+	const salts = column(random(holders * SHARE_SALT_BYTES), SHARE_SALT_BYTES);
+	const shares = column(toBytes(evaluate(coefficients, SHARE_WORDS, 1, holders)), SHARE_BYTES);
 	const saltedShareOf = (index: number) => ({
-		share: new Uint8Array(values.buffer, (index - 1) * SHARE_BYTES, SHARE_BYTES),
-		salt: salts.subarray((index - 1) * SHARE_SALT_BYTES, index * SHARE_SALT_BYTES),
+		share: rowOf(shares, index - 1),
+		salt: rowOf(salts, index - 1),
 	});
-	const leaves = new Uint8Array(holders * SHARE_LEAF_BYTES);
+	const indices = Array.from({ length: holders }, (_, position) => position + 1);
+	const leaves = leavesOf(context, indices, shares, salts).bytes;
 	const sealed = new Uint8Array(holders * SEALED_SHARE_BYTES);
 	const plain = new Uint8Array(SHARE_BYTES + SHARE_SALT_BYTES);
 	for (let position = 0; position < holders; position++) {
 		const index = position + 1;
 		const { share, salt } = saltedShareOf(index);
-		leaves.set(leafOf(context, index, share, salt), position * SHARE_LEAF_BYTES);
 		plain.set(share);
 		plain.set(salt, SHARE_BYTES);
 		sealed.set(seal(index, plain), position * SEALED_SHARE_BYTES);
 	}
 	plain.fill(0);
 	const tree = sharingTree(leaves, sealed);
-	const challenge = challengeOf(context, tree.root, seedCommitment);
+	const challenge = challengeOf(hashFields(CHALLENGE_DOMAIN, context, tree.root, seedCommitment));
 	const response = new Uint32Array(threshold * CHECK_WORDS);
 	for (let row = 0; row < threshold; row++) {
 		const ofDegree = coefficientBytes.subarray(row * SHARE_BYTES, (row + 1) * SHARE_BYTES);
@@ -147,14 +148,15 @@ export function dealShares(request: {
  * @param sealed {@link SEALED_SHARE_BYTES} for each
  */
 export function sharingTree(leaves: Uint8Array, sealed: Uint8Array): MerkleTree {
-	const hashes: Uint8Array[] = [];
-	for (let position = 0; position * SHARE_LEAF_BYTES < leaves.length; position++) {
-		hashes.push(leafHash(leaves.subarray(position * SHARE_LEAF_BYTES, (position + 1) * SHARE_LEAF_BYTES)));
-		hashes.push(
-			leafHash(sealed.subarray(position * SEALED_SHARE_BYTES, (position + 1) * SEALED_SHARE_BYTES)),
-		);
+	const holders = leaves.length / SHARE_LEAF_BYTES;
+	const ofLeaves = leafHashes(holders, column(leaves, SHARE_LEAF_BYTES)).bytes;
+	const ofSealed = leafHashes(holders, column(sealed, SEALED_SHARE_BYTES)).bytes;
+	const hashes = new Uint8Array(2 * ofLeaves.length);
+	for (let at = 0; at < ofLeaves.length; at += HASH_BYTES) {
+		copyBytes(hashes, 2 * at, ofLeaves, at, HASH_BYTES);
+		copyBytes(hashes, 2 * at + HASH_BYTES, ofSealed, at, HASH_BYTES);
 	}
-	return merkleTree(hashes, "hashed");
+	return treeOfHashes(hashes);
 }
 
 /** What the path of a sealed share proves of the share inside. */
@@ -165,23 +167,57 @@ export interface CommittedShare {
 	readonly proof: Uint8Array;
 }
 
-/**
- * What a dealer committed to for a holder; undefined when the sealed share is not the one that it signed.
- * @param path proof of the sealed share in the {@link sharingTree}
- */
-export function committedShare(
-	root: Uint8Array,
-	holders: number,
-	index: number,
-	sealed: Uint8Array,
-	path: Uint8Array,
-): CommittedShare | undefined {
-	if (!isHolder(index, holders) || path.length < SHARE_LEAF_BYTES) return undefined;
-	const hashOfSealed = leafHash(sealed);
-	if (!verifyLeafHash(root, hashOfSealed, 2 * index - 1, 2 * holders, path)) return undefined;
-	const proof = new Uint8Array(path);
-	proof.set(hashOfSealed);
-	return { leafHash: path.slice(0, SHARE_LEAF_BYTES), proof };
+/** A sealed share as it is passed on to holder `index`. */
+export interface SealedShare {
+	readonly root: Uint8Array;
+	readonly holders: number;
+	readonly index: number;
+	readonly sealed: Uint8Array;
+	/** Its proof in the {@link sharingTree}. */
+	readonly path: Uint8Array;
+}
+
+/** What each one's dealer committed to; undefined where the sealed share is not the one that it signed. Never throws. */
+export function committedShares(shares: readonly SealedShare[]): (CommittedShare | undefined)[] {
+	return ofThose(shares, isSealedShare, (some) => {
+		const sealed = columnOf(
+			some.map((share) => share.sealed),
+			SEALED_SHARE_BYTES,
+		);
+		const hashes = leafHashes(some.length, sealed).bytes;
+		const areIncluded = verifyLeafHashes(
+			hashes,
+			some.map(({ root, holders, index, path }) => ({
+				root,
+				index: 2 * index - 1,
+				size: 2 * holders,
+				proof: path,
+			})),
+		);
+		const proofs = new Uint8Array(some.length * MAX_PROOF_BYTES);
+		return some.map(({ path }, i) => {
+			if (!areIncluded[i]) return undefined;
+			const proof = proofs.subarray(i * MAX_PROOF_BYTES, i * MAX_PROOF_BYTES + path.length);
+			proof.set(path);
+			copyBytes(proof, 0, hashes, i * HASH_BYTES, HASH_BYTES);
+			return { leafHash: path.subarray(0, HASH_BYTES), proof };
+		});
+	});
+}
+
+function isSealedShare({ index, holders, sealed }: SealedShare): boolean {
+	return isHolder(index, holders) && sealed.length === SEALED_SHARE_BYTES;
+}
+
+/** The results for those that are well-formed, worked out together, each in its place. */
+function ofThose<T, R>(
+	all: readonly T[],
+	isWellFormed: (one: T) => boolean,
+	resultsOf: (some: readonly T[]) => readonly R[],
+): (R | undefined)[] {
+	const results = resultsOf(all.filter(isWellFormed));
+	let next = 0;
+	return all.map((one) => (isWellFormed(one) ? results[next++] : undefined));
 }
 
 interface SharingClaim {
@@ -203,17 +239,50 @@ interface SharingClaim {
  */
 export function checkShare(claim: SharingClaim & { readonly proof: Uint8Array }): boolean {
 	if (!isWellFormed(claim)) return false;
-	const { context, root, holders, index, share, salt, proof } = claim;
-	const leaf = leafOf(context, index, share, salt);
-	return verifyMerkleProof(root, leaf, 2 * index - 2, 2 * holders, proof) && isOnPolynomials(claim);
+	const { context, root, seedCommitment, holders, index, share, salt, proof } = claim;
+	const leaf = leavesOf(context, [index], column(share, SHARE_BYTES), column(salt, SHARE_SALT_BYTES)).bytes;
+	if (!verifyMerkleProof(root, leaf, 2 * index - 2, 2 * holders, proof)) return false;
+	return isOnPolynomials(claim, hashFields(CHALLENGE_DOMAIN, context, root, seedCommitment));
 }
 
-/** {@link checkShare} for a share that came sealed, with what {@link committedShare} said of it. */
-export function checkUnsealed(claim: SharingClaim & { readonly committed: CommittedShare }): boolean {
-	if (!isWellFormed(claim)) return false;
-	const { context, index, share, salt, committed } = claim;
-	const hash = leafHash(leafOf(context, index, share, salt));
-	return equalBytes(hash, committed.leafHash) && isOnPolynomials(claim);
+/** A share that came sealed, with what {@link committedShares} said of it. Context and commitment have 32 bytes. */
+export interface UnsealedShare extends SharingClaim {
+	readonly committed: CommittedShare;
+}
+
+/** {@link checkShare} for each. */
+export function checkUnsealed(claims: readonly UnsealedShare[]): boolean[] {
+	const fits = (claim: UnsealedShare) =>
+		isWellFormed(claim) && claim.context.length === HASH_BYTES && claim.seedCommitment.length === HASH_BYTES;
+	return ofThose(claims, fits, (some) => {
+		const all = (field: "context" | "root" | "seedCommitment" | "share" | "salt", sizeBytes: number) =>
+			columnOf(
+				some.map((claim) => claim[field]),
+				sizeBytes,
+			);
+		const [contexts, shares, salts] = [
+			all("context", HASH_BYTES),
+			all("share", SHARE_BYTES),
+			all("salt", SHARE_SALT_BYTES),
+		];
+		const hashes = leafHashes(
+			some.length,
+			leavesOf(
+				contexts,
+				some.map(({ index }) => index),
+				shares,
+				salts,
+			),
+		);
+		shares.bytes.fill(0);
+		salts.bytes.fill(0);
+		const signed = [all("root", HASH_BYTES), all("seedCommitment", HASH_BYTES)];
+		const keys = hashFieldsOfEach(some.length, CHALLENGE_DOMAIN, contexts, ...signed);
+		return some.map(
+			(claim, i) =>
+				equalBytes(rowOf(hashes, i), claim.committed.leafHash) && isOnPolynomials(claim, rowOf(keys, i)),
+		);
+	}).map((isSound) => isSound === true);
 }
 
 function isWellFormed({ threshold, holders, index, share, salt, root, response }: SharingClaim): boolean {
@@ -228,9 +297,9 @@ function isWellFormed({ threshold, holders, index, share, salt, root, response }
 	);
 }
 
-function isOnPolynomials({ context, root, response, seedCommitment, index, share }: SharingClaim): boolean {
+function isOnPolynomials({ response, index, share }: SharingClaim, challengeKey: Uint8Array): boolean {
 	const expected = evaluate(response, CHECK_WORDS, index);
-	const actual = combine(challengeOf(context, root, seedCommitment), share);
+	const actual = combine(challengeOf(challengeKey), share);
 	let difference = 0;
 	for (let w = 0; w < CHECK_WORDS; w++) difference |= (expected[w] as number) ^ (actual[w] as number);
 	return difference === 0;
@@ -319,14 +388,23 @@ export function reconstruct(
 
 const PARTS = ["seed", "maskKey", "blinding"] as const;
 const LEAF_DOMAIN = "althing/sharing/leaf/v2";
+const PART_DOMAIN = "althing/sharing/part/v2";
+const CHALLENGE_DOMAIN = "althing/sharing/challenge/v2";
 
 function partOf(share: Uint8Array, part: (typeof PARTS)[number]): Uint8Array {
 	const start = PARTS.indexOf(part) * PART_BYTES;
 	return share.slice(start, start + PART_BYTES);
 }
 
-function leafOf(context: Uint8Array, index: number, share: Uint8Array, salt: Uint8Array): Uint8Array {
-	return hashFields(LEAF_DOMAIN, ...PARTS.map((part) => partCommitment(context, index, part, share, salt)));
+/** h_j of each share. */
+function leavesOf(contexts: MessagePart, indices: readonly number[], shares: Column, salts: Column): Column {
+	const commitments = PARTS.map((part, place) => {
+		const from = place * PART_BYTES;
+		const values = partOfRows(shares, from, Math.min(PART_BYTES, SHARE_BYTES - from));
+		const partSalts = partOfRows(salts, place * PART_SALT_BYTES, PART_SALT_BYTES);
+		return hashFieldsOfEach(indices.length, PART_DOMAIN, contexts, indices, part, values, partSalts);
+	});
+	return hashFieldsOfEach(indices.length, LEAF_DOMAIN, ...commitments);
 }
 
 function partCommitment(
@@ -346,7 +424,7 @@ function commitPart(
 	value: Uint8Array,
 	partSalt: Uint8Array,
 ): Uint8Array {
-	return hashFields("althing/sharing/part/v2", context, index, part, value, partSalt);
+	return hashFields(PART_DOMAIN, context, index, part, value, partSalt);
 }
 
 function partSaltOf(salt: Uint8Array, part: (typeof PARTS)[number]): Uint8Array {
@@ -358,8 +436,7 @@ const FIRST_COUNTER = new Uint8Array(16);
 const NO_CHALLENGE = new Uint8Array(SHARED_SECRET_BYTES * CHECKS);
 
 /** E as 64 columns of 16 bytes: column b multiplies secret byte b in all 16 checks. */
-function challengeOf(context: Uint8Array, root: Uint8Array, seedCommitment: Uint8Array): Uint8Array {
-	const key = hashFields("althing/sharing/challenge/v2", context, root, seedCommitment);
+function challengeOf(key: Uint8Array): Uint8Array {
 	const cipher = createCipheriv("aes-256-ctr", cipherKey(key), FIRST_COUNTER);
 	return cipher.update(NO_CHALLENGE);
 }

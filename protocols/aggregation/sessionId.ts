@@ -8,9 +8,11 @@
  * | s_uv, K_uv | {@link pairSeeds}, {@link channelKeys} |
  * | cb | {@link seedCommitment} |
  */
-import { agreeWithEach, deriveKey } from "../../crypto/agreement.ts";
+import { agreeWithEach, deriveKey, deriveKeysOfEach } from "../../crypto/agreement.ts";
+import { type Column, columnOf, partOfRows, rowOf } from "../../crypto/columns.ts";
 import { encodeCanonical } from "../../crypto/encoding.ts";
 import { hashFields, sha256 } from "../../crypto/hash.ts";
+import { hashFieldsOfEach } from "../../crypto/hashEach.ts";
 import type { ModulusBits } from "../../crypto/ringPacking.ts";
 import type { PeerId } from "../contract.ts";
 import type { Electorate } from "../decision/index.ts";
@@ -75,6 +77,21 @@ export function sharingContext(sid: Uint8Array, dealer: PeerId): Uint8Array {
 	return hashFields(`${DOMAIN}/sharing`, sid, dealer);
 }
 
+/** {@link sharingContext} of each. */
+export function sharingContexts(sid: Uint8Array, dealers: readonly PeerId[]): Column {
+	return hashFieldsOfEach(dealers.length, `${DOMAIN}/sharing`, sid, dealers);
+}
+
+/** What each share is sealed with beside its key: of one dealer for several holders, or of several for one. */
+export function sealedData(
+	sid: Uint8Array,
+	dealer: PeerId | readonly PeerId[],
+	holder: PeerId | readonly PeerId[],
+): Column {
+	const { length } = typeof dealer === "string" ? holder : dealer;
+	return hashFieldsOfEach(length, `${DOMAIN}/sealed`, sid, dealer, holder);
+}
+
 /** cb: commits a dealer to its self seed b_u. */
 export function seedCommitment(sid: Uint8Array, dealer: PeerId, seed: Uint8Array): Uint8Array {
 	return hashFields(`${DOMAIN}/b`, sid, dealer, seed);
@@ -93,16 +110,15 @@ export function pairSeeds(
 ): Map<PeerId, Uint8Array> {
 	const maskKeys = mates.map(({ maskKey }) => maskKey);
 	const shared = agreeWithEach(maskSecret, maskKeys);
+	const purposes = mates.map(({ peer }) => purposeOf("mask", own, peer));
 	// In one buffer, they reach a worker thread as one copy.
-	const seeds = new Uint8Array(32 * mates.length);
-	return new Map(
-		mates.map(({ peer }, i) => {
-			const [low, high] = own < peer ? [own, peer] : [peer, own];
-			const seed = seeds.subarray(32 * i, 32 * (i + 1));
-			seed.set(deriveKey(shared[i] as Uint8Array, sid, `${DOMAIN} mask ${low} ${high}`));
-			return [peer, seed];
-		}),
-	);
+	const [seeds] = deriveKeysOfEach(shared, sid, purposes, 1) as [Column];
+	return new Map(mates.map(({ peer }, i) => [peer, rowOf(seeds, i)]));
+}
+
+/** The same at both ends. */
+function purposeOf(key: "mask" | "share", own: PeerId, other: PeerId): string {
+	return own < other ? `${DOMAIN} ${key} ${own} ${other}` : `${DOMAIN} ${key} ${other} ${own}`;
 }
 
 /** Keys of 32 bytes that seal exactly one share each. */
@@ -113,17 +129,22 @@ export interface ChannelKeys {
 	readonly opening: Uint8Array;
 }
 
-/** One derivation serves both directions. @param sharedSecret of their channel keys ({@link agreeWithEach}) */
+/**
+ * With each of the others, in their order. One derivation serves both directions.
+ * @param sharedSecrets of their channel keys ({@link agreeWithEach})
+ */
 export function channelKeys(
 	sid: Uint8Array,
-	sharedSecret: Uint8Array,
+	sharedSecrets: readonly Uint8Array[],
 	own: PeerId,
-	other: PeerId,
-): ChannelKeys {
-	const [low, high] = own < other ? [own, other] : [other, own];
-	const both = deriveKey(sharedSecret, sid, `${DOMAIN} share ${low} ${high}`, 64);
-	const [fromLow, fromHigh] = [both.slice(0, 32), both.slice(32)];
-	return own === low ? { sealing: fromLow, opening: fromHigh } : { sealing: fromHigh, opening: fromLow };
+	others: readonly PeerId[],
+): ChannelKeys[] {
+	const purposes = others.map((other) => purposeOf("share", own, other));
+	const [fromLow, fromHigh] = deriveKeysOfEach(sharedSecrets, sid, purposes, 2) as [Column, Column];
+	return others.map((other, i) => ({
+		sealing: rowOf(own < other ? fromLow : fromHigh, i),
+		opening: rowOf(own < other ? fromHigh : fromLow, i),
+	}));
 }
 
 /** Seals exactly one share of a sketch, from the dealer to the holder. @param sharedSecret as for {@link channelKeys} */
@@ -139,6 +160,14 @@ export function sketchKey(
 /** 16 public bytes by which both ends of an edge show that they hold the same seed. */
 export function edgeTag(sid: Uint8Array, seed: Uint8Array): Uint8Array {
 	return hashFields(`${DOMAIN}/edge`, sid, seed).slice(0, 16);
+}
+
+/** {@link edgeTag} of each. */
+export function edgeTags(sid: Uint8Array, seeds: readonly Uint8Array[]): Column {
+	const joined = columnOf(seeds, 32);
+	const hashes = hashFieldsOfEach(seeds.length, `${DOMAIN}/edge`, sid, joined);
+	joined.bytes.fill(0);
+	return partOfRows(hashes, 0, 16);
 }
 
 /** AES-256 key of the mask expanded from a self seed, which is committed to and feeds the beacon besides. */

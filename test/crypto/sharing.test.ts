@@ -9,7 +9,7 @@ import {
 	checkPart,
 	checkShare,
 	checkUnsealed,
-	committedShare,
+	committedShares,
 	type DealtShare,
 	type DealtSharing,
 	dealShares,
@@ -17,6 +17,7 @@ import {
 	reconstruct,
 	SEALED_SHARE_BYTES,
 	sharingTree,
+	type UnsealedShare,
 } from "../../crypto/verifiableSharing.ts";
 
 /** Calls into the field arithmetic with their public arguments, recorded beside the real work. */
@@ -33,9 +34,9 @@ vi.mock("../../crypto/gf256.ts", async (original) => {
 			trace.push(`multiply ${publicElement}`);
 			return real.multiplyByPublic(word, publicElement);
 		},
-		evaluate: (coefficients: Uint32Array, width: number, x: number) => {
-			trace.push(`evaluate ${coefficients.length} ${width} ${x}`);
-			return real.evaluate(coefficients, width, x);
+		evaluate: (coefficients: Uint32Array, width: number, x: number, points?: number) => {
+			trace.push(`evaluate ${coefficients.length} ${width} ${x} ${points}`);
+			return real.evaluate(coefficients, width, x, points);
 		},
 	};
 });
@@ -225,6 +226,15 @@ test("a share changed in any part, or shown in another place, is caught", () => 
 	expect(check(sharing, 4, 2, { share: new Uint8Array(0) })).toBe(false);
 });
 
+const committedShare = (
+	root: Uint8Array,
+	holders: number,
+	index: number,
+	sealed: Uint8Array,
+	path: Uint8Array,
+) => committedShares([{ root, holders, index, sealed, path }])[0];
+const isSound = (claim: UnsealedShare) => checkUnsealed([claim])[0];
+
 test("the path of a sealed share tells which share its dealer committed to", () => {
 	fc.assert(
 		fc.property(sizes, fc.nat(), ([holders, threshold], pick) => {
@@ -237,12 +247,10 @@ test("the path of a sealed share tells which share its dealer committed to", () 
 			const { proof, ...share } = sharing.shareOf(index);
 			expect(committed.proof).toEqual(proof);
 			const claim = { context, seedCommitment, root, response: sharing.response, threshold, holders };
-			expect(checkUnsealed({ ...claim, ...share, committed })).toBe(true);
-			expect(checkUnsealed({ ...claim, ...share, salt: randomBytes(48), committed })).toBe(false);
-			expect(checkUnsealed({ ...claim, ...share, share: randomBytes(80), committed })).toBe(false);
-			expect(checkUnsealed({ ...claim, ...share, response: randomBytes(16 * threshold), committed })).toBe(
-				false,
-			);
+			expect(isSound({ ...claim, ...share, committed })).toBe(true);
+			expect(isSound({ ...claim, ...share, salt: randomBytes(48), committed })).toBe(false);
+			expect(isSound({ ...claim, ...share, share: randomBytes(80), committed })).toBe(false);
+			expect(isSound({ ...claim, ...share, response: randomBytes(16 * threshold), committed })).toBe(false);
 			// Whoever passes it on changes nothing, neither the share nor what the path says of it.
 			const changed = sealed.map((byte, i) => (i === 7 ? byte ^ 1 : byte));
 			expect(committedShare(root, holders, index, changed, path)).toBeUndefined();

@@ -184,7 +184,7 @@ export function edgeTagIn(
 	mate: PeerId,
 ): Uint8Array | undefined {
 	if (bundle === undefined) return undefined;
-	const position = graph.matesOf(bundle.author).indexOf(mate);
+	const position = graph.matePlace(bundle.author, mate);
 	return position < 0
 		? undefined
 		: bundle.edgeTags.subarray(position * TAG_BYTES, (position + 1) * TAG_BYTES);

@@ -21,6 +21,9 @@ export interface CohortGraph {
 	holdersOf(member: PeerId): readonly PeerId[];
 	/** Members that one is masked against; symmetric. */
 	matesOf(member: PeerId): readonly PeerId[];
+	/** Where `other` is among the holders of a member, and among its mates. @returns -1 where it is not */
+	holderPlace(member: PeerId, other: PeerId): number;
+	matePlace(member: PeerId, other: PeerId): number;
 	/** Holders and mates, by position. */
 	neighboursOf(member: PeerId): readonly PeerId[];
 	/** t, in a roster of this size. */
@@ -114,6 +117,16 @@ class CompleteGraph implements CohortGraph {
 		return this.holdersOf(member);
 	}
 
+	holderPlace(member: PeerId, other: PeerId): number {
+		const [own, at] = [this.positionOf(member), this.positionOf(other)];
+		if (at === own) return -1;
+		return own >= 0 && at > own ? at - 1 : at;
+	}
+
+	matePlace(member: PeerId, other: PeerId): number {
+		return this.holderPlace(member, other);
+	}
+
 	/** t = floor(n/2)+1: safe together with the one certificate. */
 	threshold(rosterSize: number): number {
 		return Math.floor(rosterSize / 2) + 1;
@@ -155,6 +168,14 @@ class RingGraph implements CohortGraph {
 		return this.#around(member, Math.max(this.#parameters.holders, this.#parameters.mates));
 	}
 
+	holderPlace(member: PeerId, other: PeerId): number {
+		return this.#placeAround(member, other, this.#parameters.holders);
+	}
+
+	matePlace(member: PeerId, other: PeerId): number {
+		return this.#placeAround(member, other, this.#parameters.mates);
+	}
+
 	threshold(): number {
 		return this.#parameters.threshold;
 	}
@@ -173,6 +194,16 @@ class RingGraph implements CohortGraph {
 		ofDegree[at] = near;
 		this.#near.set(degree, ofDegree);
 		return near;
+	}
+
+	#placeAround(member: PeerId, other: PeerId, degree: number): number {
+		const [own, at] = [this.positionOf(member), this.positionOf(other)];
+		if (own < 0 || at < 0 || at === own) return -1;
+		const size = this.order.length;
+		const reach = degree / 2;
+		const ahead = (at - own + size) % size;
+		if (ahead <= reach) return reach + ahead - 1;
+		return size - ahead <= reach ? reach - (size - ahead) : -1;
 	}
 
 	/**

@@ -1,8 +1,14 @@
 /** What the coordinator collects in phases 0 to 2, each piece checked as it arrives. */
+import { column, rowOf } from "../../../crypto/columns.ts";
 import { equalBytes } from "../../../crypto/encoding.ts";
 import type { MerkleTree } from "../../../crypto/merkle.ts";
 import { isPacked, packedSize } from "../../../crypto/ringPacking.ts";
-import { SEALED_SHARE_BYTES, SHARE_LEAF_BYTES, sharingTree } from "../../../crypto/verifiableSharing.ts";
+import {
+	MAX_PROOF_BYTES,
+	SEALED_SHARE_BYTES,
+	SHARE_LEAF_BYTES,
+	sharingTree,
+} from "../../../crypto/verifiableSharing.ts";
 import { KEPT_INPUT_BYTES } from "../../../src/robustness/keptInputs.ts";
 import type { PeerId } from "../../contract.ts";
 import { encodeMembers } from "../../memberSet.ts";
@@ -30,6 +36,8 @@ import { SealedShares } from "../participant/sealedShares.ts";
 import { vectorHash } from "../sessionId.ts";
 import { canonical, isAuthentic } from "../statements.ts";
 import { InputSum } from "./inputSum.ts";
+
+const NO_SHARE = { sealed: new Uint8Array(), path: new Uint8Array() };
 
 export class Collection {
 	readonly #context: Context;
@@ -168,13 +176,17 @@ export class Collection {
 	sharesFor(holder: PeerId): MessageOf<"shares">["dealt"] {
 		const { graph } = this.#context;
 		const neighbours = graph.neighboursOf(holder);
-		return neighbours.flatMap((dealer) => {
+		const paths = column(new Uint8Array(neighbours.length * MAX_PROOF_BYTES), MAX_PROOF_BYTES);
+		const dealt: MessageOf<"shares">["dealt"] = [];
+		for (const [i, dealer] of neighbours.entries()) {
 			const bundle = this.#bundles.get(dealer);
-			if (bundle === undefined) return [];
-			const position = graph.holdersOf(dealer).indexOf(holder);
-			if (position < 0) return [{ bundle, sealed: new Uint8Array(), path: new Uint8Array() }];
-			return [{ bundle, ...this.#sealed.shareOf(dealer, position, neighbours.length) }];
-		});
+			if (bundle === undefined) continue;
+			const position = graph.holderPlace(dealer, holder);
+			const { sealed, path } =
+				position < 0 ? NO_SHARE : this.#sealed.shareOf(dealer, position, neighbours.length, rowOf(paths, i));
+			dealt.push({ bundle, sealed, path });
+		}
+		return dealt;
 	}
 
 	dealers(): PeerId[] {

@@ -169,7 +169,7 @@ export class Disclosure {
 	wantedFrom(holder: PeerId): PeerId[] {
 		const { graph } = this.#sharing.roster;
 		return this.#missingSecrets().filter((target) => {
-			const index = graph.holdersOf(target).indexOf(holder) + 1;
+			const index = graph.holderPlace(target, holder) + 1;
 			return index > 0 && !this.#parts.get(target)?.has(index);
 		});
 	}

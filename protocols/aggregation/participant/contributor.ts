@@ -2,19 +2,21 @@
 
 import { open, seal } from "../../../crypto/aead.ts";
 import { type AgreementKey, agree, agreeWithEach, generateAgreementKey } from "../../../crypto/agreement.ts";
+import { rowOf } from "../../../crypto/columns.ts";
 import { equalBytes } from "../../../crypto/encoding.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/hash.ts";
 import { isReduced } from "../../../crypto/ringPacking.ts";
 import {
 	type CommittedShare,
 	checkShare,
 	checkUnsealed,
-	committedShare,
+	committedShares,
 	type DealtShare,
 	type DealtSharing,
 	dealShares,
+	type SealedShare,
 	SHARE_BYTES,
+	type UnsealedShare,
 } from "../../../crypto/verifiableSharing.ts";
 import type { PeerId } from "../../contract.ts";
 import { decodeMembers } from "../../memberSet.ts";
@@ -38,12 +40,13 @@ import type { Advert, Bundle, Complaint, InputMeta, MessageOf, OpenedShare } fro
 import type { Outbox } from "../outbox.ts";
 import {
 	channelKeys,
-	DOMAIN,
-	edgeTag,
+	edgeTags,
 	pairSeeds,
+	sealedData,
 	seedCommitment,
 	selfMaskKey,
 	sharingContext,
+	sharingContexts,
 	sketchKey,
 	vectorHash,
 } from "../sessionId.ts";
@@ -63,6 +66,16 @@ interface Masks {
 /** An input that another session has masked. */
 export interface MaskedInput extends Masks {
 	readonly packed: Uint8Array;
+}
+
+/** A neighbour's sharing, with this node's share of it; `index` is 0 where it holds none. */
+interface ShownShare extends SealedShare {
+	readonly bundle: Bundle;
+}
+
+interface CommittedSealed {
+	readonly share: ShownShare;
+	readonly committed: CommittedShare;
 }
 
 interface Keys {
@@ -271,6 +284,7 @@ export class Contributor {
 		const secret = new Uint8Array(64);
 		secret.set(selfSeed);
 		secret.set(keys.mask.secret, 32);
+		const data = sealedData(roster.sid, self.peer, holders);
 		const dealt = dealShares({
 			secret,
 			holders: holders.length,
@@ -279,31 +293,36 @@ export class Contributor {
 			seedCommitment: commitment,
 			random,
 			seal: (index, plain) => {
-				const holder = holders[index - 1] as PeerId;
-				const sealing = sealingKeys.get(holder);
+				const sealing = sealingKeys.get(holders[index - 1] as PeerId);
 				if (sealing === undefined) return new Uint8Array();
-				return seal(sealing, ONLY_NONCE, plain, sealedData(roster.sid, self.peer, holder));
+				return seal(sealing, ONLY_NONCE, plain, rowOf(data, index - 1));
 			},
 		});
 		secret.fill(0);
+		// They lie beside keys that are kept.
+		for (const sealing of sealingKeys.values()) sealing.fill(0);
 		this.#selfSeed = selfSeed;
 		this.#dealt = dealt;
-		const mates = graph.matesOf(self.peer);
-		const edgeTags = new Uint8Array(TAG_BYTES * mates.length);
-		for (const [i, mate] of mates.entries()) {
-			const seed = this.#pairSeeds.get(mate);
-			if (seed !== undefined) edgeTags.set(edgeTag(roster.sid, seed), i * TAG_BYTES);
-		}
 		const bundle = signStatement<Bundle>(self, {
 			kind: "bundle",
 			sid: roster.sid,
 			root: dealt.root,
 			seedCommitment: commitment,
 			response: dealt.response,
-			edgeTags,
+			edgeTags: this.#edgeTags(roster),
 		});
 		this.#bundles.set(self.peer, bundle);
 		return { kind: "bundle", bundle, leaves: dealt.leaves, sealed: dealt.sealed };
+	}
+
+	/** In the mates' order; zeros for one that is not on the roster. */
+	#edgeTags({ sid, graph }: Roster): Uint8Array {
+		const { self } = this.#context;
+		const all = new Uint8Array(TAG_BYTES * graph.matesOf(self).length);
+		const tags = edgeTags(sid, [...this.#pairSeeds.values()]);
+		for (const [i, mate] of [...this.#pairSeeds.keys()].entries())
+			all.set(rowOf(tags, i), graph.matePlace(self, mate) * TAG_BYTES);
+		return all;
 	}
 
 	/** With all holders and mates on the roster at once. @returns what seals the share of each of these holders */
@@ -313,12 +332,12 @@ export class Contributor {
 		const publicKeys = holders.map(({ channelKey }) => channelKey);
 		const shared = agreeWithEach(keys.channel.secret, publicKeys);
 		const sealingKeys = new Map<PeerId, Uint8Array>();
-		for (const [i, { author }] of holders.entries()) {
-			const secret = shared[i] as Uint8Array;
-			const { sealing, opening } = channelKeys(roster.sid, secret, self, author);
+		const authors = holders.map(({ author }) => author);
+		for (const [i, { sealing, opening }] of channelKeys(roster.sid, shared, self, authors).entries()) {
+			const author = authors[i] as PeerId;
 			sealingKeys.set(author, sealing);
 			this.#openingKeys.set(author, opening);
-			if (config.screening?.selection !== undefined) this.#channels.set(author, secret);
+			if (config.screening?.selection !== undefined) this.#channels.set(author, shared[i] as Uint8Array);
 		}
 		const mates = rosterMates(roster, self).map((peer) => ({
 			peer,
@@ -342,79 +361,106 @@ export class Contributor {
 		const roster = this.#roster;
 		if (roster === undefined || this.#bundle === undefined || !equalBytes(message.sid, roster.sid)) return;
 		if (this.#bundles.size === 1) out.output({ kind: "phase", phase: "verify" });
-		for (const dealt of message.dealt) this.#verifyShare(roster, dealt, out);
+		const { graph, self } = this.#context;
+		const shown = message.dealt.map(({ bundle, sealed, path }) => ({
+			bundle,
+			root: bundle.root,
+			holders: graph.holdersOf(self).length,
+			index: graph.holderPlace(bundle.author, self) + 1,
+			sealed,
+			path,
+		}));
+		const sealed: CommittedSealed[] = [];
+		for (const [i, committed] of committedShares(shown).entries()) {
+			const share = shown[i] as ShownShare;
+			if (this.#takeSharing(roster, share, committed !== undefined, out) && committed !== undefined)
+				sealed.push({ share, committed });
+		}
+		this.#keepShares(roster, sealed, out);
 		// What a large cohort deals comes in several messages.
 		for (const { bundle } of message.dealt) this.#dealers.add(bundle.author);
 		if (this.#dealers.size < message.dealers) return;
 		out.send(coordinator, { kind: "ack", sid: roster.sid, complaints: [...this.#complaints.values()] });
 	}
 
-	#verifyShare(roster: Roster, dealt: MessageOf<"shares">["dealt"][number], out: Outbox): void {
-		const { config, coordinator, graph } = this.#context;
-		const { bundle, sealed, path } = dealt;
+	/**
+	 * @param isCommitted the sealed share is the one that the sharing commits to for this node
+	 * @returns true for a sharing that is new and sound
+	 */
+	#takeSharing(roster: Roster, { bundle, index }: ShownShare, isCommitted: boolean, out: Outbox): boolean {
+		const { config, coordinator } = this.#context;
 		const dealer = bundle.author;
-		if (dealer === config.self.peer) return;
+		if (dealer === config.self.peer) return false;
 		const known = this.#bundles.get(dealer);
-		if (known !== undefined && equalBytes(canonical(known), canonical(bundle))) return;
+		if (known !== undefined && equalBytes(canonical(known), canonical(bundle))) return false;
 		const flaw = bundleFlaw(bundle, roster);
 		if (flaw !== undefined) {
 			out.fault(coordinator, "bad_shares", `${coordinator} passed on a bad sharing of ${dealer}: ${flaw}.`);
-			return;
+			return false;
 		}
 		if (known !== undefined) {
 			out.fault(dealer, "equivocation", `${dealer} signed two different sharings in one session.`, [
 				canonical(known),
 				canonical(bundle),
 			]);
-			return;
+			return false;
 		}
-		const holders = graph.holdersOf(dealer);
-		const position = holders.indexOf(config.self.peer);
-		if (position < 0) {
-			// A mate whose shares go to others: its tag for this node is what matters.
-			this.#bundles.set(dealer, bundle);
-			return;
-		}
-		const committed = committedShare(bundle.root, holders.length, position + 1, sealed, path);
-		if (committed === undefined) {
+		// Of a mate whose shares go to others, its tag for this node is what matters.
+		if (index > 0 && !isCommitted) {
 			// Not what the dealer sealed: complaining would make it open an honest holder's share.
 			out.fault(
 				coordinator,
 				"bad_shares",
 				`${coordinator} changed the share that ${dealer} sealed for this node.`,
 			);
-			return;
+			return false;
 		}
 		this.#bundles.set(dealer, bundle);
-		const share = this.#unsealed(roster, bundle, sealed, position + 1, committed);
-		if (share !== undefined) this.#held.keep(dealer, share);
-		else {
-			const complaint = signStatement<Complaint>(config.self, { kind: "complaint", sid: roster.sid, dealer });
-			this.#complaints.set(dealer, complaint);
-			out.fault(dealer, "bad_share", `${dealer} sealed a share for this node that does not verify.`);
+		return true;
+	}
+
+	/** Keeps the shares that verify, and complains about the others. */
+	#keepShares(roster: Roster, sealed: readonly CommittedSealed[], out: Outbox): void {
+		const { sid, threshold } = roster;
+		const dealers = sealed.map(({ share }) => share.bundle.author);
+		const data = sealedData(sid, dealers, this.#context.self);
+		const contexts = sharingContexts(sid, dealers);
+		const claims = sealed.map(
+			({ share: { bundle, root, holders, index, sealed }, committed }, i): UnsealedShare => {
+				const plain = this.#unsealed(bundle.author, sealed, rowOf(data, i));
+				const [share, salt] = [plain.subarray(0, SHARE_BYTES), plain.subarray(SHARE_BYTES)];
+				const { response, seedCommitment } = bundle;
+				const context = rowOf(contexts, i);
+				return { context, root, response, seedCommitment, threshold, holders, index, share, salt, committed };
+			},
+		);
+		for (const [i, isSound] of checkUnsealed(claims).entries()) {
+			const dealer = dealers[i] as PeerId;
+			const { index, share, salt, committed } = claims[i] as UnsealedShare;
+			if (isSound) this.#held.keep(dealer, { index, share, salt, proof: committed.proof });
+			else {
+				const complaint = signStatement<Complaint>(this.#context.config.self, {
+					kind: "complaint",
+					sid,
+					dealer,
+				});
+				this.#complaints.set(dealer, complaint);
+				out.fault(dealer, "bad_share", `${dealer} sealed a share for this node that does not verify.`);
+			}
 		}
 	}
 
-	#unsealed(
-		roster: Roster,
-		bundle: Bundle,
-		sealed: Uint8Array,
-		index: number,
-		committed: CommittedShare,
-	): DealtShare | undefined {
-		const { self } = this.#context;
-		const opening = this.#openingKeys.get(bundle.author) as Uint8Array;
-		this.#openingKeys.delete(bundle.author);
+	/** Share and salt; no bytes for what does not open. */
+	#unsealed(dealer: PeerId, sealed: Uint8Array, data: Uint8Array): Uint8Array {
+		const opening = this.#openingKeys.get(dealer) as Uint8Array;
+		this.#openingKeys.delete(dealer);
 		try {
-			const plain = open(opening, ONLY_NONCE, sealed, sealedData(roster.sid, bundle.author, self));
-			const share = plain.subarray(0, SHARE_BYTES);
-			const salt = plain.subarray(SHARE_BYTES);
-			if (!checkUnsealed({ ...sharingClaim(roster, bundle), index, share, salt, committed }))
-				return undefined;
-			return { index, share, salt, proof: committed.proof };
+			return open(opening, ONLY_NONCE, sealed, data);
 		} catch {
 			// Whatever a dealer put inside, the outcome is the same: no share, hence a complaint.
-			return undefined;
+			return new Uint8Array();
+		} finally {
+			opening?.fill(0);
 		}
 	}
 
@@ -429,7 +475,7 @@ export class Contributor {
 		for (const complaint of message.complaints) {
 			const { author, dealer, sid } = complaint;
 			if (dealer !== config.self.peer || !equalBytes(sid, roster.sid) || !isAuthentic(complaint)) continue;
-			const position = roster.graph.holdersOf(dealer).indexOf(author);
+			const position = roster.graph.holderPlace(dealer, author);
 			const share = position < 0 ? undefined : this.#dealt?.shareOf(position + 1);
 			if (share === undefined || this.#opened.has(author)) continue;
 			if (this.#opened.size >= config.electorate.corruption) continue;
@@ -654,7 +700,7 @@ export function soundOpenedShare(
 ): DealtShare | undefined {
 	if (opened.author !== bundle.author || !equalBytes(opened.sid, roster.sid) || !isAuthentic(opened))
 		return undefined;
-	const index = roster.graph.holdersOf(opened.author).indexOf(opened.holder) + 1;
+	const index = roster.graph.holderPlace(opened.author, opened.holder) + 1;
 	const held = { index, share: opened.share, salt: opened.salt, proof: opened.proof };
 	return checkShare({ ...sharingClaim(roster, bundle), ...held }) ? held : undefined;
 }
@@ -676,8 +722,4 @@ function requireInput(
 			`The input has a value outside 0 to 2^${modulusBits} - 1.`,
 		);
 	}
-}
-
-function sealedData(sid: Uint8Array, dealer: PeerId, holder: PeerId): Uint8Array {
-	return hashFields(`${DOMAIN}/sealed`, sid, dealer, holder);
 }

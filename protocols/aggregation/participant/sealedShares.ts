@@ -13,7 +13,7 @@ interface Dealt {
 
 export class SealedShares {
 	readonly #dealt = new Map<PeerId, Dealt>();
-	/** Latest used last. */
+	/** Oldest first. */
 	readonly #trees = new Map<PeerId, MerkleTree>();
 
 	keep(dealer: PeerId, dealt: Dealt): void {
@@ -23,15 +23,26 @@ export class SealedShares {
 	/**
 	 * The share at a position, and its proof.
 	 * @param neighbours of the holder it is for: about as many trees are kept
+	 * @param room for the proof
 	 */
-	shareOf(dealer: PeerId, position: number, neighbours: number): { sealed: Uint8Array; path: Uint8Array } {
+	shareOf(
+		dealer: PeerId,
+		position: number,
+		neighbours: number,
+		room?: Uint8Array,
+	): { sealed: Uint8Array; path: Uint8Array } {
 		const { leaves, sealed } = this.#dealt.get(dealer) as Dealt;
-		const tree = this.#trees.get(dealer) ?? sharingTree(leaves, sealed);
-		this.#trees.delete(dealer);
-		this.#trees.set(dealer, tree);
-		if (this.#trees.size > 2 * neighbours) this.#trees.delete(this.#trees.keys().next().value as PeerId);
+		let tree = this.#trees.get(dealer);
+		if (tree === undefined) {
+			tree = sharingTree(leaves, sealed);
+			this.#trees.set(dealer, tree);
+			if (this.#trees.size > 2 * neighbours) this.#trees.delete(this.#trees.keys().next().value as PeerId);
+		}
 		const start = position * SEALED_SHARE_BYTES;
-		return { sealed: sealed.subarray(start, start + SEALED_SHARE_BYTES), path: tree.proof(2 * position + 1) };
+		return {
+			sealed: sealed.subarray(start, start + SEALED_SHARE_BYTES),
+			path: tree.proof(2 * position + 1, room),
+		};
 	}
 
 	/** Forgets everything. */

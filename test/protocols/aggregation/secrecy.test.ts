@@ -5,6 +5,7 @@ import { decodeCanonical } from "../../../crypto/encoding.ts";
 import { packRing, unpackRing } from "../../../crypto/ringPacking.ts";
 import { runAggregationTask, sumRecordSchema } from "../../../protocols/aggregation/index.ts";
 import {
+	type ChannelKeys,
 	channelKeys,
 	edgeTag,
 	pairSeeds,
@@ -60,11 +61,11 @@ describe("what a session's names bind", () => {
 	test("the share channel differs by direction and session", () => {
 		const shared = agree(ka.secret, kb.publicKey);
 		const keys = [sids[0], sids[1]].flatMap((sid) => {
-			const { sealing, opening } = channelKeys(sid, shared, a, b);
+			const { sealing, opening } = channelKeys(sid, [shared], a, [b])[0] as ChannelKeys;
 			return [sealing.join(), opening.join()];
 		});
 		expect(new Set(keys).size).toBe(4);
-		const other = channelKeys(sids[0], agree(kb.secret, ka.publicKey), b, a);
+		const other = channelKeys(sids[0], [agree(kb.secret, ka.publicKey)], b, [a])[0] as ChannelKeys;
 		expect([other.opening.join(), other.sealing.join()]).toEqual(keys.slice(0, 2));
 	});
 });

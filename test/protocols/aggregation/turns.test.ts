@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { toHex } from "../../../crypto/encoding.ts";
 import { leafHash } from "../../../crypto/merkle.ts";
 import { randomBytes } from "../../../crypto/random.ts";
-import { committedShare, SEALED_SHARE_BYTES, sharingTree } from "../../../crypto/verifiableSharing.ts";
+import { committedShares, SEALED_SHARE_BYTES, sharingTree } from "../../../crypto/verifiableSharing.ts";
 import { Turns } from "../../../protocols/aggregation/coordinator/turns.ts";
 import { SealedShares } from "../../../protocols/aggregation/participant/sealedShares.ts";
 import { CohortSimulation } from "./cohortSimulation.ts";
@@ -51,7 +51,9 @@ test("sealed shares come back whole, with the proof of the tree that their deale
 			expect(toHex(share.sealed)).toBe(toHex(sealed.sealed.subarray(start, start + SEALED_SHARE_BYTES)));
 			const { root } = sharingTree(sealed.leaves, sealed.sealed);
 			const leaf = leafHash(sealed.leaves.subarray(position * 32, (position + 1) * 32));
-			expect(committedShare(root, 7, position + 1, share.sealed, share.path)?.leafHash).toEqual(leaf);
+			expect(committedShares([{ root, holders: 7, index: position + 1, ...share }])[0]?.leafHash).toEqual(
+				leaf,
+			);
 		}
 	}
 	kept.clear();

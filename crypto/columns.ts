@@ -1,0 +1,53 @@
+/** Many byte strings of one length in one array: an array for each costs more than hashing it does. */
+import { AlthingError } from "./error.ts";
+
+/** Row i has `sizeBytes` bytes from `i strideBytes` on. */
+export interface Column {
+	readonly bytes: Uint8Array;
+	readonly sizeBytes: number;
+	readonly strideBytes: number;
+}
+
+/** Rows in these very bytes; without a gap between them, unless the stride says so. */
+export function column(bytes: Uint8Array, sizeBytes: number, strideBytes = sizeBytes): Column {
+	return { bytes, sizeBytes, strideBytes };
+}
+
+/** Copies of the rows. @throws AlthingError `crypto.bad_length` for one of another size */
+export function columnOf(rows: readonly Uint8Array[], sizeBytes: number): Column {
+	const bytes = new Uint8Array(rows.length * sizeBytes);
+	for (let i = 0; i < rows.length; i++) {
+		const row = rows[i] as Uint8Array;
+		if (row.length !== sizeBytes) throw uneven();
+		bytes.set(row, i * sizeBytes);
+	}
+	return column(bytes, sizeBytes);
+}
+
+/** Texts, which are public, as rows. @throws AlthingError `crypto.bad_length` unless all are ASCII and of one length */
+export function textColumn(texts: readonly string[]): Column {
+	const sizeBytes = texts[0]?.length ?? 0;
+	const bytes = Buffer.from(texts.join(""));
+	if (bytes.length !== texts.length * sizeBytes || texts.some(({ length }) => length !== sizeBytes))
+		throw uneven();
+	return column(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length), sizeBytes);
+}
+
+/** A view. */
+export function rowOf({ bytes, sizeBytes, strideBytes }: Column, row: number): Uint8Array {
+	return bytes.subarray(row * strideBytes, row * strideBytes + sizeBytes);
+}
+
+/** Views of the same bytes of every row. */
+export function partOfRows({ bytes, strideBytes }: Column, from: number, sizeBytes: number): Column {
+	return column(bytes.subarray(from), sizeBytes, strideBytes);
+}
+
+/** Copies a few bytes, for which a view costs more than a loop. */
+export function copyBytes(to: Uint8Array, at: number, source: Uint8Array, from: number, count: number): void {
+	for (let i = 0; i < count; i++) to[at + i] = source[from + i] as number;
+}
+
+function uneven(): AlthingError {
+	return new AlthingError("crypto.bad_length", "The rows of a column must all have the same size.");
+}
