@@ -155,12 +155,14 @@ class Coordination {
 
 	#perform(effects: RoundEffects): void {
 		let last: { readonly message: RoundMessage; readonly body: Uint8Array } | undefined;
-		for (const { to, message, blob } of effects.send ?? []) {
+		const { send = [] } = effects;
+		for (const [i, { to, message, blob }] of send.entries()) {
 			// As a node does, what goes to everybody is encoded once.
 			if (last?.message !== message) last = { message, body: this.#metered(() => encodeSumMessage(message)) };
 			const { body } = last;
 			this.#sent += body.length + (blob?.length ?? 0);
-			const packet = { from: this.#self, to, body, blob: blob && this.#sharedBetweenThreads(blob) };
+			const isOnly = send[i - 1]?.message !== message && send[i + 1]?.message !== message;
+			const packet = { from: this.#self, to, body, blob: blob && this.#sharedBetweenThreads(blob), isOnly };
 			this.#outgoing[this.#workerOf.get(to) ?? 0]?.push(packet);
 		}
 		for (const output of effects.output ?? []) {
@@ -192,7 +194,8 @@ class Coordination {
 		for (const [thread, packets] of this.#outgoing.entries()) {
 			if (packets.length === 0) continue;
 			this.#outgoing[thread] = [];
-			this.#workers[thread]?.worker.postMessage({ kind: "deliver", packets } satisfies ToParticipants);
+			const moved = packets.filter(({ isOnly }) => isOnly).map(({ body }) => body.buffer as ArrayBuffer);
+			this.#workers[thread]?.worker.postMessage({ kind: "deliver", packets } satisfies ToParticipants, moved);
 		}
 	}
 

@@ -2,18 +2,18 @@
  * Worker thread of the secagg bench: some participants' sessions, driven by messages in bytes. Nothing waits
  * for a timer: a member that is gone is reported, as the network does.
  */
-import { parentPort, Worker, workerData } from "node:worker_threads";
+import { parentPort, workerData } from "node:worker_threads";
 import { signingKeyFromSeed, verification } from "../../crypto/identity.ts";
 import { randomBytes } from "../../crypto/random.ts";
+import { releaseMemory } from "../../crypto/releaseMemory.ts";
 import {
 	type AggregationTask,
 	type AggregationTaskResult,
-	aggregateInPieces,
 	type PublicComputation,
 	type RoundEffects,
 	type RoundMessage,
+	runAggregationTask,
 	type SecureSum,
-	type VectorPiece,
 } from "../../protocols/aggregation/index.ts";
 import type { PeerId } from "../../protocols/contract.ts";
 import { type ComputationCost, SharedComputations } from "./secaggComputations.ts";
@@ -27,7 +27,6 @@ import {
 	type Setting,
 	sumOf,
 } from "./secaggSetting.ts";
-import type { FromTasks, ToTasks } from "./secaggTasks.ts";
 
 interface Participant {
 	readonly index: number;
@@ -48,7 +47,7 @@ export type ToParticipants =
 	| { readonly kind: "deliver"; readonly packets: readonly Packet[] }
 	| { readonly kind: "report" };
 export type FromParticipants =
-	/** The code is loaded, here and in the thread that works on vectors. */
+	/** The code is loaded, and the participants have their identities. */
 	| { readonly kind: "ready" }
 	| {
 			readonly kind: "sent";
@@ -93,17 +92,7 @@ if (port === null) throw new Error("this script runs as a worker thread");
 const computations = new SharedComputations();
 const participants = new Map<PeerId, Participant>();
 /** The unmasking of one certified sum is the same computation at every participant. */
-interface Unmasking {
-	readonly packed: Uint8Array;
-	result?: AggregationTaskResult;
-	readonly waiting: ((result: AggregationTaskResult) => void)[];
-}
-const unmaskings: Unmasking[] = [];
-/** Vectors are worked on in a thread of their own, as in a node, where garbage is cheap to collect. */
-const tasks = new Worker(new URL("./secaggTasks.ts", import.meta.url));
-type Done = Exclude<FromTasks, "ready">;
-const underWay = new Map<number, (done: Done) => void>();
-let nextTask = 0;
+const unmaskings: { readonly packed: Uint8Array; readonly result: AggregationTaskResult }[] = [];
 const memory = measuresMemory ? new ThreadMemory(indices.length) : undefined;
 const shared = { unmaskSeconds: 0, unmasked: 0 };
 let expected: Uint32Array | undefined;
@@ -114,9 +103,12 @@ let gone: number[] = [];
 let released = 0;
 const dropped = new Set(setting.dropped);
 
+const identities = new Map(
+	indices.map((index) => [index, signingKeyFromSeed(setting.seeds[index] as Uint8Array)]),
+);
+
 function begin(): void {
-	for (const index of indices) {
-		const self = signingKeyFromSeed(setting.seeds[index] as Uint8Array);
+	for (const [index, self] of identities) {
 		const before = verification.asked;
 		const participant: Participant = {
 			index,
@@ -168,15 +160,7 @@ port.on("message", (message: ToParticipants) => {
 	deliverAll();
 });
 
-tasks.on("message", (message: FromTasks) => {
-	if (message === "ready") {
-		port.postMessage({ kind: "ready" } satisfies FromParticipants);
-		return;
-	}
-	const then = underWay.get(message.id);
-	underWay.delete(message.id);
-	then?.(message);
-});
+port.postMessage({ kind: "ready" } satisfies FromParticipants);
 
 function deliverAll(): void {
 	// What is delivered may add to the list.
@@ -198,7 +182,7 @@ function post(): void {
 	port?.postMessage(sent);
 }
 
-function deliver({ from, to, body, blob }: Packet): void {
+function deliver({ from, to, body, blob, isOnly }: Packet): void {
 	const participant = participants.get(to);
 	if (participant === undefined || participant.gone) return;
 	participant.received += body.length + (blob?.length ?? 0);
@@ -208,6 +192,7 @@ function deliver({ from, to, body, blob }: Packet): void {
 	const effects = metered(participant, participant.phase, () => {
 		return participant.sum.receive(from, decodeSumMessage(body), 0, blob);
 	});
+	if (isOnly) releaseMemory(body);
 	participant.verifications += verification.asked - verified;
 	for (const [kind, count] of computations.asked)
 		participant.asked.set(kind, (participant.asked.get(kind) ?? 0) + count - (asked.get(kind) ?? 0));
@@ -244,11 +229,17 @@ function perform(peer: PeerId, participant: Participant, effects: RoundEffects):
 			participant,
 			metered(participant, "input", () => participant.sum.provideInput(0, values, 0)),
 		);
+		releaseMemory(values);
 	}
 	for (const { id, task } of effects.work ?? []) work(peer, participant, id, task);
 }
 
-function completed(peer: PeerId, participant: Participant, id: string, result: AggregationTaskResult): void {
+function work(peer: PeerId, participant: Participant, id: string, task: AggregationTask): void {
+	const result =
+		task.kind === "unmask"
+			? unmasked(task)
+			: metered(participant, `work: ${task.kind}`, () => runAggregationTask(task));
+	memory?.look();
 	perform(
 		peer,
 		participant,
@@ -256,54 +247,15 @@ function completed(peer: PeerId, participant: Participant, id: string, result: A
 	);
 }
 
-/** Has a task done piece by piece; `then` follows when it is. */
-function run(task: AggregationTask, then: (result: AggregationTaskResult, seconds: number) => void): void {
-	let elsewhere = 0;
-	const done = aggregateInPieces(task, async (piece, transfer) => {
-		const { result, seconds } = await elsewhereDone(piece, transfer);
-		elsewhere += seconds;
-		memory?.look();
-		return result;
-	});
-	void done.then((result) => {
-		then(result, elsewhere);
-		deliverAll();
-	});
-}
-
-function elsewhereDone(piece: VectorPiece, transfer: ArrayBuffer[]): Promise<Done> {
-	const id = nextTask++;
-	return new Promise((resolve) => {
-		underWay.set(id, resolve);
-		tasks.postMessage({ id, piece } satisfies ToTasks, transfer);
-	});
-}
-
-function work(peer: PeerId, participant: Participant, id: string, task: AggregationTask): void {
-	if (task.kind !== "unmask") {
-		run(task, (result, seconds) => {
-			const kind = `work: ${task.kind}`;
-			participant.seconds.set(kind, (participant.seconds.get(kind) ?? 0) + seconds);
-			completed(peer, participant, id, result);
-		});
-		return;
-	}
+function unmasked(task: Extract<AggregationTask, { kind: "unmask" }>): AggregationTaskResult {
 	const known = unmaskings.find(({ packed }) => Buffer.compare(packed, task.packed) === 0);
-	if (known?.result !== undefined) completed(peer, participant, id, known.result);
-	else if (known !== undefined) known.waiting.push((result) => completed(peer, participant, id, result));
-	else {
-		const unmasking: Unmasking = {
-			packed: task.packed,
-			waiting: [(result) => completed(peer, participant, id, result)],
-		};
-		unmaskings.push(unmasking);
-		run(task, (result, seconds) => {
-			shared.unmaskSeconds += seconds;
-			shared.unmasked++;
-			unmasking.result = result;
-			for (const then of unmasking.waiting) then(result);
-		});
-	}
+	if (known !== undefined) return known.result;
+	const before = process.threadCpuUsage();
+	const result = runAggregationTask(task);
+	shared.unmaskSeconds += secondsSince(before);
+	shared.unmasked++;
+	unmaskings.push({ packed: task.packed, result });
+	return result;
 }
 
 /** Compared once a thread, in full. */

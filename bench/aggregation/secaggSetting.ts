@@ -22,6 +22,8 @@ export interface Packet {
 	readonly to: PeerId;
 	readonly body: Uint8Array;
 	readonly blob?: Uint8Array | undefined;
+	/** No other packet has this body: it is moved between threads, and given back once it is read. */
+	readonly isOnly?: boolean;
 }
 
 export interface Setting {
