@@ -6,6 +6,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
 import loadWabt from "wabt";
+import { inlined } from "./wasmInlining.ts";
 
 const root = join(import.meta.dirname, "..");
 
@@ -44,10 +45,13 @@ export async function assembledModule(path: string): Promise<string> {
 	const constant = WASM_TEXTS[path] as string;
 	const parts = [
 		`/** ${name} as bytes, base64. Written by \`npm run wasm\`: change the text, not this. */`,
-		`export const ${constant} =\n\t"${await assembled(name, text)}";`,
+		`export const ${constant} =\n\t"${await assembled(name, inlined(text))}";`,
 	];
 	if (text.includes(FUSED)) {
-		const unfused = await assembled(name, text.replaceAll(FUSED, "(call $remainder "));
+		const unfused = await assembled(
+			name,
+			text.replaceAll(FUSED, "(call $remainder ").replaceAll("(@inlines)", ""),
+		);
 		parts.push("", "/** For processors without fused multiply-add. */");
 		parts.push(`export const UNFUSED_${constant} =\n\t"${unfused}";`);
 	}

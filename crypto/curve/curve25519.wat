@@ -461,11 +461,38 @@
       (call $write (i32.add (i32.const 8192) (i32.shl (local.get $i) (i32.const 6))) (i32.const 2576))
       (br_if $next (i32.lt_u (local.tee $i (i32.add (local.get $i) (i32.const 1))) (local.get $pairs)))))
 
+  ;; One bit of $ladder. As one function it takes a fifth less time (scripts/wasmInlining.ts).
+  (func $step (@inlines) (param $swap v128)
+    (local $r0 v128) (local $r1 v128) (local $r2 v128) (local $r3 v128) (local $r4 v128) (local $s0 v128) (local $s1 v128) (local $s2 v128) (local $s3 v128) (local $s4 v128)
+    ;; The sum of both: it is the same if they are swapped.
+    (call $sumAndDifference (call $product (i32.const 1936) (i32.const 1696)) (call $product (i32.const 1856) (i32.const 1776)) (i32.const 2016) (i32.const 2096))
+    (call $choose (i32.const 1696) (i32.const 1696) (i32.const 1856) (local.get $swap))
+    (call $choose (i32.const 1776) (i32.const 1776) (i32.const 1936) (local.get $swap))
+    (call $square (i32.const 2176) (i32.const 2096))
+    (call $sumAndDifference (call $squared (i32.const 2016)) (call $product (i32.const 1616) (i32.const 2176)) (i32.const 1856) (i32.const 1936))
+    ;; Twice the chosen one
+    (call $squared (i32.const 1696))
+    (local.set $r4)
+    (local.set $r3)
+    (local.set $r2)
+    (local.set $r1)
+    (local.set $r0)
+    (call $squared (i32.const 1776))
+    (local.set $s4)
+    (local.set $s3)
+    (local.set $s2)
+    (local.set $s1)
+    (local.set $s0)
+    (call $settle (local.get $r0) (local.get $r1) (local.get $r2) (local.get $r3) (local.get $r4) (i32.const 2336))
+    (call $settle (local.get $s0) (local.get $s1) (local.get $s2) (local.get $s3) (local.get $s4) (i32.const 2416))
+    (call $settle (i64x2.sub (local.get $r0) (local.get $s0)) (i64x2.sub (local.get $r1) (local.get $s1)) (i64x2.sub (local.get $r2) (local.get $s2)) (i64x2.sub (local.get $r3) (local.get $s3)) (i64x2.sub (local.get $r4) (local.get $s4)) (i32.const 2256))
+    (call $addMultiple (i32.const 2496) (i32.const 2336) (i32.const 2256) (f64.const 121665))
+    (call $sumAndDifference (call $product (i32.const 2336) (i32.const 2416)) (call $product (i32.const 2256) (i32.const 2496)) (i32.const 1696) (i32.const 1776)))
+
   ;; Multiplies x by the scalar, which is even (RFC 7748, section 5): leaves a = X + Z and b = X - Z of the product, and
   ;; c, d of the product and x. In between, a and b are of what is doubled, or c and d.
   (func $ladder
     (local $bit i32) (local $last i32) (local $this i32) (local $swap v128)
-    (local $r0 v128) (local $r1 v128) (local $r2 v128) (local $r3 v128) (local $r4 v128) (local $s0 v128) (local $s1 v128) (local $s2 v128) (local $s3 v128) (local $s4 v128)
     ;; The neutral element, 1 : 0, and the point, x : 1
     (call $copy (i32.const 1696) (i32.const 2896))
     (call $copy (i32.const 1776) (i32.const 2896))
@@ -477,30 +504,7 @@
       (local.set $this (i32.and (i32.const 1) (i32.shr_u (i32.load8_u offset=1536 (i32.shr_u (local.get $bit) (i32.const 3))) (i32.and (local.get $bit) (i32.const 7)))))
       (local.set $swap (i64x2.splat (i64.sub (i64.const 0) (i64.extend_i32_u (i32.xor (local.get $last) (local.get $this))))))
       (local.set $last (local.get $this))
-      ;; The sum of both: it is the same if they are swapped.
-      (call $sumAndDifference (call $product (i32.const 1936) (i32.const 1696)) (call $product (i32.const 1856) (i32.const 1776)) (i32.const 2016) (i32.const 2096))
-      (call $choose (i32.const 1696) (i32.const 1696) (i32.const 1856) (local.get $swap))
-      (call $choose (i32.const 1776) (i32.const 1776) (i32.const 1936) (local.get $swap))
-      (call $square (i32.const 2176) (i32.const 2096))
-      (call $sumAndDifference (call $squared (i32.const 2016)) (call $product (i32.const 1616) (i32.const 2176)) (i32.const 1856) (i32.const 1936))
-      ;; Twice the chosen one
-      (call $squared (i32.const 1696))
-      (local.set $r4)
-      (local.set $r3)
-      (local.set $r2)
-      (local.set $r1)
-      (local.set $r0)
-      (call $squared (i32.const 1776))
-      (local.set $s4)
-      (local.set $s3)
-      (local.set $s2)
-      (local.set $s1)
-      (local.set $s0)
-      (call $settle (local.get $r0) (local.get $r1) (local.get $r2) (local.get $r3) (local.get $r4) (i32.const 2336))
-      (call $settle (local.get $s0) (local.get $s1) (local.get $s2) (local.get $s3) (local.get $s4) (i32.const 2416))
-      (call $settle (i64x2.sub (local.get $r0) (local.get $s0)) (i64x2.sub (local.get $r1) (local.get $s1)) (i64x2.sub (local.get $r2) (local.get $s2)) (i64x2.sub (local.get $r3) (local.get $s3)) (i64x2.sub (local.get $r4) (local.get $s4)) (i32.const 2256))
-      (call $addMultiple (i32.const 2496) (i32.const 2336) (i32.const 2256) (f64.const 121665))
-      (call $sumAndDifference (call $product (i32.const 2336) (i32.const 2416)) (call $product (i32.const 2256) (i32.const 2496)) (i32.const 1696) (i32.const 1776))
+      (call $step (local.get $swap))
       (br_if $next (local.get $bit))))
 
   (func $begin
