@@ -223,8 +223,8 @@ function report(worker: Worker): Promise<Extract<FromParticipants, { kind: "repo
 	});
 }
 
-// All cores play participants: a collector with threads of its own would only take turns with them.
-setFlagsFromString("--single-threaded-gc");
+// By default V8 goes through a thread's whole heap for every 64 MiB of buffers, which here is that of hundreds of nodes.
+setFlagsFromString("--external-memory-accounted-in-global-limit");
 
 /** Advert, sharing, input, vote: what a participant checks of one neighbour in a round, at least. */
 const SIGNATURES_OF_A_KEY = 4;
