@@ -9,6 +9,8 @@ import { sha256OfEach } from "./hashEach.ts";
 
 const HASH_BYTES = 32;
 const PAIR_BYTES = 2 * HASH_BYTES;
+/** Longer leaves are not worth a copy that lets them be hashed together. */
+const SHORT_LEAF_BYTES = 320;
 const LEAF = Uint8Array.of(0);
 const NODE = Uint8Array.of(1);
 
@@ -33,7 +35,7 @@ export interface MerkleTree {
  * @param given whether `leaves` are their data or their hashes already ({@link leafHash})
  */
 export function merkleTree(leaves: readonly Uint8Array[], given: "data" | "hashed" = "data"): MerkleTree {
-	return treeOfHashes(columnOf(given === "data" ? leaves.map(leafHash) : leaves, HASH_BYTES).bytes);
+	return treeOfHashes(given === "data" ? hashesOfLeaves(leaves) : columnOf(leaves, HASH_BYTES).bytes);
 }
 
 /** @param hashes of the leaves ({@link leafHash}), one behind the other; not to be changed afterwards */
@@ -84,6 +86,14 @@ function levelAbove(level: Uint8Array): Uint8Array {
 	above.set(bytes);
 	copyBytes(above, bytes.length, level, level.length - HASH_BYTES, HASH_BYTES);
 	return above;
+}
+
+/** {@link leafHash} of each, one behind the other. */
+export function hashesOfLeaves(leaves: readonly Uint8Array[]): Uint8Array {
+	const sizeBytes = leaves[0]?.length ?? 0;
+	if (sizeBytes > SHORT_LEAF_BYTES || leaves.some(({ length }) => length !== sizeBytes))
+		return columnOf(leaves.map(leafHash), HASH_BYTES).bytes;
+	return leafHashes(leaves.length, columnOf(leaves, sizeBytes)).bytes;
 }
 
 /** {@link leafHash} of each of so many rows. */
@@ -150,10 +160,10 @@ export interface Inclusion {
 
 /**
  * {@link verifyLeafHash} for each claim, a level of all their trees at a time.
- * @param hashesOfLeaves one for each, one behind the other
+ * @param ofLeaves one for each, one behind the other
  */
-export function verifyLeafHashes(hashesOfLeaves: Uint8Array, claims: readonly Inclusion[]): boolean[] {
-	const hashes = new Uint8Array(hashesOfLeaves);
+export function verifyLeafHashes(ofLeaves: Uint8Array, claims: readonly Inclusion[]): boolean[] {
+	const hashes = new Uint8Array(ofLeaves);
 	const pairs = new Uint8Array(claims.length * PAIR_BYTES);
 	const sides = claims.map(sidesOf);
 	for (let depth = 0; ; depth++) {

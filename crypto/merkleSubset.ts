@@ -3,8 +3,11 @@
  * largest subtrees without a known leaf, left to right. For an arc of neighbouring leaves these are
  * about 2 log2(size), however many leaves the arc has.
  */
+import { copyBytes } from "./columns.ts";
 import { equalBytes } from "./encoding.ts";
-import { type MerkleTree, merkleTree, nodeHash } from "./merkle.ts";
+import { type MerkleTree, nodeHashes } from "./merkle.ts";
+
+const HASH_BYTES = 32;
 
 /**
  * The hashes a verifier needs besides the leaves at `indices`.
@@ -16,54 +19,83 @@ export function subsetProof(tree: MerkleTree, size: number, indices: readonly nu
 	const [first, last] = [sorted[0] ?? 0, sorted.at(-1) ?? 0];
 	if (first < 0 || last >= size)
 		throw new RangeError(`leaves ${first} to ${last} are outside a tree of ${size}`);
-	const proof: Uint8Array[] = [];
-	const visit = (from: number, to: number, known: readonly number[]): void => {
-		if (known.length === 0) proof.push(tree.node(from, to));
-		else if (known.length < to - from) split(from, to, known, visit);
-	};
-	if (size > 0) visit(0, size, sorted);
-	return proof;
+	return gapsOf(size, sorted).map(([from, to]) => tree.node(from, to));
 }
 
 /**
- * True when the leaf hashes (by index) are those of a tree of `size` leaves with this root.
- * Never throws.
+ * True when these are the leaf hashes at these places of a tree of `size` leaves with this root. Never throws.
+ * @param indices ascending
+ * @param hashes one for each, one behind the other
  */
 export function verifySubset(
 	root: Uint8Array,
 	size: number,
-	leaves: ReadonlyMap<number, Uint8Array>,
+	indices: readonly number[],
+	hashes: Uint8Array,
 	proof: readonly Uint8Array[],
 ): boolean {
-	const sorted = [...leaves.keys()].sort((a, b) => a - b);
-	if (size < 1 || (sorted[0] ?? 0) < 0 || (sorted.at(-1) ?? 0) >= size) return false;
-	if (!sorted.every(Number.isInteger)) return false;
-	let used = 0;
-	const hashOf = (from: number, to: number, known: readonly number[]): Uint8Array | undefined => {
-		if (known.length === 0) return proof[used++];
-		if (known.length === to - from) {
-			const hashes = known.map((index) => leaves.get(index) as Uint8Array);
-			if (hashes.some(({ length }) => length !== 32)) return undefined;
-			return hashes.length === 1 ? hashes[0] : merkleTree(hashes, "hashed").root;
-		}
-		const halves: (Uint8Array | undefined)[] = [];
-		split(from, to, known, (...half) => halves.push(hashOf(...half)));
-		const [left, right] = halves;
-		return left?.length === 32 && right?.length === 32 ? nodeHash(left, right) : undefined;
-	};
-	const computed = hashOf(0, size, sorted);
-	return computed !== undefined && used === proof.length && equalBytes(computed, root);
+	const isInPlace = (index: number, i: number) =>
+		Number.isInteger(index) && index > (indices[i - 1] ?? -1) && index < size;
+	if (size < 1 || !indices.every(isInPlace) || hashes.length !== indices.length * HASH_BYTES) return false;
+	const gaps = gapsOf(size, indices);
+	if (proof.length !== gaps.length || proof.some(({ length }) => length !== HASH_BYTES)) return false;
+	if (indices.length === 0) return equalBytes(proof[0] as Uint8Array, root);
+	const byFirstLeaf = new Map(gaps.map(([from], i) => [from, proof[i] as Uint8Array]));
+	const known = { places: indices, hashes: new Uint8Array(hashes) };
+	const pairs = new Uint8Array(2 * hashes.length);
+	for (let width = 1; width < size; width *= 2) rise(known, pairs, (place) => byFirstLeaf.get(place * width));
+	return equalBytes(known.hashes.subarray(0, HASH_BYTES), root);
 }
 
-/** Visits both subtrees of RFC 6962: the left one holds the largest power of two below the whole. */
-function split(
-	from: number,
-	to: number,
-	known: readonly number[],
-	visit: (from: number, to: number, known: readonly number[]) => void,
+/**
+ * Replaces the nodes that are known of a level by their parents.
+ * @param pairs room for twice as many hashes
+ * @param shown a node that is not known; undefined behind the level's end, where an odd last node is carried up
+ */
+function rise(
+	known: { places: readonly number[]; readonly hashes: Uint8Array },
+	pairs: Uint8Array,
+	shown: (place: number) => Uint8Array | undefined,
 ): void {
-	const middle = from + 2 ** (Math.ceil(Math.log2(to - from)) - 1);
-	const cut = known.findIndex((index) => index >= middle);
-	visit(from, middle, cut < 0 ? known : known.slice(0, cut));
-	visit(middle, to, cut < 0 ? [] : known.slice(cut));
+	const { places, hashes } = known;
+	const parents: number[] = [];
+	let paired = 0;
+	for (let i = 0; i < places.length; i++) {
+		const place = places[i] as number;
+		const side = place % 2;
+		const at = 2 * HASH_BYTES * paired;
+		parents.push((place - side) / 2);
+		if (side === 0 && places[i + 1] === place + 1)
+			copyBytes(pairs, at, hashes, HASH_BYTES * i++, 2 * HASH_BYTES);
+		else {
+			const sibling = shown(side === 0 ? place + 1 : place - 1);
+			if (sibling === undefined) {
+				hashes.copyWithin(HASH_BYTES * paired, HASH_BYTES * i, HASH_BYTES * (i + 1));
+				break;
+			}
+			copyBytes(pairs, at + HASH_BYTES * side, hashes, HASH_BYTES * i, HASH_BYTES);
+			pairs.set(sibling, at + HASH_BYTES * (1 - side));
+		}
+		paired++;
+	}
+	hashes.set(nodeHashes(paired, pairs).bytes);
+	known.places = parents;
+}
+
+/** The largest subtrees without any of these leaves, left to right: their first leaf, and the one behind their last. */
+function gapsOf(size: number, sorted: readonly number[]): [from: number, to: number][] {
+	const gaps: [number, number][] = [];
+	let next = 0;
+	const visit = (from: number, to: number): void => {
+		if ((sorted[next] ?? size) >= to) gaps.push([from, to]);
+		else if (sorted[next + to - from - 1] === to - 1) next += to - from;
+		else {
+			// RFC 6962: the left subtree holds the largest power of two below the whole.
+			const middle = from + 2 ** (Math.ceil(Math.log2(to - from)) - 1);
+			visit(from, middle);
+			visit(middle, to);
+		}
+	};
+	if (size > 0) visit(0, size);
+	return gaps;
 }

@@ -76,8 +76,7 @@ export function evidenceFlaw(
 	const sid = sessionId(sidPre, proposal.rosterRoot);
 	const shareSetHash = shareSetOf(sidPre, proposal);
 	const around = context.shownTo(viewer);
-	const near = new Set(around);
-	const survivors = new Set(survivorsOf(graph, proposal).filter((member) => near.has(member)));
+	const survivors = new Set(around.filter((member) => graph.isIn(proposal.survivors, member)));
 	const byAuthor = new Map(metas.map((meta) => [meta.author, meta]));
 	if (byAuthor.size !== metas.length || metas.some(({ author }) => !survivors.has(author)))
 		return "it shows inputs of others than the survivors around the node it is for";

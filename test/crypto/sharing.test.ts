@@ -74,7 +74,7 @@ test("polynomials are worth what Horner's rule says, sixteen at a time", () => {
 		expect(() => evaluate(new Uint32Array(words), width, 1)).toThrow(RangeError);
 });
 
-const context = new TextEncoder().encode("session and dealer");
+const context = hashFields("session and dealer");
 const seedCommitment = new Uint8Array(32).fill(7);
 /** Stands for encryption: what is sealed is told from the share by its first byte alone. */
 const seal = (index: number, plain: Uint8Array) => Uint8Array.of(index, ...plain, ...new Uint8Array(15));

@@ -1,9 +1,10 @@
 /** The public facts of a session, as far as a node knows them and checked by itself: roster and sharings. */
 import { isLowOrder } from "../../../crypto/agreement.ts";
+import { copyBytes } from "../../../crypto/columns.ts";
 import { equalBytes } from "../../../crypto/encoding.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { hashFields } from "../../../crypto/hash.ts";
-import { leafHash, type MerkleTree, merkleTree } from "../../../crypto/merkle.ts";
+import { hashesOfLeaves, leafHash, type MerkleTree, treeOfHashes } from "../../../crypto/merkle.ts";
 import { subsetProof, verifySubset } from "../../../crypto/merkleSubset.ts";
 import type { PeerId } from "../../contract.ts";
 import { decodeMembers, encodeMembers } from "../../memberSet.ts";
@@ -106,8 +107,7 @@ export function shownRoster(
 	const { capacity = Number.POSITIVE_INFINITY } = admission.buffer ?? {};
 	if (members.length > capacity)
 		throw badRoster(`The roster has ${members.length} members; the buffer holds ${capacity}.`);
-	const near = new Set(neighbourhoodOf(graph, self));
-	const expected = members.filter((peer) => near.has(peer));
+	const expected = neighbourhoodOf(graph, self).filter((peer) => graph.isIn(shown.members, peer));
 	const adverts = new Map(shown.adverts.map((advert) => [advert.author, advert]));
 	if (adverts.size !== expected.length || expected.some((peer) => !adverts.has(peer)))
 		throw badRoster("The roster does not show the keys of exactly this node's neighbours.");
@@ -195,9 +195,12 @@ export function edgeTagIn(
  * differing tags has a malicious end and is left out of the masks by both.
  */
 export function hasEdge({ roster: { graph }, bundles }: Sharing, u: PeerId, v: PeerId): boolean {
-	const a = edgeTagIn(graph, bundles.get(u), v);
-	const b = edgeTagIn(graph, bundles.get(v), u);
-	return a !== undefined && b !== undefined && equalBytes(a, b);
+	const [ofU, ofV] = [bundles.get(u)?.edgeTags, bundles.get(v)?.edgeTags];
+	const [atU, atV] = [TAG_BYTES * graph.matePlace(u, v), TAG_BYTES * graph.matePlace(v, u)];
+	if (ofU === undefined || ofV === undefined || atU < 0 || atV < 0) return false;
+	// Tags are public.
+	for (let i = 0; i < TAG_BYTES; i++) if (ofU[atU + i] !== ofV[atV + i]) return false;
+	return true;
 }
 
 /** Edges of a cohort that neither end masked: two positions in the graph each, the lower first. */
@@ -277,15 +280,15 @@ export function bundleLeaf(bundle: Bundle): Uint8Array {
 }
 
 export function metaLeaf(meta: InputMeta): Uint8Array {
-	return leafHash(canonical(meta));
+	return canonical(meta);
 }
 
-/** Hash of the leaf whose 64 bytes are what an opening shows and what it only binds. */
+/** The leaf whose 64 bytes are what an opening shows and what it only binds. */
 export function keyedLeaf(shown: Uint8Array, rest: Uint8Array): Uint8Array {
 	const leaf = new Uint8Array(64);
 	leaf.set(shown);
 	leaf.set(rest, 32);
-	return leafHash(leaf);
+	return leaf;
 }
 
 /** The tree over a cohort from what each member contributed. */
@@ -294,13 +297,24 @@ export function cohortTree<T>(
 	parts: ReadonlyMap<PeerId, T>,
 	leafOf: (part: T) => Uint8Array,
 ): MerkleTree {
-	return merkleTree(
-		graph.order.map((member) => {
-			const part = parts.get(member);
-			return part === undefined ? ABSENT : leafOf(part);
-		}),
-		"hashed",
+	return treeOfHashes(
+		hashesOfParts(
+			graph.order.map((member) => parts.get(member)),
+			leafOf,
+		),
 	);
+}
+
+/** Of their leaves, one behind the other. */
+function hashesOfParts<T>(parts: readonly (T | undefined)[], leafOf: (part: T) => Uint8Array): Uint8Array {
+	const present = hashesOfLeaves(parts.filter((part) => part !== undefined).map(leafOf));
+	const size = ABSENT.length;
+	const hashes = new Uint8Array(parts.length * size);
+	for (let i = 0, next = 0; i < parts.length; i++) {
+		if (parts[i] === undefined) hashes.set(ABSENT, i * size);
+		else copyBytes(hashes, i * size, present, next++ * size, size);
+	}
+	return hashes;
 }
 
 /** What somebody who is shown the parts of `members` needs besides. */
@@ -317,11 +331,10 @@ export function provesPart<T>(
 	leafOf: (part: T) => Uint8Array,
 	{ root, proof }: TreePart,
 ): boolean {
-	const leaves = new Map(
-		members.map((member) => {
-			const part = parts.get(member);
-			return [graph.positionOf(member), part === undefined ? ABSENT : leafOf(part)] as const;
-		}),
+	const positions = members.map((member) => graph.positionOf(member)).sort((a, b) => a - b);
+	const hashes = hashesOfParts(
+		positions.map((position) => parts.get(graph.order[position] as PeerId)),
+		leafOf,
 	);
-	return verifySubset(root, graph.order.length, leaves, proof);
+	return verifySubset(root, graph.order.length, positions, hashes, proof);
 }

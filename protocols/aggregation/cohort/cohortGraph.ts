@@ -17,6 +17,8 @@ export interface CohortGraph {
 	readonly order: readonly PeerId[];
 	/** @returns -1 for a stranger */
 	positionOf(member: PeerId): number;
+	/** Whether a set of the members, as messages have it (memberSet.ts), holds this one; false for a stranger. */
+	isIn(set: Uint8Array, member: PeerId): boolean;
 	/** Share holders of a member; the one at i has share i + 1. A member holds shares of its own holders. */
 	holdersOf(member: PeerId): readonly PeerId[];
 	/** Members that one is masked against; symmetric. */
@@ -100,6 +102,10 @@ class CompleteGraph implements CohortGraph {
 		return this.#positions.get(member) ?? -1;
 	}
 
+	isIn(set: Uint8Array, member: PeerId): boolean {
+		return hasBit(set, this.#positions.get(member));
+	}
+
 	holdersOf(member: PeerId): readonly PeerId[] {
 		const known = this.#others.get(member);
 		if (known !== undefined) return known;
@@ -141,6 +147,8 @@ class RingGraph implements CohortGraph {
 	readonly members: readonly PeerId[];
 	readonly order: readonly PeerId[];
 	readonly #positions: ReadonlyMap<PeerId, number>;
+	/** Places among the sorted members. */
+	readonly #ranks: ReadonlyMap<PeerId, number>;
 	readonly #parameters: RingCohort;
 	/** Nearest members by degree and position, as far as they were asked for. */
 	readonly #near = new Map<number, (readonly PeerId[] | undefined)[]>();
@@ -149,11 +157,16 @@ class RingGraph implements CohortGraph {
 		this.members = members;
 		this.order = order;
 		this.#positions = positionsIn(order);
+		this.#ranks = positionsIn(members);
 		this.#parameters = parameters;
 	}
 
 	positionOf(member: PeerId): number {
 		return this.#positions.get(member) ?? -1;
+	}
+
+	isIn(set: Uint8Array, member: PeerId): boolean {
+		return hasBit(set, this.#ranks.get(member));
 	}
 
 	holdersOf(member: PeerId): readonly PeerId[] {
@@ -242,6 +255,10 @@ class RingGraph implements CohortGraph {
 			? undefined
 			: `only ${least} survivors are left in two windows of ${width} neighbours, where ${windowSurvivors} are required`;
 	}
+}
+
+function hasBit(set: Uint8Array, bit: number | undefined): boolean {
+	return bit !== undefined && (((set[bit >> 3] ?? 0) >> (bit & 7)) & 1) === 1;
 }
 
 function positionsIn(order: readonly PeerId[]): ReadonlyMap<PeerId, number> {

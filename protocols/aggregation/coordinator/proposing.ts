@@ -100,7 +100,8 @@ class ProposePhase implements Phase {
 	/** With a screening, for members outside the roster: what it is judged by. */
 	#records: MessageOf<"records"> | undefined;
 	readonly #survivors: ReadonlySet<PeerId>;
-	readonly #judged = new Set<PeerId>();
+	/** Whose judgement is not here: asked after every message, so not looked up member by member. */
+	readonly #silent: Set<PeerId>;
 	readonly #projections = new Map<PeerId, Projection>();
 	#comparison: "none" | "asked" | "done" = "none";
 	#audit: ProjectionAudit | undefined;
@@ -124,6 +125,7 @@ class ProposePhase implements Phase {
 		this.#packed = packed;
 		this.#screening = screening;
 		this.#survivors = new Set(survivorsOf(state.context.graph, proposed.proposal));
+		this.#silent = new Set(state.context.members);
 		this.#closed = state.collection.sharing?.cohort ?? [];
 	}
 
@@ -132,7 +134,7 @@ class ProposePhase implements Phase {
 	}
 
 	missing(): readonly PeerId[] {
-		return this.#state.context.members.filter((member) => !this.#judged.has(member));
+		return [...this.#silent];
 	}
 
 	ask(peer: PeerId, _again: boolean, out: Outbox): void {
@@ -160,7 +162,7 @@ class ProposePhase implements Phase {
 			const { projection, proposalHash: hash, holds } = message;
 			const { modulusBits } = this.#state.context.config;
 			if (!equalBytes(hash, this.#hash)) return;
-			this.#judged.add(from);
+			this.#silent.delete(from);
 			if (holds) this.#holding.add(from);
 			if (projection?.author === from && isProjectionOf(projection, hash, this.#survivors, modulusBits))
 				this.#projections.set(from, projection);
@@ -210,8 +212,8 @@ class ProposePhase implements Phase {
 
 	/** A silent survivor is not waited for long: without it there is nothing to compare, and nothing is lost. */
 	#compare(waited: Waited, out: Outbox): void {
-		const silent = [...this.#survivors].filter((survivor) => !this.#judged.has(survivor));
-		if (waited.repetitions === 0 && this.#state.context.awaited(silent).length > 0) return;
+		const awaited = this.#state.context.awaited(this.missing());
+		if (waited.repetitions === 0 && awaited.some((member) => this.#survivors.has(member))) return;
 		this.#comparison = "asked";
 		if (this.#projections.size < this.#survivors.size) this.#matched();
 		else out.work(COMPARE_WORK, this.#comparisonOf(new Map()));

@@ -238,7 +238,7 @@ class SpreadPhase implements Phase {
 	readonly #collected: Collected;
 	readonly #message: MessageOf<"opening"> | MessageOf<"conviction">;
 	readonly #encoded: Uint8Array | undefined;
-	readonly #done = new Set<PeerId>();
+	readonly #silent: Set<PeerId>;
 
 	constructor(
 		collected: Collected,
@@ -248,10 +248,11 @@ class SpreadPhase implements Phase {
 		this.#collected = collected;
 		this.#message = message;
 		this.#encoded = encoded;
+		this.#silent = new Set(collected.context.members);
 	}
 
 	missing(): readonly PeerId[] {
-		return this.#collected.context.members.filter((member) => !this.#done.has(member));
+		return [...this.#silent];
 	}
 
 	/** Who voted has judged the screening; a member that restarted since gets it with the repetition. */
@@ -269,7 +270,7 @@ class SpreadPhase implements Phase {
 
 	receive(from: PeerId, message: AggregationMessage): void {
 		const { proposalHash } = this.#collected.proposed.origin;
-		if (message.kind === "done" && equalBytes(message.proposalHash, proposalHash)) this.#done.add(from);
+		if (message.kind === "done" && equalBytes(message.proposalHash, proposalHash)) this.#silent.delete(from);
 	}
 
 	next(waited: Waited): Next {

@@ -66,7 +66,7 @@ export class Holder {
 		if (openable === undefined || seed === undefined) return;
 		const { proposal, sharing } = openable;
 		// Who is not among the survivors has its self mask alone to hide a late input: it stays closed.
-		if (!survivorsOf(graph, proposal).includes(self)) return;
+		if (!graph.isIn(proposal.survivors, self)) return;
 		this.#reveal ??= signStatement<Reveal>(config.self, { kind: "reveal", proposalHash: hash, seed });
 		const parts = this.#openParts(sharing, proposal, droppedOf(graph, proposal));
 		out.send(to, { kind: "reveal", reveal: this.#reveal, parts });

@@ -19,7 +19,7 @@ import {
 	type UnsealedShare,
 } from "../../../crypto/verifiableSharing.ts";
 import type { PeerId } from "../../contract.ts";
-import { decodeMembers } from "../../memberSet.ts";
+import { decodeMembers, encodeMembers } from "../../memberSet.ts";
 import {
 	bundleFlaw,
 	bundleLeaf,
@@ -506,8 +506,9 @@ export class Contributor {
 			this.#sendInput(out);
 			return;
 		}
-		const shared = new Set(cohort);
-		const flaw = this.#shareSetFlaw(roster, shared, message);
+		const bundles = new Map([...this.#bundles].filter(([dealer]) => graph.isIn(message.cohort, dealer)));
+		const sharing = { roster, cohort, bundles, shareSetHash: header.shareSetHash };
+		const flaw = this.#shareSetFlaw(sharing, message);
 		if (flaw !== undefined) {
 			// A member left out of U2 may simply have missed the sharings.
 			if (cohort.includes(config.self.peer)) {
@@ -515,7 +516,7 @@ export class Contributor {
 			}
 			return;
 		}
-		this.sharing = { roster, cohort, bundles: this.#bundlesIn(shared), shareSetHash: header.shareSetHash };
+		this.sharing = sharing;
 		// Complaints are over: nobody is shown these any more.
 		this.#dealt = undefined;
 		if (this.#retired || !cohort.includes(config.self.peer)) return;
@@ -523,26 +524,20 @@ export class Contributor {
 		out.output({ kind: "input_wanted", sid: roster.sid, cohort });
 	}
 
-	/** Of this node and its neighbours in U2. */
-	#bundlesIn(shared: ReadonlySet<PeerId>): Map<PeerId, Bundle> {
-		return new Map([...this.#bundles].filter(([dealer]) => shared.has(dealer)));
-	}
-
 	#shareSetFlaw(
-		roster: Roster,
-		shared: ReadonlySet<PeerId>,
+		{ roster, cohort, bundles }: Sharing,
 		{ header, cohort: bits, root, proof, opened }: MessageOf<"shareSet">,
 	): string | undefined {
 		const { config, graph, self } = this.#context;
-		if (shared.size < config.minimumSurvivors) return "it has too few members";
-		if (roster.members.filter((member) => shared.has(member)).length < shared.size)
+		if (cohort.length < config.minimumSurvivors) return "it has too few members";
+		const listed = encodeMembers(graph.members, roster.members);
+		if (bits.some((byte, i) => (byte & ~(listed[i] as number)) !== 0))
 			return "it has members that are not in the roster";
-		const holders = new Set(graph.holdersOf(self));
 		for (const dealer of neighbourhoodOf(graph, self)) {
-			if (!shared.has(dealer)) continue;
+			if (!graph.isIn(bits, dealer)) continue;
 			const bundle = this.#bundles.get(dealer);
 			if (bundle === undefined) return `this node never saw the sharing of ${dealer}`;
-			if (!holders.has(dealer) || this.#held.has(dealer)) continue;
+			if (this.#held.has(dealer) || graph.holderPlace(self, dealer) < 0) continue;
 			const answer = opened.find(({ author, holder }) => author === dealer && holder === self);
 			const share = answer && soundOpenedShare(roster, bundle, answer);
 			if (share === undefined)
@@ -551,7 +546,7 @@ export class Contributor {
 		}
 		if (!equalBytes(header.shareSetHash, shareSetHashOf(roster.sid, bits, root)))
 			return "it is not the one that was signed";
-		return provesPart(graph, neighbourhoodOf(graph, self), this.#bundlesIn(shared), bundleLeaf, {
+		return provesPart(graph, neighbourhoodOf(graph, self), bundles, bundleLeaf, {
 			root,
 			proof,
 		})

@@ -7,7 +7,7 @@ import { encodeHeld, type HeldPart, type HeldSession } from "../heldSession.ts";
 import type { AggregationTaskResult } from "../masking.ts";
 import type { Evidence, MessageOf, Projection, Proposal, Proposed } from "../messages.ts";
 import type { Outbox } from "../outbox.ts";
-import { evidenceFlaw, proposalFlaw, proposalHash, survivorsOf } from "../proposal.ts";
+import { evidenceFlaw, proposalFlaw, proposalHash } from "../proposal.ts";
 import { openedClaims, type Screener } from "../screening/screener.ts";
 import { projectionSeed, vectorHash } from "../sessionId.ts";
 import { canonical, signStatement } from "../statements.ts";
@@ -217,7 +217,7 @@ export class Judge {
 	}
 
 	#survives(proposal: Proposal): boolean {
-		return survivorsOf(this.#context.graph, proposal).includes(this.#context.self);
+		return this.#context.graph.isIn(proposal.survivors, this.#context.self);
 	}
 
 	/** Tells the coordinator; a survivor adds projections of its masked input, which the sum is compared with. */

@@ -113,7 +113,6 @@ export interface RoundSum
 export class SecureSum implements RoundSum {
 	readonly #options: SecureSumOptions;
 	readonly #decision: SumDecision;
-	readonly #others: readonly PeerId[];
 	readonly #sessions = new Map<number, AggregationSession>();
 	readonly #held: Map<number, ByteParts>;
 	/** Iterations whose session was taken up from the disk. */
@@ -137,10 +136,9 @@ export class SecureSum implements RoundSum {
 	/** @throws AlthingError `aggregation.bad_configuration` | `decision.electorate` */
 	constructor(options: SecureSumOptions) {
 		this.#options = options;
-		const { self, electorate, rulesOf } = options;
+		const { rulesOf } = options;
 		if (rulesOf !== undefined) checkConfig(this.#configOf(rulesOf(0), 0, new Uint8Array(32)));
 		this.#held = new Map(options.held);
-		this.#others = electorate.members.filter((member) => member !== self.peer);
 		this.#decision = new SumDecision(
 			{ ...options, timing: timingOf(options), isLast: rulesOf === undefined },
 			{
@@ -334,7 +332,8 @@ export class SecureSum implements RoundSum {
 		this.#sessions.set(iteration, session);
 		// A new session knows of no link that is down.
 		const { alive } = this.#decision;
-		for (const peer of this.#others) if (!alive.has(peer)) session.connectivity(peer, false);
+		for (const peer of config.electorate.members)
+			if (!alive.has(peer) && peer !== config.self.peer) session.connectivity(peer, false);
 		return session;
 	}
 

@@ -105,7 +105,6 @@ export class SumDecision {
 	readonly #decision: Decision;
 	readonly #pace: Pace;
 	readonly #isQuorum: QuorumRule;
-	readonly #others: readonly PeerId[];
 	readonly #alive = new Set<PeerId>();
 	readonly #records: SumRecord[];
 	/** By hex of their hash: what this member holds, has voted for, or was proven to have been voted for. */
@@ -155,10 +154,14 @@ export class SumDecision {
 			pauseMs: PAUSE_MS,
 			isOver: (elapsedMs, factor) => this.#isOver(elapsedMs, factor),
 		});
-		this.#others = electorate.members.filter((member) => member !== self.peer);
 		const linked = new Set(options.linked ?? []);
 		for (const member of electorate.members)
 			if (member === self.peer || linked.has(member)) this.#alive.add(member);
+	}
+
+	get #others(): PeerId[] {
+		const { electorate, self } = this.#options;
+		return electorate.members.filter((member) => member !== self.peer);
 	}
 
 	get iteration(): number {
@@ -304,7 +307,8 @@ export class SumDecision {
 		} else if (this.value === undefined && isDue) {
 			// The certificate came without what it is about.
 			this.#beatMs = this.#nowMs;
-			const peer = this.#others[Math.floor(this.#nowMs / this.#timing.heartbeatMs) % this.#others.length];
+			const others = this.#others;
+			const peer = others[Math.floor(this.#nowMs / this.#timing.heartbeatMs) % others.length];
 			const message = { iteration: 0, asks: true, statements: [], certificates: [] };
 			if (peer !== undefined) out.send(peer, { kind: "decision", message, values: [] });
 		}
