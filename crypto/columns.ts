@@ -33,14 +33,22 @@ export function textColumn(texts: readonly string[]): Column {
 	return column(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length), sizeBytes);
 }
 
-/** A view. */
+/** A view. @throws AlthingError `crypto.bad_length` for a row that is not there */
 export function rowOf({ bytes, sizeBytes, strideBytes }: Column, row: number): Uint8Array {
+	if (row * strideBytes + sizeBytes > bytes.length)
+		throw new AlthingError("crypto.bad_length", `A column has no row ${row}.`);
 	return bytes.subarray(row * strideBytes, row * strideBytes + sizeBytes);
 }
 
 /** Views of the same bytes of every row. */
 export function partOfRows({ bytes, strideBytes }: Column, from: number, sizeBytes: number): Column {
 	return column(bytes.subarray(from), sizeBytes, strideBytes);
+}
+
+/** Copies so many rows to the same rows of another column, which are as long. */
+export function copyRows(count: number, to: Column, source: Column): void {
+	for (let i = 0; i < count; i++)
+		copyBytes(to.bytes, i * to.strideBytes, source.bytes, i * source.strideBytes, source.sizeBytes);
 }
 
 /** Copies a few bytes, for which a view costs more than a loop. */

@@ -35,8 +35,8 @@ export function sha256OfEach(count: number, ...parts: readonly MessagePart[]): C
 		sizeBytes += sizeOf(part);
 		if (part instanceof Uint8Array) continue;
 		fits &&= part.strideBytes <= MOST_BYTES;
-		if (count > 0 && part.bytes.length < (count - 1) * part.strideBytes + part.sizeBytes)
-			throw new AlthingError("crypto.bad_length", `A column has fewer than ${count} rows.`);
+		// Or the kernel would hash what it was given before.
+		if (count > 0) rowOf(part, count - 1);
 	}
 	if (areFew(count) || !fits || sizeBytes > MOST_BYTES)
 		return oneByOne(count, (i) => sha256(...parts.map((part) => rowIn(part, i))));
@@ -102,7 +102,9 @@ function rowIn(part: MessagePart, row: number): Uint8Array {
 
 function fieldIn(field: EachField, row: number): Uint8Array | string | number {
 	if (typeof field !== "object" || field instanceof Uint8Array) return field;
-	return "bytes" in field ? rowOf(field, row) : (field[row] as string | number);
+	const value = "bytes" in field ? rowOf(field, row) : field[row];
+	if (value === undefined) throw new AlthingError("crypto.bad_length", `A field has no row ${row}.`);
+	return value;
 }
 
 function encoded(field: EachField): MessagePart[] {

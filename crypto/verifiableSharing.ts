@@ -27,7 +27,7 @@
 import { createCipheriv } from "node:crypto";
 import { AEAD_TAG_BYTES } from "./aead.ts";
 import { cipherKey } from "./cipherKey.ts";
-import { type Column, column, columnOf, copyBytes, partOfRows, rowOf } from "./columns.ts";
+import { type Column, column, columnOf, copyBytes, copyRows, partOfRows, rowOf } from "./columns.ts";
 import { equalBytes } from "./encoding.ts";
 import { AlthingError } from "./error.ts";
 import { evaluate, linearCombination, multiplyByPublic, weightsAtZero } from "./gf256.ts";
@@ -40,7 +40,8 @@ export const SHARE_BYTES = 80;
 /** Of one of a share's three parts. */
 export const PART_SALT_BYTES = 16;
 export const SHARE_SALT_BYTES = 3 * PART_SALT_BYTES;
-export const SEALED_SHARE_BYTES = SHARE_BYTES + SHARE_SALT_BYTES + AEAD_TAG_BYTES;
+const PLAIN_SHARE_BYTES = SHARE_BYTES + SHARE_SALT_BYTES;
+export const SEALED_SHARE_BYTES = PLAIN_SHARE_BYTES + AEAD_TAG_BYTES;
 /** A leaf's hash, which is all that is public of a share. */
 export const SHARE_LEAF_BYTES = 32;
 export const MAX_HOLDERS = 255;
@@ -95,8 +96,8 @@ export function dealShares(request: {
 	readonly context: Uint8Array;
 	readonly seedCommitment: Uint8Array;
 	readonly random: (length: number) => Uint8Array;
-	/** Encrypts a share and its salts for its holder; zeros for one that gets none. */
-	readonly seal: (index: number, plain: Uint8Array) => Uint8Array;
+	/** Encrypts each holder's share and salts, a row for each, to {@link SEALED_SHARE_BYTES}; zeros for one that gets none. */
+	readonly seal: (plain: Column) => Uint8Array;
 }): DealtSharing {
 	const { secret, holders, threshold, context, seedCommitment, random, seal } = request;
 	checkParameters(holders, threshold);
@@ -114,16 +115,11 @@ export function dealShares(request: {
 	});
 	const indices = Array.from({ length: holders }, (_, position) => position + 1);
 	const leaves = leavesOf(context, indices, shares, salts).bytes;
-	const sealed = new Uint8Array(holders * SEALED_SHARE_BYTES);
-	const plain = new Uint8Array(SHARE_BYTES + SHARE_SALT_BYTES);
-	for (let position = 0; position < holders; position++) {
-		const index = position + 1;
-		const { share, salt } = saltedShareOf(index);
-		plain.set(share);
-		plain.set(salt, SHARE_BYTES);
-		sealed.set(seal(index, plain), position * SEALED_SHARE_BYTES);
-	}
-	plain.fill(0);
+	const plain = column(new Uint8Array(holders * PLAIN_SHARE_BYTES), PLAIN_SHARE_BYTES);
+	copyRows(holders, partOfRows(plain, 0, SHARE_BYTES), shares);
+	copyRows(holders, partOfRows(plain, SHARE_BYTES, SHARE_SALT_BYTES), salts);
+	const sealed = seal(plain);
+	plain.bytes.fill(0);
 	const tree = sharingTree(leaves, sealed);
 	const challenge = challengeOf(hashFields(CHALLENGE_DOMAIN, context, tree.root, seedCommitment));
 	const response = new Uint32Array(threshold * CHECK_WORDS);
@@ -149,14 +145,14 @@ export function dealShares(request: {
  */
 export function sharingTree(leaves: Uint8Array, sealed: Uint8Array): MerkleTree {
 	const holders = leaves.length / SHARE_LEAF_BYTES;
-	const ofLeaves = leafHashes(holders, column(leaves, SHARE_LEAF_BYTES)).bytes;
-	const ofSealed = leafHashes(holders, column(sealed, SEALED_SHARE_BYTES)).bytes;
-	const hashes = new Uint8Array(2 * ofLeaves.length);
-	for (let at = 0; at < ofLeaves.length; at += HASH_BYTES) {
-		copyBytes(hashes, 2 * at, ofLeaves, at, HASH_BYTES);
-		copyBytes(hashes, 2 * at + HASH_BYTES, ofSealed, at, HASH_BYTES);
-	}
-	return treeOfHashes(hashes);
+	const pairs = column(new Uint8Array(2 * holders * HASH_BYTES), 2 * HASH_BYTES);
+	copyRows(holders, partOfRows(pairs, 0, HASH_BYTES), leafHashes(holders, column(leaves, SHARE_LEAF_BYTES)));
+	copyRows(
+		holders,
+		partOfRows(pairs, HASH_BYTES, HASH_BYTES),
+		leafHashes(holders, column(sealed, SEALED_SHARE_BYTES)),
+	);
+	return treeOfHashes(pairs.bytes);
 }
 
 /** What the path of a sealed share proves of the share inside. */

@@ -200,7 +200,8 @@ export class AggregationSession {
 	}
 
 	#deliver(from: PeerId, message: AggregationMessage, blob: Uint8Array | undefined, out: Outbox): void {
-		if (!this.#context.members.includes(from)) {
+		const { graph, members } = this.#context;
+		if (graph.positionOf(from) < 0 && !members.includes(from)) {
 			out.fault(from, "not_a_member", `${from} is no participant of this job; its message is ignored.`);
 			return;
 		}

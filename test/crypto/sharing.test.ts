@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { beforeEach, expect, test, vi } from "vitest";
+import { type Column, rowOf } from "../../crypto/columns.ts";
 import { toHex } from "../../crypto/encoding.ts";
 import { double, evaluate, multiplyByPublic, weightsAtZero } from "../../crypto/gf256.ts";
 import { hashFields } from "../../crypto/hash.ts";
@@ -77,7 +78,14 @@ test("polynomials are worth what Horner's rule says, sixteen at a time", () => {
 const context = hashFields("session and dealer");
 const seedCommitment = new Uint8Array(32).fill(7);
 /** Stands for encryption: what is sealed is told from the share by its first byte alone. */
-const seal = (index: number, plain: Uint8Array) => Uint8Array.of(index, ...plain, ...new Uint8Array(15));
+const seal = (plain: Column) =>
+	new Uint8Array(
+		Buffer.concat(
+			Array.from({ length: plain.bytes.length / plain.sizeBytes }, (_, i) =>
+				Uint8Array.of(i + 1, ...rowOf(plain, i), ...new Uint8Array(15)),
+			),
+		),
+	);
 const sealedOf = ({ sealed }: DealtSharing, index: number) =>
 	sealed.subarray((index - 1) * SEALED_SHARE_BYTES, index * SEALED_SHARE_BYTES);
 const sharesOf = ({ leaves, shareOf }: DealtSharing) =>
@@ -265,6 +273,43 @@ test("the path of a sealed share tells which share its dealer committed to", () 
 	);
 });
 
+test("among many sealed shares, those that are changed or malformed fail, and they alone", () => {
+	const sharings = Array.from({ length: 40 }, () => deal(40, 21).sharing);
+	const shown = sharings.map((sharing, i) => ({
+		root: sharing.root,
+		holders: 40,
+		index: i + 1,
+		sealed: sealedOf(sharing, i + 1),
+		path: sharingTree(sharing.leaves, sharing.sealed).proof(2 * i + 1),
+	}));
+	const failed = (results: readonly unknown[]) => results.flatMap((result, i) => (result ? [] : [i]));
+	const bent = [
+		{ sealed: new Uint8Array() },
+		{ index: 0 },
+		{ path: new Uint8Array(32) },
+		{ root: randomBytes(32) },
+	];
+	expect(failed(committedShares(shown.map((one, i) => ({ ...one, ...bent[i / 5] }))))).toEqual([
+		0, 5, 10, 15,
+	]);
+	const claims = committedShares(shown).map((committed, i) => {
+		const { root, response, shareOf } = sharings[i] as DealtSharing;
+		expect(committed?.proof).toEqual(shareOf(i + 1).proof);
+		const claim = { context, seedCommitment, root, response, threshold: 21, holders: 40 };
+		return { ...claim, ...shareOf(i + 1), committed: committed as CommittedShare };
+	});
+	expect(failed(checkUnsealed(claims))).toEqual([]);
+	const wrong = [
+		{ share: new Uint8Array() },
+		{ salt: randomBytes(48) },
+		{ response: randomBytes(16 * 21) },
+		{ context: randomBytes(5) },
+	];
+	expect(failed(checkUnsealed(claims.map((one, i) => ({ ...one, ...wrong[i / 7] }))))).toEqual([
+		0, 7, 14, 21,
+	]);
+});
+
 test("a holder that gets no share has zeros in its place, which are bound like the others", () => {
 	const sharing = dealShares({
 		secret: randomBytes(64),
@@ -273,7 +318,7 @@ test("a holder that gets no share has zeros in its place, which are bound like t
 		context,
 		seedCommitment,
 		random: randomBytes,
-		seal: (index, plain) => (index === 3 ? new Uint8Array() : seal(index, plain)),
+		seal: (plain) => seal(plain).fill(0, 2 * SEALED_SHARE_BYTES, 3 * SEALED_SHARE_BYTES),
 	});
 	expect(sealedOf(sharing, 3)).toEqual(new Uint8Array(SEALED_SHARE_BYTES));
 	expect(sharingTree(sharing.leaves, sharing.sealed).root).toEqual(sharing.root);

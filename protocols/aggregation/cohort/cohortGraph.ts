@@ -237,6 +237,8 @@ class RingGraph implements CohortGraph {
 			counts[first] = count;
 			count += (present[(first + width) % size] as number) - (present[first] as number);
 		}
+		// Nearly always, even the emptiest window twice is enough.
+		if (2 * Math.min(...counts) >= windowSurvivors) return undefined;
 		// Of all windows from a position on, the emptiest: what a window whose ring is not closed before it meets.
 		const emptiest = Uint16Array.from(counts);
 		for (let i = size - 2; i >= 0; i--)

@@ -1,8 +1,9 @@
 /** A participant's phases 0 to 2: keys, verifiable sharing, masked input. */
 
 import { open, seal } from "../../../crypto/aead.ts";
+import { openEach, sealEach } from "../../../crypto/aeadEach.ts";
 import { type AgreementKey, agree, agreeWithEach, generateAgreementKey } from "../../../crypto/agreement.ts";
-import { rowOf } from "../../../crypto/columns.ts";
+import { columnOf, rowOf } from "../../../crypto/columns.ts";
 import { equalBytes } from "../../../crypto/encoding.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { isReduced } from "../../../crypto/ringPacking.ts";
@@ -14,6 +15,7 @@ import {
 	type DealtShare,
 	type DealtSharing,
 	dealShares,
+	SEALED_SHARE_BYTES,
 	type SealedShare,
 	SHARE_BYTES,
 	type UnsealedShare,
@@ -292,11 +294,13 @@ export class Contributor {
 			context: sharingContext(roster.sid, self.peer),
 			seedCommitment: commitment,
 			random,
-			seal: (index, plain) => {
-				const sealing = sealingKeys.get(holders[index - 1] as PeerId);
-				if (sealing === undefined) return new Uint8Array();
-				return seal(sealing, ONLY_NONCE, plain, rowOf(data, index - 1));
-			},
+			seal: (plain) =>
+				sealEach(
+					holders.map((holder) => sealingKeys.get(holder)),
+					ONLY_NONCE,
+					plain,
+					data,
+				).bytes,
 		});
 		secret.fill(0);
 		// They lie beside keys that are kept.
@@ -423,17 +427,20 @@ export class Contributor {
 	#keepShares(roster: Roster, sealed: readonly CommittedSealed[], out: Outbox): void {
 		const { sid, threshold } = roster;
 		const dealers = sealed.map(({ share }) => share.bundle.author);
-		const data = sealedData(sid, dealers, this.#context.self);
-		const contexts = sharingContexts(sid, dealers);
-		const claims = sealed.map(
-			({ share: { bundle, root, holders, index, sealed }, committed }, i): UnsealedShare => {
-				const plain = this.#unsealed(bundle.author, sealed, rowOf(data, i));
-				const [share, salt] = [plain.subarray(0, SHARE_BYTES), plain.subarray(SHARE_BYTES)];
-				const { response, seedCommitment } = bundle;
-				const context = rowOf(contexts, i);
-				return { context, root, response, seedCommitment, threshold, holders, index, share, salt, committed };
-			},
+		const unsealed = this.#unsealed(
+			sid,
+			dealers,
+			sealed.map(({ share }) => share.sealed),
 		);
+		const contexts = sharingContexts(sid, dealers);
+		const claims = sealed.map(({ share: { bundle, root, holders, index }, committed }, i): UnsealedShare => {
+			// Whatever a dealer put inside, the outcome is the same: no share, hence a complaint.
+			const plain = unsealed[i] ?? new Uint8Array();
+			const [share, salt] = [plain.subarray(0, SHARE_BYTES), plain.subarray(SHARE_BYTES)];
+			const { response, seedCommitment } = bundle;
+			const context = rowOf(contexts, i);
+			return { context, root, response, seedCommitment, threshold, holders, index, share, salt, committed };
+		});
 		for (const [i, isSound] of checkUnsealed(claims).entries()) {
 			const dealer = dealers[i] as PeerId;
 			const { index, share, salt, committed } = claims[i] as UnsealedShare;
@@ -450,18 +457,18 @@ export class Contributor {
 		}
 	}
 
-	/** Share and salt; no bytes for what does not open. */
-	#unsealed(dealer: PeerId, sealed: Uint8Array, data: Uint8Array): Uint8Array {
-		const opening = this.#openingKeys.get(dealer) as Uint8Array;
-		this.#openingKeys.delete(dealer);
-		try {
-			return open(opening, ONLY_NONCE, sealed, data);
-		} catch {
-			// Whatever a dealer put inside, the outcome is the same: no share, hence a complaint.
-			return new Uint8Array();
-		} finally {
-			opening?.fill(0);
-		}
+	/** Share and salt from each dealer, whose key is used up; undefined for what does not open. */
+	#unsealed(
+		sid: Uint8Array,
+		dealers: readonly PeerId[],
+		sealed: readonly Uint8Array[],
+	): (Uint8Array | undefined)[] {
+		const keys = dealers.map((dealer) => this.#openingKeys.get(dealer));
+		const data = sealedData(sid, dealers, this.#context.self);
+		const unsealed = openEach(keys, ONLY_NONCE, columnOf(sealed, SEALED_SHARE_BYTES), data);
+		for (const key of keys) key?.fill(0);
+		for (const dealer of dealers) this.#openingKeys.delete(dealer);
+		return unsealed;
 	}
 
 	/**

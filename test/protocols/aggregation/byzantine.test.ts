@@ -41,8 +41,8 @@ vi.mock("../../../crypto/verifiableSharing.ts", async (original) => {
 		...real,
 		dealShares: (request: Parameters<typeof real.dealShares>[0]) => {
 			const lie = liars.get(request.random);
-			const seal: typeof request.seal = (i, plain) =>
-				lie === "seals zeros" && i === 2 ? new Uint8Array() : request.seal(i, plain);
+			const zeros = lie === "seals zeros" ? real.SEALED_SHARE_BYTES : 0;
+			const seal: typeof request.seal = (plain) => request.seal(plain).fill(0, zeros, 2 * zeros);
 			const secret = request.secret.slice();
 			if (lie === "shares another seed") secret[0]! ^= 1;
 			return real.dealShares({ ...request, seal, secret });

@@ -147,3 +147,20 @@ describe("a set of members", () => {
 		expect(decodeMembers(members, Uint8Array.of(0, 0, 8))).toEqual(["peer-19"]);
 	});
 });
+
+test.each<CohortParameters>([SPARSE, { ...SPARSE, holders: 18 }, { graph: "complete" }])(
+	"places among holders and mates, and in sets, are those in their lists: %o",
+	(parameters) => {
+		const graph = cohortGraph([...members], parameters, seed);
+		const some = members.filter((_, i) => i % 3 !== 1);
+		const set = encodeMembers(members, some);
+		for (const member of [...members, "stranger"]) {
+			expect(graph.isIn(set, member)).toBe(some.includes(member));
+			expect(graph.isIn(new Uint8Array(), member)).toBe(false);
+			for (const other of [...members, "stranger"]) {
+				expect(graph.holderPlace(member, other)).toBe(graph.holdersOf(member).indexOf(other));
+				expect(graph.matePlace(member, other)).toBe(graph.matesOf(member).indexOf(other));
+			}
+		}
+	},
+);
