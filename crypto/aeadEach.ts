@@ -1,7 +1,8 @@
 /**
  * The AES-256-GCM of aead.ts for many short messages that each have a key of their own, such as one for each neighbour in
  * a cohort: in WebAssembly (shortGcm.wat), constant in time. node:crypto makes two objects and several buffers for each,
- * which takes three times as long. Few messages, and those of other sizes, go to node:crypto all the same.
+ * which takes three times as long. Messages of other sizes go to node:crypto all the same, and so do all in a thread
+ * that never has many.
  */
 import { AEAD_TAG_BYTES, open, seal } from "./aead.ts";
 import { type Column, column, rowOf } from "./columns.ts";
@@ -16,7 +17,7 @@ const BLOCK_BYTES = 16;
 /** Of a text, and of its associated data. */
 const MOST_BYTES = 512;
 /** Fewer messages do not earn back what compiling the kernel takes. */
-const LEAST_TOGETHER = 16;
+const LEAST_TO_COMPILE = 16;
 
 /**
  * {@link seal} of each row, under its own key and with its own associated data.
@@ -90,8 +91,9 @@ function gcmFor(
 	dataBytes: number,
 	textBytes: number,
 ): Gcm | undefined {
-	if (keys.length < LEAST_TOGETHER || nonce.length !== NONCE_BYTES) return undefined;
-	if (keys.some((key) => key !== undefined && key.length !== KEY_BYTES)) return undefined;
+	if (instance === undefined && keys.length < LEAST_TO_COMPILE) return undefined;
+	if (nonce.length !== NONCE_BYTES || keys.some((key) => key !== undefined && key.length !== KEY_BYTES))
+		return undefined;
 	const fits = (size: number) => size > 0 && size <= MOST_BYTES && size % BLOCK_BYTES === 0;
 	return fits(dataBytes) && fits(textBytes) ? new Gcm(nonce, dataBytes, textBytes) : undefined;
 }

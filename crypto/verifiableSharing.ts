@@ -26,9 +26,8 @@
  */
 import { createCipheriv } from "node:crypto";
 import { AEAD_TAG_BYTES } from "./aead.ts";
-import { cipherKey } from "./cipherKey.ts";
 import { type Column, column, columnOf, copyBytes, copyRows, partOfRows, rowOf } from "./columns.ts";
-import { equalBytes } from "./encoding.ts";
+import { equalBytes, toHex } from "./encoding.ts";
 import { AlthingError } from "./error.ts";
 import { evaluate, linearCombination, multiplyByPublic, weightsAtZero } from "./gf256.ts";
 import { hashFields } from "./hash.ts";
@@ -433,7 +432,8 @@ const NO_CHALLENGE = new Uint8Array(SHARED_SECRET_BYTES * CHECKS);
 
 /** E as 64 columns of 16 bytes: column b multiplies secret byte b in all 16 checks. */
 function challengeOf(key: Uint8Array): Uint8Array {
-	const cipher = createCipheriv("aes-256-ctr", cipherKey(key), FIRST_COUNTER);
+	// The key is public. As text it is taken without a KeyObject, which costs as much as the cipher.
+	const cipher = createCipheriv("aes-256-ctr", toHex(key), FIRST_COUNTER, { encoding: "hex" });
 	return cipher.update(NO_CHALLENGE);
 }
 

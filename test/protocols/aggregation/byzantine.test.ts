@@ -171,6 +171,15 @@ describe("a participant", () => {
 		expectReleased(cohort, ALL, ALL);
 	});
 
+	test("is named all the same among so many that their shares are checked together", () => {
+		const all = Array.from({ length: 18 }, (_, i) => i);
+		const cohort = new CohortSimulation({ members: all.length, configure: dealer(3, "seals zeros") });
+		cohort.runUntilEnded();
+		expect(blamed(cohort, 1)).toEqual(["3 aggregation.bad_share"]);
+		expect(blamed(cohort, 2)).toEqual([]);
+		expectReleased(cohort, all, all);
+	});
+
 	test("whose sealed share is bad and that does not open it is left out of U2", () => {
 		const cohort = new CohortSimulation({ minimumSurvivors: 3, configure: dealer(3, "seals zeros") });
 		corrupt(cohort, 3, "openShares", () => null);
