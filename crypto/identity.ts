@@ -121,7 +121,7 @@ export function verifySignatures(
 	if (signatures.length !== signers.length * SIGNATURE_BYTES) return false;
 	const digest = hash("sha256", message, "binary");
 	return signers.every((peer, i) =>
-		isSignature(peer, message, digest, signatures.subarray(i * SIGNATURE_BYTES, (i + 1) * SIGNATURE_BYTES)),
+		isSignature(peer, message, digest, signatures.slice(i * SIGNATURE_BYTES, (i + 1) * SIGNATURE_BYTES)),
 	);
 }
 

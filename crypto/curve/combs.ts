@@ -69,8 +69,9 @@ class Combs {
 
 	#verify(publicKey: Uint8Array, comb: Uint8Array, message: Uint8Array, signature: Uint8Array): boolean {
 		if (signature.length !== 2 * POINT_BYTES) return false;
-		const r = signature.subarray(0, POINT_BYTES);
-		this.#s.set(signature.subarray(POINT_BYTES));
+		// Copies: a view of so few bytes would have V8 allocate a buffer for them.
+		const r = signature.slice(0, POINT_BYTES);
+		this.#s.set(signature.slice(POINT_BYTES));
 		if (integerOf(this.#s) >= ORDER || isSmallOrder(r)) return false;
 		const k = Buffer.from(hash("sha512", Buffer.concat([r, publicKey, message]), "binary"), "binary");
 		this.#k.set(encodedInteger(BigInt(`0x${k.reverse().toString("hex")}`) % ORDER));

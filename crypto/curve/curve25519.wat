@@ -816,7 +816,7 @@
   (func $completeT
     (call $multiply (global.get $T) (global.get $E) (global.get $H)))
 
-  (func $doublePoint
+  (func $doublePoint (@inlines)
     (call $sumAndDifference (call $squared (global.get $Y)) (call $squared (global.get $X)) (global.get $H) (global.get $G))
     (call $loosely (global.get $E) (global.get $X) (global.get $X) (f64.const 1))
     (call $loosely (global.get $F) (global.get $Z) (global.get $Z) (f64.const 1))
@@ -825,7 +825,7 @@
     (call $loosely (global.get $F) (global.get $F) (global.get $G) (f64.const -1))
     (call $complete))
 
-  (func $addAddend
+  (func $addAddend (@inlines)
     (call $loosely (global.get $H) (global.get $Y) (global.get $X) (f64.const 1))
     (call $loosely (global.get $E) (global.get $Y) (global.get $X) (f64.const -1))
     (call $sumAndDifference (call $product (global.get $H) (global.get $plus)) (call $product (global.get $E) (global.get $minus)) (global.get $H) (global.get $E))
