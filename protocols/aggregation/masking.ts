@@ -24,7 +24,7 @@ import {
 	type VectorPiece,
 } from "./pieces.ts";
 import type { NormStatement } from "./screening/normProof.ts";
-import { pairSeeds, selfMaskKey } from "./sessionId.ts";
+import { pairSeeds, selfMaskKeysOf } from "./sessionId.ts";
 
 interface Ring {
 	readonly length: number;
@@ -394,7 +394,7 @@ function* unmask(task: UnmaskTask): Steps<Uint32Array> {
 
 /** Keys of the survivors' self masks, in the order of their seeds. */
 export function selfMaskKeys({ sid, selfSeeds }: MaskRemoval): Uint8Array[] {
-	return selfSeeds.map((seed) => selfMaskKey(sid, seed));
+	return selfMaskKeysOf(sid, selfSeeds);
 }
 
 /** Keys of the survivors' masks towards members that dropped out. */

@@ -170,9 +170,22 @@ export function edgeTags(sid: Uint8Array, seeds: readonly Uint8Array[]): Column 
 	return partOfRows(hashes, 0, 16);
 }
 
+const SELF_MASK = `${DOMAIN} self mask`;
+
 /** AES-256 key of the mask expanded from a self seed, which is committed to and feeds the beacon besides. */
 export function selfMaskKey(sid: Uint8Array, seed: Uint8Array): Uint8Array {
-	return deriveKey(seed, sid, `${DOMAIN} self mask`);
+	return deriveKey(seed, sid, SELF_MASK);
+}
+
+/** {@link selfMaskKey} of each seed of 32 bytes. */
+export function selfMaskKeysOf(sid: Uint8Array, seeds: readonly Uint8Array[]): Uint8Array[] {
+	const [keys] = deriveKeysOfEach(
+		seeds,
+		sid,
+		seeds.map(() => SELF_MASK),
+		1,
+	) as [Column];
+	return seeds.map((_, i) => rowOf(keys, i));
 }
 
 /** Seed of the projections: known only once every masked input is committed in the proposal. */
