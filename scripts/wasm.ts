@@ -6,6 +6,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
 import loadWabt from "wabt";
+import { inlined } from "./wasmInlining.ts";
 
 const root = join(import.meta.dirname, "..");
 
@@ -18,11 +19,13 @@ export const WASM_TEXTS: Readonly<Record<string, string>> = {
 	"crypto/curve/curve25519": "CURVE25519_BYTES",
 	"crypto/circuits/transfer/transposition": "TRANSPOSITION_BYTES",
 	"crypto/gf256Evaluation": "GF256_EVALUATION_BYTES",
+	"crypto/hashLanes": "HASH_LANES_BYTES",
 	"crypto/intersection/transfer/rowHash": "ROW_HASH_BYTES",
 	"crypto/maskAddition": "MASK_ADDITION_BYTES",
 	"crypto/products/residues": "RESIDUES_BYTES",
 	"crypto/ringPackingBits": "RING_PACKING_BITS_BYTES",
 	"crypto/ringProjectionSums": "RING_PROJECTION_SUMS_BYTES",
+	"crypto/shortGcm": "SHORT_GCM_BYTES",
 	"crypto/subsetLookup": "SUBSET_LOOKUP_BYTES",
 	"src/learning/vectors/passes": "PASSES_BYTES",
 	"src/privacy/samplers/wasmNoise": "WASM_NOISE_BYTES",
@@ -43,10 +46,13 @@ export async function assembledModule(path: string): Promise<string> {
 	const constant = WASM_TEXTS[path] as string;
 	const parts = [
 		`/** ${name} as bytes, base64. Written by \`npm run wasm\`: change the text, not this. */`,
-		`export const ${constant} =\n\t"${await assembled(name, text)}";`,
+		`export const ${constant} =\n\t"${await assembled(name, inlined(text))}";`,
 	];
 	if (text.includes(FUSED)) {
-		const unfused = await assembled(name, text.replaceAll(FUSED, "(call $remainder "));
+		const unfused = await assembled(
+			name,
+			text.replaceAll(FUSED, "(call $remainder ").replaceAll("(@inlines)", ""),
+		);
 		parts.push("", "/** For processors without fused multiply-add. */");
 		parts.push(`export const UNFUSED_${constant} =\n\t"${unfused}";`);
 	}

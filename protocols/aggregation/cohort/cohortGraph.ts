@@ -17,10 +17,15 @@ export interface CohortGraph {
 	readonly order: readonly PeerId[];
 	/** @returns -1 for a stranger */
 	positionOf(member: PeerId): number;
+	/** Whether a set of the members, as messages have it (memberSet.ts), holds this one; false for a stranger. */
+	isIn(set: Uint8Array, member: PeerId): boolean;
 	/** Share holders of a member; the one at i has share i + 1. A member holds shares of its own holders. */
 	holdersOf(member: PeerId): readonly PeerId[];
 	/** Members that one is masked against; symmetric. */
 	matesOf(member: PeerId): readonly PeerId[];
+	/** Where `other` is among the holders of a member, and among its mates. @returns -1 where it is not */
+	holderPlace(member: PeerId, other: PeerId): number;
+	matePlace(member: PeerId, other: PeerId): number;
 	/** Holders and mates, by position. */
 	neighboursOf(member: PeerId): readonly PeerId[];
 	/** t, in a roster of this size. */
@@ -97,6 +102,10 @@ class CompleteGraph implements CohortGraph {
 		return this.#positions.get(member) ?? -1;
 	}
 
+	isIn(set: Uint8Array, member: PeerId): boolean {
+		return hasBit(set, this.#positions.get(member));
+	}
+
 	holdersOf(member: PeerId): readonly PeerId[] {
 		const known = this.#others.get(member);
 		if (known !== undefined) return known;
@@ -114,6 +123,16 @@ class CompleteGraph implements CohortGraph {
 		return this.holdersOf(member);
 	}
 
+	holderPlace(member: PeerId, other: PeerId): number {
+		const [own, at] = [this.positionOf(member), this.positionOf(other)];
+		if (at === own) return -1;
+		return own >= 0 && at > own ? at - 1 : at;
+	}
+
+	matePlace(member: PeerId, other: PeerId): number {
+		return this.holderPlace(member, other);
+	}
+
 	/** t = floor(n/2)+1: safe together with the one certificate. */
 	threshold(rosterSize: number): number {
 		return Math.floor(rosterSize / 2) + 1;
@@ -128,6 +147,8 @@ class RingGraph implements CohortGraph {
 	readonly members: readonly PeerId[];
 	readonly order: readonly PeerId[];
 	readonly #positions: ReadonlyMap<PeerId, number>;
+	/** Places among the sorted members. */
+	readonly #ranks: ReadonlyMap<PeerId, number>;
 	readonly #parameters: RingCohort;
 	/** Nearest members by degree and position, as far as they were asked for. */
 	readonly #near = new Map<number, (readonly PeerId[] | undefined)[]>();
@@ -136,11 +157,16 @@ class RingGraph implements CohortGraph {
 		this.members = members;
 		this.order = order;
 		this.#positions = positionsIn(order);
+		this.#ranks = positionsIn(members);
 		this.#parameters = parameters;
 	}
 
 	positionOf(member: PeerId): number {
 		return this.#positions.get(member) ?? -1;
+	}
+
+	isIn(set: Uint8Array, member: PeerId): boolean {
+		return hasBit(set, this.#ranks.get(member));
 	}
 
 	holdersOf(member: PeerId): readonly PeerId[] {
@@ -153,6 +179,14 @@ class RingGraph implements CohortGraph {
 
 	neighboursOf(member: PeerId): readonly PeerId[] {
 		return this.#around(member, Math.max(this.#parameters.holders, this.#parameters.mates));
+	}
+
+	holderPlace(member: PeerId, other: PeerId): number {
+		return this.#placeAround(member, other, this.#parameters.holders);
+	}
+
+	matePlace(member: PeerId, other: PeerId): number {
+		return this.#placeAround(member, other, this.#parameters.mates);
 	}
 
 	threshold(): number {
@@ -175,6 +209,16 @@ class RingGraph implements CohortGraph {
 		return near;
 	}
 
+	#placeAround(member: PeerId, other: PeerId, degree: number): number {
+		const [own, at] = [this.positionOf(member), this.positionOf(other)];
+		if (own < 0 || at < 0 || at === own) return -1;
+		const size = this.order.length;
+		const reach = degree / 2;
+		const ahead = (at - own + size) % size;
+		if (ahead <= reach) return reach + ahead - 1;
+		return size - ahead <= reach ? reach - (size - ahead) : -1;
+	}
+
 	/**
 	 * Honest survivors whose neighbours on the ring are at most km/2 positions apart are masked against
 	 * each other. To part them takes two gaps of km/2 positions in which whoever survives is corrupt; with
@@ -193,6 +237,8 @@ class RingGraph implements CohortGraph {
 			counts[first] = count;
 			count += (present[(first + width) % size] as number) - (present[first] as number);
 		}
+		// Nearly always, even the emptiest window twice is enough.
+		if (2 * Math.min(...counts) >= windowSurvivors) return undefined;
 		// Of all windows from a position on, the emptiest: what a window whose ring is not closed before it meets.
 		const emptiest = Uint16Array.from(counts);
 		for (let i = size - 2; i >= 0; i--)
@@ -211,6 +257,10 @@ class RingGraph implements CohortGraph {
 			? undefined
 			: `only ${least} survivors are left in two windows of ${width} neighbours, where ${windowSurvivors} are required`;
 	}
+}
+
+function hasBit(set: Uint8Array, bit: number | undefined): boolean {
+	return bit !== undefined && (((set[bit >> 3] ?? 0) >> (bit & 7)) & 1) === 1;
 }
 
 function positionsIn(order: readonly PeerId[]): ReadonlyMap<PeerId, number> {

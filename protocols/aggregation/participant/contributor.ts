@@ -1,23 +1,27 @@
 /** A participant's phases 0 to 2: keys, verifiable sharing, masked input. */
 
 import { open, seal } from "../../../crypto/aead.ts";
+import { openEach, sealEach } from "../../../crypto/aeadEach.ts";
 import { type AgreementKey, agree, agreeWithEach, generateAgreementKey } from "../../../crypto/agreement.ts";
+import { columnOf, rowOf } from "../../../crypto/columns.ts";
 import { equalBytes } from "../../../crypto/encoding.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/hash.ts";
 import { isReduced } from "../../../crypto/ringPacking.ts";
 import {
 	type CommittedShare,
 	checkShare,
 	checkUnsealed,
-	committedShare,
+	committedShares,
 	type DealtShare,
 	type DealtSharing,
 	dealShares,
+	SEALED_SHARE_BYTES,
+	type SealedShare,
 	SHARE_BYTES,
+	type UnsealedShare,
 } from "../../../crypto/verifiableSharing.ts";
 import type { PeerId } from "../../contract.ts";
-import { decodeMembers } from "../../memberSet.ts";
+import { decodeMembers, encodeMembers } from "../../memberSet.ts";
 import {
 	bundleFlaw,
 	bundleLeaf,
@@ -38,12 +42,13 @@ import type { Advert, Bundle, Complaint, InputMeta, MessageOf, OpenedShare } fro
 import type { Outbox } from "../outbox.ts";
 import {
 	channelKeys,
-	DOMAIN,
-	edgeTag,
+	edgeTags,
 	pairSeeds,
+	sealedData,
 	seedCommitment,
 	selfMaskKey,
 	sharingContext,
+	sharingContexts,
 	sketchKey,
 	vectorHash,
 } from "../sessionId.ts";
@@ -63,6 +68,16 @@ interface Masks {
 /** An input that another session has masked. */
 export interface MaskedInput extends Masks {
 	readonly packed: Uint8Array;
+}
+
+/** A neighbour's sharing, with this node's share of it; `index` is 0 where it holds none. */
+interface ShownShare extends SealedShare {
+	readonly bundle: Bundle;
+}
+
+interface CommittedSealed {
+	readonly share: ShownShare;
+	readonly committed: CommittedShare;
 }
 
 interface Keys {
@@ -271,6 +286,7 @@ export class Contributor {
 		const secret = new Uint8Array(64);
 		secret.set(selfSeed);
 		secret.set(keys.mask.secret, 32);
+		const data = sealedData(roster.sid, self.peer, holders);
 		const dealt = dealShares({
 			secret,
 			holders: holders.length,
@@ -278,32 +294,39 @@ export class Contributor {
 			context: sharingContext(roster.sid, self.peer),
 			seedCommitment: commitment,
 			random,
-			seal: (index, plain) => {
-				const holder = holders[index - 1] as PeerId;
-				const sealing = sealingKeys.get(holder);
-				if (sealing === undefined) return new Uint8Array();
-				return seal(sealing, ONLY_NONCE, plain, sealedData(roster.sid, self.peer, holder));
-			},
+			seal: (plain) =>
+				sealEach(
+					holders.map((holder) => sealingKeys.get(holder)),
+					ONLY_NONCE,
+					plain,
+					data,
+				).bytes,
 		});
 		secret.fill(0);
+		// They lie beside keys that are kept.
+		for (const sealing of sealingKeys.values()) sealing.fill(0);
 		this.#selfSeed = selfSeed;
 		this.#dealt = dealt;
-		const mates = graph.matesOf(self.peer);
-		const edgeTags = new Uint8Array(TAG_BYTES * mates.length);
-		for (const [i, mate] of mates.entries()) {
-			const seed = this.#pairSeeds.get(mate);
-			if (seed !== undefined) edgeTags.set(edgeTag(roster.sid, seed), i * TAG_BYTES);
-		}
 		const bundle = signStatement<Bundle>(self, {
 			kind: "bundle",
 			sid: roster.sid,
 			root: dealt.root,
 			seedCommitment: commitment,
 			response: dealt.response,
-			edgeTags,
+			edgeTags: this.#edgeTags(roster),
 		});
 		this.#bundles.set(self.peer, bundle);
 		return { kind: "bundle", bundle, leaves: dealt.leaves, sealed: dealt.sealed };
+	}
+
+	/** In the mates' order; zeros for one that is not on the roster. */
+	#edgeTags({ sid, graph }: Roster): Uint8Array {
+		const { self } = this.#context;
+		const all = new Uint8Array(TAG_BYTES * graph.matesOf(self).length);
+		const tags = edgeTags(sid, [...this.#pairSeeds.values()]);
+		for (const [i, mate] of [...this.#pairSeeds.keys()].entries())
+			all.set(rowOf(tags, i), graph.matePlace(self, mate) * TAG_BYTES);
+		return all;
 	}
 
 	/** With all holders and mates on the roster at once. @returns what seals the share of each of these holders */
@@ -313,12 +336,12 @@ export class Contributor {
 		const publicKeys = holders.map(({ channelKey }) => channelKey);
 		const shared = agreeWithEach(keys.channel.secret, publicKeys);
 		const sealingKeys = new Map<PeerId, Uint8Array>();
-		for (const [i, { author }] of holders.entries()) {
-			const secret = shared[i] as Uint8Array;
-			const { sealing, opening } = channelKeys(roster.sid, secret, self, author);
+		const authors = holders.map(({ author }) => author);
+		for (const [i, { sealing, opening }] of channelKeys(roster.sid, shared, self, authors).entries()) {
+			const author = authors[i] as PeerId;
 			sealingKeys.set(author, sealing);
 			this.#openingKeys.set(author, opening);
-			if (config.screening?.selection !== undefined) this.#channels.set(author, secret);
+			if (config.screening?.selection !== undefined) this.#channels.set(author, shared[i] as Uint8Array);
 		}
 		const mates = rosterMates(roster, self).map((peer) => ({
 			peer,
@@ -342,80 +365,110 @@ export class Contributor {
 		const roster = this.#roster;
 		if (roster === undefined || this.#bundle === undefined || !equalBytes(message.sid, roster.sid)) return;
 		if (this.#bundles.size === 1) out.output({ kind: "phase", phase: "verify" });
-		for (const dealt of message.dealt) this.#verifyShare(roster, dealt, out);
+		const { graph, self } = this.#context;
+		const shown = message.dealt.map(({ bundle, sealed, path }) => ({
+			bundle,
+			root: bundle.root,
+			holders: graph.holdersOf(self).length,
+			index: graph.holderPlace(bundle.author, self) + 1,
+			sealed,
+			path,
+		}));
+		const sealed: CommittedSealed[] = [];
+		for (const [i, committed] of committedShares(shown).entries()) {
+			const share = shown[i] as ShownShare;
+			if (this.#takeSharing(roster, share, committed !== undefined, out) && committed !== undefined)
+				sealed.push({ share, committed });
+		}
+		this.#keepShares(roster, sealed, out);
 		// What a large cohort deals comes in several messages.
 		for (const { bundle } of message.dealt) this.#dealers.add(bundle.author);
 		if (this.#dealers.size < message.dealers) return;
 		out.send(coordinator, { kind: "ack", sid: roster.sid, complaints: [...this.#complaints.values()] });
 	}
 
-	#verifyShare(roster: Roster, dealt: MessageOf<"shares">["dealt"][number], out: Outbox): void {
-		const { config, coordinator, graph } = this.#context;
-		const { bundle, sealed, path } = dealt;
+	/**
+	 * @param isCommitted the sealed share is the one that the sharing commits to for this node
+	 * @returns true for a sharing that is new and sound
+	 */
+	#takeSharing(roster: Roster, { bundle, index }: ShownShare, isCommitted: boolean, out: Outbox): boolean {
+		const { config, coordinator } = this.#context;
 		const dealer = bundle.author;
-		if (dealer === config.self.peer) return;
+		if (dealer === config.self.peer) return false;
 		const known = this.#bundles.get(dealer);
-		if (known !== undefined && equalBytes(canonical(known), canonical(bundle))) return;
+		if (known !== undefined && equalBytes(canonical(known), canonical(bundle))) return false;
 		const flaw = bundleFlaw(bundle, roster);
 		if (flaw !== undefined) {
 			out.fault(coordinator, "bad_shares", `${coordinator} passed on a bad sharing of ${dealer}: ${flaw}.`);
-			return;
+			return false;
 		}
 		if (known !== undefined) {
 			out.fault(dealer, "equivocation", `${dealer} signed two different sharings in one session.`, [
 				canonical(known),
 				canonical(bundle),
 			]);
-			return;
+			return false;
 		}
-		const holders = graph.holdersOf(dealer);
-		const position = holders.indexOf(config.self.peer);
-		if (position < 0) {
-			// A mate whose shares go to others: its tag for this node is what matters.
-			this.#bundles.set(dealer, bundle);
-			return;
-		}
-		const committed = committedShare(bundle.root, holders.length, position + 1, sealed, path);
-		if (committed === undefined) {
+		// Of a mate whose shares go to others, its tag for this node is what matters.
+		if (index > 0 && !isCommitted) {
 			// Not what the dealer sealed: complaining would make it open an honest holder's share.
 			out.fault(
 				coordinator,
 				"bad_shares",
 				`${coordinator} changed the share that ${dealer} sealed for this node.`,
 			);
-			return;
+			return false;
 		}
 		this.#bundles.set(dealer, bundle);
-		const share = this.#unsealed(roster, bundle, sealed, position + 1, committed);
-		if (share !== undefined) this.#held.keep(dealer, share);
-		else {
-			const complaint = signStatement<Complaint>(config.self, { kind: "complaint", sid: roster.sid, dealer });
-			this.#complaints.set(dealer, complaint);
-			out.fault(dealer, "bad_share", `${dealer} sealed a share for this node that does not verify.`);
+		return true;
+	}
+
+	/** Keeps the shares that verify, and complains about the others. */
+	#keepShares(roster: Roster, sealed: readonly CommittedSealed[], out: Outbox): void {
+		const { sid, threshold } = roster;
+		const dealers = sealed.map(({ share }) => share.bundle.author);
+		const unsealed = this.#unsealed(
+			sid,
+			dealers,
+			sealed.map(({ share }) => share.sealed),
+		);
+		const contexts = sharingContexts(sid, dealers);
+		const claims = sealed.map(({ share: { bundle, root, holders, index }, committed }, i): UnsealedShare => {
+			// Whatever a dealer put inside, the outcome is the same: no share, hence a complaint.
+			const plain = unsealed[i] ?? new Uint8Array();
+			const [share, salt] = [plain.subarray(0, SHARE_BYTES), plain.subarray(SHARE_BYTES)];
+			const { response, seedCommitment } = bundle;
+			const context = rowOf(contexts, i);
+			return { context, root, response, seedCommitment, threshold, holders, index, share, salt, committed };
+		});
+		for (const [i, isSound] of checkUnsealed(claims).entries()) {
+			const dealer = dealers[i] as PeerId;
+			const { index, share, salt, committed } = claims[i] as UnsealedShare;
+			if (isSound) this.#held.keep(dealer, { index, share, salt, proof: committed.proof });
+			else {
+				const complaint = signStatement<Complaint>(this.#context.config.self, {
+					kind: "complaint",
+					sid,
+					dealer,
+				});
+				this.#complaints.set(dealer, complaint);
+				out.fault(dealer, "bad_share", `${dealer} sealed a share for this node that does not verify.`);
+			}
 		}
 	}
 
+	/** Share and salt from each dealer, whose key is used up; undefined for what does not open. */
 	#unsealed(
-		roster: Roster,
-		bundle: Bundle,
-		sealed: Uint8Array,
-		index: number,
-		committed: CommittedShare,
-	): DealtShare | undefined {
-		const { self } = this.#context;
-		const opening = this.#openingKeys.get(bundle.author) as Uint8Array;
-		this.#openingKeys.delete(bundle.author);
-		try {
-			const plain = open(opening, ONLY_NONCE, sealed, sealedData(roster.sid, bundle.author, self));
-			const share = plain.subarray(0, SHARE_BYTES);
-			const salt = plain.subarray(SHARE_BYTES);
-			if (!checkUnsealed({ ...sharingClaim(roster, bundle), index, share, salt, committed }))
-				return undefined;
-			return { index, share, salt, proof: committed.proof };
-		} catch {
-			// Whatever a dealer put inside, the outcome is the same: no share, hence a complaint.
-			return undefined;
-		}
+		sid: Uint8Array,
+		dealers: readonly PeerId[],
+		sealed: readonly Uint8Array[],
+	): (Uint8Array | undefined)[] {
+		const keys = dealers.map((dealer) => this.#openingKeys.get(dealer));
+		const data = sealedData(sid, dealers, this.#context.self);
+		const unsealed = openEach(keys, ONLY_NONCE, columnOf(sealed, SEALED_SHARE_BYTES), data);
+		for (const key of keys) key?.fill(0);
+		for (const dealer of dealers) this.#openingKeys.delete(dealer);
+		return unsealed;
 	}
 
 	/**
@@ -429,7 +482,7 @@ export class Contributor {
 		for (const complaint of message.complaints) {
 			const { author, dealer, sid } = complaint;
 			if (dealer !== config.self.peer || !equalBytes(sid, roster.sid) || !isAuthentic(complaint)) continue;
-			const position = roster.graph.holdersOf(dealer).indexOf(author);
+			const position = roster.graph.holderPlace(dealer, author);
 			const share = position < 0 ? undefined : this.#dealt?.shareOf(position + 1);
 			if (share === undefined || this.#opened.has(author)) continue;
 			if (this.#opened.size >= config.electorate.corruption) continue;
@@ -460,8 +513,9 @@ export class Contributor {
 			this.#sendInput(out);
 			return;
 		}
-		const shared = new Set(cohort);
-		const flaw = this.#shareSetFlaw(roster, shared, message);
+		const bundles = new Map([...this.#bundles].filter(([dealer]) => graph.isIn(message.cohort, dealer)));
+		const sharing = { roster, cohort, bundles, shareSetHash: header.shareSetHash };
+		const flaw = this.#shareSetFlaw(sharing, message);
 		if (flaw !== undefined) {
 			// A member left out of U2 may simply have missed the sharings.
 			if (cohort.includes(config.self.peer)) {
@@ -469,7 +523,7 @@ export class Contributor {
 			}
 			return;
 		}
-		this.sharing = { roster, cohort, bundles: this.#bundlesIn(shared), shareSetHash: header.shareSetHash };
+		this.sharing = sharing;
 		// Complaints are over: nobody is shown these any more.
 		this.#dealt = undefined;
 		if (this.#retired || !cohort.includes(config.self.peer)) return;
@@ -477,26 +531,20 @@ export class Contributor {
 		out.output({ kind: "input_wanted", sid: roster.sid, cohort });
 	}
 
-	/** Of this node and its neighbours in U2. */
-	#bundlesIn(shared: ReadonlySet<PeerId>): Map<PeerId, Bundle> {
-		return new Map([...this.#bundles].filter(([dealer]) => shared.has(dealer)));
-	}
-
 	#shareSetFlaw(
-		roster: Roster,
-		shared: ReadonlySet<PeerId>,
+		{ roster, cohort, bundles }: Sharing,
 		{ header, cohort: bits, root, proof, opened }: MessageOf<"shareSet">,
 	): string | undefined {
 		const { config, graph, self } = this.#context;
-		if (shared.size < config.minimumSurvivors) return "it has too few members";
-		if (roster.members.filter((member) => shared.has(member)).length < shared.size)
+		if (cohort.length < config.minimumSurvivors) return "it has too few members";
+		const listed = encodeMembers(graph.members, roster.members);
+		if (bits.some((byte, i) => (byte & ~(listed[i] as number)) !== 0))
 			return "it has members that are not in the roster";
-		const holders = new Set(graph.holdersOf(self));
 		for (const dealer of neighbourhoodOf(graph, self)) {
-			if (!shared.has(dealer)) continue;
+			if (!graph.isIn(bits, dealer)) continue;
 			const bundle = this.#bundles.get(dealer);
 			if (bundle === undefined) return `this node never saw the sharing of ${dealer}`;
-			if (!holders.has(dealer) || this.#held.has(dealer)) continue;
+			if (this.#held.has(dealer) || graph.holderPlace(self, dealer) < 0) continue;
 			const answer = opened.find(({ author, holder }) => author === dealer && holder === self);
 			const share = answer && soundOpenedShare(roster, bundle, answer);
 			if (share === undefined)
@@ -505,7 +553,7 @@ export class Contributor {
 		}
 		if (!equalBytes(header.shareSetHash, shareSetHashOf(roster.sid, bits, root)))
 			return "it is not the one that was signed";
-		return provesPart(graph, neighbourhoodOf(graph, self), this.#bundlesIn(shared), bundleLeaf, {
+		return provesPart(graph, neighbourhoodOf(graph, self), bundles, bundleLeaf, {
 			root,
 			proof,
 		})
@@ -654,7 +702,7 @@ export function soundOpenedShare(
 ): DealtShare | undefined {
 	if (opened.author !== bundle.author || !equalBytes(opened.sid, roster.sid) || !isAuthentic(opened))
 		return undefined;
-	const index = roster.graph.holdersOf(opened.author).indexOf(opened.holder) + 1;
+	const index = roster.graph.holderPlace(opened.author, opened.holder) + 1;
 	const held = { index, share: opened.share, salt: opened.salt, proof: opened.proof };
 	return checkShare({ ...sharingClaim(roster, bundle), ...held }) ? held : undefined;
 }
@@ -676,8 +724,4 @@ function requireInput(
 			`The input has a value outside 0 to 2^${modulusBits} - 1.`,
 		);
 	}
-}
-
-function sealedData(sid: Uint8Array, dealer: PeerId, holder: PeerId): Uint8Array {
-	return hashFields(`${DOMAIN}/sealed`, sid, dealer, holder);
 }

@@ -41,8 +41,8 @@ vi.mock("../../../crypto/verifiableSharing.ts", async (original) => {
 		...real,
 		dealShares: (request: Parameters<typeof real.dealShares>[0]) => {
 			const lie = liars.get(request.random);
-			const seal: typeof request.seal = (i, plain) =>
-				lie === "seals zeros" && i === 2 ? new Uint8Array() : request.seal(i, plain);
+			const zeros = lie === "seals zeros" ? real.SEALED_SHARE_BYTES : 0;
+			const seal: typeof request.seal = (plain) => request.seal(plain).fill(0, zeros, 2 * zeros);
 			const secret = request.secret.slice();
 			if (lie === "shares another seed") secret[0]! ^= 1;
 			return real.dealShares({ ...request, seal, secret });
@@ -169,6 +169,15 @@ describe("a participant", () => {
 		expect(blamed(cohort, 1)).toEqual(["3 aggregation.bad_share"]);
 		expect(cohort.output(1, "input_wanted")?.cohort).toEqual(cohort.peers);
 		expectReleased(cohort, ALL, ALL);
+	});
+
+	test("is named all the same among so many that their shares are checked together", () => {
+		const all = Array.from({ length: 18 }, (_, i) => i);
+		const cohort = new CohortSimulation({ members: all.length, configure: dealer(3, "seals zeros") });
+		cohort.runUntilEnded();
+		expect(blamed(cohort, 1)).toEqual(["3 aggregation.bad_share"]);
+		expect(blamed(cohort, 2)).toEqual([]);
+		expectReleased(cohort, all, all);
 	});
 
 	test("whose sealed share is bad and that does not open it is left out of U2", () => {
