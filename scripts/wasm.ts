@@ -25,7 +25,6 @@ export const WASM_TEXTS: Readonly<Record<string, string>> = {
 	"crypto/products/residues": "RESIDUES_BYTES",
 	"crypto/ringPackingBits": "RING_PACKING_BITS_BYTES",
 	"crypto/ringProjectionSums": "RING_PROJECTION_SUMS_BYTES",
-	"crypto/shortGcm": "SHORT_GCM_BYTES",
 	"crypto/subsetLookup": "SUBSET_LOOKUP_BYTES",
 	"src/learning/vectors/passes": "PASSES_BYTES",
 	"src/privacy/samplers/wasmNoise": "WASM_NOISE_BYTES",
