@@ -17,7 +17,7 @@ const STOP_TIMEOUT_MS = 15_000;
 const TAIL_BYTES = 4096;
 /** Many nodes share this machine's memory: these save each of them some 55 MB while it works. */
 const SMALL_HEAP = "--max-semi-space-size=4";
-const FEW_ARENAS = { MALLOC_ARENA_MAX: "2" };
+const ONE_ARENA = { MALLOC_ARENA_MAX: "1" };
 
 /** A call to a node that is about to answer fails so. */
 const NOT_YET = new Set(["rpc.not_running", "rpc.connection_lost", "rpc.stopping"]);
@@ -93,7 +93,7 @@ export class Daemon {
 				...(this.#preload === undefined ? [] : ["--import", this.#preload]),
 				...[this.#program, "--data-dir", dataDirectory, "start", "--passphrase-file", passphraseFile],
 			],
-			{ stdio: ["ignore", log, log], env: { ...FEW_ARENAS, ...process.env } },
+			{ stdio: ["ignore", log, log], env: { ...ONE_ARENA, ...process.env } },
 		);
 		closeSync(log);
 		this.#child = child;
