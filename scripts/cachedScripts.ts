@@ -3,6 +3,7 @@
 import type { Plugin } from "rolldown";
 import { minifySync, parseSync } from "rolldown/utils";
 import { DEFERRED_PRELUDE, deferSchemas, type ModuleText } from "./deferredSchemas.ts";
+import { edited } from "./textEdits.ts";
 
 /** Chunks of this name are turned. */
 export const START_CHUNK = "start";
@@ -45,9 +46,8 @@ export function splitModule(code: string, scriptName: string): { module: string;
 		...statements.map(({ start, end }) => ({ start, end, text: "" })),
 		...dynamicImports.map(({ start }) => ({ start, end: start + "import".length, text: "__import" })),
 		...importMetas.map(({ start, end }) => ({ start, end, text: "__importMeta" })),
-	].sort((a, b) => a.start - b.start);
-	const edited = edits.map(({ start, text }, i) => code.slice(edits[i - 1]?.end, start) + text);
-	const modules = compacted(edited.join("") + code.slice(edits.at(-1)?.end));
+	];
+	const modules = compacted(edited(code, edits));
 	const headed = deferSchemas(modules, exported).map((text, i) => `// ${modules[i]?.path}\n${text}`);
 	const body = [DEFERRED_PRELUDE, ...headed].join("\n");
 	const results = `{ ${[...exported].join(", ")} }`;

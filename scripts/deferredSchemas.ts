@@ -9,6 +9,7 @@
  * exports, which the bundler relies on as well (bundle.ts).
  */
 import { type ESTree, parseSync } from "rolldown/utils";
+import { type Edit, edited } from "./textEdits.ts";
 
 /** Of one module, in a scope that it shares with the others. */
 export interface ModuleText {
@@ -20,12 +21,6 @@ export interface ModuleText {
 export const DEFERRED_PRELUDE = "const __built = [];";
 
 type Node = ESTree.Node;
-
-interface Edit {
-	readonly start: number;
-	readonly end: number;
-	readonly text: string;
-}
 
 /**
  * @param modules in the order in which they run
@@ -163,11 +158,4 @@ function countDeclared(node: Node, counts: Map<string, number>, isPattern = fals
 	forEachChild(node, (child, field) =>
 		countDeclared(child, counts, DECLARING.has(field) || (isPattern && field !== "key" && field !== "right")),
 	);
-}
-
-/** Of edits that begin at one place, the earlier in the list comes first. */
-function edited(code: string, edits: readonly Edit[]): string {
-	const sorted = edits.toSorted((a, b) => a.start - b.start);
-	const parts = sorted.map(({ start, text }, i) => code.slice(sorted[i - 1]?.end ?? 0, start) + text);
-	return parts.join("") + code.slice(sorted.at(-1)?.end ?? 0);
 }
