@@ -6,4 +6,4 @@
  * releases is enough, and nothing else has to be done. Nodes of different versions form no link, and the
  * logs, `althing doctor`, `althing peers` and `althing job show` of both say who must upgrade, and to what.
  */
-export const PROTOCOL_VERSION = 2;
+export const PROTOCOL_VERSION = 3;

@@ -45,6 +45,8 @@ export const MIGRATIONS: readonly Migration[] = [
 	{},
 	// Datasets, schemas and audit entries get fields that earlier releases would call damaged.
 	{},
+	// The protocols get write-ahead records that earlier releases cannot read.
+	{},
 ];
 
 const WRITING = "migrating";
