@@ -17,6 +17,7 @@ const benches: Readonly<Record<string, () => Promise<AnyBench>>> = {
 	keys: async () => (await import("./keys/keys.ts")).keys as unknown as AnyBench,
 	"key-uses": async () => (await import("./keys/keyUses.ts")).keyUses as unknown as AnyBench,
 	decisions: async () => (await import("./aggregation/decisions.ts")).decisions as unknown as AnyBench,
+	adversary: async () => (await import("./adversary/adversary.ts")).adversary as unknown as AnyBench,
 	round: async () => (await import("./daemons/round.ts")).round as unknown as AnyBench,
 	dpsgd: async () => (await import("./training/dpsgd.ts")).dpsgd as unknown as AnyBench,
 	trainers: async () => (await import("./training/trainers.ts")).trainers as unknown as AnyBench,

@@ -69,6 +69,7 @@ export class MachineSimulation<Message, Task, Result, Output> {
 	readonly #listeners: ((peer: PeerId, output: Output, nowMs: number) => void)[] = [];
 	#groups: readonly (readonly PeerId[])[] | undefined;
 	#timerSerial = 0;
+	#onThrow: ((peer: PeerId, error: unknown) => void) | undefined;
 
 	constructor(options: SimulationOptions<Message, Task, Result>) {
 		this.#options = options;
@@ -90,7 +91,7 @@ export class MachineSimulation<Message, Task, Result, Output> {
 		this.#nodes.set(peer, added);
 		added.machine = machine;
 		this.at(this.nowMs, () => {
-			if (added.machine === machine) this.perform(peer, machine.start(this.nowMs));
+			if (added.machine === machine) this.#step(peer, () => machine.start(this.nowMs));
 		});
 	}
 
@@ -131,6 +132,16 @@ export class MachineSimulation<Message, Task, Result, Output> {
 	/** Called with each output after the step that made it. */
 	onOutput(listener: (peer: PeerId, output: Output, nowMs: number) => void): void {
 		this.#listeners.push(listener);
+	}
+
+	/** Handles an error thrown by a machine's step, which then has no effects. Without a handler, `run` throws it. */
+	onThrow(handler: (peer: PeerId, error: unknown) => void): void {
+		this.#onThrow = handler;
+	}
+
+	/** Encodes and decodes a message as the wire does. @throws the codec's error for a malformed message */
+	transcode(message: Message): Message {
+		return this.#options.decode(this.#options.encode(message));
 	}
 
 	/** Runs `action` at a virtual time. */
@@ -206,6 +217,17 @@ export class MachineSimulation<Message, Task, Result, Output> {
 		return node;
 	}
 
+	#step(peer: PeerId, step: () => Effects<Message, Task, Output>): void {
+		let effects: Effects<Message, Task, Output> = {};
+		try {
+			effects = step();
+		} catch (error) {
+			if (this.#onThrow === undefined) throw error;
+			this.#onThrow(peer, error);
+		}
+		this.perform(peer, effects);
+	}
+
 	#send(envelope: Envelope<Message>): void {
 		let travelling: readonly Envelope<Message>[] = [envelope];
 		for (const interceptor of this.#interceptors) {
@@ -228,9 +250,11 @@ export class MachineSimulation<Message, Task, Result, Output> {
 		this.#linkBusyUntil.set(link, arrivesMs);
 		const { life } = node;
 		this.#queue.push(arrivesMs, () => {
-			if (node.machine === undefined || node.life !== life || !this.#connected(from, to)) return;
+			const { machine } = node;
+			if (machine === undefined || node.life !== life || !this.#connected(from, to)) return;
 			this.delivered++;
-			this.perform(to, node.machine.receive(from, this.#options.decode(bytes), this.nowMs, copy));
+			const decoded = this.#options.decode(bytes);
+			this.#step(to, () => machine.receive(from, decoded, this.nowMs, copy));
 		});
 	}
 
@@ -251,9 +275,10 @@ export class MachineSimulation<Message, Task, Result, Output> {
 		const serial = ++this.#timerSerial;
 		node.timers.set(id, serial);
 		this.#queue.push(this.nowMs + afterMs, () => {
-			if (node.machine === undefined || node.timers.get(id) !== serial) return;
+			const { machine } = node;
+			if (machine === undefined || node.timers.get(id) !== serial) return;
 			node.timers.delete(id);
-			this.perform(peer, node.machine.expired(id, this.nowMs));
+			this.#step(peer, () => machine.expired(id, this.nowMs));
 		});
 	}
 
@@ -261,14 +286,15 @@ export class MachineSimulation<Message, Task, Result, Output> {
 		const { life } = node;
 		const { taskMs = () => 1 } = this.#options;
 		this.#queue.push(this.nowMs + taskMs(task), () => {
-			if (node.machine === undefined || node.life !== life) return;
+			const { machine } = node;
+			if (machine === undefined || node.life !== life) return;
 			let result: Result | Error;
 			try {
 				result = this.#options.runTask(task);
 			} catch (error) {
 				result = error instanceof Error ? error : new Error(String(error));
 			}
-			this.perform(peer, node.machine.completed(id, result, this.nowMs));
+			this.#step(peer, () => machine.completed(id, result, this.nowMs));
 		});
 	}
 }
