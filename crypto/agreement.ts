@@ -1,11 +1,14 @@
-/** Key agreement: X25519 (RFC 7748) and HKDF-SHA256 (RFC 5869). */
-import { createPrivateKey, createPublicKey, diffieHellman, type KeyObject } from "node:crypto";
-import { type Column, columnOf, textColumn } from "./columns.ts";
-import { fusedCurve25519 } from "./curve/curve25519.ts";
+/** Key agreement: X25519 (RFC 7748) and HKDF-SHA256 (RFC 5869), both from node:crypto. */
+import {
+	createPrivateKey,
+	createPublicKey,
+	createSecretKey,
+	diffieHellman,
+	hkdfSync,
+	type KeyObject,
+} from "node:crypto";
 import { equalBytes, toHex } from "./encoding.ts";
 import { AlthingError } from "./error.ts";
-import { hmacSha256 } from "./hash.ts";
-import { hmacOfEach } from "./hashEach.ts";
 import { randomBytes } from "./random.ts";
 
 export interface AgreementKey {
@@ -16,6 +19,8 @@ export interface AgreementKey {
 }
 
 const KEY_BYTES = 32;
+/** The limit of node:crypto. */
+const MAX_INFO_BYTES = 1024;
 const ALL_ZERO = new Uint8Array(KEY_BYTES);
 /** DER header of RFC 8410 for id-X25519. */
 const PKCS8_PREFIX = Buffer.from("302e020100300506032b656e04220420", "hex");
@@ -54,22 +59,12 @@ export function agree(secret: Uint8Array, publicKey: Uint8Array): Uint8Array {
 	return shared;
 }
 
-/** Fewer agreements do not earn back what compiling the kernel takes. */
-const LEAST_TOGETHER = 16;
-
 /**
- * {@link agree} with each of the public keys, in their order; for many in less than half the time.
+ * {@link agree} with each of the public keys, in their order.
  * @throws AlthingError `crypto.low_order` when any of them is refused; `crypto.bad_key`
  */
 export function agreeWithEach(secret: Uint8Array, publicKeys: readonly Uint8Array[]): Uint8Array[] {
-	const curve = publicKeys.length < LEAST_TOGETHER ? undefined : fusedCurve25519();
-	if (curve === undefined) return publicKeys.map((publicKey) => agree(secret, publicKey));
-	for (const { length } of [secret, ...publicKeys]) if (length !== KEY_BYTES) throw badKey(length);
-	const products = curve.multiply(secret, columnOf(publicKeys, KEY_BYTES).bytes);
-	const shared = publicKeys.map((_, i) => products.slice(i * KEY_BYTES, (i + 1) * KEY_BYTES));
-	products.fill(0);
-	if (shared.some((one) => equalBytes(one, ALL_ZERO))) throw lowOrder();
-	return shared;
+	return publicKeys.map((publicKey) => agree(secret, publicKey));
 }
 
 /**
@@ -97,7 +92,7 @@ export function isLowOrder(publicKey: Uint8Array): boolean {
 
 /**
  * HKDF-SHA256 extract and expand.
- * @param info purpose of the key (text is UTF-8): different purposes give independent keys
+ * @param info purpose of the key (text is UTF-8), at most 1024 bytes: different purposes give independent keys
  * @param lengthBytes 1 to 8160, default 32
  * @throws AlthingError `crypto.bad_length`
  */
@@ -109,44 +104,10 @@ export function deriveKey(
 ): Uint8Array {
 	if (!Number.isInteger(lengthBytes) || lengthBytes < 1 || lengthBytes > 255 * KEY_BYTES)
 		throw new AlthingError("crypto.bad_length", `HKDF gives 1 to 8160 bytes, not ${lengthBytes}.`);
-	const purpose = typeof info === "string" ? Buffer.from(info) : info;
-	const extracted = hmacSha256(salt, secret);
-	const key = new Uint8Array(lengthBytes);
-	let block: Uint8Array = new Uint8Array();
-	for (let at = 0; at < lengthBytes; at += KEY_BYTES) {
-		block = hmacSha256(extracted, block, purpose, Uint8Array.of(at / KEY_BYTES + 1));
-		key.set(at + KEY_BYTES <= lengthBytes ? block : block.subarray(0, lengthBytes - at), at);
-	}
-	extracted.fill(0);
-	block.fill(0);
-	return key;
-}
-
-/**
- * {@link deriveKey} from each of several secrets.
- * @param secrets of 32 bytes
- * @param salt at most 64 bytes
- * @param infos one for each secret: ASCII, and of one length
- * @param keys of 32 bytes that each derivation is long, 1 to 255
- * @returns the first key of each, then the second of each, and so on
- * @throws AlthingError `crypto.bad_length`
- */
-export function deriveKeysOfEach(
-	secrets: readonly Uint8Array[],
-	salt: Uint8Array,
-	infos: readonly string[],
-	keys: number,
-): Column[] {
-	const count = secrets.length;
-	const purposes = textColumn(infos);
-	const joined = columnOf(secrets, KEY_BYTES);
-	const extracted = hmacOfEach(count, salt, joined);
-	const blocks: Column[] = [];
-	for (let block = 1; block <= keys; block++)
-		blocks.push(hmacOfEach(count, extracted, ...blocks.slice(-1), purposes, Uint8Array.of(block)));
-	joined.bytes.fill(0);
-	extracted.bytes.fill(0);
-	return blocks;
+	if (Buffer.byteLength(info) > MAX_INFO_BYTES)
+		throw new AlthingError("crypto.bad_length", `The purpose of a key has at most ${MAX_INFO_BYTES} bytes.`);
+	// Node takes a KeyObject faster than bytes, even counting its creation.
+	return new Uint8Array(hkdfSync("sha256", createSecretKey(secret), salt, info, lengthBytes));
 }
 
 /** Parsed keys, of which a session agrees on a secret with each neighbour's more than once. */

@@ -24,15 +24,6 @@ export function columnOf(rows: readonly Uint8Array[], sizeBytes: number): Column
 	return column(bytes, sizeBytes);
 }
 
-/** Texts, which are public, as rows. @throws AlthingError `crypto.bad_length` unless all are ASCII and of one length */
-export function textColumn(texts: readonly string[]): Column {
-	const sizeBytes = texts[0]?.length ?? 0;
-	const bytes = Buffer.from(texts.join(""));
-	if (bytes.length !== texts.length * sizeBytes || texts.some(({ length }) => length !== sizeBytes))
-		throw uneven();
-	return column(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length), sizeBytes);
-}
-
 /** A view. @throws AlthingError `crypto.bad_length` for a row that is not there */
 export function rowOf({ bytes, sizeBytes, strideBytes }: Column, row: number): Uint8Array {
 	if (row * strideBytes + sizeBytes > bytes.length)

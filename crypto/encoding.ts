@@ -111,12 +111,12 @@ export function fromHex(text: string): Uint8Array {
 
 /** True when both have the same bytes; constant time in the contents (the lengths are public). */
 export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
-	if (a.length !== b.length) return false;
-	if (a.length > SHORT_BYTES || !(a instanceof Uint8Array && b instanceof Uint8Array))
-		return timingSafeEqual(a, b);
-	let difference = 0;
-	for (let i = 0; i < a.length; i++) difference |= (a[i] as number) ^ (b[i] as number);
-	return difference === 0;
+	return a.length === b.length && timingSafeEqual(a, b);
+}
+
+/** {@link equalBytes} for 32-bit words. */
+export function equalWords(a: Uint32Array, b: Uint32Array): boolean {
+	return a.length === b.length && timingSafeEqual(a, b);
 }
 
 function plain(bytes: Uint8Array): Uint8Array {

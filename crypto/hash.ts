@@ -43,22 +43,6 @@ export function sha256(...parts: readonly Uint8Array[]): Uint8Array {
 	return digested;
 }
 
-const BLOCK_BYTES = 64;
-const paddedKey = new Uint8Array(BLOCK_BYTES);
-
-/** HMAC (RFC 2104) of the concatenation of `parts`. Node's own spends most of its time on the objects around it. */
-export function hmacSha256(key: Uint8Array, ...parts: readonly Uint8Array[]): Uint8Array {
-	try {
-		paddedKey.set(key.length > BLOCK_BYTES ? sha256(key) : key);
-		for (let i = 0; i < BLOCK_BYTES; i++) paddedKey[i] = (paddedKey[i] as number) ^ 0x36;
-		const inner = sha256(paddedKey, ...parts);
-		for (let i = 0; i < BLOCK_BYTES; i++) paddedKey[i] = (paddedKey[i] as number) ^ 0x36 ^ 0x5c;
-		return sha256(paddedKey, inner);
-	} finally {
-		paddedKey.fill(0);
-	}
-}
-
 const room = new Uint8Array(512);
 /** The beginnings of `room`, by their length: making a view takes as long as hashing it. */
 const rooms = new Array<Uint8Array | undefined>(room.length + 1).fill(undefined);
@@ -156,7 +140,7 @@ const domainFields = new Map<string, Uint8Array>();
 const KNOWN_DOMAINS = 256;
 
 /** How {@link hashFields} begins; not to be changed. */
-export function domainField(domain: string): Uint8Array {
+function domainField(domain: string): Uint8Array {
 	const known = domainFields.get(domain);
 	if (known !== undefined) return known;
 	const size = sizeOf(domain);
@@ -165,20 +149,6 @@ export function domainField(domain: string): Uint8Array {
 	field.write(domain, PREFIX_BYTES);
 	if (domainFields.size < KNOWN_DOMAINS) domainFields.set(domain, field);
 	return field;
-}
-
-/** A field as {@link hashFields} lays it out. @throws AlthingError `crypto.bad_field` */
-export function encodedField(field: Uint8Array | string | number): Uint8Array {
-	const laidOut = new Uint8Array(PREFIX_BYTES + sizeOf(field));
-	writeField(laidOut, 0, field);
-	return laidOut;
-}
-
-/** What {@link hashFields} puts before the bytes of a field. */
-export function fieldPrefix(type: "bytes" | "text", sizeBytes: number): Uint8Array {
-	const prefix = new Uint8Array(PREFIX_BYTES);
-	writePrefix(prefix, 0, TYPE[type], sizeBytes);
-	return prefix;
 }
 
 function sizeOf(field: Uint8Array | string | number): number {

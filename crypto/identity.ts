@@ -4,10 +4,20 @@
  *
  * A peer id is the base58btc text of the identity multihash of the protobuf
  * `PublicKey { Type: Ed25519, Data }` (libp2p specs, peer-ids); it contains the key whole.
+ *
+ * RFC 8032 leaves some verdicts open, and libraries differ on them (Chalkias, Garillot and Nikolaenko, "Taming the many
+ * EdDSAs", 2020). Members must not, so a signature (R, S) of a message M under a key A is valid exactly if:
+ *
+ * 1. A decodes to a point of the curve, with y taken modulo p;
+ * 2. neither A nor R is any encoding of a point of small order;
+ * 3. S < l;
+ * 4. [S]B - [k]A encodes to the bytes of R, for k = SHA-512(R || A || M) mod l. The cofactor is not multiplied in.
+ *
+ * This file checks 2, on which builds of Node differ. OpenSSL checks the rest, and selfTest.ts refuses a build that
+ * judges otherwise. Stored certificates and the Python verifier (audit.py) depend on this rule: never change it.
  */
 import { createPrivateKey, createPublicKey, hash, type KeyObject, sign, verify } from "node:crypto";
 import { base58btc } from "multiformats/bases/base58";
-import { combVerifier, type Verifier } from "./curve/combs.ts";
 import { isSmallOrder } from "./curve/smallOrder.ts";
 import { equalBytes } from "./encoding.ts";
 import { AlthingError } from "./error.ts";
@@ -34,16 +44,7 @@ const SPKI_PREFIX = Buffer.from("302a300506032b6570032100", "hex");
 
 /** Parsed keys kept; a federation has at most a few hundred members. */
 const CACHED_KEYS = 2048;
-const verifyingKeys = new Map<PeerId, VerifyingKey>();
-/** Signatures that a thread checks before it compiles the code for combs: a short command never earns that back. */
-const CHECKS_WITHOUT_COMBS = 128;
-
-/** Both forms are made when they are first needed. */
-interface VerifyingKey {
-	readonly raw: Uint8Array;
-	byComb?: Verifier | undefined;
-	parsed?: KeyObject;
-}
+const verifyingKeys = new Map<PeerId, KeyObject>();
 
 /** A fresh secret seed of 32 bytes from the system CSPRNG. */
 export function generateIdentitySeed(): Uint8Array {
@@ -146,22 +147,18 @@ const REMEMBERED_SIGNATURES = 16_384;
 /** How many signatures were to be verified in this process, and how many had not been seen before. */
 export const verification = { asked: 0, computed: 0 };
 
-/** Both ways give one verdict. A refusal gets somebody blamed, so it never rests on the comb alone. */
-function verifies(key: VerifyingKey, message: Uint8Array, signature: Uint8Array): boolean {
-	if (verification.computed > CHECKS_WITHOUT_COMBS) key.byComb ??= combVerifier(key.raw);
-	if (key.byComb?.(message, signature) === true) return true;
-	// RFC 8032 allows such an R and Node refuses it: the verdict must not depend on a member's build of Node.
-	if (isSmallOrder(signature.subarray(0, PUBLIC_KEY_BYTES))) return false;
-	key.parsed ??= createPublicKey({ key: Buffer.concat([SPKI_PREFIX, key.raw]), format: "der", type: "spki" });
-	return verify(null, message, key.parsed, signature);
+function verifies(key: KeyObject, message: Uint8Array, signature: Uint8Array): boolean {
+	return !isSmallOrder(signature.subarray(0, PUBLIC_KEY_BYTES)) && verify(null, message, key, signature);
 }
 
-function verifyingKeyOf(peer: PeerId): VerifyingKey | undefined {
+function verifyingKeyOf(peer: PeerId): KeyObject | undefined {
 	const cached = verifyingKeys.get(peer);
 	if (cached !== undefined) return cached;
 	const raw = soundKeyIn(peer);
 	if (raw === undefined) return undefined;
-	const key = { raw };
+	// OpenSSL imports a JWK several times as fast as DER.
+	const x = Buffer.from(raw).toString("base64url");
+	const key = createPublicKey({ key: { kty: "OKP", crv: "Ed25519", x }, format: "jwk" });
 	if (verifyingKeys.size >= CACHED_KEYS) {
 		const oldest = verifyingKeys.keys().next().value;
 		if (oldest !== undefined) verifyingKeys.delete(oldest);

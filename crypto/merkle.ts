@@ -2,15 +2,11 @@
  * Merkle trees with the hashing of RFC 6962 section 2.1 (leaf 0x00, node 0x01, so that a
  * node can never pass for a leaf) and the inclusion check of RFC 9162 section 2.1.3.2.
  */
-import { type Column, column, columnOf, copyBytes } from "./columns.ts";
+import { columnOf, copyBytes } from "./columns.ts";
 import { equalBytes } from "./encoding.ts";
 import { sha256 } from "./hash.ts";
-import { sha256OfEach } from "./hashEach.ts";
 
 const HASH_BYTES = 32;
-const PAIR_BYTES = 2 * HASH_BYTES;
-/** Longer leaves are not worth a copy that lets them be hashed together. */
-const SHORT_LEAF_BYTES = 320;
 const LEAF = Uint8Array.of(0);
 const NODE = Uint8Array.of(1);
 
@@ -80,30 +76,17 @@ export function treeOfHashes(hashes: Uint8Array): MerkleTree {
 }
 
 function levelAbove(level: Uint8Array): Uint8Array {
-	const { bytes } = nodeHashes(Math.floor(level.length / PAIR_BYTES), level);
-	if (level.length % PAIR_BYTES === 0) return bytes;
-	const above = new Uint8Array(bytes.length + HASH_BYTES);
-	above.set(bytes);
-	copyBytes(above, bytes.length, level, level.length - HASH_BYTES, HASH_BYTES);
+	const above = new Uint8Array(Math.ceil(level.length / (2 * HASH_BYTES)) * HASH_BYTES);
+	for (let at = 0; at < above.length; at += HASH_BYTES) {
+		const children = level.subarray(2 * at, 2 * (at + HASH_BYTES));
+		above.set(children.length === HASH_BYTES ? children : sha256(NODE, children), at);
+	}
 	return above;
 }
 
 /** {@link leafHash} of each, one behind the other. */
 export function hashesOfLeaves(leaves: readonly Uint8Array[]): Uint8Array {
-	const sizeBytes = leaves[0]?.length ?? 0;
-	if (sizeBytes > SHORT_LEAF_BYTES || leaves.some(({ length }) => length !== sizeBytes))
-		return columnOf(leaves.map(leafHash), HASH_BYTES).bytes;
-	return leafHashes(leaves.length, columnOf(leaves, sizeBytes)).bytes;
-}
-
-/** {@link leafHash} of each of so many rows. */
-export function leafHashes(count: number, data: Column): Column {
-	return sha256OfEach(count, LEAF, data);
-}
-
-/** {@link nodeHash} of each of so many pairs of hashes, which lie one behind the other. */
-export function nodeHashes(count: number, pairs: Uint8Array): Column {
-	return sha256OfEach(count, NODE, column(pairs, PAIR_BYTES));
+	return columnOf(leaves.map(leafHash), HASH_BYTES).bytes;
 }
 
 /** The hash of a leaf's data. */
@@ -140,7 +123,7 @@ export function verifyLeafHash(
 	size: number,
 	proof: Uint8Array,
 ): boolean {
-	const sides = sidesOf({ index, size, proof });
+	const sides = sidesOf(index, size, proof);
 	if (hashOfLeaf.length !== HASH_BYTES || sides === undefined) return false;
 	let hash = hashOfLeaf;
 	for (const [depth, isLeft] of sides.entries()) {
@@ -150,46 +133,8 @@ export function verifyLeafHash(
 	return equalBytes(hash, root);
 }
 
-/** Says that a leaf is leaf `index` of the tree of `size` leaves with this root. */
-export interface Inclusion {
-	readonly root: Uint8Array;
-	readonly index: number;
-	readonly size: number;
-	readonly proof: Uint8Array;
-}
-
-/**
- * {@link verifyLeafHash} for each claim, a level of all their trees at a time.
- * @param ofLeaves one for each, one behind the other
- */
-export function verifyLeafHashes(ofLeaves: Uint8Array, claims: readonly Inclusion[]): boolean[] {
-	const hashes = new Uint8Array(ofLeaves);
-	const pairs = new Uint8Array(claims.length * PAIR_BYTES);
-	const sides = claims.map(sidesOf);
-	for (let depth = 0; ; depth++) {
-		const rising: number[] = [];
-		for (let i = 0; i < claims.length; i++) {
-			const isLeft = sides[i]?.[depth];
-			if (isLeft === undefined) continue;
-			const at = rising.length * PAIR_BYTES;
-			const { proof } = claims[i] as Inclusion;
-			copyBytes(pairs, isLeft ? at : at + HASH_BYTES, proof, depth * HASH_BYTES, HASH_BYTES);
-			copyBytes(pairs, isLeft ? at + HASH_BYTES : at, hashes, i * HASH_BYTES, HASH_BYTES);
-			rising.push(i);
-		}
-		if (rising.length === 0) break;
-		const { bytes } = nodeHashes(rising.length, pairs);
-		for (let row = 0; row < rising.length; row++)
-			copyBytes(hashes, (rising[row] as number) * HASH_BYTES, bytes, row * HASH_BYTES, HASH_BYTES);
-	}
-	return claims.map(
-		({ root }, i) =>
-			sides[i] !== undefined && equalBytes(hashes.subarray(i * HASH_BYTES, (i + 1) * HASH_BYTES), root),
-	);
-}
-
 /** For each hash of a proof, whether it is the left one of its pair; undefined for a proof of another place's length. */
-function sidesOf({ index, size, proof }: Omit<Inclusion, "root">): boolean[] | undefined {
+function sidesOf(index: number, size: number, proof: Uint8Array): boolean[] | undefined {
 	if (!Number.isSafeInteger(index) || !Number.isSafeInteger(size) || index < 0 || index >= size)
 		return undefined;
 	const sides: boolean[] = [];

@@ -3,9 +3,8 @@
  * largest subtrees without a known leaf, left to right. For an arc of neighbouring leaves these are
  * about 2 log2(size), however many leaves the arc has.
  */
-import { copyBytes } from "./columns.ts";
 import { equalBytes } from "./encoding.ts";
-import { type MerkleTree, nodeHashes } from "./merkle.ts";
+import { type MerkleTree, nodeHash } from "./merkle.ts";
 
 const HASH_BYTES = 32;
 
@@ -36,50 +35,24 @@ export function verifySubset(
 ): boolean {
 	const isInPlace = (index: number, i: number) =>
 		Number.isInteger(index) && index > (indices[i - 1] ?? -1) && index < size;
-	if (size < 1 || !indices.every(isInPlace) || hashes.length !== indices.length * HASH_BYTES) return false;
+	if (!Number.isSafeInteger(size) || size < 1) return false;
+	if (!indices.every(isInPlace) || hashes.length !== indices.length * HASH_BYTES) return false;
 	const gaps = gapsOf(size, indices);
 	if (proof.length !== gaps.length || proof.some(({ length }) => length !== HASH_BYTES)) return false;
-	if (indices.length === 0) return equalBytes(proof[0] as Uint8Array, root);
-	const byFirstLeaf = new Map(gaps.map(([from], i) => [from, proof[i] as Uint8Array]));
-	const known = { places: indices, hashes: new Uint8Array(hashes) };
-	const pairs = new Uint8Array(2 * hashes.length);
-	for (let width = 1; width < size; width *= 2) rise(known, pairs, (place) => byFirstLeaf.get(place * width));
-	return equalBytes(known.hashes.subarray(0, HASH_BYTES), root);
+	let [nextGap, nextLeaf] = [0, 0];
+	const hashOf = (from: number, to: number): Uint8Array => {
+		const gap = gaps[nextGap];
+		if (gap?.[0] === from && gap[1] === to) return proof[nextGap++] as Uint8Array;
+		if (to - from === 1) return hashes.subarray(HASH_BYTES * nextLeaf, HASH_BYTES * ++nextLeaf);
+		const middle = middleOf(from, to);
+		return nodeHash(hashOf(from, middle), hashOf(middle, to));
+	};
+	return equalBytes(hashOf(0, size), root);
 }
 
-/**
- * Replaces the nodes that are known of a level by their parents.
- * @param pairs room for twice as many hashes
- * @param shown a node that is not known; undefined behind the level's end, where an odd last node is carried up
- */
-function rise(
-	known: { places: readonly number[]; readonly hashes: Uint8Array },
-	pairs: Uint8Array,
-	shown: (place: number) => Uint8Array | undefined,
-): void {
-	const { places, hashes } = known;
-	const parents: number[] = [];
-	let paired = 0;
-	for (let i = 0; i < places.length; i++) {
-		const place = places[i] as number;
-		const side = place % 2;
-		const at = 2 * HASH_BYTES * paired;
-		parents.push((place - side) / 2);
-		if (side === 0 && places[i + 1] === place + 1)
-			copyBytes(pairs, at, hashes, HASH_BYTES * i++, 2 * HASH_BYTES);
-		else {
-			const sibling = shown(side === 0 ? place + 1 : place - 1);
-			if (sibling === undefined) {
-				hashes.copyWithin(HASH_BYTES * paired, HASH_BYTES * i, HASH_BYTES * (i + 1));
-				break;
-			}
-			copyBytes(pairs, at + HASH_BYTES * side, hashes, HASH_BYTES * i, HASH_BYTES);
-			pairs.set(sibling, at + HASH_BYTES * (1 - side));
-		}
-		paired++;
-	}
-	hashes.set(nodeHashes(paired, pairs).bytes);
-	known.places = parents;
+/** The first leaf of the right subtree: the left one holds the largest power of two below the whole (RFC 6962). */
+function middleOf(from: number, to: number): number {
+	return from + 2 ** (Math.ceil(Math.log2(to - from)) - 1);
 }
 
 /** The largest subtrees without any of these leaves, left to right: their first leaf, and the one behind their last. */
@@ -90,8 +63,7 @@ function gapsOf(size: number, sorted: readonly number[]): [from: number, to: num
 		if ((sorted[next] ?? size) >= to) gaps.push([from, to]);
 		else if (sorted[next + to - from - 1] === to - 1) next += to - from;
 		else {
-			// RFC 6962: the left subtree holds the largest power of two below the whole.
-			const middle = from + 2 ** (Math.ceil(Math.log2(to - from)) - 1);
+			const middle = middleOf(from, to);
 			visit(from, middle);
 			visit(middle, to);
 		}

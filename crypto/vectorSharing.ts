@@ -16,6 +16,7 @@
  * committed (the batched low-degree test of verifiableSharing.ts).
  */
 import { createCipheriv, createSecretKey } from "node:crypto";
+import { equalWords } from "./encoding.ts";
 import { AlthingError } from "./error.ts";
 import { hashFields } from "./hash.ts";
 import { merkleTree, verifyMerkleProof } from "./merkle.ts";
@@ -170,8 +171,8 @@ export function checkVectorShare(claim: {
 		if ([...linear, ...quadratic, ...z, ...w].some((value) => value >= prime.p)) return false;
 		const challenge = challengeOf(context, root, shape, prime);
 		const sound =
-			same(evaluate(z, CHECKS, index, prime), combine(challenge.vector, linear, prime)) &&
-			same(evaluate(w, CHECKS, index, prime), combine(challenge.zeros, quadratic, prime));
+			equalWords(evaluate(z, CHECKS, index, prime), combine(challenge.vector, linear, prime)) &&
+			equalWords(evaluate(w, CHECKS, index, prime), combine(challenge.zeros, quadratic, prime));
 		if (!sound) return false;
 	}
 	return true;
@@ -251,10 +252,4 @@ function combine(challenge: Uint32Array, values: Uint32Array, prime: Prime): Uin
 			prime,
 		),
 	);
-}
-
-function same(a: Uint32Array, b: Uint32Array): boolean {
-	let difference = 0;
-	for (let i = 0; i < a.length; i++) difference |= (a[i] as number) ^ (b[i] as number);
-	return a.length === b.length && difference === 0;
 }

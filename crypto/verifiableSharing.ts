@@ -26,13 +26,12 @@
  */
 import { createCipheriv } from "node:crypto";
 import { AEAD_TAG_BYTES } from "./aead.ts";
-import { type Column, column, columnOf, copyBytes, copyRows, partOfRows, rowOf } from "./columns.ts";
-import { equalBytes, toHex } from "./encoding.ts";
+import { type Column, column, columnOf, copyRows, partOfRows, rowOf } from "./columns.ts";
+import { equalBytes, equalWords, toHex } from "./encoding.ts";
 import { AlthingError } from "./error.ts";
 import { evaluate, linearCombination, multiplyByPublic, weightsAtZero } from "./gf256.ts";
 import { hashFields } from "./hash.ts";
-import { hashFieldsOfEach, type MessagePart } from "./hashEach.ts";
-import { leafHashes, type MerkleTree, treeOfHashes, verifyLeafHashes, verifyMerkleProof } from "./merkle.ts";
+import { leafHash, type MerkleTree, merkleTree, verifyLeafHash, verifyMerkleProof } from "./merkle.ts";
 
 const SHARED_SECRET_BYTES = 64;
 export const SHARE_BYTES = 80;
@@ -112,8 +111,12 @@ export function dealShares(request: {
 		share: rowOf(shares, index - 1),
 		salt: rowOf(salts, index - 1),
 	});
-	const indices = Array.from({ length: holders }, (_, position) => position + 1);
-	const leaves = leavesOf(context, indices, shares, salts).bytes;
+	const leaves = columnOf(
+		Array.from({ length: holders }, (_, row) =>
+			leafOf(context, row + 1, rowOf(shares, row), rowOf(salts, row)),
+		),
+		SHARE_LEAF_BYTES,
+	).bytes;
 	const plain = column(new Uint8Array(holders * PLAIN_SHARE_BYTES), PLAIN_SHARE_BYTES);
 	copyRows(holders, partOfRows(plain, 0, SHARE_BYTES), shares);
 	copyRows(holders, partOfRows(plain, SHARE_BYTES, SHARE_SALT_BYTES), salts);
@@ -143,15 +146,9 @@ export function dealShares(request: {
  * @param sealed {@link SEALED_SHARE_BYTES} for each
  */
 export function sharingTree(leaves: Uint8Array, sealed: Uint8Array): MerkleTree {
-	const holders = leaves.length / SHARE_LEAF_BYTES;
-	const pairs = column(new Uint8Array(2 * holders * HASH_BYTES), 2 * HASH_BYTES);
-	copyRows(holders, partOfRows(pairs, 0, HASH_BYTES), leafHashes(holders, column(leaves, SHARE_LEAF_BYTES)));
-	copyRows(
-		holders,
-		partOfRows(pairs, HASH_BYTES, HASH_BYTES),
-		leafHashes(holders, column(sealed, SEALED_SHARE_BYTES)),
-	);
-	return treeOfHashes(pairs.bytes);
+	const columns = [column(leaves, SHARE_LEAF_BYTES), column(sealed, SEALED_SHARE_BYTES)];
+	const rows = Array.from({ length: leaves.length / SHARE_LEAF_BYTES }, (_, row) => row);
+	return merkleTree(rows.flatMap((row) => columns.map((one) => rowOf(one, row))));
 }
 
 /** What the path of a sealed share proves of the share inside. */
@@ -174,45 +171,15 @@ export interface SealedShare {
 
 /** What each one's dealer committed to; undefined where the sealed share is not the one that it signed. Never throws. */
 export function committedShares(shares: readonly SealedShare[]): (CommittedShare | undefined)[] {
-	return ofThose(shares, isSealedShare, (some) => {
-		const sealed = columnOf(
-			some.map((share) => share.sealed),
-			SEALED_SHARE_BYTES,
-		);
-		const hashes = leafHashes(some.length, sealed).bytes;
-		const areIncluded = verifyLeafHashes(
-			hashes,
-			some.map(({ root, holders, index, path }) => ({
-				root,
-				index: 2 * index - 1,
-				size: 2 * holders,
-				proof: path,
-			})),
-		);
-		const proofs = new Uint8Array(some.length * MAX_PROOF_BYTES);
-		return some.map(({ path }, i) => {
-			if (!areIncluded[i]) return undefined;
-			const proof = proofs.subarray(i * MAX_PROOF_BYTES, i * MAX_PROOF_BYTES + path.length);
-			proof.set(path);
-			copyBytes(proof, 0, hashes, i * HASH_BYTES, HASH_BYTES);
-			return { leafHash: path.subarray(0, HASH_BYTES), proof };
-		});
+	return shares.map(({ root, holders, index, sealed, path }) => {
+		if (!isHolder(index, holders) || sealed.length !== SEALED_SHARE_BYTES) return undefined;
+		const hashOfSealed = leafHash(sealed);
+		if (!verifyLeafHash(root, hashOfSealed, 2 * index - 1, 2 * holders, path)) return undefined;
+		// The two leaves are siblings, so their paths differ in the first hash only.
+		const proof = new Uint8Array(path);
+		proof.set(hashOfSealed);
+		return { leafHash: path.subarray(0, HASH_BYTES), proof };
 	});
-}
-
-function isSealedShare({ index, holders, sealed }: SealedShare): boolean {
-	return isHolder(index, holders) && sealed.length === SEALED_SHARE_BYTES;
-}
-
-/** The results for those that are well-formed, worked out together, each in its place. */
-function ofThose<T, R>(
-	all: readonly T[],
-	isWellFormed: (one: T) => boolean,
-	resultsOf: (some: readonly T[]) => readonly R[],
-): (R | undefined)[] {
-	const results = resultsOf(all.filter(isWellFormed));
-	let next = 0;
-	return all.map((one) => (isWellFormed(one) ? results[next++] : undefined));
 }
 
 interface SharingClaim {
@@ -234,10 +201,9 @@ interface SharingClaim {
  */
 export function checkShare(claim: SharingClaim & { readonly proof: Uint8Array }): boolean {
 	if (!isWellFormed(claim)) return false;
-	const { context, root, seedCommitment, holders, index, share, salt, proof } = claim;
-	const leaf = leavesOf(context, [index], column(share, SHARE_BYTES), column(salt, SHARE_SALT_BYTES)).bytes;
-	if (!verifyMerkleProof(root, leaf, 2 * index - 2, 2 * holders, proof)) return false;
-	return isOnPolynomials(claim, hashFields(CHALLENGE_DOMAIN, context, root, seedCommitment));
+	const { context, root, holders, index, share, salt, proof } = claim;
+	const leaf = leafOf(context, index, share, salt);
+	return verifyMerkleProof(root, leaf, 2 * index - 2, 2 * holders, proof) && isOnPolynomials(claim);
 }
 
 /** A share that came sealed, with what {@link committedShares} said of it. Context and commitment have 32 bytes. */
@@ -247,37 +213,14 @@ export interface UnsealedShare extends SharingClaim {
 
 /** {@link checkShare} for each. */
 export function checkUnsealed(claims: readonly UnsealedShare[]): boolean[] {
-	const fits = (claim: UnsealedShare) =>
-		isWellFormed(claim) && claim.context.length === HASH_BYTES && claim.seedCommitment.length === HASH_BYTES;
-	return ofThose(claims, fits, (some) => {
-		const all = (field: "context" | "root" | "seedCommitment" | "share" | "salt", sizeBytes: number) =>
-			columnOf(
-				some.map((claim) => claim[field]),
-				sizeBytes,
-			);
-		const [contexts, shares, salts] = [
-			all("context", HASH_BYTES),
-			all("share", SHARE_BYTES),
-			all("salt", SHARE_SALT_BYTES),
-		];
-		const hashes = leafHashes(
-			some.length,
-			leavesOf(
-				contexts,
-				some.map(({ index }) => index),
-				shares,
-				salts,
-			),
+	return claims.map((claim) => {
+		const { context, seedCommitment, index, share, salt, committed } = claim;
+		if (!isWellFormed(claim) || context.length !== HASH_BYTES || seedCommitment.length !== HASH_BYTES)
+			return false;
+		return (
+			equalBytes(leafHash(leafOf(context, index, share, salt)), committed.leafHash) && isOnPolynomials(claim)
 		);
-		shares.bytes.fill(0);
-		salts.bytes.fill(0);
-		const signed = [all("root", HASH_BYTES), all("seedCommitment", HASH_BYTES)];
-		const keys = hashFieldsOfEach(some.length, CHALLENGE_DOMAIN, contexts, ...signed);
-		return some.map(
-			(claim, i) =>
-				equalBytes(rowOf(hashes, i), claim.committed.leafHash) && isOnPolynomials(claim, rowOf(keys, i)),
-		);
-	}).map((isSound) => isSound === true);
+	});
 }
 
 function isWellFormed({ threshold, holders, index, share, salt, root, response }: SharingClaim): boolean {
@@ -292,12 +235,9 @@ function isWellFormed({ threshold, holders, index, share, salt, root, response }
 	);
 }
 
-function isOnPolynomials({ response, index, share }: SharingClaim, challengeKey: Uint8Array): boolean {
-	const expected = evaluate(response, CHECK_WORDS, index);
-	const actual = combine(challengeOf(challengeKey), share);
-	let difference = 0;
-	for (let w = 0; w < CHECK_WORDS; w++) difference |= (expected[w] as number) ^ (actual[w] as number);
-	return difference === 0;
+function isOnPolynomials({ context, root, seedCommitment, response, index, share }: SharingClaim): boolean {
+	const challenge = challengeOf(hashFields(CHALLENGE_DOMAIN, context, root, seedCommitment));
+	return equalWords(evaluate(response, CHECK_WORDS, index), combine(challenge, share));
 }
 
 /** One part of a share, opened so that others can check it against the dealer's root. */
@@ -391,15 +331,9 @@ function partOf(share: Uint8Array, part: (typeof PARTS)[number]): Uint8Array {
 	return share.slice(start, start + PART_BYTES);
 }
 
-/** h_j of each share. */
-function leavesOf(contexts: MessagePart, indices: readonly number[], shares: Column, salts: Column): Column {
-	const commitments = PARTS.map((part, place) => {
-		const from = place * PART_BYTES;
-		const values = partOfRows(shares, from, Math.min(PART_BYTES, SHARE_BYTES - from));
-		const partSalts = partOfRows(salts, place * PART_SALT_BYTES, PART_SALT_BYTES);
-		return hashFieldsOfEach(indices.length, PART_DOMAIN, contexts, indices, part, values, partSalts);
-	});
-	return hashFieldsOfEach(indices.length, LEAF_DOMAIN, ...commitments);
+/** h_j, the leaf of holder `index`. */
+function leafOf(context: Uint8Array, index: number, share: Uint8Array, salt: Uint8Array): Uint8Array {
+	return hashFields(LEAF_DOMAIN, ...PARTS.map((part) => partCommitment(context, index, part, share, salt)));
 }
 
 function partCommitment(

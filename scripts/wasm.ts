@@ -19,7 +19,6 @@ export const WASM_TEXTS: Readonly<Record<string, string>> = {
 	"crypto/curve/curve25519": "CURVE25519_BYTES",
 	"crypto/circuits/transfer/transposition": "TRANSPOSITION_BYTES",
 	"crypto/gf256Evaluation": "GF256_EVALUATION_BYTES",
-	"crypto/hashLanes": "HASH_LANES_BYTES",
 	"crypto/intersection/transfer/rowHash": "ROW_HASH_BYTES",
 	"crypto/maskAddition": "MASK_ADDITION_BYTES",
 	"crypto/products/residues": "RESIDUES_BYTES",

@@ -6,8 +6,7 @@
 ;; a number so large that its last bits count these; the other gives what is left, beside 1.5 * 2^52. The bits of both are added up as integers; what is constant in them is taken off at the end.
 ;; Limbs on the stack are such integers. One factor of a product may be twice as large.
 ;;
-;; Nothing branches on elements or on bits of the scalar, and no address depends on them; but for the last part, which
-;; verifies signatures.
+;; Nothing branches on elements or on bits of the scalar, and no address depends on them.
 ;; `npm run wasm` writes these instructions as bytes to curve25519Bytes.ts, a second time for processors without fused
 ;; multiply-add, where $remainder takes the place of f64x2.relaxed_nmadd.
 (module
@@ -632,7 +631,7 @@
 
   ;; ristretto255: elements in place of elements. 0 if one of them is none, or neutral
   (func (export "multiplyElements") (param $pairs i32) (result i32)
-    (local $i i32) (local $areElements v128)
+    (local $i i32) (local $areElements v128) (local $isOpposite v128)
     (call $begin)
     (local.set $areElements (v128.const i64x2 -1 -1))
     (loop $next
@@ -675,6 +674,12 @@
       (call $multiply (i32.const 4256) (i32.const 4256) (i32.const 2096))
       (call $multiply (i32.const 2336) (i32.const 4256) (i32.const 2336))
       (call $multiply (i32.const 2416) (i32.const 4256) (i32.const 2416))
+      ;; That formula divides by zero where the sum is neutral, as for the scalar l - 1. The product is then x, -y.
+      (local.set $isOpposite (call $isZero (i32.const 2096)))
+      (call $subtract (i32.const 4256) (i32.const 4576) (i32.const 4016))
+      (call $choose (i32.const 2336) (i32.const 2336) (i32.const 1616) (local.get $isOpposite))
+      (call $choose (i32.const 3936) (i32.const 3936) (i32.const 4256) (local.get $isOpposite))
+      (call $choose (i32.const 2416) (i32.const 2416) (i32.const 2896) (local.get $isOpposite))
       ;; Back on edwards25519: ex = sqrt(-486664) x / y, ey = (x - 1) / (x + 1)
       (call $add (i32.const 4256) (i32.const 2336) (i32.const 2416))
       (call $subtract (i32.const 4336) (i32.const 2336) (i32.const 2416))
@@ -760,174 +765,4 @@
       (call $multiply (i32.const 3776) (i32.const 3456) (i32.const 2976))
       (call $encode)
       (call $write (i32.add (i32.const 8192) (i32.shl (local.get $i) (i32.const 6))) (i32.const 3296))
-      (br_if $next (i32.lt_u (local.tee $i (i32.add (local.get $i) (i32.const 1))) (local.get $pairs)))))
-
-  ;; Ed25519 (combs.ts). Public values alone: addresses below depend on the scalars.
-  ;; The point is X, Y, Z, T with x = X/Z, y = Y/Z, T = XY/Z; its addend is Y + X, Y - X, 2 Z, 2 d T. The formulas are
-  ;; complete (Hisil et al. 2008). A comb of P has 64 addends of one lane, 160 bytes each: entry e is the sum of
-  ;; 2^(43 k) P over the bits k of e (Lim and Lee 1994).
-  (global $zero i32 (i32.const 4576))
-  (global $one i32 (i32.const 2896))
-  (global $d i32 (i32.const 528))
-  (global $power i32 (i32.const 2656))
-  (global $u i32 (i32.const 2976))
-  (global $v i32 (i32.const 3056))
-  (global $root i32 (i32.const 3136))
-  (global $X i32 (i32.const 5120))
-  (global $Y i32 (i32.const 5200))
-  (global $Z i32 (i32.const 5280))
-  (global $T i32 (i32.const 5360))
-  (global $plus i32 (i32.const 5440))
-  (global $minus i32 (i32.const 5520))
-  (global $twiceZ i32 (i32.const 5600))
-  (global $twiceDT i32 (i32.const 5680))
-  (global $E i32 (i32.const 5760))
-  (global $F i32 (i32.const 5840))
-  (global $G i32 (i32.const 5920))
-  (global $H i32 (i32.const 6000))
-  (global $tooth i32 (i32.const 6400))
-  (global $first (export "firstAt") i32 (i32.const 6720))
-  (global $second (export "secondAt") i32 (i32.const 6784))
-  (global $encoded (export "encodedAt") i32 (i32.const 6848))
-  (global $firstComb (export "firstCombAt") i32 (i32.const 8192))
-  (global $secondComb (export "secondCombAt") i32 (i32.const 18432))
-
-  ;; to = a + sign b, not settled: twice as large, for one factor of a product
-  (func $loosely (param $to i32) (param $a i32) (param $b i32) (param $sign f64)
-    (v128.store offset=0 (local.get $to) (f64x2.add (v128.load offset=0 (local.get $a)) (f64x2.mul (v128.load offset=0 (local.get $b)) (f64x2.splat (local.get $sign)))))
-    (v128.store offset=16 (local.get $to) (f64x2.add (v128.load offset=16 (local.get $a)) (f64x2.mul (v128.load offset=16 (local.get $b)) (f64x2.splat (local.get $sign)))))
-    (v128.store offset=32 (local.get $to) (f64x2.add (v128.load offset=32 (local.get $a)) (f64x2.mul (v128.load offset=32 (local.get $b)) (f64x2.splat (local.get $sign)))))
-    (v128.store offset=48 (local.get $to) (f64x2.add (v128.load offset=48 (local.get $a)) (f64x2.mul (v128.load offset=48 (local.get $b)) (f64x2.splat (local.get $sign)))))
-    (v128.store offset=64 (local.get $to) (f64x2.add (v128.load offset=64 (local.get $a)) (f64x2.mul (v128.load offset=64 (local.get $b)) (f64x2.splat (local.get $sign)))))
-  )
-
-  (func $neutral
-    (call $copy (global.get $X) (global.get $zero))
-    (call $copy (global.get $Y) (global.get $one))
-    (call $copy (global.get $Z) (global.get $one))
-    (call $copy (global.get $T) (global.get $zero)))
-
-  ;; All of the point but T, which doubling does not read
-  (func $complete
-    (call $multiply (global.get $X) (global.get $E) (global.get $F))
-    (call $multiply (global.get $Y) (global.get $G) (global.get $H))
-    (call $multiply (global.get $Z) (global.get $F) (global.get $G)))
-
-  (func $completeT
-    (call $multiply (global.get $T) (global.get $E) (global.get $H)))
-
-  (func $doublePoint (@inlines)
-    (call $sumAndDifference (call $squared (global.get $Y)) (call $squared (global.get $X)) (global.get $H) (global.get $G))
-    (call $loosely (global.get $E) (global.get $X) (global.get $X) (f64.const 1))
-    (call $loosely (global.get $F) (global.get $Z) (global.get $Z) (f64.const 1))
-    (call $multiply (global.get $F) (global.get $F) (global.get $Z))
-    (call $multiply (global.get $E) (global.get $E) (global.get $Y))
-    (call $loosely (global.get $F) (global.get $F) (global.get $G) (f64.const -1))
-    (call $complete))
-
-  (func $addAddend (@inlines)
-    (call $loosely (global.get $H) (global.get $Y) (global.get $X) (f64.const 1))
-    (call $loosely (global.get $E) (global.get $Y) (global.get $X) (f64.const -1))
-    (call $sumAndDifference (call $product (global.get $H) (global.get $plus)) (call $product (global.get $E) (global.get $minus)) (global.get $H) (global.get $E))
-    (call $sumAndDifference (call $product (global.get $Z) (global.get $twiceZ)) (call $product (global.get $T) (global.get $twiceDT)) (global.get $G) (global.get $F))
-    (call $complete))
-
-  ;; Writes the addend of the point in one lane, which is 0 or 8.
-  (func $storeAddend (param $to i32) (param $lane i32)
-    (local $at i32)
-    (call $add (global.get $plus) (global.get $Y) (global.get $X))
-    (call $subtract (global.get $minus) (global.get $Y) (global.get $X))
-    (call $add (global.get $twiceZ) (global.get $Z) (global.get $Z))
-    (call $loosely (global.get $twiceDT) (global.get $T) (global.get $T) (f64.const 1))
-    (call $multiply (global.get $twiceDT) (global.get $twiceDT) (global.get $d))
-    (loop $next
-      (i64.store (i32.add (local.get $to) (local.get $at)) (i64.load (i32.add (i32.add (global.get $plus) (local.get $lane)) (i32.shl (local.get $at) (i32.const 1)))))
-      (br_if $next (i32.lt_u (local.tee $at (i32.add (local.get $at) (i32.const 8))) (i32.const 160)))))
-
-  ;; Reads an addend for each lane.
-  (func $loadAddends (param $from i32) (param $other i32)
-    (local $at i32)
-    (loop $next
-      (v128.store (i32.add (global.get $plus) (i32.shl (local.get $at) (i32.const 1)))
-        (v128.load64_lane 1 (i32.add (local.get $other) (local.get $at)) (v128.load64_zero (i32.add (local.get $from) (local.get $at)))))
-      (br_if $next (i32.lt_u (local.tee $at (i32.add (local.get $at) (i32.const 8))) (i32.const 160)))))
-
-  ;; The encoded point in both lanes (RFC 8032, section 5.1.3, with y taken modulo p). Whether it is on the curve
-  (func $decodePoint (result i32)
-    (call $read (global.get $Y) (global.get $encoded) (global.get $encoded))
-    (call $square (global.get $u) (global.get $Y))
-    (call $multiply (global.get $v) (global.get $u) (global.get $d))
-    (call $subtract (global.get $u) (global.get $u) (global.get $one))
-    (call $add (global.get $v) (global.get $v) (global.get $one))
-    (i64x2.all_true (call $squareRoot))
-    (call $copy (global.get $X) (global.get $root))
-    (call $negateIf (global.get $X) (i64x2.splat (i64.shr_s (i64.load offset=24 (global.get $encoded)) (i64.const 63))))
-    (call $copy (global.get $Z) (global.get $one))
-    (call $multiply (global.get $T) (global.get $X) (global.get $Y)))
-
-  ;; Makes the second comb that of the encoded point. 0 if it is none
-  (func (export "comb") (result i32)
-    (local $filled i32) (local $at i32) (local $entry i32) (local $doublings i32)
-    (call $begin)
-    (call $neutral)
-    (call $storeAddend (global.get $secondComb) (i32.const 0))
-    (if (i32.eqz (call $decodePoint)) (then (return (i32.const 0))))
-    (local.set $filled (i32.const 160))
-    (loop $teeth
-      ;; As many entries again: each one so far, and this tooth.
-      (memory.copy (global.get $tooth) (global.get $X) (i32.const 320))
-      (local.set $at (i32.const 0))
-      (loop $entries
-        (local.set $entry (i32.add (global.get $secondComb) (local.get $at)))
-        (call $loadAddends (local.get $entry) (local.get $entry))
-        (call $addAddend)
-        (call $completeT)
-        (call $storeAddend (i32.add (local.get $entry) (local.get $filled)) (i32.const 0))
-        (memory.copy (global.get $X) (global.get $tooth) (i32.const 320))
-        (br_if $entries (i32.lt_u (local.tee $at (i32.add (local.get $at) (i32.const 160))) (local.get $filled))))
-      (if (i32.lt_u (local.tee $filled (i32.shl (local.get $filled) (i32.const 1))) (i32.const 10240))
-        (then
-          (local.set $doublings (i32.const 43))
-          (loop $next
-            (call $doublePoint)
-            (br_if $next (local.tee $doublings (i32.sub (local.get $doublings) (i32.const 1)))))
-          (call $completeT)
-          (br $teeth))))
-    (i32.const 1))
-
-  ;; The entry of a comb for the bits column, column + 43, .. of a scalar, which has a byte of zeros behind it
-  (func $entry (param $comb i32) (param $scalar i32) (param $column i32) (result i32)
-    (local $bit i32) (local $index i32)
-    (local.set $bit (i32.add (local.get $column) (i32.const 215)))
-    (loop $next
-      (local.set $index
-        (i32.or (i32.shl (local.get $index) (i32.const 1))
-          (i32.and (i32.const 1) (i32.shr_u (i32.load8_u (i32.add (local.get $scalar) (i32.shr_u (local.get $bit) (i32.const 3)))) (i32.and (local.get $bit) (i32.const 7))))))
-      (br_if $next (i32.ge_s (local.tee $bit (i32.sub (local.get $bit) (i32.const 43))) (i32.const 0))))
-    (i32.add (local.get $comb) (i32.mul (local.get $index) (i32.const 160))))
-
-  ;; Encodes the first scalar times the first comb's point plus the second times the second's: a lane for each.
-  (func (export "combine")
-    (local $column i32)
-    (call $begin)
-    (call $neutral)
-    (local.set $column (i32.const 42))
-    (loop $next
-      (call $doublePoint)
-      (call $completeT)
-      (call $loadAddends
-        (call $entry (global.get $firstComb) (global.get $first) (local.get $column))
-        (call $entry (global.get $secondComb) (global.get $second) (local.get $column)))
-      (call $addAddend)
-      (br_if $next (i32.ge_s (local.tee $column (i32.sub (local.get $column) (i32.const 1))) (i32.const 0))))
-    (call $completeT)
-    (call $storeAddend (global.get $tooth) (i32.const 8))
-    (call $loadAddends (global.get $tooth) (global.get $tooth))
-    (call $addAddend)
-    (call $copy (global.get $power) (global.get $Z))
-    (call $invert)
-    (call $multiply (global.get $X) (global.get $X) (global.get $power))
-    (call $multiply (global.get $Y) (global.get $Y) (global.get $power))
-    (call $write (global.get $encoded) (global.get $Y))
-    (i32.store8 offset=31 (global.get $encoded)
-      (i32.or (i32.load8_u offset=31 (global.get $encoded)) (i32.and (i32.const 128) (i32x4.extract_lane 0 (call $isOdd (global.get $X))))))))
+      (br_if $next (i32.lt_u (local.tee $i (i32.add (local.get $i) (i32.const 1))) (local.get $pairs))))))

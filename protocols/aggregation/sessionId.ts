@@ -8,11 +8,10 @@
  * | s_uv, K_uv | {@link pairSeeds}, {@link channelKeys} |
  * | cb | {@link seedCommitment} |
  */
-import { agreeWithEach, deriveKey, deriveKeysOfEach } from "../../crypto/agreement.ts";
-import { type Column, columnOf, partOfRows, rowOf } from "../../crypto/columns.ts";
+import { agree, deriveKey } from "../../crypto/agreement.ts";
+import { type Column, columnOf, rowOf } from "../../crypto/columns.ts";
 import { encodeCanonical } from "../../crypto/encoding.ts";
 import { hashFields, sha256 } from "../../crypto/hash.ts";
-import { hashFieldsOfEach } from "../../crypto/hashEach.ts";
 import type { ModulusBits } from "../../crypto/ringPacking.ts";
 import type { PeerId } from "../contract.ts";
 import type { Electorate } from "../decision/index.ts";
@@ -20,6 +19,9 @@ import type { CohortParameters } from "./cohort/cohortParameters.ts";
 
 /** Version of the wire format and of every derivation below. */
 export const DOMAIN = "althing/aggregation/4";
+
+const HASH_BYTES = 32;
+const KEY_BYTES = 32;
 
 export interface SessionParameters {
 	readonly federationId: string;
@@ -79,7 +81,10 @@ export function sharingContext(sid: Uint8Array, dealer: PeerId): Uint8Array {
 
 /** {@link sharingContext} of each. */
 export function sharingContexts(sid: Uint8Array, dealers: readonly PeerId[]): Column {
-	return hashFieldsOfEach(dealers.length, `${DOMAIN}/sharing`, sid, dealers);
+	return columnOf(
+		dealers.map((dealer) => sharingContext(sid, dealer)),
+		HASH_BYTES,
+	);
 }
 
 /** What each share is sealed with beside its key: of one dealer for several holders, or of several for one. */
@@ -88,8 +93,10 @@ export function sealedData(
 	dealer: PeerId | readonly PeerId[],
 	holder: PeerId | readonly PeerId[],
 ): Column {
-	const { length } = typeof dealer === "string" ? holder : dealer;
-	return hashFieldsOfEach(length, `${DOMAIN}/sealed`, sid, dealer, holder);
+	const hashes = [dealer]
+		.flat()
+		.flatMap((from) => [holder].flat().map((to) => hashFields(`${DOMAIN}/sealed`, sid, from, to)));
+	return columnOf(hashes, HASH_BYTES);
 }
 
 /** cb: commits a dealer to its self seed b_u. */
@@ -108,11 +115,12 @@ export function pairSeeds(
 	own: PeerId,
 	mates: readonly { readonly peer: PeerId; readonly maskKey: Uint8Array }[],
 ): Map<PeerId, Uint8Array> {
-	const maskKeys = mates.map(({ maskKey }) => maskKey);
-	const shared = agreeWithEach(maskSecret, maskKeys);
-	const purposes = mates.map(({ peer }) => purposeOf("mask", own, peer));
+	const derived = mates.map(({ peer, maskKey }) =>
+		deriveKey(agree(maskSecret, maskKey), sid, purposeOf("mask", own, peer)),
+	);
 	// In one buffer, they reach a worker thread as one copy.
-	const [seeds] = deriveKeysOfEach(shared, sid, purposes, 1) as [Column];
+	const seeds = columnOf(derived, KEY_BYTES);
+	for (const seed of derived) seed.fill(0);
 	return new Map(mates.map(({ peer }, i) => [peer, rowOf(seeds, i)]));
 }
 
@@ -131,7 +139,7 @@ export interface ChannelKeys {
 
 /**
  * With each of the others, in their order. One derivation serves both directions.
- * @param sharedSecrets of their channel keys ({@link agreeWithEach})
+ * @param sharedSecrets of their channel keys ({@link agree})
  */
 export function channelKeys(
 	sid: Uint8Array,
@@ -139,12 +147,16 @@ export function channelKeys(
 	own: PeerId,
 	others: readonly PeerId[],
 ): ChannelKeys[] {
-	const purposes = others.map((other) => purposeOf("share", own, other));
-	const [fromLow, fromHigh] = deriveKeysOfEach(sharedSecrets, sid, purposes, 2) as [Column, Column];
-	return others.map((other, i) => ({
-		sealing: rowOf(own < other ? fromLow : fromHigh, i),
-		opening: rowOf(own < other ? fromHigh : fromLow, i),
-	}));
+	return others.map((other, i) => {
+		const both = deriveKey(
+			sharedSecrets[i] as Uint8Array,
+			sid,
+			purposeOf("share", own, other),
+			2 * KEY_BYTES,
+		);
+		const [fromLow, fromHigh] = [both.subarray(0, KEY_BYTES), both.subarray(KEY_BYTES)];
+		return own < other ? { sealing: fromLow, opening: fromHigh } : { sealing: fromHigh, opening: fromLow };
+	});
 }
 
 /** Seals exactly one share of a sketch, from the dealer to the holder. @param sharedSecret as for {@link channelKeys} */
@@ -164,10 +176,10 @@ export function edgeTag(sid: Uint8Array, seed: Uint8Array): Uint8Array {
 
 /** {@link edgeTag} of each. */
 export function edgeTags(sid: Uint8Array, seeds: readonly Uint8Array[]): Column {
-	const joined = columnOf(seeds, 32);
-	const hashes = hashFieldsOfEach(seeds.length, `${DOMAIN}/edge`, sid, joined);
-	joined.bytes.fill(0);
-	return partOfRows(hashes, 0, 16);
+	return columnOf(
+		seeds.map((seed) => edgeTag(sid, seed)),
+		16,
+	);
 }
 
 const SELF_MASK = `${DOMAIN} self mask`;
@@ -179,13 +191,7 @@ export function selfMaskKey(sid: Uint8Array, seed: Uint8Array): Uint8Array {
 
 /** {@link selfMaskKey} of each seed of 32 bytes. */
 export function selfMaskKeysOf(sid: Uint8Array, seeds: readonly Uint8Array[]): Uint8Array[] {
-	const [keys] = deriveKeysOfEach(
-		seeds,
-		sid,
-		seeds.map(() => SELF_MASK),
-		1,
-	) as [Column];
-	return seeds.map((_, i) => rowOf(keys, i));
+	return seeds.map((seed) => selfMaskKey(sid, seed));
 }
 
 /** Seed of the projections: known only once every masked input is committed in the proposal. */

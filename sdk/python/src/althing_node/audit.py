@@ -111,10 +111,18 @@ def _point(encoded: bytes) -> _Point | None:
     return (x, y, 1, x * y % _P) if x * x % _P == square else None
 
 
+def _is_small_order(encoded: bytes) -> bool:
+    point = _point(encoded)
+    return point is not None and _sum_of_multiples((8, point))[0] == 0
+
+
 def _is_signature(public_key: bytes, message: bytes, signature: bytes) -> bool:
+    """The rule of every node: no key or R of small order, S below the order, the equation without the cofactor."""
     base, key = _point(_BASE), _point(public_key)
     s = int.from_bytes(signature[32:], "little")
     if base is None or key is None or len(signature) != 64 or s >= _ORDER:
+        return False
+    if _is_small_order(public_key) or _is_small_order(signature[:32]):
         return False
     k = int.from_bytes(sha512(signature[:32] + public_key + message).digest(), "little") % _ORDER
     x, y, z, _ = _sum_of_multiples((s, base), (k, (-key[0], key[1], 1, -key[3])))
@@ -179,8 +187,7 @@ class _Key:
         self.id, self.public = sha256(f"{self.name}\n".encode() + typed).digest()[:4], typed[1:]
         is_key = typed[:1] == _SIGNATURE_TYPES[role] and len(self.public) == 32 and stated_id == self.id.hex()
         _require(is_key and _KEY_NAME.fullmatch(self.name), f"This is not the Ed25519 key of a {role}.")
-        point = _point(self.public)
-        _require(point is None or _sum_of_multiples((8, point))[0], "Anybody can sign with a key of small order.")
+        _require(not _is_small_order(self.public), "Anybody can sign with a key of small order.")
 
     def has_signed(self, text: str, signature: bytes) -> bool:
         if self.role == "log":
