@@ -59,8 +59,12 @@ export type MpcTask =
 
 /** The answer to a {@link MpcTask}; a failure is answered with an Error, whose facts may have `places` of cheaters. */
 export type MpcTaskResult =
-	/** What everybody is to get, by place. */
-	| { readonly kind: "speak"; readonly messages: readonly Uint8Array[] }
+	/**
+	 * What everybody is to get, by place.
+	 * @property isPreprocessing the party has not used its inputs in this attempt yet. Without it, a restart counts as
+	 *   one after inputs.
+	 */
+	| { readonly kind: "speak"; readonly messages: readonly Uint8Array[]; readonly isPreprocessing?: boolean }
 	/** Of a party that does not compute: what it is told comes in this turn. */
 	| { readonly kind: "listen"; readonly turn: number }
 	/** Its inputs, to those who do; none where the stage wants nothing of it. */
@@ -93,8 +97,13 @@ export type MpcOutput =
 	  }
 	/** This party learned what a stage opens. */
 	| { readonly kind: "opened"; readonly stage: number; readonly result: Uint8Array }
-	/** A party began again, so all do. */
-	| { readonly kind: "again"; readonly stage: number; readonly because: PeerId }
+	/** A party restarted, so the attempt is given up. @property isAfterInputs this party had shared its inputs in it */
+	| {
+			readonly kind: "again";
+			readonly stage: number;
+			readonly because: PeerId;
+			readonly isAfterInputs: boolean;
+	  }
 	/** Nothing comes from these parties for longer than a turn should take. */
 	| { readonly kind: "waits"; readonly stage: number; readonly missing: readonly PeerId[] }
 	| { readonly kind: "continues" }
@@ -110,6 +119,10 @@ export interface End {
 	readonly cheaters?: readonly PeerId[] | undefined;
 	/** From whom nothing has come for long. */
 	readonly silent?: readonly PeerId[] | undefined;
+	/** The parties that restarted too often. They may be honest. */
+	readonly restarting?: readonly PeerId[] | undefined;
+	/** Whether somebody may know outputs, as far as the sender can tell. It then refuses to compute them again. */
+	readonly mayBeOpened?: boolean | undefined;
 }
 
 export type Collector = EffectCollector<MpcMessage, MpcTask, MpcOutput, PersistedStep>;

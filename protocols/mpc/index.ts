@@ -14,6 +14,7 @@ export type { MpcOptions, MpcOutput, MpcTask, MpcTaskResult } from "./contract.t
 export { MpcJob } from "./job.ts";
 export { decodeMpcMessage, encodeMpcMessage, type MpcMessage } from "./messages.ts";
 export { bytesNeeded, CompleteStages, type StoredStage, standingIn } from "./promises.ts";
+export { MAX_RESTARTS, MAX_RESTARTS_AFTER_INPUTS } from "./restarts.ts";
 export type { Gone } from "./rounds/aftermath.ts";
 export type {
 	AppliedRound,

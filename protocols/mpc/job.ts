@@ -5,18 +5,17 @@ import { hashFields, sha256 } from "../../crypto/hash.ts";
 import type { PeerId } from "../../crypto/identity.ts";
 import type { Machine, PersistedStep } from "../contract.ts";
 import { EffectCollector } from "../effects.ts";
+import { blameFor } from "./blame.ts";
 import type { Collector, End, MpcOptions, MpcOutput, MpcTask, MpcTaskResult, Step } from "./contract.ts";
-import { carrying, type MessageOf, type MpcMessage } from "./messages.ts";
+import { carrying, endMessage, type MessageOf, type MpcMessage } from "./messages.ts";
 import { completes, opens, type StoredStage, standingIn, stores } from "./promises.ts";
+import { RestartCount } from "./restarts.ts";
 import { EarlyTurns, Turns } from "./turns.ts";
 
 /** How often what is missing is asked for again. */
 const TICK_MS = 1000;
 /** Attempts at a stage that this party may lose to its own node, say for memory, before it gives up. */
 const MOST_OWN_FAILURES = 3;
-
-/** Of errors that name who broke the protocol whoever lies: those that so many colluders cannot make of honest shares. */
-const CERTAIN: readonly string[] = ["mpc.bad_input", "mpc.malformed"];
 
 export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOutput, PersistedStep> {
 	readonly #options: MpcOptions;
@@ -33,6 +32,9 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 	#ownFailures = 0;
 	/** Attempts at the stage that this party has taken part in. */
 	readonly #begun = new Set<string>();
+	/** The nonces of those attempts, as `party/hex`. */
+	readonly #usedNonces = new Set<string>();
+	#restarts: RestartCount;
 	/** By party: what it has stored of the stage that is under way. */
 	#storedBy = new Map<PeerId, MessageOf<"stored">>();
 	/** By party: its latest nonce for the stage that is under way, the own one included. */
@@ -60,7 +62,9 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 	/** @throws AlthingError `mpc.bad_record`, `mpc.lost_state` when what a record names is not stored */
 	constructor(options: MpcOptions) {
 		this.#options = options;
-		const { complete, stored, attempts, opened } = standingIn(options.promises);
+		const standing = standingIn(options.promises);
+		const { complete, stored, attempts, opened } = standing;
+		this.#restarts = new RestartCount(complete.length, standing);
 		this.#complete = [...complete];
 		this.#stored = stored;
 		if (!this.#computes) for (const one of attempts) this.#shared.set(toHex(one.session), one);
@@ -96,6 +100,10 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 
 	start(_nowMs: number): Step {
 		const out = this.#collector();
+		// The attempt died with this node's last process, unless its shares were stored.
+		if (this.#restarts.hasShared && this.#stored === undefined)
+			this.#restarts.charge(out, this.#options.self);
+		if (this.#endAfterTooManyRestarts(out)) return out.effects();
 		for (const { stage, state } of this.#complete) this.#disclose(out, stage, state);
 		this.#proceed(out);
 		out.timer("tick", TICK_MS);
@@ -126,16 +134,7 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 				this.#onTurn(out, from, message, message.content ?? blob ?? new Uint8Array());
 				break;
 			case "want":
-				if (this.#turns?.isOf(message.session)) this.#turns.repeat(out, from, message.turn);
-				else if (this.#lastTurns?.isOf(message.session)) this.#lastTurns.repeat(out, from, message.turn);
-				else if (
-					!this.#computes &&
-					this.#stored !== undefined &&
-					equalBytes(this.#stored.session, message.session)
-				)
-					// Written down, but lost before it was sent.
-					this.#beginAgain(out, this.#options.self);
-				else this.#sayWhere(out, [from], false);
+				this.#onWant(out, from, message);
 				break;
 			case "stored":
 				this.#onStored(out, from, message);
@@ -183,6 +182,7 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 			else if (kind !== "begin" && kind !== "turn") this.#giveUp(out, result);
 			else this.#onFailure(out, result);
 		} else if (result.kind === "speak") {
+			if (result.isPreprocessing !== true) this.#restarts.share(out);
 			this.#turns?.speak(out, result.messages);
 			this.#wait(out);
 			this.#advance(out);
@@ -209,6 +209,7 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 		this.#storedBy.clear();
 		this.#nonces.clear();
 		this.#begun.clear();
+		this.#usedNonces.clear();
 		this.#shared.clear();
 		this.#wait(out);
 		if (this.round >= stages) {
@@ -257,25 +258,55 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 			return;
 		}
 		const known = this.#nonces.get(from);
+		const hasRestarted = known !== undefined && !equalBytes(known, nonce);
+		// A return to an earlier nonce would repeat a session. This party would have to draw a new nonce to avoid that,
+		// and the others would charge it with the restart.
+		if (hasRestarted && this.#usedNonces.has(`${from}/${toHex(nonce)}`)) return;
 		this.#nonces.set(from, nonce);
-		if (known !== undefined && !equalBytes(known, nonce)) this.#beginAgain(out, from);
+		if (hasRestarted) this.#beginAgain(out, from);
 		// It neither has stored what this party has, nor is about to: that attempt cannot be completed.
 		else if (known === undefined && this.#stored !== undefined && !this.#hasStored(from, this.#stored)) {
 			const mayStillStore = session !== undefined && equalBytes(session, this.#stored.session);
-			if (!mayStillStore) this.#beginAgain(out, from);
+			// Only a party that has restarted itself lacks a nonce here, and it cannot know who else has.
+			if (!mayStillStore) this.#beginAgain(out, this.#options.self);
 		}
+		if (this.#isOver) return;
 		if (asks) this.#sayWhere(out, [from], false);
 		if (session !== undefined && this.#turns?.isOf(session) === false) this.#isApart = true;
 		this.#begin(out);
 	}
 
+	#onWant(out: Collector, from: PeerId, { session, turn }: MessageOf<"want">): void {
+		const turns = [this.#turns, this.#lastTurns].find((one) => one?.isOf(session));
+		const stored = this.#computes || this.#triesAgain ? undefined : this.#stored;
+		// Its inputs were written down, but lost in a crash before they were sent.
+		if (turns === undefined && stored !== undefined && equalBytes(stored.session, session))
+			this.#beginAgain(out, this.#options.self);
+		// A party that somebody else holds up shows that it is there, or it would be taken for the silent one.
+		else if (turns === undefined || turns.isHeldUpBefore(turn)) this.#sayWhere(out, [from], false);
+		else turns.repeat(out, from, turn);
+	}
+
+	/** Gives up the current attempt, if there is one. @param because the party that restarted */
 	#beginAgain(out: Collector, because: PeerId): void {
 		if (this.#turns === undefined && (this.#stored === undefined || this.#triesAgain)) return;
-		out.output({ kind: "again", stage: this.round, because });
+		this.#restarts.charge(out, because);
+		if (this.#endAfterTooManyRestarts(out)) return;
 		this.#turns = undefined;
 		this.#triesAgain = this.#stored !== undefined;
 		this.#sayWhere(out, this.#others, false);
 		this.#wait(out);
+	}
+
+	/** @returns whether a party has exceeded a limit, and the computation is over */
+	#endAfterTooManyRestarts(out: Collector): boolean {
+		const { exceeded } = this.#restarts;
+		if (exceeded === undefined) return false;
+		const { peer, reason } = exceeded;
+		const end = { code: "mpc.too_many_restarts", reason };
+		if (peer === this.#options.self) this.#stop(out, end, []);
+		else this.#stop(out, { ...end, cheaters: [], restarting: [peer] }, [peer]);
+		return true;
 	}
 
 	/** A thread that was ended took its shares with it: this party begins again, and so do all. */
@@ -306,10 +337,10 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 
 	/** All parties are there: their nonces make this attempt one of its own. */
 	#begin(out: Collector): void {
-		const { parties, self, federationId, jobId, planHash, random } = this.#options;
+		const { parties, self, federationId, jobId, planHash } = this.#options;
 		const nonces = parties.map((peer) => this.#nonces.get(peer));
 		const isBusy = this.#turns !== undefined || (this.#stored !== undefined && !this.#triesAgain);
-		if (isBusy || this.round >= this.#options.stages || nonces.includes(undefined)) return;
+		if (isBusy || this.#isOver || this.round >= this.#options.stages || nonces.includes(undefined)) return;
 		const stage = this.round;
 		const session = hashFields(
 			"althing/mpc-session/1",
@@ -319,13 +350,8 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 			stage,
 			...(nonces as Uint8Array[]),
 		);
-		// Two runs under one name would say different things in one turn: the second has to be another one.
-		if (this.#begun.has(toHex(session))) {
-			this.#nonces.set(self, random(16));
-			this.#sayWhere(out, this.#others, false);
-			this.#begin(out);
-			return;
-		}
+		// No session is begun twice: an attempt is given up only for a new nonce, and none comes back.
+		for (const [peer, nonce] of this.#nonces) this.#usedNonces.add(`${peer}/${toHex(nonce)}`);
 		this.#begun.add(toHex(session));
 		this.#turns = new Turns(session, self, { parties, computing: this.#computing.length }, this.#early);
 		const kept = this.#computes ? this.#complete.at(-1)?.state : undefined;
@@ -375,6 +401,7 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 		const { session } = turns;
 		this.#stored = { stage: this.round, session, common: sha256(nothing), ...paid, state: sha256(nothing) };
 		this.#shared.set(toHex(session), this.#stored);
+		if (messages.length > 0) this.#restarts.share(out);
 		out.persist(stores(this.#stored, nothing));
 		turns.conclude(out, messages);
 		this.#lastTurns = turns;
@@ -408,11 +435,9 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 		const { common } = claim ?? stored;
 		const other = storing.find((peer) => !equalBytes(this.#storedBy.get(peer)?.common as Uint8Array, common));
 		if (other !== undefined) {
-			const message = `${other} came to another state than this organization, though every message fitted`;
-			this.#giveUp(
-				out,
-				new AlthingError("mpc.other_state", message, { places: [this.#options.parties.indexOf(other)] }),
-			);
+			// A third party may have sent the two different messages, so nobody is named as the cheater.
+			const message = `${other} reports another state than this organization's, though every message was valid. Any party may have caused that.`;
+			this.#giveUp(out, new AlthingError("mpc.other_state", message, { places: [] }));
 			return;
 		}
 		const { stage, attempt, state } = stored;
@@ -420,6 +445,7 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 		if (stored !== this.#stored) out.persist(stores(stored, new Uint8Array()));
 		out.persist(completes(stage));
 		this.#complete.push({ ...stored, common });
+		this.#restarts = new RestartCount(this.round);
 		this.#stored = undefined;
 		this.#turns = undefined;
 		out.output({ kind: "stage", stage, attempt, common });
@@ -521,32 +547,25 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 		out.output({ kind: "done" });
 	}
 
-	/** Nobody can go on without this party: all are told why. */
 	#giveUp(out: Collector, error: Error): void {
-		const code = error instanceof AlthingError ? error.code : "mpc.failed";
-		const found =
-			error instanceof AlthingError ? (error.facts.places as readonly number[] | undefined) : undefined;
-		const places = found ?? [];
-		const cheaters = places.map((place) => this.#options.parties[place] as PeerId);
-		// Who holds the vectors knows places alone.
-		const numbers = `party ${places.map((place) => place + 1).join(", ")}`;
-		const reason = error.message.replace(numbers, cheaters.join(", "));
-		for (const peer of cheaters) out.fault({ peer, code, message: reason, proof: false });
-		const end: End = {
-			code: code.slice(0, 100),
-			reason: reason.slice(0, 1000),
-			...(found === undefined ? {} : { cheaters: CERTAIN.includes(code) ? cheaters : [] }),
-		};
-		out.sendAll(this.#others, { kind: "end", ...end } as MessageOf<"end">);
-		this.#end(out, this.#options.self, { ...end, reason });
+		const { end, faulty } = blameFor(error, this.#options.parties);
+		this.#stop(out, end, faulty);
 	}
 
-	#end(out: Collector, by: PeerId, { code, reason, cheaters }: End): void {
+	/** Nobody can continue without this party, so it sends everybody the reason. */
+	#stop(out: Collector, why: End, faulty: readonly PeerId[]): void {
+		const end = this.mayBeOpened ? { ...why, mayBeOpened: true } : why;
+		for (const peer of faulty) out.fault({ peer, code: end.code, message: end.reason, proof: false });
+		out.sendAll(this.#others, endMessage(end));
+		this.#end(out, this.#options.self, end);
+	}
+
+	#end(out: Collector, by: PeerId, end: End): void {
 		if (this.#isOver || this.done) return;
 		this.#isOver = true;
 		this.#turns = undefined;
 		out.timer("patience", null);
-		out.output({ kind: "ended", by, code, reason, cheaters });
+		out.output({ ...end, kind: "ended", by });
 	}
 
 	#askAgain(out: Collector): void {

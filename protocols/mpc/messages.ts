@@ -2,19 +2,23 @@
 import { z } from "zod";
 import { encodeCanonical } from "../../crypto/encoding.ts";
 import { bytes, bytesUpTo, decodeMessageOf, hashBytes } from "../wire.ts";
+import type { End } from "./contract.ts";
 
 /** What does not fit travels as the blob, which takes some round trips more. */
 export const INLINE_BYTES = 512 * 1024;
 const MAX_MESSAGE_BYTES = INLINE_BYTES + 1024;
+const MAX_CODE_LENGTH = 100;
+const MAX_REASON_LENGTH = 1000;
 
 const stage = z.int().min(0).max(10_000);
 /** Of an attempt at a stage: 32 bytes that follow from a nonce of each party. */
 const session = hashBytes;
 /** Wants to be told where the receiver is. */
 const asks = z.boolean();
+const peers = z.array(z.string().max(100)).max(256).readonly().optional();
 const content = bytesUpTo(INLINE_BYTES).optional();
 
-const mpcMessageSchema = z.discriminatedUnion("kind", [
+export const mpcMessageSchema = z.discriminatedUnion("kind", [
 	/**
 	 * The sender takes part in an attempt at the stage, or in a new one. `plan`: what it would compute, and who with;
 	 * `session`: the attempt that it is in.
@@ -39,10 +43,12 @@ const mpcMessageSchema = z.discriminatedUnion("kind", [
 	/** The sender computes no more; what was opened before stays what it is. */
 	z.strictObject({
 		kind: z.literal("end"),
-		code: z.string().max(100),
-		reason: z.string().max(1000),
-		cheaters: z.array(z.string().max(100)).max(256).optional(),
-		silent: z.array(z.string().max(100)).max(256).optional(),
+		code: z.string().max(MAX_CODE_LENGTH),
+		reason: z.string().max(MAX_REASON_LENGTH),
+		cheaters: peers,
+		silent: peers,
+		restarting: peers,
+		mayBeOpened: z.boolean().optional(),
 	}),
 ]);
 
@@ -57,6 +63,24 @@ export function encodeMpcMessage(message: MpcMessage): Uint8Array {
 /** @throws AlthingError `mpc.malformed` when the bytes are no message of this protocol. */
 export function decodeMpcMessage(encoded: Uint8Array): MpcMessage {
 	return decodeMessageOf("mpc", mpcMessageSchema, encoded, MAX_MESSAGE_BYTES);
+}
+
+/** The message that announces an end. Canonical CBOR has no undefined values, so absent fields are left out. */
+export function endMessage({
+	code,
+	reason,
+	cheaters,
+	silent,
+	restarting,
+	mayBeOpened,
+}: End): MessageOf<"end"> {
+	const optional = Object.entries({ cheaters, silent, restarting, mayBeOpened });
+	return {
+		kind: "end",
+		code: code.slice(0, MAX_CODE_LENGTH),
+		reason: reason.slice(0, MAX_REASON_LENGTH),
+		...Object.fromEntries(optional.filter(([, value]) => value !== undefined)),
+	};
 }
 
 /** In the message where there is room, beside it otherwise. */

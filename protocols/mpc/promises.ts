@@ -3,12 +3,16 @@ import { z } from "zod";
 import { decodeCanonical, encodeCanonical, toHex } from "../../crypto/encoding.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { sha256 } from "../../crypto/hash.ts";
-import type { PersistedStep } from "../contract.ts";
+import type { PeerId, PersistedStep } from "../contract.ts";
 import { hashBytes } from "../wire.ts";
 
 const stage = z.int().min(0);
 
 const promiseSchema = z.discriminatedUnion("kind", [
+	/** Messages that depend on this party's inputs leave in the current attempt. */
+	z.strictObject({ kind: z.literal("shared"), stage }),
+	/** The current attempt was given up because a party restarted. */
+	z.strictObject({ kind: z.literal("restarted"), stage, by: z.string(), isAfterInputs: z.boolean() }),
 	/** The shares of an attempt. The last one of a stage counts: an earlier one is given up for ever. */
 	z.strictObject({
 		kind: z.literal("stored"),
@@ -27,6 +31,20 @@ const promiseSchema = z.discriminatedUnion("kind", [
 
 type MpcPromise = z.infer<typeof promiseSchema>;
 export type StoredStage = Omit<Extract<MpcPromise, { kind: "stored" }>, "kind">;
+
+/** An attempt that was given up, and the party whose restart ended it. */
+export interface Restart {
+	readonly by: PeerId;
+	readonly isAfterInputs: boolean;
+}
+
+export function shares(at: number): PersistedStep {
+	return { record: encode({ kind: "shared", stage: at }) };
+}
+
+export function restarts(at: number, restart: Restart): PersistedStep {
+	return { record: encode({ kind: "restarted", stage: at, ...restart }) };
+}
 
 export function stores(stored: StoredStage, state: Uint8Array): PersistedStep {
 	return { record: encode({ kind: "stored", ...stored }), blob: state };
@@ -62,6 +80,10 @@ export interface Standing {
 	readonly stored: StoredStage | undefined;
 	/** Of that stage: every attempt that was ever written down, in order. */
 	readonly attempts: readonly StoredStage[];
+	/** The attempts at that stage that were given up, in order. */
+	readonly restarts: readonly Restart[];
+	/** Whether inputs have left in an attempt at that stage that has not been given up. */
+	readonly hasShared: boolean;
 	/** By stage: hash of what was learned. */
 	readonly opened: ReadonlyMap<number, Uint8Array>;
 }
@@ -71,16 +93,23 @@ export function standingIn(records: readonly Uint8Array[]): Standing {
 	const complete: StoredStage[] = [];
 	const opened = new Map<number, Uint8Array>();
 	let attempts: StoredStage[] = [];
+	let givenUp: Restart[] = [];
+	let hasShared = false;
 	for (const promise of inOrder(records.map(decodePromise))) {
 		const stored = attempts.at(-1);
 		if (promise.kind === "opened") opened.set(promise.stage, promise.result);
-		else if (promise.kind === "stored" && promise.stage === complete.length) attempts.push(promise);
-		else if (promise.kind === "complete" && promise.stage === stored?.stage) {
+		else if (promise.stage !== complete.length) throw badRecord();
+		else if (promise.kind === "stored") attempts.push(promise);
+		else if (promise.kind === "shared") hasShared = true;
+		else if (promise.kind === "restarted") {
+			givenUp.push({ by: promise.by as PeerId, isAfterInputs: promise.isAfterInputs });
+			hasShared = false;
+		} else if (stored !== undefined) {
 			complete.push(stored);
-			attempts = [];
+			[attempts, givenUp, hasShared] = [[], [], false];
 		} else throw badRecord();
 	}
-	return { complete, stored: attempts.at(-1), attempts, opened };
+	return { complete, stored: attempts.at(-1), attempts, restarts: givenUp, hasShared, opened };
 }
 
 /** Journals of earlier versions may have a stage's `complete` just before the `stored` of the same step. */

@@ -84,6 +84,11 @@ export class Turns {
 		if (heard !== undefined && !heard.has(from)) heard.set(from, content);
 	}
 
+	/** Whether this party cannot reach a turn because it waits for others in an earlier one. */
+	isHeldUpBefore(turn: number): boolean {
+		return turn > this.#turn && this.missing.length > 0;
+	}
+
 	repeat(out: Collector, to: PeerId, turn: number): void {
 		if (turn === this.#turn) this.#send(out, to, turn, this.#said);
 		else if (turn === this.#turn - 1) this.#send(out, to, turn, this.#saidBefore);

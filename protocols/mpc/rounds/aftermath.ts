@@ -1,8 +1,8 @@
 /**
  * What becomes of a round whose computation failed: all that take part decide on it (protocols/decision), so that nobody
- * computes on with other parties than the rest. Whoever broke the protocol, or has been silent for long, goes if this party
- * found that out itself, or if more say so than may be corrupt; whoever cannot go on says so of itself. Where nobody can be
- * named the round begins again in another order, some times.
+ * computes on with other parties than the rest. A party that broke the protocol, restarted too often or has been silent for
+ * long is excluded if this party found that out itself, or if more say so than may be corrupt. A party that cannot
+ * continue says so itself. Where nobody can be named, the round begins again in another order, a few times.
  */
 import { toHex } from "../../../crypto/encoding.ts";
 import { hashFields } from "../../../crypto/hash.ts";
@@ -17,10 +17,13 @@ import {
 } from "../../decision/index.ts";
 import type { End } from "../contract.ts";
 
+/** The reasons to exclude a participant. Only one that cheated counts as one of the corrupt. */
+export const WHY_GONE = ["cheated", "restarted", "left"] as const;
+
 /** A participant that is out of the job. */
 export interface Gone {
 	readonly peer: PeerId;
-	readonly why: "cheated" | "left";
+	readonly why: (typeof WHY_GONE)[number];
 }
 
 export type Outcome =
@@ -81,7 +84,7 @@ export class Aftermath {
 		const { self, federationId, jobId, trial, members, corruption, kept } = options;
 		const possible: Outcome[] = [{ kind: "again" }, { kind: "end" }];
 		for (const peer of members)
-			for (const why of ["cheated", "left"] as const) possible.push({ kind: "without", gone: { peer, why } });
+			for (const why of WHY_GONE) possible.push({ kind: "without", gone: { peer, why } });
 		for (const outcome of possible) this.#outcomes.set(toHex(this.#valueOf(outcome)), outcome);
 		const slot = { scope: federationId, subject: "computation", instance: `${jobId}/${trial}` };
 		this.#decision = new Decision(
@@ -114,8 +117,10 @@ export class Aftermath {
 
 	/** What people are told: the reason of whoever found something out. */
 	get reason(): Pick<End, "code" | "reason"> & { readonly by: PeerId } {
-		const ends = [...this.#ends].map(([by, end]) => ({ by, ...end }));
-		const named = ends.filter(({ cheaters }) => cheaters === undefined || cheaters.length > 0);
+		const ends = [...this.#ends].map(([by, end]) => ({ ...end, by }));
+		const named = ends.filter(
+			({ cheaters, restarting = [] }) => cheaters === undefined || cheaters.length + restarting.length > 0,
+		);
 		const own = (end: { readonly by: PeerId }) => end.by === this.#options.self.peer;
 		const found = named.find(own) ?? named[0] ?? ends[0];
 		return found ?? { by: this.#options.self.peer, code: "mpc.failed", reason: "the computation failed" };
@@ -173,7 +178,7 @@ export class Aftermath {
 	}
 
 	/** By this party, or by more than may be corrupt; in order. */
-	#named(as: "cheaters" | "silent"): PeerId[] {
+	#named(as: "cheaters" | "restarting" | "silent"): PeerId[] {
 		const { members, threshold } = this.#options;
 		return members.filter((peer) => {
 			const witnesses = [...this.#ends.values()].filter((end) => end[as]?.includes(peer)).length;
@@ -184,7 +189,9 @@ export class Aftermath {
 	/** Those would never agree to anything but the end. */
 	get #isOpenedForOthers(): boolean {
 		const cheaters = this.#cheaters;
-		return [...this.#ends].some(([peer, { code }]) => code === MAY_BE_OPENED && !cheaters.includes(peer));
+		return [...this.#ends].some(
+			([peer, { code, mayBeOpened }]) => (code === MAY_BE_OPENED || mayBeOpened) && !cheaters.includes(peer),
+		);
 	}
 
 	get #possible(): Gone[] {
@@ -195,6 +202,7 @@ export class Aftermath {
 		);
 		const gone: Gone[] = [
 			...this.#cheaters.map((peer) => ({ peer, why: "cheated" }) as const),
+			...this.#named("restarting").map((peer) => ({ peer, why: "restarted" }) as const),
 			...[...left, ...silent].map((peer) => ({ peer, why: "left" }) as const),
 		];
 		return gone.filter(isEnoughWithout);

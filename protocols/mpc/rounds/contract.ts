@@ -93,8 +93,13 @@ export type RoundOutput =
 	| { readonly kind: "round"; readonly applied: AppliedRound; readonly gone: readonly Gone[] }
 	/** Its computation failed, and it begins again. @property gone with whom it goes on no more, if anybody */
 	| { readonly kind: "failed"; readonly round: number; readonly gone: Gone | undefined }
-	/** A party began again, so all do. */
-	| { readonly kind: "again"; readonly round: number; readonly because: PeerId }
+	/** A party restarted, so the attempt is given up. @property isAfterInputs this party had shared its inputs in it */
+	| {
+			readonly kind: "again";
+			readonly round: number;
+			readonly because: PeerId;
+			readonly isAfterInputs: boolean;
+	  }
 	| { readonly kind: "waits"; readonly missing: readonly PeerId[] }
 	| { readonly kind: "continues" }
 	/** Nothing stored under these hashes (hex) is needed any more. */

@@ -7,11 +7,11 @@ import type { PersistedStep } from "../../contract.ts";
 import { type Kept, keptSchema } from "../../decision/index.ts";
 import { hashBytes } from "../../wire.ts";
 import { bytesNeeded } from "../promises.ts";
-import type { Gone } from "./aftermath.ts";
+import { type Gone, WHY_GONE } from "./aftermath.ts";
 import type { AppliedRound } from "./contract.ts";
 
 const round = z.int().min(0);
-const gone = z.strictObject({ peer: z.string(), why: z.enum(["cheated", "left"]) });
+const gone = z.strictObject({ peer: z.string(), why: z.enum(WHY_GONE) });
 
 const promiseSchema = z.discriminatedUnion("kind", [
 	/** Of the round's computation; `bytes`: hash of what is stored with it. */

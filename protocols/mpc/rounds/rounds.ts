@@ -15,6 +15,7 @@ import { EffectCollector } from "../../effects.ts";
 import type { Wait } from "../../wait.ts";
 import type { End, MpcOutput, MpcTaskResult, Step } from "../contract.ts";
 import { MpcJob } from "../job.ts";
+import { endMessage } from "../messages.ts";
 import { standingIn } from "../promises.ts";
 import { Aftermath, type Gone, MAY_BE_OPENED, type Outcome } from "./aftermath.ts";
 import type {
@@ -74,6 +75,8 @@ export class MpcRounds
 	readonly #decisions = new Map<number, Kept[]>();
 	/** This party has waited for somebody since. */
 	#waitingSinceMs: number | undefined;
+	/** By party: when its latest message came. */
+	readonly #heardAtMs = new Map<PeerId, number>();
 	/** Before it has started nothing is taken: everybody asks for what is missing. */
 	#isUnderWay = false;
 
@@ -140,6 +143,7 @@ export class MpcRounds
 
 	receive(from: PeerId, received: RoundMessage, nowMs: number, blob?: Uint8Array): RoundStep {
 		if (!this.#isUnderWay) return {};
+		if (this.#options.participants.includes(from)) this.#heardAtMs.set(from, nowMs);
 		if ("decision" in received) return this.#hearDecision(from, received.trial, received.decision, nowMs);
 		const { round, trial, message } = received;
 		const [current, latest] = [this.#current, this.#latest];
@@ -279,7 +283,7 @@ export class MpcRounds
 				out.output({ ...output, round });
 				return;
 			case "again":
-				out.output({ kind: "again", round, because: output.because });
+				out.output({ kind: "again", round, because: output.because, isAfterInputs: output.isAfterInputs });
 				return;
 			case "waits":
 				out.output({ kind: "waits", missing: output.missing });
@@ -290,13 +294,11 @@ export class MpcRounds
 				out.output(output);
 				this.#waitNoMore(out);
 				return;
-			case "ended": {
-				const { by, code, reason, cheaters } = output;
+			case "ended":
 				// The others hear that this party leaves, and may go on without it.
-				if (cheaters === undefined) this.#stop(out, { by, code, reason });
-				else this.#hearEnd(out, of, by, { code, reason, cheaters }, nowMs);
+				if (output.cheaters === undefined) this.#stop(out, output);
+				else this.#hearEnd(out, of, output.by, output, nowMs);
 				return;
-			}
 			case "done": {
 				const { learned } = of.job;
 				const opened = Array.from({ length: learned.size }, (_, stage) => learned.get(stage) as Uint8Array);
@@ -360,7 +362,7 @@ export class MpcRounds
 	#stopLikeOthers(out: RoundCollector, of: Computation, nowMs: number): void {
 		// Others may have lost patience a little earlier.
 		const isLong = nowMs - (this.#waitingSinceMs ?? nowMs) > SILENCE_MS / 2;
-		const silent = isLong ? of.job.missing : [];
+		const silent = isLong ? this.#silentAmong(of.job.missing, nowMs) : [];
 		const [code, reason] = of.job.mayBeOpened
 			? [
 					MAY_BE_OPENED,
@@ -368,6 +370,12 @@ export class MpcRounds
 				]
 			: ["mpc.stopped", "others have stopped"];
 		this.#giveUp(out, of, { code, reason, cheaters: [], silent }, nowMs);
+	}
+
+	/** A party that still answers may be waiting for a cheater itself, so only one that sends nothing counts as silent. */
+	#silentAmong(missing: readonly PeerId[], nowMs: number): PeerId[] {
+		const heardAtMs = (peer: PeerId) => this.#heardAtMs.get(peer) ?? Number.NEGATIVE_INFINITY;
+		return missing.filter((peer) => nowMs - heardAtMs(peer) > SILENCE_MS / 2);
 	}
 
 	#waitNoMore(out: RoundCollector): void {
@@ -380,13 +388,17 @@ export class MpcRounds
 		const out = this.#collector();
 		const current = this.#current;
 		if (!this.#isUnderWay || current === undefined || this.#waitingSinceMs === undefined) return {};
-		const silent = current.job.missing.filter(
+		const missing = current.job.missing.filter(
 			(peer) => this.#options.settingWithout([...current.gone, { peer, why: "left" }]) !== undefined,
 		);
 		out.timer(`${SILENCE}/`, SILENCE_MS);
-		const reason = `nothing has come from ${silent.join(", ")} for an hour`;
+		const silent = this.#silentAmong(missing, nowMs);
+		const reason =
+			silent.length > 0
+				? `nothing has come from ${silent.join(", ")} for an hour`
+				: "the computation has stalled for an hour, though every party that it waits for answers";
 		const hasStopped = this.#aftermaths.get(current.trial)?.hasStopped === true;
-		if (silent.length > 0 && !hasStopped && !current.job.mayBeOpened)
+		if (missing.length > 0 && !hasStopped && !current.job.mayBeOpened)
 			this.#giveUp(out, current, { code: "mpc.silent", reason, cheaters: [], silent }, nowMs);
 		return out.effects();
 	}
@@ -407,8 +419,7 @@ export class MpcRounds
 		isBehind = false,
 	): void {
 		const aftermath = this.#aftermathOf(out, of, nowMs);
-		const { code, reason, cheaters, silent } = end;
-		aftermath.hear(from, { code, reason, cheaters, silent }, isBehind, this.#sink(out, of.trial));
+		aftermath.hear(from, end, isBehind, this.#sink(out, of.trial));
 		this.#settle(out, of, aftermath, nowMs);
 	}
 
@@ -484,12 +495,7 @@ export class MpcRounds
 	}
 
 	#say(out: RoundCollector, { round, trial }: Computation, to: readonly PeerId[], end: End): void {
-		const { code, reason, cheaters, silent } = end;
-		const named = {
-			...(cheaters === undefined ? {} : { cheaters: [...cheaters] }),
-			...(silent === undefined ? {} : { silent: [...silent] }),
-		};
-		out.sendAll(to, { round, trial, message: { kind: "end", code, reason, ...named } });
+		out.sendAll(to, { round, trial, message: endMessage(end) });
 	}
 
 	#sink(out: RoundCollector, trial: number): DecisionSink {

@@ -185,7 +185,7 @@ describe("a party that does not keep to it", () => {
 		}
 	});
 
-	it("is found out by a wrong share of the outputs, and named among five", () => {
+	it("is found out by a wrong share of the outputs, and suspected among five", () => {
 		const run = new MpcSimulation({ parties: 5 });
 		run.simulation.intercept((envelope) => {
 			const { from, to, message } = envelope;
@@ -195,11 +195,10 @@ describe("a party that does not keep to it", () => {
 		run.run(20_000);
 		expect(ended(run, 0)).toMatchObject({
 			code: "mpc.wrong_share",
-			reason: `The computation on shares was ended: ${run.peer(4)} sent a wrong share.`,
+			reason: expect.stringContaining(`${run.peer(4)} sent a wrong share. That is certain only if`),
 		});
-		expect(run.simulation.faults(run.peer(0))).toMatchObject([
-			{ peer: run.peer(4), code: "mpc.wrong_share" },
-		]);
+		// Two colluding parties of five could have made an honest party's share look like this.
+		expect(run.simulation.faults(run.peer(0))).toEqual([]);
 	});
 
 	it("computes another program, and nobody shares anything with it", () => {

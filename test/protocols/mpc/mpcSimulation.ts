@@ -56,6 +56,12 @@ export class MpcSimulation {
 	readonly #settings: MpcSettings;
 	readonly #hosts = new Map<PeerId, PartyHost>();
 	readonly #disks = new Map<PeerId, Map<string, Uint8Array>>();
+	/** By party: the number of journal records that it has discarded. */
+	readonly #discarded = new Map<PeerId, number>();
+	/** The parties whose host has its inputs in the current attempt. */
+	readonly #sharing = new Set<number>();
+	/** By party: the attempts in which it shared its inputs. */
+	readonly timesShared: number[] = [];
 	/** Draws of noise, each another number. */
 	#draws = 0;
 
@@ -82,8 +88,12 @@ export class MpcSimulation {
 		this.#hosts.delete(this.peer(index));
 	}
 
-	restart(index: number): void {
-		this.#add(this.peer(index), this.simulation.durable(this.peer(index)));
+	/** @param isBlank whether it discards its journal, as a cheater may */
+	restart(index: number, isBlank = false): void {
+		const peer = this.peer(index);
+		const records = this.simulation.durable(peer);
+		if (isBlank) this.#discarded.set(peer, records.length);
+		this.#add(peer, records.slice(this.#discarded.get(peer) ?? 0));
 	}
 
 	run(untilMs = 120_000, until = () => this.peers.every((peer) => this.jobs.get(peer)?.done === true)): void {
@@ -148,6 +158,7 @@ export class MpcSimulation {
 			(place < computing ? this.#disks.get(peer)?.get(toHex(hash)) : undefined) as Uint8Array;
 		switch (task.kind) {
 			case "begin":
+				this.#sharing.delete(place);
 				return this.#spoken(
 					host,
 					place,
@@ -163,8 +174,11 @@ export class MpcSimulation {
 	}
 
 	#spoken(host: PartyHost, place: number, turn: Turn): MpcTaskResult {
+		if (turn.kind === "speak") return { ...turn, isPreprocessing: !this.#sharing.has(place) };
 		if (turn.kind !== "inputs")
 			return turn.kind === "computed" || turn.kind === "shared" ? { ...turn, attempt: 0 } : turn;
+		this.#sharing.add(place);
+		this.timesShared[place] = (this.timesShared[place] ?? 0) + 1;
 		const noise = Float64Array.of(1000 * ++this.#draws);
 		const inputs = { x: Float64Array.of(6 + place), noise };
 		const wanted = Object.fromEntries([...turn.wanted.keys()].map((name) => [name, inputs[name as "x"]]));

@@ -57,7 +57,8 @@ export type PartyTask = { readonly setting: PartySetting } & (
 );
 
 export type PartyAnswer =
-	| Turn
+	/** @property isPreprocessing the host has not been given its inputs in this attempt */
+	| (Turn & { readonly isPreprocessing?: boolean })
 	| { readonly kind: "disclosed"; readonly messages: readonly Uint8Array[] }
 	| { readonly kind: "opened"; readonly result: Uint8Array };
 
@@ -77,6 +78,12 @@ async function hostOf(setting: PartySetting): Promise<ComputingHost> {
 
 /** That began last. */
 let present = new Uint8Array();
+/** Whether the host has been given its inputs in that attempt. */
+let hasInputs = false;
+
+function marked(turn: Turn): PartyAnswer {
+	return turn.kind === "speak" && !hasInputs ? { ...turn, isPreprocessing: true } : turn;
+}
 
 /** @throws AlthingError `mpc.interrupted` */
 function requirePresent(session: Uint8Array): void {
@@ -92,12 +99,14 @@ async function answer(task: PartyTask): Promise<PartyAnswer> {
 	switch (task.kind) {
 		case "begin":
 			present = Uint8Array.from(task.session);
-			return host.begin(task.stage, task.session, task.state);
+			hasInputs = false;
+			return marked(await host.begin(task.stage, task.session, task.state));
 		case "hear":
 			requirePresent(task.session);
-			return host.hear(task.received);
+			return marked(await host.hear(task.received));
 		case "share":
 			requirePresent(task.session);
+			hasInputs = true;
 			return host.share(task.inputs);
 		case "disclose":
 			return { kind: "disclosed", messages: host.disclose(task.stage, task.state) };

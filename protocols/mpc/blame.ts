@@ -1,0 +1,30 @@
+/** Turns the error that stops a computation into an {@link End}, and decides whom it names. */
+import { AlthingError } from "../../crypto/error.ts";
+import type { PeerId } from "../../crypto/identity.ts";
+import type { End } from "./contract.ts";
+
+/** Errors whose places broke the protocol, whatever the corrupt parties did: rounds continue without them. */
+const CERTAIN: readonly string[] = ["mpc.bad_input", "mpc.malformed"];
+/** Colluding parties can choose shares that make an honest party's share the odd one out. */
+const SUSPECTED = "mpc.wrong_share";
+
+export interface Blame {
+	readonly end: End;
+	/** The parties to report as faulty. */
+	readonly faulty: readonly PeerId[];
+}
+
+/** @param error `places` among its facts are indices into `parties`; without them, this party failed on its own */
+export function blameFor(error: Error, parties: readonly PeerId[]): Blame {
+	const { code = "mpc.failed", facts = undefined } = error instanceof AlthingError ? error : {};
+	const places = facts?.places as readonly number[] | undefined;
+	if (places === undefined) return { end: { code, reason: error.message }, faulty: [] };
+	const named = places.map((place) => parties[place] as PeerId);
+	// The thread that holds the vectors knows places only.
+	const numbers = `party ${places.map((place) => place + 1).join(", ")}`;
+	const reason = named.length === 0 ? error.message : error.message.replace(numbers, named.join(", "));
+	if (code !== SUSPECTED || named.length === 0)
+		return { end: { code, reason, cheaters: CERTAIN.includes(code) ? named : [] }, faulty: named };
+	const doubt = "That is certain only if no other parties colluded to make it look so.";
+	return { end: { code, reason: `${reason} ${doubt}`, cheaters: [] }, faulty: [] };
+}

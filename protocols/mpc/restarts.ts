@@ -1,0 +1,64 @@
+/**
+ * Counts the attempts at one stage that each party has cost by restarting.
+ *
+ * Every attempt gives a cheater new coins for the statistical checks and a new view of the messages, so the number of
+ * attempts is bounded. A party is charged only for a change of its own nonce, which no other party can bring about.
+ * The limits are per party: a cheater cannot use up an allowance that the next honest crash would then exceed.
+ */
+import type { PeerId } from "../../crypto/identity.ts";
+import type { Collector } from "./contract.ts";
+import { type Restart, restarts, type Standing, shares } from "./promises.ts";
+
+/** Restarts that one party may cause in a stage after this party has sent anything that depends on its inputs. */
+export const MAX_RESTARTS_AFTER_INPUTS = 3;
+/** Restarts that one party may cause in a stage in all. */
+export const MAX_RESTARTS = 16;
+
+export class RestartCount {
+	readonly #stage: number;
+	readonly #restarts: Restart[];
+	#hasShared: boolean;
+
+	/** @param standing what the journal holds of the stage */
+	constructor(stage: number, standing?: Pick<Standing, "restarts" | "hasShared">) {
+		this.#stage = stage;
+		this.#restarts = [...(standing?.restarts ?? [])];
+		this.#hasShared = standing?.hasShared ?? false;
+	}
+
+	/** Whether inputs have left in the current attempt. */
+	get hasShared(): boolean {
+		return this.#hasShared;
+	}
+
+	/** Writes ahead that inputs leave in the current attempt, so that a crash cannot erase it from the count. */
+	share(out: Collector): void {
+		if (!this.#hasShared) out.persist(shares(this.#stage));
+		this.#hasShared = true;
+	}
+
+	/** Charges the current attempt to the party whose restart ended it. */
+	charge(out: Collector, by: PeerId): void {
+		const restart = { by, isAfterInputs: this.#hasShared };
+		this.#restarts.push(restart);
+		this.#hasShared = false;
+		out.persist(restarts(this.#stage, restart));
+		out.output({ kind: "again", stage: this.#stage, because: by, isAfterInputs: restart.isAfterInputs });
+	}
+
+	/** The party that has exceeded a limit, if any, and a sentence that says so. */
+	get exceeded(): { readonly peer: PeerId; readonly reason: string } | undefined {
+		// The count ends with the restart that exceeds a limit.
+		const peer = this.#restarts.at(-1)?.by;
+		if (peer === undefined) return undefined;
+		const all = this.#restarts.filter(({ by }) => by === peer);
+		const afterInputs = all.filter(({ isAfterInputs }) => isAfterInputs).length;
+		const excess =
+			afterInputs > MAX_RESTARTS_AFTER_INPUTS
+				? `${afterInputs} times after inputs were shared, and ${MAX_RESTARTS_AFTER_INPUTS} are allowed`
+				: all.length > MAX_RESTARTS && `${all.length} times, and ${MAX_RESTARTS} are allowed`;
+		if (excess === false) return undefined;
+		const advice = "Its node keeps crashing or it cheats: find out which before you run a job with it again.";
+		return { peer, reason: `${peer} restarted one stage of the computation ${excess}. ${advice}` };
+	}
+}
