@@ -11,7 +11,7 @@ interface Claim {
 	readonly due: number;
 }
 
-const MOST_CLAIMS = 1024;
+export const MOST_CLAIMS = 1024;
 
 export class Claims {
 	#open: Claim[] = [];
@@ -21,8 +21,11 @@ export class Claims {
 		return this.#open.length;
 	}
 
-	add(claim: Claim): void {
-		if (this.#open.length < MOST_CLAIMS) this.#open.push(claim);
+	/** @returns false when there is no room for the claim */
+	add(claim: Claim): boolean {
+		if (this.#open.length >= MOST_CLAIMS) return false;
+		this.#open.push(claim);
+		return true;
 	}
 
 	/**

@@ -31,14 +31,14 @@ const statementSchema = z.strictObject({
 	uncertain: z.array(hash).max(MOST_HASHES),
 });
 
-const questionSchema = z.strictObject({
+export const questionSchema = z.strictObject({
 	/** Of the last answer that the receiver got. */
 	cursor: cursorSchema.optional(),
 	/** Entries to be proven in the sender's tree of this size. */
 	prove: z.strictObject({ size: count, indices: z.array(count).max(MOST_PROOFS) }),
 });
 
-const answerSchema = z.strictObject({
+export const answerSchema = z.strictObject({
 	/** After the last of the statements. */
 	cursor: cursorSchema,
 	statements: z.array(statementSchema).max(MOST_STATEMENTS),

@@ -37,6 +37,8 @@ export class Receiver {
 	#forgotten = 0;
 	/** Stated by the sender, and not matched with an arrival yet. */
 	readonly #expected = new Tally();
+	/** Under way when the numbering broke. Their statements may be lost, so they are never disputed. */
+	readonly #excused = new Tally();
 	#cursor: Cursor | undefined;
 	#questions = 0;
 	#lastAnswered = 0;
@@ -71,17 +73,19 @@ export class Receiver {
 			cursor.session === this.#cursor?.session && cursor.next - statements.length === this.#cursor.next;
 		this.#cursor = cursor;
 		const unproven = this.#claims.check(proofs);
-		const { counterparts, missing } = this.#take(statements);
-		const unstated = this.#arrived.splice(0, this.#early).filter((hash) => !this.#expected.take(hash)).length;
-		// The statements that named them may be among what was lost.
-		if (!isUnbroken) for (const hash of [...underWay, ...this.#arrived]) this.#expected.add(hash);
+		const { counterparts, missing, unclaimed } = this.#take(statements);
+		const unstated = this.#arrived.splice(0, this.#early).filter((hash) => !this.#expected.take(hash));
+		const unexcused = isUnbroken ? unstated.filter((hash) => !this.#excused.take(hash)).length : 0;
+		// Excused is not stated: a sender that feigns a restart must not hide a message by calling it under way.
+		if (!isUnbroken) for (const hash of [...underWay, ...this.#arrived]) this.#excused.add(hash);
 		this.#expected.trim(MOST_REMEMBERED);
-		const omitted = unproven + (isUnbroken ? unstated : 0);
+		this.#excused.trim(MOST_REMEMBERED);
+		const omitted = unproven + unexcused;
 		const invented = isUnbroken ? missing : 0;
 		const dispute: Finding = { type: "messages.disputed", facts: { peer: this.#peer, omitted, invented } };
 		return [
 			...counterparts,
-			...this.#unconfirmed(this.#claims.expire(this.#questions) + (isUnbroken ? 0 : unstated)),
+			...this.#unconfirmed(this.#claims.expire(this.#questions) + unclaimed + unstated.length - unexcused),
 			...(omitted + invented > 0 ? [dispute] : []),
 		];
 	}
@@ -101,8 +105,11 @@ export class Receiver {
 		return this.#unconfirmed(messages);
 	}
 
-	/** @returns this node's entries for the sender's, and how many messages it calls delivered that are not here */
-	#take(statements: readonly Statement[]): { counterparts: Finding[]; missing: number } {
+	/**
+	 * @returns this node's entries for the sender's; the number of messages that it calls delivered and that are not
+	 * here; and the number of messages in entries that will not be checked against its log, for lack of room
+	 */
+	#take(statements: readonly Statement[]): { counterparts: Finding[]; missing: number; unclaimed: number } {
 		const here = new Tally();
 		for (const hash of this.#arrived) here.add(hash);
 		const found = (hashes: readonly string[]) => hashes.filter((hash) => here.take(hash)).length;
@@ -113,22 +120,24 @@ export class Receiver {
 		});
 		const counterparts: Finding[] = [];
 		let missing = 0;
+		let unclaimed = 0;
 		for (const { entry, leaf, delivered, uncertain, acknowledged } of opened) {
 			for (const hash of [...delivered, ...uncertain]) this.#expected.add(hash);
 			missing += delivered.length - acknowledged;
 			const { index, job, facts } = entry;
 			const hash = leafHash(leaf);
-			this.#claims.add({
+			const isKept = this.#claims.add({
 				index,
 				leafHash: hash,
 				messages: facts.messages,
 				due: this.#questions + PATIENCE_QUESTIONS,
 			});
+			if (!isKept) unclaimed += facts.messages;
 			const messages = acknowledged + found(uncertain);
 			const own = { ...facts, peer: this.#peer, messages, senderIndex: index, senderLeafHash: toHex(hash) };
 			if (messages > 0) counterparts.push({ type: "messages.received", job, facts: own });
 		}
-		return { counterparts, missing };
+		return { counterparts, missing, unclaimed };
 	}
 
 	/** Undefined unless its entry says that these very messages went to this node: then it states nothing. */

@@ -9,7 +9,8 @@ import type { AuditLog } from "../../../node/audit/auditLog.ts";
 import { Reconciliation } from "../../../node/audit/messages/reconciliation.ts";
 import { Handlers } from "../../../node/network/channels.ts";
 import type { Network, Packet } from "../../../node/network/port.ts";
-import { MOST_HASHES } from "../../../protocols/audit/reconciliation/messages.ts";
+import { MOST_CLAIMS } from "../../../protocols/audit/reconciliation/claims.ts";
+import { MOST_HASHES, MOST_STATEMENTS } from "../../../protocols/audit/reconciliation/messages.ts";
 import { PATIENCE_QUESTIONS } from "../../../protocols/audit/reconciliation/receiver.ts";
 import { type Entry, type EntryType, encodeEntry, type NewEntry } from "../../../src/audit/entry.ts";
 
@@ -203,6 +204,31 @@ describe("comparing what was sent with what was received", () => {
 			expect(pair.b.alarms).toEqual([]);
 		},
 	);
+
+	it("says that a message is unconfirmed which a restarted sender slips in before its answer", async () => {
+		const pair = await Pair.acquainted();
+		pair.start("a");
+		const asking = pair.b.reconciliation.compare();
+		pair.smuggle(1);
+		await Promise.all([asking, pair.drain()]);
+		await pair.compare();
+		expect(pair.b.found("messages.unconfirmed")).toEqual([{ peer: "a", messages: 1 }]);
+		expect(pair.b.alarms).toEqual([]);
+	});
+
+	it.each([
+		[MOST_CLAIMS, []],
+		[MOST_CLAIMS + 1, [{ peer: "a", messages: 1 }]],
+	])("says what is unconfirmed when %i entries wait for a checkpoint", async (entries, unconfirmed) => {
+		const pair = await Pair.acquainted();
+		await pair.compare();
+		pair.a.forge = (entry) => ({ ...entry, index: 1e9 });
+		for (let job = 1; job <= entries; job++) {
+			pair.send(1, undefined, `training/${job}`);
+			if (job % MOST_STATEMENTS === 0 || job === entries) await pair.compare();
+		}
+		expect(pair.b.found("messages.unconfirmed")).toEqual(unconfirmed);
+	});
 
 	it("raises no alarm for more messages than an answer holds", async () => {
 		const pair = await Pair.acquainted();
