@@ -13,7 +13,7 @@ import { proposalSchema } from "./version/proposal.ts";
 
 const version = z.int().min(1);
 
-const federationMessageSchema = z.discriminatedUnion("kind", [
+export const federationMessageSchema = z.discriminatedUnion("kind", [
 	/** A change asked for; from its author or forwarded by a member. */
 	z.strictObject({ kind: z.literal("request"), request: changeRequestSchema }),
 	/** A member's opinion on a request, forwarded by anybody. */

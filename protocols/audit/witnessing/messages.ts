@@ -26,7 +26,7 @@ const cosignature = z.strictObject({ keys: memberKeys, signature: bytes(COSIGNAT
 const cosigned = z.strictObject({ head: signedHead, cosignatures: z.array(cosignature) });
 const consistencyProof = z.strictObject({ from: size, hashes: z.array(hashBytes).max(MAX_PROOF_HASHES) });
 
-const message = z.discriminatedUnion("kind", [
+export const witnessMessageSchema = z.discriminatedUnion("kind", [
 	/** Log to witness: my latest head, and how it follows from the sizes that you know. */
 	z.strictObject({
 		kind: z.literal("submit"),
@@ -63,12 +63,12 @@ export type Cosignature = z.infer<typeof cosignature>;
 export type CosignedHead = z.infer<typeof cosigned>;
 export type ConsistencyProof = z.infer<typeof consistencyProof>;
 export type Alarm = z.infer<typeof alarm>;
-export type WitnessMessage = z.infer<typeof message>;
+export type WitnessMessage = z.infer<typeof witnessMessageSchema>;
 export type WitnessRecord = z.infer<typeof record>;
 
 /** @throws AlthingError `witnessing.malformed` */
 export function decodeWitnessMessage(encoded: Uint8Array): WitnessMessage {
-	return decodeMessageOf("witnessing", message, encoded, MAX_MESSAGE_BYTES);
+	return decodeMessageOf("witnessing", witnessMessageSchema, encoded, MAX_MESSAGE_BYTES);
 }
 
 export function decodeWitnessRecord(encoded: Uint8Array): WitnessRecord {

@@ -170,7 +170,7 @@ function signatureBy<Message>(
 		...unsigned
 	} = valueAt(contentOf(envelope), path.slice(0, -1)) as Record<string, unknown>;
 	try {
-		return signer(unsigned as never, key, envelope.message);
+		return signer(unsigned as never, key, envelope.message, envelope.to);
 	} catch {
 		return undefined;
 	}

@@ -36,8 +36,9 @@ export interface Opening {
  * cheater's key that reproduce the original signature. For any other object a signer may throw or return anything.
  * @param unsigned the object without its signature
  * @param message the whole message that holds it
+ * @param to the receiver of the message
  */
-export type Signer<Message> = (unsigned: never, key: SigningKey, message: Message) => Uint8Array;
+export type Signer<Message> = (unsigned: never, key: SigningKey, message: Message, to: PeerId) => Uint8Array;
 
 /** One simulation that is set up and has not run. Members are named by their index in `members`. */
 export interface Run<Message> {

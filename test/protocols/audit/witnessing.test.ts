@@ -18,7 +18,7 @@ import type { ProofTask, WitnessOutput } from "../../../protocols/audit/witnessi
 import { requiredCosignatures, Witnessing } from "../../../protocols/audit/witnessing/witnessing.ts";
 import { consistencyProof } from "../../../src/audit/tree/proofs.ts";
 import { MachineSimulation } from "../../../testnet/simulate/machines.ts";
-import { keysOf, type MadeLog, madeLog, seedOf } from "../../src/audit/madeLogs.ts";
+import { keysOf, madeLog, seedOf, withProofs } from "../../src/audit/madeLogs.ts";
 
 const everybody = [0, 1, 2, 3];
 const keys = everybody.map(keysOf);
@@ -26,15 +26,6 @@ const members = keys.map(({ published }) => published.member);
 const peer = (member: number) => members[member] as string;
 const owner = keys[0] as AuditKeys;
 
-/** The simulation cannot wait for a proof. */
-async function withProofs(log: MadeLog) {
-	const proofs = new Map<string, Uint8Array[]>();
-	for (let to = 1; to <= log.lines.length; to++)
-		for (let from = 1; from < to; from++) proofs.set(`${from} ${to}`, await consistencyProof(log, from, to));
-	const prove = ({ from: sizes, to }: ProofTask) =>
-		sizes.map((from) => ({ from, hashes: proofs.get(`${from} ${to}`) ?? [] }));
-	return { head: log.head, prove };
-}
 const trunk = await withProofs(madeLog(14));
 const branch = await withProofs(madeLog(14, 4));
 

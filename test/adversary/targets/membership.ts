@@ -1,0 +1,305 @@
+/** Changes of the charter: new rules, an expulsion, a join, and votes left open by an upgrade. */
+import { encodeCanonical } from "../../../crypto/encoding.ts";
+import type { SigningKey } from "../../../crypto/identity.ts";
+import type { Ballot } from "../../../protocols/decision/index.ts";
+import {
+	type ChangeRequest,
+	requestIdOf,
+	signChangeRequest,
+	signVerdict,
+	type Verdict,
+} from "../../../protocols/federation/charter/changeRequest.ts";
+import { CHARTER_PATIENCE_MS } from "../../../protocols/federation/constants.ts";
+import {
+	type Charter,
+	CharterChain,
+	charterHash,
+	charterSlot,
+	decodeFederationMessage,
+	encodeFederationMessage,
+	type FederationMessage,
+	type FederationOutput,
+	issueTicket,
+	Membership,
+	memberOf,
+	rulesSchema,
+	type Ticket,
+} from "../../../protocols/federation/index.ts";
+import { federationMessageSchema } from "../../../protocols/federation/messages.ts";
+import { type Envelope, MachineSimulation } from "../../../testnet/simulate/machines.ts";
+import { keysForTests } from "../../protocols/aggregation/cohortSimulation.ts";
+import { castBallot } from "../../protocols/decision/castBallots.ts";
+import { decided, voted } from "../../protocols/federation/links.ts";
+import { declarationOf, START, seededRandomForTests } from "../../protocols/federation/simulation.ts";
+import { isSame } from "../harness/changes.ts";
+import type { Run, Scenario, Signer, Target } from "../harness/target.ts";
+import { decisionSigner } from "./shared/decisionSigner.ts";
+
+/** Four members, one of which may cheat, and two candidates. */
+const KEYS = keysForTests(6);
+const MEMBERS = [0, 1, 2, 3];
+const [CANDIDATE, LATE_CANDIDATE] = [4, 5];
+const keyOf = (index: number) => KEYS[index] as SigningKey;
+const peerOf = (index: number) => keyOf(index).peer;
+
+const AT = new Date(START).toISOString();
+const RULES = rulesSchema.parse({ assumedCorruptFraction: 0.25 });
+const NEW_RULES = { ...RULES, minimumCohort: 4 };
+const FOUNDED = CharterChain.found(keyOf(0), {
+	federation: "demo",
+	rules: RULES,
+	declaration: declarationOf("founder"),
+	createdAt: AT,
+});
+const { federationId } = FOUNDED;
+
+function ticketOf(inviter: number, organization: string, validMs = 86_400_000): Ticket {
+	const addresses = MEMBERS.map((index) => `/ip4/127.0.0.1/tcp/4001/p2p/${peerOf(index)}`);
+	const content = {
+		federation: "demo",
+		federationId,
+		organization,
+		expiresAt: new Date(START + validMs).toISOString(),
+		addresses,
+	};
+	return issueTicket(keyOf(inviter), content, seededRandomForTests(organization));
+}
+
+const SECOND_VERSION = FOUNDED.next(
+	MEMBERS.slice(1).map((index) =>
+		signChangeRequest(keyOf(index), federationId, AT, {
+			kind: "join",
+			ticket: ticketOf(0, `org-${index}`),
+			declaration: declarationOf(`org-${index}`),
+		}),
+	),
+	AT,
+);
+const DECIDED = FOUNDED.extend(decided(FOUNDED, SECOND_VERSION, KEYS));
+const VOTED = FOUNDED.extend(voted(FOUNDED, SECOND_VERSION, KEYS));
+
+const SIGNERS: readonly Signer<FederationMessage>[] = [
+	decisionSigner((message) => charterSlot(federationId, "version" in message ? message.version : 0)),
+	(request: ChangeRequest, key) =>
+		signChangeRequest(key, request.federationId, request.requestedAt, request.change).signature,
+	(verdict: Verdict, key) =>
+		signVerdict(key, verdict.federationId, verdict.requestId, verdict.approve).signature,
+	({ id, ...content }: Ticket, key) => issueTicket(key, content, () => id).signature,
+	({ slot, value }: Ballot, key) => castBallot(key, slot, value).signature,
+];
+
+/** A leader that changes its proposal votes for the changed one. */
+function amend(
+	changed: Envelope<FederationMessage>,
+	original: Envelope<FederationMessage>,
+): Envelope<FederationMessage> {
+	const [now, before] = [changed.message, original.message];
+	if (now.kind !== "decision" || before.kind !== "decision" || !now.proposal || !before.proposal)
+		return changed;
+	const [stale, value] = [charterHash(before.proposal.charter), charterHash(now.proposal.charter)];
+	const statements = now.message.statements.map((signed) =>
+		"value" in signed.statement && isSame(signed.statement.value, stale)
+			? { ...signed, statement: { ...signed.statement, value } }
+			: signed,
+	);
+	return { ...changed, message: { ...now, message: { ...now.message, statements } } };
+}
+
+class Federation {
+	readonly simulation = new MachineSimulation<FederationMessage, never, never, FederationOutput>({
+		seed: 1,
+		encode: encodeFederationMessage,
+		decode: decodeFederationMessage,
+		runTask: (task) => task,
+	});
+	readonly #machines = new Map<number, Membership>();
+	readonly #chain: CharterChain;
+	readonly #cheaters: readonly number[];
+
+	constructor(
+		chain: CharterChain,
+		cheaters: readonly number[],
+		journalOf: (index: number) => Uint8Array[] = () => [],
+	) {
+		this.#chain = chain;
+		this.#cheaters = cheaters;
+		for (const index of KEYS.keys()) this.#add(index, journalOf(index), false);
+	}
+
+	/** An operator's command, at a virtual time. */
+	command(
+		atMs: number,
+		index: number,
+		act: (machine: Membership, nowMs: number) => ReturnType<Membership["leave"]>,
+	): void {
+		this.simulation.at(atMs, () => this.simulation.perform(peerOf(index), act(this.#machine(index), atMs)));
+	}
+
+	/** @param isReached whether a node's newest charter has every change that was asked for */
+	runUntil(isReached: (head: Charter) => boolean, earliestMs = 0): Run<FederationMessage> {
+		const { simulation } = this;
+		const isDone = (index: number) => {
+			const head = this.#machine(index).chain?.head;
+			// A candidate is due a chain only once the charter names it.
+			const isAdmitted = MEMBERS.some((member) =>
+				memberOf(this.#machine(member).chain?.head as Charter, peerOf(index)),
+			);
+			return head === undefined ? !isAdmitted : isReached(head);
+		};
+		const isOver = () =>
+			simulation.nowMs >= earliestMs &&
+			KEYS.every((_, index) => this.#cheaters.includes(index) || isDone(index));
+		return {
+			simulation,
+			members: KEYS.map(({ peer }) => peer),
+			keys: KEYS,
+			signers: SIGNERS,
+			amend,
+			restart: (index, isBlank) => {
+				simulation.crash(peerOf(index));
+				this.#add(index, isBlank ? [] : simulation.durable(peerOf(index)), !isBlank);
+			},
+			run: () => simulation.run({ untilMs: 600_000, until: isOver }),
+			outcome: (index) => ({
+				state: isDone(index) ? "done" : "running",
+				results: Object.fromEntries(
+					this.#machine(index)
+						.chain?.links.slice(2)
+						.map(({ charter }) => [`version ${charter.version}`, charter]) ?? [],
+				),
+				blamed: MEMBERS.map(peerOf).filter(
+					(peer) => this.#machine(index).chain?.electorate.members.includes(peer) === false,
+				),
+			}),
+			isTrue: (_, { changes, rules }: Charter) =>
+				changes.every((request) => this.#isWanted(request)) &&
+				(isSame(rules, RULES) || isSame(rules, NEW_RULES)),
+			violations: () =>
+				KEYS.flatMap(({ peer }, index) =>
+					!this.#cheaters.includes(index) && simulation.outputs(peer).some(({ kind }) => kind === "fork")
+						? [`member ${index} saw a fork`]
+						: [],
+				),
+		};
+	}
+
+	/** The policy of every organization. */
+	#isWanted({ author, change }: ChangeRequest): boolean {
+		if (change.kind === "rules") return isSame(change.rules, NEW_RULES);
+		if (change.kind === "join") return change.declaration.organization === "newcomer";
+		const leaving = change.kind === "expel" ? change.peer : author;
+		return this.#cheaters.some((index) => peerOf(index) === leaving);
+	}
+
+	#machine(index: number): Membership {
+		return this.#machines.get(index) as Membership;
+	}
+
+	#add(index: number, promises: readonly Uint8Array[], keepsChain: boolean): void {
+		const { simulation } = this;
+		const first = MEMBERS.includes(index) ? this.#chain : undefined;
+		const machine = new Membership({
+			self: keyOf(index),
+			chain: keepsChain ? this.#machine(index).chain : first,
+			policy: { autoApprove: (request) => this.#isWanted(request) },
+			promises,
+			random: seededRandomForTests(`member ${index}`),
+			unixMs: () => START + Math.floor(simulation.nowMs),
+		});
+		this.#machines.set(index, machine);
+		simulation.add(peerOf(index), machine);
+		for (const other of KEYS.keys())
+			if (other !== index)
+				this.command(simulation.nowMs, index, (own, nowMs) => own.linked(peerOf(other), true, nowMs));
+	}
+}
+
+const hasNewRules = ({ rules }: Charter) => isSame(rules, NEW_RULES);
+const firstHonest = (cheaters: readonly number[]) =>
+	MEMBERS.find((index) => !cheaters.includes(index)) as number;
+
+/** The cheater asks for new rules, and is expelled. Members 0 and 1 get no proposal unless they ask for it. */
+function expulsion(cheaters: readonly number[]): Run<FederationMessage> {
+	const federation = new Federation(DECIDED, cheaters);
+	const [cheater] = cheaters as [number];
+	federation.simulation.intercept((envelope) => {
+		if (envelope.message.kind !== "decision" || ![peerOf(0), peerOf(1)].includes(envelope.to))
+			return undefined;
+		const { proposal: _, ...message } = envelope.message;
+		return [{ ...envelope, message }];
+	});
+	federation.command(100, cheater, (machine, nowMs) => machine.changeRules(NEW_RULES, nowMs));
+	federation.command(3000, firstHonest(cheaters), (machine, nowMs) =>
+		machine.expel(peerOf(cheater), "cheats", nowMs),
+	);
+	return federation.runUntil((head) => memberOf(head, peerOf(cheater)) === undefined);
+}
+
+/** A candidate joins while member 3 is cut off, the rules change, and another candidate shows an expired ticket. */
+function join(cheaters: readonly number[]): Run<FederationMessage> {
+	const federation = new Federation(DECIDED, cheaters);
+	const inviter = cheaters.find((index) => MEMBERS.includes(index)) ?? 0;
+	const ticket = ticketOf(inviter, "newcomer");
+	const expiring = ticketOf(inviter, "late", 100);
+	federation.simulation.intercept(({ to }, nowMs) => (to === peerOf(3) && nowMs < 2500 ? [] : undefined));
+	federation.command(100, CANDIDATE, (machine, nowMs) =>
+		machine.requestJoin(ticket, declarationOf("newcomer"), nowMs),
+	);
+	federation.command(100, LATE_CANDIDATE, (machine, nowMs) =>
+		machine.requestJoin(expiring, declarationOf("late"), nowMs),
+	);
+	federation.command(3000, firstHonest(cheaters), (machine, nowMs) => machine.changeRules(NEW_RULES, nowMs));
+	const needsCandidate = !cheaters.includes(CANDIDATE);
+	return federation.runUntil(
+		(head) => hasNewRules(head) && (!needsCandidate || memberOf(head, peerOf(CANDIDATE)) !== undefined),
+	);
+}
+
+/** Before an upgrade from protocol 1, the first members had voted for new rules. */
+function upgrade(cheaters: readonly number[], voters: number): Run<FederationMessage> {
+	const request = signChangeRequest(keyOf(1), federationId, AT, { kind: "rules", rules: NEW_RULES });
+	const charter = VOTED.next([request], AT);
+	const approvals = MEMBERS.slice(1).map((index) =>
+		signVerdict(keyOf(index), federationId, requestIdOf(request), true),
+	);
+	const proposal = { charter, approvals, attempt: 0, proposer: peerOf(0), signature: new Uint8Array(64) };
+	const slot = { ...charterSlot(federationId, 3), attempt: 0 };
+	const voteOf = (index: number) =>
+		encodeCanonical({
+			kind: "vote",
+			ballot: castBallot(keyOf(index), slot, charterHash(charter)),
+			proposal,
+		} as never);
+	return new Federation(VOTED, cheaters, (index) => (index < voters ? [voteOf(index)] : [])).runUntil(
+		hasNewRules,
+	);
+}
+
+const eachOf = (indices: readonly number[]) => indices.map((index) => [index]);
+const scenarios: Scenario<FederationMessage>[] = [
+	{ name: "expulsion", coalitions: eachOf(MEMBERS), guarantees: "result", start: expulsion },
+	{ name: "join", coalitions: eachOf([1, 2, 3, CANDIDATE]), guarantees: "result", start: join },
+	{
+		name: "two-earlier-votes",
+		coalitions: [[1]],
+		guarantees: "result",
+		start: (cheaters) => upgrade(cheaters, 2),
+	},
+	{
+		name: "three-earlier-votes",
+		coalitions: [[1]],
+		guarantees: "result",
+		start: (cheaters) => upgrade(cheaters, 3),
+	},
+];
+
+export const target: Target<FederationMessage> = {
+	machines: ["federation/membership.ts"],
+	schemas: [federationMessageSchema],
+	unsigned: {
+		"chain.links[].charter.changes[].signature": "The requests are those of other members.",
+	},
+	deadlineMs: CHARTER_PATIENCE_MS,
+	sampledRuns: 40,
+	scenarios,
+};
