@@ -152,10 +152,11 @@ function needsCompleteGraph({ sums, selection }: JobTraits): boolean {
 }
 
 /**
- * Phases that may run to their time limits, a silent member in each, between two steps of a round that the others
- * see: its inputs, then sketches, confirmations, statements and disputes where inputs are screened, and the sum.
+ * Phases that one slow member can stretch to their time limits before a voter outside the roster sees any progress: keys,
+ * sharings, acknowledgements, complaints and inputs; sketches, confirmations, statements, disputes and repeated inputs
+ * where inputs are screened; the proposal and its comparison.
  */
-const PHASES_BETWEEN_STEPS = 8;
+const PHASES_BETWEEN_STEPS = 12;
 /** A buffer fills when sites are ready: its coordinator is given more time before it counts as stalling. */
 const BUFFER_PATIENCE = 10;
 

@@ -9,7 +9,7 @@ import { leastScreenedCoordinates } from "../../src/robustness/toldNumbers.ts";
 import { LEAST_HONEST, leastSurvivors } from "../../src/selection/cohort.ts";
 import type { PeerId, RandomBytes } from "../contract.ts";
 import { type Electorate, quorum } from "../decision/index.ts";
-import type { BufferRules } from "./cohort/admission.ts";
+import type { BufferRules, IdleSeats } from "./cohort/admission.ts";
 import type { CohortParameters } from "./cohort/cohortParameters.ts";
 import type { PublicComputations } from "./computations.ts";
 import { MAX_COHORT } from "./limits.ts";
@@ -43,6 +43,8 @@ export interface AggregationConfig {
 	readonly self: SigningKey;
 	/** Buffered rounds: members join when they are ready ({@link AggregationSession.offer}); absent elsewhere. */
 	readonly buffer?: BufferRules | undefined;
+	/** Buffered rounds: whom a coordinator seats last. It may grow while the session runs. */
+	readonly idleSeats?: IdleSeats | undefined;
 	/** Smallest survivor set whose sum may be released; at least 2. */
 	readonly minimumSurvivors: number;
 	/** Of those who may contribute; `cohortParameters` finds them. */
@@ -79,6 +81,10 @@ export type AggregationOutput =
 	| { readonly kind: "phase"; readonly phase: AggregationPhase }
 	/** Charge the budget durably, then call `provideInput`. `cohort` is U2: who is masked against whom. */
 	| { readonly kind: "input_wanted"; readonly sid: Uint8Array; readonly cohort: readonly PeerId[] }
+	/** Coordinator only: it signed a roster. This must be on the disk before the roster leaves. */
+	| { readonly kind: "roster_signed" }
+	/** Buffered rounds: the coordinator reports that these members held a seat without an input. */
+	| { readonly kind: "idle_seats"; readonly members: readonly PeerId[] }
 	/** Coordinator only: the inputs are summed, and this is what it proposes to decide on. */
 	| { readonly kind: "proposed"; readonly hash: Uint8Array }
 	/**

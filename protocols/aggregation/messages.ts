@@ -154,8 +154,12 @@ const confirmation = signed("confirmation", { sid: hash, basis: hash });
 /** All that the screening's outcome follows from. */
 const screening = z.strictObject({
 	metas: perMember(meta),
+	/** Drawn by the coordinator once the inputs were fixed. Screenings stored under protocol 2 have no nonces. */
+	nonce: hash.optional(),
 	/** With a selection. */
 	sketches: perMember(sketch).optional(),
+	/** Drawn by the coordinator once the sketches were fixed. */
+	sketchNonce: hash.optional(),
 	products: perMember(products).optional(),
 	statements: perMember(screenStatement),
 	/** Those whose statement is not about the input that the proposer holds: for it alone to know. */
@@ -265,6 +269,8 @@ function messageSchema(computations: PublicComputations) {
 		z.strictObject({ kind: z.literal("receipt"), sid: hash }),
 		/** The author has no input for now: nobody who can do without needs to wait for one. */
 		z.strictObject({ kind: z.literal("absent"), sid: hash }),
+		/** Buffered rounds: the coordinator gave up, and these members held a seat without a usable input. */
+		z.strictObject({ kind: z.literal("idleSeats"), members }),
 		/** The blob is the part of the author's input that everybody may see, or what it opened of sketches. */
 		z.strictObject({ kind: z.literal("publicPart"), of: partOf, author: peer }),
 		z.strictObject({ kind: z.literal("publicPartRequest"), of: partOf, author: peer, hash }),
@@ -273,7 +279,7 @@ function messageSchema(computations: PublicComputations) {
 		 * the sum. The hash is that of the proposal, or of the inputs that are screened.
 		 */
 		z.strictObject({ kind: z.literal("inputRequest"), proposalHash: hash }),
-		z.strictObject({ kind: z.literal("screen"), header: screenHeader, metas: perMember(meta) }),
+		z.strictObject({ kind: z.literal("screen"), header: screenHeader, metas: perMember(meta), nonce: hash }),
 		z.strictObject({
 			kind: z.literal("sketch"),
 			sketch,
@@ -283,6 +289,7 @@ function messageSchema(computations: PublicComputations) {
 		z.strictObject({
 			kind: z.literal("sketches"),
 			dealt: perMember(z.strictObject({ sketch, response: sketchResponse, sealed: sealedSketch, path })),
+			nonce: hash,
 		}),
 		/** With what the author opened, as the blob. */
 		z.strictObject({ kind: z.literal("confirm"), confirmation }),

@@ -97,19 +97,28 @@ export function evidenceFlaw(
 		: "the signed inputs it shows are not the proposed ones";
 }
 
-/** The edges around this node are said to be masked just where it masked them. */
+/**
+ * Checks the list of unmasked edges wherever this node holds the sharings of both ends: everywhere in a complete graph.
+ * If only the two ends checked, a quorum would certify a list that leaves an honest survivor's mask in the sum.
+ */
 function edgesFlaw(
-	{ graph, self }: Context,
+	{ graph }: Context,
 	{ apart }: Proposal,
 	sharing: Sharing | undefined,
 ): string | undefined {
 	const edges = ApartEdges.read(graph, apart);
 	if (edges === undefined) return "its list of edges is unreadable";
-	if (sharing === undefined || !sharing.bundles.has(self)) return undefined;
-	const wrong = graph
-		.matesOf(self)
-		.find((mate) => sharing.bundles.has(mate) && edges.has(self, mate) === hasEdge(sharing, self, mate));
-	return wrong === undefined ? undefined : `it is wrong about the mask between this node and ${wrong}`;
+	if (sharing === undefined) return undefined;
+	const { bundles } = sharing;
+	for (const low of bundles.keys()) {
+		const wrong = graph
+			.matesOf(low)
+			.find(
+				(high) => low < high && bundles.has(high) && edges.has(low, high) === hasEdge(sharing, low, high),
+			);
+		if (wrong !== undefined) return `it is wrong about the mask between ${low} and ${wrong}`;
+	}
+	return undefined;
 }
 
 function shareSetOf(sidPre: Uint8Array, { rosterRoot, cohort, shareTree }: Proposal): Uint8Array {

@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
+	COEFFICIENT_BITS,
 	COMBINATIONS,
 	combinationsOf,
 	combinedRows,
@@ -41,8 +42,9 @@ describe("a sketch", () => {
 			fc.property(values, fc.constantFrom(16, 19, 24, 32), (raw, bits) => {
 				const vector = raw.map((value) => value & (bits === 32 ? -1 : 2 ** bits - 1));
 				const sketch = sketchOf(SEED, vector, bits);
-				const signs = combinationsOf(OTHER);
-				const projected = projectOnRows(combinedRows(SEED, OTHER, vector.length), vector, bits);
+				const seeds = Uint8Array.from({ length: 32 * COEFFICIENT_BITS }, (_, i) => i);
+				const signs = combinationsOf(seeds);
+				const projected = projectOnRows(combinedRows(SEED, seeds, vector.length), vector, bits);
 				for (let j = 0; j < COMBINATIONS; j++) {
 					const row = Float64Array.from(signs.subarray(j * SKETCH_ROWS, (j + 1) * SKETCH_ROWS));
 					const expected = ((dot(row, sketch) % 2 ** bits) + 2 ** bits) % 2 ** bits;

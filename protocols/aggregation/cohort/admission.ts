@@ -38,13 +38,42 @@ export function admissionFlaw(
 }
 
 /**
- * The adverts that a roster takes when there are more than the buffer holds: the oldest versions first, so that
- * nothing goes stale in the queue, then in an order that nobody chose.
+ * For each member, how many iterations of this round failed while it held a seat without an input, as their coordinators
+ * report. It only orders the queue. A corrupt coordinator can count an honest member once in each iteration that it
+ * leads, whereas a member that blocks the round is counted by every honest one.
  */
-export function fillBuffer(adverts: readonly Advert[], sidPre: Uint8Array, capacity: number): Advert[] {
+export type IdleSeats = ReadonlyMap<PeerId, number>;
+
+const NO_IDLE_SEATS: IdleSeats = new Map();
+
+/** Whether the members that are ready fill the buffer, and no awaited member has left fewer seats idle than one of them. */
+export function isBufferFull(
+	ready: readonly PeerId[],
+	awaited: readonly PeerId[],
+	capacity: number,
+	idleSeats = NO_IDLE_SEATS,
+): boolean {
+	const idle = (member: PeerId) => idleSeats.get(member) ?? 0;
+	const lastSeated = ready.map(idle).sort((a, b) => a - b)[capacity - 1];
+	return lastSeated !== undefined && awaited.every((member) => idle(member) >= lastSeated);
+}
+
+/**
+ * The adverts that a roster takes when there are more than the buffer holds: those with the fewest idle seats, among them
+ * the oldest versions, so that nothing goes stale in the queue, then in an order that nobody chose.
+ */
+export function fillBuffer(
+	adverts: readonly Advert[],
+	sidPre: Uint8Array,
+	capacity: number,
+	idleSeats = NO_IDLE_SEATS,
+): Advert[] {
+	const idle = ({ author }: Advert) => idleSeats.get(author) ?? 0;
 	const ticket = ({ author }: Advert) =>
 		Buffer.from(hashFields(`${DOMAIN}/buffer`, sidPre, author)).toString("hex");
 	return [...adverts]
-		.sort((a, b) => (a.version ?? 0) - (b.version ?? 0) || (ticket(a) < ticket(b) ? -1 : 1))
+		.sort(
+			(a, b) => idle(a) - idle(b) || (a.version ?? 0) - (b.version ?? 0) || (ticket(a) < ticket(b) ? -1 : 1),
+		)
 		.slice(0, capacity);
 }

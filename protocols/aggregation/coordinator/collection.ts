@@ -12,7 +12,7 @@ import {
 import { KEPT_INPUT_BYTES } from "../../../src/robustness/keptInputs.ts";
 import type { PeerId } from "../../contract.ts";
 import { encodeMembers } from "../../memberSet.ts";
-import { fillBuffer } from "../cohort/admission.ts";
+import { fillBuffer, isBufferFull } from "../cohort/admission.ts";
 import {
 	advertFlaw,
 	bundleFlaw,
@@ -88,9 +88,10 @@ export class Collection {
 
 	/** True when nothing is gained by waiting for further adverts: everybody answered, or the buffer is full. */
 	get rosterComplete(): boolean {
-		const { buffer } = this.#context.config;
-		if (buffer !== undefined) return this.#adverts.size >= buffer.capacity;
-		return this.#context.awaited(this.withoutAdvert()).length === 0;
+		const { buffer, idleSeats } = this.#context.config;
+		const awaited = this.#context.awaited(this.withoutAdvert());
+		if (buffer === undefined) return awaited.length === 0;
+		return isBufferFull([...this.#adverts.keys()], awaited, buffer.capacity, idleSeats);
 	}
 
 	/** Whether the adverts here make a roster. */
@@ -112,7 +113,7 @@ export class Collection {
 	fixRoster(): Roster {
 		const { config, sidPre, graph } = this.#context;
 		const { capacity = this.#adverts.size } = config.buffer ?? {};
-		const taken = fillBuffer([...this.#adverts.values()], sidPre, capacity);
+		const taken = fillBuffer([...this.#adverts.values()], sidPre, capacity, config.idleSeats);
 		const adverts = new Map(taken.map((advert) => [advert.author, advert]));
 		const { roster, tree } = rosterOf(adverts, graph, sidPre, config.minimumSurvivors);
 		this.#rosterTree = tree;
@@ -204,13 +205,13 @@ export class Collection {
 
 	addAck({ complaints }: MessageOf<"ack">, from: PeerId): void {
 		const sid = this.roster?.sid;
-		if (sid === undefined || !this.#bundles.has(from)) return;
-		this.#without.ack.delete(from);
+		// One acknowledgement each: every complaint is here before its dealer's time to answer begins.
+		if (sid === undefined || !this.#without.ack.delete(from)) return;
 		for (const complaint of complaints) {
 			const { author, dealer } = complaint;
 			if (author !== from || !this.#bundles.has(dealer) || !equalBytes(complaint.sid, sid)) continue;
-			if (this.#opened.some((known) => known.author === dealer && known.holder === author)) continue;
-			if (!isAuthentic(complaint)) continue;
+			// A dealer has no share to open for a member that is not among its holders.
+			if (this.#context.graph.holderPlace(dealer, author) < 0 || !isAuthentic(complaint)) continue;
 			const against = this.#complaints.get(dealer) ?? new Map<PeerId, Complaint>();
 			this.#complaints.set(dealer, against.set(author, complaint));
 		}
@@ -291,10 +292,15 @@ export class Collection {
 		return this.sharing?.cohort.filter((member) => !this.#isComplete(member)) ?? [];
 	}
 
-	/** True when as many inputs are here as the round is for: later ones are dropouts. */
+	/**
+	 * True when as many inputs are here as the round is for: later ones are dropouts. A member could be among the first in
+	 * every iteration and then fail its screening, so a further iteration waits for f more than must survive.
+	 */
 	get hasEnoughInputs(): boolean {
-		const { enoughInputs } = this.#context.config;
-		return enoughInputs !== undefined && this.metas().length >= enoughInputs;
+		const { enoughInputs, screening, iteration, minimumSurvivors, electorate } = this.#context.config;
+		if (enoughInputs === undefined) return false;
+		const withSpare = screening !== undefined && iteration > 0 ? minimumSurvivors + electorate.corruption : 0;
+		return this.metas().length >= Math.max(enoughInputs, withSpare);
 	}
 
 	/** Takes a masked input. @returns true when it is held, now or before: send a receipt */

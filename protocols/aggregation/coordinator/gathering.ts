@@ -2,6 +2,7 @@
 import { equalBytes } from "../../../crypto/encoding.ts";
 import { hasCode } from "../../../crypto/error.ts";
 import type { PeerId } from "../../contract.ts";
+import { encodeMembers } from "../../memberSet.ts";
 import type { AggregationMessage, RosterHeader, ShareSetHeader } from "../messages.ts";
 import type { Outbox } from "../outbox.ts";
 import { signStatement } from "../statements.ts";
@@ -37,13 +38,14 @@ export class AdvertisePhase implements Phase {
 		if (message.kind === "keys") this.#state.collection.addAdvert(message.advert, from, out);
 	}
 
-	next(waited: Waited): Next {
+	next(waited: Waited, out: Outbox): Next {
 		const { collection, context } = this.#state;
 		if (!collection.rosterComplete && this.#waits(waited)) return undefined;
 		const { config, sidPre } = context;
 		try {
 			const { rosterRoot } = collection.fixRoster();
 			const header = signStatement<RosterHeader>(config.self, { kind: "roster", sidPre, rosterRoot });
+			out.output({ kind: "roster_signed" });
 			return new SharePhase(this.#state, header);
 		} catch (error) {
 			if (hasCode(error, "aggregation.bad_roster")) return { gaveUp: error.message };
@@ -60,7 +62,7 @@ export class AdvertisePhase implements Phase {
 	}
 }
 
-/** Phase 1, first half: everybody shares its secrets among its holders. */
+/** Phase 1: everybody shares its secrets among its holders. */
 class SharePhase implements Phase {
 	readonly step = "shares";
 	readonly inTurns = true;
@@ -90,7 +92,7 @@ class SharePhase implements Phase {
 	}
 }
 
-/** Phase 1, second half: holders verify their shares; complaints are answered in public. Fixes U2. */
+/** Phase 1, continued: holders verify their shares, and acknowledge them or complain. */
 class VerifyPhase implements Phase {
 	readonly step = "shares";
 	readonly inTurns = true;
@@ -115,28 +117,49 @@ class VerifyPhase implements Phase {
 		}
 	}
 
-	prompt(_again: boolean, out: Outbox): void {
-		for (const [dealer, complaints] of this.#state.collection.openComplaints())
-			out.send(dealer, { kind: "openRequest", complaints });
+	receive(from: PeerId, message: AggregationMessage): void {
+		if (message.kind === "ack") this.#state.collection.addAck(message, from);
+	}
+
+	next(waited: Waited): Next {
+		const done = waited.timeouts > 0 || this.#state.context.awaited(this.missing()).length === 0;
+		return done ? new ComplaintPhase(this.#state) : undefined;
+	}
+}
+
+/**
+ * Phase 1, end: dealers answer complaints in public, and U2 is fixed. No further complaint is taken, so the last one
+ * leaves its dealer a whole phase. Without complaints this phase ends at once, and sends nothing.
+ */
+class ComplaintPhase implements Phase {
+	readonly step = "shares";
+	readonly #state: CoordinatorState;
+
+	constructor(state: CoordinatorState) {
+		this.#state = state;
+	}
+
+	missing(): readonly PeerId[] {
+		return [...this.#state.collection.openComplaints().keys()];
+	}
+
+	ask(dealer: PeerId, _again: boolean, out: Outbox): void {
+		const complaints = this.#state.collection.openComplaints().get(dealer) ?? [];
+		out.send(dealer, { kind: "openRequest", complaints });
 	}
 
 	receive(from: PeerId, message: AggregationMessage, _blob: Uint8Array | undefined, out: Outbox): void {
-		const { collection } = this.#state;
-		if (message.kind === "ack") {
-			collection.addAck(message, from);
-			this.prompt(false, out);
-		} else if (message.kind === "openShares")
-			for (const one of message.opened) collection.addOpenedShare(one, from, out);
+		if (message.kind !== "openShares") return;
+		for (const one of message.opened) this.#state.collection.addOpenedShare(one, from, out);
 	}
 
 	next(waited: Waited, out: Outbox): Next {
 		const { context, collection } = this.#state;
-		const settled = context.awaited(this.missing()).length === 0 && collection.openComplaints().size === 0;
-		if (waited.timeouts === 0 && !settled) return undefined;
+		if (waited.timeouts === 0 && context.awaited(this.missing()).length > 0) return undefined;
 		const { config, graph } = context;
 		const { cohort, roster, shareSetHash } = collection.fixCohort();
 		if (cohort.length < config.minimumSurvivors)
-			return tooFew(this.#state, cohort.length, "shared their secrets");
+			return tooFew(this.#state, cohort, "shared their secrets", out);
 		const thin = graph.thinSpot(cohort);
 		if (thin !== undefined) return { gaveUp: `too few neighbours shared their secrets: ${thin}` };
 		const header = signStatement<ShareSetHeader>(config.self, {
@@ -199,10 +222,20 @@ class InputPhase implements Phase {
 	}
 }
 
-/** Why a session with so few cannot go on. */
-export function tooFew({ context }: CoordinatorState, count: number, what: string): { gaveUp: string } {
-	const { config, selected } = context;
+/** Gives up a session with too few members left. In a buffered round the next coordinators learn whose seats were idle. */
+export function tooFew(
+	{ context, collection }: CoordinatorState,
+	left: readonly PeerId[],
+	what: string,
+	out: Outbox,
+): { gaveUp: string } {
+	const { config, selected, graph } = context;
+	if (config.buffer !== undefined) {
+		const idle = collection.roster?.members.filter((member) => !left.includes(member)) ?? [];
+		const report = { kind: "idleSeats", members: encodeMembers(graph.members, idle) } as const;
+		for (const member of context.members) out.send(member, report);
+	}
 	return {
-		gaveUp: `below the threshold: ${count} of ${selected.length} participants ${what} in time, ${config.minimumSurvivors} are required`,
+		gaveUp: `below the threshold: ${left.length} of ${selected.length} participants ${what} in time, ${config.minimumSurvivors} are required`,
 	};
 }

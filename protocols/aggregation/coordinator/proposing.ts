@@ -49,7 +49,7 @@ export class SumPhase implements Phase {
 		const { config, graph } = context;
 		const contributors = collection.metas().map(({ author }) => author);
 		if (contributors.length < config.minimumSurvivors)
-			return tooFew(this.#state, contributors.length, "sent their input");
+			return tooFew(this.#state, contributors, "sent their input", out);
 		const thin = graph.thinSpot(contributors);
 		if (thin !== undefined) return { gaveUp: `too few neighbours sent their input: ${thin}` };
 		const sum = collection.sum.settled(out);
@@ -164,6 +164,8 @@ class ProposePhase implements Phase {
 			if (!equalBytes(hash, this.#hash)) return;
 			this.#silent.delete(from);
 			if (holds) this.#holding.add(from);
+			// The first one stands: a member that took back a false one would leave a mismatch that nobody explains.
+			if (this.#projections.has(from)) return;
 			if (projection?.author === from && isProjectionOf(projection, hash, this.#survivors, modulusBits))
 				this.#projections.set(from, projection);
 		} else if (message.kind === "input") this.#audit?.take(message, from, blob, out);

@@ -6,14 +6,18 @@
 import { equalBytes } from "../../../crypto/encoding.ts";
 import type { MerkleTree } from "../../../crypto/merkle.ts";
 import type { PeerId } from "../../contract.ts";
+import { encodeMembers } from "../../memberSet.ts";
 import {
 	advertFlaw,
+	advertLeaf,
 	bundleFlaw,
+	bundleLeaf,
 	cohortTree,
 	metaLeaf,
 	neighbourhoodOf,
 	partOfTree,
 	type Roster,
+	rosterRootOf,
 	type Sharing,
 } from "../cohort/cohort.ts";
 import type { Context } from "../context.ts";
@@ -30,8 +34,8 @@ export class CohortRecords {
 	readonly #proposal: Proposal;
 	readonly #survivors: ReadonlySet<PeerId>;
 	readonly #sharing: Sharing;
-	readonly #adverts: Map<PeerId, Advert>;
-	readonly #bundles: Map<PeerId, Bundle>;
+	#adverts: Map<PeerId, Advert>;
+	#bundles: Map<PeerId, Bundle>;
 	/** Signed inputs of the survivors. */
 	readonly #metas: Map<PeerId, InputMeta>;
 	#tree: MerkleTree | undefined;
@@ -53,9 +57,26 @@ export class CohortRecords {
 
 	/** The session with everybody's parts, once they are here. */
 	whole(): Sharing | undefined {
-		if (this.#missing().length > 0 || this.#metaTree() === undefined) return undefined;
+		if (this.#missing().length > 0 || this.#metaTree() === undefined || !this.#areDecided()) return undefined;
 		const roster: Roster = { ...this.#sharing.roster, adverts: this.#adverts };
 		return { ...this.#sharing, roster, bundles: this.#bundles };
+	}
+
+	/**
+	 * Whether the adverts and sharings that others sent are those of the decided trees; they are asked for again if not.
+	 * A member may have signed others too, against which its honest holders' shares would look false.
+	 */
+	#areDecided(): boolean {
+		const { graph } = this.#context;
+		const { roster, bundles } = this.#sharing;
+		if (this.#adverts.size === roster.adverts.size && this.#bundles.size === bundles.size) return true;
+		const members = encodeMembers(graph.members, roster.members);
+		const rosterRoot = rosterRootOf(members, cohortTree(graph, this.#adverts, advertLeaf).root);
+		if (!equalBytes(rosterRoot, this.#proposal.rosterRoot)) this.#adverts = new Map(roster.adverts);
+		else if (equalBytes(cohortTree(graph, this.#bundles, bundleLeaf).root, this.#proposal.shareTree))
+			return true;
+		else this.#bundles = new Map(bundles);
+		return false;
 	}
 
 	/** What `member` is shown of the signed inputs, once the records are whole. */
@@ -110,14 +131,16 @@ export class CohortRecords {
 
 	take({ adverts, bundles, metas }: MessageOf<"records">): void {
 		const { sidPre, admission } = this.#context;
+		const { cohort, roster: known } = this.#sharing;
 		for (const advert of adverts) {
-			if (!this.#adverts.has(advert.author) && advertFlaw(advert, sidPre, admission) === undefined)
+			const wanted = !this.#adverts.has(advert.author) && known.members.includes(advert.author);
+			if (wanted && advertFlaw(advert, sidPre, admission) === undefined)
 				this.#adverts.set(advert.author, advert);
 		}
-		const roster = { ...this.#sharing.roster, adverts: this.#adverts };
+		const roster = { ...known, adverts: this.#adverts };
 		for (const bundle of bundles) {
-			if (!this.#bundles.has(bundle.author) && bundleFlaw(bundle, roster) === undefined)
-				this.#bundles.set(bundle.author, bundle);
+			const wanted = !this.#bundles.has(bundle.author) && cohort.includes(bundle.author);
+			if (wanted && bundleFlaw(bundle, roster) === undefined) this.#bundles.set(bundle.author, bundle);
 		}
 		for (const meta of metas) {
 			const wanted = this.#survivors.has(meta.author) && !this.#metas.has(meta.author);

@@ -66,11 +66,11 @@ export class Unmasking {
 	/** Gives the outcome to a participant that is still collecting. @returns false while there is none */
 	show(to: PeerId, out: Outbox): boolean {
 		const proposed = this.#decided && this.#judge.proposalOf(this.#decided);
-		if (this.#conviction !== undefined) out.send(to, this.#conviction);
-		else if (this.#opening !== undefined && this.#decided !== undefined && proposed !== undefined) {
+		if (this.#opening !== undefined && this.#decided !== undefined && proposed !== undefined) {
 			const screening = this.#screener.screeningOf(proposed.proposal);
 			out.send(to, { kind: "opening", proposalHash: this.#decided, screening }, this.#opening);
-		} else return false;
+		} else if (this.#conviction !== undefined) out.send(to, this.#conviction);
+		else return false;
 		return true;
 	}
 
@@ -79,23 +79,37 @@ export class Unmasking {
 		return this.#judge.proposalOf(hash)?.proposal;
 	}
 
-	/** Takes the proof that the sum can never be opened. */
+	/**
+	 * Takes the proof that a survivor's shares do not open the sum. That survivor can still open it, and could show the
+	 * opening to some members and the proof to others, so that neither group has a quorum for the next round. Therefore
+	 * the opening prevails: the proof goes to everybody, and whoever has the opening answers with it.
+	 */
 	convict(message: MessageOf<"conviction">, from: PeerId, out: Outbox): void {
 		const proposal = this.#proposalOf(message.proposalHash);
-		if (proposal === undefined || this.#opening !== undefined || this.#conviction !== undefined) return;
+		if (proposal === undefined) return;
+		const done = { kind: "done", proposalHash: message.proposalHash } as const;
+		if (this.#opening !== undefined) this.show(from, out);
+		else if (this.#conviction !== undefined) out.send(from, done);
+		if (this.#opening !== undefined || this.#conviction !== undefined) return;
 		const { graph, sidPre } = this.#context;
 		if (!convicts(graph, sidPre, proposal, message)) {
 			out.fault(from, "bad_opening", `${from} accused ${message.bundle.author} without proof.`);
 			return;
 		}
 		this.#conviction = message;
-		this.#working = undefined;
 		const offender = message.bundle.author;
 		out.fault(offender, "wrong_secret", `${offender} shared another self seed than it committed to.`, [
 			canonical(message.bundle),
+			...message.parts.map(canonical),
 		]);
 		out.output({ kind: "spoiled", offender });
-		out.send(from, { kind: "done", proposalHash: message.proposalHash });
+		out.send(from, done);
+		this.#showToAll(out);
+	}
+
+	#showToAll(out: Outbox): void {
+		const { members, self } = this.#context;
+		for (const member of members) if (member !== self) this.show(member, out);
 	}
 
 	/** Checks an opening and starts the unmasking; asks for the masked sum if it is missing. */
@@ -103,7 +117,7 @@ export class Unmasking {
 		const { proposalHash, screening } = message;
 		const proposal = this.#proposalOf(proposalHash);
 		if (proposal === undefined) return;
-		if (this.#opening !== undefined || this.#conviction !== undefined) {
+		if (this.#opening !== undefined) {
 			this.partArrived(out);
 			if (this.ended) out.send(from, { kind: "done", proposalHash });
 			return;
@@ -174,6 +188,7 @@ export class Unmasking {
 		for (const offender of screening?.offenders ?? []) this.#accuse(offender, proposal, out);
 		this.#working = undefined;
 		this.#opening = working.encoded;
+		if (this.#conviction !== undefined) this.#showToAll(out);
 		const survivors = survivorsOf(graph, proposal);
 		const sid = sessionId(sidPre, proposal.rosterRoot);
 		this.#release = {

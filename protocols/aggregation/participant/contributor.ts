@@ -40,6 +40,7 @@ import type { HeldSecrets } from "../heldSession.ts";
 import type { AggregationTaskResult } from "../masking.ts";
 import type { Advert, Bundle, Complaint, InputMeta, MessageOf, OpenedShare } from "../messages.ts";
 import type { Outbox } from "../outbox.ts";
+import { screenedNorm } from "../screening/outcome.ts";
 import {
 	channelKeys,
 	edgeTags,
@@ -68,6 +69,7 @@ interface Masks {
 /** An input that another session has masked. */
 export interface MaskedInput extends Masks {
 	readonly packed: Uint8Array;
+	readonly isWithinBound: boolean;
 }
 
 /** A neighbour's sharing, with this node's share of it; `index` is 0 where it holds none. */
@@ -94,6 +96,8 @@ export class Contributor {
 	meta: InputMeta | undefined;
 	/** x_u, where its sketch will be asked for. */
 	values: Uint32Array | undefined;
+	/** Whether x_u satisfies the round's norm bound, where inputs are screened. */
+	isWithinBound = false;
 	/** What the owner gave, until it is masked. */
 	#given: Uint32Array | MaskedInput | undefined;
 	/** What is in y_u beside x_u. */
@@ -192,10 +196,10 @@ export class Contributor {
 
 	/** This session's input, for another one: only one of them has it. */
 	takeInput(): Uint32Array | MaskedInput | undefined {
-		const { values = this.#given, packed } = this;
+		const { values = this.#given, packed, isWithinBound } = this;
 		const masks = this.#masks;
 		this.dropVectors();
-		return values ?? (packed && masks && { packed, ...masks });
+		return values ?? (packed && masks && { packed, isWithinBound, ...masks });
 	}
 
 	/** Answers the call for keys. */
@@ -610,10 +614,13 @@ export class Contributor {
 		const ring = { length, modulusBits };
 		this.#given = input;
 		if (input instanceof Uint32Array) {
+			this.isWithinBound =
+				screening !== undefined && screenedNorm(input, screening, modulusBits) <= screening.normBound;
 			if (screening?.selection !== undefined) this.values = input;
 			out.work(MASK_WORK, { kind: "mask", values: input, add, subtract, ...ring });
 			return;
 		}
+		this.isWithinBound = input.isWithinBound;
 		// The other session's masks go, this one's come.
 		const replaced = { add: [...add, ...input.subtract], subtract: [...subtract, ...input.add] };
 		out.work(MASK_WORK, { kind: "mask", values: input.packed, ...replaced, ...ring });

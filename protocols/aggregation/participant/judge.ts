@@ -124,9 +124,10 @@ export class Judge {
 			this.#screener.observe(proposed.proposal, this.#shown);
 		// Without a view of the share set a node cannot judge a screening, and leaves the vote to the others.
 		if (config.screening !== undefined && this.#screener.bench === undefined) return;
+		// A voter outside the roster checks the proposal against the session that it was shown.
+		const sharing = this.#screener.bench?.sharing ?? this.#contributor.sharing;
 		const early =
-			proposalFlaw(this.#context, proposed, this.#contributor.sharing) ??
-			(screening && this.#screener.learn(screening));
+			proposalFlaw(this.#context, proposed, sharing) ?? (screening && this.#screener.learn(screening));
 		this.#waitingForOpenings = undefined;
 		if (early === undefined && !this.#screener.complete(proposed.proposal, out)) {
 			this.#waitingForOpenings = { message, blob };

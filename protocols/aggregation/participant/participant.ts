@@ -2,6 +2,7 @@
 import { equalBytes, fromHex } from "../../../crypto/encoding.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../contract.ts";
+import { decodeMembers } from "../../memberSet.ts";
 import type { Context } from "../context.ts";
 import { decodeHeld } from "../heldSession.ts";
 import type { AggregationTaskResult } from "../masking.ts";
@@ -141,6 +142,11 @@ export class Participant {
 			case "receipt":
 				contributor.acknowledge(message);
 				return;
+			case "idleSeats": {
+				const members = decodeMembers(this.#context.graph.members, message.members);
+				if (members !== undefined) out.output({ kind: "idle_seats", members });
+				return;
+			}
 			case "inputRequest":
 				contributor.sendAgain(out);
 				return;

@@ -42,6 +42,8 @@ export class Examination {
 	/** Absent where there were too many to keep: the sum of all is what there is. */
 	readonly #inputs: ReadonlyMap<PeerId, Uint8Array> | undefined;
 	readonly #commitment: Uint8Array;
+	/** Stays secret until the sketches are fixed. */
+	readonly #sketchNonce: Uint8Array;
 	/** With a selection: everybody's sketches, until they are passed on. */
 	readonly #sketches = new Map<PeerId, MessageOf<"sketch">>();
 	readonly #products = new Map<PeerId, Products>();
@@ -75,7 +77,9 @@ export class Examination {
 		this.#openings = context.openings;
 		this.#metas = metas;
 		this.#inputs = inputs;
-		this.#commitment = commitmentOf(bench.sharing, [...metas]);
+		const screened = { metas: [...metas], nonce: context.config.random(32) };
+		this.#sketchNonce = context.config.random(32);
+		this.#commitment = commitmentOf(bench.sharing, screened);
 		const header = signStatement<ScreenHeader>(context.config.self, {
 			kind: "screen",
 			sid: bench.sharing.roster.sid,
@@ -83,8 +87,8 @@ export class Examination {
 		});
 		const selecting = bench.rules.selection !== undefined;
 		this.#collecting = selecting ? "sketches" : "statements";
-		if (!selecting) this.#basis = basisOf(this.#commitment, bench.rules, undefined);
-		this.#request = { kind: "screen", header, metas: [...metas] };
+		if (!selecting) this.#basis = basisOf(this.#commitment, bench.rules);
+		this.#request = { kind: "screen", header, ...screened };
 	}
 
 	/** Those whose sketch, then whose confirmation, then whose statement, is missing. */
@@ -121,7 +125,7 @@ export class Examination {
 			sealed: sealed[place] as Uint8Array,
 			path: (this.#paths.get(sketch.author) as MerkleTree).proof(place),
 		}));
-		return { kind: "sketches", dealt };
+		return { kind: "sketches", dealt, nonce: this.#sketchNonce };
 	}
 
 	/** Ends what is collected. @returns true when there is more to collect */
@@ -142,8 +146,11 @@ export class Examination {
 	#fixSketches(): void {
 		this.#fixed = [...this.#sketches.values()].sort((a, b) => (a.sketch.author < b.sketch.author ? -1 : 1));
 		for (const { sketch, sealed } of this.#fixed) this.#paths.set(sketch.author, merkleTree(sealed));
-		const sketches = this.#fixed.map(({ sketch }) => sketch);
-		this.#basis = basisOf(this.#commitment, this.#bench.rules, sketches);
+		this.#basis = basisOf(this.#commitment, this.#bench.rules, this.#fixedSketches());
+	}
+
+	#fixedSketches(): Pick<Screening, "sketches" | "sketchNonce"> {
+		return { sketches: this.#fixed.map(({ sketch }) => sketch), sketchNonce: this.#sketchNonce };
 	}
 
 	addConfirmation({ confirmation }: MessageOf<"confirm">, from: PeerId, out: Outbox): void {
@@ -341,10 +348,10 @@ export class Examination {
 	/** What goes to the voters. */
 	screening(): Screening {
 		const selecting = this.#bench.rules.selection !== undefined;
-		const sketches = this.#fixed.map(({ sketch }) => sketch);
 		return {
 			metas: [...this.#metas],
-			...(selecting ? { sketches, products: sorted(this.#products) } : {}),
+			nonce: this.#request.nonce,
+			...(selecting ? { ...this.#fixedSketches(), products: sorted(this.#products) } : {}),
 			statements: sorted(this.#statements),
 			leftOut: [...this.#liars].sort(),
 			edges: [...this.#edges.values()],

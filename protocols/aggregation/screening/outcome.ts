@@ -1,4 +1,6 @@
 /** What a session screens its inputs by, and what it finds. */
+import type { ModulusBits } from "../../../crypto/ringPacking.ts";
+import { centredResidue } from "../../../crypto/signProjection.ts";
 import type { PeerId } from "../../contract.ts";
 import { LENGTH_CLASSES } from "./normProof.ts";
 
@@ -33,6 +35,20 @@ export interface ScreeningRules {
  */
 export function tellsProjections({ selection, reputation }: ScreeningRules): boolean {
 	return selection !== undefined || reputation !== undefined;
+}
+
+/** L2 norm of a vector's screened coordinates, read as centred residues. */
+export function screenedNorm(
+	values: Uint32Array,
+	{ coordinates }: ScreeningRules,
+	modulusBits: ModulusBits,
+): number {
+	let squares = 0;
+	for (let i = 0; i < coordinates; i++) {
+		const centred = centredResidue(values[i] as number, modulusBits);
+		squares += centred * centred;
+	}
+	return Math.sqrt(squares);
 }
 
 /** Bounds that a proof may be for. */

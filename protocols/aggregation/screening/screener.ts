@@ -1,7 +1,5 @@
 /** A participant's part in a screening: states its projections once, and keeps the screenings it has judged. */
 import { equalBytes, toHex } from "../../../crypto/encoding.ts";
-import type { ModulusBits } from "../../../crypto/ringPacking.ts";
-import { centredResidue } from "../../../crypto/signProjection.ts";
 import type { PeerId } from "../../contract.ts";
 import { cohortTree, maskMates, metaLeaf } from "../cohort/cohort.ts";
 import { observedSharing, type ShownSession } from "../cohort/observedSession.ts";
@@ -20,7 +18,8 @@ import type { PartClaim } from "../participant/publicParts.ts";
 import { survivorsOf } from "../proposal.ts";
 import { selfMaskKey } from "../sessionId.ts";
 import { isAuthentic, signStatement } from "../statements.ts";
-import { type ScreeningOutcome, tellsProjections } from "./outcome.ts";
+import { type ScreeningOutcome, screenedNorm, tellsProjections } from "./outcome.ts";
+import { sketchExceedsBound } from "./selection.ts";
 import { Sketcher } from "./sketcher.ts";
 import { sketchSeed } from "./sketching.ts";
 import {
@@ -35,6 +34,7 @@ import {
 	proofTask,
 	screeningFlaw,
 	screeningHash,
+	showsTooLong,
 	signsTask,
 	statedMask,
 	statementFlaw,
@@ -100,13 +100,13 @@ export class Screener {
 	 * Answers for one set of inputs only: other sets would have other projections, each of which may tell 16 scalars
 	 * of the input. With a selection the sketch is shared first.
 	 */
-	state({ header, metas }: MessageOf<"screen">, out: Outbox): void {
+	state({ header, metas, nonce }: MessageOf<"screen">, out: Outbox): void {
 		const { config, coordinator, self } = this.#context;
 		const { bench } = this;
 		const { packed, meta } = this.#contributor;
 		if (bench === undefined || packed === undefined || meta === undefined) return;
 		const { sharing, rules, length, modulusBits } = bench;
-		const commitment = commitmentOf(sharing, metas);
+		const commitment = commitmentOf(sharing, { metas, nonce });
 		if (header.author !== coordinator || !equalBytes(header.sid, sharing.roster.sid) || !isAuthentic(header))
 			return;
 		const own = metas.find(({ author }) => author === self);
@@ -129,7 +129,7 @@ export class Screener {
 		}
 		this.#commitment = commitment;
 		if (rules.selection === undefined) {
-			this.#project(basisOf(commitment, rules, undefined), out);
+			this.#project(basisOf(commitment, rules), out);
 			return;
 		}
 		const { values } = this.#contributor;
@@ -141,8 +141,8 @@ export class Screener {
 	}
 
 	/** Takes this node's shares of everybody's sketches, and says by which set it goes. */
-	takeSketches({ dealt }: MessageOf<"sketches">, out: Outbox): void {
-		this.#sketching?.take(dealt, out);
+	takeSketches(message: MessageOf<"sketches">, out: Outbox): void {
+		this.#sketching?.take(message, out);
 		this.#sendAgain(out);
 	}
 
@@ -168,20 +168,29 @@ export class Screener {
 		out.work(STATE_WORK, task);
 	}
 
+	/**
+	 * Sends the sketch or the statement that a worker made, unless the rows make an input within the bound look too long.
+	 * That has a chance of 2^-40, but a coordinator can try many rows: this node drops out rather than convict itself.
+	 */
 	completed(result: AggregationTaskResult, out: Outbox): void {
-		const sharing = this.#contributor.sharing;
+		const { bench } = this;
+		const { isWithinBound } = this.#contributor;
+		if (bench === undefined) return;
 		if (result.kind === "sketch") {
+			if (isWithinBound && sketchExceedsBound(result.sketch, bench.rules.normBound)) return;
 			this.#sketching?.deal(result.sketch);
 			this.#sendAgain(out);
 		}
 		const stated = statedIn(result);
-		if (stated === undefined || sharing === undefined || this.#basis === undefined) return;
-		this.#statement = signStatement<ScreenStatement>(this.#context.config.self, {
+		if (stated === undefined || this.#basis === undefined) return;
+		const statement = signStatement<ScreenStatement>(this.#context.config.self, {
 			kind: "statement",
-			sid: sharing.roster.sid,
+			sid: bench.sharing.roster.sid,
 			commitment: this.#basis,
 			...stated,
 		});
+		if (isWithinBound && showsTooLong(bench, statement)) return;
+		this.#statement = statement;
 		this.#sendAgain(out);
 	}
 
@@ -339,8 +348,7 @@ export class Screener {
 		const { bench } = this;
 		const screening = this.screeningOf(proposal);
 		if (bench === undefined || screening === undefined) return undefined;
-		const commitment = commitmentOf(bench.sharing, screening.metas);
-		const basis = basisOf(commitment, bench.rules, screening.sketches);
+		const basis = basisOf(commitmentOf(bench.sharing, screening), bench.rules, screening);
 		const dropped = [...droppedMaskKeys(masks)].map(({ key }) => key);
 		return signsTask(bench, basis, [maskedSum], [...selfMaskKeys(masks), ...dropped]);
 	}
@@ -365,20 +373,10 @@ export class Screener {
 				]),
 			),
 			sum: result.vectors[0] as Uint8Array,
-			sumNorm: normOf(sum.subarray(0, bench.rules.coordinates), bench.modulusBits),
+			sumNorm: screenedNorm(sum, bench.rules, bench.modulusBits),
 		};
 		return outcomeOf(bench, proposal, judged.screening, judged.verdict, opened);
 	}
-}
-
-/** L2 norm of centred residues. */
-function normOf(values: Uint32Array, modulusBits: ModulusBits): number {
-	let squares = 0;
-	for (const value of values) {
-		const centred = centredResidue(value, modulusBits);
-		squares += centred * centred;
-	}
-	return Math.sqrt(squares);
 }
 
 /** What a worker's answer says of the own input and its masks. */

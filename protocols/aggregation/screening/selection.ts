@@ -3,7 +3,7 @@ import { decodeCanonical, encodeCanonical, equalBytes } from "../../../crypto/en
 import { hashFields } from "../../../crypto/hash.ts";
 import { PRIMES } from "../../../crypto/primeField.ts";
 import type { ModulusBits } from "../../../crypto/ringPacking.ts";
-import { SKETCH_LIMIT, SKETCH_ROWS } from "../../../crypto/signSketch.ts";
+import { MAX_COEFFICIENT, SKETCH_LIMIT, SKETCH_ROWS } from "../../../crypto/signSketch.ts";
 import { responseLength, type VectorShare } from "../../../crypto/vectorSharing.ts";
 import { leastVectors } from "../../../src/robustness/breakdown.ts";
 import type { PairMatrix } from "../../../src/robustness/gram.ts";
@@ -111,6 +111,16 @@ export function sharesFlaw(dealers: number, bytes: Uint8Array): string | undefin
 	return residual ? undefined : "it has a value that is no residue";
 }
 
+/** Whether a sketch, as its dealer computed it, would convict the dealer as too long. */
+export function sketchExceedsBound(sketch: Float64Array, normBound: number): boolean {
+	const square = sketch.reduce((sum, value) => sum + BigInt(value) ** 2n, 0n);
+	return Number(square) > squareLimit(normBound);
+}
+
+function squareLimit(normBound: number): number {
+	return SKETCH_LIMIT * normBound * normBound;
+}
+
 /** Finds the shares that a holder signed for. */
 export type OpenedBy = (claim: PartClaim) => Uint8Array | undefined;
 
@@ -156,21 +166,24 @@ export function openedSketches(
 		attackers,
 		challenge,
 	);
+	// The coordinator may have left a member's sketch out and its statement in.
+	const combinationsOf = (dealer: PeerId) =>
+		dealers.includes(dealer) ? decoded.combinations(dealers.indexOf(dealer)) : undefined;
 	const productOf = (one: PeerId, other: PeerId): number | undefined => {
-		const product = decoded.product(dealers.indexOf(one), dealers.indexOf(other));
+		const [i, k] = [dealers.indexOf(one), dealers.indexOf(other)];
+		const product = i < 0 || k < 0 ? undefined : decoded.product(i, k);
 		return product === undefined ? undefined : Number(product);
 	};
 	return {
 		offenceOf(author, projections, normBound, modulusBits) {
-			const place = dealers.indexOf(author);
-			const combinations = decoded.combinations(place);
+			const combinations = combinationsOf(author);
 			const square = productOf(author, author);
 			if (combinations === undefined || square === undefined) return undefined;
-			const limit = SKETCH_LIMIT * normBound * normBound;
+			const limit = squareLimit(normBound);
 			// The combinations first: a sketch with values beyond the field's range has a square that means nothing.
-			// A sum of some of a vector's 256 values is at most sqrt(256) times its length.
+			// A combination is at most the length of its coefficients times the sketch's (Cauchy-Schwarz).
 			const longest = combinations.reduce((most, value) => Math.max(most, Math.abs(Number(value))), 0);
-			if (longest * longest > SKETCH_ROWS * limit || square > limit) return "too_long";
+			if (longest * longest > MAX_COEFFICIENT ** 2 * SKETCH_ROWS * limit || square > limit) return "too_long";
 			const matches = combinations.every(
 				(value, j) => Number(BigInt.asIntN(modulusBits, value)) === projections[j],
 			);
@@ -180,7 +193,7 @@ export function openedSketches(
 		select(kept, proven) {
 			const left = Math.max(0, attackers - proven);
 			const candidates = candidatesOf(
-				kept.filter((peer) => decoded.combinations(dealers.indexOf(peer)) !== undefined),
+				kept.filter((peer) => combinationsOf(peer) !== undefined),
 				productOf,
 			);
 			if (candidates.length < leastVectors("spectral", left)) return [];

@@ -93,7 +93,7 @@ export class Sketcher {
 	 * Checks this node's shares of everybody's sketches, and signs that it goes by this set of them and no
 	 * other. A dealer whose share is bad is refused; it hurts nobody but itself.
 	 */
-	take(dealt: MessageOf<"sketches">["dealt"], out: Outbox): void {
+	take({ dealt, nonce }: MessageOf<"sketches">, out: Outbox): void {
 		if (this.#basis !== undefined) return;
 		const { config, coordinator, self } = this.#context;
 		const place = this.#authors.indexOf(self);
@@ -114,7 +114,7 @@ export class Sketcher {
 			return;
 		}
 		const sketches = dealt.map(({ sketch }) => sketch);
-		const basis = basisOf(this.#commitment, this.#bench.rules, sketches);
+		const basis = basisOf(this.#commitment, this.#bench.rules, { sketches, sketchNonce: nonce });
 		this.#basis = basis;
 		this.#held = dealt.map((one) => ({ ...this.#heldOf(one, place, out), dealer: one.sketch.author }));
 		this.confirmation = signStatement<Confirmation>(config.self, {

@@ -32,9 +32,16 @@ export function sketchSeed(commitment: Uint8Array): Uint8Array {
 	return hashFields(`${DOMAIN}/rows`, commitment);
 }
 
-/** Seed of the combinations. @param sketches hash of everybody's committed sharing */
-export function combinationSeed(sketches: Uint8Array): Uint8Array {
-	return hashFields(`${DOMAIN}/combinations`, sketches);
+/**
+ * Seed of the combinations: 32 bytes for each bit of their coefficients.
+ * @param sketches hash of everybody's committed sharing
+ */
+export function combinationSeed(sketches: Uint8Array, bits: number): Uint8Array {
+	const seed = new Uint8Array(32 * bits);
+	seed.set(hashFields(`${DOMAIN}/combinations`, sketches));
+	for (let bit = 1; bit < bits; bit++)
+		seed.set(hashFields(`${DOMAIN}/combinations`, sketches, bit), 32 * bit);
+	return seed;
 }
 
 /** A dealer's place among the holders, from 0, and what this holder holds of it; undefined for a bad share. */
@@ -62,11 +69,11 @@ export function openedBytes(dealers: number): number {
  * A holder's shares of all inner products, pair after pair, then of the combinations, dealer after dealer;
  * zeros where it holds no sound share. Three residues for each value.
  */
-export function openShares(sketches: readonly HeldSketch[], combinationSeed32: Uint8Array): Uint32Array {
+export function openShares(sketches: readonly HeldSketch[], seed: Uint8Array): Uint32Array {
 	const opened = new Uint32Array(openedLength(sketches.length));
 	const products = opened.subarray(0, 3 * pairCount(sketches.length));
 	const combinations = opened.subarray(products.length);
-	const rows = Uint32Array.from(combinationsOf(combinationSeed32));
+	const rows = Uint32Array.from(combinationsOf(seed));
 	for (const [k, prime] of PRIMES.entries()) {
 		let at = 0;
 		for (const [i, one] of sketches.entries()) {
@@ -168,8 +175,8 @@ function groupOf(
 	return group;
 }
 
-/** Random combinations of codewords that find a wrong holder but for 2^-78. */
-const BATCHES = 3;
+/** Random combinations of codewords. They miss a wrong holder with 2^-130 for each set of shares that it tries. */
+const BATCHES = 5;
 
 /**
  * Values at zero of many codewords with the same holders. Who sent a wrong share of any is found by

@@ -14,10 +14,11 @@ import { SHORT_VECTOR_PROOF_BYTES } from "../../../crypto/proofs/shortVectorProo
 import { isPacked, type ModulusBits, packRing, unpackRing } from "../../../crypto/ringPacking.ts";
 import { ELEMENT_BYTES } from "../../../crypto/ristretto255.ts";
 import { centredResidue, SIGN_PROJECTIONS, SQUARES_LIMIT } from "../../../crypto/signProjection.ts";
+import { COEFFICIENT_BITS } from "../../../crypto/signSketch.ts";
 import type { PeerId } from "../../contract.ts";
 import { maskMates, type Sharing } from "../cohort/cohort.ts";
 import { type AggregationTask, runAggregationTask } from "../masking.ts";
-import type { Proposal, Screening, ScreenStatement, Sketch } from "../messages.ts";
+import type { Proposal, Screening, ScreenStatement } from "../messages.ts";
 import { isEdgeSeed } from "../opening/opening.ts";
 import { droppedOf, survivorsOf } from "../proposal.ts";
 import { canonical, isAuthentic } from "../statements.ts";
@@ -51,13 +52,20 @@ function matesOf(sharing: Sharing, member: PeerId): ReadonlyMap<PeerId, number> 
 	return graph.get(member) ?? new Map();
 }
 
-/** Binds the projections to every masked input: the hash of the signed metas. */
-export function commitmentOf(sharing: Sharing, metas: Screening["metas"]): Uint8Array {
+/**
+ * The hash that the projections are drawn from. It binds every masked input, and the nonce that the coordinator drew
+ * when they were fixed: without it, the last member to send could try inputs until it gets rows that suit it.
+ */
+export function commitmentOf(
+	sharing: Sharing,
+	{ metas, nonce }: Pick<Screening, "metas" | "nonce">,
+): Uint8Array {
 	return hashFields(
 		`${DOMAIN}/commitment`,
 		sharing.roster.sid,
 		sharing.shareSetHash,
 		...metas.map((meta) => canonical(meta)),
+		...(nonce === undefined ? [] : [nonce]),
 	);
 }
 
@@ -70,20 +78,23 @@ export interface Basis {
 	readonly combination?: Uint8Array | undefined;
 }
 
-/** @param sketches everybody's, with a selection; they are fixed before the combinations are drawn */
+/** The rows of a screening. With a selection, all sketches are fixed before the nonce of the combinations is drawn. */
 export function basisOf(
 	commitment: Uint8Array,
 	rules: ScreeningRules,
-	sketches: readonly Sketch[] | undefined,
+	{ sketches = [], sketchNonce }: Pick<Screening, "sketches" | "sketchNonce"> = {},
 ): Basis {
 	if (rules.selection === undefined)
 		return { hash: commitment, seed: hashFields(`${DOMAIN}/signs`, commitment) };
 	const hash = hashFields(
 		`${DOMAIN}/sketches`,
 		commitment,
-		...(sketches ?? []).map((sketch) => canonical(sketch)),
+		...sketches.map((sketch) => canonical(sketch)),
+		...(sketchNonce === undefined ? [] : [sketchNonce]),
 	);
-	return { hash, seed: sketchSeed(commitment), combination: combinationSeed(hash) };
+	// Statements of a screening that was stored under protocol 2 are about coefficients of one bit.
+	const bits = sketchNonce === undefined ? 1 : COEFFICIENT_BITS;
+	return { hash, seed: sketchSeed(commitment), combination: combinationSeed(hash, bits) };
 }
 
 /** The work of projecting vectors, and the masks that keys expand to, on a basis. */
@@ -225,8 +236,8 @@ export function screeningFlaw(bench: Bench, screening: Screening): string | unde
 	const { metas, statements, edges, sketches, products } = screening;
 	const flaw = metasFlaw(sharing, metas);
 	if (flaw !== undefined) return flaw;
-	const commitment = commitmentOf(sharing, metas);
-	const basis = basisOf(commitment, rules, sketches);
+	const commitment = commitmentOf(sharing, screening);
+	const basis = basisOf(commitment, rules, screening);
 	const authors = metas.map(({ author }) => author);
 	const selecting = rules.selection !== undefined;
 	if ((sketches !== undefined) !== selecting || (products !== undefined) !== selecting)
@@ -274,18 +285,20 @@ export interface Verdict {
 /** The verdict on a screening whose form was checked, whose proofs are and, with a selection, all of whose openings are here. */
 export function judge(bench: Bench, screening: Screening): Verdict {
 	const { sharing, modulusBits, rules } = bench;
-	const { metas, statements, edges, leftOut } = screening;
-	const basis = basisOf(commitmentOf(sharing, metas), rules, screening.sketches);
+	const { statements, edges, leftOut } = screening;
+	const basis = basisOf(commitmentOf(sharing, screening), rules, screening);
 	const opened = openedSketches(bench, screening, basis);
 	const stated = new Map(statements.map((statement) => [statement.author, statement]));
 	const offences = new Map<PeerId, Offence>();
 	const norms = new Map<PeerId, number>();
 	const projections = new Map<PeerId, Int32Array>();
-	const limit = SQUARES_LIMIT * rules.normBound * rules.normBound;
+	const unchecked: PeerId[] = [];
 	for (const statement of statements) {
 		const { author } = statement;
 		if (!tellsProjections(rules)) {
-			if (bench.norms.hold(statement) !== true) offences.set(author, "too_long");
+			const holds = bench.norms.hold(statement);
+			if (holds === undefined) unchecked.push(author);
+			else if (!holds) offences.set(author, "too_long");
 			norms.set(author, boundOfClass(rules.normBound, statement.lengthClass ?? 0));
 			continue;
 		}
@@ -297,7 +310,7 @@ export function judge(bench: Bench, screening: Screening): Verdict {
 			norms.set(author, opened.normOf(author));
 			continue;
 		}
-		if (squaresOf(projected) > limit || !isPossible(projected, rules)) offences.set(author, "too_long");
+		if (exceedsBound(projected, rules)) offences.set(author, "too_long");
 		norms.set(author, Math.sqrt(squaresOf(projected) / (SIGN_PROJECTIONS / 2)));
 	}
 	const disputes: [PeerId, PeerId][] = [];
@@ -305,12 +318,12 @@ export function judge(bench: Bench, screening: Screening): Verdict {
 		// Who lied once is out: what else it says of its masks is no evidence against anybody.
 		if (offences.get(low) === "wrong_mask" || offences.get(high) === "wrong_mask") continue;
 		const edge = edges.find((one) => one.low === low && one.high === high);
-		if (edge === undefined) {
+		const result = edge && runAggregationTask(signsTask(bench, basis, [], [edge.seed]));
+		const truth = result?.kind === "signs" ? result.keys[0] : undefined;
+		if (truth === undefined) {
 			disputes.push([low, high]);
 			continue;
 		}
-		const result = runAggregationTask(signsTask(bench, basis, [], [edge.seed]));
-		const truth = result.kind === "signs" ? (result.keys[0] as Uint8Array) : new Uint8Array();
 		for (const [end, mate] of [
 			[low, high],
 			[high, low],
@@ -323,7 +336,7 @@ export function judge(bench: Bench, screening: Screening): Verdict {
 		([low, high]) => !liedAboutMasks(offences, low) && !liedAboutMasks(offences, high),
 	);
 	const doubted = new Set(open.flat());
-	const out = new Set([...offences.keys(), ...doubted, ...leftOut]);
+	const out = new Set([...offences.keys(), ...doubted, ...unchecked, ...leftOut]);
 	const kept = [...stated.keys()].filter((peer) => !out.has(peer)).sort();
 	const alignments = new Map<PeerId, number>();
 	for (const peer of kept) {
@@ -344,6 +357,18 @@ export function judge(bench: Bench, screening: Screening): Verdict {
 		projections,
 		norms,
 	};
+}
+
+/** Whether a statement would convict its author as too long. With a selection the sketch decides that instead. */
+export function showsTooLong(bench: Bench, statement: ScreenStatement): boolean {
+	const { rules } = bench;
+	if (!tellsProjections(rules)) return statement.proof?.length === 0;
+	return rules.selection === undefined && exceedsBound(inputProjections(bench, statement), rules);
+}
+
+function exceedsBound(projections: Int32Array, rules: ScreeningRules): boolean {
+	const limit = SQUARES_LIMIT * rules.normBound * rules.normBound;
+	return squaresOf(projections) > limit || !isPossible(projections, rules);
 }
 
 /** Edges whose two ends state different masks, in order. */
@@ -404,16 +429,19 @@ export function outcomeOf(
 		offences.set(peer, offence);
 		sound = false;
 	};
+	// A mask that the opening lacks is still in the sum, which is unusable then; it is no evidence against the survivor.
+	const compare = (author: PeerId, offence: Offence, claim?: Uint8Array, truth?: Uint8Array) => {
+		if (claim === undefined || truth === undefined) sound = false;
+		else if (!equalBytes(claim, truth)) blame(author, offence);
+	};
 	for (const statement of screening.statements) {
 		const { author, self, input } = statement;
 		if (!survivors.includes(author)) continue;
-		if (!equalBytes(self, opened.self.get(author) ?? new Uint8Array())) blame(author, "wrong_self_mask");
+		compare(author, "wrong_self_mask", self, opened.self.get(author));
 		for (const gone of matesOf(sharing, author).keys()) {
 			if (!dropped.has(gone)) continue;
-			const claim = statedMask(sharing, statement, gone);
 			const truth = opened.dropped.get(`${author} ${gone}`);
-			if (claim === undefined || truth === undefined || !equalBytes(claim, truth))
-				blame(author, "wrong_mask");
+			compare(author, "wrong_mask", statedMask(sharing, statement, gone), truth);
 		}
 		for (const [k, value] of unpackRing(input, modulusBits, count).entries())
 			total[k] = (total[k] as number) + value;
@@ -421,8 +449,7 @@ export function outcomeOf(
 	// What was stated of masked inputs adds up to what the masked sum has, or the proposer, who holds them, has let a
 	// false statement pass.
 	if (!equalBytes(packRing(total, modulusBits), opened.sum)) blame(proposal.proposer, "wrong_input");
-	// Inputs that keep to the bound have a sum that does. One that passed by luck, with 2^-16 a try, can do no
-	// more than void the round.
+	// The projections are a filter; this check is exact. Inputs within the bound have a sum within their bounds together.
 	if (opened.sumNorm > survivors.length * rules.normBound) sound = false;
 	const norms = survivors.map((survivor) => verdict.norms.get(survivor) ?? 0);
 	const { alignments, leftOut } = verdict;

@@ -38,7 +38,7 @@ const REOPEN_MS = 250;
 /** What the session of an iteration runs under; the same at everybody. */
 export type SessionRules = Omit<
 	AggregationConfig,
-	"iteration" | "modelHash" | "self" | "coordinator" | "held" | "electorate" | "computations"
+	"iteration" | "modelHash" | "self" | "coordinator" | "held" | "electorate" | "computations" | "idleSeats"
 >;
 
 export interface SecureSumOptions extends Omit<SumDecisionOptions, "isLast"> {
@@ -101,7 +101,10 @@ export interface RoundSum
 		nowMs: number,
 		publicPart?: Uint8Array,
 	): RoundEffects;
-	/** Answers `input_wanted` when there is no input for now; {@link provideInput} may still follow. */
+	/**
+	 * Answers `input_wanted` when there is no input for now; {@link provideInput} may still follow. In a buffered round it
+	 * takes the offer back, so that this member takes no seat in a further iteration.
+	 */
 	absent(iteration: number, nowMs: number): RoundEffects;
 	/** Buffered rounds: a contribution, trained from this version, waits to be taken. */
 	offer(version: number, nowMs: number): RoundEffects;
@@ -125,6 +128,9 @@ export class SecureSum implements RoundSum {
 	#from: Uint8Array | undefined;
 	/** This member's contribution that is ready, in a buffered round. */
 	#offered: number | undefined;
+	/** Buffered rounds: counts from the iterations in {@link #reported}, one report each. */
+	readonly #idleSeats = new Map<PeerId, number>();
+	readonly #reported = new Set<number>();
 	#stoodIn = 0;
 	#gaveUp = -1;
 	#nowMs = 0;
@@ -276,6 +282,7 @@ export class SecureSum implements RoundSum {
 	}
 
 	absent(iteration: number, nowMs: number): SumEffects {
+		this.#offered = undefined;
 		return this.#ofSession(`${iteration}/`, nowMs, (session) => session.absent());
 	}
 
@@ -303,6 +310,11 @@ export class SecureSum implements RoundSum {
 		const { iteration } = this;
 		const { rulesOf, timing = DEFAULT_TIMING } = this.#options;
 		if (rulesOf === undefined || !this.#decision.isWanted || this.#sessions.has(iteration)) return;
+		// The session was lost in a restart. A second roster for its iteration would prove this member an equivocator.
+		if (this.#decision.records.some(({ coordinated }) => coordinated === iteration)) {
+			this.#giveUp(out, iteration, "its leader restarted");
+			return;
+		}
 		if (!this.#canSum(iteration)) return;
 		const waitMs = iteration < 2 ? 0 : Math.min(REOPEN_MS * 2 ** iteration, timing.stallMs / 2);
 		if (this.#decision.waitedMs < waitMs) return;
@@ -340,7 +352,16 @@ export class SecureSum implements RoundSum {
 	#configOf(rules: SessionRules, iteration: number, modelHash: Uint8Array): AggregationConfig {
 		const { self, electorate, leaderOf, computations } = this.#options;
 		const coordinator = leaderOf(iteration);
-		return { ...rules, iteration, modelHash, self, electorate, coordinator, computations };
+		return {
+			...rules,
+			iteration,
+			modelHash,
+			self,
+			electorate,
+			coordinator,
+			computations,
+			idleSeats: this.#idleSeats,
+		};
 	}
 
 	#deliver(
@@ -417,6 +438,15 @@ export class SecureSum implements RoundSum {
 			case "failed":
 				out.output(output);
 				return;
+			case "roster_signed":
+				this.#decision.write({ kept: [], values: [], coordinated: iteration }, undefined, out);
+				return;
+			case "idle_seats":
+				if (this.#reported.has(iteration)) return;
+				this.#reported.add(iteration);
+				for (const member of output.members)
+					this.#idleSeats.set(member, (this.#idleSeats.get(member) ?? 0) + 1);
+				return;
 			case "proposed":
 				this.#proposed.set(iteration, { iteration, proposalHash: output.hash });
 				return;
@@ -429,11 +459,15 @@ export class SecureSum implements RoundSum {
 				this.#confirmed.add(iteration);
 				return;
 			case "given_up":
-				if (!this.#decision.isOpen(iteration)) return;
-				this.#gaveUp = iteration;
-				out.output({ kind: "skipped", iteration, reason: output.reason });
-				this.#decision.skip(out);
+				this.#giveUp(out, iteration, output.reason);
 		}
+	}
+
+	#giveUp(out: Collector, iteration: number, reason: string): void {
+		if (!this.#decision.isOpen(iteration)) return;
+		this.#gaveUp = iteration;
+		out.output({ kind: "skipped", iteration, reason });
+		this.#decision.skip(out);
 	}
 
 	// --- after the decision -------------------------------------------------------------------

@@ -47,6 +47,8 @@ export const sumRecordSchema = z.strictObject({
 	values: z.array(sumValueSchema),
 	/** The iteration whose session's secrets are stored beside the record (heldSession.ts). */
 	held: iteration.optional(),
+	/** The iteration in which this member, coordinating, signed a roster. */
+	coordinated: iteration.optional(),
 	/** Over a tree: of the decision within the member's cohort. */
 	cohort: z.literal(true).optional(),
 });

@@ -84,8 +84,8 @@ describe("a coordinator", () => {
 	test("does not stall as long as the job's phases may last", () => {
 		expect(patientTiming(withPhases(5000), DEFAULT_TIMING)).toEqual(DEFAULT_TIMING);
 		const { stallMs } = patientTiming(withPhases(600_000), DEFAULT_TIMING);
-		expect(stallMs).toBeGreaterThanOrEqual(8 * 600_000);
+		expect(stallMs).toBeGreaterThanOrEqual(12 * 600_000);
 		const slow = withPhases(5000, { contributionTimeoutMs: 7_200_000 });
-		expect(patientTiming(slow, DEFAULT_TIMING).stallMs).toBe(7_235_000);
+		expect(patientTiming(slow, DEFAULT_TIMING).stallMs).toBe(7_255_000);
 	});
 });

@@ -1,10 +1,9 @@
 /** Two members whose tags of their common mask differ are not masked against each other: everybody has to go by that alike. */
 import { expect, test } from "vitest";
 import { cohortGraph } from "../../../protocols/aggregation/cohort/cohortGraph.ts";
-import type { Bundle, ProposalHeader } from "../../../protocols/aggregation/messages.ts";
-import { proposalHash } from "../../../protocols/aggregation/proposal.ts";
+import type { Bundle } from "../../../protocols/aggregation/messages.ts";
 import { CohortSimulation } from "./cohortSimulation.ts";
-import { blamed, corrupt, resign } from "./corruption.ts";
+import { blamed, corrupt, reproposed, resign } from "./corruption.ts";
 
 const LIAR = 4;
 const VICTIM = 1;
@@ -35,18 +34,14 @@ test("the decided sum has one way to be opened, whoever passes the opening on", 
 	}
 });
 
-test("a coordinator that says something else of the masks gets no vote of those whose they are", () => {
+test("a coordinator that says something else of the masks gets no vote", () => {
 	const cohort = cohortWithDeniedMask();
 	corrupt(cohort, 0, "propose", (message) => {
-		const { origin, proposal: true_ } = message.proposed;
-		expect(true_.apart.length).toBeGreaterThan(0);
-		const proposal = { ...true_, apart: new Uint8Array() };
-		const hash = proposalHash(origin.sidPre, proposal);
-		const signed = resign<ProposalHeader>(cohort.keys[0], { ...origin, proposalHash: hash });
-		return { message: { ...message, proposed: { proposal, origin: signed } } };
+		expect(message.proposed.proposal.apart.length).toBeGreaterThan(0);
+		return { message: reproposed(cohort.keys[0], message, { apart: new Uint8Array() }) };
 	});
 	cohort.runUntilEnded(HONEST);
-	expect(blamed(cohort, VICTIM)).toContain("0 aggregation.bad_proposal");
+	for (const index of [1, 2, 3]) expect(blamed(cohort, index)).toContain("0 aggregation.bad_proposal");
 	// The next in line brought the sum about.
 	for (const index of HONEST) expect(cohort.released(index)?.iteration).toBeGreaterThan(0);
 });

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { encodeMembers } from "../../../protocols/memberSet.ts";
 import { CohortSimulation } from "./cohortSimulation.ts";
 
 const CAPACITY = 4;
@@ -49,6 +50,23 @@ describe("a buffered round", () => {
 		for (const index of [0, 2, 5]) offerAt(cohort, 100, index, 2);
 		cohort.runUntilEnded([0, 2, 5], 60_000);
 		expect(cohort.released(0)?.survivors).toEqual([0, 2, 5].map((index) => cohort.peer(index)));
+	});
+
+	test("seats members whom a coordinator called idle last, and still seats them", () => {
+		const cohort = buffered();
+		const { simulation } = cohort;
+		// Coordinator 0 reports members 1 and 2 three times, and disappears.
+		simulation.at(100, () => {
+			const members = encodeMembers(cohort.peers, [cohort.peer(1), cohort.peer(2)]);
+			for (let i = 0; i < 3; i++)
+				cohort.deliver(cohort.peer(0), 1, { kind: "idleSeats", members, iteration: 0 });
+			cohort.crash(0);
+		});
+		for (const index of [1, 2]) offerAt(cohort, 200, index, 1);
+		for (const index of [3, 4, 5]) offerAt(cohort, 6000, index, 2);
+		cohort.runUntilEnded([3, 4, 5], 60_000);
+		const survivors = cohort.check([3, 4, 5]).survivors.map((peer) => cohort.peers.indexOf(peer));
+		expect(survivors).toEqual([expect.toBeOneOf([1, 2]), 3, 4, 5]);
 	});
 
 	test("never goes on with fewer than have to survive", () => {

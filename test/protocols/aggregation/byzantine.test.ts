@@ -1,4 +1,5 @@
 import { describe, expect, test, vi } from "vitest";
+import { decodeCanonical } from "../../../crypto/encoding.ts";
 import { sha256 } from "../../../crypto/hash.ts";
 import type { SigningKey } from "../../../crypto/identity.ts";
 import {
@@ -10,7 +11,12 @@ import {
 	shareSetHashOf,
 } from "../../../protocols/aggregation/cohort/cohort.ts";
 import { cohortGraph } from "../../../protocols/aggregation/cohort/cohortGraph.ts";
-import { encodeMessage, runAggregationTask, valueHash } from "../../../protocols/aggregation/index.ts";
+import {
+	decodeMessage,
+	encodeMessage,
+	runAggregationTask,
+	valueHash,
+} from "../../../protocols/aggregation/index.ts";
 import type {
 	Bundle,
 	Complaint,
@@ -21,7 +27,7 @@ import type {
 } from "../../../protocols/aggregation/messages.ts";
 import { decodeOpening, encodeOpening } from "../../../protocols/aggregation/opening/opening.ts";
 import { proposalHash } from "../../../protocols/aggregation/proposal.ts";
-import { canonical, signStatement } from "../../../protocols/aggregation/statements.ts";
+import { canonical, signStatement, statementHash } from "../../../protocols/aggregation/statements.ts";
 import { signStatement as signVote } from "../../../protocols/decision/statements.ts";
 import { encodeMembers } from "../../../protocols/memberSet.ts";
 import {
@@ -68,6 +74,12 @@ function expectReleased(
 	const released = cohort.check(indices);
 	expect(released.survivors).toEqual(survivors.map((i) => cohort.peer(i)));
 	return released.iteration;
+}
+
+/** What a member stored of iteration 0. */
+function heldSecrets(cohort: CohortSimulation, peer: string) {
+	const held = decodeCanonical(cohort.held.get(`${peer} 0`)!, 2 ** 20);
+	return (held as { secrets: { selfSeed: Uint8Array; records: Uint8Array } }).secrets;
 }
 
 const ALL = [0, 1, 2, 3, 4];
@@ -265,6 +277,38 @@ describe("a participant", () => {
 			}
 		},
 	);
+
+	test.each([
+		["before", 200],
+		["after", 2000],
+	])("that opens a spoiled sum to one member %s the conviction splits nobody off", (_, afterMs) => {
+		const cohort = new CohortSimulation({ configure: dealer(3, "shares another seed") });
+		const { simulation } = cohort;
+		const cheater = cohort.peer(3);
+		// The cheater withholds its seed from the collector, and builds the opening from everybody's stored secrets.
+		corrupt(cohort, 3, "reveal", ({ reveal: { proposalHash } }) => {
+			const secrets = cohort.peers.map((peer) => heldSecrets(cohort, peer));
+			const { bundles } = decodeMessage(secrets[0]!.records) as MessageOf<"records">;
+			const opening = encodeOpening(cohortGraph(cohort.peers, { graph: "complete" }, hash), {
+				seeds: secrets.map(({ selfSeed }) => selfSeed),
+				rests: bundles.toSorted((a, b) => (a.author < b.author ? -1 : 1)).map(statementHash),
+				dropped: [],
+				roster: [],
+				bundles: [],
+			});
+			const message = { kind: "opening", proposalHash, iteration: 0 } as const;
+			simulation.at(simulation.nowMs + afterMs, () =>
+				simulation.inject({ from: cheater, to: cohort.peer(4), message, blob: opening }),
+			);
+			return null;
+		});
+		simulation.intercept(({ from, message }) =>
+			from === cheater && message.kind === "opening" ? [] : undefined,
+		);
+		simulation.run({ untilMs: 4500 });
+		expect(cohort.output(0, "spoiled")?.offender).toBe(cheater);
+		expectReleased(cohort, WITHOUT_3, ALL);
+	});
 
 	test("that is accused of it without proof is none the worse, and the accuser is blamed", () => {
 		const cohort = new CohortSimulation();

@@ -255,6 +255,20 @@ export class CohortSimulation {
 		});
 	}
 
+	/** Hands a member a message at once, past the network. */
+	deliver(from: PeerId, to: number, message: CohortMessage): void {
+		const peer = this.peer(to);
+		const effects = (this.sums.get(peer) as SecureSum).receive(from, packed(message), this.simulation.nowMs);
+		this.simulation.perform(peer, this.#owned(peer, effects));
+	}
+
+	/** A member has no input for an iteration now. */
+	absent(index: number, iteration: number): void {
+		const peer = this.peer(index);
+		const sum = this.sums.get(peer) as SecureSum;
+		this.simulation.perform(peer, this.#owned(peer, sum.absent(iteration, this.simulation.nowMs)));
+	}
+
 	/** Buffered rounds: a member has a contribution ready. */
 	offer(index: number, version: number): void {
 		const peer = this.peer(index);

@@ -1,7 +1,8 @@
 /** Members of a simulated cohort that send something else than the protocol has them send. */
 import type { SigningKey } from "../../../crypto/identity.ts";
 import type { AggregationMessage } from "../../../protocols/aggregation/index.ts";
-import type { MessageOf } from "../../../protocols/aggregation/messages.ts";
+import type { Complaint, MessageOf, Proposal } from "../../../protocols/aggregation/messages.ts";
+import { proposalHash } from "../../../protocols/aggregation/proposal.ts";
 import { signStatement } from "../../../protocols/aggregation/statements.ts";
 import type { PeerId } from "../../../protocols/contract.ts";
 import type { CohortMessage, CohortSimulation } from "./cohortSimulation.ts";
@@ -45,6 +46,27 @@ export function resign<T extends { kind: string; author: string; signature: Uint
 ): T {
 	const { signature: _, author: __, ...fields } = statement;
 	return signStatement<T>(key as SigningKey, fields as never);
+}
+
+/** A proposal with some fields changed, hashed and signed again by its proposer. */
+export function reproposed<Message extends MessageOf<"propose">>(
+	key: SigningKey | undefined,
+	message: Message,
+	changes: Partial<Proposal>,
+): Message {
+	const proposal = { ...message.proposed.proposal, ...changes };
+	const { origin } = message.proposed;
+	const signed = resign(key, { ...origin, proposalHash: proposalHash(origin.sidPre, proposal) });
+	return { ...message, proposed: { proposal, origin: signed } };
+}
+
+/** A member's signed complaints about every other member. */
+export function complaintsAbout(cohort: CohortSimulation, index: number, sid: Uint8Array): Complaint[] {
+	return cohort.peers
+		.filter((dealer) => dealer !== cohort.peer(index))
+		.map((dealer) =>
+			signStatement<Complaint>(cohort.keys[index] as SigningKey, { kind: "complaint", sid, dealer }),
+		);
 }
 
 /** What a member says of others: `<index> <code>`, each once. */

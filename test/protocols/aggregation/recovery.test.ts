@@ -197,6 +197,25 @@ describe("a restarted node", () => {
 		expect(rosters.size).toBe(1);
 		expect(cohort.check().iteration).toBe(1);
 	});
+
+	test("that led signs no second roster, though nobody has seen the first yet: the two would convict it", () => {
+		const cohort = new CohortSimulation({ members: 5, minimumSurvivors: 3 });
+		const { simulation } = cohort;
+		const first = cohort.sums.get(cohort.peer(0));
+		simulation.intercept((envelope, nowMs) => {
+			if (envelope.message.kind !== "roster" || cohort.sums.get(envelope.from) !== first) return undefined;
+			simulation.at(nowMs + 200, () => simulation.inject(envelope));
+			simulation.at(nowMs, () => {
+				if (cohort.sums.get(envelope.from) !== first) return;
+				cohort.crash(0);
+				cohort.restart(0);
+			});
+			return [];
+		});
+		cohort.runUntilEnded();
+		expect(cohort.check().iteration).toBe(1);
+		for (const peer of cohort.peers) expect(simulation.faults(peer)).toEqual([]);
+	});
 });
 
 test("a member that was away learns of a later iteration's decision, and is given its sum", () => {

@@ -218,6 +218,25 @@ describe("a malicious coordinator of a sparse cohort", () => {
 });
 
 describe("a malicious member of a sparse cohort", () => {
+	test("that shows a later collector another sharing than the decided one gets nobody blamed", () => {
+		const cohort = sparseCohort();
+		const graph = graphOf(cohort);
+		const liar = cohort.peers.findLastIndex((peer) => !graph.neighboursOf(cohort.peer(1)).includes(peer));
+		dropAt(cohort, new Map([[0, "opening" as const]]), false);
+		corrupt(cohort, liar, "reveal", () => null);
+		let lies = 0;
+		corrupt(cohort, liar, "records", (message, { to }) => {
+			if (to !== cohort.peer(1) || lies++ > 0) return null;
+			const bundles = message.bundles.map((one) => resign(cohort.keys[liar], { ...one, root: one.sid }));
+			return { message: { ...message, bundles } };
+		});
+		const honest = [...cohort.peers.keys()].filter((index) => index !== 0 && index !== liar);
+		cohort.runUntilEnded(honest);
+		expectAgreement(cohort, honest);
+		expect(lies).toBeGreaterThan(0);
+		expect(honest.flatMap((index) => blamed(cohort, index))).toEqual([]);
+	});
+
 	test("that shares another mask key than it advertised and drops out: its edges are opened instead", () => {
 		const liar = 6;
 		const cohort = sparseCohort({
