@@ -8,7 +8,7 @@ import { decimal } from "../../src/privacy/budget/account.ts";
 import type { ChangeRecord } from "../../src/privacy/budget/changes.ts";
 import type { ChargeRequest } from "../../src/privacy/budget/charges.ts";
 import type { BudgetLedger } from "../../src/privacy/budget/ledger.ts";
-import { entryOf, type LedgerEntry } from "../../src/privacy/budget/records.ts";
+import { entryOf, type LedgerEntry, type Stamp } from "../../src/privacy/budget/records.ts";
 import { type Stated, type TightQuestion, tightAnswer } from "../../src/privacy/budget/statement.ts";
 import type { AuditLog } from "../audit/auditLog.ts";
 import { budgetEntry } from "../audit/entries/budgets.ts";
@@ -191,15 +191,30 @@ export class Budgets {
 	 * @throws AlthingError as {@link BudgetLedger.prepareCharges}, `store.journal_failed`
 	 */
 	async charge(requests: readonly ChargeRequest[]): Promise<void> {
+		await this.#whenPriced(requests, (stamp, latest) => {
+			const entries = this.ledger.prepareCharges(requests, stamp, latest);
+			return Promise.all(entries.map((entry) => this.#write(entry)));
+		});
+	}
+
+	/** Refuses what {@link charge} would refuse now, with the same errors. Charges nothing. */
+	async check(requests: readonly ChargeRequest[]): Promise<void> {
+		await this.#whenPriced(requests, (stamp, latest) => this.ledger.checkCharges(requests, stamp, latest));
+	}
+
+	/** Runs `decide` once the ledger is up to date for the requests, and audits a refusal that it throws at once. */
+	async #whenPriced<T>(
+		requests: readonly ChargeRequest[],
+		decide: (stamp: Stamp, latest: string) => T,
+	): Promise<T> {
 		for (const dataset of new Set(requests.map((request) => request.dataset))) await this.#renewDue(dataset);
 		for (;;) {
 			const [question] = this.ledger.tightQuestions(requests);
 			if (question === undefined) break;
 			this.ledger.learn(question, await this.#tight(question, requests[0]?.jobId ?? NODE));
 		}
-		let entries: LedgerEntry[];
 		try {
-			entries = this.#prepared(requests);
+			return this.#byClock(requests, decide);
 		} catch (error) {
 			for (const { analyst: actor, jobId: job, dataset, round } of requests.slice(0, 1)) {
 				const facts = { code: codeOf(error), round };
@@ -207,15 +222,14 @@ export class Budgets {
 			}
 			throw error;
 		}
-		await Promise.all(entries.map((entry) => this.#write(entry)));
 	}
 
-	#prepared(requests: readonly ChargeRequest[]): LedgerEntry[] {
+	#byClock<T>(requests: readonly ChargeRequest[], decide: (stamp: Stamp, latest: string) => T): T {
 		const { wallMs, trustedMs, hasJumped } = this.#clock.read();
 		const stamp = this.#stamp(NODE);
 		try {
 			// Expired by either of them: what is refused now can be charged when the clock is right.
-			return this.ledger.prepareCharges(requests, stamp, isoTime(Math.max(wallMs, trustedMs)));
+			return decide(stamp, isoTime(Math.max(wallMs, trustedMs)));
 		} catch (error) {
 			const wall = isoTime(wallMs);
 			const isDue = requests.some(({ dataset }) => this.ledger.dueRenewals(dataset, wall).length > 0);

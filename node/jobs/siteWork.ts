@@ -20,7 +20,7 @@ import type { StreamedPart, SumPlan } from "../../src/jobs/sumRounds.ts";
 import type { JobPlan, SiteJob, SiteOutcome, SiteRecords } from "../../src/jobs/technique.ts";
 import { techniqueOf, traitsOf } from "../../src/jobs/techniques.ts";
 import type { BackendName } from "../../src/learning/trainer.ts";
-import type { ChargeView } from "../../src/privacy/budget/charges.ts";
+import type { ChargeRequest, ChargeView } from "../../src/privacy/budget/charges.ts";
 import { chargesBuried, chargesReleased, STANDING } from "../../src/privacy/budget/settlement.ts";
 import type { KeyPass, KeyPassResult } from "../../src/psi/lists/keyPasses.ts";
 import type { Budgets } from "../budget/budgets.ts";
@@ -334,7 +334,7 @@ export class SiteWork {
 	 * @throws AlthingError `budget.exceeded`, `budget.no_contribution`
 	 */
 	async charge(job: ChargedJob, round: number, attempt: number): Promise<void> {
-		const { plan, spec, jobId, submitter } = job;
+		const { spec, jobId } = job;
 		const contribution = this.#contributions.get(`${jobId}/${round}`);
 		if (contribution === undefined) {
 			throw new AlthingError(
@@ -345,19 +345,8 @@ export class SiteWork {
 		const { chargeId, samplerDistance, level = 0, participations = [], own } = contribution;
 		const paid = this.#paidFor(job);
 		const pays = contribution.pays ?? participations.filter((name) => !paid.has(name));
-		const requests = plan
-			.charges({ round, level, samplerDistance, newCycles: pays.length })
-			.map(({ partition, event, extraDelta, standing = false }) => ({
-				partition,
-				event,
-				extraDelta,
-				dataset: spec.data.set,
-				jobId,
-				round,
-				attempt,
-				chargeId: `${chargeId}/${partition}${standing ? STANDING : ""}`,
-				analyst: submitter,
-			}));
+		const release = { round, level, samplerDistance, newCycles: pays.length };
+		const requests = chargeRequests(job, release, chargeId, attempt);
 		try {
 			await this.#options.budgets.charge(requests);
 		} catch (error) {
@@ -368,6 +357,19 @@ export class SiteWork {
 		if (own !== undefined) await this.siteStates.propose(jobId, round, attempt, own, standing);
 		contribution.pays = pays;
 		for (const name of pays) paid.add(name);
+	}
+
+	/**
+	 * Buffered rounds: refuses a contribution that the budget could not pay for now. Charges nothing.
+	 * @throws AlthingError as {@link charge}
+	 */
+	async checkBudget(job: ChargedJob, round: number, samplerDistance: number): Promise<void> {
+		const release = { round, level: 0, samplerDistance, newCycles: 0 };
+		try {
+			await this.#options.budgets.check(chargeRequests(job, release, `${job.jobId}/${round}/check`, 0));
+		} catch (error) {
+			throw withPeoplesRound(error, round);
+		}
 	}
 
 	/** Names of the job's participations that are charged already: read from the ledger after a start. */
@@ -494,4 +496,23 @@ function withPeoplesRound(error: unknown, round: number): unknown {
 	if (!(error instanceof AlthingError)) return error;
 	const message = error.message.replace(`round ${round} of`, `round ${round + 1} of`);
 	return new AlthingError(error.code, message, error.facts, { cause: error });
+}
+
+function chargeRequests(
+	{ plan, spec, jobId, submitter }: ChargedJob,
+	release: Parameters<ChargedJob["plan"]["charges"]>[0],
+	chargeId: string,
+	attempt: number,
+): ChargeRequest[] {
+	return plan.charges(release).map(({ partition, event, extraDelta, standing = false }) => ({
+		partition,
+		event,
+		extraDelta,
+		dataset: spec.data.set,
+		jobId,
+		round: release.round,
+		attempt,
+		chargeId: `${chargeId}/${partition}${standing ? STANDING : ""}`,
+		analyst: submitter,
+	}));
 }

@@ -133,7 +133,22 @@ export class BudgetLedger {
 	 *   charge, `budget.dead_attempt`, `budget.bad_record`, `privacy.unsupported_event`
 	 */
 	prepareCharges(requests: readonly ChargeRequest[], stamp: Stamp, latest = stamp.at): LedgerEntry[] {
+		return this.#prepareAll(requests, stamp, latest, []);
+	}
+
+	/** Refuses what {@link prepareCharges} would refuse, with the same errors. Charges nothing. */
+	checkCharges(requests: readonly ChargeRequest[], stamp: Stamp, latest = stamp.at): void {
 		const undo: (() => void)[] = [];
+		this.#prepareAll(requests, stamp, latest, undo);
+		for (const step of undo.reverse()) step();
+	}
+
+	#prepareAll(
+		requests: readonly ChargeRequest[],
+		stamp: Stamp,
+		latest: string,
+		undo: (() => void)[],
+	): LedgerEntry[] {
 		try {
 			for (const { dataset, jobId } of requests) requireOpen(this.#tree.pathOf(dataset, jobId), latest);
 			return requests.map((request) => this.#prepareCharge(request, stamp, undo));

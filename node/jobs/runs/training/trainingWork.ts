@@ -149,6 +149,8 @@ export class TrainingWork {
 			{ round: version, state, ...(streamed === undefined ? {} : { streamed }) },
 			[...streamedBuffers(streamed), ...bufferOf(state, ownsState)],
 		);
+		// A participant that cannot pay offers nothing, and so takes no seat in the buffer.
+		await this.#site.checkBudget(job, version, samplerDistance);
 		this.#prepared.set(job.jobId, { version, vector, samplerDistance });
 		return { kind: "prepared" };
 	}

@@ -70,6 +70,25 @@ describe("BudgetLedger", () => {
 		expect(ledger.remaining("patients").epsilon).toBeCloseTo(3 - epsilon, 12);
 	});
 
+	it("checks a charge without making it, and refuses exactly the first that does not fit", () => {
+		let round = 0;
+		const refusal = (attempt: () => unknown) => {
+			try {
+				return void attempt();
+			} catch (error) {
+				return (error as Error).message;
+			}
+		};
+		for (let refused: string | undefined; refused === undefined; round++) {
+			const before = [ledger.spent("patients").epsilon, ledger.history().length];
+			refused = refusal(() => ledger.checkCharges([request(round)], stamp));
+			expect(ledger.spent("patients").epsilon).toBeCloseTo(before[0]!, 12);
+			expect(ledger.history()).toHaveLength(before[1]!);
+			expect(refusal(() => charge(request(round)))).toBe(refused);
+		}
+		expect(round).toBeGreaterThan(10);
+	});
+
 	it("never understates by summing: thousands of charges cost at least their composition", () => {
 		const small = poissonSampled(0.001, gaussian(4));
 		for (let round = 0; round < 3000; round++) charge(request(round, { event: small }));
