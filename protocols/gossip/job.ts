@@ -48,6 +48,8 @@ export class GossipJob
 	/** The exchange's time is over. */
 	#overdue = false;
 	#isolated = false;
+	/** The present round was given up before its charge: the next one is where most neighbours are. */
+	#abandoned = false;
 
 	/** @throws AlthingError `gossip.bad_record`, `gossip.lost_state` when what a record names is not stored */
 	constructor(options: GossipJobOptions) {
@@ -130,7 +132,7 @@ export class GossipJob
 				this.#answer(out, from, message.round);
 				break;
 		}
-		this.#catchUp(out);
+		if (this.#phase === "training" && this.#isBehind) this.#abandonTraining(out);
 		this.#advance(out);
 		return out.effects();
 	}
@@ -219,9 +221,14 @@ export class GossipJob
 	#advance(out: Collector): void {
 		if (this.#phase !== "exchanging") return;
 		const round = this.#round;
-		const received = this.#neighbourhood.received(round);
-		const met = received.length > 0 || this.#neighbourhood.anyBeyond(round);
+		const met = this.#neighbourhood.received(round).length > 0 || this.#neighbourhood.anyBeyond(round);
 		if (!met || (this.#neighbourhood.missing(round).length > 0 && !this.#overdue)) return;
+		this.#mix(out);
+	}
+
+	#mix(out: Collector): void {
+		const round = this.#round;
+		const received = this.#neighbourhood.received(round);
 		this.#phase = "mixing";
 		out.timer(`exchange/${round}`, null);
 		out.work(`mix/${round}`, {
@@ -262,16 +269,19 @@ export class GossipJob
 		this.#proceed(out);
 	}
 
-	/** This node was away: it goes on where most of its neighbours are, from its own last model. */
-	#catchUp(out: Collector): void {
-		const common = this.#neighbourhood.commonRound;
-		const ahead = common > this.#round + 1 || (common >= this.#options.rounds && common > this.#round);
-		// What is being averaged is finished first.
-		if (this.done || this.#phase === "mixing" || !ahead) return;
-		out.output({ kind: "skipped", from: this.#round, to: common });
-		out.timer(`exchange/${this.#round}`, null);
-		this.#moveTo(out, common, this.#state);
-		this.#proceed(out);
+	/** Whether most neighbours are at least two rounds ahead. A node that is one round behind finishes its round. */
+	get #isBehind(): boolean {
+		return this.#neighbourhood.commonRound > this.#round + 1;
+	}
+
+	/**
+	 * Gives up a round that is not paid for yet, and averages the models that have arrived. From the charge on, a round
+	 * is always finished.
+	 */
+	#abandonTraining(out: Collector): void {
+		this.#abandoned = true;
+		if (this.#neighbourhood.received(this.#round).length > 0) this.#mix(out);
+		else this.#proceed(out);
 	}
 
 	#moveTo(out: Collector, round: number, state: Uint8Array): void {
@@ -284,7 +294,14 @@ export class GossipJob
 		out.persist(standsAt(round, state));
 	}
 
+	/** Begins the next round, or the one that most neighbours have reached, from this node's own last model. */
 	#proceed(out: Collector): void {
+		if (this.#abandoned || this.#isBehind) {
+			this.#abandoned = false;
+			const to = this.#neighbourhood.commonRound;
+			out.output({ kind: "skipped", from: this.#round, to });
+			this.#moveTo(out, to, this.#state);
+		}
 		if (this.done) this.#finish(out);
 		else this.#begin(out);
 	}

@@ -8,7 +8,7 @@ import { decodeMessageOf, hashBytes, signatureBytes } from "../wire.ts";
 const MAX_MESSAGE_BYTES = 1024;
 const round = z.int().min(0).max(1_000_000);
 
-const gossipMessageSchema = z.discriminatedUnion("kind", [
+export const gossipMessageSchema = z.discriminatedUnion("kind", [
 	/** A round's released model, which travels as the blob. */
 	z.strictObject({ kind: z.literal("model"), round, hash: hashBytes, signature: signatureBytes }),
 	/** The round the sender is in; its number of rounds when it is done. */

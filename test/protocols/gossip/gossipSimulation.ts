@@ -37,6 +37,8 @@ export interface GossipSettings {
 	/** Size of the noise of local training, which is another one each time. */
 	readonly noise?: number;
 	readonly lossProbability?: number;
+	/** Virtual time that a task takes at a node; one millisecond where undefined. */
+	readonly taskMs?: (index: number, task: GossipTask) => number | undefined;
 	/** What a node starts from; by default a place of its own. */
 	readonly initial?: (index: number) => Float32Array;
 	readonly tamper?: (options: GossipJobOptions, index: number) => GossipJobOptions;
@@ -93,6 +95,7 @@ export class GossipSimulation {
 			encode: encodeGossipMessage,
 			decode: decodeGossipMessage,
 			runTask: ({ peer, task }) => this.#run(peer, task),
+			taskMs: ({ peer, task }) => settings.taskMs?.(this.peers.indexOf(peer), task) ?? 1,
 		});
 		for (const peer of this.peers) this.#add(peer, []);
 		this.#announceLinks();
