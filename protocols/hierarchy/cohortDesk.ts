@@ -11,8 +11,8 @@ import type { TreeMessageOf } from "./messages.ts";
 import { cohortSlot, type RoundName, rootSlot } from "./statements.ts";
 import type { TreeCollector } from "./tree.ts";
 
-/** Roots that votes are collected for at a time. */
-const MAX_BOXES = 16;
+/** Roots that one member can make this node collect votes for. A common limit would let one member use it up. */
+const MAX_BOXES_PER_MEMBER = 16;
 
 export class CohortDesk {
 	readonly #name: RoundName;
@@ -20,6 +20,9 @@ export class CohortDesk {
 	readonly #self: PeerId;
 	readonly #sumVotes: Attestations;
 	readonly #rootVotes = new Map<string, Attestations>();
+	readonly #boxesOpened = new Map<PeerId, number>();
+	/** Hex of the roots whose path this node has sent to its cohort. */
+	readonly #forwarded = new Set<string>();
 	#sum: { readonly message: TreeMessageOf<"cohortSum">; readonly packed: Uint8Array } | undefined;
 	#root: Certificate | undefined;
 	#path: { readonly message: TreeMessageOf<"path">; readonly totals: Uint8Array } | undefined;
@@ -67,7 +70,11 @@ export class CohortDesk {
 		const box =
 			this.#rootVotes.get(key) ??
 			new Attestations(this.#cohort.electorate, rootSlot(this.#name, this.#cohort.index, value));
-		if (this.#rootVotes.size >= MAX_BOXES && !this.#rootVotes.has(key)) return;
+		if (!this.#rootVotes.has(key)) {
+			const opened = this.#boxesOpened.get(from) ?? 0;
+			if (opened >= MAX_BOXES_PER_MEMBER) return;
+			this.#boxesOpened.set(from, opened + 1);
+		}
 		box.add(signed);
 		this.#rootVotes.set(key, box);
 		if (this.#root !== undefined && equalBytes(attestedValue(this.#root), value)) return;
@@ -81,9 +88,16 @@ export class CohortDesk {
 	 * A way to the root that this node has checked itself, for members that ask. All are shown it once, if this node
 	 * speaks for them: two that both believe they do must not go on telling each other.
 	 */
-	takePath(message: TreeMessageOf<"path">, totals: Uint8Array, toAll: TreeCollector | undefined): void {
+	takePath(
+		value: Uint8Array,
+		message: TreeMessageOf<"path">,
+		totals: Uint8Array,
+		toAll: TreeCollector | undefined,
+	): void {
 		this.#path = { message, totals };
-		for (const member of this.#others) toAll?.send(member, message, totals);
+		if (toAll === undefined || this.#forwarded.has(toHex(value))) return;
+		this.#forwarded.add(toHex(value));
+		for (const member of this.#others) toAll.send(member, message, totals);
 	}
 
 	takeAttested(message: TreeMessageOf<"attested">, toAll: TreeCollector | undefined): void {

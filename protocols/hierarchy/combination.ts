@@ -1,7 +1,8 @@
 /**
  * Certified cohort sums are added up along a tree. Each addition is stated with the hashes of its parts and of
  * its total, and with 128 projections of all of them that follow from those hashes: whoever holds one part and
- * the total checks the whole addition by them.
+ * the total checks the whole addition by them. The checks prove the root only together: every cohort must check
+ * the same additions, each at its own index.
  */
 import { encodeCanonical, equalBytes } from "../../crypto/encoding.ts";
 import { AlthingError } from "../../crypto/error.ts";
@@ -36,9 +37,20 @@ interface Shape {
 	readonly modulusBits: number;
 }
 
-/** Names a sum. @param packed see crypto/ringPacking.ts */
+/** A packed vector and its index among the sums that are added. */
+interface OwnPart {
+	readonly index: number;
+	readonly packed: Uint8Array;
+}
+
+/** The hash of a sum. @param packed see crypto/ringPacking.ts */
+export function sumHashOf(packed: Uint8Array): Uint8Array {
+	return hashFields(`${DOMAIN}/sum`, packed);
+}
+
+/** Names a sum by its hash and its contributors. */
 export function nameOf(packed: Uint8Array, survivors: number): SumName {
-	return { sumHash: hashFields(`${DOMAIN}/sum`, packed), survivors };
+	return { sumHash: sumHashOf(packed), survivors };
 }
 
 /**
@@ -91,13 +103,14 @@ function additionSeed(parts: readonly SumName[], total: SumName): Uint8Array {
 }
 
 /**
- * Checks an addition for somebody who holds one of its parts and the total.
- * @returns what is wrong, or undefined: then, but for a chance of 2^-128, the total is the part plus what
- *   the holders of the other parts find right in the same way
+ * Checks an addition for the holder of one of its parts and of the total.
+ * @param own the part and its index. Two parts may be equal, so a search by hash could leave one unchecked.
+ * @returns what is wrong, or undefined. If the holders of all parts find nothing, the total is their sum, except
+ *   with probability 2^-128.
  */
 export function additionFlaw(
 	addition: Addition,
-	own: { readonly packed: Uint8Array; readonly survivors: number },
+	own: OwnPart,
 	totalPacked: Uint8Array,
 	{ length, modulusBits }: Shape,
 ): string | undefined {
@@ -108,19 +121,16 @@ export function additionFlaw(
 		return "a projection is unreadable";
 	if (![own.packed, totalPacked].every((one) => isPacked(one, modulusBits, length)))
 		return "a vector is unreadable";
-	const name = nameOf(own.packed, own.survivors);
-	const position = parts.findIndex(
-		({ sumHash, survivors }) => survivors === name.survivors && equalBytes(sumHash, name.sumHash),
-	);
-	if (position < 0) return "the own part is not in it";
-	if (!equalBytes(total.sumHash, nameOf(totalPacked, total.survivors).sumHash))
-		return "its total is another vector";
+	const named = parts[own.index];
+	if (named === undefined || !equalBytes(named.sumHash, sumHashOf(own.packed)))
+		return "the own part is not in it";
+	if (!equalBytes(total.sumHash, sumHashOf(totalPacked))) return "its total is another vector";
 	if (total.survivors !== parts.reduce((all, { survivors }) => all + survivors, 0))
 		return "it counts its contributors wrong";
 	const seed = additionSeed(parts, total);
 	const projected = (packed: Uint8Array) =>
 		packRing(projectRing(seed, unpackRing(packed, modulusBits, length), modulusBits), modulusBits);
-	if (!equalBytes(projected(own.packed), partProjections[position] as Uint8Array))
+	if (!equalBytes(projected(own.packed), partProjections[own.index] as Uint8Array))
 		return "the own part's projections are wrong";
 	if (!equalBytes(projected(totalPacked), totalProjection)) return "the total's projections are wrong";
 	const expected = new Uint32Array(PROJECTIONS);
@@ -134,19 +144,56 @@ export function additionFlaw(
 /** The additions from one cohort's sum up to the root, each with its total, lowest first. */
 export type Path = readonly { readonly addition: Addition; readonly packed: Uint8Array }[];
 
-/** Checks a cohort's way to the root; returns what is wrong, or undefined. */
-export function pathFlaw(
-	cohortSum: { readonly packed: Uint8Array; readonly survivors: number },
-	path: Path,
+/** All additions on these paths, level by level from the cohorts up, and in the cohorts' order within a level. */
+export function additionsOn(paths: readonly Path[]): Addition[] {
+	const levels = (paths[0] ?? []).map((_, level) => paths.flatMap((path) => path[level]?.addition ?? []));
+	return [...new Set(levels.flat())];
+}
+
+/** The hash of a tree's additions, which covers their projections and the root's hash. */
+export function additionsHashOf(additions: readonly Addition[]): Uint8Array {
+	return hashFields(`${DOMAIN}/additions`, ...additions.map((one) => encodeCanonical(one as never)));
+}
+
+/**
+ * Checks a tree for one cohort: that the additions are exactly the tree over the named sums, and the vectors on the
+ * cohort's path to the root.
+ * @param tree the cohorts' sums in order, and all additions as {@link additionsOn} lists them
+ * @param totals the packed total of each addition on the path, lowest first
+ * @returns what is wrong, or undefined
+ */
+export function treeFlaw(
+	tree: { readonly sums: readonly SumName[]; readonly additions: readonly Addition[] },
+	cohortSum: OwnPart,
+	totals: readonly Uint8Array[],
 	shape: Shape,
 ): string | undefined {
-	let own = cohortSum;
-	for (const [level, { addition, packed }] of path.entries()) {
-		const flaw = additionFlaw(addition, own, packed, shape);
-		if (flaw !== undefined) return `at level ${level + 1} of the tree: ${flaw}`;
-		own = { packed, survivors: addition.total.survivors };
+	const remaining = [...tree.additions];
+	let [parts, own] = [tree.sums, cohortSum];
+	for (const [level, total] of totals.entries()) {
+		if (level > 0 && parts.length === 1) return "it continues above its root";
+		const at = `at level ${level + 1} of the tree`;
+		const count = Math.ceil(parts.length / FAN_IN);
+		const additions = remaining.splice(0, count);
+		const index = Math.floor(own.index / FAN_IN);
+		const addition = additions[index];
+		const isOverParts = (one: Addition, i: number) =>
+			areSameSums(one.parts, parts.slice(i * FAN_IN, (i + 1) * FAN_IN));
+		if (addition === undefined || additions.length < count || !additions.every(isOverParts))
+			return `${at}: its parts are not the sums below it`;
+		const flaw = additionFlaw(addition, { index: own.index % FAN_IN, packed: own.packed }, total, shape);
+		if (flaw !== undefined) return `${at}: ${flaw}`;
+		[parts, own] = [additions.map((one) => one.total), { index, packed: total }];
 	}
-	return path.length === 0 ? "there is no way to the root" : undefined;
+	if (totals.length === 0 || parts.length > 1) return "there is no way to the root";
+	return remaining.length > 0 ? "it has additions outside the tree" : undefined;
+}
+
+function areSameSums(a: readonly SumName[], b: readonly SumName[]): boolean {
+	return (
+		a.length === b.length &&
+		a.every((one, i) => one.survivors === b[i]?.survivors && equalBytes(one.sumHash, b[i].sumHash))
+	);
 }
 
 /**

@@ -8,7 +8,7 @@ import { OWN_COMPUTATIONS, type PublicComputations } from "../aggregation/index.
 import type { PeerId } from "../contract.ts";
 import type { Certificate } from "../decision/index.ts";
 import { attestedValue } from "./attestations.ts";
-import { combine, nameOf, type Path, type SumName } from "./combination.ts";
+import { additionsHashOf, additionsOn, combine, sumHashOf } from "./combination.ts";
 import type { TreeMessageOf } from "./messages.ts";
 import {
 	type CohortStatement,
@@ -32,7 +32,7 @@ interface CertifiedSum {
 
 interface Proposal {
 	readonly value: Uint8Array;
-	readonly root: SumName;
+	readonly additionsHash: Uint8Array;
 	readonly included: readonly CohortStatement[];
 	readonly paths: ReadonlyMap<
 		number,
@@ -47,7 +47,8 @@ export class Combiner {
 	readonly #sums = new Map<number, CertifiedSum>();
 	/** Who speaks for each cohort. */
 	readonly #speakers = new Map<number, PeerId>();
-	readonly #absent = new Set<number>();
+	/** For each cohort, the members that report that it will have no sum. */
+	readonly #absent = new Map<number, Set<PeerId>>();
 	/** Cohorts that did not check a root in time. */
 	readonly #silent = new Set<number>();
 	#waited = false;
@@ -75,13 +76,11 @@ export class Combiner {
 			this.#answer(out, cohort, from);
 			return;
 		}
-		const value =
-			survivors !== undefined && isPacked(packed, modulusBits, length)
-				? cohortValue(this.#dealing, statement, nameOf(packed, survivors.length).sumHash)
-				: undefined;
 		const slot = (index: number) => cohortSlot(this.#config, index);
+		const value = cohortValue(this.#dealing, statement);
 		const sound =
-			value !== undefined &&
+			isPacked(packed, modulusBits, length) &&
+			equalBytes(sumHashOf(packed), statement.sumHash) &&
 			certifiedBy(cohorts, [{ cohort, certificate }], slot, value, this.#computations).size === 1;
 		if (survivors === undefined || !sound) {
 			const message = `${from} sent a sum that its cohort did not certify.`;
@@ -98,7 +97,7 @@ export class Combiner {
 
 	takeAbsent(out: TreeCollector, from: PeerId, cohort: number): void {
 		if (!this.#isMember(cohort, from)) return;
-		this.#absent.add(cohort);
+		this.#absent.set(cohort, (this.#absent.get(cohort) ?? new Set<PeerId>()).add(from));
 		this.#propose(out);
 	}
 
@@ -119,7 +118,11 @@ export class Combiner {
 	#propose(out: TreeCollector): void {
 		const { cohorts, combineTimeoutMs } = this.#config;
 		if (this.#proposal !== undefined || this.#attested !== undefined) return;
-		const absent = [...this.#absent].filter((cohort) => !this.#sums.has(cohort)).length;
+		// An honest member must be among those that report it: a corrupt one could have its cohort left out.
+		const absent = cohorts.filter(
+			({ index, electorate }) =>
+				!this.#sums.has(index) && (this.#absent.get(index)?.size ?? 0) > electorate.corruption,
+		).length;
 		if (!this.#waited && this.#sums.size + absent < cohorts.length) return;
 		const sums = [...this.#sums.values()]
 			.filter(({ statement }) => !this.#silent.has(statement.cohort))
@@ -134,12 +137,25 @@ export class Combiner {
 		const { length, modulusBits } = this.#config;
 		const tree = combine(sums, { length, modulusBits });
 		const included = sums.map(({ statement }) => statement);
-		const root = nameOf(tree.packed, tree.survivors);
+		const additions = additionsOn(tree.paths);
+		const message = {
+			kind: "path" as const,
+			included,
+			additions: additions.map((one) => ({
+				...one,
+				parts: [...one.parts],
+				partProjections: [...one.partProjections],
+			})),
+		};
 		const paths = new Map(
-			included.map(({ cohort }, place) => [cohort, wayDown(included, tree.paths[place] as Path)] as const),
+			included.map(({ cohort }, index) => {
+				const totals = Buffer.concat((tree.paths[index] ?? []).map(({ packed }) => packed));
+				return [cohort, { message, totals }] as const;
+			}),
 		);
-		const value = rootValue(this.#dealing, root, included);
-		return { value, root, included, paths, certificates: new Map() };
+		const additionsHash = additionsHashOf(additions);
+		const value = rootValue(this.#dealing, included, additionsHash);
+		return { value, additionsHash, included, paths, certificates: new Map() };
 	}
 
 	/** The ways down from a root that another combiner proposed, once all its sums are here, for who lost them. */
@@ -162,20 +178,20 @@ export class Combiner {
 		if (proposal === undefined || !equalBytes(attestedValue(certificate), proposal.value)) return;
 		if (!this.#isCertified(cohort, certificate, rootSlot(this.#config, cohort, proposal.value))) return;
 		proposal.certificates.set(cohort, certificate);
-		const { root, included } = proposal;
+		const { additionsHash, included } = proposal;
 		if (!included.every((one) => proposal.certificates.has(one.cohort))) return;
 		const certificates = included.map((one) => ({
 			cohort: one.cohort,
 			certificate: proposal.certificates.get(one.cohort) as Certificate,
 		}));
-		this.takeAttested(out, { kind: "attested", root, included: [...included], certificates });
+		this.takeAttested(out, { kind: "attested", included: [...included], additionsHash, certificates });
 	}
 
 	/** A root that all it includes have checked: this combiner's own, or that of one before it. Verified. */
 	takeAttested(out: TreeCollector, message: TreeMessageOf<"attested">): void {
 		if (this.#attested !== undefined) return;
 		this.#attested = message;
-		const value = rootValue(this.#dealing, message.root, message.included);
+		const value = rootValue(this.#dealing, message.included, message.additionsHash);
 		if (this.#proposal !== undefined && !equalBytes(this.#proposal.value, value)) this.#proposal = undefined;
 		this.#rebuild();
 		out.timer(TIMER, null);
@@ -222,17 +238,4 @@ export class Combiner {
 	#isMember(cohort: number, peer: PeerId): boolean {
 		return this.#config.cohorts[cohort]?.electorate.members.includes(peer) === true;
 	}
-}
-
-function wayDown(included: readonly CohortStatement[], path: Path) {
-	const additions = path.map(({ addition: { parts, total, partProjections, totalProjection } }) => ({
-		parts: [...parts],
-		total,
-		partProjections: [...partProjections],
-		totalProjection,
-	}));
-	return {
-		message: { kind: "path" as const, included: [...included], additions },
-		totals: Buffer.concat(path.map(({ packed }) => packed)),
-	};
 }

@@ -10,8 +10,8 @@ import { FAN_IN } from "./combination.ts";
 export const MAX_COHORTS = 64;
 /** The certificates of some 20,000 members. */
 const MAX_MESSAGE_BYTES = 1024 * 1024;
-/** Levels of a tree of so many cohorts. */
-const MAX_LEVELS = 2;
+/** Additions in a tree of so many cohorts, which has two levels. */
+const MAX_ADDITIONS = MAX_COHORTS / FAN_IN + 1;
 
 const cohort = z
 	.int()
@@ -23,7 +23,7 @@ const survivors = z
 	.max(MAX_COHORTS * MAX_ELECTORATE);
 const name = z.strictObject({ sumHash: hashBytes, survivors });
 const memberBits = bytesUpTo(MAX_ELECTORATE / 8);
-const statement = z.strictObject({ cohort, survivors: memberBits, beacon: hashBytes });
+const statement = z.strictObject({ cohort, survivors: memberBits, beacon: hashBytes, sumHash: hashBytes });
 const included = z.array(statement).min(1).max(MAX_COHORTS);
 const projection = bytesUpTo(4 * PROJECTIONS);
 const addition = z.strictObject({
@@ -41,22 +41,22 @@ const treeMessages = [
 	z.strictObject({ kind: z.literal("cohortVote"), signed: signedStatementSchema, knowsRoot: z.boolean() }),
 	/** To the combiner: a certified sum, which is the payload. */
 	z.strictObject({ kind: z.literal("cohortSum"), statement, certificate }),
-	/** To the combiner: this cohort will have no sum. */
+	/** To the combiner, from each member: its cohort will have no sum. */
 	z.strictObject({ kind: z.literal("absent"), cohort }),
-	/** Down to an included cohort: its way to the root; the payload is the totals, one after the other. */
+	/** Down to an included cohort: all additions of the tree. The payload is the totals on that cohort's path. */
 	z.strictObject({
 		kind: z.literal("path"),
 		included,
-		additions: z.array(addition).min(1).max(MAX_LEVELS),
+		additions: z.array(addition).min(1).max(MAX_ADDITIONS),
 	}),
 	/** To the cohort's coordinator: the author has checked the way to the root. */
 	z.strictObject({ kind: z.literal("rootVote"), signed: signedStatementSchema }),
 	z.strictObject({ kind: z.literal("rootCertificate"), cohort, certificate }),
 	/** A root that a quorum of every included cohort has checked. */
-	z.strictObject({ kind: z.literal("attested"), root: name, included, certificates }),
+	z.strictObject({ kind: z.literal("attested"), included, additionsHash: hashBytes, certificates }),
 ] as const;
 
-const treeMessageSchema = z.discriminatedUnion("kind", treeMessages);
+export const treeMessageSchema = z.discriminatedUnion("kind", treeMessages);
 
 export type TreeMessage = z.infer<typeof treeMessageSchema>;
 export type TreeMessageOf<K extends TreeMessage["kind"]> = Extract<TreeMessage, { kind: K }>;

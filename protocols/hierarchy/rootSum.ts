@@ -78,7 +78,9 @@ export class RootSum {
 		this.#decision = new SumDecision(
 			{ ...options, isQuorum: quorumOfMostCohorts(cohorts.map((one) => one.electorate)), isLast: false },
 			{
-				holds: ({ proposalHash }) => this.#member.accepts(proposalHash),
+				// The iteration names who leads the next round first: a combiner must not name a later leader.
+				holds: ({ iteration, proposalHash }) =>
+					iteration <= this.iteration && this.#member.accepts(proposalHash),
 				offer: (iteration) => this.#attested && { iteration, proposalHash: this.#attested },
 				canSum: () => true,
 				isConfirmed: () => true,
@@ -226,7 +228,9 @@ export class RootSum {
 		const { sum, survivors, included } = root;
 		const beacons = included.map(({ cohort, beacon }) => `${cohort} ${toHex(beacon)}`).join();
 		const beacon = hashFields("althing/hierarchy/3/beacon", beacons);
-		out.output({ kind: "released", sum, survivors, beacon, proposer: this.leader, iteration: 0 });
+		// From the value, not the certificate: members may hold certificates of different iterations for one value.
+		const proposer = this.#options.leaderOf(value.sum?.iteration ?? 0);
+		out.output({ kind: "released", sum, survivors, beacon, proposer, iteration: 0 });
 	}
 
 	#step(nowMs: number, run: (out: Collector) => void): RootEffects {

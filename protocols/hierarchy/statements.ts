@@ -1,12 +1,11 @@
 /**
  * What the members of a hierarchy attest to in one round: their cohort's sum, and that a root holds it truly.
  */
-import { encodeCanonical, equalBytes, toHex } from "../../crypto/encoding.ts";
+import { equalBytes, toHex } from "../../crypto/encoding.ts";
 import { hashFields } from "../../crypto/hash.ts";
 import { decodeMembers, type PublicComputations } from "../aggregation/index.ts";
 import type { PeerId } from "../contract.ts";
 import { type Certificate, isCertified, quorumOfAll, type Slot } from "../decision/index.ts";
-import type { SumName } from "./combination.ts";
 import type { DealtCohort } from "./dealing.ts";
 
 const DOMAIN = "althing/hierarchy/2";
@@ -18,6 +17,8 @@ export interface CohortStatement {
 	readonly survivors: Uint8Array;
 	/** The session's 32 public random bytes. */
 	readonly beacon: Uint8Array;
+	/** Hash of the packed vector. */
+	readonly sumHash: Uint8Array;
 }
 
 export interface CertificateOfCohort {
@@ -35,20 +36,25 @@ export interface RoundName {
 /** What a cohort's members certify when they have verified its sum. */
 export function cohortValue(
 	dealing: Uint8Array,
-	{ cohort, survivors, beacon }: CohortStatement,
-	sumHash: Uint8Array,
+	{ cohort, survivors, beacon, sumHash }: CohortStatement,
 ): Uint8Array {
 	return hashFields(`${DOMAIN}/cohort`, dealing, cohort, survivors, beacon, sumHash);
 }
 
-/** What the members of each included cohort certify of a root, and everybody decides on. */
+/**
+ * The value that every included cohort attests to and all members decide on. It covers each cohort's sum and all
+ * additions: otherwise a combiner could show each cohort other parts for the rest, and so choose the total.
+ *
+ * Stored decisions hold it as an opaque hash. Those of earlier releases verify without it, and no member signs or
+ * accepts their form of it.
+ */
 export function rootValue(
 	dealing: Uint8Array,
-	root: SumName,
 	included: readonly CohortStatement[],
+	additionsHash: Uint8Array,
 ): Uint8Array {
-	const statements = included.map(({ cohort, survivors, beacon }) => [cohort, survivors, beacon]);
-	return hashFields(`${DOMAIN}/root`, dealing, root.sumHash, root.survivors, encodeCanonical(statements));
+	const sums = included.map((statement) => cohortValue(dealing, statement));
+	return hashFields(`${DOMAIN}/root-of-additions`, dealing, additionsHash, ...sums);
 }
 
 /** What a cohort's sum is said in. */
@@ -71,7 +77,7 @@ function slotOf({ federationId, jobId, round }: RoundName, subject: string, whic
 /** Survivors that a statement names; undefined where it is none of its cohort, or of too few. */
 export function survivorsOf(
 	cohorts: readonly DealtCohort[],
-	{ cohort, survivors }: CohortStatement,
+	{ cohort, survivors }: Pick<CohortStatement, "cohort" | "survivors">,
 ): PeerId[] | undefined {
 	const dealt = cohorts[cohort];
 	if (dealt === undefined) return undefined;

@@ -12,7 +12,7 @@ import type { SignedStatement, Slot } from "../decision/index.ts";
 import { EffectCollector } from "../effects.ts";
 import { attest } from "./attestations.ts";
 import { CohortDesk } from "./cohortDesk.ts";
-import { nameOf, pathFlaw } from "./combination.ts";
+import { additionsHashOf, sumHashOf, treeFlaw } from "./combination.ts";
 import { Combiner } from "./combiner.ts";
 import { cohortIn, type DealtCohort, dealingHash } from "./dealing.ts";
 import type { TreeMessage, TreeMessageOf } from "./messages.ts";
@@ -55,7 +55,6 @@ export type TreeCollector = EffectCollector<TreeMessage, never, Uint8Array, neve
 interface Own {
 	readonly statement: CohortStatement;
 	readonly packed: Uint8Array;
-	readonly survivors: number;
 	readonly value: Uint8Array;
 }
 
@@ -135,9 +134,14 @@ export class TreeMember {
 	}): TreeEffects {
 		return this.#step((out) => {
 			const { index, electorate } = this.#cohort;
-			const statement = { cohort: index, survivors: encodeMembers(electorate.members, survivors), beacon };
-			const value = cohortValue(this.#dealing, statement, nameOf(packed, survivors.length).sumHash);
-			this.#own = { statement, packed, survivors: survivors.length, value };
+			const statement = {
+				cohort: index,
+				survivors: encodeMembers(electorate.members, survivors),
+				beacon,
+				sumHash: sumHashOf(packed),
+			};
+			const value = cohortValue(this.#dealing, statement);
+			this.#own = { statement, packed, value };
 			this.#sumVote = attest(this.#config.self, cohortSlot(this.#config, index), value);
 			this.#say(out, { kind: "cohortVote", signed: this.#sumVote, knowsRoot: false });
 		});
@@ -146,8 +150,7 @@ export class TreeMember {
 	/** The cohort has no sum. */
 	noSum(): TreeEffects {
 		return this.#step((out) => {
-			if (this.#coordinates && this.#own === undefined)
-				out.send(this.#combiner, { kind: "absent", cohort: this.#cohort.index });
+			if (this.#own === undefined) out.send(this.#combiner, { kind: "absent", cohort: this.#cohort.index });
 		});
 	}
 
@@ -241,7 +244,9 @@ export class TreeMember {
 		if (isNew) this.#shown.set(from, shown + 1);
 		this.#roots.set(key, root);
 		// What it has found wrong itself it passes to nobody: who is blamed is who made it.
-		this.#desk.takePath(message, blob, isNew && this.#coordinates ? out : undefined);
+		// It forwards only the combiner's roots: another member's would use up what its cohort takes from this node.
+		const forwards = this.#coordinates && from === this.#combiner;
+		this.#desk.takePath(root.value, message, blob, forwards ? out : undefined);
 		const slot = rootSlot(this.#config, this.#cohort.index, root.value);
 		this.#say(out, { kind: "rootVote", signed: attest(this.#config.self, slot, root.value) });
 	}
@@ -250,40 +255,33 @@ export class TreeMember {
 	#rootOf(own: Own, { included, additions }: TreeMessageOf<"path">, totals: Uint8Array): Root | string {
 		const { cohorts, length, modulusBits } = this.#config;
 		const size = packedSize(length, modulusBits);
-		if (totals.length !== size * additions.length) return "a vector is missing";
+		if (totals.length === 0 || totals.length % size !== 0) return "a vector is missing";
 		if (included.some(({ cohort }, i) => i > 0 && (included[i - 1] as CohortStatement).cohort >= cohort))
 			return "its cohorts are not in order";
 		if (!isMajority(included.length, cohorts.length)) return "it leaves out half of the cohorts";
-		const mine = included.find(({ cohort }) => cohort === own.statement.cohort);
+		const index = included.findIndex(({ cohort }) => cohort === own.statement.cohort);
+		const mine = included[index];
 		if (mine === undefined) return "this cohort is not in it";
-		if (
-			!equalBytes(mine.survivors, own.statement.survivors) ||
-			!equalBytes(mine.beacon, own.statement.beacon)
-		)
-			return "it names other survivors of this cohort";
-		const path = additions.map((addition, level) => ({
-			addition,
-			packed: totals.slice(level * size, (level + 1) * size),
+		if (!equalBytes(cohortValue(this.#dealing, mine), own.value))
+			return "it names other survivors or another sum of this cohort";
+		const sums = included.map((statement) => ({
+			sumHash: statement.sumHash,
+			survivors: survivorsOf(cohorts, statement)?.length ?? 0,
 		}));
-		const flaw = pathFlaw(own, path, { length, modulusBits });
-		const last = path.at(-1);
-		if (flaw !== undefined || last === undefined) return flaw ?? "there is no way to the root";
-		let count = 0;
-		for (const statement of included) {
-			const named = survivorsOf(cohorts, statement);
-			if (named === undefined) return "it names survivors that cannot be";
-			count += named.length;
-		}
-		if (count !== last.addition.total.survivors) return "it counts its contributors wrong";
-		const value = rootValue(this.#dealing, nameOf(last.packed, count), included);
-		return { packed: last.packed, value, included };
+		if (sums.some(({ survivors }) => survivors === 0)) return "it names survivors that cannot be";
+		const levels = Math.min(totals.length / size, additions.length + 1);
+		const path = Array.from({ length: levels }, (_, level) => totals.slice(level * size, (level + 1) * size));
+		const flaw = treeFlaw({ sums, additions }, { index, packed: own.packed }, path, { length, modulusBits });
+		if (flaw !== undefined) return flaw;
+		const value = rootValue(this.#dealing, included, additionsHashOf(additions));
+		return { packed: path.at(-1) as Uint8Array, value, included };
 	}
 
 	/** A quorum of every cohort in a root has checked it. */
 	#accept(out: TreeCollector, message: TreeMessageOf<"attested">): void {
 		const { cohorts } = this.#config;
-		const { root, included, certificates } = message;
-		const value = rootValue(this.#dealing, root, included);
+		const { included, additionsHash, certificates } = message;
+		const value = rootValue(this.#dealing, included, additionsHash);
 		if (this.#attested.has(toHex(value)) || !isMajority(included.length, cohorts.length)) return;
 		const slot = (cohort: number): Slot => rootSlot(this.#config, cohort, value);
 		const certified = certifiedBy(cohorts, certificates, slot, value, this.#computations);

@@ -26,10 +26,11 @@ import { keysForTests } from "../aggregation/cohortSimulation.ts";
 import { seededRandomForTests } from "../federation/simulation.ts";
 import { contradictionsForTests } from "../training/contradiction.ts";
 
-const LENGTH = 7;
-const MODULUS_BITS = 16;
+export const LENGTH = 7;
+export const MODULUS_BITS = 16;
 const CORRUPTION = 2;
-const SLOT = { scope: "cd".repeat(32), subject: "step", instance: "job/2" };
+export const ROUND = { federationId: "cd".repeat(32), jobId: "job", round: 2 };
+const SLOT = { scope: ROUND.federationId, subject: "step", instance: "job/2" };
 
 type Released = Extract<SumOutput, { kind: "released" }>;
 
@@ -236,6 +237,11 @@ export class HierarchySimulation {
 			const body = encodeTreeMessage(changed.message);
 			return [{ ...envelope, message: { kind: "tree", body }, blob: changed.blob ?? blob }];
 		});
+	}
+
+	/** Delivers a message above the sessions. */
+	send(from: PeerId, to: PeerId, message: TreeMessage): void {
+		this.simulation.inject({ from, to, message: { kind: "tree", body: encodeTreeMessage(message) } });
 	}
 
 	/** Calls `action` once, after the first message of a kind that `from` sends above the sessions. */

@@ -71,9 +71,8 @@ describe("what the members of a hierarchy sign for", () => {
 	});
 
 	test("names survivors of its cohort, and no fewer than it may have", () => {
-		const beacon = new Uint8Array(32);
 		const named = (bits: number, cohort = 0) =>
-			survivorsOf(cohorts, { cohort, survivors: Uint8Array.of(bits), beacon });
+			survivorsOf(cohorts, { cohort, survivors: Uint8Array.of(bits) });
 		expect(named(0b1011)).toEqual([peers[0], peers[1], peers[3]]);
 		expect(named(0b0011)).toBeUndefined();
 		expect(named(0b11111)).toBeUndefined();

@@ -1,7 +1,10 @@
 /** A whole tree in the simulator: three cohorts of eight, with latency, dropout and liars. */
 import { describe, expect, test } from "vitest";
 import type { PeerId } from "../../../protocols/contract.ts";
-import { HierarchySimulation, nameForTests } from "./hierarchySimulation.ts";
+import { attest } from "../../../protocols/hierarchy/attestations.ts";
+import { rootSlot } from "../../../protocols/hierarchy/statements.ts";
+import { forgeRoot } from "./forgedRoot.ts";
+import { HierarchySimulation, nameForTests, ROUND } from "./hierarchySimulation.ts";
 
 /** All listed members released one sum, which is that of these survivors; nobody contradicted itself. */
 function expectSum(hierarchy: HierarchySimulation, peers: readonly PeerId[], survivors = peers): void {
@@ -144,7 +147,39 @@ describe("a member that restarts", () => {
 	});
 });
 
+describe("a corrupt member of a cohort", () => {
+	test("cannot have it left out by reporting it absent, or by voting for roots that do not exist", () => {
+		const hierarchy = new HierarchySimulation();
+		const cheater = hierarchy.keys.find(({ peer }) => peer === hierarchy.members(2)[3])!;
+		hierarchy.send(cheater.peer, hierarchy.combiner, { kind: "absent", cohort: 2 });
+		for (let junk = 0; junk < 20; junk++) {
+			const value = new Uint8Array(32).fill(junk);
+			const signed = attest(cheater, rootSlot(ROUND, 2, value), value);
+			hierarchy.send(cheater.peer, hierarchy.speaker(2), { kind: "rootVote", signed });
+		}
+		// The cohort is the last to have its sum.
+		hierarchy.rewrite((message, { from }) =>
+			message.kind === "cohortSum" && from === hierarchy.speaker(2) && hierarchy.simulation.nowMs < 3000
+				? null
+				: undefined,
+		);
+		hierarchy.run(hierarchy.peers);
+		expectSum(hierarchy, hierarchy.peers);
+	});
+});
+
 describe("a malicious combiner", () => {
+	test("that shows each cohort its own sum beside an invented rest gets no root attested", () => {
+		const hierarchy = new HierarchySimulation();
+		forgeRoot(hierarchy, hierarchy.combiner);
+		hierarchy.run(hierarchy.peers, 400_000);
+		expectSum(hierarchy, hierarchy.peers);
+		expect(hierarchy.simulation.faults(hierarchy.speaker(1))[0]).toMatchObject({
+			peer: hierarchy.combiner,
+			code: "hierarchy.wrong_addition",
+		});
+	});
+
 	test("that adds something else is blamed by those who hold the parts, and the next one combines", () => {
 		const hierarchy = new HierarchySimulation();
 		const { combiner } = hierarchy;
@@ -166,7 +201,7 @@ describe("a malicious combiner", () => {
 	test.each([
 		["names other survivors of a cohort", /names other survivors/],
 		["leaves half of the cohorts out", /leaves out half/],
-		["counts a member too many", /counts its contributors wrong|survivors that cannot be/],
+		["counts a member too many", /not the sums below|survivors that cannot be/],
 	])("that %s is refused", (what, text) => {
 		const hierarchy = new HierarchySimulation({ members: 32 });
 		const { combiner } = hierarchy;
