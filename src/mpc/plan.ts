@@ -17,7 +17,7 @@ import { gaussian, type PrivacyEvent } from "../privacy/accounting/events.ts";
 import { planNoiseShares, slackDelta } from "../privacy/noiseShares.ts";
 import { accountedDelta, LARGEST_SAMPLER_DISTANCE, slackEpsilon } from "../privacy/slack.ts";
 import { type Circuit, circuitHash, MOST_PARTIES_WITH_INTEGERS } from "./circuit.ts";
-import { committeeFor, drawCommittee } from "./committee.ts";
+import { committeeSize, drawCommittee } from "./committee.ts";
 import { type ComputingHost, PartyHost } from "./execution/host.ts";
 import { preparationMessages } from "./execution/pairs/pairTraffic.ts";
 import { needsEncryption } from "./execution/pairs/preparedProducts.ts";
@@ -53,8 +53,6 @@ interface PlannedStage {
 export interface MpcPlan {
 	/** Those that compute: all participants, or a committee of them. */
 	readonly parties: number;
-	/** Of a committee: the chance that more of it are corrupt than it withstands. */
-	readonly chanceOfCorruptMajority?: number;
 	/** Those that bring records. */
 	readonly contributors: number;
 	/** Parties that learn nothing together, and are found out when they cheat, which either of two is not. */
@@ -79,14 +77,14 @@ export function planMpc(spec: ResolvedMpcJob, who: Participation): MpcPlan {
 	const all = circuitsOf(spec, { parties: participants, contributors });
 	const committee =
 		participants > MOST_PARTIES_WITH_INTEGERS && all.some(({ circuit }) => takesBits(circuit))
-			? committeeFor(participants, corruption)
+			? committeeSize(participants, corruption)
 			: undefined;
 	if (committee !== undefined && spec.data.from !== undefined)
 		throw new AlthingError(
 			"job.invalid",
 			`Among ${participants} participants a committee is drawn to compute with fractions, and all of them bring records: leave out data.from, or propose the job to ${MOST_PARTIES_WITH_INTEGERS} at most.`,
 		);
-	const parties = committee?.size ?? participants;
+	const parties = committee ?? participants;
 	const threshold = thresholdAmong(parties);
 	// Two find out nothing that the other does wrongly.
 	const withstood = parties === 2 ? 0 : threshold;
@@ -107,7 +105,6 @@ export function planMpc(spec: ResolvedMpcJob, who: Participation): MpcPlan {
 	};
 	return {
 		parties,
-		...(committee === undefined ? {} : { chanceOfCorruptMajority: committee.chance }),
 		contributors,
 		threshold,
 		stages: withNoise(spec, drawing, stages),

@@ -9,7 +9,7 @@ import type { Participation } from "../../jobs/participation.ts";
 import type { AppliedSum, SumPlan } from "../../jobs/sumRounds.ts";
 import type { JobPlan, SiteJob, SiteOutcome } from "../../jobs/technique.ts";
 import { circuitHash } from "../../mpc/circuit.ts";
-import { committeeFor } from "../../mpc/committee.ts";
+import { committeeSize } from "../../mpc/committee.ts";
 import { bytesSent } from "../../mpc/execution/traffic.ts";
 import { requireBreakdown } from "../../robustness/breakdown.ts";
 import type { SharedChoice } from "../../robustness/robustnessChoice.ts";
@@ -159,7 +159,7 @@ export function planSharedRounds(
 		refuse(
 			`stands ${MOST_ATTACKERS_OF_MANY} attackers among more than ${MOST_APART} participants, not ${attackers}: use robustness.mode reputation`,
 		);
-	const parties = sites > MOST_APART ? committeeFor(sites, corrupt).size : sites;
+	const parties = sites > MOST_APART ? committeeSize(sites, corrupt) : sites;
 	const threshold = sites > MOST_APART ? Math.floor((parties - 1) / 2) : corrupt;
 	const shape = { sites, parties, attackers, length, figures };
 	const circuits = SHARED_RULES[rule].circuits(shape);

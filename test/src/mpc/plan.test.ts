@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { generateIdentitySeed, signingKeyFromSeed } from "../../../crypto/identity.ts";
 import { checkAnyJob } from "../../../src/jobs/specification.ts";
-import { chanceOfCorruptMajority, committeeFor, drawCommittee } from "../../../src/mpc/committee.ts";
+import { committeeSize, drawCommittee } from "../../../src/mpc/committee.ts";
 import { placesOf, planMpc } from "../../../src/mpc/plan.ts";
 import type { ResolvedMpcJob } from "../../../src/mpc/specification.ts";
 
@@ -73,10 +73,9 @@ describe("a plan for computing on shares", () => {
 		expect(planMpc(job(), among(100, 10)).parties).toBe(100);
 		expect(planMpc(job(histogram), among(16)).parties).toBe(16);
 		const plan = planMpc(job(histogram), among(30, 6));
-		expect(plan).toMatchObject({ parties: 13, contributors: 30, threshold: 6, chanceOfCorruptMajority: 0 });
+		expect(plan).toMatchObject({ parties: 13, contributors: 30, threshold: 6 });
 		const large = planMpc(job(histogram), among(100, 20));
-		expect(large).toMatchObject({ parties: 39, contributors: 100, threshold: 19 });
-		expect(large.chanceOfCorruptMajority).toBeLessThan(1e-9);
+		expect(large).toMatchObject({ parties: 41, contributors: 100, threshold: 20 });
 		expect(() => planMpc(job(histogram, { from: peers.slice(0, 3) }), among(20))).toThrow(
 			/leave out data.from/,
 		);
@@ -93,13 +92,10 @@ describe("a plan for computing on shares", () => {
 });
 
 describe("a committee", () => {
-	it("has a corrupt majority as often as counting says", () => {
-		// Of 5 with 3 corrupt, 3 are drawn: 1 way of 10 has all three, 6 have two.
-		expect(chanceOfCorruptMajority(3, 5, 3)).toBeCloseTo(0.7, 12);
-		expect(committeeFor(100, 3)).toEqual({ size: 7, chance: 0 });
-		// All of them, where nothing smaller is safe.
-		expect(committeeFor(17, 8)).toEqual({ size: 17, chance: 0 });
-		expect(() => committeeFor(18, 9)).toThrow(/needs an honest majority/);
+	it("has an honest majority even if every corrupt participant is drawn", () => {
+		expect([0, 3, 4, 20, 49].map((corruption) => committeeSize(100, corruption))).toEqual([7, 7, 9, 41, 99]);
+		expect(committeeSize(17, 8)).toBe(17);
+		expect(() => committeeSize(18, 9)).toThrow(/needs an honest majority/);
 	});
 
 	it("is drawn by the seed alone", () => {
