@@ -108,10 +108,7 @@ export class JobRuntime {
 			gatherMs: around.gatherMs,
 			leaderTimeoutMs: 3000,
 			joinable: traitsOf(this.spec).joinable,
-			beaconKey: () => {
-				const key = around.beacons?.keyAmong(new Set(electorateOf(around.charter).members));
-				return key && { key, isSettled: around.beacons?.isSettled === true };
-			},
+			beaconKey: () => around.beacons?.keyAmong(new Set(electorateOf(around.charter).members)),
 			random: randomBytes,
 			promises: records.agreement,
 		});
@@ -327,6 +324,7 @@ export class JobRuntime {
 				...first,
 				later,
 				seed: await this.#around.startBeacon(start),
+				beaconKey: start.beaconKey,
 				startingParameters: await startingParameters(this),
 				records: this.#records ?? (await recordsOf(channelOf(kind, this.jobId))),
 			},

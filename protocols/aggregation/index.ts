@@ -39,6 +39,7 @@ export {
 } from "./masking.ts";
 export { type AggregationMessage, decodeMessage, encodeMessage } from "./messages.ts";
 export { buffersOf, type PieceResult, runPiece, type VectorPiece } from "./pieces.ts";
+export { lacksKeyHolders } from "./sum/beaconKey.ts";
 export {
 	type RoundEffects,
 	type RoundSum,
@@ -48,7 +49,6 @@ export {
 	type SumEffects,
 	type SumOutput,
 } from "./sum/secureSum.ts";
-
 export {
 	DEFAULT_TIMING,
 	type LeaderTiming,

@@ -501,7 +501,7 @@ export class JobAgreement {
 			participants.length === accepted.length && this.#responses.size === electorate.members.length;
 		const isEnough = ready.length > 0 && participants.length >= acceptancesNeeded(this.#options);
 		if (!isEnough || (!isEverybody && waitedMs < gatherMs)) return undefined;
-		const beaconKey = this.#generation === 0 ? this.#options.beaconKey?.()?.key : undefined;
+		const beaconKey = this.#generation === 0 ? this.#options.beaconKey?.() : undefined;
 		return {
 			jobId: this.jobId,
 			charterHash: this.proposal.charterHash,

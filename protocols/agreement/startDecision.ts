@@ -13,13 +13,6 @@ type Collector = Pick<
 	"persist" | "sendAll" | "fault"
 >;
 
-/** The federation's key, as one member knows it. */
-interface BeaconKey {
-	readonly key: Uint8Array;
-	/** Others must know it as well by now: a start that names none is not voted for any more. */
-	readonly isSettled: boolean;
-}
-
 export interface StartDecisionOptions {
 	readonly self: SigningKey;
 	readonly rules: StartRules;
@@ -27,7 +20,7 @@ export interface StartDecisionOptions {
 	/** The start of the generation before; undefined for the first. */
 	readonly before: JobStart | undefined;
 	/** What is to give the job's beacon; undefined while this member knows of no key. */
-	readonly beaconKey?: (() => BeaconKey | undefined) | undefined;
+	readonly beaconKey?: (() => Uint8Array | undefined) | undefined;
 	/** How long the first leader may take. */
 	readonly patienceMs: number;
 	/** Nobody loses patience in a partition, where no leader could do better. */
@@ -124,6 +117,7 @@ export class StartDecision {
 	tick(out: Collector, nowMs: number): void {
 		// The key that a start names may have become known here.
 		this.#decision.reconsider(this.#sink(out));
+		if (this.#isOwnStartOutdated) this.#decision.skip(this.#sink(out));
 		this.#pace.tick(this.#decision, this.#sink(out), nowMs);
 	}
 
@@ -149,8 +143,14 @@ export class StartDecision {
 	#hasRightKey({ beaconKey }: JobStart): boolean {
 		const { generation, beaconKey: known } = this.#options;
 		const expected = generation === 0 ? known?.() : undefined;
-		if (beaconKey === undefined) return expected?.isSettled !== true;
-		return expected !== undefined && equalBytes(beaconKey, expected.key);
+		if (beaconKey === undefined || expected === undefined) return beaconKey === expected;
+		return equalBytes(beaconKey, expected);
+	}
+
+	/** Whether this member, leading, proposed a start before it knew the key: members that know it will not vote. */
+	get #isOwnStartOutdated(): boolean {
+		const { leads, isFree, proposed } = this.#decision;
+		return leads && isFree && proposed.some((value) => !this.#isAcceptable(toHex(value)));
 	}
 
 	/** Only what a leader proposed, or a quorum voted for, is judged and kept: nobody else can fill the memory. */

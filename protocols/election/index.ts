@@ -1,2 +1,2 @@
-/** Who leads: a ranking that everybody computes alike and nobody chooses. */
+/** Who leads: a ranking that every member computes alike from a beacon. */
 export { type RankingContext, rankMembers } from "./ranking.ts";

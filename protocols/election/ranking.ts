@@ -1,4 +1,4 @@
-/** Who leads: a ranking of the members that anyone can recompute, from a beacon that nobody can choose. */
+/** Who leads: a ranking of the members that anyone can recompute from a beacon. */
 
 import { toHex } from "../../crypto/encoding.ts";
 import { hashFields } from "../../crypto/hash.ts";
@@ -9,7 +9,7 @@ export interface RankingContext {
 	readonly jobId: string;
 	/** Hash of the charter version the job was started under. */
 	readonly charterHash: Uint8Array;
-	/** 32-byte beacon of the job's start. */
+	/** 32-byte beacon: the last round's if the federation's key gave it, else that of the job's start. */
 	readonly seed: Uint8Array;
 	readonly epoch: number;
 }

@@ -134,13 +134,15 @@ export interface Voided {
 	readonly offenders?: readonly PeerId[] | undefined;
 	/** Who led when the round was given up: first in line for the next one. */
 	readonly coordinator?: PeerId | undefined;
+	/** The round's beacon and the key that gave it. Without them the beacon is a hash of the previous result. */
+	readonly drawn?: Required<Pick<RoundResult, "beacon" | "beaconKey">> | undefined;
 }
 
 /** The result of a round without a sum that counts: the model stays as it is. */
 export function voidResult(
 	checkpoint: Checkpoint,
 	jobId: string,
-	{ iteration, generation, lost = checkpoint.lost, offenders = [], coordinator }: Voided,
+	{ iteration, generation, lost = checkpoint.lost, offenders = [], coordinator, drawn }: Voided,
 ): RoundResult {
 	return {
 		jobId,
@@ -150,6 +152,7 @@ export function voidResult(
 		survivors: [],
 		stateHash: hashOfState(checkpoint.state),
 		beacon: hashFields("althing/void-beacon/1", checkpoint.previous),
+		...drawn,
 		metrics: {},
 		previous: checkpoint.previous,
 		...(lost === undefined ? {} : { lost: [...lost] }),

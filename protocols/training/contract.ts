@@ -191,10 +191,12 @@ export interface TrainingJobOptions extends JobParticipants {
 	readonly random: RandomBytes;
 	readonly timing?: LeaderTiming;
 	/**
-	 * The federation's key that is to give the next round's beacon, with these participants linked; undefined where too
-	 * few of them hold it. Without it beacons are hashes of the survivors' opened seeds.
+	 * The federation's beacon key, if these participants include enough of its holders to use it. Without a key,
+	 * beacons are hashes of the survivors' opened seeds.
 	 */
-	readonly beaconKey?: ((linked: ReadonlySet<PeerId>) => Uint8Array | undefined) | undefined;
+	readonly beaconKey?: ((members: ReadonlySet<PeerId>) => Uint8Array | undefined) | undefined;
+	/** Whether the job began without a key, and the key is so new that an honest leader may not know it yet. */
+	readonly isKeyNew?: (() => boolean) | undefined;
 	/** How long a decided sum may stay unopened before this participant holds it to be lost; by default a few phases. */
 	readonly voidAfterMs?: number;
 }

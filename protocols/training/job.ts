@@ -6,6 +6,7 @@ import { hashOf } from "../../crypto/hash.ts";
 import type { PeerId } from "../../crypto/identity.ts";
 import {
 	DEFAULT_TIMING,
+	lacksKeyHolders,
 	type RoundEffects,
 	type RoundSum,
 	SecureSum,
@@ -65,6 +66,8 @@ interface Round {
 	decidedMs: number | undefined;
 	/** Opened, while the federation's key has not given the round's beacon yet. */
 	opened: Released | undefined;
+	/** Known to be void, while the key has not given the beacon yet. */
+	voided: Voided | undefined;
 	/** The key is asked for the beacon; then what it gave. */
 	beacon: "asked" | Uint8Array | undefined;
 	released: Omit<Released, "sum"> | undefined;
@@ -180,12 +183,19 @@ export class TrainingJob
 		const { round } = this.#head;
 		const present = this.#rounds.get(round);
 		if (present === undefined) return { step: "catch_up", awaited };
-		const { sum, rules, openedMs: sinceMs, opened, released } = present;
+		const { sum, rules, openedMs: sinceMs, opened, voided, released } = present;
 		const invited = round < this.#options.rounds ? rules.invitedTo(sum.opened ?? sum.iteration) : undefined;
 		const wait = { ...sum.wait, round, sinceMs, invited };
 		if (this.#waits) return { ...wait, step: "consent", awaited };
 		if (released !== undefined) return { ...wait, step: "result", awaited };
-		return opened === undefined ? wait : { ...wait, step: "beacon", awaited };
+		const { electorate } = rules;
+		if (round < this.#options.rounds && lacksKeyHolders({ ...this.#options, electorate }, this.#alive))
+			return {
+				...wait,
+				step: "beacon",
+				awaited: electorate.members.filter((peer) => !this.#alive.has(peer)),
+			};
+		return (opened ?? voided) === undefined ? wait : { ...wait, step: "beacon", awaited };
 	}
 
 	/** Who leads the round that is worked on. */
@@ -424,7 +434,7 @@ export class TrainingJob
 
 	/** Begins or takes up the decision on a round's sum, the last one of which only certifies the last result. */
 	#open(out: Collector, start: Checkpoint, nowMs: number): Round {
-		const { self, rounds, timing = DEFAULT_TIMING, beaconKey } = this.#options;
+		const { self, rounds, timing = DEFAULT_TIMING, beaconKey, isKeyNew } = this.#options;
 		const { round: number, generation } = start;
 		const isLast = number >= rounds;
 		const rules = this.#rulesFor(start);
@@ -432,7 +442,7 @@ export class TrainingJob
 		const { records = [], held = new Map() } = this.#restored.sums.get(number) ?? {};
 		const slot = stepSlot(this.#options, number);
 		const leaderOf = (iteration: number) => rules.leaderOf(iteration);
-		const named = { self, slot, electorate, leaderOf, beaconKey };
+		const named = { self, slot, electorate, leaderOf, beaconKey, isKeyNew };
 		const decision = { ...named, timing, linked: this.#alive, records, held };
 		const sum =
 			rules.tree === undefined || isLast
@@ -447,6 +457,7 @@ export class TrainingJob
 		const empty = {
 			decidedMs: undefined,
 			opened: undefined,
+			voided: undefined,
 			beacon: undefined,
 			released: undefined,
 			leader: undefined,
@@ -537,7 +548,7 @@ export class TrainingJob
 			case "spoiled": {
 				const iteration = round.sum.value?.sum?.iteration ?? 0;
 				const voided = { iteration, lost: this.#survivorsOf(round), offenders: [output.offender] };
-				this.#void(out, round, voided, nowMs);
+				this.#voidWithBeacon(out, round, voided, nowMs);
 			}
 		}
 	}
@@ -632,6 +643,7 @@ export class TrainingJob
 		if (round === undefined || result instanceof Error || result.kind !== "drawn") return;
 		round.beacon = result.beacon;
 		if (round.opened !== undefined) this.#apply(out, number, round.opened, nowMs);
+		else if (round.voided !== undefined) this.#voidWithBeacon(out, round, round.voided, nowMs);
 	}
 
 	#apply(out: Collector, number: number, opened: Released, nowMs: number): void {
@@ -651,7 +663,7 @@ export class TrainingJob
 		const { screening, survivors, beacon } = released;
 		if (screening?.sound === false) {
 			const offenders = screening.offenders.map(({ peer }) => peer);
-			this.#void(out, round, { iteration: released.iteration, lost: survivors, offenders }, nowMs);
+			this.#voidWithBeacon(out, round, { iteration: released.iteration, lost: survivors, offenders }, nowMs);
 			return;
 		}
 		const { members } = round.rules.electorate;
@@ -710,7 +722,22 @@ export class TrainingJob
 	/** The round's leaders brought no sum about, and no more inputs are given: nothing of it was or will be opened. */
 	#giveUp(out: Collector, round: Round, { from, givenUp }: SumValue, nowMs: number): void {
 		if (givenUp === undefined || !equalBytes(from, this.#head.previous)) return;
-		this.#void(out, round, { iteration: givenUp, coordinator: round.rules.leaderOf(givenUp) }, nowMs);
+		this.#voidWithBeacon(
+			out,
+			round,
+			{ iteration: givenUp, coordinator: round.rules.leaderOf(givenUp) },
+			nowMs,
+		);
+	}
+
+	/** Voids a round and keeps the key's beacon: a member that spoils a round must not get a predictable one for it. */
+	#voidWithBeacon(out: Collector, round: Round, why: Voided, nowMs: number): void {
+		if (this.#certified.round > round.start.round) return;
+		this.#draw(out, round.start.round, round);
+		const { beacon } = round;
+		const beaconKey = round.sum.value?.beaconKey;
+		if (beacon === "asked") round.voided = why;
+		else this.#void(out, round, { ...why, drawn: beacon && beaconKey && { beacon, beaconKey } }, nowMs);
 	}
 
 	#void(out: Collector, { start, sum }: Round, why: Omit<Voided, "generation">, nowMs: number): void {

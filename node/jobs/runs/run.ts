@@ -209,6 +209,8 @@ export interface StartedJob<Plan extends JobPlan = JobPlan> extends Generation<P
 	readonly later: readonly Generation<Plan>[];
 	/** Beacon of the start. */
 	readonly seed: Uint8Array;
+	/** The federation's key that gave that beacon; absent where the job began without one. */
+	readonly beaconKey?: Uint8Array | undefined;
 	/** Of the model that the job goes on from, where it names one. */
 	readonly startingParameters: Float32Array | undefined;
 	/** What earlier runs of the job promised here, in order. */

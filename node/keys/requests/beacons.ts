@@ -38,6 +38,8 @@ export class KeyBeacons implements JobBeacons {
 	constructor(options: KeyBeaconsOptions, driver: () => RequestDriver) {
 		this.#options = options;
 		this.#driver = driver;
+		// A key from the store is no news: a restart must not let leaders omit it again.
+		this.#note(Number.NEGATIVE_INFINITY);
 	}
 
 	keyAmong(members: ReadonlySet<PeerId>): Uint8Array | undefined {
@@ -49,10 +51,14 @@ export class KeyBeacons implements JobBeacons {
 
 	/** The federation's key has another epoch, or is another one. */
 	keyChanged(): void {
+		this.#note(this.#options.nowMs());
+	}
+
+	#note(sinceMs: number): void {
 		const keyset = this.#options.key()?.keyset;
 		const key = keyset && publicKey(keyset, "beacon");
 		if (key !== undefined && this.#known !== undefined && equalBytes(this.#known.key, key)) return;
-		this.#known = key && { key, sinceMs: this.#options.nowMs() };
+		this.#known = key && { key, sinceMs };
 	}
 
 	get isSettled(): boolean {

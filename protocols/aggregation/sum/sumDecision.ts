@@ -10,7 +10,6 @@ import {
 	Decision,
 	type DecisionMessage,
 	type DecisionSink,
-	type Electorate,
 	type Kept,
 	Pace,
 	type QuorumRule,
@@ -19,8 +18,9 @@ import {
 	type Slot,
 } from "../../decision/index.ts";
 import type { EffectCollector } from "../../effects.ts";
+import { type BeaconKeyOptions, expectedKey, isAcceptableKey, lacksKeyHolders } from "./beaconKey.ts";
 import type { SumMessage, SumRecord } from "./sumMessages.ts";
-import { type SumValue, valueHash } from "./sumValue.ts";
+import { isWellFormed, type SumValue, valueHash } from "./sumValue.ts";
 
 /** When a leader is given up, in milliseconds. */
 export interface LeaderTiming {
@@ -66,10 +66,9 @@ export interface Generations {
 	readonly latest: () => number;
 }
 
-export interface SumDecisionOptions {
+export interface SumDecisionOptions extends BeaconKeyOptions {
 	readonly self: SigningKey;
 	readonly slot: Slot;
-	readonly electorate: Electorate;
 	/** By default q of all members. */
 	readonly isQuorum?: QuorumRule | undefined;
 	readonly leaderOf: (iteration: number) => PeerId;
@@ -83,8 +82,6 @@ export interface SumDecisionOptions {
 	readonly mostSessions?: number | undefined;
 	/** Who works on the steps may change with a step; absent where they stay the same. */
 	readonly generations?: Generations | undefined;
-	/** The federation's key that is to give the step's beacon, with these members linked; none where it cannot. */
-	readonly beaconKey?: ((linked: ReadonlySet<PeerId>) => Uint8Array | undefined) | undefined;
 }
 
 /** A record to write; `held` must be stored, sealed, before it. */
@@ -204,7 +201,7 @@ export class SumDecision {
 	get isWanted(): boolean {
 		const decision = this.#decision;
 		if (this.#from === undefined || decision.certificate !== undefined) return false;
-		if (this.#withoutSum(this.iteration) !== undefined) return false;
+		if (this.#withoutSum(this.iteration) !== undefined || this.#lacksKeyHolders) return false;
 		if (!decision.leads || !decision.isFree || decision.hasSkipped || !this.#isQuorum(this.#alive))
 			return false;
 		return decision.notarized === undefined || !this.#holds(this.#valueNamed(decision.notarized));
@@ -230,7 +227,17 @@ export class SumDecision {
 		const { isLast, mostSessions = Number.POSITIVE_INFINITY } = this.#options;
 		if (this.#from === undefined) return undefined;
 		if (isLast) return { from: this.#from };
-		return iteration < mostSessions ? undefined : { from: this.#from, givenUp: iteration };
+		return iteration < mostSessions ? undefined : { from: this.#from, givenUp: iteration, ...this.#key };
+	}
+
+	/** The part of a proposed value that names the source of its beacon. */
+	get #key(): Pick<SumValue, "beaconKey"> {
+		const beaconKey = expectedKey(this.#options, this.#alive);
+		return beaconKey === undefined ? {} : { beaconKey };
+	}
+
+	get #lacksKeyHolders(): boolean {
+		return !this.#options.isLast && lacksKeyHolders(this.#options, this.#alive);
 	}
 
 	/** Names a sum that starts from where this member does. */
@@ -267,7 +274,9 @@ export class SumDecision {
 			if (message.iteration !== this.iteration) this.compare(from, message.iteration, out);
 			return;
 		}
-		this.#told = new Map(message.values.map((value) => [toHex(valueHash(value)), value]));
+		this.#told = new Map(
+			message.values.filter(isWellFormed).map((value) => [toHex(valueHash(value)), value]),
+		);
 		this.#decision.receive(from, message.message, this.#sink(out));
 		// A certificate may have come without what it is about; what the leader proposes may be acceptable later.
 		const { value: decided, notarized, proposed } = this.#decision;
@@ -317,7 +326,9 @@ export class SumDecision {
 	/** There is a sum to be made, and too few are connected for it. */
 	get #isShort(): boolean {
 		const { iteration } = this;
-		return this.isFree && this.#withoutSum(iteration) === undefined && !this.#candidates.canSum(iteration);
+		if (!this.isFree) return false;
+		if (this.#lacksKeyHolders) return true;
+		return this.#withoutSum(iteration) === undefined && !this.#candidates.canSum(iteration);
 	}
 
 	wake(): void {
@@ -364,29 +375,17 @@ export class SumDecision {
 
 	#isAcceptable(hash: Uint8Array): boolean {
 		const only = this.#withoutSum(this.iteration);
-		if (only !== undefined) {
-			this.learn(only);
-			return equalBytes(hash, valueHash(only));
-		}
+		if (only !== undefined) this.learn(only);
 		const value = this.#valueNamed(hash);
-		if (value?.sum === undefined || this.#from === undefined || !equalBytes(value.from, this.#from))
-			return false;
+		if (value === undefined || this.#from === undefined || !equalBytes(value.from, this.#from)) return false;
+		if (only !== undefined && this.#options.isLast) return equalBytes(hash, valueHash(only));
+		if (!isAcceptableKey(this.#options, this.#alive, value.beaconKey)) return false;
+		if (only !== undefined) return value.givenUp === only.givenUp;
 		return (
+			value.sum !== undefined &&
 			this.#isKnownGeneration(value.generation) &&
-			this.#isKnownKey(value.beaconKey) &&
 			this.#candidates.holds(value.sum)
 		);
-	}
-
-	/**
-	 * A leader may leave the key out, as it must where too few of its holders are linked: it knows neither beacon before
-	 * the sum is decided, so that the choice is worth nothing to it.
-	 */
-	#isKnownKey(key: Uint8Array | undefined): boolean {
-		if (key === undefined) return true;
-		const { beaconKey, electorate } = this.#options;
-		const known = beaconKey?.(new Set(electorate.members));
-		return known !== undefined && equalBytes(key, known);
 	}
 
 	#isKnownGeneration(generation: number | undefined): boolean {
@@ -405,7 +404,7 @@ export class SumDecision {
 	}
 
 	#offer(iteration: number): Uint8Array | undefined {
-		if (this.#from === undefined) return undefined;
+		if (this.#from === undefined || this.#lacksKeyHolders) return undefined;
 		const only = this.#withoutSum(iteration);
 		if (only !== undefined) {
 			this.learn(only);
@@ -414,11 +413,10 @@ export class SumDecision {
 		const sum = this.#candidates.offer(iteration);
 		if (sum === undefined || !this.#candidates.isConfirmed(sum)) return undefined;
 		const { present, latest } = this.#options.generations ?? { present: 0, latest: () => 0 };
-		const beaconKey = this.#options.beaconKey?.(this.#alive);
 		const value = {
 			...this.valueOf(sum),
 			...(latest() > present ? { generation: latest() } : {}),
-			...(beaconKey === undefined ? {} : { beaconKey }),
+			...this.#key,
 		};
 		this.learn(value);
 		return valueHash(value);

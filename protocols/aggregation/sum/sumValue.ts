@@ -25,11 +25,17 @@ export const sumValueSchema = z.strictObject({
 
 export type SumValue = z.infer<typeof sumValueSchema>;
 
-/** The 32 bytes that are voted on. */
+/** The 32 bytes that are voted on. They cover every field of a value that {@link isWellFormed}. */
 export function valueHash({ from, sum, givenUp, generation, beaconKey }: SumValue): Uint8Array {
-	if (givenUp !== undefined) return hashFields("althing/step-given-up/1", from, givenUp);
+	const key = beaconKey === undefined ? [] : [beaconKey];
+	if (givenUp !== undefined) return hashFields("althing/step-given-up/1", from, givenUp, ...key);
 	if (sum === undefined) return hashFields("althing/step/1", from);
 	const next = generation === undefined ? [] : [generation];
-	const key = beaconKey === undefined ? [] : [beaconKey];
 	return hashFields("althing/step/1", from, sum.iteration, sum.proposalHash, ...next, ...key);
+}
+
+/** Whether a value has no field that its hash leaves out: any member could add one to a value that others voted for. */
+export function isWellFormed({ sum, givenUp, generation, beaconKey }: SumValue): boolean {
+	if (givenUp !== undefined) return sum === undefined && generation === undefined;
+	return sum !== undefined || (generation === undefined && beaconKey === undefined);
 }

@@ -340,6 +340,22 @@ describe("the federation's key", () => {
 		expect(iterationOf(job)).toBe(0);
 	});
 
+	test("that arrives after the leader proposed a start without it costs no timeout", () => {
+		const { leader } = new AgreementSimulation();
+		let hasProposed = false;
+		const job = new AgreementSimulation({
+			beaconKey: (index) => (index === leader && !hasProposed ? undefined : key),
+		});
+		job.simulation.intercept(({ message }) => {
+			hasProposed ||= message.kind === "decision";
+			return undefined;
+		});
+		job.run();
+		expect(job.agreed.start.beaconKey).toEqual(key);
+		expect(iterationOf(job)).toBe(1);
+		expect(job.simulation.nowMs).toBeLessThan(2000);
+	});
+
 	test("is not left out by a leader that would rather choose whose nonces count", () => {
 		const { leader } = new AgreementSimulation();
 		const job = new AgreementSimulation({ beaconKey: (index) => (index === leader ? undefined : key) });

@@ -190,10 +190,7 @@ export class AgreementSimulation {
 		const promises = [...durable];
 		const agreement = new JobAgreement({
 			...this.#options,
-			beaconKey: () => {
-				const key = this.#beaconKey(index);
-				return key && { key, isSettled: true };
-			},
+			beaconKey: () => this.#beaconKey(index),
 			proposal: proposalAmong(promises) ?? this.proposal,
 			self: this.keys[index] as SigningKey,
 			promises,

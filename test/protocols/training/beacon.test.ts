@@ -48,18 +48,6 @@ describe("beacons that the federation's key gives", () => {
 		}
 	});
 
-	test("are the survivors' seeds, as before, where the leader knows of no key", () => {
-		const job = keyed({ roundsPerEpoch: 1, rounds: 6 }, (index) => (index === 2 ? undefined : KEY));
-		job.run(120_000);
-		const results = job.check();
-		expect(results).toHaveLength(6);
-		const [without, drawn] = [true, false].map((isOther) =>
-			results.filter(({ coordinator }) => (coordinator === job.peer(2)) === isOther),
-		);
-		expect(without?.every(({ beaconKey }) => beaconKey === undefined)).toBe(true);
-		expectDrawn(drawn ?? []);
-	});
-
 	test("come into use in the middle of a job, when there is a key", () => {
 		const job: JobSimulation = keyed({ rounds: 8 }, (index) =>
 			job.simulation.nowMs > 1_000 + 100 * index ? KEY : undefined,
@@ -111,5 +99,85 @@ describe("beacons that the federation's key gives", () => {
 		const results = job.check();
 		expect(results).toHaveLength(4);
 		expectDrawn(results);
+	});
+});
+
+describe("a leader cannot choose a weaker beacon", () => {
+	const firstLeader = (settings: JobSimulationOptions = {}) => keyed(settings).coordinator;
+
+	test.each([
+		["omits the key", undefined],
+		["names another key", new Uint8Array(32).fill(7)],
+	])("one that %s gets no votes, and the next leader's round has the key's beacon", (_, named) => {
+		const cheater = firstLeader();
+		const job = keyed({ rounds: 2, roundsPerEpoch: 1 }, (index) => (index === cheater ? named : KEY));
+		job.run(120_000);
+		const results = job.check();
+		expectDrawn(results);
+		expect(results[0]?.attempt).toBe(1);
+	});
+
+	test("nor can the combiner of a tree", () => {
+		const settings = { members: 12, corruption: 1, minimumSurvivors: 3, rounds: 1 };
+		const cheater = firstLeader(settings);
+		const job = new JobSimulation({
+			...settings,
+			configure: (options, index) => ({
+				...options,
+				tree: { cohortSize: 4, toleratedDropout: 0.25 },
+				beaconKey: () => (index === cheater ? undefined : KEY),
+			}),
+		});
+		job.run(120_000, () => job.results().length > 0);
+		expect(job.results()).toHaveLength(1);
+		expectDrawn(job.results());
+	});
+
+	test("while the key is new to the voters, a leader that lacks it loses no iteration", () => {
+		const late = firstLeader();
+		const job = new JobSimulation({
+			rounds: 1,
+			configure: (options, index) => ({
+				...options,
+				beaconKey: () => (index === late ? undefined : KEY),
+				isKeyNew: () => true,
+			}),
+		});
+		job.run();
+		const [result] = job.check();
+		expect([result?.attempt, result?.beaconKey]).toEqual([0, undefined]);
+	});
+});
+
+describe("with fewer key holders connected than the threshold", () => {
+	/** All five hold the key, all five are needed, and one is down. */
+	function short(corruption: number) {
+		const job = new JobSimulation({
+			rounds: 1,
+			corruption,
+			configure: (options) => ({
+				...options,
+				beaconKey: (holders) => (holders.size === 5 ? KEY : undefined),
+			}),
+		});
+		const absent = (job.coordinator + 1) % 5;
+		job.crash(absent);
+		return { job, absent };
+	}
+
+	test("a round waits and collects no input, if any member may be corrupt", () => {
+		const { job, absent } = short(1);
+		job.run(60_000);
+		expect([...job.sent.keys()].filter((key) => key.endsWith("/input"))).toEqual([]);
+		expect(job.job(job.coordinator).wait?.step).toBe("beacon");
+		job.restart(absent);
+		job.run(120_000);
+		expectDrawn(job.check());
+	});
+
+	test("a round continues without the key, if the charter assumes no corrupt member", () => {
+		const { job } = short(0);
+		job.run(60_000);
+		expect(job.check()[0]?.beaconKey).toBeUndefined();
 	});
 });

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import type { ScreenStatement } from "../../../protocols/aggregation/messages.ts";
 import type { ScreeningRules } from "../../../protocols/aggregation/screening/outcome.ts";
 import { signStatement } from "../../../protocols/aggregation/statements.ts";
-import { contributionOf, JobSimulation, type JobSimulationOptions } from "./jobSimulation.ts";
+import { contributionOf, drawnBeacon, JobSimulation, type JobSimulationOptions } from "./jobSimulation.ts";
 
 const LENGTH = 20;
 /** What contributionOf makes is shorter: 20 coordinates of at most 255,000. */
@@ -11,6 +11,8 @@ const NORM_BOUND = 255_000 * Math.sqrt(LENGTH);
 
 /** With it everybody is told projections of every input, and leaves nobody out for them yet. */
 const TELLING = { reputation: { attackers: 1, scores: new Float64Array() } };
+
+const KEY = new Uint8Array(32).fill(6);
 
 function screenedJob(settings: JobSimulationOptions, rules: Partial<ScreeningRules> = {}): JobSimulation {
 	return new JobSimulation({
@@ -21,6 +23,7 @@ function screenedJob(settings: JobSimulationOptions, rules: Partial<ScreeningRul
 		configure: (options) => ({
 			...options,
 			modulusBits: 32,
+			beaconKey: () => KEY,
 			screening: () => ({ coordinates: LENGTH, privateInputs: true, normBound: NORM_BOUND, ...rules }),
 		}),
 	});
@@ -80,6 +83,7 @@ test("a sum that rests on a lie is void, and its author out of the rounds that f
 	job.run();
 	const results = job.check();
 	expect(results.map(({ outcome }) => outcome)).toEqual(["void", "released", "released"]);
+	expect(results[0]).toMatchObject({ beaconKey: KEY, beacon: drawnBeacon(KEY, 0) });
 	for (const { excluded } of results) expect(excluded).toEqual([job.peer(OFFENDER)]);
 });
 
@@ -221,7 +225,7 @@ test("no more than three screenings reveal something of an input: then the round
 	job.run(600_000);
 	const [first, second] = job.check();
 	expect([...stated]).toEqual([0, 1, 2]);
-	expect(first).toMatchObject({ outcome: "void", attempt: 3 });
+	expect(first).toMatchObject({ outcome: "void", attempt: 3, beaconKey: KEY, beacon: drawnBeacon(KEY, 0) });
 	expect(first?.lost).toBeUndefined();
 	expect(second).toMatchObject({ outcome: "released", attempt: 0 });
 	expect(leaders).toHaveLength(3);

@@ -484,6 +484,7 @@ function machineOf(
 		blobs,
 		random: randomBytes,
 		timing: patientTiming(spec, timing),
-		beaconKey: beacons && ((linked) => beacons.keyAmong(linked)),
+		beaconKey: beacons && ((members) => beacons.keyAmong(members)),
+		isKeyNew: () => job.beaconKey === undefined && beacons?.isSettled === false,
 	});
 }
