@@ -14,13 +14,25 @@ export type { FieldName };
 /** Place of a vector among all of a circuit. */
 export type Register = number;
 
+/** Integers from `least` to `largest`, both included. */
+export interface Range {
+	readonly least: bigint;
+	readonly largest: bigint;
+}
+
 export type Instruction =
 	/**
 	 * What one party shares with all under a name.
 	 * @property party its place among the parties
-	 * @property bits nothing is done with anybody's inputs before these are checked to be 0 and 1
+	 * @property range least and largest value, decimal. Three or more parties share such an input bit by bit, and use no
+	 *   input before all bits are checked
 	 */
-	| { readonly op: "input"; readonly party: number; readonly name: string; readonly bits?: true }
+	| {
+			readonly op: "input";
+			readonly party: number;
+			readonly name: string;
+			readonly range?: readonly [string, string];
+	  }
 	/** What the stage before kept on shares. */
 	| { readonly op: "carried"; readonly name: string }
 	/** Public. Decimal: canonical encodings have no integers of this size. */
@@ -59,15 +71,21 @@ export type Instruction =
 	/** Public elements, uniform in the field, that nobody knew before all had shared their inputs. */
 	| { readonly op: "coins" }
 	/**
-	 * `from`, once `zeros`, public, is 0 throughout; if it is not, the computation ends, and `party` is named for it where
-	 * it could only be that one.
+	 * `from`, once the public vector `zeros` is 0 throughout. Otherwise the computation ends and names `party`.
+	 * @property bounds the check bounds every element of `from`, which then counts as validated (openingCheck.ts)
 	 */
-	| { readonly op: "require"; readonly from: Register; readonly zeros: Register; readonly party?: number }
+	| {
+			readonly op: "require";
+			readonly from: Register;
+			readonly zeros: Register;
+			readonly party: number;
+			readonly bounds?: true;
+	  }
 	/** Shared bits, 0 or 1, that nobody knows. */
 	| { readonly op: "randomBits" }
 	/** Shared integers that nobody knows, which hide any integer of so many bits when they are added to it. */
 	| { readonly op: "masks"; readonly bits: number }
-	/** What was shared becomes public. The program sees to it that this reveals nothing. */
+	/** What was shared becomes public. openingCheck.ts requires a mask, or a verdict on one party's own inputs. */
 	| { readonly op: "open"; readonly from: Register }
 	/** Of public integers in [0, p): bits `first` to `first + count - 1`, lowest first, one element after another. */
 	| { readonly op: "bitsOf"; readonly from: Register; readonly first: number; readonly count: number }
@@ -99,6 +117,11 @@ export interface Circuit {
 	readonly kept: Readonly<Record<string, Register>>;
 	/** By name: what is opened at the end. */
 	readonly outputs: Readonly<Record<string, Output>>;
+}
+
+/** Whether inputs are validated. Two parties are semi-honest, and skip all input checks. */
+export function checksInputs({ parties }: Pick<Circuit, "parties">): boolean {
+	return parties > 2;
 }
 
 /** SHA-256: two parties that compute differently find out before they share anything. */

@@ -14,13 +14,18 @@ import { AlthingError } from "../../crypto/error.ts";
 import { STATISTICAL_BITS } from "../../crypto/fields/pseudorandomSharing.ts";
 import {
 	type Circuit,
+	checksInputs,
 	type FieldName,
 	type Instruction,
 	MOST_PARTIES_WITH_INTEGERS,
 	type Output,
+	type Range,
 	type Register,
 	SIGNED_BITS,
 } from "./circuit.ts";
+
+/** Inputs are doubles, which hold integers up to this exactly. */
+const WIDEST_RANGE = 2n ** 53n;
 
 /** A vector in a circuit under construction. */
 export interface Vector {
@@ -42,13 +47,26 @@ export class CircuitBuilder {
 		this.parties = parties;
 	}
 
-	input(party: number, name: string, length: number): Vector {
-		return this.#add({ op: "input", party, name }, length, false);
+	/** False between two parties, who are semi-honest. */
+	get checksInputs(): boolean {
+		return checksInputs(this);
 	}
 
-	/** An input that everybody checks to be 0s and 1s. */
+	/** @param range validated for each element. Without one, the input may only be added into outputs (openingCheck.ts) */
+	input(party: number, name: string, length: number, range?: Range): Vector {
+		if (range === undefined) return this.#add({ op: "input", party, name }, length, false);
+		const { least, largest } = range;
+		if (largest < least || largest - least > WIDEST_RANGE)
+			throw new AlthingError(
+				"mpc.number_too_large",
+				`The input "${name}" has an empty range, or one wider than 2^53. Narrow the bounds, or ask for fewer records.`,
+			);
+		return this.#add({ op: "input", party, name, range: [String(least), String(largest)] }, length, false);
+	}
+
+	/** An input that is validated to be 0s and 1s. */
 	inputBits(party: number, name: string, length: number): Vector {
-		return this.#add({ op: "input", party, name, bits: true }, length, false);
+		return this.input(party, name, length, { least: 0n, largest: 1n });
 	}
 
 	carried(name: string, length: number): Vector {
@@ -153,21 +171,16 @@ export class CircuitBuilder {
 	}
 
 	/**
-	 * The vector, for what may be opened of it only if `zeros` is 0 throughout.
-	 * @param party that is named where it is not, if it could only be that one
+	 * The vector, released only if `zeros` is 0 throughout. Otherwise the computation ends and names the party.
+	 * @param zeros opened, and computed from that party's inputs alone
 	 */
-	require(from: Vector, zeros: Vector, party?: number): Vector {
-		requirePublic(zeros);
-		return this.#add(
-			{
-				op: "require",
-				from: from.register,
-				zeros: zeros.register,
-				...(party === undefined ? {} : { party }),
-			},
-			from.length,
-			from.isPublic,
-		);
+	require(from: Vector, zeros: Vector, party: number): Vector {
+		return this.#required(from, zeros, { party });
+	}
+
+	/** As {@link require}, for a check that bounds every element of an input without a range. */
+	requireBounded(from: Vector, zeros: Vector, party: number): Vector {
+		return this.#required(from, zeros, { party, bounds: true });
 	}
 
 	randomBits(length: number): Vector {
@@ -221,6 +234,12 @@ export class CircuitBuilder {
 			kept: this.#kept,
 			outputs: this.#outputs,
 		};
+	}
+
+	#required(from: Vector, zeros: Vector, check: { readonly party: number; readonly bounds?: true }): Vector {
+		requirePublic(zeros);
+		const instruction = { op: "require", from: from.register, zeros: zeros.register, ...check } as const;
+		return this.#add(instruction, from.length, from.isPublic);
 	}
 
 	get #makesIntegersOfBits(): boolean {

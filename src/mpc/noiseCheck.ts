@@ -6,8 +6,8 @@ import { NOISE } from "./stageCircuit.ts";
 
 /**
  * Follows what depends on records from stage to stage. Vectors that a program opens under a mask of its own are no
- * outputs: what it works out with them counts as depending on what was masked. Without a mask nothing of the records is
- * opened on the way, noise or not: a stage that begins again after a crash would open a second draw, unpaid for.
+ * outputs: what it works out with them counts as depending on what was masked. openingCheck.ts refuses any other
+ * opening, noised or not: a stage that begins again after a crash would open a second draw, unpaid for.
  * @param noised registers of each stage that have their noise
  * @throws AlthingError `mpc.malformed_program` naming the output
  */
@@ -16,7 +16,6 @@ export function requireNoised(
 ): void {
 	let keptBare = new Set<string>();
 	for (const { circuit, noised } of stages) {
-		requireMasked(circuit);
 		const isBare: boolean[] = [];
 		for (const [register, instruction] of circuit.instructions.entries())
 			isBare.push(
@@ -30,28 +29,6 @@ export function requireNoised(
 					`The program would open "${name}" without the noise that this job promises; run it with privacy mechanism none, or ask for another program.`,
 				);
 		keptBare = new Set(Object.entries(circuit.kept).flatMap(([name, from]) => (isBare[from] ? [name] : [])));
-	}
-}
-
-/** @throws AlthingError `mpc.malformed_program` where something of the records is opened on the way as it is */
-function requireMasked({ instructions }: Circuit): void {
-	const tells: boolean[] = [];
-	const isMasked: boolean[] = [];
-	for (const instruction of instructions) {
-		const operands = operandsOf(instruction);
-		const { op } = instruction;
-		tells.push(op === "input" || op === "carried" || operands.some((from) => tells[from]));
-		isMasked.push(
-			op === "masks" ||
-				op === "random" ||
-				op === "randomBits" ||
-				(op !== "open" && operands.some((from) => isMasked[from])),
-		);
-		if (op === "open" && tells[instruction.from] && !isMasked[instruction.from])
-			throw new AlthingError(
-				"mpc.malformed_program",
-				"The program would open something of the records before its stage ends, without a mask; make it an output.",
-			);
 	}
 }
 

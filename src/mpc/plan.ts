@@ -19,11 +19,13 @@ import { accountedDelta, LARGEST_SAMPLER_DISTANCE, slackEpsilon } from "../priva
 import { type Circuit, circuitHash, MOST_PARTIES_WITH_INTEGERS } from "./circuit.ts";
 import { committeeSize, drawCommittee } from "./committee.ts";
 import { type ComputingHost, PartyHost } from "./execution/host.ts";
+import { BITS_PER_CHECK, checkedBits } from "./execution/inputs.ts";
 import { preparationMessages } from "./execution/pairs/pairTraffic.ts";
 import { needsEncryption } from "./execution/pairs/preparedProducts.ts";
 import { ringFor } from "./execution/party.ts";
 import { largestTurnOf, scheduleOf } from "./execution/schedule.ts";
 import { requireNoised } from "./noiseCheck.ts";
+import { requireSafeOpenings } from "./openingCheck.ts";
 import type { Opened } from "./program.ts";
 import { readResult } from "./result.ts";
 import { programOf, type ResolvedMpcJob } from "./specification.ts";
@@ -42,7 +44,7 @@ interface PlannedStage {
 	readonly event: PrivacyEvent | undefined;
 	/** Charged to delta beside it. */
 	readonly extraDelta: number;
-	/** Elements of all its vectors. */
+	/** Its memory, in elements of vectors. */
 	readonly elements: number;
 	/** Of the largest message to one party. */
 	readonly largestTurn: number;
@@ -96,6 +98,7 @@ export function planMpc(spec: ResolvedMpcJob, who: Participation): MpcPlan {
 		);
 	const stages = committee === undefined ? all : circuitsOf(spec, { parties, contributors });
 	if (parties > MOST_PARTIES_WITH_INTEGERS) requireMemory(stages, who, parties);
+	for (const { circuit } of stages) requireSafeOpenings(circuit);
 	if (spec.privacy.mechanism !== "none") requireNoised(stages);
 	// Noise is drawn by those who compute, whose honest majority is all that is counted on.
 	const drawing = {
@@ -165,6 +168,12 @@ function elementsOf({ lengths }: Circuit): number {
 	return lengths.reduce((sum, length) => sum + length, 0);
 }
 
+/** The memory of input bits, in elements of vectors: a bit takes half as much, and three times as much while it is checked. */
+function inputCheckElements(circuit: Circuit): number {
+	const bits = checkedBits(circuit);
+	return Math.ceil(bits / 2) + 3 * Math.min(bits, BITS_PER_CHECK);
+}
+
 /** Fractions and comparisons: dear enough for many to leave them to a few. */
 function takesBits({ instructions }: Circuit): boolean {
 	return instructions.some(({ op }) => op === "randomBits");
@@ -221,7 +230,7 @@ export function withNoise(
 		noise: [],
 		event: undefined,
 		extraDelta: 0,
-		elements: elementsOf(circuit),
+		elements: elementsOf(circuit) + inputCheckElements(circuit),
 		...(circuit.parties === 2 ? betweenTwo(circuit) : { largestTurn: largestTurnOf(circuit) }),
 	}));
 	const count = stages.reduce((sum, { vectors }) => sum + vectors.length, 0);

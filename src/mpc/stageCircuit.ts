@@ -1,6 +1,6 @@
 /** The circuit of one stage under construction, with what all programs need beside arithmetic: inputs and noise. */
 import { AlthingError } from "../../crypto/error.ts";
-import type { FieldName, Register } from "./circuit.ts";
+import type { FieldName, Range, Register } from "./circuit.ts";
 import { CircuitBuilder, type Vector } from "./circuitBuilder.ts";
 
 /** Of a vector that is noised before it may be opened. */
@@ -51,12 +51,12 @@ export class StageCircuit extends CircuitBuilder {
 		return this.#noisedRegisters;
 	}
 
-	/** One vector of each organization with records, in order. */
-	inputs(name: string, length: number): Vector[] {
-		return Array.from({ length: this.contributors }, (_, party) => this.input(party, name, length));
+	/** One vector of each organization with records, in order. @param range as for {@link input} */
+	inputs(name: string, length: number, range?: Range): Vector[] {
+		return Array.from({ length: this.contributors }, (_, party) => this.input(party, name, length, range));
 	}
 
-	/** The sum of one vector of each organization with records. */
+	/** The sum of one unvalidated vector of each organization with records. It may only be added into outputs. */
 	sumOfInputs(name: string, length: number): Vector {
 		return this.combine(this.inputs(name, length).map((vector) => [vector, 1n]));
 	}

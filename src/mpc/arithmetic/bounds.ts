@@ -1,76 +1,113 @@
 /**
- * Numbers that are known to be within their range. What hides a number that is compared or rounded is sized for its
- * range: a sum to which somebody added far more than it may would come back multiplied with others' numbers, and stand
- * out. So sums of inputs are held to their range before they are factors.
+ * Input validation in circuits. The mask of a rounding or comparison is sized for a range, and a value outside of it shows
+ * through. So each party's own inputs are validated before they meet anybody else's. A verdict then depends on the accused
+ * party alone: an honest party passes whatever the others share, and a cheater learns nothing from it.
  */
-import type { Vector } from "../circuitBuilder.ts";
-import { isAtLeast } from "./comparison.ts";
+import type { Range } from "../circuit.ts";
+import type { CircuitBuilder, Vector } from "../circuitBuilder.ts";
+import type { StageCircuit } from "../stageCircuit.ts";
+import { bitsToHold, overflowOf } from "./comparison.ts";
 import { Numbers } from "./numbers.ts";
 
 /**
- * The same numbers; the computation ends, and opens nothing, where one is out of its range.
- * Rounds: of a comparison, and 1. Openings: of a comparison with two thresholds, and 2 each.
+ * One input of each organization with records, by place. Each value is shared bit by bit and is exactly in the range.
+ * @param range in units of 2^-fraction
  */
-export function heldToRange(x: Numbers): Numbers {
-	return new Numbers(x.circuit, x.circuit.require(x.vector, rangeErrors(x)), x.fraction, x.range);
+export function boundedInputs(
+	circuit: StageCircuit,
+	name: string,
+	length: number,
+	range: Range,
+	fraction = 0,
+): Numbers[] {
+	return circuit.inputs(name, length, range).map((vector) => new Numbers(circuit, vector, fraction, range));
 }
 
-/** Bits of a random factor: an input out of bounds is overlooked with one chance in so many powers of two. */
-const FACTOR_BITS = 28;
-const FACTORS_PER_COIN = 4;
+/** The element-wise sum of all organizations' vectors. */
+export function sumOf(vectors: readonly Numbers[]): Numbers {
+	return vectors.reduce((sum, one) => sum.plus(one));
+}
 
 /**
- * One party's inputs, too many to look at each: together they are no longer than they may be. So none is further out of
- * its range than by the root of their number, which what hides the others' numbers has room for; otherwise the
- * computation ends, and names the party.
- *
- * Their sum, each times a random factor that nobody knew before, is small only if each is below 2^55 (but for a chance of
- * 2^-28, of 2^-17 for millions of inputs). The sum of their squares is then the true one: it does not wrap around.
- * Rounds: of a comparison, and 2. Openings: of two comparisons for all together.
+ * A party's inputs, released only if an equation among them holds. Otherwise the computation ends and names the party.
+ * Rounds: 1. Two parties skip the check.
+ * @param zeros computed from that party's inputs alone, and 0 throughout if it is honest
  */
-export function heldToLength(inputs: readonly Numbers[], party: number): readonly Numbers[] {
-	const larger = (a: bigint, b: bigint) => (a > b ? a : b);
-	const magnitudes = inputs.map(({ range: { least, largest } }) => larger(largest, -least));
-	const most = magnitudes.reduce(larger);
-	const all = Numbers.join(inputs.map((x, i) => x.asFraction(0).scaled(most / magnitudes[i]!)));
-	const { circuit, vector, length } = all;
-	const room = 125 - 3 * Math.ceil(Math.log2(length)) - 2 * most.toString(2).length;
-	const bits = Math.min(FACTOR_BITS, Math.floor(room / 2) - 1);
-	const coins = circuit.coins(Math.ceil(length / FACTORS_PER_COIN));
-	const factors = circuit.matmul(
-		circuit.bitsOf(coins, 0, FACTORS_PER_COIN * bits),
-		circuit.constant(Array.from({ length: bits }, (_, bit) => 2n ** BigInt(bit))),
-		{ rows: coins.length * FACTORS_PER_COIN, inner: bits, columns: 1 },
-	);
-	const shape = { rows: 1, inner: length, columns: 1 };
-	const chosen = circuit.gather(
-		factors,
-		Array.from({ length }, (_, i) => i),
-	);
-	const mixed = BigInt(length) * most * 2n ** BigInt(bits);
-	const sum = new Numbers(circuit, circuit.matmul(chosen, vector, shape), 0, {
-		least: -mixed,
-		largest: mixed,
-	});
-	const squares = new Numbers(circuit, circuit.matmul(vector, vector, shape), 0, {
-		least: 0n,
-		largest: BigInt(length) * most * most,
-	});
-	const errors = circuit.join([rangeErrors(sum), rangeErrors(squares)]);
+export function heldToZeros(inputs: readonly Numbers[], zeros: Vector, party: number): readonly Numbers[] {
+	const { circuit } = inputs[0]!;
+	if (!circuit.checksInputs) return inputs;
+	const verdict = circuit.open(zeros);
 	return inputs.map(
-		(x) => new Numbers(circuit, circuit.require(x.vector, errors, party), x.fraction, x.range),
+		({ vector, fraction, range }) =>
+			new Numbers(circuit, circuit.require(vector, verdict, party), fraction, range),
 	);
 }
 
-/** Public: 0 throughout where every number is within its range. */
-function rangeErrors(x: Numbers): Vector {
-	const { circuit, vector, length } = x;
-	const { least, largest } = x.range;
-	const width = largest - least + 1n;
-	// A comparison answers from the range alone where it can: this one is to look.
-	const anywhere = new Numbers(circuit, vector, 0, { least: least - width, largest: largest + width });
-	const sides = isAtLeast(anywhere, [least, largest + 1n]);
-	// Numbers further out give neither 0 nor 1.
-	const expected = circuit.constant(Array.from({ length }, () => [1n, 0n]).flat());
-	return circuit.open(circuit.subtract(sides.vector, expected));
+/**
+ * The sum of all organizations' counts of records. No count is negative, and each organization's counts add up to its input
+ * `records`, which is at most `largest`. So any sum of different counts is in the range of the result, too.
+ */
+export function sumOfCounts(circuit: StageCircuit, name: string, length: number, largest: number): Numbers {
+	const range = { least: 0n, largest: BigInt(largest) };
+	const counts = boundedInputs(circuit, name, length, range);
+	const totals = boundedInputs(circuit, "records", 1, range);
+	return sumOf(
+		counts.flatMap((own, party) => heldToZeros([own], own.sum().minus(totals[party]!).vector, party)),
+	);
+}
+
+/** The inputs that {@link sumOfCounts} asks an organization for. */
+export function countInputs(name: string, counts: Float64Array): Record<string, Float64Array> {
+	return { [name]: counts, records: Float64Array.of(counts.reduce((sum, count) => sum + count, 0)) };
+}
+
+/** Each random projection misses a value that is too large with probability 1/2 at most. */
+const PROJECTIONS = 48;
+/** A projection of a vector exceeds this many times its length with probability 2 exp(-64) at most (Hoeffding). */
+const PROJECTION_FACTOR = 8n;
+
+/**
+ * Vectors that are too long to share bit by bit, each released only if its Euclidean length is at most `range.largest`.
+ * Otherwise the computation ends and names its owner.
+ *
+ * This is the test of PINE (Rothblum, Omri, Chen, Talwar 2024), with comparisons under MPC in place of its proofs.
+ * Projections on random vectors of -1, 0 and 1 must be small. That bounds every element, so that the sum of squares cannot
+ * wrap around the modulus and is compared exactly. A longer vector passes with probability 2^-48 at most, and an honest
+ * one fails with less than 2^-85.
+ *
+ * Rounds: of a comparison, and 1. Openings: of 49 comparisons per vector.
+ * @param inputs one for each party from `firstParty` on; all of one length, with a range that is symmetric around 0
+ * @throws AlthingError `mpc.number_too_large`
+ */
+export function heldToLength(inputs: readonly Numbers[], firstParty = 0): readonly Numbers[] {
+	const { circuit, length } = inputs[0]!;
+	const directions = randomDirections(circuit, length);
+	return inputs.map(({ vector, fraction, range }, index) => {
+		const bits = bitsToHold(2n * PROJECTION_FACTOR * range.largest);
+		const half = 1n << BigInt(bits - 1);
+		const projections = circuit.matmul(vector, directions, { rows: 1, inner: length, columns: PROJECTIONS });
+		// The elements of a vector whose projections pass are below 2^bits.
+		const squares = new Numbers(
+			circuit,
+			circuit.matmul(vector, vector, { rows: 1, inner: length, columns: 1 }),
+			0,
+			{ least: 0n, largest: BigInt(length) << BigInt(2 * bits) },
+		);
+		const limit = range.largest ** 2n;
+		const errors = circuit.join([
+			overflowOf(circuit, circuit.combine([[projections, 1n]], half), bits),
+			overflowOf(circuit, circuit.combine([[squares.vector, -1n]], limit), bitsToHold(limit)),
+		]);
+		const bounded = circuit.requireBounded(vector, circuit.open(errors), firstParty + index);
+		return new Numbers(circuit, bounded, fraction, range);
+	});
+}
+
+/** A public matrix, length x PROJECTIONS, of -1, 0 and 1 with probabilities 1/4, 1/2 and 1/4, drawn after the inputs. */
+function randomDirections(circuit: CircuitBuilder, length: number): Vector {
+	const coins = circuit.coins(length);
+	return circuit.subtract(
+		circuit.bitsOf(coins, 0, PROJECTIONS),
+		circuit.bitsOf(coins, PROJECTIONS, PROJECTIONS),
+	);
 }

@@ -69,12 +69,32 @@ export function nearest(x: Numbers, fraction: number): Numbers {
 	});
 }
 
+/** The fewest bits that {@link overflowOf} accepts and that hold every integer from 0 to `largest`. */
+export function bitsToHold(largest: bigint): number {
+	return DIGIT_BITS * Math.ceil(largest.toString(2).length / DIGIT_BITS);
+}
+
+/**
+ * A shared vector that is 0 exactly where an element is in [0, 2^bits). Unlike a comparison it is right for every field
+ * element, but it hides only those in that range. Rounds and openings: of a comparison.
+ * @param bits from {@link bitsToHold}. With partial digits the element would be doubled first, and (p + 1) / 2 would pass
+ */
+export function overflowOf(circuit: CircuitBuilder, vector: Vector, bits: number): Vector {
+	return quotients({ circuit, vector }, [0n], bits, 0);
+}
+
 /**
  * By number and threshold, their difference over 2^lost, rounded down.
  * @param remaining bits of that quotient's magnitude
  */
-function quotients(x: Numbers, thresholds: readonly bigint[], lost: number, remaining: number): Vector {
-	const { circuit, length } = x;
+function quotients(
+	x: Pick<Numbers, "circuit" | "vector">,
+	thresholds: readonly bigint[],
+	lost: number,
+	remaining: number,
+): Vector {
+	const { circuit } = x;
+	const { length } = x.vector;
 	const digits = lost <= LAST_DIGIT_BITS ? 1 : Math.ceil(lost / DIGIT_BITS);
 	const digitBits = digits === 1 ? lost : DIGIT_BITS;
 	const low = digits * digitBits;

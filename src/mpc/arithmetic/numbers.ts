@@ -9,14 +9,10 @@
  * products with public numbers and changes of order cost neither.
  */
 import { AlthingError } from "../../../crypto/error.ts";
-import { SIGNED_BITS } from "../circuit.ts";
+import { type Range, SIGNED_BITS } from "../circuit.ts";
 import type { CircuitBuilder, Vector } from "../circuitBuilder.ts";
 
-/** Both ends included, in units of 2^-fraction. */
-export interface Range {
-	readonly least: bigint;
-	readonly largest: bigint;
-}
+export type { Range };
 
 /** The field less a sign: what is neither truncated nor compared may use it all. */
 const FIELD_BITS = { p61: 60, p127: 126 } as const;
@@ -31,11 +27,12 @@ export class Numbers {
 	readonly vector: Vector;
 	/** Bits behind the point. */
 	readonly fraction: number;
+	/** In units of 2^-fraction. */
 	readonly range: Range;
 
 	/**
-	 * @param range what the vector's integers are within: of inputs what sites clamp them to, of anything else what the
-	 *   program's author has shown
+	 * @param range what the vector's integers are within: for inputs what they are validated against (bounds.ts),
+	 *   for anything else what the program's author has shown for all inputs that pass validation
 	 * @throws AlthingError `mpc.number_too_large`
 	 */
 	constructor(circuit: CircuitBuilder, vector: Vector, fraction: number, range: Range) {

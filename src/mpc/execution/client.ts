@@ -2,7 +2,7 @@
 import { FIELDS } from "../../../crypto/fields/field.ts";
 import type { Circuit } from "../circuit.ts";
 import { cutLike, joined } from "./elements.ts";
-import { inputsOf, valuesOf } from "./inputs.ts";
+import { elementsToShare, inputsOf } from "./inputs.ts";
 import { decodedFrom, openedFrom } from "./openings.ts";
 
 export class Client {
@@ -29,7 +29,7 @@ export class Client {
 	 */
 	share(told: readonly Uint8Array[], inputs: Readonly<Record<string, Float64Array>>): Uint8Array {
 		const field = FIELDS[this.#circuit.field];
-		const values = inputsOf(this.#circuit, this.#place).map((input) => valuesOf(field, input, inputs));
+		const values = inputsOf(this.#circuit, this.#place).map((input) => elementsToShare(field, input, inputs));
 		const length = values.reduce((sum, vector) => sum + field.lengthOf(vector), 0);
 		const shares = told.map((bytes, place) => decodedFrom(field, bytes, length, place));
 		const masks = cutLike(openedFrom(field, shares, this.#threshold), values);

@@ -1,12 +1,12 @@
 /** What randomness a circuit takes, and whether keys or dealing supply it. Plans need this, and none of the protocol. */
 import { type Circuit, MOST_PARTIES_WITH_INTEGERS } from "../circuit.ts";
-import { clientsOf } from "./inputs.ts";
+import { allInputs, BITS_PER_CHECK, checkedBits, clientsOf, sharedElements } from "./inputs.ts";
 import { type Schedule, scheduleOf } from "./schedule.ts";
 
 /** Beyond it dealing costs less than expanding so many keys for each element. */
 const MOST_PARTIES_WITH_KEYS = 10;
-/** Elements that checks of products take, however many there are, and those that coins do. */
-const CHECKS = 2048;
+/** Elements that one check of products takes, however many there are, and those that coins do. */
+const CHECK = 1024;
 const COINS = 32;
 
 export function expandsKeys(circuit: Circuit, schedule?: Schedule): boolean {
@@ -34,13 +34,15 @@ export function sentForDealing(circuit: Circuit, schedule: Schedule): number {
 }
 
 /** Random elements that a circuit takes, with its checks. */
-export function demandOf({ instructions, lengths }: Circuit, { preparations, remasked }: Schedule): number {
-	const drawn = instructions.flatMap(({ op }, register) =>
-		op === "input" || op === "random" ? [register] : [],
-	);
-	const multiplies = preparations.length > 0 || instructions.some((one) => one.op === "input" && one.bits);
+export function demandOf(circuit: Circuit, { preparations, remasked }: Schedule): number {
+	const { instructions, lengths } = circuit;
+	const inputs = allInputs(circuit);
+	const drawn = instructions.flatMap(({ op }, register) => (op === "random" ? [register] : []));
+	const batches = Math.ceil(checkedBits(circuit) / BITS_PER_CHECK);
+	// Each batch of input bits also takes a mask for each owner in it.
+	const checks = (batches + Math.min(1, preparations.length)) * CHECK + batches * inputs.length;
 	return [...drawn, ...preparations.flat(), ...remasked].reduce(
 		(sum, register) => sum + (lengths[register] as number),
-		COINS + (multiplies ? CHECKS : 0),
+		sharedElements(inputs) + COINS + checks,
 	);
 }

@@ -1,62 +1,78 @@
-/** Whether what parties share is what the circuit asks for, before anything is done with it. */
-import { hasCode } from "../../../crypto/error.ts";
+/** The batched check that every party's input bits are 0 or 1. It runs before any input is used. */
 import type { Field } from "../../../crypto/fields/field.ts";
-import { cutLike, joined } from "./elements.ts";
+import { hashFields } from "../../../crypto/hash.ts";
+import { joined } from "./elements.ts";
+import { BITS_PER_CHECK } from "./inputs.ts";
 import { cheating, type Exchange, type Openings, type Sharing } from "./openings.ts";
-import { checkProducts, productsHold } from "./productCheck.ts";
+import { checkProducts } from "./productCheck.ts";
+
+/** Shares of some of one owner's bits. */
+interface OwnedBits {
+	readonly owner: number;
+	readonly shares: BigUint64Array;
+}
 
 /**
- * That all these numbers are 0 or 1, for then x (x - 1) = 0: some hundred elements a party for all together, and one for
- * each number where somebody shared others.
- * @param bits by place of who shared them, the own shares
- * @throws AlthingError `mpc.bad_input` with their places
+ * Opens, for each owner, the sum of r x (x - 1) over its bits x, with public random factors r. The sum is 0 for an honest
+ * owner whatever the others shared, and for any other owner with probability 1 / p. The products are checked before the
+ * sums are opened, so a wrong answer cannot make an honest owner look guilty.
+ *
+ * Each batch of {@link BITS_PER_CHECK} bits takes 6 to 14 rounds, with a few hundred elements in each message.
+ * @param bits by place of their owner, this party's shares
+ * @param coins 32 bytes that nobody knew before all inputs were fixed
+ * @throws AlthingError `mpc.bad_input` with the owners' places; `mpc.wrong_product`
  */
 export function* requireBits(
-	bits: readonly (readonly BigUint64Array[])[],
+	bits: readonly BigUint64Array[],
+	coins: Uint8Array,
 	field: Field,
 	openings: Openings,
 	sharing: Sharing,
 ): Exchange<void> {
-	const claims = bits.flat().map((left) => ({
-		left,
-		right: field.addConstant(left, -1n),
-		product: new BigUint64Array(left.length),
-	}));
-	if (yield* productsHold(claims, field, openings, sharing)) return;
-	throw cheating(
-		"bad_input",
-		"shared other numbers than 0 and 1 where the computation asks for bits, or answered wrongly about them",
-		yield* whoSharedOthers(bits.map(joined), field, openings, sharing),
-	);
+	for (const [index, batch] of batchesOf(bits, field).entries())
+		yield* checkBatch(batch, hashFields("althing/mpc-bit-check/1", coins, index), field, openings, sharing);
 }
 
-/**
- * Places whose numbers are not all 0 or 1. A wrong answer would make others look guilty: so the squares are made and
- * checked first, and what speaks against somebody is opened from shares that prove each other.
- * @returns nobody where so many parties have dealt no randomness for it
- */
-function* whoSharedOthers(
-	bits: readonly BigUint64Array[],
+/** Consecutive runs of all owners' bits, of which only the last is not full. */
+function batchesOf(bits: readonly BigUint64Array[], { words }: Field): OwnedBits[][] {
+	const batches: OwnedBits[][] = [];
+	let room = 0;
+	for (const [owner, all] of bits.entries())
+		for (let at = 0; at < all.length; ) {
+			if (room === 0) {
+				batches.push([]);
+				room = BITS_PER_CHECK * words;
+			}
+			const shares = all.subarray(at, at + room);
+			batches.at(-1)?.push({ owner, shares });
+			at += shares.length;
+			room -= shares.length;
+		}
+	return batches;
+}
+
+function* checkBatch(
+	batch: readonly OwnedBits[],
+	seed: Uint8Array,
 	field: Field,
 	openings: Openings,
 	sharing: Sharing,
-): Exchange<readonly number[]> {
-	const all = joined(bits);
-	let masks: BigUint64Array;
-	try {
-		masks = sharing.random(field.lengthOf(all));
-	} catch (error) {
-		if (hasCode(error, "sharing.exhausted")) return [];
-		throw error;
-	}
-	const opened = yield* openings.openProducts(field.add(field.multiply(all, all), masks));
-	const squares = field.subtract(opened, masks);
-	yield* checkProducts([{ left: all, right: all, product: squares }], field, openings, sharing);
-	const factors = field.expand(yield* openings.agree(), 0, field.lengthOf(all));
-	const weighted = cutLike(field.multiply(field.subtract(squares, all), factors), bits);
-	const sums = weighted.map((part) =>
-		part.length === 0 ? new BigUint64Array(field.words) : field.sums(part, field.lengthOf(part)),
+): Exchange<void> {
+	const claims = batch.map(({ owner, shares }) => {
+		const inner = field.lengthOf(shares);
+		const left = field.multiply(shares, field.expand(seed, owner, inner));
+		return { owner, left, right: field.addConstant(shares, -1n), shape: { rows: 1, inner, columns: 1 } };
+	});
+	const products = claims.map(({ left, right, shape }) => field.matmul(left, right, 1, shape.inner, 1));
+	const masks = sharing.random(claims.length);
+	const sums = field.subtract(yield* openings.openProducts(field.add(joined(products), masks)), masks);
+	yield* checkProducts(
+		claims.map((claim, i) => ({ ...claim, product: sums.subarray(i * field.words, (i + 1) * field.words) })),
+		field,
+		openings,
+		sharing,
 	);
-	const differences = field.toIntegers(yield* openings.open(joined(sums)));
-	return differences.flatMap((difference, place) => (difference === 0n ? [] : [place]));
+	const verdicts = field.toIntegers(yield* openings.open(sums));
+	const guilty = claims.filter((_, i) => verdicts[i] !== 0n).map(({ owner }) => owner);
+	if (guilty.length > 0) throw cheating("bad_input", "shared numbers that are out of bounds", guilty);
 }

@@ -1,30 +1,50 @@
 /** What a circuit asks of whom. */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Field } from "../../../crypto/fields/field.ts";
-import type { Circuit, Register } from "../circuit.ts";
+import { type Circuit, checksInputs, type Range, type Register } from "../circuit.ts";
+import { bitWeights, encodeBits } from "./inputBits.ts";
 
 export interface CircuitInput {
+	/** Place of its owner. */
+	readonly party: number;
 	readonly name: string;
 	readonly register: Register;
 	readonly length: number;
-	/** Everybody checks it to be 0s and 1s. */
-	readonly bits: boolean;
+	/** Set if the input is shared bit by bit and checked. */
+	readonly range: Range | undefined;
+	/** Elements that its owner shares: its bits, or else its values. */
+	readonly sharedLength: number;
 }
 
-/** Of one place, in order. */
-export function inputsOf({ instructions, lengths }: Circuit, place: number): CircuitInput[] {
-	return instructions.flatMap((instruction, register) =>
-		instruction.op === "input" && instruction.party === place
-			? [
-					{
-						name: instruction.name,
-						register,
-						length: lengths[register] as number,
-						bits: instruction.bits === true,
-					},
-				]
-			: [],
-	);
+/** The inputs of all places, in order. */
+export function allInputs(circuit: Circuit): CircuitInput[] {
+	return circuit.instructions.flatMap((instruction, register) => {
+		if (instruction.op !== "input") return [];
+		const { party, name, range: ends } = instruction;
+		const length = circuit.lengths[register] as number;
+		const range =
+			ends && checksInputs(circuit) ? { least: BigInt(ends[0]), largest: BigInt(ends[1]) } : undefined;
+		const sharedLength = length * (range === undefined ? 1 : bitWeights(range).length);
+		return { party, name, register, length, range, sharedLength };
+	});
+}
+
+/** The inputs of one place, in order. */
+export function inputsOf(circuit: Circuit, place: number): CircuitInput[] {
+	return allInputs(circuit).filter(({ party }) => party === place);
+}
+
+/** The number of elements that are shared for these inputs. */
+export function sharedElements(inputs: readonly CircuitInput[]): number {
+	return inputs.reduce((sum, { sharedLength }) => sum + sharedLength, 0);
+}
+
+/** Input bits are checked in batches of this many, which bounds the memory of the check. */
+export const BITS_PER_CHECK = 2 ** 20;
+
+/** The number of input bits that the parties check. */
+export function checkedBits(circuit: Circuit): number {
+	return sharedElements(allInputs(circuit).filter(({ range }) => range !== undefined));
 }
 
 /** Organizations that share inputs and compute nothing: their places follow those of the parties. */
@@ -36,7 +56,15 @@ export function clientsOf({ instructions, parties }: Circuit): number {
 }
 
 /** Of what organizations share: whole numbers below 2^53, and their sign. */
-export const INPUT_BITS = 54;
+const INPUT_BITS = 54;
+
+/**
+ * The size, in bits, of the integers that an input's masks must hide. Bits get one more for each doubling of their number,
+ * so that the statistical distance of 2^-40 holds for all of them together.
+ */
+export function bitsToHide({ range, sharedLength }: CircuitInput): number {
+	return range === undefined ? INPUT_BITS : 1 + Math.ceil(Math.log2(sharedLength));
+}
 
 /**
  * How inputs travel, less what hides them: as integers of so many bits, which is less than a field's elements take.
@@ -55,6 +83,11 @@ export class InputEncoding {
 		this.#field = field;
 		this.#bytes = bits === undefined ? whole : Math.min(whole, Math.ceil(bits / 8));
 		this.#offset = this.#bytes === whole ? 0n : 1n << BigInt(8 * this.#bytes - 1);
+	}
+
+	/** The size of this many encoded inputs. */
+	bytesOf(length: number): number {
+		return length * this.#bytes;
 	}
 
 	encode(inputs: BigUint64Array): Uint8Array {
@@ -87,16 +120,20 @@ function resized(numbers: Uint8Array, from: number, to: number): Uint8Array {
 	return all;
 }
 
-/** @throws AlthingError `mpc.bad_input` for another number of values than the circuit asks for, and for too large ones */
-export function valuesOf(
+/**
+ * The elements that an owner shares for an input: its bits, or else its values.
+ * @throws AlthingError `mpc.bad_input` for another number of values than the circuit asks for, and for too large ones
+ */
+export function elementsToShare(
 	field: Field,
-	{ name, length }: CircuitInput,
+	{ name, length, range }: CircuitInput,
 	inputs: Readonly<Record<string, Float64Array>>,
 ): BigUint64Array {
 	const values = inputs[name];
 	if (values?.some((value) => Math.abs(value) >= 2 ** (INPUT_BITS - 1)))
 		throw new AlthingError("mpc.bad_input", `A number for "${name}" is not below 2^${INPUT_BITS - 1}.`);
-	if (values?.length === length) return field.fromFloat64(values, 1);
+	if (values?.length === length)
+		return field.fromFloat64(range === undefined ? values : encodeBits(values, range), 1);
 	throw new AlthingError(
 		"mpc.bad_input",
 		`This organization has ${values?.length ?? 0} numbers for "${name}" where the program wants ${length}.`,

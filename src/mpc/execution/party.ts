@@ -16,7 +16,8 @@ import { hashFields } from "../../../crypto/hash.ts";
 import { ProductRing } from "../../../crypto/products/encryptedProducts.ts";
 import { type Circuit, type Register, SIGNED_BITS } from "../circuit.ts";
 import { cutLike, joined } from "./elements.ts";
-import { type CircuitInput, inputsOf, valuesOf } from "./inputs.ts";
+import { weightedBits } from "./inputBits.ts";
+import { allInputs, type CircuitInput, elementsToShare } from "./inputs.ts";
 import { cheating, decodedFrom, type Exchange } from "./openings.ts";
 import { needsEncryption } from "./pairs/preparedProducts.ts";
 import { agreeOnRandomness, type Randomness } from "./randomness.ts";
@@ -68,6 +69,7 @@ export class Party {
 	readonly #field: Field;
 	readonly #schedule: Schedule;
 	readonly #vectors: Vectors;
+	readonly #inputs: readonly CircuitInput[];
 	readonly #truncationMasks = new Map<Register, BigUint64Array>();
 	#randomness!: Randomness;
 
@@ -77,13 +79,14 @@ export class Party {
 		this.#own = { parties: circuit.parties, threshold, party };
 		this.#field = FIELDS[circuit.field];
 		this.#schedule = scheduleOf(circuit);
+		this.#inputs = allInputs(circuit);
 		this.#vectors = new Vectors(circuit, this.#field, this.#schedule);
 	}
 
 	/** Names and lengths of the vectors that {@link compute} takes. */
 	get inputs(): ReadonlyMap<string, number> {
 		const own = this.#inputsOf(this.#own.party);
-		return new Map(own.map(({ name, register }) => [name, this.#vectors.lengthOf(register)]));
+		return new Map(own.map(({ name, length }) => [name, length]));
 	}
 
 	/**
@@ -141,12 +144,13 @@ export class Party {
 	/** All hidden parts that are random numbers, in an order that is the same for all. */
 	#drawHiddenParts(): void {
 		const vectors = this.#vectors;
+		for (const { register, range } of this.#inputs) {
+			const masks = this.#randomness.maskShares(register);
+			vectors.set(register, "hidden", range === undefined ? masks : weightedBits(this.#field, masks, range));
+		}
 		for (const [register, instruction] of this.#run.circuit.instructions.entries()) {
 			const length = vectors.lengthOf(register);
 			switch (instruction.op) {
-				case "input":
-					vectors.set(register, "hidden", this.#randomness.maskShares(register));
-					break;
 				case "random":
 					vectors.set(register, "hidden", this.#randomness.sharing.random(length));
 					break;
@@ -208,35 +212,53 @@ export class Party {
 		}
 	}
 
-	/** Everybody tells its inputs less what only it knows; nothing is done with them until all are known to have the same. */
+	/** Everybody broadcasts its masked inputs. None is used until all have received the same and all bits are checked. */
 	*#share(inputs: Readonly<Record<string, Float64Array>>): Exchange<void> {
 		const field = this.#field;
-		const { inputEncoding } = this.#randomness;
+		const { encodingOf, maskValues, clients, openings, preparation } = this.#randomness;
 		const own = this.#inputsOf(this.#own.party).map((input) =>
-			field.subtract(valuesOf(field, input, inputs), this.#randomness.maskValues(input.register)),
+			encodingOf(input).encode(
+				field.subtract(elementsToShare(field, input, inputs), maskValues(input.register)),
+			),
 		);
-		const messages = new Array<Uint8Array>(this.#own.parties).fill(inputEncoding.encode(joined(own)));
-		const received = [...(yield messages), ...this.#randomness.clients];
-		for (const [place, bytes] of received.entries()) {
-			const theirs = this.#inputsOf(place).map(({ register }) => register);
-			const length = theirs.reduce((sum, register) => sum + this.#vectors.lengthOf(register), 0);
-			const known = decodedFrom(place < this.#own.parties ? inputEncoding : field, bytes, length, place);
-			this.#randomness.openings.note(field.encode(known));
-			let at = 0;
-			for (const register of theirs) {
-				const end = at + this.#vectors.lengthOf(register) * field.words;
-				this.#vectors.set(register, "known", known.subarray(at, end));
-				at = end;
-			}
-		}
-		const coins = yield* this.#randomness.openings.agree();
+		const received = [
+			...(yield new Array<Uint8Array>(this.#own.parties).fill(Buffer.concat(own))),
+			...clients,
+		];
+		const bits = received.map((bytes, place) => this.#receiveInputs(place, bytes));
+		const coins = yield* openings.agree();
 		for (const [register, { op }] of this.#run.circuit.instructions.entries())
 			if (op === "coins")
 				this.#vectors.set(register, "known", field.expand(coins, register, this.#vectors.lengthOf(register)));
-		const bits = received.map((_, place) =>
-			this.#inputsOf(place).flatMap(({ register, bits }) => (bits ? [this.#vectors.value(register)] : [])),
-		);
-		yield* this.#randomness.preparation.requireBits(bits);
+		yield* preparation.requireBits(bits, coins);
+	}
+
+	/**
+	 * Stores the masked inputs of one place.
+	 * @returns this party's shares of that place's input bits
+	 * @throws AlthingError `mpc.malformed`
+	 */
+	#receiveInputs(place: number, bytes: Uint8Array): BigUint64Array {
+		const field = this.#field;
+		const { encodingOf, maskShares, openings } = this.#randomness;
+		openings.note(bytes);
+		const bits: BigUint64Array[] = [];
+		let at = 0;
+		for (const input of this.#inputsOf(place)) {
+			const { register, range, sharedLength } = input;
+			const encoding = encodingOf(input);
+			const end = at + encoding.bytesOf(sharedLength);
+			const known = decodedFrom(encoding, bytes.subarray(at, end), sharedLength, place);
+			at = end;
+			if (range === undefined) {
+				this.#vectors.set(register, "known", known);
+				continue;
+			}
+			this.#vectors.set(register, "known", field.addConstant(weightedBits(field, known, range), range.least));
+			bits.push(field.add(known, maskShares(register)));
+		}
+		if (at !== bytes.length) throw cheating("malformed", "sent more inputs than the program takes", [place]);
+		return joined(bits);
 	}
 
 	/** @throws AlthingError `mpc.bad_input` */
@@ -244,11 +266,9 @@ export class Party {
 		const instruction = this.#run.circuit.instructions[register];
 		if (instruction?.op !== "require") return;
 		if (this.#vectors.split(instruction.zeros).known.some((word) => word !== 0n))
-			throw cheating(
-				"bad_input",
-				"shared numbers that are out of bounds",
-				instruction.party === undefined ? [] : [instruction.party],
-			);
+			throw cheating("bad_input", "shared numbers that are out of bounds or inconsistent", [
+				instruction.party,
+			]);
 	}
 
 	*#openLayer(openings: readonly Opening[]): Exchange<void> {
@@ -275,7 +295,7 @@ export class Party {
 	}
 
 	#inputsOf(place: number): CircuitInput[] {
-		return inputsOf(this.#run.circuit, place);
+		return this.#inputs.filter(({ party }) => party === place);
 	}
 }
 

@@ -31,8 +31,8 @@ export interface Preparation {
 	make(drafts: readonly Draft[]): Exchange<readonly BigUint64Array[]>;
 	/** Nothing that was made is used before this is over. @throws AlthingError `mpc.wrong_product` */
 	check(): Exchange<void>;
-	/** @param bits by place of who shared them, the own shares @throws AlthingError `mpc.bad_input` */
-	requireBits(bits: readonly (readonly BigUint64Array[])[]): Exchange<void>;
+	/** The bit check of inputChecks.ts. @throws AlthingError `mpc.bad_input`, `mpc.wrong_product` */
+	requireBits(bits: readonly BigUint64Array[], coins: Uint8Array): Exchange<void>;
 	/** Gives back what only {@link make} needs, whether or not all is made. */
 	free(): void;
 }
@@ -76,8 +76,8 @@ export class OpenedPreparation implements Preparation {
 		return checkProducts(this.#products.splice(0), this.#field, this.#openings, this.#sharing);
 	}
 
-	requireBits(bits: readonly (readonly BigUint64Array[])[]): Exchange<void> {
-		return requireBits(bits, this.#field, this.#openings, this.#sharing);
+	requireBits(bits: readonly BigUint64Array[], coins: Uint8Array): Exchange<void> {
+		return requireBits(bits, coins, this.#field, this.#openings, this.#sharing);
 	}
 
 	free(): void {}

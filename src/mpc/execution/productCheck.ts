@@ -43,18 +43,7 @@ export function* checkProducts(
 	openings: Openings,
 	sharing: Sharing,
 ): Exchange<void> {
-	if (!(yield* productsHold(products, field, openings, sharing)))
-		throw cheating("wrong_product", "answered with a wrong product", []);
-}
-
-/** Whether all of them are what they are to be; told alike to all. @throws AlthingError as {@link Openings.agree} does */
-export function* productsHold(
-	products: readonly Product[],
-	field: Field,
-	openings: Openings,
-	sharing: Sharing,
-): Exchange<boolean> {
-	if (products.length === 0) return true;
+	if (products.length === 0) return;
 	let claim = asOne(products, field, yield* openings.agree());
 	let length = field.lengthOf(claim.left);
 	for (let blocks = FEWEST_BLOCKS; length > MOST_BLOCKS; blocks = Math.min(2 * blocks, MOST_BLOCKS)) {
@@ -64,7 +53,8 @@ export function* productsHold(
 	const { left, right, sum } = yield* folded(claim, length, true);
 	const opened = yield* openings.open(joined([left, right, sum]));
 	const [a, b, c] = field.toIntegers(opened) as [bigint, bigint, bigint];
-	return (a * b - c) % field.modulus === 0n;
+	if ((a * b - c) % field.modulus !== 0n)
+		throw cheating("wrong_product", "answered with a wrong product", []);
 
 	function* folded(of: InnerProduct, blocks: number, isLast: boolean): Exchange<InnerProduct> {
 		const width = Math.ceil(field.lengthOf(of.left) / blocks);

@@ -18,7 +18,7 @@ import { randomBytes } from "../../../crypto/random.ts";
 import type { Circuit, Register } from "../circuit.ts";
 import { demandOf, expandsKeys } from "./demand.ts";
 import { cutLike, joined } from "./elements.ts";
-import { clientsOf, INPUT_BITS, InputEncoding, inputsOf } from "./inputs.ts";
+import { allInputs, bitsToHide, type CircuitInput, clientsOf, InputEncoding } from "./inputs.ts";
 import { cheating, decodedFrom, type Exchange, Openings, openedFrom } from "./openings.ts";
 import { PairPreparation } from "./pairs/pairPreparation.ts";
 import { OpenedPreparation, type Preparation } from "./preparation.ts";
@@ -38,8 +38,8 @@ export interface Randomness {
 	readonly integers: Pick<PseudorandomSharing, "integers" | "truncation"> | undefined;
 	readonly openings: Openings;
 	readonly preparation: Preparation;
-	/** Of the parties' inputs, less what hides them. */
-	readonly inputEncoding: InputEncoding;
+	/** The wire encoding of an input less its masks. */
+	encodingOf(input: CircuitInput): InputEncoding;
 	/** By input: the own shares of a random vector that its owner knows. */
 	maskShares(register: Register): BigUint64Array;
 	/** Of an own input: that vector. */
@@ -75,10 +75,9 @@ function* expanded(field: Field, own: Parties, context: Uint8Array, circuit: Cir
 	if (received.some((check, place) => place !== own.party && !equalBytes(check, checks[place] as Uint8Array)))
 		throw cheating("different_keys", "gave out different keys before any data were shared", []);
 	const sharing = new PseudorandomSharing(field, own, keys, context);
-	const lengthOf = (register: Register) => circuit.lengths[register] as number;
 	const ofClients = new Map<Register, BigUint64Array>();
-	const clients = yield* hearClients(field, own, circuit, (register) => {
-		const shares = sharing.random(lengthOf(register));
+	const clients = yield* hearClients(field, own, circuit, ({ register, sharedLength }) => {
+		const shares = sharing.random(sharedLength);
 		ofClients.set(register, shares);
 		return shares;
 	});
@@ -90,7 +89,7 @@ function* expanded(field: Field, own: Parties, context: Uint8Array, circuit: Cir
 		openings,
 		preparation: new OpenedPreparation(field, openings, sharing),
 		clients,
-		inputEncoding: hiddenEncoding(field, own),
+		encodingOf: (input) => hiddenEncoding(field, own, input),
 		maskShares: (register) => ofClients.get(register) ?? (masks.get(register)?.shares as BigUint64Array),
 		maskValues: (register) => masks.get(register)?.elements as BigUint64Array,
 	};
@@ -112,7 +111,7 @@ function betweenTwo(
 		openings: new Openings(field, own, sharing, context),
 		preparation: new PairPreparation(field, own.party, context, circuit, ring),
 		clients: [],
-		inputEncoding: hiddenEncoding(field, own),
+		encodingOf: (input) => hiddenEncoding(field, own, input),
 		maskShares: (register) => masks.get(register)?.shares as BigUint64Array,
 		maskValues: (register) => masks.get(register)?.elements as BigUint64Array,
 	};
@@ -125,17 +124,18 @@ function masksFrom(
 	{ parties }: Parties,
 	circuit: Circuit,
 ): ReadonlyMap<Register, KnownElements> {
-	const masksOf = (place: number, length: number) =>
-		hasRoom(field) ? sharing.integersKnownTo(place, length, INPUT_BITS) : sharing.knownTo(place, length);
-	return new Map(
-		Array.from({ length: parties }, (_, place) =>
-			inputsOf(circuit, place).map(({ register, length }) => [register, masksOf(place, length)] as const),
-		).flat(),
-	);
+	const masksOf = (input: CircuitInput) =>
+		hasRoom(field)
+			? sharing.integersKnownTo(input.party, input.sharedLength, bitsToHide(input))
+			: sharing.knownTo(input.party, input.sharedLength);
+	const inputs = allInputs(circuit).filter(({ party }) => party < parties);
+	return new Map(inputs.map((input) => [input.register, masksOf(input)]));
 }
 
-function hiddenEncoding(field: Field, own: Parties): InputEncoding {
-	return new InputEncoding(field, hasRoom(field) ? hiddenBits(own, INPUT_BITS) : undefined);
+/** Organizations outside the committee get whole field elements as masks. */
+function hiddenEncoding(field: Field, own: Parties, input: CircuitInput): InputEncoding {
+	const hasShortMasks = hasRoom(field) && input.party < own.parties;
+	return new InputEncoding(field, hasShortMasks ? hiddenBits(own, bitsToHide(input)) : undefined);
 }
 
 function hasRoom({ name }: Field): boolean {
@@ -150,13 +150,14 @@ function* hearClients(
 	field: Field,
 	{ parties }: Parties,
 	circuit: Circuit,
-	draw: (register: Register) => BigUint64Array,
+	draw: (input: CircuitInput) => BigUint64Array,
 ): Exchange<readonly Uint8Array[]> {
 	const clients = Array.from({ length: clientsOf(circuit) }, (_, i) => parties + i);
 	if (clients.length === 0) return [];
 	const silence = new Array<Uint8Array>(parties).fill(new Uint8Array());
+	const inputs = allInputs(circuit);
 	const told = clients.map((place) =>
-		field.encode(joined(inputsOf(circuit, place).map(({ register }) => draw(register)))),
+		field.encode(joined(inputs.filter(({ party }) => party === place).map(draw))),
 	);
 	yield [...silence, ...told];
 	return (yield [...silence, ...clients.map(() => new Uint8Array())]).slice(parties);
@@ -169,9 +170,7 @@ function* dealt(
 	circuit: Circuit,
 	schedule: Schedule,
 ): Exchange<Randomness> {
-	const inputs = circuit.instructions.flatMap((instruction, register) =>
-		instruction.op === "input" ? [{ register, owner: instruction.party }] : [],
-	);
+	const inputs = allInputs(circuit);
 	const drafts = toOthers(own, () => randomBytes(32));
 	const keys = yield drafts;
 	const keyWith = (other: number) => {
@@ -189,16 +188,16 @@ function* dealt(
 	yield* openings.open(sharing.checks(yield* openings.agree()));
 
 	const masks = new Map(
-		inputs.map(({ register }) => [register, sharing.random(circuit.lengths[register] as number)] as const),
+		inputs.map(({ register, sharedLength }) => [register, sharing.random(sharedLength)] as const),
 	);
 	const clients = yield* hearClients(
 		field,
 		own,
 		circuit,
-		(register) => masks.get(register) as BigUint64Array,
+		({ register }) => masks.get(register) as BigUint64Array,
 	);
 	const ofOwner = (place: number) =>
-		inputs.flatMap(({ register, owner }) => (owner === place ? [masks.get(register) as BigUint64Array] : []));
+		inputs.flatMap(({ register, party }) => (party === place ? [masks.get(register) as BigUint64Array] : []));
 	const told = yield Array.from({ length: own.parties }, (_, place) => field.encode(joined(ofOwner(place))));
 	const ownMasks = ofOwner(own.party);
 	const expected = ownMasks.reduce((sum, mask) => sum + field.lengthOf(mask), 0);
@@ -213,14 +212,14 @@ function* dealt(
 					),
 					ownMasks,
 				);
-	const ownInputs = inputs.filter(({ owner }) => owner === own.party).map(({ register }) => register);
+	const ownInputs = inputs.filter(({ party }) => party === own.party).map(({ register }) => register);
 	return {
 		sharing,
 		integers: undefined,
 		openings,
 		preparation: new OpenedPreparation(field, openings, sharing),
 		clients,
-		inputEncoding: new InputEncoding(field),
+		encodingOf: () => new InputEncoding(field),
 		maskShares: (register) => masks.get(register) as BigUint64Array,
 		maskValues: (register) => values[ownInputs.indexOf(register)] as BigUint64Array,
 	};

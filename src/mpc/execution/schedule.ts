@@ -6,7 +6,7 @@
  */
 
 import type { Circuit, Instruction, Register } from "../circuit.ts";
-import { clientsOf } from "./inputs.ts";
+import { allInputs, clientsOf, sharedElements } from "./inputs.ts";
 
 /** What is known of a register before anything runs. */
 interface Timing {
@@ -104,12 +104,9 @@ export function scheduleOf({ instructions }: Circuit): Schedule {
 export function largestTurnOf(circuit: Circuit, { preparations, layers } = scheduleOf(circuit)): number {
 	const total = (registers: readonly Register[]) =>
 		registers.reduce((sum, register) => sum + (circuit.lengths[register] as number), 0);
+	const all = allInputs(circuit);
 	const inputs = Array.from({ length: circuit.parties + clientsOf(circuit) }, (_, place) =>
-		total(
-			circuit.instructions.flatMap((instruction, register) =>
-				instruction.op === "input" && instruction.party === place ? [register] : [],
-			),
-		),
+		sharedElements(all.filter(({ party }) => party === place)),
 	);
 	const opened = layers.map((layer) => total(layer.opened.map(({ register }) => register)));
 	return Math.max(...inputs, ...preparations.map(total), ...opened);

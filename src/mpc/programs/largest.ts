@@ -7,16 +7,16 @@ import { TOTAL_BITS } from "../../garbled/compared.ts";
 import type { GarbledProgram } from "../../garbled/program.ts";
 import { lanesFor, largestGroups } from "../../garbled/programs/largestGroups.ts";
 import { largestSite } from "../../garbled/programs/largestSite.ts";
-import { heldToRange } from "../arithmetic/bounds.ts";
+import { boundedInputs, sumOf } from "../arithmetic/bounds.ts";
 import { isAtLeast } from "../arithmetic/comparison.ts";
-import { Numbers } from "../arithmetic/numbers.ts";
+import { Numbers, type Range } from "../arithmetic/numbers.ts";
 import { marked, ranks } from "../arithmetic/order.ts";
 import type { Program, ProgramChoice } from "../program.ts";
-import type { StageCircuit } from "../stageCircuit.ts";
 import { groupCount } from "./recordGroups.ts";
 
 /** All pairs of them are compared. */
 const MOST_COMPARED_GROUPS = 100;
+const TOTALS = { least: 0n, largest: 2n ** BigInt(TOTAL_BITS) - 1n };
 
 export const largestSiteOnShares = onShares(largestSite, () => [
 	(circuit) => {
@@ -26,7 +26,7 @@ export const largestSiteOnShares = onShares(largestSite, () => [
 				"job.invalid",
 				"Only one organization has records for this job: it is the largest.",
 			);
-		const values = inputNumbers(circuit, circuit.join(circuit.inputs("value", 1)), 1);
+		const values = Numbers.join(boundedInputs(circuit, "value", 1, TOTALS));
 		const pairs = Array.from({ length: sites }, (_, i) => i).flatMap((i) =>
 			Array.from({ length: sites - 1 }, (_, j) => [i, j < i ? j : j + 1] as const),
 		);
@@ -38,47 +38,47 @@ export const largestSiteOnShares = onShares(largestSite, () => [
 	},
 ]);
 
-export const largestGroupsOnShares = onShares(largestGroups, ({ by, compared, top, minimumRecords }) => [
-	(circuit) => {
-		const groups = groupCount(by);
-		if (groups > MOST_COMPARED_GROUPS)
-			throw new AlthingError(
-				"job.invalid",
-				`On shares at most ${MOST_COMPARED_GROUPS} groups are compared, not ${groups}; protocol garbled_circuits takes more.`,
-				{ groups },
+export const largestGroupsOnShares = onShares(
+	largestGroups,
+	({ by, compared, top, minimumRecords, maximumRecordsPerSite }) => [
+		(circuit) => {
+			const groups = groupCount(by);
+			if (groups > MOST_COMPARED_GROUPS)
+				throw new AlthingError(
+					"job.invalid",
+					`On shares at most ${MOST_COMPARED_GROUPS} groups are compared, not ${groups}; protocol garbled_circuits takes more.`,
+					{ groups },
+				);
+			const summed = (name: string, range: Range) =>
+				sumOf(boundedInputs(circuit, name, lanesFor(by), range)).slice(0, groups);
+			const records = summed("records", { least: 0n, largest: BigInt(maximumRecordsPerSite) });
+			const isEnough = isAtLeast(records, [BigInt(minimumRecords)]);
+			const left = (compared.measure === "records" ? records : summed("totals", TOTALS)).times(isEnough);
+			const told = Array.from({ length: Math.min(top, groups) }, (_, rank) => rank);
+			const marks = marked(ranks(left.negated(), groups), groups);
+			const inOrder = marks.at(
+				told.flatMap((rank) => Array.from({ length: groups }, (_, i) => i * groups + rank)),
 			);
-		const summed = (name: string) => {
-			const sums = circuit.sumOfInputs(name, lanesFor(by));
-			const places = Array.from({ length: groups }, (_, i) => i);
-			return inputNumbers(circuit, circuit.gather(sums, places), circuit.contributors);
-		};
-		const records = summed("records");
-		const isEnough = isAtLeast(records, [BigInt(minimumRecords)]);
-		const left = (compared.measure === "records" ? records : summed("totals")).times(isEnough);
-		const told = Array.from({ length: Math.min(top, groups) }, (_, rank) => rank);
-		const marks = marked(ranks(left.negated(), groups), groups);
-		const inOrder = marks.at(
-			told.flatMap((rank) => Array.from({ length: groups }, (_, i) => i * groups + rank)),
-		);
-		const numbers = Numbers.constant(
-			circuit,
-			Array.from({ length: groups }, (_, i) => i),
-		);
-		const places = inOrder
-			.matrixTimes(numbers, { rows: told.length, inner: groups, columns: 1 })
-			.within(0, groups - 1);
-		const some = isAtLeast(left, [1n]).sum();
-		const isTold = isAtLeast(
-			some,
-			told.map((rank) => BigInt(rank + 1)),
-		);
-		const shown = places.times(isTold);
-		for (const rank of told) {
-			circuit.output(`isTold/${rank}`, isTold.slice(rank, rank + 1).vector);
-			circuit.output(`group/${rank}`, shown.slice(rank, rank + 1).vector);
-		}
-	},
-]);
+			const numbers = Numbers.constant(
+				circuit,
+				Array.from({ length: groups }, (_, i) => i),
+			);
+			const places = inOrder
+				.matrixTimes(numbers, { rows: told.length, inner: groups, columns: 1 })
+				.within(0, groups - 1);
+			const some = isAtLeast(left, [1n]).sum();
+			const isTold = isAtLeast(
+				some,
+				told.map((rank) => BigInt(rank + 1)),
+			);
+			const shown = places.times(isTold);
+			for (const rank of told) {
+				circuit.output(`isTold/${rank}`, isTold.slice(rank, rank + 1).vector);
+				circuit.output(`group/${rank}`, shown.slice(rank, rank + 1).vector);
+			}
+		},
+	],
+);
 
 function onShares<Choice extends ProgramChoice>(
 	{ name, summary, schema, inputs, revealed, result }: GarbledProgram<Choice>,
@@ -94,10 +94,4 @@ function onShares<Choice extends ProgramChoice>(
 		revealed,
 		result: (choice, { outputs, organizations }) => result(choice, { outputs, contributors: organizations }),
 	};
-}
-
-/** Whole numbers from 0 that so many sites have added up: the computation ends where one is out of its range. */
-function inputNumbers(circuit: StageCircuit, vector: Numbers["vector"], sites: number): Numbers {
-	const largest = BigInt(sites) * (2n ** BigInt(TOTAL_BITS) - 1n);
-	return heldToRange(new Numbers(circuit, vector, 0, { least: 0n, largest }));
 }

@@ -22,10 +22,10 @@ import {
 	siteInputs,
 	sumColumns,
 	unfitColumns,
-	VALUE_BITS,
 } from "./columnSums.ts";
 import { withSpread } from "./noiseSpread.ts";
 import { groupKeys } from "./recordGroups.ts";
+import { diagonalOf, VALUE_BITS } from "./validatedMoments.ts";
 
 const schema = z
 	.strictObject({
@@ -129,7 +129,7 @@ function openSolution(circuit: StageCircuit, choice: Choice): void {
 	open("explained", explained);
 	circuit.output("records", sums.records.times(sums.enough).vector);
 	circuit.output("sums", sums.sums.times(sums.enough).vector);
-	const variances = sums.covariances.at([...each, count].map((i) => (i * (2 * (count + 1) - i + 1)) / 2));
+	const variances = sums.covariances.at(diagonalOf(count + 1));
 	circuit.output("variances", variances.times(sums.enough).vector);
 }
 
@@ -143,7 +143,7 @@ function exactTable(choice: Choice, { outputs }: Opened): object {
 	const columns = columnsOf(choice).map((column, i) => {
 		const { centre, halfWidth } = rangeOf(column);
 		const mean = centre + (halfWidth * numbers("sums", VALUE_BITS)[i]!) / records;
-		return { mean, standardDeviation: (halfWidth * Math.sqrt(variances[i]!)) / records };
+		return { mean, standardDeviation: (halfWidth * Math.sqrt(Math.max(0, variances[i]!))) / records };
 	});
 	const [of] = columns.slice(-1);
 	// What the ridge takes away from the slopes is left unexplained.

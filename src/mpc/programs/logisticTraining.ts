@@ -7,10 +7,9 @@
  *
  * What stands for the sigmoid is as near to it as the training needs, for scores far larger than any that training comes
  * to. The narrow polynomial leaves [0, 1] for scores beyond 8, as records that are easily told apart have them, and the
- * model may run away. So what every step
- * begins with is checked, beside the next steps, to have scores below {@link largestScore} for whatever record: up to
- * there all numbers fit, those of the step that first goes beyond included. Whoever opens what follows from a model
- * multiplies it with {@link TrainedModel.isBounded}.
+ * model may run away. So a step begins only with a model whose scores are below {@link largestScore} for any record, and
+ * with zeros otherwise (lengthChecks.ts). Whoever opens what follows from a model multiplies it with
+ * {@link TrainedModel.isBounded}.
  */
 import { z } from "zod";
 import type { DataDescription } from "../../data/description.ts";
@@ -20,7 +19,7 @@ import { inverse } from "../arithmetic/inverse.ts";
 import { Numbers } from "../arithmetic/numbers.ts";
 import { sigmoid, sigmoidBounds, WIDE_RANGE, wideSigmoid } from "../arithmetic/sigmoid.ts";
 import type { StageCircuit } from "../stageCircuit.ts";
-import { areShorter, holdsAlways } from "./lengthChecks.ts";
+import { areShorter, holdsAlways, shortRows } from "./lengthChecks.ts";
 import {
 	batchRows,
 	featureNames,
@@ -110,7 +109,7 @@ export interface TrainedModel {
 }
 
 /**
- * Rounds of a step: 5 with the narrow sigmoid and newton's solver, 4 with descent; 13 more with the wide one. Before the first one
+ * Rounds of a step: 13 with the narrow sigmoid and newton's solver, 12 with descent; 13 more with the wide one. Before the first one
  * newton's solver takes some 30.
  */
 export function trained(
@@ -166,10 +165,11 @@ export function trained(
 		);
 		const next = advance(coefficients, gradient);
 		const begun = isAhead && step < steps - 1 ? beyond(model, next) : next;
-		checks.push(areShorter(begun, width, largestLength));
-		// As long as what steps begin with is short, so are the models: each is between the last one and that.
-		model = next.within(-largestLength, largestLength);
-		coefficients = begun.within(-largestLength, largestLength);
+		const isShort = areShorter(begun, width, largestLength);
+		checks.push(isShort);
+		coefficients = shortRows(begun, isShort, largestLength);
+		// The next model lies between the last one and `begun`, so it is short if they are.
+		model = begun === next ? coefficients : shortRows(next, isShort, largestLength);
 	}
 	return { coefficients: model, isBounded: holdsAlways(checks) };
 }
@@ -223,6 +223,6 @@ function newtonStep(
 	const shape = { rows: width, inner: width, columns: 1 };
 	return (coefficients, gradient) =>
 		kept
-			.matrixTimes(coefficients, shape, MODEL_BITS, largestLength * 2)
+			.matrixTimes(coefficients, shape, MODEL_BITS, largestLength * Math.max(2, 1.25 * rate))
 			.minus(inverted.matrixTimes(gradient, shape, MODEL_BITS, largestGradient / l2));
 }

@@ -14,7 +14,7 @@ import { Numbers } from "../arithmetic/numbers.ts";
 import { sigmoid, sigmoidBounds, sigmoidWithSlope } from "../arithmetic/sigmoid.ts";
 import type { Program } from "../program.ts";
 import type { StageCircuit } from "../stageCircuit.ts";
-import { areShorter, holdsAlways } from "./lengthChecks.ts";
+import { areShorter, holdsAlways, shortRows } from "./lengthChecks.ts";
 import { requireNoPromise } from "./promises.ts";
 import {
 	batchRows,
@@ -139,7 +139,7 @@ interface Network {
 	readonly outputs: Numbers;
 }
 
-/** Rounds of a step: 9. */
+/** Rounds of a step: 17. */
 function trained(
 	circuit: StageCircuit,
 	choice: Choice,
@@ -208,12 +208,12 @@ function trained(
 			weights.timesPublic(1 - rate * l2, WEIGHT_BITS).withFraction(WEIGHT_BITS);
 		const nextHidden = decayed(hidden).minus(hiddenGradient);
 		const nextOutputs = decayed(outputs).minus(perRow(outputGradient, count).withFraction(WEIGHT_BITS));
-		checks.push(
-			areShorter(transposed(nextHidden, units), width, longest),
-			areShorter(nextOutputs, units + 1, LARGEST_LENGTH),
-		);
-		hidden = nextHidden.within(-longest, longest);
-		outputs = nextOutputs.within(-LARGEST_LENGTH, LARGEST_LENGTH);
+		const byUnits = transposed(nextHidden, units);
+		const shortUnits = areShorter(byUnits, width, longest);
+		const shortOutputs = areShorter(nextOutputs, units + 1, LARGEST_LENGTH);
+		checks.push(shortUnits, shortOutputs);
+		hidden = transposed(shortRows(byUnits, shortUnits, longest), width);
+		outputs = shortRows(nextOutputs, shortOutputs, LARGEST_LENGTH);
 	}
 	return { hidden, outputs, isBounded: holdsAlways(checks) };
 }
@@ -224,7 +224,7 @@ function trained(
  * @param exists by row, 1 for a record and 0 for padding
  */
 function paddingActivations(exists: Numbers, units: number): Numbers {
-	const isEmpty = exists.negated().plus(1).within(0, 1);
+	const isEmpty = exists.negated().plus(1);
 	const rows = exists.length;
 	return Numbers.join([isEmpty.asFraction(isEmpty.fraction + 1), isEmpty]).at(
 		order(rows).flatMap((row) => [...order(units).map(() => row), rows + row]),
@@ -267,10 +267,7 @@ function tested(circuit: StageCircuit, choice: Choice, hidden: Numbers, outputs:
 		FEATURE_BITS,
 		LARGEST_LENGTH * sigmoidBounds(LARGEST_SCORE).value * Math.sqrt(units + 1),
 	);
-	const own = found
-		.times(targets)
-		.sum(categories)
-		.within(Number(found.range.least), Number(found.range.largest));
+	const own = found.times(targets).sum(categories);
 	const higher = isLess(own.repeated(categories), found).sum(categories);
 	const exists = features.at(order(count).map((row) => row * width + width - 1));
 	return {

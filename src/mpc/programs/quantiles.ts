@@ -1,7 +1,7 @@
 /**
  * Quantiles of one column over the records of all sites, to the resolution of a public grid.
  *
- * Sites share how many of their records lie up to each cell of the grid. The cell at which a rank is reached is searched
+ * Organizations share how many of their records lie in each cell of the grid. The cell at which a rank is reached is searched
  * for in two steps of 64: all comparisons of a step at once, and between them the counts of the part that was found,
  * which nobody sees. Only the quantiles' cells are opened. With a privacy promise it is the noised tree of counts that
  * is opened, as for queries.
@@ -13,8 +13,10 @@ import { nodeAbove, treeLength } from "../../queries/quantileTree.ts";
 import { numberOf, type QueryRecords, rowFilter } from "../../queries/records.ts";
 import { clamp } from "../../queries/siteVector.ts";
 import { boundsSchema, columnName } from "../../queries/spec.ts";
+import { countInputs, sumOfCounts } from "../arithmetic/bounds.ts";
 import { isAtLeast, isNegative } from "../arithmetic/comparison.ts";
 import { Numbers } from "../arithmetic/numbers.ts";
+import { prefixSums } from "../arithmetic/prefixes.ts";
 import type { Program } from "../program.ts";
 import type { StageCircuit } from "../stageCircuit.ts";
 import { groupKeys } from "./recordGroups.ts";
@@ -54,20 +56,10 @@ export const quantiles: Program<Choice> = {
 			else openCells(circuit, choice);
 		},
 	],
-	inputs(choice, records, names) {
-		const isTree = names.includes("tree");
-		const counts = isTree
-			? cellCounts(records, choice, 4 ** TREE_LEVELS)
-			: cellCounts(records, choice, CELLS);
-		if (isTree) return { tree: treeOf(counts) };
-		let below = 0;
-		return {
-			upTo: counts.map((count) => {
-				below += count;
-				return below;
-			}),
-		};
-	},
+	inputs: (choice, records, names) =>
+		names.includes("tree")
+			? { tree: treeOf(cellCounts(records, choice, 4 ** TREE_LEVELS)) }
+			: countInputs("counts", cellCounts(records, choice, CELLS)),
 	revealed: ({ column, fractions, minimumRecords }, isPrivate) =>
 		isPrivate
 			? [
@@ -115,11 +107,12 @@ function openTree(circuit: StageCircuit): void {
 	circuit.output("tree", circuit.noised("tree", tree, TREE_UNITS * Math.sqrt(TREE_LEVELS)));
 }
 
-/** Rounds: two comparisons, one after the other, and 2. */
+/** Rounds: two comparisons, one after the other, and 3. */
 function openCells(circuit: StageCircuit, choice: Choice): void {
 	const { fractions, minimumRecords, maximumRecordsPerSite } = choice;
-	const largest = BigInt(maximumRecordsPerSite) * BigInt(circuit.contributors);
-	const upTo = new Numbers(circuit, circuit.sumOfInputs("upTo", CELLS), 0, { least: 0n, largest });
+	// Counts of cells, and not cumulative ones: the search below selects one part only if these never decrease.
+	const counts = sumOfCounts(circuit, "counts", CELLS, maximumRecordsPerSite);
+	const upTo = prefixSums(counts, CELLS).within(0, Number(counts.range.largest));
 	const all = upTo.at([CELLS - 1]);
 	const shares = fractions.map((fraction) => Math.floor(fraction * 2 ** FRACTION_BITS) / 2 ** FRACTION_BITS);
 	const wanted = Numbers.constant(circuit, shares, FRACTION_BITS).times(all);
@@ -132,7 +125,7 @@ function openCells(circuit: StageCircuit, choice: Choice): void {
 	const ofPart = Array.from({ length: PART }, (_, part) =>
 		Array.from({ length: PART - 1 }, (_, cell) => part * PART + cell),
 	);
-	const { circuit: _, vector } = marksOf(partsBelow).matrixTimes(upTo.at(ofPart.flat()), rows);
+	const { vector } = marksOf(partsBelow).matrixTimes(upTo.at(ofPart.flat()), rows);
 	const cellsBelow = isBelow(new Numbers(circuit, vector, 0, upTo.range));
 
 	const cells = partsBelow

@@ -12,8 +12,8 @@ import {
 	whereSchema,
 } from "../../queries/spec.ts";
 import { axisOf } from "../../queries/tables.ts";
+import { boundedInputs, sumOf } from "../arithmetic/bounds.ts";
 import { isAtLeast } from "../arithmetic/comparison.ts";
-import { Numbers } from "../arithmetic/numbers.ts";
 import type { Opened } from "../program.ts";
 import { type Revealed, thresholdBit } from "../revealed.ts";
 import type { StageCircuit } from "../stageCircuit.ts";
@@ -138,13 +138,12 @@ export function openGroups(
 		}
 		return;
 	}
-	const most = BigInt(maximumRecordsPerSite) * BigInt(circuit.contributors);
+	// Only the counts are compared. The other sums pass no mask, so they need not be consistent with the counts.
 	const summed = (name: GroupSum) => {
-		const largest = name === "records" ? most : most * BigInt(STEPS);
-		return new Numbers(circuit, circuit.sumOfInputs(name, groups), 0, {
-			least: name === "deviations" ? -largest : 0n,
-			largest,
-		});
+		const largest = BigInt(maximumRecordsPerSite) * BigInt(name === "records" ? 1 : STEPS);
+		return sumOf(
+			boundedInputs(circuit, name, groups, { least: name === "deviations" ? -largest : 0n, largest }),
+		);
 	};
 	const records = summed("records");
 	const enough = isAtLeast(records, [BigInt(minimumRecords)]);

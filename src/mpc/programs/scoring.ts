@@ -6,9 +6,7 @@
 import { z } from "zod";
 import { rowFilter } from "../../queries/records.ts";
 import { whereSchema } from "../../queries/spec.ts";
-import { heldToLength } from "../arithmetic/bounds.ts";
 import { nearest } from "../arithmetic/comparison.ts";
-import { Numbers } from "../arithmetic/numbers.ts";
 import type { Program } from "../program.ts";
 import { requireRoom } from "../recordCaps.ts";
 import {
@@ -26,6 +24,7 @@ import {
 	featureReader,
 	measuredFeatures,
 	revealedByTraining,
+	sharedFeatures,
 } from "./trainingRecords.ts";
 
 const { heldOut: _, ...keys } = logisticKeys;
@@ -64,12 +63,7 @@ export const scoring: Program<z.infer<typeof schema>> = {
 			const { coefficients, isBounded } = trained(circuit, { ...choice, heldOut: 0 }, description);
 			const width = coefficients.length;
 			const rows = choice.scored.recordsPerSite * circuit.contributors;
-			const range = { least: -(2n ** BigInt(FEATURE_BITS)), largest: 2n ** BigInt(FEATURE_BITS) };
-			const records = Numbers.join(
-				circuit
-					.inputs("scored", choice.scored.recordsPerSite * width)
-					.flatMap((vector, site) => heldToLength([new Numbers(circuit, vector, FEATURE_BITS, range)], site)),
-			);
+			const records = sharedFeatures(circuit, "scored", choice.scored.recordsPerSite * width);
 			const shape = { rows, inner: width, columns: 1 };
 			const scores = records.matrixTimes(coefficients, shape, WORKING_BITS, largestScore(choice));
 			const opened = nearest(scores.times(isBounded), OPENED_BITS);

@@ -10,7 +10,7 @@ import { normalTail } from "../../privacy/accounting/pld/normal.ts";
 import { cellOf, numberOf, type QueryRecords, rowFilter } from "../../queries/records.ts";
 import { clamp } from "../../queries/siteVector.ts";
 import { categoricalSchema, columnName } from "../../queries/spec.ts";
-import { heldToRange } from "../arithmetic/bounds.ts";
+import { countInputs, sumOfCounts } from "../arithmetic/bounds.ts";
 import { isAtLeast, nearest } from "../arithmetic/comparison.ts";
 import { overRoots, quotient } from "../arithmetic/division.ts";
 import { Numbers } from "../arithmetic/numbers.ts";
@@ -54,13 +54,14 @@ export const survival: Program<SurvivalChoice> = {
 	field: "p127",
 	stages: (choice) => [
 		(circuit) => {
-			const ends = circuit.sumOfInputs("ends", groupsOf(choice).length * 2 * intervalsOf(choice));
-			if (circuit.isPrivate)
-				circuit.output("ends", circuit.noised("ends", circuit.combine([[ends, BigInt(UNITS)]]), UNITS));
-			else openCurves(circuit, choice, ends);
+			const length = groupsOf(choice).length * 2 * intervalsOf(choice);
+			if (circuit.isPrivate) {
+				const ends = circuit.combine([[circuit.sumOfInputs("ends", length), BigInt(UNITS)]]);
+				circuit.output("ends", circuit.noised("ends", ends, UNITS));
+			} else openCurves(circuit, choice, sumOfCounts(circuit, "ends", length, choice.maximumRecordsPerSite));
 		},
 	],
-	inputs: (choice, records) => ({ ends: siteEnds(choice, records) }),
+	inputs: (choice, records) => countInputs("ends", siteEnds(choice, records)),
 	revealed,
 	result(choice, { outputs, deviation }) {
 		const groups = groupsOf(choice);
@@ -124,16 +125,13 @@ function testOf(share: number): { readonly chiSquare: number; readonly pValue: n
 	return { chiSquare, pValue: 2 * normalTail(Math.sqrt(chiSquare)) };
 }
 
-/** By group, event or not, and interval. Rounds: three comparisons, one after another, and some 20. */
-function openCurves(
-	circuit: StageCircuit,
-	choice: SurvivalChoice,
-	vector: ReturnType<StageCircuit["input"]>,
-): void {
-	const { minimumRecords, maximumRecordsPerSite } = choice;
+/**
+ * Rounds: four comparisons, one after another, and some 20.
+ * @param ends by group, event or not, and interval; any sum of them is in their range
+ */
+function openCurves(circuit: StageCircuit, choice: SurvivalChoice, ends: Numbers): void {
+	const { minimumRecords } = choice;
 	const [groups, intervals] = [groupsOf(choice).length, intervalsOf(choice)];
-	const largest = BigInt(maximumRecordsPerSite) * BigInt(circuit.contributors);
-	const ends = heldToRange(new Numbers(circuit, vector, 0, { least: 0n, largest }));
 	const each = Array.from({ length: groups * intervals }, (_, place) => place);
 	const ended = (event: 0 | 1) =>
 		ends.at(each.map((place) => place + (Math.floor(place / intervals) + event) * intervals));
@@ -142,7 +140,7 @@ function openCurves(
 	const backwards = each.map((place) => place - 2 * (place % intervals) + intervals - 1);
 	const atRisk = prefixSums(events.plus(ended(1)).at(backwards), intervals)
 		.at(backwards)
-		.within(0, Number(largest));
+		.within(0, Number(ends.range.largest));
 
 	const surviving = quotient(events, atRisk, WORKING_BITS, 1).negated().plus(1);
 	const curves = prefixProducts(surviving, intervals);
@@ -178,9 +176,11 @@ function openLogRank(circuit: StageCircuit, events: Numbers, atRisk: Numbers, mi
 
 	const bits = Math.min(WORKING_BITS, Math.floor(SQUARE_BITS / 2 - Math.log2(2 * most)));
 	const rounded = surplus.withFraction(bits);
+	// Rounding can leave a variance of 0 below 0, and a root of a negative number overflows its masks.
+	const variance = spread.withFraction(2 * bits);
 	const squares = rounded
 		.times(rounded, 2 * bits)
-		.plus(spread.withFraction(2 * bits))
+		.plus(variance.times(isAtLeast(variance, [0n]), 2 * bits))
 		.within(0, 2 * most ** 2);
 	const enough = isAtLeast(Numbers.join([ownAtRisk.at([0]), otherAtRisk.at([0])]), [BigInt(minimumRecords)]);
 	const both = enough.at([0]).times(enough.at([1]));

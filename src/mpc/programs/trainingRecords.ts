@@ -8,7 +8,7 @@ import { numberOf, type QueryRecords, rowFilter } from "../../queries/records.ts
 import { rangeOf } from "../../queries/siteVector.ts";
 import { type Condition, whereSchema } from "../../queries/spec.ts";
 import { publicPermutation } from "../../robustness/mixing.ts";
-import { heldToLength } from "../arithmetic/bounds.ts";
+import { boundedInputs } from "../arithmetic/bounds.ts";
 import { Numbers } from "../arithmetic/numbers.ts";
 import { requireRoom } from "../recordCaps.ts";
 import { type Revealed, ROUNDING_TRACE } from "../revealed.ts";
@@ -203,6 +203,14 @@ export interface SharedRows {
 	at(rows: readonly number[], order?: "rows" | "columns"): Numbers;
 }
 
+/** The features of all organizations, one organization after another, each validated to be in [-1, 1]. */
+export function sharedFeatures(circuit: StageCircuit, name: string, lengthPerSite: number): Numbers {
+	const unit = 2n ** BigInt(FEATURE_BITS);
+	return Numbers.join(
+		boundedInputs(circuit, name, lengthPerSite, { least: -unit, largest: unit }, FEATURE_BITS),
+	);
+}
+
 /** @param width of a row of features, the 1 at its end included */
 export function sharedRows(
 	circuit: StageCircuit,
@@ -211,16 +219,10 @@ export function sharedRows(
 	width: number,
 	outputs: number,
 ): SharedRows {
-	const unit = 2n ** BigInt(FEATURE_BITS);
-	const sites = circuit.inputs(kind, rowsPerSite * width).map((vector, site) => {
-		const features = new Numbers(circuit, vector, FEATURE_BITS, { least: -unit, largest: unit });
-		const said = circuit.input(site, `${kind}Targets`, rowsPerSite * outputs);
-		return heldToLength([features, new Numbers(circuit, said, 0, { least: 0n, largest: 1n })], site);
-	});
-	const [features, targets] = [0, 1].map((part) => Numbers.join(sites.map((site) => site[part]!))) as [
-		Numbers,
-		Numbers,
-	];
+	const features = sharedFeatures(circuit, kind, rowsPerSite * width);
+	const targets = Numbers.join(
+		boundedInputs(circuit, `${kind}Targets`, rowsPerSite * outputs, { least: 0n, largest: 1n }),
+	);
 	const columns = Array.from({ length: width }, (_, column) => column);
 	return {
 		count: rowsPerSite * circuit.contributors,

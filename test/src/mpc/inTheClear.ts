@@ -1,6 +1,7 @@
 /**
  * A circuit carried out on integers that everybody sees, instruction by instruction as src/mpc/circuit.ts says, and
- * what it would cost on shares. Refuses what the circuit may not do: truncate or hide more bits than it has room for.
+ * what it would cost on shares. Refuses what the circuit may not do: take an input outside of its range, or
+ * truncate or open a value that its mask does not hide.
  */
 import { seededRandomForTests } from "../../../src/data/testnetPartition.ts";
 import { type Circuit, type FieldName, type Register, SIGNED_BITS } from "../../../src/mpc/circuit.ts";
@@ -25,8 +26,8 @@ export interface ClearInputs {
 	readonly carried?: Readonly<Record<string, readonly bigint[]>>;
 	/** Draws from [0, 1): how numbers are rounded and masked. */
 	readonly random?: () => number;
-	/** Whether the circuit finds out by itself what does not fit. */
-	readonly mayOverflow?: boolean;
+	/** Sets of parties whose carries each add an error to a rounding: 3 among three parties. By default there is one. */
+	readonly roundingSets?: number;
 }
 
 export function runInTheClear(circuit: Circuit, given: ClearInputs = {}): ClearRun {
@@ -50,12 +51,25 @@ export function runInTheClear(circuit: Circuit, given: ClearInputs = {}): ClearR
 	const truncated = (value: bigint, shift: number) => {
 		if (shift === 0) return value;
 		const whole = signed(value);
-		if (
-			!given.mayOverflow &&
-			(whole >= 2n ** BigInt(SIGNED_BITS - 1) || whole < -(2n ** BigInt(SIGNED_BITS - 1)))
-		)
+		if (whole >= 2n ** BigInt(SIGNED_BITS - 1) || whole < -(2n ** BigInt(SIGNED_BITS - 1)))
 			throw new Error(`${whole} has no room to be truncated`);
-		return modulo((whole + bits(shift)) >> BigInt(shift));
+		const sets = given.roundingSets ?? 1;
+		let carries = (-BigInt(sets - 1) << BigInt(shift)) / 2n;
+		for (let set = 0; set < sets; set++) carries += bits(shift);
+		return modulo((whole + carries) >> BigInt(shift));
+	};
+	/** A mask times a factor hides the other terms of a sum only if these have no more bits than it was drawn for. */
+	const requireHidden = (opened: Register) => {
+		const sum = instructions[opened]!;
+		for (const { from, factor } of sum.op === "combine" ? sum.terms : []) {
+			const mask = instructions[from]!;
+			if (mask.op !== "masks") continue;
+			const room = BigInt(factor) << BigInt(mask.bits);
+			for (const [i, value] of values[opened]!.entries()) {
+				const hidden = signed(modulo(value - BigInt(factor) * values[from]![i]!));
+				if (hidden >= room || hidden <= -room) throw new Error(`${hidden} shows through its mask`);
+			}
+		}
 	};
 
 	for (const [register, instruction] of instructions.entries()) {
@@ -67,9 +81,13 @@ export function runInTheClear(circuit: Circuit, given: ClearInputs = {}): ClearR
 		let shared = !allPublic;
 		let result: bigint[];
 		switch (instruction.op) {
-			case "input":
+			case "input": {
 				result = [...given.inputs![instruction.party]![instruction.name]!];
+				const [least, largest] = instruction.range?.map(BigInt) ?? [-p, p];
+				if (result.some((value) => value < least! || value > largest!))
+					throw new Error(`${instruction.name} of party ${instruction.party} is out of its range`);
 				break;
+			}
 			case "carried":
 				result = [...given.carried![instruction.name]!];
 				break;
@@ -133,10 +151,12 @@ export function runInTheClear(circuit: Circuit, given: ClearInputs = {}): ClearR
 				shared = instruction.op === "random";
 				break;
 			case "require":
-				if (of(instruction.zeros).some((value) => value !== 0n)) throw new Error("what was to be 0 is not");
+				if (of(instruction.zeros).some((value) => value !== 0n))
+					throw new Error(`party ${instruction.party} fails a check`);
 				result = [...of(instruction.from)];
 				break;
 			case "open":
+				requireHidden(instruction.from);
 				result = [...of(instruction.from)];
 				messages = 1;
 				shared = false;

@@ -35,11 +35,6 @@ it("refuses an output without noise, wherever its records come from", () => {
 		circuit.output("unmasked", circuit.subtract(opened, mask));
 	});
 	expect(() => requireNoised([masked])).toThrow(/would open "unmasked"/);
-	const early = stage((circuit) => {
-		const total = circuit.noised("total", circuit.sumOfInputs("total", 1), 64);
-		circuit.output("total", circuit.open(total));
-	});
-	expect(() => requireNoised([early])).toThrow(/before its stage ends, without a mask/);
 });
 
 it("takes one name for noise once, and a sensitivity that is a size", () => {

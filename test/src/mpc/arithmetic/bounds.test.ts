@@ -1,60 +1,78 @@
-import { describe, expect, it } from "vitest";
-import { heldToLength, heldToRange } from "../../../../src/mpc/arithmetic/bounds.ts";
+import { describe, expect, it, vi } from "vitest";
+import { FIELDS } from "../../../../crypto/fields/field.ts";
+import { countInputs, heldToLength, sumOfCounts } from "../../../../src/mpc/arithmetic/bounds.ts";
+import { bitsToHold, overflowOf } from "../../../../src/mpc/arithmetic/comparison.ts";
 import { Numbers } from "../../../../src/mpc/arithmetic/numbers.ts";
 import { CircuitBuilder } from "../../../../src/mpc/circuitBuilder.ts";
-import { opened } from "../parties.ts";
+import { Client } from "../../../../src/mpc/execution/client.ts";
+import { StageCircuit } from "../../../../src/mpc/stageCircuit.ts";
+import { opened, openedByCommittee } from "../parties.ts";
 
-const circuit = new CircuitBuilder("p127", 3);
-const total = circuit.combine([0, 1, 2].map((party) => [circuit.input(party, "x", 2), 1n]));
-const held = heldToRange(new Numbers(circuit, total, 0, { least: -10n, largest: 1000n }));
-circuit.output("square", held.times(held).vector);
-const built = circuit.build();
-const shared = (...values: number[][]) => values.map((x) => ({ x: Float64Array.from(x) }));
+const { modulus } = FIELDS.p127;
+const HALF = (modulus + 1n) / 2n;
+const naming = (...places: number[]) => expect.objectContaining({ code: "mpc.bad_input", facts: { places } });
 
-it("lets sums pass that are within their range, its ends included", () => {
-	expect(opened(built, shared([-4, 400], [-3, 500], [-3, 100])).square).toEqual([100n, 1_000_000n]);
-});
-
-it("ends before a sum that is out of it is multiplied, however far", () => {
-	for (const wrong of [-11, 1001, 5000, -(2 ** 52), 2 ** 52])
-		expect(() => opened(built, shared([0, 0], [0, 0], [0, wrong]))).toThrow(
-			expect.objectContaining({ code: "mpc.bad_input", facts: { places: [] } }),
-		);
-});
-
-describe("inputs that are too many to look at each", () => {
-	const circuit = new CircuitBuilder("p127", 3);
-	const [rows, bits] = [0, 1, 2]
-		.map((party) => {
-			const features = new Numbers(circuit, circuit.input(party, "x", 40), 0, {
-				least: -4096n,
-				largest: 4096n,
-			});
-			const targets = new Numbers(circuit, circuit.input(party, "y", 5), 0, { least: 0n, largest: 1n });
-			return heldToLength([features, targets], party);
-		})
-		.reduce(([x, y], [moreX, moreY]) => [x!.plus(moreX!), y!.plus(moreY!)]) as [Numbers, Numbers];
-	circuit.output("square", rows.times(rows).sum().vector);
-	circuit.output("bits", bits.times(bits).vector);
+describe("counts of records", () => {
+	const circuit = new StageCircuit("p127", { parties: 3, contributors: 3, isPrivate: false });
+	const total = sumOfCounts(circuit, "x", 2, 1000);
+	circuit.output("square", total.times(total).vector);
 	const built = circuit.build();
-	const given = (x: number, y: number) => ({
-		x: Float64Array.from({ length: 40 }, (_, i) => (i === 7 ? x : (i % 3) * 2048)),
-		y: Float64Array.from({ length: 5 }, (_, i) => (i === 2 ? y : 1)),
+	const counts = (...x: number[]) => countInputs("x", Float64Array.from(x));
+
+	it("pass up to the limit", () => {
+		expect(opened(built, [counts(0, 1000), counts(3, 997), counts(0, 0)]).square).toEqual([9n, 1997n ** 2n]);
 	});
 
-	it("pass where all are within their ranges", () => {
-		const { bits } = opened(built, [given(4096, 1), given(-4096, 0), given(0, 1)]);
-		expect(bits).toEqual([9n, 9n, 4n, 9n, 9n]);
+	it("name an owner whose own counts are invalid, even where the sum of all would be valid", () => {
+		const understated = { ...counts(600, 600), records: Float64Array.of(1000) };
+		for (const wrong of [counts(-1, 5), counts(0, 1001), counts(500, 501), understated])
+			expect(() => opened(built, [counts(7, 7), wrong, counts(7, 7)])).toThrow(naming(1));
+	});
+});
+
+it("finds every field element outside of a range, fractions of the field included", () => {
+	for (const largest of [1n, 15n, 1000n, 2n ** 40n]) {
+		const bits = bitsToHold(largest);
+		const end = 1n << BigInt(bits);
+		const x = [0n, end - 1n, end, -1n, HALF, HALF + 1n, (HALF * HALF) % modulus, modulus / 3n];
+		const circuit = new CircuitBuilder("p127", 3);
+		const fractions = circuit.multiply(circuit.input(0, "ones", x.length), circuit.constant(x));
+		circuit.output("overflow", overflowOf(circuit, fractions, bits));
+		const { overflow } = opened(circuit.build(), [{ ones: new Float64Array(x.length).fill(1) }]);
+		expect(overflow!.map((value) => value === 0n)).toEqual(x.map((_, index) => index < 2));
+	}
+});
+
+describe("vectors that are validated by their length", () => {
+	const range = { least: -5000n, largest: 5000n };
+	const write = (owners: readonly number[]) => {
+		const circuit = new CircuitBuilder("p127", 3);
+		const inputs = owners.map((party) => new Numbers(circuit, circuit.input(party, "x", 40), 0, range));
+		circuit.output("x", Numbers.join(heldToLength(inputs, owners[0])).vector);
+		return circuit.build();
+	};
+	const vector = (...first: number[]) => ({ x: Float64Array.from({ length: 40 }, (_, i) => first[i] ?? 0) });
+
+	it("pass at the bound, and name their owner just above it", () => {
+		const circuit = write([0, 1]);
+		expect(opened(circuit, [vector(), vector(3000, -4000)]).x!.slice(40, 42)).toEqual([3000n, -4000n]);
+		for (const wrong of [vector(3000, -4000, 1), vector(-(2 ** 52))])
+			expect(() => opened(circuit, [vector(5000), wrong])).toThrow(naming(1));
 	});
 
-	it("end the computation where one is far out, and name who shared it", () => {
-		for (const [x, y] of [
-			[2 ** 16, 1],
-			[-(2 ** 52), 1],
-			[0, 2 ** 40],
-		] as const)
-			expect(() => opened(built, [given(0, 1), given(x, y), given(0, 1)])).toThrow(
-				expect.objectContaining({ code: "mpc.bad_input", facts: { places: [1] } }),
-			);
+	it("do not pass from outside the committee with halves, whose squares add up to 1", () => {
+		const field = FIELDS.p127;
+		const halves = field.fromIntegers(Array.from({ length: 40 }, (_, i) => (i < 4 ? HALF : 0n)));
+		const { share } = Client.prototype;
+		const spy = vi.spyOn(Client.prototype, "share").mockImplementation(function (this: Client, ...given) {
+			return field.encode(field.add(field.decode(share.apply(this, given), 40), halves));
+		});
+		const circuit = write([3]);
+		try {
+			for (let run = 0; run < 10; run++)
+				expect(() => openedByCommittee(circuit, [{}, {}, {}, vector()])).toThrow(naming(3));
+		} finally {
+			spy.mockRestore();
+		}
 	});
 });

@@ -26,7 +26,6 @@ export function runProgram<Choice extends ProgramChoice>(
 	sites: readonly QueryRecords[],
 	description = {} as DataDescription,
 	noise?: number,
-	mayOverflow = false,
 ): ProgramRun {
 	const choice = program.schema.parse({ name: program.name, ...written });
 	const parties = sites.length;
@@ -58,7 +57,7 @@ export function runProgram<Choice extends ProgramChoice>(
 				}),
 			);
 		});
-		const run = runInTheClear(circuit, { inputs, carried: kept, random, mayOverflow });
+		const run = runInTheClear(circuit, { inputs, carried: kept, random });
 		kept = run.kept;
 		Object.assign(outputs, run.outputs);
 		rounds!.push(scheduleOf(circuit).layers.length - 1);

@@ -32,7 +32,12 @@ function run<Choice extends ProgramChoice>(
 ) {
 	const choice = program.schema.parse({ name: program.name, ...written });
 	const parties = sites.length;
-	const of = { parties, contributors: parties, isPrivate: false, joinedRecords: PEOPLE };
+	const of = {
+		parties: Math.max(3, parties),
+		contributors: parties,
+		isPrivate: false,
+		joinedRecords: PEOPLE,
+	};
 	const stage = new StageCircuit(program.field, of);
 	const description = {} as DataDescription;
 	program.stages(choice, description)[0]!(stage);
@@ -118,7 +123,7 @@ it("ends where a site adds to a column that it says it has not", () => {
 		run(correlation, { columns: [age, income] }, apart, ({ table }, site) => {
 			if (site === 0) table![1] = 1n;
 		});
-	expect(adding).toThrow("what was to be 0 is not");
+	expect(adding).toThrow("party 0 fails a check");
 });
 
 it("is refused for what would need more than the columns", () => {

@@ -113,14 +113,12 @@ describe("logistic regression on shares", () => {
 			{ ...question, solver: "descent", sigmoid: "narrow", rate: 8, steps: 30 },
 			sites,
 			description,
-			undefined,
-			true,
 		);
 		expect(result).toMatchObject({ coefficients: null, because: expect.stringContaining("diverged") });
 		expect(outputs.coefficients!.every((value) => value === 0n)).toBe(true);
 	});
 
-	it("takes 4 rounds a step, and less than 1 MB a party for 16 steps on 1024 records of 32 features", () => {
+	it("takes 12 rounds a step, and less than 3.5 MB a party for 16 steps on 1024 records of 32 features", () => {
 		const features = Array.from({ length: 32 }, (_, i) => ({ column: `feature ${i}`, bounds: [0, 1] }));
 		const schedules = [15, 16].map((steps) => {
 			const circuit = new StageCircuit("p127", { parties: 3, contributors: 3, isPrivate: false });
@@ -133,7 +131,7 @@ describe("logistic regression on shares", () => {
 			return circuit.build();
 		});
 		const rounds = schedules.map((circuit) => scheduleOf(circuit).layers.length);
-		expect(rounds[1]! - rounds[0]!).toBe(4);
+		expect(rounds[1]! - rounds[0]!).toBe(12);
 
 		const circuit = schedules[1]!;
 		const inputs = Array.from({ length: 3 }, (_, party) =>
@@ -150,6 +148,6 @@ describe("logistic regression on shares", () => {
 		);
 		let sent = 0;
 		computeTogether(circuit, inputs, { onRound: (_, bytes) => (sent += bytes) });
-		expect(sent).toBeLessThan(1e6);
+		expect(sent).toBeLessThan(3.5e6);
 	});
 });

@@ -64,7 +64,7 @@ describe("a perceptron on shares", () => {
 		const { accuracy } = result as { accuracy: number };
 		expect(accuracy).toBeGreaterThan(0.93);
 		expect(Math.abs(accuracy - plainAccuracy())).toBeLessThan(0.03);
-		expect(rounds[0]).toBeLessThanOrEqual(9 * 100 + 30);
+		expect(rounds[0]).toBeLessThanOrEqual(17 * 100 + 30);
 	});
 
 	it("learns with the settings of the example job, although half of its rows are padding", () => {

@@ -36,7 +36,7 @@ describe("survival on shares", () => {
 		expect(Math.min(...hidden)).toBeGreaterThan(36);
 		expect(logRank!.chiSquare).toBeCloseTo(reference.logRank.chiSquare, 1);
 		expect(logRank!.pValue).toBeCloseTo(reference.logRank.pValue, 3);
-		expect(rounds[0]).toBeLessThanOrEqual(35);
+		expect(rounds[0]).toBeLessThanOrEqual(37);
 	});
 
 	it("tests nothing where a group is too small", () => {
