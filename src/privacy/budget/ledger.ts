@@ -138,6 +138,16 @@ export class BudgetLedger {
 
 	/** Refuses what {@link prepareCharges} would refuse, with the same errors. Charges nothing. */
 	checkCharges(requests: readonly ChargeRequest[], stamp: Stamp, latest = stamp.at): void {
+		for (const { dataset, jobId } of requests) requireOpen(this.#tree.pathOf(dataset, jobId), latest);
+		// Supposing leaves the sums as they are to the last bit, which taking a charge back does not.
+		const fits = this.#balances.supposing(requests.map(this.#registered), () =>
+			requests.every((request) =>
+				this.#tree
+					.pathOf(request.dataset, request.jobId)
+					.every((account) => this.#balances.exceeded(account, this.#registered(request)) === undefined),
+			),
+		);
+		if (fits) return;
 		const undo: (() => void)[] = [];
 		this.#prepareAll(requests, stamp, latest, undo);
 		for (const step of undo.reverse()) step();

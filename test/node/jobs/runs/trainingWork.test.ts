@@ -69,6 +69,9 @@ function openSite() {
 					charged.push({ chargeId, round, cost: (event as { count: number }).count });
 				}
 			},
+			check: async (charges: unknown[]) => {
+				if (refuses && charges.length > 0) throw new Error("budget.exceeded");
+			},
 			refund: async (chargeId: string) => void refunded.push(chargeId),
 			ledger: {
 				chargesOf: (_: string, round: number) =>
@@ -108,6 +111,19 @@ async function round({ work }: OpenSite, number: number, attempts = [0]): Promis
 }
 
 const costs = ({ charged }: OpenSite) => charged.map(({ cost }) => cost);
+
+describe("a buffered contribution", () => {
+	it("is not ready to be offered while the budget would refuse it, and costs nothing before it is taken", async () => {
+		const run = openSite();
+		const prepare = () =>
+			run.work.execute(job, BEGINNING, { kind: "prepare", version: 0, state: new Uint8Array() });
+		run.refuse(true);
+		await expect(prepare()).rejects.toThrow("budget.exceeded");
+		run.refuse(false);
+		await expect(prepare()).resolves.toEqual({ kind: "prepared" });
+		expect(run.charged).toEqual([]);
+	});
+});
 
 describe("rounds with correlated noise", () => {
 	it("charge each cycle once, in the round that first shows it, alike for every attempt at that round", async () => {

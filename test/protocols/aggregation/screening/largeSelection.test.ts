@@ -94,6 +94,7 @@ describe("messages of the largest selection", () => {
 		fits({ kind: "sketch", sketch: sketchOf(peers[0]!), response, sealed: peers.map(() => sealed) });
 		fits({
 			kind: "sketches",
+			nonce: hash,
 			dealt: peers.map((author) => ({ sketch: sketchOf(author), response, sealed, path })),
 		});
 	});
@@ -137,6 +138,7 @@ describe("messages of the largest selection", () => {
 		const propose = encodeMessage({ kind: "opening", proposalHash: hash, screening }).length;
 		const metas = encodeMessage({
 			kind: "screen",
+			nonce: hash,
 			header: headerOf(peers[0]!),
 			metas: screening.metas,
 		}).length;
