@@ -329,12 +329,14 @@ function messageSchema(computations: PublicComputations) {
 			/** Shares of the mask keys of dropped members. */
 			parts: z.array(openedPart).max(MAX_HOLDERS),
 		}),
-		/** In place of an opening: a survivor's dealt shares, opened, have another secret than it committed to. */
+		/** In place of an opening: a dealer's shares, opened, have another secret than it committed to. */
 		z.strictObject({
 			kind: z.literal("conviction"),
 			proposalHash: hash,
 			bundle: carriedBundle,
 			parts: z.array(openedPart).max(MAX_HOLDERS),
+			/** Where the secret is a dropped member's mask key: its advert, and that advert's place in the roster. */
+			listed: z.strictObject({ advert, members, root: hash, proof }).optional(),
 		}),
 		z.strictObject({ kind: z.literal("shareRequest"), proposalHash: hash, targets: perNeighbour(peer) }),
 		z.strictObject({
@@ -367,10 +369,12 @@ function messageSchema(computations: PublicComputations) {
 	]);
 }
 
-const ownSchema = messageSchema(OWN_COMPUTATIONS);
-const schemas = new WeakMap<PublicComputations, typeof ownSchema>([[OWN_COMPUTATIONS, ownSchema]]);
+export const aggregationMessageSchema = messageSchema(OWN_COMPUTATIONS);
+const schemas = new WeakMap<PublicComputations, typeof aggregationMessageSchema>([
+	[OWN_COMPUTATIONS, aggregationMessageSchema],
+]);
 
-export type AggregationMessage = z.infer<typeof ownSchema>;
+export type AggregationMessage = z.infer<typeof aggregationMessageSchema>;
 export type MessageOf<K extends AggregationMessage["kind"]> = Extract<AggregationMessage, { kind: K }>;
 export type Advert = z.infer<typeof advert>;
 export type RosterHeader = z.infer<typeof rosterHeader>;

@@ -212,7 +212,9 @@ class RevealPhase implements Phase {
 			const brief = { kind: "opening" as const, proposalHash };
 			return new SpreadPhase(this.#collected, brief, encoded);
 		}
-		const { conviction } = this.#disclosure;
+		// A survivor that colludes with a dropped dealer keeps their edge closed: after one phase the dealer is convicted.
+		const conviction =
+			this.#disclosure.conviction ?? (waited.timeouts > 0 ? this.#disclosure.convictionOfDropped : undefined);
 		if (conviction !== undefined)
 			return new SpreadPhase(this.#collected, { kind: "conviction", proposalHash, ...conviction }, undefined);
 		if (!this.#askedHolders) this.#askHolders(out);

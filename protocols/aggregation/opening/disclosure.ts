@@ -8,6 +8,7 @@ import type { Outbox } from "../outbox.ts";
 import { droppedOf, survivorsOf } from "../proposal.ts";
 import { sharingContext } from "../sessionId.ts";
 import { isAuthentic, statementHash } from "../statements.ts";
+import { type Conviction, listingOf } from "./conviction.ts";
 import { isEdgeSeed, isMaskSecret, isSelfSeed, type Opening } from "./opening.ts";
 
 export class Disclosure {
@@ -17,14 +18,14 @@ export class Disclosure {
 	readonly #dropped: ReadonlySet<PeerId>;
 	readonly #seeds = new Map<PeerId, Uint8Array>();
 	readonly #maskSecrets = new Map<PeerId, Uint8Array>();
-	/** Dropped members that shared another mask key than they advertised: their edges are asked for. */
-	readonly #wrongSecrets = new Set<PeerId>();
+	/** Dropped members that shared another mask key than they advertised, with the proof: their edges are asked for. */
+	readonly #wrongSecrets = new Map<PeerId, Conviction>();
 	/** Seeds of edges to those, by dropped member and survivor. */
 	readonly #edges = new Map<PeerId, Map<PeerId, Uint8Array>>();
 	/** Verified parts of shares, by target and holder index. */
 	readonly #parts = new Map<PeerId, Map<number, OpenedPartMessage>>();
 	readonly #silent: Set<PeerId>;
-	#conviction: Pick<MessageOf<"conviction">, "bundle" | "parts"> | undefined;
+	#conviction: Conviction | undefined;
 
 	/** @param sharing with the adverts and bundles of the whole cohort */
 	constructor({ proposal, origin }: Proposed, sharing: Sharing) {
@@ -37,8 +38,13 @@ export class Disclosure {
 	}
 
 	/** Proof that a survivor's seed can never be had, should it not reveal it itself. */
-	get conviction(): Pick<MessageOf<"conviction">, "bundle" | "parts"> | undefined {
+	get conviction(): Conviction | undefined {
 		return this.#conviction;
+	}
+
+	/** Proof against a dropped member with a wrong mask key, as long as some survivor has not opened its edge to it. */
+	get convictionOfDropped(): Conviction | undefined {
+		return [...this.#wrongSecrets].find(([gone]) => !this.#hasAllEdges(gone))?.[1];
 	}
 
 	get survivors(): readonly PeerId[] {
@@ -105,12 +111,10 @@ export class Disclosure {
 		else if (part === "maskKey" && isMaskSecret(this.#sharing, target, secret))
 			this.#maskSecrets.set(target, secret);
 		else {
-			if (part === "maskKey") this.#wrongSecrets.add(target);
-			else
-				this.#conviction ??= {
-					bundle: this.#sharing.bundles.get(target) as Bundle,
-					parts: [...parts.values()].slice(0, threshold),
-				};
+			const { bundles, roster } = this.#sharing;
+			const proof = { bundle: bundles.get(target) as Bundle, parts: [...parts.values()].slice(0, threshold) };
+			if (part === "maskKey") this.#wrongSecrets.set(target, { ...proof, listed: listingOf(roster, target) });
+			else this.#conviction ??= proof;
 			out.fault(target, "wrong_secret", `${target} shared another secret than it committed to.`);
 		}
 	}
@@ -177,7 +181,7 @@ export class Disclosure {
 	/** Members whose edge to this survivor is needed. */
 	edgesWantedFrom(survivor: PeerId): PeerId[] {
 		if (this.#wrongSecrets.size === 0 || !this.#survivors.has(survivor)) return [];
-		return [...this.#wrongSecrets].filter(
+		return [...this.#wrongSecrets.keys()].filter(
 			(gone) => hasEdge(this.#sharing, survivor, gone) && !this.#edgesOf(gone).has(survivor),
 		);
 	}

@@ -80,7 +80,7 @@ export class Unmasking {
 	}
 
 	/**
-	 * Takes the proof that a survivor's shares do not open the sum. That survivor can still open it, and could show the
+	 * Takes the proof that a dealer's shares do not open the sum. That dealer can still open it, and could show the
 	 * opening to some members and the proof to others, so that neither group has a quorum for the next round. Therefore
 	 * the opening prevails: the proof goes to everybody, and whoever has the opening answers with it.
 	 */
@@ -97,11 +97,15 @@ export class Unmasking {
 			return;
 		}
 		this.#conviction = message;
-		const offender = message.bundle.author;
-		out.fault(offender, "wrong_secret", `${offender} shared another self seed than it committed to.`, [
-			canonical(message.bundle),
-			...message.parts.map(canonical),
-		]);
+		const { bundle, parts, listed } = message;
+		const offender = bundle.author;
+		const evidence = [bundle, ...parts, ...(listed === undefined ? [] : [listed])];
+		out.fault(
+			offender,
+			"wrong_secret",
+			`${offender} shared another secret than it committed to.`,
+			evidence.map(canonical),
+		);
 		out.output({ kind: "spoiled", offender });
 		out.send(from, done);
 		this.#showToAll(out);

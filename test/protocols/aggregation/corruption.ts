@@ -4,7 +4,7 @@ import type { AggregationMessage } from "../../../protocols/aggregation/index.ts
 import type { Complaint, MessageOf, Proposal } from "../../../protocols/aggregation/messages.ts";
 import { proposalHash } from "../../../protocols/aggregation/proposal.ts";
 import { signStatement } from "../../../protocols/aggregation/statements.ts";
-import type { PeerId } from "../../../protocols/contract.ts";
+import type { PeerId, RandomBytes } from "../../../protocols/contract.ts";
 import type { CohortMessage, CohortSimulation } from "./cohortSimulation.ts";
 
 /** What a message travels with. */
@@ -67,6 +67,17 @@ export function complaintsAbout(cohort: CohortSimulation, index: number, sid: Ui
 		.map((dealer) =>
 			signStatement<Complaint>(cohort.keys[index] as SigningKey, { kind: "complaint", sid, dealer }),
 		);
+}
+
+/** Randomness that makes a dealer share another mask key than it advertised: the key is drawn first, and shared after the third draw. */
+export function withOtherMaskKey(random: RandomBytes): RandomBytes {
+	const drawn: Uint8Array[] = [];
+	return (length) => {
+		const bytes = random(length);
+		const [maskKey = bytes] = drawn;
+		if ([3, 4].includes(drawn.push(bytes))) maskKey[8] = (maskKey[8] as number) ^ 0xff;
+		return bytes;
+	};
 }
 
 /** What a member says of others: `<index> <code>`, each once. */

@@ -1,11 +1,13 @@
 /** Sessions over a forced sparse graph: 14 members with 6 share holders, 4 masked mates each. */
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { randomBytes } from "../../../crypto/random.ts";
+import { rosterOf } from "../../../protocols/aggregation/cohort/cohort.ts";
 import { cohortGraph } from "../../../protocols/aggregation/cohort/cohortGraph.ts";
 import type { CohortParameters } from "../../../protocols/aggregation/index.ts";
+import type { Advert, Bundle, OpenedPartMessage, Proposed } from "../../../protocols/aggregation/messages.ts";
+import { convicts, listingOf } from "../../../protocols/aggregation/opening/conviction.ts";
 import { type CohortOptions, CohortSimulation } from "./cohortSimulation.ts";
-import { blamed, corrupt, resign } from "./corruption.ts";
+import { blamed, corrupt, resign, withOtherMaskKey } from "./corruption.ts";
 import { dropAt, expectAgreement, LAST_WORDS } from "./dropouts.ts";
 
 const SPARSE: CohortParameters = { graph: "ring", holders: 6, threshold: 3, mates: 4, windowSurvivors: 1 };
@@ -240,7 +242,8 @@ describe("a malicious member of a sparse cohort", () => {
 	test("that shares another mask key than it advertised and drops out: its edges are opened instead", () => {
 		const liar = 6;
 		const cohort = sparseCohort({
-			configure: (config, index) => (index === liar ? { ...config, random: lyingRandom() } : config),
+			configure: (config, index) =>
+				index === liar ? { ...config, random: withOtherMaskKey(config.random) } : config,
 		});
 		dropAt(cohort, new Map([[liar, "input" as const]]), false);
 		const alive = [...cohort.peers.keys()].filter((index) => index !== liar);
@@ -248,6 +251,48 @@ describe("a malicious member of a sparse cohort", () => {
 		const survivors = expectAgreement(cohort, alive);
 		expect(survivors).not.toContain(cohort.peer(liar));
 		expect(blamed(cohort, 0)).toContain(`${liar} aggregation.wrong_secret`);
+	});
+
+	test("that does so while a colluding survivor keeps their edge closed is convicted by everybody", () => {
+		const liar = 6;
+		const cohort = sparseCohort({
+			configure: (config, index) =>
+				index === liar ? { ...config, random: withOtherMaskKey(config.random) } : config,
+		});
+		const colluder = cohort.peers.findLastIndex((peer) =>
+			graphOf(cohort).matesOf(cohort.peer(liar)).includes(peer),
+		);
+		dropAt(cohort, new Map([[liar, "input" as const]]), false);
+		corrupt(cohort, colluder, "edgeReply", () => null);
+		const honest = [...cohort.peers.keys()].filter((index) => index !== liar && index !== colluder);
+		cohort.runUntilEnded(honest);
+		for (const index of honest) expect(cohort.output(index, "spoiled")?.offender).toBe(cohort.peer(liar));
+	});
+
+	test("cannot convict an honest member that dropped out, with its real key or with one from before a restart", () => {
+		const [accuser, victim] = [3, 6];
+		const cohort = sparseCohort();
+		const adverts = new Map<string, Advert>();
+		const bundles = new Map<string, Bundle>();
+		const parts: OpenedPartMessage[] = [];
+		let proposed: Proposed | undefined;
+		dropAt(cohort, new Map([[victim, "input" as const]]), false);
+		cohort.simulation.intercept(({ message }) => {
+			if (message.kind === "roster") for (const one of message.adverts) adverts.set(one.author, one);
+			if (message.kind === "bundle") bundles.set(message.bundle.author, message.bundle);
+			if (message.kind === "reveal") parts.push(...message.parts);
+			if (message.kind === "propose") ({ proposed } = message);
+			return undefined;
+		});
+		cohort.runUntilEnded([accuser]);
+		const { proposal, origin } = proposed!;
+		const { roster } = rosterOf(adverts, graphOf(cohort), origin.sidPre, 8);
+		const listed = listingOf(roster, cohort.peer(victim));
+		const earlier = resign(cohort.keys[victim], { ...listed.advert, maskKey: listed.advert.channelKey });
+		const bundle = bundles.get(cohort.peer(victim))!;
+		expect(parts.length).toBeGreaterThanOrEqual(3);
+		for (const one of [listed, { ...listed, advert: earlier }, undefined])
+			expect(convicts(roster.graph, origin.sidPre, proposal, { bundle, parts, listed: one })).toBe(false);
 	});
 
 	test("that signs a false projection is blamed, its input resent and compared instead", () => {
@@ -270,18 +315,3 @@ describe("a malicious member of a sparse cohort", () => {
 		expect(blamed(cohort, 0)).toEqual(["6 aggregation.wrong_projection"]);
 	});
 });
-
-/**
- * A participant draws mask key, channel key, self seed, then its polynomials: the mask key is another one while
- * it is copied into what is shared.
- */
-function lyingRandom(): (length: number) => Uint8Array {
-	const drawn: Uint8Array[] = [];
-	return (length) => {
-		const bytes = randomBytes(length);
-		drawn.push(bytes);
-		const maskKey = drawn[0] as Uint8Array;
-		if (drawn.length === 3 || drawn.length === 4) maskKey[8] = (maskKey[8] as number) ^ 0xff;
-		return bytes;
-	};
-}
