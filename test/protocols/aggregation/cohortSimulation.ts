@@ -1,4 +1,5 @@
 /** A cohort that computes one secure sum in the simulator, with inputs and the expected total. */
+import { z } from "zod";
 import { joined as whole } from "../../../crypto/byteParts.ts";
 import { decodeCanonical, encodeCanonical, equalBytes, toHex } from "../../../crypto/encoding.ts";
 import { type SigningKey, signingKeyFromSeed } from "../../../crypto/identity.ts";
@@ -18,6 +19,7 @@ import {
 	type SumMessage,
 	type SumOutput,
 	type SumRecord,
+	sumMessages,
 	sumRecordSchema,
 } from "../../../protocols/aggregation/index.ts";
 import type { Effects, PeerId } from "../../../protocols/contract.ts";
@@ -67,8 +69,10 @@ function encodeCohortMessage(message: CohortMessage): Uint8Array {
 	return encodeCanonical({ kind: "session", iteration, body: encodeMessage(body as AggregationMessage) });
 }
 
+const sumMessageSchema = z.discriminatedUnion("kind", [...sumMessages]);
+
 function decodeCohortMessage(bytes: Uint8Array): CohortMessage {
-	const message = decodeCanonical(bytes, 2 ** 26) as SumMessage;
+	const message = sumMessageSchema.parse(decodeCanonical(bytes, 2 ** 26)) as SumMessage;
 	if (message.kind !== "session") return message;
 	return { ...decodeMessage(message.body), iteration: message.iteration };
 }
@@ -298,10 +302,10 @@ export class CohortSimulation {
 		this.tellLinks(this.peer(index));
 	}
 
-	/** Starts a crashed node again with what it had written down. */
-	restart(index: number, changes: Partial<MemberConfig> = {}): void {
+	/** Starts a crashed node again with what it had written down, unless it is blank. */
+	restart(index: number, changes: Partial<MemberConfig> = {}, isBlank = false): void {
 		const peer = this.peer(index);
-		this.simulation.restart(peer, (durable) => this.#machine(index, durable, changes));
+		this.simulation.restart(peer, (durable) => this.#machine(index, isBlank ? [] : durable, changes));
 		this.simulation.at(this.simulation.nowMs, () => this.tellLinks(peer));
 	}
 
