@@ -2,7 +2,7 @@
  * The instance of gf256Evaluation.wat that serves one thread, and its memory as bytes. Everything is
  * synchronous, so callers never find it in use.
  */
-import { GF256_EVALUATION_BYTES } from "./gf256EvaluationBytes.ts";
+import { GF256_EVALUATION_KERNEL } from "./gf256EvaluationBytes.ts";
 import { type WasmGlobal, wasmInstance } from "./wasmModule.ts";
 
 interface WasmExports {
@@ -33,7 +33,7 @@ export function gf256Evaluation(): Gf256Evaluation {
 }
 
 function instantiate(): Gf256Evaluation {
-	const wasm = wasmInstance<WasmExports>(GF256_EVALUATION_BYTES);
+	const wasm = wasmInstance<WasmExports>(GF256_EVALUATION_KERNEL);
 	const { buffer } = wasm.memory;
 	return {
 		products: new Uint8Array(buffer, wasm.productsAt.value, 32),

@@ -147,6 +147,21 @@ const REMEMBERED_SIGNATURES = 16_384;
 /** How many signatures were to be verified in this process, and how many had not been seen before. */
 export const verification = { asked: 0, computed: 0 };
 
+/** The verdict under a raw key of 32 bytes, computed anew: for the self-test, which must not find it remembered. */
+export function satisfiesSignatureRule(
+	publicKey: Uint8Array,
+	message: Uint8Array,
+	signature: Uint8Array,
+): boolean {
+	return !isSmallOrder(publicKey) && verifies(keyObjectOf(publicKey), message, signature);
+}
+
+function keyObjectOf(publicKey: Uint8Array): KeyObject {
+	// OpenSSL imports a JWK several times as fast as DER.
+	const x = Buffer.from(publicKey).toString("base64url");
+	return createPublicKey({ key: { kty: "OKP", crv: "Ed25519", x }, format: "jwk" });
+}
+
 function verifies(key: KeyObject, message: Uint8Array, signature: Uint8Array): boolean {
 	return !isSmallOrder(signature.subarray(0, PUBLIC_KEY_BYTES)) && verify(null, message, key, signature);
 }
@@ -156,9 +171,7 @@ function verifyingKeyOf(peer: PeerId): KeyObject | undefined {
 	if (cached !== undefined) return cached;
 	const raw = soundKeyIn(peer);
 	if (raw === undefined) return undefined;
-	// OpenSSL imports a JWK several times as fast as DER.
-	const x = Buffer.from(raw).toString("base64url");
-	const key = createPublicKey({ key: { kty: "OKP", crv: "Ed25519", x }, format: "jwk" });
+	const key = keyObjectOf(raw);
 	if (verifyingKeys.size >= CACHED_KEYS) {
 		const oldest = verifyingKeys.keys().next().value;
 		if (oldest !== undefined) verifyingKeys.delete(oldest);

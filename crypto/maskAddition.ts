@@ -2,7 +2,7 @@
  * The instance of maskAddition.wat that serves one thread, and its memory as typed arrays. Everything is
  * synchronous, so callers never find it in use.
  */
-import { MASK_ADDITION_BYTES } from "./maskAdditionBytes.ts";
+import { MASK_ADDITION_KERNEL } from "./maskAdditionBytes.ts";
 import { type WasmGlobal, wasmInstance } from "./wasmModule.ts";
 
 interface WasmExports {
@@ -33,7 +33,7 @@ export function maskAddition(): MaskAddition {
 }
 
 function instantiate(): MaskAddition {
-	const wasm = wasmInstance<WasmExports>(MASK_ADDITION_BYTES);
+	const wasm = wasmInstance<WasmExports>(MASK_ADDITION_KERNEL);
 	const { buffer } = wasm.memory;
 	const total = new Uint8Array(buffer, wasm.totalAt.value, wasm.blockBytes.value);
 	const stream = new Uint8Array(buffer, wasm.streamAt.value, wasm.blockBytes.value);

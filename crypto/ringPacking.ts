@@ -4,7 +4,7 @@
  * has one encoding. For m = 16, 24 and 32 these are the values' little-endian bytes.
  */
 import { AlthingError } from "./error.ts";
-import { RING_PACKING_BITS_BYTES } from "./ringPackingBitsBytes.ts";
+import { RING_PACKING_BITS_KERNEL } from "./ringPackingBitsBytes.ts";
 import { type WasmGlobal, wasmInstance } from "./wasmModule.ts";
 
 /** m: an integer from {@link LEAST_MODULUS_BITS} to {@link LARGEST_MODULUS_BITS}. */
@@ -156,7 +156,7 @@ function instantiate(): Bits {
 			readonly valuesAt: WasmGlobal;
 			readonly packedAt: WasmGlobal;
 		}
-	>(RING_PACKING_BITS_BYTES);
+	>(RING_PACKING_BITS_KERNEL);
 	const { buffer } = memory;
 	const values = new Uint32Array(buffer, valuesAt.value, blockValues.value);
 	return { values, packed: new Uint8Array(buffer, packedAt.value, values.byteLength), ...functions };

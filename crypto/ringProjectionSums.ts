@@ -2,7 +2,7 @@
  * The instance of ringProjectionSums.wat that serves one thread, and its memory as typed arrays. Everything is
  * synchronous, so callers never find it in use.
  */
-import { RING_PROJECTION_SUMS_BYTES } from "./ringProjectionSumsBytes.ts";
+import { RING_PROJECTION_SUMS_KERNEL } from "./ringProjectionSumsBytes.ts";
 import { type WasmGlobal, wasmInstance } from "./wasmModule.ts";
 
 interface WasmExports {
@@ -36,7 +36,7 @@ export function ringProjectionSums(): RingProjectionSums {
 }
 
 function instantiate(): RingProjectionSums {
-	const wasm = wasmInstance<WasmExports>(RING_PROJECTION_SUMS_BYTES);
+	const wasm = wasmInstance<WasmExports>(RING_PROJECTION_SUMS_KERNEL);
 	const { buffer } = wasm.memory;
 	const groups = wasm.blockGroups.value;
 	return {

@@ -4,7 +4,7 @@
  */
 import { AlthingError } from "./error.ts";
 import { forEachChunk } from "./maskStream.ts";
-import { SUBSET_LOOKUP_BYTES } from "./subsetLookupBytes.ts";
+import { SUBSET_LOOKUP_KERNEL } from "./subsetLookupBytes.ts";
 import { type WasmGlobal, wasmInstance } from "./wasmModule.ts";
 
 interface WasmExports {
@@ -29,7 +29,7 @@ interface Lookup extends Pick<WasmExports, "subsets" | "signs"> {
 let instance: Lookup | undefined;
 
 function instantiate(): Lookup {
-	const wasm = wasmInstance<WasmExports>(SUBSET_LOOKUP_BYTES);
+	const wasm = wasmInstance<WasmExports>(SUBSET_LOOKUP_KERNEL);
 	const { buffer } = wasm.memory;
 	return {
 		values: new Uint32Array(buffer, wasm.valuesAt.value, 8 * BLOCK_GROUPS),

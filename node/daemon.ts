@@ -44,6 +44,7 @@ import { createHealthServer } from "./lifecycle/healthServer.ts";
 import { idleMemory } from "./lifecycle/idleMemory.ts";
 import { acquireInstanceLock, type InstanceLock } from "./lifecycle/instanceLock.ts";
 import { type Component, createLifecycle } from "./lifecycle/lifecycle.ts";
+import { requireSelfTests } from "./lifecycle/selfTests.ts";
 import { createLogger, type Logger } from "./logging/logger.ts";
 import { declareLoad, declareMetrics, NodeRegistry } from "./metrics.ts";
 import { Models } from "./models/models.ts";
@@ -76,7 +77,8 @@ const MiB = 1024 * 1024;
 /**
  * Starts everything and resolves when the node is ready; `stopped` resolves with the exit
  * code (node/lifecycle/exitCodes.ts) after SIGTERM or a failure that no part can survive.
- * @throws AlthingError `lifecycle.already_running`, `keystore.*`, `config.*`, `store.*`, `network.*`, `rpc.*`
+ * @throws AlthingError `crypto.self_test_failed`, `lifecycle.already_running`, `keystore.*`,
+ *   `config.*`, `store.*`, `network.*`, `rpc.*`
  */
 export async function startDaemon(options: DaemonOptions): Promise<{
 	stopped: Promise<number>;
@@ -85,6 +87,7 @@ export async function startDaemon(options: DaemonOptions): Promise<{
 }> {
 	// ONNX Runtime reports to its makers otherwise. Native code sees what the main thread sets, not what a worker does.
 	process.env.ORT_DISABLE_TELEMETRY = "1";
+	requireSelfTests();
 	const directory = await prepareDataDirectory(options.dataDirectory);
 	const configured = await loadConfig(options.configFile ?? join(directory, "node.yaml"));
 	const config = options.forCommand ? inPrivate(configured) : configured;

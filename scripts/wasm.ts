@@ -1,32 +1,34 @@
 /**
- * Assembles the WebAssembly texts of this repository and writes the bytes beside each, so that neither
- * building nor running needs an assembler: `npm run wasm` after changing a text.
+ * Assembles the WebAssembly texts of this repository and writes the bytes and a self-test beside each, so that
+ * neither building nor running needs an assembler: `npm run wasm` after changing a text.
  * test/scripts/wasm.test.ts fails when bytes are not their text's.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
 import loadWabt from "wabt";
+import { selfTestAnswer, untestedInstance, type WasmKernel } from "../crypto/wasmModule.ts";
 import { inlined } from "./wasmInlining.ts";
+import { SELF_TESTS } from "./wasmSelfTests.ts";
 
 const root = join(import.meta.dirname, "..");
 
-/** Texts by path without ending, with the name of the constant that holds the bytes. */
+/** Texts by path without ending, with the name of the constant that holds the kernel. */
 export const WASM_TEXTS: Readonly<Record<string, string>> = {
-	"crypto/circuits/gates": "GATES_BYTES",
-	"crypto/fields/p61": "P61_BYTES",
-	"crypto/fields/p127": "P127_BYTES",
-	"crypto/curve/edwards25519": "EDWARDS25519_BYTES",
-	"crypto/curve/curve25519": "CURVE25519_BYTES",
-	"crypto/circuits/transfer/transposition": "TRANSPOSITION_BYTES",
-	"crypto/gf256Evaluation": "GF256_EVALUATION_BYTES",
-	"crypto/intersection/transfer/rowHash": "ROW_HASH_BYTES",
-	"crypto/maskAddition": "MASK_ADDITION_BYTES",
-	"crypto/products/residues": "RESIDUES_BYTES",
-	"crypto/ringPackingBits": "RING_PACKING_BITS_BYTES",
-	"crypto/ringProjectionSums": "RING_PROJECTION_SUMS_BYTES",
-	"crypto/subsetLookup": "SUBSET_LOOKUP_BYTES",
-	"src/learning/vectors/passes": "PASSES_BYTES",
-	"src/privacy/samplers/wasmNoise": "WASM_NOISE_BYTES",
+	"crypto/circuits/gates": "GATES_KERNEL",
+	"crypto/fields/p61": "P61_KERNEL",
+	"crypto/fields/p127": "P127_KERNEL",
+	"crypto/curve/edwards25519": "EDWARDS25519_KERNEL",
+	"crypto/curve/curve25519": "CURVE25519_KERNEL",
+	"crypto/circuits/transfer/transposition": "TRANSPOSITION_KERNEL",
+	"crypto/gf256Evaluation": "GF256_EVALUATION_KERNEL",
+	"crypto/intersection/transfer/rowHash": "ROW_HASH_KERNEL",
+	"crypto/maskAddition": "MASK_ADDITION_KERNEL",
+	"crypto/products/residues": "RESIDUES_KERNEL",
+	"crypto/ringPackingBits": "RING_PACKING_BITS_KERNEL",
+	"crypto/ringProjectionSums": "RING_PROJECTION_SUMS_KERNEL",
+	"crypto/subsetLookup": "SUBSET_LOOKUP_KERNEL",
+	"src/learning/vectors/passes": "PASSES_KERNEL",
+	"src/privacy/samplers/wasmNoise": "WASM_NOISE_KERNEL",
 };
 
 /** The TypeScript module beside `<path>.wat` that holds the assembled bytes. */
@@ -37,24 +39,33 @@ export function bytesFileOf(path: string): string {
 /** Not every processor fuses it. A text that rests on that has a function for the others, and is assembled a second time. */
 const FUSED = "(f64x2.relaxed_nmadd ";
 
-/** What that module has to say. */
+/** The source of that module. @throws Error for a text without a self-test */
 export async function assembledModule(path: string): Promise<string> {
-	const name = `${basename(path)}.wat`;
+	const name = basename(path);
 	const text = readFileSync(join(root, `${path}.wat`), "utf8");
 	const constant = WASM_TEXTS[path] as string;
+	const selfTest = SELF_TESTS[path];
+	if (selfTest === undefined) throw new Error(`${path}.wat needs a self-test in scripts/wasmSelfTests.ts.`);
+	const bytes = await assembled(`${name}.wat`, inlined(text));
+	const unfused = text.includes(FUSED)
+		? await assembled(`${name}.wat`, text.replaceAll(FUSED, "(call $remainder ").replaceAll("(@inlines)", ""))
+		: undefined;
+	// Both builds must give the answer of the one that is right on every processor.
+	const answer = selfTestAnswer(untestedInstance(unfused ?? bytes), selfTest);
 	const parts = [
-		`/** ${name} as bytes, base64. Written by \`npm run wasm\`: change the text, not this. */`,
-		`export const ${constant} =\n\t"${await assembled(name, inlined(text))}";`,
+		`/** ${name}.wat, assembled. Written by \`npm run wasm\`: change the text, not this. */`,
+		declaration(constant, { name, bytes, selfTest, answer }),
 	];
-	if (text.includes(FUSED)) {
-		const unfused = await assembled(
-			name,
-			text.replaceAll(FUSED, "(call $remainder ").replaceAll("(@inlines)", ""),
+	if (unfused !== undefined)
+		parts.push(
+			"\n/** For processors without fused multiply-add. */",
+			declaration(`UNFUSED_${constant}`, { name: `${name} without FMA`, bytes: unfused, selfTest, answer }),
 		);
-		parts.push("", "/** For processors without fused multiply-add. */");
-		parts.push(`export const UNFUSED_${constant} =\n\t"${unfused}";`);
-	}
 	return [...parts, ""].join("\n");
+}
+
+function declaration(constant: string, kernel: WasmKernel): string {
+	return `// biome-ignore format: generated\nexport const ${constant} = ${JSON.stringify(kernel, undefined, "\t")};`;
 }
 
 /** In base64. */

@@ -1,7 +1,7 @@
 /** Labels of one circuit in the memory of gates.wat, and what is done to whole rows of them. */
 import { AlthingError } from "../error.ts";
 import { type WasmGlobal, wasmInstance } from "../wasmModule.ts";
-import { GATES_BYTES } from "./gatesBytes.ts";
+import { GATES_KERNEL } from "./gatesBytes.ts";
 import { LABEL_BYTES } from "./labelHash.ts";
 
 const WASM_PAGE_BYTES = 65_536;
@@ -35,7 +35,7 @@ export interface Gates extends WasmExports {
 
 /** @param labels how many are alive together @throws AlthingError `circuits.too_large` beyond 4 GiB */
 export function gatesFor(labels: number): Gates {
-	const exported = wasmInstance<WasmExports>(GATES_BYTES);
+	const exported = wasmInstance<WasmExports>(GATES_KERNEL);
 	const { memory, labelsAt } = exported;
 	const pages = Math.ceil(
 		(labelsAt.value + labels * LABEL_BYTES - memory.buffer.byteLength) / WASM_PAGE_BYTES,

@@ -1,10 +1,11 @@
 /**
  * Many points times one secret scalar, and hashes as points, on Curve25519 (RFC 7748) and in ristretto255 (RFC 9496): in
- * WebAssembly, constant in time, for a quarter of what one call for each point takes.
+ * WebAssembly, constant in time, for a quarter of what one call for each point takes. For set intersection only: key
+ * agreement and signatures use node:crypto.
  */
 import { AlthingError } from "../error.ts";
-import { type WasmGlobal, wasmInstance } from "../wasmModule.ts";
-import { CURVE25519_BYTES, UNFUSED_CURVE25519_BYTES } from "./curve25519Bytes.ts";
+import { untestedInstance, type WasmGlobal, type WasmKernel, wasmInstance } from "../wasmModule.ts";
+import { CURVE25519_KERNEL, UNFUSED_CURVE25519_KERNEL } from "./curve25519Bytes.ts";
 
 /** Of a point, which is a u coordinate or an element, and of a scalar; all little-endian. */
 export const POINT_BYTES = 32;
@@ -28,14 +29,9 @@ interface Kernel {
 export class Curve25519 {
 	readonly #kernel: Kernel;
 
-	/** @param bytes of the module, one for each kind of processor: see {@link openCurve25519} */
-	constructor(bytes: string) {
-		this.#kernel = wasmInstance<Kernel>(bytes);
-	}
-
-	/** Whether results are right on this processor. */
-	get isExact(): boolean {
-		return this.#kernel.remainder(2 ** 27 + 1, 2 ** 27 + 1, 2 ** 54 + 2 ** 28) === -1;
+	/** @param build one of {@link curveBuilds} @throws AlthingError `crypto.self_test_failed` */
+	constructor(build: WasmKernel) {
+		this.#kernel = wasmInstance<Kernel>(build);
 	}
 
 	/**
@@ -63,13 +59,17 @@ export class Curve25519 {
 	}
 
 	/**
-	 * @param scalar even, below 2^254
+	 * @param scalar even, below 2^255
 	 * @param elements of ristretto255, each below the field's prime and even as a number
-	 * @returns elements in their order; undefined where one is none, or neutral
+	 * @returns elements in their order, neutral for a multiple of l; undefined where one that is given is none, or neutral
+	 * @throws AlthingError `crypto.bad_value` for another scalar
 	 */
 	multiplyElements(scalar: Uint8Array, elements: Uint8Array): Uint8Array | undefined {
+		// The ladder would return a wrong product in silence.
+		if ((((scalar[0] ?? 0) & 1) | ((scalar[31] ?? 0) >> 7)) !== 0)
+			throw new AlthingError("crypto.bad_value", "The scalar of the ladder is even and below 2^255.");
 		let areElements = 1;
-		const products = this.#withScalar(scalar.slice(), () =>
+		const products = this.#withScalar(Uint8Array.from(scalar), () =>
 			this.#inBatches(elements, POINT_BYTES, GENERATOR, (pairs) => {
 				areElements &= this.#kernel.multiplyElements(pairs);
 			}),
@@ -84,6 +84,8 @@ export class Curve25519 {
 
 	/** @param scalar overwritten afterwards */
 	#withScalar<T>(scalar: Uint8Array, run: () => T): T {
+		if (scalar.length !== POINT_BYTES)
+			throw new AlthingError("crypto.bad_length", `A scalar has ${POINT_BYTES} bytes, not ${scalar.length}.`);
 		const { memory, scalarAt } = this.#kernel;
 		// All that follows the scalar is computed from it.
 		const secret = new Uint8Array(memory.buffer, scalarAt.value);
@@ -129,15 +131,20 @@ const GENERATOR = new Uint8Array(
 	Buffer.from("e2f2ae0a6abc4e71a884a961c500515f58e30b6aa582dd8db6a65945e08d2d76", "hex"),
 );
 
-let fused: Curve25519 | undefined;
-
-/** This thread's, where the processor has fused multiply-add, as nearly all since 2013; virtual machines may hide it. */
-export function fusedCurve25519(): Curve25519 | undefined {
-	fused ??= new Curve25519(CURVE25519_BYTES);
-	return fused.isExact ? fused : undefined;
+/**
+ * The builds that are right on this processor, the faster one first. It needs fused multiply-add, which nearly all
+ * processors have had since 2013, but virtual machines may hide.
+ */
+export function curveBuilds(): readonly [WasmKernel, ...WasmKernel[]] {
+	const { remainder } = untestedInstance<Kernel>(CURVE25519_KERNEL.bytes);
+	const isFused = remainder(2 ** 27 + 1, 2 ** 27 + 1, 2 ** 54 + 2 ** 28) === -1;
+	return isFused ? [CURVE25519_KERNEL, UNFUSED_CURVE25519_KERNEL] : [UNFUSED_CURVE25519_KERNEL];
 }
 
-/** The faster one that is right on this processor. */
+let opened: Curve25519 | undefined;
+
+/** This thread's instance of the faster build. @throws AlthingError `crypto.self_test_failed` */
 export function openCurve25519(): Curve25519 {
-	return fusedCurve25519() ?? new Curve25519(UNFUSED_CURVE25519_BYTES);
+	opened ??= new Curve25519(curveBuilds()[0]);
+	return opened;
 }

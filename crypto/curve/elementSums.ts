@@ -7,7 +7,7 @@ import { AlthingError } from "../error.ts";
 import { encodedInteger, integerOf } from "../littleEndian.ts";
 import { ELEMENT_BYTES, type Element, ORDER } from "../ristretto255.ts";
 import { wasmInstance } from "../wasmModule.ts";
-import { EDWARDS25519_BYTES } from "./edwards25519Bytes.ts";
+import { EDWARDS25519_KERNEL } from "./edwards25519Bytes.ts";
 
 export interface Arithmetic {
 	readonly memory: { readonly buffer: ArrayBuffer; grow(pages: number): number };
@@ -33,7 +33,7 @@ export interface Arithmetic {
 /** A decoded element, in the form that sums are made of. */
 export type Addend = { readonly point: Uint8Array };
 
-const wasm = wasmInstance<Arithmetic>(EDWARDS25519_BYTES);
+const wasm = wasmInstance<Arithmetic>(EDWARDS25519_KERNEL);
 const FIELD_BYTES = 48;
 export const POINT_BYTES = 4 * FIELD_BYTES;
 
@@ -128,12 +128,7 @@ export function partialSum(scalars: readonly bigint[], addends: readonly Addend[
 
 /** Leaves the sum at `at.x`. @returns false for none */
 function addUp(scalars: readonly bigint[], addends: readonly Addend[]): boolean {
-	if (scalars.length !== addends.length)
-		throw new AlthingError(
-			"crypto.bad_length",
-			`${scalars.length} scalars do not fit ${addends.length} elements.`,
-		);
-	requireScalars(scalars);
+	requireScalars(scalars, addends.length);
 	const counted = scalars.flatMap((scalar, i) => (scalar === 0n ? [] : [i]));
 	const count = counted.length;
 	if (count === 0) return false;
@@ -154,8 +149,10 @@ function addUp(scalars: readonly bigint[], addends: readonly Addend[]): boolean 
 	return true;
 }
 
-/** @throws AlthingError `crypto.bad_value` */
-export function requireScalars(scalars: readonly bigint[]): void {
+/** @param elements how many there are @throws AlthingError `crypto.bad_length`, `crypto.bad_value` */
+export function requireScalars(scalars: readonly bigint[], elements: number): void {
+	if (scalars.length !== elements)
+		throw new AlthingError("crypto.bad_length", `${scalars.length} scalars do not fit ${elements} elements.`);
 	if (scalars.every((scalar) => scalar >= 0n && scalar < ORDER)) return;
 	throw new AlthingError("crypto.bad_value", "A scalar is from 0 and below the group's order.");
 }

@@ -1,11 +1,11 @@
 /**
- * Sums of multiples of the same elements again and again, in half the time of crypto/elementSums.ts: a table has each
+ * Sums of multiples of the same elements again and again, in half the time of elementSums.ts: a table has each
  * element 2^9, 2^18, ... times, so that all digits of all scalars count in one pass. It takes 5.5 KiB for an element, and
  * 0.2 ms to make.
  */
 
 import { wasmInstance } from "../wasmModule.ts";
-import { EDWARDS25519_BYTES } from "./edwards25519Bytes.ts";
+import { EDWARDS25519_KERNEL } from "./edwards25519Bytes.ts";
 import {
 	type Addend,
 	type Arithmetic,
@@ -31,15 +31,18 @@ export class FixedBases {
 
 	constructor(addends: readonly Addend[]) {
 		this.#addends = addends;
-		if (addends.length <= MOST_ELEMENTS) this.#wasm = tableOf(addends);
+		if (addends.length > 0 && addends.length <= MOST_ELEMENTS) this.#wasm = tableOf(addends);
 	}
 
-	/** @param scalars one for each element, from 0 and below the group's order. @throws AlthingError `crypto.bad_value` */
+	/**
+	 * @param scalars one for each element, from 0 and below the group's order
+	 * @throws AlthingError `crypto.bad_length`, `crypto.bad_value`
+	 */
 	sum(scalars: readonly bigint[]): Addend {
 		const wasm = this.#wasm;
 		if (wasm === undefined) return partialSum(scalars, this.#addends);
-		requireScalars(scalars);
 		const count = this.#addends.length;
+		requireScalars(scalars, count);
 		const digitsAt = at.table + POINT_BYTES * count * PLACES;
 		const digits = new Int16Array(wasm.memory.buffer, digitsAt, count * PLACES).fill(0);
 		for (const [i, scalar] of scalars.entries())
@@ -52,7 +55,7 @@ export class FixedBases {
 
 /** A module whose memory has every element 2^(9 k) times, for every place k of a digit, the highest first. */
 function tableOf(addends: readonly Addend[]): Arithmetic {
-	const wasm = wasmInstance<Arithmetic>(EDWARDS25519_BYTES);
+	const wasm = wasmInstance<Arithmetic>(EDWARDS25519_KERNEL);
 	const count = addends.length;
 	const end = at.table + (POINT_BYTES + 2) * count * PLACES;
 	wasm.memory.grow(Math.ceil(end / 65536));

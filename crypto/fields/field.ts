@@ -9,9 +9,9 @@
 import { createCipheriv, createSecretKey } from "node:crypto";
 import { AlthingError } from "../error.ts";
 import { randomBytes } from "../random.ts";
-import { type WasmGlobal, wasmInstance } from "../wasmModule.ts";
-import { P61_BYTES } from "./p61Bytes.ts";
-import { P127_BYTES } from "./p127Bytes.ts";
+import { type WasmGlobal, type WasmKernel, wasmInstance } from "../wasmModule.ts";
+import { P61_KERNEL } from "./p61Bytes.ts";
+import { P127_KERNEL } from "./p127Bytes.ts";
 
 /**
  * `p61` for counts, sums and what follows from them exactly; `p127` with room for numbers with a fraction and for
@@ -57,7 +57,7 @@ export class Field {
 	/** Of 64 bits, an element. */
 	readonly words: 1 | 2;
 	readonly modulus: bigint;
-	readonly #text: string;
+	readonly #source: WasmKernel;
 	readonly #constants = new Map<string | bigint, unknown>();
 	#kernel: Kernel | undefined;
 	#left = new BigUint64Array();
@@ -66,12 +66,11 @@ export class Field {
 	#rightBytes = new Uint8Array();
 	#total = new BigUint64Array();
 
-	/** @param text the kernel in base64 */
-	constructor(name: FieldName, words: 1 | 2, modulus: bigint, text: string) {
+	constructor(name: FieldName, words: 1 | 2, modulus: bigint, source: WasmKernel) {
 		this.name = name;
 		this.words = words;
 		this.modulus = modulus;
-		this.#text = text;
+		this.#source = source;
 	}
 
 	add(a: BigUint64Array, b: BigUint64Array): BigUint64Array {
@@ -604,7 +603,7 @@ export class Field {
 	/** This thread's kernel, made when first needed. */
 	#start(): Kernel {
 		if (this.#kernel === undefined) {
-			const kernel = wasmInstance<Kernel>(this.#text);
+			const kernel = wasmInstance<Kernel>(this.#source);
 			const { buffer } = kernel.memory;
 			this.#left = new BigUint64Array(buffer, kernel.leftAt.value, LEFT_WORDS);
 			this.#factors = new Uint32Array(buffer, kernel.leftAt.value, 2 * LEFT_WORDS);
@@ -626,6 +625,6 @@ interface RightMatrix {
 }
 
 export const FIELDS: Readonly<Record<FieldName, Field>> = {
-	p61: new Field("p61", 1, 2n ** 61n - 1n, P61_BYTES),
-	p127: new Field("p127", 2, 2n ** 127n - 1n, P127_BYTES),
+	p61: new Field("p61", 1, 2n ** 61n - 1n, P61_KERNEL),
+	p127: new Field("p127", 2, 2n ** 127n - 1n, P127_KERNEL),
 };

@@ -1,6 +1,6 @@
 /** Arithmetic modulo primes in WebAssembly (residues.wat), with the memory that it works on. */
 import { type WasmGlobal, wasmInstance } from "../wasmModule.ts";
-import { RESIDUES_BYTES } from "./residuesBytes.ts";
+import { RESIDUES_KERNEL } from "./residuesBytes.ts";
 
 interface Exports {
 	readonly memory: { readonly buffer: ArrayBuffer };
@@ -38,7 +38,7 @@ let started: ResidueKernel | undefined;
 /** This thread's. */
 export function residueKernel(): ResidueKernel {
 	if (started !== undefined) return started;
-	const kernel = wasmInstance<Exports>(RESIDUES_BYTES);
+	const kernel = wasmInstance<Exports>(RESIDUES_KERNEL);
 	const { buffer } = kernel.memory;
 	started = {
 		kernel,

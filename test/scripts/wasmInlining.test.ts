@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import loadWabt from "wabt";
-import { wasmInstance } from "../../crypto/wasmModule.ts";
+import { untestedInstance } from "../../crypto/wasmModule.ts";
 import { inlined } from "../../scripts/wasmInlining.ts";
 
 const TEXT = `(module
@@ -21,7 +21,7 @@ test("a function computes the same with its calls inlined, also those within eac
 	expect(flat.slice(flat.indexOf("(func $outer"))).not.toContain("call");
 	for (const text of [flat, TEXT.replace("(@inlines)", "")]) {
 		const bytes = Buffer.from(wabt.parseWat("test.wat", text).toBinary({}).buffer).toString("base64");
-		expect(wasmInstance<{ outer(a: number): number }>(bytes).outer(10)).toBe(20);
+		expect(untestedInstance<{ outer(a: number): number }>(bytes).outer(10)).toBe(20);
 	}
 });
 

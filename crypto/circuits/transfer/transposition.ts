@@ -1,6 +1,6 @@
 /** Turns columns of bits into rows, by transposition.wat. */
 import { type WasmGlobal, wasmInstance } from "../../wasmModule.ts";
-import { TRANSPOSITION_BYTES } from "./transpositionBytes.ts";
+import { TRANSPOSITION_KERNEL } from "./transpositionBytes.ts";
 
 const wasm = wasmInstance<{
 	readonly memory: { readonly buffer: ArrayBuffer };
@@ -8,7 +8,7 @@ const wasm = wasmInstance<{
 	readonly rowsAt: WasmGlobal;
 	readonly columnBytes: WasmGlobal;
 	transpose(parts: number): void;
-}>(TRANSPOSITION_BYTES);
+}>(TRANSPOSITION_KERNEL);
 /** Of each column, that go at a time. */
 const PIECE_WORDS = wasm.columnBytes.value / 4;
 const MOST_COLUMNS = 512;

@@ -1,6 +1,6 @@
 /** BLAKE2s (RFC 7693) of messages of 64 bytes by rowHash.wat, four at a time: a row of 15 words, and one that says which. */
 import { type WasmGlobal, wasmInstance } from "../../wasmModule.ts";
-import { ROW_HASH_BYTES } from "./rowHashBytes.ts";
+import { ROW_HASH_KERNEL } from "./rowHashBytes.ts";
 
 /** 32-bit words of a row. */
 export const ROW_WORDS = 15;
@@ -11,7 +11,7 @@ const wasm = wasmInstance<{
 	readonly memory: { readonly buffer: ArrayBuffer };
 	readonly groupsAt: WasmGlobal;
 	hashGroups(count: number): void;
-}>(ROW_HASH_BYTES);
+}>(ROW_HASH_KERNEL);
 
 /** Messages that are hashed in one call. */
 export const BATCH_ROWS = 1024;

@@ -1,12 +1,12 @@
 /** Looks at the running node, and enters what it sees: when that has changed, and once a day when it has not. */
 import { isDeepStrictEqual } from "node:util";
 import { hasCode } from "../../../crypto/error.ts";
-import { failingPrimitives } from "../../../crypto/selfTest.ts";
 import type { NewEntry } from "../../../src/audit/entry.ts";
 import { isDateOrHighAge } from "../../../src/compliance/checks/identifiers.ts";
 import { DAY_MS, type Evidence, type KeptType } from "../../../src/compliance/evidence/evidence.ts";
 import { locationOf } from "../../data/registered.ts";
 import { askTime } from "../../federation/memberClocks.ts";
+import { failingSelfTests } from "../../lifecycle/selfTests.ts";
 import type { ControlParts } from "./controls.ts";
 import { observeStorage } from "./storage.ts";
 
@@ -73,7 +73,7 @@ export class Observer {
 	}
 
 	async #cryptography(): Promise<void> {
-		await this.#enter({ type: "observed.cryptography", facts: { failed: failingPrimitives() } });
+		await this.#enter({ type: "observed.cryptography", facts: { failed: failingSelfTests() } });
 	}
 
 	async #storage(): Promise<void> {

@@ -1,7 +1,7 @@
 /** Passes over all parameters, with vector instructions (passes.wat): as plain loops they are a fifth of a dense step. */
 import { type WasmGlobal, wasmInstance } from "../../../crypto/wasmModule.ts";
 import type { Vector } from "../values.ts";
-import { PASSES_BYTES } from "./passesBytes.ts";
+import { PASSES_KERNEL } from "./passesBytes.ts";
 
 interface Exports {
 	readonly memory: { readonly buffer: ArrayBuffer };
@@ -21,7 +21,7 @@ export function passes(): ReturnType<typeof start> {
 }
 
 function start() {
-	const wasm = wasmInstance<Exports>(PASSES_BYTES);
+	const wasm = wasmInstance<Exports>(PASSES_KERNEL);
 	const doubles = new Float64Array(wasm.memory.buffer, 0, wasm.blockValues.value);
 	return { wasm, doubles, singles: new Float32Array(wasm.memory.buffer, doubles.byteLength, doubles.length) };
 }

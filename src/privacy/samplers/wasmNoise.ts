@@ -3,7 +3,7 @@
  * Everything is synchronous, so callers never find it in use; each brings its own table.
  */
 import { type WasmGlobal, wasmInstance } from "../../../crypto/wasmModule.ts";
-import { WASM_NOISE_BYTES } from "./wasmNoiseBytes.ts";
+import { WASM_NOISE_KERNEL } from "./wasmNoiseBytes.ts";
 
 interface WasmExports {
 	readonly memory: { readonly buffer: ArrayBuffer };
@@ -43,7 +43,7 @@ export function wasmNoise(): WasmNoise {
 }
 
 function instantiate(): WasmNoise {
-	const wasm = wasmInstance<WasmExports>(WASM_NOISE_BYTES);
+	const wasm = wasmInstance<WasmExports>(WASM_NOISE_KERNEL);
 	const { buffer } = wasm.memory;
 	const block = wasm.blockValues.value;
 	const words = new Uint32Array(buffer, wasm.wordsAt.value, block);

@@ -1,15 +1,11 @@
 import { createPrivateKey, createPublicKey, diffieHellman } from "node:crypto";
 import sodium from "libsodium-wrappers-sumo";
 import { expect, it } from "vitest";
-import { Curve25519, openCurve25519, POINT_BYTES } from "../../../crypto/curve/curve25519.ts";
-import { UNFUSED_CURVE25519_BYTES } from "../../../crypto/curve/curve25519Bytes.ts";
+import { Curve25519, curveBuilds, openCurve25519, POINT_BYTES } from "../../../crypto/curve/curve25519.ts";
 import { randomBytes } from "../../../crypto/random.ts";
 
 const PRIME = 2n ** 255n - 19n;
-const kinds = [
-	["this processor", openCurve25519()],
-	["processors without fused multiply-add", new Curve25519(UNFUSED_CURVE25519_BYTES)],
-] as const;
+const kinds = curveBuilds().map((build) => [build.name, new Curve25519(build)] as const);
 
 const each = (points: Uint8Array) =>
 	Array.from({ length: points.length / POINT_BYTES }, (_, i) =>
@@ -39,7 +35,6 @@ function byOpenSsl(scalar: Uint8Array, point: Uint8Array): Uint8Array {
 }
 
 it.each(kinds)("multiplies on %s as OpenSSL does, an odd number, too, and any encoding", (_, curve) => {
-	expect(curve.isExact).toBe(true);
 	const points = [
 		...each(randomBytes(41 * POINT_BYTES)),
 		encoded(PRIME + 9n),

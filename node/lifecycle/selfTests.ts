@@ -1,0 +1,17 @@
+/** The known-answer tests of a node: the standard primitives and every WebAssembly kernel. */
+import { failingPrimitives } from "../../crypto/selfTest.ts";
+import { passesSelfTest, selfTestFailed } from "../../crypto/wasmModule.ts";
+import { PASSES_KERNEL } from "../../src/learning/vectors/passesBytes.ts";
+import { WASM_NOISE_KERNEL } from "../../src/privacy/samplers/wasmNoiseBytes.ts";
+
+/** Runs all tests in this thread. @returns the names of those that give a wrong answer */
+export function failingSelfTests(): string[] {
+	const kernels = [PASSES_KERNEL, WASM_NOISE_KERNEL].filter((kernel) => !passesSelfTest(kernel));
+	return [...failingPrimitives(), ...kernels.map(({ name }) => name)];
+}
+
+/** @throws AlthingError `crypto.self_test_failed` */
+export function requireSelfTests(): void {
+	const failed = failingSelfTests();
+	if (failed.length > 0) throw selfTestFailed(failed);
+}

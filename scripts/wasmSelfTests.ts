@@ -1,0 +1,175 @@
+/**
+ * The self-test of each WebAssembly text: fixed inputs, and a call of every exported function. `npm run wasm` records
+ * the answer beside the bytes, and crypto/wasmModule.ts compares it on a node. That these bytes compute the right thing
+ * is the subject of each kernel's own tests. Addresses are those at the top of each text.
+ */
+import { createHash } from "node:crypto";
+
+type Range = readonly [at: number, sizeBytes: number];
+
+/** Steps as `selfTestAnswer` takes them; the outputs are read after every call. */
+function selfTest(outputs: readonly Range[], ...steps: readonly string[]): string {
+	const reads = outputs.map(([at, sizeBytes]) => `read ${at} ${sizeBytes}`);
+	return steps.flatMap((step) => (step.startsWith("write ") ? [step] : [step, ...reads])).join(";");
+}
+
+function write(at: number, values: ArrayBufferView): string {
+	return `write ${at} ${Buffer.from(values.buffer, values.byteOffset, values.byteLength).toString("base64")}`;
+}
+
+/** Writes pseudorandom words of 64 bits, each cut to the mask. */
+function fill(at: number, sizeBytes: number, mask = 2n ** 64n - 1n): string {
+	const bytes = createHash("shake256", { outputLength: sizeBytes }).update(`${at} ${sizeBytes}`).digest();
+	return write(
+		at,
+		new BigUint64Array(new Uint8Array(bytes).buffer).map((word) => word & mask),
+	);
+}
+
+const hex = (text: string) => Buffer.from(text, "hex");
+const doubles = (count: number, scale: number) =>
+	Float64Array.from({ length: count }, (_, i) => (i - 3.5) * scale);
+
+/** Of 16 elements, with p - 1 and 0 among them. */
+function field(words: 1 | 2, bits: number): string {
+	const [left, right, total, stride] = [0, 32768, 294912, 8 * words];
+	const top = 2n ** BigInt(bits % 64) - 1n;
+	const ends = BigUint64Array.from(words === 1 ? [top - 1n, 0n] : [2n ** 64n - 2n, top, 0n, 0n]);
+	return selfTest(
+		[[total, 16 * stride]],
+		...[left, right].flatMap((at) => [fill(at, 16 * stride, top), write(at, ends)]),
+		...["add", "subtract", "multiply", "multiplyAdd"].map((name) => `${name} 16 ${stride}`),
+		"squareRepeatedly 16 3",
+		"multiplyMatrices 4 4 4",
+		"splitBits 4 5 4",
+		"shiftRight 16 7",
+		"toDoubles 16",
+		write(left, doubles(16, 2 ** 50)),
+		"fromDoubles 16",
+		write(left, Int32Array.of(3, 0, 5, -1)),
+		`addBits 2 ${8 * stride} ${8 * stride} ${words === 1 ? top : -1n}n ${top}n`,
+		fill(left, 16 * stride),
+		"reduceBits 16",
+		"countUnreduced 16",
+	);
+}
+
+function gates(): string {
+	const [bits, blocks, once, twice, table] = [65536, 131072, 196608, 262144, 327680];
+	// Labels have no room of their own until the memory grows.
+	const [a, b, to] = [1024, 1056, 1088];
+	return selfTest(
+		[
+			[blocks, 128],
+			[once, 4096],
+			[table, 64],
+			[to, 32],
+		],
+		...[fill(0, 16), write(bits, Uint8Array.of(1, 0)), fill(once, 128), fill(twice, 128), fill(a, 64)],
+		`xor ${a} ${b} ${to} 2`,
+		...[`not ${a} ${to} 2`, `choose ${a} ${to} 2`, `clearColours ${b} ${to} 2`],
+		...["layOutPairs", "layOut"].map((name) => `${name} ${a} ${b} 0 2`),
+		...["tweakPairs", "tweak"].map((name) => `${name} 7 2`),
+		...["garble", "evaluate"].map((name) => `${name} ${a} ${b} ${to} 0 0 2`),
+		fill(bits, 16),
+		`addToSums ${a} 2`,
+	);
+}
+
+function residues(): string {
+	const [prime, factor] = [2n ** 50n - 27n, 123456789012345n];
+	const inverse = 1 / Number(prime);
+	const ratio = Number(factor) * inverse;
+	return selfTest(
+		[
+			[0, 128],
+			[131072, 64],
+			[196608, 64],
+			[262144, 64],
+		],
+		fill(0, 128),
+		`reduce 8 16 ${prime}n ${inverse} ${2 ** 32 * inverse}`,
+		`scale 8 16 ${factor}n ${ratio} ${prime}n ${inverse}`,
+		"wraps 8 16",
+		`accumulate 8 ${factor}n ${ratio} 0.375 ${prime}n ${inverse}`,
+	);
+}
+
+/** Two limbs of 25 bits in a word. */
+const LIMBS = 0x01ffffff01ffffffn;
+
+/** By the text's path without its ending. */
+export const SELF_TESTS: Readonly<Record<string, string>> = {
+	"crypto/circuits/gates": gates(),
+	"crypto/circuits/transfer/transposition": selfTest(
+		[[131584, 512]],
+		...Array.from({ length: 32 }, (_, column) => fill(512 + 256 * column, 16)),
+		"transpose 1",
+	),
+	"crypto/curve/curve25519": selfTest(
+		[[8192, 64]],
+		"remainder 3 5 7",
+		fill(8192, 64),
+		"map 1",
+		fill(1536, 32, 2n ** 63n - 8n),
+		"multiply 1",
+		fill(8192, 128),
+		"mapElements 1",
+		// The scalar l - 1.
+		write(1536, hex("ecd3f55c1a631258d69cf7a2def9de1400000000000000000000000000000010")),
+		"multiplyElements 1",
+	),
+	"crypto/curve/edwards25519": selfTest(
+		[[1152, 384]],
+		fill(0, 48, LIMBS),
+		fill(1152, 384, LIMBS),
+		...["add 1152 1152 1200", "subtract 1200 1200 1248", "multiply 1152 1152 1200", "square 1200 1200"],
+		...["squareTimes 1248 3", "double 1152", "addTo 1152 1344 1", "addendOf 1344 1152"],
+		write(2048, Int16Array.of(3, -2)),
+		"sum 1152 1344 2048 8192 1 3 2",
+	),
+	"crypto/fields/p61": field(1, 61),
+	"crypto/fields/p127": field(2, 127),
+	"crypto/gf256Evaluation": selfTest([[64, 32]], fill(0, 32), fill(256, 128), "evaluate 4 32", "combine 7"),
+	"crypto/intersection/transfer/rowHash": selfTest([[256, 96]], fill(256, 256), "hashGroups 1"),
+	"crypto/maskAddition": selfTest(
+		[[0, 64]],
+		...[fill(0, 64), fill(65536, 64), "add16 64", "subtract32 64", "subtract16 64", "add32 64"],
+	),
+	"crypto/products/residues": residues(),
+	"crypto/ringPackingBits": selfTest(
+		[
+			[0, 64],
+			[65536, 48],
+		],
+		...[fill(0, 64), "pack 16 13n", "add 16 13", "packBytes 16 3", "addBytes 16 3"],
+	),
+	"crypto/ringProjectionSums": selfTest([[8192, 384]], fill(0, 32), fill(65536, 256), "project 2"),
+	"crypto/subsetLookup": selfTest([[8192, 512]], fill(0, 64), fill(65536, 256), "subsets 2", "signs 4"),
+	"src/learning/vectors/passes": selfTest(
+		[
+			[0, 128],
+			[32768, 64],
+		],
+		write(0, doubles(16, 0.1)),
+		write(32768, Float32Array.from(doubles(16, 0.7))),
+		...["finiteSingles 64", "finiteDoubles 128", "add 64", "descend 64 0.3"],
+		write(0, Float64Array.of(Number.POSITIVE_INFINITY)),
+		write(32768, Float32Array.of(Number.NEGATIVE_INFINITY)),
+		...["finiteSingles 64", "finiteDoubles 128"],
+	),
+	"src/privacy/samplers/wasmNoise": selfTest(
+		[
+			[98304, 64],
+			[163840, 128],
+			[294912, 64],
+		],
+		// Thresholds and words lie in the first eight columns of the table.
+		fill(0, 64, 0xffffffff007fffffn),
+		fill(32768, 64, 0x007fffff007fffffn),
+		"sample 16 5 1000",
+		write(163840, doubles(16, 0.5)),
+		"encode 16 6 20 65535",
+		"decode 16 0.25",
+	),
+};
