@@ -1,117 +1,16 @@
 import { describe, expect, it } from "vitest";
-import { generateIdentitySeed, signingKeyFromSeed } from "../../../crypto/identity.ts";
-import { type JobPolicy, judgeJob, requireCharter } from "../../../node/jobs/acceptance.ts";
+import { requireCharter } from "../../../node/jobs/acceptance.ts";
 import { outlookOf, refusalByBudget } from "../../../node/jobs/budgetOutlook.ts";
 import { cohortSecurityOf } from "../../../node/jobs/cohortSecurity.ts";
 import { leastParticipants, participationOf } from "../../../node/jobs/selection.ts";
-import type { Charter } from "../../../protocols/federation/index.ts";
 import { rulesSchema } from "../../../protocols/federation/index.ts";
-import { planJob } from "../../../src/jobs/jobPlan.ts";
 import { queryEpsilonOf } from "../../../src/jobs/queryEpsilon.ts";
 import { checkAnyJob } from "../../../src/jobs/specification.ts";
 import { gaussian } from "../../../src/privacy/accounting/events.ts";
 import type { ChangeRecord } from "../../../src/privacy/budget/changes.ts";
 import { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
 import { checkJobSpec, resolveJobSpec } from "../../../src/training/job/jobSpec.ts";
-
-const keys = Array.from({ length: 5 }, () => signingKeyFromSeed(generateIdentitySeed()));
-
-function charter(rules: object = {}, organizations: readonly { peer: string }[] = keys): Charter {
-	return {
-		format: "althing/charter/1",
-		federation: "demo",
-		version: 5,
-		previous: new Uint8Array(32),
-		members: organizations
-			.map(({ peer }) => ({ peer, joinedVersion: 1, organization: "Org", declared: {}, addresses: [] }))
-			.sort((a, b) => (a.peer < b.peer ? -1 : 1)),
-		rules: rulesSchema.parse(rules),
-		createdAt: new Date(0).toISOString(),
-		changes: [],
-	};
-}
-
-const organizations = (count: number) => Array.from({ length: count }, (_, i) => ({ peer: `peer-${i}` }));
-
-const POLICY: JobPolicy = {
-	maximumEpsilon: 8,
-	maximumDelta: 1e-5,
-	techniques: ["federated_learning"],
-	dataSets: "all",
-	maximumParameters: 1_000_000,
-	maximumMemoryMiB: 256,
-	exactResultsPerYear: 100,
-	keysQueriedPerYear: 50_000,
-	autoApproveJobs: true,
-};
-
-function spec(overrides: { model?: object; privacy?: object; aggregation?: object; training?: object } = {}) {
-	return resolveJobSpec(
-		checkJobSpec({
-			name: "digits",
-			technique: "federated_learning",
-			data: { set: "digits-8x8" },
-			model: { kind: "softmax_regression", ...overrides.model },
-			training: { rounds: 5, expectedBatch: 500, ...overrides.training },
-			privacy: {
-				mechanism: "distributed_gaussian",
-				epsilon: 4,
-				delta: 1e-6,
-				samplingRate: 0.3,
-				...overrides.privacy,
-			},
-			aggregation: overrides.aggregation ?? {},
-		}),
-	);
-}
-
-function judge(
-	overrides: {
-		spec?: ReturnType<typeof spec>;
-		rules?: object;
-		policy?: Partial<JobPolicy>;
-		rows?: number | undefined;
-		limit?: number;
-		messageBytes?: number;
-		classes?: string[];
-		submitter?: string;
-		exactResults?: number;
-	} = {},
-) {
-	const ledger = new BudgetLedger();
-	ledger.prepareChange(
-		{
-			type: "open",
-			account: "digits-8x8",
-			kind: "dataset",
-			epsilonLimit: overrides.limit ?? 10,
-			deltaLimit: 1e-5,
-			composition: "adaptive",
-			children: "sequential",
-		},
-		{ at: new Date(0).toISOString(), by: "test" },
-	);
-	return judgeJob({
-		spec: overrides.spec ?? spec(),
-		charter: charter(overrides.rules),
-		policy: { ...POLICY, ...overrides.policy },
-		messageBytes: overrides.messageBytes ?? 2 ** 26,
-		ledger,
-		plan: async (spec, who) => planJob(spec, who),
-		dataset: () => {
-			const rows = "rows" in overrides ? overrides.rows : 300;
-			const known = spec().data.description;
-			const classes = overrides.classes ?? (known.label.kind === "class" ? known.label.classes : []);
-			const description = { ...known, label: { kind: "class" as const, column: "digit", classes } };
-			return rows === undefined ? undefined : { trainingRows: rows, heldOutRows: rows / 4, description };
-		},
-		jobId: "job-1",
-		exactResults: () => overrides.exactResults ?? 0,
-		submitter: overrides.submitter ?? "somebody else",
-		at: "2026-01-02T03:04:05.000Z",
-		self: "us",
-	});
-}
+import { charter, judge, keys, organizations, spec } from "./judging.ts";
 
 describe("an organization's answer to a proposed job", () => {
 	it("is no to updates larger than the messages it takes, with both sizes", async () => {
