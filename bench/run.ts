@@ -47,6 +47,7 @@ const benches: Readonly<Record<string, () => Promise<AnyBench>>> = {
 	"audit-log": async () => (await import("./audit/auditLog.ts")).auditLog as unknown as AnyBench,
 	"audit-proofs": async () => (await import("./audit/auditProofs.ts")).auditProofs as unknown as AnyBench,
 	ledger: async () => (await import("./privacy/ledger.ts")).ledger as unknown as AnyBench,
+	mutations: async () => (await import("./mutations/mutations.ts")).mutations as unknown as AnyBench,
 	peers: async () => (await import("./peers/peers.ts")).peers as unknown as AnyBench,
 };
 

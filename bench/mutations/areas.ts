@@ -1,0 +1,70 @@
+/** The limits that the mutation benchmark changes, and the tests that must notice. */
+
+export interface Area {
+	/** Source files, each with a pattern that selects its limits among the mutated expressions; all by default. */
+	readonly files: Readonly<Record<string, RegExp | undefined>>;
+	/** Tests at the edge of each limit. They run first. */
+	readonly edgeTests: readonly string[];
+	/** The nearest other tests. */
+	readonly otherTests: readonly string[];
+}
+
+const ALL = undefined;
+
+export const AREAS: Readonly<Record<string, Area>> = {
+	ledger: {
+		files: {
+			"src/privacy/budget/account.ts": ALL,
+			"src/privacy/budget/balances.ts": /epsilon|own|place/i,
+			"src/privacy/budget/changes.ts": /[<>]=? [01]$|spent|number/,
+			"src/privacy/budget/excess.ts": ALL,
+			"src/privacy/budget/ledger.ts": /Date|place/,
+			"src/privacy/budget/statement.ts": /slack|left/,
+		},
+		edgeTests: ["test/limits/ledger.test.ts"],
+		otherTests: ["test/src/privacy/budget/accounts.test.ts", "test/src/privacy/budget/ledger.test.ts"],
+	},
+	policy: {
+		files: { "node/jobs/acceptance.ts": ALL, "node/jobs/proposalLimits.ts": ALL },
+		edgeTests: ["test/limits/policy.test.ts"],
+		otherTests: ["test/node/jobs/proposalLimits.test.ts", "test/node/jobs/acceptance.test.ts"],
+	},
+	thresholds: {
+		files: {
+			"protocols/decision/electorate.ts": ALL,
+			"src/mpc/committee.ts": /corruption|CHANCE/,
+			"src/privacy/noiseShares.ts": /Survivors|LEAST/,
+			"src/robustness/breakdown.ts": ALL,
+			"src/selection/cohort.ts": ALL,
+		},
+		edgeTests: ["test/limits/thresholds.test.ts"],
+		otherTests: ["test/src/selection/cohort.test.ts", "test/protocols/decision/rules.test.ts"],
+	},
+	bounds: {
+		files: {
+			"node/data/publicSize.ts": /<=/,
+			"protocols/wire.ts": ALL,
+			"src/homomorphic/sums/plan.ts": /participants [<>]/,
+			"src/mpc/technique.ts": /^rows/,
+			"src/psi/alignment.ts": ALL,
+			"src/psi/technique.ts": /most|maximum/,
+			"src/queries/release.ts": /65_535|MOST_ANSWERS/,
+			"src/queries/spec.ts": /LARGEST/,
+			"src/training/job/privacyChoice.ts": /ADAPTIVE|bands/,
+			"src/training/release/reputationUpdate.ts": /participants/,
+			"src/training/release/robustUpdate.ts": /participants|attackers|selected/,
+		},
+		edgeTests: ["test/limits/bounds.test.ts"],
+		otherTests: ["test/src/jobs/specification.test.ts"],
+	},
+	"minimum-records": {
+		files: Object.fromEntries(
+			["columnSums", "largest", "recordGroups", "survival"].map((program) => [
+				`src/mpc/programs/${program}.ts`,
+				/^BigInt/,
+			]),
+		),
+		edgeTests: ["test/limits/minimumRecords.test.ts"],
+		otherTests: ["test/src/mpc/programs/groups.test.ts", "test/src/mpc/programs/correlation.test.ts"],
+	},
+};
