@@ -32,7 +32,7 @@ export const AREAS: Readonly<Record<string, Area>> = {
 	thresholds: {
 		files: {
 			"protocols/decision/electorate.ts": ALL,
-			"src/mpc/committee.ts": /corruption|CHANCE/,
+			"src/mpc/committee.ts": /corruption/,
 			"src/privacy/noiseShares.ts": /Survivors|LEAST/,
 			"src/robustness/breakdown.ts": ALL,
 			"src/selection/cohort.ts": ALL,

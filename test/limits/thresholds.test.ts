@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { quorum, quorumOfAll, quorumOfMostCohorts } from "../../protocols/decision/electorate.ts";
 import { corruptionOf, minimumSurvivorsOf } from "../../protocols/federation/index.ts";
 import { confirmationsFor, thresholdOf } from "../../protocols/threshold/plan.ts";
-import { chanceOfCorruptMajority, committeeFor } from "../../src/mpc/committee.ts";
+import { committeeSize } from "../../src/mpc/committee.ts";
 import { largestNoiseMultiplier, planNoiseShares } from "../../src/privacy/noiseShares.ts";
 import { requireBreakdown } from "../../src/robustness/breakdown.ts";
 import { leastSurvivors, requireSafeCohort } from "../../src/selection/cohort.ts";
@@ -112,23 +112,12 @@ it.each([
 });
 
 describe("an MPC committee", () => {
-	it("has the hypergeometric chance of a corrupt majority", () => {
-		// Of C(10, 5) = 252 committees, C(4, 3) C(6, 2) + C(4, 4) C(6, 1) = 66 have three or more of four corrupt members.
-		expect(chanceOfCorruptMajority(5, 10, 4)).toBeCloseTo(66 / 252, 12);
-	});
-
-	it("is the smallest whose chance is at most 1e-9", () => {
-		for (let n = 17; n <= 200; n++) {
-			for (let corruption = 1; corruption <= n / 5; corruption += 3) {
-				const { size, chance } = committeeFor(n, corruption);
-				expect(chance).toBeLessThanOrEqual(1e-9);
-				if (size > 7) expect(chanceOfCorruptMajority(size - 2, n, corruption)).toBeGreaterThan(1e-9);
-			}
-		}
+	it("is the smallest with an honest majority in every draw, from seven parties on", () => {
+		expect([2, 3, 4, 20].map((corruption) => committeeSize(100, corruption))).toEqual([7, 7, 9, 41]);
 	});
 
 	it("needs an honest majority of all participants", () => {
-		expect(committeeFor(41, 20)).toEqual({ size: 41, chance: 0 });
-		expect(() => committeeFor(40, 20)).toThrow(code("job.too_many_corrupt"));
+		expect(committeeSize(41, 20)).toBe(41);
+		expect(() => committeeSize(40, 20)).toThrow(code("job.too_many_corrupt"));
 	});
 });
