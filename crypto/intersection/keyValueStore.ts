@@ -3,8 +3,8 @@
  * random. If the values are random, the table tells nothing of the names that it was made for.
  *
  * The value of a name is the sum of some places of the table, drawn within a band of 128 (Bienstock, Patel, Seo and Yeo
- * 2023). With a quarter more places than names the sums are dependent with a chance below 2^-50 at 20 million names, as
- * the rates for narrower bands extrapolate; another seed is taken then.
+ * 2023). With a quarter more places than names, the sums are dependent with probability below 2^-43 for up to 20 million
+ * names (a union bound, which the test adds up). Another seed is then drawn, so the seed depends on the names by no more.
  */
 
 import { AlthingError } from "../error.ts";

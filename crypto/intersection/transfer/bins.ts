@@ -9,6 +9,8 @@ export const CHOICES = 3;
 /** 32-bit words of a key's hash. Its first half tells keys in a bin apart, the second one says which bins. */
 export const HASH_WORDS = 8;
 const FIRST_CHOICE = 4;
+/** A choice has a word of its own and this many bits of the last word: 32 bits are too uneven over 26 million bins. */
+const EXTRA_BITS = 10;
 
 /**
  * Keys do not fit if and only if some of them have fewer bins to choose from than they are (Hall 1935). With 1.3 bins a
@@ -25,11 +27,10 @@ export function binCount(keys: number): number {
 
 /** @param hashes of keys, as words @returns which of `bins` a key's choice is */
 export function binOf(hashes: Uint32Array, key: number, choice: number, bins: number): number {
-	return Math.floor(((hashes[key * HASH_WORDS + FIRST_CHOICE + choice] as number) / 2 ** 32) * bins);
+	const at = key * HASH_WORDS + FIRST_CHOICE;
+	const extra = ((hashes[at + CHOICES] as number) >>> (choice * EXTRA_BITS)) & (2 ** EXTRA_BITS - 1);
+	return Math.floor((((hashes[at + choice] as number) + extra / 2 ** EXTRA_BITS) / 2 ** 32) * bins);
 }
-
-/** Ways that are tried to a free bin; a hundred is usual for the last of a million keys. */
-const MOST_TRIED = 100_000;
 
 /**
  * @param hashes of different keys
@@ -40,17 +41,22 @@ export function placedKeys(hashes: Uint32Array): Int32Array {
 	const keys = hashes.length / HASH_WORDS;
 	const bins = binCount(keys);
 	const table = new Int32Array(bins).fill(-1);
+	const searchedFor = new Int32Array(bins).fill(-1);
 	for (let key = 0; key < keys; key++) {
 		let choice = 0;
 		while (choice < CHOICES && (table[binOf(hashes, key, choice, bins)] as number) >= 0) choice++;
 		if (choice < CHOICES) table[binOf(hashes, key, choice, bins)] = key * CHOICES + choice;
-		else makeRoom(hashes, table, key);
+		else makeRoom(hashes, table, searchedFor, key);
 	}
 	return table;
 }
 
-/** Moves other keys, as few as possible, so that there is a bin for this one. */
-function makeRoom(hashes: Uint32Array, table: Int32Array, key: number): void {
+/**
+ * Moves as few other keys as possible to free a bin for this one. The search is breadth-first and complete, so it fails
+ * only where no placement exists, which is the event that {@link BINS_A_KEY} bounds.
+ * @param searchedFor by bin: the last key whose search reached it
+ */
+function makeRoom(hashes: Uint32Array, table: Int32Array, searchedFor: Int32Array, key: number): void {
 	/** What would be in a bin, and by which other move it loses the one that it had. */
 	const moves: number[] = [];
 	const causes: number[] = [];
@@ -58,8 +64,11 @@ function makeRoom(hashes: Uint32Array, table: Int32Array, key: number): void {
 		moves.push(key * CHOICES + choice);
 		causes.push(-1);
 	}
-	for (let at = 0; at < MOST_TRIED; at++) {
-		const there = table[binOfEntry(hashes, moves[at] as number, table.length)] as number;
+	for (let at = 0; at < moves.length; at++) {
+		const bin = binOfEntry(hashes, moves[at] as number, table.length);
+		if (searchedFor[bin] === key) continue;
+		searchedFor[bin] = key;
+		const there = table[bin] as number;
 		if (there < 0) {
 			for (let move = at; move >= 0; move = causes[move] as number) {
 				const entry = moves[move] as number;

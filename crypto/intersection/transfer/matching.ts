@@ -1,56 +1,61 @@
 /**
- * What is common, by values of the bins' functions (obliviousFunction.ts). The first half of a value is told by the sender,
- * as a tag; the receiver, which has the same value for the same key alone, may claim it by the other half.
+ * The intersection, from the values of the bins' functions (obliviousFunction.ts). The sender sends a tag for each bin
+ * that a key of its may be in. The receiver has the same tag for the same key only, and reports the key in a claim.
+ *
+ * Which of a key's bins the receiver used depends on its other keys, so a claim must not depend on the bin or its value.
  */
+import { equalBytes } from "../../encoding.ts";
 import { AlthingError } from "../../error.ts";
-import { CHOICES } from "./bins.ts";
+import { encrypted, VALUE_BYTES, wordsOf } from "../keyedValues.ts";
+import { CHOICES, HASH_WORDS } from "./bins.ts";
 import { VALUE_WORDS } from "./rowHash.ts";
 
-const TAG_WORDS = VALUE_WORDS / 2;
-/** Any two different keys among 20 million and 60 million tags have the same one with a chance of 2^-46. */
-export const TAG_BYTES = 4 * TAG_WORDS;
-const CLAIM_WORDS = 1 + VALUE_WORDS - TAG_WORDS;
-/** Which of the sender's entries is claimed, and by what. */
+/** Among 20 million keys and 60 million tags, a false match has probability below 2^-45. */
+export const TAG_BYTES = 4 * VALUE_WORDS;
+const NAME_WORDS = VALUE_BYTES / 4;
+const PROOF_WORDS = 3;
+const CLAIM_WORDS = 1 + PROOF_WORDS;
+/** A claim: the key's index in the sender's shuffled list, and a proof that the receiver knows the key. */
 export const CLAIM_BYTES = 4 * CLAIM_WORDS;
 
-/** Of some of the sender's entries. @param values {@link VALUE_WORDS} each */
-export function tagsOfValues(values: Int32Array): Uint8Array {
-	const tags = new Int32Array((values.length / VALUE_WORDS) * TAG_WORDS);
-	for (let from = 0, to = 0; from < values.length; from += VALUE_WORDS, to += TAG_WORDS)
-		for (let word = 0; word < TAG_WORDS; word++) tags[to + word] = values[from + word] as number;
-	return new Uint8Array(tags.buffer);
+/** One party's keys, as claims refer to them. */
+export interface ClaimSide {
+	/** 32 bytes that both parties derive from the exchange. */
+	readonly claimKey: Uint8Array;
+	/** {@link HASH_WORDS} words for each own key. */
+	readonly hashes: Uint32Array;
 }
 
-/** Places for each key, in the table that tags are looked up in. */
-const PLACES_A_KEY = 2;
+/** Slots for each key in the table that tags are looked up in. */
+const SLOTS_PER_KEY = 2;
 
 /**
  * The receiver's side.
- * @param values of own keys
- * @param tags of the sender's entries
- * @returns own keys that are common, in ascending order of the entries; and what claims them
+ * @param values {@link VALUE_WORDS} words for each own key
+ * @param tags {@link CHOICES} values for each of the sender's keys
+ * @returns indices of own keys in the intersection, and their claims, both in the order of the sender's list
  */
 export function commonKeys(
+	side: ClaimSide,
 	values: Int32Array,
 	tags: Int32Array,
 ): { readonly keys: Uint32Array; readonly claims: Uint8Array } {
 	const keys = values.length / VALUE_WORDS;
-	const size = 2 ** Math.ceil(Math.log2(PLACES_A_KEY * Math.max(1, keys)));
-	/** One more than the key: zero is free. Values are pseudorandom, whoever chose the keys. */
+	const size = 2 ** Math.ceil(Math.log2(SLOTS_PER_KEY * Math.max(1, keys)));
+	/** The key's index plus one: zero is free. Values are pseudorandom, whoever chose the keys. */
 	const table = new Uint32Array(size);
 	for (let key = 0; key < keys; key++) {
-		let place = (values[key * VALUE_WORDS] as number) & (size - 1);
-		while (table[place] !== 0) place = (place + 1) & (size - 1);
-		table[place] = key + 1;
+		let slot = (values[key * VALUE_WORDS] as number) & (size - 1);
+		while (table[slot] !== 0) slot = (slot + 1) & (size - 1);
+		table[slot] = key + 1;
 	}
-	const common = new Uint32Array(keys);
-	const claims = new Int32Array(keys * CLAIM_WORDS);
+	const [own, senders] = [new Uint32Array(keys), new Uint32Array(keys)];
 	const isCommon = new Uint8Array(keys);
 	let count = 0;
-	for (let entry = 0, at = 0; at < tags.length; entry++, at += TAG_WORDS) {
-		let place = (tags[at] as number) & (size - 1);
-		for (; table[place] !== 0; place = (place + 1) & (size - 1)) {
-			const key = (table[place] as number) - 1;
+	for (let entry = 0, at = 0; at < tags.length; entry++, at += VALUE_WORDS) {
+		let slot = (tags[at] as number) & (size - 1);
+		for (; table[slot] !== 0; slot = (slot + 1) & (size - 1)) {
+			const key = (table[slot] as number) - 1;
 			const value = key * VALUE_WORDS;
 			if (
 				values[value] !== tags[at] ||
@@ -60,40 +65,49 @@ export function commonKeys(
 			)
 				continue;
 			isCommon[key] = 1;
-			const rest = values.subarray(value + TAG_WORDS, value + VALUE_WORDS);
-			claims[count * CLAIM_WORDS] = entry;
-			claims.set(rest, count * CLAIM_WORDS + 1);
-			common[count++] = key;
+			senders[count] = Math.floor(entry / CHOICES);
+			own[count++] = key;
 			break;
 		}
 	}
-	return {
-		keys: common.slice(0, count),
-		claims: new Uint8Array(claims.slice(0, count * CLAIM_WORDS).buffer),
-	};
+	const common = own.slice(0, count);
+	return { keys: common, claims: claimsOf(side, common, senders) };
 }
 
 /**
  * The sender's side.
- * @param values of its entries
- * @returns own keys that are claimed, as they come
- * @throws AlthingError `psi.wrong_claim` when the receiver does not have one of the keys, or claims it twice
+ * @param claims {@link CLAIM_BYTES} each
+ * @returns indices of the own keys that are claimed, in ascending order
+ * @throws AlthingError `psi.wrong_claim` for claims out of order, or of a key that the receiver does not know; a guessed
+ *   proof passes with probability 2^-96
  */
-export function claimedKeys(values: Int32Array, claims: Int32Array): Uint32Array {
-	const entries = values.length / VALUE_WORDS;
-	const keys = new Uint32Array(claims.length / CLAIM_WORDS);
-	let [wrong, last] = [0, -1];
-	for (let i = 0, at = 0; i < keys.length; i++, at += CLAIM_WORDS) {
-		const entry = claims[at] as number;
-		const key = Math.floor(entry / CHOICES);
-		if (key <= last || entry >= entries) throw wrongClaim();
-		for (let word = 1; word < CLAIM_WORDS; word++)
-			wrong |= (claims[at + word] as number) ^ (values[entry * VALUE_WORDS + TAG_WORDS + word - 1] as number);
+export function claimedKeys(side: ClaimSide, claims: Uint8Array): Uint32Array {
+	const words = wordsOf(claims);
+	const keys = new Uint32Array(claims.length / CLAIM_BYTES);
+	for (let i = 0, last = -1; i < keys.length; i++) {
+		const key = words[i * CLAIM_WORDS] as number;
+		if (key <= last || key >= side.hashes.length / HASH_WORDS) throw wrongClaim();
 		keys[i] = key;
 		last = key;
 	}
-	if (wrong !== 0) throw wrongClaim();
+	if (!equalBytes(claims, claimsOf(side, keys, keys))) throw wrongClaim();
 	return keys;
+}
+
+/** @param own indices of keys in the own list @param senders indices of the same keys in the sender's list */
+function claimsOf({ claimKey, hashes }: ClaimSide, own: Uint32Array, senders: Uint32Array): Uint8Array {
+	const names = new Uint32Array(own.length * NAME_WORDS);
+	for (let i = 0; i < own.length; i++)
+		for (let word = 0; word < NAME_WORDS; word++)
+			names[i * NAME_WORDS + word] = hashes[(own[i] as number) * HASH_WORDS + word] as number;
+	const proofs = wordsOf(encrypted(claimKey, new Uint8Array(names.buffer)));
+	const claims = new Int32Array(own.length * CLAIM_WORDS);
+	for (let i = 0; i < own.length; i++) {
+		claims[i * CLAIM_WORDS] = senders[i] as number;
+		for (let word = 0; word < PROOF_WORDS; word++)
+			claims[i * CLAIM_WORDS + 1 + word] = proofs[i * NAME_WORDS + word] as number;
+	}
+	return new Uint8Array(claims.buffer);
 }
 
 function wrongClaim(): AlthingError {

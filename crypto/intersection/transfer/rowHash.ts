@@ -5,7 +5,7 @@ import { ROW_HASH_KERNEL } from "./rowHashBytes.ts";
 /** 32-bit words of a row. */
 export const ROW_WORDS = 15;
 /** 32-bit words of a hash that are used. */
-export const VALUE_WORDS = 6;
+export const VALUE_WORDS = 3;
 
 const wasm = wasmInstance<{
 	readonly memory: { readonly buffer: ArrayBuffer };

@@ -5,7 +5,7 @@
 import { KeyOffer } from "../../../crypto/circuits/transfer/baseTransfer.ts";
 import { hashFields } from "../../../crypto/hash.ts";
 import { CHOICES, HASH_WORDS } from "../../../crypto/intersection/transfer/bins.ts";
-import { claimedKeys, tagsOfValues } from "../../../crypto/intersection/transfer/matching.ts";
+import { type ClaimSide, claimedKeys } from "../../../crypto/intersection/transfer/matching.ts";
 import {
 	CODE_KEY_BYTES,
 	COLUMNS,
@@ -108,7 +108,8 @@ export class ReceiverExchange implements TransferExchange {
 			tags.set(some, chunk * chunkUnits * unitBytes);
 			this.#tags.delete(chunk);
 		}
-		const task = { values: this.#values, tags: new Int32Array(tags.buffer) };
+		const side = claimSideOf(this.#id, this.#hashes);
+		const task = { side, values: this.#values, tags: new Int32Array(tags.buffer) };
 		const { keys, claims } = await this.#workers("commonKeys", task);
 		for (const key of keys) this.common.add(key);
 		this.#claims = claims;
@@ -146,7 +147,7 @@ export class SenderExchange implements TransferExchange {
 	async give(list: TransferList, chunk: number): Promise<Uint8Array> {
 		if (list === "answer") return this.#answer;
 		const words = TRANSFER_LISTS.tags.chunkUnits * CHOICES * VALUE_WORDS;
-		return tagsOfValues(this.#values.subarray(chunk * words, (chunk + 1) * words));
+		return new Uint8Array(new Int32Array(this.#values.subarray(chunk * words, (chunk + 1) * words)).buffer);
 	}
 
 	async take(list: TransferList, chunk: number, content: Uint8Array): Promise<number | undefined> {
@@ -166,8 +167,7 @@ export class SenderExchange implements TransferExchange {
 				return undefined;
 			}
 			default:
-				for (const key of claimedKeys(this.#values, new Int32Array(content.slice().buffer)))
-					this.common.add(key);
+				for (const key of claimedKeys(claimSideOf(this.#id, this.#hashes), content)) this.common.add(key);
 				return undefined;
 		}
 	}
@@ -195,6 +195,10 @@ export class SenderExchange implements TransferExchange {
 
 function codeKeyOf(id: Uint8Array): Uint8Array {
 	return hashFields("althing/psi-code-words/1", id).slice(0, CODE_KEY_BYTES);
+}
+
+function claimSideOf(id: Uint8Array, hashes: Uint32Array): ClaimSide {
+	return { claimKey: hashFields("althing/psi-claims/1", id), hashes };
 }
 
 function chunkOf(list: Uint8Array, name: TransferList, chunk: number): Uint8Array {

@@ -2,7 +2,7 @@
 import { chooseKeys, KeyOffer, type KeyPair } from "../../../crypto/circuits/transfer/baseTransfer.ts";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { binCount, entriesByChunk, placedKeys } from "../../../crypto/intersection/transfer/bins.ts";
-import { commonKeys } from "../../../crypto/intersection/transfer/matching.ts";
+import { type ClaimSide, commonKeys } from "../../../crypto/intersection/transfer/matching.ts";
 import {
 	CHUNK_BINS,
 	COLUMNS,
@@ -67,7 +67,7 @@ export interface TransferSiteTasks {
 	/** See {@link commonKeys}. */
 	commonKeys(
 		job: unknown,
-		task: { readonly values: Int32Array; readonly tags: Int32Array },
+		task: { readonly side: ClaimSide; readonly values: Int32Array; readonly tags: Int32Array },
 	): Promise<SiteOutcome<ReturnType<typeof commonKeys>>>;
 }
 
@@ -98,8 +98,8 @@ export const transferSiteTasks: TransferSiteTasks = {
 		valuesInBins(side, chunk, received, entries, values);
 		return { result: undefined };
 	},
-	async commonKeys(_, { values, tags }) {
-		const result = commonKeys(values, tags);
+	async commonKeys(_, { side, values, tags }) {
+		const result = commonKeys(side, values, tags);
 		return { result, transfer: [result.keys.buffer as ArrayBuffer, result.claims.buffer as ArrayBuffer] };
 	},
 };

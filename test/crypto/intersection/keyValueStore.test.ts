@@ -34,6 +34,23 @@ describe("a table of values", () => {
 		expect(Math.abs(bits - all / 2)).toBeLessThan(4 * Math.sqrt(all));
 	});
 
+	/**
+	 * A smallest dependent set of rows covers an interval of L places, and adds up to zero there with probability 2^-L.
+	 * With N rows inside the interval there is such a set with probability at most min(1, 2^(N - L)), which is at most
+	 * e^(t (N - L)) for t below ln 2. N is binomial, and the sum over L is geometric.
+	 */
+	it.each([1, 1000, 20_000_000])("needs a second seed for %i names with probability below 2^-43", (names) => {
+		const placesFor = (count: number) => (tableBytes(count) - 32) / 16;
+		const [band, t] = [placesFor(0), 0.42];
+		const starts = placesFor(names) - band + 1;
+		const perStart = (names / starts) * Math.expm1(t);
+		// Starts are drawn from 32 bits.
+		const uneven = names * 2 ** -32 * Math.expm1(t);
+		expect(perStart).toBeLessThan(t);
+		const chance = (starts * Math.exp(perStart + uneven - t * band)) / -Math.expm1(perStart - t);
+		expect(Math.log2(chance)).toBeLessThan(-43);
+	});
+
 	it("refuses names that are alike, and bytes that are no table", () => {
 		const name = randomBytes(16);
 		expect(() => encodeTable(Buffer.concat([name, name]), randomBytes(32))).toThrow(

@@ -60,6 +60,16 @@ describe("bins", () => {
 		expect(placedKeys(four.subarray(HASH_WORDS)).filter((entry) => entry >= 0)).toHaveLength(3);
 	});
 
+	it("are found at the end of a long chain of moves", () => {
+		const [keys, bins] = [40, binCount(40)];
+		const wordOf = (bin: number) => Math.ceil((bin / bins) * 2 ** 32);
+		const hashes = new Uint32Array(keys * HASH_WORDS);
+		// Each key may stay in its bin, by two choices, or move to the next one. The last one fits in bin 0 only.
+		for (let key = 0; key < keys - 1; key++)
+			hashes.set([key, key, key + 1].map(wordOf), key * HASH_WORDS + 4);
+		expect(placedKeys(hashes).filter((entry) => entry >= 0)).toHaveLength(keys);
+	});
+
 	/**
 	 * Keys without room have a smallest set of k + 1 that choose among k bins, each of which two of them choose at least.
 	 * The number of ways to throw N balls into k bins so is at most N! (e^x - 1 - x)^k / x^N for any x above zero.
@@ -76,7 +86,8 @@ describe("bins", () => {
 				const thrown = factorial(balls) + k * Math.log2(Math.exp(x) - 1 - x) - balls * Math.log2(x);
 				least = Math.min(least, thrown);
 			}
-			return ways(keys, k + 1) + ways(bins, k) + least - balls * Math.log2(bins);
+			// A choice has 42 bits, so no bin is more likely than this.
+			return ways(keys, k + 1) + ways(bins, k) + least + balls * Math.log2(1 / bins + 2 ** -42);
 		};
 		for (const keys of [10, 1000, 12_600, 13_000, 1_000_000, 20_000_000]) {
 			let sum = 0;

@@ -1,6 +1,7 @@
 /** A whole exchange by oblivious transfer, its work done here. */
 import { expect, it } from "vitest";
-import { binCount, HASH_WORDS } from "../../../crypto/intersection/transfer/bins.ts";
+import { binCount, CHOICES, HASH_WORDS, placedKeys } from "../../../crypto/intersection/transfer/bins.ts";
+import { CLAIM_BYTES } from "../../../crypto/intersection/transfer/matching.ts";
 import { COLUMNS } from "../../../crypto/intersection/transfer/obliviousFunction.ts";
 import { randomBytes } from "../../../crypto/random.ts";
 import {
@@ -45,10 +46,58 @@ it("tells both sides what is common, and refuses what does not belong to it", as
 	expect(places.filter((place) => receiver.common.has(place))).toEqual([10, 11, 12, 13, 14]);
 
 	const claims = await receiver.give("claims", 0);
-	const guessed = claims.slice();
-	guessed[4]! ^= 1;
-	await expect(sender.take("claims", 0, guessed)).rejects.toMatchObject({ code: "psi.wrong_claim" });
+	const changed = (at: number, value: number) => claims.with(at, value);
+	for (const wrong of [
+		changed(4, claims[4]! ^ 1),
+		// A key that the receiver lacks, one beyond the list, and one key twice.
+		changed(0, 2),
+		changed(4 * CLAIM_BYTES, 20),
+		Uint8Array.from([...claims.subarray(0, CLAIM_BYTES), ...claims]),
+	])
+		await expect(sender.take("claims", 0, wrong)).rejects.toMatchObject({ code: "psi.wrong_claim" });
 	expect(sender.common.count).toBe(0);
 	await sender.take("claims", 0, claims);
 	expect(places.filter((place) => place < 20 && sender.common.has(place))).toEqual([3, 4, 5, 6, 7]);
+});
+
+it("sends the same claims whichever bins the receiver's other keys leave to the common ones", async () => {
+	const id = randomBytes(32);
+	/** Keys whose choices all fall into different bins. */
+	const spread = (keys: number, firstBin: number) =>
+		hashesOf(keys).map((word, at) => (at % HASH_WORDS < 4 ? word : (firstBin + at) * 2 ** 20));
+	const senders = spread(5, 0);
+	const common = senders.subarray(HASH_WORDS, 4 * HASH_WORDS);
+	/** The receiver's first three keys are its own, and the last three are common. */
+	const [alone, crowded] = [spread(6, 100), spread(6, 200)];
+	for (const own of [alone, crowded]) own.set(common, 3 * HASH_WORDS);
+	// Its own keys take the first bin of one common key, and the first two bins of another.
+	for (const [key, [other, choice]] of (
+		[
+			[3, 0],
+			[4, 0],
+			[4, 1],
+		] as const
+	).entries()) {
+		const from = other * HASH_WORDS + 4;
+		crowded[key * HASH_WORDS + 4] = crowded[from + choice]!;
+	}
+	const choices = Array.from(
+		placedKeys(crowded)
+			.filter((entry) => entry >= 3 * CHOICES)
+			.sort(),
+		(entry) => entry % CHOICES,
+	);
+	expect(choices).toEqual([1, 2, 0]);
+
+	const claimsOf = async (own: Uint32Array) => {
+		const receiver = await ReceiverExchange.open(id, own, workers);
+		const sender = await SenderExchange.open(id, senders, workers);
+		await sender.take("offer", 0, await receiver.give("offer", 0));
+		await receiver.take("answer", 0, await sender.give("answer", 0));
+		await sender.take("bins", 0, await receiver.give("bins", 0));
+		await receiver.take("tags", 0, await sender.give("tags", 0));
+		expect(await receiver.match()).toBe(3);
+		return receiver.give("claims", 0);
+	};
+	expect(await claimsOf(crowded)).toEqual(await claimsOf(alone));
 });
