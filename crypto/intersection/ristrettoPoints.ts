@@ -42,6 +42,7 @@ export function elementsOfHashes(hashes: Uint8Array): Uint8Array {
  * @throws AlthingError `psi.bad_point` for the neutral element, and bytes that are none in their one encoding
  */
 export function multiplyElements(secret: Scalar, elements: Uint8Array): Uint8Array {
+	if (elements.length % ELEMENT_BYTES !== 0) throw badPoint();
 	const words = new DataView(elements.buffer, elements.byteOffset, elements.length);
 	for (let at = 0; at < elements.length; at += ELEMENT_BYTES)
 		if (!isCanonical(words, at) || (words.getUint8(at) & 1) === 1) throw badPoint();

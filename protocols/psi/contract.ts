@@ -21,6 +21,8 @@ export interface PsiOptions {
 	 * one secret was used on all that goes back.
 	 */
 	readonly commits?: boolean;
+	/** Both keep the exchange on disk and resume it after a crash, so the other party is answered in one exchange only. */
+	readonly resumes?: boolean;
 	/** The longest list of the other organization that is taken. */
 	readonly maximumKeys: number;
 	/** After it people are told that the other organization is silent. */
@@ -73,7 +75,7 @@ export interface ListLength {
 	readonly maximumKeys: number;
 }
 
-/** Hash all keys; draw noise anew, if there is any. */
+/** Hash all keys, and draw the noise if there is any. */
 export type HashTask = { readonly kind: "hash" };
 
 /** Work for whoever holds the records, and the lists of an exchange: of them the machine knows chunk numbers alone. */

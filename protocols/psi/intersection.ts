@@ -52,6 +52,7 @@ export class SetIntersection extends PairSession<PsiTask, PsiTaskResult> {
 		switch (result.kind) {
 			case "hashed":
 				this.#commit(out);
+				if (this.#isBound) this.#ask(out);
 				break;
 			case "committed":
 				exchange.committed = result;
@@ -156,8 +157,9 @@ export class SetIntersection extends PairSession<PsiTask, PsiTaskResult> {
 
 	/** For the other organization's keys; before them, where both commit to theirs, for what it commits to. */
 	#ask(out: Collector): void {
-		if (this.#isBound) this.want(out, "blinded", (this.#exchange as Exchange).next());
-		else this.want(out, "commitment", [0]);
+		if (!this.#isBound) this.want(out, "commitment", [0]);
+		// An exchange can be resumed only once own keys are on the disk, so nothing is answered before.
+		else if (this.keys !== undefined) this.want(out, "blinded", (this.#exchange as Exchange).next());
 	}
 
 	/** The other organization's list is settled, as far as it ever is. */

@@ -20,7 +20,7 @@ const exchange = hashBytes;
 const list = z.enum(["commitment", "blinded", "returned", "offer", "answer", "bins", "tags", "claims"]);
 const chunk = z.int().min(0).max(1_000_000);
 
-const psiMessageSchema = z.discriminatedUnion("kind", [
+export const psiMessageSchema = z.discriminatedUnion("kind", [
 	/**
 	 * `plan`: what the sender would compare, and with whom. `needs`: it is to learn the result, and has not yet. `asks`:
 	 * it wants to be told the same.

@@ -6,6 +6,7 @@ import { equalBytes } from "../../crypto/encoding.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { hashFields } from "../../crypto/hash.ts";
 import type { PeerId } from "../../crypto/identity.ts";
+import { MAX_EXCHANGES } from "../../src/psi/restarts.ts";
 import type { Machine } from "../contract.ts";
 import { EffectCollector } from "../effects.ts";
 import type {
@@ -17,16 +18,12 @@ import type {
 	PsiOptions,
 	PsiOutput,
 } from "./contract.ts";
+import { isOfProtocol } from "./failures.ts";
 import type { MessageOf, PsiMessage } from "./messages.ts";
 import { encodePromise, type Learned, standingIn } from "./promises.ts";
 
 /** How often what is missing is asked for again. */
 const TICK_MS = 1000;
-/**
- * Exchanges in which the other organization is answered. It may bring other keys to each, so every one is a question;
- * honest ones take a second when a node has crashed in the middle of the first.
- */
-const MOST_ANSWERED = 8;
 /** Tasks that this node may lose, say for memory, before it gives up. */
 const MOST_OWN_FAILURES = 3;
 
@@ -39,6 +36,10 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 	protected keys: number | undefined;
 	protected readonly nonce: Uint8Array;
 	#answered: number;
+	/** A second count would come with new noise, or reveal the difference between two lists exactly. */
+	readonly #maximumAnswers: number;
+	/** This node restarted without the exchange of its last answer, so the next exchange is not the other's doing. */
+	#hasLostExchange: boolean;
 	/** The last one before a crash: to go on with it is no new question. */
 	readonly #answeredExchange: Uint8Array | undefined;
 	/** Charge that has paid for the noise between own keys. */
@@ -73,6 +74,9 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 		this.keys = interrupted?.keys;
 		this.#attempt = interrupted?.attempt;
 		this.#answered = answered;
+		this.#maximumAnswers = countsOnly || options.resumes ? 1 : MAX_EXCHANGES;
+		this.#hasLostExchange =
+			answered > 0 && !(interrupted && exchange && equalBytes(exchange, interrupted.id));
 		this.#answeredExchange = exchange;
 		this.#paidAnswer = attempt;
 		this.#learned = learned;
@@ -202,12 +206,12 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 	protected answer(out: PairCollector<Task>, chunks?: number): boolean {
 		const exchange = this.#exchange as { readonly id: Uint8Array; isAnswered: boolean };
 		if (exchange.isAnswered) return true;
-		if (this.#answered >= MOST_ANSWERED) {
-			const reason = `${this.peer} has asked ${MOST_ANSWERED} times in this job; propose a new one`;
-			this.giveUp(out, new AlthingError("psi.too_many_questions", reason), true);
+		if (this.#answered >= this.#maximumAnswers) {
+			this.#refuseAnswer(out);
 			return false;
 		}
 		exchange.isAnswered = true;
+		this.#hasLostExchange = false;
 		this.#answered++;
 		this.#paidAnswer = this.#attempt;
 		const attempt = this.#attempt === undefined ? {} : { attempt: this.#attempt };
@@ -244,7 +248,7 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 		const { message } = error;
 		if (isTheirs) out.fault({ peer: this.peer, code, message, proof: false });
 		// What went wrong with own records is nobody else's business.
-		const reason = isTheirs ? message : "it cannot go on there";
+		const reason = isTheirs || code === TOO_MANY_EXCHANGES ? message : "it cannot go on there";
 		out.send(this.peer, { kind: "end", code: code.slice(0, 100), reason: reason.slice(0, 1000) });
 		this.#end(out, this.options.self, code, message);
 	}
@@ -284,19 +288,34 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 		const nonces = parties.map((peer) => (peer === this.peer ? nonce : this.nonce));
 		const id = hashFields("althing/psi-exchange/1", planHash, ...nonces);
 		if (this.#exchange !== undefined && equalBytes(this.#exchange.id, id)) return;
-		if (this.#exchange !== undefined) out.output({ kind: "again" });
 		const interrupted = this.#interrupted;
 		this.#interrupted = undefined;
 		const goesOn = interrupted !== undefined && equalBytes(interrupted.id, id);
-		// Two answers with the same noise would tell their difference exactly; one that is given again does not.
-		const wasAnswered = this.isAnswered || (interrupted !== undefined && this.#answered > 0);
-		if (this.options.countsOnly && wasAnswered && !goesOn) this.keys = undefined;
+		const isAnswered = goesOn && equalBytes(this.#answeredExchange ?? new Uint8Array(), id);
+		// Before any work, so that no noise is drawn and charged for an answer that cannot be given.
+		if (this.otherNeeds && !isAnswered && this.#answered >= this.#maximumAnswers) {
+			this.#refuseAnswer(out);
+			return;
+		}
+		if (this.#serial === MAX_EXCHANGES) {
+			const reason = `${this.peer} restarted the set intersection ${MAX_EXCHANGES} times; propose a new job`;
+			this.giveUp(out, new AlthingError(TOO_MANY_EXCHANGES, reason), true);
+			return;
+		}
+		if (this.#exchange !== undefined) out.output({ kind: "again" });
 		this.#serial++;
 		for (const workId of this.#tasks.keys()) if (workId !== HASH) this.#tasks.delete(workId);
-		const isAnswered = goesOn && equalBytes(this.#answeredExchange ?? new Uint8Array(), id);
 		this.#exchange = { id, isAnswered };
 		if (this.keys === undefined) this.#work(out, HASH, { kind: "hash" });
 		this.begin(out, goesOn ? interrupted : undefined);
+	}
+
+	/** Ends the job, naming the party whose restart would need one answer too many. */
+	#refuseAnswer(out: PairCollector<Task>): void {
+		const restarted = this.#hasLostExchange ? this.options.self : this.peer;
+		const limit = this.#maximumAnswers === 1 ? "one answer" : `${this.#maximumAnswers} answers`;
+		const reason = `${restarted} restarted after ${this.peer} had received the ${limit} that this job allows; propose a new job`;
+		this.giveUp(out, new AlthingError(TOO_MANY_EXCHANGES, reason), !this.#hasLostExchange);
 	}
 
 	#learn(out: PairCollector<Task>, learned: Learned): void {
@@ -360,13 +379,9 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 
 /** Id of the one task that outlasts an exchange. */
 const HASH = "hash";
+const TOO_MANY_EXCHANGES = "psi.too_many_questions";
 
 type Kind = { readonly kind: string };
-
-/** What somebody sent is wrong, not this node's disk or memory. */
-function isOfProtocol(error: Error): boolean {
-	return error instanceof AlthingError && error.code.startsWith("psi.");
-}
 
 function isCommon(result: Kind): result is CommonResult {
 	return result.kind === "hashed" || result.kind === "listed";

@@ -1,4 +1,5 @@
 /** Items that the disclosure statements of several techniques share. */
+import { MAX_EXCHANGES } from "../psi/restarts.ts";
 import {
 	ASSUMPTIONS,
 	type Audience,
@@ -51,6 +52,12 @@ export function aggregated(id: string, what: string, privacy: StatedPrivacy): Di
 	return { id, what, to: PARTICIPANTS, protection: protectionOf(privacy), assumes };
 }
 
+/** A party to a PSI cannot tell a crash from a deliberate restart with other keys. */
+export const NO_RESTART = `no restart: a party that restarts is answered again, up to ${MAX_EXCHANGES} times in all, and each answer counts in the key quota`;
+/** The gain of a party that deviates from multi-party PSI. */
+export const NO_MODIFIED_TABLE =
+	"no modified node: it can make the intersection wrong, and test a quarter more keys than the key quota counts, plus 128";
+
 const SUBMITTER_OR_OTHER: Audience = {
 	kind: "role",
 	role: "the submitter, or another participant in its place if it has no data",
@@ -65,7 +72,13 @@ export function alignmentItems(
 	{ fewest, maximumRecords }: Alignment,
 	hub = SUBMITTER_OR_OTHER,
 ): DisclosedItem[] {
-	const assumes = [ASSUMPTIONS.semiHonest, ASSUMPTIONS.realInputs, "no collusion with the submitter"];
+	const assumes = [
+		ASSUMPTIONS.semiHonest,
+		ASSUMPTIONS.realInputs,
+		"no collusion with the submitter",
+		NO_MODIFIED_TABLE,
+		NO_RESTART,
+	];
 	return [
 		{
 			id: "intersection",

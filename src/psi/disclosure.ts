@@ -1,13 +1,23 @@
 /** What a private set intersection (PSI) job reveals, for each kind of result and each protocol. */
-import { EXACT, PUBLIC_SIZE } from "../jobs/commonDisclosures.ts";
+import { EXACT, NO_MODIFIED_TABLE, NO_RESTART, PUBLIC_SIZE } from "../jobs/commonDisclosures.ts";
 import { ASSUMPTIONS, type Audience, type DisclosedItem, type Disclosure } from "../jobs/disclosure.ts";
 import { MOST_COMPARED } from "./organizations.ts";
+import { resumesAfterCrash } from "./restarts.ts";
 import { maximumKeysQueried, type PsiJob } from "./specification.ts";
 
-/** A party cannot tell a crash from a deliberate restart with other keys. */
-const NO_RESTART = "no restart: a party that restarts is answered again, 8 times at most";
-const NO_CHARGED_RESTART =
-	"no restart: a party that restarts is answered with new noise, which is charged again, 8 times at most";
+/** Nothing checks that a recipient blinds all its keys with one secret. */
+const ONE_BLIND =
+	"no modified node: as a recipient it learns exactly which keys are common, and each one's value in a sum";
+const ONE_BLIND_WITH_NOISE = `${ONE_BLIND}, despite the noise and outside the key quota`;
+/** For each protocol, what a party gains by deviating, beyond the choice of its own keys. */
+const MODIFIED_NODE: Readonly<Record<PsiJob["protocol"], string | undefined>> = {
+	x25519: "no modified node: it can make the other party's result wrong",
+	oblivious_transfer:
+		"no modified node: it can test keys that the key quota does not count, as the receiver without limit",
+	published_set: "no modified node at the list's owner: it can make the result wrong",
+	shares_of_zero: NO_MODIFIED_TABLE,
+	ristretto255: undefined,
+};
 /** Each recipient's result has noise of its own, calibrated for that result alone. */
 const ONE_RESULT =
 	"nobody sees both organizations' results: together they cost up to twice epsilon and delta";
@@ -93,14 +103,14 @@ function recipientsOf({ data, results }: PsiJob): Audience {
 }
 
 function assumptionsOf({ privacy, protocol, results }: PsiJob): string[] {
-	// The noise protects against fake keys, but not against a party that blinds each key with another secret.
 	if (privacy.mechanism !== "none")
-		return [ASSUMPTIONS.semiHonest, NO_CHARGED_RESTART, ...(results.to?.length === 1 ? [] : [ONE_RESULT])];
+		return [ASSUMPTIONS.semiHonest, ONE_BLIND_WITH_NOISE, ...(results.to?.length === 1 ? [] : [ONE_RESULT])];
+	const gain = results.kind === "records" ? MODIFIED_NODE[protocol] : ONE_BLIND;
 	return [
-		...(protocol === "ristretto255" ? [] : [ASSUMPTIONS.semiHonest]),
+		...(gain === undefined ? [] : [ASSUMPTIONS.semiHonest, gain]),
 		ASSUMPTIONS.realInputs,
 		...(protocol === "shares_of_zero" ? [NO_COLLUSION] : []),
-		NO_RESTART,
+		...(resumesAfterCrash({ protocol }) ? [] : [NO_RESTART]),
 	];
 }
 

@@ -3,24 +3,20 @@ import { AlthingError, hasCode } from "../../crypto/error.ts";
 import { TAG_BYTES, tagsOf } from "../../crypto/intersection/commonTags.ts";
 import { elementsOfHashes, multiplyElements, secretOf } from "../../crypto/intersection/ristrettoPoints.ts";
 import { multiplyPoints, POINT_BYTES, pointsOfHashes } from "../../crypto/intersection/x25519Points.ts";
-import { verifyMerkleProof } from "../../crypto/merkle.ts";
-import { proveCommonFactor, verifyCommonFactor } from "../../crypto/proofs/commonFactor.ts";
-import { Transcript } from "../../crypto/proofs/transcript.ts";
 import type { SiteJob, SiteOutcome } from "../jobs/technique.ts";
 import { ChunkFile, chunksOf } from "./lists/chunkFile.ts";
 import { matchedPlaces, sortedTags } from "./lists/matching.ts";
+import {
+	type Answer,
+	confirmedTags,
+	provenAnswer,
+	type Question,
+	type ReceivedAnswer,
+} from "./provenAnswers.ts";
 import { mostKeys, type PsiJob } from "./specification.ts";
 import type { PsiPlan } from "./technique.ts";
 
 type Job = SiteJob<PsiJob, PsiPlan>;
-
-/** What a proof of one secret is about, beside elements. */
-export interface ProofContext {
-	readonly exchange: Uint8Array;
-	/** Who gives it. */
-	readonly prover: string;
-	readonly chunk: number;
-}
 
 /** Tags of an exchange on the disk, in chunks of so many. */
 export interface TagFiles {
@@ -52,31 +48,10 @@ export interface PsiSiteTasks {
 	): Promise<SiteOutcome<Uint8Array>>;
 	/** What the secret makes of the generator, for both to know. */
 	keyOf(job: Job, task: { readonly blind: Uint8Array }): Promise<SiteOutcome<Uint8Array>>;
-	/**
-	 * Elements of what the other organization has blinded, and a proof that they were all multiplied by one secret.
-	 * @property path of its points in the tree that it committed to
-	 */
-	answer(
-		job: Job,
-		task: {
-			readonly blind: Uint8Array;
-			readonly points: Uint8Array;
-			readonly path: Uint8Array;
-			readonly theirs: { readonly root: Uint8Array; readonly chunks: number };
-			readonly about: ProofContext;
-		},
-	): Promise<SiteOutcome<{ readonly elements: Uint8Array; readonly proof: Uint8Array }>>;
-	/** Tags of own keys that have come back, if the proof holds that one secret was used on all. */
-	confirm(
-		job: Job,
-		task: {
-			readonly points: Uint8Array;
-			readonly elements: Uint8Array;
-			readonly proof: Uint8Array;
-			readonly key: Uint8Array;
-			readonly about: ProofContext;
-		},
-	): Promise<SiteOutcome<Uint8Array>>;
+	/** See {@link provenAnswer}. */
+	answer(job: Job, task: Question): Promise<SiteOutcome<Answer>>;
+	/** See {@link confirmedTags}. */
+	confirm(job: Job, task: ReceivedAnswer): Promise<SiteOutcome<Uint8Array>>;
 	/** Writes the other organization's tags in an order that tells nothing. */
 	sort(job: Job, files: TagFiles): Promise<SiteOutcome<null>>;
 	/** Places of own keys that both have, as bits: see lists/placeBits.ts. */
@@ -100,25 +75,12 @@ export const psiSiteTasks: PsiSiteTasks = {
 	async keyOf(_, { blind }) {
 		return moved(secretOf(blind).key);
 	},
-	async answer(_, { blind, points, path, theirs, about }) {
-		if (!verifyMerkleProof(theirs.root, points, about.chunk, theirs.chunks, path))
-			throw new AlthingError(
-				"psi.other_list",
-				"The other organization sent other keys than it had committed to before it saw any.",
-			);
-		const { secret, key: publicKey } = secretOf(blind);
-		const elements = multiplyElements(secret, points);
-		const statement = { transcript: transcriptOf(about), publicKey, bases: points, images: elements };
-		const proof = proveCommonFactor({ ...statement, secret });
-		return { result: { elements, proof }, transfer: [elements.buffer as ArrayBuffer] };
+	async answer(_, task) {
+		const result = provenAnswer(task);
+		return { result, transfer: [result.elements.buffer as ArrayBuffer] };
 	},
-	async confirm(_, { points, elements, proof, key: publicKey, about }) {
-		const statement = { transcript: transcriptOf(about), publicKey, bases: points, images: elements };
-		if (verifyCommonFactor({ ...statement, proof })) return moved(tagsOf(elements, POINT_BYTES));
-		throw new AlthingError(
-			"psi.other_secret",
-			"The other organization returned keys that it has not multiplied by the secret it had committed to.",
-		);
+	async confirm(_, task) {
+		return moved(confirmedTags(task));
 	},
 	async sort({ spec }, { others, sorted, chunkKeys, directory }) {
 		const to = await ChunkFile.open(sorted, chunkKeys * TAG_BYTES);
@@ -149,10 +111,6 @@ function asTheirs(cause: unknown): unknown {
 	if (!hasCode(cause, "psi.same_keys")) return cause;
 	const what = "The other organization sent millions of keys that are alike, which no list has.";
 	return new AlthingError("psi.malformed", what, {}, { cause });
-}
-
-function transcriptOf({ exchange, prover, chunk }: ProofContext): Transcript {
-	return new Transcript("althing/psi-answer/1").absorb(exchange, prover, chunk);
 }
 
 function keysOf(spec: PsiJob, directory: string) {

@@ -8,11 +8,13 @@ import { type Blind, drawBlind } from "../../../crypto/intersection/blindedFunct
 import { countIn } from "../../../crypto/intersection/commonList.ts";
 import { namesIn, tableBytes } from "../../../crypto/intersection/keyValueStore.ts";
 import type { Threshold } from "../../../crypto/intersection/thresholdShares.ts";
+import { MAX_EXCHANGES } from "../../../src/psi/restarts.ts";
 import type { Collector, ManyOptions } from "./contract.ts";
 import type { KeyWork } from "./keyWork.ts";
 import { type Card, type MessageOf, PIECE_BYTES, type SideMessage } from "./messages.ts";
 import { Pieces, WINDOW } from "./pieces.ts";
 import { encodePromise } from "./promises.ts";
+import { tooManyRestarts } from "./restarts.ts";
 import { cardOf, isCardOf, isSameCard, sessionOf, sharedSecrets } from "./session.ts";
 import { thresholdOf } from "./setKeys.ts";
 import { Side } from "./side.ts";
@@ -30,7 +32,7 @@ interface Exchange {
 
 interface Session {
 	readonly id: Uint8Array;
-	readonly cards: readonly Card[];
+	readonly begin: MessageOf<"begin">;
 	readonly shared: readonly Uint8Array[];
 	readonly blind: Blind;
 	/** By chunk: own keys, blinded. */
@@ -55,6 +57,8 @@ export class Hub extends Side {
 	protected readonly peers: readonly PeerId[];
 	readonly #cards = new Map<PeerId, Card>();
 	readonly #threshold: Threshold | undefined;
+	/** For each session so far: the place of the party whose restart caused it. */
+	readonly #sessions: (number | undefined)[];
 	#session: Session | undefined;
 	#common: Uint8Array | undefined;
 
@@ -63,7 +67,8 @@ export class Hub extends Side {
 		super(options);
 		this.peers = options.parties.slice(1);
 		this.#threshold = thresholdOf(options.parties.length, options.atLeast);
-		const { common } = this.standing;
+		const { common, sessions } = this.standing;
+		this.#sessions = [...sessions];
 		if (common === undefined) return;
 		this.#common = options.stored.get(toHex(common));
 		if (this.#common === undefined)
@@ -98,8 +103,7 @@ export class Hub extends Side {
 
 	protected repeat(out: Collector, silent: ReadonlySet<PeerId>): void {
 		const session = this.#session;
-		for (const peer of this.#undealt)
-			if (silent.has(peer)) out.send(peer, { kind: "begin", cards: [...(session as Session).cards] });
+		for (const peer of this.#undealt) if (silent.has(peer)) out.send(peer, (session as Session).begin);
 		for (const { peer, values, table } of session?.open.values() ?? []) {
 			if (!silent.has(peer)) continue;
 			// One of each: whoever has them all is at work.
@@ -129,7 +133,7 @@ export class Hub extends Side {
 		}
 		if (isSameCard(this.#cards.get(from), card) && this.#session !== undefined) {
 			const isIn = session !== undefined && equalBytes(session, this.#session.id);
-			out.send(from, isIn ? { kind: "working" } : { kind: "begin", cards: [...this.#session.cards] });
+			out.send(from, isIn ? { kind: "working" } : this.#session.begin);
 			return;
 		}
 		if (!isCardOf(from, plan, card)) {
@@ -140,7 +144,29 @@ export class Hub extends Side {
 		const { parties } = this.options;
 		const missing = parties.flatMap((peer, place) => (place > 0 && !this.#cards.has(peer) ? [place] : []));
 		if (missing.length > 0) out.send(from, { kind: "gathering", missing });
-		else this.#begin(out);
+		else if (this.#countSession(out, from)) this.#begin(out);
+	}
+
+	/**
+	 * The hub enforces the limit before the others have to, since only it sees who restarts.
+	 * @param last the party whose card completed the set
+	 * @returns false where there have been too many sessions, which ends the comparison
+	 */
+	#countSession(out: Collector, last: PeerId): boolean {
+		const { parties, self } = this.options;
+		const cause = this.#session === undefined ? self.peer : last;
+		const restarted = this.#sessions.length === 0 ? undefined : parties.indexOf(cause);
+		this.#sessions.push(restarted);
+		if (this.#sessions.length <= MAX_EXCHANGES) {
+			const record = encodePromise({ kind: "began", ...(restarted === undefined ? {} : { restarted }) });
+			out.persist({ record });
+			return true;
+		}
+		const { error, culprit } = tooManyRestarts(
+			this.#sessions.flatMap((place) => (place === undefined ? [] : [parties[place] as PeerId])),
+		);
+		this.giveUp(out, error, culprit === self.peer ? undefined : culprit);
+		return false;
 	}
 
 	/** Everybody is there, or there again: all secrets are new. */
@@ -151,10 +177,11 @@ export class Hub extends Side {
 		const own = generateAgreementKey(random);
 		const others = peers.map((peer) => this.#cards.get(peer) as Card);
 		const cards = [cardOf(self, planHash, random(16), own.publicKey), ...others];
-		const id = sessionOf(planHash, cards);
+		const begin = { kind: "begin", attempt: this.#sessions.length, cards } as const;
+		const id = sessionOf(planHash, begin.attempt, cards);
 		this.#session = {
 			id,
-			cards,
+			begin,
 			shared: sharedSecrets(id, own, cards, 0),
 			blind: drawBlind(),
 			blinded: new Map(),
@@ -167,7 +194,7 @@ export class Hub extends Side {
 			sumsOf: new Map(),
 			dealt: new Map(),
 		};
-		out.sendAll(peers, { kind: "begin", cards });
+		out.sendAll(peers, begin);
 		this.withHashes(out, (next) => {
 			for (let chunk = 0; chunk < Math.min(WINDOW, this.chunks); chunk++) this.#blind(next, chunk);
 			this.#openNext(next);

@@ -2,6 +2,7 @@
 import { z } from "zod";
 import { encodeCanonical } from "../../../crypto/encoding.ts";
 import { MOST_COMPARED } from "../../../src/psi/organizations.ts";
+import { MAX_EXCHANGES } from "../../../src/psi/restarts.ts";
 import { bytes, bytesUpTo, decodeMessageOf, hashBytes, signatureBytes } from "../../wire.ts";
 import { CHUNK_KEYS } from "../messages.ts";
 
@@ -19,7 +20,7 @@ export type Card = z.infer<typeof cardSchema>;
 
 const sealedKeys = z.array(bytesUpTo(PIECE_BYTES)).min(2).max(MOST_COMPARED);
 
-/** Which session something belongs to: 32 bytes that follow from the cards of all. */
+/** Which session something belongs to: 32 bytes that follow from its attempt and the cards of all. */
 const session = hashBytes;
 
 const sideMessageSchema = z.discriminatedUnion("kind", [
@@ -41,8 +42,12 @@ const sideMessageSchema = z.discriminatedUnion("kind", [
 	// From the hub.
 	/** Places of those who are missing. */
 	z.strictObject({ kind: z.literal("gathering"), missing: z.array(z.int().min(0)).max(MOST_COMPARED) }),
-	/** `cards`: by place. */
-	z.strictObject({ kind: z.literal("begin"), cards: z.array(cardSchema).min(2).max(MOST_COMPARED) }),
+	/** `attempt`: counts the job's sessions from 1. `cards`: by place. */
+	z.strictObject({
+		kind: z.literal("begin"),
+		attempt: z.int().min(1).max(MAX_EXCHANGES),
+		cards: z.array(cardSchema).min(2).max(MOST_COMPARED),
+	}),
 	z.strictObject({ kind: z.literal("ask"), session, chunk, content }),
 	z.strictObject({ kind: z.literal("want_table"), session, chunk }),
 	/** `sealed`: by place, what each other one has drawn for the recipient. */
@@ -62,7 +67,7 @@ const sideMessageSchema = z.discriminatedUnion("kind", [
 export type SideMessage = z.infer<typeof sideMessageSchema>;
 export type MessageOf<Kind extends SideMessage["kind"]> = Extract<SideMessage, { kind: Kind }>;
 
-const manyMessageSchema = z.discriminatedUnion("kind", [
+export const manyMessageSchema = z.discriminatedUnion("kind", [
 	...sideMessageSchema.options,
 	/** Of one comparison among several at a time. `hub`: the place of who finds something by it. */
 	z.strictObject({

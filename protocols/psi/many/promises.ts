@@ -8,6 +8,8 @@ import { type Learned, learnedSchema } from "../promises.ts";
 const promiseSchema = z.discriminatedUnion("kind", [
 	/** One more session in which the hub's keys are multiplied: one more question that it may have asked. */
 	z.strictObject({ kind: z.literal("answered") }),
+	/** At the hub: a session begins. `restarted`: place of the party whose restart caused it; absent for the first. */
+	z.strictObject({ kind: z.literal("began"), restarted: z.int().min(0).optional() }),
 	/** At the hub: the common keys, stored under this hash. All are told the same, whenever they ask. */
 	z.strictObject({ kind: z.literal("found"), common: hashBytes }),
 	z.strictObject({ kind: z.literal("learned"), learned: learnedSchema }),
@@ -25,6 +27,8 @@ export function encodePromise(promise: ManyPromise): Uint8Array {
 export interface Standing {
 	/** Sessions in which the hub was answered. */
 	readonly answered: number;
+	/** At the hub, for each session so far: the place of the party whose restart caused it, if any. */
+	readonly sessions: readonly (number | undefined)[];
 	/** Hash of the common keys, at the hub. */
 	readonly common: Uint8Array | undefined;
 	readonly learned: Learned | undefined;
@@ -35,16 +39,18 @@ export interface Standing {
 /** @throws AlthingError `psi.bad_record` when a journal record is not one of this protocol's */
 export function standingIn(records: readonly Uint8Array[]): Standing {
 	let answered = 0;
+	const sessions: (number | undefined)[] = [];
 	let common: Uint8Array | undefined;
 	let learned: Learned | undefined;
 	let isOver = false;
 	for (const promise of records.map(promiseIn)) {
 		if (promise.kind === "answered") answered++;
+		else if (promise.kind === "began") sessions.push(promise.restarted);
 		else if (promise.kind === "found") common = promise.common;
 		else if (promise.kind === "learned") learned = promise.learned;
 		else if (promise.kind === "over") isOver = true;
 	}
-	return { answered, common, learned, isOver: isOver || learned !== undefined };
+	return { answered, sessions, common, learned, isOver: isOver || learned !== undefined };
 }
 
 /** Records of one comparison among several. @throws AlthingError `psi.bad_record` */

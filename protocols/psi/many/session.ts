@@ -23,8 +23,8 @@ function signedPart(plan: Uint8Array, { nonce, publicKey }: Omit<Card, "signatur
 }
 
 /** @param cards by place */
-export function sessionOf(plan: Uint8Array, cards: readonly Card[]): Uint8Array {
-	return hashFields("althing/psi-session/1", plan, ...cards.map(({ signature }) => signature));
+export function sessionOf(plan: Uint8Array, attempt: number, cards: readonly Card[]): Uint8Array {
+	return hashFields("althing/psi-session/2", plan, attempt, ...cards.map(({ signature }) => signature));
 }
 
 /**

@@ -73,7 +73,7 @@ function openedFrom(
 function badKeys(dealer: number): AlthingError {
 	return new AlthingError(
 		"psi.bad_keys",
-		`The keys that organization ${dealer} drew for this one have not come as it sealed them.`,
+		`The keys from organization ${dealer} of the comparison cannot be decrypted: it or the hub that forwards them deviates from the protocol.`,
 	);
 }
 

@@ -4,6 +4,7 @@ import type { PeerId } from "../../../crypto/identity.ts";
 import { HASH_BYTES } from "../../../crypto/intersection/keyHash.ts";
 import type { Machine, PersistedStep } from "../../contract.ts";
 import { EffectCollector } from "../../effects.ts";
+import { isOfProtocol } from "../failures.ts";
 import { CHUNK_KEYS } from "../messages.ts";
 import type { Learned } from "../promises.ts";
 import type {
@@ -23,6 +24,12 @@ import { encodePromise, type Standing, standingIn } from "./promises.ts";
 const TICK_MS = 1000;
 /** Tasks that this node may lose, say for memory, before it gives up. */
 const MOST_OWN_FAILURES = 3;
+/** Endings whose reasons are sent to the others although nobody is blamed. */
+const PUBLIC_CODES: ReadonlySet<string> = new Set([
+	"psi.too_few_common",
+	"psi.too_many_questions",
+	"psi.bad_keys",
+]);
 
 interface UnderWay {
 	readonly task: ManyTask;
@@ -129,7 +136,7 @@ export abstract class Side
 		if (result instanceof Error) {
 			const isOwn = result instanceof AlthingError && result.code.startsWith("workers.");
 			if (isOwn && ++this.#ownFailures <= MOST_OWN_FAILURES) out.work(workId, task);
-			else this.giveUp(out, result, isOwn ? undefined : from);
+			else this.giveUp(out, result, isOfProtocol(result) ? from : undefined);
 			return out.effects();
 		}
 		this.#tasks.delete(workId);
@@ -228,7 +235,7 @@ export abstract class Side
 		const { message } = error;
 		if (by !== undefined) out.fault({ peer: by, code, message, proof: false });
 		// What went wrong with own records is nobody else's business.
-		const isPublic = by !== undefined || code === "psi.too_few_common";
+		const isPublic = by !== undefined || PUBLIC_CODES.has(code);
 		const reason = isPublic ? message : "it cannot go on there";
 		this.#tellEnd(out, { kind: "end", code: code.slice(0, 100), reason: reason.slice(0, 1000) });
 		this.#stop(out, this.options.self.peer, code, message);

@@ -8,6 +8,7 @@ import { isCommonList } from "../../../crypto/intersection/commonList.ts";
 import { tableBytes } from "../../../crypto/intersection/keyValueStore.ts";
 import { BLIND_BYTES, POINT_BYTES } from "../../../crypto/intersection/x25519Points.ts";
 import { randomBytes } from "../../../crypto/random.ts";
+import { MAX_EXCHANGES } from "../../../src/psi/restarts.ts";
 import { CHUNK_KEYS } from "../messages.ts";
 import type { Collector, ManyOptions } from "./contract.ts";
 import type { Shared } from "./keyWork.ts";
@@ -18,14 +19,9 @@ import { cardOf, isCardOf, isSameCard, sessionOf, sharedSecrets } from "./sessio
 import { type Dealer, openedKeys, sealedKeys, thresholdOf } from "./setKeys.ts";
 import { Side } from "./side.ts";
 
-/**
- * Sessions in which the hub is answered. It may bring other keys to each, so every one is a question; honest ones take
- * another when a node has crashed in the middle of the first.
- */
-const MOST_ANSWERED = 8;
-
 interface Session {
 	readonly id: Uint8Array;
+	readonly attempt: number;
 	/** What own shares follow from; comes by the hub where some of all are enough. */
 	shared: Shared | undefined;
 	/** Of keys of sets of parties, where there are such. */
@@ -76,10 +72,10 @@ export class Spoke extends Side {
 				return;
 			case "begin":
 				this.#gathering = [];
-				this.#onBegin(out, from, message.cards);
+				this.#onBegin(out, from, message);
 				return;
 			case "dealt":
-				this.#onDealt(out, from, message);
+				this.#onDealt(out, message);
 				return;
 			case "ask":
 				this.#onAsk(out, from, message);
@@ -120,7 +116,7 @@ export class Spoke extends Side {
 		out.sendAll(this.peers, { kind: "hello", plan, card: this.#card, ...session });
 	}
 
-	#onBegin(out: Collector, hub: PeerId, cards: readonly Card[]): void {
+	#onBegin(out: Collector, hub: PeerId, { attempt, cards }: MessageOf<"begin">): void {
 		const { parties, planHash, self } = this.options;
 		const isSound =
 			cards.length === parties.length &&
@@ -129,12 +125,20 @@ export class Spoke extends Side {
 			this.giveUp(out, new AlthingError("psi.bad_card", `${hub} put keys in the place of the others'`), hub);
 			return;
 		}
-		const id = sessionOf(planHash, cards);
+		const id = sessionOf(planHash, attempt, cards);
 		// One with a card of before this node's last start is on its way out.
 		const place = parties.indexOf(self.peer);
 		if (!isSameCard(cards[place], this.#card)) return;
 		if (this.#session !== undefined && equalBytes(this.#session.id, id)) {
 			this.#deal(out);
+			return;
+		}
+		// A session that is entered twice has the same shares in two tables. The hub would find equal values for exactly
+		// the keys that this party holds, whoever else does.
+		if (attempt < (this.#session?.attempt ?? 0)) return;
+		if (attempt === this.#session?.attempt) {
+			const reason = `${hub} began two different sessions under one number`;
+			this.giveUp(out, new AlthingError("psi.malformed", reason), hub);
 			return;
 		}
 		this.beginAnew(out);
@@ -143,6 +147,7 @@ export class Spoke extends Side {
 		const dealer = threshold && { place, threshold, shared, seed: randomBytes(32) };
 		this.#session = {
 			id,
+			attempt,
 			dealer,
 			shared: sharesWithoutKeys(dealer, shared),
 			secret: randomBytes(BLIND_BYTES),
@@ -162,13 +167,14 @@ export class Spoke extends Side {
 			out.sendAll(this.peers, { kind: "deal", session, sealed: sealedKeys(dealer) });
 	}
 
-	#onDealt(out: Collector, hub: PeerId, { session: id, sealed }: MessageOf<"dealt">): void {
+	#onDealt(out: Collector, { session: id, sealed }: MessageOf<"dealt">): void {
 		const session = this.#sessionOf(id);
 		if (session?.dealer === undefined || session.shared !== undefined) return;
 		try {
 			session.shared = openedKeys(session.dealer, sealed);
 		} catch (error) {
-			this.giveUp(out, error as Error, hub);
+			// Nobody is blamed: the dealer and the hub that forwards its keys cannot be told apart.
+			this.giveUp(out, error as Error);
 			return;
 		}
 		this.#encode(out, session);
@@ -227,8 +233,9 @@ export class Spoke extends Side {
 
 	/** That the hub is answered is written down before. @returns false if it was too often */
 	#countQuestion(out: Collector, hub: PeerId): boolean {
-		if (this.#answered >= MOST_ANSWERED) {
-			const reason = `${hub} has asked ${MOST_ANSWERED} times in this job; propose a new one`;
+		// An honest hub ends the comparison before this, whoever restarts.
+		if (this.#answered >= MAX_EXCHANGES) {
+			const reason = `${hub} has asked ${MAX_EXCHANGES} times in this job; propose a new one`;
 			this.giveUp(out, new AlthingError("psi.too_many_questions", reason), hub);
 			return false;
 		}

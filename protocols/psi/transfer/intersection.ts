@@ -97,7 +97,7 @@ export class TransferIntersection extends PairSession<TransferTask, TransferResu
 			}
 			case "matched":
 				if (this.otherNeeds) this.#offer(out, "claims", result.common);
-				if (this.needs) this.work(out, "list", { kind: "list" });
+				if (this.needs && !this.isOver) this.work(out, "list", { kind: "list" });
 				break;
 		}
 	}
@@ -121,7 +121,7 @@ export class TransferIntersection extends PairSession<TransferTask, TransferResu
 				break;
 			case "bins":
 				this.#offer(out, "tags", keys);
-				if (this.needs) this.#ask(out, "claims", new IncomingList("claims", 0, keys));
+				if (this.needs && !this.isOver) this.#ask(out, "claims", new IncomingList("claims", 0, keys));
 				break;
 			case "tags":
 				this.work(out, "match", { kind: "match" });
@@ -147,7 +147,7 @@ export class TransferIntersection extends PairSession<TransferTask, TransferResu
 		this.want(out, list, incoming.next());
 	}
 
-	/** An own list can be given now; some of it may have been asked for. */
+	/** An own list can be given now. Some of it may have been asked for, and refusing that answer ends the job. */
 	#offer(out: Collector, list: TransferList, units: number): void {
 		this.#ready.set(list, chunksOf(list, units));
 		for (const asked of this.#askedEarly) {

@@ -101,7 +101,7 @@ it.each<[string, "deal" | "dealt", (sealed: readonly Uint8Array[]) => readonly U
 		"psi.bad_keys",
 	],
 	["no keys", "dealt", (sealed) => sealed.map(() => new Uint8Array()), "psi.bad_keys"],
-])("names who passes on %s, and ends", (_, kind, change, code) => {
+])("ends on %s, and blames only a party that is certainly at fault", (_, kind, change, code) => {
 	const comparison = comparisonOf(4, 3);
 	const second = comparison.parties[1] as PeerId;
 	comparison.simulation.intercept(({ from, message, ...rest }) => {
@@ -112,7 +112,8 @@ it.each<[string, "deal" | "dealt", (sealed: readonly Uint8Array[]) => readonly U
 	});
 	comparison.finish(10_000);
 	const faults = comparison.parties.flatMap((peer) => comparison.simulation.faults(peer));
-	expect(faults).toContainEqual(expect.objectContaining({ peer: second, code }));
+	// Keys that cannot be decrypted may have been changed by their dealer or by the hub.
+	expect(new Set(faults.map(({ peer }) => peer))).toEqual(new Set(kind === "deal" ? [second] : []));
 	expect(comparison.ended(2)).toMatchObject({ code });
 });
 

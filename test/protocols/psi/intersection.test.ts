@@ -149,7 +149,7 @@ it("returns no keys to an organization that is to learn nothing, whatever it ask
 	expect([...returned]).toEqual([first]);
 });
 
-it("returns keys in another order where a number is told, with noise drawn anew for each answer", () => {
+it("returns keys in another order where a number is revealed", () => {
 	for (const lossProbability of [0, 0.2]) {
 		const comparison = new Comparison({ countsOnly: true }, lossProbability);
 		comparison.finish(600_000);
@@ -157,16 +157,68 @@ it("returns keys in another order where a number is told, with noise drawn anew 
 		expect([...(comparison.lists[0] ?? [])].sort((a, b) => a - b)).not.toEqual(COMMON);
 		expect(comparison.draws).toBe(2);
 	}
-	const comparison = new Comparison({ countsOnly: true, recipients: [second] });
-	comparison.simulation.run({
-		untilMs: 60_000,
-		until: () => comparison.simulation.durable(first).length > 0,
-	});
-	comparison.simulation.crash(second);
-	comparison.add(1, []);
+});
+
+/** The first has answered the second, and the answer is lost. */
+function answered(change: Partial<PsiOptions>): Comparison {
+	const comparison = new Comparison({ ...change, recipients: [second] });
+	const { simulation } = comparison;
+	simulation.run({ untilMs: 60_000, until: () => simulation.durable(first).length > 0 });
+	return comparison;
+}
+
+it.each([{ countsOnly: true }, { resumes: true }])(
+	"gives a party that restarts under a new nonce no second answer and no new noise, and names it: %o",
+	(change) => {
+		for (const hasRestartedToo of [false, true]) {
+			const comparison = answered(change);
+			const { simulation } = comparison;
+			const { attempt } = comparison.disks[0]!;
+			simulation.crash(second);
+			comparison.add(1, []);
+			if (hasRestartedToo) {
+				simulation.crash(first);
+				comparison.add(0, simulation.durable(first), { interrupted: comparison.interrupted(0) });
+			}
+			comparison.finish();
+			expect(simulation.faults(first)).toMatchObject([{ peer: second, code: "psi.too_many_questions" }]);
+			expect(comparison.ended(1)?.reason).toContain(`${second} restarted`);
+			expect(standingIn(simulation.durable(first))).toMatchObject({ answered: 1, isComplete: false });
+			expect(comparison.lists).toEqual([]);
+			expect(comparison.disks[0]?.attempt).toBe(attempt);
+		}
+	},
+);
+
+it("blames nobody else where it has lost the answered exchange itself", () => {
+	const comparison = answered({ countsOnly: true });
+	comparison.simulation.intercept(({ message }) => (message.kind === "part" ? [] : undefined));
+	comparison.restart(0);
 	comparison.finish();
-	expect(standingIn(comparison.simulation.durable(first))).toMatchObject({ answered: 2, isComplete: true });
-	expect(comparison.draws).toBe(4);
+	expect(comparison.simulation.faults(first)).toEqual([]);
+	expect(comparison.ended(1)?.reason).toContain(`${first} restarted`);
+	expect(comparison.draws).toBe(2);
+});
+
+it("answers nothing before its own keys are on the disk, so that a crash while hashing costs no answer", () => {
+	const comparison = new Comparison({ resumes: true }, 0, [2000, 1]);
+	comparison.simulation.run({ untilMs: 1500 });
+	comparison.restart(0);
+	comparison.finish();
+	expect(comparison.lists.map((list) => list?.length)).toEqual([COMMON.length, COMMON.length]);
+});
+
+it.each([
+	[7, undefined],
+	[8, "psi.too_many_questions"],
+])("after %i restarts before any answer, ends with %s", (restarts, code) => {
+	const comparison = new Comparison({}, 0, [1, 60_000]);
+	for (let restart = 0; restart < restarts; restart++) {
+		comparison.simulation.run({ untilMs: comparison.simulation.nowMs + 200 });
+		comparison.restart(1);
+	}
+	comparison.finish(1000);
+	expect(comparison.simulation.faults(first)).toMatchObject(code ? [{ peer: second, code }] : []);
 });
 
 it("names the charge of its answer, also where the other organization's list was ready long before its own", () => {
@@ -229,7 +281,7 @@ it("goes on after a crash at any moment, and blinds keys anew", () => {
 
 it("goes on where a crash has interrupted it, with the same blind for the same list", () => {
 	for (let crashMs = 40; crashMs < 250; crashMs += 30) {
-		const comparison = new Comparison({ countsOnly: crashMs % 20 === 0 });
+		const comparison = new Comparison({ countsOnly: crashMs % 20 === 0, resumes: true });
 		comparison.simulation.run({ untilMs: crashMs });
 		comparison.simulation.crash(second);
 		const interrupted = comparison.interrupted(1);

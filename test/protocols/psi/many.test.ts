@@ -1,9 +1,15 @@
 /** Two to a hundred organizations that learn what all of them have. */
 import { expect, it } from "vitest";
 import { generateAgreementKey } from "../../../crypto/agreement.ts";
+import { toHex } from "../../../crypto/encoding.ts";
 import { sha256 } from "../../../crypto/hash.ts";
 import type { PeerId } from "../../../crypto/identity.ts";
-import { decodeManyMessage, type ManyMessage, standingIn } from "../../../protocols/psi/many/index.ts";
+import {
+	decodeManyMessage,
+	type ManyMessage,
+	type ManyOptions,
+	standingIn,
+} from "../../../protocols/psi/many/index.ts";
 import { cardOf, sharedSecrets } from "../../../protocols/psi/many/session.ts";
 import { COMMON, Comparison, keys, PLAN } from "./manySimulation.ts";
 
@@ -73,20 +79,79 @@ it("ends, and says only that, where fewer records are common than agreed", () =>
 	expect(comparison.lists).toEqual([]);
 });
 
-it("answers the hub in a limited number of sessions, also after a restart", () => {
+/** Keeps the comparison from finishing: the hub never receives the last party's table. */
+function withoutLastTable(comparison: Comparison): void {
+	comparison.simulation.intercept(({ from, message }) =>
+		message.kind === "table" && from === comparison.parties.at(-1) ? [] : undefined,
+	);
+}
+
+function restart(comparison: Comparison, place: number, change: Partial<ManyOptions> = {}): void {
+	comparison.finish(500);
+	comparison.crash(place);
+	comparison.add(place, change);
+	comparison.finish(2500);
+}
+
+it("answers a hub that forgets its sessions eight times, also after an own restart", () => {
 	const comparison = new Comparison(3);
-	// The hub forgets what it has found, and asks again.
-	for (let question = 0; question < 10 && comparison.ended(1) === undefined; question++) {
-		comparison.simulation.intercept(({ message }) => (message.kind === "common" ? [] : undefined));
-		comparison.simulation.run({ untilMs: comparison.simulation.nowMs + 3000 });
-		comparison.crash(0);
-		comparison.add(0, { promises: [] });
-		if (question !== 4) continue;
-		comparison.crash(1);
-		comparison.add(1);
+	const [hub, second] = comparison.parties as [PeerId, PeerId];
+	withoutLastTable(comparison);
+	for (let session = 0; session < 8; session++) {
+		comparison.finish(3000);
+		// Only a party that restarts itself forgets the number of its session.
+		for (const place of [0, 1, 2]) comparison.crash(place);
+		for (const place of [0, 1, 2]) comparison.add(place, place === 0 ? { promises: [] } : {});
 	}
-	expect(standingIn(comparison.simulation.durable(comparison.parties[1] as PeerId)).answered).toBe(8);
-	expect(comparison.ended(1)?.code).toBe("psi.too_many_questions");
+	comparison.finish(3000);
+	expect(standingIn(comparison.simulation.durable(second)).answered).toBe(8);
+	const faults = comparison.parties.flatMap((peer) => comparison.simulation.faults(peer));
+	expect(faults).toContainEqual(expect.objectContaining({ peer: hub, code: "psi.too_many_questions" }));
+});
+
+it("ends at the eighth restart and names those who caused them, not the hub that asked again", () => {
+	const comparison = new Comparison(3);
+	const [hub, second, third] = comparison.parties as [PeerId, PeerId, PeerId];
+	withoutLastTable(comparison);
+	for (const place of [2, 2, 0, 2, 2, 2, 2]) restart(comparison, place);
+	expect(comparison.ended(0)).toBeUndefined();
+	restart(comparison, 2);
+	expect(comparison.simulation.faults(hub)).toMatchObject([{ peer: third, code: "psi.too_many_questions" }]);
+	expect(comparison.simulation.faults(second)).toEqual([]);
+	expect(comparison.ended(1)?.reason).toContain(`7 by ${third}, 1 by ${hub}`);
+	expect(standingIn(comparison.simulation.durable(second)).answered).toBe(8);
+});
+
+it("never enters a session twice, since two tables of the same shares reveal its keys to the hub", () => {
+	const comparison = new Comparison(3);
+	const [hub, second] = comparison.parties as [PeerId, PeerId];
+	const toSecond: ManyMessage[] = [];
+	const tables = new Map<string, Set<string>>();
+	withoutLastTable(comparison);
+	comparison.simulation.intercept(({ from, to, message }) => {
+		if (to === second) toSecond.push(message);
+		if (from === second && message.kind === "table") {
+			const session = toHex(message.session);
+			tables.set(session, (tables.get(session) ?? new Set<string>()).add(toHex(message.content)));
+		}
+		return undefined;
+	});
+	comparison.finish(500);
+	const firstSession = [...toSecond];
+	restart(comparison, 0);
+	for (const message of firstSession) comparison.simulation.inject({ from: hub, to: second, message });
+	comparison.finish(500);
+	expect([...tables.values()].map(({ size }) => size)).toEqual([1, 1]);
+	restart(comparison, 0, { promises: comparison.simulation.durable(hub).slice(0, 1) });
+	expect(comparison.simulation.faults(second)).toMatchObject([{ peer: hub, code: "psi.malformed" }]);
+});
+
+it("blames nobody for an answer that fails at this node", () => {
+	const comparison = new Comparison(3);
+	comparison.broken.set(1, ["multiply", "job.stopped"]);
+	comparison.finish(5000);
+	expect(comparison.ended(1)?.code).toBe("job.stopped");
+	expect(comparison.simulation.faults(comparison.parties[1] as PeerId)).toEqual([]);
 });
 
 it.each<[string, ManyMessage["kind"], (message: never) => object, string]>([

@@ -1,8 +1,5 @@
 /** Two organizations in the simulator. Their numbers stand in for the functions of the bins, which test/crypto has. */
 import { expect, it } from "vitest";
-import { binCount, CHOICES } from "../../../crypto/intersection/transfer/bins.ts";
-import { claimedKeys, commonKeys, tagsOfValues } from "../../../crypto/intersection/transfer/matching.ts";
-import { VALUE_WORDS } from "../../../crypto/intersection/transfer/rowHash.ts";
 import {
 	decodePsiMessage,
 	type PsiMessage,
@@ -12,8 +9,9 @@ import {
 	type TransferResult,
 	type TransferTask,
 } from "../../../protocols/psi/index.ts";
-import { TRANSFER_LISTS, type TransferList } from "../../../src/psi/transfer/lists.ts";
+import { encodePromise } from "../../../protocols/psi/promises.ts";
 import { outsider, PairSimulation, PLAN, parties } from "./pairSimulation.ts";
+import { TransferParty } from "./transferParty.ts";
 
 /** The first has two chunks of bins. Every second key of the second is the first's, too. */
 const SIZES = [13_000, 20] as const;
@@ -22,90 +20,26 @@ const COMMON = Array.from({ length: 10 }, (_, i) => 140 * i);
 
 const [first, second] = parties;
 
-/** What an organization would know in an exchange. */
-class StandIn {
-	readonly #place: number;
-	readonly #values: Int32Array;
-	readonly common = new Set<number>();
-	#claims: Uint8Array = new Uint8Array();
-	readonly #tags: Uint8Array[] = [];
-
-	constructor(place: number, id: Uint8Array, entries: number) {
-		this.#place = place;
-		const keys = SIZES[place] as number;
-		const session = new DataView(id.buffer, id.byteOffset).getInt32(0);
-		this.#values = new Int32Array(keys * entries * VALUE_WORDS);
-		for (let key = 0; key < keys; key++)
-			for (let choice = 0; choice < entries; choice++) {
-				const value = [keyOf(place, key), choice, session, keyOf(place, key), choice, session];
-				this.#values.set(value, (key * entries + choice) * VALUE_WORDS);
-			}
-	}
-
-	give(list: TransferList, chunk: number): Uint8Array {
-		const { unitBytes, chunkUnits } = TRANSFER_LISTS[list];
-		if (list === "tags") return tagsOfValues(this.#values);
-		if (list === "claims") return this.#claims;
-		const units = list === "bins" ? binCount(SIZES[this.#place] as number) : chunkUnits;
-		return new Uint8Array(unitBytes * Math.min(chunkUnits, units - chunk * chunkUnits));
-	}
-
-	take(list: TransferList, content: Uint8Array): number | undefined {
-		if (list === "tags") this.#tags.push(content);
-		if (list === "claims")
-			for (const key of claimedKeys(this.#values, new Int32Array(content.slice().buffer)))
-				this.common.add(keyOf(this.#place, key));
-		return list === "offer" ? SIZES[1 - this.#place] : undefined;
-	}
-
-	match(): number {
-		const tags = new Int32Array((this.#tags[0] as Uint8Array).slice().buffer);
-		const { keys, claims } = commonKeys(this.#values, tags);
-		this.#claims = claims;
-		for (const key of keys) this.common.add(keyOf(this.#place, key));
-		return keys.length;
-	}
-}
+const KEYS = SIZES.map((length, place) => Array.from({ length }, (_, i) => keyOf(place, i)));
 
 class Comparison extends PairSimulation<TransferTask, TransferResult> {
-	readonly sides: StandIn[];
 	/** By place: what it has on its disk. */
 	readonly lists: (number[] | undefined)[];
 	/** Chunks of bins, as they are asked for. */
 	readonly asked: number[];
 
 	constructor(change: Partial<PsiOptions> = {}, lossProbability = 0) {
-		const sides: StandIn[] = [];
+		const sides = KEYS.map((keys) => new TransferParty(keys));
 		const lists: (number[] | undefined)[] = [];
 		const asked: number[] = [];
 		const runTask = (place: number, task: TransferTask): TransferResult => {
-			const side = sides[place] as StandIn;
-			switch (task.kind) {
-				case "hash":
-					return { kind: "hashed", keys: SIZES[place] as number };
-				case "open":
-					sides[place] = new StandIn(place, task.exchange, task.role === "sender" ? CHOICES : 1);
-					return { kind: "opened" };
-				case "give":
-					if (task.list === "bins") asked.push(task.chunk);
-					return { kind: "given", content: side.give(task.list, task.chunk) };
-				case "take":
-					return { kind: "taken", keys: side.take(task.list, task.content) };
-				case "match":
-					return { kind: "matched", common: side.match() };
-				case "list": {
-					const common = [...side.common].sort((a, b) => a - b);
-					lists[place] = common;
-					return {
-						kind: "listed",
-						learned: { matches: common.length, records: common.length, unreadable: 0 },
-					};
-				}
-			}
+			const result = sides[place]!.run(task);
+			if (task.kind === "give" && task.list === "bins") asked.push(task.chunk);
+			if (task.kind === "list") lists[place] = sides[place]!.list;
+			return result;
 		};
 		const machine = (options: PsiOptions) => new TransferIntersection(options);
 		super({ machine, runTask, maximumKeys: SIZES[0], change, lossProbability });
-		this.sides = sides;
 		this.lists = lists;
 		this.asked = asked;
 	}
@@ -172,7 +106,19 @@ it("answers a limited number of times", () => {
 		comparison.add(1, []);
 	}
 	expect(comparison.simulation.durable(first)).toHaveLength(8);
-	expect(comparison.ended(0)?.code).toBe("psi.too_many_questions");
+	expect(comparison.simulation.faults(first)).toMatchObject([
+		{ peer: second, code: "psi.too_many_questions" },
+	]);
+});
+
+it("ends without throwing where the answer that it refuses was asked for early", () => {
+	const comparison = new Comparison();
+	const learned = { matches: 0, unreadable: 0 };
+	for (const peer of parties) comparison.simulation.crash(peer);
+	comparison.add(0, [encodePromise({ kind: "learned", learned })]);
+	comparison.add(1, new Array(8).fill(encodePromise({ kind: "answered" })));
+	comparison.finish(10_000);
+	expect(comparison.ended(1)?.code).toBe("psi.too_many_questions");
 });
 
 it("tells people that the other organization is silent", () => {

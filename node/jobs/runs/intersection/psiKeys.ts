@@ -69,7 +69,7 @@ export class PsiKeys {
 		return found?.exchange;
 	}
 
-	/** Lists own keys anew, with noise that is drawn anew. */
+	/** Lists own keys, and draws and charges their noise. */
 	async hash(job: ChargedJob, setting: KeySetting): Promise<Extract<PsiTaskResult, { kind: "hashed" }>> {
 		const underWay = this.#of(job.jobId);
 		const { files } = underWay;

@@ -43,9 +43,10 @@ export class PsiWork {
 			case "blind": {
 				const { chunk, blind } = task;
 				const { tree } = files;
+				// The blind is on the disk before anything leaves under it, or a crash would lose an answered exchange.
+				const { shown } = (await files.exchange).lists;
 				if (tree === undefined)
 					return { kind: "blinded", points: await this.#keys.blinded(job, files, chunk, blind) };
-				const { shown } = (await files.exchange).lists;
 				return { kind: "blinded", points: present(await shown.read(chunk)), proof: tree.proof(chunk) };
 			}
 			case "blindAgain": {
