@@ -2,7 +2,7 @@
  * Who passes a screening, worked out by everybody from the same signed statements.
  *
  * u states <R, y_u>, and commits to <R, PRG(b_u)> and <R, PRG(s_uv)> for each of its mates v, for 16 rows R of signs
- * drawn from the hash of all masked inputs. What is left when the masks are taken off is e_u = <R, x_u>, which u proves
+ * drawn from all masked inputs and a nonce. What is left when the masks are taken off is e_u = <R, x_u>, which u proves
  * to be short (normProof.ts); where numbers are told, it states the projections themselves. Of what u may state falsely,
  * a mate's mask contradicts the mate; its own mask, and masks towards members that drop out, contradict what the
  * certificate opens; its input contradicts the vector that the coordinator holds and, should the coordinator look away,
