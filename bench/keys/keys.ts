@@ -3,6 +3,7 @@ import { randomBytes } from "../../crypto/random.ts";
 import { areValuesOf, combineCommitments, combineValues, deal } from "../../crypto/threshold/dealing.ts";
 import { type Keyset, PURPOSES, publicShare, type SecretValues } from "../../crypto/threshold/keyset.ts";
 import { weightsAt } from "../../crypto/threshold/polynomial.ts";
+import { provePossession, verifyPossession } from "../../crypto/threshold/possession.ts";
 import { isSplitOf, splitForRepair } from "../../crypto/threshold/repair.ts";
 import { type Bench, cpuMsOf, median, type Table } from "../bench.ts";
 
@@ -17,7 +18,10 @@ function row(holders: number): Table["rows"][number] {
 	const f = Math.floor(holders / 5);
 	const threshold = Math.floor((holders + f) / 2) + 1 - f;
 	const dealt = () => deal({ seed: randomBytes(32), context: randomBytes(32), threshold, holders });
-	const { commitments, values } = dealt();
+	const first = dealt();
+	const { commitments, values } = first;
+	const context = randomBytes(32);
+	const proofs = provePossession(first, context);
 	const dealings = Array.from({ length: threshold }, () => commitments);
 	const dealers = dealings.map((_, i) => i + 1);
 	const weights = weightsAt(0, dealers);
@@ -35,7 +39,8 @@ function row(holders: number): Table["rows"][number] {
 		threshold,
 		"deal, ms": milliseconds(dealt),
 		"check a dealing, ms": milliseconds(() => areValuesOf(fresh(), 1, values[0] as SecretValues)),
-		"add up a coefficient, ms": milliseconds(() => combineCommitments(dealings, weights).next()),
+		"check its proof, ms": milliseconds(() => verifyPossession(commitments, proofs, context)),
+		"recompute the commitments, ms": milliseconds(() => [...combineCommitments(dealings, weights)]),
 		"own new share, ms": milliseconds(() => combineValues(own, weights)),
 		"another's public share, ms": milliseconds(() => publicShare(keyset, "signing", holders)),
 		"split a lost share, ms": milliseconds(() =>
@@ -50,9 +55,7 @@ export const keys: Bench<{ holders: readonly number[] }> = {
 	summary: "steps of making, renewing and repairing a threshold key",
 	options: { holders: { description: "holders of the key", default: [5, 20, 100] } },
 	libraries: ["@noble/curves", "libsodium-wrappers-sumo"],
-	notes: [
-		"A holder checks one dealing of each dealer; the leader alone adds up three times t coefficients, with pauses.",
-	],
+	notes: ["A holder checks one dealing of each dealer, and recomputes the commitments once, with pauses."],
 	run: async ({ holders }) => [
 		{ title: "one holder's steps, CPU time, median of five", rows: holders.map(row) },
 	],

@@ -17,13 +17,16 @@ import {
 	forEachPurpose,
 	GROUPS,
 	PURPOSES,
+	type Purpose,
 	type SecretValues,
 } from "./keyset.ts";
 import { erasePolynomial, evaluate, polynomialOf } from "./polynomial.ts";
 
 export interface Dealt {
 	readonly commitments: Commitments;
-	/** Of each holder, in order: the first has index 1. */
+	/** Secret, lowest first: for the proof of possession, and to be erased after it. */
+	readonly coefficients: Readonly<Record<Purpose, readonly Scalar[]>>;
+	/** The values of each holder, in order: the first has index 1. */
 	readonly values: readonly SecretValues[];
 }
 
@@ -46,16 +49,17 @@ export function deal(request: {
 	const dealt = forEachPurpose((purpose) => {
 		const coefficients = Array.from({ length: threshold }, (_, k) =>
 			k === 0 && secrets !== undefined
-				? secrets[purpose]
+				? Uint8Array.from(secrets[purpose])
 				: hashToScalar("althing/threshold/coefficient", seed, context, purpose, k),
 		);
 		const polynomial = polynomialOf(coefficients);
 		const values = Array.from({ length: holders }, (_, i) => evaluate(polynomial, i + 1));
 		erasePolynomial(polynomial);
-		return { commitments: coefficients.map((c) => GROUPS[purpose].multiplyBase(c)), values };
+		return { coefficients, commitments: coefficients.map((c) => GROUPS[purpose].multiplyBase(c)), values };
 	});
 	return {
 		commitments: forEachPurpose((purpose) => dealt[purpose].commitments),
+		coefficients: forEachPurpose((purpose) => dealt[purpose].coefficients),
 		values: Array.from({ length: holders }, (_, i) =>
 			forEachPurpose((purpose) => dealt[purpose].values[i] as Scalar),
 		),

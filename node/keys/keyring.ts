@@ -3,10 +3,9 @@
  * journal and its secrets in a file of their own.
  */
 
-import type { SigningKey } from "../../crypto/identity.ts";
+import { AlthingError } from "../../crypto/error.ts";
+import type { PeerId, SigningKey } from "../../crypto/identity.ts";
 import { randomBytes } from "../../crypto/random.ts";
-import { combineCommitments } from "../../crypto/threshold/dealing.ts";
-import type { Commitments } from "../../crypto/threshold/keyset.ts";
 import type { CharterChain } from "../../protocols/federation/index.ts";
 import {
 	type CurrentKey,
@@ -16,7 +15,9 @@ import {
 	type KeyMessage,
 	type KeyOutput,
 	type KeyTask,
+	type KeyTaskResult,
 	type KeyView,
+	runKeyTask,
 	ThresholdKeys,
 } from "../../protocols/threshold/index.ts";
 import type { AuditLog } from "../audit/auditLog.ts";
@@ -48,7 +49,7 @@ export interface KeyringOptions {
 	readonly onFatal: (error: unknown) => void;
 }
 
-type Driver = MachineDriver<KeyMessage, KeyTask, Commitments, KeyOutput, Uint8Array>;
+type Driver = MachineDriver<KeyMessage, KeyTask, KeyTaskResult, KeyOutput, Uint8Array>;
 
 export class Keyring {
 	readonly #options: KeyringOptions;
@@ -78,7 +79,7 @@ export class Keyring {
 		this.#driver = new MachineDriver(machine, {
 			persist: (record) => this.#persist(record),
 			send: (to, message) => network.send(to, CHANNEL, { body: encodeKeyMessage(message) }),
-			execute: combine,
+			execute,
 			onOutput: (output) => this.#onOutput(output),
 			onFault: (fault) => {
 				if (!fault.proof) network.reportFault(fault.peer, fault.code);
@@ -114,7 +115,7 @@ export class Keyring {
 		if (isDamaged)
 			options.log.warn(
 				{ directory: options.directory },
-				"this node's share of the federation's key cannot be read; the other holders give it back",
+				"this node's share of the federation's key cannot be read; the other holders can repair it once they approve",
 			);
 		const keyring = new Keyring(options, file, content);
 		content?.fill(0);
@@ -134,14 +135,29 @@ export class Keyring {
 		this.#driver.step((nowMs) => this.#machine.charterChanged(chain, nowMs));
 	}
 
-	/** @throws AlthingError `keys.none` | `keys.no_share` */
-	refresh(): void {
-		this.#command((nowMs) => this.#machine.refresh(nowMs));
+	/** Resolves once the request is in the journal. @throws AlthingError `keys.none` | `keys.no_share` */
+	refresh(): Promise<void> {
+		return this.#command((nowMs) => this.#machine.refresh(nowMs));
 	}
 
 	/** @throws AlthingError `keys.none` */
-	recover(): void {
-		this.#command((nowMs) => this.#machine.recover(nowMs));
+	recover(): Promise<void> {
+		return this.#command((nowMs) => this.#machine.recover(nowMs));
+	}
+
+	/**
+	 * Resolves once the approval is in the audit log and the journal.
+	 * @param actor the name of the access token that approves
+	 * @throws AlthingError `keys.no_repair`
+	 */
+	approveRepair(peer: PeerId, actor: string): Promise<void> {
+		return this.#command(() => {
+			const effects = this.#machine.approveRepair(peer);
+			const facts = { step: "approved", peer, epoch: this.current()?.keyset.epoch ?? 0 } as const;
+			// Before the step's own record, and so before any piece of a share leaves.
+			this.#write(() => this.#options.audit.append({ type: "key.repair", actor, facts }));
+			return effects;
+		});
 	}
 
 	async stop(): Promise<void> {
@@ -156,23 +172,31 @@ export class Keyring {
 		await this.#file.erase();
 	}
 
-	/** A command that the machine refuses is the caller's error, not the node's end. */
-	#command(input: (nowMs: number) => ReturnType<ThresholdKeys["refresh"]>): void {
-		let refused: unknown;
+	/** Steps the machine and waits for its records. A command that it refuses is the caller's error, not the node's end. */
+	async #command(input: (nowMs: number) => ReturnType<ThresholdKeys["refresh"]>): Promise<void> {
+		let refused: unknown = new AlthingError(
+			"rpc.stopping",
+			"the node is stopping; repeat the command after its start",
+		);
 		this.#driver.step((nowMs) => {
 			try {
-				return input(nowMs);
+				const effects = input(nowMs);
+				refused = undefined;
+				return effects;
 			} catch (error) {
 				refused = error;
 				return {};
 			}
 		});
 		if (refused !== undefined) throw refused;
+		await this.#driver.idle();
+		// The driver reports a failed write to the node alone.
+		await this.#writing;
 	}
 
 	#persist(record: Uint8Array): Promise<void> {
 		const isSecret = decodeKeyPromise(record).kind === "secrets";
-		const written = this.#writing.then(async () => {
+		return this.#write(async () => {
 			await this.#enterChange();
 			if (!isSecret) {
 				await this.#options.journal.append(PROMISES, record);
@@ -181,6 +205,10 @@ export class Keyring {
 			await this.#file.write(record);
 			record.fill(0);
 		});
+	}
+
+	#write(write: () => Promise<unknown>): Promise<void> {
+		const written = this.#writing.then(write).then(() => undefined);
 		// What follows a write that failed is not written either: a vote would speak for shares that are not there.
 		this.#writing = written;
 		written.catch(() => undefined);
@@ -195,8 +223,14 @@ export class Keyring {
 		if (entry !== undefined) await this.#options.audit.append(entry);
 	}
 
-	#onOutput({ key }: KeyOutput): void {
-		const { keyset, share } = key;
+	async #onOutput(output: KeyOutput): Promise<void> {
+		if (output.kind === "repair_waits") {
+			const { peer, epoch } = output;
+			await this.#options.audit.append({ type: "key.repair", facts: { step: "requested", peer, epoch } });
+			this.#options.publish({ type: "keys.repair", data: { peer, epoch } });
+			return;
+		}
+		const { keyset, share } = output.key;
 		const { epoch, threshold, holders } = keyset;
 		const facts = { epoch, threshold, holders: holders.length, hasShare: share !== undefined };
 		this.#options.publish({ type: "keys.epoch", data: facts });
@@ -204,9 +238,9 @@ export class Keyring {
 	}
 }
 
-/** Adds up commitments with pauses in which the event loop moves messages. */
-async function combine({ dealings, weights }: KeyTask): Promise<Commitments> {
-	const steps = combineCommitments(dealings, weights);
+/** Runs a task with pauses in which the event loop moves messages. */
+async function execute(task: KeyTask): Promise<KeyTaskResult> {
+	const steps = runKeyTask(task);
 	for (;;) {
 		const { done, value } = steps.next();
 		if (done === true) return value;

@@ -7,8 +7,9 @@ import { type Charter, corruptionOf } from "../../protocols/federation/index.ts"
 import { type CurrentKey, type KeyView, refreshMs } from "../../protocols/threshold/index.ts";
 import { changedRules } from "../federation/changedRules.ts";
 import type { Federation } from "../federation/federation.ts";
-import type { KeyService, KeyStatus } from "../rpc/services.ts";
+import type { CallContext, KeyService, KeyStatus } from "../rpc/services.ts";
 import { Keyring, type KeyringOptions } from "./keyring.ts";
+import { pendingRenewal } from "./pendingRenewal.ts";
 
 export type KeysOptions = Omit<KeyringOptions, "network" | "chain">;
 
@@ -68,13 +69,29 @@ export class Keys implements KeyService {
 
 	async refresh(): Promise<KeyStatus> {
 		const keyring = this.#opened();
-		keyring.refresh();
+		await keyring.refresh();
 		return this.#status(keyring);
 	}
 
 	async recover(): Promise<KeyStatus> {
 		const keyring = this.#opened();
-		keyring.recover();
+		await keyring.recover();
+		return this.#status(keyring);
+	}
+
+	async approve({ member }: { member: string }, { caller }: CallContext): Promise<KeyStatus> {
+		const keyring = this.#opened();
+		const [named, another] = this.#status(keyring).repairs.filter(({ peer, organization }) =>
+			[peer, organization].includes(member),
+		);
+		if (named === undefined || another !== undefined)
+			throw new AlthingError(
+				"keys.no_repair",
+				named === undefined
+					? "no repair of this member's share waits for approval; `althing keys show` lists those that do"
+					: "several members have this name; give the peer id that `althing keys show` lists",
+			);
+		await keyring.approveRepair(named.peer, caller.tokenName);
 		return this.#status(keyring);
 	}
 
@@ -111,7 +128,9 @@ export class Keys implements KeyService {
 	}
 
 	#status(keyring: Keyring): KeyStatus {
-		const { latest, ready, making, convicted } = keyring.view();
+		const view = keyring.view();
+		const { latest, ready, making, convicted, waitingRepairs, conflict } = view;
+		const chain = this.#joined?.chain;
 		const organizations = this.#federation()?.organizations() ?? new Map<PeerId, string>();
 		const nameOf = (peer: PeerId) => organizations.get(peer) ?? peer;
 		return {
@@ -120,6 +139,13 @@ export class Keys implements KeyService {
 				making === undefined
 					? null
 					: { epoch: making.epoch, newKey: !making.passesOn, threshold: making.threshold },
+			renewal: chain === undefined ? null : pendingRenewal(view, chain, Date.now()),
+			repairs: waitingRepairs.map(({ peer, sinceMs }) => ({
+				peer,
+				organization: nameOf(peer),
+				since: new Date(sinceMs).toISOString(),
+			})),
+			conflict: conflict ?? null,
 			convicted: convicted.map(({ peer, what, proof }) => ({
 				peer,
 				organization: nameOf(peer),

@@ -35,6 +35,18 @@ export const keyView = z.object({
 		.nullable(),
 	/** What the members are making now. */
 	making: z.object({ epoch: count, newKey: z.boolean(), threshold: count }).nullable(),
+	/** Why the present shares are to be replaced; null if they are not. */
+	renewal: z
+		.object({
+			reason: z.enum(["former_member", "requested", "scheduled"]),
+			since: z.iso.datetime(),
+			overdue: z.boolean(),
+		})
+		.nullable(),
+	/** Holders that ask for their share, and wait for this organization's approval. */
+	repairs: z.array(z.object({ peer: peerId, organization: z.string(), since: z.iso.datetime() })),
+	/** An epoch that a quorum signed and this node refuses; null if there is none. */
+	conflict: z.object({ epoch: count, reason: z.string() }).nullable(),
 	/** Members that are proven to have broken the key's protocol. */
 	convicted: z.array(
 		z.object({

@@ -131,12 +131,14 @@ export interface FederationService {
 export interface KeyService {
 	/** Throws `federation.none`, as the methods below do. */
 	show(context: CallContext): Promise<KeyStatus>;
-	/** Throws `keys.none`, `keys.no_share`. Resolves before the new shares are made. */
+	/** Throws `keys.none`, `keys.no_share`. Resolves once the request is journalled, before it is fulfilled. */
 	refresh(context: CallContext): Promise<KeyStatus>;
 	/** Proposes what the charter is to want of its key. Throws `keys.bad_threshold`, `keys.no_change`. */
 	reshare(params: z.output<typeof keySchemas.keyRules>, context: CallContext): Promise<{ requestId: string }>;
 	/** Throws `keys.none`. Resolves before the share is back. */
 	recover(context: CallContext): Promise<KeyStatus>;
+	/** Throws `keys.no_repair`. Resolves once the approval is journalled. */
+	approve(params: { member: string }, context: CallContext): Promise<KeyStatus>;
 }
 
 export interface DataService {

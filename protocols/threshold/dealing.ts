@@ -5,17 +5,28 @@
 import { z } from "zod";
 import { encodeCanonical, equalBytes } from "../../crypto/encoding.ts";
 import { sha256 } from "../../crypto/hash.ts";
-import { type SigningKey, verifySignature } from "../../crypto/identity.ts";
+import { type PeerId, type SigningKey, verifySignature } from "../../crypto/identity.ts";
 import { areCommitments, areValuesOf, type Dealt } from "../../crypto/threshold/dealing.ts";
 import { type Keyset, PURPOSES, publicShare, type SecretValues } from "../../crypto/threshold/keyset.ts";
+import {
+	POSSESSION_PROOF_BYTES,
+	provePossession,
+	verifyPossession,
+} from "../../crypto/threshold/possession.ts";
 import { bytes, hashBytes, peerId, signatureBytes } from "../wire.ts";
 import { indexOf, packCommitments, packedCommitmentsSchema, unpackCommitments } from "./epoch.ts";
 import { type KeyPlan, planSchema } from "./plan.ts";
+
+const possessionProof = bytes(POSSESSION_PROOF_BYTES);
 
 export const dealingSchema = z.strictObject({
 	dealer: peerId,
 	plan: planSchema,
 	commitments: packedCommitmentsSchema,
+	/** Absent in the dealings of earlier releases, which stored proofs of guilt contain. */
+	possession: z
+		.strictObject({ signing: possessionProof, sealing: possessionProof, beacon: possessionProof })
+		.optional(),
 	/** Over {@link dealingHash}. */
 	signature: signatureBytes,
 });
@@ -39,12 +50,25 @@ export type DealtValues = z.infer<typeof dealtValuesSchema>;
 
 /** @param federationId binds it to one federation */
 export function dealingHash(federationId: string, dealing: Omit<Dealing, "signature">): Uint8Array {
-	const { dealer, plan, commitments } = dealing;
-	return sha256(encodeCanonical(["althing/key-dealing/1", federationId, dealer, plan, commitments]));
+	const { dealer, plan, commitments, possession } = dealing;
+	const proofs = possession === undefined ? [] : [possession];
+	return sha256(
+		encodeCanonical(["althing/key-dealing/1", federationId, dealer, plan, commitments, ...proofs]),
+	);
+}
+
+/** The context of a dealer's proofs of possession: nobody can pass them off as its own, or for another epoch. */
+function possessionContext(federationId: string, dealer: PeerId, plan: KeyPlan): Uint8Array {
+	return sha256(encodeCanonical(["althing/key-possession/1", federationId, dealer, plan]));
 }
 
 export function signDealing(key: SigningKey, federationId: string, plan: KeyPlan, dealt: Dealt): Dealing {
-	const dealing = { dealer: key.peer, plan, commitments: packCommitments(dealt.commitments) };
+	const dealing = {
+		dealer: key.peer,
+		plan,
+		commitments: packCommitments(dealt.commitments),
+		possession: provePossession(dealt, possessionContext(federationId, key.peer, plan)),
+	};
 	return { ...dealing, signature: key.sign(dealingHash(federationId, dealing)) };
 }
 
@@ -79,6 +103,7 @@ export function areValuesSigned(federationId: string, dealing: Dealing, dealt: D
  * @param previous the epoch that it passes on; undefined for a new key
  */
 export function flawOf(
+	federationId: string,
 	dealing: Dealing,
 	dealt: DealtValues | undefined,
 	previous: Keyset | undefined,
@@ -92,6 +117,12 @@ export function flawOf(
 			equalBytes(commitments[purpose][0] as Uint8Array, publicShare(previous, purpose, index));
 		if (index === 0 || !PURPOSES.every(isOwnShare)) return "it does not pass on the dealer's own share";
 	}
+	const { dealer, plan, possession } = dealing;
+	const isPossessed =
+		possession === undefined
+			? plan.format === undefined
+			: verifyPossession(commitments, possession, possessionContext(federationId, dealer, plan));
+	if (!isPossessed) return "it lacks a valid proof of possession";
 	if (dealt !== undefined && !areValuesOf(commitments, dealt.index, dealt.values))
 		return `the values for holder ${dealt.index} do not belong to it`;
 	return undefined;

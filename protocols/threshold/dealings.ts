@@ -6,15 +6,14 @@ import { copyOf, type Keyset, PURPOSES, type SecretValues } from "../../crypto/t
 import {
 	areValuesSigned,
 	type Dealing,
-	type DealtValues,
 	dealingHash,
 	isDealingSigned,
 	signDealing,
 	signValues,
 } from "./dealing.ts";
-import { indexOf } from "./epoch.ts";
-import type { Out } from "./making.ts";
-import { HASH_PREFIX_BYTES } from "./messages.ts";
+import { type EpochRecord, indexOf } from "./epoch.ts";
+import { type DealingMessage, HASH_PREFIX_BYTES } from "./messages.ts";
+import type { Out } from "./outputs.ts";
 import { isSamePlan, type KeyPlan, planHash } from "./plan.ts";
 import { convictionOf, type Proof } from "./proofs.ts";
 import type { KeyRecords } from "./records.ts";
@@ -48,6 +47,8 @@ interface Dealt {
 const DEAL_AGAIN_MS = 1500;
 
 export class Dealings {
+	/** Dealers at which a person has asked for a renewal. */
+	readonly requesters = new Set<PeerId>();
 	/** Who may deal: for a key that is passed on, its holders that are still members. */
 	readonly #dealers: readonly PeerId[];
 	readonly #options: DealingsOptions;
@@ -73,24 +74,22 @@ export class Dealings {
 	/** Deals this member's part to all holders. @param share of the epoch that is passed on, if this member has it */
 	start(share: SecretValues | undefined, out: Out, nowMs: number): void {
 		const { self, federationId, plan, holders, records } = this.#options;
-		if (!this.mayDeal(self.peer) || (plan.passesOn && share === undefined)) return;
+		if (records.request.sinceMs !== undefined) this.requesters.add(self.peer);
+		if (!this.#mayDeal(self.peer) || (plan.passesOn && share === undefined)) return;
 		const dealt = deal({
-			seed: records.seed,
+			seed: records.seedFor(plan, out),
 			context: this.#planHash,
 			threshold: plan.threshold,
 			holders: holders.length,
 			secrets: plan.passesOn ? share : undefined,
 		});
 		const dealing = signDealing(self, federationId, plan, dealt);
+		for (const purpose of PURPOSES) for (const secret of dealt.coefficients[purpose]) secret.fill(0);
 		const hash = dealingHash(federationId, dealing);
 		if (!records.commitTo(this.#planHash, hash, out)) return;
 		this.#own = { dealing, hash, values: dealt.values };
 		this.#held.set(self.peer, { dealing, hash, values: dealt.values[this.#index - 1] });
 		this.remind(out, nowMs);
-	}
-
-	mayDeal(peer: PeerId): boolean {
-		return this.#dealers.includes(peer);
 	}
 
 	/** Deals to holders that have said nothing yet: they may not know that an epoch is being made. */
@@ -101,11 +100,12 @@ export class Dealings {
 	}
 
 	/** @returns whether this member has another dealing now */
-	receive(from: PeerId, dealing: Dealing, values: DealtValues | undefined, out: Out): boolean {
+	receive(from: PeerId, { dealing, values, isRequested }: DealingMessage, out: Out): boolean {
 		const { federationId, plan, self } = this.#options;
 		const { dealer } = dealing;
-		if (!isSamePlan(dealing.plan, plan) || !this.mayDeal(dealer) || dealer === self.peer) return false;
+		if (!isSamePlan(dealing.plan, plan) || !this.#mayDeal(dealer) || dealer === self.peer) return false;
 		if (this.#excluded.has(dealer)) return false;
+		if (isRequested && from === dealer) this.requesters.add(dealer);
 		const known = this.#held.get(dealer);
 		const hash = dealingHash(federationId, dealing);
 		const isKnown = known !== undefined && equalBytes(known.hash, hash);
@@ -178,6 +178,15 @@ export class Dealings {
 		return this.#held.get(dealer) as Held;
 	}
 
+	/** The dealings that a record names, in its order; undefined as long as this member lacks one. */
+	named({ dealings }: EpochRecord): Dealing[] | undefined {
+		const found = dealings.flatMap(({ dealer, hash }) => {
+			const held = this.#held.get(dealer);
+			return held !== undefined && equalBytes(held.hash, hash) ? held.dealing : [];
+		});
+		return found.length === dealings.length ? found : undefined;
+	}
+
 	/** This member's values of a dealing, from before a restart, too; undefined where it has none. */
 	valuesOf(dealer: PeerId, hash: Uint8Array): SecretValues | undefined {
 		const held = this.#held.get(dealer);
@@ -200,6 +209,10 @@ export class Dealings {
 			for (const purpose of PURPOSES) values?.[purpose].fill(0);
 	}
 
+	#mayDeal(peer: PeerId): boolean {
+		return this.#dealers.includes(peer);
+	}
+
 	#dealTo(holder: PeerId, out: Out, nowMs: number): void {
 		const { self, holders } = this.#options;
 		const dealtAtMs = this.#dealtAtMs.get(holder) ?? Number.NEGATIVE_INFINITY;
@@ -209,7 +222,8 @@ export class Dealings {
 		const index = indexOf({ holders }, holder);
 		// A copy, which may leave after the others were overwritten.
 		const own = signValues(self, hash, index, copyOf(values[index - 1] as SecretValues));
-		out.send(holder, { kind: "dealing", dealing, values: own });
+		const isRequested = this.requesters.has(self.peer) || undefined;
+		out.send(holder, { kind: "dealing", dealing, values: own, isRequested });
 	}
 
 	/** @returns whether this proves somebody guilty: then everybody gets it */

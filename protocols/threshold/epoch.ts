@@ -13,14 +13,14 @@ import {
 } from "../../crypto/threshold/keyset.ts";
 import { weightsAt } from "../../crypto/threshold/polynomial.ts";
 import { certificateSchema, isCertified, type QuorumRule, type Slot } from "../decision/index.ts";
-import { type Charter, electorateOf } from "../federation/index.ts";
+import { type Charter, type CharterChain, electorateOf } from "../federation/index.ts";
 import { bytesUpTo, hashBytes, peerId } from "../wire.ts";
 import { confirmationsFor, type KeyPlan, planSchema, thresholdOf } from "./plan.ts";
 
-const MOST_DEALINGS = 256;
+export const MAX_HOLDERS = 256;
 
 /** Commitments of each purpose, one after another. */
-const elements = bytesUpTo(ELEMENT_BYTES * MOST_DEALINGS);
+const elements = bytesUpTo(ELEMENT_BYTES * MAX_HOLDERS);
 export const packedCommitmentsSchema = z.strictObject({
 	signing: elements,
 	sealing: elements,
@@ -31,7 +31,7 @@ type PackedCommitments = z.infer<typeof packedCommitmentsSchema>;
 export const epochRecordSchema = z.strictObject({
 	plan: planSchema,
 	/** Sorted by dealer. */
-	dealings: z.array(z.strictObject({ dealer: peerId, hash: hashBytes })).max(MOST_DEALINGS),
+	dealings: z.array(z.strictObject({ dealer: peerId, hash: hashBytes })).max(MAX_HOLDERS),
 	commitments: packedCommitmentsSchema,
 });
 
@@ -94,24 +94,23 @@ function keysetOf(charter: Charter, { plan }: EpochRecord, commitments: Commitme
 }
 
 /**
- * Checks an epoch that somebody shows.
- * @param charter the version it names
- * @returns undefined when that version's members did not decide on it
+ * Checks the certificate of an epoch. Whether the epoch is valid is for `succession.ts` and `combination.ts` to say.
+ * @returns undefined when the members of the charter version that it names did not decide on it
  */
 export function verifyEpoch(
-	federationId: string,
-	charter: Charter,
+	chain: CharterChain,
 	certified: CertifiedEpoch,
 	sinceMs: number,
 ): KnownEpoch | undefined {
 	const { record, certificate } = certified;
 	const { plan } = record;
+	const charter = chain.at(plan.charterVersion);
 	const hash = recordHash(record);
 	const { statement } = certificate;
 	if (statement.kind !== "final" || !equalBytes(statement.value, hash)) return undefined;
-	if (plan.charterVersion !== charter.version || plan.threshold !== thresholdOf(charter)) return undefined;
+	if (charter === undefined || plan.threshold !== thresholdOf(charter)) return undefined;
 	if (!areSorted(record.dealings.map(({ dealer }) => dealer))) return undefined;
-	const slot = epochSlot(federationId, plan);
+	const slot = epochSlot(chain.federationId, plan);
 	if (!isCertified(electorateOf(charter).members, confirmationRule(charter), slot, certificate))
 		return undefined;
 	const commitments = unpackCommitments(record.commitments);
@@ -163,7 +162,7 @@ export function shareOf(
 
 /** A new key is the sum of its dealings; one that is passed on follows from its holders' shares by these weights. */
 export function weightsOf(
-	dealings: EpochRecord["dealings"],
+	dealings: readonly { readonly dealer: PeerId }[],
 	previous: Keyset | undefined,
 ): Scalar[] | undefined {
 	if (previous === undefined) return undefined;

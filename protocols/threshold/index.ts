@@ -1,5 +1,5 @@
-/** The federation's threshold key: made, passed on, renewed and repaired by its holders. See README.md. */
-export type { KeyTask } from "./making.ts";
+/** The federation's threshold key: made, reshared, renewed and repaired by its holders. See README.md. */
+export { type KeyTask, type KeyTaskResult, runKeyTask } from "./combination.ts";
 export { decodeKeyMessage, encodeKeyMessage, type KeyMessage } from "./messages.ts";
 export type { CurrentKey, KeyOutput } from "./outputs.ts";
 export { refreshMs } from "./plan.ts";

@@ -1,19 +1,16 @@
 /**
- * Making one epoch of the key: dealings, and the decision on whose make the key. Who votes for a key has its values of
- * all those dealings on its disk; so a decided key is always complete.
+ * Making one epoch of the key: dealings, and the decision on whose make the key. A member votes only for commitments
+ * that it has recomputed itself, and with its values of all those dealings on its disk.
  */
 import { equalBytes, toHex } from "../../crypto/encoding.ts";
 import type { PeerId, SigningKey } from "../../crypto/identity.ts";
-import type { Scalar } from "../../crypto/ristretto255.ts";
-import { areCommitments } from "../../crypto/threshold/dealing.ts";
-import type { Commitments, Keyset, SecretValues } from "../../crypto/threshold/keyset.ts";
+import type { Keyset, SecretValues } from "../../crypto/threshold/keyset.ts";
 import { Decision, type DecisionMessage, type DecisionSink, Pace, restoredState } from "../decision/index.ts";
-import type { EffectCollector } from "../effects.ts";
 import { type Charter, corruptionOf, electorateOf } from "../federation/index.ts";
-import type { Dealing, DealtValues } from "./dealing.ts";
+import { type KeyTaskResult, mismatchOf } from "./combination.ts";
+import type { Dealing } from "./dealing.ts";
 import { Dealings } from "./dealings.ts";
 import {
-	areSorted,
 	type CertifiedEpoch,
 	confirmationRule,
 	type EpochRecord,
@@ -23,22 +20,13 @@ import {
 	recordHash,
 	shareOf,
 	unpackCommitments,
-	weightsOf,
 } from "./epoch.ts";
-import type { KeyMessage } from "./messages.ts";
-import type { KeyOutput } from "./outputs.ts";
+import type { DealingMessage } from "./messages.ts";
+import type { Out } from "./outputs.ts";
 import { confirmationsFor, isSamePlan, type KeyPlan, leadersOf } from "./plan.ts";
 import type { KeyRecords } from "./records.ts";
 import { chooseDealers } from "./selection.ts";
-
-/** Adds up commitments, in pauses of other work: `combineCommitments`. */
-export interface KeyTask {
-	readonly kind: "combine";
-	readonly dealings: readonly Commitments[];
-	readonly weights: readonly Scalar[] | undefined;
-}
-
-export type Out = EffectCollector<KeyMessage, KeyTask, KeyOutput, Uint8Array>;
+import { flawOfRecord } from "./succession.ts";
 
 export interface MakingOptions {
 	readonly self: SigningKey;
@@ -54,11 +42,22 @@ export interface MakingOptions {
 	readonly isLinked: (peer: PeerId) => boolean;
 }
 
+interface Proposal {
+	readonly record: EpochRecord;
+	/** The member that sent it. */
+	readonly from: PeerId;
+	state: "unchecked" | "checking" | "verified" | "refused";
+	/** The dealings that it names, once this member has them all. */
+	dealings?: readonly Dealing[] | undefined;
+}
+
 /** How long a leader with enough dealings waits for members that are linked and have not got them all. */
 const GATHER_MS = 2000;
 /** How long the first leader may take, and one that there is no link to. */
 const PATIENCE_MS = 10_000;
 const AWAY_PATIENCE_MS = 3_000;
+/** Begins the id of work that verifies a proposal; the hex of its hash follows. */
+const VERIFY = "verify/";
 const PAUSE_MS = 1000;
 const FIRST_REPORT_MS = 1000;
 const SLOWEST_REPORT_MS = 30_000;
@@ -71,17 +70,18 @@ export class Making {
 	readonly #decision: Decision;
 	readonly #pace: Pace;
 	/** What values stand for, by hex of their hash. */
-	readonly #proposals = new Map<string, EpochRecord>();
+	readonly #proposals = new Map<string, Proposal>();
 	/** Of these, the ones in the journal. */
 	readonly #written = new Set<string>();
-	/** Decoded once. */
-	readonly #commitments = new WeakMap<EpochRecord, Commitments>();
+	/** Whether this member knew before a restart that the epoch was asked for. */
+	readonly #wasRequested: boolean;
 	/** Dealings whose commitments are being added up, and what came of it. */
 	#chosen:
 		| {
 				readonly workId: string;
 				readonly iteration: number;
-				readonly dealings: EpochRecord["dealings"];
+				readonly named: EpochRecord["dealings"];
+				readonly dealings: readonly Dealing[];
 				offer?: Uint8Array;
 		  }
 		| undefined;
@@ -98,7 +98,12 @@ export class Making {
 		this.#holders = charter.members.map(({ peer }) => peer);
 		this.dealings = new Dealings({ ...options, holders: this.#holders });
 		const promises = records.decisionsOn(plan);
-		for (const { record } of promises) if (record !== undefined) this.#written.add(this.#hold(record));
+		for (const { record, dealings } of promises) {
+			if (record === undefined) continue;
+			const state = dealings === undefined ? "unchecked" : "verified";
+			this.#written.add(this.#hold({ record, from: self.peer, state, dealings }));
+		}
+		this.#wasRequested = promises.some(({ isRequested }) => isRequested);
 		const slot = epochSlot(federationId, plan);
 		const leaders = leadersOf(federationId, plan, this.#holders);
 		this.#decision = new Decision(
@@ -128,16 +133,30 @@ export class Making {
 		return this.#decision.hasVoted || this.#decision.iteration > 0;
 	}
 
-	/** The decided epoch, once its content is known too. */
-	get outcome(): CertifiedEpoch | undefined {
-		const { value, certificate } = this.#decision;
-		const record = value && this.#proposals.get(toHex(value));
-		return certificate === undefined || record === undefined ? undefined : { record, certificate };
+	/** Whether a member is known to have asked for this epoch. */
+	get isRequested(): boolean {
+		return this.#wasRequested || this.dealings.requesters.size > 0;
 	}
 
-	/** Decided, but on what this member does not know: others do. */
+	/** The decided epoch, once its content is known and verified. */
+	get outcome(): CertifiedEpoch | undefined {
+		const { value, certificate } = this.#decision;
+		const proposal = value && this.#proposals.get(toHex(value));
+		if (certificate === undefined || proposal === undefined) return undefined;
+		// A vote from before an upgrade may still be decided; earlier releases kept no dealings.
+		const isKnown = proposal.state === "verified" || proposal.record.plan.format === undefined;
+		return isKnown ? { record: proposal.record, certificate } : undefined;
+	}
+
+	/** Decided, but on what this member does not know or cannot verify: others have the dealings. */
 	get lacksContent(): boolean {
 		return this.#decision.certificate !== undefined && this.outcome === undefined;
+	}
+
+	/** The dealings of a record whose commitments this member has recomputed, by the record's hash. */
+	verifiedDealings(hash: Uint8Array): readonly Dealing[] | undefined {
+		const proposal = this.#proposals.get(toHex(hash));
+		return proposal?.state === "verified" ? proposal.dealings : undefined;
 	}
 
 	start(out: Out, nowMs: number): void {
@@ -145,9 +164,10 @@ export class Making {
 		this.#decision.reconsider(this.#sink(out));
 	}
 
-	receiveDealing(from: PeerId, dealing: Dealing, values: DealtValues | undefined, out: Out): void {
-		if (!this.dealings.receive(from, dealing, values, out)) return;
+	receiveDealing(from: PeerId, message: DealingMessage, out: Out): void {
+		if (!this.dealings.receive(from, message, out)) return;
 		this.#isNews = true;
+		this.#recompute(out);
 		this.#decision.reconsider(this.#sink(out));
 	}
 
@@ -178,22 +198,36 @@ export class Making {
 		this.#reportMs = FIRST_REPORT_MS;
 	}
 
-	/** Commitments that this member, leading, had added up. */
-	combined(workId: string, commitments: Commitments, out: Out): void {
+	/** Takes recomputed commitments: of this member's own proposal, or of another leader's. */
+	completed(workId: string, result: KeyTaskResult | Error, out: Out): void {
 		const chosen = this.#chosen;
-		if (chosen === undefined || workId !== chosen.workId) return;
-		const { dealings } = chosen;
-		const record = { plan: this.plan, dealings, commitments: packCommitments(commitments) };
-		this.#hold(record);
-		chosen.offer = recordHash(record);
+		const proposal = this.#proposals.get(workId.slice(VERIFY.length));
+		if (workId === chosen?.workId && "commitments" in result) {
+			const record = {
+				plan: this.plan,
+				dealings: chosen.named,
+				commitments: packCommitments(result.commitments),
+			};
+			this.#hold({ record, from: this.#options.self.peer, state: "verified", dealings: chosen.dealings });
+			chosen.offer = recordHash(record);
+		} else if (proposal?.state === "checking") {
+			const flaw =
+				result instanceof Error ? "its dealings cannot be combined" : mismatchOf(proposal.record, result);
+			if (flaw === undefined) proposal.state = "verified";
+			else this.#refuse(proposal, flaw, out);
+		}
 		this.#decision.reconsider(this.#sink(out));
 	}
 
 	/** This member's share of a decided epoch; undefined when it lacks a dealer's values. */
 	shareOf(record: EpochRecord): SecretValues | undefined {
 		const index = indexOf({ holders: this.#holders }, this.#options.self.peer);
-		return shareOf(record, this.#unpacked(record), this.#options.previous, index, (dealer, hash) =>
-			this.dealings.valuesOf(dealer, hash),
+		return shareOf(
+			record,
+			unpackCommitments(record.commitments),
+			this.#options.previous,
+			index,
+			(dealer, hash) => this.dealings.valuesOf(dealer, hash),
 		);
 	}
 
@@ -215,46 +249,51 @@ export class Making {
 	#choose(out: Out, nowMs: number): void {
 		const { iteration } = this.#decision;
 		if (this.#chosen?.iteration === iteration) return;
-		const { charter, isLinked, previous } = this.#options;
+		const { federationId, charter, isLinked, previous } = this.#options;
 		const held = this.dealings.holdings();
 		const needed = previous?.threshold ?? this.plan.threshold;
-		const chosen = chooseDealers(held, needed, confirmationsFor(charter), corruptionOf(charter));
+		// A request stands until an epoch has the dealing of the member that made it.
+		const { requesters } = this.dealings;
+		const chosen = chooseDealers(held, needed, confirmationsFor(charter), corruptionOf(charter), requesters);
 		if (chosen === undefined) return;
 		this.#ripeSinceMs ??= nowMs;
-		const isComplete = this.#holders.every(
-			(holder) => !isLinked(holder) || chosen.every((dealer) => held.get(holder)?.has(dealer)),
-		);
+		const hasAll = (holder: PeerId) => chosen.every((dealer) => held.get(holder)?.has(dealer));
+		const isComplete =
+			this.#holders.every((holder) => !isLinked(holder) || hasAll(holder)) &&
+			[...requesters].every((dealer) => chosen.includes(dealer));
 		if (!isComplete && nowMs - this.#ripeSinceMs < GATHER_MS) return;
-		const dealings = chosen.map((dealer) => ({ dealer, hash: this.dealings.of(dealer).hash }));
+		const named = chosen.map((dealer) => ({ dealer, hash: this.dealings.of(dealer).hash }));
+		const dealings = chosen.map((dealer) => this.dealings.of(dealer).dealing);
 		const { charterVersion, epoch } = this.plan;
 		const workId = `combine/${charterVersion}/${epoch}/${iteration}`;
-		this.#chosen = { workId, iteration, dealings };
-		out.work(workId, {
-			kind: "combine",
-			dealings: chosen.map((dealer) => unpackCommitments(this.dealings.of(dealer).dealing.commitments)),
-			weights: weightsOf(dealings, previous),
-		});
+		this.#chosen = { workId, iteration, named, dealings };
+		out.work(workId, { federationId, dealings, previous, areChecked: true });
 	}
 
-	#hold(record: EpochRecord): string {
-		const value = toHex(recordHash(record));
-		if (!this.#proposals.has(value)) this.#proposals.set(value, record);
+	/** @returns the hex of the record's hash */
+	#hold(proposal: Proposal): string {
+		const value = toHex(recordHash(proposal.record));
+		if (this.#proposals.get(value)?.state !== "verified") this.#proposals.set(value, proposal);
 		return value;
 	}
 
-	#unpacked(record: EpochRecord): Commitments {
-		const commitments = this.#commitments.get(record) ?? unpackCommitments(record.commitments);
-		this.#commitments.set(record, commitments);
-		return commitments;
+	/** Has the commitments recomputed of every proposal whose dealings this member has by now. */
+	#recompute(out: Out): void {
+		const { federationId, previous } = this.#options;
+		for (const [value, proposal] of this.#proposals) {
+			if (proposal.state !== "unchecked" || !isSamePlan(proposal.record.plan, this.plan)) continue;
+			const dealings = this.dealings.named(proposal.record);
+			if (dealings === undefined) continue;
+			proposal.dealings = dealings;
+			proposal.state = "checking";
+			out.work(VERIFY + value, { federationId, dealings, previous, areChecked: true });
+		}
 	}
 
-	/**
-	 * Its own share fits the commitments. As t honest voters find that at different indices, they are what the dealings
-	 * add up to, without anybody but the leader adding them up.
-	 */
 	#isAcceptable(value: string): boolean {
-		const record = this.#proposals.get(value);
-		return record !== undefined && this.shareOf(record) !== undefined;
+		const proposal = this.#proposals.get(value);
+		if (proposal?.state !== "verified" || !isSamePlan(proposal.record.plan, this.plan)) return false;
+		return this.shareOf(proposal.record) !== undefined;
 	}
 
 	/** Only what a leader proposed, or a quorum voted for, is judged and kept: nobody else can fill the memory. */
@@ -262,22 +301,24 @@ export class Making {
 		const value = recordHash(record);
 		if (this.#proposals.has(toHex(value))) return;
 		const { proposed, notarized, value: decided } = this.#decision;
-		if (![...proposed, notarized, decided].some((one) => one && equalBytes(one, value))) return;
-		const dealers = record.dealings.map(({ dealer }) => dealer);
-		const isSound =
-			isSamePlan(record.plan, this.plan) &&
-			dealers.length === (this.#options.previous?.threshold ?? this.plan.threshold) &&
-			dealers.every((dealer) => this.dealings.mayDeal(dealer)) &&
-			areSorted(dealers) &&
-			// One coefficient more, and they could fit every voter's share without being the key's.
-			areCommitments(this.#unpacked(record), this.plan.threshold);
-		if (!isSound) {
-			const message = `${from} proposed a key that does not hold.`;
-			out.fault({ peer: from, code: "keys.bad_epoch", message, proof: false });
-			return;
+		const isIt = (one: Uint8Array | undefined) => one !== undefined && equalBytes(one, value);
+		if (![...proposed, notarized, decided].some(isIt)) return;
+		const proposal: Proposal = { record, from, state: "unchecked" };
+		this.#hold(proposal);
+		if (isSamePlan(record.plan, this.plan)) {
+			const flaw = flawOfRecord(record, this.#holders, this.#options.previous);
+			if (flaw !== undefined) this.#refuse(proposal, flaw, out);
+			this.#recompute(out);
+		} else if (record.plan.format !== undefined && !isIt(notarized)) {
+			// An honest leader may have to repeat its proposal from before an upgrade, or carry a notarized one on.
+			this.#refuse(proposal, "the charter does not call for it", out);
 		}
-		this.#hold(record);
-		this.#decision.reconsider(this.#sink(out));
+	}
+
+	#refuse(proposal: Proposal, flaw: string, out: Out): void {
+		proposal.state = "refused";
+		const message = `${proposal.from} proposed an invalid key: ${flaw}.`;
+		out.fault({ peer: proposal.from, code: "keys.bad_epoch", message, proof: false });
 	}
 
 	#sink(out: Out): DecisionSink {
@@ -291,13 +332,21 @@ export class Making {
 				const value = isVote && "value" in kept.statement ? toHex(kept.statement.value) : undefined;
 				const voted = value === undefined ? undefined : this.#proposals.get(value);
 				// The values are on the disk before the vote that speaks for them.
-				if (voted !== undefined) records.store(this.#valuesFor(voted), out);
-				const record = value === undefined || this.#written.has(value) ? undefined : voted;
-				if (value !== undefined && record !== undefined) this.#written.add(value);
-				records.keepDecision({ kind: "decision", charterVersion, epoch, kept, record }, out);
+				if (voted !== undefined) records.store(this.#valuesFor(voted.record), out);
+				const promise = { kind: "decision", charterVersion, epoch, kept } as const;
+				if (value === undefined || voted === undefined || this.#written.has(value)) {
+					records.keepDecision(promise, out);
+					return;
+				}
+				this.#written.add(value);
+				const dealings = voted.state === "verified" ? voted.dealings?.slice() : undefined;
+				records.keepDecision(
+					{ ...promise, record: voted.record, dealings, isRequested: this.isRequested },
+					out,
+				);
 			},
 			send: (to, message, proposed) => {
-				const record = proposed && this.#proposals.get(toHex(proposed));
+				const record = proposed && this.#proposals.get(toHex(proposed))?.record;
 				out.sendAll(to, { kind: "decision", charterVersion, epoch, message, record });
 			},
 			fault: (fault) => out.fault(fault),

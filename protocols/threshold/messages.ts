@@ -4,13 +4,14 @@ import { encodeCanonical } from "../../crypto/encoding.ts";
 import { decisionMessageSchema } from "../decision/index.ts";
 import { bytes, bytesUpTo, decodeMessageOf, hashBytes } from "../wire.ts";
 import { dealingSchema, dealtValuesSchema, secretValuesSchema } from "./dealing.ts";
-import { certifiedEpochSchema, epochRecordSchema, packedCommitmentsSchema } from "./epoch.ts";
+import { certifiedEpochSchema, epochRecordSchema, MAX_HOLDERS, packedCommitmentsSchema } from "./epoch.ts";
 import { proofSchema } from "./proofs.ts";
 
 const MAX_MESSAGE_BYTES = 1024 * 1024;
 /** Of a dealing's hash, enough to tell two of one dealer apart. */
 export const HASH_PREFIX_BYTES = 8;
-const MOST_HOLDERS = 256;
+/** Dealings in one message: at the largest threshold they take 400 kB. */
+export const DEALINGS_AT_ONCE = 16;
 
 const place = z.strictObject({ charterVersion: z.int().min(1), epoch: z.int().min(1) });
 
@@ -19,20 +20,22 @@ const repairSchema = z.strictObject({
 	/** Hash of the epoch. */
 	epoch: hashBytes,
 	/** Indices, ascending: the holder that asks, and who is to help it. */
-	lost: z.int().min(1).max(MOST_HOLDERS),
-	helpers: z.array(z.int().min(1).max(MOST_HOLDERS)).min(2).max(MOST_HOLDERS),
+	lost: z.int().min(1).max(MAX_HOLDERS),
+	helpers: z.array(z.int().min(1).max(MAX_HOLDERS)).min(2).max(MAX_HOLDERS),
 	nonce: bytes(16),
 });
 
-const keyMessageSchema = z.discriminatedUnion("kind", [
+export const keyMessageSchema = z.discriminatedUnion("kind", [
 	/** "This is what I have": answered with what the sender lacks. */
 	z.strictObject({
 		kind: z.literal("status"),
-		latest: place.nullable(),
+		latest: place.extend({ hash: hashBytes }).nullable(),
 		hasShare: z.boolean(),
+		/** The sender wants the receiver's status in any case. */
+		asks: z.literal(true).optional(),
 		/** Of the epoch being made: whose dealings the sender has, as the first bytes of their hashes by dealer. */
 		held: z
-			.strictObject({ plan: hashBytes, dealings: bytesUpTo(HASH_PREFIX_BYTES * MOST_HOLDERS) })
+			.strictObject({ plan: hashBytes, dealings: bytesUpTo(HASH_PREFIX_BYTES * MAX_HOLDERS) })
 			.optional(),
 	}),
 	/** A dealing with the receiver's values; without them, to show what the dealer told the sender. */
@@ -40,6 +43,8 @@ const keyMessageSchema = z.discriminatedUnion("kind", [
 		kind: z.literal("dealing"),
 		dealing: dealingSchema,
 		values: dealtValuesSchema.optional(),
+		/** A person at the dealer has asked for a renewal. */
+		isRequested: z.literal(true).optional(),
 	}),
 	z.strictObject({ kind: z.literal("proof"), proof: proofSchema }),
 	/** Statements and certificates about an epoch; with what the proposed one is. */
@@ -49,7 +54,15 @@ const keyMessageSchema = z.discriminatedUnion("kind", [
 		message: decisionMessageSchema,
 		record: epochRecordSchema.optional(),
 	}),
-	z.strictObject({ kind: z.literal("epoch"), certified: certifiedEpochSchema }),
+	/** A decided epoch, the one before it, and some of its dealings; further messages bring the others. */
+	z.strictObject({
+		kind: z.literal("epoch"),
+		certified: certifiedEpochSchema,
+		previous: certifiedEpochSchema.optional(),
+		dealings: z.array(dealingSchema).max(DEALINGS_AT_ONCE),
+	}),
+	/** To a holder without its share: whether the sender would help to repair it. */
+	z.strictObject({ kind: z.literal("permit"), epoch: hashBytes, isGranted: z.boolean() }),
 	z.strictObject({ kind: z.literal("repair"), repair: repairSchema }),
 	/** From helper to helper: a piece of the sender's part, with commitments to all pieces. */
 	z.strictObject({
@@ -72,12 +85,14 @@ const keyMessageSchema = z.discriminatedUnion("kind", [
 	z.strictObject({
 		kind: z.literal("missing"),
 		repair: hashBytes,
-		helpers: z.array(z.int().min(1).max(MOST_HOLDERS)).max(MOST_HOLDERS),
+		helpers: z.array(z.int().min(1).max(MAX_HOLDERS)).max(MAX_HOLDERS),
 	}),
 ]);
 
 export type KeyMessage = z.infer<typeof keyMessageSchema>;
 export type Repair = z.infer<typeof repairSchema>;
+export type DealingMessage = Extract<KeyMessage, { kind: "dealing" }>;
+export type EpochMessage = Extract<KeyMessage, { kind: "epoch" }>;
 export type StatusMessage = Extract<KeyMessage, { kind: "status" }>;
 
 export function encodeKeyMessage(message: KeyMessage): Uint8Array {

@@ -1,5 +1,9 @@
-/** What the key's machine tells its node. */
+/** What the key's machine reports to its node. */
+import type { PeerId } from "../../crypto/identity.ts";
 import type { KeyShare, Keyset } from "../../crypto/threshold/keyset.ts";
+import type { EffectCollector } from "../effects.ts";
+import type { KeyTask } from "./combination.ts";
+import type { KeyMessage } from "./messages.ts";
 
 /** The key as this node has it. */
 export interface CurrentKey {
@@ -10,4 +14,9 @@ export interface CurrentKey {
 
 export type KeyOutput =
 	/** A new epoch counts from now on, or this node has its share of it now. */
-	{ readonly kind: "key"; readonly key: CurrentKey };
+	| { readonly kind: "key"; readonly key: CurrentKey }
+	/** A holder asks for its share, and this node helps only with a person's approval. */
+	| { readonly kind: "repair_waits"; readonly peer: PeerId; readonly epoch: number };
+
+/** The effects of one step. */
+export type Out = EffectCollector<KeyMessage, KeyTask, KeyOutput, Uint8Array>;

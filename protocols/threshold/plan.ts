@@ -21,6 +21,8 @@ export const planSchema = z.strictObject({
 	previous: hashBytes.nullable(),
 	/** Whether the key of the epoch before is passed on; else another one is made. */
 	passesOn: z.boolean(),
+	/** Absent in epochs of earlier releases, whose dealings had no proofs of possession and were not kept. */
+	format: z.literal(2).optional(),
 });
 
 export type KeyPlan = z.infer<typeof planSchema>;
@@ -60,7 +62,8 @@ export function planFor(
 		epoch: (keyset?.epoch ?? 0) + 1,
 		generation,
 		previous: latest?.hash ?? null,
-	};
+		format: 2,
+	} as const;
 	const left = keyset?.holders.filter((holder) => members.includes(holder)) ?? [];
 	const isLost = keyset === undefined || left.length < keyset.threshold;
 	if (isLost || latest?.generation !== generation) {
@@ -82,6 +85,7 @@ export function isSamePlan(a: KeyPlan, b: KeyPlan): boolean {
 		a.threshold === b.threshold &&
 		a.generation === b.generation &&
 		a.passesOn === b.passesOn &&
+		a.format === b.format &&
 		equalBytes(a.previous ?? new Uint8Array(), b.previous ?? new Uint8Array())
 	);
 }

@@ -7,17 +7,21 @@ import { decodeCanonical, encodeCanonical } from "../../crypto/encoding.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { keptSchema } from "../decision/index.ts";
 import { bytes, hashBytes, peerId } from "../wire.ts";
-import { secretValuesSchema } from "./dealing.ts";
-import { certifiedEpochSchema, epochRecordSchema } from "./epoch.ts";
+import { dealingSchema, secretValuesSchema } from "./dealing.ts";
+import { certifiedEpochSchema, epochRecordSchema, MAX_HOLDERS } from "./epoch.ts";
 import { proofSchema } from "./proofs.ts";
+
+/** An epoch with its dealings takes 6.5 MB at the largest threshold. */
+const MAX_PROMISE_BYTES = 8 * 1024 * 1024;
+
+const holderIndex = z.int().min(1).max(MAX_HOLDERS);
+const dealings = z.array(dealingSchema).max(MAX_HOLDERS);
 
 const secretsSchema = z.strictObject({
 	kind: z.literal("secrets"),
-	/** Of this node's dealings until the next epoch: with it, an interrupted one is repeated and not contradicted. */
+	/** The seed of this node's latest dealing: with it, an interrupted one is repeated and not contradicted. */
 	seed: bytes(32),
-	share: z
-		.strictObject({ epoch: hashBytes, index: z.int().min(1).max(256), values: secretValuesSchema })
-		.nullable(),
+	share: z.strictObject({ epoch: hashBytes, index: holderIndex, values: secretValuesSchema }).nullable(),
 	/** Values from dealings that this node has voted for. */
 	dealt: z.array(z.strictObject({ dealing: hashBytes, values: secretValuesSchema })),
 });
@@ -33,9 +37,30 @@ const keyPromiseSchema = z.discriminatedUnion("kind", [
 		epoch: z.int().min(1),
 		kept: keptSchema,
 		record: epochRecordSchema.optional(),
+		/** The dealings from which this member recomputed the record. */
+		dealings: dealings.optional(),
+		/** A member had asked for this epoch. */
+		isRequested: z.boolean().optional(),
 	}),
 	/** An epoch that was decided, and when this node learned of it, Unix time in ms. */
-	z.strictObject({ kind: z.literal("epoch"), certified: certifiedEpochSchema, sinceMs: z.int() }),
+	z.strictObject({
+		kind: z.literal("epoch"),
+		certified: certifiedEpochSchema,
+		sinceMs: z.int(),
+		/** The evidence that members which catch up need; earlier releases kept none. */
+		previous: certifiedEpochSchema.optional(),
+		dealings: dealings.optional(),
+	}),
+	/** A person at this member asked for a renewal; Unix time in ms. */
+	z.strictObject({ kind: z.literal("refresh"), requestedMs: z.int() }),
+	/** The holders of an epoch whose shares this member helps to repair; the last such record counts. */
+	z.strictObject({
+		kind: z.literal("permits"),
+		epoch: hashBytes,
+		automatic: z.array(holderIndex),
+		withheld: z.array(holderIndex),
+		approved: z.array(z.strictObject({ index: holderIndex, untilMs: z.int() })),
+	}),
 	/** That a member broke the protocol, and how. */
 	z.strictObject({ kind: z.literal("proof"), proof: proofSchema, peer: peerId, what: z.string() }),
 ]);
@@ -51,7 +76,7 @@ export function encodeKeyPromise(promise: KeyPromise): Uint8Array {
 /** @throws AlthingError `keys.corrupt_promise`: a node that lost its promises must not vote */
 export function decodeKeyPromise(encoded: Uint8Array): KeyPromise {
 	try {
-		return keyPromiseSchema.parse(decodeCanonical(encoded, 4 * 1024 * 1024));
+		return keyPromiseSchema.parse(decodeCanonical(encoded, MAX_PROMISE_BYTES));
 	} catch {
 		// The cause is left out: it may quote a secret.
 		throw new AlthingError(

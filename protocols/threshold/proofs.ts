@@ -53,7 +53,7 @@ export function convictionOf(
 	if (!isDealingSigned(federationId, dealing)) return undefined;
 	if (values !== undefined && !areValuesSigned(federationId, dealing, values)) return undefined;
 	const previous = plan.passesOn && plan.previous !== null ? keysetOf(plan.previous) : undefined;
-	const flaw = flawOf(dealing, values, previous);
+	const flaw = flawOf(federationId, dealing, values, previous);
 	return flaw === undefined ? undefined : { peer: dealer, what: `dealt a wrong key: ${flaw}` };
 }
 

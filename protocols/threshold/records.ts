@@ -6,9 +6,10 @@ import { equalBytes, fromHex, toHex } from "../../crypto/encoding.ts";
 import type { PeerId } from "../../crypto/identity.ts";
 import { copyOf, type SecretValues } from "../../crypto/threshold/keyset.ts";
 import type { Fault, RandomBytes } from "../contract.ts";
-import { type CertifiedEpoch, indexOf, isLater, type KnownEpoch, shareOf } from "./epoch.ts";
+import type { Dealing } from "./dealing.ts";
+import { type CertifiedEpoch, indexOf, isLater, type KnownEpoch, recordHash, shareOf } from "./epoch.ts";
 import type { CurrentKey } from "./outputs.ts";
-import type { KeyPlan } from "./plan.ts";
+import { type KeyPlan, planHash } from "./plan.ts";
 import {
 	type DecisionPromise,
 	decodeKeyPromise,
@@ -17,10 +18,24 @@ import {
 	type KeySecrets,
 } from "./promises.ts";
 import { type Conviction, faultOf, type Proof } from "./proofs.ts";
+import { RefreshRequest } from "./refreshRequest.ts";
 
 /** A member that broke the protocol, with its own signatures on it. */
 export interface Convicted extends Conviction {
 	readonly proof: Proof;
+}
+
+/** The evidence from which a member verifies an epoch. */
+export interface Evidence {
+	/** The epoch before; undefined for the first. */
+	readonly previous: CertifiedEpoch | undefined;
+	/** In the order of the record; none for epochs of earlier releases. */
+	readonly dealings: readonly Dealing[];
+}
+
+export interface EvidencedEpoch {
+	readonly epoch: KnownEpoch;
+	readonly evidence: Evidence;
 }
 
 /** The part of a step that records use. */
@@ -33,9 +48,11 @@ interface Sink {
 const REMEMBERED_EPOCHS = 16;
 
 export class KeyRecords {
+	readonly request: RefreshRequest;
 	readonly #self: PeerId;
 	readonly #random: RandomBytes;
 	#latest: KnownEpoch | undefined;
+	#evidence: Evidence = { previous: undefined, dealings: [] };
 	/** By the hex of their hashes. */
 	readonly #epochs = new Map<string, KnownEpoch>();
 	#decisions: DecisionPromise[];
@@ -45,7 +62,7 @@ export class KeyRecords {
 	#secrets: KeySecrets;
 
 	/**
-	 * @param promises every public record, in order
+	 * @param known every public record, in order
 	 * @param secrets the last one; undefined at first, and when it was lost
 	 * @param verify checks an epoch, which it does not trust this node's disk with either
 	 * @throws AlthingError `keys.corrupt_promise`
@@ -53,17 +70,17 @@ export class KeyRecords {
 	constructor(
 		self: PeerId,
 		random: RandomBytes,
-		promises: readonly Uint8Array[],
+		known: readonly KeyPromise[],
 		secrets: Uint8Array | undefined,
 		verify: (certified: CertifiedEpoch, sinceMs: number) => KnownEpoch | undefined,
 	) {
 		this.#self = self;
 		this.#random = random;
-		const known: KeyPromise[] = promises.map(decodeKeyPromise);
+		this.request = new RefreshRequest(known);
 		const epochs = known.filter((promise) => promise.kind === "epoch").slice(-REMEMBERED_EPOCHS);
-		for (const { certified, sinceMs } of epochs) {
+		for (const { certified, sinceMs, previous, dealings = [] } of epochs) {
 			const epoch = verify(certified, sinceMs);
-			if (epoch !== undefined) this.#remember(epoch);
+			if (epoch !== undefined) this.#remember({ epoch, evidence: { previous, dealings } });
 		}
 		this.#decisions = known
 			.filter((promise) => promise.kind === "decision")
@@ -79,6 +96,11 @@ export class KeyRecords {
 	/** The epoch that counts. */
 	get latest(): KnownEpoch | undefined {
 		return this.#latest;
+	}
+
+	/** The evidence for {@link latest}. */
+	get evidence(): Evidence {
+		return this.#evidence;
 	}
 
 	/** The key as this node has it; undefined as long as there is none. */
@@ -98,8 +120,16 @@ export class KeyRecords {
 		return this.#convicted;
 	}
 
-	/** What this member's dealings are made of, until the next epoch. */
-	get seed(): Uint8Array {
+	hasDealt(plan: KeyPlan): boolean {
+		return this.#dealings.has(toHex(planHash(plan)));
+	}
+
+	/**
+	 * The seed of this member's dealing for a plan, written down before anybody sees the dealing. It is drawn only
+	 * when it is needed: a copy of the disk from before must not predict the dealing.
+	 */
+	seedFor(plan: KeyPlan, out: Sink): Uint8Array {
+		if (!this.hasDealt(plan)) this.#keepSecrets({ ...this.#secrets, seed: this.#random(32) }, out);
 		return this.#secrets.seed;
 	}
 
@@ -123,6 +153,13 @@ export class KeyRecords {
 		);
 	}
 
+	/** The dealings of a record that this member voted for, by the record's hash. */
+	votedDealings(hash: Uint8Array): readonly Dealing[] | undefined {
+		const isIt = ({ record, dealings }: DecisionPromise) =>
+			record !== undefined && dealings !== undefined && equalBytes(recordHash(record), hash);
+		return this.#decisions.find(isIt)?.dealings;
+	}
+
 	/** Kept here, too: the same slot may be taken up once more, for another plan. */
 	keepDecision(promise: DecisionPromise, out: Sink): void {
 		this.#decisions.push(promise);
@@ -134,7 +171,7 @@ export class KeyRecords {
 		const known = this.#dealings.get(toHex(plan));
 		if (known !== undefined) return known === toHex(dealing);
 		this.#dealings.set(toHex(plan), toHex(dealing));
-		out.persist(encodeKeyPromise({ kind: "dealt", plan, dealing }));
+		this.#write({ kind: "dealt", plan, dealing }, out);
 		return true;
 	}
 
@@ -146,13 +183,14 @@ export class KeyRecords {
 		out.persist(encodeKeyPromise({ kind: "proof", proof, peer, what }));
 	}
 
-	/** Another epoch counts from now on. This node's share of the one before is kept until it has the new one. */
-	adopt(epoch: KnownEpoch, out: Sink): void {
-		this.#remember(epoch);
+	/** Another epoch counts from now on. */
+	adopt({ epoch, evidence }: EvidencedEpoch, out: Sink): void {
+		this.#remember({ epoch, evidence });
 		for (const hash of [...this.#epochs.keys()].slice(0, -REMEMBERED_EPOCHS)) this.#epochs.delete(hash);
 		this.#decisions = this.#decisions.filter((promise) => isLater(promise, epoch.keyset));
 		const { certified, sinceMs } = epoch;
-		out.persist(encodeKeyPromise({ kind: "epoch", certified, sinceMs }));
+		const { previous, dealings } = evidence;
+		this.#write({ kind: "epoch", certified, sinceMs, previous, dealings: [...dealings] }, out);
 	}
 
 	/** This node's share of an epoch, of the values that it had voted for. */
@@ -174,9 +212,12 @@ export class KeyRecords {
 		this.#keepSecrets({ ...this.#freshSecrets(), share: { epoch: hash, index, values } }, out);
 	}
 
-	/** Before anybody sees what is made with them. */
-	saveSecrets(out: Sink): void {
-		this.#keepSecrets(this.#secrets, out);
+	/** Erases the share of an earlier epoch: a node that waits for a repair has no use for it, but a thief has. */
+	dropShare(out: Sink): void {
+		const { share, dealt } = this.#secrets;
+		// Values stay as long as a vote for a later epoch speaks for them.
+		const needed = this.#decisions.length > 0 ? dealt : [];
+		if (share !== null) this.#keepSecrets({ ...this.#freshSecrets(), dealt: needed }, out);
 	}
 
 	/** Adds values to {@link dealt}. */
@@ -189,9 +230,16 @@ export class KeyRecords {
 		this.#keepSecrets({ ...this.#secrets, dealt: [...this.#secrets.dealt, ...dealt] }, out);
 	}
 
-	#remember(epoch: KnownEpoch): void {
+	#remember({ epoch, evidence }: EvidencedEpoch): void {
 		this.#epochs.set(toHex(epoch.hash), epoch);
-		if (isLater(epoch.keyset, this.#latest?.keyset)) this.#latest = epoch;
+		if (!isLater(epoch.keyset, this.#latest?.keyset)) return;
+		this.#latest = epoch;
+		this.#evidence = evidence;
+	}
+
+	#write(promise: KeyPromise, out: Sink): void {
+		this.request.follow(promise);
+		out.persist(encodeKeyPromise(promise));
 	}
 
 	#freshSecrets(): KeySecrets {

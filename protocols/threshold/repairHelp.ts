@@ -10,8 +10,8 @@ import {
 	splitForRepair,
 } from "../../crypto/threshold/repair.ts";
 import { indexOf, type KnownEpoch, packCommitments, unpackCommitments } from "./epoch.ts";
-import type { Out } from "./making.ts";
 import type { KeyMessage, Repair } from "./messages.ts";
+import type { Out } from "./outputs.ts";
 import { heardOf, REPEAT_MS, repairId } from "./shareRepair.ts";
 
 type PieceMessage = Extract<KeyMessage, { kind: "piece" }>;
@@ -50,12 +50,12 @@ export class RepairHelp {
 		from: PeerId,
 		repair: Repair,
 		{ keyset, hash }: KnownEpoch,
-		share: SecretValues | undefined,
+		share: SecretValues,
 		out: Out,
 		nowMs: number,
 	): void {
 		const own = indexOf(keyset, this.#self);
-		if (share === undefined || !isRepairOf(keyset, hash, repair, own)) return;
+		if (!isRepairOf(keyset, hash, repair, own)) return;
 		if (indexOf(keyset, from) !== repair.lost) return;
 		const help = this.#help(repair, nowMs);
 		if (help === undefined || nowMs - help.saidMs < REPEAT_MS / 2) return;

@@ -11,15 +11,19 @@ import type { PeerId } from "../../crypto/identity.ts";
  * @param count dealers that a key needs
  * @param confirmations holders that must have them all
  * @param liars members that may look better than they are: how often to begin again
+ * @param preferred dealers that are chosen before others that leave as many holders
  */
 export function chooseDealers(
 	held: ReadonlyMap<PeerId, ReadonlySet<PeerId>>,
 	count: number,
 	confirmations: number,
 	liars: number,
+	preferred: ReadonlySet<PeerId> = new Set(),
 ): PeerId[] | undefined {
 	if (held.size < confirmations) return undefined;
-	let dealers = [...new Set([...held.values()].flatMap((has) => [...has]))].sort();
+	let dealers = [...new Set([...held.values()].flatMap((has) => [...has]))]
+		.sort()
+		.sort((a, b) => Number(preferred.has(b)) - Number(preferred.has(a)));
 	for (let tries = 0; tries <= liars && dealers.length >= count; tries++) {
 		const chosen: PeerId[] = [];
 		let holders = [...held.values()];

@@ -7,8 +7,8 @@ import type { Commitments, SecretValues } from "../../crypto/threshold/keyset.ts
 import { addPieces, isSplitOf, isSumOf } from "../../crypto/threshold/repair.ts";
 import type { RandomBytes } from "../contract.ts";
 import { indexOf, type KnownEpoch, packCommitments, unpackCommitments } from "./epoch.ts";
-import type { Out } from "./making.ts";
 import type { KeyMessage, Repair } from "./messages.ts";
+import type { Out } from "./outputs.ts";
 
 type PiecesMessage = Extract<KeyMessage, { kind: "pieces" }>;
 type MissingMessage = Extract<KeyMessage, { kind: "missing" }>;
@@ -18,6 +18,7 @@ export const REPEAT_MS = 1000;
 /** How long the first attempt may take: longer than helpers wait for each other. */
 const ANSWER_MS = 6000;
 const SLOWEST_ATTEMPT_MS = 60_000;
+const SLOWEST_POLL_MS = 30_000;
 
 /** Names one attempt: its helpers' pieces fit no other. */
 export function repairId(repair: Repair): Uint8Array {
@@ -36,6 +37,10 @@ export class ShareRepair {
 	readonly #random: RandomBytes;
 	/** Indices that an attempt failed with; they are asked again when there are too few others. */
 	#avoided = new Set<number>();
+	/** Holders that would help. */
+	readonly #permitting = new Set<PeerId>();
+	#polledMs = Number.NEGATIVE_INFINITY;
+	#pollMs = REPEAT_MS / 2;
 	#attempt:
 		| { readonly repair: Repair; readonly id: Uint8Array; readonly answers: Map<number, PiecesMessage> }
 		| undefined;
@@ -49,12 +54,31 @@ export class ShareRepair {
 		this.#random = random;
 	}
 
-	isOf(epoch: KnownEpoch): boolean {
-		return equalBytes(epoch.hash, this.#epoch.hash);
+	/** A holder has said whether it would help. */
+	permit(helper: PeerId, isGranted: boolean): void {
+		if (isGranted) this.#permitting.add(helper);
+		else this.#permitting.delete(helper);
 	}
 
-	/** Begins another attempt when the last one has taken too long. @param ready linked holders that have their shares */
-	tick(ready: readonly PeerId[], out: Out, nowMs: number): void {
+	/**
+	 * Begins another attempt when the last one has taken too long.
+	 * @param linked the members that can be reached
+	 * @returns the holders to ask for a permit now
+	 */
+	tick(linked: readonly PeerId[], out: Out, nowMs: number): PeerId[] {
+		const holders = linked.filter((peer) => this.#epoch.keyset.holders.includes(peer));
+		this.#attemptWith(
+			holders.filter((peer) => this.#permitting.has(peer)),
+			out,
+			nowMs,
+		);
+		if (nowMs - this.#polledMs < this.#pollMs) return [];
+		this.#polledMs = nowMs;
+		this.#pollMs = Math.min(2 * this.#pollMs, SLOWEST_POLL_MS);
+		return holders.filter((peer) => !this.#permitting.has(peer));
+	}
+
+	#attemptWith(ready: readonly PeerId[], out: Out, nowMs: number): void {
 		if (nowMs < this.#nextMs) {
 			if (nowMs - this.#askedMs >= REPEAT_MS) this.#ask(out, nowMs);
 			return;

@@ -3,23 +3,27 @@
  * passed on when they or the threshold change, renewed in time, and repaired where a holder lost its share. README.md
  * has the threat model and the message diagram.
  */
-import { toHex } from "../../crypto/encoding.ts";
+import { equalBytes, toHex } from "../../crypto/encoding.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId, SigningKey } from "../../crypto/identity.ts";
-import type { Commitments, SecretValues } from "../../crypto/threshold/keyset.ts";
+import type { SecretValues } from "../../crypto/threshold/keyset.ts";
 import type { Effects, Machine, RandomBytes } from "../contract.ts";
 import { EffectCollector } from "../effects.ts";
 import { type Charter, type CharterChain, memberOf } from "../federation/index.ts";
 import { GossipPace } from "../gossipPace.ts";
-import { type CertifiedEpoch, indexOf, isLater, type KnownEpoch, verifyEpoch } from "./epoch.ts";
-import { type KeyTask, Making, type Out } from "./making.ts";
-import type { KeyMessage, StatusMessage } from "./messages.ts";
-import type { CurrentKey, KeyOutput } from "./outputs.ts";
+import { CatchUp, type Conflict } from "./catchUp.ts";
+import type { KeyTask, KeyTaskResult } from "./combination.ts";
+import { flawOf, isDealingSigned } from "./dealing.ts";
+import { isLater, type KnownEpoch, verifyEpoch } from "./epoch.ts";
+import { Making } from "./making.ts";
+import type { DealingMessage, EpochMessage, KeyMessage, StatusMessage } from "./messages.ts";
+import type { CurrentKey, KeyOutput, Out } from "./outputs.ts";
 import { isSamePlan, type KeyPlan, planFor, refreshMs } from "./plan.ts";
+import { decodeKeyPromise } from "./promises.ts";
 import { convictionOf, type Proof } from "./proofs.ts";
-import { type Convicted, KeyRecords } from "./records.ts";
-import { RepairHelp } from "./repairHelp.ts";
-import { ShareRepair } from "./shareRepair.ts";
+import { type Convicted, type EvidencedEpoch, KeyRecords } from "./records.ts";
+import { Repairs, type WaitingRepair } from "./repairs.ts";
+import { hasMissedNoKey } from "./succession.ts";
 
 type Step = Effects<KeyMessage, KeyTask, KeyOutput>;
 
@@ -43,6 +47,10 @@ export interface KeyView {
 	/** What is being made. */
 	readonly making: KeyPlan | undefined;
 	readonly convicted: readonly Convicted[];
+	/** Unix time in ms since which this member's request for a renewal stands. */
+	readonly refreshRequestedMs: number | undefined;
+	readonly waitingRepairs: readonly WaitingRepair[];
+	readonly conflict: Conflict | undefined;
 }
 
 const TICK = "tick";
@@ -56,21 +64,25 @@ const GRACE_MS = 10_000;
 const HOURLY_REFRESHES = 12;
 const HOUR_MS = 3_600_000;
 const GOSSIP_FANOUT = 3;
+/** How often a member asks the others whether they know a key, before it makes a new one. */
+const ASK_AGAIN_MS = 1000;
 
-export class ThresholdKeys implements Machine<KeyMessage, KeyTask, Commitments, KeyOutput> {
+export class ThresholdKeys implements Machine<KeyMessage, KeyTask, KeyTaskResult, KeyOutput> {
 	readonly #self: SigningKey;
 	readonly #random: RandomBytes;
 	readonly #unixMs: () => number;
 	#chain: CharterChain;
 	readonly #records: KeyRecords;
 	#making: Making | undefined;
-	#repair: ShareRepair | undefined;
-	readonly #help: RepairHelp;
+	readonly #catchUp: CatchUp;
+	readonly #repairs: Repairs;
 	readonly #pace = new GossipPace();
 	readonly #linked = new Set<PeerId>();
-	/** Other holders of the latest epoch that have their shares. */
-	readonly #ready = new Set<PeerId>();
-	#wantsRefresh = false;
+	/** The last status of each member. */
+	readonly #statuses = new Map<PeerId, Pick<StatusMessage, "latest" | "hasShare">>();
+	/** A renewal is due, or another member has begun one. */
+	#joinsRenewal = false;
+	#askedMs = Number.NEGATIVE_INFINITY;
 	#changedMs = Number.NEGATIVE_INFINITY;
 	#gossipedMs = Number.NEGATIVE_INFINITY;
 
@@ -80,14 +92,21 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, Commitments, 
 		this.#random = init.random;
 		this.#unixMs = init.unixMs;
 		this.#chain = init.chain;
-		this.#help = new RepairHelp(init.self.peer);
-		this.#records = new KeyRecords(
-			init.self.peer,
-			init.random,
-			init.promises,
-			init.secrets,
-			(certified, sinceMs) => this.#verified(certified, sinceMs),
+		const { self, random, secrets, unixMs } = init;
+		const promises = init.promises.map(decodeKeyPromise);
+		const records = new KeyRecords(self.peer, random, promises, secrets, (certified, sinceMs) =>
+			verifyEpoch(this.#chain, certified, sinceMs),
 		);
+		this.#records = records;
+		this.#repairs = new Repairs({ self: self.peer, records, promises, random, unixMs });
+		this.#catchUp = new CatchUp({
+			self: self.peer,
+			chain: () => this.#chain,
+			records,
+			verifiedDealings: (hash) => this.#making?.verifiedDealings(hash) ?? records.votedDealings(hash),
+		});
+		const renewal = planFor(this.#chain.head, records.latest, true);
+		this.#joinsRenewal = renewal !== undefined && records.hasDealt(renewal);
 	}
 
 	/** The key as this node has it; undefined as long as there is none. */
@@ -96,12 +115,15 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, Commitments, 
 	}
 
 	get view(): KeyView {
-		const own = this.current?.share === undefined ? [] : [this.#self.peer];
+		const { latest, convicted, request } = this.#records;
 		return {
-			latest: this.#records.latest,
-			ready: [...own, ...this.#ready],
+			latest,
+			ready: latest?.keyset.holders.filter((peer) => this.#isReady(peer)) ?? [],
 			making: this.#making?.plan,
-			convicted: this.#records.convicted,
+			convicted,
+			refreshRequestedMs: request.sinceMs,
+			waitingRepairs: this.#repairs.waiting.filter(({ peer }) => this.#isMember(peer)),
+			conflict: this.#catchUp.conflict,
 		};
 	}
 
@@ -121,10 +143,12 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, Commitments, 
 		return this.#step((out) => {
 			if (!isUp) {
 				this.#linked.delete(peer);
+				// "No key" may be untrue by the time it is needed.
+				if (!this.#isReady(peer)) this.#statuses.delete(peer);
 				return;
 			}
 			this.#linked.add(peer);
-			if (memberOf(this.#chain.head, peer) === undefined) return;
+			if (!this.#isMember(peer)) return;
 			out.send(peer, this.#status());
 			this.#making?.greet(peer, out);
 		});
@@ -141,7 +165,7 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, Commitments, 
 
 	receive(from: PeerId, message: KeyMessage, nowMs: number): Step {
 		return this.#step((out) => {
-			if (memberOf(this.#chain.head, from) !== undefined) this.#receive(from, message, out, nowMs);
+			if (this.#isMember(from)) this.#receive(from, message, out, nowMs);
 		});
 	}
 
@@ -151,27 +175,36 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, Commitments, 
 		});
 	}
 
-	completed(workId: string, result: Commitments | Error): Step {
+	completed(workId: string, result: KeyTaskResult | Error): Step {
 		return this.#step((out) => {
-			if (!(result instanceof Error)) this.#making?.combined(workId, result, out);
+			this.#making?.completed(workId, result, out);
+			this.#adopt(this.#catchUp.completed(workId, result), out);
 		});
 	}
 
 	/**
-	 * Has all shares renewed, so that whatever was stolen of the old ones is of no use.
+	 * Requests a renewal of all shares. The request is persisted with this step, and stands until it is fulfilled.
 	 * @throws AlthingError `keys.none` | `keys.no_share`
 	 */
 	refresh(nowMs: number): Step {
 		if (this.#requireKey().share === undefined) {
 			throw new AlthingError(
 				"keys.no_share",
-				"this node has no share of the key at present; `althing keys recover` gets it back, then it can ask for new ones",
+				"this node has no share of the key at present; ask another member to run `althing keys refresh`, or get the share back first with `althing keys recover`",
 			);
 		}
 		return this.#step((out) => {
-			this.#wantsRefresh = true;
+			this.#records.request.make(this.#unixMs(), out);
 			this.#plan(out, nowMs);
 		});
+	}
+
+	/**
+	 * Lets this member help to repair a holder's share of the latest epoch.
+	 * @throws AlthingError `keys.no_repair`
+	 */
+	approveRepair(holder: PeerId): Step {
+		return this.#step((out) => this.#repairs.approve(holder, out));
 	}
 
 	/**
@@ -181,8 +214,9 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, Commitments, 
 	recover(nowMs: number): Step {
 		this.#requireKey();
 		return this.#step((out) => {
-			this.#repair = undefined;
-			this.#repairShare(out, nowMs);
+			this.#repairs.endOwn();
+			this.#repair(out, nowMs);
+			out.timer(TICK, BUSY_MS);
 		});
 	}
 
@@ -199,8 +233,7 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, Commitments, 
 	#step(work: (out: Out) => void): Step {
 		const out: Out = new EffectCollector();
 		work(out);
-		const outcome = this.#making?.outcome;
-		if (outcome !== undefined) this.#learn(outcome, out);
+		this.#conclude(out);
 		return out.effects();
 	}
 
@@ -209,13 +242,10 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, Commitments, 
 			case "status":
 				this.#onStatus(from, message, out, nowMs);
 				return;
-			case "dealing": {
-				const { plan } = message.dealing;
-				if (this.#making === undefined || !isSamePlan(plan, this.#making.plan))
-					this.#joinIn(plan, out, nowMs);
-				this.#making?.receiveDealing(from, message.dealing, message.values, out);
+			case "dealing":
+				this.#joinIn(from, message, out, nowMs);
+				this.#making?.receiveDealing(from, message, out);
 				return;
-			}
 			case "proof":
 				this.#onProof(message.proof, out);
 				return;
@@ -226,60 +256,57 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, Commitments, 
 				return;
 			}
 			case "epoch":
-				if (this.#chain.at(message.certified.record.plan.charterVersion) === undefined) return;
-				if (!this.#learn(message.certified, out)) {
-					const fault = `${from} showed a key that the members did not decide on.`;
-					out.fault({ peer: from, code: "keys.bad_epoch", message: fault, proof: false });
-				}
+				this.#adopt(this.#catchUp.receive(from, message, out), out);
 				return;
-			case "repair":
-				if (this.#records.latest !== undefined)
-					this.#help.receiveRepair(
-						from,
-						message.repair,
-						this.#records.latest,
-						this.current?.share?.values,
-						out,
-						nowMs,
-					);
-				return;
-			case "piece":
-				if (this.#records.latest !== undefined)
-					this.#help.receivePiece(from, message, this.#records.latest, out, nowMs);
-				return;
-			case "pieces": {
-				const share = this.#repair?.receive(from, message, out);
-				if (this.#records.latest !== undefined && share !== undefined)
-					this.#takeShare(this.#records.latest, share, out);
-				return;
+			default: {
+				const share = this.#repairs.receive(from, message, out, nowMs);
+				if (share !== undefined) this.#takeShare(this.#records.latest as KnownEpoch, share, out);
 			}
-			case "missing":
-				this.#repair?.hear(from, message);
-				return;
 		}
 	}
 
-	#onStatus(from: PeerId, { latest, hasShare, held }: StatusMessage, out: Out, nowMs: number): void {
-		const own = this.#records.latest?.keyset;
-		if (latest !== null && isLater(latest, own)) out.send(from, this.#status());
-		else if (own !== undefined && isLater(own, latest ?? undefined))
-			out.send(from, { kind: "epoch", certified: (this.#records.latest as KnownEpoch).certified });
-		else if (hasShare && own !== undefined) this.#ready.add(from);
-		else this.#ready.delete(from);
+	#onStatus(from: PeerId, { latest, hasShare, held, asks }: StatusMessage, out: Out, nowMs: number): void {
+		const own = this.#records.latest;
+		this.#statuses.set(from, { latest, hasShare });
+		const isAhead = latest !== null && isLater(latest, own?.keyset);
+		if (isAhead || asks) out.send(from, this.#status());
+		if (!isAhead && own !== undefined) {
+			// Also to a member with another epoch of the same number: two certificates prove a conflict.
+			if (latest === null || !equalBytes(latest.hash, own.hash)) this.#catchUp.show(from, out, nowMs);
+			else if (own.keyset.holders.includes(from)) this.#repairs.hear(from, hasShare, out);
+		}
 		if (held !== undefined && this.#making?.dealings.isAbout(held.plan))
 			this.#making.dealings.receiveReport(from, held.dealings, out, nowMs);
 	}
 
 	/** Somebody deals already: it may have seen the charter change earlier, or want new shares for all. */
-	#joinIn(plan: KeyPlan, out: Out, nowMs: number): void {
-		if (this.#making?.isUnderWay) return;
-		const planned = planFor(this.#chain.head, this.#records.latest, this.#wantsRefresh);
+	#joinIn(from: PeerId, { dealing }: DealingMessage, out: Out, nowMs: number): void {
+		const { plan } = dealing;
+		if (this.#making !== undefined && (this.#making.isUnderWay || isSamePlan(plan, this.#making.plan)))
+			return;
+		const { latest } = this.#records;
+		const planned = this.#planned();
+		const expected = planned ?? planFor(this.#chain.head, latest, true);
+		if (expected === undefined || !isSamePlan(expected, plan)) return;
 		if (planned === undefined) {
-			const refresh = planFor(this.#chain.head, this.#records.latest, true);
-			if (refresh === undefined || !isSamePlan(refresh, plan) || !this.#mayRefresh()) return;
-			this.#wantsRefresh = true;
-		} else if (!isSamePlan(planned, plan)) return;
+			const { federationId } = this.#chain;
+			// A renewal deals to every identity. So only the proof of a current share starts one, not an identity key.
+			const isValid =
+				this.#mayRefresh() &&
+				from === dealing.dealer &&
+				isDealingSigned(federationId, dealing) &&
+				flawOf(federationId, dealing, undefined, latest?.keyset) === undefined;
+			if (!isValid) return;
+			this.#joinsRenewal = true;
+		}
 		this.#make(plan, out, nowMs);
+	}
+
+	#planned(): KeyPlan | undefined {
+		const { latest, request } = this.#records;
+		// Without a share a member cannot deal, and so cannot start the renewal that it asked for.
+		const requests = request.sinceMs !== undefined && this.current?.share !== undefined;
+		return planFor(this.#chain.head, latest, requests || this.#joinsRenewal);
 	}
 
 	#mayRefresh(): boolean {
@@ -300,7 +327,7 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, Commitments, 
 	#tick(out: Out, nowMs: number): void {
 		const latest = this.#records.latest;
 		if (latest !== undefined && this.#unixMs() - latest.sinceMs >= refreshMs(this.#chain.head))
-			this.#wantsRefresh ||= this.current?.share !== undefined;
+			this.#joinsRenewal ||= this.current?.share !== undefined;
 		this.#plan(out, nowMs);
 		const making = this.#making;
 		if (making !== undefined) {
@@ -314,19 +341,19 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, Commitments, 
 				this.#status(),
 			);
 		}
-		if (latest !== undefined) this.#help.tick(latest, out, nowMs);
-		this.#repairShare(out, nowMs);
+		this.#repair(out, nowMs);
 		const isBusy =
-			making !== undefined || this.#repair !== undefined || this.#help.isOpen || this.#isSettling(nowMs);
+			this.#planned() !== undefined ||
+			making !== undefined ||
+			this.#repairs.isBusy ||
+			this.#isSettling(nowMs);
 		out.timer(TICK, isBusy ? BUSY_MS : IDLE_MS);
 	}
 
 	/** The key's epoch, once this node and all linked members are known to have their shares of it. */
 	#settledEpoch(): number | undefined {
 		const { keyset, share } = this.current ?? {};
-		const lacks = this.#chain.head.members.some(
-			({ peer }) => this.#linked.has(peer) && !this.#ready.has(peer),
-		);
+		const lacks = this.#chain.head.members.some(({ peer }) => this.#linked.has(peer) && !this.#isReady(peer));
 		return share === undefined || lacks ? undefined : keyset?.epoch;
 	}
 
@@ -337,7 +364,7 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, Commitments, 
 	/** Begins what the charter wants now, and gives up what it does not want any more. */
 	#plan(out: Out, nowMs: number): void {
 		const making = this.#making;
-		const plan = planFor(this.#chain.head, this.#records.latest, this.#wantsRefresh);
+		const plan = this.#planned();
 		if (making !== undefined) {
 			if (plan !== undefined && isSamePlan(plan, making.plan)) return;
 			if (making.isUnderWay && nowMs < this.#changedMs + GRACE_MS) return;
@@ -347,6 +374,7 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, Commitments, 
 	}
 
 	#make(plan: KeyPlan, out: Out, nowMs: number): void {
+		if (!plan.passesOn && !this.#mayMakeNewKey(plan, out, nowMs)) return;
 		this.#endMaking();
 		this.#making = new Making({
 			self: this.#self,
@@ -358,40 +386,58 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, Commitments, 
 			records: this.#records,
 			isLinked: (peer) => this.#linked.has(peer),
 		});
-		// The seed is safe before anybody sees what was made with it.
-		this.#records.saveSecrets(out);
 		this.#making.start(out, nowMs);
 		out.timer(TICK, BUSY_MS);
 	}
 
-	#verified(certified: CertifiedEpoch, sinceMs: number): KnownEpoch | undefined {
-		const charter = this.#chain.at(certified.record.plan.charterVersion);
-		return charter && verifyEpoch(this.#chain.federationId, charter, certified, sinceMs);
+	/** Whether the charter orders a new key, or no key exists that could be reshared. If that is unknown, asks. */
+	#mayMakeNewKey({ generation }: KeyPlan, out: Out, nowMs: number): boolean {
+		const { latest } = this.#records;
+		if (latest !== undefined && generation > latest.generation) return true;
+		const knowsNoLater = (peer: PeerId) => {
+			const known = this.#statuses.get(peer)?.latest;
+			return (
+				peer === this.#self.peer || known === null || (known !== undefined && !isLater(known, latest?.keyset))
+			);
+		};
+		if (hasMissedNoKey(this.#chain, latest, knowsNoLater)) return true;
+		if (nowMs - this.#askedMs >= ASK_AGAIN_MS) {
+			this.#askedMs = nowMs;
+			const unheard = this.#linkedMembers().filter((peer) => !knowsNoLater(peer));
+			out.sendAll(unheard, { ...this.#status(), asks: true });
+		}
+		return false;
 	}
 
-	/** Goes over to a later epoch. @returns false for one that was not decided */
-	#learn(certified: CertifiedEpoch, out: Out): boolean {
-		if (!isLater(certified.record.plan, this.#records.latest?.keyset)) {
-			if (this.#making?.outcome !== undefined) this.#endMaking();
-			return true;
-		}
-		const epoch = this.#verified(certified, this.#unixMs());
-		if (epoch === undefined) return false;
-		const { record } = certified;
+	/** Adopts the epoch that this member helped to make, once it is decided and verified. */
+	#conclude(out: Out): void {
+		const certified = this.#making?.outcome;
+		if (certified === undefined) return;
+		const { previous } = certified.record.plan;
+		const before = previous === null ? undefined : this.#records.epoch(previous)?.certified;
+		// The same checks as for any other epoch; the dealings are known to it as verified.
+		const message: EpochMessage = { kind: "epoch", certified, previous: before, dealings: [] };
+		this.#adopt(this.#catchUp.receive(this.#self.peer, message, out), out);
+	}
+
+	#adopt(verified: EvidencedEpoch | undefined, out: Out): void {
+		if (verified === undefined) return;
+		const epoch = { ...verified.epoch, sinceMs: this.#unixMs() };
+		const { record } = epoch.certified;
 		const making = this.#making;
 		const isMade = making !== undefined && isSamePlan(record.plan, making.plan);
+		const isRoutine = isMade && !making.isRequested && this.#records.request.sinceMs === undefined;
 		const share = isMade ? making.shareOf(record) : this.#records.shareFromVotes(epoch);
-		this.#records.adopt(epoch, out);
-		this.#ready.clear();
-		this.#help.clear();
-		this.#repair = undefined;
-		this.#wantsRefresh = false;
+		this.#records.adopt({ ...verified, epoch }, out);
+		this.#catchUp.adopted(epoch);
+		const awaited = epoch.keyset.holders.filter((peer) => peer !== this.#self.peer && !this.#isReady(peer));
+		this.#repairs.begin(epoch, awaited, isRoutine, out);
+		this.#joinsRenewal = false;
 		this.#endMaking();
 		if (share === undefined) out.output({ kind: "key", key: this.current as CurrentKey });
 		this.#takeShare(epoch, share, out);
 		out.sendAll(this.#draw(), this.#status());
 		out.timer(TICK, BUSY_MS);
-		return true;
 	}
 
 	#endMaking(): void {
@@ -400,9 +446,12 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, Commitments, 
 	}
 
 	#takeShare(epoch: KnownEpoch, values: SecretValues | undefined, out: Out): void {
-		if (values === undefined) return;
+		if (values === undefined) {
+			this.#records.dropShare(out);
+			return;
+		}
 		this.#records.takeShare(epoch, values, out);
-		this.#repair = undefined;
+		this.#repairs.endOwn();
 		out.output({ kind: "key", key: this.current as CurrentKey });
 		out.sendAll(
 			epoch.keyset.holders.filter((peer) => this.#linked.has(peer)),
@@ -410,25 +459,33 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, Commitments, 
 		);
 	}
 
-	#repairShare(out: Out, nowMs: number): void {
-		const latest = this.#records.latest;
-		const isMissing = latest !== undefined && this.current?.share === undefined;
-		if (!isMissing || indexOf(latest.keyset, this.#self.peer) === 0) {
-			this.#repair = undefined;
-			return;
-		}
-		if (this.#repair?.isOf(latest) !== true)
-			this.#repair = new ShareRepair(latest, this.#self.peer, this.#random);
-		const ready = [...this.#ready].filter((peer) => this.#linked.has(peer));
-		this.#repair.tick(ready, out, nowMs);
+	#repair(out: Out, nowMs: number): void {
+		out.sendAll(this.#repairs.tick(this.#linkedMembers(), out, nowMs), this.#status());
 	}
 
-	#status(): KeyMessage {
-		const { keyset, share } = this.current ?? {};
+	#isMember(peer: PeerId): boolean {
+		return memberOf(this.#chain.head, peer) !== undefined;
+	}
+
+	#linkedMembers(): PeerId[] {
+		return this.#chain.head.members.map(({ peer }) => peer).filter((peer) => this.#linked.has(peer));
+	}
+
+	/** Whether a member is known to have its share of the latest epoch. */
+	#isReady(peer: PeerId): boolean {
+		if (peer === this.#self.peer) return this.current?.share !== undefined;
+		const { latest, hasShare } = this.#statuses.get(peer) ?? {};
+		const own = this.#records.latest;
+		return hasShare === true && latest != null && own !== undefined && equalBytes(latest.hash, own.hash);
+	}
+
+	#status(): StatusMessage {
+		const { latest } = this.#records;
+		const { charterVersion, epoch } = latest?.keyset ?? { charterVersion: 0, epoch: 0 };
 		return {
 			kind: "status",
-			latest: keyset === undefined ? null : { charterVersion: keyset.charterVersion, epoch: keyset.epoch },
-			hasShare: share !== undefined,
+			latest: latest === undefined ? null : { charterVersion, epoch, hash: latest.hash },
+			hasShare: this.current?.share !== undefined,
 			held: this.#making?.dealings.report(),
 		};
 	}

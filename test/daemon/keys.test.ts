@@ -34,6 +34,14 @@ function untilKey(what: string, wanted: (key: Key) => boolean, nodes: readonly F
 
 const keys = (node: FleetNode, ...args: string[]) => runCli(["--data-dir", node.directory, "keys", ...args]);
 
+/** Approves the repair of a member's share at each of these nodes, once it waits there. */
+async function approveRepair(holder: FleetNode, approvers: readonly FleetNode[]): Promise<void> {
+	for (const node of approvers) {
+		await node.until("the request for a repair", async () => (await node.call("keys.show", {})).repairs[0]);
+		await node.call("keys.approve", { member: holder.organization });
+	}
+}
+
 /** One after another the tests go through the life of one key. */
 describe("a federation's key", () => {
 	it("is made when its members are there", { timeout: TEST_MS }, async () => {
@@ -43,16 +51,27 @@ describe("a federation's key", () => {
 		expect((await keys(fleet.node(0), "show")).stdout).toContain("3 of 5 holders can use it");
 	});
 
-	it("stays the same when its shares are renewed without a member that is down", {
+	it("stays the same when its shares are renewed, at a request that outlives a crash", {
 		timeout: TEST_MS,
 	}, async () => {
-		const before = (await show(fleet.node(1)))?.epoch ?? 0;
+		const asker = fleet.node(1);
+		const before = (await show(asker))?.epoch ?? 0;
 		const isRenewed = ({ epoch }: Key) => epoch > before;
-		await fleet.node(4).kill();
-		expect((await keys(fleet.node(1), "refresh")).stdout).toContain("being renewed");
+		// Three of five are no quorum.
+		await Promise.all([fleet.node(3).kill(), fleet.node(4).kill()]);
+		expect((await keys(asker, "refresh")).stdout).toContain("being renewed");
+		await asker.kill();
+		await asker.start();
+		expect((await asker.call("keys.show", {})).renewal).toMatchObject({ reason: "requested" });
+		await fleet.node(3).start();
 		for (const key of await untilKey("new shares", isRenewed, fleet.nodes.slice(0, 4)))
 			expect(key).toMatchObject({ publicKeys });
+		await asker.until(
+			"the request's end",
+			async () => (await asker.call("keys.show", {})).renewal === null || undefined,
+		);
 		await fleet.node(4).start();
+		await approveRepair(fleet.node(4), fleet.nodes.slice(0, 3));
 		await untilKey("new shares", isRenewed);
 	});
 
@@ -71,13 +90,42 @@ describe("a federation's key", () => {
 			expect(key).toMatchObject({ publicKeys });
 	});
 
-	it("gives a member its share back that lost the disk with it", { timeout: TEST_MS }, async () => {
+	it("gives a member its lost share back once t organizations approve", { timeout: TEST_MS }, async () => {
 		const loser = fleet.node(3);
 		await loser.stop();
 		await rm(join(loser.directory, "keys"), { recursive: true });
 		await loser.start();
+		const approver = fleet.node(0);
+		await approveRepair(loser, [fleet.node(1)]);
+		await approver.until("the request", async () => (await approver.call("keys.show", {})).repairs[0]);
+		expect((await keys(approver, "approve", loser.organization)).stdout).toContain("Approved");
 		const [key] = await untilKey("its share", () => true, [loser]);
 		expect(key).toMatchObject({ threshold: 2, publicKeys });
 		expect((await keys(loser, "recover")).stdout).toContain("nothing is to be recovered");
+		const { entries } = await approver.call("audit.entries", { from: 0, limit: 100, types: ["key.repair"] });
+		expect(entries.slice(-2)).toMatchObject([
+			{ facts: { step: "requested", epoch: key?.epoch } },
+			{ facts: { step: "approved", epoch: key?.epoch }, actor: expect.any(String) },
+		]);
+		await expect(approver.call("keys.approve", { member: loser.organization })).rejects.toMatchObject({
+			code: "keys.no_repair",
+		});
+	});
+
+	it("is reshared without a member that is expelled after a break-in", { timeout: TEST_MS }, async () => {
+		const [stolen, others] = [fleet.node(4), fleet.nodes.slice(0, 4)];
+		const expelled = { peer: stolen.organization, reason: "break-in" };
+		const { requestId } = await fleet.node(0).call("federation.expel", expelled);
+		for (const node of others.slice(1)) {
+			await node.until("the request", async () =>
+				(await node.call("federation.pending", {})).pending.find((one) => one.requestId === requestId),
+			);
+			await node.call("federation.approve", { requestId });
+		}
+		for (const key of await untilKey("shares of four", ({ holders }) => holders.length === 4, others)) {
+			expect(key).toMatchObject({ publicKeys });
+			expect(key.holders.map(({ organization }) => organization)).not.toContain(stolen.organization);
+		}
+		expect((await fleet.node(0).call("keys.show", {})).renewal).toBeNull();
 	});
 });

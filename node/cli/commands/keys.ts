@@ -1,5 +1,6 @@
 /** `althing keys ...` */
 import type { Command } from "commander";
+import { RENEWAL_REASONS } from "../../keys/renewalText.ts";
 import type { KeyStatus } from "../../rpc/services.ts";
 import { parseInteger } from "../arguments.ts";
 import type { Output } from "../output.ts";
@@ -19,13 +20,14 @@ export function registerKeys(program: Command, bind: Bind): void {
 	);
 
 	bind(
-		keys.command("refresh").description("have all holders' shares renewed; the key stays the same"),
+		keys.command("refresh").description("request a renewal of all shares; the key stays the same"),
 		async ({ client, out }) => {
 			const status = await (await client()).call("keys.refresh", {});
-			out.result(
-				status,
-				({ key }) =>
-					`All shares are being renewed. Epoch ${(key?.epoch ?? 0) + 1} replaces ${key?.epoch ?? 0} as soon as enough members have theirs.`,
+			out.result(status, () =>
+				[
+					"The request is recorded. All shares are being renewed as soon as enough holders are connected; `althing keys show` lists the request until then.",
+					"A renewal does not lock out a thief who has a member's identity key. After a break-in, expel that member (docs/keys.md).",
+				].join("\n"),
 			);
 		},
 	);
@@ -44,20 +46,38 @@ export function registerKeys(program: Command, bind: Bind): void {
 	);
 
 	bind(
-		keys.command("recover").description("get this node's lost share back from the other holders"),
+		keys.command("recover").description("ask the other holders for this node's lost share"),
 		async ({ client, out }) => {
 			const status = await (await client()).call("keys.recover", {});
 			const has = status.key?.holders.some(({ self, ready }) => self && ready);
 			out.result(status, () =>
 				has
 					? "This node has its share; nothing is to be recovered."
-					: `Asked the other holders; ${status.key?.threshold} of them must be connected. \`althing keys show\` tells when the share is back.`,
+					: `Asked the other holders; ${status.key?.threshold} of them must be connected, and may have to run \`althing keys approve\`. \`althing keys show\` reports when the share is back.`,
+			);
+		},
+	);
+
+	bind(
+		keys
+			.command("approve <member>")
+			.description("approve the repair of a member's share; first confirm with its operator that it asked"),
+		async ({ client, out }, [member = ""]) => {
+			const status = await (await client()).call("keys.approve", { member });
+			out.result(
+				status,
+				({ key }) =>
+					`Approved for 24 hours, or until the member has its share. The repair needs ${key?.threshold} holders.`,
 			);
 		},
 	);
 }
 
-function keysText({ key, making, convicted }: KeyStatus, out: Output): string {
+function renewalText({ reason, since, overdue }: NonNullable<KeyStatus["renewal"]>): string {
+	return `${overdue ? "OVERDUE" : "pending"}: ${RENEWAL_REASONS[reason]} (${timeText(since)})`;
+}
+
+function keysText({ key, making, renewal, repairs, conflict, convicted }: KeyStatus, out: Output): string {
 	const next = making === null ? undefined : `epoch ${making.epoch}${making.newKey ? ", a new key" : ""}`;
 	const parts: string[] = [];
 	if (key === null) {
@@ -77,6 +97,7 @@ function keysText({ key, making, convicted }: KeyStatus, out: Output): string {
 				["key for signing", publicKeys.signing],
 				["key for sealing", publicKeys.sealing],
 				["being made", next],
+				["renewal", renewal === null ? undefined : renewalText(renewal)],
 			]),
 			table(
 				["HOLDER", "PEER", "HAS ITS SHARE"],
@@ -90,6 +111,12 @@ function keysText({ key, making, convicted }: KeyStatus, out: Output): string {
 			),
 		);
 	}
+	if (repairs.length > 0)
+		parts.push(
+			`Repairs that wait for \`althing keys approve\`:\n${repairs.map(({ organization, peer, since }) => `${printable(organization)} (${peer}) since ${timeText(since)}`).join("\n")}`,
+		);
+	if (conflict !== null)
+		parts.push(`This node refuses epoch ${conflict.epoch}, which a quorum signed: ${conflict.reason}.`);
 	if (convicted.length > 0)
 		parts.push(
 			`Proven to have broken the key's protocol:\n${convicted.map(({ organization, what }) => `${printable(organization)} ${what}`).join("\n")}`,

@@ -108,6 +108,21 @@ export const RULES = {
 		summary: "The federation's key was not refreshed for a year.",
 		remedy: "Run `althing keys refresh`.",
 	},
+	"key.renewal_overdue": {
+		severity: "critical",
+		summary: "A renewal of the key's shares is overdue, so the old shares are still valid.",
+		remedy: "`althing keys show` says why it is due, and `althing peers` who is away.",
+	},
+	"key.repair_waiting": {
+		severity: "warning",
+		summary: "A member asks for a repair of its share of the key.",
+		remedy: "Confirm with its operator that its node was not broken into, then run `althing keys approve`.",
+	},
+	"key.conflict": {
+		severity: "critical",
+		summary: "A quorum signed an epoch of the key that this node refuses.",
+		remedy: "Seal nothing more. Compare `althing keys show` with the other members.",
+	},
 	"privacy.violated": {
 		severity: "critical",
 		summary: "An audit or the ledger contradicts a privacy guarantee.",

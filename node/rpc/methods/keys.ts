@@ -17,7 +17,7 @@ export const keyMethods = [
 	}),
 	defineMethod({
 		name: "keys.refresh",
-		summary: "Have all holders' shares renewed; the key stays the same",
+		summary: "Request a renewal of all shares; the key stays the same",
 		roles: ["privacy_officer"],
 		params: nothing,
 		result: keyView,
@@ -35,11 +35,20 @@ export const keyMethods = [
 	}),
 	defineMethod({
 		name: "keys.recover",
-		summary: "Get this node's lost share back from the other holders, now",
+		summary: "Ask the other holders for this node's lost share now; they may have to approve",
 		roles: ["privacy_officer"],
 		params: nothing,
 		result: keyView,
 		errors: ["federation.none", "keys.none"],
 		handler: (context) => context.services.keys.recover(context),
+	}),
+	defineMethod({
+		name: "keys.approve",
+		summary: "Approve the repair of a member's share, named by organization or peer id",
+		roles: ["privacy_officer"],
+		params: z.strictObject({ member: z.string().min(1).max(200) }),
+		result: keyView,
+		errors: ["federation.none", "keys.no_repair"],
+		handler: (context, params) => context.services.keys.approve(params, context),
 	}),
 ] as const;

@@ -20,7 +20,7 @@ export const answerSchema = z.discriminatedUnion("kind", [
 /** A holder's part. It is signed, so that a wrong one proves itself. */
 export type Answer = z.infer<typeof answerSchema>;
 
-const keyRequestMessageSchema = z.discriminatedUnion("kind", [
+export const keyRequestMessageSchema = z.discriminatedUnion("kind", [
 	/** Repeated until it is answered. */
 	z.strictObject({ kind: z.literal("ask"), epoch: z.int().min(0), attempt, use: keyUseSchema }),
 	/** A holder agrees to sign, and tells its nonces' commitments. */

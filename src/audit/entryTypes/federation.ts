@@ -32,6 +32,9 @@ export const federationEntries = {
 		.describe(
 			"The federation's key was made, refreshed or reshared, or this node's share recovered or destroyed.",
 		),
+	"key.repair": z
+		.object({ step: z.enum(["requested", "approved"]), peer: label, epoch: count })
+		.describe("A member asked for a repair of its share that needs approval, or a person approved it."),
 	"key.used": z
 		.object({ use: z.enum(["signature", "opening"]), request: label, asker: label })
 		.describe("This node lends its share of the key."),

@@ -19,9 +19,14 @@ const status = (ready: readonly boolean[], more: Partial<KeyStatus> = {}): KeySt
 		refreshAt: "2030-01-31T00:00:00Z",
 	},
 	making: null,
+	renewal: null,
+	repairs: [],
+	conflict: null,
 	convicted: [],
 	...more,
 });
+
+const requested = { reason: "requested", since: "2030-01-02T00:00:00Z" } as const;
 
 it.each([
 	["enough holders are ready", status([true, true, false]), ["ok"], /2 of 3 holders/],
@@ -32,6 +37,30 @@ it.each([
 		status([], { key: null, making: { epoch: 1, newKey: true, threshold: 2 } }),
 		["warning"],
 		/not made/,
+	],
+	[
+		"a refresh is pending",
+		status([true, true], { renewal: { ...requested, overdue: false } }),
+		["ok"],
+		/epoch 3/,
+	],
+	[
+		"a refresh is overdue",
+		status([true, true], { renewal: { ...requested, overdue: true } }),
+		["ok", "warning"],
+		/overdue: a refresh was requested/,
+	],
+	[
+		"a repair waits",
+		status([true, true], { repairs: [{ peer: "p2", organization: "Clinic 2", since: requested.since }] }),
+		["ok", "warning"],
+		/Clinic 2 asks for a repair/,
+	],
+	[
+		"an epoch is refused",
+		status([true, true], { conflict: { epoch: 4, reason: "it changes the public key" } }),
+		["ok", "failed"],
+		/refuses epoch 4.*changes the public key/,
 	],
 	[
 		"somebody cheated",

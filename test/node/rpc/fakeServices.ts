@@ -64,6 +64,9 @@ const keys: KeyStatus = {
 		refreshAt: at,
 	},
 	making: null,
+	renewal: null,
+	repairs: [],
+	conflict: null,
 	convicted: [],
 };
 
@@ -562,6 +565,7 @@ export function fakeServices(): Fakes {
 			refresh: async () => keys,
 			reshare: async () => ({ requestId: "request-3" }),
 			recover: async () => keys,
+			approve: async () => keys,
 		},
 		openings: {
 			request: () => ownOpening,

@@ -44,6 +44,7 @@ test("whatever happens, members end with one key and their shares of it", { time
 			}
 			if (away !== undefined) federation.restart(away);
 			simulation.run({ untilMs: simulation.nowMs + 90_000 });
+			for (const index of federation.running) federation.approve(index);
 			federation.run();
 			expect(federation.common.charterVersion).toBeGreaterThan(0);
 			expect(federation.common.holders).toEqual(federation.chain.electorate.members);

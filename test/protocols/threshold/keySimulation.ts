@@ -2,8 +2,8 @@
 import { toHex } from "../../../crypto/encoding.ts";
 import type { PeerId, SigningKey } from "../../../crypto/identity.ts";
 import { randomBytes } from "../../../crypto/random.ts";
-import { combineCommitments, combineValues } from "../../../crypto/threshold/dealing.ts";
-import { type Commitments, GROUPS, PURPOSES, publicKey } from "../../../crypto/threshold/keyset.ts";
+import { combineValues } from "../../../crypto/threshold/dealing.ts";
+import { GROUPS, PURPOSES, publicKey } from "../../../crypto/threshold/keyset.ts";
 import { weightsAt } from "../../../crypto/threshold/polynomial.ts";
 import { type Change, signChangeRequest } from "../../../protocols/federation/charter/changeRequest.ts";
 import { CharterChain, issueTicket, rulesSchema } from "../../../protocols/federation/index.ts";
@@ -15,6 +15,8 @@ import {
 	type KeyMessage,
 	type KeyOutput,
 	type KeyTask,
+	type KeyTaskResult,
+	runKeyTask,
 	ThresholdKeys,
 } from "../../../protocols/threshold/index.ts";
 import { MachineSimulation } from "../../../testnet/simulate/machines.ts";
@@ -24,17 +26,30 @@ import { declarationOf, seededRandomForTests } from "../federation/simulation.ts
 
 const START = Date.parse("2030-01-01T00:00:00Z");
 
+/** Runs a task without pauses. */
+export function resultOf(task: KeyTask): KeyTaskResult {
+	const steps = runKeyTask(task);
+	for (;;) {
+		const { done, value } = steps.next();
+		if (done === true) return value;
+	}
+}
+
 export class KeySimulation {
 	readonly keys: readonly SigningKey[];
-	readonly simulation: MachineSimulation<KeyMessage, KeyTask, Commitments, KeyOutput>;
+	readonly simulation: MachineSimulation<KeyMessage, KeyTask, KeyTaskResult, KeyOutput>;
 	readonly machines = new Map<PeerId, ThresholdKeys>();
 	chain: CharterChain;
 	/** Time that has gone by without anything happening. */
 	passedMs = 0;
 	readonly #seed: number;
+	readonly #disks: readonly (readonly Uint8Array[])[];
 	#lives = 0;
 
-	/** @param settings.joined members at the start; the other keys may join later */
+	/**
+	 * @param settings.joined members at the start; the other keys may join later
+	 * @param settings.disks the records that each member starts with, from another simulation with these members
+	 */
 	constructor(
 		settings: {
 			readonly members?: number;
@@ -42,10 +57,12 @@ export class KeySimulation {
 			readonly seed?: number;
 			readonly lossProbability?: number;
 			readonly rules?: object;
+			readonly disks?: readonly (readonly Uint8Array[])[];
 		} = {},
 	) {
 		const { members = 5, joined = members, seed = 1, lossProbability = 0, rules = {} } = settings;
 		this.#seed = seed;
+		this.#disks = settings.disks ?? [];
 		this.keys = keysForTests(members, seed);
 		const [founder] = this.keys as [SigningKey];
 		this.chain = CharterChain.found(founder, {
@@ -65,13 +82,7 @@ export class KeySimulation {
 			lossProbability,
 			encode: encodeKeyMessage,
 			decode: decodeKeyMessage,
-			runTask: ({ dealings, weights }) => {
-				const steps = combineCommitments(dealings, weights);
-				for (;;) {
-					const { done, value } = steps.next();
-					if (done === true) return value;
-				}
-			},
+			runTask: resultOf,
 		});
 		for (const index of this.keys.keys()) if (index < joined) this.add(index);
 	}
@@ -94,17 +105,22 @@ export class KeySimulation {
 				chain: this.chain,
 				promises: records.filter((record) => !isSecret(record)),
 				secrets: records.findLast(isSecret),
-				random: seededRandomForTests(`${this.#seed}/${index}/${this.#lives++}`),
+				random: seededRandomForTests(`${this.#seed}/${index}/${this.#lives++}/${this.#disks.length}`),
 				unixMs: () => START + this.passedMs + Math.floor(this.simulation.nowMs),
 			});
 			this.machines.set(peer, machine);
 			return machine;
 		};
-		if (this.machines.has(peer)) this.simulation.restart(peer, (written) => build(durable ?? written));
-		else this.simulation.add(peer, build([]));
+		if (this.machines.has(peer)) this.simulation.restart(peer, () => build(durable ?? this.disk(index)));
+		else this.simulation.add(peer, build(this.#disks[index] ?? []));
 		this.simulation.at(this.simulation.nowMs + 1, () => {
 			for (const other of this.running) if (other !== index) this.#link(index, other, true);
 		});
+	}
+
+	/** Every record that a member has written. */
+	disk(index: number): Uint8Array[] {
+		return [...(this.#disks[index] ?? []), ...this.simulation.durable(this.peer(index))];
 	}
 
 	crash(index: number): void {
@@ -135,6 +151,45 @@ export class KeySimulation {
 		this.change({ by: index, change: { kind: "leave", joinedVersion: joinedVersion as number } });
 	}
 
+	expel(index: number): void {
+		const peer = this.peer(index);
+		const joinedVersion = this.chain.head.members.find((member) => member.peer === peer)
+			?.joinedVersion as number;
+		const by = this.running.find((other) => other !== index) as number;
+		this.change({ by, change: { kind: "expel", peer, joinedVersion, reason: "break-in" } });
+	}
+
+	/** Lets time pass, also where nothing is due. */
+	wait(ms: number): void {
+		const untilMs = this.simulation.nowMs + ms;
+		this.simulation.at(untilMs, () => undefined);
+		this.simulation.run({ untilMs });
+	}
+
+	/** Restarts a member without its secrets. */
+	loseShare(index: number): void {
+		const records = this.disk(index);
+		this.crash(index);
+		this.add(
+			index,
+			records.filter((record) => decodeKeyPromise(record).kind !== "secrets"),
+		);
+	}
+
+	/** The running members at which a repair of this holder's share waits for approval. */
+	waitingAt(holder: number): number[] {
+		return this.running.filter((index) =>
+			this.machine(index).view.waitingRepairs.some(({ peer }) => peer === this.peer(holder)),
+		);
+	}
+
+	/** Approves the repair of a holder's share, by default at every member where it waits after a second. */
+	approve(holder: number, approvers?: readonly number[]): void {
+		if (approvers === undefined) this.wait(1000);
+		for (const index of approvers ?? this.waitingAt(holder))
+			this.simulation.perform(this.peer(index), this.machine(index).approveRepair(this.peer(holder)));
+	}
+
 	/** Asks for new shares in a member's name. */
 	refresh(index: number): void {
 		const { simulation } = this;
@@ -142,9 +197,9 @@ export class KeySimulation {
 	}
 
 	/** Starts a member that wrote all this and then crashed; what it had not written is lost. */
-	restart(index: number, records = this.simulation.durable(this.peer(index)).length): void {
+	restart(index: number, records = this.disk(index).length): void {
 		if (this.running.includes(index)) this.crash(index);
-		this.add(index, this.simulation.durable(this.peer(index)).slice(0, records));
+		this.add(index, this.disk(index).slice(0, records));
 	}
 
 	/** Whom the others have proven guilty, and of what. */
@@ -242,4 +297,23 @@ export class KeySimulation {
 		);
 		this.chain = this.chain.extend(decided(this.chain, this.chain.next(requests, at), this.keys));
 	}
+}
+
+const firstEpochs = new Map<string, Uint8Array[][]>();
+
+/** A federation whose members have just restarted with their shares of epoch 1, which is made once for each setting. */
+export function withKey(
+	settings: { readonly members?: number; readonly joined?: number; readonly rules?: object } = {},
+): KeySimulation {
+	const name = JSON.stringify(settings);
+	if (!firstEpochs.has(name)) {
+		const first = new KeySimulation(settings);
+		first.run();
+		first.wait(1000);
+		firstEpochs.set(
+			name,
+			first.running.map((index) => first.disk(index)),
+		);
+	}
+	return new KeySimulation({ ...settings, disks: firstEpochs.get(name) ?? [] });
 }

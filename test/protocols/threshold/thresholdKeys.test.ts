@@ -309,12 +309,8 @@ describe("a member that sends garbage", () => {
 			federation.refresh(0);
 			federation.run(epoch);
 		}
-		const records = federation.simulation.durable(federation.peer(5));
-		federation.crash(5);
-		federation.add(
-			5,
-			records.filter((record) => decodeKeyPromise(record).kind !== "secrets"),
-		);
+		federation.loseShare(5);
+		federation.approve(5);
 		federation.run(3, 600_000);
 		expect(federation.common.epoch).toBe(3);
 		const blamed = federation.running
@@ -339,6 +335,9 @@ describe("a crash", () => {
 			until: () => simulation.durable(federation.peer(member)).length >= before + records,
 		});
 		federation.restart(member, before + records);
+		// After a requested refresh, a member that lost its values needs approval.
+		federation.wait(5000);
+		federation.approve(member);
 		federation.run(epoch);
 		return federation;
 	}
@@ -347,9 +346,14 @@ describe("a crash", () => {
 		test(`at any write leaves a member able to go on, in epoch ${epoch}`, () => {
 			const whole = new KeySimulation({ seed: 2 });
 			whole.run(1);
-			const writes = whole.simulation.durable(whole.peer(3)).length;
+			// Permits come last, and change nothing for the member itself.
+			const writes =
+				whole.simulation
+					.durable(whole.peer(3))
+					.findLastIndex((record) => decodeKeyPromise(record).kind !== "permits") + 1;
+			// A refresh takes one more epoch where the member that crashed lacks the dealing of the one that asked.
 			for (let records = 1; records <= writes; records++)
-				expect(interrupted(2, 3, records, epoch).common.epoch).toBe(epoch);
+				expect(interrupted(2, 3, records, epoch).common.epoch).toBeOneOf(epoch === 1 ? [1] : [2, 3]);
 		});
 
 	test("of everybody in the middle of a decision loses nothing", () => {
@@ -368,20 +372,14 @@ describe("a crash", () => {
 });
 
 describe("a lost share", () => {
-	function withoutShare(federation: KeySimulation, index: number): void {
-		const records = federation.simulation.durable(federation.peer(index));
-		const promises = records.filter((record) => decodeKeyPromise(record).kind !== "secrets");
-		federation.crash(index);
-		federation.add(index, promises);
-	}
-
 	test("comes back although a helper keeps its pieces to itself", () => {
 		const federation = new KeySimulation({ members: 7, rules: { thresholdKey: { threshold: 5 } } });
 		federation.run();
 		federation.simulation.intercept(({ from, message }) =>
 			from === federation.peer(1) && message.kind === "piece" ? [] : undefined,
 		);
-		withoutShare(federation, 6);
+		federation.loseShare(6);
+		federation.approve(6);
 		federation.run(1, 600_000);
 		expect(federation.common.epoch).toBe(1);
 	});
@@ -393,7 +391,7 @@ describe("a lost share", () => {
 			simulation.durable(federation.peer(2)).some((record) => decodeKeyPromise(record).kind === "dealt");
 		simulation.run({ untilMs: 60_000, until: hasDealt });
 		simulation.run({ untilMs: simulation.nowMs + 20 });
-		withoutShare(federation, 2);
+		federation.loseShare(2);
 		federation.run();
 		expect(federation.common.epoch).toBe(1);
 		expect(federation.convicted(0)).toEqual([]);
@@ -403,8 +401,9 @@ describe("a lost share", () => {
 		const federation = new KeySimulation();
 		federation.run();
 		const share = federation.key(2)?.share;
-		withoutShare(federation, 2);
+		federation.loseShare(2);
 		expect(federation.key(2)?.share).toBeUndefined();
+		federation.approve(2);
 		federation.run();
 		expect(federation.key(2)?.share).toEqual(share);
 	});
@@ -424,7 +423,8 @@ describe("a lost share", () => {
 				return [{ ...envelope, message: { ...message, sum: { ...message.sum, sealing: one } } }];
 			return undefined;
 		});
-		withoutShare(federation, 6);
+		federation.loseShare(6);
+		federation.approve(6);
 		federation.run(1, 600_000);
 		expect(federation.key(6)?.share).toEqual(share);
 		const named = federation.running.flatMap((index) => federation.simulation.faults(federation.peer(index)));

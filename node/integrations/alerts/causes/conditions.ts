@@ -89,6 +89,24 @@ async function federation(rpc: Rpc): Promise<Condition[]> {
 	return found;
 }
 
+async function key(rpc: Rpc): Promise<Condition[]> {
+	const status = await rpc.call("keys.show", {}).catch(unlessAlone);
+	if (status === undefined) return [];
+	const found = status.repairs.map(
+		({ peer, organization: subject }): Condition => ({
+			rule: "key.repair_waiting",
+			key: peer,
+			subject,
+			labels: { peer },
+			// Other holders may repair the share without approval.
+			forMs: MINUTE_MS,
+		}),
+	);
+	if (status.renewal?.overdue) found.push({ rule: "key.renewal_overdue", key: "" });
+	if (status.conflict !== null) found.push({ rule: "key.conflict", key: "" });
+	return found;
+}
+
 async function machine(rpc: Rpc): Promise<Condition[]> {
 	const { disk, clock } = await rpc.call("node.resources", {});
 	const found: Condition[] = [];
@@ -146,6 +164,7 @@ export const SOURCES: Readonly<Record<string, Source>> = {
 	decisions: { read: decisions, warmUpMs, busyMs: 0, idleMs: MINUTE_MS },
 	jobs: { read: jobs, warmUpMs, busyMs: MINUTE_MS, idleMs: 10 * MINUTE_MS },
 	federation: { read: federation, busyMs: 0, idleMs: MINUTE_MS },
+	key: { read: key, warmUpMs, busyMs: 0, idleMs: MINUTE_MS },
 	machine: { read: machine, warmUpMs, busyMs: MINUTE_MS, idleMs: MINUTE_MS },
 	compliance: { read: compliance, busyMs: MINUTE_MS, idleMs: 60 * MINUTE_MS },
 	deadlines: { read: deadlines, busyMs: MINUTE_MS, idleMs: 60 * MINUTE_MS },

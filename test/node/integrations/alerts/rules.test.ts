@@ -21,6 +21,7 @@ const due = (dueOn: string): Answers => ({
 const machine = (disk: string, clock = "ok"): Answers => ({
 	"node.resources": { disk: { state: disk }, clock: { state: clock } },
 });
+const key = (status: object): Answers => ({ "keys.show": { ...CALM["keys.show"], ...status } });
 const members = [...CALM["federation.show"].members, { peer: name, organization: name, connected: false }];
 const assessed = (drafts: readonly Draft[], expiresAt = "2031-01-01T00:00:00Z"): Answers => ({
 	"compliance.status": assess(written(changed("attestation.filed", { expiresAt }, drafts)), {
@@ -54,6 +55,9 @@ describe("a condition", () => {
 		["deadline.missed", 0, due("2030-02-28")],
 		["backup.old", 0, assessed(daysLater(8))],
 		["key.old", 0, assessed(daysLater(367))],
+		["key.renewal_overdue", 0, key({ renewal: { overdue: true } })],
+		["key.repair_waiting", 1, key({ repairs: [{ peer: name, organization: name }] })],
+		["key.conflict", 0, key({ conflict: { epoch: 2, reason: name } })],
 		["auth.burst", 0, assessed([...KEPT, draft("auth.failed", { reason: "unknown", calls: 101 })])],
 		["privacy.violated", 10, assessed(changed("observed.ledger", { differences: 1 }))],
 		[
@@ -108,6 +112,7 @@ describe("a condition", () => {
 			spent(10, { period: { endsAt: "2030-01-01" } }),
 			running(1),
 			running(2),
+			key({ renewal: { overdue: false } }),
 			due("2030-03-09"),
 			assessed(KEPT),
 		]) {

@@ -23,6 +23,7 @@ export const CALM = {
 	"inbox.list": { requests: [] },
 	"federation.show": { members: [{ peer: "self", self: true }], mayBeDown: 0 },
 	"audit.witnesses": { logs: [], required: 0 },
+	"keys.show": { renewal: null, repairs: [], conflict: null },
 	"node.resources": { disk: { state: "ok" }, clock: { state: "ok" } },
 	"compliance.status": { laws: [], integrity: { verified: true } },
 	"request.list": { requests: [] },

@@ -1,0 +1,43 @@
+/**
+ * This member's request to renew all shares. It stands until an epoch contains a dealing that this member made after
+ * the request. No other epoch is known to be fresh: it may have been dealt, or even decided, before.
+ */
+import { toHex } from "../../crypto/encoding.ts";
+import type { Out } from "./outputs.ts";
+import { encodeKeyPromise, type KeyPromise } from "./promises.ts";
+
+export class RefreshRequest {
+	#sinceMs: number | undefined;
+	/** Hex hashes of this member's dealings since its last request. */
+	readonly #dealings = new Set<string>();
+
+	/** @param promises every public record, in order */
+	constructor(promises: readonly KeyPromise[]) {
+		for (const promise of promises) this.follow(promise);
+	}
+
+	/** Unix time in ms of the oldest request that stands; undefined if none does. */
+	get sinceMs(): number | undefined {
+		return this.#sinceMs;
+	}
+
+	make(unixMs: number, out: Pick<Out, "persist">): void {
+		const promise = { kind: "refresh", requestedMs: unixMs } as const;
+		this.follow(promise);
+		out.persist(encodeKeyPromise(promise));
+	}
+
+	/** Takes note of a record that is being written, or was read at the start. */
+	follow(promise: KeyPromise): void {
+		if (promise.kind === "refresh") {
+			this.#sinceMs ??= promise.requestedMs;
+			this.#dealings.clear();
+		} else if (promise.kind === "dealt" && this.#sinceMs !== undefined) {
+			this.#dealings.add(toHex(promise.dealing));
+		} else if (promise.kind === "epoch") {
+			if (promise.certified.record.dealings.some(({ hash }) => this.#dealings.has(toHex(hash))))
+				this.#sinceMs = undefined;
+			this.#dealings.clear();
+		}
+	}
+}

@@ -1,0 +1,78 @@
+/**
+ * Whose share this member helps to repair. A repair gives a share to whoever has the holder's identity key, so it needs
+ * a person's approval, with one exception: a holder that missed a routine epoch gets the share that it would have been
+ * dealt. The exception ends once the holder reports that it has the share, and never applies after a requested renewal.
+ */
+import { equalBytes } from "../../crypto/encoding.ts";
+import type { PeerId } from "../../crypto/identity.ts";
+import type { KnownEpoch } from "./epoch.ts";
+import type { Out } from "./outputs.ts";
+import { encodeKeyPromise, type KeyPromise } from "./promises.ts";
+
+/** How long an approval lasts: t organizations must give theirs within this time. */
+export const APPROVAL_MS = 86_400_000;
+
+type Permits = Extract<KeyPromise, { kind: "permits" }>;
+type Sink = Pick<Out, "persist">;
+
+export class RepairPermits {
+	#epoch: KnownEpoch | undefined;
+	/** Holders that have not reported their share yet, and get it without approval. */
+	#automatic = new Set<PeerId>();
+	/** Holders that have not reported their share yet and need approval, in the next epoch too. */
+	#withheld = new Set<PeerId>();
+	/** Unix time in ms at which each approval ends. */
+	#approved = new Map<PeerId, number>();
+
+	/** @param promises every public record, in order */
+	constructor(latest: KnownEpoch | undefined, promises: readonly KeyPromise[]) {
+		this.#epoch = latest;
+		const stored = promises.findLast((promise) => promise.kind === "permits");
+		if (latest === undefined || stored === undefined || !equalBytes(stored.epoch, latest.hash)) return;
+		const holderAt = (index: number) => latest.keyset.holders[index - 1] as PeerId;
+		this.#automatic = new Set(stored.automatic.map(holderAt));
+		this.#withheld = new Set(stored.withheld.map(holderAt));
+		this.#approved = new Map(stored.approved.map(({ index, untilMs }) => [holderAt(index), untilMs]));
+	}
+
+	allows(holder: PeerId, unixMs: number): boolean {
+		return this.#automatic.has(holder) || unixMs < (this.#approved.get(holder) ?? Number.NEGATIVE_INFINITY);
+	}
+
+	/**
+	 * Begins an epoch; approvals for the one before end.
+	 * @param awaited the other holders that have not reported their shares
+	 * @param isRoutine this member took part in making the epoch, and knows of no request for it
+	 */
+	begin(epoch: KnownEpoch, awaited: readonly PeerId[], isRoutine: boolean, out: Sink): void {
+		this.#epoch = epoch;
+		this.#withheld = new Set(awaited.filter((holder) => !isRoutine || this.#withheld.has(holder)));
+		this.#automatic = new Set(awaited.filter((holder) => !this.#withheld.has(holder)));
+		this.#approved.clear();
+		this.#save(out);
+	}
+
+	approve(holder: PeerId, unixMs: number, out: Sink): void {
+		this.#approved.set(holder, unixMs + APPROVAL_MS);
+		this.#save(out);
+	}
+
+	/** A holder has reported its share: another copy needs another approval. */
+	delivered(holder: PeerId, out: Sink): void {
+		const removed = [this.#automatic, this.#withheld, this.#approved].map((from) => from.delete(holder));
+		if (removed.includes(true)) this.#save(out);
+	}
+
+	#save(out: Sink): void {
+		const { hash, keyset } = this.#epoch as KnownEpoch;
+		const indexOf = (holder: PeerId) => keyset.holders.indexOf(holder) + 1;
+		const permits: Permits = {
+			kind: "permits",
+			epoch: hash,
+			automatic: [...this.#automatic].map(indexOf),
+			withheld: [...this.#withheld].map(indexOf),
+			approved: [...this.#approved].map(([holder, untilMs]) => ({ index: indexOf(holder), untilMs })),
+		};
+		out.persist(encodeKeyPromise(permits));
+	}
+}

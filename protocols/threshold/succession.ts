@@ -1,0 +1,124 @@
+/** Which epochs may follow which. A certificate shows that a quorum signed an epoch, not that the epoch is valid. */
+import { equalBytes } from "../../crypto/encoding.ts";
+import type { PeerId } from "../../crypto/identity.ts";
+import { type Keyset, PURPOSES } from "../../crypto/threshold/keyset.ts";
+import type { Charter, CharterChain } from "../federation/index.ts";
+import { areSorted, type EpochRecord, isLater, type KnownEpoch, unpackCommitments } from "./epoch.ts";
+import { isSamePlan, type KeyPlan, planFor, thresholdOf } from "./plan.ts";
+
+/**
+ * Checks all of a record that needs no dealing: it names enough distinct dealers that may deal, and keeps the key.
+ * @param previous the epoch that is reshared; undefined for a new key
+ * @returns what is wrong; undefined if nothing is
+ */
+export function flawOfRecord(
+	{ plan, dealings, commitments }: EpochRecord,
+	holders: readonly PeerId[],
+	previous: Keyset | undefined,
+): string | undefined {
+	const dealers = dealings.map(({ dealer }) => dealer);
+	// With fewer, or with one twice, corrupt members could be the only dealers.
+	if (dealers.length !== (previous?.threshold ?? plan.threshold) || !areSorted(dealers))
+		return "it does not name as many distinct dealers as the threshold";
+	if (!dealers.every((dealer) => holders.includes(dealer) && (previous?.holders.includes(dealer) ?? true)))
+		return "it names a dealer that may not deal";
+	if (previous !== undefined && !isSameKey(previous, { commitments: unpackCommitments(commitments) }))
+		return "it changes the public key";
+	return undefined;
+}
+
+/**
+ * Checks that a certified epoch is the one that its charter calls for after the epoch before. In particular, nobody can
+ * have a new key made where the key could be reshared.
+ * @param previous the epoch whose hash the plan names
+ * @returns what is wrong; undefined if nothing is
+ */
+export function flawOfStep(
+	chain: CharterChain,
+	{ certified: { record }, keyset }: KnownEpoch,
+	previous: KnownEpoch | undefined,
+): string | undefined {
+	const { plan } = record;
+	const expected = planFor(chain.at(plan.charterVersion) as Charter, previous, true);
+	if (expected === undefined || !isSamePlan(expected, plan) || !isLater(plan, previous?.keyset))
+		return "the charter does not call for it";
+	return flawOfRecord(record, keyset.holders, plan.passesOn ? previous?.keyset : undefined);
+}
+
+/**
+ * Whether a holder of one epoch may adopt a later one, however many lie between: the public keys are the same, or the
+ * charter's history accounts for a new key.
+ * @param previous the epoch before `next`, where it is known
+ */
+export function keepsKey(
+	chain: CharterChain,
+	own: KnownEpoch,
+	next: KnownEpoch,
+	previous: KnownEpoch | undefined,
+): boolean {
+	if (isSameKey(own.keyset, next.keyset)) return true;
+	const ownPlan = own.certified.record.plan;
+	const until = next.keyset.charterVersion;
+	if (next.generation !== own.generation) {
+		const isOrdered = ({ rules }: Charter) => rules.thresholdKey?.generation === next.generation;
+		return next.generation > own.generation && versions(chain, 1, until).some(isOrdered);
+	}
+	// Two versions of the charter may each decide on the successor of one epoch. The later version's counts.
+	const isRival = (epoch: KnownEpoch | undefined) =>
+		epoch !== undefined && haveSameParent(epoch.certified.record.plan, ownPlan);
+	if (!ownPlan.passesOn && (isRival(next) || isRival(previous))) return true;
+	const since = isRival(next) && previous !== undefined ? previous : own;
+	const passed = versions(chain, since.keyset.charterVersion, until);
+	return passed.some((holding, i) =>
+		passed.slice(i + 1).some((later) => remaining(holding, later).length < thresholdOf(holding)),
+	);
+}
+
+/** Whether the members of a version can have held a key: it or an earlier one had the minimum cohort. */
+export function mayHaveKey(chain: CharterChain, version: number): boolean {
+	return versions(chain, 1, version).some(({ members, rules }) => members.length >= rules.minimumCohort);
+}
+
+/**
+ * Whether a member can rule out that it missed an epoch that could still be reshared. Without this check, new members
+ * that have not heard of the key yet could form a quorum and replace it.
+ * @param latest the epoch that this member knows
+ * @param knowsNoLater whether a member, this one included, has reported that it knows no later epoch
+ */
+export function hasMissedNoKey(
+	chain: CharterChain,
+	latest: KnownEpoch | undefined,
+	knowsNoLater: (peer: PeerId) => boolean,
+): boolean {
+	const { head } = chain;
+	return versions(chain, (latest?.keyset.charterVersion ?? 0) + 1, head.version - 1).every((holding) => {
+		const threshold = thresholdOf(holding);
+		const left = remaining(holding, head);
+		// Any t members include an honest one.
+		const isRuledOut = left.length < threshold || left.filter(knowsNoLater).length >= threshold;
+		return isRuledOut || !mayHaveKey(chain, holding.version);
+	});
+}
+
+function isSameKey(a: Pick<Keyset, "commitments">, b: typeof a): boolean {
+	const keyOf = (commitments: readonly Uint8Array[]) => commitments[0] ?? new Uint8Array();
+	return PURPOSES.every((purpose) =>
+		equalBytes(keyOf(a.commitments[purpose]), keyOf(b.commitments[purpose])),
+	);
+}
+
+function haveSameParent(a: KeyPlan, b: KeyPlan): boolean {
+	const parentOf = ({ previous }: KeyPlan) => previous ?? new Uint8Array();
+	return a.charterVersion !== b.charterVersion && equalBytes(parentOf(a), parentOf(b));
+}
+
+/** The charter's versions from `first` to `last`, both included. */
+function versions(chain: CharterChain, first: number, last: number): Charter[] {
+	return Array.from({ length: Math.max(0, last - first + 1) }, (_, i) => chain.at(first + i) as Charter);
+}
+
+/** The members of one version that a later one still has. */
+function remaining(earlier: Charter, later: Charter): PeerId[] {
+	const members = new Set(later.members.map(({ peer }) => peer));
+	return earlier.members.map(({ peer }) => peer).filter((peer) => members.has(peer));
+}
