@@ -208,6 +208,8 @@ describe("comparing what was sent with what was received", () => {
 	it("says that a message is unconfirmed which a restarted sender slips in before its answer", async () => {
 		const pair = await Pair.acquainted();
 		pair.start("a");
+		pair.send(0);
+		await pair.drain();
 		const asking = pair.b.reconciliation.compare();
 		pair.smuggle(1);
 		await Promise.all([asking, pair.drain()]);
