@@ -26,6 +26,7 @@ import {
 	type Ticket,
 } from "../../../protocols/federation/index.ts";
 import { federationMessageSchema } from "../../../protocols/federation/messages.ts";
+import { leadersOf } from "../../../protocols/federation/version/proposal.ts";
 import { type Envelope, MachineSimulation } from "../../../testnet/simulate/machines.ts";
 import { keysForTests } from "../../protocols/aggregation/cohortSimulation.ts";
 import { castBallot } from "../../protocols/decision/castBallots.ts";
@@ -88,7 +89,21 @@ const SIGNERS: readonly Signer<FederationMessage>[] = [
 	({ slot, value }: Ballot, key) => castBallot(key, slot, value).signature,
 ];
 
-/** A leader that changes its proposal votes for the changed one. */
+/** The third version as it follows from changed requests, which the leader signs again where they are its own. */
+function followingFrom(charter: Charter, leader: SigningKey): Charter {
+	const changes = charter.changes.map((request) =>
+		request.author === leader.peer
+			? signChangeRequest(leader, request.federationId, request.requestedAt, request.change)
+			: request,
+	);
+	try {
+		return DECIDED.successor(changes, charter.createdAt);
+	} catch {
+		return charter;
+	}
+}
+
+/** A leader that changes its proposal keeps it consistent, and votes for the changed one. */
 function amend(
 	changed: Envelope<FederationMessage>,
 	original: Envelope<FederationMessage>,
@@ -96,13 +111,19 @@ function amend(
 	const [now, before] = [changed.message, original.message];
 	if (now.kind !== "decision" || before.kind !== "decision" || !now.proposal || !before.proposal)
 		return changed;
-	const [stale, value] = [charterHash(before.proposal.charter), charterHash(now.proposal.charter)];
+	const leader = KEYS.find(({ peer }) => peer === changed.from) as SigningKey;
+	const hasSameRequests = isSame(now.proposal.charter.changes, before.proposal.charter.changes);
+	const charter = hasSameRequests ? now.proposal.charter : followingFrom(now.proposal.charter, leader);
+	const [stale, value] = [charterHash(before.proposal.charter), charterHash(charter)];
 	const statements = now.message.statements.map((signed) =>
 		"value" in signed.statement && isSame(signed.statement.value, stale)
 			? { ...signed, statement: { ...signed.statement, value } }
 			: signed,
 	);
-	return { ...changed, message: { ...now, message: { ...now.message, statements } } };
+	return {
+		...changed,
+		message: { ...now, message: { ...now.message, statements }, proposal: { ...now.proposal, charter } },
+	};
 }
 
 class Federation {
@@ -136,7 +157,7 @@ class Federation {
 	}
 
 	/** @param isReached whether a node's newest charter has every change that was asked for */
-	runUntil(isReached: (head: Charter) => boolean, earliestMs = 0): Run<FederationMessage> {
+	runUntil(isReached: (head: Charter) => boolean): Run<FederationMessage> {
 		const { simulation } = this;
 		const isDone = (index: number) => {
 			const head = this.#machine(index).chain?.head;
@@ -146,9 +167,7 @@ class Federation {
 			);
 			return head === undefined ? !isAdmitted : isReached(head);
 		};
-		const isOver = () =>
-			simulation.nowMs >= earliestMs &&
-			KEYS.every((_, index) => this.#cheaters.includes(index) || isDone(index));
+		const isOver = () => KEYS.every((_, index) => this.#cheaters.includes(index) || isDone(index));
 		return {
 			simulation,
 			members: KEYS.map(({ peer }) => peer),
@@ -235,6 +254,14 @@ function expulsion(cheaters: readonly number[]): Run<FederationMessage> {
 	return federation.runUntil((head) => memberOf(head, peerOf(cheater)) === undefined);
 }
 
+/** The leader of the next version asks for new rules, and so does an honest member later. */
+function motion(cheaters: readonly number[]): Run<FederationMessage> {
+	const federation = new Federation(DECIDED, cheaters);
+	federation.command(100, cheaters[0] as number, (machine, nowMs) => machine.changeRules(NEW_RULES, nowMs));
+	federation.command(3000, firstHonest(cheaters), (machine, nowMs) => machine.changeRules(NEW_RULES, nowMs));
+	return federation.runUntil(hasNewRules);
+}
+
 /** A candidate joins while member 3 is cut off, the rules change, and another candidate shows an expired ticket. */
 function join(cheaters: readonly number[]): Run<FederationMessage> {
 	const federation = new Federation(DECIDED, cheaters);
@@ -275,8 +302,10 @@ function upgrade(cheaters: readonly number[], voters: number): Run<FederationMes
 	);
 }
 
+const FIRST_LEADER = KEYS.findIndex(({ peer }) => peer === leadersOf(DECIDED)[0]);
 const eachOf = (indices: readonly number[]) => indices.map((index) => [index]);
 const scenarios: Scenario<FederationMessage>[] = [
+	{ name: "motion", coalitions: [[FIRST_LEADER]], guarantees: "result", start: motion },
 	{ name: "expulsion", coalitions: eachOf(MEMBERS), guarantees: "result", start: expulsion },
 	{ name: "join", coalitions: eachOf([1, 2, 3, CANDIDATE]), guarantees: "result", start: join },
 	{

@@ -141,14 +141,15 @@ function start(cheaters: readonly number[], forks: boolean): Run<WitnessMessage>
 	};
 }
 
-/** A first head may be anything. Later ones must extend it, which only heads of one real log can prove. */
+/**
+ * A first head may be anything. Later ones must extend it, which only roots of one real log can prove. An RFC 6962 root
+ * does not fix the size of its tree, so a size may be off.
+ */
 function isOneHistory(heads: readonly SignedHead[]): boolean {
 	const grows = heads.every(({ size }, at) => size > (heads[at - 1]?.size ?? 0));
-	return (
-		heads.length < 2 ||
-		(grows &&
-			[TRUNK, BRANCH].some((log) => heads.every(({ size, root }) => isSame(root, log.head(size).root))))
-	);
+	const isOf = (log: typeof TRUNK) =>
+		heads.every(({ root }) => SIZES.some((size) => isSame(root, log.head(size).root)));
+	return heads.length < 2 || (grows && [TRUNK, BRANCH].some(isOf));
 }
 
 export const target: Target<WitnessMessage> = {
