@@ -10,8 +10,17 @@ import type { Target } from "./target.ts";
 /** Deviations begin at the first or the second message of a step; later ones are mostly repetitions. */
 const OCCURRENCES = 2;
 
+/** A case with one deviation. Checking all of them would cost more than a sample's runs, so each is checked on demand. */
+export interface Candidate {
+	readonly case: Case;
+	/** Whether the deviation changes the message, and the decoder accepts the result. */
+	isPossible(): boolean;
+}
+
+type Idea = readonly [deviation: Deviation, isPossible: () => boolean];
+
 export interface Plan {
-	readonly cases: readonly Case[];
+	readonly candidates: readonly Candidate[];
 	/** Kinds and fields of the messages that cheaters sent. */
 	readonly kinds: ReadonlySet<string>;
 	readonly fields: ReadonlySet<string>;
@@ -38,7 +47,7 @@ export function planOf<Message>(
 				if (!fields.has(name)) fields.set(name, path);
 			}
 		}
-	const cases = baselines.flatMap((baseline) => {
+	const candidates = baselines.flatMap((baseline) => {
 		const { sent, forger } = baseline.adversary;
 		const early = sent.filter(({ occurrence }) => occurrence < OCCURRENCES);
 		return [...Map.groupBy(early, ({ step, occurrence }) => `${step} ${occurrence}`).values()].flatMap(
@@ -48,15 +57,18 @@ export function planOf<Message>(
 					const name = nameOf(kindOf(envelope.message), path);
 					isSignedAgain.set(name, isOwn || isSignedAgain.get(name) === true);
 				}
-				const deviations = [...behavioursAt(baseline, group), ...changesAt(baseline, group, fields)];
-				return deviations.map((deviation) => ({ ...baseline.case, deviations: [deviation] }));
+				const ideas = [...behavioursAt(baseline, group), ...changesAt(baseline, group, fields)];
+				return ideas.map(([deviation, isPossible]) => ({
+					case: { ...baseline.case, deviations: [deviation] },
+					isPossible,
+				}));
 			},
 		);
 	});
 	const unsigned = [...isSignedAgain].flatMap(([name, isSigned]) => (isSigned ? [] : [name]));
 	const opened = new Set(baselines.flatMap((baseline) => baseline.opened.map(({ what }) => what)));
 	return {
-		cases,
+		candidates,
 		kinds,
 		fields: new Set(fields.keys()),
 		unsentFields: [...catalogue.fields.keys()].filter(
@@ -100,23 +112,19 @@ function audiencesOf<Message>({ adversary }: Played<Message>, group: readonly Se
 	return (["all", "one", "most"] as const).slice(0, receivers.length > 1 ? 3 : 1);
 }
 
-function* behavioursAt<Message>(
-	baseline: Played<Message>,
-	group: readonly Sent<Message>[],
-): Iterable<Deviation> {
+function* behavioursAt<Message>(baseline: Played<Message>, group: readonly Sent<Message>[]): Iterable<Idea> {
 	const { step, occurrence } = group[0] as Sent<Message>;
 	const { known } = baseline.adversary;
 	for (const action of BEHAVIOURS) {
 		const isSubstitute = action === "replay" || action === "reflect" || action === "misdirect";
-		if (
-			isSubstitute &&
-			!group.some(({ envelope, knownCount }) => substituteFor(action, envelope, known.slice(0, knownCount)))
-		)
-			continue;
-		for (const audience of audiencesOf(baseline, group)) yield { step, occurrence, audience, action };
+		const isPossible = () =>
+			!isSubstitute ||
+			group.some(({ envelope, knownCount }) => substituteFor(action, envelope, known.slice(0, knownCount)));
+		for (const audience of audiencesOf(baseline, group))
+			yield [{ step, occurrence, audience, action }, isPossible];
 	}
 	if (baseline.run.restart !== undefined)
-		for (const action of RESTARTS) yield { step, occurrence, audience: "all", action };
+		for (const action of RESTARTS) yield [{ step, occurrence, audience: "all", action }, () => true];
 }
 
 /** @param fields of all messages, by name: an optional field that this message lacks is added from another */
@@ -124,7 +132,7 @@ function* changesAt<Message>(
 	baseline: Played<Message>,
 	group: readonly Sent<Message>[],
 	fields: ReadonlyMap<string, Path>,
-): Iterable<Deviation> {
+): Iterable<Idea> {
 	const { forger, known } = baseline.adversary;
 	const { step, occurrence, envelope } = group[0] as Sent<Message>;
 	const holders = new Map<string, { path: Path; sent: Sent<Message> }>();
@@ -135,12 +143,17 @@ function* changesAt<Message>(
 	for (const [name, path] of fields)
 		if (name.startsWith(`${kindOf(envelope.message)}.`)) note(path, group[0] as Sent<Message>);
 	const audiences = [...audiencesOf(baseline, group), "twice" as const];
-	for (const { path, sent } of holders.values()) {
-		const knownThen = known.slice(0, sent.knownCount);
+	for (const { path, sent } of holders.values())
 		for (const action of Object.keys(CHANGES)) {
-			const value = forger.valueFor(sent.envelope, path, action, knownThen);
-			if (value === undefined || forger.forge(sent.envelope, path, value, false) === undefined) continue;
-			for (const audience of audiences) yield { step, occurrence, audience, action, path };
+			let isAccepted: boolean | undefined;
+			const check = () => {
+				const value = forger.valueFor(sent.envelope, path, action, known.slice(0, sent.knownCount));
+				return value !== undefined && forger.forge(sent.envelope, path, value, false) !== undefined;
+			};
+			const isPossible = () => {
+				isAccepted ??= check();
+				return isAccepted;
+			};
+			for (const audience of audiences) yield [{ step, occurrence, audience, action, path }, isPossible];
 		}
-	}
 }
