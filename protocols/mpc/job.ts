@@ -125,7 +125,8 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 			out.fault({ peer: from, code: "mpc.stranger", message: what, proof: false });
 			return out.effects();
 		}
-		if (this.#isOver) return {};
+		// A claim to be in a stage that does not exist would be answered with questions without end.
+		if (this.#isOver || ("stage" in message && message.stage >= this.#options.stages)) return {};
 		switch (message.kind) {
 			case "ready":
 				this.#onReady(out, from, message);
@@ -498,7 +499,7 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 	}
 
 	#onOutputs(out: Collector, from: PeerId, stage: number, content: Uint8Array): void {
-		if (stage >= this.#options.stages || this.#learned.has(stage)) return;
+		if (this.#learned.has(stage)) return;
 		const disclosed = this.#disclosed.get(stage) ?? new Map<PeerId, Uint8Array>();
 		this.#disclosed.set(stage, disclosed);
 		if (!disclosed.has(from)) disclosed.set(from, content);

@@ -64,6 +64,7 @@ export const MAY_BE_OPENED = "mpc.may_be_opened";
 const GRACE_MS = 2000;
 const PATIENCE_MS = 3000;
 const PAUSE_MS = 1000;
+const UNDECIDED_MS = 3_600_000;
 
 export class Aftermath {
 	readonly #options: AftermathOptions;
@@ -129,6 +130,17 @@ export class Aftermath {
 	/** Whether a party that has found out nothing should stop as well. */
 	isGraceOver(nowMs: number): boolean {
 		return nowMs - this.#options.sinceMs > GRACE_MS;
+	}
+
+	/**
+	 * Whether this party should end the job without a decision, which is always safe. A party that has left votes no
+	 * more, and among few parties one that refuses to vote blocks every decision.
+	 */
+	isHopeless(nowMs: number): boolean {
+		if (!this.hasStopped || this.outcome !== undefined) return false;
+		const { isEnoughWithout, sinceMs } = this.#options;
+		const isIndispensable = (peer: PeerId) => !isEnoughWithout({ peer, why: "left" });
+		return [...this.left.keys()].some(isIndispensable) || nowMs - sinceMs > UNDECIDED_MS;
 	}
 
 	/** A party has stopped, and says why. @param isBehind in the round before: it may have been kept from its result */

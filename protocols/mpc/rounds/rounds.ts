@@ -189,6 +189,11 @@ export class MpcRounds
 		aftermath.tick(nowMs, this.#sink(out, latest.trial));
 		out.timer(`${AFTERMATH}/`, AFTERMATH_TICK_MS);
 		this.#settle(out, latest, aftermath, nowMs);
+		if (latest === this.#current && aftermath.isHopeless(nowMs)) {
+			const { by, code, reason } = aftermath.reason;
+			this.#say(out, latest, this.#othersIn(latest), { code, reason });
+			this.#stop(out, { by, code, reason });
+		}
 		return out.effects();
 	}
 

@@ -1,5 +1,5 @@
 /** Computations on shares in the simulator: real shares, two stages, crashes and cheats, and what must always hold. */
-import { expect } from "vitest";
+import assert from "node:assert/strict";
 import { toHex } from "../../../crypto/encoding.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { sha256 } from "../../../crypto/hash.ts";
@@ -17,11 +17,12 @@ import {
 } from "../../../protocols/mpc/index.ts";
 import type { Circuit } from "../../../src/mpc/circuit.ts";
 import { CircuitBuilder } from "../../../src/mpc/circuitBuilder.ts";
-import { PartyHost, type Turn } from "../../../src/mpc/execution/host.ts";
+import { PartyHost } from "../../../src/mpc/execution/host.ts";
 import { readResult } from "../../../src/mpc/result.ts";
 import { MachineSimulation } from "../../../testnet/simulate/machines.ts";
 import { keysForTests } from "../aggregation/cohortSimulation.ts";
 import { type OwnedTask, ownedMachine } from "../ownedMachine.ts";
+import { HostedParty, type Inputs } from "./hostedParty.ts";
 
 export interface MpcSettings {
 	readonly seed?: number;
@@ -32,6 +33,10 @@ export interface MpcSettings {
 	readonly tamper?: (options: MpcOptions, index: number) => MpcOptions;
 	/** Whether the thread that holds a party's vectors is ended in place of carrying out a task. */
 	readonly breaks?: (index: number, task: MpcTask) => boolean;
+	/** Replaces the two stages below. */
+	readonly program?: { readonly circuits: readonly Circuit[]; inputsOf(index: number): Inputs };
+	/** Shows everybody's messages of a turn, as a party that has shared its inputs receives them. */
+	readonly onTurnAfterInputs?: (index: number, received: readonly Uint8Array[]) => void;
 }
 
 /** The product of the first two parties' numbers, plus those of who does not compute, plus noise; then its square. */
@@ -54,12 +59,11 @@ export class MpcSimulation {
 	readonly simulation: MachineSimulation<MpcMessage, OwnedTask<MpcTask>, MpcTaskResult, MpcOutput>;
 	readonly jobs = new Map<PeerId, MpcJob>();
 	readonly #settings: MpcSettings;
-	readonly #hosts = new Map<PeerId, PartyHost>();
+	readonly #hosts = new Map<PeerId, HostedParty>();
+	readonly #circuits: readonly Circuit[];
 	readonly #disks = new Map<PeerId, Map<string, Uint8Array>>();
 	/** By party: the number of journal records that it has discarded. */
 	readonly #discarded = new Map<PeerId, number>();
-	/** The parties whose host has its inputs in the current attempt. */
-	readonly #sharing = new Set<number>();
 	/** By party: the attempts in which it shared its inputs. */
 	readonly timesShared: number[] = [];
 	/** Draws of noise, each another number. */
@@ -68,6 +72,8 @@ export class MpcSimulation {
 	constructor(settings: MpcSettings = {}) {
 		this.#settings = settings;
 		this.peers = keysForTests(settings.parties ?? 3).map(({ peer }) => peer);
+		const { length } = this.peers;
+		this.#circuits = settings.program?.circuits ?? stages(settings.computing ?? length, length);
 		this.simulation = new MachineSimulation({
 			seed: settings.seed ?? 1,
 			lossProbability: settings.lossProbability ?? 0,
@@ -115,9 +121,9 @@ export class MpcSimulation {
 	/** Everybody has learned the same, once: one draw of noise was ever opened. */
 	checkResults(product = 42n): void {
 		const results = this.peers.map((_, index) => this.learned(index));
-		for (const result of results) expect(result).toEqual(results[0]);
-		expect(results[0]?.square).toEqual([product ** 2n]);
-		expect(Number(results[0]?.noised?.[0])).toBeGreaterThan(1000);
+		for (const result of results) assert.deepEqual(result, results[0]);
+		assert.deepEqual(results[0]?.square, [product ** 2n]);
+		assert(Number(results[0]?.noised?.[0]) > 1000);
 	}
 
 	#add(peer: PeerId, promises: readonly Uint8Array[]): void {
@@ -130,7 +136,7 @@ export class MpcSimulation {
 			planHash: sha256(Uint8Array.of(9)),
 			parties: this.peers,
 			computing: this.#settings.computing,
-			stages: 2,
+			stages: this.#circuits.length,
 			recipients: this.peers,
 			phaseTimeoutMs: 5000,
 			random: (length) => crypto.getRandomValues(new Uint8Array(length)),
@@ -151,37 +157,17 @@ export class MpcSimulation {
 			throw new AlthingError("workers.crashed", "a worker's thread ended");
 		}
 		const threshold = Math.floor((computing - 1) / 2);
-		const host =
-			this.#hosts.get(peer) ?? new PartyHost(stages(computing, participants), place, threshold, participants);
-		this.#hosts.set(peer, host);
-		const load = (hash: Uint8Array) =>
-			(place < computing ? this.#disks.get(peer)?.get(toHex(hash)) : undefined) as Uint8Array;
-		switch (task.kind) {
-			case "begin":
-				this.#sharing.delete(place);
-				return this.#spoken(
-					host,
-					place,
-					host.begin(task.stage, task.session, task.kept === undefined ? undefined : load(task.kept)),
-				);
-			case "turn":
-				return this.#spoken(host, place, host.hear(task.received));
-			case "disclose":
-				return { kind: "disclosed", messages: host.disclose(task.stage, load(task.state)) };
-			case "open":
-				return { kind: "opened", result: host.open(task.stage, load(task.state), task.received) };
-		}
-	}
-
-	#spoken(host: PartyHost, place: number, turn: Turn): MpcTaskResult {
-		if (turn.kind === "speak") return { ...turn, isPreprocessing: !this.#sharing.has(place) };
-		if (turn.kind !== "inputs")
-			return turn.kind === "computed" || turn.kind === "shared" ? { ...turn, attempt: 0 } : turn;
-		this.#sharing.add(place);
-		this.timesShared[place] = (this.timesShared[place] ?? 0) + 1;
-		const noise = Float64Array.of(1000 * ++this.#draws);
-		const inputs = { x: Float64Array.of(6 + place), noise };
-		const wanted = Object.fromEntries([...turn.wanted.keys()].map((name) => [name, inputs[name as "x"]]));
-		return this.#spoken(host, place, host.share(wanted));
+		const party =
+			this.#hosts.get(peer) ?? new HostedParty(new PartyHost(this.#circuits, place, threshold, participants));
+		this.#hosts.set(peer, party);
+		if (task.kind === "turn" && party.hasInputs) this.#settings.onTurnAfterInputs?.(place, task.received);
+		return party.run(task, {
+			load: (hash) => (place < computing ? this.#disks.get(peer)?.get(toHex(hash)) : undefined),
+			inputs: () => {
+				this.timesShared[place] = (this.timesShared[place] ?? 0) + 1;
+				const own = this.#settings.program?.inputsOf(place);
+				return own ?? { x: Float64Array.of(6 + place), noise: Float64Array.of(1000 * ++this.#draws) };
+			},
+		});
 	}
 }

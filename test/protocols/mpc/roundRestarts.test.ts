@@ -1,0 +1,80 @@
+/** Rounds under MPC with a participant that keeps restarting, or that holds up one other participant. */
+import { expect, it } from "vitest";
+import { randomBytes } from "../../../crypto/random.ts";
+import { inputOf, RoundsSimulation } from "./roundsSimulation.ts";
+
+const sumsOf = (indices: readonly number[]) =>
+	[0, 1].map((round) => indices.reduce((sum, index) => sum + inputOf(index, round), 0));
+
+const timesShared = (run: RoundsSimulation, index: number) =>
+	run.shared.filter((one) => one.index === index && one.round === 0).length;
+
+/** Restarts a participant each time that everybody's inputs have left. */
+function restartAfterInputs(run: RoundsSimulation, index: number, times: number, isBlank: boolean): void {
+	for (let time = 0; time < times; time++) {
+		const before = run.shared.length;
+		run.run([], () => run.isOver(0) || run.shared.length >= before + run.peers.length);
+		if (run.isOver(0)) return;
+		run.restart(index, isBlank);
+	}
+}
+
+it("continues with a participant that restarts three times after inputs", () => {
+	const run = new RoundsSimulation({ participants: 4 });
+	restartAfterInputs(run, 3, 3, false);
+	run.run([0, 1, 2, 3]);
+	expect(run.sums).toEqual(new Array(4).fill(sumsOf([0, 1, 2, 3])));
+	expect(run.outputs(0, "again")).toEqual(
+		new Array(3).fill({ kind: "again", round: 0, because: run.peer(3), isAfterInputs: true }),
+	);
+});
+
+it("excludes a participant at its fourth restart after inputs, without counting it as corrupt", () => {
+	const run = new RoundsSimulation({ participants: 4 });
+	restartAfterInputs(run, 3, 2, true);
+	restartAfterInputs(run, 1, 1, false);
+	restartAfterInputs(run, 3, 2, true);
+	run.run([0, 1, 2]);
+	for (const index of [0, 1, 2]) {
+		expect(run.outputs(index, "failed")).toMatchObject([{ gone: { peer: run.peer(3), why: "restarted" } }]);
+		expect(run.simulation.faults(run.peer(index))).toMatchObject([
+			{ peer: run.peer(3), code: "mpc.too_many_restarts" },
+		]);
+		expect(run.sums[index]).toEqual(sumsOf([0, 1, 2]));
+	}
+});
+
+it("ends the job and names that participant where too few would be left", () => {
+	const run = new RoundsSimulation({ participants: 3 });
+	restartAfterInputs(run, 2, 40, false);
+	run.run([0, 1]);
+	for (const index of [0, 1]) {
+		expect(run.outputs(index, "ended")).toMatchObject([
+			{ code: "mpc.too_many_restarts", reason: expect.stringContaining(`${run.peer(2)} restarted`) },
+		]);
+		expect(timesShared(run, index)).toBe(4);
+	}
+});
+
+it("does not exclude the participant that a cheater holds up by restarting towards it alone", () => {
+	const run = new RoundsSimulation({ participants: 5 });
+	const [cheater, victim] = [run.peer(4), run.peer(0)];
+	let nonce: Uint8Array | undefined;
+	run.simulation.intercept((envelope, nowMs) => {
+		const { from, to, message: sent } = envelope;
+		if (from !== cheater || to !== victim || !("message" in sent) || sent.trial > 0) return undefined;
+		if (sent.message.kind !== "ready") return undefined;
+		// A later restart postpones the victim's own complaint until after the others'.
+		if (nonce === undefined) {
+			const again = { ...sent, message: { ...sent.message, nonce: randomBytes(16) } };
+			run.simulation.at(nowMs + 4000, () => run.simulation.inject({ ...envelope, message: again }));
+		}
+		nonce ??= randomBytes(16);
+		return nowMs > 3000 ? [] : [{ ...envelope, message: { ...sent, message: { ...sent.message, nonce } } }];
+	});
+	run.run([0, 1, 2, 3]);
+	for (const index of [0, 1, 2, 3]) {
+		expect(run.outputs(index, "failed")).toEqual([{ kind: "failed", round: 0, gone: undefined }]);
+		expect(run.sums[index]).toEqual(sumsOf([0, 1, 2, 3, 4]));
+	}
+});
