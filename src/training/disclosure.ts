@@ -85,6 +85,11 @@ function contributionItems({ privacy, robustness }: ResolvedJobSpec): DisclosedI
 			const what = "the length of your update and its angle to every other update, to within a few percent";
 			return [norm, projections(16), aggregated("update_distances", what, privacy)];
 		}
+		case "secret_sharing": {
+			const what =
+				"for each coordinate, whether a majority of the updates reaches each of 12 thresholds, opened in four steps and even if the round then fails; a participant that votes inconsistently learns this of values next to the median too";
+			return robustness.rule === "coordinate_median" ? [aggregated("median_digits", what, privacy)] : [];
+		}
 		case "clear":
 			return [individual(privacy, "own_contribution", "your whole update in each round")];
 		default:
@@ -144,11 +149,13 @@ function conditionsOf(spec: ResolvedJobSpec): (string | false)[] {
 	const isExact = privacy.mechanism === "none";
 	const isTrainer = model.kind === "trainer";
 	const clips = privacy.mechanism !== "none" && privacy.unit === "record";
+	const chargesEachDraw =
+		robustness?.mode === "clear" || robustness?.mode === "secret_sharing" || isScreened(spec);
 	return [
 		privacy.mechanism === "distributed_gaussian" &&
 			privacy.correlation !== "none" &&
 			"no restart of your node: its records then take part in a cycle twice, which is charged beyond this epsilon",
-		privacy.mechanism === "site_gaussian" && (robustness?.mode === "clear" || isScreened(spec)) && ONE_DRAW,
+		privacy.mechanism === "site_gaussian" && chargesEachDraw && ONE_DRAW,
 		isTrainer && "trainer code that sends nothing elsewhere",
 		isTrainer && clips && "trainer code that computes and clips each record's gradient separately",
 		isTrainer &&

@@ -4,7 +4,9 @@
  *
  * What is opened tells no more than the median, which says for itself which thresholds it reaches: so the next digit's
  * thresholds can be public, and a site votes in the clear of its own number. Whoever votes as no number would moves the
- * median no farther than by a number: at every threshold the votes of the others decide unless they are divided.
+ * median no farther than by a number: at every threshold the votes of the others decide unless they are divided. It
+ * does learn, for each of a coordinate's 12 thresholds, whether the honest votes reach a count that it chooses within f
+ * of the majority. Each digit is the output of a stage, which is opened once; the disclosure statement names them.
  *
  * Whether a sum s of votes reaches t: (s - t + c) r^2 is opened, r a random element that nobody knows. It is a random
  * square, or a random one of the others, as s - t + c is a square or not; and c is such that the {@link REACH} numbers
@@ -13,6 +15,7 @@
  */
 import type { Circuit } from "../../mpc/circuit.ts";
 import { CircuitBuilder } from "../../mpc/circuitBuilder.ts";
+import { checked } from "./checked.ts";
 import { sumFigures } from "./figures.ts";
 import type { Opened, SharedRule, SharedShape } from "./sharedRule.ts";
 import { CODE_BITS, decodeSmallFloat, encodeSmallFloat } from "./smallFloat.ts";
@@ -76,7 +79,7 @@ function circuitOf(shape: SharedShape): Circuit {
 				);
 	const random = circuit.random(length * THRESHOLDS);
 	circuit.outputSquares(REACHED, circuit.multiply(shifted, circuit.multiply(random, random)));
-	return circuit.build();
+	return checked(circuit);
 }
 
 /** By coordinate, the median's code as far as it is known. */

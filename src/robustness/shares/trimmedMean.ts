@@ -7,14 +7,16 @@ import { type Bits, isAtLeast } from "../../mpc/arithmetic/comparison.ts";
 import { Numbers } from "../../mpc/arithmetic/numbers.ts";
 import { ranks } from "../../mpc/arithmetic/order.ts";
 import { CircuitBuilder } from "../../mpc/circuitBuilder.ts";
+import { checked } from "./checked.ts";
 import { sumFigures } from "./figures.ts";
 import type { SharedRule } from "./sharedRule.ts";
 
 /** Of a value, sign included. */
 const VALUE_BITS = 10;
-const OFFSET = 2 ** (VALUE_BITS - 1);
-const LARGEST = OFFSET - 1;
+const LARGEST = 2 ** (VALUE_BITS - 1) - 1;
+const RANGE = { least: BigInt(-LARGEST - 1), largest: BigInt(LARGEST) };
 
+const VALUES = "values";
 const SUM = "sum";
 
 export const sharedTrimmedMean: SharedRule = {
@@ -22,48 +24,24 @@ export const sharedTrimmedMean: SharedRule = {
 		const { sites, parties, attackers, length } = shape;
 		const circuit = new CircuitBuilder("p61", parties);
 		sumFigures(circuit, shape);
-		const values = Array.from({ length: sites }, (_, party) => {
-			const bits = Array.from({ length: VALUE_BITS }, (_, bit) =>
-				circuit.inputBits(party, inputOf(bit), length),
-			);
-			return circuit.combine(
-				bits.map((vector, bit) => [vector, 2n ** BigInt(bit)]),
-				-BigInt(OFFSET),
-			);
-		});
+		const values = Array.from({ length: sites }, (_, party) => circuit.input(party, VALUES, length, RANGE));
 		// The values of one coordinate side by side.
 		const byCoordinate = Array.from({ length: length * sites }, (_, place) => {
 			return (place % sites) * length + Math.floor(place / sites);
 		});
-		const all = new Numbers(circuit, circuit.gather(circuit.join(values), byCoordinate), 0, {
-			least: -BigInt(OFFSET),
-			largest: BigInt(LARGEST),
-		});
+		const all = new Numbers(circuit, circuit.gather(circuit.join(values), byCoordinate), 0, RANGE);
 		const limits = [attackers, sites - attackers];
 		const passed = isAtLeast(ranks(all, sites), limits.map(BigInt));
 		const passes = (limit: number): Bits =>
 			passed.at(Array.from({ length: all.length }, (_, place) => limits.length * place + limit));
 		const kept = passes(0).minus(passes(1)).within(0, 1);
 		circuit.output(SUM, kept.times(all).sum(sites).vector);
-		return [circuit.build()];
+		return [checked(circuit)];
 	},
-	inputs: ({ length }, vector) => {
-		const codes = Array.from({ length }, (_, i) => {
-			const value = Math.max(-1, Math.min(1, vector[i]!)) * LARGEST;
-			// Up or down at random: what is less than a step counts on average.
-			return Math.floor(value + Math.random()) + OFFSET;
-		});
-		return Object.fromEntries(
-			Array.from({ length: VALUE_BITS }, (_, bit) => [
-				inputOf(bit),
-				Float64Array.from(codes, (code) => (code >> bit) & 1),
-			]),
-		);
-	},
+	inputs: (_, vector) => ({
+		// Stochastic rounding: what is less than a step counts on average.
+		[VALUES]: vector.map((value) => Math.floor(Math.max(-1, Math.min(1, value)) * LARGEST + Math.random())),
+	}),
 	aggregate: ({ sites, attackers }, [opened = {}]) =>
 		Float64Array.from(opened[SUM]!, (sum) => Number(sum) / LARGEST / (sites - 2 * attackers)),
 };
-
-function inputOf(bit: number): string {
-	return `bit ${bit}`;
-}

@@ -51,6 +51,8 @@ export interface ApplySharedTask {
 
 /** Of what one site sends in a round: more would take minutes on ordinary links. */
 const MOST_BYTES_A_ROUND = 50_000_000;
+/** Multi-Krum may send this much more for each participant: the check of its update takes that whatever the model. */
+const BYTES_A_LENGTH_CHECK = 1_000_000;
 
 /** The computations of a round. */
 export interface SharedRounds {
@@ -164,9 +166,10 @@ export function planSharedRounds(
 	const shape = { sites, parties, attackers, length, figures };
 	const circuits = SHARED_RULES[rule].circuits(shape);
 	const sent = circuits.reduce((sum, circuit) => sum + bytesSent(circuit), 0);
-	if (sent > MOST_BYTES_A_ROUND)
+	const allowed = MOST_BYTES_A_ROUND + (rule === "multi_krum" ? sites * BYTES_A_LENGTH_CHECK : 0);
+	if (sent > allowed)
 		refuse(
-			`would have each site send ${Math.ceil(sent / 1e6)} MB in a round for ${rule} over updates of ${length} numbers of ${sites} participants, and ${MOST_BYTES_A_ROUND / 1e6} are allowed: ${rule === "multi_krum" ? "" : "use robustness.rule multi_krum, which takes least for large models, or "}use robustness.mode reputation or norm_bound`,
+			`would have each site send ${Math.ceil(sent / 1e6)} MB in a round for ${rule} over updates of ${length} numbers of ${sites} participants, and ${allowed / 1e6} are allowed: ${rule === "multi_krum" ? "" : "use robustness.rule multi_krum, which takes least for large models, or "}use robustness.mode reputation or norm_bound`,
 		);
 	return {
 		rule,

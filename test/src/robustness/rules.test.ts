@@ -55,6 +55,14 @@ describe("Krum, multi-Krum and Bulyan", () => {
 		expect([...krum(cluster, 1, 5).aggregate]).toEqual([0.5, 0.5]);
 	});
 
+	it("score each vector by exactly its n - f - 2 nearest neighbours", () => {
+		// Two neighbours give the scores 26, 17, 17, 10, 25. One gives 1, 1, 1, 1, 9, and three give 62, 42, 33, 35, 89.
+		const line = rows([0], [1], [5], [6], [9]);
+		expect(krum(line, 1, 1).selected).toEqual([3]);
+		expect(krum(line, 1, 3).selected).toEqual([1, 2, 3]);
+		expect(krum(line, 1, 4)).toEqual({ selected: [1, 2, 3, 4], aggregate: Float64Array.of(5.25) });
+	});
+
 	it("of Bulyan's selection take the values around the median", () => {
 		const { aggregate, selected } = bulyan([...cluster, ...rows([0.4, 0.6])], 1);
 		expect(selected).not.toContain(5);

@@ -2,6 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { FIELDS } from "../../../../crypto/fields/field.ts";
 import { seededRandomForTests } from "../../../../src/data/testnetPartition.ts";
+import type { Circuit } from "../../../../src/mpc/circuit.ts";
 import { areSquares } from "../../../../src/mpc/execution/squares.ts";
 import { coordinateMedian, trimmedMean } from "../../../../src/robustness/coordinates.ts";
 import { krum } from "../../../../src/robustness/krum.ts";
@@ -15,6 +16,7 @@ import {
 } from "../../../../src/robustness/shares/sharedRule.ts";
 import { decodeSmallFloat, encodeSmallFloat } from "../../../../src/robustness/shares/smallFloat.ts";
 import { mean } from "../../../../src/robustness/vectors.ts";
+import { runInTheClear } from "../../mpc/inTheClear.ts";
 import { opened, openedByCommittee } from "../../mpc/parties.ts";
 
 type Sharing = (site: number, inputs: SiteVectors) => SiteVectors;
@@ -117,6 +119,17 @@ it("takes the trimmed mean on shares", () => {
 	for (const [i, value] of trimmedMean(vectors, 1).entries()) expect(result[i]).toBeCloseTo(value, 2);
 });
 
+it.each([
+	["trimmed_mean", "values", 512],
+	["coordinate_median", "votes", 2],
+] as const)("names the party that shares to the %s what is out of range", (rule, name, value) => {
+	expect(() =>
+		aggregated(SHARED_RULES[rule], vectorsFor(3, 0, 1), 1, (site, inputs) =>
+			site === 1 ? { [name]: inputs[name]!.fill(value) } : inputs,
+		),
+	).toThrow(expect.objectContaining({ code: "mpc.bad_input", facts: { places: [1] } }));
+});
+
 describe("multi-Krum on shares", () => {
 	it("is the mean of the vectors that it selects in the clear", () => {
 		const vectors = vectorsFor(5, 1);
@@ -124,6 +137,12 @@ describe("multi-Krum on shares", () => {
 		expect(selected).toEqual([0, 1, 2, 3]);
 		const result = aggregated(SHARED_RULES.multi_krum, vectors, 1);
 		for (const [i, value] of aggregate.entries()) expect(result[i]).toBeCloseTo(value, 5);
+	});
+
+	it("scores each vector by exactly its n - f - 2 nearest neighbours", () => {
+		// Two neighbours give the scores 26, 17, 17, 10, 25, and drop the first vector. One or three would drop the last.
+		const vectors = [0, 1, 5, 6, 9].map((value) => Float64Array.of(value / 16));
+		expect([...aggregated(SHARED_RULES.multi_krum, vectors, 1)]).toEqual([5.25 / 16]);
 	});
 
 	it("takes means of groups among many, on shares that a committee of them holds", () => {
@@ -146,5 +165,36 @@ describe("multi-Krum on shares", () => {
 				site === 3 ? { update: inputs.update!.map((value, i) => (i === 0 ? 2 ** 52 : value)) } : inputs,
 			),
 		).toThrow(expect.objectContaining({ code: "mpc.bad_input", facts: { places: [3] } }));
+	});
+
+	describe("among ten", () => {
+		const shape: SharedShape = { sites: 10, parties: 7, attackers: 2, length: 4, figures: 0 };
+		const [circuit] = SHARED_RULES.multi_krum.circuits(shape) as [Circuit];
+		/** 2^14 stands for 1, and rounding four coordinates may add 3. */
+		const LONGEST = 2n ** 14n + 3n;
+		const inputsWith = (last: readonly bigint[]) =>
+			Array.from({ length: 10 }, (_, site) => ({ update: site === 9 ? last : [-LONGEST, 0n, 0n, 0n] }));
+
+		it("accepts the longest vectors in opposite directions, and refuses one that is a unit longer", () => {
+			const { outputs } = runInTheClear(circuit, { inputs: inputsWith([LONGEST, 0n, 0n, 0n]) });
+			const aggregate = SHARED_RULES.multi_krum.aggregate(shape, [outputs]);
+			expect(aggregate[0]).toBeCloseTo(-1, 3);
+			expect(() => runInTheClear(circuit, { inputs: inputsWith([LONGEST, 1n, 0n, 0n]) })).toThrow(/party 9/);
+		});
+
+		it("checks each vector by 40 random projections or more", () => {
+			const projections = circuit.instructions.flatMap((one) =>
+				one.op === "matmul" && circuit.instructions[one.a]?.op === "input" && one.b !== one.a
+					? one.columns
+					: [],
+			);
+			expect(projections).toHaveLength(10);
+			expect(Math.min(...projections)).toBeGreaterThanOrEqual(40);
+		});
+
+		it("has an honest party shorten a vector that would fail the check", () => {
+			const { update } = SHARED_RULES.multi_krum.inputs(shape, Float64Array.of(1, 1, -1, 1), []);
+			expect([...update!]).toEqual([8192, 8192, -8192, 8192]);
+		});
 	});
 });
