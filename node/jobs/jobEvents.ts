@@ -14,6 +14,16 @@ export function organizationOf(charter: Charter, peer: PeerId): string {
 	return memberOf(charter, peer)?.organization ?? peer;
 }
 
+/** The event that names the participant whose restart ended an attempt at a computation. */
+export function restartEvent(
+	charter: Charter,
+	{ peer, round }: { readonly peer: PeerId; readonly round: number },
+): JobEventData {
+	const reason = `${organizationOf(charter, peer)} restarted`;
+	const message = `round ${round + 1} begins again: ${reason}`;
+	return { type: "job.retry", data: { message, round, reason, peer } };
+}
+
 /** What the agreement on a job says; undefined where a change of the job's state says it already. */
 export function agreementEvent(
 	charter: Charter,

@@ -11,7 +11,7 @@ import type { NodeMetrics } from "../metrics.ts";
 import type { Network } from "../network/port.ts";
 import type { Caller, JobState, JsonObject, RoundView } from "../rpc/services.ts";
 import { type ExactRuleOptions, refusalByExactRule } from "./exactRule.ts";
-import { agreementEvent, type JobEventData } from "./jobEvents.ts";
+import { agreementEvent, type JobEventData, restartEvent } from "./jobEvents.ts";
 import type { JobEvent, JobRuntime } from "./jobRuntime.ts";
 import type { JobSlots } from "./jobSlots.ts";
 import { isEnd, type JobStates } from "./jobStates.ts";
@@ -113,6 +113,11 @@ export class JobProgress {
 				metrics.retries.inc();
 				if (event.reason !== undefined && states.of(job.jobId) === "running")
 					await this.setState(job, "waiting", event.reason);
+				return;
+			case "restarted":
+				metrics.retries.inc();
+				await this.#parts.entries.restarted(job, event);
+				this.#publish(job, restartEvent(job.charter, event));
 				return;
 			case "waits":
 				await this.setState(job, "waiting", event.reason);

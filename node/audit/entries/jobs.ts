@@ -12,7 +12,7 @@ import type { Datasets } from "../../data/datasets.ts";
 import { jobDisclosure } from "../../jobs/jobDisclosure.ts";
 import { organizationOf } from "../../jobs/jobEvents.ts";
 import type { JobRuntime } from "../../jobs/jobRuntime.ts";
-import type { FinishedRound, Recovered } from "../../jobs/runs/run.ts";
+import type { FinishedRound, Recovered, RunEvent } from "../../jobs/runs/run.ts";
 import type { JobsOf } from "../../jobs/runs/runs.ts";
 import type { Caller } from "../../rpc/services.ts";
 import type { AuditLog } from "../auditLog.ts";
@@ -115,6 +115,14 @@ export class JobEntries {
 			const facts = { ...this.#roundFacts(proven, paid), mechanism };
 			await this.#log.append({ type: "release.made", job, dataset: last.dataset, facts });
 		}
+	}
+
+	async restarted(
+		job: JobRuntime,
+		{ peer, round, isAfterInputs }: Extract<RunEvent, { kind: "restarted" }>,
+	): Promise<void> {
+		const facts = { participant: named(job, peer), round, afterInputs: isAfterInputs };
+		await this.#log.append({ type: "job.restarted", ...subjectOf(job), facts });
 	}
 
 	async ended(job: JobRuntime, facts: FactsOf<"job.ended">, caller?: Caller): Promise<void> {

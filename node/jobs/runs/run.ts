@@ -90,6 +90,13 @@ export type RunEvent =
 	| { readonly kind: "told"; readonly event: JobEventData }
 	/** What was tried came to nothing and is tried again; with a reason to look at, when it is not the first time. */
 	| { readonly kind: "retry"; readonly reason?: string }
+	/** A participant restarted, so an attempt at a computation was given up. */
+	| {
+			readonly kind: "restarted";
+			readonly peer: PeerId;
+			readonly round: number;
+			readonly isAfterInputs: boolean;
+	  }
 	/** The job stands still, until the run says that it goes on. */
 	| { readonly kind: "waits"; readonly reason: string }
 	| { readonly kind: "continues" }

@@ -37,6 +37,14 @@ export const jobEntries = {
 	"job.started": z
 		.object({ participants: z.array(organization) })
 		.describe("A job runs here with these participants, who get its results. Again when others join."),
+	"job.restarted": z
+		.object({
+			participant: organization,
+			round: count,
+			/** This organization had shared its inputs in the attempt. */
+			afterInputs: z.boolean(),
+		})
+		.describe("An attempt at a multi-party computation was given up because a participant restarted."),
 	"job.ended": z
 		.object({ state: z.enum(["completed", "aborted", "rejected", "failed"]), code: label.optional() })
 		.describe("A job ended here."),

@@ -14,6 +14,8 @@ const SUMMARIES: { readonly [Type in EntryType]?: (facts: FactsOf<Type>, nameOf:
 		`${submitter.organization} proposes ${words(technique)}${disclosure?.items[0]?.protection === "exact" ? ", with exact disclosures" : ""}`,
 	"job.accepted": ({ by }) => `Approved by ${by === "person" ? "a person" : by}`,
 	"job.started": ({ participants }) => `With ${counted(participants.length, "organization")}`,
+	"job.restarted": ({ participant, afterInputs }) =>
+		`${participant.organization} restarted ${afterInputs ? "after" : "before"} inputs were shared`,
 	"budget.charged": ({ epsilonAfter, epsilonLimit }) =>
 		`The account is at ε ${formatNumber(epsilonAfter)} of ${formatNumber(epsilonLimit)}`,
 	"release.made": ({ kind, round = 0, contributed, mechanism, epsilonSpent }) => {

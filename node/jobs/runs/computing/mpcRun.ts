@@ -174,6 +174,11 @@ class MpcRun implements Run {
 			case "stage":
 				await this.#onStage(output);
 				return;
+			case "again": {
+				const { because: peer, stage: round, isAfterInputs } = output;
+				await this.#node.onEvent({ kind: "restarted", peer, round, isAfterInputs });
+				return;
+			}
 			case "opened":
 				return;
 			case "done":

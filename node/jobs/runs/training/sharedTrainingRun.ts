@@ -41,6 +41,11 @@ import {
 import { SharedTrainingWork } from "./sharedTrainingWork.ts";
 
 const NAME = "training_on_shares";
+const WHY_GONE: Readonly<Record<Gone["why"], string>> = {
+	cheated: "broke the protocol",
+	restarted: "restarted too often",
+	left: "cannot go on",
+};
 
 export function sharedTrainingRuns(site: SiteWork): RunKind {
 	const work = new SharedTrainingWork(site);
@@ -177,8 +182,8 @@ class SharedTrainingRun implements Run {
 	}
 
 	#planWithout(gone: readonly Gone[]): SharedPlan | undefined {
-		const count = (why: Gone["why"]) => gone.filter((one) => one.why === why).length;
-		const [cheated, left] = [count("cheated"), count("left")];
+		const cheated = gone.filter(({ why }) => why === "cheated").length;
+		const left = gone.length - cheated;
 		const name = `${cheated}/${left}`;
 		if (!this.#plans.has(name)) this.#plans.set(name, planIfPossible(this.#started.plan, { cheated, left }));
 		return this.#plans.get(name);
@@ -228,6 +233,11 @@ class SharedTrainingRun implements Run {
 				await onEvent({ kind: "told", event: failedEvent(this.#node.charter, output) });
 				await onEvent({ kind: "retry" });
 				return;
+			case "again": {
+				const { because: peer, round, isAfterInputs } = output;
+				await onEvent({ kind: "restarted", peer, round, isAfterInputs });
+				return;
+			}
 			case "obsolete":
 				for (const hash of output.blobs) await blobs.delete(hash);
 				return;
@@ -284,9 +294,10 @@ function failedEvent(
 	{ round, gone }: Extract<RoundOutput, { kind: "failed" }>,
 ): JobEventData {
 	const organization = gone && organizationOf(charter, gone.peer);
-	const why = gone?.why === "cheated" ? "broke the protocol" : "cannot go on";
 	const reason =
-		gone === undefined ? "the computation failed" : `${organization} ${why}: it is out of the job`;
+		gone === undefined
+			? "the computation failed"
+			: `${organization} ${WHY_GONE[gone.why]}: it is out of the job`;
 	const message = `round ${round + 1} begins again: ${reason}`;
 	return {
 		type: "job.retry",
