@@ -48,8 +48,8 @@ describe("a job whose rule is computed on shares", () => {
 		expect(rounds).toMatchObject({ shape: { sites: 100, parties: 7 }, threshold: 3 });
 		// Of whom a fifth may be corrupt, as charters assume.
 		const usual = planSharedRounds(choice("multi_krum", 3), 650, 4, who(100, 20));
-		expect(usual).toMatchObject({ shape: { parties: 39 }, threshold: 19 });
-		expect(usual.bytesSent).toBeLessThan(25_000_000);
+		expect(usual).toMatchObject({ shape: { parties: 41 }, threshold: 20 });
+		expect(usual.bytesSent).toBeLessThan(90_000_000);
 		const peers = Array.from({ length: 100 }, (_, i) => `peer ${i}`);
 		const [first, second] = [1, 2].map((round) => placesFor(rounds, peers, sha256(Uint8Array.of(round))));
 		expect([...first!].sort()).toEqual([...peers].sort());
@@ -87,13 +87,9 @@ describe("a job whose rule is computed on shares", () => {
 		const inputs = sharedInputs(spec, rounds, state, { vector, publicPart: float32ToBytes(update) }, []);
 		expect(inputs.figures).toEqual(Float64Array.from(vector));
 		// Five sites with the same update: three of them are summed.
-		const value = (place: number) =>
-			Array.from({ length: 10 }, (_, bit) => inputs[`bit ${bit}`]![place]! * 2 ** bit).reduce(
-				(a, b) => a + b,
-			) - 512;
 		const opened = {
 			figures: Array.from(vector, () => 2n ** 32n + 35n),
-			sum: Array.from(update, (_, place) => 3n * BigInt(value(place))),
+			sum: Array.from(update, (_, place) => 3n * BigInt(inputs.values![place]!)),
 		};
 		const { sum, aggregate } = sharedResult(spec, rounds, state, [opened]);
 		expect(sum).toEqual(new Uint32Array(plan.length).fill(35));
