@@ -7,6 +7,7 @@ import { generateIdentitySeed, type SigningKey, signingKeyFromSeed } from "../..
 import { Budgets } from "../../../../node/budget/budgets.ts";
 import type { JobPolicy } from "../../../../node/jobs/acceptance.ts";
 import { Jobs } from "../../../../node/jobs/jobs.ts";
+import type { Network } from "../../../../node/network/port.ts";
 import { openStore, type Store } from "../../../../node/store/index.ts";
 import type { Charter } from "../../../../protocols/federation/index.ts";
 import type { Dataset } from "../../../../src/data/dataset.ts";
@@ -27,6 +28,7 @@ interface Node {
 	readonly jobs: Jobs;
 	readonly store: Store;
 	readonly budgets: Budgets;
+	readonly network: Network;
 	/** In force: a test changes it as a restart with another configuration would. */
 	readonly policy: { -readonly [Key in keyof JobPolicy]: JobPolicy[Key] };
 }
@@ -123,7 +125,7 @@ export class ComputingNodes {
 		});
 		const inForce = { ...options.policy, ...policy };
 		const jobs = await Jobs.open({ ...options, policy: inForce });
-		this.nodes.push({ jobs, store, budgets, policy: inForce });
+		this.nodes.push({ jobs, store, budgets, network: options.network, policy: inForce });
 	}
 
 	/** At the first node. */

@@ -1,7 +1,9 @@
 /** Nodes that compute on shares together: from a job's file to what people read, through the real thread, ledger and disk. */
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import { generateIdentitySeed, signingKeyFromSeed } from "../../../../crypto/identity.ts";
+import { randomBytes } from "../../../../crypto/random.ts";
 import { readExecuted } from "../../../../node/budget/executed.ts";
+import { decodeMpcMessage, encodeMpcMessage } from "../../../../protocols/mpc/index.ts";
 import { dataDescriptionSchema } from "../../../../src/data/description.ts";
 import { parseAnyJob } from "../../../../src/jobs/specification.ts";
 import { ComputingNodes, type Registered } from "./computingNodes.ts";
@@ -18,6 +20,10 @@ data:
     features: { scale: none, columns: { days: { kind: number, bounds: [0, 100] } } }
 program: { name: sum, column: days, bounds: [0, 100], minimumRecords: 1 }
 `;
+const GARBLED = FILE.replace("secret_sharing", "garbled_circuits").replace(
+	/program: .*/,
+	"program: { name: largest_site, minimumRecords: 1, compared: { measure: sum, column: days, bounds: [0, 100] } }",
+);
 let all: ComputingNodes;
 
 /** One measurement of the patients from 5 times the place on, in an order of its own. */
@@ -149,10 +155,7 @@ privacy: { mechanism: none }
 });
 
 it("tells which of three organizations has most, by a garbled circuit", async () => {
-	const program =
-		"program: { name: largest_site, minimumRecords: 1, compared: { measure: sum, column: days, bounds: [0, 100] } }";
-	const file = FILE.replace("secret_sharing", "garbled_circuits").replace(/program: .*/, program);
-	const answers = await all.answersTo(`${file}privacy: { mechanism: none }\n`);
+	const answers = await all.answersTo(`${GARBLED}privacy: { mechanism: none }\n`);
 	expect(answers).toEqual(all.keys.map(() => ({ largest: [all.keys[2]?.peer] })));
 	expect(all.fatal).toEqual([]);
 });
@@ -175,6 +178,40 @@ it("lets two organizations compute without a third one, on shares and by a garbl
 	for (const answer of answers) expect([7, 9]).toContain(Math.round((answer as { median: number }).median));
 	expect(pair.fatal).toEqual([]);
 	await pair.close();
+});
+
+it.each([
+	["before", FILE, 17],
+	["after", GARBLED, 4],
+])("names an organization that keeps restarting %s inputs are shared", async (when, file, restarts) => {
+	const [honest, cheater] = [all.nodes[0]!, all.nodes[2]!];
+	const [honestPeer, cheaterPeer] = [all.keys[0]!.peer, all.keys[2]!.peer];
+	const send = honest.network.send.bind(honest.network);
+	let plan: Uint8Array = new Uint8Array();
+	// The cheater answers the first turn of each attempt with a new nonce.
+	const spy = vi.spyOn(honest.network, "send").mockImplementation(async (to, channel, packet, options) => {
+		const message =
+			channel.startsWith("mpc/") && to === cheaterPeer ? decodeMpcMessage(packet.body) : undefined;
+		if (message?.kind === "ready") plan = message.plan;
+		if (message?.kind !== "turn") return send(to, channel, packet, options);
+		const body = encodeMpcMessage({ kind: "ready", stage: 0, plan, nonce: randomBytes(16), asks: false });
+		return cheater.network.send(honestPeer, channel, { body });
+	});
+	const { id } = await all.submit(`${file}privacy: { mechanism: none }\n`);
+	await vi.waitUntil(async () => (await honest.jobs.show({ job: id })).state === "failed", {
+		timeout: 30_000,
+	});
+	spy.mockRestore();
+	const { reason } = await honest.jobs.show({ job: id });
+	expect(reason).toContain(`${cheaterPeer} restarted one stage of the computation ${restarts} times`);
+	const entries = await Array.fromAsync(
+		honest.store.audit.entries({ types: ["job.restarted", "job.ended"], job: id }),
+	);
+	const restart = { participant: { peer: cheaterPeer }, round: 0, afterInputs: when === "after" };
+	expect(entries.map(({ facts }) => facts)).toMatchObject([
+		...new Array(restarts).fill(restart),
+		{ state: "failed", code: "mpc.too_many_restarts" },
+	]);
 });
 
 it("ends where the job names an organization that takes no part", async () => {
