@@ -7,6 +7,7 @@ import { columnsOf } from "../../src/data/features/featureColumns.ts";
 import { garbledProgramOf } from "../../src/garbled/plan.ts";
 import { type PartyCount, ProgramCircuit } from "../../src/garbled/programCircuit.ts";
 import { parseAnyJob, resolveSpecification } from "../../src/jobs/specification.ts";
+import { scheduleOf } from "../../src/mpc/execution/schedule.ts";
 import { circuitsOf } from "../../src/mpc/plan.ts";
 import { programOf, type ResolvedMpcJob } from "../../src/mpc/specification.ts";
 import { NOISE } from "../../src/mpc/stageCircuit.ts";
@@ -16,7 +17,8 @@ import { garbleInOneProcess } from "./garbledInOneProcess.ts";
 import { computeInOneProcess } from "./partiesInOneProcess.ts";
 
 interface Options {
-	readonly [name: string]: readonly number[];
+	readonly [name: string]: readonly number[] | string;
+	readonly jobs: string;
 	readonly parties: readonly number[];
 	readonly delays: readonly number[];
 }
@@ -28,16 +30,19 @@ export const mpcPrograms: Bench<Options> = {
 	name: "mpc-programs",
 	summary: "the example jobs on shares and as garbled circuits: messages, bytes and time",
 	options: {
+		jobs: { description: "regular expression for the names of the job files", default: "." },
 		parties: { description: "that compute, each with its part of the data set", default: [3] },
 		delays: { description: "milliseconds from sending to hearing", default: [0] },
 	},
 	libraries: [],
 	notes: [
-		"Rounds are messages one after another, preparation included; MB is what one party sends. All parties run in one process: CPU is that of all, divided by them.",
+		"Rounds are messages one after another, preparation included; MB is what one party sends. Products are the random bits and the elements of products that are prepared before the inputs. All parties run in one process: CPU is that of all, divided by them.",
 	],
-	async run({ parties, delays }) {
+	async run({ jobs, parties, delays }) {
 		const rows: Readonly<Record<string, Cell>>[] = [];
-		for (const file of readdirSync(JOBS).filter((name) => /^(mpc|garbled)-/.test(name)))
+		// No shipped dataset has the columns of the job on joined records.
+		const files = readdirSync(JOBS).filter((name) => /^(mpc|garbled)-(?!joined)/.test(name));
+		for (const file of files.filter((name) => new RegExp(jobs).test(name)))
 			for (const count of parties)
 				for (const delayMs of delays) rows.push(await costOf(file, count, delayMs));
 		return [{ title: "example jobs", rows }];
@@ -64,6 +69,7 @@ async function costOf(
 	}));
 	if (spec.protocol === "garbled_circuits") return garbledCostOf(file, spec, sites, delayMs);
 	const totals = { rounds: 0, bytes: 0, cpuSeconds: 0, wallSeconds: 0 };
+	let products = 0;
 	let kept: Parameters<typeof computeInOneProcess>[3];
 	for (const { circuit } of circuitsOf(spec, { parties, contributors: parties })) {
 		const inputs = sites.map((records, place) => {
@@ -80,6 +86,8 @@ async function costOf(
 			};
 		});
 		const { computed, prepared, cost } = await computeInOneProcess(circuit, inputs, delayMs, kept);
+		for (const register of scheduleOf(circuit).preparations.flat())
+			products += circuit.lengths[register] as number;
 		kept = computed.map((one) => one.kept);
 		for (const part of [prepared, cost])
 			for (const key of Object.keys(totals) as (keyof typeof totals)[]) totals[key] += part[key];
@@ -89,6 +97,7 @@ async function costOf(
 		parties,
 		"delay ms": delayMs,
 		rounds: totals.rounds,
+		products,
 		MB: totals.bytes / 1e6,
 		"CPU s": totals.cpuSeconds / parties,
 		seconds: totals.wallSeconds,
@@ -114,6 +123,7 @@ async function garbledCostOf(
 		parties: sites.length,
 		"delay ms": delayMs,
 		rounds: turns,
+		products: "",
 		MB: bytes / 1e6,
 		"CPU s": cpuSeconds,
 		seconds: wallSeconds,

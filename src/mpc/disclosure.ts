@@ -10,6 +10,9 @@ import { type MpcJob, programOf } from "./specification.ts";
 
 const TWO_PARTIES = `${ASSUMPTIONS.semiHonest}, if only two organizations take part`;
 
+/** Noised programs only add, and have no limit on records that their inputs could be checked against. */
+const UNVALIDATED = "inputs are not validated, so a cheating participant can shift the sums undetected";
+
 /** The statement of a `secure_mpc` job. */
 export function mpcDisclosure(spec: MpcJob): Disclosure {
 	if (spec.protocol === "garbled_circuits")
@@ -22,7 +25,11 @@ export function mpcDisclosure(spec: MpcJob): Disclosure {
 			]),
 		};
 	const { records } = spec.data;
-	const revealed = programOf(spec).revealed(spec.program, spec.privacy.mechanism !== "none");
+	const isPrivate = spec.privacy.mechanism !== "none";
+	const outputs = programOf(spec).revealed(spec.program, isPrivate);
+	const revealed = isPrivate
+		? outputs.map((one) => ({ ...one, what: `${one.what} (${UNVALIDATED})` }))
+		: outputs;
 	const assumes = [ASSUMPTIONS.fewCorrupt, "an honest majority of the computing parties", TWO_PARTIES];
 	return {
 		status: "experimental",

@@ -10,10 +10,11 @@ import { type PartyCount, ProgramCircuit, type WrittenCircuit } from "../garbled
 import { bytesByTurn } from "../garbled/traffic.ts";
 import { type Effort, measured, type Sample } from "../jobs/effort.ts";
 import type { Participation } from "../jobs/participation.ts";
+import { boundedInputs, sumOf } from "./arithmetic/bounds.ts";
 import { isAtLeast } from "./arithmetic/comparison.ts";
-import { Numbers } from "./arithmetic/numbers.ts";
 import type { Circuit } from "./circuit.ts";
 import { PartyHost } from "./execution/host.ts";
+import { checkedBits } from "./execution/inputs.ts";
 import { ringFor } from "./execution/party.ts";
 import { scheduleOf } from "./execution/schedule.ts";
 import { circuitsOf, planMpc } from "./plan.ts";
@@ -59,7 +60,7 @@ async function onShares(circuits: readonly Circuit[], threshold: number): Promis
 	return rehearse(hosts, circuits.length);
 }
 
-/** Elements that are prepared or opened, and rounds of both. */
+/** Elements that are prepared or opened, and rounds of both. An input bit takes half the bytes of an element. */
 function workOf(circuit: Circuit): { readonly elements: number; readonly rounds: number } {
 	const { preparations, layers } = scheduleOf(circuit);
 	const opening = layers.filter(({ opened }) => opened.length > 0);
@@ -68,7 +69,10 @@ function workOf(circuit: Circuit): { readonly elements: number; readonly rounds:
 		...opening.flatMap(({ opened }) => opened.map((one) => one.register)),
 	];
 	return {
-		elements: registers.reduce((sum, register) => sum + (circuit.lengths[register] as number), 0),
+		elements: registers.reduce(
+			(sum, register) => sum + (circuit.lengths[register] as number),
+			checkedBits(circuit) / 2,
+		),
 		rounds: preparations.length + opening.length,
 	};
 }
@@ -89,7 +93,7 @@ interface Linear extends Effort {
 function sharedSample(parties: number, threshold: number): Sample<Linear> {
 	const compared = (count: number) => {
 		const circuit = new StageCircuit("p127", { parties, contributors: 1, isPrivate: false });
-		const numbers = new Numbers(circuit, circuit.input(0, "x", count), 0, { least: 0n, largest: 2n ** 50n });
+		const numbers = sumOf(boundedInputs(circuit, "x", count, { least: 0n, largest: 2n ** 50n }));
 		circuit.output("bits", isAtLeast(numbers, [2n ** 40n]).vector);
 		return circuit.build();
 	};

@@ -3,11 +3,12 @@
  * through. So each party's own inputs are validated before they meet anybody else's. A verdict then depends on the accused
  * party alone: an honest party passes whatever the others share, and a cheater learns nothing from it.
  */
+import { AlthingError } from "../../../crypto/error.ts";
 import type { Range } from "../circuit.ts";
 import type { CircuitBuilder, Vector } from "../circuitBuilder.ts";
 import type { StageCircuit } from "../stageCircuit.ts";
 import { bitsToHold, overflowOf } from "./comparison.ts";
-import { Numbers } from "./numbers.ts";
+import { Numbers, requireRoom } from "./numbers.ts";
 
 /**
  * One input of each organization with records, by place. Each value is shared bit by bit and is exactly in the range.
@@ -77,10 +78,15 @@ const PROJECTION_FACTOR = 8n;
  *
  * Rounds: of a comparison, and 1. Openings: of 49 comparisons per vector.
  * @param inputs one for each party from `firstParty` on; all of one length, with a range that is symmetric around 0
- * @throws AlthingError `mpc.number_too_large`
+ * @throws AlthingError `mpc.number_too_large`; `mpc.malformed_program` for another range, or another field than p127
  */
 export function heldToLength(inputs: readonly Numbers[], firstParty = 0): readonly Numbers[] {
 	const { circuit, length } = inputs[0]!;
+	if (circuit.field !== "p127" || inputs.some(({ range }) => range.least !== -range.largest))
+		throw new AlthingError(
+			"mpc.malformed_program",
+			"A length check needs the field p127 and a symmetric range.",
+		);
 	const directions = randomDirections(circuit, length);
 	return inputs.map(({ vector, fraction, range }, index) => {
 		const bits = bitsToHold(2n * PROJECTION_FACTOR * range.largest);
@@ -94,6 +100,7 @@ export function heldToLength(inputs: readonly Numbers[], firstParty = 0): readon
 			{ least: 0n, largest: BigInt(length) << BigInt(2 * bits) },
 		);
 		const limit = range.largest ** 2n;
+		requireRoom({ least: 0n, largest: limit });
 		const errors = circuit.join([
 			overflowOf(circuit, circuit.combine([[projections, 1n]], half), bits),
 			overflowOf(circuit, circuit.combine([[squares.vector, -1n]], limit), bitsToHold(limit)),

@@ -77,6 +77,12 @@ it.each(SUMMED_PROGRAMS.map(({ name }) => name))("%s with differential privacy h
 	}
 });
 
+it("states that noised sums can be shifted, since only exact jobs validate their inputs", () => {
+	const result = (changes: object) => itemsOf(programJob("mean", "secret_sharing", changes)).result?.what;
+	expect(result({ privacy: PRIVATE })).toContain("can shift the sums");
+	expect(result({})).not.toContain("can shift the sums");
+});
+
 it("states that scores reveal the model, to the recipients that have records", () => {
 	const { data } = programJob("scoring", "secret_sharing");
 	const items = (to?: unknown[]) =>

@@ -1,9 +1,13 @@
 /** What parties have to share, and what is told of squares alone. */
-import { expect, it } from "vitest";
+import fc from "fast-check";
+import { expect, it, vi } from "vitest";
 import { FIELDS } from "../../../crypto/fields/field.ts";
 import { CircuitBuilder } from "../../../src/mpc/circuitBuilder.ts";
+import { Client } from "../../../src/mpc/execution/client.ts";
+import { bitWeights, encodeBits } from "../../../src/mpc/execution/inputBits.ts";
+import { checkedBits } from "../../../src/mpc/execution/inputs.ts";
 import { areSquares } from "../../../src/mpc/execution/squares.ts";
-import { opened } from "./parties.ts";
+import { opened, openedByCommittee } from "./parties.ts";
 
 const bitsOfThree = (() => {
 	const circuit = new CircuitBuilder("p61", 3);
@@ -34,8 +38,8 @@ it("names who shares another number in place of a bit, and opens nothing", () =>
 
 it("lets nobody speak against others by answering wrongly", () => {
 	const inputs = [0, 1, 1].map((bit) => ({ bits: Float64Array.of(bit, 1, 0) }));
-	// The first product that is opened after the inputs, which all have the same.
-	for (const at of [5, 6]) {
+	// The turns from the first product after the inputs to the verdicts.
+	for (const at of [4, 5, 6, 7, 8, 9]) {
 		const tamper = (round: number, from: number, messages: readonly Uint8Array[]) =>
 			round !== at || from !== 2
 				? messages
@@ -44,6 +48,72 @@ it("lets nobody speak against others by answering wrongly", () => {
 			expect.objectContaining({ facts: { places: [] } }),
 		);
 	}
+});
+
+const RANGE = { least: -5n, largest: 1000n };
+const naming = (...places: number[]) => expect.objectContaining({ code: "mpc.bad_input", facts: { places } });
+
+/** Outputs one input of the last owner. */
+function echo(parties: number, owners: number) {
+	const circuit = new CircuitBuilder("p127", parties);
+	const inputs = Array.from({ length: owners }, (_, party) => circuit.input(party, "x", 2, RANGE));
+	circuit.output("x", inputs.at(-1)!);
+	const given = (...last: number[]) =>
+		inputs.map((_, party) => ({ x: Float64Array.from(party === owners - 1 ? last : [0, 1]) }));
+	return { circuit: circuit.build(), given };
+}
+
+it("encodes every value of a range in bits whose weights add up to its width", () => {
+	const width = fc.oneof(fc.bigInt(0n, 20n), fc.bigInt(0n, 2n ** 53n), fc.constant(2n ** 53n));
+	fc.assert(
+		fc.property(width, fc.bigInt(0n, 2n ** 53n), (width, some) => {
+			const range = { least: -width / 2n, largest: width - width / 2n };
+			const weights = bitWeights(range);
+			expect(weights.reduce((sum, weight) => sum + weight)).toBe(width);
+			expect(weights.every((weight) => weight >= 0n)).toBe(true);
+			for (const value of [range.least, range.least + (some % (width + 1n)), range.largest]) {
+				const bits = encodeBits(Float64Array.of(Number(value)), range);
+				expect(bits.every((bit) => bit === 0 || bit === 1)).toBe(true);
+				expect(weights.reduce((sum, weight, i) => sum + weight * BigInt(bits[i]!), range.least)).toBe(value);
+			}
+		}),
+		{ seed: 1 },
+	);
+	const circuit = new CircuitBuilder("p127", 3);
+	expect(() => circuit.input(0, "x", 1, { least: -1n, largest: 2n ** 53n })).toThrow(/wider than 2\^53/);
+});
+
+it.each([
+	["a party", 3, 3, opened],
+	["a party among many, who deal their randomness", 11, 11, opened],
+	["an organization outside the committee", 3, 5, openedByCommittee],
+])(
+	"passes both ends of a range from %s, and names it for a value beyond either",
+	(_, parties, owners, run) => {
+		const { circuit, given } = echo(parties, owners);
+		expect(run(circuit, given(-5, 1000)).x).toEqual([-5n, 1000n]);
+		for (const wrong of [-6, 1001]) expect(() => run(circuit, given(0, wrong))).toThrow(naming(owners - 1));
+	},
+);
+
+it("names an organization that shares a field element in place of a bit", () => {
+	const field = FIELDS.p127;
+	const { circuit, given } = echo(3, 4);
+	const { share } = Client.prototype;
+	const spy = vi.spyOn(Client.prototype, "share").mockImplementation(function (this: Client, ...shared) {
+		return field.encode(field.addConstant(field.decode(share.apply(this, shared), 20), 2n ** 126n));
+	});
+	try {
+		expect(() => openedByCommittee(circuit, given(0, 0))).toThrow(naming(3));
+	} finally {
+		spy.mockRestore();
+	}
+});
+
+it("shares values whole between two parties, who are semi-honest", () => {
+	const { circuit, given } = echo(2, 2);
+	expect(checkedBits(circuit)).toBe(0);
+	expect(opened(circuit, given(-5, 1000)).x).toEqual([-5n, 1000n]);
 });
 
 it("ends where a number is not what it is required to be, by coins that follow the inputs", () => {

@@ -60,6 +60,17 @@ describe("vectors that are validated by their length", () => {
 			expect(() => opened(circuit, [vector(5000), wrong])).toThrow(naming(1));
 	});
 
+	it("are refused where the check would not bound them", () => {
+		const checking = (field: "p61" | "p127", least: bigint, largest: bigint) => () => {
+			const circuit = new CircuitBuilder(field, 3);
+			heldToLength([new Numbers(circuit, circuit.input(0, "x", 1), 0, { least, largest })]);
+		};
+		expect(checking("p61", -1n, 1n)).toThrow(/needs the field p127/);
+		expect(checking("p127", 0n, 1n)).toThrow(/a symmetric range/);
+		expect(checking("p127", -(2n ** 31n), 2n ** 31n)).not.toThrow();
+		expect(checking("p127", -(2n ** 32n), 2n ** 32n)).toThrow(/may need 66 bits/);
+	});
+
 	it("do not pass from outside the committee with halves, whose squares add up to 1", () => {
 		const field = FIELDS.p127;
 		const halves = field.fromIntegers(Array.from({ length: 40 }, (_, i) => (i < 4 ? HALF : 0n)));
