@@ -5,8 +5,11 @@ import type { End } from "./contract.ts";
 
 /** Errors whose places broke the protocol, whatever the corrupt parties did: rounds continue without them. */
 const CERTAIN: readonly string[] = ["mpc.bad_input", "mpc.malformed"];
-/** Colluding parties can choose shares that make an honest party's share the odd one out. */
-const SUSPECTED = "mpc.wrong_share";
+/**
+ * Errors that a cheater can pin on an honest party. Colluding parties can make an honest share the odd one out, and a
+ * garbler can vouch falsely for the other one's labels.
+ */
+const SUSPECTED: readonly string[] = ["mpc.wrong_share", "mpc.wrong_label"];
 
 export interface Blame {
 	readonly end: End;
@@ -23,8 +26,8 @@ export function blameFor(error: Error, parties: readonly PeerId[]): Blame {
 	// The thread that holds the vectors knows places only.
 	const numbers = `party ${places.map((place) => place + 1).join(", ")}`;
 	const reason = named.length === 0 ? error.message : error.message.replace(numbers, named.join(", "));
-	if (code !== SUSPECTED || named.length === 0)
+	if (!SUSPECTED.includes(code) || named.length === 0)
 		return { end: { code, reason, cheaters: CERTAIN.includes(code) ? named : [] }, faulty: named };
-	const doubt = "That is certain only if no other parties colluded to make it look so.";
+	const doubt = "That is certain only if no other party cheated to make it look so.";
 	return { end: { code, reason: `${reason} ${doubt}`, cheaters: [] }, faulty: [] };
 }

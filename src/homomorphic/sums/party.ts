@@ -3,6 +3,7 @@
  *
  * ```
  * all -> all   hashes, then their parts of a public key       of a key for this attempt alone, never on a disk
+ * all -> all   the hash of the whole key
  * all -> all   hashes, then their numbers, encrypted          both with proofs that they are made as they should be
  *              everybody adds them up, makes its part of the decryption and erases its part of the key
  * all          stored: the same sum
@@ -48,7 +49,7 @@ export class SumParty implements ComputingHost {
 	readonly #party: number;
 	readonly #securityBits: SecurityBits;
 	#session: Uint8Array = new Uint8Array();
-	/** Of all public parts: who tells some another one than others is found out before anything is opened. */
+	/** Of all public parts: who tells some another one than others is found out before anything is encrypted. */
 	#keyHash: Uint8Array = new Uint8Array();
 	#own: KeyPart | undefined;
 	#all: PublicKeyOfAll | undefined;
@@ -120,6 +121,13 @@ export class SumParty implements ComputingHost {
 			this.#party,
 		);
 		this.#keyHash = hashFields("althing/encrypted-sums-key/1", ...parts.map(({ content }) => content));
+		// Under another key an honest party's proofs would fail, and it would be named for them.
+		if ((yield this.#keyHash).some((hash) => !equalBytes(hash, this.#keyHash)))
+			throw new AlthingError(
+				"encryption.changed",
+				"The organizations have different public keys: one of them sent different parts to different others.",
+				{ places: [] },
+			);
 		const { instructions, lengths } = this.#circuit;
 		const wanted = instructions.flatMap((instruction, register) =>
 			instruction.op === "input" && instruction.party === this.#party

@@ -251,10 +251,15 @@ it("does not open a sum that an earlier version stored, or share a plan with tha
 it("names who sends another key or other numbers than it announced, or what is none", async () => {
 	const circuit = circuitOf("sum");
 	const named = (code: string) => expect.objectContaining({ code, facts: { places: [2] } });
-	for (const turn of [0, 3]) {
+	for (const turn of [0, 4]) {
 		const changed: Change = (message, count) => (count === turn ? randomBytes(message.length) : message);
 		await expect(together(circuit, changed)).rejects.toThrow(named("encryption.changed"));
 	}
+	// Whoever reports another key may have been sent another part by a third party.
+	const otherKey: Change = (message, count) => (count === 2 ? randomBytes(message.length) : message);
+	await expect(together(circuit, otherKey)).rejects.toThrow(
+		expect.objectContaining({ facts: { places: [] } }),
+	);
 	const party = new SumParty(circuit, 0, 128);
 	await expect(party.begin(0, randomBytes(32))).resolves.toMatchObject({ kind: "speak" });
 	expect(() => party.share({})).toThrow(expect.objectContaining({ code: "encryption.interrupted" }));
