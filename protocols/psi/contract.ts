@@ -21,8 +21,8 @@ export interface PsiOptions {
 	 * one secret was used on all that goes back.
 	 */
 	readonly commits?: boolean;
-	/** Both keep the exchange on disk and resume it after a crash, so the other party is answered in one exchange only. */
-	readonly resumes?: boolean;
+	/** The other party is answered in one exchange only, as it always is with `countsOnly`. */
+	readonly answersOnce?: boolean;
 	/** The longest list of the other organization that is taken. */
 	readonly maximumKeys: number;
 	/** After it people are told that the other organization is silent. */

@@ -2,7 +2,7 @@
  * What two organizations that compare keys do alike, whatever they compare them by: agree on what is compared, name an
  * exchange by a nonce of each, ask again for what is missing, count answers, wait, and end.
  */
-import { equalBytes } from "../../crypto/encoding.ts";
+import { equalBytes, toHex } from "../../crypto/encoding.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { hashFields } from "../../crypto/hash.ts";
 import type { PeerId } from "../../crypto/identity.ts";
@@ -34,7 +34,7 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 	protected readonly options: PsiOptions;
 	/** Own keys, as many as the other sees; unknown before they are hashed. */
 	protected keys: number | undefined;
-	protected readonly nonce: Uint8Array;
+	protected nonce: Uint8Array;
 	#answered: number;
 	/** A second count would come with new noise, or reveal the difference between two lists exactly. */
 	readonly #maximumAnswers: number;
@@ -52,6 +52,8 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 	#exchange: { readonly id: Uint8Array; isAnswered: boolean } | undefined;
 	/** Before a crash; nothing any more once an exchange has begun, whichever it is. */
 	#interrupted: InterruptedExchange | undefined;
+	/** Ids (hex) of the exchanges that this party has been in. */
+	readonly #entered = new Set<string>();
 	/** Counts exchanges: what is left of earlier ones is dropped. */
 	#serial = 0;
 	/** Under way, by id. */
@@ -74,7 +76,7 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 		this.keys = interrupted?.keys;
 		this.#attempt = interrupted?.attempt;
 		this.#answered = answered;
-		this.#maximumAnswers = countsOnly || options.resumes ? 1 : MAX_EXCHANGES;
+		this.#maximumAnswers = countsOnly || options.answersOnce ? 1 : MAX_EXCHANGES;
 		this.#hasLostExchange =
 			answered > 0 && !(interrupted && exchange && equalBytes(exchange, interrupted.id));
 		this.#answeredExchange = exchange;
@@ -273,7 +275,7 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 	}
 
 	#onReady(out: PairCollector<Task>, { plan, nonce, needs, asks }: MessageOf<"ready">): void {
-		const { planHash, recipients, parties } = this.options;
+		const { planHash, recipients, random } = this.options;
 		if (!equalBytes(plan, planHash)) {
 			const reason = `${this.peer} would compare something else: the job or its participants differ from ours`;
 			this.giveUp(out, new AlthingError("psi.other_plan", reason), true);
@@ -285,11 +287,19 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 		this.#other = { nonce, needs: needs && recipients.includes(this.peer) };
 		this.#completeWhenDone(out);
 		if (this.#isComplete) return;
-		const nonces = parties.map((peer) => (peer === this.peer ? nonce : this.nonce));
-		const id = hashFields("althing/psi-exchange/1", planHash, ...nonces);
+		let id = this.#exchangeWith(nonce);
 		if (this.#exchange !== undefined && equalBytes(this.#exchange.id, id)) return;
+		// An earlier nonce names an exchange whose secret is gone. Under a new secret, chunks that the other party has
+		// kept would match nothing, so both move to an exchange that neither has been in.
+		if (this.#entered.has(toHex(id))) {
+			this.nonce = random(16);
+			this.#sayReady(out, true);
+			id = this.#exchangeWith(nonce);
+		}
+		this.#entered.add(toHex(id));
 		const interrupted = this.#interrupted;
 		this.#interrupted = undefined;
+		if (interrupted !== undefined) this.#entered.add(toHex(interrupted.id));
 		const goesOn = interrupted !== undefined && equalBytes(interrupted.id, id);
 		const isAnswered = goesOn && equalBytes(this.#answeredExchange ?? new Uint8Array(), id);
 		// Before any work, so that no noise is drawn and charged for an answer that cannot be given.
@@ -308,6 +318,12 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 		this.#exchange = { id, isAnswered };
 		if (this.keys === undefined) this.#work(out, HASH, { kind: "hash" });
 		this.begin(out, goesOn ? interrupted : undefined);
+	}
+
+	#exchangeWith(theirNonce: Uint8Array): Uint8Array {
+		const { planHash, parties } = this.options;
+		const nonces = parties.map((peer) => (peer === this.peer ? theirNonce : this.nonce));
+		return hashFields("althing/psi-exchange/1", planHash, ...nonces);
 	}
 
 	/** Ends the job, naming the party whose restart would need one answer too many. */

@@ -2,7 +2,7 @@
 import { EXACT, NO_MODIFIED_TABLE, NO_RESTART, PUBLIC_SIZE } from "../jobs/commonDisclosures.ts";
 import { ASSUMPTIONS, type Audience, type DisclosedItem, type Disclosure } from "../jobs/disclosure.ts";
 import { MOST_COMPARED } from "./organizations.ts";
-import { resumesAfterCrash } from "./restarts.ts";
+import { answersOnce } from "./restarts.ts";
 import { maximumKeysQueried, type PsiJob } from "./specification.ts";
 
 /** Nothing checks that a recipient blinds all its keys with one secret. */
@@ -102,7 +102,7 @@ function recipientsOf({ data, results }: PsiJob): Audience {
 	return { kind: "role", role: "the organization that queries the published list" };
 }
 
-function assumptionsOf({ privacy, protocol, results }: PsiJob): string[] {
+function assumptionsOf({ data, privacy, protocol, results }: PsiJob): string[] {
 	if (privacy.mechanism !== "none")
 		return [ASSUMPTIONS.semiHonest, ONE_BLIND_WITH_NOISE, ...(results.to?.length === 1 ? [] : [ONE_RESULT])];
 	const gain = results.kind === "records" ? MODIFIED_NODE[protocol] : ONE_BLIND;
@@ -110,7 +110,7 @@ function assumptionsOf({ privacy, protocol, results }: PsiJob): string[] {
 		...(gain === undefined ? [] : [ASSUMPTIONS.semiHonest, gain]),
 		ASSUMPTIONS.realInputs,
 		...(protocol === "shares_of_zero" ? [NO_COLLUSION] : []),
-		...(resumesAfterCrash({ protocol }) ? [] : [NO_RESTART]),
+		...(results.kind !== "records" || answersOnce({ protocol, data }) ? [] : [NO_RESTART]),
 	];
 }
 

@@ -3,7 +3,16 @@
 /** Exchanges in one job, the first included. A party may bring other keys to each one, so each counts in the key quota. */
 export const MAX_EXCHANGES = 8;
 
-/** Whether both parties keep the exchange on disk. An honest party then resumes it, and never needs a second answer. */
-export function resumesAfterCrash({ protocol }: { readonly protocol: string }): boolean {
-	return protocol === "x25519" || protocol === "ristretto255";
+/**
+ * Whether a list of records is answered in one exchange only, so that the job's own bound on queried keys holds across
+ * restarts. Only x25519 and ristretto255 can resume that exchange after a crash. Counts and sums are always answered once.
+ */
+export function answersOnce({
+	protocol,
+	data,
+}: {
+	readonly protocol: string;
+	readonly data: { readonly maximumKeysQueried?: number | undefined };
+}): boolean {
+	return data.maximumKeysQueried !== undefined && (protocol === "x25519" || protocol === "ristretto255");
 }

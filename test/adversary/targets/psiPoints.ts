@@ -17,7 +17,7 @@ function scenario(name: string, options: Partial<PsiOptions>, cheaters: number[]
 				{
 					machine: (all) => new SetIntersection(all),
 					party: (keys, self) => new PointsParty(keys, { self, parties, commits }),
-					options: { resumes: true, ...options },
+					options,
 					hasNoFalseMembers: commits,
 				},
 				cheater,
@@ -36,6 +36,6 @@ export const target: Target<PsiMessage> = {
 		scenario("x25519", {}, [1]),
 		scenario("one-recipient", { recipients: [parties[0]] }, [0, 1]),
 		scenario("count", { countsOnly: true }, [0]),
-		scenario("ristretto255", { commits: true }, [1]),
+		scenario("ristretto255", { commits: true, answersOnce: true }, [1]),
 	],
 };

@@ -167,7 +167,7 @@ function answered(change: Partial<PsiOptions>): Comparison {
 	return comparison;
 }
 
-it.each([{ countsOnly: true }, { resumes: true }])(
+it.each([{ countsOnly: true }, { answersOnce: true }])(
 	"gives a party that restarts under a new nonce no second answer and no new noise, and names it: %o",
 	(change) => {
 		for (const hasRestartedToo of [false, true]) {
@@ -201,7 +201,7 @@ it("blames nobody else where it has lost the answered exchange itself", () => {
 });
 
 it("answers nothing before its own keys are on the disk, so that a crash while hashing costs no answer", () => {
-	const comparison = new Comparison({ resumes: true }, 0, [2000, 1]);
+	const comparison = new Comparison({ answersOnce: true }, 0, [2000, 1]);
 	comparison.simulation.run({ untilMs: 1500 });
 	comparison.restart(0);
 	comparison.finish();
@@ -281,7 +281,7 @@ it("goes on after a crash at any moment, and blinds keys anew", () => {
 
 it("goes on where a crash has interrupted it, with the same blind for the same list", () => {
 	for (let crashMs = 40; crashMs < 250; crashMs += 30) {
-		const comparison = new Comparison({ countsOnly: crashMs % 20 === 0, resumes: true });
+		const comparison = new Comparison({ countsOnly: crashMs % 20 === 0, answersOnce: true });
 		comparison.simulation.run({ untilMs: crashMs });
 		comparison.simulation.crash(second);
 		const interrupted = comparison.interrupted(1);
@@ -390,4 +390,15 @@ it("names who sends what is no point, and says nothing to strangers", () => {
 	expect(() => decodePsiMessage(Uint8Array.of(1, 2))).toThrow(
 		expect.objectContaining({ code: "psi.malformed" }),
 	);
+});
+
+it("finds the whole intersection although a stale nonce arrives in the middle of an exchange", () => {
+	for (const staleMs of [60, 100, 140]) {
+		const comparison = new Comparison();
+		comparison.simulation.run({ untilMs: staleMs });
+		const stale = { kind: "ready", plan: PLAN, nonce: randomBytes(16), needs: true, asks: true } as const;
+		comparison.simulation.inject({ from: second, to: first, message: stale });
+		comparison.finish();
+		expect(comparison.lists.map((list) => list?.length)).toEqual([COMMON.length, COMMON.length]);
+	}
 });

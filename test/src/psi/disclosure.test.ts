@@ -71,10 +71,13 @@ it("states that two noised results cost more than the job's epsilon together", (
 	expect(assumed({ kind: "count", to: [a] })).not.toContain("nobody sees both");
 });
 
-it("states repeated answers only for the protocols that begin anew after a crash", () => {
-	const repeats = (rest: object) =>
-		disclosureOf(job({}, rest)).items[0]?.assumes.join().includes("answered again");
+it("states repeated answers unless the job is answered once", () => {
+	const repeats = (rest: object, data = {}) =>
+		disclosureOf(job(data, rest)).items[0]?.assumes.join().includes("answered again");
 	const protocols = ["x25519", "ristretto255", "oblivious_transfer", "shares_of_zero"];
-	expect(protocols.map((protocol) => repeats({ protocol }))).toEqual([false, false, true, true]);
+	expect(protocols.map((protocol) => repeats({ protocol }))).toEqual([true, true, true, true]);
+	const bounded = { maximumKeysQueried: 100 };
+	expect(protocols.map((protocol) => repeats({ protocol }, bounded))).toEqual([false, false, true, true]);
+	expect(repeats({ results: { kind: "count" } })).toBe(false);
 	expect(repeats({ results: { kind: "count" }, privacy: NOISE })).toBe(false);
 });

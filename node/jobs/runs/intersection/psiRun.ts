@@ -17,7 +17,7 @@ import {
 	TransferIntersection,
 } from "../../../../protocols/psi/index.ts";
 import { addedKeys } from "../../../../src/psi/countNoise.ts";
-import { resumesAfterCrash } from "../../../../src/psi/restarts.ts";
+import { answersOnce } from "../../../../src/psi/restarts.ts";
 import { isRecipient, longestList, type PsiJob, stepsOf } from "../../../../src/psi/specification.ts";
 import type { PsiPlan } from "../../../../src/psi/technique.ts";
 import type { Packet } from "../../../network/port.ts";
@@ -178,7 +178,7 @@ class PsiRun implements Run {
 			recipients,
 			countsOnly: this.#setting.countsOnly,
 			commits: spec.protocol === "ristretto255" || publishedBy !== undefined,
-			resumes: resumesAfterCrash(spec),
+			answersOnce: answersOnce(spec),
 			maximumKeys: this.#setting.maximumKeys,
 			phaseTimeoutMs: spec.aggregation.phaseTimeoutMs,
 			random: randomBytes,

@@ -68,7 +68,7 @@ export function pairRun<Task extends { kind: string }, Result>(
 		},
 	});
 	const { simulation } = pair;
-	const { recipients = parties, countsOnly, resumes } = options;
+	const { recipients = parties, countsOnly, answersOnce } = options;
 	// A cheater that alone learns the result ends the job once it has it, which covers `end`.
 	if (!recipients.includes(self))
 		simulation.intercept((envelope) => {
@@ -102,7 +102,7 @@ export function pairRun<Task extends { kind: string }, Result>(
 		isTrue: (_, list: number[]) => !hasNoFalseMembers || list.every((key) => COMMON.includes(key)),
 		opened(traffic) {
 			answered = answeredIn(traffic);
-			const limit = countsOnly || resumes ? "only answer" : "answer";
+			const limit = countsOnly || answersOnce ? "only answer" : "answer";
 			const what = recipients.includes(parties[cheater]!) ? limit : "answer to a non-recipient";
 			return answered.flatMap((id): Opening[] => [
 				{ what, value: id },
