@@ -2,10 +2,11 @@
 #
 #   althing federation create demo --rules federation.example.yaml
 #
-# They become part of the founding charter; changing them later takes a quorum of the
-# members. Every key may be left out.
+# They become part of the founding charter, and no command changes them later, apart from
+# those of the threshold key. Every key may be left out.
 
 # Share of the members assumed to be malicious or broken at once: f = floor(fraction * n).
+# At 0.2, f is 0 below five members; four members withstand one at 0.25.
 # A decision takes floor((n + f) / 2) + 1 signatures.
 assumedCorruptFraction: 0.2
 # No job begins with fewer participants than this.

@@ -1,7 +1,7 @@
 /** What a running node can tell of its own health: clock, disk, training engine, federation, peers. */
 import { access, constants } from "node:fs/promises";
 import { type Electorate, quorum } from "../protocols/decision/index.ts";
-import { type Charter, electorateOf } from "../protocols/federation/index.ts";
+import { type Charter, electorateOf, protectionOf } from "../protocols/federation/index.ts";
 import { describeBackends } from "../src/learning/trainer.ts";
 import type { BudgetTime } from "./budget/budgetClock.ts";
 import type { NodeConfig } from "./config/schema.ts";
@@ -237,6 +237,7 @@ function federation(node: Federation): Check[] {
 			electorate,
 			chain.head,
 		),
+		{ name: "protection", state: "ok", detail: protectionOf(chain.head) },
 		reach,
 		...versions(node),
 		{
@@ -261,6 +262,6 @@ function decisions(charter: string, { corruption, members }: Electorate, { rules
 		name,
 		state: "warning",
 		detail: `${charter}; the ${corruption} that may be corrupt could hold up every decision`,
-		remedy: "admit one more member, or lower assumedCorruptFraction below 1/3",
+		remedy: "admit one more member",
 	};
 }

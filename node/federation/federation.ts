@@ -25,6 +25,7 @@ import {
 	memberOf,
 	type PendingRequest,
 	parseTicket,
+	protectionOf,
 	requestIdOf,
 	rulesSchema,
 } from "../../protocols/federation/index.ts";
@@ -290,6 +291,7 @@ export class Federation implements FederationService {
 			corruption: corruptionOf(head),
 			quorum: q,
 			mayBeDown: head.members.length - q,
+			protection: protectionOf(head),
 			pending: this.#pendingViews(),
 			rules: head.rules as unknown as JsonObject,
 			...(signature === undefined ? {} : { signature }),

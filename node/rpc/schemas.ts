@@ -117,6 +117,8 @@ export const federationView = z.object({
 	quorum: count,
 	/** How many members may be down while the rest still reaches a quorum: n - q. */
 	mayBeDown: count,
+	/** One sentence: what the federation is protected against, and how to get more. */
+	protection: z.string(),
 	pending: z.array(pendingRequest),
 	/** The charter's rules as agreed: minimum cohort, aggregation threshold, privacy floor, techniques. */
 	rules: jsonObject,

@@ -35,6 +35,7 @@ export {
 	type Declaration,
 	declarationSchema,
 } from "./charter/declaration.ts";
+export { protectionOf } from "./charter/protection.ts";
 export { rulesSchema } from "./charter/rules.ts";
 export { formatTicket, issueTicket, parseTicket, type Ticket, verifyTicket } from "./charter/ticket.ts";
 export { Membership } from "./membership.ts";

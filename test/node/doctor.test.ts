@@ -49,6 +49,12 @@ test("the doctor warns where the members that may be corrupt could hold up every
 	expect(warned?.detail).toContain("the 1 that may be corrupt could hold up every decision");
 });
 
+test("the doctor says what the federation is protected against", async () => {
+	const detailOf = async (names: string) => (await examined([...names], 0.2))("protection")?.detail;
+	expect(await detailOf("abcd")).toContain("assumes no corrupt member");
+	expect(await detailOf("abcde")).toContain("protected against up to 1 corrupt member of 5");
+});
+
 test("the doctor compares the clock with the members', and says when budgets do not follow it", async () => {
 	const right = await examined(["a", "b", "c", "d"], 0.2);
 	expect(right("members' clocks")).toMatchObject({ state: "ok" });

@@ -184,6 +184,7 @@ function federationText(view: FederationView, out: Output): string {
 			["assumed corrupt (f)", view.corruption],
 			["quorum (q)", `${view.quorum} of ${members}`],
 			["may be down", view.mayBeDown],
+			["protection", view.protection],
 			...(view.signature === undefined
 				? []
 				: ([

@@ -55,8 +55,13 @@ export function charterHash(charter: Charter): Uint8Array {
 
 /** f = floor(assumed corrupt fraction * members). */
 export function corruptionOf(charter: Charter): number {
+	return corruptionAt(charter.rules, charter.members.length);
+}
+
+/** f under these rules, for a federation of this many members. */
+export function corruptionAt(rules: Charter["rules"], members: number): number {
 	// The tolerance keeps e.g. 0.29 * 100 at 29, where floating point says 28.999....
-	return Math.floor(charter.rules.assumedCorruptFraction * charter.members.length + 1e-9);
+	return Math.floor(rules.assumedCorruptFraction * members + 1e-9);
 }
 
 /** All members, with the charter's corruption bound: who certifies. */

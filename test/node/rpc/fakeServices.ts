@@ -48,6 +48,7 @@ const federation: FederationView = {
 	corruption: 0,
 	quorum: 1,
 	mayBeDown: 0,
+	protection: "This federation assumes no corrupt member.",
 	pending: [pending],
 	rules: { minimumCohort: 3 },
 };

@@ -48,7 +48,7 @@ export function Peers() {
 	);
 }
 
-function Reach({ name, charterVersion, members, quorum, corruption, standing }: Federation) {
+function Reach({ name, charterVersion, members, quorum, corruption, protection, standing }: Federation) {
 	if (standing !== "member")
 		return (
 			<Notice tone="warning">
@@ -72,6 +72,7 @@ function Reach({ name, charterVersion, members, quorum, corruption, standing }: 
 				<Stat label="Quorum" value={quorum} detail={`Assuming ${counted(corruption, "corrupt member")}`} />
 				<Stat label="May still go down" value={Math.max(0, spare)} detail="Before decisions stop" />
 			</div>
+			<p>{protection}</p>
 		</>
 	);
 }

@@ -1,0 +1,41 @@
+/** What a charter protects against, in one sentence for operators. */
+import { quorum } from "../../decision/index.ts";
+import { type Charter, corruptionAt, electorateOf } from "./charter.ts";
+import { MAX_MEMBERS } from "./rules.ts";
+
+/** One sentence: what the federation is protected against, and how to withstand one more corrupt member. */
+export function protectionOf(charter: Charter): string {
+	return `${guaranteeOf(charter)}; ${remedyOf(charter)}.`;
+}
+
+function guaranteeOf(charter: Charter): string {
+	const electorate = electorateOf(charter);
+	const { corruption } = electorate;
+	const members = electorate.members.length;
+	if (corruption === 0)
+		return "This federation assumes no corrupt member: it is protected against outsiders and against a curious member that follows the protocols, but not against one that cheats or several that collude";
+	const stalled = members - corruption < quorum(electorate) ? "block every decision" : "stall a job";
+	return `This federation is protected against up to ${corruptMembers(corruption)} of ${members}, who can submit false data or ${stalled} but cannot forge a decision, use the federation's key, or break a job's disclosure statement while its other assumptions hold`;
+}
+
+/** No command changes `assumedCorruptFraction`, so another one takes a new federation. */
+function remedyOf(charter: Charter): string {
+	const wanted = electorateOf(charter).corruption + 1;
+	const members = charter.members.length;
+	const ways: string[] = [];
+	let grown = members + 1;
+	while (grown <= MAX_MEMBERS && corruptionAt(charter.rules, grown) < wanted) grown++;
+	if (grown <= MAX_MEMBERS) ways.push(`grow to ${grown} members`);
+	// More than three times as many, so that the corrupt members cannot block decisions.
+	const founded = Math.max(members, 3 * wanted + 1);
+	if (founded < grown && founded <= MAX_MEMBERS) {
+		const fraction = Math.ceil((1000 * wanted) / founded) / 1000;
+		ways.push(`found a federation of ${founded} with assumedCorruptFraction ${fraction}`);
+	}
+	if (ways.length === 0) return "no federation withstands more";
+	return `to withstand ${corruptMembers(wanted)}, ${ways.join(" or ")}`;
+}
+
+function corruptMembers(count: number): string {
+	return `${count} corrupt member${count === 1 ? "" : "s"}`;
+}
