@@ -37,7 +37,8 @@ export interface GossipSession {
 	readonly configHash: Uint8Array;
 }
 
-function signedBytes(
+/** The bytes that the author of a model signs. */
+export function signedBytes(
 	{ federationId, jobId, configHash }: GossipSession,
 	at: number,
 	hash: Uint8Array,

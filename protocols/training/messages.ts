@@ -11,7 +11,7 @@ const MAX_MESSAGE_BYTES = 1024 * 1024;
 
 const round = z.int().min(0).max(1_000_000);
 
-const trainingMessageSchema = z.discriminatedUnion("kind", [
+export const trainingMessageSchema = z.discriminatedUnion("kind", [
 	/** A message of the decision on a round's sum, or of the sum itself. */
 	z.strictObject({ kind: z.literal("sum"), round, message: z.discriminatedUnion("kind", [...sumMessages]) }),
 	/** Where the author stands: the round it works on, and the hash of the result that this starts from. */

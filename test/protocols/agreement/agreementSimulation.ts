@@ -102,9 +102,10 @@ export class AgreementSimulation {
 		return this.agreements.get(this.peer(index)) as JobAgreement;
 	}
 
-	restart(index: number): void {
+	/** @param isBlank whether the member discards its journal */
+	restart(index: number, isBlank = false): void {
 		const peer = this.peer(index);
-		this.simulation.restart(peer, (durable) => this.#machine(index, durable));
+		this.simulation.restart(peer, (durable) => this.#machine(index, isBlank ? [] : durable));
 		for (const other of this.peers) {
 			if (other === peer || !this.simulation.isRunning(other)) continue;
 			const agreement = this.agreements.get(other) as JobAgreement;

@@ -119,8 +119,9 @@ export class GossipSimulation {
 		this.#linksOf(this.peer(index), false);
 	}
 
-	restart(index: number): void {
-		this.#add(this.peer(index), this.simulation.durable(this.peer(index)));
+	/** @param isBlank whether the node discards its journal */
+	restart(index: number, isBlank = false): void {
+		this.#add(this.peer(index), isBlank ? [] : this.simulation.durable(this.peer(index)));
 		this.simulation.at(this.simulation.nowMs, () => this.#linksOf(this.peer(index), true));
 	}
 

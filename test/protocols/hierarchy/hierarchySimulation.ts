@@ -28,9 +28,8 @@ import { contradictionsForTests } from "../training/contradiction.ts";
 
 export const LENGTH = 7;
 export const MODULUS_BITS = 16;
-const CORRUPTION = 2;
 export const ROUND = { federationId: "cd".repeat(32), jobId: "job", round: 2 };
-const SLOT = { scope: ROUND.federationId, subject: "step", instance: "job/2" };
+export const SLOT = { scope: ROUND.federationId, subject: "step", instance: "job/2" };
 
 type Released = Extract<SumOutput, { kind: "released" }>;
 
@@ -40,19 +39,28 @@ export class HierarchySimulation {
 	readonly peers: readonly PeerId[];
 	readonly cohorts: readonly DealtCohort[];
 	readonly simulation: MachineSimulation<RoundMessage, AggregationTask, AggregationTaskResult, SumOutput>;
+	readonly #corruption: number;
 	readonly #sums = new Map<PeerId, TreeSum>();
 	/** Secrets stored beside the records, by member and iteration. */
 	readonly #held = new Map<string, Uint8Array>();
 
 	/** @param options.lost members that crash when their input is asked for */
-	constructor(options: { readonly members?: number; readonly lost?: (peer: PeerId) => boolean } = {}) {
-		const { members = 24, lost = () => false } = options;
+	constructor(
+		options: {
+			readonly members?: number;
+			readonly cohortSize?: number;
+			readonly corruption?: number;
+			readonly lost?: (peer: PeerId) => boolean;
+		} = {},
+	) {
+		const { members = 24, cohortSize = 8, corruption = 2, lost = () => false } = options;
+		this.#corruption = corruption;
 		this.keys = keysForTests(members, 8);
 		this.peers = this.keys.map(({ peer }) => peer);
 		this.cohorts = dealCohorts({
 			members: this.peers,
-			corruption: CORRUPTION,
-			cohortSize: 8,
+			corruption,
+			cohortSize,
 			toleratedDropout: 0.25,
 			seed: new Uint8Array(32).fill(4),
 		});
@@ -97,7 +105,7 @@ export class HierarchySimulation {
 			jobId: "job",
 			self,
 			slot: SLOT,
-			electorate: { members: this.peers, corruption: CORRUPTION },
+			electorate: { members: this.peers, corruption: this.#corruption },
 			leaderOf: (iteration) => this.combinerOf(iteration),
 			cohortLeaderOf: ({ members }, iteration) => members[iteration % members.length] as PeerId,
 			cohorts: this.cohorts,

@@ -232,6 +232,27 @@ test("no more than three screenings reveal something of an input: then the round
 	expect(leaders).not.toContain(job.peers.indexOf(second?.coordinator ?? ""));
 });
 
+test("a field that a value's hash leaves out cannot be added to a round that is given up", () => {
+	const job = screenedJob({ rounds: 1 }, TELLING);
+	job.simulation.intercept((envelope) => {
+		const { message } = envelope;
+		if (job.kind(message) === "propose") return [];
+		if (message.kind !== "sum" || message.message.kind !== "decision") return undefined;
+		const { values } = message.message;
+		const added = values.flatMap((value) =>
+			value.givenUp === undefined ? [] : [{ ...value, generation: 9 }],
+		);
+		return [
+			{
+				...envelope,
+				message: { ...message, message: { ...message.message, values: [...values, ...added] } },
+			},
+		];
+	});
+	job.run(600_000);
+	expect(job.check().map(({ outcome, generation }) => [outcome, generation])).toEqual([["void", undefined]]);
+});
+
 test("no round is given up while too few sites are there for any sum", () => {
 	const job = screenedJob({ rounds: 2, minimumSurvivors: 6 });
 	job.simulation.at(1, () => job.crash(5));

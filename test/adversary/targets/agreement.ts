@@ -1,0 +1,146 @@
+/** The agreement on a job's start: with the federation's key, with a member that joins late, and with an abort. */
+import { toHex } from "../../../crypto/encoding.ts";
+import type { SigningKey } from "../../../crypto/identity.ts";
+import {
+	type AgreementMessage,
+	agreementMessageSchema,
+	type JobStart,
+	signAbort,
+	signProposal,
+	signResponse,
+	signReveal,
+	startHash,
+} from "../../../protocols/agreement/messages.ts";
+import { startSlot } from "../../../protocols/agreement/validity.ts";
+import { AgreementSimulation } from "../../protocols/agreement/agreementSimulation.ts";
+import type { Run, Target } from "../harness/target.ts";
+import { withChangedValues } from "./shared/changedValues.ts";
+import { decisionSigner } from "./shared/decisionSigner.ts";
+
+const KEY = new Uint8Array(32).fill(6);
+const MEMBERS = 6;
+const QUORUM = 4;
+const SUBMITTER = 0;
+/** A proposal whose submitter leads first, as any submitter can arrange by trying nonces. */
+const SEED = Array.from({ length: 64 }, (_, seed) => seed).find(
+	(seed) => new AgreementSimulation({ members: MEMBERS, seed }).leader === SUBMITTER,
+) as number;
+const OTHER = 5;
+/** The member that refuses or answers late. */
+const ODD = 2;
+const LATE_MS = 4000;
+
+type Script = "refusal" | "late-member" | "closed" | "abort";
+
+function start(script: Script, cheaters: readonly number[]): Run<AgreementMessage> {
+	const answerOf = (index: number) => (index !== ODD ? "accept" : script === "refusal" ? "refuse" : "silent");
+	const job = new AgreementSimulation({
+		members: MEMBERS,
+		seed: SEED,
+		answers: Array.from({ length: MEMBERS }, (_, index) => answerOf(index)),
+		joinable: script !== "closed",
+		beaconKey: () => KEY,
+	});
+	const { simulation, peers, proposal } = job;
+	const honest = [...peers.keys()].filter((index) => !cheaters.includes(index));
+	if (script === "late-member") simulation.at(LATE_MS, () => job.respond(ODD));
+	if (script === "closed") {
+		// A member that was away asks for the start, and learns that nobody joins.
+		simulation.at(1, () => simulation.crash(job.peer(ODD)));
+		simulation.at(LATE_MS, () => job.restart(ODD));
+	}
+	if (script === "abort")
+		simulation.at(100, () =>
+			simulation.perform(job.peer(SUBMITTER), job.agreement(SUBMITTER).abort("no need")),
+		);
+	const mustJoin = script === "late-member" && honest.includes(ODD);
+	const isDone = (index: number) =>
+		mustJoin ? job.participants(index)?.includes(ODD) === true : job.started(index) !== undefined;
+	// The messages of a late member come after the others have ended.
+	let isOver = script === "refusal" || script === "abort";
+	simulation.at(LATE_MS + 3000, () => {
+		isOver = true;
+	});
+	const hasFailed = (index: number) =>
+		job.outputs(index, "aborted").length + job.outputs(index, "refused").length > 0;
+	const scoped =
+		<Unsigned>(
+			sign: (scope: typeof proposal, key: SigningKey, unsigned: Unsigned) => { signature: Uint8Array },
+		) =>
+		(unsigned: Unsigned, key: SigningKey) =>
+			sign(proposal, key, unsigned).signature;
+	return {
+		simulation,
+		members: peers,
+		keys: job.keys,
+		signers: [
+			scoped(signResponse),
+			scoped(signReveal),
+			scoped(signAbort),
+			(unsigned: typeof proposal, key) => signProposal(key, unsigned).signature,
+			decisionSigner((message) => startSlot(proposal, message.kind === "decision" ? message.generation : 0)),
+		],
+		amend(changed, { message: original }) {
+			const { message } = changed;
+			if (message.kind !== "decision" || original.kind !== "decision" || !message.start || !original.start)
+				return changed;
+			const votes = withChangedValues(
+				message.message,
+				[startHash(original.start)],
+				[startHash(message.start)],
+			);
+			return { ...changed, message: { ...message, message: votes } };
+		},
+		restart(index, isBlank) {
+			simulation.crash(job.peer(index));
+			job.restart(index, isBlank);
+		},
+		run: () => job.run(120_000, () => isOver && honest.every((index) => isDone(index) || hasFailed(index))),
+		outcome: (index) => ({
+			state: isDone(index) ? "done" : hasFailed(index) ? "failed" : "running",
+			results: Object.fromEntries(
+				job.agreement(index).starts.map((one) => [`start ${one.generation}`, one.start]),
+			),
+		}),
+		isTrue(name, { participants, beaconKey }: JobStart) {
+			const indices = participants.map(({ response }) => peers.indexOf(response.peer));
+			const hasAccepted = (index: number) =>
+				cheaters.includes(index) || job.agreement(index)?.ownResponse?.accept === true;
+			const hasKey = name !== "start 0" || (beaconKey !== undefined && toHex(beaconKey) === toHex(KEY));
+			return hasKey && new Set(indices).size >= QUORUM && indices.every(hasAccepted);
+		},
+	};
+}
+
+export const target: Target<AgreementMessage> = {
+	machines: ["agreement/agreement.ts"],
+	schemas: [agreementMessageSchema],
+	deadlineMs: 5000,
+	sampledRuns: 20,
+	scenarios: [
+		{
+			name: "refusal",
+			coalitions: [[SUBMITTER], [OTHER]],
+			guarantees: "result",
+			start: (cheaters) => start("refusal", cheaters),
+		},
+		{
+			name: "late-member",
+			coalitions: [[SUBMITTER], [ODD]],
+			guarantees: "result",
+			start: (cheaters) => start("late-member", cheaters),
+		},
+		{
+			name: "closed",
+			coalitions: [[OTHER]],
+			guarantees: "result",
+			start: (cheaters) => start("closed", cheaters),
+		},
+		{
+			name: "abort",
+			coalitions: [[SUBMITTER]],
+			guarantees: "end-only",
+			start: (cheaters) => start("abort", cheaters),
+		},
+	],
+};

@@ -1,0 +1,94 @@
+/**
+ * The rounds of a job with the federation's key: decisions, beacons, certified results and catch-up. The aggregation
+ * target covers the sessions of its sums.
+ */
+import { isDeepStrictEqual } from "node:util";
+import { valueHash } from "../../../protocols/aggregation/index.ts";
+import { stepSlot } from "../../../protocols/training/certified.ts";
+import type { RoundResult } from "../../../protocols/training/index.ts";
+import { type TrainingMessage, trainingMessageSchema } from "../../../protocols/training/messages.ts";
+import { drawnBeacon, JobSimulation } from "../../protocols/training/jobSimulation.ts";
+import type { Run, Target } from "../harness/target.ts";
+import { withChangedValues } from "./shared/changedValues.ts";
+import { decisionSigner } from "./shared/decisionSigner.ts";
+import { networkView } from "./shared/networkView.ts";
+
+const KEY = new Uint8Array(32).fill(6);
+const SETTINGS = { members: 5, rounds: 2, roundsPerEpoch: 1 };
+const LEADER = new JobSimulation(SETTINGS).coordinator;
+const AWAY = (LEADER + 1) % SETTINGS.members;
+
+const aboveSessions = (message: TrainingMessage) =>
+	message.kind === "sum" && message.message.kind === "session" ? undefined : message;
+
+/** @param isAway whether a member misses the first round, and catches up */
+function start(cheaters: readonly number[], isAway = false): Run<TrainingMessage> {
+	const job = new JobSimulation({
+		...SETTINGS,
+		configure: (options) => ({ ...options, beaconKey: () => KEY }),
+	});
+	const honest = [...job.peers.keys()].filter((index) => !cheaters.includes(index));
+	if (isAway) {
+		job.simulation.at(1, () => job.crash(AWAY));
+		job.simulation.at(5000, () => job.restart(AWAY));
+	}
+	return {
+		simulation: networkView(job.simulation, aboveSessions, (message) => message),
+		members: job.peers,
+		keys: job.keys,
+		signers: [decisionSigner((message) => stepSlot(job.options[0]!, "round" in message ? message.round : 0))],
+		amend(changed, { message: original }) {
+			const { message } = changed;
+			if (message.kind !== "sum" || original.kind !== "sum") return changed;
+			const [now, before] = [message.message, original.message];
+			if (now.kind !== "decision" || before.kind !== "decision") return changed;
+			const votes = withChangedValues(now.message, before.values.map(valueHash), now.values.map(valueHash));
+			return { ...changed, message: { ...message, message: { ...now, message: votes } } };
+		},
+		restart(index) {
+			job.crash(index);
+			job.restart(index);
+		},
+		run: () =>
+			job.run(
+				300_000,
+				() => honest.every((index) => job.job(index).done) && (!isAway || job.simulation.nowMs > 6000),
+			),
+		outcome(index) {
+			const results = job.outputs(index, "round").map(({ content }) => content);
+			return {
+				state: job.job(index).done ? "done" : "running",
+				results: Object.fromEntries(results.map((content) => [`round ${content.round}`, content])),
+				blamed: results.flatMap(({ excluded = [] }) => excluded),
+			};
+		},
+		isTrue: (_, { round, outcome, beacon, beaconKey }: RoundResult) =>
+			outcome === "released" && isDeepStrictEqual([beaconKey, beacon], [KEY, drawnBeacon(KEY, round)]),
+		violations() {
+			// One chain of results, whose states are exactly the survivors' sums, and no journal that contradicts itself.
+			job.check({ done: false });
+			return [];
+		},
+	};
+}
+
+export const target: Target<TrainingMessage> = {
+	machines: ["training/job.ts"],
+	schemas: [trainingMessageSchema],
+	deadlineMs: 3000,
+	sampledRuns: 8,
+	scenarios: [
+		{
+			name: "two-rounds",
+			coalitions: [[LEADER]],
+			guarantees: "result",
+			start: (cheaters) => start(cheaters),
+		},
+		{
+			name: "catch-up",
+			coalitions: [[AWAY], [AWAY === 0 ? 1 : 0]],
+			guarantees: "result",
+			start: (cheaters) => start(cheaters, true),
+		},
+	],
+};
