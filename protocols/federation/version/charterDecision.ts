@@ -173,8 +173,7 @@ export class CharterDecision {
 	learn(out: Out, proposal: Proposal): void {
 		const key = toHex(charterHash(proposal.charter));
 		if (!this.missing.some((value) => toHex(value) === key)) return;
-		checkProposal(this.#options.chain, proposal, this.#options.verified);
-		this.#hold(proposal);
+		this.#hold(checkProposal(this.#options.chain, proposal, this.#options.verified));
 		this.reconsider(out);
 	}
 

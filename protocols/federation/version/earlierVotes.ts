@@ -58,8 +58,9 @@ export class EarlierVotes {
 		if (own.length >= MAX_VOTES_OF_ONE) return;
 		if (own.some((vote) => vote.ballot.slot.attempt === slot.attempt)) return;
 		if (!verifyBallot(this.#chain.electorate, ballot)) return;
-		if (this.#votersFor(value).size === 0) checkProposal(this.#chain, proposal, this.#verified);
-		this.#votes.push({ ballot, proposal });
+		// The ballot does not cover the approvals, and a member that passes on false ones is blamed for them.
+		const known = this.#votes.find((vote) => sameValue(vote.ballot.value, value))?.proposal;
+		this.#votes.push({ ballot, proposal: known ?? checkProposal(this.#chain, proposal, this.#verified) });
 	}
 
 	/** The next version as it was certified then, if a quorum voted for it in one attempt. */

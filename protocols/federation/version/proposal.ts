@@ -32,13 +32,15 @@ export interface Verified {
  * Checks that a proposal may be decided as successor of the chain's head: made of valid changes only, each approved
  * by a quorum of the current members (leaving needs no approval). The same for every member, whatever else it knows.
  * All that costs no signature comes first, and the first one that does not match ends the check.
+ * @returns the proposal with only the approvals that were checked. Keep and pass on this one: a leader could pad its
+ * own until it no longer fits into a message beside the certificates of a later iteration.
  * @throws AlthingError `federation.invalid_proposal` saying why not
  */
 export function checkProposal(
 	chain: CharterChain,
 	{ charter, approvals }: Proposal,
 	verified: Verified,
-): void {
+): Proposal {
 	const expected = orInvalid(() => chain.successor(charter.changes, charter.createdAt));
 	if (charterHashText(expected) !== charterHashText(charter)) {
 		throw invalid("it says something that its signed changes do not");
@@ -52,6 +54,7 @@ export function checkProposal(
 			throw invalid(`the approval of ${verdict.member} is not signed by it`);
 		}
 	}
+	return { charter, approvals: counted };
 }
 
 /** As many approvals as the request needs, none when it needs none. */

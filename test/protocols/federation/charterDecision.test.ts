@@ -92,6 +92,24 @@ describe("a corrupt member", () => {
 		},
 	);
 
+	test("that pads its proposal with approvals cannot make others pass them on", () => {
+		const net = new Simulation("padded");
+		const [evil, honest] = leaderAmong(net.found(five));
+		const [a, b] = honest as [Node, Node];
+		const [charter] = departures(net, evil, 1) as [Charter];
+		const padding = signVerdict(evil.key, chainOf(a).federationId, "ab".repeat(32), true);
+		say(net, evil, [a], vote(charter), { charter, approvals: Array(100).fill(padding) });
+		net.run(300);
+		const request = {
+			kind: "proposal_request",
+			version: charter.version,
+			hash: charterHash(charter),
+		} as const;
+		expect(a.machine.receive(b.key.peer, request, net.nowMs).send).toEqual([
+			{ to: b.key.peer, message: { kind: "proposal", proposal: { charter, approvals: [] } } },
+		]);
+	});
+
 	test("that does not lead proposes in vain, as often as it likes", () => {
 		const net = new Simulation("out of turn");
 		const nodes = net.found(five);

@@ -14,6 +14,8 @@ import {
 } from "../../../protocols/federation/index.ts";
 import { decodePromise } from "../../../protocols/federation/promises.ts";
 import { leadersOf } from "../../../protocols/federation/version/proposal.ts";
+import { playCase } from "../../adversary/harness/sweep.ts";
+import { target } from "../../adversary/targets/membership.ts";
 import { voted } from "./links.ts";
 import {
 	declarationOf,
@@ -194,4 +196,13 @@ test("who alone knew of an old certificate brings it, or follows what the others
 		net.run(60_000);
 		expect(nodes.map(versionOf)).toEqual([4, 4, 4, 4, 4]);
 	}
+});
+
+test("an earlier vote without approvals gets no honest member blamed for passing it on", () => {
+	const played = playCase(
+		target,
+		"two-earlier-votes/1/earlier_vote-rules:0:all:zero:vote.proposal.approvals",
+	);
+	expect(played.adversary.hasActed).toBe(true);
+	expect(played.violations).toEqual([]);
 });
