@@ -1,5 +1,7 @@
 /** Hashes of labels by which somebody who does not know what they mean recognizes the right ones. */
+
 import { LABEL_BYTES, type LabelHash } from "../../../crypto/circuits/labelHash.ts";
+import { equalBytes } from "../../../crypto/encoding.ts";
 
 /** What is hashed: labels of one use are numbered. */
 export interface Numbered {
@@ -34,10 +36,8 @@ export function bitsOf(
 	for (const lane of bits.keys()) {
 		const at = lane * LABEL_BYTES;
 		const isFor = (bit: number) => {
-			let difference = 0;
-			for (let i = 0; i < LABEL_BYTES; i++)
-				difference |= (own[at + i] as number) ^ (hashes[2 * at + bit * LABEL_BYTES + i] as number);
-			return difference === 0;
+			const from = 2 * at + bit * LABEL_BYTES;
+			return equalBytes(own.subarray(at, at + LABEL_BYTES), hashes.subarray(from, from + LABEL_BYTES));
 		};
 		if (isFor(1)) bits[lane] = 1;
 		else if (!isFor(0)) return undefined;
