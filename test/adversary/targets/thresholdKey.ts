@@ -245,6 +245,8 @@ export const target: Target<KeyMessage> = {
 		scenario("refresh-and-restart", "result", [[0]], () => {
 			const federation = withKey(TOLERANT);
 			const begin = (order: readonly number[]) => {
+				// A node that has just started waits for more members before it deals.
+				federation.wait(500);
 				federation.refresh(order[3] as number);
 				federation.restart(order[3] as number);
 			};

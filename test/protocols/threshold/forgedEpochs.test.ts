@@ -10,6 +10,7 @@ import {
 	packCommitments,
 	recordHash,
 } from "../../../protocols/threshold/epoch.ts";
+import type { CurrentKey } from "../../../protocols/threshold/index.ts";
 import { type KeyPlan, planFor } from "../../../protocols/threshold/plan.ts";
 import { cheatAsLeader, leaders, shifted, signedByAll } from "./forgery.ts";
 import { KeySimulation, resultOf, withKey } from "./keySimulation.ts";
@@ -226,4 +227,33 @@ test("new members that are a quorum do not replace a key of which they have not 
 	federation.simulation.heal();
 	federation.run(2);
 	expect(publicKey(federation.common, "signing")).toEqual(before);
+});
+
+test("where two versions of the charter each decide on a first key, all take the later one", () => {
+	const federation = new KeySimulation({ members: 4, joined: 3 });
+	const { simulation } = federation;
+	const [leader] = leaders(federation, 1) as [number];
+	const { version } = federation.chain.head;
+	let isHealed = false;
+	// Only the leader learns of the first decision, and is then cut off.
+	simulation.intercept(({ from, to, message }) => {
+		const isCutOff =
+			from === federation.peer(leader) && federation.key(leader)?.keyset.charterVersion === version;
+		const isOthers =
+			message.kind === "decision" &&
+			message.charterVersion === version &&
+			![from, to].includes(federation.peer(leader));
+		return (isCutOff && !isHealed) || isOthers ? [] : undefined;
+	});
+	simulation.run({ untilMs: 60_000, until: () => federation.key(leader) !== undefined });
+	const first = publicKey((federation.key(leader) as CurrentKey).keyset, "signing");
+	federation.crash(leader);
+	federation.join(3);
+	federation.run();
+	isHealed = true;
+	federation.restart(leader);
+	federation.wait(10_000);
+	expect(publicKey(federation.common, "signing")).not.toEqual(first);
+	expect(federation.key(leader)?.share).toBeDefined();
+	expect(federation.machine(leader).view.conflict).toBeUndefined();
 });
