@@ -431,10 +431,16 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 		const claim = this.#computes ? undefined : this.#claimOfOthers;
 		const stored = this.#computes ? this.#stored : claim && this.#storedAs(claim);
 		if (stored === undefined) return;
+		const { common } = claim ?? stored;
+		const differs = (peer: PeerId) =>
+			this.#hasStored(peer, stored) && !equalBytes(this.#storedBy.get(peer)?.common as Uint8Array, common);
+		// Where the honest others can complete the stage for this party, a false claim must not make it drop out.
+		const { threshold = Number.POSITIVE_INFINITY } = this.#options;
+		if (this.#awaited.length > 2 * threshold)
+			for (const peer of this.#awaited.filter(differs)) this.#storedBy.delete(peer);
 		const storing = this.#awaited.filter((peer) => this.#hasStored(peer, stored));
 		if (storing.length < this.#awaited.length && !this.#isOpenedBy(storing)) return;
-		const { common } = claim ?? stored;
-		const other = storing.find((peer) => !equalBytes(this.#storedBy.get(peer)?.common as Uint8Array, common));
+		const other = storing.find(differs);
 		if (other !== undefined) {
 			// A third party may have sent the two different messages, so nobody is named as the cheater.
 			const message = `${other} reports another state than this organization's, though every message was valid. Any party may have caused that.`;

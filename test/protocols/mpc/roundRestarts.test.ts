@@ -78,3 +78,15 @@ it("does not exclude the participant that a cheater holds up by restarting towar
 		expect(run.sums[index]).toEqual(sumsOf([0, 1, 2, 3, 4]));
 	}
 });
+
+it("does not lose the participant to which a cheater reports another state", () => {
+	const run = new RoundsSimulation({ participants: 4 });
+	run.simulation.intercept((envelope) => {
+		const { from, to, message: sent } = envelope;
+		if (from !== run.peer(3) || to !== run.peer(0) || !("message" in sent)) return undefined;
+		if (sent.message.kind !== "stored") return undefined;
+		return [{ ...envelope, message: { ...sent, message: { ...sent.message, common: new Uint8Array(32) } } }];
+	});
+	run.run([0, 1, 2]);
+	for (const index of [0, 1, 2]) expect(run.sums[index]).toEqual(sumsOf([0, 1, 2, 3]));
+});
