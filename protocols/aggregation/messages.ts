@@ -94,7 +94,7 @@ export const MAX_DISPUTES = 256;
 
 /** Two places of members, 2 bytes each. */
 export const EDGE_BYTES = 4;
-/** A dealer whose edges would go beyond it is left out of U2 instead. */
+/** Enough for every edge of a complete graph. On a ring, dozens of dealers with false tags can exceed it and fail the session. */
 const MAX_APART = 16_384;
 
 const perMember = <T extends z.ZodType>(of: T) => z.array(of).max(LARGEST_COMPLETE_COHORT);
