@@ -4,6 +4,7 @@
  */
 
 import { equalBytes } from "../../../crypto/encoding.ts";
+import { hasCode } from "../../../crypto/error.ts";
 import { DealtSharing } from "../../../crypto/fields/dealtSharing.ts";
 import type { Field } from "../../../crypto/fields/field.ts";
 import {
@@ -11,7 +12,7 @@ import {
 	type KnownElements,
 	PseudorandomSharing,
 } from "../../../crypto/fields/pseudorandomSharing.ts";
-import { agreeOnKeys, contributionTo, type Parties } from "../../../crypto/fields/setKeys.ts";
+import { agreeOnKeys, contributionTo, type Parties, type SetKeys } from "../../../crypto/fields/setKeys.ts";
 import { hashFields } from "../../../crypto/hash.ts";
 import type { ProductRing } from "../../../crypto/products/encryptedProducts.ts";
 import { randomBytes } from "../../../crypto/random.ts";
@@ -70,7 +71,7 @@ export function* agreeOnRandomness(
 function* expanded(field: Field, own: Parties, context: Uint8Array, circuit: Circuit): Exchange<Randomness> {
 	const seed = randomBytes(32);
 	const contributions = yield toOthers(own, (place) => contributionTo(place, own, seed));
-	const { keys, checks } = agreeOnKeys(own, seed, contributions, context);
+	const { keys, checks } = keysFrom(own, seed, contributions, context);
 	const received = yield checks;
 	if (received.some((check, place) => place !== own.party && !equalBytes(check, checks[place] as Uint8Array)))
 		throw cheating("different_keys", "gave out different keys before any data were shared", []);
@@ -93,6 +94,17 @@ function* expanded(field: Field, own: Parties, context: Uint8Array, circuit: Cir
 		maskShares: (register) => ofClients.get(register) ?? (masks.get(register)?.shares as BigUint64Array),
 		maskValues: (register) => masks.get(register)?.elements as BigUint64Array,
 	};
+}
+
+/** An error that names nobody counts as this party's own failure, and rounds would continue without it. */
+function keysFrom(...agreement: Parameters<typeof agreeOnKeys>): SetKeys {
+	try {
+		return agreeOnKeys(...agreement);
+	} catch (error) {
+		if (!hasCode(error, "sharing.bad_contribution")) throw error;
+		const place = error.facts.party as number;
+		throw cheating("malformed", "sent a contribution to the keys of the wrong length", [place]);
+	}
 }
 
 /** No key is anybody else's, so that none has to be agreed on. */

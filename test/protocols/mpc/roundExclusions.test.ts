@@ -1,4 +1,4 @@
-/** Rounds under MPC with a participant that keeps restarting, or that holds up one other participant. */
+/** Rounds under MPC with a participant that keeps restarting, or that tries to have another one excluded. */
 import { expect, it } from "vitest";
 import { randomBytes } from "../../../crypto/random.ts";
 import { inputOf, RoundsSimulation } from "./roundsSimulation.ts";
@@ -89,4 +89,18 @@ it("does not lose the participant to which a cheater reports another state", () 
 	});
 	run.run([0, 1, 2]);
 	for (const index of [0, 1, 2]) expect(run.sums[index]).toEqual(sumsOf([0, 1, 2, 3]));
+});
+
+it("does not take a malformed contribution to the keys for its receiver's own failure", () => {
+	const run = new RoundsSimulation({ participants: 4 });
+	run.simulation.intercept((envelope) => {
+		const { from, to, message: sent } = envelope;
+		if (from !== run.peer(3) || to !== run.peer(0) || !("message" in sent) || sent.trial > 0)
+			return undefined;
+		if (sent.message.kind !== "turn" || sent.message.turn !== 0) return undefined;
+		return [{ ...envelope, message: { ...sent, message: { ...sent.message, content: new Uint8Array() } } }];
+	});
+	run.run([0, 1, 2]);
+	expect(run.simulation.faults(run.peer(0))).toMatchObject([{ peer: run.peer(3), code: "mpc.malformed" }]);
+	for (const index of [0, 1, 2]) expect(run.outputs(index, "done")).toHaveLength(1);
 });
