@@ -104,7 +104,7 @@ function openSolution(circuit: StageCircuit, choice: Choice): void {
 	const sums = sumColumns(circuit, count + 1, choice);
 	const pairs = pairsOf(count + 1);
 	const correlations = Numbers.join([
-		correlationsOf(sums, pairs).withFraction(WORKING_BITS),
+		correlationsOf(sums, pairs),
 		Numbers.constant(circuit, [1 + ridge], WORKING_BITS),
 	]);
 	const place = (i: number, j: number) =>
