@@ -115,7 +115,7 @@ export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
 }
 
 /** {@link equalBytes} for 32-bit words. */
-export function equalWords(a: Uint32Array, b: Uint32Array): boolean {
+export function equalWords<Words extends Int32Array | Uint32Array>(a: Words, b: Words): boolean {
 	return a.length === b.length && timingSafeEqual(a, b);
 }
 

@@ -17,6 +17,7 @@
  */
 import { createHmac, type KeyObject } from "node:crypto";
 import { crc32 } from "node:zlib";
+import { equalBytes } from "../../crypto/encoding.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { corruptStore } from "./corruption.ts";
 
@@ -89,7 +90,7 @@ export function decodeFileHeader(
 	const fileId = bytes.slice(8, 24);
 	const linkAt = sizeBytes - LINK_BYTES;
 	const firstLink = bytes.slice(linkAt, sizeBytes);
-	if (Buffer.compare(link(chainKeyOf(fileId), bytes.subarray(0, linkAt)), firstLink) !== 0) {
+	if (!equalBytes(link(chainKeyOf(fileId), bytes.subarray(0, linkAt)), firstLink)) {
 		throw new AlthingError(
 			"store.wrong_key",
 			`${path} was written under another store key, or its header is damaged. Use the keystore that belongs to this data directory.`,

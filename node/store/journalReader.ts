@@ -1,6 +1,7 @@
 /** Reads the journal's newest records front to back, checking every link, and tells a torn tail from corruption. */
 import type { KeyObject } from "node:crypto";
 import type { FileHandle } from "node:fs/promises";
+import { equalBytes } from "../../crypto/encoding.ts";
 import type { AlthingError } from "../../crypto/error.ts";
 import { corruptStore } from "./corruption.ts";
 import { readExactly } from "./fileBytes.ts";
@@ -92,7 +93,7 @@ function recordAt(
 	if (sizeBytes > bytes.length) return { problem: undefined, sizeBytes };
 	const checksumAt = sizeBytes - LINK_BYTES;
 	const checksum = link(chainKey, previous, bytes.subarray(0, checksumAt));
-	if (Buffer.compare(checksum, bytes.subarray(checksumAt, sizeBytes)) !== 0)
+	if (!equalBytes(checksum, bytes.subarray(checksumAt, sizeBytes)))
 		return { problem: "its checksum does not match", sizeBytes };
 	const bodyAt = RECORD_HEADER_BYTES + header.kindBytes;
 	return {

@@ -8,6 +8,7 @@
  * columns' last 128 bits, which are good for nothing else.
  */
 import { createCipheriv, createSecretKey, type KeyObject } from "node:crypto";
+import { equalWords } from "../../encoding.ts";
 import { AlthingError } from "../../error.ts";
 import { hashFields, sha256 } from "../../hash.ts";
 import { forEachChunk } from "../../maskStream.ts";
@@ -93,16 +94,14 @@ export function sendLabels(
 	}
 	const hashes = columnHashes(hashKey(context, message.subarray(0, COLUMNS * words)), columns, words);
 	const ofBits = message.subarray(COLUMNS * words);
-	const told = message.subarray(COLUMNS * words + HASH_WORDS);
-	let wrong = 0;
+	const claimed = message.subarray(COLUMNS * words + HASH_WORDS);
 	for (let column = 0; column < COLUMNS; column++) {
 		const isOne = -(((difference[column >> 5] as number) >>> (column & 31)) & 1);
-		for (let w = 0; w < HASH_WORDS; w++) {
-			const at = column * HASH_WORDS + w;
-			wrong |= (hashes[at] as number) ^ (told[at] as number) ^ ((ofBits[w] as number) & isOne);
-		}
+		for (let w = 0; w < HASH_WORDS; w++)
+			(hashes[column * HASH_WORDS + w] as number) ^= (ofBits[w] as number) & isOne;
 	}
-	if (wrong !== 0) throw inconsistent();
+	// In constant time: the first column that differs would reveal bits of the difference.
+	if (!equalWords<Int32Array>(hashes, claimed)) throw inconsistent();
 	return rowsFromColumns(columns, words, COLUMNS).subarray(0, count * LABEL_WORDS);
 }
 
