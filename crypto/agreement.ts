@@ -9,6 +9,7 @@ import {
 } from "node:crypto";
 import { equalBytes, toHex } from "./encoding.ts";
 import { AlthingError } from "./error.ts";
+import { sha256 } from "./hash.ts";
 import { randomBytes } from "./random.ts";
 
 export interface AgreementKey {
@@ -113,8 +114,8 @@ export function deriveKey(
 /** Parsed keys, of which a session agrees on a secret with each neighbour's more than once. */
 const publicKeyObjects = new Map<string, KeyObject>();
 const CACHED_KEYS = 4096;
-/** By identity: what is overwritten in place afterwards keeps its first value here. */
-const privateKeyObjects = new WeakMap<Uint8Array, KeyObject>();
+/** Parsed secrets, kept as long as their arrays. The digest detects an array that has been overwritten since. */
+const privateKeyObjects = new WeakMap<Uint8Array, { readonly key: KeyObject; readonly digest: Uint8Array }>();
 
 function publicKeyObject(raw: Uint8Array): KeyObject {
 	if (raw.length !== KEY_BYTES) throw badKey(raw.length);
@@ -132,11 +133,12 @@ function publicKeyObject(raw: Uint8Array): KeyObject {
 function privateKeyObject(secret: Uint8Array): KeyObject {
 	if (secret.length !== KEY_BYTES) throw badKey(secret.length);
 	const known = privateKeyObjects.get(secret);
-	if (known !== undefined) return known;
+	const digest = sha256(secret);
+	if (known !== undefined && equalBytes(known.digest, digest)) return known.key;
 	const der = Buffer.concat([PKCS8_PREFIX, secret]);
 	const key = createPrivateKey({ key: der, format: "der", type: "pkcs8" });
 	der.fill(0);
-	privateKeyObjects.set(secret, key);
+	privateKeyObjects.set(secret, { key, digest });
 	return key;
 }
 

@@ -136,6 +136,13 @@ test("X25519 of RFC 7748 sections 5.2 and 6.1", () => {
 	expect(toHex(k)).toBe("684cf59ba83309552800ef566f2f4d3c1c3887c49360e3875f2eb94d99532c51");
 });
 
+test("an X25519 secret that is overwritten in place agrees with its new value", () => {
+	const [first, second, other] = [generateAgreementKey(), generateAgreementKey(), generateAgreementKey()];
+	first.secret.set(second.secret);
+	expect(agreementPublicKey(first.secret)).toEqual(second.publicKey);
+	expect(agree(first.secret, other.publicKey)).toEqual(agree(other.secret, second.publicKey));
+});
+
 test("an X25519 key that forces the secret to zero is refused", () => {
 	const { secret } = generateAgreementKey();
 	for (const u of [
