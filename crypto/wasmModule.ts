@@ -37,18 +37,35 @@ const passed = new WeakSet<WasmKernel>();
 
 /**
  * The exports of a new instance. The first one of a kernel in a thread follows its self-test.
- * @throws AlthingError `crypto.self_test_failed`
+ * @throws AlthingError `crypto.self_test_failed`, `crypto.unsupported_processor`
  */
 export function wasmInstance<Exports>(kernel: WasmKernel): Exports {
 	if (!passed.has(kernel) && !passesSelfTest(kernel)) throw selfTestFailed([kernel.name]);
 	return untestedInstance(kernel.bytes);
 }
 
-/** The exports of a new instance of a module in base64: for probes and tests, never for results. */
+/**
+ * The exports of a new instance of a module in base64: for probes and tests, never for results.
+ * @throws AlthingError `crypto.unsupported_processor`
+ */
 export function untestedInstance<Exports>(base64: string): Exports {
-	const module = modules.get(base64) ?? new WebAssembly.Module(Buffer.from(base64, "base64"));
+	const module = modules.get(base64) ?? compiled(base64);
 	modules.set(base64, module);
 	return new WebAssembly.Instance(module).exports as Exports;
+}
+
+function compiled(base64: string): object {
+	try {
+		return new WebAssembly.Module(Buffer.from(base64, "base64"));
+	} catch (cause) {
+		if (!(cause instanceof Error && cause.name === "CompileError")) throw cause;
+		throw new AlthingError(
+			"crypto.unsupported_processor",
+			"Node.js cannot compile Althing's WebAssembly on this machine. An x86-64 processor needs SSE4.1: in a virtual machine, choose the processor type x86-64-v2 or the host's. If the processor has it, reinstall Althing.",
+			{ node: process.version, architecture: process.arch },
+			{ cause },
+		);
+	}
 }
 
 /**

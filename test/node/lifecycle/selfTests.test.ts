@@ -55,6 +55,13 @@ test("a thread gets no instance of a kernel that computes wrongly or traps, howe
 	expect(() => wasmInstance({ ...P61_KERNEL, selfTest: "add 100000000 8" })).toThrow(failure("p61"));
 });
 
+test("a kernel that does not compile is reported with what the processor needs", () => {
+	// V8 refuses vector instructions on a processor without SSE4.1 as it refuses these bytes.
+	vi.spyOn(MASK_ADDITION_KERNEL, "bytes", "get").mockReturnValue("AAAA");
+	expect(failingSelfTests).toThrow(expect.objectContaining({ code: "crypto.unsupported_processor" }));
+	expect(failingSelfTests).toThrow("SSE4.1");
+});
+
 test("a library that judges signatures by another rule fails", () => {
 	library.acceptsAll = true;
 	expect(failingSelfTests()).toEqual(["Ed25519 verification"]);
