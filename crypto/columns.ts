@@ -1,4 +1,4 @@
-/** Many byte strings of one length in one array: an array for each costs more than hashing it does. */
+/** Many byte strings of one length in one array: an array for each costs more than the work on it. */
 import { AlthingError } from "./error.ts";
 
 /** Row i has `sizeBytes` bytes from `i strideBytes` on. */
