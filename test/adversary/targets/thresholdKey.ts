@@ -7,9 +7,10 @@ import {
 	type Dealing,
 	type DealtValues,
 	dealingHash,
+	isDealingSigned,
 	signValues,
 } from "../../../protocols/threshold/dealing.ts";
-import { epochSlot, unpackCommitments } from "../../../protocols/threshold/epoch.ts";
+import { type EpochRecord, epochSlot, unpackCommitments } from "../../../protocols/threshold/epoch.ts";
 import { decodeKeyPromise, type KeyMessage } from "../../../protocols/threshold/index.ts";
 import { keyMessageSchema } from "../../../protocols/threshold/messages.ts";
 import type { Envelope } from "../../../testnet/simulate/machines.ts";
@@ -49,7 +50,6 @@ function runOf(
 			.disk(index)
 			.map(decodeKeyPromise)
 			.filter((promise) => promise.kind === "epoch");
-	const dealt = new Map<string, Dealing>();
 	return {
 		simulation,
 		members,
@@ -65,11 +65,6 @@ function runOf(
 			federation.add(index, isBlank ? [] : undefined);
 		},
 		run() {
-			simulation.intercept(({ message }) => {
-				if (message.kind === "dealing")
-					dealt.set(toHex(dealingHash(chain.federationId, message.dealing)), message.dealing);
-				return undefined;
-			});
 			begin?.(order);
 			const isDone = () => honest.every((index) => federation.running.includes(index) && hasShare(index));
 			while (!isDone() && simulation.nowMs < LIMIT_MS) {
@@ -91,10 +86,15 @@ function runOf(
 				blamed: federation.machine(index).view.convicted.map(({ peer }) => peer),
 			};
 		},
-		/** A first key that was made in this run is the sum of dealings that were sent, of which one is honest. */
-		isTrue(_, { plan, dealings, commitments }: ReturnType<typeof epochsOf>[number]["certified"]["record"]) {
-			if (plan.passesOn || epoch > 1 || dealt.size === 0) return true;
-			const parts = dealings.flatMap(({ hash }) => dealt.get(toHex(hash)) ?? []);
+		/** A new key is the sum of t signed dealings, of which one is honest. */
+		isTrue(_, { plan, dealings, commitments }: EpochRecord, place) {
+			if (plan.passesOn) return true;
+			const parts = epochsOf(order[place] as number)
+				.flatMap((promise) => promise.dealings ?? [])
+				.filter((part) =>
+					dealings.some(({ hash }) => equalBytes(hash, dealingHash(chain.federationId, part))),
+				)
+				.filter((part) => isDealingSigned(chain.federationId, part));
 			if (parts.length !== plan.threshold || !parts.some(({ dealer }) => isHonest(dealer))) return false;
 			return PURPOSES.every((purpose) => {
 				const constants = parts.map((part) => unpackCommitments(part.commitments)[purpose][0] as Uint8Array);

@@ -1,6 +1,7 @@
 /** Forged epochs, and a leader that proposes one. */
 import type { PeerId, SigningKey } from "../../../crypto/identity.ts";
 import { addScalars, multiplyScalars, ORDER, type Scalar, scalarOf } from "../../../crypto/ristretto255.ts";
+import { areCommitments } from "../../../crypto/threshold/dealing.ts";
 import { forEachPurpose, GROUPS } from "../../../crypto/threshold/keyset.ts";
 import { certificateOf, type Statement, signStatement } from "../../../protocols/decision/statements.ts";
 import {
@@ -33,6 +34,8 @@ export function shifted(record: EpochRecord, keptIndices: readonly number[]): Ep
 		);
 	}
 	const right = unpackCommitments(record.commitments);
+	// The sweep may have garbled them already.
+	if (!areCommitments(right, record.plan.threshold)) return record;
 	const commitments = forEachPurpose((purpose) =>
 		right[purpose].map((commitment, k) => {
 			const { combine, multiplyBase } = GROUPS[purpose];
