@@ -89,10 +89,10 @@ function runOf(
 		/** A new key is the sum of t signed dealings, of which one is honest. */
 		isTrue(_, { plan, dealings, commitments }: EpochRecord, place) {
 			if (plan.passesOn) return true;
-			const parts = epochsOf(order[place] as number)
-				.flatMap((promise) => promise.dealings ?? [])
-				.filter((part) =>
-					dealings.some(({ hash }) => equalBytes(hash, dealingHash(chain.federationId, part))),
+			const stored = epochsOf(order[place] as number).flatMap((promise) => promise.dealings ?? []);
+			const parts = dealings
+				.flatMap(
+					({ hash }) => stored.find((part) => equalBytes(hash, dealingHash(chain.federationId, part))) ?? [],
 				)
 				.filter((part) => isDealingSigned(chain.federationId, part));
 			if (parts.length !== plan.threshold || !parts.some(({ dealer }) => isHonest(dealer))) return false;
