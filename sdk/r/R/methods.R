@@ -28,7 +28,8 @@ methods_of <- function(call) {
       show = function() call("keys.show", list()),
       refresh = function() call("keys.refresh", list()),
       reshare = function(threshold = NULL, refreshDays = NULL, newKey = NULL) call("keys.reshare", list(threshold = threshold, refreshDays = refreshDays, newKey = newKey)),
-      recover = function() call("keys.recover", list())
+      recover = function() call("keys.recover", list()),
+      approve = function(member) call("keys.approve", list(member = member))
     ),
     data = list(
       add = function(name, path, description, stream = NULL, table = NULL, credentials = NULL, decimal = NULL, capacity = NULL, safeHarbor = NULL, accept = NULL, budgetOf = NULL, reason = NULL) call("data.add", list(name = name, path = path, description = description, stream = stream, table = table, credentials = credentials, decimal = decimal, capacity = capacity, safeHarbor = safeHarbor, accept = accept, budgetOf = budgetOf, reason = reason)),

@@ -73,7 +73,7 @@ error of the class that is named here.
   \item{\code{node$keys$show()}}{Show the federation's threshold key, who holds it and what is being made.
     Roles: admin, data_scientist, privacy_officer, auditor.
     Errors: \code{federation.none}.}
-  \item{\code{node$keys$refresh()}}{Have all holders' shares renewed; the key stays the same.
+  \item{\code{node$keys$refresh()}}{Request a renewal of all shares; the key stays the same.
     Roles: admin, privacy_officer.
     Errors: \code{federation.none}, \code{keys.none}, \code{keys.no_share}.}
   \item{\code{node$keys$reshare(threshold = NULL, refreshDays = NULL, newKey = NULL)}}{Propose another threshold, another period of renewal, or another key; a quorum must approve.
@@ -82,9 +82,13 @@ error of the class that is named here.
     \code{newKey}: TRUE or FALSE.
     Roles: admin.
     Errors: \code{federation.none}, \code{federation.not_member}, \code{keys.bad_threshold}, \code{keys.no_change}, \code{keys.none}.}
-  \item{\code{node$keys$recover()}}{Get this node's lost share back from the other holders, now.
+  \item{\code{node$keys$recover()}}{Ask the other holders for this node's lost share now; they may have to approve.
     Roles: admin, privacy_officer.
     Errors: \code{federation.none}, \code{keys.none}.}
+  \item{\code{node$keys$approve(member)}}{Approve the repair of a member's share, named by organization or peer id.
+    \code{member}: text.
+    Roles: admin, privacy_officer.
+    Errors: \code{federation.none}, \code{keys.no_repair}.}
 }}
 \section{data}{
 \describe{

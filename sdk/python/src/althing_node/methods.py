@@ -172,6 +172,7 @@ class FederationView(TypedDict):
     corruption: int
     quorum: int
     mayBeDown: int
+    protection: str
     pending: List[PendingRequest]
     rules: dict[str, Any]
     signature: NotRequired[FederationSignature]
@@ -226,6 +227,23 @@ class KeyViewMaking(TypedDict):
     threshold: int
 
 
+class KeyViewRenewal(TypedDict):
+    reason: Literal["former_member", "requested", "scheduled"]
+    since: str
+    overdue: bool
+
+
+class KeyViewRepairs(TypedDict):
+    peer: str
+    organization: str
+    since: str
+
+
+class KeyViewConflict(TypedDict):
+    epoch: int
+    reason: str
+
+
 class KeyViewConvicted(TypedDict):
     peer: str
     organization: str
@@ -236,6 +254,9 @@ class KeyViewConvicted(TypedDict):
 class KeyView(TypedDict):
     key: KeyViewKey | None
     making: KeyViewMaking | None
+    renewal: KeyViewRenewal | None
+    repairs: List[KeyViewRepairs]
+    conflict: KeyViewConflict | None
     convicted: List[KeyViewConvicted]
 
 
@@ -1738,7 +1759,7 @@ class KeysMethods(Group):
         return self._call("keys.show", {})
 
     def refresh(self) -> KeyView:
-        """Have all holders' shares renewed; the key stays the same.
+        """Request a renewal of all shares; the key stays the same.
 
         Roles: admin, privacy_officer.
         Errors: federation.none, keys.none, keys.no_share.
@@ -1754,12 +1775,20 @@ class KeysMethods(Group):
         return self._call("keys.reshare", {"threshold": threshold, "refreshDays": refreshDays, "newKey": newKey})
 
     def recover(self) -> KeyView:
-        """Get this node's lost share back from the other holders, now.
+        """Ask the other holders for this node's lost share now; they may have to approve.
 
         Roles: admin, privacy_officer.
         Errors: federation.none, keys.none.
         """
         return self._call("keys.recover", {})
+
+    def approve(self, *, member: str) -> KeyView:
+        """Approve the repair of a member's share, named by organization or peer id.
+
+        Roles: admin, privacy_officer.
+        Errors: federation.none, keys.no_repair.
+        """
+        return self._call("keys.approve", {"member": member})
 
 
 class DataMethods(Group):
