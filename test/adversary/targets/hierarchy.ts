@@ -47,9 +47,10 @@ function start(cheaters: readonly number[], script?: (hierarchy: HierarchySimula
 	const decided = (peer: PeerId) =>
 		hierarchy.simulation.outputs(peer).find((output) => output.kind === "decided");
 	const survivors = () => honest.map((peer) => hierarchy.released(peer)).find(Boolean)?.survivors;
-	// The members of a cohort that is left out get the result from the job's catch-up, which the training target covers.
+	// A member whose cohort is left out, or whose speaker withholds the decided root, gets the result from the job's
+	// catch-up. The training target covers that.
 	const isLeftOut = (peer: PeerId) => survivors()?.every((one) => cohortOf(one) !== cohortOf(peer)) === true;
-	const isDone = (peer: PeerId) => hierarchy.released(peer) !== undefined || isLeftOut(peer);
+	const isDone = (peer: PeerId) => decided(peer) !== undefined || isLeftOut(peer);
 	return {
 		simulation: networkView(hierarchy.simulation, unwrap, wrap),
 		members: peers,

@@ -1,4 +1,5 @@
 /** Whole trees of cohorts in the simulator: latency, crashes, restarts from what was written, liars above the sessions. */
+import { z } from "zod";
 import { joined } from "../../../crypto/byteParts.ts";
 import { decodeCanonical, encodeCanonical, toHex } from "../../../crypto/encoding.ts";
 import type { SigningKey } from "../../../crypto/identity.ts";
@@ -10,6 +11,7 @@ import {
 	runAggregationTask,
 	type SumOutput,
 	type SumRecord,
+	sumMessages,
 	sumRecordSchema,
 } from "../../../protocols/aggregation/index.ts";
 import type { Effects, PeerId } from "../../../protocols/contract.ts";
@@ -30,6 +32,8 @@ export const LENGTH = 7;
 export const MODULUS_BITS = 16;
 export const ROUND = { federationId: "cd".repeat(32), jobId: "job", round: 2 };
 export const SLOT = { scope: ROUND.federationId, subject: "step", instance: "job/2" };
+
+const roundMessageSchema = z.discriminatedUnion("kind", [...sumMessages]);
 
 type Released = Extract<SumOutput, { kind: "released" }>;
 
@@ -67,7 +71,7 @@ export class HierarchySimulation {
 		this.simulation = new MachineSimulation({
 			seed: 1,
 			encode: (message) => encodeCanonical(message as never),
-			decode: (bytes) => decodeCanonical(bytes, 2 ** 24) as RoundMessage,
+			decode: (bytes) => roundMessageSchema.parse(decodeCanonical(bytes, 2 ** 24)),
 			runTask: runAggregationTask,
 			latencyMs: [10, 120],
 		});
