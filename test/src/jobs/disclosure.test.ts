@@ -128,6 +128,15 @@ describe("a training's statement", () => {
 		expect(itemOf(job(name), id)?.assumes.join()).toMatch(/no restart.*beyond this epsilon/);
 	});
 
+	it("names the digits that a secret-shared median opens before its result", () => {
+		const withRule = (rule: string) => {
+			const robustness = { mode: "secret_sharing", rule, attackers: 1, clientMomentum: 0 };
+			return { ...job("digits-strict"), robustness } as ReturnType<typeof job>;
+		};
+		expect(itemOf(withRule("coordinate_median"), "median_digits")?.what).toContain("12 thresholds");
+		expect(itemOf(withRule("multi_krum"), "median_digits")).toBeUndefined();
+	});
+
 	it("names the unit, each cohort's sum and a starting model", () => {
 		expect(itemOf(job("digits-organizations"), "aggregate")?.protection).toMatchObject({
 			unit: "organization",
