@@ -38,9 +38,9 @@ export function admissionFlaw(
 }
 
 /**
- * For each member, how many iterations of this round failed while it held a seat without an input, as their coordinators
- * report. It only orders the queue. A corrupt coordinator can count an honest member once in each iteration that it
- * leads, whereas a member that blocks the round is counted by every honest one.
+ * For each member, how often an iteration of this round failed while it held a seat without an input. It only orders the
+ * queue. A node counts every failure that it coordinated itself, but the reports of each other coordinator once. So false
+ * reports add at most f to an honest member's count, whereas that of a member that keeps blocking the round has no limit.
  */
 export type IdleSeats = ReadonlyMap<PeerId, number>;
 

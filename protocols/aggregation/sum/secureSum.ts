@@ -128,9 +128,10 @@ export class SecureSum implements RoundSum {
 	#from: Uint8Array | undefined;
 	/** This member's contribution that is ready, in a buffered round. */
 	#offered: number | undefined;
-	/** Buffered rounds: counts from the iterations in {@link #reported}, one report each. */
+	/** Buffered rounds: what the coordinators have reported so far. */
 	readonly #idleSeats = new Map<PeerId, number>();
-	readonly #reported = new Set<number>();
+	/** Pairs of another coordinator and a member that it reported, which count once. */
+	readonly #reported = new Set<string>();
 	#stoodIn = 0;
 	#gaveUp = -1;
 	#nowMs = 0;
@@ -442,10 +443,7 @@ export class SecureSum implements RoundSum {
 				this.#decision.write({ kept: [], values: [], coordinated: iteration }, undefined, out);
 				return;
 			case "idle_seats":
-				if (this.#reported.has(iteration)) return;
-				this.#reported.add(iteration);
-				for (const member of output.members)
-					this.#idleSeats.set(member, (this.#idleSeats.get(member) ?? 0) + 1);
+				this.#countIdle(this.#options.leaderOf(iteration), output.members);
 				return;
 			case "proposed":
 				this.#proposed.set(iteration, { iteration, proposalHash: output.hash });
@@ -460,6 +458,15 @@ export class SecureSum implements RoundSum {
 				return;
 			case "given_up":
 				this.#giveUp(out, iteration, output.reason);
+		}
+	}
+
+	#countIdle(coordinator: PeerId, members: readonly PeerId[]): void {
+		for (const member of members) {
+			const report = `${coordinator} ${member}`;
+			if (this.#reported.has(report)) continue;
+			if (coordinator !== this.#options.self.peer) this.#reported.add(report);
+			this.#idleSeats.set(member, (this.#idleSeats.get(member) ?? 0) + 1);
 		}
 	}
 

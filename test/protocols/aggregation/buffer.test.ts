@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { encodeMembers } from "../../../protocols/memberSet.ts";
 import { CohortSimulation } from "./cohortSimulation.ts";
+import { corrupt } from "./corruption.ts";
 
 const CAPACITY = 4;
 const ROUND = 3;
@@ -67,6 +68,32 @@ describe("a buffered round", () => {
 		cohort.runUntilEnded([3, 4, 5], 60_000);
 		const survivors = cohort.check([3, 4, 5]).survivors.map((peer) => cohort.peers.indexOf(peer));
 		expect(survivors).toEqual([expect.toBeOneOf([1, 2]), 3, 4, 5]);
+	});
+
+	test("is not blocked by cheaters that take turns at holding a seat, and call the honest idle whenever they lead", () => {
+		const cohort = new CohortSimulation({
+			members: 10,
+			corruption: 3,
+			minimumSurvivors: 6,
+			timing: { heartbeatMs: 1000, suspicionMs: 3000, stallMs: 2000 },
+			configure: (config) => ({
+				...config,
+				phaseTimeoutMs: 200,
+				buffer: { capacity: 6, oldestVersion: () => 1 },
+			}),
+		});
+		const honest = [3, 4, 5, 6, 7, 8, 9];
+		const members = encodeMembers(cohort.peers, cohort.peers.slice(3));
+		for (const index of cohort.peers.keys()) offerAt(cohort, 1, index, honest.includes(index) ? 2 : 1);
+		for (const cheater of [0, 1, 2]) {
+			corrupt(cohort, cheater, "keys", (_, { iteration }) => (iteration % 3 === cheater ? {} : null));
+			corrupt(cohort, cheater, "bundle", () => null);
+			corrupt(cohort, cheater, "roster", () => null);
+			corrupt(cohort, cheater, "idleSeats", (report) => ({ message: { ...report, members } }));
+		}
+		const isOver = () => cohort.released(3) !== undefined || cohort.sums.get(cohort.peer(3))!.iteration > 30;
+		cohort.simulation.run({ untilMs: 3_600_000, until: isOver });
+		expect(cohort.check([3]).survivors).toHaveLength(6);
 	});
 
 	test("never goes on with fewer than have to survive", () => {
