@@ -46,12 +46,8 @@ export function proposalFlaw(
 	const cohort = decodeMembers(graph.members, proposal.cohort);
 	const survivors = decodeMembers(graph.members, proposal.survivors);
 	if (cohort === undefined || survivors === undefined) return "its sets of members are unreadable";
-	if (sharing !== undefined) {
-		if (!equalBytes(sessionId(sidPre, proposal.rosterRoot), sharing.roster.sid))
-			return "it follows from another roster";
-		if (!equalBytes(shareSetOf(sidPre, proposal), sharing.shareSetHash))
-			return "it follows from another share set";
-	}
+	const other = sharing && sharingFlaw(proposal, sharing);
+	if (other !== undefined) return other;
 	if ((proposal.screening !== undefined) !== (config.screening !== undefined))
 		return "it does not say how its inputs were screened, or should not";
 	if (proposal.survivors.some((byte, i) => (byte & ~(proposal.cohort[i] as number)) !== 0))
@@ -60,6 +56,14 @@ export function proposalFlaw(
 		return `it has ${survivors.length} survivors; at least ${config.minimumSurvivors} are required`;
 	}
 	return edgesFlaw(context, proposal, sharing) ?? graph.thinSpot(survivors);
+}
+
+/** Checks that a proposal follows from a node's view of the session; returns what is wrong, or undefined. */
+export function sharingFlaw(proposal: Proposal, { roster, shareSetHash }: Sharing): string | undefined {
+	if (!equalBytes(proposal.rosterRoot, roster.rosterRoot)) return "it follows from another roster";
+	return equalBytes(shareSetOf(roster.sidPre, proposal), shareSetHash)
+		? undefined
+		: "it follows from another share set";
 }
 
 /**

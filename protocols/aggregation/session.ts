@@ -12,7 +12,7 @@ import { OpeningCollector } from "./opening/collecting.ts";
 import { Outbox } from "./outbox.ts";
 import type { MaskedInput } from "./participant/contributor.ts";
 import { Participant } from "./participant/participant.ts";
-import { survivorsOf } from "./proposal.ts";
+import { sharingFlaw, survivorsOf } from "./proposal.ts";
 
 export type AggregationEffects = Effects<AggregationMessage, AggregationTask, AggregationOutput>;
 
@@ -163,7 +163,9 @@ export class AggregationSession {
 		const sharing = this.#coordinator?.sharing ?? contributor.sharing;
 		const metas = this.#coordinator?.metas ?? judge.evidenceFor(proposalHash)?.metas;
 		if (this.#collector !== undefined || ended || proposed === undefined) return;
-		const known = sharing && metas && { sharing, metas };
+		// Against another share set than the decided one, what honest members open would look false.
+		const fits = sharing !== undefined && sharingFlaw(proposed.proposal, sharing) === undefined;
+		const known = fits && metas !== undefined ? { sharing, metas } : undefined;
 		this.#collector = new OpeningCollector(this.#context, this.#participant, proposed, known, isAwaited, out);
 	}
 

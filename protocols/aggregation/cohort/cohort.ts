@@ -109,7 +109,7 @@ export function shownRoster(
 		throw badRoster(`The roster has ${members.length} members; the buffer holds ${capacity}.`);
 	const expected = neighbourhoodOf(graph, self).filter((peer) => graph.isIn(shown.members, peer));
 	const adverts = new Map(shown.adverts.map((advert) => [advert.author, advert]));
-	if (adverts.size !== expected.length || expected.some((peer) => !adverts.has(peer)))
+	if (shown.adverts.length !== expected.length || expected.some((peer) => !adverts.has(peer)))
 		throw badRoster("The roster does not show the keys of exactly this node's neighbours.");
 	if (!provesPart(graph, neighbourhoodOf(graph, self), adverts, advertLeaf, shown))
 		throw badRoster("The roster's entries are not in its tree.");

@@ -12,6 +12,7 @@ import { claimsOf } from "../participant/publicParts.ts";
 import { survivorsOf } from "../proposal.ts";
 import { accusation, type Offender } from "../screening/outcome.ts";
 import type { Screener } from "../screening/screener.ts";
+import { screeningHash } from "../screening/verdict.ts";
 import { beaconOf, sessionId } from "../sessionId.ts";
 import { canonical } from "../statements.ts";
 import { convicts } from "./conviction.ts";
@@ -128,7 +129,9 @@ export class Unmasking {
 		}
 		this.#shownBy.add(from);
 		if (this.#working !== undefined || encoded === undefined) return;
-		if (screening !== undefined) this.#screener.learn(screening);
+		// Any member can send this message: other screenings would use up the room for the decided one.
+		if (screening && proposal.screening && equalBytes(screeningHash(screening), proposal.screening))
+			this.#screener.learn(screening);
 		this.#waiting = undefined;
 		const packed = this.#judge.sum(proposal.sumHash);
 		if (!this.#screener.complete(proposal, out) || packed === undefined) {

@@ -246,7 +246,7 @@ export class Contributor {
 	/** Checks the roster; shares this node's secrets among it. */
 	share(message: MessageOf<"roster">, out: Outbox): void {
 		const { config, sidPre, coordinator, headers, members } = this.#context;
-		const { header, adverts } = message;
+		const { header } = message;
 		if (header.author !== coordinator || !headers.note(header, sidPre, members, out)) return;
 		if (this.#roster !== undefined) {
 			if (this.#bundle !== undefined && equalBytes(header.rosterRoot, this.#roster.rosterRoot)) {
@@ -257,7 +257,8 @@ export class Contributor {
 		const roster = this.#checkedRoster(message, out);
 		const keys = this.#keys;
 		if (roster === undefined) return;
-		const own = adverts.find(({ author }) => author === config.self.peer);
+		// A member that restarted has signed earlier keys too. Under those, its shares and masks would fit nobody's.
+		const own = roster.adverts.get(config.self.peer);
 		if (keys === undefined || own === undefined || !equalBytes(canonical(own), canonical(keys.advert)))
 			return;
 		this.#roster = roster;

@@ -104,7 +104,7 @@ export class Judge {
 
 	/** A member without a part in the session is shown what its proposal will be judged by. */
 	show({ adverts, bundles }: ShownSession): void {
-		if (this.#context.config.screening !== undefined && this.#contributor.sharing === undefined)
+		if (this.#context.config.screening !== undefined && this.#screener.bench === undefined)
 			this.#shown = { adverts, bundles };
 	}
 

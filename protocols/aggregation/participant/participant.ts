@@ -137,7 +137,7 @@ export class Participant {
 				contributor.answerComplaints(message, out);
 				return;
 			case "shareSet":
-				contributor.acceptShareSet(message, out);
+				if (!screener.observes) contributor.acceptShareSet(message, out);
 				return;
 			case "receipt":
 				contributor.acknowledge(message);

@@ -71,7 +71,7 @@ export class Screener {
 	readonly #judged = new Map<string, Judged>();
 	/** Statements whose proofs a worker checks, by the screening's hash. */
 	readonly #checking = new Map<string, readonly ScreenStatement[]>();
-	/** A coordinator's view of the share set, if it takes no part itself. */
+	/** The view of the share set of a coordinator or voter that takes no part itself. */
 	#given: Bench | undefined;
 
 	constructor(context: Context, contributor: Contributor) {
@@ -79,7 +79,10 @@ export class Screener {
 		this.#contributor = contributor;
 	}
 
-	/** What screenings are judged by; undefined where inputs are not screened, or without a view of the share set. */
+	/**
+	 * What screenings are judged by; undefined where inputs are not screened, or without a view of the share set.
+	 * It must never change: under another share set the rows differ, and every honest statement would look false.
+	 */
 	get bench(): Bench | undefined {
 		return benchOf(this.#context, this.#contributor.sharing) ?? this.#given;
 	}
@@ -91,9 +94,12 @@ export class Screener {
 
 	/** A member without a part in the session is shown what the proposal's screening is judged by. */
 	observe(proposal: Proposal, shown: ShownSession): void {
-		const sharing = observedSharing(this.#context, proposal, shown);
-		const bench = benchOf(this.#context, sharing);
-		if (bench !== undefined) this.#given = bench;
+		this.#given ??= benchOf(this.#context, observedSharing(this.#context, proposal, shown));
+	}
+
+	/** Whether this node judges by a share set that it has no part in. It must not join another one then. */
+	get observes(): boolean {
+		return this.#given !== undefined && this.#contributor.sharing === undefined;
 	}
 
 	/**

@@ -260,9 +260,10 @@ export class CohortSimulation {
 	}
 
 	/** Hands a member a message at once, past the network. */
-	deliver(from: PeerId, to: number, message: CohortMessage): void {
+	deliver(from: PeerId, to: number, message: CohortMessage, blob?: Uint8Array): void {
 		const peer = this.peer(to);
-		const effects = (this.sums.get(peer) as SecureSum).receive(from, packed(message), this.simulation.nowMs);
+		const sum = this.sums.get(peer) as SecureSum;
+		const effects = sum.receive(from, packed(message), this.simulation.nowMs, blob);
 		this.simulation.perform(peer, this.#owned(peer, effects));
 	}
 
