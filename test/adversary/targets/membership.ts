@@ -34,6 +34,7 @@ import { decided, voted } from "../../protocols/federation/links.ts";
 import { declarationOf, START, seededRandomForTests } from "../../protocols/federation/simulation.ts";
 import { isSame } from "../harness/changes.ts";
 import type { Run, Scenario, Signer, Target } from "../harness/target.ts";
+import { withChangedValues } from "./shared/changedValues.ts";
 import { decisionSigner } from "./shared/decisionSigner.ts";
 
 /** Four members, one of which may cheat, and two candidates. */
@@ -114,16 +115,12 @@ function amend(
 	const leader = KEYS.find(({ peer }) => peer === changed.from) as SigningKey;
 	const hasSameRequests = isSame(now.proposal.charter.changes, before.proposal.charter.changes);
 	const charter = hasSameRequests ? now.proposal.charter : followingFrom(now.proposal.charter, leader);
-	const [stale, value] = [charterHash(before.proposal.charter), charterHash(charter)];
-	const statements = now.message.statements.map((signed) =>
-		"value" in signed.statement && isSame(signed.statement.value, stale)
-			? { ...signed, statement: { ...signed.statement, value } }
-			: signed,
+	const message = withChangedValues(
+		now.message,
+		[charterHash(before.proposal.charter)],
+		[charterHash(charter)],
 	);
-	return {
-		...changed,
-		message: { ...now, message: { ...now.message, statements }, proposal: { ...now.proposal, charter } },
-	};
+	return { ...changed, message: { ...now, message, proposal: { ...now.proposal, charter } } };
 }
 
 class Federation {
