@@ -78,8 +78,8 @@ export function commonKeys(
  * The sender's side.
  * @param claims {@link CLAIM_BYTES} each
  * @returns indices of the own keys that are claimed, in ascending order
- * @throws AlthingError `psi.wrong_claim` for claims out of order, or of a key that the receiver does not know; a guessed
- *   proof passes with probability 2^-96
+ * @throws AlthingError `psi.wrong_claim` for claims out of order, or of a key that the receiver does not know. A receiver
+ *   that guesses a key and its index passes.
  */
 export function claimedKeys(side: ClaimSide, claims: Uint8Array): Uint32Array {
 	const words = wordsOf(claims);

@@ -8,6 +8,9 @@
  * So H(q ^ (s & C(y))) is H(t) for y = x. For any other y it is the hash of something that differs from t in at least 128
  * bits of which only the sender knows whether they do.
  *
+ * The function's value is that hash xor the start of the key's own hash. Otherwise a sender that chooses s = 0 would have
+ * H(t) of every bin, and its tags would match the receiver's keys without its knowing them.
+ *
  * Hashes, tables and values may lie in shared memory, and chunks go to several threads at a time.
  */
 import { createCipheriv, createSecretKey } from "node:crypto";
@@ -87,7 +90,8 @@ export function chooseInBins(
 		hashBatch(some);
 		for (let i = 0; i < some; i++) {
 			const entry = table[first + done + i] as number;
-			if (entry >= 0) takeValue(i, values, Math.floor(entry / CHOICES));
+			const key = Math.floor(entry / CHOICES);
+			if (entry >= 0) takeValue(i, hashes, key, values, key);
 		}
 	}
 	batch.fill(0);
@@ -141,15 +145,20 @@ export function valuesInBins(
 			batch[to + 4 * ROW_WORDS] = bin * CHOICES + choice;
 		}
 		hashBatch(some);
-		for (let i = 0; i < some; i++) takeValue(i, values, entries[done + i] as number);
+		for (let i = 0; i < some; i++) {
+			const entry = entries[done + i] as number;
+			takeValue(i, hashes, Math.floor(entry / CHOICES), values, entry);
+		}
 	}
 	batch.fill(0);
 }
 
-function takeValue(row: number, values: Int32Array, at: number): void {
+/** Writes a key's value, from its hashed row in the batch, to place `at` of `values`. */
+function takeValue(row: number, hashes: Uint32Array, key: number, values: Int32Array, at: number): void {
 	const from = placeInBatch(row);
 	for (let word = 0; word < VALUE_WORDS; word++)
-		values[at * VALUE_WORDS + word] = batch[from + 4 * word] as number;
+		values[at * VALUE_WORDS + word] =
+			(batch[from + 4 * word] as number) ^ (hashes[key * HASH_WORDS + word] as number);
 }
 
 /** 32-bit words from one code word to the next: four blocks of AES, of which the last word is not used. */

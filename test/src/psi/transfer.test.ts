@@ -101,3 +101,26 @@ it("sends the same claims whichever bins the receiver's other keys leave to the 
 	};
 	expect(await claimsOf(crowded)).toEqual(await claimsOf(alone));
 });
+
+it("claims no key that the sender does not know, although a secret of zeros gives it every bin's value", async () => {
+	const id = randomBytes(32);
+	const own = hashesOf(30);
+	const bins = binCount(30);
+	// One made-up key for each bin, with all its choices there, and then one key of the receiver's.
+	const madeUp = hashesOf(bins + 1);
+	for (let bin = 0; bin < bins; bin++)
+		madeUp.fill((bin * 2 ** 32) / bins, bin * HASH_WORDS + 4, bin * HASH_WORDS + 4 + CHOICES);
+	madeUp.set(own.subarray(0, HASH_WORDS), bins * HASH_WORDS);
+	const withZeros: TransferWorkers = (name, task) => {
+		if (name === "chooseKeys") (task as { secret: Int32Array }).secret.fill(0);
+		return workers(name, task);
+	};
+	const receiver = await ReceiverExchange.open(id, own, workers);
+	const sender = await SenderExchange.open(id, madeUp, withZeros);
+	await sender.take("offer", 0, await receiver.give("offer", 0));
+	await receiver.take("answer", 0, await sender.give("answer", 0));
+	await sender.take("bins", 0, await receiver.give("bins", 0));
+	for (const chunk of [0, 1]) await receiver.take("tags", chunk, await sender.give("tags", chunk));
+	// Guesses can be checked against a claim without limit, so each one reveals its key.
+	expect(await receiver.match()).toBe(1);
+});
