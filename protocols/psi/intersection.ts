@@ -132,7 +132,7 @@ export class SetIntersection extends PairSession<PsiTask, PsiTaskResult> {
 	}
 
 	#onReturned(out: Collector, message: MessageOf<"part">): void {
-		if (!this.needs || this.keys === undefined || !this.#isBound) return;
+		if (!this.needs || this.keys === undefined || !this.#hasBothCommitments) return;
 		const exchange = this.#exchange as Exchange;
 		const { chunk, content: tags, proof } = message;
 		if (!exchange.isOwn(message, this.keys, this.options.commits ? POINT_BYTES : TAG_BYTES)) {
@@ -167,6 +167,11 @@ export class SetIntersection extends PairSession<PsiTask, PsiTaskResult> {
 		return !this.options.commits || this.#exchange?.theirs !== undefined;
 	}
 
+	/** Proofs are made and checked with the own committed list too, which takes a while to rebuild after a crash. */
+	get #hasBothCommitments(): boolean {
+		return this.#isBound && (!this.options.commits || this.#exchange?.committed !== undefined);
+	}
+
 	#commit(out: Collector): void {
 		const { blind } = this.#exchange as Exchange;
 		if (this.options.commits) this.work(out, "commit", { kind: "commit", blind });
@@ -181,9 +186,8 @@ export class SetIntersection extends PairSession<PsiTask, PsiTaskResult> {
 
 	/** Own keys are shown once the other organization is bound to its own. */
 	#showWhatWasAskedFor(out: Collector): void {
-		const { blind, committed } = this.#exchange as Exchange;
-		if (this.keys === undefined || !this.#isBound || (this.options.commits && committed === undefined))
-			return;
+		const { blind } = this.#exchange as Exchange;
+		if (this.keys === undefined || !this.#hasBothCommitments) return;
 		for (const chunk of this.#early)
 			if (chunk < chunksOf(this.keys)) this.work(out, `own/${chunk}`, { kind: "blind", chunk, blind });
 		this.#early.clear();
@@ -195,7 +199,8 @@ export class SetIntersection extends PairSession<PsiTask, PsiTaskResult> {
 		const isThere = this.options.countsOnly
 			? exchange.isSorted && chunk < exchange.chunks
 			: exchange.hasOthers(chunk);
-		if (isThere && this.otherNeeds) this.work(out, `fetch/${chunk}`, { kind: "fetch", chunk });
+		if (isThere && this.otherNeeds && this.#hasBothCommitments)
+			this.work(out, `fetch/${chunk}`, { kind: "fetch", chunk });
 	}
 
 	/** Gives the other organization its keys back, if it is to learn the result. */

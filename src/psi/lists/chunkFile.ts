@@ -41,6 +41,11 @@ export class ChunkFile {
 		this.#chunks.add(chunk);
 	}
 
+	/** Resolves when the chunks written so far would survive a power loss. */
+	sync(): Promise<void> {
+		return this.#file.datasync();
+	}
+
 	/** @returns undefined for one that is not there */
 	async read(chunk: number): Promise<Uint8Array | undefined> {
 		return this.#chunks.has(chunk) ? readChunk(this.#file, chunk, this.#chunkBytes) : undefined;

@@ -1,5 +1,6 @@
 /** Set intersection under ristretto255, with its real points and proofs: who cheats is found out and named. */
 import { expect, it } from "vitest";
+import { AlthingError } from "../../../crypto/error.ts";
 import { sha256 } from "../../../crypto/hash.ts";
 import type { PeerId } from "../../../crypto/identity.ts";
 import { commonTags, tagsOf } from "../../../crypto/intersection/commonTags.ts";
@@ -17,7 +18,9 @@ import {
 	SetIntersection,
 } from "../../../protocols/psi/index.ts";
 import { psiSiteTasks } from "../../../src/psi/siteTasks.ts";
+import { PointsParty } from "../../adversary/targets/psi/pointsParty.ts";
 import { keysForTests } from "../aggregation/cohortSimulation.ts";
+import { PairSimulation, parties } from "./pairSimulation.ts";
 
 const peers = keysForTests(2).map(({ peer }) => peer) as [PeerId, PeerId];
 const KEYS = [
@@ -211,4 +214,51 @@ it("shows nothing to an organization that has not committed to its keys", async 
 	const { learned, shown } = await compared({ sends: ofList("commitment", () => undefined) });
 	expect(new Set(shown)).toEqual(new Set(["commitment"]));
 	expect(learned).toEqual([undefined, undefined]);
+});
+
+/** The first party has crashed after its answer, and both answers are lost. It takes 3 s to rebuild its Merkle tree. */
+function resumed(onTask: (task: PsiTask) => void) {
+	const sides = parties.map((self) => new PointsParty([1, 2], { self, parties, commits: true }));
+	let isBack = false;
+	const pair = new PairSimulation<PsiTask, PsiTaskResult>({
+		machine: (options) => new SetIntersection(options),
+		maximumKeys: 10,
+		change: { commits: true, answersOnce: true },
+		taskMs: (_, { kind }) => (isBack && kind === "commit" ? 3000 : 1),
+		runTask(place, task) {
+			if (isBack && place === 0) onTask(task);
+			return sides[place]!.run(task);
+		},
+	});
+	const { simulation } = pair;
+	simulation.intercept(({ message }) =>
+		!isBack && message.kind === "part" && message.list === "returned" ? [] : undefined,
+	);
+	simulation.run({ untilMs: 900 });
+	simulation.crash(parties[0]);
+	isBack = true;
+	pair.add(0, simulation.durable(parties[0]), { interrupted: sides[0]!.interrupted });
+	const committedMs = simulation.nowMs + 3000;
+	return { pair, sides, committedMs };
+}
+
+it("repeats no answer after a crash before its commitment is rebuilt, without which the proof would be missing", () => {
+	const kinds: string[] = [];
+	const { pair, sides, committedMs } = resumed(({ kind }) => kinds.push(kind));
+	pair.simulation.run({ untilMs: committedMs - 1 });
+	expect(kinds).not.toContain("fetch");
+	pair.finish();
+	expect(sides.map(({ list }) => list)).toEqual([
+		[1, 2],
+		[1, 2],
+	]);
+});
+
+it("blames nobody for a chunk that its own disk has lost", () => {
+	const { pair } = resumed(({ kind }) => {
+		if (kind === "keep") throw new AlthingError("psi.lost_chunk", "damaged");
+	});
+	pair.finish(10_000);
+	expect(pair.ended(0)?.code).toBe("psi.lost_chunk");
+	expect(pair.simulation.faults(parties[0])).toEqual([]);
 });

@@ -97,6 +97,8 @@ export class PsiFiles {
 		this.#list = list;
 		this.#exchange = this.#openLists({ id, nonce, blind });
 		const { others, own } = (await this.#exchange).lists;
+		// The crash may have come between the write of a chunk and its sync.
+		await others.sync();
 		const { keys, attempt } = listed;
 		const chunks = { others: [...others.chunks], own: [...own.chunks] };
 		return { listed, exchange: { id, nonce, blind, theirs, keys, attempt, ...chunks } };
@@ -156,7 +158,9 @@ export class PsiFiles {
 		const lists = Object.entries(LISTS).map(
 			async ([name, bytes]) => [name, await ChunkFile.open(join(directory, name), bytes)] as const,
 		);
-		return { secrets, lists: Object.fromEntries(await Promise.all(lists)) as Lists };
+		const opened = Object.fromEntries(await Promise.all(lists)) as Lists;
+		await syncDirectory(directory);
+		return { secrets, lists: opened };
 	}
 
 	get #listState(): string {

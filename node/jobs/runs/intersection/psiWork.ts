@@ -5,6 +5,7 @@ import { POINT_BYTES } from "../../../../crypto/intersection/x25519Points.ts";
 import { leafHash, merkleTree } from "../../../../crypto/merkle.ts";
 import { EQUAL_LOGARITHMS_PROOF_BYTES } from "../../../../crypto/proofs/equalLogarithms.ts";
 import type { Commitment, PsiTask, PsiTaskResult } from "../../../../protocols/psi/index.ts";
+import type { ChunkFile } from "../../../../src/psi/lists/chunkFile.ts";
 import type { PsiSiteTasks } from "../../../../src/psi/siteTasks.ts";
 import { listIdOf } from "../../keyQuota.ts";
 import type { ChargedJob, SiteTasks, SiteWork } from "../../siteWork.ts";
@@ -57,7 +58,7 @@ export class PsiWork {
 				if (theirs !== undefined) return this.#answer(job, exchange, { ...task, theirs });
 				const { others } = exchange.lists;
 				const tags = await this.#atSite(job, "blindAgain", { blind, points });
-				await others.write(chunk, tags);
+				await writeDurably(others, chunk, tags);
 				return { kind: "tags", tags };
 			}
 			case "sort":
@@ -103,8 +104,8 @@ export class PsiWork {
 	): Promise<PsiTaskResult> {
 		const about = { exchange: secrets.id, prover: this.#self, chunk };
 		const { elements, proof } = await this.#atSite(job, "answer", { blind, points, path, theirs, about });
-		await lists.answers.write(chunk, new Uint8Array(Buffer.concat([elements, proof])));
-		await lists.others.write(chunk, tagsOf(elements, POINT_BYTES));
+		await writeDurably(lists.answers, chunk, new Uint8Array(Buffer.concat([elements, proof])));
+		await writeDurably(lists.others, chunk, tagsOf(elements, POINT_BYTES));
 		return { kind: "tags", tags: elements, proof };
 	}
 
@@ -119,4 +120,10 @@ export class PsiWork {
 		const about = { exchange: secrets.id, prover, chunk };
 		return this.#atSite(job, "confirm", { points, elements, proof, key: theirs.key, about });
 	}
+}
+
+/** An answered chunk that a power loss took would be answered again, for other keys and without being counted. */
+async function writeDurably(list: ChunkFile, chunk: number, content: Uint8Array): Promise<void> {
+	await list.write(chunk, content);
+	await list.sync();
 }

@@ -1,12 +1,13 @@
 /** Nodes that compare the keys of their records: from a job's file to the list on the disk of who learns it. */
 import { readdir, readFile, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import type { PeerId } from "../../../../crypto/identity.ts";
 import { readExecuted } from "../../../../node/budget/executed.ts";
 import { psiRuns } from "../../../../node/jobs/runs/intersection/psiRun.ts";
 import { dataDescriptionSchema } from "../../../../src/data/description.ts";
 import { parseAnyJob } from "../../../../src/jobs/specification.ts";
+import { ChunkFile } from "../../../../src/psi/lists/chunkFile.ts";
 import type { PsiJob } from "../../../../src/psi/specification.ts";
 import { ComputingNodes, type Registered } from "./computingNodes.ts";
 
@@ -122,6 +123,19 @@ it("finds the same under the protocol that catches cheaters", async () => {
 	expect(answers).toMatchObject([{ matches: 3, records: 4 }, { matches: 3, records: 3 }, undefined]);
 	expect(nodes.fatal).toEqual([]);
 });
+
+it.each([
+	["x25519", 2],
+	["ristretto255", 4],
+])(
+	"syncs each chunk that it answers, so that a power loss allows no second list: %s",
+	async (protocol, files) => {
+		const sync = vi.spyOn(ChunkFile.prototype, "sync");
+		await answersTo(`${between}protocol: ${protocol}\n`);
+		expect(sync).toHaveBeenCalledTimes(files);
+		sync.mockRestore();
+	},
+);
 
 it("tells a number with noise, which each organization pays for", async () => {
 	const file = between.replace("mechanism: none", "mechanism: site_gaussian, epsilon: 8, delta: 1.0e-6");
