@@ -360,13 +360,8 @@ export class Hub extends Side {
 	}
 
 	#found(out: Collector, common: Uint8Array): void {
-		const { fewest } = this.options;
 		this.#session = undefined;
-		if (countIn(common) < fewest) {
-			const reason = `The organizations have fewer than ${fewest} records in common.`;
-			this.giveUp(out, new AlthingError("psi.too_few_common", reason));
-			return;
-		}
+		if (!this.requireEnough(out, countIn(common))) return;
 		this.#common = common;
 		out.persist({ record: encodePromise({ kind: "found", common: sha256(common) }), blob: common });
 		for (const peer of this.peers) this.#tell(out, peer, 0);

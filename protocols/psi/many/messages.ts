@@ -9,6 +9,8 @@ import { CHUNK_KEYS } from "../messages.ts";
 /** Of a list that goes in pieces: blinded keys in chunks of {@link CHUNK_KEYS}. */
 export const PIECE_BYTES = 32 * CHUNK_KEYS;
 const MAX_MESSAGE_BYTES = PIECE_BYTES + 2048;
+/** Characters in the reason for which a party ends the comparison. */
+export const MAX_REASON_LENGTH = 1000;
 
 const chunk = z.int().min(0).max(1_000_000);
 const chunks = z.int().min(1).max(1_000_000);
@@ -61,7 +63,11 @@ const sideMessageSchema = z.discriminatedUnion("kind", [
 	/** There is nothing to be said yet. */
 	z.strictObject({ kind: z.literal("working") }),
 	/** The sender compares no more. */
-	z.strictObject({ kind: z.literal("end"), code: z.string().max(100), reason: z.string().max(1000) }),
+	z.strictObject({
+		kind: z.literal("end"),
+		code: z.string().max(100),
+		reason: z.string().max(MAX_REASON_LENGTH),
+	}),
 ]);
 
 export type SideMessage = z.infer<typeof sideMessageSchema>;

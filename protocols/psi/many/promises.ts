@@ -6,8 +6,8 @@ import { bytesUpTo, hashBytes } from "../../wire.ts";
 import { type Learned, learnedSchema } from "../promises.ts";
 
 const promiseSchema = z.discriminatedUnion("kind", [
-	/** One more session in which the hub's keys are multiplied: one more question that it may have asked. */
-	z.strictObject({ kind: z.literal("answered") }),
+	/** One more session in which the hub is answered. `attempt`: its number; absent before sessions were numbered. */
+	z.strictObject({ kind: z.literal("answered"), attempt: z.int().min(1).optional() }),
 	/** At the hub: a session begins. `restarted`: place of the party whose restart caused it; absent for the first. */
 	z.strictObject({ kind: z.literal("began"), restarted: z.int().min(0).optional() }),
 	/** At the hub: the common keys, stored under this hash. All are told the same, whenever they ask. */
@@ -27,6 +27,8 @@ export function encodePromise(promise: ManyPromise): Uint8Array {
 export interface Standing {
 	/** Sessions in which the hub was answered. */
 	readonly answered: number;
+	/** Whether some of these had no number, so that the hub has not counted them. */
+	readonly hasUnnumberedAnswers: boolean;
 	/** At the hub, for each session so far: the place of the party whose restart caused it, if any. */
 	readonly sessions: readonly (number | undefined)[];
 	/** Hash of the common keys, at the hub. */
@@ -38,19 +40,26 @@ export interface Standing {
 
 /** @throws AlthingError `psi.bad_record` when a journal record is not one of this protocol's */
 export function standingIn(records: readonly Uint8Array[]): Standing {
-	let answered = 0;
+	const answers: (number | undefined)[] = [];
 	const sessions: (number | undefined)[] = [];
 	let common: Uint8Array | undefined;
 	let learned: Learned | undefined;
 	let isOver = false;
 	for (const promise of records.map(promiseIn)) {
-		if (promise.kind === "answered") answered++;
+		if (promise.kind === "answered") answers.push(promise.attempt);
 		else if (promise.kind === "began") sessions.push(promise.restarted);
 		else if (promise.kind === "found") common = promise.common;
 		else if (promise.kind === "learned") learned = promise.learned;
 		else if (promise.kind === "over") isOver = true;
 	}
-	return { answered, sessions, common, learned, isOver: isOver || learned !== undefined };
+	return {
+		answered: answers.length,
+		hasUnnumberedAnswers: answers.includes(undefined),
+		sessions,
+		common,
+		learned,
+		isOver: isOver || learned !== undefined,
+	};
 }
 
 /** Records of one comparison among several. @throws AlthingError `psi.bad_record` */

@@ -17,7 +17,7 @@ import type {
 	Step,
 } from "./contract.ts";
 import type { KeyWork } from "./keyWork.ts";
-import type { SideMessage } from "./messages.ts";
+import { MAX_REASON_LENGTH, type SideMessage } from "./messages.ts";
 import { encodePromise, type Standing, standingIn } from "./promises.ts";
 
 /** How often what is missing is asked for again. */
@@ -213,13 +213,23 @@ export abstract class Side
 		this.#work(out, "list", {
 			task: { kind: "list", common },
 			use: (next, result) => {
-				if (result.kind !== "listed") return;
+				// Each party checks the minimum itself, since the hub can put anything on its list.
+				if (result.kind !== "listed" || !this.requireEnough(next, result.learned.matches)) return;
 				this.#learned = result.learned;
 				next.persist({ record: encodePromise({ kind: "learned", learned: result.learned }) });
 				this.finish(next);
 			},
 			from: undefined,
 		});
+	}
+
+	/** @returns false where fewer keys are common than the job requires, which ends the comparison */
+	protected requireEnough(out: Collector, commonKeys: number): boolean {
+		const { fewest } = this.options;
+		if (commonKeys >= fewest) return true;
+		const reason = `The organizations have fewer than ${fewest} records in common.`;
+		this.giveUp(out, new AlthingError("psi.too_few_common", reason));
+		return false;
 	}
 
 	protected finish(out: Collector): void {
@@ -237,13 +247,15 @@ export abstract class Side
 		// What went wrong with own records is nobody else's business.
 		const isPublic = by !== undefined || PUBLIC_CODES.has(code);
 		const reason = isPublic ? message : "it cannot go on there";
-		this.#tellEnd(out, { kind: "end", code: code.slice(0, 100), reason: reason.slice(0, 1000) });
+		this.#tellEnd(out, { kind: "end", code: code.slice(0, 100), reason: reason.slice(0, MAX_REASON_LENGTH) });
 		this.#stop(out, this.options.self.peer, code, message);
 	}
 
 	protected endBy(out: Collector, by: PeerId, code: string, reason: string): void {
 		if (this.#isDone) return;
-		this.#tellEnd(out, { kind: "end", code, reason }, by);
+		// The others would take a forwarded reason for the hub's own finding.
+		const forwarded = `${by} reports: ${reason}`.slice(0, MAX_REASON_LENGTH);
+		this.#tellEnd(out, { kind: "end", code, reason: forwarded }, by);
 		this.#stop(out, by, code, reason);
 	}
 

@@ -219,7 +219,7 @@ export class Spoke extends Side {
 			this.giveUp(out, new AlthingError("psi.too_many", reason), hub);
 			return;
 		}
-		if (questions.size === 0 && !this.#countQuestion(out, hub)) return;
+		if (questions.size === 0 && !this.#countQuestion(out, hub, session)) return;
 		questions.set(chunk, question);
 		if (this.isComputing(`answer/${chunk}`)) {
 			out.send(hub, { kind: "working" });
@@ -232,15 +232,16 @@ export class Spoke extends Side {
 	}
 
 	/** That the hub is answered is written down before. @returns false if it was too often */
-	#countQuestion(out: Collector, hub: PeerId): boolean {
-		// An honest hub ends the comparison before this, whoever restarts.
+	#countQuestion(out: Collector, hub: PeerId, { attempt }: Session): boolean {
 		if (this.#answered >= MAX_EXCHANGES) {
 			const reason = `${hub} has asked ${MAX_EXCHANGES} times in this job; propose a new one`;
-			this.giveUp(out, new AlthingError("psi.too_many_questions", reason), hub);
+			// An honest hub ends the comparison before this, whoever restarts, if it has counted every session.
+			const culprit = this.standing.hasUnnumberedAnswers ? undefined : hub;
+			this.giveUp(out, new AlthingError("psi.too_many_questions", reason), culprit);
 			return false;
 		}
 		this.#answered++;
-		out.persist({ record: encodePromise({ kind: "answered" }) });
+		out.persist({ record: encodePromise({ kind: "answered", attempt }) });
 		return true;
 	}
 

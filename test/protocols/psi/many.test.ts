@@ -1,7 +1,7 @@
 /** Two to a hundred organizations that learn what all of them have. */
 import { expect, it } from "vitest";
 import { generateAgreementKey } from "../../../crypto/agreement.ts";
-import { toHex } from "../../../crypto/encoding.ts";
+import { encodeCanonical, toHex } from "../../../crypto/encoding.ts";
 import { sha256 } from "../../../crypto/hash.ts";
 import type { PeerId } from "../../../crypto/identity.ts";
 import {
@@ -79,6 +79,34 @@ it("ends, and says only that, where fewer records are common than agreed", () =>
 	expect(comparison.lists).toEqual([]);
 });
 
+it("accepts no list from the hub with fewer of its records than agreed", () => {
+	const comparison = new Comparison(3, { fewest: 3 });
+	// The last tag is no longer that of a common key.
+	comparison.simulation.intercept(({ message, ...rest }) =>
+		message.kind === "common"
+			? [{ ...rest, message: { ...message, content: message.content.slice().fill(0, -12) } }]
+			: undefined,
+	);
+	comparison.finish(5000);
+	for (const place of [1, 2]) {
+		expect(comparison.machines[place]?.done).toBe(false);
+		expect(comparison.ended(place)?.code).toBe("psi.too_few_common");
+	}
+});
+
+it("passes on a party's reason for ending as that party's word, not the hub's", () => {
+	const comparison = new Comparison(3);
+	const [hub, second, third] = comparison.parties as [PeerId, PeerId, PeerId];
+	const reason = `The set intersection was restarted 8 times (8 by ${second})`.padEnd(1000);
+	const message = { kind: "end", code: "psi.too_many_questions", reason } as const;
+	comparison.simulation.inject({ from: third, to: hub, message });
+	comparison.finish(5000);
+	expect(comparison.ended(1)).toMatchObject({
+		by: hub,
+		reason: expect.stringMatching(`^${third} reports: `),
+	});
+});
+
 /** Keeps the comparison from finishing: the hub never receives the last party's table. */
 function withoutLastTable(comparison: Comparison): void {
 	comparison.simulation.intercept(({ from, message }) =>
@@ -120,6 +148,16 @@ it("ends at the eighth restart and names those who caused them, not the hub that
 	expect(comparison.simulation.faults(second)).toEqual([]);
 	expect(comparison.ended(1)?.reason).toContain(`7 by ${third}, 1 by ${hub}`);
 	expect(standingIn(comparison.simulation.durable(second)).answered).toBe(8);
+});
+
+it("does not blame the hub for answers of an earlier release, whose hub counted no sessions", () => {
+	const comparison = new Comparison(3);
+	const second = comparison.parties[1] as PeerId;
+	comparison.crash(1);
+	comparison.add(1, { promises: Array.from({ length: 8 }, () => encodeCanonical({ kind: "answered" })) });
+	comparison.finish(5000);
+	expect(comparison.ended(1)?.code).toBe("psi.too_many_questions");
+	expect(comparison.simulation.faults(second)).toEqual([]);
 });
 
 it("never enters a session twice, since two tables of the same shares reveal its keys to the hub", () => {
@@ -240,7 +278,7 @@ it("says nothing of what went wrong with own records, and tries again what a wor
 	comparison.broken.set(2, ["evaluate", "data.changed"]);
 	comparison.finish(10_000);
 	expect(comparison.ended(2)?.reason).toBe("broken");
-	expect(comparison.ended(1)?.reason).toBe("it cannot go on there");
+	expect(comparison.ended(1)?.reason).toBe(`${comparison.parties[2]} reports: it cannot go on there`);
 	const lost = new Comparison(3);
 	lost.broken.set(1, ["encode", "workers.crashed"]);
 	lost.simulation.run({ untilMs: 200, until: () => lost.ended(1) !== undefined });
