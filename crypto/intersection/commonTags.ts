@@ -1,6 +1,6 @@
 /** Which of two lists of tags are alike: a table in one block of memory, for lists of millions. */
 
-/** Any two different keys among 20 million and 20 million have the same tag with a chance of 2^-47. */
+/** Among 20 million keys on each side, a false match has probability below 2^-46: a ristretto255 tag has 95 free bits. */
 export const TAG_BYTES = 12;
 /** Of the table's places. */
 const MOST_FILLED = 0.5;

@@ -58,6 +58,10 @@ export const NO_RESTART = `no restart: a party that restarts is answered again, 
 export const NO_MODIFIED_TABLE =
 	"no modified node: it can make the intersection wrong, and test a quarter more keys than the key quota counts, plus 128";
 
+/** After an alignment, the rest of the job depends on which of the announced keys a participant holds. */
+const NO_FALSE_LIST =
+	"no modified node at the submitter: it can announce guessed keys as common, outside the key quota, and the rest of the job shows whether you hold them";
+
 const SUBMITTER_OR_OTHER: Audience = {
 	kind: "role",
 	role: "the submitter, or another participant in its place if it has no data",
@@ -77,6 +81,7 @@ export function alignmentItems(
 		ASSUMPTIONS.realInputs,
 		"no collusion with the submitter",
 		NO_MODIFIED_TABLE,
+		NO_FALSE_LIST,
 		NO_RESTART,
 	];
 	return [

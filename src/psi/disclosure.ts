@@ -7,16 +7,18 @@ import { maximumKeysQueried, type PsiJob } from "./specification.ts";
 
 /** Nothing checks that a recipient blinds all its keys with one secret. */
 const ONE_BLIND =
-	"no modified node: as a recipient it learns exactly which keys are common, and each one's value in a sum";
+	"no modified node: it can make the other party's result wrong, and as a recipient it learns exactly which keys are common, and each one's value in a sum";
 const ONE_BLIND_WITH_NOISE = `${ONE_BLIND}, despite the noise and outside the key quota`;
+/** The sum of several keys' points is answered like one key. */
+const SEVERAL_KEYS = "test with one counted key whether the other party holds all of a few keys";
 /** For each protocol, what a party gains by deviating, beyond the choice of its own keys. */
-const MODIFIED_NODE: Readonly<Record<PsiJob["protocol"], string | undefined>> = {
-	x25519: "no modified node: it can make the other party's result wrong",
+const MODIFIED_NODE: Readonly<Record<PsiJob["protocol"], string>> = {
+	x25519: `no modified node: it can make the other party's result wrong, and ${SEVERAL_KEYS}`,
 	oblivious_transfer:
-		"no modified node: it can test keys that the key quota does not count, as the receiver without limit",
-	published_set: "no modified node at the list's owner: it can make the result wrong",
+		"no modified node: it can make the other party's result wrong, and test keys that the key quota does not count, as the receiver without limit; as the sender it learns the hash bins of common keys, which reveal something of the receiver's other keys",
+	published_set: `no modified node: the list's owner can make the result wrong, and the party that queries can ${SEVERAL_KEYS}`,
 	shares_of_zero: NO_MODIFIED_TABLE,
-	ristretto255: undefined,
+	ristretto255: `no modified node: it can make keys drop out of the other party's result, and ${SEVERAL_KEYS}`,
 };
 /** Each recipient's result has noise of its own, calibrated for that result alone. */
 const ONE_RESULT =
@@ -102,16 +104,24 @@ function recipientsOf({ data, results }: PsiJob): Audience {
 	return { kind: "role", role: "the organization that queries the published list" };
 }
 
-function assumptionsOf({ data, privacy, protocol, results }: PsiJob): string[] {
+function assumptionsOf(spec: PsiJob): string[] {
+	const { data, privacy, protocol, results } = spec;
 	if (privacy.mechanism !== "none")
 		return [ASSUMPTIONS.semiHonest, ONE_BLIND_WITH_NOISE, ...(results.to?.length === 1 ? [] : [ONE_RESULT])];
-	const gain = results.kind === "records" ? MODIFIED_NODE[protocol] : ONE_BLIND;
 	return [
-		...(gain === undefined ? [] : [ASSUMPTIONS.semiHonest, gain]),
+		...(protocol === "ristretto255" ? [] : [ASSUMPTIONS.semiHonest]),
+		modifiedNode(spec),
 		ASSUMPTIONS.realInputs,
 		...(protocol === "shares_of_zero" ? [NO_COLLUSION] : []),
 		...(results.kind !== "records" || answersOnce({ protocol, data }) ? [] : [NO_RESTART]),
 	];
+}
+
+function modifiedNode({ protocol, results }: PsiJob): string {
+	if (results.kind === "records") return MODIFIED_NODE[protocol];
+	// The quota counts a key's steps as one, and nothing checks that they belong to one key.
+	const steps = results.value?.steps ?? 1;
+	return steps === 1 ? ONE_BLIND : `${ONE_BLIND}, for ${steps} times as many keys as the key quota counts`;
 }
 
 function experimentalBecause({ privacy, protocol, results }: PsiJob): string | undefined {
@@ -119,5 +129,11 @@ function experimentalBecause({ privacy, protocol, results }: PsiJob): string | u
 		return "Multi-party PSI is our own composition of published protocols and has had no outside review.";
 	if (results.kind === "sum" || privacy.mechanism !== "none")
 		return "Encoding values or noise as extra keys is our own construction and has had no outside review.";
+	if (results.kind === "count")
+		return "A known weakness: a modified node learns which keys are common, unnoticed, and not only how many.";
+	if (protocol === "oblivious_transfer")
+		return "A known weakness: a modified receiver can test keys without limit, unnoticed and outside the key quota.";
+	if (protocol === "ristretto255")
+		return "Adding commitments and proofs to Diffie-Hellman PSI is our own composition and has had no outside review.";
 	return undefined;
 }

@@ -30,7 +30,7 @@ it.each(["x25519", "oblivious_transfer", "ristretto255", "shares_of_zero"])(
 		expect(result).toMatchObject({ id: "common_keys", to: { kind: "peers", peers: [a] } });
 		expect(result?.what).toContain("up to 2,500 keys");
 		expect(result?.assumes.includes(ASSUMPTIONS.semiHonest)).toBe(protocol !== "ristretto255");
-		expect(disclosureOf(spec).status).toBe(protocol === "shares_of_zero" ? "experimental" : "stable");
+		expect(disclosureOf(spec).status).toBe(protocol === "x25519" ? "stable" : "experimental");
 		expect(queried(spec)).toEqual([0, 2500, 0]);
 	},
 );
@@ -55,6 +55,7 @@ it("states that a threshold intersection reveals who holds each key, and adds up
 it.each([{ kind: "count" }, SUM])("has an exact item for a $kind only without noise", (results) => {
 	const id = `common_${results.kind}`;
 	expect(exactItems(disclosureOf(job({}, { results })))[0]?.id).toBe(id);
+	expect(disclosureOf(job({}, { results })).status).toBe("experimental");
 	const noised = job({}, { results, privacy: NOISE });
 	expect(disclosureOf(noised).items).toMatchObject([
 		{ id, protection: { kind: "differential_privacy", epsilon: 1, delta: 1e-6 } },
@@ -62,6 +63,10 @@ it.each([{ kind: "count" }, SUM])("has an exact item for a $kind only without no
 		{ id: "public_size" },
 	]);
 	expect(traitsOf(noised).keysQueried).toBeUndefined();
+});
+
+it("states that a modified node can use each step of a sum for another key", () => {
+	expect(disclosureOf(job({}, { results: SUM })).items[0]?.assumes.join()).toContain("20 times as many keys");
 });
 
 it("states that two noised results cost more than the job's epsilon together", () => {

@@ -17,6 +17,7 @@ import {
 	type TransferWorkers,
 } from "../../../src/psi/transfer/exchange.ts";
 import { transferSiteTasks } from "../../../src/psi/transfer/siteTasks.ts";
+import { keysForTests } from "../../protocols/aggregation/cohortSimulation.ts";
 
 function assumed(job: object): string | undefined {
 	const spec = {
@@ -54,6 +55,14 @@ it("finds the common keys of a noised count by blinding each key with another se
 	expect(assumed({ results: { kind: "count" } })).toMatch(/semi-honest.*which keys are common/);
 });
 
+it.each([
+	{ protocol: "x25519" },
+	{ protocol: "ristretto255" },
+	{ protocol: "published_set", data: { set: "patients", publishedBy: keysForTests(1)[0]?.peer } },
+])("states that one counted key of $protocol can stand for the sum of several", (job) => {
+	expect(assumed(job)).toMatch(/one counted key.*all of a few keys/);
+});
+
 it("tests 10,000 keys by oblivious transfer after declaring one", async () => {
 	const workers = (async (name: keyof typeof transferSiteTasks, task: never) =>
 		(await transferSiteTasks[name](undefined, task)).result) as TransferWorkers;
@@ -67,7 +76,9 @@ it("tests 10,000 keys by oblivious transfer after declaring one", async () => {
 	await sender.take("bins", 0, await receiver.give("bins", 0));
 	await receiver.take("tags", 0, await sender.give("tags", 0));
 	expect(await receiver.match()).toBe(50);
-	expect(assumed({ protocol: "oblivious_transfer" })).toMatch(/semi-honest.*the key quota does not count/);
+	expect(assumed({ protocol: "oblivious_transfer" })).toMatch(
+		/semi-honest.*result wrong.*the key quota does not count.*hash bins/,
+	);
 });
 
 it("has a quarter more places in a multi-party table than keys are counted for it, plus 128", () => {
