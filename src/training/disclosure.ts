@@ -145,17 +145,21 @@ function updateText({ privacy, robustness, aggregation, personalization }: Resol
 }
 
 function conditionsOf(spec: ResolvedJobSpec): (string | false)[] {
-	const { privacy, model, personalization, robustness } = spec;
+	const { privacy, model, personalization, robustness, training } = spec;
 	const isExact = privacy.mechanism === "none";
 	const isTrainer = model.kind === "trainer";
 	const clips = privacy.mechanism !== "none" && privacy.unit === "record";
-	const chargesEachDraw =
-		robustness?.mode === "clear" || robustness?.mode === "secret_sharing" || isScreened(spec);
+	const hasRule = robustness?.mode === "clear" || robustness?.mode === "secret_sharing";
+	const chargesEachDraw = hasRule || isScreened(spec);
 	return [
 		privacy.mechanism === "distributed_gaussian" &&
 			privacy.correlation !== "none" &&
 			"no restart of your node: its records then take part in a cycle twice, which is charged beyond this epsilon",
 		privacy.mechanism === "site_gaussian" && chargesEachDraw && ONE_DRAW,
+		isExact &&
+			!hasRule &&
+			training.schedule !== "gossip" &&
+			"no participant that steers the model so that later sums expose records: a corrupt coordinator can add a vector of its choice to a sum",
 		isTrainer && "trainer code that sends nothing elsewhere",
 		isTrainer && clips && "trainer code that computes and clips each record's gradient separately",
 		isTrainer &&
@@ -178,6 +182,8 @@ function experimentalBecause(spec: ResolvedJobSpec): (string | false)[] {
 		aggregation.cohortSize !== undefined && OWN_COHORTS,
 		(isScreened(spec) || robustness?.mode === "secret_sharing") &&
 			`Robustness mode ${robustness?.mode} is our own protocol and has had no independent review.`,
+		isScreened(spec) &&
+			"In a round with a corrupt coordinator it limits only the length of the sum, not its direction.",
 		robustness?.mode === "bucketed" && "Robustness mode bucketed was retired because it reveals small sums.",
 		privacy.mechanism === "distributed_gaussian" &&
 			privacy.correlation !== "none" &&

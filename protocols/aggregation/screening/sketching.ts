@@ -175,7 +175,7 @@ function groupOf(
 	return group;
 }
 
-/** Random combinations of codewords. They miss a wrong holder with 2^-130 for each set of shares that it tries. */
+/** Random combinations of codewords. They miss a wrong holder with less than 2^-129 for each set of shares that it tries. */
 const BATCHES = 5;
 
 /**

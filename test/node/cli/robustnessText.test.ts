@@ -8,5 +8,7 @@ test("every mode is said in words, and the plain mean with what it risks", () =>
 		expect(robustnessText({ spec: { robustness: { mode } } })).toContain(`robustness ${mode}): `);
 	}
 	expect(robustnessText({ spec: { robustness: { mode: "none" } } })).toContain("can ruin the model");
+	for (const mode of ["norm_bound", "reputation", "strict"])
+		expect(robustnessText({ spec: { robustness: { mode } } })).toContain("corrupt coordinator");
 	expect(robustnessText({ spec: { technique: "query" } })).toBeUndefined();
 });

@@ -128,6 +128,13 @@ describe("a training's statement", () => {
 		expect(itemOf(job(name), id)?.assumes.join()).toMatch(/no restart.*beyond this epsilon/);
 	});
 
+	it("says what a corrupt coordinator can do to a sum", () => {
+		for (const name of ["digits-norm-bound", "digits-reputation", "digits-strict"])
+			expect(disclosureOf(job(name)).statusReason).toContain("corrupt coordinator");
+		expect(itemOf(job("digits-norm-bound"), "aggregate")?.assumes.join()).toContain("corrupt coordinator");
+		expect(itemOf(job("digits-clear"), "aggregate")?.assumes.join()).not.toContain("corrupt coordinator");
+	});
+
 	it("names the digits that a secret-shared median opens before its result", () => {
 		const withRule = (rule: string) => {
 			const robustness = { mode: "secret_sharing", rule, attackers: 1, clientMomentum: 0 };
