@@ -3,7 +3,7 @@
  * hashed in them, and how their sums are made.
  *
  * Raise it by one with a change that a node of the last release would misread or refuse; once between two
- * releases is enough, and nothing else has to be done. Nodes of different versions form no link, and the
- * logs, `althing doctor`, `althing peers` and `althing job show` of both say who must upgrade, and to what.
+ * releases is enough. Nodes of different versions form no link, and the logs, `althing doctor`, `althing peers`
+ * and `althing job show` of both say who must upgrade, and to what. They name the package's version, so raise that too.
  */
 export const PROTOCOL_VERSION = 3;
