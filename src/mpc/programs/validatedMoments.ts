@@ -27,9 +27,10 @@ export type Moments<Vector> = Readonly<Record<"records" | "sums" | "products", V
 export interface ValidatedMoments extends Moments<Numbers> {
 	/**
 	 * With this many units added to each P_jj, the covariance matrix is positive semidefinite whatever passed the check.
-	 * It is 1 unless there are dozens of columns, and 0 between two parties.
+	 * It grows with the organizations, their limit and the square of the columns: 0.01 for three organizations and two
+	 * columns by default, and 0 between two parties.
 	 */
-	readonly padding: bigint;
+	readonly padding: number;
 }
 
 /** The sums of all organizations' moments. Rounds: 1. */
@@ -46,7 +47,7 @@ export function validatedMoments(
 	const pairs = upperPairs(columns).length;
 	const products = boundedInputs(circuit, "products", pairs, signed(largestDiagonal), 2 * VALUE_BITS);
 	if (!circuit.checksInputs)
-		return { records: sumOf(records), sums: sumOf(sums), products: sumOf(products), padding: 0n };
+		return { records: sumOf(records), sums: sumOf(sums), products: sumOf(products), padding: 0 };
 
 	const headroom = boundedInputs(
 		circuit,
@@ -70,8 +71,8 @@ export function validatedMoments(
 	const total = (part: number) => sumOf(held.map((own) => own[part]!));
 	// For a unit vector v, v' (n P - s s') v / n is the matrix's quadratic form at (-s v / (n w), v), whose squared length
 	// is below columns + 2.
-	const padding = Math.ceil(circuit.contributors * eigenvalueTolerance(bounds) * (columns + 2));
-	return { records: total(0), sums: total(1), products: total(2), padding: BigInt(padding) };
+	const padding = circuit.contributors * eigenvalueTolerance(bounds) * (columns + 2);
+	return { records: total(0), sums: total(1), products: total(2), padding };
 }
 
 /** The inputs that {@link validatedMoments} asks an organization for: its moments, and the evidence that they are consistent. */

@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { correlation } from "../../../../src/mpc/programs/correlation.ts";
 import { type Person, peopleRecords, population } from "../../queries/recordsForTests.ts";
+import { recordsOf } from "../programJobs.ts";
 import { runProgram } from "./clearProgram.ts";
 
 const people = population(400).map((one, i) => ({ ...one, income: one.income + 3000 * ((i * 7) % 5) }));
@@ -40,6 +41,13 @@ describe("correlation on shares", () => {
 			correlations: null,
 			fewerRecordsThan: 10,
 		});
+	});
+
+	it("is not shrunk for few records that differ by one rounding step", () => {
+		const wide = ["a", "b"].map((column) => ({ column, bounds: [-1024, 1024] }));
+		const equalColumns = recordsOf([0, 0, 0, 1].map((value) => [value, value]));
+		const { result } = runProgram(correlation, { columns: wide }, [equalColumns, equalColumns, equalColumns]);
+		expect(result).toMatchObject({ correlations: [{ correlation: expect.closeTo(0.995, 2) }] });
 	});
 
 	it("says what noise leaves open where the job has a promise", () => {
