@@ -4,21 +4,45 @@
  * if it is too long, before the next step uses it. Only the final result reveals that this happened.
  */
 import { type Bits, isAtLeast, isZero, not } from "../arithmetic/comparison.ts";
-import { Numbers } from "../arithmetic/numbers.ts";
+import { Numbers, signedBits } from "../arithmetic/numbers.ts";
+import { MOST_PARTIES_WITH_INTEGERS, SIGNED_BITS } from "../circuit.ts";
 
 const CHECKED_BITS = 4;
+/** A length far above every bound, and far above the rounding errors of any number of parties. */
+const HUGE_LENGTH = 2 ** 12;
 
 /**
- * For each row, whether it is shorter than a bound. Rounds: 2, and those of a comparison.
+ * For each row, whether it is shorter than a bound. Elements are rounded to about 1/16, and the squared length to about 1.
+ * Rounds: 2, and those of a comparison. Among seven or more parties, numbers with a very wide range take twice as many.
  * @param x in rows of n
  */
 export function areShorter(x: Numbers, n: number, bound: number): Bits {
-	const coarse = x.withFraction(CHECKED_BITS);
+	const guard = guardBits(x.circuit.parties);
+	const bits = signedBits(x.range) - x.fraction + CHECKED_BITS + guard;
+	if (guard === 0 || 2 * bits + Math.log2(n) <= SIGNED_BITS)
+		return compareLengths(x, n, bound, CHECKED_BITS + guard, guard);
+	// The squares have no room for guard bits until the huge rows are gone. Their own squared length is rounded to 2^12.
+	const areModerate = compareLengths(x, n, HUGE_LENGTH, CHECKED_BITS, -12);
+	const moderate = shortRows(x, areModerate, 2 * HUGE_LENGTH);
+	return areModerate.times(compareLengths(moderate, n, bound, CHECKED_BITS + guard, guard));
+}
+
+/** {@link areShorter}, with so many bits behind the point of each element and of the squared length. */
+function compareLengths(x: Numbers, n: number, bound: number, elementBits: number, squareBits: number): Bits {
+	const coarse = x.withFraction(elementBits);
 	const lengths = coarse
-		.times(coarse, 2 * CHECKED_BITS)
+		.times(coarse, 2 * elementBits)
 		.sum(n)
-		.withFraction(0);
-	return not(isAtLeast(lengths, [BigInt(Math.floor(bound ** 2))]));
+		.withFraction(squareBits);
+	return not(isAtLeast(lengths, [BigInt(Math.floor(bound ** 2 * 2 ** squareBits))]));
+}
+
+/**
+ * The low bits that a rounding spoils. Its standard deviation is one unit among five parties and doubles with every two
+ * more, to 31 units among 16. Above that, roundings use shared bits and are off by one unit at most.
+ */
+function guardBits(parties: number): number {
+	return parties > MOST_PARTIES_WITH_INTEGERS ? 0 : Math.max(0, Math.floor((parties - 5) / 2));
 }
 
 /**

@@ -1,6 +1,9 @@
 import { expect, it } from "vitest";
+import { Numbers } from "../../../../src/mpc/arithmetic/numbers.ts";
+import { CircuitBuilder } from "../../../../src/mpc/circuitBuilder.ts";
 import { areShorter, holdsAlways, shortRows } from "../../../../src/mpc/programs/lengthChecks.ts";
 import { run } from "../arithmetic/running.ts";
+import { runInTheClear } from "../inTheClear.ts";
 
 const rows = (...values: bigint[]) => [{ values, range: { least: -(2n ** 20n), largest: 2n ** 20n } }];
 
@@ -19,3 +22,18 @@ it("reports a row that was too long in any step", () => {
 	expect(holds(4n, 5n, 4n)).toEqual([0n]);
 	expect(holds(4n, 4n, 5n)).toEqual([0n]);
 });
+
+it.each([2 ** 10, 2 ** 25])(
+	"tells short from long rows despite the rounding errors of 16 parties, for numbers up to %i",
+	(largest) => {
+		const FRACTION = 18;
+		const values = [0, 0, 2, 2, 2, 2, 2, 2, 4, 4, 4, 4, 0, -largest / 2];
+		const circuit = new CircuitBuilder("p127", 16);
+		const range = { least: -BigInt(largest * 2 ** FRACTION), largest: BigInt(largest * 2 ** FRACTION) };
+		const x = new Numbers(circuit, circuit.input(0, "x", values.length), FRACTION, range);
+		circuit.output("short", areShorter(x, 2, 4.5).vector);
+		const inputs = [{ x: values.map((value) => BigInt(value * 2 ** FRACTION)) }];
+		const { outputs } = runInTheClear(circuit.build(), { inputs, roundingSets: 11_440 });
+		expect(outputs.short).toEqual([1n, 1n, 1n, 1n, 0n, 0n, 0n]);
+	},
+);
