@@ -112,7 +112,7 @@ export function requireMessageRoom(plan: Pick<JobPlan, "messageBytes">, messageB
 	const MiB = (bytes: number) => `${Math.ceil((10 * bytes) / 2 ** 20) / 10} MiB`;
 	throw new AlthingError(
 		"job.message_too_large",
-		`an update of this job has ${MiB(plan.messageBytes)}, and this organization takes messages of ${MiB(messageBytes)} at most (network.limits.maximumPayloadMiB): train a smaller model, or compress its updates`,
+		`a message of this job has ${MiB(plan.messageBytes)}, and this organization takes messages of ${MiB(messageBytes)} at most (network.limits.maximumPayloadMiB): raise that limit, or make the job smaller, for example with a smaller model or compressed updates`,
 		{ messageBytes: plan.messageBytes, allowedBytes: messageBytes },
 	);
 }
@@ -282,7 +282,7 @@ function refusalByMemory(
 	if (bytes <= allowed) return undefined;
 	return refuse(
 		"policy.memory",
-		`the job would take ${Math.ceil(bytes / 2 ** 20)} MiB of memory here, our policy allows ${policy.maximumMemoryMiB}`,
+		`the job would take ${Math.ceil(bytes / 2 ** 20)} MiB of memory here, our policy allows ${policy.maximumMemoryMiB} (policy.maximumMemoryMiB)`,
 	);
 }
 

@@ -169,7 +169,7 @@ describe("an organization's answer to a proposed job", () => {
 				},
 				policy: { maximumMemoryMiB: 10 },
 			},
-			/would take [1-9]\d MiB of memory here, our policy allows 10/,
+			/would take [1-9]\d MiB of memory here, our policy allows 10 \(policy.maximumMemoryMiB\)/,
 		],
 		["a data set we do not have", { rows: undefined }, /no data set named/],
 		["another description of our records", { classes: ["0", "1"] }, /under another description/],
