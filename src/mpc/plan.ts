@@ -18,12 +18,14 @@ import { planNoiseShares, slackDelta } from "../privacy/noiseShares.ts";
 import { accountedDelta, LARGEST_SAMPLER_DISTANCE, slackEpsilon } from "../privacy/slack.ts";
 import { type Circuit, circuitHash, MOST_PARTIES_WITH_INTEGERS } from "./circuit.ts";
 import { committeeSize, drawCommittee } from "./committee.ts";
+import { expandsKeys } from "./execution/demand.ts";
 import { type ComputingHost, PartyHost } from "./execution/host.ts";
 import { BITS_PER_CHECK, checkedBits } from "./execution/inputs.ts";
 import { preparationMessages } from "./execution/pairs/pairTraffic.ts";
 import { needsEncryption } from "./execution/pairs/preparedProducts.ts";
 import { ringFor } from "./execution/party.ts";
-import { largestTurnOf, scheduleOf } from "./execution/schedule.ts";
+import { scheduleOf } from "./execution/schedule.ts";
+import { largestTurnOf } from "./execution/traffic.ts";
 import { requireNoised } from "./noiseCheck.ts";
 import { requireSafeOpenings } from "./openingCheck.ts";
 import type { Opened } from "./program.ts";
@@ -168,10 +170,13 @@ function elementsOf({ lengths }: Circuit): number {
 	return lengths.reduce((sum, length) => sum + length, 0);
 }
 
-/** The memory of input bits, in elements of vectors: a bit takes half as much, and three times as much while it is checked. */
+/**
+ * The memory of input bits, in elements of vectors. A bit takes half an element, and three while it is checked. Where its
+ * mask is dealt, it takes ten field elements on their way: two each as dealt, sent, received, decoded and extracted.
+ */
 function inputCheckElements(circuit: Circuit): number {
 	const bits = checkedBits(circuit);
-	return Math.ceil(bits / 2) + 3 * Math.min(bits, BITS_PER_CHECK);
+	return Math.ceil(bits * (expandsKeys(circuit) ? 0.5 : 1.25)) + 3 * Math.min(bits, BITS_PER_CHECK);
 }
 
 /** Fractions and comparisons: dear enough for many to leave them to a few. */

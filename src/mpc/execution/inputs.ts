@@ -42,6 +42,9 @@ export function sharedElements(inputs: readonly CircuitInput[]): number {
 /** Input bits are checked in batches of this many, which bounds the memory of the check. */
 export const BITS_PER_CHECK = 2 ** 20;
 
+/** A party's masked inputs take several turns if they are larger than this, so that they fit the message limit. */
+export const INPUT_BYTES_PER_TURN = 2 ** 22;
+
 /** The number of input bits that the parties check. */
 export function checkedBits(circuit: Circuit): number {
 	return sharedElements(allInputs(circuit).filter(({ range }) => range !== undefined));

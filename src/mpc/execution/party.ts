@@ -17,7 +17,7 @@ import { ProductRing } from "../../../crypto/products/encryptedProducts.ts";
 import { type Circuit, type Register, SIGNED_BITS } from "../circuit.ts";
 import { cutLike, joined } from "./elements.ts";
 import { weightedBits } from "./inputBits.ts";
-import { allInputs, type CircuitInput, elementsToShare } from "./inputs.ts";
+import { allInputs, type CircuitInput, elementsToShare, INPUT_BYTES_PER_TURN } from "./inputs.ts";
 import { cheating, decodedFrom, type Exchange } from "./openings.ts";
 import { needsEncryption } from "./pairs/preparedProducts.ts";
 import { agreeOnRandomness, type Randomness } from "./randomness.ts";
@@ -221,16 +221,37 @@ export class Party {
 				field.subtract(elementsToShare(field, input, inputs), maskValues(input.register)),
 			),
 		);
-		const received = [
-			...(yield new Array<Uint8Array>(this.#own.parties).fill(Buffer.concat(own))),
-			...clients,
-		];
+		const received = [...(yield* this.#broadcastInputs(Buffer.concat(own))), ...clients];
 		const bits = received.map((bytes, place) => this.#receiveInputs(place, bytes));
 		const coins = yield* openings.agree();
 		for (const [register, { op }] of this.#run.circuit.instructions.entries())
 			if (op === "coins")
 				this.#vectors.set(register, "known", field.expand(coins, register, this.#vectors.lengthOf(register)));
 		yield* preparation.requireBits(bits, coins);
+	}
+
+	/**
+	 * Sends this party's masked inputs, in as many turns as the largest inputs of any party take.
+	 * @returns every party's, by place
+	 * @throws AlthingError `mpc.malformed`
+	 */
+	*#broadcastInputs(own: Uint8Array): Exchange<Uint8Array[]> {
+		const { encodingOf } = this.#randomness;
+		const all = Array.from({ length: this.#own.parties }, (_, place) => {
+			const sizes = this.#inputsOf(place).map((input) => encodingOf(input).bytesOf(input.sharedLength));
+			return new Uint8Array(sizes.reduce((sum, size) => sum + size, 0));
+		});
+		const largest = Math.max(1, ...all.map(({ length }) => length));
+		for (let at = 0; at < largest; at += INPUT_BYTES_PER_TURN) {
+			const partOf = (bytes: Uint8Array) => bytes.subarray(at, at + INPUT_BYTES_PER_TURN);
+			// A copy, because a view would take its whole buffer along to another thread.
+			const received = yield new Array<Uint8Array>(all.length).fill(new Uint8Array(partOf(own)));
+			for (const [place, part] of all.map(partOf).entries()) {
+				if (received[place]?.length !== part.length) throw wrongInputSize(place);
+				part.set(received[place]);
+			}
+		}
+		return all;
 	}
 
 	/**
@@ -257,7 +278,7 @@ export class Party {
 			this.#vectors.set(register, "known", field.addConstant(weightedBits(field, known, range), range.least));
 			bits.push(field.add(known, maskShares(register)));
 		}
-		if (at !== bytes.length) throw cheating("malformed", "sent more inputs than the program takes", [place]);
+		if (at !== bytes.length) throw wrongInputSize(place);
 		return joined(bits);
 	}
 
@@ -297,6 +318,10 @@ export class Party {
 	#inputsOf(place: number): CircuitInput[] {
 		return this.#inputs.filter(({ party }) => party === place);
 	}
+}
+
+function wrongInputSize(place: number): AlthingError {
+	return cheating("malformed", "sent inputs of another size than the program takes", [place]);
 }
 
 function mapped<From, To>(

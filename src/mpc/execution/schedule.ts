@@ -6,7 +6,6 @@
  */
 
 import type { Circuit, Instruction, Register } from "../circuit.ts";
-import { allInputs, clientsOf, sharedElements } from "./inputs.ts";
 
 /** What is known of a register before anything runs. */
 interface Timing {
@@ -96,20 +95,8 @@ export function scheduleOf({ instructions }: Circuit): Schedule {
 		});
 	}
 	// What the last round opens has to be taken up.
-	layer(Math.max(0, ...timings.map(({ readyAfter }) => readyAfter)));
+	layer(timings.reduce((last, { readyAfter }) => Math.max(last, readyAfter), 0));
 	return { timings, preparations, remasked, layers };
-}
-
-/** Elements of the largest message to one party: inputs, products made beforehand, or what a round opens. */
-export function largestTurnOf(circuit: Circuit, { preparations, layers } = scheduleOf(circuit)): number {
-	const total = (registers: readonly Register[]) =>
-		registers.reduce((sum, register) => sum + (circuit.lengths[register] as number), 0);
-	const all = allInputs(circuit);
-	const inputs = Array.from({ length: circuit.parties + clientsOf(circuit) }, (_, place) =>
-		sharedElements(all.filter(({ party }) => party === place)),
-	);
-	const opened = layers.map((layer) => total(layer.opened.map(({ register }) => register)));
-	return Math.max(...inputs, ...preparations.map(total), ...opened);
 }
 
 /** When a hidden part is there that is no product of two. */

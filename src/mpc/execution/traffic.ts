@@ -1,7 +1,7 @@
 import { FIELDS } from "../../../crypto/fields/field.ts";
 import type { Circuit } from "../circuit.ts";
-import { sentForDealing } from "./demand.ts";
-import { allInputs, sharedElements } from "./inputs.ts";
+import { expandsKeys, sentForDealing } from "./demand.ts";
+import { allInputs, clientsOf, INPUT_BYTES_PER_TURN, sharedElements } from "./inputs.ts";
 import { sentForProduct } from "./openings.ts";
 import { scheduleOf } from "./schedule.ts";
 
@@ -21,4 +21,21 @@ export function bytesSent(circuit: Circuit): number {
 	const told = sharedElements(inputs.filter(({ party }) => party >= parties));
 	const prepared = total(preparations.flat()) * sentForProduct(parties) + sentForDealing(circuit, schedule);
 	return (toAll * (parties - 1) + prepared + told) * 8 * FIELDS[field].words;
+}
+
+/** Elements of the largest message to one party: inputs, dealt randomness, products made beforehand, or what a round opens. */
+export function largestTurnOf(circuit: Circuit, schedule = scheduleOf(circuit)): number {
+	const { lengths, parties, field } = circuit;
+	const total = (registers: readonly number[]) =>
+		registers.reduce((sum, register) => sum + lengths[register]!, 0);
+	const all = allInputs(circuit);
+	// Without keys, and outside of the committee, an owner receives the shares of all its masks in one message.
+	const inTurns = expandsKeys(circuit, schedule) ? parties : 0;
+	const inputs = Array.from({ length: parties + clientsOf(circuit) }, (_, place) => {
+		const elements = sharedElements(all.filter(({ party }) => party === place));
+		return place < inTurns ? Math.min(elements, INPUT_BYTES_PER_TURN / (8 * FIELDS[field].words)) : elements;
+	});
+	const opened = schedule.layers.map((layer) => total(layer.opened.map(({ register }) => register)));
+	const dealt = sentForDealing(circuit, schedule) / (parties - 1);
+	return Math.max(...inputs, dealt, ...schedule.preparations.map(total), ...opened);
 }

@@ -1,7 +1,10 @@
 import { describe, expect, it } from "vitest";
 import { generateIdentitySeed, signingKeyFromSeed } from "../../../crypto/identity.ts";
 import { checkAnyJob } from "../../../src/jobs/specification.ts";
+import { CircuitBuilder } from "../../../src/mpc/circuitBuilder.ts";
 import { committeeSize, drawCommittee } from "../../../src/mpc/committee.ts";
+import { scheduleOf } from "../../../src/mpc/execution/schedule.ts";
+import { largestTurnOf } from "../../../src/mpc/execution/traffic.ts";
 import { placesOf, planMpc } from "../../../src/mpc/plan.ts";
 import type { ResolvedMpcJob } from "../../../src/mpc/specification.ts";
 
@@ -79,6 +82,22 @@ describe("a plan for computing on shares", () => {
 		expect(() => planMpc(job(histogram, { from: peers.slice(0, 3) }), among(20))).toThrow(
 			/leave out data.from/,
 		);
+	});
+
+	it("needs no large message for many input bits, unless their masks are dealt", () => {
+		const largestTurn = (parties: number) => {
+			const circuit = new CircuitBuilder("p127", parties);
+			for (let party = 0; party < parties; party++) circuit.inputBits(party, "bits", 2 ** 24);
+			return largestTurnOf(circuit.build());
+		};
+		expect(largestTurn(3)).toBe(2 ** 18);
+		expect(largestTurn(17)).toBeGreaterThan((17 / 9) * 2 ** 24);
+	});
+
+	it("schedules as many instructions as a long training has", () => {
+		const circuit = new CircuitBuilder("p127", 3);
+		for (let i = 0; i < 200_000; i++) circuit.random(1);
+		expect(scheduleOf(circuit.build()).layers).toHaveLength(1);
 	});
 
 	it("puts those with records first, and refuses names that take no part", () => {
