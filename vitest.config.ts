@@ -10,7 +10,7 @@ const PROCESS_TESTS = [
 	"test/daemon/**/*.test.ts",
 	"test/testnet/**/*.test.ts",
 	"test/bench/**/*.test.ts",
-	"test/released/storedData.test.ts",
+	"test/released/store*.test.ts",
 	"test/replay/trainers.test.ts",
 ];
 

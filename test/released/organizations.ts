@@ -72,6 +72,19 @@ export class ReleasedOrganizations {
 		if (first[0] !== "started") throw new Error(`they did not start:\n${await this.logTail()}`);
 	}
 
+	/** Registers each node's digits at their present path, as its operator would. @returns peer ids by slug */
+	async registerMovedDigits(): Promise<Record<string, string>> {
+		const peers: Record<string, string> = {};
+		for (const slug of this.slugs) {
+			const client = await this.client(slug);
+			const name = "digits-8x8";
+			await client.call("data.remove", { name });
+			await client.call("data.add", { name, path: this.path(slug, `${name}.csv`), description: name });
+			peers[slug] = (await client.call("node.status", {})).peer;
+		}
+		return peers;
+	}
+
 	/** SIGTERM; resolves when all have stopped. */
 	async stop(): Promise<void> {
 		await this.#end("SIGTERM");

@@ -3,8 +3,8 @@ import { createHash } from "node:crypto";
 import { readFile, writeFile } from "node:fs/promises";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { JobDetail, RoundView } from "../../node/rpc/services.ts";
-import { until } from "../../testnet/deadline.ts";
 import answers from "./03bc768/answers.json" with { type: "json" };
+import { lasting, waitFor } from "./expectations.ts";
 import { ReleasedOrganizations } from "./organizations.ts";
 
 /** Stopped when 19 of its 100 rounds were certified. */
@@ -36,15 +36,6 @@ async function nameAuditorsToken(): Promise<void> {
 	reader.expiresAt = new Date(Date.now() + 86_400_000).toISOString();
 	await writeFile(path, `${JSON.stringify(stored, null, "\t")}\n`);
 	await writeFile(organizations.path(NORTH, "auditors-token"), AUDITORS_TOKEN, { mode: 0o600 });
-}
-
-/** What is the same on every machine and at every moment: only the ends of absolute paths were kept. */
-function lasting(answer: unknown): object {
-	return JSON.parse(JSON.stringify(answer), (key, value) => {
-		if (key === "path") return expect.stringMatching(new RegExp(`/${value}$`));
-		// A job that runs says so, and after a while alone that it waits for the others.
-		return key === "state" && value === "running" ? expect.stringMatching(/^(running|waiting)$/) : value;
-	});
 }
 
 describe("each organization alone", () => {
@@ -92,7 +83,7 @@ describe("each organization alone", () => {
 describe("all five together", () => {
 	it("take the interrupted job up after its last certified round", { timeout: TEST_MS }, async () => {
 		const before = await show(NORTH);
-		const peers = await movedData();
+		const peers = await organizations.registerMovedDigits();
 		await organizations.stop();
 		await organizations.start(peers);
 		const later = await Promise.all(slugs.map((slug) => reached(slug, CERTIFIED_ROUNDS + 2)));
@@ -146,22 +137,4 @@ async function reached(slug: string, round: number): Promise<JobDetail> {
 		() => `it is ${last.state} in round ${last.round}: ${last.reason}`,
 	);
 	return last;
-}
-
-async function waitFor(what: string, test: () => Promise<boolean>, why?: () => string): Promise<void> {
-	const limits = { what, timeoutMs: 300_000, signal: new AbortController().signal };
-	await until(async () => (await test()) || undefined, limits, why);
-}
-
-/** Tells each node where its records are now, as its operator would. @returns peer ids by slug */
-async function movedData(): Promise<Record<string, string>> {
-	const peers: Record<string, string> = {};
-	for (const slug of slugs) {
-		const client = await organizations.client(slug);
-		const name = "digits-8x8";
-		await client.call("data.remove", { name });
-		await client.call("data.add", { name, path: organizations.path(slug, `${name}.csv`), description: name });
-		peers[slug] = (await client.call("node.status", {})).peer;
-	}
-	return peers;
 }
