@@ -22,7 +22,7 @@ import type { FederationOutput } from "../outputs.ts";
 import { encodePromise, type FederationPromise, versionOf } from "../promises.ts";
 import { type EarlierVote, EarlierVotes } from "./earlierVotes.ts";
 import { Patience } from "./patience.ts";
-import { checkProposal, leadersOf, type Proposal, type Verified } from "./proposal.ts";
+import { checkProposal, leadersOf, type Proposal, restoredProposal, type Verified } from "./proposal.ts";
 
 export type Out = EffectCollector<FederationMessage, never, FederationOutput, Uint8Array>;
 
@@ -61,10 +61,15 @@ export class CharterDecision {
 		this.#options = options;
 		this.version = chain.head.version + 1;
 		const promises = options.journal.filter((promise) => versionOf(promise) === this.version);
-		const own = promises.flatMap((promise) => (promise.kind === "vote" ? [withoutSignature(promise)] : []));
+		const own = promises.flatMap((promise) =>
+			promise.kind === "vote"
+				? [{ ballot: promise.ballot, proposal: restoredProposal(chain, promise.proposal) }]
+				: [],
+		);
 		this.#earlier = new EarlierVotes(chain, verified, own);
 		const kept = promises.flatMap((promise) => (promise.kind === "decision" ? [promise] : []));
-		for (const { proposal } of kept) if (proposal !== undefined) this.#hold(proposal);
+		for (const { proposal } of kept)
+			if (proposal !== undefined) this.#hold(restoredProposal(chain, proposal));
 		const slot = charterSlot(chain.federationId, this.version);
 		const leaders = leadersOf(chain);
 		const state = restoredState(
@@ -269,9 +274,4 @@ export class CharterDecision {
 			fault: (fault) => out.fault(fault),
 		};
 	}
-}
-
-function withoutSignature({ ballot, proposal }: Extract<FederationPromise, { kind: "vote" }>): EarlierVote {
-	const { charter, approvals } = proposal;
-	return { ballot, proposal: { charter, approvals } };
 }

@@ -45,7 +45,7 @@ export function checkProposal(
 	if (charterHashText(expected) !== charterHashText(charter)) {
 		throw invalid("it says something that its signed changes do not");
 	}
-	const counted = charter.changes.flatMap((request) => countedApprovals(chain, request, approvals));
+	const counted = charter.changes.flatMap((request) => requiredApprovals(chain, request, approvals));
 	for (const request of charter.changes) {
 		if (!verified.hasRequest(request)) orInvalid(() => requireSigned(request));
 	}
@@ -57,7 +57,34 @@ export function checkProposal(
 	return { charter, approvals: counted };
 }
 
-/** As many approvals as the request needs, none when it needs none. */
+/**
+ * A proposal from this member's journal, with only the signed approvals that it needs. Earlier releases stored a
+ * proposal as its leader sent it, and members blame whoever passes on a forged approval.
+ */
+export function restoredProposal(chain: CharterChain, { charter, approvals }: Proposal): Proposal {
+	const signed = approvals.filter(verifyVerdict);
+	return {
+		charter,
+		approvals: charter.changes.flatMap((request) => countedApprovals(chain, request, signed)),
+	};
+}
+
+function requiredApprovals(
+	chain: CharterChain,
+	request: ChangeRequest,
+	approvals: readonly Verdict[],
+): Verdict[] {
+	const counted = countedApprovals(chain, request, approvals);
+	const needed = request.change.kind === "leave" ? 0 : quorum(chain.electorate);
+	if (counted.length < needed) {
+		throw invalid(
+			`request ${requestIdOf(request).slice(0, 12)} has ${counted.length} approvals of ${needed}`,
+		);
+	}
+	return counted;
+}
+
+/** At most as many approvals as the request needs, none when it needs none. */
 function countedApprovals(
 	{ electorate, federationId }: CharterChain,
 	request: ChangeRequest,
@@ -73,11 +100,7 @@ function countedApprovals(
 			approving.set(member, verdict);
 		}
 	}
-	const needed = quorum(electorate);
-	if (approving.size < needed) {
-		throw invalid(`request ${id.slice(0, 12)} has ${approving.size} approvals of ${needed}`);
-	}
-	return [...approving.values()].slice(0, needed);
+	return [...approving.values()].slice(0, quorum(electorate));
 }
 
 /** Members in the order in which they lead the decision on the next version: by hash, so nobody chooses its place. */

@@ -1,7 +1,7 @@
 /** Federations whose charter was last changed before protocol 2, when versions were certified by votes of one phase. */
 import { expect, test } from "vitest";
 import { encodeCanonical } from "../../../crypto/encoding.ts";
-import type { ChangeRequest } from "../../../protocols/federation/charter/changeRequest.ts";
+import type { ChangeRequest, Verdict } from "../../../protocols/federation/charter/changeRequest.ts";
 import { signChangeRequest, signVerdict } from "../../../protocols/federation/charter/changeRequest.ts";
 import {
 	type Charter,
@@ -70,14 +70,20 @@ function newRules(by: Node, minimumCohort: number): ChangeRequest {
 	return signChangeRequest(by.key, chain.federationId, at, { kind: "rules", rules });
 }
 
-/** A vote as commit 03bc768 wrote it down. */
-function castEarlier(node: Node, members: readonly Node[], charter: Charter): void {
+/** A vote as commit 03bc768 wrote it down. @param padding approvals that its check skipped */
+function castEarlier(
+	node: Node,
+	members: readonly Node[],
+	charter: Charter,
+	padding: readonly Verdict[] = [],
+): void {
 	const chain = node.chain as CharterChain;
 	const { certificate } = voted(chain, charter, [node.key]);
 	if (certificate === null || !("votes" in certificate)) throw new Error("not a vote");
 	const approvals = charter.changes.flatMap((request) =>
 		members.map(({ key }) => signVerdict(key, chain.federationId, requestIdOf(request), true)),
 	);
+	approvals.push(...padding);
 	const { slot, value, votes } = certificate;
 	const proposal = { charter, attempt: 0, proposer: node.key.peer, approvals, signature: new Uint8Array(64) };
 	const ballot = { slot, value, ...votes[0] };
@@ -133,6 +139,23 @@ test("split votes are decided in the new way, for what most had voted for", () =
 	net.run(10_000);
 	expectOneChain(nodes);
 	for (const node of nodes) expectNoContradiction(node);
+});
+
+test("stored votes with a forged approval among the valid ones are honoured, and get no voter blamed", () => {
+	const net = new Simulation("forged");
+	const nodes = oldFederation(net, ["a", "b", "c", "d", "e"]);
+	const [first] = nodes as [Node];
+	const chain = first.chain as CharterChain;
+	const request = newRules(first, 4);
+	const charter = chain.next([request], at);
+	const approval = signVerdict(first.key, chain.federationId, requestIdOf(request), true);
+	const forged = { ...approval, signature: new Uint8Array(64) };
+	for (const node of nodes.slice(0, 2)) castEarlier(node, nodes, charter, [forged]);
+	for (const node of nodes) net.start(node);
+	net.run(60_000);
+	expect(nodes.flatMap(({ faults }) => faults)).toEqual([]);
+	expect(nodes.map(versionOf)).toEqual([3, 3, 3, 3, 3]);
+	expect(charterHashText(first.machine.chain?.at(3) as Charter)).toBe(charterHashText(charter));
 });
 
 test("nobody votes against what most had voted for, whoever leads, as long as others may know a certificate", () => {
