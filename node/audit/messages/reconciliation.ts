@@ -2,7 +2,6 @@
 import { encodeCanonical } from "../../../crypto/encoding.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/identity.ts";
-import { randomBytes } from "../../../crypto/random.ts";
 import { isJobId } from "../../../protocols/agreement/index.ts";
 import {
 	type Answer,
@@ -113,7 +112,7 @@ export class Reconciliation {
 		const { audit, network, onFatal } = this.#options;
 		const member = {
 			outgoing: new Outgoing(peer, audit),
-			receiver: new Receiver(network.self, peer, randomBytes),
+			receiver: new Receiver(network.self, peer),
 			questions: 0,
 		};
 		this.#members.set(peer, member);

@@ -29,17 +29,13 @@ export class Claims {
 	}
 
 	/**
-	 * Of more than one answer proves, a sample that the sender could not foresee when it signed the head.
+	 * Asks for the oldest entries that the head covers, as many as one answer proves. The others stay open: a sender
+	 * could hide a false entry from a sample among many true ones.
 	 * @param head of the sender's log, the last that this node has cosigned
 	 */
-	ask(head: TreeHead | undefined, random: (length: number) => Uint8Array): Question["prove"] {
+	ask(head: TreeHead | undefined): Question["prove"] {
 		const size = head?.size ?? 0;
-		const claims = this.#open
-			.filter(({ index }) => index < size)
-			.map((claim) => ({ claim, rank: random(4) }))
-			.sort((a, b) => Buffer.compare(a.rank, b.rank))
-			.slice(0, MOST_PROOFS)
-			.map(({ claim }) => claim);
+		const claims = this.#open.filter(({ index }) => index < size).slice(0, MOST_PROOFS);
 		this.#asked = head && { head, claims };
 		return { size, indices: claims.map(({ index }) => index) };
 	}
@@ -48,7 +44,7 @@ export class Claims {
 	check(proofs: readonly Uint8Array[]): number {
 		if (this.#asked === undefined) return 0;
 		const { head, claims } = this.#asked;
-		this.#open = this.#open.filter(({ index }) => index >= head.size);
+		this.#open = this.#open.filter((claim) => !claims.includes(claim));
 		const isProven = ({ leafHash, index }: Claim, proof: Uint8Array = new Uint8Array()) =>
 			verifyLeafHash(head.root, leafHash, index, head.size, proof);
 		return messagesOf(claims.filter((claim, i) => !isProven(claim, proofs[i])));

@@ -19,7 +19,7 @@ import { Tally } from "./tally.ts";
 
 export type Finding = NewEntry<"messages.received" | "messages.unconfirmed" | "messages.disputed">;
 
-/** Questions after which an answer, or a checkpoint with an entry that was shown, is no longer waited for. */
+/** Questions after which an answer, or the proof of an entry that was shown, is no longer waited for. */
 export const PATIENCE_QUESTIONS = 20;
 const MOST_REMEMBERED = 2 * MOST_HASHES;
 
@@ -27,7 +27,6 @@ const MOST_REMEMBERED = 2 * MOST_HASHES;
 export class Receiver {
 	readonly #self: PeerId;
 	readonly #peer: PeerId;
-	readonly #random: (length: number) => Uint8Array;
 	readonly #claims = new Claims();
 	/** Hashes that are not compared yet, in the order of arrival. */
 	#arrived: string[] = [];
@@ -43,10 +42,9 @@ export class Receiver {
 	#questions = 0;
 	#lastAnswered = 0;
 
-	constructor(self: PeerId, peer: PeerId, random: (length: number) => Uint8Array) {
+	constructor(self: PeerId, peer: PeerId) {
 		this.#self = self;
 		this.#peer = peer;
-		this.#random = random;
 	}
 
 	/** Whether nothing is to be asked. */
@@ -63,7 +61,7 @@ export class Receiver {
 	ask(cosigned: TreeHead | undefined): Question {
 		this.#early = this.#arrived.length;
 		this.#questions += 1;
-		return { cursor: this.#cursor, prove: this.#claims.ask(cosigned, this.#random) };
+		return { cursor: this.#cursor, prove: this.#claims.ask(cosigned) };
 	}
 
 	answered({ cursor, statements, underWay, proofs }: Answer): Finding[] {

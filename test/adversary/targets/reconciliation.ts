@@ -66,7 +66,7 @@ function member(
 			peer,
 			{
 				sender: new Sender(random),
-				receiver: new Receiver(self, peer, random),
+				receiver: new Receiver(self, peer),
 				open: undefined as number | undefined,
 			},
 		]),

@@ -10,7 +10,11 @@ import { Reconciliation } from "../../../node/audit/messages/reconciliation.ts";
 import { Handlers } from "../../../node/network/channels.ts";
 import type { Network, Packet } from "../../../node/network/port.ts";
 import { MOST_CLAIMS } from "../../../protocols/audit/reconciliation/claims.ts";
-import { MOST_HASHES, MOST_STATEMENTS } from "../../../protocols/audit/reconciliation/messages.ts";
+import {
+	MOST_HASHES,
+	MOST_PROOFS,
+	MOST_STATEMENTS,
+} from "../../../protocols/audit/reconciliation/messages.ts";
 import { PATIENCE_QUESTIONS } from "../../../protocols/audit/reconciliation/receiver.ts";
 import { type Entry, type EntryType, encodeEntry, type NewEntry } from "../../../src/audit/entry.ts";
 
@@ -188,6 +192,19 @@ describe("comparing what was sent with what was received", () => {
 		expect(pair.b.alarms).toEqual([]);
 		await pair.compare();
 		expect(pair.b.alarms).toMatchObject([{ omitted: 1 }]);
+	});
+
+	it("shows every entry that the witnessed log lacks, also of more than one answer proves", async () => {
+		const pair = await Pair.acquainted();
+		await pair.compare();
+		const entries = MOST_PROOFS + 1;
+		for (let job = 1; job <= entries; job++) pair.send(1, undefined, `training/${job}`);
+		await pair.compare();
+		pair.a.entries.length -= entries;
+		for (let i = 0; i < entries; i++) await pair.a.audit.append({ type: "node.stopped", facts: {} });
+		await pair.compare();
+		await pair.compare();
+		expect(pair.b.alarms).toMatchObject([{ omitted: MOST_PROOFS }, { omitted: 1 }]);
 	});
 
 	it.each(["was killed", "stays silent", "signs no checkpoint"])(
