@@ -14,18 +14,19 @@ const PROCESS_TESTS = [
 	"test/replay/trainers.test.ts",
 ];
 
+const filesMatching = (pattern: RegExp, files: string[], exclude: string[] = []) =>
+	globSync(files, { cwd: import.meta.dirname, exclude }).filter((file) =>
+		pattern.test(readFileSync(new URL(file, import.meta.url), "utf8")),
+	);
+
 /** Tests that replace modules, or measure memory: nothing that others have loaded may be there. */
 const ALONE_TESTS = [
+	...filesMatching(/\bvi\.(mock|doMock)\(/, ["test/**/*.test.ts"], PROCESS_TESTS),
 	"test/crypto/homomorphic/memory.test.ts",
-	"test/crypto/sharing.test.ts",
-	"test/protocols/aggregation/byzantine.test.ts",
-	"test/src/learning/backendUnavailable.test.ts",
 	"test/src/psi/lists.test.ts",
 ];
 /** Also those with fake timers, which would catch what the stopped nodes of earlier files still schedule. */
-const ALONE_PROCESS_TESTS = globSync(PROCESS_TESTS, { cwd: import.meta.dirname }).filter((file) =>
-	/\bvi\.(mock|doMock|useFakeTimers)\(/.test(readFileSync(new URL(file, import.meta.url), "utf8")),
-);
+const ALONE_PROCESS_TESTS = filesMatching(/\bvi\.(mock|doMock|useFakeTimers)\(/, PROCESS_TESTS);
 
 /** Computes, in two threads. */
 const COMPUTING = {
