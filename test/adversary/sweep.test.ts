@@ -1,14 +1,39 @@
 /** A seeded sample of the adversary sweep for every target. `npm run bench -- adversary` runs all of it. */
-import { expect, test } from "vitest";
-import { describeFinding, sweep } from "./harness/sweep.ts";
+import { isDeepStrictEqual } from "node:util";
+import { expect, test, vi } from "vitest";
+import { formatCase } from "./harness/deviation.ts";
+import { rewindSeededBytes, seededBytes } from "./harness/seededBytes.ts";
+import { describeFinding, playCase, sweep } from "./harness/sweep.ts";
+import type { Scenario, Target } from "./harness/target.ts";
 import { loadTarget, TARGET_NAMES } from "./harness/targets.ts";
+
+// Keys, masks and nonces decide which changed messages decode and who leads, so they are seeded too.
+vi.mock(import("../../crypto/random.ts"), async (original) => ({
+	...(await original()),
+	randomBytes: seededBytes,
+}));
+vi.mock(import("../../crypto/ristretto255.ts"), async (original) => {
+	const group = await original();
+	return { ...group, randomScalar: () => group.reducedScalar(seededBytes(64)) };
+});
+
+function firstTrafficOf(target: Target<unknown>) {
+	const { name, coalitions } = target.scenarios[0] as Scenario<unknown>;
+	rewindSeededBytes();
+	const first = formatCase({ scenario: name, cheaters: coalitions[0] ?? [], deviations: [] });
+	return playCase(target, first).adversary.traffic;
+}
 
 test.each(TARGET_NAMES)(
 	"%s keeps its invariants against cheating members",
 	{ timeout: 300_000 },
 	async (name) => {
+		rewindSeededBytes();
 		const target = await loadTarget(name);
+		rewindSeededBytes();
 		const { gaps, findings } = sweep(target, { sample: target.sampledRuns });
 		expect([...gaps, ...findings.map((finding) => describeFinding(name, finding))]).toEqual([]);
+		const isRepeatable = isDeepStrictEqual(firstTrafficOf(target), firstTrafficOf(target));
+		expect(isRepeatable, "The target reads a clock, or randomness other than crypto/random.ts.").toBe(true);
 	},
 );

@@ -1,9 +1,11 @@
 /** Computations on shares in the simulator: real shares, two stages, crashes and cheats, and what must always hold. */
+
 import assert from "node:assert/strict";
 import { toHex } from "../../../crypto/encoding.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { sha256 } from "../../../crypto/hash.ts";
 import type { PeerId } from "../../../crypto/identity.ts";
+import { randomBytes } from "../../../crypto/random.ts";
 import {
 	bytesNeeded,
 	decodeMpcMessage,
@@ -139,7 +141,7 @@ export class MpcSimulation {
 			stages: this.#circuits.length,
 			recipients: this.peers,
 			phaseTimeoutMs: 5000,
-			random: (length) => crypto.getRandomValues(new Uint8Array(length)),
+			random: randomBytes,
 			promises,
 			stored: new Map(bytesNeeded(promises).map((hash) => [hash, disk.get(hash) as Uint8Array])),
 		};

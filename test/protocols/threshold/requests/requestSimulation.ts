@@ -1,5 +1,7 @@
 /** Members that hold a dealt key and ask each other for uses of it, in the simulator. */
+
 import type { SigningKey } from "../../../../crypto/identity.ts";
+import { randomBytes } from "../../../../crypto/random.ts";
 import type { PeerId } from "../../../../protocols/contract.ts";
 import {
 	type CurrentKey,
@@ -67,7 +69,7 @@ export class RequestSimulation {
 	start(i: number): void {
 		const machine = new KeyRequests({
 			self: this.keys[i] as SigningKey,
-			random: (length) => crypto.getRandomValues(new Uint8Array(length)),
+			random: randomBytes,
 		});
 		this.machines.set(this.peer(i), machine);
 		this.simulation.add(this.peer(i), {
