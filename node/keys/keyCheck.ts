@@ -52,7 +52,7 @@ function pending({ renewal, repairs, conflict }: KeyStatus): Check[] {
 /** Too few members for a key are no trouble of its own. */
 function unmade(making: KeyStatus["making"]): Check[] {
 	if (making === null) return [];
-	const remedy = "it is made as soon as enough members are connected";
+	const remedy = "it is made as soon as enough members are connected, the earliest ones among them";
 	return [{ name, state: "warning", detail: "the federation's key is not made yet", remedy }];
 }
 

@@ -1,6 +1,6 @@
 /** Why the key's shares should have been replaced by now, and whether that is overdue. */
 import type { CharterChain } from "../../protocols/federation/index.ts";
-import { type KeyView, refreshMs } from "../../protocols/threshold/index.ts";
+import { type KeyView, newKeyOrder, refreshMs } from "../../protocols/threshold/index.ts";
 import type { KeyStatus } from "../rpc/services.ts";
 
 type Renewal = NonNullable<KeyStatus["renewal"]>;
@@ -9,6 +9,7 @@ const MINUTE_MS = 60_000;
 /** A renewal takes seconds. A scheduled one has no urgency, and may wait for members that are off overnight. */
 const GRACE_MS: Readonly<Record<Renewal["reason"], number>> = {
 	former_member: 5 * MINUTE_MS,
+	new_key: 5 * MINUTE_MS,
 	requested: 5 * MINUTE_MS,
 	scheduled: 24 * 60 * MINUTE_MS,
 };
@@ -21,7 +22,9 @@ export function pendingRenewal(
 ): Renewal | null {
 	if (latest === undefined) return null;
 	const scheduledMs = latest.sinceMs + refreshMs(chain.head);
+	const order = newKeyOrder(chain, latest);
 	const due = [
+		["new_key", order && Date.parse(order.createdAt)],
 		["former_member", departureMs(latest.keyset, chain)],
 		["requested", refreshRequestedMs],
 		["scheduled", scheduledMs <= unixMs ? scheduledMs : undefined],

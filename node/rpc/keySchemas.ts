@@ -38,7 +38,7 @@ export const keyView = z.object({
 	/** Why the present shares are to be replaced; null if they are not. */
 	renewal: z
 		.object({
-			reason: z.enum(["former_member", "requested", "scheduled"]),
+			reason: z.enum(["former_member", "new_key", "requested", "scheduled"]),
 			since: z.iso.datetime(),
 			overdue: z.boolean(),
 		})

@@ -27,6 +27,8 @@ export interface DealingsOptions {
 	readonly previous: Keyset | undefined;
 	/** What this member has written down, and writes down. */
 	readonly records: KeyRecords;
+	/** Holders whose repair needs approval at this member, in the new epoch too. */
+	readonly withheld: () => readonly PeerId[];
 }
 
 interface Held {
@@ -34,6 +36,8 @@ interface Held {
 	readonly hash: Uint8Array;
 	/** Undefined until the dealer has told them. */
 	readonly values: SecretValues | undefined;
+	/** The dealer's {@link DealingsOptions.withheld}, which comes with the values. */
+	readonly withheld?: readonly PeerId[] | undefined;
 }
 
 interface Dealt {
@@ -100,7 +104,7 @@ export class Dealings {
 	}
 
 	/** @returns whether this member has another dealing now */
-	receive(from: PeerId, { dealing, values, isRequested }: DealingMessage, out: Out): boolean {
+	receive(from: PeerId, { dealing, values, isRequested, withheld = [] }: DealingMessage, out: Out): boolean {
 		const { federationId, plan, self } = this.#options;
 		const { dealer } = dealing;
 		if (!isSamePlan(dealing.plan, plan) || !this.#mayDeal(dealer) || dealer === self.peer) return false;
@@ -123,7 +127,7 @@ export class Dealings {
 				? { kind: "two_dealings", dealings: [known.dealing, dealing] }
 				: { kind: "wrong_dealing", dealing, values };
 		if (this.#convicts(suspicion, out)) return false;
-		this.#held.set(dealer, { dealing, hash, values: values?.values });
+		this.#held.set(dealer, { dealing, hash, values: values?.values, withheld: values && withheld });
 		return true;
 	}
 
@@ -187,6 +191,12 @@ export class Dealings {
 		return found.length === dealings.length ? found : undefined;
 	}
 
+	/** The holders whose repair needs approval at any dealer of a record; undefined unless each dealer has sent its list. */
+	withheldBy({ dealings }: EpochRecord): PeerId[] | undefined {
+		const lists = dealings.map(({ dealer }) => this.#held.get(dealer)?.withheld);
+		return lists.every((list) => list !== undefined) ? lists.flat() : undefined;
+	}
+
 	/** This member's values of a dealing, from before a restart, too; undefined where it has none. */
 	valuesOf(dealer: PeerId, hash: Uint8Array): SecretValues | undefined {
 		const held = this.#held.get(dealer);
@@ -223,7 +233,8 @@ export class Dealings {
 		// A copy, which may leave after the others were overwritten.
 		const own = signValues(self, hash, index, copyOf(values[index - 1] as SecretValues));
 		const isRequested = this.requesters.has(self.peer) || undefined;
-		out.send(holder, { kind: "dealing", dealing, values: own, isRequested });
+		const withheld = this.#options.withheld();
+		out.send(holder, { kind: "dealing", dealing, values: own, isRequested, withheld: [...withheld] });
 	}
 
 	/** @returns whether this proves somebody guilty: then everybody gets it */

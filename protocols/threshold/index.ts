@@ -4,4 +4,5 @@ export { decodeKeyMessage, encodeKeyMessage, type KeyMessage } from "./messages.
 export type { CurrentKey, KeyOutput } from "./outputs.ts";
 export { refreshMs } from "./plan.ts";
 export { decodeKeyPromise } from "./promises.ts";
+export { newKeyOrder } from "./succession.ts";
 export { type KeyView, ThresholdKeys } from "./thresholdKeys.ts";

@@ -3,13 +3,13 @@
  * that it has recomputed itself, and with its values of all those dealings on its disk.
  */
 import { equalBytes, toHex } from "../../crypto/encoding.ts";
-import type { PeerId, SigningKey } from "../../crypto/identity.ts";
-import type { Keyset, SecretValues } from "../../crypto/threshold/keyset.ts";
+import type { PeerId } from "../../crypto/identity.ts";
+import type { SecretValues } from "../../crypto/threshold/keyset.ts";
 import { Decision, type DecisionMessage, type DecisionSink, Pace, restoredState } from "../decision/index.ts";
 import { type Charter, corruptionOf, electorateOf } from "../federation/index.ts";
 import { type KeyTaskResult, mismatchOf } from "./combination.ts";
 import type { Dealing } from "./dealing.ts";
-import { Dealings } from "./dealings.ts";
+import { Dealings, type DealingsOptions } from "./dealings.ts";
 import {
 	type CertifiedEpoch,
 	confirmationRule,
@@ -24,21 +24,13 @@ import {
 import type { DealingMessage } from "./messages.ts";
 import type { Out } from "./outputs.ts";
 import { confirmationsFor, isSamePlan, type KeyPlan, leadersOf } from "./plan.ts";
-import type { KeyRecords } from "./records.ts";
 import { chooseDealers } from "./selection.ts";
 import { flawOfRecord } from "./succession.ts";
 
-export interface MakingOptions {
-	readonly self: SigningKey;
-	readonly federationId: string;
+export interface MakingOptions extends Omit<DealingsOptions, "holders"> {
 	readonly charter: Charter;
-	readonly plan: KeyPlan;
-	/** The epoch that is passed on; undefined for a new key. */
-	readonly previous: Keyset | undefined;
-	/** This member's share of it, if it has one. */
+	/** This member's share of the previous epoch, if it has one. */
 	readonly share: SecretValues | undefined;
-	/** What this member has written down, and writes down. */
-	readonly records: KeyRecords;
 	readonly isLinked: (peer: PeerId) => boolean;
 }
 

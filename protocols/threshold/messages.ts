@@ -2,7 +2,7 @@
 import { z } from "zod";
 import { encodeCanonical } from "../../crypto/encoding.ts";
 import { decisionMessageSchema } from "../decision/index.ts";
-import { bytes, bytesUpTo, decodeMessageOf, hashBytes } from "../wire.ts";
+import { bytes, bytesUpTo, decodeMessageOf, hashBytes, peerId } from "../wire.ts";
 import { dealingSchema, dealtValuesSchema, secretValuesSchema } from "./dealing.ts";
 import { certifiedEpochSchema, epochRecordSchema, MAX_HOLDERS, packedCommitmentsSchema } from "./epoch.ts";
 import { proofSchema } from "./proofs.ts";
@@ -45,6 +45,8 @@ export const keyMessageSchema = z.discriminatedUnion("kind", [
 		values: dealtValuesSchema.optional(),
 		/** A person at the dealer has asked for a renewal. */
 		isRequested: z.literal(true).optional(),
+		/** Holders whose repair needs approval at the dealer, in the new epoch too. */
+		withheld: z.array(peerId).max(MAX_HOLDERS).optional(),
 	}),
 	z.strictObject({ kind: z.literal("proof"), proof: proofSchema }),
 	/** Statements and certificates about an epoch; with what the proposed one is. */

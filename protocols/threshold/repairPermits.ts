@@ -12,6 +12,17 @@ import { encodeKeyPromise, type KeyPromise } from "./promises.ts";
 /** How long an approval lasts: t organizations must give theirs within this time. */
 export const APPROVAL_MS = 86_400_000;
 
+/** How an epoch began at this member. */
+export interface EpochStart {
+	readonly epoch: KnownEpoch;
+	/** The other holders that have not reported their shares. */
+	readonly awaited: readonly PeerId[];
+	/** This member got its share from the dealers, and knows of no request for the epoch. */
+	readonly isRoutine: boolean;
+	/** For a new holder, which does not know the earlier epochs: whom the dealers withhold. One of them is honest. */
+	readonly inherited: readonly PeerId[] | undefined;
+}
+
 type Permits = Extract<KeyPromise, { kind: "permits" }>;
 type Sink = Pick<Out, "persist">;
 
@@ -39,14 +50,15 @@ export class RepairPermits {
 		return this.#automatic.has(holder) || unixMs < (this.#approved.get(holder) ?? Number.NEGATIVE_INFINITY);
 	}
 
-	/**
-	 * Begins an epoch; approvals for the one before end.
-	 * @param awaited the other holders that have not reported their shares
-	 * @param isRoutine this member took part in making the epoch, and knows of no request for it
-	 */
-	begin(epoch: KnownEpoch, awaited: readonly PeerId[], isRoutine: boolean, out: Sink): void {
+	get withheld(): PeerId[] {
+		return [...this.#withheld];
+	}
+
+	/** Begins an epoch; approvals for the one before end. */
+	begin({ epoch, awaited, isRoutine, inherited }: EpochStart, out: Sink): void {
+		const before = new Set(inherited ?? this.#withheld);
 		this.#epoch = epoch;
-		this.#withheld = new Set(awaited.filter((holder) => !isRoutine || this.#withheld.has(holder)));
+		this.#withheld = new Set(awaited.filter((holder) => !isRoutine || before.has(holder)));
 		this.#automatic = new Set(awaited.filter((holder) => !this.#withheld.has(holder)));
 		this.#approved.clear();
 		this.#save(out);

@@ -10,7 +10,7 @@ import type { Out } from "./outputs.ts";
 import type { KeyPromise } from "./promises.ts";
 import type { KeyRecords } from "./records.ts";
 import { RepairHelp } from "./repairHelp.ts";
-import { RepairPermits } from "./repairPermits.ts";
+import { type EpochStart, RepairPermits } from "./repairPermits.ts";
 import { ShareRepair } from "./shareRepair.ts";
 
 type RepairMessage = Extract<KeyMessage, { kind: "permit" | "repair" | "piece" | "pieces" | "missing" }>;
@@ -54,9 +54,14 @@ export class Repairs {
 		return this.#own !== undefined || this.#help.isOpen;
 	}
 
-	/** Begins an epoch; see {@link RepairPermits.begin}. */
-	begin(epoch: KnownEpoch, awaited: readonly PeerId[], isRoutine: boolean, out: Out): void {
-		this.#permits.begin(epoch, awaited, isRoutine, out);
+	/** Holders that need approval at this member, in the next epoch too. */
+	get withheld(): PeerId[] {
+		return this.#permits.withheld;
+	}
+
+	/** Begins an epoch: the repairs of the one before end. */
+	begin(start: EpochStart, out: Out): void {
+		this.#permits.begin(start, out);
 		this.#help.clear();
 		this.#waiting.clear();
 		this.#announced.clear();

@@ -11,7 +11,8 @@ import type { PeerId } from "../../crypto/identity.ts";
  * @param count dealers that a key needs
  * @param confirmations holders that must have them all
  * @param liars members that may look better than they are: how often to begin again
- * @param preferred dealers that are chosen before others that leave as many holders
+ * @param preferred dealers that are chosen first as long as enough holders are left, so that a member cannot keep one
+ *   out by denying that it has its dealing
  */
 export function chooseDealers(
 	held: ReadonlyMap<PeerId, ReadonlySet<PeerId>>,
@@ -21,21 +22,27 @@ export function chooseDealers(
 	preferred: ReadonlySet<PeerId> = new Set(),
 ): PeerId[] | undefined {
 	if (held.size < confirmations) return undefined;
-	let dealers = [...new Set([...held.values()].flatMap((has) => [...has]))]
-		.sort()
-		.sort((a, b) => Number(preferred.has(b)) - Number(preferred.has(a)));
-	for (let tries = 0; tries <= liars && dealers.length >= count; tries++) {
+	let dealers = [...new Set([...held.values()].flatMap((has) => [...has]))].sort();
+	const choose = (first: ReadonlySet<PeerId>) => {
 		const chosen: PeerId[] = [];
 		let holders = [...held.values()];
 		while (chosen.length < count && holders.length >= confirmations) {
 			const left = dealers
 				.filter((dealer) => !chosen.includes(dealer))
 				.map((dealer) => ({ dealer, holders: holders.filter((has) => has.has(dealer)) }));
-			const best = left.reduce((a, b) => (b.holders.length > a.holders.length ? b : a));
+			const favored = left.filter((one) => first.has(one.dealer) && one.holders.length >= confirmations);
+			const best = (favored.length > 0 ? favored : left).reduce((a, b) =>
+				b.holders.length > a.holders.length ? b : a,
+			);
 			chosen.push(best.dealer);
 			holders = best.holders;
 		}
-		if (holders.length >= confirmations) return chosen.sort();
+		return { chosen, isEnough: holders.length >= confirmations };
+	};
+	for (let tries = 0; tries <= liars && dealers.length >= count; tries++) {
+		const favoring = choose(preferred);
+		const { chosen, isEnough } = favoring.isEnough || preferred.size === 0 ? favoring : choose(new Set());
+		if (isEnough) return chosen.sort();
 		dealers = dealers.filter((dealer) => dealer !== chosen[0]);
 	}
 	return undefined;

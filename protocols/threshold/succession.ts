@@ -6,6 +6,8 @@ import type { Charter, CharterChain } from "../federation/index.ts";
 import { areSorted, type EpochRecord, isLater, type KnownEpoch, unpackCommitments } from "./epoch.ts";
 import { isSamePlan, type KeyPlan, planFor, thresholdOf } from "./plan.ts";
 
+type Versions = Pick<CharterChain, "head" | "at">;
+
 /**
  * Checks all of a record that needs no dealing: it names enough distinct dealers that may deal, and keeps the key.
  * @param previous the epoch that is reshared; undefined for a new key
@@ -79,9 +81,18 @@ export function mayHaveKey(chain: CharterChain, version: number): boolean {
 	return versions(chain, 1, version).some(({ members, rules }) => members.length >= rules.minimumCohort);
 }
 
+/** The charter version that ordered a new key in place of this epoch's; undefined if no order stands. */
+export function newKeyOrder(chain: Versions, { generation }: KnownEpoch): Charter | undefined {
+	const ordered = chain.head.rules.thresholdKey?.generation ?? 1;
+	if (ordered <= generation) return undefined;
+	return versions(chain, 1, chain.head.version).find(
+		({ rules }) => rules.thresholdKey?.generation === ordered,
+	);
+}
+
 /**
  * Whether a member can rule out that it missed an epoch that could still be reshared. Without this check, new members
- * that have not heard of the key yet could form a quorum and replace it.
+ * that have not heard of the key yet, and members that were away, could form a quorum and replace it.
  * @param latest the epoch that this member knows
  * @param knowsNoLater whether a member, this one included, has reported that it knows no later epoch
  */
@@ -91,7 +102,10 @@ export function hasMissedNoKey(
 	knowsNoLater: (peer: PeerId) => boolean,
 ): boolean {
 	const { head } = chain;
-	return versions(chain, (latest?.keyset.charterVersion ?? 0) + 1, head.version - 1).every((holding) => {
+	// Epochs from before an order for a new key are to be replaced anyway.
+	const order = latest && newKeyOrder(chain, latest);
+	const first = Math.max((latest?.keyset.charterVersion ?? 0) + 1, order?.version ?? 0);
+	return versions(chain, first, head.version - 1).every((holding) => {
 		const threshold = thresholdOf(holding);
 		const left = remaining(holding, head);
 		// Any t members include an honest one.
@@ -113,7 +127,7 @@ function haveSameParent(a: KeyPlan, b: KeyPlan): boolean {
 }
 
 /** The charter's versions from `first` to `last`, both included. */
-function versions(chain: CharterChain, first: number, last: number): Charter[] {
+function versions(chain: Versions, first: number, last: number): Charter[] {
 	return Array.from({ length: Math.max(0, last - first + 1) }, (_, i) => chain.at(first + i) as Charter);
 }
 

@@ -44,7 +44,7 @@ export interface KeyView {
 	readonly latest: KnownEpoch | undefined;
 	/** Holders that are known to have their shares. */
 	readonly ready: readonly PeerId[];
-	/** What is being made. */
+	/** What is being made, or a new key that waits to hear from earlier members. */
 	readonly making: KeyPlan | undefined;
 	readonly convicted: readonly Convicted[];
 	/** Unix time in ms since which this member's request for a renewal stands. */
@@ -119,7 +119,7 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, KeyTaskResult
 		return {
 			latest,
 			ready: latest?.keyset.holders.filter((peer) => this.#isReady(peer)) ?? [],
-			making: this.#making?.plan,
+			making: this.#making?.plan ?? this.#dueNewKey(),
 			convicted,
 			refreshRequestedMs: request.sinceMs,
 			waitingRepairs: this.#repairs.waiting.filter(({ peer }) => this.#isMember(peer)),
@@ -309,6 +309,11 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, KeyTaskResult
 		return planFor(this.#chain.head, latest, requests || this.#joinsRenewal);
 	}
 
+	#dueNewKey(): KeyPlan | undefined {
+		const plan = this.#planned();
+		return plan?.passesOn === false ? plan : undefined;
+	}
+
 	#mayRefresh(): boolean {
 		const since = this.#unixMs() - HOUR_MS;
 		return this.#records.epochsSince(since) < HOURLY_REFRESHES;
@@ -374,7 +379,7 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, KeyTaskResult
 	}
 
 	#make(plan: KeyPlan, out: Out, nowMs: number): void {
-		if (!plan.passesOn && !this.#mayMakeNewKey(plan, out, nowMs)) return;
+		if (!plan.passesOn && !this.#mayMakeNewKey(out, nowMs)) return;
 		this.#endMaking();
 		this.#making = new Making({
 			self: this.#self,
@@ -384,16 +389,16 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, KeyTaskResult
 			previous: plan.passesOn ? this.#records.latest?.keyset : undefined,
 			share: this.current?.share?.values,
 			records: this.#records,
+			withheld: () => this.#repairs.withheld,
 			isLinked: (peer) => this.#linked.has(peer),
 		});
 		this.#making.start(out, nowMs);
 		out.timer(TICK, BUSY_MS);
 	}
 
-	/** Whether the charter orders a new key, or no key exists that could be reshared. If that is unknown, asks. */
-	#mayMakeNewKey({ generation }: KeyPlan, out: Out, nowMs: number): boolean {
+	/** Whether the new key that is due has not been made without this member. If that is unknown, asks. */
+	#mayMakeNewKey(out: Out, nowMs: number): boolean {
 		const { latest } = this.#records;
-		if (latest !== undefined && generation > latest.generation) return true;
 		const knowsNoLater = (peer: PeerId) => {
 			const known = this.#statuses.get(peer)?.latest;
 			return (
@@ -426,12 +431,16 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, KeyTaskResult
 		const { record } = epoch.certified;
 		const making = this.#making;
 		const isMade = making !== undefined && isSamePlan(record.plan, making.plan);
-		const isRoutine = isMade && !making.isRequested && this.#records.request.sinceMs === undefined;
 		const share = isMade ? making.shareOf(record) : this.#records.shareFromVotes(epoch);
+		// A request travels with the requester's values: a member that lacks a dealer's may have missed one.
+		const isRoutine =
+			isMade && share !== undefined && !making.isRequested && this.#records.request.sinceMs === undefined;
+		const isNewHolder = this.#records.latest?.keyset.holders.includes(this.#self.peer) !== true;
+		const inherited = isMade && isNewHolder ? making.dealings.withheldBy(record) : undefined;
 		this.#records.adopt({ ...verified, epoch }, out);
 		this.#catchUp.adopted(epoch);
 		const awaited = epoch.keyset.holders.filter((peer) => peer !== this.#self.peer && !this.#isReady(peer));
-		this.#repairs.begin(epoch, awaited, isRoutine, out);
+		this.#repairs.begin({ epoch, awaited, isRoutine, inherited }, out);
 		this.#joinsRenewal = false;
 		this.#endMaking();
 		if (share === undefined) out.output({ kind: "key", key: this.current as CurrentKey });

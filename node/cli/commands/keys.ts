@@ -84,7 +84,7 @@ function keysText({ key, making, renewal, repairs, conflict, convicted }: KeySta
 		parts.push(
 			next === undefined
 				? "The federation has no key yet: it is made when the charter's smallest cohort is complete."
-				: "The federation's key is being made; a quorum must be connected.",
+				: "The federation's key is being made; a quorum must be connected, and most of the earliest members.",
 		);
 	} else {
 		const { holders, threshold, publicKeys } = key;

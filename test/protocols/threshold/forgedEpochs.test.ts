@@ -229,6 +229,32 @@ test("new members that are a quorum do not replace a key of which they have not 
 	expect(publicKey(federation.common, "signing")).toEqual(before);
 });
 
+test("a member that missed an ordered key does not make it again with new members", () => {
+	const federation = withKey({ members: 6, joined: 3 });
+	federation.crash(0);
+	const rules = { ...federation.chain.head.rules, thresholdKey: { generation: 2 } };
+	federation.change({ by: 1, change: { kind: "rules", rules } });
+	federation.run(2);
+	const ordered = publicKey(federation.common, "sealing");
+	for (const index of [1, 2]) federation.crash(index);
+	for (const index of [3, 4, 5]) federation.join(index);
+	federation.restart(0);
+	federation.wait(30_000);
+	const waiting = federation.machine(0).view.making;
+	for (const index of [1, 2]) federation.restart(index);
+	federation.wait(30_000);
+	expect(publicKey(federation.common, "sealing")).toEqual(ordered);
+	expect(waiting).toMatchObject({ generation: 2, passesOn: false });
+});
+
+test("a first key that waits for the founders is shown as being made", () => {
+	const federation = new KeySimulation({ members: 6, joined: 3 });
+	for (const index of [3, 4, 5]) federation.join(index);
+	for (const index of [1, 2]) federation.crash(index);
+	federation.wait(10_000);
+	expect(federation.machine(0).view).toMatchObject({ latest: undefined, making: { epoch: 1 } });
+});
+
 test("where two versions of the charter each decide on a first key, all take the later one", () => {
 	const federation = new KeySimulation({ members: 4, joined: 3 });
 	const { simulation } = federation;

@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { decodeKeyPromise } from "../../../protocols/threshold/index.ts";
+import { leaders } from "./forgery.ts";
 import { type KeySimulation, withKey } from "./keySimulation.ts";
 
 const isRequested = (federation: KeySimulation, index: number) =>
@@ -47,6 +48,22 @@ describe("a requested refresh", () => {
 		federation.refresh(0);
 		federation.run(3);
 		expect(isRequested(federation, 0)).toBe(false);
+	});
+
+	test("takes one epoch although a member denies having the requester's dealing", () => {
+		const federation = withKey({ members: 4, rules: { assumedCorruptFraction: 0.25 } });
+		const [, , requester, denier] = leaders(federation, 2) as [number, number, number, number];
+		federation.simulation.intercept(({ from, to, message }) =>
+			from === federation.peer(requester) && to === federation.peer(denier) && message.kind === "dealing"
+				? []
+				: undefined,
+		);
+		federation.refresh(requester);
+		federation.simulation.run({
+			untilMs: 60_000,
+			until: () => federation.key(requester)?.keyset.epoch === 2,
+		});
+		expect(isRequested(federation, requester)).toBe(false);
 	});
 
 	test("of two members at once takes one epoch", () => {

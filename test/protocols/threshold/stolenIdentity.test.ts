@@ -8,6 +8,7 @@ import { signDealing } from "../../../protocols/threshold/dealing.ts";
 import type { KeyMessage } from "../../../protocols/threshold/index.ts";
 import { type KeyPlan, planFor } from "../../../protocols/threshold/plan.ts";
 import { APPROVAL_MS } from "../../../protocols/threshold/repairPermits.ts";
+import { leaders } from "./forgery.ts";
 import { type KeySimulation, withKey } from "./keySimulation.ts";
 
 const MONTH_MS = 30 * 86_400_000;
@@ -63,6 +64,23 @@ describe("a repair", () => {
 		expect(sent).toEqual([]);
 	});
 
+	test.each([
+		["needs no approval", false],
+		["needs the new member's approval too, after a requested refresh,", true],
+	])("%s for a member that missed an admission", (_, isRefreshed) => {
+		const federation = withKey({ members: 4, joined: 3 });
+		federation.crash(0);
+		if (isRefreshed) {
+			federation.refresh(1);
+			federation.run(2);
+		}
+		federation.join(3);
+		federation.run(isRefreshed ? 3 : 2);
+		federation.restart(0);
+		if (isRefreshed) expectWaiting(federation, 0, [1, 2, 3]);
+		else federation.run(2);
+	});
+
 	test("still needs approval when a scheduled renewal follows the requested one", () => {
 		const federation = withKey({ members: 3 });
 		federation.crash(0);
@@ -72,6 +90,32 @@ describe("a repair", () => {
 		federation.run(3);
 		federation.restart(0);
 		expectWaiting(federation, 0, [1, 2]);
+	});
+
+	test("needs approval at holders that missed the requester's dealing", () => {
+		const federation = withKey({
+			members: 7,
+			rules: { assumedCorruptFraction: 0, thresholdKey: { threshold: 2 } },
+		});
+		const [requester, , , , ...rest] = leaders(federation, 2) as [number, ...number[]];
+		const [away, ...unaware] = rest as [number, number, number];
+		federation.crash(away);
+		// The request is all that these two miss: they learn of the renewal from the other dealers.
+		federation.simulation.intercept(({ from, to, message }) => {
+			if (message.kind !== "dealing" || message.dealing.plan.epoch !== 2) return undefined;
+			const isToUnaware = unaware.some((index) => federation.peer(index) === to);
+			return from === federation.peer(requester) && isToUnaware ? [] : undefined;
+		});
+		federation.refresh(requester);
+		federation.wait(15_000);
+		for (const index of unaware) federation.approve(index);
+		federation.run(2);
+		federation.restart(away);
+		expectWaiting(
+			federation,
+			away,
+			federation.running.filter((index) => index !== away),
+		);
 	});
 
 	test("is refused to a holder that ignores the refusal", () => {

@@ -228,7 +228,7 @@ class KeyViewMaking(TypedDict):
 
 
 class KeyViewRenewal(TypedDict):
-    reason: Literal["former_member", "requested", "scheduled"]
+    reason: Literal["former_member", "new_key", "requested", "scheduled"]
     since: str
     overdue: bool
 
