@@ -20,7 +20,7 @@ export interface JobBeacons {
 	readonly isSettled: boolean;
 	/**
 	 * 32 bytes, the same at everybody.
-	 * @param signal ends the waiting for holders
+	 * @param signal ends the waiting for the key and its holders
 	 * @throws AlthingError `keys.other_key` when the federation has another key by now
 	 */
 	draw(occasion: BeaconOccasion, key: Uint8Array, signal: AbortSignal): Promise<Uint8Array>;

@@ -1,4 +1,5 @@
 /** Draws the beacons of jobs by the federation's key, and helps others to, once a beacon's time has come here. */
+import { EventEmitter, once } from "node:events";
 import { equalBytes } from "../../../crypto/encoding.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/identity.ts";
@@ -34,6 +35,8 @@ export class KeyBeacons implements JobBeacons {
 	/** Since when this node has known the present key. */
 	#known: { readonly key: Uint8Array; readonly sinceMs: number } | undefined;
 	readonly #driver: () => RequestDriver;
+	/** Every job that waits for the key listens. */
+	readonly #changes = new EventEmitter<{ key: [] }>().setMaxListeners(0);
 
 	constructor(options: KeyBeaconsOptions, driver: () => RequestDriver) {
 		this.#options = options;
@@ -52,6 +55,7 @@ export class KeyBeacons implements JobBeacons {
 	/** The federation's key has another epoch, or is another one. */
 	keyChanged(): void {
 		this.#note(this.#options.nowMs());
+		this.#changes.emit("key");
 	}
 
 	#note(sinceMs: number): void {
@@ -66,6 +70,9 @@ export class KeyBeacons implements JobBeacons {
 	}
 
 	async draw(occasion: BeaconOccasion, key: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
+		// A quorum can decide before this node learns of the key: it has just joined, or was restored from a backup.
+		while (this.#options.key() === undefined)
+			await once(this.#changes, "key", { signal }).catch(() => signal.throwIfAborted());
 		const name = beaconName(this.#options.federationId, occasion);
 		const use: KeyUse = { kind: "value", name, occasion: encodeOccasion(occasion) };
 		const driver = this.#driver();
