@@ -45,6 +45,8 @@ export class GossipJob
 	/** Of the round before, for a neighbour that is a round behind. */
 	#before: Released | undefined;
 	#metrics: Readonly<Record<string, number>> = {};
+	/** Neighbours whose models are being averaged; later ones are not among them. */
+	#mixing: readonly PeerId[] = [];
 	/** The exchange's time is over. */
 	#overdue = false;
 	#isolated = false;
@@ -230,6 +232,7 @@ export class GossipJob
 		const round = this.#round;
 		const received = this.#neighbourhood.received(round);
 		this.#phase = "mixing";
+		this.#mixing = received.map(({ peer }) => peer);
 		out.timer(`exchange/${round}`, null);
 		out.work(`mix/${round}`, {
 			kind: "mix",
@@ -258,10 +261,7 @@ export class GossipJob
 				message: "a model with values that are not finite",
 				proof: false,
 			});
-		const mixed = this.#neighbourhood
-			.received(this.#round)
-			.map(({ peer }) => peer)
-			.filter((peer) => !rejected.includes(peer));
+		const mixed = this.#mixing.filter((peer) => !rejected.includes(peer));
 		const round = this.#round;
 		const released = this.#released !== undefined;
 		this.#moveTo(out, round + 1, state);

@@ -74,3 +74,18 @@ test("an only neighbour that claims to have finished does not take the paid roun
 	gossip.run();
 	expectPaidRoundsKept(gossip, [0]);
 });
+
+test("a model that arrives during the averaging is not reported as averaged", () => {
+	const gossip = untrained({
+		taskMs: (index, { kind }) => (index === 0 && kind === "mix" ? 2000 : undefined),
+	});
+	const { simulation } = gossip;
+	// Held back until after the exchange's timeout of 5 s.
+	simulation.intercept((envelope, nowMs) => {
+		if (envelope.from !== gossip.peer(1) || envelope.to !== gossip.peer(0)) return undefined;
+		if (envelope.message.kind === "model") simulation.at(nowMs + 6000, () => simulation.inject(envelope));
+		return [];
+	});
+	gossip.run();
+	expect(gossip.outputs(0, "round")[0]?.mixed.toSorted()).toEqual(gossip.peers.slice(2).toSorted());
+});
