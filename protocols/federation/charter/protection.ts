@@ -8,6 +8,7 @@ export function protectionOf(charter: Charter): string {
 	return `${guaranteeOf(charter)}; ${remedyOf(charter)}.`;
 }
 
+/** The key is not named: members that held it when the federation was smaller may know it (docs/keys.md). */
 function guaranteeOf(charter: Charter): string {
 	const electorate = electorateOf(charter);
 	const { corruption } = electorate;
@@ -15,7 +16,7 @@ function guaranteeOf(charter: Charter): string {
 	if (corruption === 0)
 		return "This federation assumes no corrupt member: it is protected against outsiders and against a curious member that follows the protocols, but not against one that cheats or several that collude";
 	const stalled = members - corruption < quorum(electorate) ? "block every decision" : "stall a job";
-	return `This federation is protected against up to ${corruptMembers(corruption)} of ${members}, who can submit false data or ${stalled} but cannot forge a decision, use the federation's key, or break a job's disclosure statement while its other assumptions hold`;
+	return `This federation is protected against up to ${corruptMembers(corruption)} of ${members}, who can submit false data or ${stalled} but cannot forge a decision or break a job's disclosure statement while its other assumptions hold`;
 }
 
 /** No command changes `assumedCorruptFraction`, so another one takes a new federation. */
