@@ -98,6 +98,8 @@ export class TrainingJob
 	#certified: Checkpoint;
 	#proof: CertifiedResult["proof"] | undefined;
 	#head: Checkpoint;
+	/** Earlier heads of the present round, which a late sum or beacon replaced. Their votes can still decide it. */
+	#replaced: Checkpoint[] = [];
 	#lastAskMs = Number.NEGATIVE_INFINITY;
 	#asks = 0;
 	#waits = false;
@@ -643,7 +645,13 @@ export class TrainingJob
 		if (round === undefined || result instanceof Error || result.kind !== "drawn") return;
 		round.beacon = result.beacon;
 		if (round.opened !== undefined) this.#apply(out, number, round.opened, nowMs);
-		else if (round.voided !== undefined) this.#voidWithBeacon(out, round, round.voided, nowMs);
+		else if (round.voided !== undefined && !this.#isReleased(number))
+			this.#voidWithBeacon(out, round, round.voided, nowMs);
+	}
+
+	/** Whether this node already continues from the round's opened sum. */
+	#isReleased(number: number): boolean {
+		return this.#head.round > number && this.#head.last?.outcome === "released";
 	}
 
 	#apply(out: Collector, number: number, opened: Released, nowMs: number): void {
@@ -656,8 +664,7 @@ export class TrainingJob
 		}
 		const released = round.beacon === undefined ? opened : { ...opened, beacon: round.beacon };
 		// A sum that was held to be lost and is opened after all counts, as long as nothing else is certified.
-		const isSettled = this.#head.round > number && this.#head.last?.outcome === "released";
-		if (isSettled || this.#certified.round > number) return;
+		if (this.#isReleased(number) || this.#certified.round > number) return;
 		const { sum, ...rest } = released;
 		round.released = rest;
 		const { screening, survivors, beacon } = released;
@@ -748,6 +755,7 @@ export class TrainingJob
 	/** This node knows what became of a round: it goes on from there, and the next decision certifies it. */
 	#computed(out: Collector, content: RoundResult, state: JobState, nowMs: number): void {
 		const next = checkpointAfter(content, state);
+		if (this.#certified.round >= next.round) return;
 		if (this.#head.round > next.round || equalBytes(this.#head.previous, next.previous)) return;
 		this.#persistAndGoOn(out, { kind: "computed", content }, next, nowMs);
 	}
@@ -763,7 +771,10 @@ export class TrainingJob
 
 	#goOnFrom(out: Collector, next: Checkpoint, nowMs: number): void {
 		// The rules of the round follow from its start: with another one the decision is taken up again.
-		if (this.#head.round === next.round) this.#forgetRules(next.round);
+		if (this.#head.round === next.round) {
+			this.#forgetRules(next.round);
+			this.#replaced.push(this.#head);
+		} else this.#replaced = [];
 		this.#head = next;
 		const past = [...this.#rounds.keys()].filter((number) => number < next.round - 1);
 		this.#forgetSecrets(out, past);
@@ -848,6 +859,7 @@ export class TrainingJob
 	// --- time ---------------------------------------------------------------------------------
 
 	#tick(out: Collector, nowMs: number): void {
+		this.#returnToCertified(out, nowMs);
 		this.#giveUpLost(out, nowMs);
 		this.#missSites(out, nowMs);
 		if (nowMs - this.#lastAskMs < ASK_MS) return;
@@ -857,6 +869,12 @@ export class TrainingJob
 		// Compares notes with one participant after the other: whatever was lost on the way is found.
 		const partner = this.#others[this.#asks++ % this.#others.length];
 		if (partner !== undefined && !this.done) this.#catchUp.tell(out, partner, true);
+	}
+
+	/** Takes a replaced result up again once it is certified: every other node may have replaced it too. */
+	#returnToCertified(out: Collector, nowMs: number): void {
+		const certified = this.#replaced.find(({ previous }) => this.#catchUp.proofOf(previous) !== undefined);
+		if (certified?.last !== undefined) this.#computed(out, certified.last, certified.state, nowMs);
 	}
 
 	#isUnknown(informed: PeerId, generation = 0): boolean {
@@ -898,7 +916,10 @@ export class TrainingJob
 		out.persist(encodePromise({ kind: "closed", round: this.#head.round }));
 		round.sum.close();
 		const iteration = round.sum.value?.sum?.iteration ?? 0;
-		this.#void(out, round, { iteration, lost: this.#survivorsOf(round) }, nowMs);
+		const why = round.voided ?? { iteration, lost: this.#survivorsOf(round) };
+		// The beacon is overdue too. If it still comes, its result replaces this one.
+		if (round.beacon === "asked") this.#void(out, round, why, nowMs);
+		this.#voidWithBeacon(out, round, why, nowMs);
 	}
 
 	#blame(out: Collector, peer: PeerId, code: string, what: string): void {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { rankMembers } from "../../../protocols/election/index.ts";
-import type { RoundResult } from "../../../protocols/training/index.ts";
+import type { RoundResult, TrainingTask } from "../../../protocols/training/index.ts";
 import { drawnBeacon, JobSimulation, type JobSimulationOptions } from "./jobSimulation.ts";
 
 const KEY = new Uint8Array(32).fill(6);
@@ -147,6 +147,53 @@ describe("a leader cannot choose a weaker beacon", () => {
 		const [result] = job.check();
 		expect([result?.attempt, result?.beaconKey]).toEqual([0, undefined]);
 	});
+});
+
+describe("a round whose sum nobody opens", () => {
+	const PARTS = ["reveal", "shareReply", "edgeReply", "ownEdges", "opening", "sum"];
+
+	function unopened(settings: JobSimulationOptions = {}): readonly RoundResult[] {
+		const job = keyed({ rounds: 2, ...settings });
+		job.simulation.intercept(({ message }) =>
+			"round" in message && message.round === 0 && PARTS.includes(job.kind(message)) ? [] : undefined,
+		);
+		job.run();
+		const results = job.check();
+		expect(results.map(({ outcome }) => outcome)).toEqual(["void", "released"]);
+		return results;
+	}
+
+	test("keeps the key's beacon, so withholding shares gains no predictable ranking", () => {
+		expectDrawn(unopened());
+	});
+
+	test("has one result although the beacon reaches some members after they gave the sum up", () => {
+		const isLate = (index: number, task: TrainingTask) =>
+			index < 2 && task.kind === "beacon" && task.round === 0;
+		expectDrawn(unopened({ taskMs: (index, task) => (isLate(index, task) ? 10_600 : undefined) }));
+	});
+
+	test("ends although its beacon never comes", () => {
+		const isLost = (task: TrainingTask) => task.kind === "beacon" && task.round === 0;
+		const [first] = unopened({ taskMs: (_, task) => (isLost(task) ? 1e9 : undefined) });
+		expect(first?.beaconKey).toBeUndefined();
+	});
+});
+
+test("a void result that is certified counts, although a late beacon has replaced it at every member", () => {
+	const job = keyed({
+		rounds: 2,
+		taskMs: (_, task) => (task.kind === "beacon" && task.round === 0 ? 12_500 : undefined),
+	});
+	// Round 0 is given up after 10 s. The next one is notarized before the beacon comes, and finalized after it.
+	job.simulation.intercept(({ message }, nowMs) => {
+		if (message.kind !== "sum" || message.round !== 1 || message.message.kind !== "decision")
+			return undefined;
+		const finalizes = message.message.message.statements.some(({ statement }) => statement.kind === "final");
+		return finalizes && nowMs < 14_000 ? [] : undefined;
+	});
+	job.run();
+	expect(job.check().map(({ outcome }) => outcome)).toEqual(["void", "released"]);
 });
 
 describe("with fewer key holders connected than the threshold", () => {
