@@ -31,6 +31,8 @@ export type Outcome =
 	| { readonly kind: "without"; readonly gone: Gone }
 	| { readonly kind: "end" };
 
+const END: Outcome = { kind: "end" };
+
 export interface AftermathOptions {
 	readonly self: SigningKey;
 	readonly federationId: string;
@@ -41,6 +43,8 @@ export interface AftermathOptions {
 	/** Those that take part, sorted. */
 	readonly members: readonly PeerId[];
 	readonly corruption: number;
+	/** The members that compute: all of them, or a committee. */
+	readonly computing: readonly PeerId[];
 	/** Of those that compute: more of them say nothing wrong together. */
 	readonly threshold: number;
 	/** Whether the round may begin again with the same parties. */
@@ -79,11 +83,13 @@ export class Aftermath {
 	readonly #ends = new Map<PeerId, End>();
 	/** Those of them that are in the round before, and may have been kept from its result. */
 	readonly #behind = new Set<PeerId>();
+	/** The computing parties that say that they stopped before they stored any shares of the round. */
+	readonly #stoppedInTime = new Set<PeerId>();
 
 	constructor(options: AftermathOptions) {
 		this.#options = options;
 		const { self, federationId, jobId, trial, members, corruption, kept } = options;
-		const possible: Outcome[] = [{ kind: "again" }, { kind: "end" }];
+		const possible: Outcome[] = [{ kind: "again" }, END];
 		for (const peer of members)
 			for (const why of WHY_GONE) possible.push({ kind: "without", gone: { peer, why } });
 		for (const outcome of possible) this.#outcomes.set(toHex(this.#valueOf(outcome)), outcome);
@@ -95,7 +101,10 @@ export class Aftermath {
 				electorate: { members: [...members], corruption: Math.min(corruption, members.length) },
 				leaderOf: (iteration) => members[(trial + iteration) % members.length] as PeerId,
 				isAcceptable: (value) => this.#isAcceptable(this.#outcomes.get(toHex(value))),
-				offer: () => (this.hasStopped ? this.#valueOf(this.#preferred()) : undefined),
+				offer: () => {
+					const outcome = [this.#preferred(), END].find((one) => this.#isAcceptable(one));
+					return outcome && this.#valueOf(outcome);
+				},
 			},
 			restoredState(self, slot, kept),
 		);
@@ -147,6 +156,8 @@ export class Aftermath {
 	hear(from: PeerId, end: End, isBehind: boolean, out: DecisionSink): void {
 		if (isBehind) this.#behind.add(from);
 		else this.#behind.delete(from);
+		if (this.#options.computing.includes(from) && end.cheaters !== undefined && !saysOpened(end))
+			this.#stoppedInTime.add(from);
 		// Who stopped may leave later.
 		if (!this.#ends.has(from) || end.cheaters === undefined) this.#ends.set(from, end);
 		this.#decision.reconsider(out);
@@ -201,9 +212,16 @@ export class Aftermath {
 	/** Those would never agree to anything but the end. */
 	get #isOpenedForOthers(): boolean {
 		const cheaters = this.#cheaters;
-		return [...this.#ends].some(
-			([peer, { code, mayBeOpened }]) => (code === MAY_BE_OPENED || mayBeOpened) && !cheaters.includes(peer),
-		);
+		return [...this.#ends].some(([peer, end]) => saysOpened(end) && !cheaters.includes(peer));
+	}
+
+	/**
+	 * Whether an honest computing party has stopped without storing shares, so that nothing can be opened any more. A
+	 * party outside the committee needs the committee's word for that: those outside can be a quorum by themselves.
+	 */
+	get #isNeverOpened(): boolean {
+		const { self, computing, threshold, mayBeOpened } = this.#options;
+		return !mayBeOpened() && (computing.includes(self.peer) || this.#stoppedInTime.size > threshold);
 	}
 
 	get #possible(): Gone[] {
@@ -222,20 +240,17 @@ export class Aftermath {
 
 	#preferred(): Outcome {
 		const cheaters = this.#cheaters;
-		if (this.#options.mayBeOpened() || [...this.#behind].some((peer) => !cheaters.includes(peer)))
-			return { kind: "end" };
+		if (this.#options.mayBeOpened() || [...this.#behind].some((peer) => !cheaters.includes(peer))) return END;
 		const [gone] = this.#possible;
 		if (gone !== undefined) return { kind: "without", gone };
 		const isOnesDoing = [...this.#ends.values()].some(({ cheaters }) => cheaters === undefined);
-		return this.#options.mayRepeat && this.#cheaters.length === 0 && !isOnesDoing
-			? { kind: "again" }
-			: { kind: "end" };
+		return this.#options.mayRepeat && this.#cheaters.length === 0 && !isOnesDoing ? { kind: "again" } : END;
 	}
 
 	#isAcceptable(outcome: Outcome | undefined): boolean {
 		if (outcome === undefined || !this.hasStopped) return false;
-		const { mayRepeat, mayBeOpened } = this.#options;
-		if (mayBeOpened()) return outcome.kind === "end";
+		if (outcome.kind !== "end" && !this.#isNeverOpened) return false;
+		const { mayRepeat } = this.#options;
 		const preferred = this.#preferred();
 		switch (outcome.kind) {
 			case "without":
@@ -249,4 +264,8 @@ export class Aftermath {
 				);
 		}
 	}
+}
+
+function saysOpened({ code, mayBeOpened }: End): boolean {
+	return code === MAY_BE_OPENED || mayBeOpened === true;
 }

@@ -165,7 +165,8 @@ export class MpcRounds
 		}
 		const own = aftermath?.ownEnd;
 		if (current?.trial === trial && own !== undefined && message.kind !== "want_outputs") {
-			const asks = message.kind === "ready" || message.kind === "want";
+			const asks =
+				message.kind === "ready" || message.kind === "want" || (message.kind === "stored" && message.asks);
 			// After a restart it would wait for words that do not come.
 			if (asks && round === current.round) this.#say(out, current, [from], own);
 			// It has what this party lacks, and would wait for it in the next round.
@@ -202,7 +203,10 @@ export class MpcRounds
 		const of = computationOf(name);
 		// Whoever has stopped may agree that the round begins again: it must not store shares of this one after that.
 		const isPresent = of.round === this.#current?.round && of.trial === this.#current.trial;
-		if (id !== "apply" && isPresent && this.#aftermaths.get(of.trial)?.hasStopped === true) return {};
+		const aftermath = isPresent ? this.#aftermaths.get(of.trial) : undefined;
+		if (id !== "apply" && aftermath?.hasStopped === true) return {};
+		// A computing party that restarts forgets that it has stopped. Without these inputs it completes no new attempt.
+		if (aftermath !== undefined && !(result instanceof Error) && result.kind === "shared") return {};
 		if (id !== "apply")
 			return this.#each(nowMs, (job) => job.completed(id, result as MpcTaskResult | Error, nowMs), of);
 		const out = this.#collector();
@@ -445,6 +449,7 @@ export class MpcRounds
 		if (known !== undefined) return known;
 		const { self, federationId, jobId, corruption } = this.#options;
 		const { round, trial, repeats, gone, parties } = of;
+		const { computing, threshold } = this.#settingWithout(gone);
 		const aftermath = new Aftermath({
 			self,
 			federationId,
@@ -453,7 +458,8 @@ export class MpcRounds
 			round,
 			members: [...parties].sort(),
 			corruption,
-			threshold: this.#settingWithout(gone).threshold,
+			computing: parties.slice(0, computing),
+			threshold,
 			mayRepeat: repeats < MOST_REPEATS,
 			mayBeOpened: () => of.job.mayBeOpened,
 			isEnoughWithout: (one) => this.#options.settingWithout([...gone, one]) !== undefined,

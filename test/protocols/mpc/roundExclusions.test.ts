@@ -104,3 +104,44 @@ it("does not take a malformed contribution to the keys for its receiver's own fa
 	expect(run.simulation.faults(run.peer(0))).toMatchObject([{ peer: run.peer(3), code: "mpc.malformed" }]);
 	for (const index of [0, 1, 2]) expect(run.outputs(index, "done")).toHaveLength(1);
 });
+
+it("does not repeat a round that the committee has opened, though the others are a quorum", () => {
+	const run = new RoundsSimulation({ participants: 9, computing: 3 });
+	const committee = run.peers.slice(0, 3);
+	const outside = [3, 4, 5, 6, 7];
+	const cheater = run.peer(8);
+	// The links between the committee and the others are slow once the inputs have left.
+	run.simulation.intercept(({ from, to, message: sent }) => {
+		const isAcross = committee.includes(from) !== committee.includes(to);
+		const isInput = "message" in sent && sent.round === 0 && ["ready", "turn"].includes(sent.message.kind);
+		return isAcross && !isInput ? [] : undefined;
+	});
+	run.run([], () => run.sums[0]![0] !== undefined);
+	const alarm = { kind: "end", code: "mpc.stopped", reason: "a false alarm", cheaters: [] } as const;
+	for (const index of outside)
+		run.simulation.inject({
+			from: cheater,
+			to: run.peer(index),
+			message: { round: 0, trial: 0, message: alarm },
+		});
+	const untilMs = run.simulation.nowMs + 20_000;
+	run.run([], () => run.simulation.nowMs > untilMs);
+	for (const index of outside) expect(run.outputs(index, "failed")).toEqual([]);
+});
+
+it("repeats a round after a false alarm, once the committee has stopped without a result", () => {
+	const run = new RoundsSimulation({ participants: 9, computing: 3 });
+	const cheater = run.peer(8);
+	run.simulation.intercept(({ from, message: sent }) =>
+		from === cheater && sent.trial === 0 && "message" in sent && sent.message.kind === "turn"
+			? []
+			: undefined,
+	);
+	run.run([], () => run.shared.length >= 6);
+	const alarm = { kind: "end", code: "mpc.stopped", reason: "a false alarm", cheaters: [] } as const;
+	run.simulation.inject({ from: cheater, to: run.peer(3), message: { round: 0, trial: 0, message: alarm } });
+	const all = [...run.peers.keys()];
+	run.run(all);
+	expect(run.outputs(3, "failed")).toEqual([{ kind: "failed", round: 0, gone: undefined }]);
+	expect(run.sums).toEqual(new Array(9).fill(sumsOf(all)));
+});
