@@ -211,7 +211,6 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 		this.#nonces.clear();
 		this.#begun.clear();
 		this.#usedNonces.clear();
-		this.#shared.clear();
 		this.#wait(out);
 		if (this.round >= stages) {
 			this.#finishWhenDone(out);
@@ -453,6 +452,7 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 		out.persist(completes(stage));
 		this.#complete.push({ ...stored, common });
 		this.#restarts = new RestartCount(this.round);
+		this.#shared.clear();
 		this.#stored = undefined;
 		this.#turns = undefined;
 		out.output({ kind: "stage", stage, attempt, common });

@@ -130,6 +130,17 @@ describe("restarts after inputs were shared", () => {
 	});
 });
 
+it("reports the charge that paid for a stage, after a party outside the committee has restarted", () => {
+	const run = new MpcSimulation({ parties: 4, computing: 3 });
+	run.run(20_000, () => standingIn(run.simulation.durable(run.peer(3))).stored !== undefined);
+	run.run(20_000, () => run.jobs.get(run.peer(0))?.mayBeOpened === true);
+	run.crash(3);
+	run.run(20_000, () => [0, 1, 2].every((index) => run.jobs.get(run.peer(index))?.round === 1));
+	run.restart(3);
+	run.run();
+	expect(run.outputs(3, "stage")[0]).toMatchObject({ stage: 0, attempt: 0 });
+});
+
 describe("a cheater that restarts towards one party only", () => {
 	it("is the only one charged when it goes back and forth between two nonces", () => {
 		const run = new MpcSimulation();
