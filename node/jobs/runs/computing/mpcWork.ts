@@ -27,6 +27,8 @@ interface Shared {
 interface Computation {
 	readonly thread: WorkerPool<PartyTask, PartyAnswer>;
 	readonly shared: Map<number, Promise<Shared>>;
+	/** The session of the attempt that the protocol began last. */
+	latest?: Uint8Array;
 }
 
 /** A thread of its own for a computation: it holds the vectors. */
@@ -64,14 +66,20 @@ export class MpcWork {
 		task: MpcTask,
 		load: (hash: Uint8Array) => Promise<Uint8Array>,
 	): Promise<MpcTaskResult> {
-		const { thread } = this.#computation(job.jobId);
+		const computation = this.#computation(job.jobId);
+		const { thread } = computation;
 		const session = "session" in task ? { session: task.session } : {};
 		const run = (asked: Omit<PartyTask, "setting">) =>
 			thread.run({ setting, ...session, ...asked } as PartyTask);
 		switch (task.kind) {
 			case "begin": {
 				const { kind, stage, session, kept } = task;
+				computation.latest = session;
 				const state = kept === undefined ? undefined : await load(kept);
+				// Reads end in any order. A stale attempt would displace the latest one in the thread, and a cheater that
+				// restarts twice in a row could have that charged to this party.
+				if (computation.latest !== session)
+					throw new AlthingError("mpc.interrupted", "the stage has begun again in the meantime");
 				return this.#spoken(job, stage, await run({ kind, stage, session, state } as never), run);
 			}
 			case "turn":

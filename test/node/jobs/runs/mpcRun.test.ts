@@ -1,8 +1,10 @@
 /** Nodes that compute on shares together: from a job's file to what people read, through the real thread, ledger and disk. */
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
+import { encodeCanonical } from "../../../../crypto/encoding.ts";
 import { generateIdentitySeed, signingKeyFromSeed } from "../../../../crypto/identity.ts";
 import { randomBytes } from "../../../../crypto/random.ts";
 import { readExecuted } from "../../../../node/budget/executed.ts";
+import { MpcWork } from "../../../../node/jobs/runs/computing/mpcWork.ts";
 import { decodeMpcMessage, encodeMpcMessage } from "../../../../protocols/mpc/index.ts";
 import { dataDescriptionSchema } from "../../../../src/data/description.ts";
 import { parseAnyJob } from "../../../../src/jobs/specification.ts";
@@ -212,6 +214,27 @@ it.each([
 		...new Array(restarts).fill(restart),
 		{ state: "failed", code: "mpc.too_many_restarts" },
 	]);
+});
+
+it("stays in the latest attempt when the shares for an earlier one are read more slowly", async () => {
+	const spec = parseAnyJob(`${FILE}privacy: { mechanism: none }\n`, "job.yaml") as never;
+	const setting = { spec, parties: 3, participants: 3, party: 0, threshold: 1 };
+	const work = new MpcWork({ tasks: () => undefined } as never);
+	const job = { jobId: "job" } as never;
+	const state = encodeCanonical({ kept: {}, outputs: {} });
+	const begin = (session: Uint8Array, read: Promise<Uint8Array>) =>
+		work.execute(job, setting, { kind: "begin", stage: 0, session, kept: randomBytes(32) }, () => read);
+	const slow = Promise.withResolvers<Uint8Array>();
+	const session = randomBytes(32);
+	const earlier = begin(randomBytes(32), slow.promise).catch(() => {});
+	await begin(session, Promise.resolve(state));
+	slow.resolve(state);
+	await earlier;
+	const received = new Array(3).fill(new Uint8Array());
+	const turn = work.execute(job, setting, { kind: "turn", stage: 0, session, received }, () => slow.promise);
+	// `mpc.interrupted` would count as this party's own restart.
+	await expect(turn).rejects.toMatchObject({ code: "mpc.malformed" });
+	await work.forget("job");
 });
 
 it("ends where the job names an organization that takes no part", async () => {
