@@ -8,8 +8,9 @@ import { hashFields } from "../../../crypto/hash.ts";
 import type { Participation } from "../../jobs/participation.ts";
 import type { AppliedSum, SumPlan } from "../../jobs/sumRounds.ts";
 import type { JobPlan, SiteJob, SiteOutcome } from "../../jobs/technique.ts";
-import { circuitHash } from "../../mpc/circuit.ts";
+import { type Circuit, circuitHash } from "../../mpc/circuit.ts";
 import { committeeSize } from "../../mpc/committee.ts";
+import { scheduleOf } from "../../mpc/execution/schedule.ts";
 import { bytesSent } from "../../mpc/execution/traffic.ts";
 import { requireBreakdown } from "../../robustness/breakdown.ts";
 import type { SharedChoice } from "../../robustness/robustnessChoice.ts";
@@ -70,8 +71,10 @@ export interface SharedRounds {
 	readonly vectorBytes: number;
 }
 
-/** Of an element: known and hidden parts, products, and copies on their way. */
-const COPIES = 8;
+/** Copies of a shared element: its known and hidden parts, products, and messages. */
+const SHARED_COPIES = 8;
+/** A public element is neither shared nor sent. */
+const PUBLIC_COPIES = 2;
 
 export function sharedChoiceOf({
 	robustness,
@@ -178,11 +181,15 @@ export function planSharedRounds(
 		corruption: corrupt,
 		circuits: circuits.map((circuit) => toHex(circuitHash(circuit))),
 		bytesSent: sent,
-		vectorBytes: Math.max(
-			...circuits.map(({ lengths, field }) => {
-				const elements = lengths.reduce((sum, one) => sum + one, 0);
-				return COPIES * elements * (field === "p61" ? 8 : 16);
-			}),
-		),
+		vectorBytes: Math.max(...circuits.map(vectorBytesOf)),
 	};
+}
+
+function vectorBytesOf(circuit: Circuit): number {
+	const { timings } = scheduleOf(circuit);
+	const elements = circuit.lengths.reduce(
+		(sum, length, register) => sum + length * (timings[register]?.isPublic ? PUBLIC_COPIES : SHARED_COPIES),
+		0,
+	);
+	return elements * (circuit.field === "p61" ? 8 : 16);
 }

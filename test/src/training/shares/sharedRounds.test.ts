@@ -37,6 +37,14 @@ describe("a job whose rule is computed on shares", () => {
 		expect(() => planSharedRounds(choice("multi_krum"), 100, 4, who(4))).toThrow(/5 vectors or more/);
 	});
 
+	it("fits the largest multi-Krum among five into the default memory limit", () => {
+		const length = 240_000;
+		const { vectorBytes } = planSharedRounds(choice("multi_krum"), length, 4, who(5));
+		expect(vectorBytes).toBeLessThan(3000 * 2 ** 20);
+		// Everybody holds the directions of the length check, and the two matrices of bits that they are made of.
+		expect(vectorBytes).toBeGreaterThan(3 * 48 * 16 * length);
+	});
+
 	it("is refused with noise in shares", () => {
 		const distributed = { mechanism: "distributed_gaussian", epsilon: 8, delta: 1e-6, samplingRate: 0.5 };
 		const training = { expectedBatch: 700 };
