@@ -3,7 +3,7 @@ import { z } from "zod";
 import { type Encodable, encodeCanonical } from "../../crypto/encoding.ts";
 import { PROJECTIONS } from "../../crypto/ringProjection.ts";
 import { certificateSchema, MAX_ELECTORATE, signedStatementSchema } from "../decision/index.ts";
-import { bytesUpTo, decodeMessageOf, hashBytes } from "../wire.ts";
+import { bytesUpTo, decodeMessageOf, hashBytes, peerId } from "../wire.ts";
 import { FAN_IN } from "./combination.ts";
 
 /** Cohorts of one hierarchy: their certificates go to everybody in one message. */
@@ -43,6 +43,10 @@ const treeMessages = [
 	z.strictObject({ kind: z.literal("cohortSum"), statement, certificate }),
 	/** To the combiner, from each member: its cohort will have no sum. */
 	z.strictObject({ kind: z.literal("absent"), cohort }),
+	/** To the combiner: the author has checked the proof that a member of its cohort spoiled the sum. */
+	z.strictObject({ kind: z.literal("convictionVote"), offender: peerId, signed: signedStatementSchema }),
+	/** From the combiner to everybody, and back to a later one: a quorum of the offender's cohort has checked it. */
+	z.strictObject({ kind: z.literal("convicted"), offender: peerId, certificate }),
 	/** Down to an included cohort: all additions of the tree. The payload is the totals on that cohort's path. */
 	z.strictObject({
 		kind: z.literal("path"),

@@ -1,8 +1,8 @@
 /**
  * The way from a cohort's sum to the root that a round goes by, as one member sees it, and the decision on that root by
- * quorums of more than half of the cohorts.
+ * quorums of more than half of the cohorts. A conviction that a cohort attests to can be decided in place of a root.
  */
-import { toHex } from "../../crypto/encoding.ts";
+import { equalBytes, toHex } from "../../crypto/encoding.ts";
 import { hashFields } from "../../crypto/hash.ts";
 import { packRing } from "../../crypto/ringPacking.ts";
 import {
@@ -26,6 +26,7 @@ import { type TreeEffects, TreeMember } from "./tree.ts";
 
 const TICK_TIMER = "tick";
 const TICK_MS = 250;
+const CONVICTION_REPEAT_MS = 3000;
 const TREE = "tree/";
 /** The combiner waits this many phase timeouts for cohorts that are late, or do not check its root. */
 const COMBINE_PHASES = 2;
@@ -65,7 +66,11 @@ export class RootSum {
 	#attested: Uint8Array | undefined;
 	#speaker: PeerId;
 	#combiner: PeerId;
+	#from: Uint8Array | undefined;
+	/** The member that the decided value convicts, until that is output. */
+	#offender: PeerId | undefined;
 	#nowMs = 0;
+	#repeatedMs = 0;
 	#summed: { readonly atMs: number; readonly iteration: number } | undefined;
 	#announced = false;
 	#released = false;
@@ -80,8 +85,13 @@ export class RootSum {
 			{
 				// The iteration names who leads the next round first: a combiner must not name a later leader.
 				holds: ({ iteration, proposalHash }) =>
-					iteration <= this.iteration && this.#member.accepts(proposalHash),
-				offer: (iteration) => this.#attested && { iteration, proposalHash: this.#attested },
+					iteration <= this.iteration &&
+					(this.#member.accepts(proposalHash) || this.#member.convictions.accepts(proposalHash)),
+				offer: (iteration) => {
+					// A root without the spoiled cohort would let the offender spoil the next round too.
+					const proposalHash = this.#member.convictions.first ?? this.#attested;
+					return proposalHash && { iteration, proposalHash };
+				},
 				canSum: () => true,
 				isConfirmed: () => true,
 				isMute: () => false,
@@ -130,6 +140,7 @@ export class RootSum {
 	}
 
 	startFrom(from: Uint8Array, nowMs: number): RootEffects {
+		this.#from = from;
 		return this.#step(nowMs, () => this.#decision.startFrom(from));
 	}
 
@@ -155,6 +166,7 @@ export class RootSum {
 			out.timer(TICK_TIMER, TICK_MS);
 			this.#decision.tick(out);
 			this.#followSpeaker(out);
+			this.#repeatConvictions(out);
 		});
 	}
 
@@ -177,9 +189,15 @@ export class RootSum {
 		});
 	}
 
-	/** The cohort has no sum. */
-	noSum(nowMs: number): RootEffects {
-		return this.#step(nowMs, (out) => this.#climb(out, this.#member.noSum()));
+	/** The cohort has no sum: this member has checked the proof that the offender spoiled it. */
+	spoiled(offender: PeerId, nowMs: number): RootEffects {
+		return this.#step(nowMs, (out) => this.#climb(out, this.#member.spoiled(offender)));
+	}
+
+	#repeatConvictions(out: Collector): void {
+		if (this.certificate !== undefined || this.#nowMs - this.#repeatedMs < CONVICTION_REPEAT_MS) return;
+		this.#repeatedMs = this.#nowMs;
+		this.#climb(out, this.#member.repeatConvictions());
 	}
 
 	#climb(out: Collector, effects: TreeEffects): void {
@@ -213,7 +231,7 @@ export class RootSum {
 		this.#climb(out, this.#member.coordinatorChanged(speaker));
 	}
 
-	/** The round has its root. */
+	/** Outputs the decision, then its root or its conviction. */
 	#announce(out: Collector): void {
 		const { certificate, value } = this.#decision;
 		if (certificate === undefined || value === undefined) return;
@@ -221,6 +239,11 @@ export class RootSum {
 			this.#announced = true;
 			this.#member.end();
 			out.output({ kind: "decided", value, certificate });
+			this.#offender = value.sum && this.#member.convictions.offenderOf(value.sum.proposalHash);
+		}
+		if (this.#offender !== undefined && this.#from !== undefined && equalBytes(value.from, this.#from)) {
+			out.output({ kind: "spoiled", offender: this.#offender });
+			this.#offender = undefined;
 		}
 		const root = value.sum && this.#member.rootOf(value.sum.proposalHash);
 		if (root === undefined || this.#released) return;

@@ -57,6 +57,16 @@ export function rootValue(
 	return hashFields(`${DOMAIN}/root-of-additions`, dealing, additionsHash, ...sums);
 }
 
+/** The value that a cohort attests to when a member spoiled its sum, and that all members decide on in place of a root. */
+export function convictionValue(dealing: Uint8Array, offender: PeerId): Uint8Array {
+	return hashFields(`${DOMAIN}/conviction`, dealing, offender);
+}
+
+/** The slot of a conviction. It is apart from the cohort's: the offender can still open the sum, and both are true. */
+export function convictionSlot(name: RoundName, offender: PeerId): Slot {
+	return slotOf(name, "conviction", offender);
+}
+
 /** What a cohort's sum is said in. */
 export function cohortSlot(name: RoundName, cohort: number): Slot {
 	return slotOf(name, "cohort", `${cohort}`);

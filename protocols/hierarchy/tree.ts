@@ -14,6 +14,7 @@ import { attest } from "./attestations.ts";
 import { CohortDesk } from "./cohortDesk.ts";
 import { additionsHashOf, sumHashOf, treeFlaw } from "./combination.ts";
 import { Combiner } from "./combiner.ts";
+import { Convictions } from "./convictions.ts";
 import { cohortIn, type DealtCohort, dealingHash } from "./dealing.ts";
 import type { TreeMessage, TreeMessageOf } from "./messages.ts";
 import {
@@ -74,6 +75,7 @@ const MOST_REPEAT_MS = 24_000;
 const MAX_ROOTS_OF_ONE = 8;
 
 export class TreeMember {
+	readonly convictions: Convictions;
 	readonly #config: TreeConfig;
 	readonly #cohort: DealtCohort;
 	readonly #dealing: Uint8Array;
@@ -98,6 +100,7 @@ export class TreeMember {
 		this.#dealing = dealingHash(config.cohorts);
 		this.#desk = new CohortDesk(config, this.#cohort, config.self.peer);
 		this.#combination = new Combiner(config, this.#dealing);
+		this.convictions = new Convictions(config);
 		this.#coordinator = coordinator;
 		this.#combiner = combiner;
 	}
@@ -147,11 +150,17 @@ export class TreeMember {
 		});
 	}
 
-	/** The cohort has no sum. */
-	noSum(): TreeEffects {
+	/** The cohort has no sum: this member has checked the proof that the offender spoiled it. */
+	spoiled(offender: PeerId): TreeEffects {
 		return this.#step((out) => {
+			this.convictions.convict(out, offender, this.#combiner);
 			if (this.#own === undefined) out.send(this.#combiner, { kind: "absent", cohort: this.#cohort.index });
 		});
+	}
+
+	/** Sends votes and certificates of convictions again, in case they were lost. */
+	repeatConvictions(): TreeEffects {
+		return this.#step((out) => this.convictions.report(out, this.#combiner));
 	}
 
 	/** Another member coordinates the cohort now. */
@@ -166,6 +175,7 @@ export class TreeMember {
 	combinerChanged(combiner: PeerId): TreeEffects {
 		return this.#step((out) => {
 			this.#combiner = combiner;
+			this.convictions.report(out, combiner);
 			if (this.#coordinates) this.#desk.report(out, combiner);
 		});
 	}
@@ -208,6 +218,10 @@ export class TreeMember {
 				return;
 			case "absent":
 				this.#combination.takeAbsent(out, from, message.cohort);
+				return;
+			case "convictionVote":
+			case "convicted":
+				this.convictions.take(out, message, this.#combiner);
 				return;
 			case "rootCertificate":
 				this.#combination.takeRootCertificate(out, from, message);

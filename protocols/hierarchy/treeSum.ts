@@ -29,7 +29,9 @@ export interface TreeSumOptions
 	extends Omit<RootSumOptions, "length" | "modulusBits" | "phaseTimeoutMs">,
 		Pick<SecureSumOptions, "held"> {
 	/** What the cohorts' sessions run under, but for what the dealing says. */
-	readonly rules: Omit<SessionRules, "jobId" | "minimumSurvivors" | "cohort" | "graphSeed">;
+	readonly rules: Omit<SessionRules, "jobId" | "minimumSurvivors" | "cohort" | "graphSeed" | "selected">;
+	/** Members convicted in earlier rounds: they vote, but are in no sum. */
+	readonly excluded?: readonly PeerId[] | undefined;
 }
 
 type Collector = EffectCollector<RoundMessage, AggregationTask, SumOutput, SumPromise>;
@@ -45,6 +47,9 @@ export class TreeSum implements RoundSum {
 		const { self, cohorts, slot, records, rules, timing, linked, held, computations } = options;
 		this.#cohort = cohortIn(cohorts, self.peer);
 		const { electorate, index, minimumSurvivors, parameters, graphSeed } = this.#cohort;
+		// The dealt parameters still hold: taking corrupt members off a ring adds none to any of its windows.
+		const eligible = electorate.members.filter((peer) => !options.excluded?.includes(peer));
+		const selected = eligible.length < electorate.members.length ? eligible : undefined;
 		this.#sum = new SecureSum({
 			self,
 			slot: cohortSlotOf(slot, index),
@@ -54,6 +59,7 @@ export class TreeSum implements RoundSum {
 				...rules,
 				jobId: cohortJobId(options.jobId, this.#cohort),
 				configHash: cohortConfigHash(rules.configHash, cohorts),
+				selected,
 				minimumSurvivors,
 				cohort: parameters,
 				graphSeed,
@@ -201,7 +207,7 @@ export class TreeSum implements RoundSum {
 				return;
 			}
 			case "spoiled":
-				this.#pass(out, this.#root.noSum(this.#nowMs));
+				this.#pass(out, this.#root.spoiled(output.offender, this.#nowMs));
 				return;
 			case "skipped":
 				out.output(output);

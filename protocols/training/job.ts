@@ -479,7 +479,11 @@ export class TrainingJob
 		if (start.round === this.#restored.interrupted)
 			return "an earlier version of the node left this round unfinished, and its contributions carry no noise: a second sum over other sites would tell their difference";
 		const required = rules.requiredSurvivors;
-		if (required === undefined || required.length >= rules.minimumSurvivors) return undefined;
+		if (required === undefined) return undefined;
+		// Only its own cohort knows who was in a cohort's sum, so the same sum cannot be required.
+		if (rules.tree !== undefined)
+			return "the last round is void and its cohorts' sums carried no noise: a second sum over other sites would reveal their difference";
+		if (required.length >= rules.minimumSurvivors) return undefined;
 		return "the last sum is lost and carried no noise, and too few of its sites are left for the same sum again";
 	}
 

@@ -106,15 +106,17 @@ export class RoundRules {
 	}
 
 	/** Over a tree of cohorts: how its members are dealt, once for the job, and what their sums run under. */
-	get tree(): Pick<TreeSumOptions, "cohorts" | "cohortLeaderOf" | "rules" | keyof RoundName> | undefined {
+	get tree():
+		| Pick<TreeSumOptions, "cohorts" | "excluded" | "cohortLeaderOf" | "rules" | keyof RoundName>
+		| undefined {
 		const cohorts = cohortsOf(this.#options);
 		if (cohorts === undefined) return undefined;
 		const { federationId, jobId, configHash, length, modulusBits, phaseTimeoutMs, random } = this.#options;
-		const { round } = this.#checkpoint;
+		const { round, excluded } = this.#checkpoint;
 		const rules = { federationId, round, configHash, length, modulusBits, phaseTimeoutMs, random };
 		const cohortLeaderOf = ({ members }: Electorate, iteration: number) =>
 			this.#leaders.filter((peer) => members.includes(peer))[iteration % members.length] as PeerId;
-		return { federationId, jobId, round, cohorts, cohortLeaderOf, rules };
+		return { federationId, jobId, round, cohorts, excluded, cohortLeaderOf, rules };
 	}
 
 	/** Of the session of an iteration. @throws AlthingError `aggregation.no_parameters` */

@@ -107,7 +107,11 @@ export const target: Target<Message> = {
 		treeMessageSchema,
 		...sumMessages.filter(({ shape }) => ["decision", "heartbeat"].includes(shape.kind.value)),
 	],
-	unsent: { absent: "it follows a spoiled sum only; hierarchy/treeSum.test.ts sends a false one" },
+	unsent: {
+		absent: "it follows a spoiled sum only; hierarchy/treeSum.test.ts sends a false one",
+		convictionVote: "it follows a spoiled sum only; hierarchy/spoiledCohort.test.ts sends false ones",
+		convicted: "it follows a spoiled sum only; hierarchy/spoiledCohort.test.ts sends false ones",
+	},
 	deadlineMs: 10_000,
 	sampledRuns: 5,
 	scenarios: [
