@@ -118,7 +118,7 @@ export const safeguardChecks = {
 	},
 	"cryptography.known_answers": {
 		evidence: "meas.crypto.selftest",
-		text: "SHA-256, HKDF, AES-256-GCM, X25519, Ed25519 and ristretto255 gave the published answers to test vectors in the running node, and each of Althing's WebAssembly kernels passed its self-test.",
+		text: "SHA-256, HKDF, AES-256-GCM, X25519 and Ed25519 each gave the published answer to one test vector in the running node.",
 		none: NOT_OBSERVED,
 		cases: ({ log }) =>
 			latestState(log, "observed.cryptography", ({ facts }) => anyOf("wrong answers of", facts.failed)),
