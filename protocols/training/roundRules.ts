@@ -78,7 +78,9 @@ export class RoundRules {
 	 * have it all the same, another set of sites would tell it their difference.
 	 */
 	get requiredSurvivors(): readonly PeerId[] | undefined {
-		const { lost, excluded } = this.#checkpoint;
+		const { lost, excluded, round } = this.#checkpoint;
+		// The decision after the last round makes no sum.
+		if (round >= this.#options.rounds) return undefined;
 		if (lost === undefined || this.#options.hasNoise !== false || this.#isAgreed()) return undefined;
 		return lost.filter((peer) => !excluded.includes(peer));
 	}

@@ -3,7 +3,8 @@ import { expect, test, vi } from "vitest";
 import { graphSeedOf } from "../../../protocols/aggregation/index.ts";
 import { dealCohorts } from "../../../protocols/hierarchy/index.ts";
 import { decodeTreeMessage } from "../../../protocols/hierarchy/messages.ts";
-import { JobSimulation } from "./jobSimulation.ts";
+import type { TrainingJobOptions } from "../../../protocols/training/index.ts";
+import { drawnBeacon, JobSimulation } from "./jobSimulation.ts";
 
 /** A dealer is recognized by its random generator. */
 const cheaters = vi.hoisted(() => new WeakSet<object>());
@@ -23,12 +24,16 @@ vi.mock("../../../crypto/verifiableSharing.ts", async (original) => {
 const TREE = { cohortSize: 4, toleratedDropout: 0.25 };
 
 /** The cheater never reveals its seed, opens the sum or helps to convict itself. */
-function spoiledJob(cohorts: number, role: "coordinator" | "member", hasNoise = true) {
+function spoiledJob(
+	cohorts: number,
+	role: "coordinator" | "member",
+	changes: Partial<TrainingJobOptions> = {},
+) {
 	const job = new JobSimulation({
 		members: 4 * cohorts,
 		corruption: 1,
 		minimumSurvivors: 3,
-		configure: (options) => ({ ...options, tree: TREE, hasNoise }),
+		configure: (options) => ({ ...options, tree: TREE, ...changes }),
 	});
 	const seed = graphSeedOf(job.options[0]!.seed);
 	const coordinator = job.peer(job.coordinator);
@@ -86,8 +91,21 @@ test("the cheater is excluded although every member restarts while the convictio
 	expectExcluded();
 });
 
+test("the void round has the key's beacon, also at members that restart before it is drawn", () => {
+	const key = new Uint8Array(32).fill(9);
+	const { job, honest } = spoiledJob(2, "coordinator", { beaconKey: () => key, rounds: 1 });
+	const index = job.peers.indexOf(honest[0]!);
+	job.run(30_000, () => job.job(index).isDecided(0));
+	expect(job.job(index).roundInFlight).toBe(0);
+	for (const member of job.peers.keys()) job.crash(member);
+	for (const member of job.peers.keys()) job.restart(member);
+	job.run(60_000);
+	const excluded = job.peers.filter((peer) => !honest.includes(peer));
+	expect(job.check()).toMatchObject([{ outcome: "void", excluded, beacon: drawnBeacon(key, 0) }]);
+});
+
 test("without noise, no further sum is made until the organizations agree", () => {
-	const { job, expectExcluded } = spoiledJob(2, "member", false);
+	const { job, expectExcluded } = spoiledJob(2, "member", { hasNoise: false });
 	const inputRounds = new Set<number>();
 	job.simulation.intercept(({ message }) => {
 		if (message.kind === "sum" && job.kind(message) === "input") inputRounds.add(message.round);
@@ -101,6 +119,13 @@ test("without noise, no further sum is made until the organizations agree", () =
 	}
 	job.run(120_000);
 	expectExcluded();
+});
+
+test("without noise, a job whose last round is void ends without agreement, since no sum follows", () => {
+	const { job } = spoiledJob(2, "member", { hasNoise: false, rounds: 1 });
+	job.run(30_000);
+	for (const index of job.peers.keys()) expect(job.outputs(index, "waits")).toEqual([]);
+	expect(job.check()).toMatchObject([{ outcome: "void" }]);
 });
 
 test("a cheating coordinator is excluded although it keeps its proposal from a member of its cohort", () => {
