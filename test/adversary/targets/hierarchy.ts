@@ -3,14 +3,21 @@ import { isDeepStrictEqual } from "node:util";
 import { toHex } from "../../../crypto/encoding.ts";
 import { type RoundMessage, sumMessages, valueHash } from "../../../protocols/aggregation/index.ts";
 import type { PeerId } from "../../../protocols/contract.ts";
-import { type SignedStatement, signStatement } from "../../../protocols/decision/index.ts";
+import { certificateOf, type SignedStatement, signStatement } from "../../../protocols/decision/index.ts";
+import { attest } from "../../../protocols/hierarchy/attestations.ts";
+import { cohortIn, dealingHash } from "../../../protocols/hierarchy/dealing.ts";
 import {
 	decodeTreeMessage,
 	encodeTreeMessage,
 	type TreeMessage,
 	treeMessageSchema,
 } from "../../../protocols/hierarchy/messages.ts";
-import { cohortSlot, rootSlot } from "../../../protocols/hierarchy/statements.ts";
+import {
+	cohortSlot,
+	convictionSlot,
+	convictionValue,
+	rootSlot,
+} from "../../../protocols/hierarchy/statements.ts";
 import { forgeRoot } from "../../protocols/hierarchy/forgedRoot.ts";
 import { HierarchySimulation, ROUND, SLOT } from "../../protocols/hierarchy/hierarchySimulation.ts";
 import type { Run, Target } from "../harness/target.ts";
@@ -38,6 +45,44 @@ function wrap(message: Message): RoundMessage {
 	return { kind: "tree", body: encodeTreeMessage(message) };
 }
 
+/**
+ * Stands in for a sum that the offender spoiled: its cohort has none, and each member of it reports that and the
+ * conviction to those who may combine. hierarchy/spoiledCohort.test.ts deals a wrong secret, which needs a mock.
+ * Before that, the offender accuses an honest member with a certificate that only it has signed.
+ */
+function spoil(hierarchy: HierarchySimulation, offenderIndex: number): void {
+	const { simulation, cohorts, peers, keys } = hierarchy;
+	const offender = peers[offenderIndex] as PeerId;
+	const { index: cohort, electorate } = cohortIn(cohorts, offender);
+	const { members } = electorate;
+	simulation.intercept(({ from, message }) =>
+		message.kind === "cohort" && members.includes(from) ? [] : undefined,
+	);
+	const vote = (by: PeerId, accused: PeerId) =>
+		attest(
+			keys[indexOf(by)]!,
+			convictionSlot(ROUND, accused),
+			convictionValue(dealingHash(cohorts), accused),
+		);
+	const send = (from: PeerId, receivers: readonly PeerId[], message: TreeMessage) =>
+		simulation.perform(from, {
+			send: receivers.filter((to) => to !== from).map((to) => ({ to, message: wrap(message) })),
+		});
+	simulation.at(1, () => {
+		const victim = members.find((member) => member !== offender) as PeerId;
+		const { statement, signature } = vote(offender, victim);
+		const certificate = certificateOf(members, statement, new Map([[offender, signature]]));
+		send(offender, peers, { kind: "convicted", offender: victim, certificate });
+	});
+	simulation.at(150, () => {
+		const combiners = cohorts.map(({ index }) => hierarchy.combinerOf(index));
+		for (const member of members) {
+			send(member, combiners, { kind: "convictionVote", offender, signed: vote(member, offender) });
+			send(member, combiners, { kind: "absent", cohort });
+		}
+	});
+}
+
 function start(cheaters: readonly number[], script?: (hierarchy: HierarchySimulation) => void): Run<Message> {
 	const hierarchy = new HierarchySimulation(SETTINGS);
 	const { peers, cohorts } = hierarchy;
@@ -57,9 +102,11 @@ function start(cheaters: readonly number[], script?: (hierarchy: HierarchySimula
 		keys: hierarchy.keys,
 		signers: [
 			decisionSigner(() => SLOT),
-			({ statement }: SignedStatement, key, { kind }) => {
+			({ statement }: SignedStatement, key, message) => {
+				if (message.kind === "convictionVote")
+					return signStatement(key, convictionSlot(ROUND, message.offender), statement).signature;
 				const cohort = cohortOf(key.peer);
-				const isRoot = kind === "rootVote" && "value" in statement;
+				const isRoot = message.kind === "rootVote" && "value" in statement;
 				const slot = isRoot ? rootSlot(ROUND, cohort, statement.value) : cohortSlot(ROUND, cohort);
 				return signStatement(key, slot, statement).signature;
 			},
@@ -83,7 +130,9 @@ function start(cheaters: readonly number[], script?: (hierarchy: HierarchySimula
 			const peer = peers[index] as PeerId;
 			const value = decided(peer)?.value;
 			const released = hierarchy.released(peer);
+			const outputs = hierarchy.simulation.outputs(peer);
 			return {
+				blamed: outputs.flatMap((output) => (output.kind === "spoiled" ? [output.offender] : [])),
 				state: isDone(peer) ? "done" : "running",
 				results: { ...(value && { decision: toHex(valueHash(value)) }), ...(released && { root: released }) },
 			};
@@ -107,11 +156,6 @@ export const target: Target<Message> = {
 		treeMessageSchema,
 		...sumMessages.filter(({ shape }) => ["decision", "heartbeat"].includes(shape.kind.value)),
 	],
-	unsent: {
-		absent: "it follows a spoiled sum only; hierarchy/treeSum.test.ts sends a false one",
-		convictionVote: "it follows a spoiled sum only; hierarchy/spoiledCohort.test.ts sends false ones",
-		convicted: "it follows a spoiled sum only; hierarchy/spoiledCohort.test.ts sends false ones",
-	},
 	deadlineMs: 10_000,
 	sampledRuns: 5,
 	scenarios: [
@@ -121,6 +165,12 @@ export const target: Target<Message> = {
 			coalitions: [[COMBINER]],
 			guarantees: "result",
 			start: (cheaters) => start(cheaters, (hierarchy) => forgeRoot(hierarchy, hierarchy.combiner)),
+		},
+		{
+			name: "spoiled-sum",
+			coalitions: [[COMBINER], [MEMBER]],
+			guarantees: "result",
+			start: (cheaters) => start(cheaters, (hierarchy) => spoil(hierarchy, cheaters[0] as number)),
 		},
 	],
 };
