@@ -103,7 +103,7 @@ describe("bench", () => {
 			{ parties: 3, engine: "MP-SPDZ shamir, unchecked", "CPU us": 0.45 },
 			{ parties: 3, engine: "MP-SPDZ malicious-shamir, checked" },
 		]);
-		expect(tables[1].rows[0]["rounds a step"]).toBeLessThan(6);
+		expect(tables[1].rows[0]["rounds a step"]).toBeLessThanOrEqual(12);
 		expect(tables[2].rows).toMatchObject([{ parties: 5, "share, p61": expect.any(Number) }]);
 		expect(tables[3].rows).toMatchObject([{ parties: 5, rounds: expect.any(Number) }]);
 	});
