@@ -1,24 +1,25 @@
 /** Known-answer tests for a running node: its OpenSSL and its processor are not those that the release was tested on. */
-import { seal } from "./aead.ts";
-import { agree, deriveKey } from "./agreement.ts";
-import { GATES_KERNEL } from "./circuits/gatesBytes.ts";
-import { TRANSPOSITION_KERNEL } from "./circuits/transfer/transpositionBytes.ts";
-import { curveBuilds, openCurve25519 } from "./curve/curve25519.ts";
-import { EDWARDS25519_KERNEL } from "./curve/edwards25519Bytes.ts";
-import { fromHex, toHex } from "./encoding.ts";
+
+import { fromHex, toHex } from "./encoding/cbor.ts";
 import { hasCode } from "./error.ts";
-import { P61_KERNEL } from "./fields/p61Bytes.ts";
-import { P127_KERNEL } from "./fields/p127Bytes.ts";
-import { GF256_EVALUATION_KERNEL } from "./gf256EvaluationBytes.ts";
-import { sha256 } from "./hash.ts";
-import { satisfiesSignatureRule, signingKeyFromSeed } from "./identity.ts";
-import { ROW_HASH_KERNEL } from "./intersection/transfer/rowHashBytes.ts";
-import { MASK_ADDITION_KERNEL } from "./maskAdditionBytes.ts";
-import { RESIDUES_KERNEL } from "./products/residuesBytes.ts";
-import { RING_PACKING_BITS_KERNEL } from "./ringPackingBitsBytes.ts";
-import { RING_PROJECTION_SUMS_KERNEL } from "./ringProjectionSumsBytes.ts";
-import { SUBSET_LOOKUP_KERNEL } from "./subsetLookupBytes.ts";
-import { passesSelfTest } from "./wasmModule.ts";
+import { EDWARDS25519_KERNEL } from "./kernels/edwards25519Bytes.ts";
+import { GATES_KERNEL } from "./kernels/gatesBytes.ts";
+import { GF256_EVALUATION_KERNEL } from "./kernels/gf256EvaluationBytes.ts";
+import { MASK_ADDITION_KERNEL } from "./kernels/maskAdditionBytes.ts";
+import { P61_KERNEL } from "./kernels/p61Bytes.ts";
+import { P127_KERNEL } from "./kernels/p127Bytes.ts";
+import { RESIDUES_KERNEL } from "./kernels/residuesBytes.ts";
+import { RING_PACKING_BITS_KERNEL } from "./kernels/ringPackingBitsBytes.ts";
+import { RING_PROJECTION_SUMS_KERNEL } from "./kernels/ringProjectionSumsBytes.ts";
+import { ROW_HASH_KERNEL } from "./kernels/rowHashBytes.ts";
+import { SUBSET_LOOKUP_KERNEL } from "./kernels/subsetLookupBytes.ts";
+import { TRANSPOSITION_KERNEL } from "./kernels/transpositionBytes.ts";
+import { passesSelfTest } from "./kernels/wasmModule.ts";
+import { seal } from "./primitives/aead.ts";
+import { curveBuilds, openCurve25519 } from "./primitives/curve/curve25519.ts";
+import { sha256 } from "./primitives/hash.ts";
+import { satisfiesSignatureRule, signingKeyFromSeed } from "./primitives/identity.ts";
+import { agree, deriveKey } from "./primitives/keyAgreement.ts";
 
 const zeros = (length: number) => new Uint8Array(length);
 

@@ -4,8 +4,8 @@
  */
 
 import { join, resolve } from "node:path";
-import { toHex } from "../crypto/encoding.ts";
-import { type SigningKey, signingKeyFromSeed } from "../crypto/identity.ts";
+import { toHex } from "../crypto/encoding/cbor.ts";
+import { type SigningKey, signingKeyFromSeed } from "../crypto/primitives/identity.ts";
 import { DEFAULT_TIMING } from "../protocols/aggregation/index.ts";
 import { traitsOf } from "../src/jobs/techniques.ts";
 import { WARM_BYTES } from "../src/jobs/warmSites.ts";

@@ -1,7 +1,7 @@
 /** What the admin RPC calls, made of the parts of a daemon that has started. */
 
 import type { Registry } from "prom-client";
-import type { SigningKey } from "../crypto/identity.ts";
+import type { SigningKey } from "../crypto/primitives/identity.ts";
 import type { AuditProofs } from "./audit/proofs/auditProofs.ts";
 import type { Budgets } from "./budget/budgets.ts";
 import { Registers } from "./compliance/registers/registers.ts";

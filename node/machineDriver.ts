@@ -5,7 +5,7 @@
  * persists is durable before anything it says leaves. A failing journal is fatal for the
  * node; a message that cannot be delivered is not, since every machine repeats what matters.
  */
-import type { PeerId } from "../crypto/identity.ts";
+import type { PeerId } from "../crypto/primitives/identity.ts";
 import type { Effects, Fault } from "../protocols/contract.ts";
 
 export interface DriverOptions<Message, Task, Result, Output, Promise_> {

@@ -12,8 +12,8 @@
  * gets a message whose bytes have been size-checked and decoded by the protocol's own
  * schema, and whose `from` is the authenticated peer id of the link.
  */
-import type { ByteParts } from "../crypto/byteParts.ts";
-import type { PeerId } from "../crypto/identity.ts";
+import type { ByteParts } from "../crypto/encoding/byteParts.ts";
+import type { PeerId } from "../crypto/primitives/identity.ts";
 
 export type { PeerId };
 

@@ -1,5 +1,5 @@
 /** Subsets of a cohort as one bit a member, in the cohort's own order: what messages say instead of lists. */
-import type { PeerId } from "../crypto/identity.ts";
+import type { PeerId } from "../crypto/primitives/identity.ts";
 
 /** Bit i, counted from the low end of byte i / 8, says whether `cohort[i]` belongs. @param cohort distinct */
 export function encodeMembers(cohort: readonly PeerId[], subset: Iterable<PeerId>): Uint8Array {

@@ -1,9 +1,9 @@
 /** What every protocol's messages are built of and read with: canonical CBOR checked against a schema. */
 import { z } from "zod";
-import type { ByteStrings } from "../crypto/canonicalReader.ts";
-import { decodeCanonical } from "../crypto/encoding.ts";
+import { decodeCanonical } from "../crypto/encoding/cbor.ts";
+import type { ByteStrings } from "../crypto/encoding/cborReader.ts";
 import { AlthingError } from "../crypto/error.ts";
-import { isPeerId, type PeerId } from "../crypto/identity.ts";
+import { isPeerId, type PeerId } from "../crypto/primitives/identity.ts";
 
 /** A byte string of exactly `length` bytes. */
 export function bytes(length: number): z.ZodType<Uint8Array> {

@@ -10,7 +10,7 @@ import { join, relative, resolve } from "node:path";
 import type { Command } from "commander";
 import { parseDocument, stringify } from "yaml";
 import { z } from "zod";
-import { toHex } from "../crypto/encoding.ts";
+import { toHex } from "../crypto/encoding/cbor.ts";
 import { AlthingError } from "../crypto/error.ts";
 import { exitCodeOf, exitCodes } from "../node/cli/exitCodes.ts";
 import { buildProgram } from "../node/cli/main.ts";

@@ -6,7 +6,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
 import loadWabt from "wabt";
-import { selfTestAnswer, untestedInstance, type WasmKernel } from "../crypto/wasmModule.ts";
+import { selfTestAnswer, untestedInstance, type WasmKernel } from "../crypto/kernels/wasmModule.ts";
 import { inlined } from "./wasmInlining.ts";
 import { SELF_TESTS } from "./wasmSelfTests.ts";
 
@@ -14,19 +14,19 @@ const root = join(import.meta.dirname, "..");
 
 /** Texts by path without ending, with the name of the constant that holds the kernel. */
 export const WASM_TEXTS: Readonly<Record<string, string>> = {
-	"crypto/circuits/gates": "GATES_KERNEL",
-	"crypto/fields/p61": "P61_KERNEL",
-	"crypto/fields/p127": "P127_KERNEL",
-	"crypto/curve/edwards25519": "EDWARDS25519_KERNEL",
-	"crypto/curve/curve25519": "CURVE25519_KERNEL",
-	"crypto/circuits/transfer/transposition": "TRANSPOSITION_KERNEL",
-	"crypto/gf256Evaluation": "GF256_EVALUATION_KERNEL",
-	"crypto/intersection/transfer/rowHash": "ROW_HASH_KERNEL",
-	"crypto/maskAddition": "MASK_ADDITION_KERNEL",
-	"crypto/products/residues": "RESIDUES_KERNEL",
-	"crypto/ringPackingBits": "RING_PACKING_BITS_KERNEL",
-	"crypto/ringProjectionSums": "RING_PROJECTION_SUMS_KERNEL",
-	"crypto/subsetLookup": "SUBSET_LOOKUP_KERNEL",
+	"crypto/kernels/gates": "GATES_KERNEL",
+	"crypto/kernels/p61": "P61_KERNEL",
+	"crypto/kernels/p127": "P127_KERNEL",
+	"crypto/kernels/edwards25519": "EDWARDS25519_KERNEL",
+	"crypto/kernels/curve25519": "CURVE25519_KERNEL",
+	"crypto/kernels/transposition": "TRANSPOSITION_KERNEL",
+	"crypto/kernels/gf256Evaluation": "GF256_EVALUATION_KERNEL",
+	"crypto/kernels/rowHash": "ROW_HASH_KERNEL",
+	"crypto/kernels/maskAddition": "MASK_ADDITION_KERNEL",
+	"crypto/kernels/residues": "RESIDUES_KERNEL",
+	"crypto/kernels/ringPackingBits": "RING_PACKING_BITS_KERNEL",
+	"crypto/kernels/ringProjectionSums": "RING_PROJECTION_SUMS_KERNEL",
+	"crypto/kernels/subsetLookup": "SUBSET_LOOKUP_KERNEL",
 	"src/learning/vectors/passes": "PASSES_KERNEL",
 	"src/privacy/samplers/wasmNoise": "WASM_NOISE_KERNEL",
 };

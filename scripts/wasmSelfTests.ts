@@ -1,6 +1,6 @@
 /**
  * The self-test of each WebAssembly text: fixed inputs, and a call of every exported function. `npm run wasm` records
- * the answer beside the bytes, and crypto/wasmModule.ts compares it on a node. That these bytes compute the right thing
+ * the answer beside the bytes, and crypto/kernels/wasmModule.ts compares it on a node. That these bytes compute the right thing
  * is the subject of each kernel's own tests. Addresses are those at the top of each text.
  */
 import { createHash } from "node:crypto";
@@ -100,13 +100,13 @@ const LIMBS = 0x01ffffff01ffffffn;
 
 /** By the text's path without its ending. */
 export const SELF_TESTS: Readonly<Record<string, string>> = {
-	"crypto/circuits/gates": gates(),
-	"crypto/circuits/transfer/transposition": selfTest(
+	"crypto/kernels/gates": gates(),
+	"crypto/kernels/transposition": selfTest(
 		[[131584, 512]],
 		...Array.from({ length: 32 }, (_, column) => fill(512 + 256 * column, 16)),
 		"transpose 1",
 	),
-	"crypto/curve/curve25519": selfTest(
+	"crypto/kernels/curve25519": selfTest(
 		[[8192, 64]],
 		"remainder 3 5 7",
 		fill(8192, 64),
@@ -119,7 +119,7 @@ export const SELF_TESTS: Readonly<Record<string, string>> = {
 		write(1536, hex("ecd3f55c1a631258d69cf7a2def9de1400000000000000000000000000000010")),
 		"multiplyElements 1",
 	),
-	"crypto/curve/edwards25519": selfTest(
+	"crypto/kernels/edwards25519": selfTest(
 		[[1152, 384]],
 		fill(0, 48, LIMBS),
 		fill(1152, 384, LIMBS),
@@ -128,24 +128,36 @@ export const SELF_TESTS: Readonly<Record<string, string>> = {
 		write(2048, Int16Array.of(3, -2)),
 		"sum 1152 1344 2048 8192 1 3 2",
 	),
-	"crypto/fields/p61": field(1, 61),
-	"crypto/fields/p127": field(2, 127),
-	"crypto/gf256Evaluation": selfTest([[64, 32]], fill(0, 32), fill(256, 128), "evaluate 4 32", "combine 7"),
-	"crypto/intersection/transfer/rowHash": selfTest([[256, 96]], fill(256, 256), "hashGroups 1"),
-	"crypto/maskAddition": selfTest(
+	"crypto/kernels/p61": field(1, 61),
+	"crypto/kernels/p127": field(2, 127),
+	"crypto/kernels/gf256Evaluation": selfTest(
+		[[64, 32]],
+		fill(0, 32),
+		fill(256, 128),
+		"evaluate 4 32",
+		"combine 7",
+	),
+	"crypto/kernels/rowHash": selfTest([[256, 96]], fill(256, 256), "hashGroups 1"),
+	"crypto/kernels/maskAddition": selfTest(
 		[[0, 64]],
 		...[fill(0, 64), fill(65536, 64), "add16 64", "subtract32 64", "subtract16 64", "add32 64"],
 	),
-	"crypto/products/residues": residues(),
-	"crypto/ringPackingBits": selfTest(
+	"crypto/kernels/residues": residues(),
+	"crypto/kernels/ringPackingBits": selfTest(
 		[
 			[0, 64],
 			[65536, 48],
 		],
 		...[fill(0, 64), "pack 16 13n", "add 16 13", "packBytes 16 3", "addBytes 16 3"],
 	),
-	"crypto/ringProjectionSums": selfTest([[8192, 384]], fill(0, 32), fill(65536, 256), "project 2"),
-	"crypto/subsetLookup": selfTest([[8192, 512]], fill(0, 64), fill(65536, 256), "subsets 2", "signs 4"),
+	"crypto/kernels/ringProjectionSums": selfTest([[8192, 384]], fill(0, 32), fill(65536, 256), "project 2"),
+	"crypto/kernels/subsetLookup": selfTest(
+		[[8192, 512]],
+		fill(0, 64),
+		fill(65536, 256),
+		"subsets 2",
+		"signs 4",
+	),
 	"src/learning/vectors/passes": selfTest(
 		[
 			[0, 128],

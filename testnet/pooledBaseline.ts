@@ -1,5 +1,5 @@
 /** The comparison: the same kind of model trained on everybody's records in one place, without privacy. */
-import { randomBytes } from "../crypto/random.ts";
+import { randomBytes } from "../crypto/primitives/random.ts";
 import type { Dataset } from "../src/data/dataset.ts";
 import { trainLocally } from "../src/learning/localTraining.ts";
 import { initialParameters, type Model } from "../src/learning/model.ts";

@@ -1,5 +1,5 @@
 /** How far the decision protocol was explored: every state up to a size, random runs beyond it, and what it sends. */
-import { encodeCanonical } from "../../crypto/encoding.ts";
+import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { Contest } from "../../testnet/simulate/decisions/contest.ts";
 import { decideInPairs } from "../../testnet/simulate/decisions/encounters.ts";
 import { exploreOrders } from "../../testnet/simulate/decisions/messageOrders.ts";

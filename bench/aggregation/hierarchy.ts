@@ -1,8 +1,8 @@
 /** Secure sums of more members than one session holds: every member of a hierarchy, from its keys to the root. */
 import { availableParallelism } from "node:os";
 import { Worker } from "node:worker_threads";
-import { signingKeyFromSeed, verification } from "../../crypto/identity.ts";
-import { randomBytes } from "../../crypto/random.ts";
+import { signingKeyFromSeed, verification } from "../../crypto/primitives/identity.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import { graphSeedOf } from "../../protocols/aggregation/index.ts";
 import { quorum } from "../../protocols/decision/index.ts";
 import { rulesSchema } from "../../protocols/federation/charter/rules.ts";

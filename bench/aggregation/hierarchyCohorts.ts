@@ -3,7 +3,7 @@
  * time, until all that are left have their cohort's sum.
  */
 import { parentPort, workerData } from "node:worker_threads";
-import { verification } from "../../crypto/identity.ts";
+import { verification } from "../../crypto/primitives/identity.ts";
 import type { PeerId } from "../../protocols/contract.ts";
 import type { OwnSum } from "../../protocols/hierarchy/index.ts";
 import { HierarchyNetwork, type MemberOnNetwork } from "./hierarchyNetwork.ts";

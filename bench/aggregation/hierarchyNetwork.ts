@@ -4,7 +4,7 @@
  * takes as long as its CPU time on this machine.
  */
 import { hash } from "node:crypto";
-import { verification } from "../../crypto/identity.ts";
+import { verification } from "../../crypto/primitives/identity.ts";
 import {
 	type AggregationTask,
 	type AggregationTaskResult,

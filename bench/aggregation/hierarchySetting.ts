@@ -1,6 +1,6 @@
 /** One measured hierarchy: what every thread of it agrees on. */
-import { type SigningKey, signingKeyFromSeed } from "../../crypto/identity.ts";
-import { randomBytes } from "../../crypto/random.ts";
+import { type SigningKey, signingKeyFromSeed } from "../../crypto/primitives/identity.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import { type PublicComputations, SecureSum } from "../../protocols/aggregation/index.ts";
 import type { PeerId } from "../../protocols/contract.ts";
 import type { Electorate } from "../../protocols/decision/index.ts";

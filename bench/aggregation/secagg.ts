@@ -1,6 +1,6 @@
 /** Secure aggregation at every scale: whole cohorts with real protocol messages, on all cores. */
 import { availableParallelism } from "node:os";
-import { randomBytes } from "../../crypto/random.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import { rulesSchema } from "../../protocols/federation/charter/rules.ts";
 import type { Bench, Table } from "../bench.ts";
 import { type CohortRun, runCohort, verificationSeconds } from "./secaggCohort.ts";

@@ -4,8 +4,8 @@
  */
 import { setFlagsFromString } from "node:v8";
 import { Worker } from "node:worker_threads";
-import { signingKeyFromSeed, verifySignature } from "../../crypto/identity.ts";
-import { randomBytes } from "../../crypto/random.ts";
+import { signingKeyFromSeed, verifySignature } from "../../crypto/primitives/identity.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import {
 	type RoundEffects,
 	type RoundMessage,

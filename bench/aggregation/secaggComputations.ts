@@ -1,5 +1,5 @@
 /** What a thread's participants share of each other's work on the same public bytes, and what it cost. */
-import { verification } from "../../crypto/identity.ts";
+import { verification } from "../../crypto/primitives/identity.ts";
 import type { PublicComputation, PublicComputations } from "../../protocols/aggregation/index.ts";
 
 export interface ComputationCost {

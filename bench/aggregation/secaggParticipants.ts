@@ -3,9 +3,9 @@
  * for a timer: a member that is gone is reported, as the network does.
  */
 import { parentPort, workerData } from "node:worker_threads";
-import { signingKeyFromSeed, verification } from "../../crypto/identity.ts";
-import { randomBytes } from "../../crypto/random.ts";
-import { releaseMemory } from "../../crypto/releaseMemory.ts";
+import { releaseMemory } from "../../crypto/encoding/releaseMemory.ts";
+import { signingKeyFromSeed, verification } from "../../crypto/primitives/identity.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import {
 	type AggregationTask,
 	type AggregationTaskResult,

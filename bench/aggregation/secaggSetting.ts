@@ -1,8 +1,8 @@
 /** One measured aggregation: what every thread of it agrees on. */
 
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../crypto/encoding.ts";
-import { type SigningKey, signingKeyFromSeed } from "../../crypto/identity.ts";
+import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
+import { type SigningKey, signingKeyFromSeed } from "../../crypto/primitives/identity.ts";
 import {
 	type CohortParameters,
 	cohortParameters,

@@ -1,6 +1,6 @@
 /** A secure sum whose members all run in this process, with every message encoded and decoded as between nodes. */
-import type { SigningKey } from "../../crypto/identity.ts";
-import { randomBytes } from "../../crypto/random.ts";
+import type { SigningKey } from "../../crypto/primitives/identity.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import {
 	type AggregationTask,
 	type AggregationTaskResult,

@@ -2,7 +2,7 @@
 import { mkdtemp, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { randomBytes } from "../../crypto/random.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import { summariseInThread } from "../../node/budget/summaries.ts";
 import { openStore, type Store } from "../../node/store/index.ts";
 import type { NewEntry } from "../../src/audit/entry.ts";

@@ -4,8 +4,8 @@ import { createReadStream } from "node:fs";
 import { mkdtemp, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { generateIdentitySeed } from "../../crypto/identity.ts";
-import { leafHash } from "../../crypto/merkle.ts";
+import { generateIdentitySeed } from "../../crypto/primitives/identity.ts";
+import { leafHash } from "../../crypto/primitives/merkle.ts";
 import {
 	deriveAuditKeys,
 	logKeyOf,

@@ -4,11 +4,11 @@ import {
 	type BooleanCircuit,
 	BooleanCircuitBuilder,
 	type Row,
-} from "../../crypto/circuits/circuit.ts";
-import { differenceFrom, Evaluation, Garbling } from "../../crypto/circuits/garbling.ts";
-import { isLess } from "../../crypto/circuits/integers.ts";
-import { LABEL_BYTES } from "../../crypto/circuits/labelHash.ts";
-import { randomBytes } from "../../crypto/random.ts";
+} from "../../crypto/mpc/circuits/circuit.ts";
+import { differenceFrom, Evaluation, Garbling } from "../../crypto/mpc/circuits/garbling.ts";
+import { isLess } from "../../crypto/mpc/circuits/integers.ts";
+import { LABEL_BYTES } from "../../crypto/mpc/circuits/labelHash.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import { type PartyCount, ProgramCircuit, type WrittenCircuit } from "../../src/garbled/programCircuit.ts";
 import { type Bench, type Cell, cpuSeconds, median } from "../bench.ts";
 import { type GarbledCost, garbleInOneProcess } from "./garbledInOneProcess.ts";

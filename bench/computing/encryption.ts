@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { coefficientCount } from "../../crypto/homomorphic/coefficientRing.ts";
 import { MatrixOwner, productLayout, VectorOwner } from "../../crypto/homomorphic/maskedProducts.ts";
 import { KeyPart, openSum, type Proven, PublicKeyOfAll } from "../../crypto/homomorphic/sharedKey.ts";
-import { randomBytes } from "../../crypto/random.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import { loadCatalogDataset } from "../../node/data/catalogRecords.ts";
 import { catalog } from "../../src/data/catalog.ts";
 import type { Dataset } from "../../src/data/dataset.ts";

@@ -2,11 +2,11 @@
 import { execFile } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { FIELDS, type Field } from "../../crypto/fields/field.ts";
-import { PseudorandomSharing } from "../../crypto/fields/pseudorandomSharing.ts";
-import { agreeOnKeys, contributionTo } from "../../crypto/fields/setKeys.ts";
-import { openersOf } from "../../crypto/fields/zeroSummands.ts";
-import { randomBytes } from "../../crypto/random.ts";
+import { FIELDS, type Field } from "../../crypto/mpc/fields/field.ts";
+import { PseudorandomSharing } from "../../crypto/mpc/fields/pseudorandomSharing.ts";
+import { agreeOnKeys, contributionTo } from "../../crypto/mpc/fields/setKeys.ts";
+import { openersOf } from "../../crypto/mpc/fields/zeroSummands.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import { CircuitBuilder } from "../../src/mpc/circuitBuilder.ts";
 import { openedFrom } from "../../src/mpc/execution/openings.ts";
 import { type Bench, type Cell, cpuMsOf, median } from "../bench.ts";

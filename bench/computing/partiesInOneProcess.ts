@@ -1,7 +1,7 @@
 /** Parties that compute on shares with each other in one process, round by round, each counted for itself. */
 import { setTimeout as wait } from "node:timers/promises";
-import { thresholdAmong } from "../../crypto/fields/setKeys.ts";
-import { randomBytes } from "../../crypto/random.ts";
+import { thresholdAmong } from "../../crypto/mpc/fields/setKeys.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import type { Circuit } from "../../src/mpc/circuit.ts";
 import type { Exchange } from "../../src/mpc/execution/openings.ts";
 import { type Computed, Party, ringFor, type SharedVector } from "../../src/mpc/execution/party.ts";

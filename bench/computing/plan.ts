@@ -1,7 +1,7 @@
 /** Whether `althing job plan` is right: jobs under every protocol that they may have, and how often the chosen one is the quickest. */
 import { join } from "node:path";
-import { merkleTree } from "../../crypto/merkle.ts";
-import { randomBytes } from "../../crypto/random.ts";
+import { merkleTree } from "../../crypto/primitives/merkle.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import { loadCatalogDataset } from "../../node/data/catalogRecords.ts";
 import { gather } from "../../src/data/dataset.ts";
 import { columnsOf } from "../../src/data/features/featureColumns.ts";

@@ -1,8 +1,9 @@
 /** What it takes several organizations to compare hashed keys by shares of zero: the one that finds them, and each other one. */
-import { drawBlind } from "../../crypto/intersection/blindedFunction.ts";
-import { countIn } from "../../crypto/intersection/commonList.ts";
-import { setsWithKeys } from "../../crypto/intersection/thresholdShares.ts";
-import { randomBytes } from "../../crypto/random.ts";
+
+import { randomBytes } from "../../crypto/primitives/random.ts";
+import { drawBlind } from "../../crypto/psi/blindedFunction.ts";
+import { countIn } from "../../crypto/psi/commonList.ts";
+import { setsWithKeys } from "../../crypto/psi/thresholdShares.ts";
 import { runKeyWork } from "../../protocols/psi/many/index.ts";
 import { thresholdOf } from "../../protocols/psi/many/setKeys.ts";
 import { cpuSeconds } from "../bench.ts";

@@ -1,5 +1,5 @@
 /** Completed jobs with a long past: trained for two rounds, and given further ones, each with the records of a real one. */
-import { type Encodable, encodeCanonical, toHex } from "../../crypto/encoding.ts";
+import { type Encodable, encodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
 import { roundView } from "../../node/rpc/schemas.ts";
 import type { RoundView } from "../../node/rpc/services.ts";
 import type { Store } from "../../node/store/index.ts";

@@ -1,7 +1,7 @@
 /** What a stopped node has signed in decisions, read from its journal, and whether any of it excludes the rest. */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { decodeCanonical, toHex } from "../../crypto/encoding.ts";
+import { decodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
 import { openKeystore } from "../../node/keystore/keystore.ts";
 import { openStore } from "../../node/store/index.ts";
 import type { Kept } from "../../protocols/decision/index.ts";

@@ -1,5 +1,5 @@
 /** What it costs one holder to use a threshold key: to sign, to open, and to draw a value. */
-import { randomBytes } from "../../crypto/random.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import { deal } from "../../crypto/threshold/dealing.ts";
 import { type KeyShare, type Keyset, publicKey } from "../../crypto/threshold/keyset.ts";
 import { isOpeningShare, openingShare, openKey, sealKey } from "../../crypto/threshold/sealing.ts";

@@ -1,5 +1,5 @@
 /** What the steps of a threshold key's life cost one holder. */
-import { randomBytes } from "../../crypto/random.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import { areValuesOf, combineCommitments, combineValues, deal } from "../../crypto/threshold/dealing.ts";
 import { type Keyset, PURPOSES, publicShare, type SecretValues } from "../../crypto/threshold/keyset.ts";
 import { weightsAt } from "../../crypto/threshold/polynomial.ts";

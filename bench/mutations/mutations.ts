@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { createVitest, type Vitest } from "vitest/node";
 import { AlthingError } from "../../crypto/error.ts";
-import { hashFields } from "../../crypto/hash.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
 import type { Bench } from "../bench.ts";
 import { AREAS, type Area } from "./areas.ts";
 import { type Mutant, mutantsOf, mutated } from "./mutants.ts";

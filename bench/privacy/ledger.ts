@@ -3,7 +3,7 @@ import { mkdtemp, readdir, readFile, rm, stat, writeFile } from "node:fs/promise
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { type Encodable, encodeCanonical } from "../../crypto/encoding.ts";
+import { type Encodable, encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { Budgets } from "../../node/budget/budgets.ts";
 import { BUDGET_KIND } from "../../node/budget/ledgerRecords.ts";
 import { summariseInThread } from "../../node/budget/summaries.ts";

@@ -1,5 +1,5 @@
 /** The ways to aggregate that the experiments compare. */
-import { hashFields } from "../../crypto/hash.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
 import { seededRandomForTests } from "../../src/data/testnetPartition.ts";
 import {
 	alignment,

@@ -2,9 +2,10 @@
  * Rounds whose vectors are summed by real sessions: every message, screening and selection as between
  * nodes, in one process; and beside each the same rule worked out in the clear, from everybody's vector.
  */
-import { type SigningKey, signingKeyFromSeed } from "../../crypto/identity.ts";
-import { centredResidue } from "../../crypto/signProjection.ts";
-import { sketchOf } from "../../crypto/signSketch.ts";
+
+import { centredResidue } from "../../crypto/masking/signProjection.ts";
+import { sketchOf } from "../../crypto/masking/signSketch.ts";
+import { type SigningKey, signingKeyFromSeed } from "../../crypto/primitives/identity.ts";
 import { decodeMessage } from "../../protocols/aggregation/index.ts";
 import { rulesWithout, type ScreeningRules } from "../../protocols/aggregation/screening/outcome.ts";
 import { sketchSeed } from "../../protocols/aggregation/screening/sketching.ts";

@@ -1,6 +1,6 @@
 /** What robustness adds to a secure aggregation: whole cohorts of real sessions in one process. */
-import { signingKeyFromSeed } from "../../crypto/identity.ts";
-import { randomBytes } from "../../crypto/random.ts";
+import { signingKeyFromSeed } from "../../crypto/primitives/identity.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import {
 	LEAST_SELECTION_HOLDERS,
 	type ScreeningRules,

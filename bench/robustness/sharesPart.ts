@@ -1,5 +1,5 @@
 /** What a round costs whose rule is computed on shares, beside the mean of the same updates: both by the same parties. */
-import { randomBytes } from "../../crypto/random.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import type { Circuit } from "../../src/mpc/circuit.ts";
 import { CircuitBuilder } from "../../src/mpc/circuitBuilder.ts";
 import { PartyHost, type Turn } from "../../src/mpc/execution/host.ts";

@@ -1,5 +1,5 @@
 /** What compression saves and costs: bytes of a round beside the accuracy that is reached, by setting of the job-file key. */
-import { packedSize } from "../../crypto/ringPacking.ts";
+import { packedSize } from "../../crypto/masking/ringPacking.ts";
 import { checkJobSpec, type ResolvedJobSpec, resolveJobSpec } from "../../src/training/job/jobSpec.ts";
 import { planTraining } from "../../src/training/plan/plan.ts";
 import type { Bench, Table } from "../bench.ts";

@@ -1,5 +1,5 @@
 /** One training step with and without privacy, as local training runs it: what the `dpsgd` benchmark measures. */
-import { randomBytes } from "../../crypto/random.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import { convolutionalNetwork } from "../../src/learning/architectures.ts";
 import { type Batch, takeRows } from "../../src/learning/batch.ts";
 import { Descent } from "../../src/learning/localDescent.ts";

@@ -1,5 +1,5 @@
 /** How often the interval that a training reports covers its model's true accuracy on the held-out records. */
-import { hashFields } from "../../crypto/hash.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
 import { trainNetwork } from "../../src/analysis/simulation/networks.ts";
 import { syntheticRecords } from "../../src/analysis/simulation/syntheticRecords.ts";
 import { trainTrees } from "../../src/analysis/simulation/trees.ts";

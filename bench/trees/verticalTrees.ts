@@ -1,7 +1,7 @@
 /** Accuracy of vertical trees, beside the label holder alone, split logistic regression and XGBoost. */
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
-import { randomBytes } from "../../crypto/random.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import { prepare } from "../../src/data/description.ts";
 import { RandomWords, systemWords } from "../../src/privacy/samplers/randomWords.ts";
 import { forward } from "../../src/vertical/denseNetwork.ts";

@@ -1,5 +1,5 @@
 /** The rounds of vertical trees among organizations in one process, without network or masks. */
-import { hashFields } from "../../crypto/hash.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
 import type { Dataset } from "../../src/data/dataset.ts";
 import type { DataDescription } from "../../src/data/description.ts";
 import type { SiteContribution } from "../../src/jobs/sumRounds.ts";

@@ -6,7 +6,7 @@
  */
 import type { Ciphertext, Plaintext } from "node-seal";
 import { AlthingError } from "../error.ts";
-import { randomBytes } from "../random.ts";
+import { randomBytes } from "../primitives/random.ts";
 import { degreeFor, type SecurityBits } from "./parameters.ts";
 import { CIPHERTEXT_HEADER, type Opened, openContext, primesOf, readCiphertext } from "./seal.ts";
 

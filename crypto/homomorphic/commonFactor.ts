@@ -10,10 +10,10 @@
  */
 import { createCipheriv } from "node:crypto";
 import type { Ciphertext, Evaluator, ParmsIdType } from "node-seal";
-import { equalBytes } from "../encoding.ts";
+import { equalBytes } from "../encoding/cbor.ts";
 import { AlthingError } from "../error.ts";
-import { hashFields, sha256 } from "../hash.ts";
-import { randomBytes } from "../random.ts";
+import { hashFields, sha256 } from "../primitives/hash.ts";
+import { randomBytes } from "../primitives/random.ts";
 import { bytesOf, type CoefficientRing, type Polynomial } from "./coefficientRing.ts";
 
 /** Largest coefficients of honest secrets. */

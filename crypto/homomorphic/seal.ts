@@ -3,7 +3,7 @@
  * context for each set of parameters, since making one takes a second.
  */
 import type { Ciphertext, MainModule, PublicKey, SEALContext } from "node-seal";
-import { equalBytes } from "../encoding.ts";
+import { equalBytes } from "../encoding/cbor.ts";
 import { AlthingError } from "../error.ts";
 import { type Parameters, requireSecure } from "./parameters.ts";
 

@@ -22,7 +22,7 @@
  */
 import type { Ciphertext, Evaluator, Plaintext } from "node-seal";
 import { AlthingError } from "../error.ts";
-import { randomBytes } from "../random.ts";
+import { randomBytes } from "../primitives/random.ts";
 import {
 	bytesOf,
 	CoefficientRing,

@@ -2,9 +2,17 @@
  * Commitments to values that say nothing about them and cannot be opened in two ways (Pedersen 1991). The sum of two
  * commits to the sum of their values.
  */
-import { type Addend, decodeAddend, sumOfMultiples } from "../curve/elementSums.ts";
-import { integerOf } from "../littleEndian.ts";
-import { addElements, type Element, multiply, multiplyBase, type Scalar, scalarOf } from "../ristretto255.ts";
+
+import { integerOf } from "../encoding/littleEndian.ts";
+import { type Addend, decodeAddend, sumOfMultiples } from "../primitives/curve/elementSums.ts";
+import {
+	addElements,
+	type Element,
+	multiply,
+	multiplyBase,
+	type Scalar,
+	scalarOf,
+} from "../primitives/ristretto255.ts";
 import { BLINDING_BASE, leftBases } from "./generators.ts";
 
 /**

@@ -3,9 +3,9 @@
  * all, of one random sum (the batched proofs of RFC 9497, section 2.2, with weights of 128 bits).
  */
 import { createCipheriv } from "node:crypto";
-import { decodeAddend, sumOfMultiples } from "../curve/elementSums.ts";
-import { sha256 } from "../hash.ts";
-import { ELEMENT_BYTES, type Element, GENERATOR, type Scalar } from "../ristretto255.ts";
+import { decodeAddend, sumOfMultiples } from "../primitives/curve/elementSums.ts";
+import { sha256 } from "../primitives/hash.ts";
+import { ELEMENT_BYTES, type Element, GENERATOR, type Scalar } from "../primitives/ristretto255.ts";
 import { proveEqualLogarithms, verifyEqualLogarithms } from "./equalLogarithms.ts";
 import type { Transcript } from "./transcript.ts";
 

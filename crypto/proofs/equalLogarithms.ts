@@ -3,7 +3,7 @@
  * decryption, or of a value that only one key gives, was made with the key share that everybody has a commitment to.
  * One proof covers any number of bases; with a single one it is Schnorr's, that somebody knows the logarithm (RFC 8235).
  */
-import { type Element, multiply, SCALAR_BYTES, type Scalar } from "../ristretto255.ts";
+import { type Element, multiply, SCALAR_BYTES, type Scalar } from "../primitives/ristretto255.ts";
 import { type Equation, proveLinearRelation, verifyLinearRelation } from "./linearRelation.ts";
 import type { Transcript } from "./transcript.ts";
 

@@ -1,7 +1,7 @@
 /** Elements whose logarithms to each other nobody knows, to commit to values and to vectors of them. */
-import { type Addend, decodeAddend } from "../curve/elementSums.ts";
-import { FixedBases } from "../curve/fixedBases.ts";
-import { type Element, GENERATOR, hashToElement } from "../ristretto255.ts";
+import { type Addend, decodeAddend } from "../primitives/curve/elementSums.ts";
+import { FixedBases } from "../primitives/curve/fixedBases.ts";
+import { type Element, GENERATOR, hashToElement } from "../primitives/ristretto255.ts";
 
 /** A value in a commitment counts this. */
 const VALUE_BASE: Element = GENERATOR;

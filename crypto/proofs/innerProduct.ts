@@ -2,9 +2,10 @@
  * The inner product of two vectors that an element commits to, told in two logarithmically many elements (Bootle et al.
  * 2016, Buenz et al. 2018, section 3). It hides nothing: what goes in must be blinded already.
  */
-import { sumOfMultiples } from "../curve/elementSums.ts";
-import { integerOf } from "../littleEndian.ts";
-import { type Element, ORDER } from "../ristretto255.ts";
+
+import { integerOf } from "../encoding/littleEndian.ts";
+import { sumOfMultiples } from "../primitives/curve/elementSums.ts";
+import { type Element, ORDER } from "../primitives/ristretto255.ts";
 import { proofBases } from "./generators.ts";
 import { innerProduct, inverse, inverses } from "./scalars.ts";
 import type { Transcript } from "./transcript.ts";

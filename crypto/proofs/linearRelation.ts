@@ -5,7 +5,7 @@
  * Whoever does not know such scalars succeeds with less than 2^-125 for each hash tried, in the random oracle model.
  * A proof is the challenge and a response for each secret, as in RFC 8235 and RFC 9497.
  */
-import { equalBytes } from "../encoding.ts";
+import { equalBytes } from "../encoding/cbor.ts";
 import { AlthingError } from "../error.ts";
 import {
 	addElements,
@@ -18,7 +18,7 @@ import {
 	SCALAR_BYTES,
 	type Scalar,
 	subtractScalars,
-} from "../ristretto255.ts";
+} from "../primitives/ristretto255.ts";
 import type { Transcript } from "./transcript.ts";
 
 /** `image` is the sum of the terms: each a base, so many times as one of the secrets says. */

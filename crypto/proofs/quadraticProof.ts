@@ -7,10 +7,11 @@
  * elements cannot be found, in the random oracle model.
  * Proving takes time that depends on the secrets, which are meant to be used once.
  */
-import { sumOfMultiples } from "../curve/elementSums.ts";
+
+import { encodedInteger, integerOf } from "../encoding/littleEndian.ts";
 import { AlthingError } from "../error.ts";
-import { encodedInteger, integerOf } from "../littleEndian.ts";
-import { ELEMENT_BYTES, type Element, isScalar, ORDER, SCALAR_BYTES } from "../ristretto255.ts";
+import { sumOfMultiples } from "../primitives/curve/elementSums.ts";
+import { ELEMENT_BYTES, type Element, isScalar, ORDER, SCALAR_BYTES } from "../primitives/ristretto255.ts";
 import { BLINDING_ADDEND, proofBases, VALUE_ADDEND } from "./generators.ts";
 import { innerProductWeights, proveInnerProduct, REMAINING_VALUES } from "./innerProduct.ts";
 import type { Relation } from "./relation.ts";

@@ -1,6 +1,6 @@
 /** Proofs that committed values lie in a range, one proof for all of them (Buenz et al. 2018). */
-import { integerOf } from "../littleEndian.ts";
-import { type Element, ORDER, type Scalar } from "../ristretto255.ts";
+import { integerOf } from "../encoding/littleEndian.ts";
+import { type Element, ORDER, type Scalar } from "../primitives/ristretto255.ts";
 import {
 	positionsFor,
 	proveQuadratic,

@@ -7,7 +7,7 @@
  * They are added up as they are written, each so many times as the next power of a challenge says: one sum holds for
  * values that do not satisfy all of them with less than 2^-230.
  */
-import { ORDER } from "../ristretto255.ts";
+import { ORDER } from "../primitives/ristretto255.ts";
 import { reduced } from "./scalars.ts";
 
 export class Relation {

@@ -1,9 +1,9 @@
 /**
  * Integers modulo the group's order, for proofs whose secrets are used once: the time that arithmetic takes depends
- * on them. Keys stay with crypto/ristretto255.ts.
+ * on them. Keys stay with crypto/primitives/ristretto255.ts.
  */
-import { integerOf } from "../littleEndian.ts";
-import { hashToScalar, invertScalar, ORDER, scalarOf } from "../ristretto255.ts";
+import { integerOf } from "../encoding/littleEndian.ts";
+import { hashToScalar, invertScalar, ORDER, scalarOf } from "../primitives/ristretto255.ts";
 
 /** From 0 and below the order. */
 export function reduced(value: bigint): bigint {

@@ -8,11 +8,12 @@
  * asked for with 1/2 at most when one of them is 2^120 or more; so such a proof passes with 2^-112 for each hash tried.
  * What is opened is within 2^-80 of being independent of the values: close enough for what is protected by noise alone.
  */
+
+import { encodedInteger, integerOf } from "../encoding/littleEndian.ts";
 import { AlthingError } from "../error.ts";
-import { hashFields } from "../hash.ts";
-import { encodedInteger, integerOf } from "../littleEndian.ts";
-import { randomBytes } from "../random.ts";
-import { SCALAR_BYTES } from "../ristretto255.ts";
+import { hashFields } from "../primitives/hash.ts";
+import { randomBytes } from "../primitives/random.ts";
+import { SCALAR_BYTES } from "../primitives/ristretto255.ts";
 import {
 	type JoinedCommitment,
 	proveQuadratic,

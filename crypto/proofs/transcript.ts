@@ -2,9 +2,9 @@
  * What a proof is about, absorbed in order, and the challenges that follow from it (Fiat and Shamir 1986): a proof
  * holds for these fields and no others, so it cannot be moved to another purpose, session or sender.
  */
-import { hashFields } from "../hash.ts";
-import { randomBytes } from "../random.ts";
-import { erase, hashToScalar, type Scalar } from "../ristretto255.ts";
+import { hashFields } from "../primitives/hash.ts";
+import { randomBytes } from "../primitives/random.ts";
+import { erase, hashToScalar, type Scalar } from "../primitives/ristretto255.ts";
 
 export type Field = Uint8Array | string | number;
 

@@ -3,11 +3,12 @@
  * times as a random number says that the provers could not know, is neutral for false ones with less than 2^-120.
  * Generators that proofs share are multiplied once.
  */
-import { type Addend, decodeAddend, sumOfMultiples } from "../curve/elementSums.ts";
-import { equalBytes, toHex } from "../encoding.ts";
-import { integerOf } from "../littleEndian.ts";
-import { randomBytes } from "../random.ts";
-import { type Element, IDENTITY, ORDER } from "../ristretto255.ts";
+
+import { equalBytes, toHex } from "../encoding/cbor.ts";
+import { integerOf } from "../encoding/littleEndian.ts";
+import { type Addend, decodeAddend, sumOfMultiples } from "../primitives/curve/elementSums.ts";
+import { randomBytes } from "../primitives/random.ts";
+import { type Element, IDENTITY, ORDER } from "../primitives/ristretto255.ts";
 import { proofBases } from "./generators.ts";
 import { reduced } from "./scalars.ts";
 

@@ -2,7 +2,7 @@
  * Dealings: somebody shares a secret of each purpose among the holders, and commits to the coefficients (Feldman). A key is
  * the sum of several, so that nobody knows it; a key is passed on when its holders deal their own shares.
  */
-import { equalBytes } from "../encoding.ts";
+import { equalBytes } from "../encoding/cbor.ts";
 import {
 	addScalars,
 	type Element,
@@ -10,7 +10,7 @@ import {
 	isScalar,
 	multiplyScalars,
 	type Scalar,
-} from "../ristretto255.ts";
+} from "../primitives/ristretto255.ts";
 import {
 	type Commitments,
 	committedValue,

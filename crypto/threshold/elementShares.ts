@@ -3,9 +3,17 @@
  * says, with a proof that it was their share (Chaum and Pedersen 1992), and anybody adds the parts up. Decryption and
  * values that nobody can choose are both this.
  */
+
+import {
+	addElements,
+	type Element,
+	GENERATOR,
+	IDENTITY,
+	multiply,
+	type Scalar,
+} from "../primitives/ristretto255.ts";
 import { proveEqualLogarithms, verifyEqualLogarithms } from "../proofs/equalLogarithms.ts";
 import { Transcript } from "../proofs/transcript.ts";
-import { addElements, type Element, GENERATOR, IDENTITY, multiply, type Scalar } from "../ristretto255.ts";
 import { type KeyShare, type Keyset, type Purpose, publicShare } from "./keyset.ts";
 import { weightsAt } from "./polynomial.ts";
 

@@ -7,7 +7,7 @@
  */
 import { ed25519, ristretto255 } from "@noble/curves/ed25519.js";
 import sodium from "libsodium-wrappers-sumo";
-import { toHex } from "../encoding.ts";
+import { toHex } from "../encoding/cbor.ts";
 import { AlthingError } from "../error.ts";
 import {
 	addElements,
@@ -16,7 +16,7 @@ import {
 	multiply,
 	multiplyBase,
 	type Scalar,
-} from "../ristretto255.ts";
+} from "../primitives/ristretto255.ts";
 
 /** A decoded element. Its methods take public values alone: their time tells what they are given. */
 export interface Point {

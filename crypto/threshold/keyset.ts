@@ -5,8 +5,8 @@
  * secret is F(0), holder i has F(i), and the public commitments are the coefficients of F, each times the generator.
  * Any t holders can use the key; t - 1 learn nothing of it.
  */
-import type { PeerId } from "../identity.ts";
-import type { Element, Scalar } from "../ristretto255.ts";
+import type { PeerId } from "../primitives/identity.ts";
+import type { Element, Scalar } from "../primitives/ristretto255.ts";
 import { EDWARDS25519, evaluateCommitments, type Group, type Point, RISTRETTO255 } from "./groups.ts";
 
 /** `signing`: FROST signatures that verify as Ed25519; `sealing`: encryption to t holders; `beacon`: values nobody can bias. */

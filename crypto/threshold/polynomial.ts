@@ -14,7 +14,7 @@ import {
 	SCALAR_BYTES,
 	type Scalar,
 	scalarOf,
-} from "../ristretto255.ts";
+} from "../primitives/ristretto255.ts";
 
 /** Largest index that {@link evaluate} takes: the most members a charter may have. */
 const MAX_INDEX = 256;

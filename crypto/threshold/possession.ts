@@ -11,7 +11,7 @@
  * mix an honest dealer's commitments into its higher ones, so that its own share of the key depends on the honest
  * secret, and then have that share repaired.
  */
-import { equalBytes } from "../encoding.ts";
+import { equalBytes } from "../encoding/cbor.ts";
 import {
 	addScalars,
 	ELEMENT_BYTES,
@@ -23,7 +23,7 @@ import {
 	SCALAR_BYTES,
 	type Scalar,
 	scalarOf,
-} from "../ristretto255.ts";
+} from "../primitives/ristretto255.ts";
 import type { Dealt } from "./dealing.ts";
 import { type Commitments, forEachPurpose, GROUPS, PURPOSES, type Purpose } from "./keyset.ts";
 

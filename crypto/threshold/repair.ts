@@ -6,14 +6,14 @@
  * for each helper, and commits to them. A helper adds up the pieces it got and sends the sum to the holder, whose
  * share is the sum of the t sums. As long as two helpers are honest, all that leaves them is random but for the share.
  */
-import { equalBytes } from "../encoding.ts";
+import { equalBytes } from "../encoding/cbor.ts";
 import {
 	type Element,
 	multiplyScalars,
 	randomScalar,
 	type Scalar,
 	subtractScalars,
-} from "../ristretto255.ts";
+} from "../primitives/ristretto255.ts";
 import { combineValues } from "./dealing.ts";
 import {
 	type Commitments,

@@ -5,11 +5,10 @@
  * cryptosystems against chosen ciphertext attack", 2002). Its proof ties the capsule to what it says about itself: nobody
  * can put a capsule that he found under another description and have the holders open it as something harmless.
  */
-import { deriveKey } from "../agreement.ts";
+
 import { AlthingError } from "../error.ts";
-import { hashFields } from "../hash.ts";
-import { proveEqualLogarithms, verifyEqualLogarithms } from "../proofs/equalLogarithms.ts";
-import { Transcript } from "../proofs/transcript.ts";
+import { hashFields } from "../primitives/hash.ts";
+import { deriveKey } from "../primitives/keyAgreement.ts";
 import {
 	type Element,
 	erase,
@@ -18,7 +17,9 @@ import {
 	multiply,
 	multiplyBase,
 	randomScalar,
-} from "../ristretto255.ts";
+} from "../primitives/ristretto255.ts";
+import { proveEqualLogarithms, verifyEqualLogarithms } from "../proofs/equalLogarithms.ts";
+import { Transcript } from "../proofs/transcript.ts";
 import {
 	combineElementShares,
 	type ElementShare,

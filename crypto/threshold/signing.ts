@@ -12,10 +12,10 @@
  */
 import { createHash } from "node:crypto";
 import sodium from "libsodium-wrappers-sumo";
-import { equalBytes } from "../encoding.ts";
+import { equalBytes } from "../encoding/cbor.ts";
 import { AlthingError } from "../error.ts";
-import { peerIdFromPublicKey, verifySignature } from "../identity.ts";
-import { randomBytes } from "../random.ts";
+import { peerIdFromPublicKey, verifySignature } from "../primitives/identity.ts";
+import { randomBytes } from "../primitives/random.ts";
 import {
 	addScalars,
 	type Element,
@@ -24,7 +24,7 @@ import {
 	multiplyScalars,
 	type Scalar,
 	scalarOf,
-} from "../ristretto255.ts";
+} from "../primitives/ristretto255.ts";
 import { type KeyShare, type Keyset, publicKey, publicShare } from "./keyset.ts";
 import { weightsAt } from "./polynomial.ts";
 

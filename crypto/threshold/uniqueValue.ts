@@ -5,8 +5,8 @@
  * The value is H(name) times the secret, hashed: the distributed verifiable random function of Galindo, Liu, Ordean and
  * Wong (2021), whose parts anybody checks against the holders' public shares.
  */
-import { hashFields } from "../hash.ts";
-import { type Element, hashToElement } from "../ristretto255.ts";
+import { hashFields } from "../primitives/hash.ts";
+import { type Element, hashToElement } from "../primitives/ristretto255.ts";
 import {
 	combineElementShares,
 	type ElementShare,

@@ -10,7 +10,7 @@ import { copyFile, mkdir, readdir, readFile, rename, rm } from "node:fs/promises
 import { basename, dirname, join, resolve } from "node:path";
 import { z } from "zod";
 import { AlthingError } from "../../crypto/error.ts";
-import type { PeerId } from "../../crypto/identity.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { Executed } from "../../src/privacy/budget/audit.ts";
 import { chargesReleased } from "../../src/privacy/budget/settlement.ts";
 import { ENTRY_KIND, MARK_KIND } from "../audit/log/tiles.ts";

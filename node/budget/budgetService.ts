@@ -1,8 +1,8 @@
 /** The privacy budgets as the admin RPC shows and changes them. */
 
-import { decodeCanonical } from "../../crypto/encoding.ts";
+import { decodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import type { SigningKey } from "../../crypto/identity.ts";
+import type { SigningKey } from "../../crypto/primitives/identity.ts";
 import { auditLedger } from "../../src/privacy/budget/audit.ts";
 import type { ChangeRecord } from "../../src/privacy/budget/changes.ts";
 import { excessNotice, mayExceed } from "../../src/privacy/budget/excess.ts";

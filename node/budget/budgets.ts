@@ -2,7 +2,7 @@
  * The privacy ledger on this node: whatever changes it is in the journal before anything that
  * depends on it leaves.
  */
-import { encodeCanonical } from "../../crypto/encoding.ts";
+import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError, codeOf, hasCode } from "../../crypto/error.ts";
 import { decimal } from "../../src/privacy/budget/account.ts";
 import type { ChangeRecord } from "../../src/privacy/budget/changes.ts";

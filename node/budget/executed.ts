@@ -1,6 +1,6 @@
 /** What the node's durable records, the ledger's own aside, prove of releases: for the ledger's audit. */
 import { z } from "zod";
-import type { PeerId } from "../../crypto/identity.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { roundsReleased } from "../../protocols/gossip/index.ts";
 import { appliedIn, CompleteStages } from "../../protocols/mpc/index.ts";
 import { paidAnswerIn } from "../../protocols/psi/index.ts";

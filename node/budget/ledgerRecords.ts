@@ -1,5 +1,5 @@
 /** The privacy ledger as the journal keeps it: entries, and in its summary one state in place of the earlier ones. */
-import { decodeCanonical } from "../../crypto/encoding.ts";
+import { decodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { BudgetLedger, type LedgerState } from "../../src/privacy/budget/ledger.ts";
 import { type LedgerEntry, parseEntry } from "../../src/privacy/budget/records.ts";
 import type { Condense } from "../store/index.ts";

@@ -3,7 +3,7 @@
  * The protocol records themselves are dropped: the new identity must not resume those jobs.
  */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../crypto/encoding.ts";
+import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import type { Executed } from "../../src/privacy/budget/audit.ts";
 import type { Journal } from "../store/journal.ts";
 

@@ -1,8 +1,8 @@
 /** What a node says of a data set's budget to people who may not see it (src/privacy/budget/proof). */
 import { setImmediate } from "node:timers/promises";
-import { fromHex, toHex } from "../../crypto/encoding.ts";
+import { fromHex, toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import { isPeerId, type SigningKey } from "../../crypto/identity.ts";
+import { isPeerId, type SigningKey } from "../../crypto/primitives/identity.ts";
 import { commit } from "../../crypto/proofs/commitment.ts";
 import type { PrivacyEvent } from "../../src/privacy/accounting/events.ts";
 import type { BudgetLedger } from "../../src/privacy/budget/ledger.ts";

@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { fromHex } from "../../crypto/encoding.ts";
+import { fromHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { charterFileName } from "../keys/requests/statements.ts";
 import { signatureFiles } from "../keys/signatureFiles.ts";

@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { type FileHandle, open, unlink } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
-import { PASSPHRASE_COST, type PassphraseCost } from "../../crypto/passphraseSealing.ts";
+import { PASSPHRASE_COST, type PassphraseCost } from "../../crypto/primitives/passphraseEncryption.ts";
 import { createKeystore, KEYSTORE_FILE } from "../keystore/keystore.ts";
 import { readPassphrase } from "../keystore/passphrase.ts";
 import { hasRunBefore, prepareDataDirectory } from "../lifecycle/dataDirectory.ts";

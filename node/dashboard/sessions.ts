@@ -4,10 +4,10 @@
  * Both are 256 random bits, kept in memory by their SHA-256: the time of a look-up tells nothing of a secret, and a
  * restart ends them all. Neither outlives the access token that asked for it.
  */
-import { toHex } from "../../crypto/encoding.ts";
+import { toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import { sha256 } from "../../crypto/hash.ts";
-import { randomBytes } from "../../crypto/random.ts";
+import { sha256 } from "../../crypto/primitives/hash.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import type { FactsOf } from "../../src/audit/entry.ts";
 import type { AuditLog } from "../audit/auditLog.ts";
 import type { Clock } from "../rpc/clock.ts";

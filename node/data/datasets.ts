@@ -1,7 +1,7 @@
 /** The data sets an organization has registered: where they lie, how they are described, their secret split key. */
 import { resolve } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
-import { randomBytes } from "../../crypto/random.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import { catalog } from "../../src/data/catalog.ts";
 import type { CodedRecords } from "../../src/data/dataset.ts";
 import { type DataDescription, dataDescriptionSchema } from "../../src/data/description.ts";

@@ -1,5 +1,5 @@
 /** Reads the records of a dataset that is being added: their number, their split, their sketch and where they stay. */
-import { equalBytes } from "../../crypto/encoding.ts";
+import { equalBytes } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { type DataSummary, withWarnings } from "../../src/data/recordSurvey.ts";
 import type { SplitKind } from "../../src/data/split.ts";

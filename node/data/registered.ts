@@ -1,8 +1,8 @@
 /** What is kept of a data set that an organization has registered. */
 
 import { z } from "zod";
-import { encodeCanonical, toHex } from "../../crypto/encoding.ts";
-import { hashFields } from "../../crypto/hash.ts";
+import { encodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
 import { type DataDescription, dataDescriptionSchema } from "../../src/data/description.ts";
 import { statedFormatsSchema } from "../../src/data/features/columnFormat.ts";
 import type { SplitKind } from "../../src/data/split.ts";

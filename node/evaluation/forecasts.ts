@@ -3,7 +3,7 @@
  * specification and looked up when the finished job is shown: proposing and running a job know nothing of it.
  */
 import { z } from "zod";
-import { toHex } from "../../crypto/encoding.ts";
+import { toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { type SizedJob, verdictOn } from "../../src/analysis/forecast/releasedResult.ts";
 import { mostTrainingRecords } from "../../src/analysis/simulation/dealing.ts";

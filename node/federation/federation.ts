@@ -3,10 +3,10 @@
  * exists only inside a federation (its id is part of every handshake).
  */
 
-import { decodeCanonical, encodeCanonical, toHex } from "../../crypto/encoding.ts";
+import { decodeCanonical, encodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import type { PeerId, SigningKey } from "../../crypto/identity.ts";
-import { randomBytes } from "../../crypto/random.ts";
+import type { PeerId, SigningKey } from "../../crypto/primitives/identity.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import { quorum } from "../../protocols/decision/index.ts";
 import {
 	type ChainLink,

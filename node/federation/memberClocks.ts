@@ -1,6 +1,6 @@
 /** How far the other members' clocks are from this one: a clock that is wrong by itself cannot tell. */
-import { decodeCanonical, encodeCanonical } from "../../crypto/encoding.ts";
-import type { PeerId } from "../../crypto/identity.ts";
+import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { Network } from "../network/port.ts";
 
 const METHOD = "clock";

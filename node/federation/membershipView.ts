@@ -1,5 +1,5 @@
 /** Who is what to this node's network: members of the charter, holders of an open invitation, strangers. */
-import type { PeerId } from "../../crypto/identity.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { peersOf, ticketKey } from "../../protocols/federation/charter/ticket.ts";
 import { type CharterChain, memberOf, type Ticket } from "../../protocols/federation/index.ts";
 import type { Membership, PeerClass } from "../network/libp2p/index.ts";

@@ -1,6 +1,6 @@
 /** Everything that waits for a person of this organization. It keeps nothing: each area has its own requests. */
 import { AlthingError } from "../../crypto/error.ts";
-import type { PeerId } from "../../crypto/identity.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { RegisterService } from "../compliance/registers/registers.ts";
 import type { Datasets } from "../data/datasets.ts";
 import type { Federation } from "../federation/federation.ts";

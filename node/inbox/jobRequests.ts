@@ -1,6 +1,6 @@
 /** A job of any technique, for the person who decides whether this organization's records take part. */
 
-import type { PeerId } from "../../crypto/identity.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { Statement } from "../../src/compliance/registers/statement.ts";
 import { keyColumnsOf } from "../../src/data/features/keyColumns.ts";
 import { caseless } from "../../src/data/features/text.ts";

@@ -4,7 +4,7 @@
  */
 
 import { AlthingError } from "../../crypto/error.ts";
-import type { PeerId } from "../../crypto/identity.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { ExactDisclosureRule } from "../../protocols/federation/charter/rules.ts";
 import type { Charter } from "../../protocols/federation/index.ts";
 import type { DataDescription } from "../../src/data/description.ts";

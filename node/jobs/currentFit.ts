@@ -1,6 +1,6 @@
 /** Whether a dataset still fits a job that was accepted earlier. It may have been removed and added again since. */
 import { AlthingError } from "../../crypto/error.ts";
-import type { PeerId } from "../../crypto/identity.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { techniqueOf } from "../../src/jobs/techniques.ts";
 import { publicSizes } from "../data/publicSize.ts";
 import type { RegisteredDataset } from "../data/registered.ts";

@@ -1,5 +1,5 @@
 /** The public sizes that participants declare when they accept a job without a stated record cap (src/jobs/recordCap.ts). */
-import type { PeerId } from "../../crypto/identity.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { JobStart } from "../../protocols/agreement/index.ts";
 import { DECLARED_SIZE } from "../../src/jobs/commonDisclosures.ts";
 import type { Participation } from "../../src/jobs/participation.ts";

@@ -1,5 +1,5 @@
 /** How often a data set has answered exactly: counted over all names that its records have had. */
-import type { PeerId } from "../../crypto/identity.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { BudgetLedger } from "../../src/privacy/budget/ledger.ts";
 import { answersExactly } from "./acceptance.ts";
 import type { JobRuntime } from "./jobRuntime.ts";

@@ -1,7 +1,7 @@
 /** What this organization answers when a job is proposed: by its policy, or by a person. */
 
 import { AlthingError } from "../../crypto/error.ts";
-import type { PeerId } from "../../crypto/identity.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { keysQueriedOf } from "../../src/jobs/keysQueried.ts";
 import type { Participation } from "../../src/jobs/participation.ts";
 import type { JobPlan } from "../../src/jobs/technique.ts";

@@ -1,5 +1,5 @@
 /** A job's disclosure statement at this node. */
-import type { PeerId } from "../../crypto/identity.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { exactItems } from "../../src/jobs/disclosure.ts";
 import { stateDisclosure } from "../../src/jobs/disclosureText.ts";
 import type { StatedDisclosure } from "../../src/jobs/statedDisclosure.ts";

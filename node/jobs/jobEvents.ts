@@ -1,5 +1,5 @@
 /** A job's events as the event stream carries them: facts for programs, a sentence for people. */
-import type { PeerId } from "../../crypto/identity.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { AgreementOutput } from "../../protocols/agreement/index.ts";
 import { type Charter, memberOf } from "../../protocols/federation/index.ts";
 import type { JsonObject } from "../rpc/services.ts";

@@ -1,8 +1,8 @@
 /** What becomes of jobs here: takes what they tell, keeps their states, and lends them their places. */
 
-import { encodeCanonical, toHex } from "../../crypto/encoding.ts";
+import { encodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError, codeOf } from "../../crypto/error.ts";
-import type { PeerId } from "../../crypto/identity.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { traitsOf } from "../../src/jobs/techniques.ts";
 import { excessNotice } from "../../src/privacy/budget/excess.ts";
 import { metricsText } from "../../src/training/evaluation/metricText.ts";

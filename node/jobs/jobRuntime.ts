@@ -1,9 +1,9 @@
 /** One job on this node: drives its agreement and, once started, its run over the network. */
 
-import { decodeCanonical } from "../../crypto/encoding.ts";
+import { decodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import type { PeerId } from "../../crypto/identity.ts";
-import { randomBytes } from "../../crypto/random.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import {
 	type AgreementMessage,
 	type AgreementOutput,

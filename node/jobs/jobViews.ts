@@ -1,6 +1,6 @@
 /** What the admin RPC shows of a job and its rounds. */
 
-import type { PeerId } from "../../crypto/identity.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { ResolvedSpecification } from "../../src/jobs/specification.ts";
 import { traitsOf } from "../../src/jobs/techniques.ts";
 import type { PeerState } from "../network/port.ts";

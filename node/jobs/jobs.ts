@@ -1,10 +1,10 @@
 /** All jobs of this node: proposals in, and what the admin RPC asks of them. */
 
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../crypto/encoding.ts";
+import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import type { PeerId, SigningKey } from "../../crypto/identity.ts";
-import { randomBytes } from "../../crypto/random.ts";
+import type { PeerId, SigningKey } from "../../crypto/primitives/identity.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import type { LeaderTiming } from "../../protocols/aggregation/index.ts";
 import {
 	decodeAgreementMessage,

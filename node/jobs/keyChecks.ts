@@ -1,6 +1,6 @@
 /** Reads this organization's own keys before a job compares them. */
 import { AlthingError } from "../../crypto/error.ts";
-import type { PeerId } from "../../crypto/identity.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { ResolvedSpecification } from "../../src/jobs/specification.ts";
 import { traitsOf } from "../../src/jobs/techniques.ts";
 import { MAX_KEY_HOLDS } from "../../src/psi/disclosure.ts";

@@ -4,9 +4,9 @@
  * that would exceed the quota halts until a person lets it continue.
  */
 import { z } from "zod";
-import { toHex } from "../../crypto/encoding.ts";
+import { toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import { hashFields } from "../../crypto/hash.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
 import type { BudgetLedger } from "../../src/privacy/budget/ledger.ts";
 import type { Store } from "../store/index.ts";
 

@@ -3,7 +3,7 @@
  * knows this node's own answer and those of who takes part; the index keeps the others'.
  */
 import { z } from "zod";
-import type { PeerId } from "../../crypto/identity.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { JobResponse } from "../../protocols/agreement/index.ts";
 import type { Collection, Store } from "../store/index.ts";
 import type { JobRuntime } from "./jobRuntime.ts";

@@ -2,10 +2,10 @@
  * A federation of one: in it this organization's jobs by itself are proposed, accepted, run and recorded like all
  * others, and nobody else hears of them.
  */
-import { toHex } from "../../crypto/encoding.ts";
+import { toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import { hashFields } from "../../crypto/hash.ts";
-import type { PeerId } from "../../crypto/identity.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { Charter } from "../../protocols/federation/index.ts";
 import type { Network } from "../network/port.ts";
 

@@ -2,8 +2,8 @@
  * The records an auditor reads: jobs, participants, aggregation sessions, mechanism
  * executions and budgets. They describe; the journal decides.
  */
-import { toHex } from "../../crypto/encoding.ts";
-import type { PeerId } from "../../crypto/identity.ts";
+import { toHex } from "../../crypto/encoding/cbor.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { Specification } from "../../src/jobs/technique.ts";
 import { traitsOf } from "../../src/jobs/techniques.ts";
 import type { ChargeView } from "../../src/privacy/budget/charges.ts";

@@ -8,9 +8,9 @@
  * because what the contribution showed of it may have been seen.
  */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../crypto/encoding.ts";
+import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import type { PeerId } from "../../crypto/identity.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { RoundResult } from "../../protocols/training/index.ts";
 import type { CommonOrder } from "../../src/psi/keyRecords.ts";
 import type { Collection, Store } from "../store/index.ts";

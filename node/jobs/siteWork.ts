@@ -6,10 +6,10 @@
 import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { z } from "zod";
-import { toHex } from "../../crypto/encoding.ts";
+import { toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import type { PeerId } from "../../crypto/identity.ts";
-import { randomBytes } from "../../crypto/random.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import { gather } from "../../src/data/dataset.ts";
 import type { DataDescription } from "../../src/data/description.ts";
 import type { Participation } from "../../src/jobs/participation.ts";

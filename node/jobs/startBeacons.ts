@@ -3,7 +3,7 @@
  * nonces. What the key gave is kept, since the federation may have another one when the job is taken up again.
  */
 import { z } from "zod";
-import { fromHex, toHex } from "../../crypto/encoding.ts";
+import { fromHex, toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { type JobStart, startBeacon } from "../../protocols/agreement/index.ts";
 import type { Collection, Store } from "../store/index.ts";

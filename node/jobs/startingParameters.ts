@@ -3,9 +3,9 @@
  * so, and gives them to others that ask about that job.
  */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../crypto/encoding.ts";
+import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import type { PeerId } from "../../crypto/identity.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { ResolvedSpecification } from "../../src/jobs/specification.ts";
 import { traitsOf } from "../../src/jobs/techniques.ts";
 import { float32AsBytes } from "../../src/learning/littleEndian.ts";

@@ -4,8 +4,8 @@
  */
 
 import { AlthingError } from "../../crypto/error.ts";
-import type { PeerId, SigningKey } from "../../crypto/identity.ts";
-import { randomBytes } from "../../crypto/random.ts";
+import type { PeerId, SigningKey } from "../../crypto/primitives/identity.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import type { CharterChain } from "../../protocols/federation/index.ts";
 import {
 	type CurrentKey,

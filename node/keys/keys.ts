@@ -1,7 +1,7 @@
 /** The federation's threshold key as people and the rest of the node see it; it exists while this node is a member. */
-import { encodeCanonical, toHex } from "../../crypto/encoding.ts";
+import { encodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import type { PeerId } from "../../crypto/identity.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { forEachPurpose, publicKey } from "../../crypto/threshold/keyset.ts";
 import { type Charter, corruptionOf } from "../../protocols/federation/index.ts";
 import { type CurrentKey, type KeyView, refreshMs } from "../../protocols/threshold/index.ts";

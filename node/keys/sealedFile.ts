@@ -4,12 +4,12 @@
  *     "althing sealed 1\n"    so that people and programs recognize it
  *     4 bytes                 length of the heading, big-endian
  *     heading                 canonical CBOR: a description that everybody can read, and the capsule of the key
- *     chunks                  the files one after another, encrypted (crypto/streamSealing.ts)
+ *     chunks                  the files one after another, encrypted (crypto/primitives/streamEncryption.ts)
  */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical, equalBytes } from "../../crypto/encoding.ts";
+import { decodeCanonical, encodeCanonical, equalBytes } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import { openStream, sealStream } from "../../crypto/streamSealing.ts";
+import { openStream, sealStream } from "../../crypto/primitives/streamEncryption.ts";
 import { type Capsule, isCapsule, sealKey } from "../../crypto/threshold/sealing.ts";
 import { capsuleSchema } from "../../protocols/threshold/requests/index.ts";
 

@@ -10,10 +10,10 @@
  */
 import { type FileHandle, mkdir, open, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { open as openSealed, seal } from "../../crypto/aead.ts";
-import { deriveKey } from "../../crypto/agreement.ts";
-import { encodeCanonical } from "../../crypto/encoding.ts";
-import { randomBytes } from "../../crypto/random.ts";
+import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
+import { open as openSealed, seal } from "../../crypto/primitives/aead.ts";
+import { deriveKey } from "../../crypto/primitives/keyAgreement.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import { syncDirectory } from "../store/directorySync.ts";
 
 const NAMES = ["share-a", "share-b"] as const;

@@ -1,6 +1,6 @@
 /** A signed statement as files that `openssl` and any Ed25519 library take. docs/signatures-and-sealing.md shows the commands. */
 import { createPublicKey } from "node:crypto";
-import { fromHex } from "../../crypto/encoding.ts";
+import { fromHex } from "../../crypto/encoding/cbor.ts";
 import type { FederationSignature, ModelArtifact } from "../rpc/services.ts";
 
 /** DER header of an Ed25519 public key (RFC 8410). */

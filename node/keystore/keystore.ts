@@ -8,16 +8,16 @@
 import { chmod, mkdir, open, readFile, rename, stat, unlink } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical, toHex } from "../../crypto/encoding.ts";
+import { decodeCanonical, encodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import { generateIdentitySeed, type PeerId, signingKeyFromSeed } from "../../crypto/identity.ts";
+import { generateIdentitySeed, type PeerId, signingKeyFromSeed } from "../../crypto/primitives/identity.ts";
 import {
 	openWithPassphrase,
 	PASSPHRASE_COST,
 	type PassphraseCost,
 	sealWithPassphrase,
-} from "../../crypto/passphraseSealing.ts";
-import { randomBytes } from "../../crypto/random.ts";
+} from "../../crypto/primitives/passphraseEncryption.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import { hasRunBefore } from "../lifecycle/dataDirectory.ts";
 import { syncDirectory } from "../store/directorySync.ts";
 import { refuseOpenToOthers } from "./permissions.ts";

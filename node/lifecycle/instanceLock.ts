@@ -8,9 +8,9 @@ import { readFileSync } from "node:fs";
 import { link, readFile, unlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
-import { toHex } from "../../crypto/encoding.ts";
+import { toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import { randomBytes } from "../../crypto/random.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 
 export interface InstanceLock {
 	readonly path: string;

@@ -1,6 +1,7 @@
 /** The known-answer tests of a node: the standard primitives and every WebAssembly kernel. */
+
+import { passesSelfTest, selfTestFailed } from "../../crypto/kernels/wasmModule.ts";
 import { failingPrimitives } from "../../crypto/selfTest.ts";
-import { passesSelfTest, selfTestFailed } from "../../crypto/wasmModule.ts";
 import { PASSES_KERNEL } from "../../src/learning/vectors/passesBytes.ts";
 import { WASM_NOISE_KERNEL } from "../../src/privacy/samplers/wasmNoiseBytes.ts";
 

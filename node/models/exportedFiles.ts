@@ -1,6 +1,6 @@
 /** The files that every export has, whatever the model. */
-import { toHex } from "../../crypto/encoding.ts";
-import { sha256 } from "../../crypto/hash.ts";
+import { toHex } from "../../crypto/encoding/cbor.ts";
+import { sha256 } from "../../crypto/primitives/hash.ts";
 import { type ModelCard, modelCardJson } from "../../src/learning/formats/modelCard.ts";
 import { signatureFiles } from "../keys/signatureFiles.ts";
 import type { ModelArtifact } from "../rpc/services.ts";

@@ -5,7 +5,7 @@
  * one. The state of the round before stays as well, since a restart may vote again on it.
  */
 
-import { toHex } from "../../crypto/encoding.ts";
+import { toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { checkSignedJob, resolveSpecification } from "../../src/jobs/specification.ts";
 import { isFinalEvaluation } from "../../src/training/evaluation/evaluationBudget.ts";

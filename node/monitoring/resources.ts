@@ -1,6 +1,6 @@
 /** Disk, clock, workers and links as figures, cheap enough to be read every few seconds. */
 import { statfs } from "node:fs/promises";
-import type { PeerId } from "../../crypto/identity.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { quorum } from "../../protocols/decision/index.ts";
 import { electorateOf } from "../../protocols/federation/index.ts";
 import type { Budgets } from "../budget/budgets.ts";

@@ -1,5 +1,5 @@
 import { AlthingError } from "../../crypto/error.ts";
-import type { PeerId } from "../../crypto/identity.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { type AnnouncementHandler, MAX_MESSAGE_BYTES, type Packet, type RequestHandler } from "./port.ts";
 
 export type ChannelHandler = (from: PeerId, channel: string, packet: Packet) => void | Promise<void>;

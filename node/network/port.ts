@@ -6,7 +6,7 @@
  * (`test/node/network/contract.ts`). Protocol code sees only this port, a clock and a
  * source of randomness; the network never learns what a message means.
  */
-import type { PeerId } from "../../crypto/identity.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 
 /** A small message (at most {@link MAX_MESSAGE_BYTES}) with an optional large payload. */
 export interface Packet {

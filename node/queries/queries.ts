@@ -1,7 +1,7 @@
 /** Questions to this organization's own records: planned, charged, then answered, in this order. */
-import { toHex } from "../../crypto/encoding.ts";
+import { toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import { randomBytes } from "../../crypto/random.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import type { DataDescription } from "../../src/data/description.ts";
 import { withNames } from "../../src/data/features/featureColumns.ts";
 import { publicSizeOf } from "../../src/jobs/recordCap.ts";

@@ -6,7 +6,7 @@
  */
 
 import { STATUS_CODES } from "node:http";
-import { toHex } from "../../crypto/encoding.ts";
+import { toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import type { Reply } from "./http/reply.ts";
 import type { ProblemDocument } from "./services.ts";

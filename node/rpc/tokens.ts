@@ -9,10 +9,10 @@
 import { open, readFile, rename } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
-import { equalBytes, fromHex, toHex } from "../../crypto/encoding.ts";
+import { equalBytes, fromHex, toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import { sha256 } from "../../crypto/hash.ts";
-import { randomBytes } from "../../crypto/random.ts";
+import { sha256 } from "../../crypto/primitives/hash.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import type { AuditLog } from "../audit/auditLog.ts";
 import { tokenEntries } from "../audit/entries/calls.ts";
 import type { Clock } from "./clock.ts";

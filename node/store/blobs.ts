@@ -6,14 +6,14 @@
 import { constants, existsSync, statSync } from "node:fs";
 import { type FileHandle, mkdir, open as openFile, readdir, rename, unlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { AEAD_TAG_BYTES } from "../../crypto/aead.ts";
-import { Opening, sealInPieces } from "../../crypto/aeadInPieces.ts";
-import { type ByteParts, partsOf } from "../../crypto/byteParts.ts";
-import { toHex } from "../../crypto/encoding.ts";
+import { type ByteParts, partsOf } from "../../crypto/encoding/byteParts.ts";
+import { toHex } from "../../crypto/encoding/cbor.ts";
+import { releaseMemory } from "../../crypto/encoding/releaseMemory.ts";
 import { AlthingError, hasCode } from "../../crypto/error.ts";
-import { hashOf, LARGE_BYTES } from "../../crypto/hash.ts";
-import { randomBytes } from "../../crypto/random.ts";
-import { releaseMemory } from "../../crypto/releaseMemory.ts";
+import { AEAD_TAG_BYTES } from "../../crypto/primitives/aead.ts";
+import { Opening, sealInPieces } from "../../crypto/primitives/aeadInPieces.ts";
+import { hashOf, LARGE_BYTES } from "../../crypto/primitives/hash.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import { syncDirectory } from "./directorySync.ts";
 import { openDurable, writeDurably } from "./fileBytes.ts";
 

@@ -1,6 +1,6 @@
 import type { z } from "zod";
-import type { Encodable } from "../../crypto/encoding.ts";
-import { encodeCanonical } from "../../crypto/encoding.ts";
+import type { Encodable } from "../../crypto/encoding/cbor.ts";
+import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError, hasCode } from "../../crypto/error.ts";
 import type { SealedIndex } from "./sealedIndex.ts";
 import { parseValue, type Versioned } from "./sealedValue.ts";

@@ -14,7 +14,7 @@
  * One process writes a journal at a time (node/lifecycle/instanceLock.ts sees to that).
  */
 
-import { toHex } from "../../crypto/encoding.ts";
+import { toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError, hasCode } from "../../crypto/error.ts";
 import { corruptStore } from "./corruption.ts";
 import {

@@ -14,7 +14,7 @@ import { constants } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
 import { crc32, zstdCompressSync, zstdDecompressSync } from "node:zlib";
 import type { AlthingError } from "../../crypto/error.ts";
-import { randomBytes } from "../../crypto/random.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import { corruptStore } from "./corruption.ts";
 import { createFile, readExactly, writeFully } from "./fileBytes.ts";
 import { LINK_BYTES } from "./journalFormat.ts";

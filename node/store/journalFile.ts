@@ -1,6 +1,6 @@
 /** The file of the journal's newest records: what is appended goes here, and is moved to the archive in time. */
 import type { FileHandle } from "node:fs/promises";
-import { randomBytes } from "../../crypto/random.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import { corruptStore } from "./corruption.ts";
 import { createFile, openDurable, readExactly, writeDurably } from "./fileBytes.ts";
 import type { ArchivedRecord } from "./journalArchive.ts";

@@ -17,7 +17,7 @@
  */
 import { createHmac, type KeyObject } from "node:crypto";
 import { crc32 } from "node:zlib";
-import { equalBytes } from "../../crypto/encoding.ts";
+import { equalBytes } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { corruptStore } from "./corruption.ts";
 

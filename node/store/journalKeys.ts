@@ -1,8 +1,8 @@
 /** The keys of one journal file: one for the chain of checksums, one that seals what it holds. */
 import { createSecretKey, type KeyObject } from "node:crypto";
-import { open, seal } from "../../crypto/aead.ts";
-import { deriveKey } from "../../crypto/agreement.ts";
-import { randomBytes } from "../../crypto/random.ts";
+import { open, seal } from "../../crypto/primitives/aead.ts";
+import { deriveKey } from "../../crypto/primitives/keyAgreement.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 
 const NONCE_BYTES = 12;
 

@@ -1,7 +1,7 @@
 /** Reads the journal's newest records front to back, checking every link, and tells a torn tail from corruption. */
 import type { KeyObject } from "node:crypto";
 import type { FileHandle } from "node:fs/promises";
-import { equalBytes } from "../../crypto/encoding.ts";
+import { equalBytes } from "../../crypto/encoding/cbor.ts";
 import type { AlthingError } from "../../crypto/error.ts";
 import { corruptStore } from "./corruption.ts";
 import { readExactly } from "./fileBytes.ts";

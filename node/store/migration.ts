@@ -11,7 +11,7 @@
  */
 import { mkdir, readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { type Encodable, encodeCanonical } from "../../crypto/encoding.ts";
+import { type Encodable, encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import type { Blobs } from "./blobs.ts";
 import { syncDirectory } from "./directorySync.ts";
 import type { Journal, JournalRecord } from "./journal.ts";

@@ -1,6 +1,6 @@
 /** Brings the index in line with the journal, which also rebuilds it when it is new. */
 import { z } from "zod";
-import { decodeCanonical } from "../../crypto/encoding.ts";
+import { decodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { hasCode } from "../../crypto/error.ts";
 import { corruptStore } from "./corruption.ts";
 import type { Journal } from "./journal.ts";

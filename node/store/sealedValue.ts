@@ -5,10 +5,10 @@
  *     nonce 12 | ciphertext of CBOR { sequence, value } and tag
  */
 import type { z } from "zod";
-import { open, seal } from "../../crypto/aead.ts";
-import { decodeCanonical, type Encodable, encodeCanonical } from "../../crypto/encoding.ts";
+import { decodeCanonical, type Encodable, encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import { randomBytes } from "../../crypto/random.ts";
+import { open, seal } from "../../crypto/primitives/aead.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 
 const NONCE_BYTES = 12;
 const MAX_VALUE_BYTES = 16 * 1024 * 1024;

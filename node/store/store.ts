@@ -14,9 +14,9 @@
 import { mkdir, readdir, rename, stat } from "node:fs/promises";
 import { join } from "node:path";
 import type { z } from "zod";
-import { deriveKey } from "../../crypto/agreement.ts";
-import type { Encodable } from "../../crypto/encoding.ts";
+import type { Encodable } from "../../crypto/encoding/cbor.ts";
 import { AlthingError, hasCode } from "../../crypto/error.ts";
+import { deriveKey } from "../../crypto/primitives/keyAgreement.ts";
 import type { AuditLog } from "../audit/auditLog.ts";
 import { JournalLog } from "../audit/log/journalLog.ts";
 import { ENTRY_KIND } from "../audit/log/tiles.ts";

@@ -6,7 +6,7 @@
 import { open, readFile, rename } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../crypto/encoding.ts";
+import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { syncDirectory } from "./directorySync.ts";
 import type { Journal } from "./journal.ts";

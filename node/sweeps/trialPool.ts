@@ -1,7 +1,7 @@
 /** Trials on many threads, none of them twice. */
 import { createHash } from "node:crypto";
-import { encodeCanonical, toHex } from "../../crypto/encoding.ts";
-import { hashFields } from "../../crypto/hash.ts";
+import { encodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
 import type { TrialResult } from "../../src/analysis/sweeps/sweep.ts";
 import type { TrialTask } from "../../src/analysis/sweeps/trialMeter.ts";
 import { sharedFloats } from "../../src/data/collect.ts";

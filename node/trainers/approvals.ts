@@ -5,10 +5,10 @@
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
-import { equalBytes, toHex } from "../../crypto/encoding.ts";
+import { equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import { sha256 } from "../../crypto/hash.ts";
-import { randomBytes } from "../../crypto/random.ts";
+import { sha256 } from "../../crypto/primitives/hash.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import type { Logger } from "../logging/logger.ts";
 import type { Collection, Store } from "../store/index.ts";
 import { hashCode, removeCompiled } from "./codeFolder.ts";

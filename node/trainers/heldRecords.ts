@@ -3,10 +3,10 @@
  * when it takes part with correlated noise, follow from keyed hashes of that hash and its occurrence number, as for the
  * rows of a file (src/data/split.ts).
  */
-import { toHex } from "../../crypto/encoding.ts";
+import { toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import { hashFields, sha256 } from "../../crypto/hash.ts";
-import { SipHash } from "../../crypto/sipHash.ts";
+import { hashFields, sha256 } from "../../crypto/primitives/hash.ts";
+import { SipHash } from "../../crypto/primitives/sipHash.ts";
 import { sharedFloats } from "../../src/data/collect.ts";
 import type { Dataset } from "../../src/data/dataset.ts";
 import { OccurrenceCounter } from "../../src/data/occurrenceCounter.ts";

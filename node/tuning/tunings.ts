@@ -4,9 +4,9 @@
  * one that was still running, never its charge.
  */
 import { setTimeout } from "node:timers/promises";
-import { toHex } from "../../crypto/encoding.ts";
+import { toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import { randomBytes } from "../../crypto/random.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import { checkSpecification } from "../../src/jobs/specificationText.ts";
 import type { BackendName } from "../../src/learning/trainer.ts";
 import { PARTITIONS } from "../../src/privacy/budget/records.ts";

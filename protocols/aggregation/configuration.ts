@@ -1,10 +1,10 @@
 /** What a session is given and what it tells its owner. */
 
-import type { ByteParts } from "../../crypto/byteParts.ts";
+import type { ByteParts } from "../../crypto/encoding/byteParts.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import { isPeerId, type SigningKey } from "../../crypto/identity.ts";
-import { isModulusBits, type ModulusBits } from "../../crypto/ringPacking.ts";
-import { largestProjectedNorm } from "../../crypto/signProjection.ts";
+import { isModulusBits, type ModulusBits } from "../../crypto/masking/ringPacking.ts";
+import { largestProjectedNorm } from "../../crypto/masking/signProjection.ts";
+import { isPeerId, type SigningKey } from "../../crypto/primitives/identity.ts";
 import { leastScreenedCoordinates } from "../../src/robustness/toldNumbers.ts";
 import { LEAST_HONEST, leastSurvivors } from "../../src/selection/cohort.ts";
 import type { PeerId, RandomBytes } from "../contract.ts";

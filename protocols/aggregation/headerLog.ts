@@ -1,5 +1,5 @@
 /** Notices a coordinator that signs two different rosters, share sets or proposals. */
-import { equalBytes, toHex } from "../../crypto/encoding.ts";
+import { equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../contract.ts";
 import type { Header } from "./messages.ts";
 import type { Outbox } from "./outbox.ts";

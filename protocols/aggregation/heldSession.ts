@@ -3,10 +3,10 @@
  * it can be asked for when the sum is opened. So a sum is lost only with the disks, not with a restart of everybody.
  */
 import { z } from "zod";
-import { type ByteParts, joined } from "../../crypto/byteParts.ts";
-import { decodeCanonical, type Encodable, encodeCanonicalParts } from "../../crypto/encoding.ts";
+import { type ByteParts, joined } from "../../crypto/encoding/byteParts.ts";
+import { decodeCanonical, type Encodable, encodeCanonicalParts } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import type { DealtShare } from "../../crypto/verifiableSharing.ts";
+import type { DealtShare } from "../../crypto/sharing/verifiableSharing.ts";
 import type { PeerId } from "../contract.ts";
 import { decodeMembers, encodeMembers } from "../memberSet.ts";
 import { hashBytes, peerId } from "../wire.ts";

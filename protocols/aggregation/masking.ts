@@ -2,16 +2,17 @@
  * The heavy vector work, as pure tasks, and how each is done piece by piece: whoever holds the vectors hands a worker
  * thread one part of them after the other, and puts the results together. All values are mod 2^modulusBits.
  */
-import { rememberHash } from "../../crypto/hash.ts";
-import { releaseBuffer, releaseMemory } from "../../crypto/releaseMemory.ts";
+
+import { releaseBuffer, releaseMemory } from "../../crypto/encoding/releaseMemory.ts";
 import {
 	type ModulusBits,
 	packedSize,
 	packRing,
 	requirePacked,
 	unpackRing,
-} from "../../crypto/ringPacking.ts";
-import { PROJECTIONS } from "../../crypto/ringProjection.ts";
+} from "../../crypto/masking/ringPacking.ts";
+import { PROJECTIONS } from "../../crypto/masking/ringProjection.ts";
+import { rememberHash } from "../../crypto/primitives/hash.ts";
 import type { PeerId } from "../contract.ts";
 import {
 	addInto,

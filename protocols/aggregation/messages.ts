@@ -1,10 +1,10 @@
 /** Wire messages: canonical CBOR, every field bounded, every statement signed by its author. */
 import { z } from "zod";
-import { type Encodable, encodeCanonical } from "../../crypto/encoding.ts";
+import { type Encodable, encodeCanonical } from "../../crypto/encoding/cbor.ts";
+import { PROJECTIONS } from "../../crypto/masking/ringProjection.ts";
+import { SIGN_PROJECTIONS } from "../../crypto/masking/signProjection.ts";
+import { SKETCH_ROWS } from "../../crypto/masking/signSketch.ts";
 import { SHORT_VECTOR_PROOF_BYTES } from "../../crypto/proofs/shortVectorProof.ts";
-import { PROJECTIONS } from "../../crypto/ringProjection.ts";
-import { SIGN_PROJECTIONS } from "../../crypto/signProjection.ts";
-import { SKETCH_ROWS } from "../../crypto/signSketch.ts";
 import {
 	MAX_HOLDERS,
 	MAX_PROOF_BYTES,
@@ -13,7 +13,7 @@ import {
 	SHARE_BYTES,
 	SHARE_LEAF_BYTES,
 	SHARE_SALT_BYTES,
-} from "../../crypto/verifiableSharing.ts";
+} from "../../crypto/sharing/verifiableSharing.ts";
 import { decodeMessageOf } from "../wire.ts";
 import { OWN_COMPUTATIONS, type PublicComputations } from "./computations.ts";
 import { LARGEST_COMPLETE_COHORT, MAX_COHORT, MAX_NEIGHBOURS } from "./limits.ts";
@@ -36,13 +36,13 @@ const bytes = (length: number) =>
 	);
 const hash = bytes(32);
 const peer = z.string().min(40).max(64);
-/** Sibling hashes in a tree over what was dealt, joined (crypto/merkle.ts). */
+/** Sibling hashes in a tree over what was dealt, joined (crypto/primitives/merkle.ts). */
 const path = bytesUpTo(MAX_PROOF_BYTES);
 /** One bit for each of those who may contribute (memberSet.ts). */
 const members = bytesUpTo(MAX_COHORT / 8);
 /** A member's neighbourhood, itself included. */
 const perNeighbour = <T extends z.ZodType>(of: T) => z.array(of).max(MAX_NEIGHBOURS + 1);
-/** What is left out of a tree over the cohort (crypto/merkleSubset.ts). */
+/** What is left out of a tree over the cohort (crypto/primitives/merkleSubset.ts). */
 const proof = z.array(hash).max(MAX_COHORT);
 /** A statement and its author's signature over domain, kind and every other field. */
 const signed = <K extends string, T extends z.ZodRawShape>(kind: K, fields: T) =>

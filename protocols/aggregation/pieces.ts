@@ -2,20 +2,21 @@
  * Work on a part of a vector. Worker threads are given parts, since a second copy of a large model's whole vector would
  * take too much memory. All values are mod 2^modulusBits. masking.ts builds tasks on whole vectors from such pieces.
  */
-import { projectOnDirection, roundedDirection } from "../../crypto/directionProjection.ts";
-import { sha256 } from "../../crypto/hash.ts";
-import { ALIGNMENT, applyMasks, maskPacked } from "../../crypto/maskStream.ts";
-import { releaseBuffer, releaseMemory } from "../../crypto/releaseMemory.ts";
+
+import { releaseBuffer, releaseMemory } from "../../crypto/encoding/releaseMemory.ts";
+import { projectOnDirection, roundedDirection } from "../../crypto/masking/directionProjection.ts";
+import { ALIGNMENT, applyMasks, maskPacked } from "../../crypto/masking/maskStream.ts";
 import {
 	type ModulusBits,
 	packedSize,
 	packedSum,
 	unpackedSum,
 	unpackRing,
-} from "../../crypto/ringPacking.ts";
-import { projectPacked, projectRing } from "../../crypto/ringProjection.ts";
-import { projectSigns } from "../../crypto/signProjection.ts";
-import { combinedRows, projectOnRows, sketchOf } from "../../crypto/signSketch.ts";
+} from "../../crypto/masking/ringPacking.ts";
+import { projectPacked, projectRing } from "../../crypto/masking/ringProjection.ts";
+import { projectSigns } from "../../crypto/masking/signProjection.ts";
+import { combinedRows, projectOnRows, sketchOf } from "../../crypto/masking/signSketch.ts";
+import { sha256 } from "../../crypto/primitives/hash.ts";
 import { maskCommitment, type NormStatement, proveNorm, verifyNorms } from "./screening/normProof.ts";
 
 /** Values in a piece at most, of all its vectors together: some megabytes, which take milliseconds to copy. */

@@ -1,6 +1,6 @@
 /** What a voter checks before it votes for a survivor set, and a holder before it opens anything. */
-import { equalBytes } from "../../crypto/encoding.ts";
-import { hashFields } from "../../crypto/hash.ts";
+import { equalBytes } from "../../crypto/encoding/cbor.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
 import type { PeerId } from "../contract.ts";
 import { decodeMembers } from "../memberSet.ts";
 import { ApartEdges, hasEdge, metaLeaf, provesPart, type Sharing, shareSetHashOf } from "./cohort/cohort.ts";

@@ -1,5 +1,5 @@
 /** One session seen by one node: joins the participant, the coordinator and whoever collects the opening. */
-import { toHex } from "../../crypto/encoding.ts";
+import { toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import type { Effects, Outgoing, PeerId } from "../contract.ts";
 import type { Wait } from "../wait.ts";

@@ -8,11 +8,12 @@
  * | s_uv, K_uv | {@link pairSeeds}, {@link channelKeys} |
  * | cb | {@link seedCommitment} |
  */
-import { agree, deriveKey } from "../../crypto/agreement.ts";
-import { type Column, columnOf, rowOf } from "../../crypto/columns.ts";
-import { encodeCanonical } from "../../crypto/encoding.ts";
-import { hashFields, sha256 } from "../../crypto/hash.ts";
-import type { ModulusBits } from "../../crypto/ringPacking.ts";
+
+import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
+import { type Column, columnOf, rowOf } from "../../crypto/encoding/columns.ts";
+import type { ModulusBits } from "../../crypto/masking/ringPacking.ts";
+import { hashFields, sha256 } from "../../crypto/primitives/hash.ts";
+import { agree, deriveKey } from "../../crypto/primitives/keyAgreement.ts";
 import type { PeerId } from "../contract.ts";
 import type { Electorate } from "../decision/index.ts";
 import type { CohortParameters } from "./cohort/cohortParameters.ts";

@@ -1,8 +1,8 @@
 /** Statements that their author signs: how they are signed, checked, read and passed on. */
 import { z } from "zod";
-import { type Encodable, encodeCanonical } from "../../crypto/encoding.ts";
-import { sha256 } from "../../crypto/hash.ts";
-import { type SigningKey, verification, verifySignature } from "../../crypto/identity.ts";
+import { type Encodable, encodeCanonical } from "../../crypto/encoding/cbor.ts";
+import { sha256 } from "../../crypto/primitives/hash.ts";
+import { type SigningKey, verification, verifySignature } from "../../crypto/primitives/identity.ts";
 import { decodeMessageOf } from "../wire.ts";
 import type { PublicComputations } from "./computations.ts";
 import { DOMAIN } from "./sessionId.ts";

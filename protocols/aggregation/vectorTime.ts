@@ -1,5 +1,5 @@
 /** What vectors take of a round's time: a limit that is right for small models would end every round of a large one. */
-import { type ModulusBits, packedSize } from "../../crypto/ringPacking.ts";
+import { type ModulusBits, packedSize } from "../../crypto/masking/ringPacking.ts";
 
 /** Assumed speed of a leader's link, 80 Mbit/s, and of everybody's work on vectors. */
 const BYTES_PER_MS = 10_000;

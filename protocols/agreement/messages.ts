@@ -1,8 +1,8 @@
 /** Wire messages by which a federation agrees to run a job. */
 import { z } from "zod";
-import { encodeCanonical, toHex } from "../../crypto/encoding.ts";
-import { hashFields } from "../../crypto/hash.ts";
-import { type PeerId, type SigningKey, verifySignature } from "../../crypto/identity.ts";
+import { encodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
+import { type PeerId, type SigningKey, verifySignature } from "../../crypto/primitives/identity.ts";
 import { characteristicsSchema } from "../../src/selection/selectionChoice.ts";
 import { certificateSchema, decisionMessageSchema, quorumCertificateSchema } from "../decision/index.ts";
 import { bytes, bytesUpTo, decodeMessageOf, hashBytes, peerId, signatureBytes } from "../wire.ts";

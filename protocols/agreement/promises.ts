@@ -1,6 +1,6 @@
 /** What a member writes durably about a proposed job before it says it. */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../crypto/encoding.ts";
+import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { ballotSchema, keptSchema } from "../decision/index.ts";
 import { bytes } from "../wire.ts";

@@ -1,6 +1,6 @@
 /** The decision on one generation of a job's start: the decision protocol, and the starts that its values stand for. */
-import { equalBytes, toHex } from "../../crypto/encoding.ts";
-import type { PeerId, SigningKey } from "../../crypto/identity.ts";
+import { equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
+import type { PeerId, SigningKey } from "../../crypto/primitives/identity.ts";
 import { Decision, type DecisionMessage, type DecisionSink, Pace, restoredState } from "../decision/index.ts";
 import type { EffectCollector } from "../effects.ts";
 import { type AgreementMessage, type CertifiedStart, type JobStart, startHash } from "./messages.ts";

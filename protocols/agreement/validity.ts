@@ -1,7 +1,7 @@
 /** When a job's start holds: it proves itself, whoever proposes it. */
-import { encodeCanonical, equalBytes, toHex } from "../../crypto/encoding.ts";
-import { hashFields } from "../../crypto/hash.ts";
-import type { PeerId } from "../../crypto/identity.ts";
+import { encodeCanonical, equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import {
 	type Electorate,
 	isCertified,

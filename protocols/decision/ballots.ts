@@ -3,8 +3,8 @@
  * at a question, for good, and a quorum of equal ones certified its value. Nobody casts any more.
  */
 import { z } from "zod";
-import { encodeCanonical, equalBytes } from "../../crypto/encoding.ts";
-import { type PeerId, verifySignature } from "../../crypto/identity.ts";
+import { encodeCanonical, equalBytes } from "../../crypto/encoding/cbor.ts";
+import { type PeerId, verifySignature } from "../../crypto/primitives/identity.ts";
 import { hashBytes, peerId, signatureBytes } from "../wire.ts";
 import { type Electorate, MAX_ELECTORATE, quorum } from "./electorate.ts";
 import type { Slot } from "./statements.ts";

@@ -4,8 +4,8 @@
  *
  * The machine has no clock: its owner says when patience is over (pace.ts), carries its messages, and judges values.
  */
-import { equalBytes, fromHex, toHex } from "../../crypto/encoding.ts";
-import type { PeerId, SigningKey } from "../../crypto/identity.ts";
+import { equalBytes, fromHex, toHex } from "../../crypto/encoding/cbor.ts";
+import type { PeerId, SigningKey } from "../../crypto/primitives/identity.ts";
 import type { Fault } from "../contract.ts";
 import { type Electorate, type QuorumRule, quorumOfAll } from "./electorate.ts";
 import type { DecisionMessage } from "./messages.ts";

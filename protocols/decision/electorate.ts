@@ -1,6 +1,6 @@
 /** Who decides, and how many of them are enough. */
 import { AlthingError } from "../../crypto/error.ts";
-import type { PeerId } from "../../crypto/identity.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 
 /** The largest electorate whose certificates are plain lists of signatures (40 kB at a quorum of 1,024). */
 export const MAX_ELECTORATE = 1024;

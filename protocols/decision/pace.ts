@@ -1,5 +1,5 @@
 /** When a member repeats itself, proposes again, and loses patience with an iteration: the clock of one decision. */
-import type { PeerId } from "../../crypto/identity.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { Decision, DecisionSink } from "./decision.ts";
 
 export interface PaceOptions {

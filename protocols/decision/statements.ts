@@ -1,7 +1,12 @@
 /** The three statements of a decision and their certificates: shapes, signatures, verification, proofs of guilt. */
 import { z } from "zod";
-import { encodeCanonical, equalBytes, toHex } from "../../crypto/encoding.ts";
-import { type PeerId, type SigningKey, verifySignature, verifySignatures } from "../../crypto/identity.ts";
+import { encodeCanonical, equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
+import {
+	type PeerId,
+	type SigningKey,
+	verifySignature,
+	verifySignatures,
+} from "../../crypto/primitives/identity.ts";
 import type { Fault } from "../contract.ts";
 import { decodeMembers, encodeMembers } from "../memberSet.ts";
 import { bytesUpTo, hashBytes, peerId, signatureBytes } from "../wire.ts";

@@ -1,8 +1,8 @@
 /** Who leads: a ranking of the members that anyone can recompute from a beacon. */
 
-import { toHex } from "../../crypto/encoding.ts";
-import { hashFields } from "../../crypto/hash.ts";
-import type { PeerId } from "../../crypto/identity.ts";
+import { toHex } from "../../crypto/encoding/cbor.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 
 export interface RankingContext {
 	readonly federationId: string;

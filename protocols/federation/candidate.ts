@@ -1,5 +1,5 @@
 /** A node that asks to join: it repeats its request and verifies the chain that answers it. */
-import type { PeerId } from "../../crypto/identity.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { CharterChain } from "./charter/chain.ts";
 import { type ChangeRequest, requestIdOf } from "./charter/changeRequest.ts";
 import { memberOf } from "./charter/charter.ts";

@@ -1,6 +1,6 @@
 /** Misbehaviour that the membership machine can name. */
-import { encodeCanonical } from "../../crypto/encoding.ts";
-import type { PeerId } from "../../crypto/identity.ts";
+import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { Fault } from "../contract.ts";
 import type { ChainLink, ForkProof } from "./charter/chain.ts";
 

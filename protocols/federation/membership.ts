@@ -6,9 +6,9 @@
  * what others lack whenever two members are linked; so a quorum never has to be online at once, only to have met,
  * directly or through others.
  */
-import { equalBytes } from "../../crypto/encoding.ts";
+import { equalBytes } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import type { PeerId, SigningKey } from "../../crypto/identity.ts";
+import type { PeerId, SigningKey } from "../../crypto/primitives/identity.ts";
 import type { Effects, Machine, RandomBytes } from "../contract.ts";
 import { quorum } from "../decision/index.ts";
 import { EffectCollector } from "../effects.ts";

@@ -1,6 +1,6 @@
 /** Wire messages of the membership protocol: canonical CBOR, checked by schema on arrival. */
 import { z } from "zod";
-import { encodeCanonical } from "../../crypto/encoding.ts";
+import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { decisionMessageSchema } from "../decision/index.ts";
 import { bytesUpTo, decodeMessageOf, hashBytes } from "../wire.ts";
 import { chainLinkSchema } from "./charter/chain.ts";

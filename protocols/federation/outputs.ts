@@ -1,5 +1,5 @@
 /** What the membership machine tells its node, and what it asks of the organization's policy. */
-import type { PeerId } from "../../crypto/identity.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { PendingRequest } from "./approval/pendingRequests.ts";
 import type { CharterChain, ForkProof } from "./charter/chain.ts";
 import type { ChangeRequest } from "./charter/changeRequest.ts";

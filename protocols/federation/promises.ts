@@ -1,6 +1,6 @@
 /** What a member writes down before it speaks, so that a restart never contradicts it. */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../crypto/encoding.ts";
+import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { keptSchema, signedStatementSchema } from "../decision/index.ts";
 import { changeRequestSchema, verdictSchema } from "./charter/changeRequest.ts";

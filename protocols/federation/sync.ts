@@ -1,6 +1,6 @@
 /** What two members tell each other about what they have, and the answer to it. */
-import { encodeCanonical, fromHex, toHex } from "../../crypto/encoding.ts";
-import type { PeerId } from "../../crypto/identity.ts";
+import { encodeCanonical, fromHex, toHex } from "../../crypto/encoding/cbor.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { decodeMembers, encodeMembers } from "../memberSet.ts";
 import type { PendingRequests } from "./approval/pendingRequests.ts";
 import type { ChainLink, CharterChain } from "./charter/chain.ts";

@@ -1,5 +1,5 @@
 /** What a gossip job is given, what it asks of its surroundings and what it tells them. */
-import type { PeerId, SigningKey } from "../../crypto/identity.ts";
+import type { PeerId, SigningKey } from "../../crypto/primitives/identity.ts";
 import type { PersistedStep } from "../contract.ts";
 import type { EffectCollector } from "../effects.ts";
 import type { GossipMessage } from "./messages.ts";

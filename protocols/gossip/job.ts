@@ -1,7 +1,7 @@
 /** One participant of a job without a coordinator: trains, exchanges models with its neighbours, averages. */
-import { toHex } from "../../crypto/encoding.ts";
+import { toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import type { PeerId } from "../../crypto/identity.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { Machine, PersistedStep } from "../contract.ts";
 import { EffectCollector } from "../effects.ts";
 import type { Wait } from "../wait.ts";

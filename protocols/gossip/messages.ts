@@ -1,8 +1,8 @@
 /** Wire messages between neighbours, and what a released model is signed over. */
 import { z } from "zod";
-import { encodeCanonical } from "../../crypto/encoding.ts";
-import { hashFields, sha256 } from "../../crypto/hash.ts";
-import { type PeerId, type SigningKey, verifySignature } from "../../crypto/identity.ts";
+import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
+import { hashFields, sha256 } from "../../crypto/primitives/hash.ts";
+import { type PeerId, type SigningKey, verifySignature } from "../../crypto/primitives/identity.ts";
 import { decodeMessageOf, hashBytes, signatureBytes } from "../wire.ts";
 
 const MAX_MESSAGE_BYTES = 1024;

@@ -1,7 +1,7 @@
 /** What this node knows of its neighbours: who is linked, where each is, and the models that have come. */
-import { equalBytes } from "../../crypto/encoding.ts";
-import { sha256 } from "../../crypto/hash.ts";
-import type { PeerId } from "../../crypto/identity.ts";
+import { equalBytes } from "../../crypto/encoding/cbor.ts";
+import { sha256 } from "../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { Fault } from "../contract.ts";
 import type { ReceivedModel } from "./contract.ts";
 import { type GossipSession, type ModelMessage, verifyModel } from "./messages.ts";

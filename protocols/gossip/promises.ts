@@ -1,8 +1,8 @@
 /** What a node writes durably: where it stands, and each model before it is released. */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical, toHex } from "../../crypto/encoding.ts";
+import { decodeCanonical, encodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import { sha256 } from "../../crypto/hash.ts";
+import { sha256 } from "../../crypto/primitives/hash.ts";
 import type { PersistedStep } from "../contract.ts";
 import { hashBytes } from "../wire.ts";
 

@@ -1,6 +1,6 @@
 /** Members of a cohort say that something is true, which anybody can check once a quorum of them did. */
-import { toHex } from "../../crypto/encoding.ts";
-import type { SigningKey } from "../../crypto/identity.ts";
+import { toHex } from "../../crypto/encoding/cbor.ts";
+import type { SigningKey } from "../../crypto/primitives/identity.ts";
 import type { PeerId } from "../contract.ts";
 import {
 	type Certificate,

@@ -2,7 +2,7 @@
  * What a cohort's coordinator does above its session: collects the cohort's votes into certificates, passes them
  * to the combiner, and what the combiner answers to the members. It is trusted with nothing.
  */
-import { equalBytes, toHex } from "../../crypto/encoding.ts";
+import { equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../contract.ts";
 import type { Certificate, SignedStatement } from "../decision/index.ts";
 import { Attestations, attestedValue } from "./attestations.ts";

@@ -4,11 +4,11 @@
  * the total checks the whole addition by them. The checks prove the root only together: every cohort must check
  * the same additions, each at its own index.
  */
-import { encodeCanonical, equalBytes } from "../../crypto/encoding.ts";
+import { encodeCanonical, equalBytes } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import { hashFields } from "../../crypto/hash.ts";
-import { isPacked, packRing, unpackRing } from "../../crypto/ringPacking.ts";
-import { PROJECTIONS, projectRing } from "../../crypto/ringProjection.ts";
+import { isPacked, packRing, unpackRing } from "../../crypto/masking/ringPacking.ts";
+import { PROJECTIONS, projectRing } from "../../crypto/masking/ringProjection.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
 
 const DOMAIN = "althing/hierarchy/1";
 
@@ -43,7 +43,7 @@ interface OwnPart {
 	readonly packed: Uint8Array;
 }
 
-/** The hash of a sum. @param packed see crypto/ringPacking.ts */
+/** The hash of a sum. @param packed see crypto/masking/ringPacking.ts */
 export function sumHashOf(packed: Uint8Array): Uint8Array {
 	return hashFields(`${DOMAIN}/sum`, packed);
 }

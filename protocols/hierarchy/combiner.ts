@@ -2,8 +2,8 @@
  * What the combiner does: adds certified cohort sums along the tree, and has every included cohort check the root. A cohort that does not answer is left out of the next root it proposes. It is
  * trusted with nothing, and any other can take over: whatever it needs is sent to it again.
  */
-import { equalBytes } from "../../crypto/encoding.ts";
-import { isPacked } from "../../crypto/ringPacking.ts";
+import { equalBytes } from "../../crypto/encoding/cbor.ts";
+import { isPacked } from "../../crypto/masking/ringPacking.ts";
 import { OWN_COMPUTATIONS, type PublicComputations } from "../aggregation/index.ts";
 import type { PeerId } from "../contract.ts";
 import type { Certificate } from "../decision/index.ts";

@@ -2,7 +2,7 @@
  * Makes a conviction inside a cohort known to all members. Only its cohort can check the proof that a dealer spoiled
  * the sum, so its members attest to it; the combiner collects a quorum and shows it to everybody.
  */
-import { equalBytes } from "../../crypto/encoding.ts";
+import { equalBytes } from "../../crypto/encoding/cbor.ts";
 import { OWN_COMPUTATIONS } from "../aggregation/index.ts";
 import type { PeerId } from "../contract.ts";
 import type { Certificate } from "../decision/index.ts";

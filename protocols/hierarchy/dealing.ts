@@ -2,9 +2,9 @@
  * Tens of thousands of members, dealt by a beacon into cohorts that each run an aggregation session of their
  * own. Who is where is a public function of the beacon: nobody chooses its company.
  */
-import { encodeCanonical, toHex } from "../../crypto/encoding.ts";
+import { encodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import { hashFields } from "../../crypto/hash.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
 import {
 	type CohortParameters,
 	cohortParameters,

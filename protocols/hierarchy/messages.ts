@@ -1,7 +1,7 @@
 /** Wire messages between members of a hierarchy: canonical CBOR, every field bounded. */
 import { z } from "zod";
-import { type Encodable, encodeCanonical } from "../../crypto/encoding.ts";
-import { PROJECTIONS } from "../../crypto/ringProjection.ts";
+import { type Encodable, encodeCanonical } from "../../crypto/encoding/cbor.ts";
+import { PROJECTIONS } from "../../crypto/masking/ringProjection.ts";
 import { certificateSchema, MAX_ELECTORATE, signedStatementSchema } from "../decision/index.ts";
 import { bytesUpTo, decodeMessageOf, hashBytes, peerId } from "../wire.ts";
 import { FAN_IN } from "./combination.ts";

@@ -2,9 +2,9 @@
  * The way from a cohort's sum to the root that a round goes by, as one member sees it, and the decision on that root by
  * quorums of more than half of the cohorts. A conviction that a cohort attests to can be decided in place of a root.
  */
-import { equalBytes, toHex } from "../../crypto/encoding.ts";
-import { hashFields } from "../../crypto/hash.ts";
-import { packRing } from "../../crypto/ringPacking.ts";
+import { equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
+import { packRing } from "../../crypto/masking/ringPacking.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
 import {
 	type AggregationTask,
 	type PublicComputations,

@@ -1,8 +1,8 @@
 /**
  * What the members of a hierarchy attest to in one round: their cohort's sum, and that a root holds it truly.
  */
-import { equalBytes, toHex } from "../../crypto/encoding.ts";
-import { hashFields } from "../../crypto/hash.ts";
+import { equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
 import { decodeMembers, type PublicComputations } from "../aggregation/index.ts";
 import type { PeerId } from "../contract.ts";
 import { type Certificate, isCertified, quorumOfAll, type Slot } from "../decision/index.ts";

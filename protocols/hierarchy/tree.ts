@@ -3,9 +3,9 @@
  * and whoever combines, only collect and pass on (cohortDesk.ts, combiner.ts); its owner says who they are, and
  * decides which root the round goes by (treeSum.ts).
  */
-import { equalBytes, toHex } from "../../crypto/encoding.ts";
-import type { SigningKey } from "../../crypto/identity.ts";
-import { packedSize, unpackRing } from "../../crypto/ringPacking.ts";
+import { equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
+import { packedSize, unpackRing } from "../../crypto/masking/ringPacking.ts";
+import type { SigningKey } from "../../crypto/primitives/identity.ts";
 import { encodeMembers, OWN_COMPUTATIONS, type PublicComputations } from "../aggregation/index.ts";
 import type { Effects, PeerId } from "../contract.ts";
 import type { SignedStatement, Slot } from "../decision/index.ts";

@@ -1,5 +1,5 @@
 /** One round's sum over a tree of cohorts, as one member sees it: its cohort's own secure sum, and the way on to a root. */
-import { hashFields } from "../../crypto/hash.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
 import {
 	type AggregationTask,
 	type AggregationTaskResult,

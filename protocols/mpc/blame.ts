@@ -1,6 +1,6 @@
 /** Turns the error that stops a computation into an {@link End}, and decides whom it names. */
 import { AlthingError } from "../../crypto/error.ts";
-import type { PeerId } from "../../crypto/identity.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { End } from "./contract.ts";
 
 /** Errors whose places broke the protocol, whatever the corrupt parties did: rounds continue without them. */

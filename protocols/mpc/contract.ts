@@ -1,5 +1,5 @@
 /** What a computation on shares is given, what it asks of its surroundings and what it tells them. */
-import type { PeerId } from "../../crypto/identity.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { PersistedStep, RandomBytes } from "../contract.ts";
 import type { EffectCollector } from "../effects.ts";
 import type { MpcMessage } from "./messages.ts";

@@ -1,8 +1,8 @@
 /** One party of a computation on shares: brings all parties to one attempt at each stage, and its outputs to whom they are for. */
-import { equalBytes, toHex } from "../../crypto/encoding.ts";
+import { equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import { hashFields, sha256 } from "../../crypto/hash.ts";
-import type { PeerId } from "../../crypto/identity.ts";
+import { hashFields, sha256 } from "../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { Machine, PersistedStep } from "../contract.ts";
 import { EffectCollector } from "../effects.ts";
 import { blameFor } from "./blame.ts";

@@ -1,6 +1,6 @@
 /** Wire messages among the parties of a computation on shares. */
 import { z } from "zod";
-import { encodeCanonical } from "../../crypto/encoding.ts";
+import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { bytes, bytesUpTo, decodeMessageOf, hashBytes } from "../wire.ts";
 import type { End } from "./contract.ts";
 

@@ -1,8 +1,8 @@
 /** What a party writes durably: its shares before it says that it has them, and that all have. */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical, toHex } from "../../crypto/encoding.ts";
+import { decodeCanonical, encodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import { sha256 } from "../../crypto/hash.ts";
+import { sha256 } from "../../crypto/primitives/hash.ts";
 import type { PeerId, PersistedStep } from "../contract.ts";
 import { hashBytes } from "../wire.ts";
 

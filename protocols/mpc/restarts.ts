@@ -5,7 +5,7 @@
  * attempts is bounded. A party is charged only for a change of its own nonce, which no other party can bring about.
  * The limits are per party: a cheater cannot use up an allowance that the next honest crash would then exceed.
  */
-import type { PeerId } from "../../crypto/identity.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { Collector } from "./contract.ts";
 import { type Restart, restarts, type Standing, shares } from "./promises.ts";
 

@@ -1,6 +1,6 @@
 /** One attempt at a stage: all parties speak in turns, and nobody goes on before it has heard everybody. */
-import { equalBytes, toHex } from "../../crypto/encoding.ts";
-import type { PeerId } from "../../crypto/identity.ts";
+import { equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { Collector } from "./contract.ts";
 import { carrying, type MessageOf } from "./messages.ts";
 

@@ -1,5 +1,5 @@
 /** What a comparison of keys is given, what it asks of its surroundings and what it tells them. */
-import type { PeerId } from "../../crypto/identity.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { Effects, Machine, RandomBytes } from "../contract.ts";
 import type { EffectCollector } from "../effects.ts";
 import type { PsiMessage } from "./messages.ts";

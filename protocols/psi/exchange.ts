@@ -1,5 +1,5 @@
 /** The two lists of one exchange, by numbers of their chunks: what was asked for, what has come, what is missing. */
-import { POINT_BYTES } from "../../crypto/intersection/x25519Points.ts";
+import { POINT_BYTES } from "../../crypto/psi/x25519Points.ts";
 import type { Commitment, InterruptedExchange, ListLength } from "./contract.ts";
 import { CHUNK_KEYS, type MessageOf } from "./messages.ts";
 

@@ -1,7 +1,7 @@
 /** One organization's side of a set intersection: both blind their own keys and each other's, and compare what comes of it. */
 import { AlthingError } from "../../crypto/error.ts";
-import { TAG_BYTES } from "../../crypto/intersection/commonTags.ts";
-import { POINT_BYTES } from "../../crypto/intersection/x25519Points.ts";
+import { TAG_BYTES } from "../../crypto/psi/commonTags.ts";
+import { POINT_BYTES } from "../../crypto/psi/x25519Points.ts";
 import type { CommonResult, InterruptedExchange, PairCollector, PsiTask, PsiTaskResult } from "./contract.ts";
 import { chunksOf, Exchange, WINDOW } from "./exchange.ts";
 import type { MessageOf } from "./messages.ts";

@@ -1,11 +1,11 @@
 /** Wire messages between two organizations that compare their keys. */
 import { z } from "zod";
-import { encodeCanonical } from "../../crypto/encoding.ts";
+import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { bytes, bytesUpTo, decodeMessageOf, hashBytes } from "../wire.ts";
 
 /** Keys that go in one message: a worker has them blinded in a fraction of a second. */
 export const CHUNK_KEYS = 4096;
-/** A chunk of bins (crypto/intersection/transfer) is the largest. */
+/** A chunk of bins (crypto/psi/transfer) is the largest. */
 const MAX_CONTENT_BYTES = 983_040;
 /** A path in the tree of a million chunks, or a proof of one secret. */
 const MAX_PROOF_BYTES = 20 * 32;

@@ -2,10 +2,10 @@
  * What two organizations that compare keys do alike, whatever they compare them by: agree on what is compared, name an
  * exchange by a nonce of each, ask again for what is missing, count answers, wait, and end.
  */
-import { equalBytes, toHex } from "../../crypto/encoding.ts";
+import { equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import { hashFields } from "../../crypto/hash.ts";
-import type { PeerId } from "../../crypto/identity.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { MAX_EXCHANGES } from "../../src/psi/restarts.ts";
 import type { Machine } from "../contract.ts";
 import { EffectCollector } from "../effects.ts";

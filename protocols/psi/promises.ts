@@ -1,6 +1,6 @@
 /** What an organization writes durably: that it answered, before it does; what it learned; that all is over. */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../crypto/encoding.ts";
+import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { hashBytes } from "../wire.ts";
 

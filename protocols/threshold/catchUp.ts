@@ -1,6 +1,6 @@
 /** Epochs that were decided without this member: it verifies each from its dealings before it adopts it. */
-import { equalBytes, toHex } from "../../crypto/encoding.ts";
-import type { PeerId } from "../../crypto/identity.ts";
+import { equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { CharterChain } from "../federation/index.ts";
 import { type KeyTaskResult, mismatchOf } from "./combination.ts";
 import { type Dealing, dealingHash, isDealingSigned } from "./dealing.ts";

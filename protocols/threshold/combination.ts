@@ -1,5 +1,5 @@
 /** Recomputing an epoch's commitments from its dealers' own dealings: work that every member does for every epoch. */
-import { equalBytes } from "../../crypto/encoding.ts";
+import { equalBytes } from "../../crypto/encoding/cbor.ts";
 import { combineCommitments } from "../../crypto/threshold/dealing.ts";
 import { type Commitments, type Keyset, PURPOSES } from "../../crypto/threshold/keyset.ts";
 import { type Dealing, flawOf } from "./dealing.ts";

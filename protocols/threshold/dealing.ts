@@ -3,9 +3,9 @@
  * ones prove by themselves who sent them.
  */
 import { z } from "zod";
-import { encodeCanonical, equalBytes } from "../../crypto/encoding.ts";
-import { sha256 } from "../../crypto/hash.ts";
-import { type PeerId, type SigningKey, verifySignature } from "../../crypto/identity.ts";
+import { encodeCanonical, equalBytes } from "../../crypto/encoding/cbor.ts";
+import { sha256 } from "../../crypto/primitives/hash.ts";
+import { type PeerId, type SigningKey, verifySignature } from "../../crypto/primitives/identity.ts";
 import { areCommitments, areValuesOf, type Dealt } from "../../crypto/threshold/dealing.ts";
 import { type Keyset, PURPOSES, publicShare, type SecretValues } from "../../crypto/threshold/keyset.ts";
 import {

@@ -1,6 +1,6 @@
 /** The dealings for one epoch: this member's own, those of the others, and who has which. */
-import { equalBytes, toHex } from "../../crypto/encoding.ts";
-import type { PeerId, SigningKey } from "../../crypto/identity.ts";
+import { equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
+import type { PeerId, SigningKey } from "../../crypto/primitives/identity.ts";
 import { deal } from "../../crypto/threshold/dealing.ts";
 import { copyOf, type Keyset, PURPOSES, type SecretValues } from "../../crypto/threshold/keyset.ts";
 import {

@@ -1,9 +1,9 @@
 /** An epoch of the key as its holders decided on it: what the key is, and of whose dealings it was made. */
 import { z } from "zod";
-import { encodeCanonical, equalBytes } from "../../crypto/encoding.ts";
-import { sha256 } from "../../crypto/hash.ts";
-import type { PeerId } from "../../crypto/identity.ts";
-import { ELEMENT_BYTES, type Scalar } from "../../crypto/ristretto255.ts";
+import { encodeCanonical, equalBytes } from "../../crypto/encoding/cbor.ts";
+import { sha256 } from "../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
+import { ELEMENT_BYTES, type Scalar } from "../../crypto/primitives/ristretto255.ts";
 import { areCommitments, areValuesOf, combineValues } from "../../crypto/threshold/dealing.ts";
 import {
 	type Commitments,

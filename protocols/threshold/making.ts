@@ -2,8 +2,8 @@
  * Making one epoch of the key: dealings, and the decision on whose make the key. A member votes only for commitments
  * that it has recomputed itself, and with its values of all those dealings on its disk.
  */
-import { equalBytes, toHex } from "../../crypto/encoding.ts";
-import type { PeerId } from "../../crypto/identity.ts";
+import { equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { SecretValues } from "../../crypto/threshold/keyset.ts";
 import { Decision, type DecisionMessage, type DecisionSink, Pace, restoredState } from "../decision/index.ts";
 import { type Charter, corruptionOf, electorateOf } from "../federation/index.ts";

@@ -1,6 +1,6 @@
 /** Wire messages of the key's protocol: canonical CBOR, checked by schema on arrival. */
 import { z } from "zod";
-import { encodeCanonical } from "../../crypto/encoding.ts";
+import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { decisionMessageSchema } from "../decision/index.ts";
 import { bytes, bytesUpTo, decodeMessageOf, hashBytes, peerId } from "../wire.ts";
 import { dealingSchema, dealtValuesSchema, secretValuesSchema } from "./dealing.ts";

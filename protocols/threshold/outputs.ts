@@ -1,5 +1,5 @@
 /** What the key's machine reports to its node. */
-import type { PeerId } from "../../crypto/identity.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { KeyShare, Keyset } from "../../crypto/threshold/keyset.ts";
 import type { EffectCollector } from "../effects.ts";
 import type { KeyTask } from "./combination.ts";

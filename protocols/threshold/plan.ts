@@ -1,8 +1,8 @@
 /** What the charter wants of its key: who holds it, how many can use it, and what is to be made next. */
 import { z } from "zod";
-import { encodeCanonical, equalBytes, toHex } from "../../crypto/encoding.ts";
-import { hashFields, sha256 } from "../../crypto/hash.ts";
-import type { PeerId } from "../../crypto/identity.ts";
+import { encodeCanonical, equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
+import { hashFields, sha256 } from "../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { quorum } from "../decision/index.ts";
 import { type Charter, corruptionOf, electorateOf } from "../federation/index.ts";
 import { hashBytes } from "../wire.ts";

@@ -3,7 +3,7 @@
  * apart, each time as a whole, so that old ones can be erased.
  */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../crypto/encoding.ts";
+import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { keptSchema } from "../decision/index.ts";
 import { bytes, hashBytes, peerId } from "../wire.ts";

@@ -1,7 +1,7 @@
 /** Proofs that a member broke the key's protocol: its own signed words, which anybody can check. */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical, equalBytes } from "../../crypto/encoding.ts";
-import type { PeerId } from "../../crypto/identity.ts";
+import { decodeCanonical, encodeCanonical, equalBytes } from "../../crypto/encoding/cbor.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { Keyset } from "../../crypto/threshold/keyset.ts";
 import type { Fault } from "../contract.ts";
 import {

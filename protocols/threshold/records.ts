@@ -2,8 +2,8 @@
  * What a member has written down about the key: epochs, votes, own dealings, proofs of guilt, and its secrets. Whatever
  * changes here goes to the disk with the same step.
  */
-import { equalBytes, fromHex, toHex } from "../../crypto/encoding.ts";
-import type { PeerId } from "../../crypto/identity.ts";
+import { equalBytes, fromHex, toHex } from "../../crypto/encoding/cbor.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { copyOf, type SecretValues } from "../../crypto/threshold/keyset.ts";
 import type { Fault, RandomBytes } from "../contract.ts";
 import type { Dealing } from "./dealing.ts";

@@ -2,7 +2,7 @@
  * This member's request to renew all shares. It stands until an epoch contains a dealing that this member made after
  * the request. No other epoch is known to be fresh: it may have been dealt, or even decided, before.
  */
-import { toHex } from "../../crypto/encoding.ts";
+import { toHex } from "../../crypto/encoding/cbor.ts";
 import type { Out } from "./outputs.ts";
 import { encodeKeyPromise, type KeyPromise } from "./promises.ts";
 

@@ -1,6 +1,6 @@
 /** Getting a lost share back: what its holder's helpers do. */
-import { equalBytes, toHex } from "../../crypto/encoding.ts";
-import type { PeerId } from "../../crypto/identity.ts";
+import { equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { Commitments, Keyset, SecretValues } from "../../crypto/threshold/keyset.ts";
 import {
 	addPieces,

@@ -3,8 +3,8 @@
  * a person's approval, with one exception: a holder that missed a routine epoch gets the share that it would have been
  * dealt. The exception ends once the holder reports that it has the share, and never applies after a requested renewal.
  */
-import { equalBytes } from "../../crypto/encoding.ts";
-import type { PeerId } from "../../crypto/identity.ts";
+import { equalBytes } from "../../crypto/encoding/cbor.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { KnownEpoch } from "./epoch.ts";
 import type { Out } from "./outputs.ts";
 import { encodeKeyPromise, type KeyPromise } from "./promises.ts";

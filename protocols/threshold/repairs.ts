@@ -1,7 +1,7 @@
 /** A member's part in all repairs of the latest epoch: of its own share, and of the shares that it may help with. */
-import { equalBytes } from "../../crypto/encoding.ts";
+import { equalBytes } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import type { PeerId } from "../../crypto/identity.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { SecretValues } from "../../crypto/threshold/keyset.ts";
 import type { RandomBytes } from "../contract.ts";
 import type { KnownEpoch } from "./epoch.ts";

@@ -1,5 +1,5 @@
 /** Whose dealings a key is made of: those that enough holders have. */
-import type { PeerId } from "../../crypto/identity.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 
 /**
  * Chooses dealers of whom enough holders have all dealings.

@@ -1,7 +1,7 @@
 /** Getting a lost share back: what its holder does. */
-import { encodeCanonical, equalBytes, toHex } from "../../crypto/encoding.ts";
-import { sha256 } from "../../crypto/hash.ts";
-import type { PeerId } from "../../crypto/identity.ts";
+import { encodeCanonical, equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
+import { sha256 } from "../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { areValuesOf } from "../../crypto/threshold/dealing.ts";
 import type { Commitments, SecretValues } from "../../crypto/threshold/keyset.ts";
 import { addPieces, isSplitOf, isSumOf } from "../../crypto/threshold/repair.ts";

@@ -1,6 +1,6 @@
 /** Which epochs may follow which. A certificate shows that a quorum signed an epoch, not that the epoch is valid. */
-import { equalBytes } from "../../crypto/encoding.ts";
-import type { PeerId } from "../../crypto/identity.ts";
+import { equalBytes } from "../../crypto/encoding/cbor.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { type Keyset, PURPOSES } from "../../crypto/threshold/keyset.ts";
 import type { Charter, CharterChain } from "../federation/index.ts";
 import { areSorted, type EpochRecord, isLater, type KnownEpoch, unpackCommitments } from "./epoch.ts";

@@ -3,9 +3,9 @@
  * passed on when they or the threshold change, renewed in time, and repaired where a holder lost its share. README.md
  * has the threat model and the message diagram.
  */
-import { equalBytes, toHex } from "../../crypto/encoding.ts";
+import { equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import type { PeerId, SigningKey } from "../../crypto/identity.ts";
+import type { PeerId, SigningKey } from "../../crypto/primitives/identity.ts";
 import type { SecretValues } from "../../crypto/threshold/keyset.ts";
 import type { Effects, Machine, RandomBytes } from "../contract.ts";
 import { EffectCollector } from "../effects.ts";

@@ -1,6 +1,6 @@
 /** Proof that a round's result is the job's: the decision on the next round, which starts from it. */
 import { z } from "zod";
-import { equalBytes } from "../../crypto/encoding.ts";
+import { equalBytes } from "../../crypto/encoding/cbor.ts";
 import { type SumValue, sumValueSchema, valueHash } from "../aggregation/index.ts";
 import {
 	type Certificate,

@@ -1,5 +1,5 @@
 /** Reads a job's records for what was certified in each round, and what of this site was opened. */
-import { toHex } from "../../crypto/encoding.ts";
+import { toHex } from "../../crypto/encoding/cbor.ts";
 import type { SumRecord } from "../aggregation/index.ts";
 import { decisionIn } from "./checkpoint.ts";
 import type { TrainingPromise } from "./promises.ts";

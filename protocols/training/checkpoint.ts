@@ -1,8 +1,8 @@
 /** Where a job stands after a round, and what a participant finds in its journal after a restart. */
-import type { ByteParts } from "../../crypto/byteParts.ts";
-import { equalBytes, toHex } from "../../crypto/encoding.ts";
-import { hashFields } from "../../crypto/hash.ts";
-import type { PeerId } from "../../crypto/identity.ts";
+import type { ByteParts } from "../../crypto/encoding/byteParts.ts";
+import { equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import {
 	emptyHistory,
 	historyAfter,

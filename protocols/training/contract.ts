@@ -1,7 +1,7 @@
 /** What a training job is given, what it asks of its surroundings and what it tells them. */
-import type { ByteParts } from "../../crypto/byteParts.ts";
-import type { PeerId, SigningKey } from "../../crypto/identity.ts";
-import type { ModulusBits } from "../../crypto/ringPacking.ts";
+import type { ByteParts } from "../../crypto/encoding/byteParts.ts";
+import type { ModulusBits } from "../../crypto/masking/ringPacking.ts";
+import type { PeerId, SigningKey } from "../../crypto/primitives/identity.ts";
 import type { ApplyTask } from "../../src/jobs/sumRounds.ts";
 import type { SelectionRule } from "../../src/selection/select.ts";
 import type { AggregationTask, AggregationTaskResult, LeaderTiming } from "../aggregation/index.ts";

@@ -1,9 +1,9 @@
 /** One participant's view of one training job: the state machine that runs its rounds. */
-import type { ByteParts } from "../../crypto/byteParts.ts";
-import { equalBytes, toHex } from "../../crypto/encoding.ts";
+import type { ByteParts } from "../../crypto/encoding/byteParts.ts";
+import { equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import { hashOf } from "../../crypto/hash.ts";
-import type { PeerId } from "../../crypto/identity.ts";
+import { hashOf } from "../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import {
 	DEFAULT_TIMING,
 	lacksKeyHolders,

@@ -2,7 +2,7 @@
  * The common state that a job stands at: as bytes, or, where they are many, by the name under which the disk has them.
  * A node that keeps several large models in memory for each job has no room left for the sums.
  */
-import { sha256 } from "../../crypto/hash.ts";
+import { sha256 } from "../../crypto/primitives/hash.ts";
 import type { ScreeningRules } from "../aggregation/screening/outcome.ts";
 import type { TrainingJobOptions } from "./contract.ts";
 

@@ -1,6 +1,6 @@
 /** Wire messages of a training job, between its participants. */
 import { z } from "zod";
-import { encodeCanonical } from "../../crypto/encoding.ts";
+import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { sumMessages } from "../aggregation/index.ts";
 import { decodeMessageOf, hashBytes } from "../wire.ts";
 import { certifiedResultSchema } from "./certified.ts";

@@ -1,7 +1,7 @@
 /** What a participant writes durably before it says anything that follows from it. */
 import { z } from "zod";
-import type { ByteParts } from "../../crypto/byteParts.ts";
-import { decodeCanonical, encodeCanonical } from "../../crypto/encoding.ts";
+import type { ByteParts } from "../../crypto/encoding/byteParts.ts";
+import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { sumRecordSchema } from "../aggregation/index.ts";
 import type { PersistedStep } from "../contract.ts";

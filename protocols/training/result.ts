@@ -1,7 +1,7 @@
 /** What becomes of a round: computed alike by everybody from its decided sum, and certified by the next decision. */
 import { z } from "zod";
-import { encodeCanonical } from "../../crypto/encoding.ts";
-import { hashFields } from "../../crypto/hash.ts";
+import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
 import { participantRecordSchema } from "../../src/selection/history.ts";
 import { hashBytes, peerId } from "../wire.ts";
 

@@ -1,5 +1,5 @@
 /** What the sum of one round runs under: the same at everybody that starts from the same result. */
-import type { PeerId } from "../../crypto/identity.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { MOST_SCREENINGS } from "../../src/robustness/toldNumbers.ts";
 import { historyWithJoined, type ParticipantRecord } from "../../src/selection/history.ts";
 import { selectParticipants } from "../../src/selection/select.ts";

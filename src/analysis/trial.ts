@@ -2,7 +2,7 @@
  * One trial: a job trained in simulation by the nodes' own code, and what its model says of records it never saw.
  * Nothing is charged, so the records have to be public or synthetic.
  */
-import { hashFields } from "../../crypto/hash.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
 import { type Dataset, gather } from "../data/dataset.ts";
 import { prepare } from "../data/description.ts";
 import type { Participation } from "../jobs/participation.ts";

@@ -3,7 +3,7 @@
  * up heads through the very path that real records take, and tries to tell which they were.
  */
 import { AlthingError } from "../../crypto/error.ts";
-import { randomBytes } from "../../crypto/random.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import type { Dataset } from "../data/dataset.ts";
 import { takeRows } from "../learning/batch.ts";
 import { type Clipping, contributionBound } from "../learning/clipping.ts";

@@ -5,7 +5,7 @@
  */
 
 import { AlthingError } from "../../crypto/error.ts";
-import { randomBytes } from "../../crypto/random.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import { knownShares, type Participation } from "../jobs/participation.ts";
 import type { Clipping } from "../learning/clipping.ts";
 import type { Trainer } from "../learning/trainer.ts";

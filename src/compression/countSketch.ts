@@ -13,8 +13,8 @@
  * it is sketched; a whole table can be clipped, which is what private jobs do.
  */
 import { AlthingError } from "../../crypto/error.ts";
-import { hashFields } from "../../crypto/hash.ts";
-import { forEachChunk } from "../../crypto/maskStream.ts";
+import { forEachChunk } from "../../crypto/masking/maskStream.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
 
 export interface SketchShape {
 	/** r, odd, so that a median is one of the estimates. */

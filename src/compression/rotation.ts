@@ -13,8 +13,8 @@
  * fixed order.
  */
 
-import { hashFields } from "../../crypto/hash.ts";
-import { forEachChunk } from "../../crypto/maskStream.ts";
+import { forEachChunk } from "../../crypto/masking/maskStream.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
 
 const LARGEST_BLOCK = 2 ** 14;
 

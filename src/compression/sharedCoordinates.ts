@@ -4,8 +4,8 @@
  * mask; a choice of each site's own would neither add up under masks nor keep its data secret).
  */
 import { AlthingError } from "../../crypto/error.ts";
-import { hashFields } from "../../crypto/hash.ts";
-import { forEachChunk } from "../../crypto/maskStream.ts";
+import { forEachChunk } from "../../crypto/masking/maskStream.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
 
 /** Of a word, so that the products below are exact for fewer than 2^27 coordinates. */
 const WORD_SHIFT = 6;

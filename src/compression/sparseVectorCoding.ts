@@ -3,7 +3,7 @@
  * common state, and quantized vectors that travel in the clear. Zeros cost a fraction of a bit each.
  */
 
-import { equalBytes } from "../../crypto/encoding.ts";
+import { equalBytes } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { BinaryRangeDecoder, BinaryRangeEncoder, freshContexts } from "./binaryRangeCoder.ts";
 

@@ -7,7 +7,7 @@
  * The train/test split draws a lot for each record, which spreads identical records over the cycle (split.ts). Records
  * without one, of a legacy split or a simulation, are placed by a hash of their model inputs.
  */
-import { hashFields } from "../../crypto/hash.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
 import type { Dataset } from "./dataset.ts";
 import { KeyedRecordHash } from "./recordHash.ts";
 

@@ -1,7 +1,7 @@
 /** The hashes by which a row gets its part of the train/test split and its round in a participation cycle. */
 import { AlthingError } from "../../crypto/error.ts";
-import { hashFields } from "../../crypto/hash.ts";
-import { SipHash } from "../../crypto/sipHash.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
+import { SipHash } from "../../crypto/primitives/sipHash.ts";
 import type { ColumnChunk } from "./columns.ts";
 
 /** Content hashes are compared between datasets, so their key is public. Whatever must stay secret hashes them again. */

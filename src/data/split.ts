@@ -8,8 +8,8 @@
  * not ensure that, since `01` and `1` may be two categories: rows share a counter only if their codes are equal too.
  */
 import { AlthingError } from "../../crypto/error.ts";
-import { hashFields } from "../../crypto/hash.ts";
-import { SipHash } from "../../crypto/sipHash.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
+import { SipHash } from "../../crypto/primitives/sipHash.ts";
 import { type ColumnChunk, RecordShaper, type RecordSource } from "./columns.ts";
 import type { DataDescription } from "./description.ts";
 import { MAX_DISTINCT, OccurrenceCounter } from "./occurrenceCounter.ts";

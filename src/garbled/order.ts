@@ -1,6 +1,6 @@
 /** Order among numbers that have a lane each. */
-import type { Bit, Bits, Row } from "../../crypto/circuits/circuit.ts";
-import { isLess, select } from "../../crypto/circuits/integers.ts";
+import type { Bit, Bits, Row } from "../../crypto/mpc/circuits/circuit.ts";
+import { isLess, select } from "../../crypto/mpc/circuits/integers.ts";
 import type { ProgramCircuit } from "./programCircuit.ts";
 
 /** Lanes for so many numbers that are to be ordered: a power of two. */

@@ -1,8 +1,9 @@
 /** What follows from a job that is computed as a garbled circuit, and from its participants. */
-import { booleanCircuitHash } from "../../crypto/circuits/circuit.ts";
-import { LABEL_BYTES } from "../../crypto/circuits/labelHash.ts";
-import { scheduleOf } from "../../crypto/circuits/schedule.ts";
+
 import { AlthingError } from "../../crypto/error.ts";
+import { booleanCircuitHash } from "../../crypto/mpc/circuits/circuit.ts";
+import { LABEL_BYTES } from "../../crypto/mpc/circuits/labelHash.ts";
+import { scheduleOf } from "../../crypto/mpc/circuits/schedule.ts";
 import type { Participation } from "../jobs/participation.ts";
 import type { MpcPlan } from "../mpc/plan.ts";
 import type { ResolvedMpcJob } from "../mpc/specification.ts";

@@ -8,8 +8,8 @@ import {
 	type BooleanCircuit,
 	BooleanCircuitBuilder,
 	type Row,
-} from "../../crypto/circuits/circuit.ts";
-import { SUMS } from "../../crypto/circuits/garbling.ts";
+} from "../../crypto/mpc/circuits/circuit.ts";
+import { SUMS } from "../../crypto/mpc/circuits/garbling.ts";
 
 /** Places of those who garble among three; the one behind them evaluates. */
 export const GARBLERS = [0, 1] as const;

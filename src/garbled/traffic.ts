@@ -1,8 +1,8 @@
 /** How much the parties of a garbled computation say to each other, from the circuit alone. */
-import { pieceLengths, SUMS } from "../../crypto/circuits/garbling.ts";
-import { LABEL_BYTES } from "../../crypto/circuits/labelHash.ts";
-import { COLUMNS, choicesBytes } from "../../crypto/circuits/transfer/correlatedTransfer.ts";
-import { ELEMENT_BYTES } from "../../crypto/ristretto255.ts";
+import { pieceLengths, SUMS } from "../../crypto/mpc/circuits/garbling.ts";
+import { LABEL_BYTES } from "../../crypto/mpc/circuits/labelHash.ts";
+import { COLUMNS, choicesBytes } from "../../crypto/mpc/circuits/transfer/correlatedTransfer.ts";
+import { ELEMENT_BYTES } from "../../crypto/primitives/ristretto255.ts";
 import { packedBytes } from "./execution/bits.ts";
 import { DIGEST_BYTES, heldNumbers, lanesIn } from "./execution/messages.ts";
 import { EVALUATOR, GARBLERS, type WrittenCircuit } from "./programCircuit.ts";

@@ -1,6 +1,6 @@
 /** Jobs on records that every organization has in one shape: described in the job, the same for all. */
 import { z } from "zod";
-import { encodeCanonical, equalBytes } from "../../crypto/encoding.ts";
+import { encodeCanonical, equalBytes } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { catalog } from "../data/catalog.ts";
 import { type DataDescription, dataDescriptionSchema } from "../data/description.ts";

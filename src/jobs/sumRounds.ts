@@ -3,7 +3,7 @@
  * participant works out the next common state from it, bit for bit alike.
  */
 import { AlthingError } from "../../crypto/error.ts";
-import type { ModulusBits } from "../../crypto/ringPacking.ts";
+import type { ModulusBits } from "../../crypto/masking/ringPacking.ts";
 import type { ChargeView } from "../privacy/budget/charges.ts";
 import type { CorrelationHistory } from "../privacy/correlatedNoise/encoder.ts";
 import { KEPT_INPUT_BYTES } from "../robustness/keptInputs.ts";

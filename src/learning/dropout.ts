@@ -1,5 +1,5 @@
-import { forEachChunk } from "../../crypto/maskStream.ts";
-import { randomBytes } from "../../crypto/random.ts";
+import { forEachChunk } from "../../crypto/masking/maskStream.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import type { Layer } from "./layers.ts";
 import type { Model } from "./model.ts";
 import { dropoutSizes } from "./shapes.ts";

@@ -7,7 +7,7 @@
  * supplies sampling and noise, because it is the caller who accounts for them.
  */
 import { AlthingError } from "../../crypto/error.ts";
-import { randomBytes } from "../../crypto/random.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import { type Batch, takeRows } from "./batch.ts";
 import type { Clipping } from "./clipping.ts";
 import { allFinite } from "./finite.ts";

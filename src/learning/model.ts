@@ -7,10 +7,10 @@
  * same hash, the same layout and, bit for bit, the same initial parameters.
  */
 import { z } from "zod";
-import { encodeCanonical } from "../../crypto/encoding.ts";
+import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import { hashFields } from "../../crypto/hash.ts";
-import { addMask } from "../../crypto/maskStream.ts";
+import { addMask } from "../../crypto/masking/maskStream.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
 import { exampleValues, unrolledSteps } from "./gradientCost.ts";
 import { type ParameterRole, parameterTensors } from "./layerParameters.ts";
 import { type ActivationFunction, type Layer, layerSchema, MODEL_LIMITS } from "./layers.ts";

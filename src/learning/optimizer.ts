@@ -6,7 +6,7 @@
  * on released (already private) values, so nothing here touches data.
  */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../crypto/encoding.ts";
+import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { allFinite } from "./finite.ts";
 import { float32AsBytes, float32InBytes } from "./littleEndian.ts";

@@ -3,7 +3,7 @@
  * personal model near the shared one, and moves the shared one towards it.
  */
 import { AlthingError } from "../../crypto/error.ts";
-import { randomBytes } from "../../crypto/random.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import { type Batch, takeRows } from "./batch.ts";
 import { Descent } from "./localDescent.ts";
 import {

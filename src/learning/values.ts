@@ -1,5 +1,5 @@
 /** Long vectors that are computed block by block when read: whole, in double precision, nothing else in memory would be as large. */
-import { releaseBuffer } from "../../crypto/releaseMemory.ts";
+import { releaseBuffer } from "../../crypto/encoding/releaseMemory.ts";
 
 export type Vector = Float32Array | Float64Array;
 

@@ -5,9 +5,9 @@
  * A register holds a vector. It is *shared* when each party has a share of each element, and *public* when everybody
  * knows the elements. Whatever has a shared operand is shared.
  */
-import { encodeCanonical } from "../../crypto/encoding.ts";
-import type { FieldName } from "../../crypto/fields/field.ts";
-import { hashFields } from "../../crypto/hash.ts";
+import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
+import type { FieldName } from "../../crypto/mpc/fields/field.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
 
 export type { FieldName };
 

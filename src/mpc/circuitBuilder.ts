@@ -11,7 +11,7 @@
  * ```
  */
 import { AlthingError } from "../../crypto/error.ts";
-import { STATISTICAL_BITS } from "../../crypto/fields/pseudorandomSharing.ts";
+import { STATISTICAL_BITS } from "../../crypto/mpc/fields/pseudorandomSharing.ts";
 import {
 	type Circuit,
 	checksInputs,

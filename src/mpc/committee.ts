@@ -2,9 +2,9 @@
  * The committee that computes when there are too many participants for comparisons and fractions. All participants
  * share their inputs to it. It is large enough for an honest majority whoever is drawn, so a biased draw gains nothing.
  */
-import { toHex } from "../../crypto/encoding.ts";
+import { toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import { hashFields } from "../../crypto/hash.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
 
 /** The smallest committee. Sizes are odd, since an even number withstands no more corrupt parties. */
 const MIN_SIZE = 7;

@@ -2,8 +2,8 @@
  * What a program takes on shares, and as a garbled circuit. Small ones are rehearsed as they are; of larger ones the
  * operations are counted, and a small one tells how long each takes.
  */
-import type { Row } from "../../crypto/circuits/circuit.ts";
-import { isLess } from "../../crypto/circuits/integers.ts";
+import type { Row } from "../../crypto/mpc/circuits/circuit.ts";
+import { isLess } from "../../crypto/mpc/circuits/integers.ts";
 import { GarbledHost } from "../garbled/execution/host.ts";
 import { writtenCircuit } from "../garbled/plan.ts";
 import { type PartyCount, ProgramCircuit, type WrittenCircuit } from "../garbled/programCircuit.ts";

@@ -7,7 +7,7 @@
  * honest of them add is sure to be there.
  */
 import { AlthingError } from "../../crypto/error.ts";
-import { thresholdAmong } from "../../crypto/fields/setKeys.ts";
+import { thresholdAmong } from "../../crypto/mpc/fields/setKeys.ts";
 import { withNames } from "../data/features/featureColumns.ts";
 import { GarbledHost } from "../garbled/execution/host.ts";
 import { garbledProgramOf, planGarbled, writtenCircuit } from "../garbled/plan.ts";

@@ -1,5 +1,5 @@
 /** All parties of a program on this thread, with zeros for records: how long the real ones take follows from it. */
-import { randomBytes } from "../../crypto/random.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import { cpuSecondsOf, type Effort } from "../jobs/effort.ts";
 import type { ComputingHost, Turn } from "./execution/host.ts";
 

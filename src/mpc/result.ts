@@ -1,6 +1,6 @@
 /** What a party learns from a computation. */
 import { z } from "zod";
-import { decodeCanonical } from "../../crypto/encoding.ts";
+import { decodeCanonical } from "../../crypto/encoding/cbor.ts";
 
 const resultSchema = z.record(z.string(), z.array(z.string()));
 

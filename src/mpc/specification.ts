@@ -1,9 +1,9 @@
 /** A job that organizations compute together, on shares or as a garbled circuit, as its file states it. */
 import { z } from "zod";
-import { encodeCanonical } from "../../crypto/encoding.ts";
+import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import { hashFields } from "../../crypto/hash.ts";
-import { isPeerId } from "../../crypto/identity.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
+import { isPeerId } from "../../crypto/primitives/identity.ts";
 import type { DataDescription } from "../data/description.ts";
 import { ALL_GARBLED_PROGRAMS } from "../garbled/allPrograms.ts";
 import { jobDescription, jobName, phaseTimeoutMs } from "../jobs/commonKeys.ts";

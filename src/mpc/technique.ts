@@ -1,7 +1,7 @@
 /** Jobs that organizations compute together, on shares or as garbled circuits: disclosure.ts lists what they reveal. */
 import { z } from "zod";
-import { encodeCanonical } from "../../crypto/encoding.ts";
-import { hashFields } from "../../crypto/hash.ts";
+import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
 import { described, otherDescription } from "../jobs/describedRecords.ts";
 import { hashedParticipation, type Participation } from "../jobs/participation.ts";
 import {

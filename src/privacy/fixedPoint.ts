@@ -8,7 +8,7 @@ import {
 	LARGEST_MODULUS_BITS,
 	LEAST_MODULUS_BITS,
 	type ModulusBits,
-} from "../../crypto/ringPacking.ts";
+} from "../../crypto/masking/ringPacking.ts";
 import { roundedReach } from "../compression/stochasticRounding.ts";
 import type { Values } from "../learning/values.ts";
 

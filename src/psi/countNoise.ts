@@ -3,8 +3,8 @@
  * no record has. Who is told the number has all of them among its own; the other one has some, and nobody else knows how
  * many: they are counted as common.
  */
-import { hashFields } from "../../crypto/hash.ts";
-import { randomBytes } from "../../crypto/random.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import { calibrate } from "../privacy/accounting/calibration.ts";
 import type { PrivacyEvent } from "../privacy/accounting/events.ts";
 import { sampleExactGaussian } from "../privacy/samplers/exactGaussian.ts";

@@ -2,10 +2,11 @@
  * What a set intersection takes by each protocol, between organizations with as many keys each. To read keys and to write
  * the list takes the same by all of them, and is left out.
  */
-import { TAG_BYTES } from "../../crypto/intersection/commonTags.ts";
-import { HASH_BYTES } from "../../crypto/intersection/keyHash.ts";
-import { merkleRoot } from "../../crypto/merkle.ts";
-import { randomBytes } from "../../crypto/random.ts";
+
+import { merkleRoot } from "../../crypto/primitives/merkle.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
+import { TAG_BYTES } from "../../crypto/psi/commonTags.ts";
+import { HASH_BYTES } from "../../crypto/psi/keyHash.ts";
 import { cpuSecondsOf, type Effort, measured, type Sample } from "../jobs/effort.ts";
 import type { SiteJob } from "../jobs/technique.ts";
 import { psiSiteTasks } from "./siteTasks.ts";

@@ -1,12 +1,12 @@
 /** The records of one organization by keys that are compared: what stands for each, and which are common. */
 import { AlthingError } from "../../crypto/error.ts";
-import { hashFields } from "../../crypto/hash.ts";
-import { countIn, tagsFor } from "../../crypto/intersection/commonList.ts";
-import { commonTags, TAG_BYTES } from "../../crypto/intersection/commonTags.ts";
-import { namesOf } from "../../crypto/intersection/keyedValues.ts";
-import { HASH_BYTES, hashKey } from "../../crypto/intersection/keyHash.ts";
-import { tableBytes } from "../../crypto/intersection/keyValueStore.ts";
-import { randomBytes } from "../../crypto/random.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
+import { countIn, tagsFor } from "../../crypto/psi/commonList.ts";
+import { commonTags, TAG_BYTES } from "../../crypto/psi/commonTags.ts";
+import { namesOf } from "../../crypto/psi/keyedValues.ts";
+import { HASH_BYTES, hashKey } from "../../crypto/psi/keyHash.ts";
+import { tableBytes } from "../../crypto/psi/keyValueStore.ts";
 import { normalizedKey, type SingleKeyForms } from "./keyForms.ts";
 import { PlaceBits } from "./lists/placeBits.ts";
 import { AS_WRITTEN } from "./normalization/fields.ts";

@@ -1,5 +1,5 @@
 /** How many organizations can compare their keys, and how many of them can be enough. */
-import { isBearable } from "../../crypto/intersection/thresholdShares.ts";
+import { isBearable } from "../../crypto/psi/thresholdShares.ts";
 
 /** Organizations whose keys can be compared at once. */
 export const MOST_COMPARED = 100;

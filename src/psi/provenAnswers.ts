@@ -1,11 +1,11 @@
 /** Answers in ristretto255: checked against the asker's commitment, and returned with a proof that one secret was used. */
 import { AlthingError } from "../../crypto/error.ts";
-import { tagsOf } from "../../crypto/intersection/commonTags.ts";
-import { multiplyElements, secretOf } from "../../crypto/intersection/ristrettoPoints.ts";
-import { verifyMerkleProof } from "../../crypto/merkle.ts";
+import { verifyMerkleProof } from "../../crypto/primitives/merkle.ts";
+import { ELEMENT_BYTES } from "../../crypto/primitives/ristretto255.ts";
 import { proveCommonFactor, verifyCommonFactor } from "../../crypto/proofs/commonFactor.ts";
 import { Transcript } from "../../crypto/proofs/transcript.ts";
-import { ELEMENT_BYTES } from "../../crypto/ristretto255.ts";
+import { tagsOf } from "../../crypto/psi/commonTags.ts";
+import { multiplyElements, secretOf } from "../../crypto/psi/ristrettoPoints.ts";
 
 /** The context that a proof is bound to. */
 interface ProofContext {

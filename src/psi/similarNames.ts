@@ -3,7 +3,7 @@
  * letters (Schnell, Bachteler, Reiher 2009), and samples of the filter's bits become keys (locality-sensitive hashing, for
  * such filters: Durham 2012): the more two filters have in common, the likelier they are to agree in some sample.
  */
-import { hashFields } from "../../crypto/hash.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
 
 const FILTER_BITS = 1024;
 /** Bits that a pair of letters sets. */

@@ -1,8 +1,8 @@
 /** What worker threads do for a set intersection: hash keys to points, multiply points, find tags that are alike. */
 import { AlthingError, hasCode } from "../../crypto/error.ts";
-import { TAG_BYTES, tagsOf } from "../../crypto/intersection/commonTags.ts";
-import { elementsOfHashes, multiplyElements, secretOf } from "../../crypto/intersection/ristrettoPoints.ts";
-import { multiplyPoints, POINT_BYTES, pointsOfHashes } from "../../crypto/intersection/x25519Points.ts";
+import { TAG_BYTES, tagsOf } from "../../crypto/psi/commonTags.ts";
+import { elementsOfHashes, multiplyElements, secretOf } from "../../crypto/psi/ristrettoPoints.ts";
+import { multiplyPoints, POINT_BYTES, pointsOfHashes } from "../../crypto/psi/x25519Points.ts";
 import type { SiteJob, SiteOutcome } from "../jobs/technique.ts";
 import { ChunkFile, chunksOf } from "./lists/chunkFile.ts";
 import { matchedPlaces, sortedTags } from "./lists/matching.ts";

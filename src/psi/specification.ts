@@ -1,8 +1,8 @@
 /** A job that finds the records which organizations have in common, as its file states it. */
 import { z } from "zod";
-import { encodeCanonical } from "../../crypto/encoding.ts";
-import { hashFields } from "../../crypto/hash.ts";
-import { isPeerId } from "../../crypto/identity.ts";
+import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
+import { isPeerId } from "../../crypto/primitives/identity.ts";
 import { jobDescription, jobName, phaseTimeoutMs } from "../jobs/commonKeys.ts";
 import { comparedKeysSchema, type KeyForms, keysARecord } from "./keyForms.ts";
 import { defaultPasses } from "./matchKeys/defaultPasses.ts";

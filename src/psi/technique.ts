@@ -1,8 +1,8 @@
 /** Private set intersection: organizations learn which records they have in common, and nothing of the others. */
 
-import { encodeCanonical } from "../../crypto/encoding.ts";
+import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import { hashFields } from "../../crypto/hash.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
 import { keyColumnsOf } from "../data/features/keyColumns.ts";
 import { hashedParticipation, type Participation } from "../jobs/participation.ts";
 import {

@@ -1,6 +1,6 @@
 /** The one round of a query job: a site's noised integers, and the answer that their sum gives. */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../crypto/encoding.ts";
+import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { fromRing, toRing } from "../privacy/fixedPoint.ts";
 import { addGaussian } from "../privacy/mechanisms/gaussian.ts";

@@ -1,9 +1,9 @@
 /** A question to the records of all participants: one round, whose answer everybody learns. */
 
 import { z } from "zod";
-import { encodeCanonical } from "../../crypto/encoding.ts";
-import { hashFields } from "../../crypto/hash.ts";
-import { packedSize } from "../../crypto/ringPacking.ts";
+import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
+import { packedSize } from "../../crypto/masking/ringPacking.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
 import type { DataDescription } from "../data/description.ts";
 import {
 	aggregated,

@@ -1,6 +1,6 @@
 /** Steps before a rule that make honest vectors alike where their data are not. */
 import { AlthingError } from "../../crypto/error.ts";
-import { forEachChunk } from "../../crypto/maskStream.ts";
+import { forEachChunk } from "../../crypto/masking/maskStream.ts";
 import { requireBreakdown } from "./breakdown.ts";
 import { squaredDistances } from "./gram.ts";
 import { ascending, mean, requireVectors, type Vectors } from "./vectors.ts";

@@ -3,7 +3,7 @@
  * of the update's coordinates, and every screening in a round tells others: as many of them as there are
  * coordinates are the update itself.
  */
-import { SIGN_PROJECTIONS } from "../../crypto/signProjection.ts";
+import { SIGN_PROJECTIONS } from "../../crypto/masking/signProjection.ts";
 
 /** Sessions of a round that may tell numbers of contributions; when none of them leads to a sum, the round is given up. */
 export const MOST_SCREENINGS = 3;

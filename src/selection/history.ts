@@ -3,7 +3,7 @@
  * every certified result of a job with a selection, so a node that was away selects like everybody else.
  */
 import { z } from "zod";
-import type { PeerId } from "../../crypto/identity.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 
 /** {@link ParticipantRecord.reliability} of somebody who survived every time. */
 const FULL_RELIABILITY = 1024;

@@ -3,9 +3,9 @@
  * before it was certified, so that everybody draws the same. Integers only: what is agreed on must not
  * depend on a processor's last bits.
  */
-import { toHex } from "../../crypto/encoding.ts";
-import { hashFields } from "../../crypto/hash.ts";
-import type { PeerId } from "../../crypto/identity.ts";
+import { toHex } from "../../crypto/encoding/cbor.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 
 const DOMAIN = "althing/selection/1";
 const WORD_BYTES = 6;

@@ -6,7 +6,7 @@
  * Further attempts ask the same participants and more: a coordinator that lets attempts die gets a larger
  * set, never another one of its liking, and a selection of whom too many are away ends in everybody.
  */
-import type { PeerId } from "../../crypto/identity.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { invitedOf } from "./cohort.ts";
 import type { SelectionHistory } from "./history.ts";
 import { drawn, type PublicDraw, shuffled, uniformIntegers } from "./publicDraw.ts";

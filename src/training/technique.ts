@@ -1,6 +1,6 @@
 /** The training of a model over many rounds, by a coordinator's sums or by gossip. */
 
-import { packedSize } from "../../crypto/ringPacking.ts";
+import { packedSize } from "../../crypto/masking/ringPacking.ts";
 import { otherDescription } from "../jobs/describedRecords.ts";
 import type { Participation } from "../jobs/participation.ts";
 import type { SumPlan } from "../jobs/sumRounds.ts";

@@ -8,7 +8,7 @@
 
 import { z } from "zod";
 import { AlthingError } from "../../crypto/error.ts";
-import { randomBytes } from "../../crypto/random.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import { normalQuantile } from "../auditing/gaussianTradeoff.ts";
 import type { RoundCharge } from "../jobs/charges.ts";
 import type { Participation } from "../jobs/participation.ts";

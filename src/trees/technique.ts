@@ -1,10 +1,10 @@
 /** Models for tables, trained by rounds of secure sums: in a federation, or by one organization alone. */
 
 import { z } from "zod";
-import { encodeCanonical } from "../../crypto/encoding.ts";
+import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import { hashFields } from "../../crypto/hash.ts";
-import { packedSize } from "../../crypto/ringPacking.ts";
+import { packedSize } from "../../crypto/masking/ringPacking.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
 import { described, otherDescription } from "../jobs/describedRecords.ts";
 import { hashedParticipation, type Participation } from "../jobs/participation.ts";
 import { type SumPlan, sumBytes } from "../jobs/sumRounds.ts";

@@ -3,7 +3,7 @@
  * when errors come back, one private step at a time.
  */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../crypto/encoding.ts";
+import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { float64FromBytes, float64ToBytes } from "../learning/littleEndian.ts";
 

@@ -2,8 +2,9 @@
  * What each round of a vertical job is for. Records are drawn in public: which of them a step uses
  * is known to all, so no amplification by sampling is claimed, and each trains once an epoch.
  */
-import { hashFields } from "../../crypto/hash.ts";
-import { forEachChunk } from "../../crypto/maskStream.ts";
+
+import { forEachChunk } from "../../crypto/masking/maskStream.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
 import type { VerticalJob } from "./verticalSpec.ts";
 
 export type RoundPurpose =

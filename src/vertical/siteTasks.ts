@@ -1,6 +1,6 @@
 /** What a worker thread does for a vertical job: this organization's side of it, and the public step after a sum. */
 import { AlthingError } from "../../crypto/error.ts";
-import { randomBytes } from "../../crypto/random.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import { prepare } from "../data/description.ts";
 import type { AppliedSum, ApplyTask, ContributeTask, SiteContribution, SumTasks } from "../jobs/sumRounds.ts";
 import type { SiteJob, SiteOutcome } from "../jobs/technique.ts";

@@ -1,6 +1,7 @@
 /** Vertical federated learning with a split model: each organization holds different columns of the same records. */
-import { hashFields } from "../../crypto/hash.ts";
-import { packedSize } from "../../crypto/ringPacking.ts";
+
+import { packedSize } from "../../crypto/masking/ringPacking.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
 import type { Participation } from "../jobs/participation.ts";
 import { type SumPlan, sumBytes } from "../jobs/sumRounds.ts";
 import { type OwnRecords, PLAIN_ROUNDS, type Technique, type Unfit } from "../jobs/technique.ts";

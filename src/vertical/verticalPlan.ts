@@ -5,9 +5,9 @@
  * at most once, and nothing else that is released depends on it.
  */
 
-import { encodeCanonical } from "../../crypto/encoding.ts";
+import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import { hashFields } from "../../crypto/hash.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
 import type { ContributionFacts, RoundCharge } from "../jobs/charges.ts";
 import { hashedParticipation, knownShares, type Participation } from "../jobs/participation.ts";
 import { calibrateNoiseMultiplier } from "../privacy/accounting/calibration.ts";

@@ -3,9 +3,9 @@
  * records, the submitter has their labels, and none of them shows its columns to another.
  */
 import { z } from "zod";
-import { encodeCanonical } from "../../crypto/encoding.ts";
+import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import { hashFields } from "../../crypto/hash.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
 import { jobDescription, jobName, minimumSurvivors, phaseTimeoutMs } from "../jobs/commonKeys.ts";
 import { alignedKeys, maximumRecords } from "../psi/alignment.ts";
 

@@ -1,6 +1,6 @@
 /** What every organization knows alike after each certified round of a vertical job. */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../crypto/encoding.ts";
+import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { allFinite } from "../learning/finite.ts";
 import { float64FromBytes, float64ToBytes } from "../learning/littleEndian.ts";

@@ -1,9 +1,9 @@
 /** The sweep against a small protocol that is sound, and against one flaw of it for each invariant. */
 import { describe, expect, test } from "vitest";
 import { z } from "zod";
-import { decodeCanonical, type Encodable, encodeCanonical, equalBytes } from "../../crypto/encoding.ts";
-import { sha256 } from "../../crypto/hash.ts";
-import { type PeerId, type SigningKey, verifySignature } from "../../crypto/identity.ts";
+import { decodeCanonical, type Encodable, encodeCanonical, equalBytes } from "../../crypto/encoding/cbor.ts";
+import { sha256 } from "../../crypto/primitives/hash.ts";
+import { type PeerId, type SigningKey, verifySignature } from "../../crypto/primitives/identity.ts";
 import type { Effects, Machine } from "../../protocols/contract.ts";
 import { bytesUpTo, decodeMessageOf, hashBytes, peerId, signatureBytes } from "../../protocols/wire.ts";
 import { MachineSimulation } from "../../testnet/simulate/machines.ts";

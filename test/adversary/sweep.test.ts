@@ -8,11 +8,11 @@ import type { Scenario, Target } from "./harness/target.ts";
 import { loadTarget, TARGET_NAMES } from "./harness/targets.ts";
 
 // Keys, masks and nonces decide which changed messages decode and who leads, so they are seeded too.
-vi.mock(import("../../crypto/random.ts"), async (original) => ({
+vi.mock(import("../../crypto/primitives/random.ts"), async (original) => ({
 	...(await original()),
 	randomBytes: seededBytes,
 }));
-vi.mock(import("../../crypto/ristretto255.ts"), async (original) => {
+vi.mock(import("../../crypto/primitives/ristretto255.ts"), async (original) => {
 	const group = await original();
 	return { ...group, randomScalar: () => group.reducedScalar(seededBytes(64)) };
 });
@@ -34,6 +34,9 @@ test.each(TARGET_NAMES)(
 		const { gaps, findings } = sweep(target, { sample: target.sampledRuns });
 		expect([...gaps, ...findings.map((finding) => describeFinding(name, finding))]).toEqual([]);
 		const isRepeatable = isDeepStrictEqual(firstTrafficOf(target), firstTrafficOf(target));
-		expect(isRepeatable, "The target reads a clock, or randomness other than crypto/random.ts.").toBe(true);
+		expect(
+			isRepeatable,
+			"The target reads a clock, or randomness other than crypto/primitives/random.ts.",
+		).toBe(true);
 	},
 );

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { compareMany } from "../../bench/computing/psiOfMany.ts";
-import { randomBytes } from "../../crypto/random.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 
 it("finds what all have, or enough of them, when it measures that", () => {
 	const [common, ofThree, own] = [4, 3, 2].map((keys) => randomBytes(32 * keys)) as [

@@ -1,12 +1,12 @@
 /** What is written for speed, against the plain way to compute the same. */
 import { createHash } from "node:crypto";
 import { expect, test } from "vitest";
-import { agree, agreeWithEach, deriveKey } from "../../crypto/agreement.ts";
-import { decodeCanonical, encodeCanonical, equalBytes, equalWords } from "../../crypto/encoding.ts";
-import { linearCombination, multiplyByPublic } from "../../crypto/gf256.ts";
-import { hashFields } from "../../crypto/hash.ts";
-import { randomBytes } from "../../crypto/random.ts";
-import { isReduced, packedSize, packedSum, unpackedSum } from "../../crypto/ringPacking.ts";
+import { decodeCanonical, encodeCanonical, equalBytes, equalWords } from "../../crypto/encoding/cbor.ts";
+import { isReduced, packedSize, packedSum, unpackedSum } from "../../crypto/masking/ringPacking.ts";
+import { hashFields } from "../../crypto/primitives/hash.ts";
+import { agree, agreeWithEach, deriveKey } from "../../crypto/primitives/keyAgreement.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
+import { linearCombination, multiplyByPublic } from "../../crypto/sharing/gf256.ts";
 
 const refusal = (code: string) => expect.objectContaining({ code });
 

@@ -1,7 +1,7 @@
 /** Joining, leaving, expelling, and who may connect at all, between whole nodes. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { signingKeyFromSeed } from "../../crypto/identity.ts";
-import { randomBytes } from "../../crypto/random.ts";
+import { signingKeyFromSeed } from "../../crypto/primitives/identity.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import { openKeystore } from "../../node/keystore/keystore.ts";
 import { formatTicket, issueTicket, parseTicket } from "../../protocols/federation/charter/ticket.ts";
 import { runCli } from "../node/cli/cli.ts";

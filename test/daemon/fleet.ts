@@ -22,7 +22,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { stringify } from "yaml";
-import { WEAK_PASSPHRASE_COST_FOR_TESTS } from "../../crypto/passphraseSealing.ts";
+import { WEAK_PASSPHRASE_COST_FOR_TESTS } from "../../crypto/primitives/passphraseEncryption.ts";
 import { addDataset } from "../../node/cli/addDataset.ts";
 import { loadCatalogDataset } from "../../node/data/catalogRecords.ts";
 import { createKeystore } from "../../node/keystore/keystore.ts";

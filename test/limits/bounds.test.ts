@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
-import { decodeCanonical, encodeCanonical } from "../../crypto/encoding.ts";
+import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { requireCapacity } from "../../node/data/publicSize.ts";
 import { bytes, bytesUpTo } from "../../protocols/wire.ts";
 import { groupsSchema as evaluatedGroups } from "../../src/analysis/evaluation/groups.ts";

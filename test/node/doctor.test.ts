@@ -1,6 +1,6 @@
 import { tmpdir } from "node:os";
 import { expect, test } from "vitest";
-import { encodeCanonical } from "../../crypto/encoding.ts";
+import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import type { NodeConfig } from "../../node/config/schema.ts";
 import { examineNode } from "../../node/doctor.ts";
 import type { Federation } from "../../node/federation/federation.ts";

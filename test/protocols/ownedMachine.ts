@@ -1,7 +1,7 @@
 /** Machines of jobs as simulations drive them. */
-import { type ByteParts, joined, partsOf } from "../../crypto/byteParts.ts";
-import { toHex } from "../../crypto/encoding.ts";
-import { sha256 } from "../../crypto/hash.ts";
+import { type ByteParts, joined, partsOf } from "../../crypto/encoding/byteParts.ts";
+import { toHex } from "../../crypto/encoding/cbor.ts";
+import { sha256 } from "../../crypto/primitives/hash.ts";
 import type { Effects, Machine, PeerId, PersistedStep } from "../../protocols/contract.ts";
 
 /** A task, and whose it is. */

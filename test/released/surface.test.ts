@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
-import { toHex } from "../../crypto/encoding.ts";
+import { toHex } from "../../crypto/encoding/cbor.ts";
 import { type Example, type Surface, surface, writtenFiles } from "../../scripts/surface.ts";
 import { planJob } from "../../src/jobs/jobPlan.ts";
 import {

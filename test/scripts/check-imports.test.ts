@@ -19,9 +19,15 @@ function file(path: string, text: string): void {
 
 describe("the direction of imports", () => {
 	it("is one way: node -> protocols -> src -> crypto", () => {
-		file("crypto/hash.ts", `import { createHash } from "node:crypto";\nexport const x = createHash;\n`);
+		file(
+			"crypto/primitives/hash.ts",
+			`import { createHash } from "node:crypto";\nexport const x = createHash;\n`,
+		);
 		file("src/a.ts", `import { x } from "../crypto/hash.ts";\nexport { x };\n`);
-		file("protocols/p/b.ts", `import { x } from "../../src/a.ts";\nimport "../../crypto/hash.ts";\n`);
+		file(
+			"protocols/p/b.ts",
+			`import { x } from "../../src/a.ts";\nimport "../../crypto/primitives/hash.ts";\n`,
+		);
 		file("node/c.ts", `import { readFileSync } from "node:fs";\nimport "../protocols/p/b.ts";\n`);
 		expect(violations(root)).toEqual([]);
 	});

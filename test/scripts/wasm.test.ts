@@ -6,7 +6,7 @@ import {
 	untestedInstance,
 	type WasmExports,
 	type WasmKernel,
-} from "../../crypto/wasmModule.ts";
+} from "../../crypto/kernels/wasmModule.ts";
 import { assembledModule, bytesFileOf, WASM_TEXTS } from "../../scripts/wasm.ts";
 
 it.each(Object.keys(WASM_TEXTS))("the committed bytes of %s are its text's", async (path) => {

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import loadWabt from "wabt";
-import { untestedInstance } from "../../crypto/wasmModule.ts";
+import { untestedInstance } from "../../crypto/kernels/wasmModule.ts";
 import { inlined } from "../../scripts/wasmInlining.ts";
 
 const TEXT = `(module

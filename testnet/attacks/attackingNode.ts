@@ -6,7 +6,7 @@
  * A node knows no other's vector before it sends its own. Attacks that are made from the honest vectors are
  * made from the attackers' own ones instead, which they tell each other (collusion.ts).
  */
-import { randomBytes } from "../../crypto/random.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
 import { float32FromBytes, float32ToBytes } from "../../src/learning/littleEndian.ts";
 import { fromRing, toRing } from "../../src/privacy/fixedPoint.ts";
 import { norm, type Vectors } from "../../src/robustness/vectors.ts";

@@ -11,7 +11,7 @@
  * ```
  */
 import { AlthingError } from "../../crypto/error.ts";
-import type { PeerId } from "../../crypto/identity.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { checkName, checkPacket, Handlers, type Openness, tooLarge } from "../../node/network/channels.ts";
 import {
 	type AnnouncementHandler,

@@ -1,7 +1,7 @@
 /** CPU of a party in a whole session with every check: two share a vector each, all multiply them and add up. */
 import assert from "node:assert/strict";
-import { FIELDS } from "../../../crypto/fields/field.ts";
-import { thresholdAmong } from "../../../crypto/fields/setKeys.ts";
+import { FIELDS } from "../../../crypto/mpc/fields/field.ts";
+import { thresholdAmong } from "../../../crypto/mpc/fields/setKeys.ts";
 import { CircuitBuilder } from "../../../src/mpc/circuitBuilder.ts";
 import { openedFrom } from "../../../src/mpc/execution/openings.ts";
 import { computeInOneProcess } from "../../computing/partiesInOneProcess.ts";

@@ -9,7 +9,7 @@ import {
 	multiplyPoints,
 	POINT_BYTES,
 	pointsOfHashes,
-} from "../../../crypto/intersection/x25519Points.ts";
+} from "../../../crypto/psi/x25519Points.ts";
 import { readSetting, say } from "./measurement.ts";
 
 const TRIALS = 40;

@@ -1,7 +1,7 @@
 /** Median milliseconds of the `dpsgd` benchmark's steps, and gradients for PyTorch to compare its own with. */
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { randomBytes } from "../../../crypto/random.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
 import { initialParameters } from "../../../src/learning/model.ts";
 import { createTrainer } from "../../../src/learning/trainer.ts";
 import { median } from "../../bench.ts";

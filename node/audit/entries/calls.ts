@@ -1,6 +1,6 @@
 /** What the audit log says of the admin RPC. Parameters stay out of it: they may hold records. */
-import { toHex } from "../../../crypto/encoding.ts";
-import { sha256 } from "../../../crypto/hash.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
 import type { NewEntry } from "../../../src/audit/entry.ts";
 import type { Caller, ModelFile, TokenView } from "../../rpc/services.ts";
 import type { AuditLog } from "../auditLog.ts";

@@ -1,5 +1,5 @@
 /** What the audit log says of the charter and of the federation's key. */
-import { equalBytes } from "../../../crypto/encoding.ts";
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { publicKey } from "../../../crypto/threshold/keyset.ts";
 import { type Charter, charterHashText } from "../../../protocols/federation/index.ts";
 import type { CurrentKey } from "../../../protocols/threshold/index.ts";

@@ -3,8 +3,8 @@
  * text, and codes say as much.
  */
 
-import { toHex } from "../../../crypto/encoding.ts";
-import type { PeerId } from "../../../crypto/identity.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { FactsOf } from "../../../src/audit/entry.ts";
 import { specificationHash } from "../../../src/jobs/specification.ts";
 import { traitsOf } from "../../../src/jobs/techniques.ts";

@@ -1,8 +1,8 @@
 /** What the audit log says of the node as a whole, from its start to its stop. */
-import { toHex } from "../../../crypto/encoding.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { codeOf, hasCode } from "../../../crypto/error.ts";
-import { sha256 } from "../../../crypto/hash.ts";
-import type { PeerId } from "../../../crypto/identity.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { CharterChain } from "../../../protocols/federation/index.ts";
 import type { EntryType } from "../../../src/audit/entry.ts";
 import { backupNotes } from "../../backup/backupNotes.ts";

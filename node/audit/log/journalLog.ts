@@ -1,9 +1,9 @@
 /** The audit log on the journal: entries lie among the promises and charges that they tell of. */
 import { EventEmitter, once } from "node:events";
-import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding.ts";
+import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { leafHash, merkleRoot } from "../../../crypto/merkle.ts";
-import { randomBytes } from "../../../crypto/random.ts";
+import { leafHash, merkleRoot } from "../../../crypto/primitives/merkle.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
 import {
 	type Entry,
 	type EntryType,

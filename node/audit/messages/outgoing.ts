@@ -1,7 +1,7 @@
 /** The messages to one member on their way into the audit log. */
-import { hashOf, rememberedHash } from "../../../crypto/hash.ts";
-import type { PeerId } from "../../../crypto/identity.ts";
-import { randomBytes } from "../../../crypto/random.ts";
+import { hashOf, rememberedHash } from "../../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
 import {
 	type Answer,
 	digestOf,

@@ -1,7 +1,7 @@
 /** Stands between jobs and the network, and drives protocols/audit/reconciliation with each member. */
-import { encodeCanonical } from "../../../crypto/encoding.ts";
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/identity.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { isJobId } from "../../../protocols/agreement/index.ts";
 import {
 	type Answer,

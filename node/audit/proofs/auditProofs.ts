@@ -1,7 +1,7 @@
 /** The audit log as evidence: checkpoints, policies, bundles and proofs for callers, and the log's daily verification. */
 
 import { AlthingError } from "../../../crypto/error.ts";
-import { isPeerId, type PeerId } from "../../../crypto/identity.ts";
+import { isPeerId, type PeerId } from "../../../crypto/primitives/identity.ts";
 import { logKeyOf, noteOf, witnessKeyOf } from "../../../protocols/audit/witnessing/keys.ts";
 import type { CosignedHead, MemberKeys } from "../../../protocols/audit/witnessing/messages.ts";
 import { writeBundleHeader } from "../../../src/audit/bundle/bundleHeader.ts";

@@ -1,9 +1,9 @@
 /** Signs checkpoints of this node's log as it grows, and drives protocols/audit/witnessing over network and store. */
 import { EventEmitter, once } from "node:events";
 import { z } from "zod";
-import { encodeCanonical, toHex } from "../../../crypto/encoding.ts";
+import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/identity.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { deriveAuditKeys, noteOf } from "../../../protocols/audit/witnessing/keys.ts";
 import {
 	type Alarm,

@@ -1,8 +1,8 @@
 /** Verifies a node's own log: hashes every stored entry again, and holds it against all that the node has signed. */
 import { setImmediate } from "node:timers/promises";
-import { equalBytes } from "../../../crypto/encoding.ts";
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { leafHash } from "../../../crypto/merkle.ts";
+import { leafHash } from "../../../crypto/primitives/merkle.ts";
 import { openCheckpoint } from "../../../src/audit/bundle/trust.ts";
 import { parseCheckpoint } from "../../../src/audit/notes/checkpoint.ts";
 import { parseNote, type VerifierKey } from "../../../src/audit/notes/signedNote.ts";

@@ -1,7 +1,7 @@
 /** `althing budget prove` and `althing budget verify`: that a budget is kept, for people who may not see it. */
 import { writeFile } from "node:fs/promises";
 import type { Command } from "commander";
-import { toHex } from "../../../crypto/encoding.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { BudgetProof } from "../../../src/privacy/budget/proof/proof.ts";
 import { parsePositive } from "../arguments.ts";

@@ -1,8 +1,8 @@
 /** Reads the node's own log for an assessment, and holds what it has read against the log's tree. */
 import { setImmediate } from "node:timers/promises";
-import { equalBytes } from "../../../crypto/encoding.ts";
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { hasCode } from "../../../crypto/error.ts";
-import { leafHash } from "../../../crypto/merkle.ts";
+import { leafHash } from "../../../crypto/primitives/merkle.ts";
 import { decodeEntry, type Entry } from "../../../src/audit/entry.ts";
 import { Frontier } from "../../../src/audit/tree/frontier.ts";
 import type { LogIntegrity } from "../../../src/compliance/assessment.ts";

@@ -3,7 +3,7 @@ import { createReadStream, type Stats } from "node:fs";
 import { readdir, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
-import { costOf } from "../../../crypto/passphraseSealing.ts";
+import { costOf } from "../../../crypto/primitives/passphraseEncryption.ts";
 import type { FactsOf } from "../../../src/audit/entry.ts";
 import { KEYSTORE_FILE } from "../../keystore/keystore.ts";
 import { ADMIN_TOKEN_FILE, TOKENS_FILE } from "../../rpc/paths.ts";

@@ -1,7 +1,7 @@
 /** Takes down requests of individuals and what becomes of them. The log is their only store. */
-import { toHex } from "../../../crypto/encoding.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { randomBytes } from "../../../crypto/random.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
 import type { FactsOf } from "../../../src/audit/entry.ts";
 import { dayOf, deadlineOf } from "../../../src/compliance/registers/deadlines.ts";
 import {

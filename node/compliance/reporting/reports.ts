@@ -1,8 +1,8 @@
 /** Makes reports of the node's own log: one at a time, each on a thread that ends with it. */
 import { z } from "zod";
-import { toHex } from "../../../crypto/encoding.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { sha256 } from "../../../crypto/hash.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
 import type { AssessmentRequest, LogIntegrity } from "../../../src/compliance/assessment.ts";
 import { CSV_TABLES, FILE_TYPES, REPORT_FORMATS } from "../../../src/compliance/reporting/formats.ts";
 import type { ReportOrder } from "../../../src/compliance/reporting/reportReader.ts";

@@ -1,6 +1,6 @@
 /** Checks a report against an exported bundle of the log, without a node: by making it again. */
 import type { FileHandle } from "node:fs/promises";
-import { equalBytes } from "../../../crypto/encoding.ts";
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { parseBundleHeader } from "../../../src/audit/bundle/bundleHeader.ts";
 import type { Trust } from "../../../src/audit/bundle/trust.ts";

@@ -1,9 +1,9 @@
 /** The node's side of `althing train`: a file's budget account, the checks before the first charge, and that charge. */
 
-import { encodeCanonical, toHex } from "../../../crypto/encoding.ts";
+import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/identity.ts";
-import { randomBytes } from "../../../crypto/random.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
 import { MAX_SPEC_BYTES } from "../../../protocols/agreement/messages.ts";
 import { checkAnyJob, resolveSpecification } from "../../../src/jobs/specification.ts";
 import { asProposed, techniqueOf, traitsOf } from "../../../src/jobs/techniques.ts";

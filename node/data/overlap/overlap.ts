@@ -2,7 +2,7 @@
  * Decides whether two tables hold largely the same records, by the containment of the smaller one in the larger
  * (Broder, "On the resemblance and containment of documents", 1997).
  */
-import type { SipHash } from "../../../crypto/sipHash.ts";
+import type { SipHash } from "../../../crypto/primitives/sipHash.ts";
 import type { ColumnChunk } from "../../../src/data/columns.ts";
 import { columnPairings, informative, type Pair } from "./columnPairs.ts";
 import { containment, countsAgree } from "./evidence.ts";

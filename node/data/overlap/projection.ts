@@ -1,5 +1,5 @@
 /** The sampled rows of a sketch, reduced to some of their columns. */
-import type { SipHash } from "../../../crypto/sipHash.ts";
+import type { SipHash } from "../../../crypto/primitives/sipHash.ts";
 import type { Probe, Tally } from "./evidence.ts";
 import type { Sketch } from "./sketch.ts";
 

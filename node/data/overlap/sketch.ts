@@ -2,8 +2,8 @@
  * Keyed sketch of a table's records: a bottom-k sample of its distinct rows, and one of each column's values.
  * It is made from the cells as the source has them, so no schema, file format or row order changes it.
  */
-import { hashFields } from "../../../crypto/hash.ts";
-import { SipHash } from "../../../crypto/sipHash.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { SipHash } from "../../../crypto/primitives/sipHash.ts";
 import type { RecordSource } from "../../../src/data/columns.ts";
 import { legacyRawCodeOf } from "../files/legacyRawCode.ts";
 import { BottomK } from "./bottomK.ts";

@@ -4,9 +4,9 @@
  * which an erasure can delete it.
  */
 import { z } from "zod";
-import { toHex } from "../../../crypto/encoding.ts";
-import { hashFields } from "../../../crypto/hash.ts";
-import { randomBytes } from "../../../crypto/random.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
 import type { Collection, Store } from "../../store/index.ts";
 import type { Sketch } from "./sketch.ts";
 

@@ -1,7 +1,7 @@
 /** The first reading of a data set: what the file is, whether every record can be used, and how many there are. */
-import { encodeCanonical, toHex } from "../../../crypto/encoding.ts";
+import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/hash.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { RecordSource } from "../../../src/data/columns.ts";
 import type { DataDescription } from "../../../src/data/description.ts";
 import { keyColumnsOf } from "../../../src/data/features/keyColumns.ts";

@@ -1,7 +1,7 @@
 /** Sends one route what it is owed, at least once. Each route has its own, so that none waits for another. */
-import { toHex } from "../../../crypto/encoding.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError, codeOf, hasCode } from "../../../crypto/error.ts";
-import { sha256 } from "../../../crypto/hash.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
 import type { IntegrationParts } from "../integration.ts";
 import { EgressLog } from "../outbound/egressLog.ts";
 import type { Alert, Delivery } from "./alert.ts";

@@ -2,9 +2,9 @@
  * Brings one job's run in MLflow up to date. MLflow itself is asked how far it is: the run is found by its tags, and
  * a tag is set after each step. So any request may fail, or lose its answer, and the whole can be repeated.
  */
-import { toHex } from "../../../crypto/encoding.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { codeOf } from "../../../crypto/error.ts";
-import { sha256 } from "../../../crypto/hash.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
 import { signatureFiles } from "../../keys/signatureFiles.ts";
 import type { JobDetail, JobState, ModelDetail, ModelFile, NodeStatus } from "../../rpc/services.ts";
 import type { LocalRpc } from "../integration.ts";

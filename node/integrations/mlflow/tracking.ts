@@ -3,9 +3,9 @@
  * afterwards. So no job waits for MLflow, and an outage of any length takes one mark for each job.
  */
 import { z } from "zod";
-import { toHex } from "../../../crypto/encoding.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/hash.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { GAP_EVENT, JOB_ROUND_EVENT, JOB_STATE_EVENT } from "../../rpc/eventTypes.ts";
 import {
 	type MlflowService,

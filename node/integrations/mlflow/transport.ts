@@ -1,7 +1,7 @@
 /** Requests to MLflow. Each is in the audit log, durably, before it leaves. */
 import { subtle } from "node:crypto";
 import { z } from "zod";
-import { toHex } from "../../../crypto/encoding.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { IntegrationParts } from "../integration.ts";
 import { EgressLog } from "../outbound/egressLog.ts";

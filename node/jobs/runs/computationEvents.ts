@@ -1,7 +1,7 @@
 /** What runs tell alike of a computation that several parties carry out together, and that needs all of them. */
 import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/hash.ts";
-import type { PeerId } from "../../../crypto/identity.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { JobPlan } from "../../../src/jobs/technique.ts";
 import type { ChargeView } from "../../../src/privacy/budget/charges.ts";
 import type { RoundUsage } from "./roundMeter.ts";

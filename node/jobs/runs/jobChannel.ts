@@ -2,10 +2,10 @@
  * A started job's protocol on the channel of its job: what its machine says goes to the others, what they say comes to
  * the machine, and what it promises is on the disk before. Measures what each round takes.
  */
-import { type ByteParts, partsOf } from "../../../crypto/byteParts.ts";
-import { equalBytes } from "../../../crypto/encoding.ts";
-import type { PeerId } from "../../../crypto/identity.ts";
-import { releaseMemory } from "../../../crypto/releaseMemory.ts";
+import { type ByteParts, partsOf } from "../../../crypto/encoding/byteParts.ts";
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
+import { releaseMemory } from "../../../crypto/encoding/releaseMemory.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { Effects, Machine, PersistedStep } from "../../../protocols/contract.ts";
 import { type DriverOptions, MachineDriver } from "../../machineDriver.ts";
 import type { Packet } from "../../network/port.ts";

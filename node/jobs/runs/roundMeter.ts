@@ -1,5 +1,5 @@
 /** Measures what each round takes at this node: from one {@link RoundMeter.take} to the next. */
-import type { PeerId } from "../../../crypto/identity.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { Packet } from "../../network/port.ts";
 
 /** What a round took at this node. */

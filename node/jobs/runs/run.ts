@@ -2,9 +2,9 @@
  * What a started job is on this node: its protocol's machine with all that drives it. The job's runtime starts a
  * run, hands it its messages and stops it; a run that begins again takes up what its journal records promise.
  */
-import type { ByteParts } from "../../../crypto/byteParts.ts";
+import type { ByteParts } from "../../../crypto/encoding/byteParts.ts";
 import type { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId, SigningKey } from "../../../crypto/identity.ts";
+import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
 import type { LeaderTiming } from "../../../protocols/aggregation/index.ts";
 import type { JobStart } from "../../../protocols/agreement/index.ts";
 import type { Fault } from "../../../protocols/contract.ts";

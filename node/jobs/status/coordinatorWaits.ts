@@ -3,8 +3,8 @@
  * asked; it tells the job's participants alone. Its word is shown to people, and nothing else goes by it.
  */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding.ts";
-import type { PeerId } from "../../../crypto/identity.ts";
+import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { STEPS, type Wait } from "../../../protocols/wait.ts";
 import type { JobRuntime } from "../jobRuntime.ts";
 import type { JobsOptions } from "../jobs.ts";

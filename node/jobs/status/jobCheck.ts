@@ -1,7 +1,7 @@
 /** What would come of submitting a job file here. Nothing is signed, sent, charged or stored, and no record is read. */
 
 import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/identity.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { Charter } from "../../../protocols/federation/index.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
 import { parseOpenJob } from "../../../src/jobs/protocolChoice.ts";

@@ -1,5 +1,5 @@
 /** Who is in a job's present round, whom it waits for and why: from its machines and this node's links. */
-import type { PeerId } from "../../../crypto/identity.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { Step, Wait } from "../../../protocols/wait.ts";
 import { traitsOf } from "../../../src/jobs/techniques.ts";
 import type { JobNow } from "../../rpc/jobSchemas.ts";

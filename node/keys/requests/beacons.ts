@@ -1,8 +1,8 @@
 /** Draws the beacons of jobs by the federation's key, and helps others to, once a beacon's time has come here. */
 import { EventEmitter, once } from "node:events";
-import { equalBytes } from "../../../crypto/encoding.ts";
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/identity.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { publicKey } from "../../../crypto/threshold/keyset.ts";
 import type {
 	CurrentKey,

@@ -1,6 +1,6 @@
 /** What the federation's key is used for at this node, while it is a member: signatures and openings. */
 import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId, SigningKey } from "../../../crypto/identity.ts";
+import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
 import type { CurrentKey, HeldRequest, Verdict } from "../../../protocols/threshold/requests/index.ts";
 import type { Federation } from "../../federation/federation.ts";
 import type { BeaconOccasion, JobBeacons } from "../../jobs/jobBeacons.ts";

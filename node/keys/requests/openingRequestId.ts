@@ -1,6 +1,6 @@
 /** What people decide an opening by. */
-import { toHex } from "../../../crypto/encoding.ts";
-import { hashFields } from "../../../crypto/hash.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { OpeningRequest } from "../../rpc/services.ts";
 
 /** Names one member's request. The `id` names the file alone: after a withdrawal it may stand for another's request. */

@@ -2,9 +2,9 @@
  * Opening what was sealed to the federation: this organization's own requests, and its say in those of others. Each
  * agreement is written down before this node's part leaves.
  */
-import { fromHex, toHex } from "../../../crypto/encoding.ts";
+import { fromHex, toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/identity.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { publicKey } from "../../../crypto/threshold/keyset.ts";
 import {
 	type CurrentKey,

@@ -1,7 +1,7 @@
 /** Runs the protocol of key uses over the federation's network, and gives each own request's result to who asked. */
 import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId, SigningKey } from "../../../crypto/identity.ts";
-import { randomBytes } from "../../../crypto/random.ts";
+import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
 import type { Effects } from "../../../protocols/contract.ts";
 import {
 	type CurrentKey,

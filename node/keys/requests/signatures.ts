@@ -3,9 +3,9 @@
  * over. Members ask for what is missing in turn, so that there is one, and everybody keeps it.
  */
 import { z } from "zod";
-import { fromHex, toHex } from "../../../crypto/encoding.ts";
-import { hashFields } from "../../../crypto/hash.ts";
-import type { PeerId } from "../../../crypto/identity.ts";
+import { fromHex, toHex } from "../../../crypto/encoding/cbor.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { publicKey } from "../../../crypto/threshold/keyset.ts";
 import type { Charter, CharterChain } from "../../../protocols/federation/index.ts";
 import type { CurrentKey, HeldRequest, Verdict } from "../../../protocols/threshold/requests/index.ts";

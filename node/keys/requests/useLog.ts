@@ -1,6 +1,6 @@
 /** What this organization has lent its share of the federation's key for: written down first, and shown to auditors. */
 import { z } from "zod";
-import type { PeerId } from "../../../crypto/identity.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { Collection, Store } from "../../store/index.ts";
 
 const loggedUseSchema = z.strictObject({

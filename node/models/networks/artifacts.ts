@@ -1,8 +1,8 @@
 /** A network's files in one format; the card comes with every one of them. */
-import { toHex } from "../../../crypto/encoding.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { releaseMemory } from "../../../crypto/encoding/releaseMemory.ts";
 import { hasCode } from "../../../crypto/error.ts";
-import { sha256 } from "../../../crypto/hash.ts";
-import { releaseMemory } from "../../../crypto/releaseMemory.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
 import type { DescribedRecords } from "../../../src/learning/formats/describedRecords.ts";
 import { exportLayersModel } from "../../../src/learning/formats/layersModel.ts";
 import {

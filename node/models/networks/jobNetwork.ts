@@ -1,8 +1,8 @@
 /** A job's network or regression: the common one, several where the job is clustered, and this organization's own. */
 
+import { releaseBuffer } from "../../../crypto/encoding/releaseMemory.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/hash.ts";
-import { releaseBuffer } from "../../../crypto/releaseMemory.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { PortableModel } from "../../../src/analysis/evaluation/predictor.ts";
 import {
 	createModelCard,

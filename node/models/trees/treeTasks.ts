@@ -1,6 +1,6 @@
 /** What a worker thread does with a stored model for tables: its files, its card with the explanation, predictions. */
-import { encodeCanonical, toHex } from "../../../crypto/encoding.ts";
-import { hashFields } from "../../../crypto/hash.ts";
+import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { withNames } from "../../../src/data/features/featureColumns.ts";
 import {
 	cardMarkdown,

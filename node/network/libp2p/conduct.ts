@@ -1,5 +1,5 @@
 import type { Counter } from "prom-client";
-import type { PeerId } from "../../../crypto/identity.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { NetworkLimits, NetworkLog, PeerClass } from "./options.ts";
 import { TokenBucket } from "./tokenBucket.ts";
 

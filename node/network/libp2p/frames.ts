@@ -1,4 +1,4 @@
-import { fromHex, toHex } from "../../../crypto/encoding.ts";
+import { fromHex, toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { MAX_MESSAGE_BYTES, type Packet } from "../port.ts";
 

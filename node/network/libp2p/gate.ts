@@ -5,7 +5,7 @@ import type {
 	StreamHandlerOptions,
 	Topology,
 } from "@libp2p/interface";
-import type { PeerId } from "../../../crypto/identity.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { joinWrites } from "./batching/writes.ts";
 import type { Conduct } from "./conduct.ts";
 import type { PeerClass } from "./options.ts";

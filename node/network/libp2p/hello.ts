@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding.ts";
+import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { malformed } from "./frames.ts";
 import type { SpokenVersion } from "./peerVersions.ts";

@@ -13,7 +13,7 @@
  */
 import { privateKeyFromRaw } from "@libp2p/crypto/keys";
 import { MemoryDatastore } from "datastore-core/memory";
-import { publicKeyOf, signingKeyFromSeed } from "../../../crypto/identity.ts";
+import { publicKeyOf, signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
 import { openAddressBook } from "./addressBook.ts";
 import { createNode, openProtocols } from "./config.ts";
 import { federationNames } from "./names.ts";

@@ -1,6 +1,6 @@
 import type { Connection } from "@libp2p/interface";
 import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/identity.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { Packet } from "../port.ts";
 import {
 	decodeFrame,

@@ -1,7 +1,7 @@
 import { CID } from "multiformats/cid";
 import * as Digest from "multiformats/hashes/digest";
 import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/hash.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { PROTOCOL_VERSION } from "../../../protocols/version.ts";
 
 /** The names a federation's nodes use on the wire; another federation's differ in all of them. */

@@ -3,7 +3,7 @@ import type { Connection } from "@libp2p/interface";
 import { peerIdFromString } from "@libp2p/peer-id";
 import { Counter } from "prom-client";
 import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/identity.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { PROTOCOL_VERSION } from "../../../protocols/version.ts";
 import { checkName, checkPacket, Handlers, type Openness, tooLarge } from "../channels.ts";
 import type {

@@ -1,5 +1,5 @@
 import type { Registry } from "prom-client";
-import type { PeerId } from "../../../crypto/identity.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
 
 /** What a peer is to this node: see `gate.ts` for what each may do. */
 export type PeerClass = "member" | "candidate" | "stranger";

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical, equalBytes } from "../../../crypto/encoding.ts";
+import { decodeCanonical, encodeCanonical, equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { malformed } from "./frames.ts";
 
 /**

@@ -1,9 +1,9 @@
 import { createHash, type Hash } from "node:crypto";
 import type { Connection, Stream } from "@libp2p/interface";
-import { equalBytes, toHex } from "../../../crypto/encoding.ts";
+import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { rememberHash } from "../../../crypto/hash.ts";
-import type { PeerId } from "../../../crypto/identity.ts";
+import { rememberHash } from "../../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { tooLarge } from "../channels.ts";
 import { type Conduct, FAULT_POINTS } from "./conduct.ts";
 import { malformed } from "./frames.ts";

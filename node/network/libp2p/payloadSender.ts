@@ -1,11 +1,11 @@
 import { createHash } from "node:crypto";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { Connection } from "@libp2p/interface";
-import { toHex } from "../../../crypto/encoding.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { rememberedHash, rememberHash } from "../../../crypto/hash.ts";
-import type { PeerId } from "../../../crypto/identity.ts";
-import { randomBytes } from "../../../crypto/random.ts";
+import { rememberedHash, rememberHash } from "../../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
 import { malformed } from "./frames.ts";
 import type { NetworkLimits, NetworkLog } from "./options.ts";
 import {

@@ -3,7 +3,7 @@ import { BaseDatastore } from "datastore-core/base";
 import { type Datastore, Key, type KeyQuery, type Pair, type Query } from "interface-datastore";
 import { base32 } from "multiformats/bases/base32";
 import { CID } from "multiformats/cid";
-import type { PeerId } from "../../../crypto/identity.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
 
 /** What is kept of all strangers together. A stranger's record is below 10 KiB. */
 const STRANGERS_BYTES = 4 * 1024 * 1024;

@@ -1,4 +1,4 @@
-import type { PeerId } from "../../../crypto/identity.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { PeerState } from "../port.ts";
 import { upgradeNotes } from "../upgrades.ts";
 import type { NetworkLog } from "./options.ts";

@@ -1,4 +1,4 @@
-import type { PeerId } from "../../../crypto/identity.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
 
 const FIRST_DELAY_MS = 150;
 

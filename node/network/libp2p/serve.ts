@@ -1,7 +1,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { Connection, Stream } from "@libp2p/interface";
 import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/identity.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { checkName, checkPacket, type Handlers } from "../channels.ts";
 import type { Packet } from "../port.ts";
 import { DelayedAcknowledgements } from "./batching/acknowledgements.ts";

@@ -1,5 +1,5 @@
 import type { MultiaddrConnection } from "@libp2p/interface";
-import type { PeerId } from "../../../crypto/identity.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
 
 export interface Traffic {
 	bytesIn: number;

@@ -1,7 +1,7 @@
 /** Methods about trained models. The files themselves are fetched from `GET /models/...` (`app.ts`). */
 import { z } from "zod";
-import { toHex } from "../../../crypto/encoding.ts";
-import { sha256 } from "../../../crypto/hash.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
 import { withoutOwnEvaluation } from "../ownFigures.ts";
 import { defineMethod } from "../registry.ts";
 import {

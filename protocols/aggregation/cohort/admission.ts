@@ -1,5 +1,5 @@
 /** Who may be on a roster: everybody or a selection; in buffered rounds whoever is ready, with what it declares. */
-import { hashFields } from "../../../crypto/hash.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Advert } from "../messages.ts";
 import { DOMAIN } from "../sessionId.ts";

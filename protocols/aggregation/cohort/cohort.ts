@@ -1,11 +1,17 @@
 /** The public facts of a session, as far as a node knows them and checked by itself: roster and sharings. */
-import { isLowOrder } from "../../../crypto/agreement.ts";
-import { copyBytes } from "../../../crypto/columns.ts";
-import { equalBytes } from "../../../crypto/encoding.ts";
+
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
+import { copyBytes } from "../../../crypto/encoding/columns.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/hash.ts";
-import { hashesOfLeaves, leafHash, type MerkleTree, treeOfHashes } from "../../../crypto/merkle.ts";
-import { subsetProof, verifySubset } from "../../../crypto/merkleSubset.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { isLowOrder } from "../../../crypto/primitives/keyAgreement.ts";
+import {
+	hashesOfLeaves,
+	leafHash,
+	type MerkleTree,
+	treeOfHashes,
+} from "../../../crypto/primitives/merkle.ts";
+import { subsetProof, verifySubset } from "../../../crypto/primitives/merkleSubset.ts";
 import type { PeerId } from "../../contract.ts";
 import { decodeMembers, encodeMembers } from "../../memberSet.ts";
 import { type Advert, type Bundle, EDGE_BYTES, type InputMeta } from "../messages.ts";

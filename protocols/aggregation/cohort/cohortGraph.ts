@@ -4,8 +4,8 @@
  * A missing neighbour counts as one that dropped out.
  */
 import { scryptSync } from "node:crypto";
-import { toHex } from "../../../crypto/encoding.ts";
-import { hashFields } from "../../../crypto/hash.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../contract.ts";
 import { DOMAIN } from "../sessionId.ts";
 import type { CohortParameters, RingCohort } from "./cohortParameters.ts";

@@ -14,7 +14,7 @@
  * All comparisons are of integers: every processor finds the same numbers, which go into session ids.
  */
 import { AlthingError } from "../../../crypto/error.ts";
-import { MAX_HOLDERS } from "../../../crypto/verifiableSharing.ts";
+import { MAX_HOLDERS } from "../../../crypto/sharing/verifiableSharing.ts";
 import { LARGEST_COMPLETE_COHORT, MAX_NEIGHBOURS } from "../limits.ts";
 
 /** Everybody holds a share of everybody and is masked against everybody; t is a majority of the roster. */

@@ -2,7 +2,7 @@
  * What a member needs of a session that it has no part in, to judge how its inputs were screened: everybody's
  * adverts and sharings. A selection or a buffer may be smaller than a quorum, so others must be able to vote.
  */
-import { equalBytes } from "../../../crypto/encoding.ts";
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { decodeMembers } from "../../memberSet.ts";
 import type { Context } from "../context.ts";
 import type { MessageOf, Proposal } from "../messages.ts";

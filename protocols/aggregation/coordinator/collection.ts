@@ -1,14 +1,15 @@
 /** What the coordinator collects in phases 0 to 2, each piece checked as it arrives. */
-import { column, rowOf } from "../../../crypto/columns.ts";
-import { equalBytes } from "../../../crypto/encoding.ts";
-import type { MerkleTree } from "../../../crypto/merkle.ts";
-import { isPacked, packedSize } from "../../../crypto/ringPacking.ts";
+
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
+import { column, rowOf } from "../../../crypto/encoding/columns.ts";
+import { isPacked, packedSize } from "../../../crypto/masking/ringPacking.ts";
+import type { MerkleTree } from "../../../crypto/primitives/merkle.ts";
 import {
 	MAX_PROOF_BYTES,
 	SEALED_SHARE_BYTES,
 	SHARE_LEAF_BYTES,
 	sharingTree,
-} from "../../../crypto/verifiableSharing.ts";
+} from "../../../crypto/sharing/verifiableSharing.ts";
 import { KEPT_INPUT_BYTES } from "../../../src/robustness/keptInputs.ts";
 import type { PeerId } from "../../contract.ts";
 import { encodeMembers } from "../../memberSet.ts";

@@ -1,5 +1,5 @@
 /** Phases 0 to 2: keys, verifiable sharing, masked inputs. */
-import { equalBytes } from "../../../crypto/encoding.ts";
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { hasCode } from "../../../crypto/error.ts";
 import type { PeerId } from "../../contract.ts";
 import { encodeMembers } from "../../memberSet.ts";

@@ -2,7 +2,7 @@
  * Adds masked inputs up as they arrive. Only the running sum and a few that came in while a worker was
  * adding are kept, so a coordinator's memory does not grow with the cohort.
  */
-import { packedSize } from "../../../crypto/ringPacking.ts";
+import { packedSize } from "../../../crypto/masking/ringPacking.ts";
 import type { AggregationConfig } from "../configuration.ts";
 import { type AggregationTaskResult, runAggregationTask } from "../masking.ts";
 import type { Outbox } from "../outbox.ts";

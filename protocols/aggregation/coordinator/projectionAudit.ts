@@ -3,9 +3,9 @@
  * every survivor is asked for its own again, a few at a time; each is bound by its signed hash. Who does
  * not answer is doubted: the comparison goes on without it.
  */
-import { equalBytes } from "../../../crypto/encoding.ts";
-import { isPacked } from "../../../crypto/ringPacking.ts";
-import { PROJECTIONS } from "../../../crypto/ringProjection.ts";
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
+import { isPacked } from "../../../crypto/masking/ringPacking.ts";
+import { PROJECTIONS } from "../../../crypto/masking/ringProjection.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Context } from "../context.ts";
 import type { MessageOf, Projection } from "../messages.ts";

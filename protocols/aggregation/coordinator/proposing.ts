@@ -1,5 +1,5 @@
 /** Phase 3: adds the inputs up, shows everybody the one proposal, and compares the sum before it is decided on. */
-import { equalBytes } from "../../../crypto/encoding.ts";
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../contract.ts";
 import { encodeMembers } from "../../memberSet.ts";
 import { ApartEdges, type Sharing } from "../cohort/cohort.ts";

@@ -1,6 +1,6 @@
 /** Between phases 2 and 3, where inputs are screened: statements, their comparison with the inputs, disputes. */
-import { equalBytes } from "../../../crypto/encoding.ts";
-import { isPacked } from "../../../crypto/ringPacking.ts";
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
+import { isPacked } from "../../../crypto/masking/ringPacking.ts";
 import type { PeerId } from "../../contract.ts";
 import type { AggregationTaskResult } from "../masking.ts";
 import type { AggregationMessage, InputMeta } from "../messages.ts";

@@ -3,8 +3,8 @@
  * participant of a sparse cohort knows those of its neighbours alone, and asks members for their own, and neighbours
  * in place of those who are gone.
  */
-import { equalBytes } from "../../../crypto/encoding.ts";
-import type { MerkleTree } from "../../../crypto/merkle.ts";
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
+import type { MerkleTree } from "../../../crypto/primitives/merkle.ts";
 import type { PeerId } from "../../contract.ts";
 import { encodeMembers } from "../../memberSet.ts";
 import {

@@ -2,7 +2,7 @@
  * Collects the opening of a decided sum and gives it to everybody. Whoever led the decision does it first; should it
  * keep the opening to itself, any other participant of the session does the same.
  */
-import { equalBytes } from "../../../crypto/encoding.ts";
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Wait } from "../../wait.ts";
 import type { Sharing } from "../cohort/cohort.ts";

@@ -3,9 +3,10 @@
  * not a survivor's self seed or a dropped member's mask key. Its shares cannot open the sum then. It is excluded from the
  * sums to come, so that it spoils one round and not all of them.
  */
-import { agreementPublicKey } from "../../../crypto/agreement.ts";
-import { equalBytes } from "../../../crypto/encoding.ts";
-import { checkPart, reconstruct } from "../../../crypto/verifiableSharing.ts";
+
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
+import { agreementPublicKey } from "../../../crypto/primitives/keyAgreement.ts";
+import { checkPart, reconstruct } from "../../../crypto/sharing/verifiableSharing.ts";
 import type { PeerId } from "../../contract.ts";
 import { encodeMembers } from "../../memberSet.ts";
 import {

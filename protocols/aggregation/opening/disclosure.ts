@@ -1,6 +1,6 @@
 /** One member's collection of everything an opening needs, each piece checked as it arrives. */
-import { equalBytes } from "../../../crypto/encoding.ts";
-import { checkPart, reconstruct, type SharedPart } from "../../../crypto/verifiableSharing.ts";
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
+import { checkPart, reconstruct, type SharedPart } from "../../../crypto/sharing/verifiableSharing.ts";
 import type { PeerId } from "../../contract.ts";
 import { hasEdge, type Sharing } from "../cohort/cohort.ts";
 import type { Bundle, MessageOf, OpenedPartMessage, Proposed } from "../messages.ts";

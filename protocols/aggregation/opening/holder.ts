@@ -1,6 +1,6 @@
 /** What a participant opens of a decided sum, for any participant that asks: one kind of secret for each member. */
-import { equalBytes } from "../../../crypto/encoding.ts";
-import { openPart } from "../../../crypto/verifiableSharing.ts";
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
+import { openPart } from "../../../crypto/sharing/verifiableSharing.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Sharing } from "../cohort/cohort.ts";
 import type { Context } from "../context.ts";

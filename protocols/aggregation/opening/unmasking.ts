@@ -1,5 +1,5 @@
 /** A participant's last phase: checks an opening of the decided sum and removes the masks. */
-import { equalBytes } from "../../../crypto/encoding.ts";
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../contract.ts";
 import type { AggregationOutput } from "../configuration.ts";

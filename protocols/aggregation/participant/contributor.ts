@@ -1,12 +1,17 @@
 /** A participant's phases 0 to 2: keys, verifiable sharing, masked input. */
 
-import { open, seal } from "../../../crypto/aead.ts";
-import { openEach, sealEach } from "../../../crypto/aeadEach.ts";
-import { type AgreementKey, agree, agreeWithEach, generateAgreementKey } from "../../../crypto/agreement.ts";
-import { columnOf, rowOf } from "../../../crypto/columns.ts";
-import { equalBytes } from "../../../crypto/encoding.ts";
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
+import { columnOf, rowOf } from "../../../crypto/encoding/columns.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { isReduced } from "../../../crypto/ringPacking.ts";
+import { isReduced } from "../../../crypto/masking/ringPacking.ts";
+import { open, seal } from "../../../crypto/primitives/aead.ts";
+import { openEach, sealEach } from "../../../crypto/primitives/aeadEach.ts";
+import {
+	type AgreementKey,
+	agree,
+	agreeWithEach,
+	generateAgreementKey,
+} from "../../../crypto/primitives/keyAgreement.ts";
 import {
 	type CommittedShare,
 	checkShare,
@@ -19,7 +24,7 @@ import {
 	type SealedShare,
 	SHARE_BYTES,
 	type UnsealedShare,
-} from "../../../crypto/verifiableSharing.ts";
+} from "../../../crypto/sharing/verifiableSharing.ts";
 import type { PeerId } from "../../contract.ts";
 import { decodeMembers, encodeMembers } from "../../memberSet.ts";
 import {

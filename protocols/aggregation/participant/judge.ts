@@ -1,6 +1,6 @@
 /** A participant's phase 3: judges proposals, and holds whatever an acceptable one stands for. */
-import { equalBytes, toHex } from "../../../crypto/encoding.ts";
-import { isPacked } from "../../../crypto/ringPacking.ts";
+import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
+import { isPacked } from "../../../crypto/masking/ringPacking.ts";
 import type { ShownSession } from "../cohort/observedSession.ts";
 import type { Context } from "../context.ts";
 import { encodeHeld, type HeldPart, type HeldSession } from "../heldSession.ts";

@@ -1,5 +1,5 @@
 /** The participant role: what every member of the cohort does and checks for itself. */
-import { equalBytes, fromHex } from "../../../crypto/encoding.ts";
+import { equalBytes, fromHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../contract.ts";
 import { decodeMembers } from "../../memberSet.ts";

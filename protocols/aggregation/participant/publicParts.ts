@@ -4,7 +4,7 @@
  * so that what was signed fixes it; nobody votes without holding all of it, so that any voter can give it to
  * who lacks some.
  */
-import { equalBytes, toHex } from "../../../crypto/encoding.ts";
+import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Context } from "../context.ts";
 import type { InputMeta, MessageOf } from "../messages.ts";

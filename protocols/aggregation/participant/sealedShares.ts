@@ -2,8 +2,8 @@
  * What dealers sealed for their holders, until it is forwarded, and the trees over the sharings of those dealers
  * that the next holders on the ring have in common.
  */
-import type { MerkleTree } from "../../../crypto/merkle.ts";
-import { SEALED_SHARE_BYTES, sharingTree } from "../../../crypto/verifiableSharing.ts";
+import type { MerkleTree } from "../../../crypto/primitives/merkle.ts";
+import { SEALED_SHARE_BYTES, sharingTree } from "../../../crypto/sharing/verifiableSharing.ts";
 import type { PeerId } from "../../contract.ts";
 
 interface Dealt {

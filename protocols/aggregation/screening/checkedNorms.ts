@@ -1,5 +1,5 @@
 /** Which statements' proofs hold, as a worker found out: known to all roles of this node, and found out once. */
-import { toHex } from "../../../crypto/encoding.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
 import type { AggregationTaskResult } from "../masking.ts";
 import type { ScreenStatement } from "../messages.ts";
 import { statementHash } from "../statements.ts";

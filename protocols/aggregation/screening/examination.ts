@@ -1,7 +1,7 @@
 /** The coordinator's part in a screening: collects statements, checks them against the inputs it holds, settles disputes. */
-import { equalBytes } from "../../../crypto/encoding.ts";
-import { type MerkleTree, merkleRoot, merkleTree } from "../../../crypto/merkle.ts";
-import { packRing, unpackRing } from "../../../crypto/ringPacking.ts";
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
+import { packRing, unpackRing } from "../../../crypto/masking/ringPacking.ts";
+import { type MerkleTree, merkleRoot, merkleTree } from "../../../crypto/primitives/merkle.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Context } from "../context.ts";
 import type { AggregationTask, AggregationTaskResult } from "../masking.ts";

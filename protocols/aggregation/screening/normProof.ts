@@ -2,7 +2,10 @@
  * Proofs that an input keeps to the bound, from commitments to the projections of the masks that hide it: the work of
  * whoever makes one, and of everybody that checks them. Both ends of a mask know its key, and so make the same commitment.
  */
-import { integerOf } from "../../../crypto/littleEndian.ts";
+import { integerOf } from "../../../crypto/encoding/littleEndian.ts";
+import { type ModulusBits, unpackRing } from "../../../crypto/masking/ringPacking.ts";
+import { SIGN_PROJECTIONS, SQUARES_LIMIT } from "../../../crypto/masking/signProjection.ts";
+import { type Element, hashToScalar } from "../../../crypto/primitives/ristretto255.ts";
 import { commitVector } from "../../../crypto/proofs/commitment.ts";
 import {
 	proveShortVector,
@@ -11,9 +14,6 @@ import {
 } from "../../../crypto/proofs/shortVectorProof.ts";
 import { Transcript } from "../../../crypto/proofs/transcript.ts";
 import { Verification } from "../../../crypto/proofs/verification.ts";
-import { type ModulusBits, unpackRing } from "../../../crypto/ringPacking.ts";
-import { type Element, hashToScalar } from "../../../crypto/ristretto255.ts";
-import { SIGN_PROJECTIONS, SQUARES_LIMIT } from "../../../crypto/signProjection.ts";
 import type { PeerId } from "../../contract.ts";
 
 /**

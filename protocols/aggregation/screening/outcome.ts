@@ -1,6 +1,6 @@
 /** What a session screens its inputs by, and what it finds. */
-import type { ModulusBits } from "../../../crypto/ringPacking.ts";
-import { centredResidue } from "../../../crypto/signProjection.ts";
+import type { ModulusBits } from "../../../crypto/masking/ringPacking.ts";
+import { centredResidue } from "../../../crypto/masking/signProjection.ts";
 import type { PeerId } from "../../contract.ts";
 import { LENGTH_CLASSES } from "./normProof.ts";
 

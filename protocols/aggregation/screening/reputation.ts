@@ -5,8 +5,8 @@
  * larger than the bound allows: what colluders shift between each other has a true total, and nobody can
  * take more of it than one input could have.
  */
-import { DIRECTION_ROUNDING } from "../../../crypto/directionProjection.ts";
-import { SIGN_PROJECTIONS } from "../../../crypto/signProjection.ts";
+import { DIRECTION_ROUNDING } from "../../../crypto/masking/directionProjection.ts";
+import { SIGN_PROJECTIONS } from "../../../crypto/masking/signProjection.ts";
 import { excludedByReputation, nextReputations } from "../../../src/robustness/directionReputation.ts";
 import type { PeerId } from "../../contract.ts";
 import { DIRECTION_LENGTH, type ScreeningRules } from "./outcome.ts";

@@ -1,5 +1,5 @@
 /** A participant's part in a screening: states its projections once, and keeps the screenings it has judged. */
-import { equalBytes, toHex } from "../../../crypto/encoding.ts";
+import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../contract.ts";
 import { cohortTree, maskMates, metaLeaf } from "../cohort/cohort.ts";
 import { observedSharing, type ShownSession } from "../cohort/observedSession.ts";

@@ -1,10 +1,10 @@
 /** A screening's selection: the checks of what travels for it, and whom the opened inner products select. */
-import { decodeCanonical, encodeCanonical, equalBytes } from "../../../crypto/encoding.ts";
-import { hashFields } from "../../../crypto/hash.ts";
-import { PRIMES } from "../../../crypto/primeField.ts";
-import type { ModulusBits } from "../../../crypto/ringPacking.ts";
-import { MAX_COEFFICIENT, SKETCH_LIMIT, SKETCH_ROWS } from "../../../crypto/signSketch.ts";
-import { responseLength, type VectorShare } from "../../../crypto/vectorSharing.ts";
+import { decodeCanonical, encodeCanonical, equalBytes } from "../../../crypto/encoding/cbor.ts";
+import type { ModulusBits } from "../../../crypto/masking/ringPacking.ts";
+import { MAX_COEFFICIENT, SKETCH_LIMIT, SKETCH_ROWS } from "../../../crypto/masking/signSketch.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { PRIMES } from "../../../crypto/sharing/primeField.ts";
+import { responseLength, type VectorShare } from "../../../crypto/sharing/vectorSharing.ts";
 import { leastVectors } from "../../../src/robustness/breakdown.ts";
 import type { PairMatrix } from "../../../src/robustness/gram.ts";
 import { selectBySpectrum } from "../../../src/robustness/spectralSelection.ts";

@@ -1,11 +1,11 @@
 /** A participant's part in a selection: shares the sketch of its input, and opens what may be opened of everybody's. */
-import { merkleRoot, verifyMerkleProof } from "../../../crypto/merkle.ts";
+import { merkleRoot, verifyMerkleProof } from "../../../crypto/primitives/merkle.ts";
 import {
 	checkVectorShare,
 	heldVectors,
 	type SharingShape,
 	shareVector,
-} from "../../../crypto/vectorSharing.ts";
+} from "../../../crypto/sharing/vectorSharing.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Context } from "../context.ts";
 import type { Confirmation, InputMeta, MessageOf, Products, Sketch } from "../messages.ts";

@@ -9,11 +9,18 @@
  * the polynomial needs, so it is the honest ones' own.
  */
 import { createCipheriv, createSecretKey } from "node:crypto";
-import { correctErrors } from "../../../crypto/errorCorrection.ts";
-import { hashFields } from "../../../crypto/hash.ts";
-import { add, integerOf, multiply, PRIMES, type Prime, weightsAt } from "../../../crypto/primeField.ts";
-import { COMBINATIONS, combinationsOf, SKETCH_ROWS } from "../../../crypto/signSketch.ts";
-import { type HeldVector, innerProduct, type SharingShape } from "../../../crypto/vectorSharing.ts";
+import { COMBINATIONS, combinationsOf, SKETCH_ROWS } from "../../../crypto/masking/signSketch.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { correctErrors } from "../../../crypto/sharing/errorCorrection.ts";
+import {
+	add,
+	integerOf,
+	multiply,
+	PRIMES,
+	type Prime,
+	weightsAt,
+} from "../../../crypto/sharing/primeField.ts";
+import { type HeldVector, innerProduct, type SharingShape } from "../../../crypto/sharing/vectorSharing.ts";
 
 const DOMAIN = "althing/sketching/1";
 

@@ -8,13 +8,13 @@
  * certificate opens; its input contradicts the vector that the coordinator holds and, should the coordinator look away,
  * the decided sum. A statement without a proof that holds is its author's own signed confession.
  */
-import { equalBytes } from "../../../crypto/encoding.ts";
-import { hashFields } from "../../../crypto/hash.ts";
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
+import { isPacked, type ModulusBits, packRing, unpackRing } from "../../../crypto/masking/ringPacking.ts";
+import { centredResidue, SIGN_PROJECTIONS, SQUARES_LIMIT } from "../../../crypto/masking/signProjection.ts";
+import { COEFFICIENT_BITS } from "../../../crypto/masking/signSketch.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { ELEMENT_BYTES } from "../../../crypto/primitives/ristretto255.ts";
 import { SHORT_VECTOR_PROOF_BYTES } from "../../../crypto/proofs/shortVectorProof.ts";
-import { isPacked, type ModulusBits, packRing, unpackRing } from "../../../crypto/ringPacking.ts";
-import { ELEMENT_BYTES } from "../../../crypto/ristretto255.ts";
-import { centredResidue, SIGN_PROJECTIONS, SQUARES_LIMIT } from "../../../crypto/signProjection.ts";
-import { COEFFICIENT_BITS } from "../../../crypto/signSketch.ts";
 import type { PeerId } from "../../contract.ts";
 import { maskMates, type Sharing } from "../cohort/cohort.ts";
 import { type AggregationTask, runAggregationTask } from "../masking.ts";

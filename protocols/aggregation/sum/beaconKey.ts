@@ -2,7 +2,7 @@
  * The rule for which key a step's value must name as the source of its beacon (decision 006). Every voter applies it:
  * a leader that could omit the key would know the next ranking while it chooses the survivors.
  */
-import { equalBytes } from "../../../crypto/encoding.ts";
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Electorate } from "../../decision/index.ts";
 

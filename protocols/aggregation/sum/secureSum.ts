@@ -5,8 +5,8 @@
  * on. Only its secrets are opened, ever. Whoever led the decision collects them first; should it keep the opening to
  * itself, the next in line does the same.
  */
-import type { ByteParts } from "../../../crypto/byteParts.ts";
-import { equalBytes } from "../../../crypto/encoding.ts";
+import type { ByteParts } from "../../../crypto/encoding/byteParts.ts";
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import type { Effects, Machine, PeerId } from "../../contract.ts";
 import type { Certificate } from "../../decision/index.ts";

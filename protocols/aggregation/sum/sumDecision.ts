@@ -2,8 +2,8 @@
  * The decision on which sum follows, and on what it starts from: members' votes, leaders that are given up when they
  * are silent or get nowhere, and what all of it leaves on the disk. How a sum comes about is for its owner to know.
  */
-import { equalBytes, toHex } from "../../../crypto/encoding.ts";
-import type { SigningKey } from "../../../crypto/identity.ts";
+import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
+import type { SigningKey } from "../../../crypto/primitives/identity.ts";
 import type { PeerId } from "../../contract.ts";
 import {
 	type Certificate,

@@ -1,6 +1,6 @@
 /** What is decided on in one step of a list of sums: where it starts from, and which sum follows. */
 import { z } from "zod";
-import { hashFields } from "../../../crypto/hash.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { hashBytes } from "../../wire.ts";
 
 export const sumValueSchema = z.strictObject({

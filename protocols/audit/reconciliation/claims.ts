@@ -1,5 +1,5 @@
 /** Entries that a sender has shown, until it has proven that they are in the log that witnesses see. */
-import { verifyLeafHash } from "../../../crypto/merkle.ts";
+import { verifyLeafHash } from "../../../crypto/primitives/merkle.ts";
 import type { TreeHead } from "../../../src/audit/tree/frontier.ts";
 import { MOST_PROOFS, type Question } from "./messages.ts";
 

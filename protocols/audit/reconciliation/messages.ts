@@ -1,7 +1,7 @@
 /** What two members say to compare the messages that went from one to the other. */
 import { z } from "zod";
-import { toHex } from "../../../crypto/encoding.ts";
-import { hashFields } from "../../../crypto/hash.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { bytes, bytesUpTo, decodeMessageOf } from "../../wire.ts";
 
 /** These keep an answer below the size of one message of the network. */

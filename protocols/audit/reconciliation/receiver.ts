@@ -1,8 +1,8 @@
 /** What this node has received from one member, held against that member's log. README.md says why no alarm is false. */
-import { toHex } from "../../../crypto/encoding.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { hasCode } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/identity.ts";
-import { leafHash } from "../../../crypto/merkle.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { leafHash } from "../../../crypto/primitives/merkle.ts";
 import { decodeEntry, type Entry, type NewEntry } from "../../../src/audit/entry.ts";
 import type { TreeHead } from "../../../src/audit/tree/frontier.ts";
 import { Claims } from "./claims.ts";

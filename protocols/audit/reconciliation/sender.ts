@@ -1,5 +1,5 @@
 /** What this node has sent to one member: gathered by job, entered in the log, and stated until the member has it. */
-import { toHex } from "../../../crypto/encoding.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
 import {
 	type Answer,
 	type Cursor,

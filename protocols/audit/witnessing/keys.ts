@@ -1,13 +1,14 @@
 /** A member's two keys for audit logs: one signs checkpoints of its own log, the other cosigns those of the others. */
-import { deriveKey } from "../../../crypto/agreement.ts";
-import { hashFields } from "../../../crypto/hash.ts";
+
+import { hashFields } from "../../../crypto/primitives/hash.ts";
 import {
 	type PeerId,
 	publicKeyOf,
 	type SigningKey,
 	signingKeyFromSeed,
 	verifySignatures,
-} from "../../../crypto/identity.ts";
+} from "../../../crypto/primitives/identity.ts";
+import { deriveKey } from "../../../crypto/primitives/keyAgreement.ts";
 import { formatCheckpoint } from "../../../src/audit/notes/checkpoint.ts";
 import {
 	formatNote,

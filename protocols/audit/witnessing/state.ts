@@ -1,5 +1,5 @@
 /** What a member remembers across restarts, of its own log and of those it witnesses. It changes by records alone. */
-import { encodeCanonical } from "../../../crypto/encoding.ts";
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../contract.ts";
 import type { EffectCollector } from "../../effects.ts";
 import { type AuditKeys, areSameKeys } from "./keys.ts";

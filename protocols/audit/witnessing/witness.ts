@@ -1,5 +1,5 @@
 /** A member as witness of the others' logs: it cosigns a head only if every head it knows of that log leads to it. */
-import { equalBytes } from "../../../crypto/encoding.ts";
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { cosign } from "../../../src/audit/notes/signedNote.ts";
 import { verifyConsistency } from "../../../src/audit/tree/consistency.ts";
 import type { PeerId } from "../../contract.ts";

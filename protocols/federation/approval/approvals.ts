@@ -1,6 +1,6 @@
 /** This member's part in the approval of requests: it takes them, tells others, and says its organization's verdict. */
 import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId, SigningKey } from "../../../crypto/identity.ts";
+import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
 import { quorum } from "../../decision/index.ts";
 import type { CharterChain } from "../charter/chain.ts";
 import {

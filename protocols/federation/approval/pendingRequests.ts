@@ -1,7 +1,7 @@
 /** Requests that wait for the members' approval, with the verdicts known so far. */
-import { equalBytes } from "../../../crypto/encoding.ts";
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/identity.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { quorum } from "../../decision/index.ts";
 import { type CharterChain, requireSignedTicket } from "../charter/chain.ts";
 import { type ChangeRequest, requestIdOf, type Verdict, verifyVerdict } from "../charter/changeRequest.ts";

@@ -12,9 +12,9 @@
  * before, so nothing (rules, members, names) changes silently.
  */
 import { z } from "zod";
-import { encodeCanonical, equalBytes, toHex } from "../../../crypto/encoding.ts";
+import { encodeCanonical, equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { type PeerId, type SigningKey, verifySignature } from "../../../crypto/identity.ts";
+import { type PeerId, type SigningKey, verifySignature } from "../../../crypto/primitives/identity.ts";
 import {
 	type Certificate,
 	certificateSchema,

@@ -3,9 +3,9 @@
  * that they can be stored and forwarded by anybody.
  */
 import { z } from "zod";
-import { encodeCanonical, toHex } from "../../../crypto/encoding.ts";
-import { sha256 } from "../../../crypto/hash.ts";
-import { type SigningKey, verifySignature } from "../../../crypto/identity.ts";
+import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
+import { type SigningKey, verifySignature } from "../../../crypto/primitives/identity.ts";
 import { peerId, signatureBytes } from "../../wire.ts";
 import { declarationSchema, federationIdText, organizationName } from "./declaration.ts";
 import { rulesSchema } from "./rules.ts";

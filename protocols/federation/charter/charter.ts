@@ -3,10 +3,10 @@
  * version is a whole document; the next one follows from it by signed changes alone.
  */
 import { z } from "zod";
-import { encodeCanonical, toHex } from "../../../crypto/encoding.ts";
+import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { sha256 } from "../../../crypto/hash.ts";
-import type { PeerId } from "../../../crypto/identity.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { leastSurvivors } from "../../../src/selection/cohort.ts";
 import type { Electorate } from "../../decision/index.ts";
 import { hashBytes, peerId } from "../../wire.ts";

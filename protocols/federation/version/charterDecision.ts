@@ -2,8 +2,8 @@
  * Deciding one next version of the charter: the slot `charter/<version>` with what its values stand for. Knows nothing
  * of networks; the membership machine feeds it and carries its messages.
  */
-import { equalBytes, toHex } from "../../../crypto/encoding.ts";
-import type { PeerId, SigningKey } from "../../../crypto/identity.ts";
+import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
+import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
 import {
 	Decision,
 	type DecisionMessage,

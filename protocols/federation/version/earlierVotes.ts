@@ -4,8 +4,8 @@
  * show them to each other before they decide on that version in the new way, and honour what was certified.
  */
 import { z } from "zod";
-import { equalBytes, fromHex, toHex } from "../../../crypto/encoding.ts";
-import type { PeerId } from "../../../crypto/identity.ts";
+import { equalBytes, fromHex, toHex } from "../../../crypto/encoding/cbor.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { ballotSchema, quorum, verifyBallot } from "../../decision/index.ts";
 import { peerId, signatureBytes } from "../../wire.ts";
 import { type ChainLink, type CharterChain, charterSlot } from "../charter/chain.ts";

@@ -1,8 +1,8 @@
 /** What a version's hash stands for while it is being decided: the charter, and the approvals that its changes need. */
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/hash.ts";
-import type { PeerId } from "../../../crypto/identity.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { quorum } from "../../decision/index.ts";
 import { type CharterChain, requireSigned } from "../charter/chain.ts";
 import {

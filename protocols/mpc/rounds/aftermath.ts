@@ -4,9 +4,9 @@
  * long is excluded if this party found that out itself, or if more say so than may be corrupt. A party that cannot
  * continue says so itself. Where nobody can be named, the round begins again in another order, a few times.
  */
-import { toHex } from "../../../crypto/encoding.ts";
-import { hashFields } from "../../../crypto/hash.ts";
-import type { PeerId, SigningKey } from "../../../crypto/identity.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
 import {
 	Decision,
 	type DecisionMessage,

@@ -1,5 +1,5 @@
 /** What rounds on shares are given, what they ask of their surroundings and what they tell them. */
-import type { PeerId, SigningKey } from "../../../crypto/identity.ts";
+import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
 import type { PersistedStep } from "../../contract.ts";
 import type { EffectCollector } from "../../effects.ts";
 import type { MpcOptions, MpcTask, MpcTaskResult } from "../contract.ts";

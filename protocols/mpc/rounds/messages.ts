@@ -1,6 +1,6 @@
 /** Messages of rounds on shares: those of a round's computation, and of the decision on what becomes of a failed one. */
 import { z } from "zod";
-import { encodeCanonical } from "../../../crypto/encoding.ts";
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { type DecisionMessage, decisionMessageSchema } from "../../decision/index.ts";
 import { bytesUpTo, decodeMessageOf } from "../../wire.ts";
 import { decodeMpcMessage, encodeMpcMessage, INLINE_BYTES, type MpcMessage } from "../messages.ts";

@@ -1,8 +1,8 @@
 /** What a party of rounds on shares writes durably: what each round's computation does, and the state that came of it. */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical, toHex } from "../../../crypto/encoding.ts";
+import { decodeCanonical, encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { sha256 } from "../../../crypto/hash.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
 import type { PersistedStep } from "../../contract.ts";
 import { type Kept, keptSchema } from "../../decision/index.ts";
 import { hashBytes } from "../../wire.ts";

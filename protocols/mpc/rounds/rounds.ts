@@ -5,10 +5,10 @@
  * The computation of the last round is kept until all parties have gone on from it: who missed what it opened asks. One
  * that fails begins again, without whoever broke the protocol if that can be told (aftermath.ts).
  */
-import { toHex } from "../../../crypto/encoding.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields, sha256 } from "../../../crypto/hash.ts";
-import type { PeerId } from "../../../crypto/identity.ts";
+import { hashFields, sha256 } from "../../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { Machine, PersistedStep } from "../../contract.ts";
 import type { DecisionMessage, DecisionSink, Kept } from "../../decision/index.ts";
 import { EffectCollector } from "../../effects.ts";

@@ -2,8 +2,8 @@
  * Several comparisons at a time, one for each organization that is to learn something: it is the hub there, and finds
  * which of its own keys enough others have. This is one organization's side of all of them.
  */
-import { hashFields } from "../../../crypto/hash.ts";
-import type { PeerId } from "../../../crypto/identity.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { Effects, Machine, PersistedStep } from "../../contract.ts";
 import { EffectCollector } from "../../effects.ts";
 import type { Learned } from "../promises.ts";

@@ -1,13 +1,14 @@
 /** The hub's side: it finds which of its keys all others have, and tells those who are to learn it. */
-import { generateAgreementKey } from "../../../crypto/agreement.ts";
-import { equalBytes, toHex } from "../../../crypto/encoding.ts";
+
+import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { sha256 } from "../../../crypto/hash.ts";
-import type { PeerId } from "../../../crypto/identity.ts";
-import { type Blind, drawBlind } from "../../../crypto/intersection/blindedFunction.ts";
-import { countIn } from "../../../crypto/intersection/commonList.ts";
-import { namesIn, tableBytes } from "../../../crypto/intersection/keyValueStore.ts";
-import type { Threshold } from "../../../crypto/intersection/thresholdShares.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { generateAgreementKey } from "../../../crypto/primitives/keyAgreement.ts";
+import { type Blind, drawBlind } from "../../../crypto/psi/blindedFunction.ts";
+import { countIn } from "../../../crypto/psi/commonList.ts";
+import { namesIn, tableBytes } from "../../../crypto/psi/keyValueStore.ts";
+import type { Threshold } from "../../../crypto/psi/thresholdShares.ts";
 import { MAX_EXCHANGES } from "../../../src/psi/restarts.ts";
 import type { Collector, ManyOptions } from "./contract.ts";
 import type { KeyWork } from "./keyWork.ts";

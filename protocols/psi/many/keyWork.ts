@@ -1,14 +1,10 @@
 /** What is computed on hashed keys, by any thread: it needs nothing but what it is given. */
-import { valuesOf } from "../../../crypto/intersection/blindedFunction.ts";
-import { commonList } from "../../../crypto/intersection/commonList.ts";
-import { addTo, keyedSums, namesOf, VALUE_BYTES } from "../../../crypto/intersection/keyedValues.ts";
-import { encodeTable, valuesIn } from "../../../crypto/intersection/keyValueStore.ts";
-import {
-	namesOfEnough,
-	type Threshold,
-	thresholdShares,
-} from "../../../crypto/intersection/thresholdShares.ts";
-import { multiplyPoints, pointsOfHashes } from "../../../crypto/intersection/x25519Points.ts";
+import { valuesOf } from "../../../crypto/psi/blindedFunction.ts";
+import { commonList } from "../../../crypto/psi/commonList.ts";
+import { addTo, keyedSums, namesOf, VALUE_BYTES } from "../../../crypto/psi/keyedValues.ts";
+import { encodeTable, valuesIn } from "../../../crypto/psi/keyValueStore.ts";
+import { namesOfEnough, type Threshold, thresholdShares } from "../../../crypto/psi/thresholdShares.ts";
+import { multiplyPoints, pointsOfHashes } from "../../../crypto/psi/x25519Points.ts";
 
 /** What this party's shares follow from: secrets with each other one, or the keys of sets of parties that it is in. */
 export type Shared = readonly Uint8Array[] | HeldKeys;

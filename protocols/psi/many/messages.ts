@@ -1,6 +1,6 @@
 /** Wire messages between the hub and each of the other organizations that compare their keys. */
 import { z } from "zod";
-import { encodeCanonical } from "../../../crypto/encoding.ts";
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { MOST_COMPARED } from "../../../src/psi/organizations.ts";
 import { MAX_EXCHANGES } from "../../../src/psi/restarts.ts";
 import { bytes, bytesUpTo, decodeMessageOf, hashBytes, signatureBytes } from "../../wire.ts";

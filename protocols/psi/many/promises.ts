@@ -1,6 +1,6 @@
 /** What an organization writes durably when many compare their keys. */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical, toHex } from "../../../crypto/encoding.ts";
+import { decodeCanonical, encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { bytesUpTo, hashBytes } from "../../wire.ts";
 import { type Learned, learnedSchema } from "../promises.ts";

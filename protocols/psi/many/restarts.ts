@@ -1,6 +1,6 @@
 /** The end of a comparison that was restarted too often, and who is named for it. */
 import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/identity.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
 
 /**
  * @param restarted for each restart, the party that caused it

@@ -1,8 +1,9 @@
 /** One session: who takes part in it with which key, and the secrets that every two of them share. */
-import { type AgreementKey, agree, deriveKey, isLowOrder } from "../../../crypto/agreement.ts";
-import { equalBytes } from "../../../crypto/encoding.ts";
-import { hashFields } from "../../../crypto/hash.ts";
-import { type PeerId, type SigningKey, verifySignature } from "../../../crypto/identity.ts";
+
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { type PeerId, type SigningKey, verifySignature } from "../../../crypto/primitives/identity.ts";
+import { type AgreementKey, agree, deriveKey, isLowOrder } from "../../../crypto/primitives/keyAgreement.ts";
 import type { Card } from "./messages.ts";
 
 export function cardOf(self: SigningKey, plan: Uint8Array, nonce: Uint8Array, publicKey: Uint8Array): Card {

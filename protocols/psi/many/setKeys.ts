@@ -2,10 +2,11 @@
  * The keys that threshold shares are derived from: one for each set of parties. The set's first member draws the key and
  * seals it for each other member, since the hub forwards the keys and must not learn any.
  */
-import { open, seal } from "../../../crypto/aead.ts";
+
 import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/hash.ts";
-import { setsWithKeys, type Threshold } from "../../../crypto/intersection/thresholdShares.ts";
+import { open, seal } from "../../../crypto/primitives/aead.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { setsWithKeys, type Threshold } from "../../../crypto/psi/thresholdShares.ts";
 import type { HeldKeys } from "./keyWork.ts";
 
 const KEY_BYTES = 32;

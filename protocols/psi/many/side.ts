@@ -1,7 +1,7 @@
 /** What the hub and the others do alike: tasks under way, who is silent, and how a comparison ends. */
 import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/identity.ts";
-import { HASH_BYTES } from "../../../crypto/intersection/keyHash.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { HASH_BYTES } from "../../../crypto/psi/keyHash.ts";
 import type { Machine, PersistedStep } from "../../contract.ts";
 import { EffectCollector } from "../../effects.ts";
 import { isOfProtocol } from "../failures.ts";

@@ -1,13 +1,14 @@
 /** The side of everybody but the hub: it multiplies the hub's blinded keys, and hides its shares in a table. */
-import { type AgreementKey, generateAgreementKey } from "../../../crypto/agreement.ts";
-import { equalBytes } from "../../../crypto/encoding.ts";
+
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { sha256 } from "../../../crypto/hash.ts";
-import type { PeerId } from "../../../crypto/identity.ts";
-import { isCommonList } from "../../../crypto/intersection/commonList.ts";
-import { tableBytes } from "../../../crypto/intersection/keyValueStore.ts";
-import { BLIND_BYTES, POINT_BYTES } from "../../../crypto/intersection/x25519Points.ts";
-import { randomBytes } from "../../../crypto/random.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { type AgreementKey, generateAgreementKey } from "../../../crypto/primitives/keyAgreement.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { isCommonList } from "../../../crypto/psi/commonList.ts";
+import { tableBytes } from "../../../crypto/psi/keyValueStore.ts";
+import { BLIND_BYTES, POINT_BYTES } from "../../../crypto/psi/x25519Points.ts";
 import { MAX_EXCHANGES } from "../../../src/psi/restarts.ts";
 import { CHUNK_KEYS } from "../messages.ts";
 import type { Collector, ManyOptions } from "./contract.ts";

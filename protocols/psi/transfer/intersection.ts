@@ -3,8 +3,8 @@
  * by itself, and tells the other if that is to learn it, too. Each asks for the other's lists, one after the other.
  */
 import { AlthingError } from "../../../crypto/error.ts";
-import { binCount } from "../../../crypto/intersection/transfer/bins.ts";
-import { COLUMNS } from "../../../crypto/intersection/transfer/obliviousFunction.ts";
+import { binCount } from "../../../crypto/psi/transfer/bins.ts";
+import { COLUMNS } from "../../../crypto/psi/transfer/obliviousFunction.ts";
 import type { TransferList } from "../../../src/psi/transfer/lists.ts";
 import type { CommonResult, HashTask, PairCollector } from "../contract.ts";
 import type { MessageOf } from "../messages.ts";

@@ -3,9 +3,9 @@
  * signature only with commitments among which it found its own: nobody can make it look guilty.
  */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding.ts";
-import { hashFields } from "../../../crypto/hash.ts";
-import { type PeerId, type SigningKey, verifySignature } from "../../../crypto/identity.ts";
+import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { type PeerId, type SigningKey, verifySignature } from "../../../crypto/primitives/identity.ts";
 import { type Keyset, publicKey } from "../../../crypto/threshold/keyset.ts";
 import { isOpeningShare } from "../../../crypto/threshold/sealing.ts";
 import { isSignatureShare, type NonceCommitment } from "../../../crypto/threshold/signing.ts";

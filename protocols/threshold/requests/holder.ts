@@ -1,7 +1,7 @@
 /** The side of a holder: it answers what its organization has agreed to. */
-import { toHex } from "../../../crypto/encoding.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId, SigningKey } from "../../../crypto/identity.ts";
+import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
 import type { KeyShare, Keyset } from "../../../crypto/threshold/keyset.ts";
 import { openingShare } from "../../../crypto/threshold/sealing.ts";
 import { SigningNonces, signatureShare } from "../../../crypto/threshold/signing.ts";

@@ -4,13 +4,13 @@
  * It writes nothing down. A holder's organization does so before it allows something; who asks begins anew after a
  * restart, and whoever had agreed agrees again.
  */
-import { toHex } from "../../../crypto/encoding.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
 import {
 	type PeerId,
 	peerIdFromPublicKey,
 	type SigningKey,
 	verifySignature,
-} from "../../../crypto/identity.ts";
+} from "../../../crypto/primitives/identity.ts";
 import { type KeyShare, type Keyset, publicKey } from "../../../crypto/threshold/keyset.ts";
 import type { Effects, RandomBytes } from "../../contract.ts";
 import { EffectCollector } from "../../effects.ts";

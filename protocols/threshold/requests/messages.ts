@@ -1,6 +1,6 @@
 /** Wire messages between who asks for a use of the key and who holds a share of it: canonical CBOR, checked by schema. */
 import { z } from "zod";
-import { encodeCanonical } from "../../../crypto/encoding.ts";
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { MAX_MEMBERS } from "../../federation/charter/rules.ts";
 import { bytes, bytesUpTo, decodeMessageOf, hashBytes, signatureBytes } from "../../wire.ts";
 import { keyUseSchema, MAX_SUBJECT_BYTES } from "./uses.ts";

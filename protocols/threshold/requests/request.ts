@@ -4,8 +4,8 @@
  * All holders are asked at once and the first t answers count, so that a silent one costs nothing. A signature needs a
  * second step with the same t: who is silent or wrong there is left out of the next attempt.
  */
-import { toHex } from "../../../crypto/encoding.ts";
-import type { PeerId } from "../../../crypto/identity.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { ElementShare } from "../../../crypto/threshold/elementShares.ts";
 import type { Keyset } from "../../../crypto/threshold/keyset.ts";
 import { openKey } from "../../../crypto/threshold/sealing.ts";

@@ -1,6 +1,6 @@
 /** Parts of values that holders have told before this node wanted them. They are checked when it does. */
-import { toHex } from "../../../crypto/encoding.ts";
-import type { PeerId } from "../../../crypto/identity.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { MessageOf } from "./messages.ts";
 
 /** Of one holder: about one for each job under way. The oldest goes first, and can still be asked for. */

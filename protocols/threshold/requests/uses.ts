@@ -1,7 +1,7 @@
 /** What holders of a federation's key can be asked for. */
 import { z } from "zod";
-import { encodeCanonical } from "../../../crypto/encoding.ts";
-import { hashFields } from "../../../crypto/hash.ts";
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { Purpose } from "../../../crypto/threshold/keyset.ts";
 import { bytes, bytesUpTo, hashBytes } from "../../wire.ts";
 

@@ -1,6 +1,6 @@
 /** The one round of an evaluation: a site's noised tally, and the figures that the sum of all gives. */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding.ts";
+import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { passedFor, type SumTasks } from "../../jobs/sumRounds.ts";
 import type { SiteJob, Specification } from "../../jobs/technique.ts";

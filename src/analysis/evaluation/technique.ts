@@ -3,10 +3,10 @@
  * (measures/tally.ts) under noise. To charters and policies it is a query.
  */
 import { z } from "zod";
-import { encodeCanonical } from "../../../crypto/encoding.ts";
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/hash.ts";
-import { isPeerId } from "../../../crypto/identity.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { isPeerId } from "../../../crypto/primitives/identity.ts";
 import type { DataDescription } from "../../data/description.ts";
 import {
 	aggregated,

@@ -3,7 +3,7 @@
  * compute them) are summed in the clear, which gives the same numbers as under masks, and released as nodes do it.
  */
 
-import { hashFields } from "../../../crypto/hash.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { OpenedSum } from "../../jobs/sumRounds.ts";
 import type { Trainer } from "../../learning/trainer.ts";
 import { normOf } from "../../learning/values.ts";

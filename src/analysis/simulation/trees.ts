@@ -1,6 +1,6 @@
 /** A job for tables in one process: the sites' contributions, exactly as nodes compute them, summed without masks. */
 
-import { randomBytes } from "../../../crypto/random.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
 import type { SplitDataset } from "../../data/partition.ts";
 import type { Participation } from "../../jobs/participation.ts";
 import type { AppliedSum } from "../../jobs/sumRounds.ts";

@@ -2,9 +2,9 @@
  * Verifies a bundle, or the proof of one entry, with no node: in one pass and constant memory.
  * sdk/python/src/althing_node/audit.py does the same, and names the same flaw for every file.
  */
-import { equalBytes } from "../../../crypto/encoding.ts";
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { leafHash, verifyMerkleProof } from "../../../crypto/merkle.ts";
+import { leafHash, verifyMerkleProof } from "../../../crypto/primitives/merkle.ts";
 import type { Checkpoint } from "../notes/checkpoint.ts";
 import { malformed, parseUtf8, toBase64 } from "../notes/syntax.ts";
 import { verifyConsistency } from "../tree/consistency.ts";

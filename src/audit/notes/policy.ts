@@ -1,5 +1,5 @@
 /** Whose signatures an auditor demands on a checkpoint: c2sp.org/tlog-policy. */
-import { toHex } from "../../../crypto/encoding.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { formatVerifierKey, parseVerifierKey, type VerifierKey } from "./signedNote.ts";
 import { malformed, parseUtf8 } from "./syntax.ts";

@@ -1,6 +1,6 @@
 /** That a tree only grew: the check of RFC 9162 section 2.1.4.2. */
-import { equalBytes } from "../../../crypto/encoding.ts";
-import { nodeHash } from "../../../crypto/merkle.ts";
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
+import { nodeHash } from "../../../crypto/primitives/merkle.ts";
 import { HASH_BYTES, subtreeHeights, type TreeHead } from "./frontier.ts";
 
 /** True when the leaves of `earlier` are the first of `later`. False for an empty `earlier`, which shows nothing. */

@@ -1,7 +1,7 @@
 /** The right edge of an RFC 6962 tree: all that is needed to add leaves and know the root, in log2(size) hashes. */
 import { AlthingError } from "../../../crypto/error.ts";
-import { sha256 } from "../../../crypto/hash.ts";
-import { nodeHash } from "../../../crypto/merkle.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
+import { nodeHash } from "../../../crypto/primitives/merkle.ts";
 
 export const HASH_BYTES = 32;
 
@@ -41,7 +41,7 @@ export class Frontier {
 	}
 
 	/**
-	 * Adds a leaf by its hash (crypto/merkle.ts `leafHash`); one more hash on average.
+	 * Adds a leaf by its hash (crypto/primitives/merkle.ts `leafHash`); one more hash on average.
 	 * @param onSubtree is told of the leaf (height 0) and of each subtree that it completes
 	 */
 	append(hashOfLeaf: Uint8Array, onSubtree?: (height: number, hash: Uint8Array) => void): void {

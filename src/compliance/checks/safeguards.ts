@@ -1,6 +1,6 @@
 /** Checks of the node's configuration, and of what it has observed of its storage, its network and its cryptography. */
 import { z } from "zod";
-import { PASSPHRASE_COST } from "../../../crypto/passphraseSealing.ts";
+import { PASSPHRASE_COST } from "../../../crypto/primitives/passphraseEncryption.ts";
 import { anyOf, type Check, judged, latestState, type Problem, unknown } from "./check.ts";
 
 const NOT_OBSERVED = "The node has not observed it yet.";

@@ -1,7 +1,7 @@
 /** From a log's leaves to a report, in one pass: the same at the node and at an auditor's desk. */
-import { toHex } from "../../../crypto/encoding.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { leafHash } from "../../../crypto/merkle.ts";
+import { leafHash } from "../../../crypto/primitives/merkle.ts";
 import { decodeEntry } from "../../audit/entry.ts";
 import { Frontier } from "../../audit/tree/frontier.ts";
 import { assessEvidence } from "../assess.ts";

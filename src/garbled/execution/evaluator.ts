@@ -1,9 +1,10 @@
 /** Among three, the part of the organization that carries the circuit out, and compares what the other two sent. */
-import { Evaluation, pieceLengths } from "../../../crypto/circuits/garbling.ts";
-import { LABEL_BYTES, LabelHash } from "../../../crypto/circuits/labelHash.ts";
-import { equalBytes } from "../../../crypto/encoding.ts";
-import { sha256 } from "../../../crypto/hash.ts";
-import { randomBytes } from "../../../crypto/random.ts";
+
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
+import { Evaluation, pieceLengths } from "../../../crypto/mpc/circuits/garbling.ts";
+import { LABEL_BYTES, LabelHash } from "../../../crypto/mpc/circuits/labelHash.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
 import type { Exchange } from "../../mpc/execution/openings.ts";
 import { EVALUATOR, firstMask, GARBLERS, type Garbler, type WrittenCircuit } from "../programCircuit.ts";
 import { MASK_BYTES, VOUCHING_BYTES } from "../traffic.ts";

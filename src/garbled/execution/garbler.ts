@@ -1,8 +1,8 @@
 /** Among three, the part of the two organizations that garble: both do the same, from one seed. */
-import { differenceFrom, Garbling, pieceLengths, SUMS } from "../../../crypto/circuits/garbling.ts";
-import { LABEL_BYTES, LabelHash } from "../../../crypto/circuits/labelHash.ts";
-import { hashFields, sha256 } from "../../../crypto/hash.ts";
-import { randomBytes } from "../../../crypto/random.ts";
+import { differenceFrom, Garbling, pieceLengths, SUMS } from "../../../crypto/mpc/circuits/garbling.ts";
+import { LABEL_BYTES, LabelHash } from "../../../crypto/mpc/circuits/labelHash.ts";
+import { hashFields, sha256 } from "../../../crypto/primitives/hash.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
 import type { Exchange } from "../../mpc/execution/openings.ts";
 import { EVALUATOR, firstMask, GARBLERS, type Garbler, type WrittenCircuit } from "../programCircuit.ts";
 import { MASK_BYTES, VOUCHING_BYTES } from "../traffic.ts";

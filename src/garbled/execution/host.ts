@@ -1,5 +1,5 @@
 /** Keeps one of the parties between its turns, as src/mpc/execution/host.ts does for shares. */
-import { encodeCanonical } from "../../../crypto/encoding.ts";
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { ComputingHost, Turn } from "../../mpc/execution/host.ts";
 import type { Exchange } from "../../mpc/execution/openings.ts";

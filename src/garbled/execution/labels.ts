@@ -1,7 +1,7 @@
 /** Hashes of labels by which somebody who does not know what they mean recognizes the right ones. */
 
-import { LABEL_BYTES, type LabelHash } from "../../../crypto/circuits/labelHash.ts";
-import { equalBytes } from "../../../crypto/encoding.ts";
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
+import { LABEL_BYTES, type LabelHash } from "../../../crypto/mpc/circuits/labelHash.ts";
 
 /** What is hashed: labels of one use are numbered. */
 export interface Numbered {

@@ -1,10 +1,11 @@
 /** What the parties of a garbled computation have in common: whose labels are whose, the form of messages, what cheating is. */
-import type { BooleanCircuit } from "../../../crypto/circuits/circuit.ts";
-import type { Evaluation, Garbling } from "../../../crypto/circuits/garbling.ts";
-import type { LabelHash } from "../../../crypto/circuits/labelHash.ts";
+
 import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/hash.ts";
-import { forEachChunk } from "../../../crypto/maskStream.ts";
+import { forEachChunk } from "../../../crypto/masking/maskStream.ts";
+import type { BooleanCircuit } from "../../../crypto/mpc/circuits/circuit.ts";
+import type { Evaluation, Garbling } from "../../../crypto/mpc/circuits/garbling.ts";
+import type { LabelHash } from "../../../crypto/mpc/circuits/labelHash.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { Garbler, WrittenCircuit } from "../programCircuit.ts";
 import { bitRows } from "./bits.ts";
 import { hashesOf } from "./labels.ts";

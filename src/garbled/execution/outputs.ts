@@ -1,7 +1,8 @@
 /** What the computation tells: labels that one organization has, in the meaning that the others vouch for. */
-import type { Row } from "../../../crypto/circuits/circuit.ts";
-import { LABEL_BYTES, LabelHash } from "../../../crypto/circuits/labelHash.ts";
-import { equalBytes } from "../../../crypto/encoding.ts";
+
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
+import type { Row } from "../../../crypto/mpc/circuits/circuit.ts";
+import { LABEL_BYTES, LabelHash } from "../../../crypto/mpc/circuits/labelHash.ts";
 import type { WrittenCircuit } from "../programCircuit.ts";
 import { bitsOf } from "./labels.ts";
 import { cheating, hashKeyOf, noResult, otherGarbling, sized } from "./messages.ts";

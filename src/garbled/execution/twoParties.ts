@@ -3,19 +3,20 @@
  * transfer and carries the circuit out. It protects both from each other's curiosity, not from a garbler that changes the
  * circuit: that takes a third organization.
  */
-import { differenceFrom, Evaluation, Garbling, pieceLengths } from "../../../crypto/circuits/garbling.ts";
-import { LABEL_BYTES, LabelHash } from "../../../crypto/circuits/labelHash.ts";
-import { chooseKeys, KeyOffer } from "../../../crypto/circuits/transfer/baseTransfer.ts";
+
+import { hasCode } from "../../../crypto/error.ts";
+import { differenceFrom, Evaluation, Garbling, pieceLengths } from "../../../crypto/mpc/circuits/garbling.ts";
+import { LABEL_BYTES, LabelHash } from "../../../crypto/mpc/circuits/labelHash.ts";
+import { chooseKeys, KeyOffer } from "../../../crypto/mpc/circuits/transfer/baseTransfer.ts";
 import {
 	COLUMNS,
 	choicesBytes,
 	receiveLabels,
 	sendLabels,
-} from "../../../crypto/circuits/transfer/correlatedTransfer.ts";
-import { hasCode } from "../../../crypto/error.ts";
-import { hashFields, sha256 } from "../../../crypto/hash.ts";
-import { randomBytes } from "../../../crypto/random.ts";
-import { ELEMENT_BYTES } from "../../../crypto/ristretto255.ts";
+} from "../../../crypto/mpc/circuits/transfer/correlatedTransfer.ts";
+import { hashFields, sha256 } from "../../../crypto/primitives/hash.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { ELEMENT_BYTES } from "../../../crypto/primitives/ristretto255.ts";
 import type { Exchange } from "../../mpc/execution/openings.ts";
 import type { WrittenCircuit } from "../programCircuit.ts";
 import { unpacked } from "./bits.ts";

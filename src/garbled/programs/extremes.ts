@@ -1,7 +1,7 @@
 /** The largest or the smallest values of a column over all organizations' records, in order, and not whose they are. */
 import { z } from "zod";
-import type { Bits, Row } from "../../../crypto/circuits/circuit.ts";
-import { add, constant, isLess } from "../../../crypto/circuits/integers.ts";
+import type { Bits, Row } from "../../../crypto/mpc/circuits/circuit.ts";
+import { add, constant, isLess } from "../../../crypto/mpc/circuits/integers.ts";
 import { thresholdBit } from "../../mpc/revealed.ts";
 import { boundsSchema, columnName, whereSchema } from "../../queries/spec.ts";
 import { LARGEST_STEP, sortedSteps, VALUE_BITS, valueAt } from "../columnValues.ts";

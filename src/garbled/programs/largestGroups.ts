@@ -3,8 +3,8 @@
  * number.
  */
 import { z } from "zod";
-import type { Bit, Bits, Row } from "../../../crypto/circuits/circuit.ts";
-import { add, constant, isLess } from "../../../crypto/circuits/integers.ts";
+import type { Bit, Bits, Row } from "../../../crypto/mpc/circuits/circuit.ts";
+import { add, constant, isLess } from "../../../crypto/mpc/circuits/integers.ts";
 import { groupCount, groupKeys, groupNames, groupsSchema } from "../../mpc/programs/recordGroups.ts";
 import { columnList } from "../../mpc/revealed.ts";
 import { comparedSchema, comparedText, siteTotals, TOTAL_BITS } from "../compared.ts";

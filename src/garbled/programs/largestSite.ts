@@ -1,7 +1,7 @@
 /** Which organization has the most records, or the largest sum or mean of a column: nobody learns how much anybody has. */
 import { z } from "zod";
-import type { Bit, Row } from "../../../crypto/circuits/circuit.ts";
-import { constant, isLess } from "../../../crypto/circuits/integers.ts";
+import type { Bit, Row } from "../../../crypto/mpc/circuits/circuit.ts";
+import { constant, isLess } from "../../../crypto/mpc/circuits/integers.ts";
 import { FINE_STEPS, groupKeys, STEPS, siteGroups } from "../../mpc/programs/recordGroups.ts";
 import type { QueryRecords } from "../../queries/records.ts";
 import { rangeOf } from "../../queries/siteVector.ts";

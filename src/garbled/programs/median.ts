@@ -4,9 +4,9 @@
  * median is the largest of that half.
  */
 import { z } from "zod";
-import type { Bits, Row } from "../../../crypto/circuits/circuit.ts";
-import { add, constant, isLess, select } from "../../../crypto/circuits/integers.ts";
 import { AlthingError } from "../../../crypto/error.ts";
+import type { Bits, Row } from "../../../crypto/mpc/circuits/circuit.ts";
+import { add, constant, isLess, select } from "../../../crypto/mpc/circuits/integers.ts";
 import { MOST_MEDIAN_VALUES, requireRoom, sharedRowCap } from "../../mpc/recordCaps.ts";
 import { thresholdBit } from "../../mpc/revealed.ts";
 import { boundsSchema, columnName, whereSchema } from "../../queries/spec.ts";

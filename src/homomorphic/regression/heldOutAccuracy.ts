@@ -5,10 +5,10 @@
  * The submitter garbles. Each chunk's count is opened to it plus a random mask of the other organization, which finally
  * sends the sum of its masks: only the total is revealed.
  */
-import type { Bits, Row } from "../../../crypto/circuits/circuit.ts";
-import { add, isLess } from "../../../crypto/circuits/integers.ts";
-import { hashFields } from "../../../crypto/hash.ts";
-import { randomBytes } from "../../../crypto/random.ts";
+import type { Bits, Row } from "../../../crypto/mpc/circuits/circuit.ts";
+import { add, isLess } from "../../../crypto/mpc/circuits/integers.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
 import { readOutputs } from "../../garbled/execution/outputs.ts";
 import { evaluateFromOne, garbleForOne } from "../../garbled/execution/twoParties.ts";
 import { lanesToOrder } from "../../garbled/order.ts";

@@ -1,6 +1,6 @@
 /** What the two organizations of an encrypted regression tell each other in a turn, and keep of a stage. */
 import { z } from "zod";
-import { decodeCanonical, type Encodable, encodeCanonical } from "../../../crypto/encoding.ts";
+import { decodeCanonical, type Encodable, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { float64FromBytes, float64ToBytes } from "../../learning/littleEndian.ts";
 

@@ -3,10 +3,10 @@
  * columns of its own, the other one more columns of the same records.
  */
 import { z } from "zod";
-import { encodeCanonical } from "../../../crypto/encoding.ts";
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/hash.ts";
-import { isPeerId } from "../../../crypto/identity.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { isPeerId } from "../../../crypto/primitives/identity.ts";
 import { jobDescription, jobName, phaseTimeoutMs } from "../../jobs/commonKeys.ts";
 import { alignedKeys, maximumRecords } from "../../psi/alignment.ts";
 import { encryptionKeys } from "../securityBits.ts";

@@ -1,10 +1,10 @@
 /** Regression over columns of two organizations. Per-record errors travel encrypted; each learns its exact gradients. */
-import { encodeCanonical } from "../../../crypto/encoding.ts";
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/hash.ts";
 import { ciphertextBytes } from "../../../crypto/homomorphic/coefficientRing.ts";
 import { productLayout } from "../../../crypto/homomorphic/maskedProducts.ts";
 import { LIBRARY_BYTES } from "../../../crypto/homomorphic/seal.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { hashedParticipation } from "../../jobs/participation.ts";
 import { type OwnRecords, PLAIN_ROUNDS, type Technique, type Unfit } from "../../jobs/technique.ts";
 import { alignmentOf, otherCount } from "../../psi/alignment.ts";

@@ -11,15 +11,15 @@
  * both           the quality on the held-out records      one number (heldOutAccuracy.ts, heldOutError.ts)
  * ```
  */
-import { equalBytes } from "../../../crypto/encoding.ts";
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/hash.ts";
 import {
 	MatrixOwner,
 	productLayout,
 	unmasked,
 	VectorOwner,
 } from "../../../crypto/homomorphic/maskedProducts.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { averaged, finished, stepped, untrained } from "./descent.ts";
 import { type Exchange, exchanged, wrongLength } from "./exchange.ts";
 import {

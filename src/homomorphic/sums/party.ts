@@ -13,9 +13,8 @@
  * The hashes come first so that nobody can make its key or its numbers from those of the others.
  */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical, equalBytes } from "../../../crypto/encoding.ts";
+import { decodeCanonical, encodeCanonical, equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/hash.ts";
 import type { SecurityBits } from "../../../crypto/homomorphic/parameters.ts";
 import {
 	KeyPart,
@@ -24,6 +23,7 @@ import {
 	PublicKeyOfAll,
 	readFrom,
 } from "../../../crypto/homomorphic/sharedKey.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { type Circuit, circuitHash } from "../../mpc/circuit.ts";
 import { earlierCircuit } from "../../mpc/execution/earlierCircuit.ts";
 import type { ComputingHost, Turn } from "../../mpc/execution/host.ts";

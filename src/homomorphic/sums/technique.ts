@@ -1,6 +1,7 @@
 /** Programs that only add up, under encryption: jobs like those on shares, with another way to carry them out. */
-import { hashFields } from "../../../crypto/hash.ts";
+
 import { LIBRARY_BYTES } from "../../../crypto/homomorphic/seal.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { Technique } from "../../jobs/technique.ts";
 import { secureMpc } from "../../mpc/technique.ts";
 import { sumsDisclosure } from "./disclosure.ts";

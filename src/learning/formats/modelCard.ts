@@ -4,7 +4,7 @@
  * One value, written as JSON for programs and as markdown for people.
  */
 
-import { toHex } from "../../../crypto/encoding.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { EXACT_TEXT, type StatedDisclosure } from "../../jobs/statedDisclosure.ts";
 import { modelHash, parameterCount, parametersHash, type Task } from "../model.ts";
 import type { TrainedModel } from "./trainedModel.ts";

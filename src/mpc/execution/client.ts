@@ -1,5 +1,5 @@
 /** An organization that shares its inputs with the parties that compute, and is none of them. */
-import { FIELDS } from "../../../crypto/fields/field.ts";
+import { FIELDS } from "../../../crypto/mpc/fields/field.ts";
 import type { Circuit } from "../circuit.ts";
 import { cutLike, joined } from "./elements.ts";
 import { elementsToShare, inputsOf } from "./inputs.ts";

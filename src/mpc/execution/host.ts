@@ -1,9 +1,9 @@
 /** Keeps a party between its turns, and what a stage leaves as bytes: for whatever thread holds the vectors. */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding.ts";
+import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { FIELDS, type Field } from "../../../crypto/fields/field.ts";
-import type { ProductRing } from "../../../crypto/products/encryptedProducts.ts";
+import { FIELDS, type Field } from "../../../crypto/mpc/fields/field.ts";
+import type { ProductRing } from "../../../crypto/mpc/products/encryptedProducts.ts";
 import type { Circuit } from "../circuit.ts";
 import { Client } from "./client.ts";
 import { earlierCircuit } from "./earlierCircuit.ts";

@@ -1,6 +1,6 @@
 /** What a circuit asks of whom. */
 import { AlthingError } from "../../../crypto/error.ts";
-import type { Field } from "../../../crypto/fields/field.ts";
+import type { Field } from "../../../crypto/mpc/fields/field.ts";
 import { type Circuit, checksInputs, type Range, type Register } from "../circuit.ts";
 import { bitWeights, encodeBits } from "./inputBits.ts";
 

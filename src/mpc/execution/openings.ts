@@ -4,14 +4,14 @@
  * Shares of degree `threshold` prove each other: the honest majority's alone determine the polynomial. Products of shares
  * do not, so what is opened of them is hashed, compared among all, and checked before it is relied on (productCheck.ts).
  */
-import { equalBytes } from "../../../crypto/encoding.ts";
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import type { Field } from "../../../crypto/fields/field.ts";
-import type { PseudorandomSharing } from "../../../crypto/fields/pseudorandomSharing.ts";
-import { reconstruct } from "../../../crypto/fields/reconstruction.ts";
-import type { Parties } from "../../../crypto/fields/setKeys.ts";
-import { openersOf } from "../../../crypto/fields/zeroSummands.ts";
-import { hashFields } from "../../../crypto/hash.ts";
+import type { Field } from "../../../crypto/mpc/fields/field.ts";
+import type { PseudorandomSharing } from "../../../crypto/mpc/fields/pseudorandomSharing.ts";
+import { reconstruct } from "../../../crypto/mpc/fields/reconstruction.ts";
+import type { Parties } from "../../../crypto/mpc/fields/setKeys.ts";
+import { openersOf } from "../../../crypto/mpc/fields/zeroSummands.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { joined } from "./elements.ts";
 
 /**

@@ -10,10 +10,10 @@
  * ```
  */
 import { AlthingError } from "../../../crypto/error.ts";
-import { FIELDS, type Field } from "../../../crypto/fields/field.ts";
-import type { Parties } from "../../../crypto/fields/setKeys.ts";
-import { hashFields } from "../../../crypto/hash.ts";
-import { ProductRing } from "../../../crypto/products/encryptedProducts.ts";
+import { FIELDS, type Field } from "../../../crypto/mpc/fields/field.ts";
+import type { Parties } from "../../../crypto/mpc/fields/setKeys.ts";
+import { ProductRing } from "../../../crypto/mpc/products/encryptedProducts.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { type Circuit, type Register, SIGNED_BITS } from "../circuit.ts";
 import { cutLike, joined } from "./elements.ts";
 import { weightedBits } from "./inputBits.ts";

@@ -3,7 +3,7 @@
  * knows. An honest majority opens products under masks and checks them all together (here); two parties have other means
  * (pairs/).
  */
-import type { Field } from "../../../crypto/fields/field.ts";
+import type { Field } from "../../../crypto/mpc/fields/field.ts";
 import type { Register } from "../circuit.ts";
 import { cutLike, joined } from "./elements.ts";
 import { requireBits } from "./inputChecks.ts";

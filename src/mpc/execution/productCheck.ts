@@ -7,7 +7,7 @@
  * A wrong product stays wrong but with probability (2 blocks) / p in each fold. In the last one a random block hides
  * what is opened. Messages have some hundred elements, however many products there are.
  */
-import type { Field } from "../../../crypto/fields/field.ts";
+import type { Field } from "../../../crypto/mpc/fields/field.ts";
 import { joined } from "./elements.ts";
 import { cheating, type Exchange, type Openings, type Sharing } from "./openings.ts";
 

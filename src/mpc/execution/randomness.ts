@@ -3,19 +3,24 @@
  * nothing more; more parties deal them to each other, which bounded integers cannot be. Each of two has a key of its own.
  */
 
-import { equalBytes } from "../../../crypto/encoding.ts";
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { hasCode } from "../../../crypto/error.ts";
-import { DealtSharing } from "../../../crypto/fields/dealtSharing.ts";
-import type { Field } from "../../../crypto/fields/field.ts";
+import { DealtSharing } from "../../../crypto/mpc/fields/dealtSharing.ts";
+import type { Field } from "../../../crypto/mpc/fields/field.ts";
 import {
 	hiddenBits,
 	type KnownElements,
 	PseudorandomSharing,
-} from "../../../crypto/fields/pseudorandomSharing.ts";
-import { agreeOnKeys, contributionTo, type Parties, type SetKeys } from "../../../crypto/fields/setKeys.ts";
-import { hashFields } from "../../../crypto/hash.ts";
-import type { ProductRing } from "../../../crypto/products/encryptedProducts.ts";
-import { randomBytes } from "../../../crypto/random.ts";
+} from "../../../crypto/mpc/fields/pseudorandomSharing.ts";
+import {
+	agreeOnKeys,
+	contributionTo,
+	type Parties,
+	type SetKeys,
+} from "../../../crypto/mpc/fields/setKeys.ts";
+import type { ProductRing } from "../../../crypto/mpc/products/encryptedProducts.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
 import type { Circuit, Register } from "../circuit.ts";
 import { demandOf, expandsKeys } from "./demand.ts";
 import { cutLike, joined } from "./elements.ts";

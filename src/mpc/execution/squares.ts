@@ -1,4 +1,4 @@
-import type { Field } from "../../../crypto/fields/field.ts";
+import type { Field } from "../../../crypto/mpc/fields/field.ts";
 
 /** Of each public element 1 if it is a square, 0 if not: x^((p - 1) / 2) is 1 or -1 (Euler's criterion). */
 export function areSquares(field: Field, values: BigUint64Array): BigUint64Array {

@@ -1,4 +1,4 @@
-import { FIELDS } from "../../../crypto/fields/field.ts";
+import { FIELDS } from "../../../crypto/mpc/fields/field.ts";
 import type { Circuit } from "../circuit.ts";
 import { expandsKeys, sentForDealing } from "./demand.ts";
 import { allInputs, clientsOf, INPUT_BYTES_PER_TURN, sharedElements } from "./inputs.ts";

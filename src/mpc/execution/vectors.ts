@@ -2,7 +2,7 @@
  * A party's vectors while it carries out a circuit. Each is known + hidden: a part that everybody knows, and one that
  * the party has shares of, of degree `threshold`. A part that is zero is left out.
  */
-import type { Field } from "../../../crypto/fields/field.ts";
+import type { Field } from "../../../crypto/mpc/fields/field.ts";
 import { type Circuit, type Instruction, type Register, SIGNED_BITS } from "../circuit.ts";
 import { gathered, joined } from "./elements.ts";
 import { type Factors, multiplied } from "./preparation.ts";

@@ -4,7 +4,7 @@
  * not run away is checked as for logistic regressions (logisticTraining.ts).
  */
 import { z } from "zod";
-import { sha256 } from "../../../crypto/hash.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
 import type { DataDescription } from "../../data/description.ts";
 import type { AnswerWarning } from "../../jobs/answerWarnings.ts";
 import { cellOf } from "../../queries/records.ts";

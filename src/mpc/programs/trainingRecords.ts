@@ -1,7 +1,7 @@
 /** Records that are trained on, as sites share them: numbers in [-1, 1] by public bounds, as many rows from each site. */
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
-import { sha256 } from "../../../crypto/hash.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
 import type { DataDescription } from "../../data/description.ts";
 import { FeatureEncoder } from "../../data/features/featureEncoder.ts";
 import { numberOf, type QueryRecords, rowFilter } from "../../queries/records.ts";

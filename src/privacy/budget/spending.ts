@@ -1,5 +1,5 @@
 /** What was charged to the records of one data set, or of a part of it: events counted, losses summed as they come. */
-import { encodeCanonical, toHex } from "../../../crypto/encoding.ts";
+import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
 import { composed, type PrivacyEvent, selfComposed } from "../accounting/events.ts";
 import { rdpOf } from "../accounting/rdp.ts";
 import { type Loss, LossSum } from "./loss.ts";

@@ -1,6 +1,6 @@
 /** A site's side of correlated noise: its past clipped sums, combined into what a round releases. */
-import { toHex } from "../../../crypto/encoding.ts";
-import { randomBytes } from "../../../crypto/random.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
 import { type CorrelationStrategy, cycleOf, firstOfNode } from "./strategy.ts";
 
 /** A sum over the batches of the rounds from `first` to `last` that this site took part in. */

@@ -2,7 +2,7 @@
  * The instance of wasmNoise.wat that serves one thread, and its memory as typed arrays.
  * Everything is synchronous, so callers never find it in use; each brings its own table.
  */
-import { type WasmGlobal, wasmInstance } from "../../../crypto/wasmModule.ts";
+import { type WasmGlobal, wasmInstance } from "../../../crypto/kernels/wasmModule.ts";
 import { WASM_NOISE_KERNEL } from "./wasmNoiseBytes.ts";
 
 interface WasmExports {

@@ -1,7 +1,7 @@
 /** From the places of common keys to the records that have them, and to a file for people. */
 import { join } from "node:path";
 import { AlthingError } from "../../../crypto/error.ts";
-import { hashKey } from "../../../crypto/intersection/keyHash.ts";
+import { hashKey } from "../../../crypto/psi/keyHash.ts";
 import { csvLine } from "../../csv.ts";
 import { comparedKeys, shownKey } from "../keyForms.ts";
 import { passOf } from "../matchKeys/passes.ts";

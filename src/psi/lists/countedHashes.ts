@@ -1,7 +1,7 @@
 /** The keys that stand for a record in a count or a sum. */
-import { hashFields } from "../../../crypto/hash.ts";
-import { hashKey } from "../../../crypto/intersection/keyHash.ts";
-import { randomBytes } from "../../../crypto/random.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { hashKey } from "../../../crypto/psi/keyHash.ts";
 
 /** Keys that a count or sum remembers, to list a repeated key once. */
 const REMEMBERED_KEYS = 65_536;

@@ -1,6 +1,6 @@
 /** Which of two lists of tags are alike, from files of millions: both are put in order, part by part, and gone through side by side. */
 import { join } from "node:path";
-import { TAG_BYTES } from "../../../crypto/intersection/commonTags.ts";
+import { TAG_BYTES } from "../../../crypto/psi/commonTags.ts";
 import { compared, Partitions, wordsOf } from "./partitions.ts";
 import { PlaceBits } from "./placeBits.ts";
 

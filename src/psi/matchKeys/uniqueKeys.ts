@@ -1,5 +1,5 @@
 /** Keeps only match keys that identify one person in their own dataset, so that a common key links one to one. */
-import { hashKey } from "../../../crypto/intersection/keyHash.ts";
+import { hashKey } from "../../../crypto/psi/keyHash.ts";
 import { wordsOf } from "../lists/partitions.ts";
 import { PlaceBits } from "../lists/placeBits.ts";
 import type { Reading } from "../normalization/fields.ts";

@@ -2,20 +2,20 @@
  * What an organization knows in one exchange of a set intersection by oblivious transfer. It gives and takes lists, chunk by
  * chunk and in their order (lists.ts); heavy work goes to whoever carries out {@link TransferSiteTasks}.
  */
-import { KeyOffer } from "../../../crypto/circuits/transfer/baseTransfer.ts";
-import { hashFields } from "../../../crypto/hash.ts";
-import { CHOICES, HASH_WORDS } from "../../../crypto/intersection/transfer/bins.ts";
-import { type ClaimSide, claimedKeys } from "../../../crypto/intersection/transfer/matching.ts";
+import { KeyOffer } from "../../../crypto/mpc/circuits/transfer/baseTransfer.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { randomScalar } from "../../../crypto/primitives/ristretto255.ts";
+import { CHOICES, HASH_WORDS } from "../../../crypto/psi/transfer/bins.ts";
+import { type ClaimSide, claimedKeys } from "../../../crypto/psi/transfer/matching.ts";
 import {
 	CODE_KEY_BYTES,
 	COLUMNS,
 	KEY_BYTES,
 	type ReceiverSide,
 	type SenderSide,
-} from "../../../crypto/intersection/transfer/obliviousFunction.ts";
-import { VALUE_WORDS } from "../../../crypto/intersection/transfer/rowHash.ts";
-import { randomBytes } from "../../../crypto/random.ts";
-import { randomScalar } from "../../../crypto/ristretto255.ts";
+} from "../../../crypto/psi/transfer/obliviousFunction.ts";
+import { VALUE_WORDS } from "../../../crypto/psi/transfer/rowHash.ts";
 import { PlaceBits } from "../lists/placeBits.ts";
 import { TRANSFER_LISTS, type TransferList } from "./lists.ts";
 import type { TransferSiteTasks } from "./siteTasks.ts";

@@ -1,8 +1,9 @@
 /** What two organizations that compare keys by oblivious transfer send each other: lists, in chunks of one size each. */
-import { CHOICES } from "../../../crypto/intersection/transfer/bins.ts";
-import { CLAIM_BYTES, TAG_BYTES } from "../../../crypto/intersection/transfer/matching.ts";
-import { BIN_BYTES, CHUNK_BINS, COLUMNS } from "../../../crypto/intersection/transfer/obliviousFunction.ts";
-import { ELEMENT_BYTES } from "../../../crypto/ristretto255.ts";
+
+import { ELEMENT_BYTES } from "../../../crypto/primitives/ristretto255.ts";
+import { CHOICES } from "../../../crypto/psi/transfer/bins.ts";
+import { CLAIM_BYTES, TAG_BYTES } from "../../../crypto/psi/transfer/matching.ts";
+import { BIN_BYTES, CHUNK_BINS, COLUMNS } from "../../../crypto/psi/transfer/obliviousFunction.ts";
 
 /**
  * In the order in which they are sent. The receiver has one key in a bin, and learns which of them are common; the sender

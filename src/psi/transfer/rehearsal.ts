@@ -1,7 +1,8 @@
 /** An exchange by oblivious transfer between two organizations on this thread, and what each does of it. */
-import { binCount, HASH_WORDS } from "../../../crypto/intersection/transfer/bins.ts";
-import { COLUMNS } from "../../../crypto/intersection/transfer/obliviousFunction.ts";
-import { randomBytes } from "../../../crypto/random.ts";
+
+import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { binCount, HASH_WORDS } from "../../../crypto/psi/transfer/bins.ts";
+import { COLUMNS } from "../../../crypto/psi/transfer/obliviousFunction.ts";
 import { cpuSecondsOf } from "../../jobs/effort.ts";
 import { wordsOf } from "../lists/partitions.ts";
 import type { PlaceBits } from "../lists/placeBits.ts";

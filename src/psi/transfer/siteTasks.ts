@@ -1,8 +1,10 @@
 /** What worker threads do for a set intersection by oblivious transfer. What is large lies in memory that all threads share. */
-import { chooseKeys, KeyOffer, type KeyPair } from "../../../crypto/circuits/transfer/baseTransfer.ts";
+
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import { binCount, entriesByChunk, placedKeys } from "../../../crypto/intersection/transfer/bins.ts";
-import { type ClaimSide, commonKeys } from "../../../crypto/intersection/transfer/matching.ts";
+import { chooseKeys, KeyOffer, type KeyPair } from "../../../crypto/mpc/circuits/transfer/baseTransfer.ts";
+import type { Scalar } from "../../../crypto/primitives/ristretto255.ts";
+import { binCount, entriesByChunk, placedKeys } from "../../../crypto/psi/transfer/bins.ts";
+import { type ClaimSide, commonKeys } from "../../../crypto/psi/transfer/matching.ts";
 import {
 	CHUNK_BINS,
 	COLUMNS,
@@ -11,8 +13,7 @@ import {
 	type ReceiverSide,
 	type SenderSide,
 	valuesInBins,
-} from "../../../crypto/intersection/transfer/obliviousFunction.ts";
-import type { Scalar } from "../../../crypto/ristretto255.ts";
+} from "../../../crypto/psi/transfer/obliviousFunction.ts";
 import type { SiteOutcome } from "../../jobs/technique.ts";
 
 export interface TransferSiteTasks {

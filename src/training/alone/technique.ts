@@ -3,9 +3,9 @@
  * The same job file, engine and accounting as `federated_learning`: a sum over one site, which adds all the noise.
  */
 import { z } from "zod";
-import { encodeCanonical } from "../../../crypto/encoding.ts";
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/hash.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { summedOver } from "../../jobs/commonDisclosures.ts";
 import { described } from "../../jobs/describedRecords.ts";
 import { ASSUMPTIONS, type Audience } from "../../jobs/disclosure.ts";

@@ -1,5 +1,5 @@
 /** The average at the end of an exchange, on the bytes that the protocol carries. */
-import type { PeerId } from "../../../crypto/identity.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { allFinite } from "../../learning/finite.ts";
 import { float32FromBytes } from "../../learning/littleEndian.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";

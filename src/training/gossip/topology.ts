@@ -8,7 +8,7 @@
  * draws the one that mixes fastest is taken, so that a bad draw of a small graph does not stay.
  */
 import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/identity.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { shuffled } from "../../selection/publicDraw.ts";
 import { secondEigenvalue } from "./spectralGap.ts";
 

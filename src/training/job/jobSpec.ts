@@ -4,9 +4,9 @@
  * specification (data set description filled in) is what every organization signs for.
  */
 import { z } from "zod";
-import { encodeCanonical } from "../../../crypto/encoding.ts";
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/hash.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { DataDescription } from "../../data/description.ts";
 import {
 	cohortSize,

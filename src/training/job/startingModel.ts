@@ -2,7 +2,7 @@
  * Training that goes on from a model somebody has: a job names it by the hash that is on its card, and
  * every participant holds the same parameters before the first round.
  */
-import { toHex } from "../../../crypto/encoding.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { allFinite } from "../../learning/finite.ts";
 import type { TrainedModel } from "../../learning/formats/trainedModel.ts";

@@ -4,8 +4,8 @@
  */
 
 import { AlthingError } from "../../../crypto/error.ts";
-import { LARGEST_MODULUS_BITS, LEAST_MODULUS_BITS } from "../../../crypto/ringPacking.ts";
-import { largestProjectedNorm } from "../../../crypto/signProjection.ts";
+import { LARGEST_MODULUS_BITS, LEAST_MODULUS_BITS } from "../../../crypto/masking/ringPacking.ts";
+import { largestProjectedNorm } from "../../../crypto/masking/signProjection.ts";
 import type { SketchShape } from "../../compression/countSketch.ts";
 import { MOST_COORDINATES } from "../../compression/sharedCoordinates.ts";
 import type { EncodingPlan } from "../../privacy/fixedPoint.ts";

@@ -5,9 +5,9 @@
  * of every session id). What a round is charged follows from the plan (charges.ts).
  */
 
-import { encodeCanonical, toHex } from "../../../crypto/encoding.ts";
+import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/hash.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { hashedParticipation, knownShares, type Participation } from "../../jobs/participation.ts";
 import { type Model, parameterCount } from "../../learning/model.ts";
 import {

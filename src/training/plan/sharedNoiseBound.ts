@@ -4,8 +4,8 @@
  * certain: an honest one that did not would tell of its records.
  */
 import { AlthingError } from "../../../crypto/error.ts";
-import { isModulusBits } from "../../../crypto/ringPacking.ts";
-import { largestProjectedNorm } from "../../../crypto/signProjection.ts";
+import { isModulusBits } from "../../../crypto/masking/ringPacking.ts";
+import { largestProjectedNorm } from "../../../crypto/masking/signProjection.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import type { TrainingPlan } from "./plan.ts";
 import { largestSample } from "./recordReach.ts";
@@ -17,7 +17,7 @@ import { largestSample } from "./recordReach.ts";
 const SHARE_TAIL = 16;
 /**
  * The bound is so many times what an honest vector comes to. Its 16 projections are then found too long with less than
- * 2^-120, and with 2^-80 where somebody tries 2^40 choices of them, by the inequality of crypto/signProjection.ts.
+ * 2^-120, and with 2^-80 where somebody tries 2^40 choices of them, by the inequality of crypto/masking/signProjection.ts.
  */
 const CERTAINTY = 1.5;
 /**

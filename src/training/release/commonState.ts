@@ -5,10 +5,10 @@
  */
 
 import { z } from "zod";
-import { joined, sizeOf, writtenInto } from "../../../crypto/byteParts.ts";
-import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding.ts";
+import { joined, sizeOf, writtenInto } from "../../../crypto/encoding/byteParts.ts";
+import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/hash.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { allFinite } from "../../learning/finite.ts";
 import {
 	float32AsBytes,

@@ -1,7 +1,7 @@
 /** What the compression of later rounds needs of earlier ones, and its bytes in the common state. */
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/hash.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { decodeCoordinates, encodeCoordinates } from "../../compression/sparseVectorCoding.ts";
 import { allFinite } from "../../learning/finite.ts";
 import { float64FromBytes, float64ToBytes } from "../../learning/littleEndian.ts";

@@ -3,7 +3,7 @@
  * number, and what earlier rounds released.
  */
 import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/hash.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { CountSketch } from "../../compression/countSketch.ts";
 import { rotate, rotateBack } from "../../compression/rotation.ts";
 import {

@@ -2,9 +2,9 @@
  * Jobs whose sites share their updates, and compute a robust rule on shares (robustness.mode secret_sharing): who can,
  * and what everybody does for it.
  */
-import { toHex } from "../../../crypto/encoding.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/hash.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { Participation } from "../../jobs/participation.ts";
 import type { AppliedSum, SumPlan } from "../../jobs/sumRounds.ts";
 import type { JobPlan, SiteJob, SiteOutcome } from "../../jobs/technique.ts";

@@ -8,8 +8,9 @@
  *   sized for one record does not hide.
  * - Organizations, or none: zeros replace the answer. They are within the sensitivity, so the failure stays hidden.
  */
+
+import { releaseBuffer } from "../../../crypto/encoding/releaseMemory.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { releaseBuffer } from "../../../crypto/releaseMemory.ts";
 import type { Batch } from "../../learning/batch.ts";
 import { type Clipping, contributionBound } from "../../learning/clipping.ts";
 import { diverged, type LocalTrainingPlan, type LocalUpdate } from "../../learning/localTraining.ts";

@@ -2,8 +2,9 @@
  * Whether one record moves a sum of clipped gradients by no more than the clipping norm. It moves it by more where
  * records influence each other, as under a mean over the batch: then no epsilon holds, though every sum is short enough.
  */
+
+import { releaseBuffer } from "../../../crypto/encoding/releaseMemory.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { releaseBuffer } from "../../../crypto/releaseMemory.ts";
 import type { Ask, TrainerMessage } from "./attachedTrainer.ts";
 
 const MOST_RECORDS = 32;

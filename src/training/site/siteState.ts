@@ -7,7 +7,7 @@
  * were never charged must not reach a later vector.
  */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding.ts";
+import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { allFinite } from "../../learning/finite.ts";
 import {

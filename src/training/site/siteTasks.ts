@@ -1,6 +1,6 @@
 /** What a worker thread does for a training job: this site's part of each round, and the public step after a sum. */
 
-import { releaseMemory } from "../../../crypto/releaseMemory.ts";
+import { releaseMemory } from "../../../crypto/encoding/releaseMemory.ts";
 import {
 	type AppliedSum,
 	type ApplyTask,

@@ -1,5 +1,5 @@
 /** A site's records under the current model: their residuals for a step, and their losses for an evaluation. */
-import { equalBytes } from "../../../crypto/encoding.ts";
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import type { Rows } from "../../data/plannedBatches.ts";
 import { exampleLoss, exampleScore } from "../../learning/loss.ts";
 import type { Task } from "../../learning/model.ts";

@@ -1,5 +1,5 @@
 /** Which step comes next: first the bins, then trees, or cycles with a search for pairs among them, last calibration. */
-import { hashFields } from "../../../crypto/hash.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { surveySize, surveyStep, unsurveyed } from "../bins/survey.ts";
 import { growthStep } from "../growth/growth.ts";
 import { growthSize, shapeOf } from "../growth/shape.ts";

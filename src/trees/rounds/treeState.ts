@@ -1,8 +1,8 @@
 /** What all participants know between two rounds, bit for bit alike, and the model in it. */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding.ts";
+import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/hash.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { unitOf } from "../../learning/formats/describedRecords.ts";
 import { float64FromBytes, float64ToBytes } from "../../learning/littleEndian.ts";
 import type { Probe } from "../bins/distribution.ts";

@@ -1,6 +1,6 @@
 /** What all organizations know alike after each round: the publications so far, byte for byte, and the model in them. */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical, equalBytes } from "../../../crypto/encoding.ts";
+import { decodeCanonical, encodeCanonical, equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { ApplyTask } from "../../jobs/sumRounds.ts";
 import { requireAligned } from "../alignment.ts";

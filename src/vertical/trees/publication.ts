@@ -1,6 +1,6 @@
 /** What an organization shows to all, once: its trees, and at the label holder the randomized labels. */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding.ts";
+import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { dataDescriptionSchema } from "../../data/description.ts";
 import { columnsOf, type Features } from "../../data/features/featureColumns.ts";

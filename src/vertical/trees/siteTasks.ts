@@ -3,7 +3,7 @@
  * a later one, from the sealed site state. A crash or a lost round thus repeats the same bytes and never shows a
  * second draw.
  */
-import { equalBytes } from "../../../crypto/encoding.ts";
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Dataset, Floats } from "../../data/dataset.ts";
 import type { ContributeTask, SiteContribution, SumTasks } from "../../jobs/sumRounds.ts";

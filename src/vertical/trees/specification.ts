@@ -1,8 +1,8 @@
 /** The job file of boosted trees over columns at different organizations. */
 import { z } from "zod";
-import { encodeCanonical } from "../../../crypto/encoding.ts";
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/hash.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { minimumSurvivors, phaseTimeoutMs } from "../../jobs/commonKeys.ts";
 import { contributionTimeoutMs } from "../../training/job/contributionTime.ts";
 import { requireConsistentData, verticalJobSchema } from "../verticalSpec.ts";

@@ -1,6 +1,6 @@
 /** Vertical trees: labels are randomized once, each organization boosts private trees on its columns, and scores add up. */
-import { encodeCanonical } from "../../../crypto/encoding.ts";
-import { hashFields } from "../../../crypto/hash.ts";
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { hashedParticipation, type Participation } from "../../jobs/participation.ts";
 import type { SumPlan } from "../../jobs/sumRounds.ts";
 import { PLAIN_ROUNDS, type Technique } from "../../jobs/technique.ts";

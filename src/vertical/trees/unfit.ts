@@ -1,5 +1,5 @@
 /** Which data sets an organization can bring to vertical trees. */
-import { encodeCanonical } from "../../../crypto/encoding.ts";
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import type { OwnRecords, Unfit } from "../../jobs/technique.ts";
 import { unfit } from "../technique.ts";
 import { columnCount, LARGEST_DESCRIPTION_BYTES, MOST_COLUMNS } from "./publication.ts";

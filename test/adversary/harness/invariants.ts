@@ -1,6 +1,6 @@
 /** The invariants that every run of every protocol must keep. */
 import { inspect } from "node:util";
-import type { PeerId } from "../../../crypto/identity.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { Envelope } from "../../../testnet/simulate/machines.ts";
 import { isSame } from "./changes.ts";
 import type { Case } from "./deviation.ts";

@@ -1,5 +1,5 @@
 /** One secure sum: without input validation, with each kind of it, on a sparse graph, and in a buffered round. */
-import { hashFields } from "../../../crypto/hash.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { sumMessages } from "../../../protocols/aggregation/index.ts";
 import { aggregationMessageSchema, type Bundle } from "../../../protocols/aggregation/messages.ts";
 import { DIRECTION_LENGTH } from "../../../protocols/aggregation/screening/outcome.ts";

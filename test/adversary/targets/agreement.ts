@@ -1,6 +1,6 @@
 /** The agreement on a job's start: with the federation's key, with a member that joins late, and with an abort. */
-import { toHex } from "../../../crypto/encoding.ts";
-import type { SigningKey } from "../../../crypto/identity.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import type { SigningKey } from "../../../crypto/primitives/identity.ts";
 import {
 	type AgreementMessage,
 	agreementMessageSchema,

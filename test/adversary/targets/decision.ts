@@ -1,7 +1,7 @@
 /** One Simplex decision, in which every leader proposes a value of its own. */
-import { decodeCanonical, encodeCanonical, toHex } from "../../../crypto/encoding.ts";
-import { sha256 } from "../../../crypto/hash.ts";
-import type { PeerId, SigningKey } from "../../../crypto/identity.ts";
+import { decodeCanonical, encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
+import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
 import type { Effects, Fault, Machine, Outgoing } from "../../../protocols/contract.ts";
 import {
 	Decision,

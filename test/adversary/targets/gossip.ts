@@ -1,5 +1,5 @@
 /** Gossip averaging, with a cheater among four neighbours and among two. */
-import { toHex } from "../../../crypto/encoding.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
 import {
 	type GossipMessage,
 	gossipMessageSchema,

@@ -1,6 +1,6 @@
 /** One sum over three cohorts of four. Cheaters deviate above the cohorts' own sums, which the aggregation target covers. */
 import { isDeepStrictEqual } from "node:util";
-import { toHex } from "../../../crypto/encoding.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { type RoundMessage, sumMessages, valueHash } from "../../../protocols/aggregation/index.ts";
 import type { PeerId } from "../../../protocols/contract.ts";
 import { certificateOf, type SignedStatement, signStatement } from "../../../protocols/decision/index.ts";

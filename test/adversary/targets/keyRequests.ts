@@ -1,7 +1,7 @@
 /** Uses of the threshold key by five holders with t = 3. Member 0 asks, and up to t - 1 members cheat. */
-import { equalBytes, toHex } from "../../../crypto/encoding.ts";
-import { hashFields } from "../../../crypto/hash.ts";
-import { type PeerId, peerIdFromPublicKey, verifySignature } from "../../../crypto/identity.ts";
+import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { type PeerId, peerIdFromPublicKey, verifySignature } from "../../../crypto/primitives/identity.ts";
 import { publicKey } from "../../../crypto/threshold/keyset.ts";
 import { sealKey } from "../../../crypto/threshold/sealing.ts";
 import { uniqueValue, valueShare } from "../../../crypto/threshold/uniqueValue.ts";

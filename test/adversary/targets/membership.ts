@@ -1,6 +1,6 @@
 /** Changes of the charter: new rules, an expulsion, a join, and votes left open by an upgrade. */
-import { encodeCanonical } from "../../../crypto/encoding.ts";
-import type { SigningKey } from "../../../crypto/identity.ts";
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import type { SigningKey } from "../../../crypto/primitives/identity.ts";
 import type { Ballot } from "../../../protocols/decision/index.ts";
 import {
 	type ChangeRequest,

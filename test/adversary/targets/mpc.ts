@@ -1,5 +1,5 @@
 /** One computation under MPC: two stages on inputs of four bits, and a survival analysis that a party probes. */
-import { toHex } from "../../../crypto/encoding.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
 import type { MpcMessage } from "../../../protocols/mpc/index.ts";
 import { mpcMessageSchema } from "../../../protocols/mpc/messages.ts";
 import type { Circuit } from "../../../src/mpc/circuit.ts";

@@ -4,9 +4,9 @@
  * no key that too few honest parties hold. Results are exact as long as no message is changed; otherwise a cheating hub
  * can give the others any result. PSI has no deadline, so parties may wait for ever.
  */
-import { toHex } from "../../../crypto/encoding.ts";
-import { hashFields, sha256 } from "../../../crypto/hash.ts";
-import type { PeerId } from "../../../crypto/identity.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { hashFields, sha256 } from "../../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { type ManyMessage, type ManyOptions, standingIn } from "../../../protocols/psi/many/index.ts";
 import { type Card, manyMessageSchema } from "../../../protocols/psi/many/messages.ts";
 import { recordsOfPart } from "../../../protocols/psi/many/promises.ts";

@@ -1,8 +1,8 @@
 /** Members that compare the messages of a job with their senders' logs, while one of them logs only some. */
 import { z } from "zod";
-import { encodeCanonical } from "../../../crypto/encoding.ts";
-import type { PeerId } from "../../../crypto/identity.ts";
-import { merkleTree } from "../../../crypto/merkle.ts";
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { merkleTree } from "../../../crypto/primitives/merkle.ts";
 import {
 	type Answer,
 	answerSchema,

@@ -1,6 +1,6 @@
 /** The threshold key: made, renewed, reshared and repaired. Member 0 is the first leader of the epoch. */
-import { equalBytes, toHex } from "../../../crypto/encoding.ts";
-import type { PeerId, SigningKey } from "../../../crypto/identity.ts";
+import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
+import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
 import { areValuesOf } from "../../../crypto/threshold/dealing.ts";
 import { GROUPS, PURPOSES } from "../../../crypto/threshold/keyset.ts";
 import {

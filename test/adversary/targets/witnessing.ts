@@ -1,6 +1,6 @@
 /** Members that cosign one another's audit logs, while one log grows, forks or is rolled back. */
-import { encodeCanonical, toHex } from "../../../crypto/encoding.ts";
-import { type PeerId, signingKeyFromSeed } from "../../../crypto/identity.ts";
+import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
+import { type PeerId, signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
 import { type AuditKeys, signHead, textOf, witnessKeyOf } from "../../../protocols/audit/witnessing/keys.ts";
 import {
 	type CosignedHead,

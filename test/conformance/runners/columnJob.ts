@@ -1,5 +1,5 @@
 /** Runs a regression over columns at two organizations. Their records are already in a common order, as after the PSI. */
-import { hashFields } from "../../../crypto/hash.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { EncryptedParty } from "../../../src/homomorphic/regression/party.ts";
 import type { EncryptedPlan } from "../../../src/homomorphic/regression/plan.ts";
 import { resultOf } from "../../../src/homomorphic/regression/result.ts";

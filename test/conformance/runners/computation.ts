@@ -1,5 +1,5 @@
 /** All parties of a multi-party computation on one thread. They exchange the messages that nodes would send. */
-import { randomBytes } from "../../../crypto/random.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
 import type { ComputingHost, Turn } from "../../../src/mpc/execution/host.ts";
 
 /** What a party contributes to a stage, given the names of the inputs that its host asks for. */

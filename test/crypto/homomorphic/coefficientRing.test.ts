@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { equalBytes } from "../../../crypto/encoding.ts";
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { bytesOf, CoefficientRing } from "../../../crypto/homomorphic/coefficientRing.ts";
 
 it("writes and reads the library's files as the library does", async () => {

@@ -5,7 +5,7 @@ import {
 	unmasked,
 	VectorOwner,
 } from "../../../crypto/homomorphic/maskedProducts.ts";
-import { randomBytes } from "../../../crypto/random.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
 
 let owner: VectorOwner;
 let other: MatrixOwner;

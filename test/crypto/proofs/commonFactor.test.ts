@@ -1,6 +1,4 @@
 import { expect, it } from "vitest";
-import { proveCommonFactor, verifyCommonFactor } from "../../../crypto/proofs/commonFactor.ts";
-import { Transcript } from "../../../crypto/proofs/transcript.ts";
 import {
 	addElements,
 	hashToElement,
@@ -9,7 +7,9 @@ import {
 	multiplyBase,
 	randomScalar,
 	subtractElements,
-} from "../../../crypto/ristretto255.ts";
+} from "../../../crypto/primitives/ristretto255.ts";
+import { proveCommonFactor, verifyCommonFactor } from "../../../crypto/proofs/commonFactor.ts";
+import { Transcript } from "../../../crypto/proofs/transcript.ts";
 
 const joined = (elements: readonly Uint8Array[]) => new Uint8Array(Buffer.concat(elements));
 const transcript = new Transcript("test").absorb("session 1", "sender 1");

@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { integerOf } from "../../../crypto/littleEndian.ts";
+import { integerOf } from "../../../crypto/encoding/littleEndian.ts";
+import { randomScalar } from "../../../crypto/primitives/ristretto255.ts";
 import { commitVector } from "../../../crypto/proofs/commitment.ts";
 import {
 	proveShortVector,
@@ -10,7 +11,6 @@ import {
 } from "../../../crypto/proofs/shortVectorProof.ts";
 import { Transcript } from "../../../crypto/proofs/transcript.ts";
 import { Verification } from "../../../crypto/proofs/verification.ts";
-import { randomScalar } from "../../../crypto/ristretto255.ts";
 
 /** A vector whose values are hidden by two masks, one added and one taken away, as sums of masked vectors have them. */
 function masked(residues: readonly number[], modulusBits = 32, limit = 10_000n) {

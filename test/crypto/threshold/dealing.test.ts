@@ -1,8 +1,8 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { toHex } from "../../../crypto/encoding.ts";
-import { randomBytes } from "../../../crypto/random.ts";
-import { ORDER, randomScalar, type Scalar, scalarOf } from "../../../crypto/ristretto255.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { ORDER, randomScalar, type Scalar, scalarOf } from "../../../crypto/primitives/ristretto255.ts";
 import {
 	areCommitments,
 	areValuesOf,

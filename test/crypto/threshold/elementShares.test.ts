@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { hasCode } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/hash.ts";
-import { hashToElement, IDENTITY, multiply, type Scalar } from "../../../crypto/ristretto255.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { hashToElement, IDENTITY, multiply, type Scalar } from "../../../crypto/primitives/ristretto255.ts";
 import type { ElementShare } from "../../../crypto/threshold/elementShares.ts";
 import { type KeyShare, publicKey } from "../../../crypto/threshold/keyset.ts";
 import {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { ORDER, scalarOf } from "../../../crypto/ristretto255.ts";
+import { ORDER, scalarOf } from "../../../crypto/primitives/ristretto255.ts";
 import { deal } from "../../../crypto/threshold/dealing.ts";
 import { GROUPS, PURPOSES } from "../../../crypto/threshold/keyset.ts";
 import { provePossession, verifyPossession } from "../../../crypto/threshold/possession.ts";

@@ -2,7 +2,7 @@ import { createPublicKey, verify } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { ed25519_FROST as frost } from "@noble/curves/ed25519.js";
 import { describe, expect, it } from "vitest";
-import { fromHex, toHex } from "../../../crypto/encoding.ts";
+import { fromHex, toHex } from "../../../crypto/encoding/cbor.ts";
 import { hasCode } from "../../../crypto/error.ts";
 import {
 	GROUPS,

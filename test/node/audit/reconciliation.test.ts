@@ -2,9 +2,9 @@
 import { setImmediate as settled } from "node:timers/promises";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { toHex } from "../../../crypto/encoding.ts";
-import { hashOf } from "../../../crypto/hash.ts";
-import { leafHash, merkleRoot } from "../../../crypto/merkle.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { hashOf } from "../../../crypto/primitives/hash.ts";
+import { leafHash, merkleRoot } from "../../../crypto/primitives/merkle.ts";
 import type { AuditLog } from "../../../node/audit/auditLog.ts";
 import { Reconciliation } from "../../../node/audit/messages/reconciliation.ts";
 import { Handlers } from "../../../node/network/channels.ts";

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { z } from "zod";
-import { WEAK_PASSPHRASE_COST_FOR_TESTS } from "../../../crypto/passphraseSealing.ts";
+import { WEAK_PASSPHRASE_COST_FOR_TESTS } from "../../../crypto/primitives/passphraseEncryption.ts";
 import { backUp } from "../../../node/backup/backup.ts";
 import { restore } from "../../../node/backup/restore.ts";
 import { Budgets } from "../../../node/budget/budgets.ts";

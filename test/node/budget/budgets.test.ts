@@ -2,7 +2,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { encodeCanonical } from "../../../crypto/encoding.ts";
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { Budgets, NODE } from "../../../node/budget/budgets.ts";
 import { BUDGET_KIND } from "../../../node/budget/ledgerRecords.ts";
 import { TightAccountant } from "../../../node/budget/tightAccounting.ts";

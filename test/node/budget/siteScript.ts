@@ -3,7 +3,7 @@
  * of which has an attempt that dies. Each step is one that the node takes; `interrupt` is called
  * around every journal write, and what leaves the site is noted where no crash can lose it.
  */
-import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding.ts";
+import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { Budgets } from "../../../node/budget/budgets.ts";
 import { BUDGET_KIND } from "../../../node/budget/ledgerRecords.ts";
 import { type Journal, openJournal } from "../../../node/store/journal.ts";

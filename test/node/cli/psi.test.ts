@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { generateIdentitySeed, signingKeyFromSeed } from "../../../crypto/identity.ts";
+import { generateIdentitySeed, signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
 import { psiSpecOf } from "../../../node/cli/commands/psi.ts";
 import { psiText } from "../../../node/cli/psiText.ts";
 import type { JobDetail } from "../../../node/rpc/services.ts";

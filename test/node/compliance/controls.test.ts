@@ -4,7 +4,7 @@ import { chmod, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { WEAK_PASSPHRASE_COST_FOR_TESTS } from "../../../crypto/passphraseSealing.ts";
+import { WEAK_PASSPHRASE_COST_FOR_TESTS } from "../../../crypto/primitives/passphraseEncryption.ts";
 import {
 	type ControlParts,
 	type ControlService,

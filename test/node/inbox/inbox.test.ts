@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from "vitest";
-import { encodeCanonical } from "../../../crypto/encoding.ts";
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { Inbox, type InboxParts } from "../../../node/inbox/inbox.ts";
 import { openingRequest } from "../../../node/inbox/memberRequests.ts";
 import { Openings } from "../../../node/keys/requests/openings.ts";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { generateIdentitySeed, signingKeyFromSeed } from "../../../crypto/identity.ts";
+import { generateIdentitySeed, signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
 import { declaredSize, largestDeclared, outgrown } from "../../../node/jobs/declaredSize.ts";
 import { signResponse, verifyResponse } from "../../../protocols/agreement/messages.ts";
 import { planJob } from "../../../src/jobs/jobPlan.ts";

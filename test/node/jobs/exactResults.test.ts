@@ -1,6 +1,6 @@
 /** Which jobs count against the exact results that a data set may give. */
 import { expect, it } from "vitest";
-import type { SigningKey } from "../../../crypto/identity.ts";
+import type { SigningKey } from "../../../crypto/primitives/identity.ts";
 import { exactResultsBefore } from "../../../node/jobs/exactResults.ts";
 import { JobDecisions } from "../../../node/jobs/jobDecisions.ts";
 import type { JobRuntime } from "../../../node/jobs/jobRuntime.ts";

@@ -2,8 +2,8 @@ import { existsSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { type PeerId, type SigningKey, signingKeyFromSeed } from "../../../crypto/identity.ts";
-import { randomBytes } from "../../../crypto/random.ts";
+import { type PeerId, type SigningKey, signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
 import {
 	type AgreementMessage,
 	JobAgreement,

@@ -1,6 +1,6 @@
 /** What jobs take of the node around them where a test does not say otherwise, and the worker threads' part on this one. */
 import { join } from "node:path";
-import type { SigningKey } from "../../../crypto/identity.ts";
+import type { SigningKey } from "../../../crypto/primitives/identity.ts";
 import type { Budgets } from "../../../node/budget/budgets.ts";
 import type { JobsOptions } from "../../../node/jobs/jobs.ts";
 import { performOnKeys } from "../../../node/jobs/keyTasks.ts";

@@ -1,4 +1,4 @@
-import { generateIdentitySeed, signingKeyFromSeed } from "../../../crypto/identity.ts";
+import { generateIdentitySeed, signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
 import { type JobPolicy, judgeJob } from "../../../node/jobs/acceptance.ts";
 import type { Charter } from "../../../protocols/federation/index.ts";
 import { rulesSchema } from "../../../protocols/federation/index.ts";

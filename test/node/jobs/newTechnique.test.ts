@@ -3,8 +3,12 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
-import { toHex } from "../../../crypto/encoding.ts";
-import { generateIdentitySeed, type SigningKey, signingKeyFromSeed } from "../../../crypto/identity.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import {
+	generateIdentitySeed,
+	type SigningKey,
+	signingKeyFromSeed,
+} from "../../../crypto/primitives/identity.ts";
 import { publicKey } from "../../../crypto/threshold/keyset.ts";
 import { uniqueValue, valueShare } from "../../../crypto/threshold/uniqueValue.ts";
 import { Budgets } from "../../../node/budget/budgets.ts";

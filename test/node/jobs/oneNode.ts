@@ -3,14 +3,14 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { vi } from "vitest";
-import { encodeCanonical, equalBytes } from "../../../crypto/encoding.ts";
+import { encodeCanonical, equalBytes } from "../../../crypto/encoding/cbor.ts";
 import {
 	generateIdentitySeed,
 	type PeerId,
 	type SigningKey,
 	signingKeyFromSeed,
-} from "../../../crypto/identity.ts";
-import { randomBytes } from "../../../crypto/random.ts";
+} from "../../../crypto/primitives/identity.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
 import { Jobs } from "../../../node/jobs/jobs.ts";
 import type { WorkerTask } from "../../../node/jobs/trainingTasks.ts";
 import type { Packet } from "../../../node/network/port.ts";

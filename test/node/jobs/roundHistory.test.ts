@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Level } from "level";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { generateIdentitySeed, signingKeyFromSeed } from "../../../crypto/identity.ts";
+import { generateIdentitySeed, signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
 import { RoundHistory } from "../../../node/jobs/roundHistory.ts";
 import type { RoundView } from "../../../node/rpc/services.ts";
 import {

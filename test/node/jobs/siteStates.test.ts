@@ -3,7 +3,7 @@ import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import type { PeerId } from "../../../crypto/identity.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { SiteStates } from "../../../node/jobs/siteStates.ts";
 import { openStore, type Store } from "../../../node/store/store.ts";
 import type { RoundResult } from "../../../protocols/training/index.ts";

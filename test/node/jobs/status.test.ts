@@ -3,8 +3,12 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
-import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding.ts";
-import { generateIdentitySeed, type SigningKey, signingKeyFromSeed } from "../../../crypto/identity.ts";
+import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import {
+	generateIdentitySeed,
+	type SigningKey,
+	signingKeyFromSeed,
+} from "../../../crypto/primitives/identity.ts";
 import { Budgets } from "../../../node/budget/budgets.ts";
 import { jobStatusText } from "../../../node/cli/jobText.ts";
 import { Jobs } from "../../../node/jobs/jobs.ts";

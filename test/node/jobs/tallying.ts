@@ -1,7 +1,7 @@
 /** The smallest technique whose rounds are sums: how many records there are, told without noise. */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding.ts";
-import { hashFields } from "../../../crypto/hash.ts";
+import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { aggregated } from "../../../src/jobs/commonDisclosures.ts";
 import { jobName, phaseTimeoutMs } from "../../../src/jobs/commonKeys.ts";
 import { type SumPlan, type SumTasks, sumBytes } from "../../../src/jobs/sumRounds.ts";

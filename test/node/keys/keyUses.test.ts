@@ -3,14 +3,14 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
-import { fromHex, toHex } from "../../../crypto/encoding.ts";
+import { fromHex, toHex } from "../../../crypto/encoding/cbor.ts";
 import { hasCode } from "../../../crypto/error.ts";
 import {
 	peerIdFromPublicKey,
 	type SigningKey,
 	signingKeyFromSeed,
 	verifySignature,
-} from "../../../crypto/identity.ts";
+} from "../../../crypto/primitives/identity.ts";
 import { publicKey } from "../../../crypto/threshold/keyset.ts";
 import { type BeaconOccasion, beaconName } from "../../../node/jobs/jobBeacons.ts";
 import { KeyUses } from "../../../node/keys/requests/keyUses.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { toHex } from "../../../crypto/encoding.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { hasCode } from "../../../crypto/error.ts";
 import { type KeyShare, publicKey } from "../../../crypto/threshold/keyset.ts";
 import { openingShare, openKey } from "../../../crypto/threshold/sealing.ts";

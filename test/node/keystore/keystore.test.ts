@@ -3,12 +3,12 @@ import { chmod, mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { encodeCanonical } from "../../../crypto/encoding.ts";
-import { signingKeyFromSeed } from "../../../crypto/identity.ts";
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import { signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
 import {
 	WEAK_PASSPHRASE_COST_FOR_TESTS as cost,
 	sealWithPassphrase,
-} from "../../../crypto/passphraseSealing.ts";
+} from "../../../crypto/primitives/passphraseEncryption.ts";
 import { changePassphrase, createKeystore, openKeystore } from "../../../node/keystore/keystore.ts";
 import { readPassphrase } from "../../../node/keystore/passphrase.ts";
 

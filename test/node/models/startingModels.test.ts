@@ -2,7 +2,7 @@ import { mkdtemp, rm, truncate, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { toHex } from "../../../crypto/encoding.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { StartingModels } from "../../../node/models/startingModels.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
 import { exportLayersModel } from "../../../src/learning/formats/layersModel.ts";

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { describe, expect, it, vi } from "vitest";
 import { parse } from "yaml";
-import { encodeCanonical } from "../../../crypto/encoding.ts";
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { BudgetMeter, LISTED_ACCOUNTS } from "../../../node/monitoring/budgetUse.ts";
 import { type ResourceParts, Resources } from "../../../node/monitoring/resources.ts";
 import { GRAFANA_BOARD, grafanaBoard } from "../../../scripts/grafanaBoard.ts";

@@ -2,9 +2,9 @@ import { generateKeyPairFromSeed } from "@libp2p/crypto/keys";
 import type { Stream } from "@libp2p/interface";
 import { multiaddr } from "@multiformats/multiaddr";
 import { afterEach } from "vitest";
-import { toHex } from "../../../crypto/encoding.ts";
-import { sha256 } from "../../../crypto/hash.ts";
-import { peerIdFromPublicKey, publicKeyOf, signingKeyFromSeed } from "../../../crypto/identity.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
+import { peerIdFromPublicKey, publicKeyOf, signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
 import { createNode, type Node, openProtocols } from "../../../node/network/libp2p/config.ts";
 import {
 	createLibp2pNetwork,

@@ -1,7 +1,7 @@
 import type { Stream } from "@libp2p/interface";
 import { multiaddr } from "@multiformats/multiaddr";
 import { expect, it } from "vitest";
-import { sha256 } from "../../../crypto/hash.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
 import { encodeFrame, FRAME } from "../../../node/network/libp2p/frames.ts";
 import { encodeHello, type Hello } from "../../../node/network/libp2p/hello.ts";
 import { federationNames } from "../../../node/network/libp2p/names.ts";

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Registry } from "prom-client";
 import { expect, it, onTestFinished } from "vitest";
-import { releaseMemory } from "../../../crypto/releaseMemory.ts";
+import { releaseMemory } from "../../../crypto/encoding/releaseMemory.ts";
 import { requireListenable } from "../../../node/network/libp2p/index.ts";
 import { SLICE_BYTES, Wire } from "../../../node/network/libp2p/wire.ts";
 import { codeOf, pattern } from "./contract.ts";

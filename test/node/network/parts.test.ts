@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { toHex } from "../../../crypto/encoding.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { decodeFrame, encodeFrame, FRAME, FrameCutter } from "../../../node/network/libp2p/frames.ts";
 import { encodeHello, type Hello, readHello } from "../../../node/network/libp2p/hello.ts";
 import { PermitPool } from "../../../node/network/libp2p/permits.ts";

@@ -1,8 +1,8 @@
 /** What payloads on their way in take of the node, whatever becomes of their streams. */
 import type { Stream } from "@libp2p/interface";
 import { expect, it } from "vitest";
-import { sha256 } from "../../../crypto/hash.ts";
-import { randomBytes } from "../../../crypto/random.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
 import { DEFAULT_LIMITS } from "../../../node/network/libp2p/options.ts";
 import { encodeHeader, encodeOffer, readAnswer } from "../../../node/network/libp2p/payloadFormat.ts";
 import { PayloadReceiver } from "../../../node/network/libp2p/payloadReceiver.ts";

@@ -2,7 +2,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
-import { decodeCanonical } from "../../../crypto/encoding.ts";
+import { decodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { Budgets } from "../../../node/budget/budgets.ts";
 import type { Datasets, RegisteredDataset } from "../../../node/data/datasets.ts";

@@ -1,7 +1,7 @@
 import { describe, expect, test, vi } from "vitest";
-import { decodeCanonical } from "../../../crypto/encoding.ts";
-import { sha256 } from "../../../crypto/hash.ts";
-import type { SigningKey } from "../../../crypto/identity.ts";
+import { decodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
+import type { SigningKey } from "../../../crypto/primitives/identity.ts";
 import {
 	advertLeaf,
 	bundleLeaf,
@@ -41,8 +41,8 @@ import { blamed, corrupt, type Instead, resign } from "./corruption.ts";
 
 /** Dealers that seal zeros for their second holder, or share another self seed than they commit to. */
 const liars = vi.hoisted(() => new Map<unknown, "seals zeros" | "shares another seed">());
-vi.mock("../../../crypto/verifiableSharing.ts", async (original) => {
-	const real = await original<typeof import("../../../crypto/verifiableSharing.ts")>();
+vi.mock("../../../crypto/sharing/verifiableSharing.ts", async (original) => {
+	const real = await original<typeof import("../../../crypto/sharing/verifiableSharing.ts")>();
 	return {
 		...real,
 		dealShares: (request: Parameters<typeof real.dealShares>[0]) => {

@@ -1,9 +1,9 @@
 /** A cohort that computes one secure sum in the simulator, with inputs and the expected total. */
 import { z } from "zod";
-import { joined as whole } from "../../../crypto/byteParts.ts";
-import { decodeCanonical, encodeCanonical, equalBytes, toHex } from "../../../crypto/encoding.ts";
-import { type SigningKey, signingKeyFromSeed } from "../../../crypto/identity.ts";
-import { randomBytes } from "../../../crypto/random.ts";
+import { joined as whole } from "../../../crypto/encoding/byteParts.ts";
+import { decodeCanonical, encodeCanonical, equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
+import { type SigningKey, signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
 import {
 	type AggregationConfig,
 	type AggregationMessage,

@@ -1,5 +1,5 @@
 /** Members of a simulated cohort that send something else than the protocol has them send. */
-import type { SigningKey } from "../../../crypto/identity.ts";
+import type { SigningKey } from "../../../crypto/primitives/identity.ts";
 import type { AggregationMessage } from "../../../protocols/aggregation/index.ts";
 import type { Complaint, MessageOf, Proposal } from "../../../protocols/aggregation/messages.ts";
 import { proposalHash } from "../../../protocols/aggregation/proposal.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { sha256 } from "../../../crypto/hash.ts";
-import { packRing, unpackRing } from "../../../crypto/ringPacking.ts";
+import { packRing, unpackRing } from "../../../crypto/masking/ringPacking.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
 import { InputSum } from "../../../protocols/aggregation/coordinator/inputSum.ts";
 import { type AggregationTask, runAggregationTask } from "../../../protocols/aggregation/masking.ts";
 import { Outbox } from "../../../protocols/aggregation/outbox.ts";

@@ -1,13 +1,13 @@
 /** Vectors that are worked on piece by piece come to what they would as a whole. */
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { roundedDirection } from "../../../crypto/directionProjection.ts";
-import { sha256 } from "../../../crypto/hash.ts";
-import { applyMasks } from "../../../crypto/maskStream.ts";
-import { packRing, unpackRing } from "../../../crypto/ringPacking.ts";
-import { projectRing } from "../../../crypto/ringProjection.ts";
-import { projectSigns } from "../../../crypto/signProjection.ts";
-import { combinedRows, sketchOf } from "../../../crypto/signSketch.ts";
+import { roundedDirection } from "../../../crypto/masking/directionProjection.ts";
+import { applyMasks } from "../../../crypto/masking/maskStream.ts";
+import { packRing, unpackRing } from "../../../crypto/masking/ringPacking.ts";
+import { projectRing } from "../../../crypto/masking/ringProjection.ts";
+import { projectSigns } from "../../../crypto/masking/signProjection.ts";
+import { combinedRows, sketchOf } from "../../../crypto/masking/signSketch.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
 import {
 	type AggregationTask,
 	aggregateInPieces,

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
-import { agree, generateAgreementKey } from "../../../crypto/agreement.ts";
-import { type ByteParts, joined } from "../../../crypto/byteParts.ts";
-import { decodeCanonical } from "../../../crypto/encoding.ts";
-import { packRing, unpackRing } from "../../../crypto/ringPacking.ts";
+import { type ByteParts, joined } from "../../../crypto/encoding/byteParts.ts";
+import { decodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import { packRing, unpackRing } from "../../../crypto/masking/ringPacking.ts";
+import { agree, generateAgreementKey } from "../../../crypto/primitives/keyAgreement.ts";
 import { runAggregationTask, sumRecordSchema } from "../../../protocols/aggregation/index.ts";
 import {
 	type ChannelKeys,

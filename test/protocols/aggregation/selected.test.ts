@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
-import { generateAgreementKey } from "../../../crypto/agreement.ts";
-import type { SigningKey } from "../../../crypto/identity.ts";
-import { merkleRoot } from "../../../crypto/merkle.ts";
-import { randomBytes } from "../../../crypto/random.ts";
+import type { SigningKey } from "../../../crypto/primitives/identity.ts";
+import { generateAgreementKey } from "../../../crypto/primitives/keyAgreement.ts";
+import { merkleRoot } from "../../../crypto/primitives/merkle.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
 import type { Advert, RosterHeader } from "../../../protocols/aggregation/messages.ts";
 import { canonical, signStatement } from "../../../protocols/aggregation/statements.ts";
 import { CohortSimulation } from "./cohortSimulation.ts";

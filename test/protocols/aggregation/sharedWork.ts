@@ -1,6 +1,6 @@
 /** What simulated members in one process need not all do again: each of them checks the same proofs. */
-import { toHex } from "../../../crypto/encoding.ts";
-import { sha256 } from "../../../crypto/hash.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
 import {
 	type AggregationTask,
 	type AggregationTaskResult,

@@ -1,6 +1,6 @@
 import { expect, test, vi } from "vitest";
-import { encodeCanonical } from "../../../crypto/encoding.ts";
-import type { SigningKey } from "../../../crypto/identity.ts";
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import type { SigningKey } from "../../../crypto/primitives/identity.ts";
 import type { PublicComputations } from "../../../protocols/aggregation/computations.ts";
 import { type Advert, decodeMessage, encodeMessage } from "../../../protocols/aggregation/messages.ts";
 import { canonical, isAuthentic, signStatement } from "../../../protocols/aggregation/statements.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { toHex } from "../../../crypto/encoding.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { isWellFormed, type SumValue, valueHash } from "../../../protocols/aggregation/sum/sumValue.ts";
 
 test("no two well-formed values have one hash", () => {

@@ -1,8 +1,12 @@
 import { expect, test } from "vitest";
-import { toHex } from "../../../crypto/encoding.ts";
-import { leafHash } from "../../../crypto/merkle.ts";
-import { randomBytes } from "../../../crypto/random.ts";
-import { committedShares, SEALED_SHARE_BYTES, sharingTree } from "../../../crypto/verifiableSharing.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { leafHash } from "../../../crypto/primitives/merkle.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
+import {
+	committedShares,
+	SEALED_SHARE_BYTES,
+	sharingTree,
+} from "../../../crypto/sharing/verifiableSharing.ts";
 import { Turns } from "../../../protocols/aggregation/coordinator/turns.ts";
 import { SealedShares } from "../../../protocols/aggregation/participant/sealedShares.ts";
 import { CohortSimulation } from "./cohortSimulation.ts";

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { AlthingError } from "../../../crypto/error.ts";
-import type { SigningKey } from "../../../crypto/identity.ts";
+import type { SigningKey } from "../../../crypto/primitives/identity.ts";
 import { decodeAgreementMessage, startBeacon, startHash } from "../../../protocols/agreement/index.ts";
 import {
 	commitmentTo,

@@ -1,6 +1,6 @@
 /** A federation agreeing on one job, in the simulator. */
-import { toHex } from "../../../crypto/encoding.ts";
-import type { SigningKey } from "../../../crypto/identity.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import type { SigningKey } from "../../../crypto/primitives/identity.ts";
 import {
 	type AgreementMessage,
 	type AgreementOutput,

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import type { SigningKey } from "../../../crypto/identity.ts";
+import type { SigningKey } from "../../../crypto/primitives/identity.ts";
 import { type JobStart, startBeacon, startHash } from "../../../protocols/agreement/index.ts";
 import { signReveal } from "../../../protocols/agreement/messages.ts";
 import { isValidStart, leadersOf, startSlot } from "../../../protocols/agreement/validity.ts";

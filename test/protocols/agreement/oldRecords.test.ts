@@ -1,7 +1,7 @@
 /** Jobs that were proposed or started before the decision protocol: their records and certificates of format 1. */
 import { expect, test } from "vitest";
-import { encodeCanonical } from "../../../crypto/encoding.ts";
-import type { SigningKey } from "../../../crypto/identity.ts";
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import type { SigningKey } from "../../../crypto/primitives/identity.ts";
 import { type JobStart, startHash } from "../../../protocols/agreement/index.ts";
 import type { CertifiedStart } from "../../../protocols/agreement/messages.ts";
 import { encodePromise } from "../../../protocols/agreement/promises.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { encodeCanonical } from "../../../crypto/encoding.ts";
-import { signingKeyFromSeed } from "../../../crypto/identity.ts";
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import { signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
 import {
 	type AuditKeys,
 	areBound,

@@ -1,6 +1,6 @@
 /** Certificates of format 1: what charters, starts and results of commit 03bc768 rest on. */
 import { expect, test } from "vitest";
-import type { SigningKey } from "../../../crypto/identity.ts";
+import type { SigningKey } from "../../../crypto/primitives/identity.ts";
 import {
 	isVotedFor,
 	type QuorumCertificate,

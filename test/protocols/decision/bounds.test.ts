@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { encodeCanonical } from "../../../crypto/encoding.ts";
-import { type PeerId, type SigningKey, verification } from "../../../crypto/identity.ts";
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import { type PeerId, type SigningKey, verification } from "../../../crypto/primitives/identity.ts";
 import type { Fault } from "../../../protocols/contract.ts";
 import {
 	type Certificate,

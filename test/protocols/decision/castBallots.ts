@@ -1,5 +1,5 @@
 /** Ballots as releases until commit 03bc768 cast them. */
-import type { SigningKey } from "../../../crypto/identity.ts";
+import type { SigningKey } from "../../../crypto/primitives/identity.ts";
 import type { Ballot, QuorumCertificate } from "../../../protocols/decision/index.ts";
 import { ballotBytes } from "../../../protocols/decision/index.ts";
 

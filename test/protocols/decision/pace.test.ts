@@ -1,5 +1,9 @@
 import { expect, it } from "vitest";
-import { generateIdentitySeed, type PeerId, signingKeyFromSeed } from "../../../crypto/identity.ts";
+import {
+	generateIdentitySeed,
+	type PeerId,
+	signingKeyFromSeed,
+} from "../../../crypto/primitives/identity.ts";
 import { Decision, type DecisionMessage, Pace, type PaceOptions } from "../../../protocols/decision/index.ts";
 
 /** One member whose leader is silent, and what it says in ten minutes. */

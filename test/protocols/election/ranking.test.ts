@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { hashFields } from "../../../crypto/hash.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { type RankingContext, rankMembers } from "../../../protocols/election/index.ts";
 import { keysForTests } from "../aggregation/cohortSimulation.ts";
 

@@ -1,8 +1,8 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { type Encodable, encodeCanonical } from "../../../crypto/encoding.ts";
-import type { SigningKey } from "../../../crypto/identity.ts";
-import { randomBytes } from "../../../crypto/random.ts";
+import { type Encodable, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import type { SigningKey } from "../../../crypto/primitives/identity.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
 import type { QuorumCertificate } from "../../../protocols/decision/index.ts";
 import { quorum } from "../../../protocols/decision/index.ts";
 import { type Change, signChangeRequest } from "../../../protocols/federation/charter/changeRequest.ts";

@@ -1,5 +1,5 @@
 /** Certified links of a chain, as members' signatures make them. */
-import type { SigningKey } from "../../../crypto/identity.ts";
+import type { SigningKey } from "../../../crypto/primitives/identity.ts";
 import { certificateOf, type Statement, signStatement } from "../../../protocols/decision/index.ts";
 import {
 	type ChainLink,

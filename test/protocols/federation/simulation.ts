@@ -1,7 +1,7 @@
 /** A small simulated network of membership machines under virtual time, from a seed. */
 import { createHash } from "node:crypto";
 import { expect } from "vitest";
-import { type SigningKey, signingKeyFromSeed } from "../../../crypto/identity.ts";
+import { type SigningKey, signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
 import type { Effects, Fault, PeerId } from "../../../protocols/contract.ts";
 import { type Statement, signStatement } from "../../../protocols/decision/index.ts";
 import {

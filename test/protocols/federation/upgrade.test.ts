@@ -1,6 +1,6 @@
 /** Federations whose charter was last changed before protocol 2, when versions were certified by votes of one phase. */
 import { expect, test } from "vitest";
-import { encodeCanonical } from "../../../crypto/encoding.ts";
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import type { ChangeRequest, Verdict } from "../../../protocols/federation/charter/changeRequest.ts";
 import { signChangeRequest, signVerdict } from "../../../protocols/federation/charter/changeRequest.ts";
 import {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { toHex } from "../../../crypto/encoding.ts";
-import { sha256 } from "../../../crypto/hash.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
 import { GossipJob } from "../../../protocols/gossip/index.ts";
 import { signModel } from "../../../protocols/gossip/messages.ts";
 import { standsAt } from "../../../protocols/gossip/promises.ts";

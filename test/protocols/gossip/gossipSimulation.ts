@@ -1,8 +1,8 @@
 /** Gossip jobs in the simulator: a learner that pulls towards a target of its own, links, restarts, and what must always hold. */
 import { expect } from "vitest";
 import { AlthingError } from "../../../crypto/error.ts";
-import { sha256 } from "../../../crypto/hash.ts";
-import type { SigningKey } from "../../../crypto/identity.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
+import type { SigningKey } from "../../../crypto/primitives/identity.ts";
 import type { PeerId } from "../../../protocols/contract.ts";
 import {
 	bytesNeeded,

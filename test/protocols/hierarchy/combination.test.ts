@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { packRing, unpackRing } from "../../../crypto/ringPacking.ts";
+import { packRing, unpackRing } from "../../../crypto/masking/ringPacking.ts";
 import {
 	add,
 	additionFlaw,

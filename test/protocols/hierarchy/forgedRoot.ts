@@ -1,5 +1,5 @@
 /** The attack of a combiner that wants to choose a tree's total. */
-import { packRing, unpackRing } from "../../../crypto/ringPacking.ts";
+import { packRing, unpackRing } from "../../../crypto/masking/ringPacking.ts";
 import type { PeerId } from "../../../protocols/contract.ts";
 import type { SignedStatement } from "../../../protocols/decision/index.ts";
 import { Attestations } from "../../../protocols/hierarchy/attestations.ts";

@@ -1,8 +1,8 @@
 /** Whole trees of cohorts in the simulator: latency, crashes, restarts from what was written, liars above the sessions. */
 import { z } from "zod";
-import { joined } from "../../../crypto/byteParts.ts";
-import { decodeCanonical, encodeCanonical, toHex } from "../../../crypto/encoding.ts";
-import type { SigningKey } from "../../../crypto/identity.ts";
+import { joined } from "../../../crypto/encoding/byteParts.ts";
+import { decodeCanonical, encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
+import type { SigningKey } from "../../../crypto/primitives/identity.ts";
 import {
 	type AggregationTask,
 	type AggregationTaskResult,

@@ -13,8 +13,8 @@ beforeEach(() => {
 });
 
 /** The first dealer shares another self seed than it commits to. It is the first coordinator to send a roster. */
-vi.mock("../../../crypto/verifiableSharing.ts", async (original) => {
-	const real = await original<typeof import("../../../crypto/verifiableSharing.ts")>();
+vi.mock("../../../crypto/sharing/verifiableSharing.ts", async (original) => {
+	const real = await original<typeof import("../../../crypto/sharing/verifiableSharing.ts")>();
 	return {
 		...real,
 		dealShares: (request: Parameters<typeof real.dealShares>[0]) => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { sha256 } from "../../../crypto/hash.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
 import {
 	decodeMpcMessage,
 	encodeMpcMessage,

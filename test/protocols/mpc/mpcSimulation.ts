@@ -1,11 +1,11 @@
 /** Computations on shares in the simulator: real shares, two stages, crashes and cheats, and what must always hold. */
 
 import assert from "node:assert/strict";
-import { toHex } from "../../../crypto/encoding.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { sha256 } from "../../../crypto/hash.ts";
-import type { PeerId } from "../../../crypto/identity.ts";
-import { randomBytes } from "../../../crypto/random.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
 import {
 	bytesNeeded,
 	decodeMpcMessage,

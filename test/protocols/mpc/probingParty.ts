@@ -3,7 +3,7 @@
  * and reads every opening, to learn from a range check whether the first one's counts make up for them.
  */
 import { AlthingError } from "../../../crypto/error.ts";
-import { FIELDS } from "../../../crypto/fields/field.ts";
+import { FIELDS } from "../../../crypto/mpc/fields/field.ts";
 import { openedFrom } from "../../../src/mpc/execution/openings.ts";
 import { survival } from "../../../src/mpc/programs/survival.ts";
 import { StageCircuit } from "../../../src/mpc/stageCircuit.ts";

@@ -1,6 +1,6 @@
 /** The bound on restarts within a stage, and whom it names. */
 import { describe, expect, it } from "vitest";
-import { randomBytes } from "../../../crypto/random.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
 import {
 	MAX_RESTARTS,
 	MAX_RESTARTS_AFTER_INPUTS,

@@ -1,10 +1,10 @@
 /** Rounds on shares, each of which starts from what the one before opened: parties crash and come back, cheat, or leave. */
 import { describe, expect, it } from "vitest";
-import { toHex } from "../../../crypto/encoding.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields, sha256 } from "../../../crypto/hash.ts";
-import type { PeerId, SigningKey } from "../../../crypto/identity.ts";
-import { randomBytes } from "../../../crypto/random.ts";
+import { hashFields, sha256 } from "../../../crypto/primitives/hash.ts";
+import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
 import {
 	decodeRoundMessage,
 	encodeRoundMessage,

@@ -1,8 +1,8 @@
 /** Rounds under MPC in the simulator. In each round every participant adds a number of four bits to the state. */
-import { toHex } from "../../../crypto/encoding.ts";
-import { hashFields } from "../../../crypto/hash.ts";
-import type { PeerId, SigningKey } from "../../../crypto/identity.ts";
-import { randomBytes } from "../../../crypto/random.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
 import type { Machine } from "../../../protocols/contract.ts";
 import {
 	decodeRoundMessage,

@@ -1,8 +1,8 @@
 /** Organizations that learn which of their own keys at least some of all have. */
 import { expect, it } from "vitest";
-import type { PeerId } from "../../../crypto/identity.ts";
-import { isBearable, setsWithKeys } from "../../../crypto/intersection/thresholdShares.ts";
-import { randomBytes } from "../../../crypto/random.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { isBearable, setsWithKeys } from "../../../crypto/psi/thresholdShares.ts";
 import {
 	decodeManyMessage,
 	encodeManyMessage,

@@ -1,13 +1,13 @@
 /** Set intersection under ristretto255, with its real points and proofs: who cheats is found out and named. */
 import { expect, it } from "vitest";
 import { AlthingError } from "../../../crypto/error.ts";
-import { sha256 } from "../../../crypto/hash.ts";
-import type { PeerId } from "../../../crypto/identity.ts";
-import { commonTags, tagsOf } from "../../../crypto/intersection/commonTags.ts";
-import { hashKey } from "../../../crypto/intersection/keyHash.ts";
-import { leafHash, merkleTree } from "../../../crypto/merkle.ts";
-import { randomBytes } from "../../../crypto/random.ts";
-import { ELEMENT_BYTES, IDENTITY } from "../../../crypto/ristretto255.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { leafHash, merkleTree } from "../../../crypto/primitives/merkle.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { ELEMENT_BYTES, IDENTITY } from "../../../crypto/primitives/ristretto255.ts";
+import { commonTags, tagsOf } from "../../../crypto/psi/commonTags.ts";
+import { hashKey } from "../../../crypto/psi/keyHash.ts";
 import type { Fault } from "../../../protocols/contract.ts";
 import {
 	decodePsiMessage,

@@ -1,10 +1,10 @@
 /** Two organizations in the simulator. Adding stands in for the curve's multiplication, which test/crypto has: both commute. */
 import { expect, it } from "vitest";
 import { AlthingError } from "../../../crypto/error.ts";
-import { sha256 } from "../../../crypto/hash.ts";
-import { commonTags, TAG_BYTES, tagsOf } from "../../../crypto/intersection/commonTags.ts";
-import { POINT_BYTES } from "../../../crypto/intersection/x25519Points.ts";
-import { randomBytes } from "../../../crypto/random.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { commonTags, TAG_BYTES, tagsOf } from "../../../crypto/psi/commonTags.ts";
+import { POINT_BYTES } from "../../../crypto/psi/x25519Points.ts";
 import {
 	CHUNK_KEYS,
 	decodePsiMessage,

@@ -1,9 +1,9 @@
 /** Two to a hundred organizations that learn what all of them have. */
 import { expect, it } from "vitest";
-import { generateAgreementKey } from "../../../crypto/agreement.ts";
-import { encodeCanonical, toHex } from "../../../crypto/encoding.ts";
-import { sha256 } from "../../../crypto/hash.ts";
-import type { PeerId } from "../../../crypto/identity.ts";
+import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { generateAgreementKey } from "../../../crypto/primitives/keyAgreement.ts";
 import {
 	decodeManyMessage,
 	type ManyMessage,

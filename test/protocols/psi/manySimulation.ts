@@ -1,11 +1,11 @@
 /** Two to a hundred organizations that compare their keys in the simulator, with everything that they compute. */
 import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields, sha256 } from "../../../crypto/hash.ts";
-import type { PeerId } from "../../../crypto/identity.ts";
-import { tagsFor } from "../../../crypto/intersection/commonList.ts";
-import { commonTags } from "../../../crypto/intersection/commonTags.ts";
-import { namesOf } from "../../../crypto/intersection/keyedValues.ts";
-import { randomBytes } from "../../../crypto/random.ts";
+import { hashFields, sha256 } from "../../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { tagsFor } from "../../../crypto/psi/commonList.ts";
+import { commonTags } from "../../../crypto/psi/commonTags.ts";
+import { namesOf } from "../../../crypto/psi/keyedValues.ts";
 import {
 	decodeManyMessage,
 	encodeManyMessage,

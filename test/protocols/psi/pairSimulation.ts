@@ -1,7 +1,7 @@
 /** Two organizations that compare keys, in the simulator. What their tasks do is the test's. */
-import { sha256 } from "../../../crypto/hash.ts";
-import type { PeerId } from "../../../crypto/identity.ts";
-import { randomBytes } from "../../../crypto/random.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
 import type { Effects, Machine } from "../../../protocols/contract.ts";
 import {
 	decodePsiMessage,

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import type { SigningKey } from "../../../crypto/identity.ts";
+import type { SigningKey } from "../../../crypto/primitives/identity.ts";
 import { deal } from "../../../crypto/threshold/dealing.ts";
 import { publicKey, type SecretValues } from "../../../crypto/threshold/keyset.ts";
 import { type Dealing, dealingHash, signDealing } from "../../../protocols/threshold/dealing.ts";

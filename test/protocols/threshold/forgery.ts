@@ -1,6 +1,12 @@
 /** Forged epochs, and a leader that proposes one. */
-import type { PeerId, SigningKey } from "../../../crypto/identity.ts";
-import { addScalars, multiplyScalars, ORDER, type Scalar, scalarOf } from "../../../crypto/ristretto255.ts";
+import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
+import {
+	addScalars,
+	multiplyScalars,
+	ORDER,
+	type Scalar,
+	scalarOf,
+} from "../../../crypto/primitives/ristretto255.ts";
 import { areCommitments } from "../../../crypto/threshold/dealing.ts";
 import { forEachPurpose, GROUPS } from "../../../crypto/threshold/keyset.ts";
 import { certificateOf, type Statement, signStatement } from "../../../protocols/decision/statements.ts";

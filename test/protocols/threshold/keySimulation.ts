@@ -1,7 +1,7 @@
 /** Members that keep a threshold key, in the simulator. */
-import { toHex } from "../../../crypto/encoding.ts";
-import type { PeerId, SigningKey } from "../../../crypto/identity.ts";
-import { randomBytes } from "../../../crypto/random.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
 import { combineValues } from "../../../crypto/threshold/dealing.ts";
 import { GROUPS, PURPOSES, publicKey } from "../../../crypto/threshold/keyset.ts";
 import { weightsAt } from "../../../crypto/threshold/polynomial.ts";

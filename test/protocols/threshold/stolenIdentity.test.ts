@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { toHex } from "../../../crypto/encoding.ts";
-import type { SigningKey } from "../../../crypto/identity.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import type { SigningKey } from "../../../crypto/primitives/identity.ts";
 import { areValuesOf, combineValues, deal } from "../../../crypto/threshold/dealing.ts";
 import { GROUPS, type KeyShare, publicKey } from "../../../crypto/threshold/keyset.ts";
 import { weightsAt } from "../../../crypto/threshold/polynomial.ts";

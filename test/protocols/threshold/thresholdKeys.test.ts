@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
-import type { SigningKey } from "../../../crypto/identity.ts";
-import { randomBytes } from "../../../crypto/random.ts";
-import { addScalars, scalarOf } from "../../../crypto/ristretto255.ts";
+import type { SigningKey } from "../../../crypto/primitives/identity.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { addScalars, scalarOf } from "../../../crypto/primitives/ristretto255.ts";
 import { deal } from "../../../crypto/threshold/dealing.ts";
 import { publicKey, type SecretValues } from "../../../crypto/threshold/keyset.ts";
 import { dealingHash, signDealing, signValues } from "../../../protocols/threshold/dealing.ts";

@@ -1,8 +1,8 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { encodeCanonical } from "../../../crypto/encoding.ts";
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import type { SigningKey } from "../../../crypto/identity.ts";
+import type { SigningKey } from "../../../crypto/primitives/identity.ts";
 import { cohortTree, metaLeaf } from "../../../protocols/aggregation/cohort/cohort.ts";
 import { cohortGraph } from "../../../protocols/aggregation/cohort/cohortGraph.ts";
 import { type AggregationMessage, type SumValue, valueHash } from "../../../protocols/aggregation/index.ts";

@@ -1,9 +1,9 @@
 /** Training jobs in the simulator: a fake learner, connectivity, restarts from the journal, and what must always hold. */
 import { expect } from "vitest";
-import { toHex } from "../../../crypto/encoding.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields, sha256 } from "../../../crypto/hash.ts";
-import type { SigningKey } from "../../../crypto/identity.ts";
+import { hashFields, sha256 } from "../../../crypto/primitives/hash.ts";
+import type { SigningKey } from "../../../crypto/primitives/identity.ts";
 import {
 	type AggregationMessage,
 	decodeMessage,

@@ -9,8 +9,8 @@ import { drawnBeacon, JobSimulation } from "./jobSimulation.ts";
 /** A dealer is recognized by its random generator. */
 const cheaters = vi.hoisted(() => new WeakSet<object>());
 
-vi.mock("../../../crypto/verifiableSharing.ts", async (original) => {
-	const real = await original<typeof import("../../../crypto/verifiableSharing.ts")>();
+vi.mock("../../../crypto/sharing/verifiableSharing.ts", async (original) => {
+	const real = await original<typeof import("../../../crypto/sharing/verifiableSharing.ts")>();
 	return {
 		...real,
 		dealShares: (request: Parameters<typeof real.dealShares>[0]) => {

@@ -4,8 +4,8 @@
  */
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { toHex } from "../../../crypto/encoding.ts";
-import { sha256 } from "../../../crypto/hash.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
 import { CertifiedRounds } from "../../../protocols/training/certifiedRounds.ts";
 import { TrainingJob } from "../../../protocols/training/index.ts";
 import { decodePromise } from "../../../protocols/training/promises.ts";

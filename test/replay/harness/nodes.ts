@@ -3,7 +3,7 @@ import { cp, mkdir, readFile, rm, utimes, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { stringify } from "yaml";
-import { WEAK_PASSPHRASE_COST_FOR_TESTS } from "../../../crypto/passphraseSealing.ts";
+import { WEAK_PASSPHRASE_COST_FOR_TESTS } from "../../../crypto/primitives/passphraseEncryption.ts";
 import { addDataset } from "../../../node/cli/addDataset.ts";
 import { startDaemon } from "../../../node/daemon.ts";
 import { createKeystore } from "../../../node/keystore/keystore.ts";

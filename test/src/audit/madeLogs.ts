@@ -1,5 +1,5 @@
 /** Logs in memory, and members with keys, for the tests of proofs and witnesses. */
-import { merkleRoot } from "../../../crypto/merkle.ts";
+import { merkleRoot } from "../../../crypto/primitives/merkle.ts";
 import { deriveAuditKeys } from "../../../protocols/audit/witnessing/keys.ts";
 import type { ProofTask } from "../../../protocols/audit/witnessing/state.ts";
 import { consistencyProof } from "../../../src/audit/tree/proofs.ts";

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { toHex } from "../../../crypto/encoding.ts";
-import { sha256 } from "../../../crypto/hash.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
 import {
 	logKeyOf,
 	noteOf,

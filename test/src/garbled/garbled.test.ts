@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import type { Row } from "../../../crypto/circuits/circuit.ts";
-import { add, isLess } from "../../../crypto/circuits/integers.ts";
+import type { Row } from "../../../crypto/mpc/circuits/circuit.ts";
+import { add, isLess } from "../../../crypto/mpc/circuits/integers.ts";
 import { ProgramCircuit, type WrittenCircuit } from "../../../src/garbled/programCircuit.ts";
 import { extremes } from "../../../src/garbled/programs/extremes.ts";
 import { largestGroups } from "../../../src/garbled/programs/largestGroups.ts";

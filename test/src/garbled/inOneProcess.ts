@@ -1,5 +1,5 @@
 /** Two or three parties in one process that compute a garbled circuit, and cheat where a test wants it. */
-import { randomBytes } from "../../../crypto/random.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
 import { GarbledHost } from "../../../src/garbled/execution/host.ts";
 import type { WrittenCircuit } from "../../../src/garbled/programCircuit.ts";
 import type { Turn } from "../../../src/mpc/execution/host.ts";

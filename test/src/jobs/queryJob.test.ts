@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { encodeCanonical } from "../../../crypto/encoding.ts";
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { warningsIn } from "../../../src/jobs/answerWarnings.ts";
 import { planJob } from "../../../src/jobs/jobPlan.ts";
 import { checkAnyJob, resolveSpecification } from "../../../src/jobs/specification.ts";

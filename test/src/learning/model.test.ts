@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { toHex } from "../../../crypto/encoding.ts";
-import { sha256 } from "../../../crypto/hash.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
 import { MODEL_LIMITS } from "../../../src/learning/layers.ts";
 import { float32ToBytes } from "../../../src/learning/littleEndian.ts";
 import {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { toHex } from "../../../crypto/encoding.ts";
-import { sha256 } from "../../../crypto/hash.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
 import { float32ToBytes } from "../../../src/learning/littleEndian.ts";
 import {
 	applyGradient,

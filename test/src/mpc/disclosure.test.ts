@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { generateIdentitySeed, signingKeyFromSeed } from "../../../crypto/identity.ts";
+import { generateIdentitySeed, signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
 import { ALL_GARBLED_PROGRAMS } from "../../../src/garbled/allPrograms.ts";
 import { SUMMED_PROGRAMS } from "../../../src/homomorphic/sums/specification.ts";
 import { exactItems } from "../../../src/jobs/disclosure.ts";

@@ -1,6 +1,6 @@
 /** A stage that an earlier version stored, under a version whose circuit has other outputs. */
 import { describe, expect, it } from "vitest";
-import { encodeCanonical } from "../../../crypto/encoding.ts";
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { PartyHost } from "../../../src/mpc/execution/host.ts";
 import { circuitsOf } from "../../../src/mpc/plan.ts";
 import { readResult } from "../../../src/mpc/result.ts";

@@ -1,7 +1,7 @@
 /** What parties have to share, and what is told of squares alone. */
 import fc from "fast-check";
 import { expect, it, vi } from "vitest";
-import { FIELDS } from "../../../crypto/fields/field.ts";
+import { FIELDS } from "../../../crypto/mpc/fields/field.ts";
 import { CircuitBuilder } from "../../../src/mpc/circuitBuilder.ts";
 import { Client } from "../../../src/mpc/execution/client.ts";
 import { bitWeights, encodeBits } from "../../../src/mpc/execution/inputBits.ts";

@@ -1,8 +1,8 @@
 /** Parties in one process that carry out circuits with each other, and cheat where a test wants it. */
-import { FIELDS } from "../../../crypto/fields/field.ts";
-import { thresholdAmong } from "../../../crypto/fields/setKeys.ts";
-import type { ProductRing } from "../../../crypto/products/encryptedProducts.ts";
-import { randomBytes } from "../../../crypto/random.ts";
+import { FIELDS } from "../../../crypto/mpc/fields/field.ts";
+import { thresholdAmong } from "../../../crypto/mpc/fields/setKeys.ts";
+import type { ProductRing } from "../../../crypto/mpc/products/encryptedProducts.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
 import type { Circuit } from "../../../src/mpc/circuit.ts";
 import { PartyHost, type Turn } from "../../../src/mpc/execution/host.ts";
 import { type Exchange, openedFrom } from "../../../src/mpc/execution/openings.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { generateIdentitySeed, signingKeyFromSeed } from "../../../crypto/identity.ts";
+import { generateIdentitySeed, signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
 import { checkAnyJob } from "../../../src/jobs/specification.ts";
 import { CircuitBuilder } from "../../../src/mpc/circuitBuilder.ts";
 import { committeeSize, drawCommittee } from "../../../src/mpc/committee.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { encodeCanonical } from "../../../crypto/encoding.ts";
-import { hashFields } from "../../../crypto/hash.ts";
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { ALL_GARBLED_PROGRAMS } from "../../../src/garbled/allPrograms.ts";
 import { garbledProgramOf } from "../../../src/garbled/plan.ts";
 import { ownPart } from "../../../src/homomorphic/sums/ownPart.ts";

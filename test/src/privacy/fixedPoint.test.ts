@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { LEAST_MODULUS_BITS, type ModulusBits } from "../../../crypto/ringPacking.ts";
+import { LEAST_MODULUS_BITS, type ModulusBits } from "../../../crypto/masking/ringPacking.ts";
 import {
 	decode,
 	type EncodingPlan,

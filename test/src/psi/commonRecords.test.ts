@@ -3,7 +3,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { afterAll, expect, it, vi } from "vitest";
-import { randomBytes } from "../../../crypto/random.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
 import { comparedKeysSchema } from "../../../src/psi/keyForms.ts";
 import { writeCommonRecords } from "../../../src/psi/lists/commonRecords.ts";
 import { listKeys } from "../../../src/psi/lists/keyList.ts";

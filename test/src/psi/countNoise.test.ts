@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { toHex } from "../../../crypto/encoding.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { RdpFilter } from "../../../src/privacy/accounting/filter.ts";
 import { pldEpsilon } from "../../../src/privacy/accounting/pld/index.ts";
 import { commonDummies, drawDummies, eventOf, planCountNoise } from "../../../src/psi/countNoise.ts";

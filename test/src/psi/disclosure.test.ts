@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { generateIdentitySeed, signingKeyFromSeed } from "../../../crypto/identity.ts";
+import { generateIdentitySeed, signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
 import { ASSUMPTIONS, exactItems } from "../../../src/jobs/disclosure.ts";
 import { disclosureOf, traitsOf } from "../../../src/jobs/techniques.ts";
 import { psiJobSchema } from "../../../src/psi/specification.ts";

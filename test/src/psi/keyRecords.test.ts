@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { hashFields } from "../../../crypto/hash.ts";
-import { commonList } from "../../../crypto/intersection/commonList.ts";
-import { namesOf } from "../../../crypto/intersection/keyedValues.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { commonList } from "../../../crypto/psi/commonList.ts";
+import { namesOf } from "../../../crypto/psi/keyedValues.ts";
 import { keysSchema } from "../../../src/psi/keyForms.ts";
 import { commonOrder, KEYS_AS_WRITTEN, keyRecords, orderByKey } from "../../../src/psi/keyRecords.ts";
 

@@ -1,13 +1,13 @@
 /** What a modified node gains in the semi-honest protocols. Each attack works, and the disclosure statement says so. */
 import { expect, it } from "vitest";
-import { toHex } from "../../../crypto/encoding.ts";
-import { TAG_BYTES, tagsOf } from "../../../crypto/intersection/commonTags.ts";
-import { VALUE_BYTES } from "../../../crypto/intersection/keyedValues.ts";
-import { hashKey } from "../../../crypto/intersection/keyHash.ts";
-import { encodeTable, namesIn, tableBytes } from "../../../crypto/intersection/keyValueStore.ts";
-import { HASH_WORDS } from "../../../crypto/intersection/transfer/bins.ts";
-import { multiplyPoints, POINT_BYTES, pointsOfHashes } from "../../../crypto/intersection/x25519Points.ts";
-import { randomBytes } from "../../../crypto/random.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { TAG_BYTES, tagsOf } from "../../../crypto/psi/commonTags.ts";
+import { VALUE_BYTES } from "../../../crypto/psi/keyedValues.ts";
+import { hashKey } from "../../../crypto/psi/keyHash.ts";
+import { encodeTable, namesIn, tableBytes } from "../../../crypto/psi/keyValueStore.ts";
+import { HASH_WORDS } from "../../../crypto/psi/transfer/bins.ts";
+import { multiplyPoints, POINT_BYTES, pointsOfHashes } from "../../../crypto/psi/x25519Points.ts";
 import { drawDummies, planCountNoise } from "../../../src/psi/countNoise.ts";
 import { psiDisclosure } from "../../../src/psi/disclosure.ts";
 import { psiJobSchema } from "../../../src/psi/specification.ts";

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import fc from "fast-check";
 import { afterAll, expect, it } from "vitest";
-import { namesIn, tableBytes } from "../../../crypto/intersection/keyValueStore.ts";
+import { namesIn, tableBytes } from "../../../crypto/psi/keyValueStore.ts";
 import { addedKeys, planCountNoise } from "../../../src/psi/countNoise.ts";
 import { comparedKeysSchema } from "../../../src/psi/keyForms.ts";
 import { KEYS_AS_WRITTEN, keyRecords } from "../../../src/psi/keyRecords.ts";

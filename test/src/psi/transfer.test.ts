@@ -1,9 +1,9 @@
 /** A whole exchange by oblivious transfer, its work done here. */
 import { expect, it } from "vitest";
-import { binCount, CHOICES, HASH_WORDS, placedKeys } from "../../../crypto/intersection/transfer/bins.ts";
-import { CLAIM_BYTES } from "../../../crypto/intersection/transfer/matching.ts";
-import { COLUMNS } from "../../../crypto/intersection/transfer/obliviousFunction.ts";
-import { randomBytes } from "../../../crypto/random.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { binCount, CHOICES, HASH_WORDS, placedKeys } from "../../../crypto/psi/transfer/bins.ts";
+import { CLAIM_BYTES } from "../../../crypto/psi/transfer/matching.ts";
+import { COLUMNS } from "../../../crypto/psi/transfer/obliviousFunction.ts";
 import {
 	ReceiverExchange,
 	SenderExchange,

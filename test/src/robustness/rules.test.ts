@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { sha256 } from "../../../crypto/hash.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
 import { seededRandomForTests } from "../../../src/data/testnetPartition.ts";
 import { leastVectors, requireBreakdown } from "../../../src/robustness/breakdown.ts";
 import { centeredClipping, normClippedMean } from "../../../src/robustness/clipping.ts";

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { hashFields } from "../../../crypto/hash.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { emptyHistory, historyAfter, type SelectionHistory } from "../../../src/selection/history.ts";
 import { type SelectionRule, selectParticipants } from "../../../src/selection/select.ts";
 import { type SelectionChoice, selectionSchema } from "../../../src/selection/selectionChoice.ts";

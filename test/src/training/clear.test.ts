@@ -1,6 +1,6 @@
 /** Robustness in the clear: what a site shows, and the rule over what the survivors showed. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { sha256 } from "../../../crypto/hash.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
 import { loadCatalogDataset } from "../../../node/data/catalogRecords.ts";
 import { float32FromBytes, float32ToBytes } from "../../../src/learning/littleEndian.ts";
 import { createTrainer, type Trainer } from "../../../src/learning/trainer.ts";

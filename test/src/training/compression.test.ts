@@ -1,6 +1,6 @@
 /** Compressed training: what one record or organization moves, what a round costs, and that models are learnt. */
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
-import { largestProjectedNorm } from "../../../crypto/signProjection.ts";
+import { largestProjectedNorm } from "../../../crypto/masking/signProjection.ts";
 import { gather } from "../../../src/data/dataset.ts";
 import { createTrainer, type Trainer } from "../../../src/learning/trainer.ts";
 import { fromRing } from "../../../src/privacy/fixedPoint.ts";

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { hashFields } from "../../../crypto/hash.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { alignmentVector, areAligned } from "../../../src/vertical/alignment.ts";
 
 function summed(digests: readonly Uint8Array[]): Uint32Array {

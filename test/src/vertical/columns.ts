@@ -1,5 +1,5 @@
 /** A shipped table split by columns over organizations that hold the same records, and a federation of them without a network. */
-import { hashFields } from "../../../crypto/hash.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { loadCatalogDataset } from "../../../node/data/catalogRecords.ts";
 import { catalog } from "../../../src/data/catalog.ts";
 import { type Dataset, gather } from "../../../src/data/dataset.ts";

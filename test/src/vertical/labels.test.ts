@@ -1,6 +1,6 @@
 /** A vertical job's disclosure statement names the labels exactly when a participant can read them. */
 import { expect, it } from "vitest";
-import { hashFields } from "../../../crypto/hash.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { exactItems } from "../../../src/jobs/disclosure.ts";
 import { checkAnyJob } from "../../../src/jobs/specification.ts";
 import { disclosureOf } from "../../../src/jobs/techniques.ts";

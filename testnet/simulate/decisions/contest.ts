@@ -3,8 +3,8 @@
  * corrupt members, and restarts the honest ones, also between what they write and what they send. In the end it has to
  * let them talk, and then they must come to a decision.
  */
-import { sha256 } from "../../../crypto/hash.ts";
-import { type PeerId, type SigningKey, signingKeyFromSeed } from "../../../crypto/identity.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
+import { type PeerId, type SigningKey, signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
 import {
 	type Certificate,
 	Decision,

@@ -6,8 +6,8 @@
  * repetition and crashes are all covered. Corrupt members lead first: they propose two values, show each to whom they
  * like, and sign whatever completes a certificate.
  */
-import { toHex } from "../../../crypto/encoding.ts";
-import type { PeerId } from "../../../crypto/identity.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import {
 	Decision,
 	type DecisionMessage,

@@ -1,8 +1,8 @@
 /** A started computation of several parties on this node, on shares or encrypted: its machine, and what drives it. */
 
-import { hashFields, sha256 } from "../../../../crypto/hash.ts";
-import type { PeerId } from "../../../../crypto/identity.ts";
-import { randomBytes } from "../../../../crypto/random.ts";
+import { hashFields, sha256 } from "../../../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../../../crypto/primitives/identity.ts";
+import { randomBytes } from "../../../../crypto/primitives/random.ts";
 import type { PersistedStep } from "../../../../protocols/contract.ts";
 import { charterHash } from "../../../../protocols/federation/index.ts";
 import {

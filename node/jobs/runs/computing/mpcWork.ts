@@ -1,7 +1,7 @@
 /** The work that a computation on shares asks this node for: its vectors in a thread of their own, its records, its ledger. */
-import { toHex } from "../../../../crypto/encoding.ts";
+import { toHex } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
-import type { PeerId } from "../../../../crypto/identity.ts";
+import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import {
 	type MpcTask,
 	type MpcTaskResult,

@@ -1,6 +1,6 @@
 /** The thread that holds one party's vectors in one computation, as long as it lasts. */
 
-import { equalBytes } from "../../../../crypto/encoding.ts";
+import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { EncryptedSetting } from "../../../../src/homomorphic/regression/party.ts";
 import { type ComputingHost, PartyHost, type Turn } from "../../../../src/mpc/execution/host.ts";

@@ -1,5 +1,5 @@
 /** Programs of several parties as runs: on shares, as garbled circuits, or under encryption. */
-import { toHex } from "../../../../crypto/encoding.ts";
+import { toHex } from "../../../../crypto/encoding/cbor.ts";
 import { type MpcPlan, placesOf, resultOf } from "../../../../src/mpc/plan.ts";
 import { sizedJob } from "../../../../src/mpc/recordCaps.ts";
 import type { ResolvedMpcJob } from "../../../../src/mpc/specification.ts";

@@ -4,8 +4,8 @@
  */
 
 import { AlthingError } from "../../../../crypto/error.ts";
-import { hashFields } from "../../../../crypto/hash.ts";
-import type { PeerId } from "../../../../crypto/identity.ts";
+import { hashFields } from "../../../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import type { Learned, ManyOutput } from "../../../../protocols/psi/many/index.ts";
 import type { Wait } from "../../../../protocols/wait.ts";
 import { type AnswerWarning, withWarnings } from "../../../../src/jobs/answerWarnings.ts";

@@ -1,7 +1,7 @@
 /** A comparison of several organizations' keys on this node: its machine, and what drives it. */
-import { hashFields } from "../../../../crypto/hash.ts";
-import type { PeerId } from "../../../../crypto/identity.ts";
-import { randomBytes } from "../../../../crypto/random.ts";
+import { hashFields } from "../../../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../../../crypto/primitives/identity.ts";
+import { randomBytes } from "../../../../crypto/primitives/random.ts";
 import type { PersistedStep } from "../../../../protocols/contract.ts";
 import { charterHash } from "../../../../protocols/federation/index.ts";
 import {

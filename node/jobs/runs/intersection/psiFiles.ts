@@ -5,13 +5,13 @@
 import { mkdir, open, readFile, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical, equalBytes } from "../../../../crypto/encoding.ts";
+import { decodeCanonical, encodeCanonical, equalBytes } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
-import { TAG_BYTES } from "../../../../crypto/intersection/commonTags.ts";
-import { POINT_BYTES } from "../../../../crypto/intersection/x25519Points.ts";
-import type { MerkleTree } from "../../../../crypto/merkle.ts";
+import type { MerkleTree } from "../../../../crypto/primitives/merkle.ts";
+import { randomBytes } from "../../../../crypto/primitives/random.ts";
 import { EQUAL_LOGARITHMS_PROOF_BYTES } from "../../../../crypto/proofs/equalLogarithms.ts";
-import { randomBytes } from "../../../../crypto/random.ts";
+import { TAG_BYTES } from "../../../../crypto/psi/commonTags.ts";
+import { POINT_BYTES } from "../../../../crypto/psi/x25519Points.ts";
 import {
 	CHUNK_KEYS,
 	type Commitment,

@@ -1,8 +1,8 @@
 /** What every comparison of keys asks this node for: own keys on the disk, the list of common ones, and what that costs. */
 import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
-import { hashFields } from "../../../../crypto/hash.ts";
-import type { PeerId } from "../../../../crypto/identity.ts";
+import { hashFields } from "../../../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import { CHUNK_KEYS, type InterruptedExchange, type PsiTaskResult } from "../../../../protocols/psi/index.ts";
 import type { ChargeView } from "../../../../src/privacy/budget/charges.ts";
 import { LARGEST_SAMPLER_DISTANCE } from "../../../../src/privacy/slack.ts";

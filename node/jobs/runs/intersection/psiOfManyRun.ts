@@ -1,7 +1,7 @@
 /** A started set intersection of many on this node. */
 import { join } from "node:path";
 import { AlthingError } from "../../../../crypto/error.ts";
-import type { PeerId } from "../../../../crypto/identity.ts";
+import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import { type Learned, type ManyOutput, standingIn } from "../../../../protocols/psi/many/index.ts";
 import { requireAllFound } from "../../../../src/psi/keyRecords.ts";
 import { hashesFrom } from "../../../../src/psi/lists/keyList.ts";

@@ -1,9 +1,9 @@
 /** A started set intersection on this node: its machine, and what drives it. */
 import { join } from "node:path";
 import { AlthingError } from "../../../../crypto/error.ts";
-import { hashFields } from "../../../../crypto/hash.ts";
-import type { PeerId } from "../../../../crypto/identity.ts";
-import { randomBytes } from "../../../../crypto/random.ts";
+import { hashFields } from "../../../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../../../crypto/primitives/identity.ts";
+import { randomBytes } from "../../../../crypto/primitives/random.ts";
 import { charterHash } from "../../../../protocols/federation/index.ts";
 import {
 	decodePsiMessage,

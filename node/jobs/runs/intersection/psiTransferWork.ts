@@ -2,8 +2,9 @@
  * The work that a set intersection by oblivious transfer asks this node for. What an exchange knows of keys is in memory,
  * shared with the worker threads; after a crash there is a new one.
  */
-import { HASH_BYTES } from "../../../../crypto/intersection/keyHash.ts";
-import { randomBytes } from "../../../../crypto/random.ts";
+
+import { randomBytes } from "../../../../crypto/primitives/random.ts";
+import { HASH_BYTES } from "../../../../crypto/psi/keyHash.ts";
 import type { TransferResult, TransferTask } from "../../../../protocols/psi/index.ts";
 import { hashesFrom } from "../../../../src/psi/lists/keyList.ts";
 import {

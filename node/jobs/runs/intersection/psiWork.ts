@@ -1,9 +1,9 @@
 /** The work that a set intersection by multiplied points asks this node for: worker threads blind keys, and tags are kept on the disk. */
-import type { PeerId } from "../../../../crypto/identity.ts";
-import { tagsOf } from "../../../../crypto/intersection/commonTags.ts";
-import { POINT_BYTES } from "../../../../crypto/intersection/x25519Points.ts";
-import { leafHash, merkleTree } from "../../../../crypto/merkle.ts";
+import type { PeerId } from "../../../../crypto/primitives/identity.ts";
+import { leafHash, merkleTree } from "../../../../crypto/primitives/merkle.ts";
 import { EQUAL_LOGARITHMS_PROOF_BYTES } from "../../../../crypto/proofs/equalLogarithms.ts";
+import { tagsOf } from "../../../../crypto/psi/commonTags.ts";
+import { POINT_BYTES } from "../../../../crypto/psi/x25519Points.ts";
 import type { Commitment, PsiTask, PsiTaskResult } from "../../../../protocols/psi/index.ts";
 import type { ChunkFile } from "../../../../src/psi/lists/chunkFile.ts";
 import type { PsiSiteTasks } from "../../../../src/psi/siteTasks.ts";

@@ -5,11 +5,11 @@
 import { mkdir, readdir, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { z } from "zod";
-import { equalBytes, toHex } from "../../../../crypto/encoding.ts";
-import { blindFrom } from "../../../../crypto/intersection/blindedFunction.ts";
-import { TAG_BYTES, tagsOf } from "../../../../crypto/intersection/commonTags.ts";
-import { POINT_BYTES } from "../../../../crypto/intersection/x25519Points.ts";
-import { randomBytes } from "../../../../crypto/random.ts";
+import { equalBytes, toHex } from "../../../../crypto/encoding/cbor.ts";
+import { randomBytes } from "../../../../crypto/primitives/random.ts";
+import { blindFrom } from "../../../../crypto/psi/blindedFunction.ts";
+import { TAG_BYTES, tagsOf } from "../../../../crypto/psi/commonTags.ts";
+import { POINT_BYTES } from "../../../../crypto/psi/x25519Points.ts";
 import { CHUNK_KEYS, type PsiTask, type PsiTaskResult } from "../../../../protocols/psi/index.ts";
 import { ChunkFile, chunkOf, putChunk } from "../../../../src/psi/lists/chunkFile.ts";
 import { paddedKeys } from "../../../../src/psi/lists/keyList.ts";

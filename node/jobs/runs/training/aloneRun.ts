@@ -2,9 +2,9 @@
  * A started job of one organization by itself: round after round on its own records. No protocol: what a round
  * released is written down, and its charge before that, so that a restart repeats nothing that anybody saw.
  */
-import { encodeCanonical, fromHex } from "../../../../crypto/encoding.ts";
+import { encodeCanonical, fromHex } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
-import { hashFields } from "../../../../crypto/hash.ts";
+import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import type { Wait } from "../../../../protocols/wait.ts";
 import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
 import type { SiteWork } from "../../siteWork.ts";

@@ -1,7 +1,7 @@
 /** A started job without a coordinator on this node: its neighbours, its machine, and what drives it. */
 import { AlthingError } from "../../../../crypto/error.ts";
-import { hashFields, sha256 } from "../../../../crypto/hash.ts";
-import type { PeerId } from "../../../../crypto/identity.ts";
+import { hashFields, sha256 } from "../../../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import type { PersistedStep } from "../../../../protocols/contract.ts";
 import { charterHash } from "../../../../protocols/federation/index.ts";
 import {

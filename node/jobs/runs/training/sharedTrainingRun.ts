@@ -1,9 +1,9 @@
 /** A started training whose sites share their updates, on this node: its machine, and what drives it. */
-import { toHex } from "../../../../crypto/encoding.ts";
+import { toHex } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
-import { hashFields } from "../../../../crypto/hash.ts";
-import type { PeerId } from "../../../../crypto/identity.ts";
-import { randomBytes } from "../../../../crypto/random.ts";
+import { hashFields } from "../../../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../../../crypto/primitives/identity.ts";
+import { randomBytes } from "../../../../crypto/primitives/random.ts";
 import type { PersistedStep } from "../../../../protocols/contract.ts";
 import { type Charter, charterHash } from "../../../../protocols/federation/index.ts";
 import {

@@ -1,5 +1,5 @@
 /** The work that a training on shares asks this node for: its vectors in a thread of their own, its records, its ledger. */
-import type { PeerId } from "../../../../crypto/identity.ts";
+import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import {
 	type MpcTaskResult,
 	type RoundTask,

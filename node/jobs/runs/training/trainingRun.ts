@@ -1,11 +1,11 @@
 /** A started job whose rounds are certified sums of all participants' vectors, under a coordinator. */
-import type { ByteParts } from "../../../../crypto/byteParts.ts";
-import { toHex } from "../../../../crypto/encoding.ts";
+import type { ByteParts } from "../../../../crypto/encoding/byteParts.ts";
+import { toHex } from "../../../../crypto/encoding/cbor.ts";
+import { releaseMemory } from "../../../../crypto/encoding/releaseMemory.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
-import type { PeerId } from "../../../../crypto/identity.ts";
-import { randomBytes } from "../../../../crypto/random.ts";
-import { releaseMemory } from "../../../../crypto/releaseMemory.ts";
-import { packedSize } from "../../../../crypto/ringPacking.ts";
+import { packedSize } from "../../../../crypto/masking/ringPacking.ts";
+import type { PeerId } from "../../../../crypto/primitives/identity.ts";
+import { randomBytes } from "../../../../crypto/primitives/random.ts";
 import { inOrderOfJoining } from "../../../../protocols/agreement/index.ts";
 import type { PersistedStep } from "../../../../protocols/contract.ts";
 import { quorum } from "../../../../protocols/decision/index.ts";

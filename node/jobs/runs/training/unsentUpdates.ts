@@ -3,7 +3,7 @@
  * memory alone and only for the round it is for: it tells about records, and after a restart, or rounds
  * that others certified without this node, nothing is added, which costs some compensation and is safe.
  */
-import type { PeerId } from "../../../../crypto/identity.ts";
+import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import type { SettledRound } from "../../siteStates.ts";
 
 interface Unsent {

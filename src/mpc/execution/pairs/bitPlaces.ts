@@ -1,5 +1,5 @@
 /** Which vectors of a circuit are random bits or products of such, and of which: these cost two parties little. */
-import type { TableIndex } from "../../../../crypto/products/selections.ts";
+import type { TableIndex } from "../../../../crypto/mpc/products/selections.ts";
 import type { Circuit, Register } from "../../circuit.ts";
 
 /** Tables double with each bit. */

@@ -2,7 +2,7 @@
  * x_0 y_1 + x_1 y_0 from tables: for each bit i of its factor, the reader chooses 0 or 2^i times the owner's (Gilboa 1999).
  * A product of two elements of 127 bits takes 8 KB, so this is for few.
  */
-import type { Field } from "../../../../crypto/fields/field.ts";
+import type { Field } from "../../../../crypto/mpc/fields/field.ts";
 import { gathered, joined } from "../elements.ts";
 import type { Factors } from "../preparation.ts";
 import type { MatrixShape } from "../productCheck.ts";

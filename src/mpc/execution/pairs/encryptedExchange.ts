@@ -9,7 +9,7 @@ import {
 	type ProductRing,
 	type ProductSum,
 	SLOTS,
-} from "../../../../crypto/products/encryptedProducts.ts";
+} from "../../../../crypto/mpc/products/encryptedProducts.ts";
 import { gathered, joined } from "../elements.ts";
 import { cheating, type Exchange } from "../openings.ts";
 import type { Factors } from "../preparation.ts";

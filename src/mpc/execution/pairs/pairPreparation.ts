@@ -7,10 +7,10 @@
  *
  * Both parties are taken to keep to the protocol: a wrong product is not found out.
  */
-import type { Field } from "../../../../crypto/fields/field.ts";
-import type { ProductRing } from "../../../../crypto/products/encryptedProducts.ts";
-import type { TableIndex } from "../../../../crypto/products/selections.ts";
-import { randomBytes } from "../../../../crypto/random.ts";
+import type { Field } from "../../../../crypto/mpc/fields/field.ts";
+import type { ProductRing } from "../../../../crypto/mpc/products/encryptedProducts.ts";
+import type { TableIndex } from "../../../../crypto/mpc/products/selections.ts";
+import { randomBytes } from "../../../../crypto/primitives/random.ts";
 import type { Circuit, Register } from "../../circuit.ts";
 import { cutLike, gathered, joined } from "../elements.ts";
 import type { Exchange } from "../openings.ts";

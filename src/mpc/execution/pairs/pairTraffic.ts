@@ -1,7 +1,7 @@
 /** What two parties send each other before there are any data. */
-import { LABEL_BYTES } from "../../../../crypto/circuits/labelHash.ts";
-import { FIELDS } from "../../../../crypto/fields/field.ts";
-import { productSizes, SLOTS } from "../../../../crypto/products/encryptedProducts.ts";
+import { LABEL_BYTES } from "../../../../crypto/mpc/circuits/labelHash.ts";
+import { FIELDS } from "../../../../crypto/mpc/fields/field.ts";
+import { productSizes, SLOTS } from "../../../../crypto/mpc/products/encryptedProducts.ts";
 import type { Circuit } from "../../circuit.ts";
 import { scheduleOf } from "../schedule.ts";
 import { BitPlaces } from "./bitPlaces.ts";

@@ -1,5 +1,5 @@
 /** What two parties have to multiply before there are any data, and in which way: both find it in the circuit. */
-import { SLOTS } from "../../../../crypto/products/encryptedProducts.ts";
+import { SLOTS } from "../../../../crypto/mpc/products/encryptedProducts.ts";
 import type { Circuit, Register } from "../../circuit.ts";
 import { scheduleOf } from "../schedule.ts";
 import { BitPlaces } from "./bitPlaces.ts";

@@ -1,15 +1,16 @@
 /** The two sides of choosing from tables: the first party has them, the second one chooses. */
-import { LABEL_WORDS } from "../../../../crypto/circuits/labelHash.ts";
+
 import { hasCode } from "../../../../crypto/error.ts";
-import type { Field } from "../../../../crypto/fields/field.ts";
-import { hashFields } from "../../../../crypto/hash.ts";
-import { LabelReceiver, LabelSender } from "../../../../crypto/products/labelTransfer.ts";
+import { LABEL_WORDS } from "../../../../crypto/mpc/circuits/labelHash.ts";
+import type { Field } from "../../../../crypto/mpc/fields/field.ts";
+import { LabelReceiver, LabelSender } from "../../../../crypto/mpc/products/labelTransfer.ts";
 import {
 	COVER_KEY_BYTES,
 	type TableIndex,
 	TableOwner,
 	TableReader,
-} from "../../../../crypto/products/selections.ts";
+} from "../../../../crypto/mpc/products/selections.ts";
+import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import { cutLike, joined } from "../elements.ts";
 import { cheating, decodedFrom, type Exchange } from "../openings.ts";
 

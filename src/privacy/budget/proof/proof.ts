@@ -3,11 +3,8 @@
  * limit, which is within the ceiling. Nothing else is told of either.
  */
 import { z } from "zod";
-import { fromHex, toHex } from "../../../../crypto/encoding.ts";
+import { fromHex, toHex } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
-import { commit } from "../../../../crypto/proofs/commitment.ts";
-import { proveRange, verifyRange } from "../../../../crypto/proofs/rangeProof.ts";
-import { Transcript } from "../../../../crypto/proofs/transcript.ts";
 import {
 	type Element,
 	isElement,
@@ -16,7 +13,10 @@ import {
 	scalarOf,
 	subtractElements,
 	subtractScalars,
-} from "../../../../crypto/ristretto255.ts";
+} from "../../../../crypto/primitives/ristretto255.ts";
+import { commit } from "../../../../crypto/proofs/commitment.ts";
+import { proveRange, verifyRange } from "../../../../crypto/proofs/rangeProof.ts";
+import { Transcript } from "../../../../crypto/proofs/transcript.ts";
 import { privacyEventSchema } from "../../accounting/events.ts";
 import { type Prices, pricesBy, unitsWithin } from "./prices.ts";
 import {

@@ -3,10 +3,10 @@
  * to what each has cost and to the limit. Signed by the organization.
  */
 import { z } from "zod";
-import { type Encodable, encodeCanonical, fromHex } from "../../../../crypto/encoding.ts";
-import { hashFields } from "../../../../crypto/hash.ts";
-import { isPeerId, type SigningKey, verifySignature } from "../../../../crypto/identity.ts";
-import { hashToScalar, type Scalar } from "../../../../crypto/ristretto255.ts";
+import { type Encodable, encodeCanonical, fromHex } from "../../../../crypto/encoding/cbor.ts";
+import { hashFields } from "../../../../crypto/primitives/hash.ts";
+import { isPeerId, type SigningKey, verifySignature } from "../../../../crypto/primitives/identity.ts";
+import { hashToScalar, type Scalar } from "../../../../crypto/primitives/ristretto255.ts";
 import { privacyEventSchema } from "../../accounting/events.ts";
 import { partitionSchema } from "../records.ts";
 

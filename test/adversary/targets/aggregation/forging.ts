@@ -1,8 +1,8 @@
 /** What a cheater does beyond changing a field: it updates the hashes that depend on it, and votes for what it proposed. */
-import { toHex } from "../../../../crypto/encoding.ts";
-import type { SigningKey } from "../../../../crypto/identity.ts";
-import { merkleRoot } from "../../../../crypto/merkle.ts";
-import { sharingTree } from "../../../../crypto/verifiableSharing.ts";
+import { toHex } from "../../../../crypto/encoding/cbor.ts";
+import type { SigningKey } from "../../../../crypto/primitives/identity.ts";
+import { merkleRoot } from "../../../../crypto/primitives/merkle.ts";
+import { sharingTree } from "../../../../crypto/sharing/verifiableSharing.ts";
 import { shareSetHashOf } from "../../../../protocols/aggregation/cohort/cohort.ts";
 import { valueHash } from "../../../../protocols/aggregation/index.ts";
 import { proposalHash } from "../../../../protocols/aggregation/proposal.ts";

@@ -1,7 +1,7 @@
 /** Judges one simulated sum: its result against the inputs, and everything that honest members opened. */
-import { toHex } from "../../../../crypto/encoding.ts";
-import type { SigningKey } from "../../../../crypto/identity.ts";
-import { isPacked, type ModulusBits, unpackRing } from "../../../../crypto/ringPacking.ts";
+import { toHex } from "../../../../crypto/encoding/cbor.ts";
+import { isPacked, type ModulusBits, unpackRing } from "../../../../crypto/masking/ringPacking.ts";
+import type { SigningKey } from "../../../../crypto/primitives/identity.ts";
 import { signStatement } from "../../../../protocols/aggregation/statements.ts";
 import type { PeerId } from "../../../../protocols/contract.ts";
 import type { Envelope } from "../../../../testnet/simulate/machines.ts";

@@ -3,8 +3,8 @@
  * of exchanges, answers recipients only, and records each answer with its charge. Its result is exact as long as the
  * cheater changes no message. PSI has no deadline, so it may wait for ever.
  */
-import { toHex } from "../../../../crypto/encoding.ts";
-import type { PeerId } from "../../../../crypto/identity.ts";
+import { toHex } from "../../../../crypto/encoding/cbor.ts";
+import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import type {
 	InterruptedExchange,
 	PairMachine,

@@ -1,13 +1,9 @@
 /** One party's work in a PSI on a curve, with real points and proofs, on lists of one chunk. */
-import { hashFields } from "../../../../crypto/hash.ts";
-import { commonTags, TAG_BYTES, tagsOf } from "../../../../crypto/intersection/commonTags.ts";
-import {
-	elementsOfHashes,
-	multiplyElements,
-	secretOf,
-} from "../../../../crypto/intersection/ristrettoPoints.ts";
-import { multiplyPoints, POINT_BYTES, pointsOfHashes } from "../../../../crypto/intersection/x25519Points.ts";
-import { merkleRoot } from "../../../../crypto/merkle.ts";
+import { hashFields } from "../../../../crypto/primitives/hash.ts";
+import { merkleRoot } from "../../../../crypto/primitives/merkle.ts";
+import { commonTags, TAG_BYTES, tagsOf } from "../../../../crypto/psi/commonTags.ts";
+import { elementsOfHashes, multiplyElements, secretOf } from "../../../../crypto/psi/ristrettoPoints.ts";
+import { multiplyPoints, POINT_BYTES, pointsOfHashes } from "../../../../crypto/psi/x25519Points.ts";
 import type {
 	Commitment,
 	ExchangeSecrets,

@@ -1,7 +1,7 @@
 /** Over a tree of cohorts, only the decision of a site's own cohort proves that an attempt was never opened. */
 import { describe, expect, it } from "vitest";
-import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding.ts";
-import type { PeerId } from "../../../../crypto/identity.ts";
+import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
+import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import { Budgets } from "../../../../node/budget/budgets.ts";
 import { readExecuted } from "../../../../node/budget/executed.ts";
 import { BUDGET_KIND } from "../../../../node/budget/ledgerRecords.ts";

@@ -3,7 +3,11 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { vi } from "vitest";
-import { generateIdentitySeed, type SigningKey, signingKeyFromSeed } from "../../../../crypto/identity.ts";
+import {
+	generateIdentitySeed,
+	type SigningKey,
+	signingKeyFromSeed,
+} from "../../../../crypto/primitives/identity.ts";
 import { Budgets } from "../../../../node/budget/budgets.ts";
 import type { JobPolicy } from "../../../../node/jobs/acceptance.ts";
 import { Jobs } from "../../../../node/jobs/jobs.ts";

@@ -1,8 +1,8 @@
 /** Nodes that compute on shares together: from a job's file to what people read, through the real thread, ledger and disk. */
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
-import { encodeCanonical } from "../../../../crypto/encoding.ts";
-import { generateIdentitySeed, signingKeyFromSeed } from "../../../../crypto/identity.ts";
-import { randomBytes } from "../../../../crypto/random.ts";
+import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
+import { generateIdentitySeed, signingKeyFromSeed } from "../../../../crypto/primitives/identity.ts";
+import { randomBytes } from "../../../../crypto/primitives/random.ts";
 import { readExecuted } from "../../../../node/budget/executed.ts";
 import { MpcWork } from "../../../../node/jobs/runs/computing/mpcWork.ts";
 import { decodeMpcMessage, encodeMpcMessage } from "../../../../protocols/mpc/index.ts";

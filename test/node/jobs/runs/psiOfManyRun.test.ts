@@ -1,7 +1,7 @@
 /** Three nodes that find the records which all of them have, and a fourth that looks on. */
 import { readFile } from "node:fs/promises";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import type { PeerId } from "../../../../crypto/identity.ts";
+import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import { dataDescriptionSchema } from "../../../../src/data/description.ts";
 import { parseAnyJob } from "../../../../src/jobs/specification.ts";
 import { ComputingNodes, type Registered } from "./computingNodes.ts";

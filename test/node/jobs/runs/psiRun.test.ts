@@ -2,7 +2,7 @@
 import { readdir, readFile, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
-import type { PeerId } from "../../../../crypto/identity.ts";
+import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import { readExecuted } from "../../../../node/budget/executed.ts";
 import { psiRuns } from "../../../../node/jobs/runs/intersection/psiRun.ts";
 import { dataDescriptionSchema } from "../../../../src/data/description.ts";

@@ -3,11 +3,11 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding.ts";
-import { commonList } from "../../../../crypto/intersection/commonList.ts";
-import { namesOf } from "../../../../crypto/intersection/keyedValues.ts";
-import { hashKey } from "../../../../crypto/intersection/keyHash.ts";
-import { randomBytes } from "../../../../crypto/random.ts";
+import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
+import { randomBytes } from "../../../../crypto/primitives/random.ts";
+import { commonList } from "../../../../crypto/psi/commonList.ts";
+import { namesOf } from "../../../../crypto/psi/keyedValues.ts";
+import { hashKey } from "../../../../crypto/psi/keyHash.ts";
 import { PsiFiles } from "../../../../node/jobs/runs/intersection/psiFiles.ts";
 import { commonOrder, KEYS_AS_WRITTEN, keyRecords } from "../../../../src/psi/keyRecords.ts";
 

@@ -3,7 +3,11 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
-import { generateIdentitySeed, type SigningKey, signingKeyFromSeed } from "../../../../crypto/identity.ts";
+import {
+	generateIdentitySeed,
+	type SigningKey,
+	signingKeyFromSeed,
+} from "../../../../crypto/primitives/identity.ts";
 import { BudgetOffice } from "../../../../node/budget/budgetService.ts";
 import { Budgets } from "../../../../node/budget/budgets.ts";
 import { Jobs } from "../../../../node/jobs/jobs.ts";

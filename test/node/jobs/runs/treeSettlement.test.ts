@@ -3,7 +3,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { generateIdentitySeed, signingKeyFromSeed } from "../../../../crypto/identity.ts";
+import { generateIdentitySeed, signingKeyFromSeed } from "../../../../crypto/primitives/identity.ts";
 import { BudgetOffice } from "../../../../node/budget/budgetService.ts";
 import { Budgets } from "../../../../node/budget/budgets.ts";
 import { TrainingWork } from "../../../../node/jobs/runs/training/trainingWork.ts";

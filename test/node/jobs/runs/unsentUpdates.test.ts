@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { PeerId } from "../../../../crypto/identity.ts";
+import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import { UnsentUpdates } from "../../../../node/jobs/runs/training/unsentUpdates.ts";
 import type { RoundResult } from "../../../../protocols/training/index.ts";
 

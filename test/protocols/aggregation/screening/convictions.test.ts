@@ -1,9 +1,9 @@
 /** A member is convicted by its own signed statement only: never by a coordinator's word, a missing value or bad luck. */
 import { describe, expect, test } from "vitest";
-import { toHex } from "../../../../crypto/encoding.ts";
-import { sha256 } from "../../../../crypto/hash.ts";
-import { packRing } from "../../../../crypto/ringPacking.ts";
-import { combinationsOf, MAX_COEFFICIENT } from "../../../../crypto/signSketch.ts";
+import { toHex } from "../../../../crypto/encoding/cbor.ts";
+import { packRing } from "../../../../crypto/masking/ringPacking.ts";
+import { combinationsOf, MAX_COEFFICIENT } from "../../../../crypto/masking/signSketch.ts";
+import { sha256 } from "../../../../crypto/primitives/hash.ts";
 import { rosterOf, type Sharing } from "../../../../protocols/aggregation/cohort/cohort.ts";
 import { cohortGraph } from "../../../../protocols/aggregation/cohort/cohortGraph.ts";
 import type { AggregationTaskResult } from "../../../../protocols/aggregation/index.ts";

@@ -1,9 +1,14 @@
 /** Selections among as many as a session may have: decoding, sizes of messages, and lying holders with a dropout. */
 import { describe, expect, test } from "vitest";
-import { signingKeyFromSeed } from "../../../../crypto/identity.ts";
-import { randomBytes } from "../../../../crypto/random.ts";
-import { SKETCH_ROWS } from "../../../../crypto/signSketch.ts";
-import { heldVectors, responseLength, shareLength, shareVector } from "../../../../crypto/vectorSharing.ts";
+import { SKETCH_ROWS } from "../../../../crypto/masking/signSketch.ts";
+import { signingKeyFromSeed } from "../../../../crypto/primitives/identity.ts";
+import { randomBytes } from "../../../../crypto/primitives/random.ts";
+import {
+	heldVectors,
+	responseLength,
+	shareLength,
+	shareVector,
+} from "../../../../crypto/sharing/vectorSharing.ts";
 import {
 	type AggregationMessage,
 	decodeMessage,

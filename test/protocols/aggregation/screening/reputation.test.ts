@@ -1,7 +1,7 @@
 /** Reputation through the real protocol: who is left out of a sum, and what lies about one's agreement come to. */
 import { describe, expect, test } from "vitest";
-import { packRing, unpackRing } from "../../../../crypto/ringPacking.ts";
-import { SIGN_PROJECTIONS } from "../../../../crypto/signProjection.ts";
+import { packRing, unpackRing } from "../../../../crypto/masking/ringPacking.ts";
+import { SIGN_PROJECTIONS } from "../../../../crypto/masking/signProjection.ts";
 import type { ScreenStatement } from "../../../../protocols/aggregation/messages.ts";
 import { DIRECTION_LENGTH } from "../../../../protocols/aggregation/screening/outcome.ts";
 import { leftOutByReputation } from "../../../../protocols/aggregation/screening/reputation.ts";

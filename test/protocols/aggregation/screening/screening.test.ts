@@ -1,8 +1,8 @@
 /** Inputs screened through the real protocol: who is left out, who is named, and that nobody honest ever is. */
 import { describe, expect, test } from "vitest";
-import { equalBytes } from "../../../../crypto/encoding.ts";
+import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
+import { packRing, unpackRing } from "../../../../crypto/masking/ringPacking.ts";
 import { SHORT_VECTOR_PROOF_BYTES } from "../../../../crypto/proofs/shortVectorProof.ts";
-import { packRing, unpackRing } from "../../../../crypto/ringPacking.ts";
 import {
 	type AggregationMessage,
 	type AggregationTask,

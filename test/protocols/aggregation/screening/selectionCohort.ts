@@ -1,5 +1,5 @@
 /** Inputs and liars for cohorts with a selection. */
-import type { SigningKey } from "../../../../crypto/identity.ts";
+import type { SigningKey } from "../../../../crypto/primitives/identity.ts";
 import type { Products } from "../../../../protocols/aggregation/messages.ts";
 import { vectorHash } from "../../../../protocols/aggregation/sessionId.ts";
 import { signStatement } from "../../../../protocols/aggregation/statements.ts";

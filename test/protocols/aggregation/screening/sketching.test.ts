@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
-import { PRIMES, residue } from "../../../../crypto/primeField.ts";
-import { randomBytes } from "../../../../crypto/random.ts";
-import { COMBINATIONS, combinationsOf, SKETCH_ROWS } from "../../../../crypto/signSketch.ts";
-import { heldVectors, shareVector } from "../../../../crypto/vectorSharing.ts";
+import { COMBINATIONS, combinationsOf, SKETCH_ROWS } from "../../../../crypto/masking/signSketch.ts";
+import { randomBytes } from "../../../../crypto/primitives/random.ts";
+import { PRIMES, residue } from "../../../../crypto/sharing/primeField.ts";
+import { heldVectors, shareVector } from "../../../../crypto/sharing/vectorSharing.ts";
 import {
 	decodeSketches,
 	leastHolders,

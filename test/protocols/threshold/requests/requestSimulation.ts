@@ -1,7 +1,7 @@
 /** Members that hold a dealt key and ask each other for uses of it, in the simulator. */
 
-import type { SigningKey } from "../../../../crypto/identity.ts";
-import { randomBytes } from "../../../../crypto/random.ts";
+import type { SigningKey } from "../../../../crypto/primitives/identity.ts";
+import { randomBytes } from "../../../../crypto/primitives/random.ts";
 import type { PeerId } from "../../../../protocols/contract.ts";
 import {
 	type CurrentKey,

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
-import { toHex } from "../../../../crypto/encoding.ts";
+import { toHex } from "../../../../crypto/encoding/cbor.ts";
 import { hasCode } from "../../../../crypto/error.ts";
-import { hashFields } from "../../../../crypto/hash.ts";
-import { peerIdFromPublicKey, verifySignature } from "../../../../crypto/identity.ts";
+import { hashFields } from "../../../../crypto/primitives/hash.ts";
+import { peerIdFromPublicKey, verifySignature } from "../../../../crypto/primitives/identity.ts";
 import { publicKey } from "../../../../crypto/threshold/keyset.ts";
 import { sealKey } from "../../../../crypto/threshold/sealing.ts";
 import {

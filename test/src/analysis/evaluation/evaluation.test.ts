@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { encodeCanonical } from "../../../../crypto/encoding.ts";
-import { signingKeyFromSeed } from "../../../../crypto/identity.ts";
+import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
+import { signingKeyFromSeed } from "../../../../crypto/primitives/identity.ts";
 import {
 	evaluationSiteTasks,
 	type NoisedFigures,

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { encodeCanonical } from "../../../../crypto/encoding.ts";
+import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import type { Dataset } from "../../../../src/data/dataset.ts";
 import { type DataDescription, dataDescriptionSchema, prepare } from "../../../../src/data/description.ts";
 import { type Features, withNames } from "../../../../src/data/features/featureColumns.ts";

@@ -1,7 +1,7 @@
 /** The quality on held-out records, computed by both organizations and compared with the same in plaintext. */
 import { describe, expect, it } from "vitest";
 import { MatrixOwner, VectorOwner } from "../../../../crypto/homomorphic/maskedProducts.ts";
-import { randomBytes } from "../../../../crypto/random.ts";
+import { randomBytes } from "../../../../crypto/primitives/random.ts";
 import { seededRandomForTests } from "../../../../src/data/testnetPartition.ts";
 import type { Exchange } from "../../../../src/homomorphic/regression/exchange.ts";
 import {

@@ -1,6 +1,6 @@
 /** Both organizations of an encrypted regression on one thread, beside the same training in the clear. */
 import { expect, it } from "vitest";
-import { randomBytes } from "../../../../crypto/random.ts";
+import { randomBytes } from "../../../../crypto/primitives/random.ts";
 import { dataDescriptionSchema } from "../../../../src/data/description.ts";
 import { type Part, read, say } from "../../../../src/homomorphic/regression/messages.ts";
 import { EncryptedParty } from "../../../../src/homomorphic/regression/party.ts";

@@ -1,11 +1,11 @@
 /** Organizations that add up under encryption, on one thread. */
 import { beforeAll, expect, it, vi } from "vitest";
-import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding.ts";
+import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { CommonFactor } from "../../../../crypto/homomorphic/commonFactor.ts";
 import { integerOf } from "../../../../crypto/homomorphic/residues.ts";
 import { openSum } from "../../../../crypto/homomorphic/sharedKey.ts";
-import { generateIdentitySeed, signingKeyFromSeed } from "../../../../crypto/identity.ts";
-import { randomBytes } from "../../../../crypto/random.ts";
+import { generateIdentitySeed, signingKeyFromSeed } from "../../../../crypto/primitives/identity.ts";
+import { randomBytes } from "../../../../crypto/primitives/random.ts";
 import { encryptingHost } from "../../../../src/homomorphic/host.ts";
 import { SUM_ENCODING } from "../../../../src/homomorphic/sums/numbers.ts";
 import { ownPart } from "../../../../src/homomorphic/sums/ownPart.ts";

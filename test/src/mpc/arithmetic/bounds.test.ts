@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from "vitest";
-import { FIELDS } from "../../../../crypto/fields/field.ts";
+import { FIELDS } from "../../../../crypto/mpc/fields/field.ts";
 import { countInputs, heldToLength, sumOfCounts } from "../../../../src/mpc/arithmetic/bounds.ts";
 import { bitsToHold, overflowOf } from "../../../../src/mpc/arithmetic/comparison.ts";
 import { Numbers } from "../../../../src/mpc/arithmetic/numbers.ts";

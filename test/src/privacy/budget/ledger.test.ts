@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { beforeEach, describe, expect, it } from "vitest";
-import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding.ts";
+import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import {
 	gaussian,
 	type PrivacyEvent,

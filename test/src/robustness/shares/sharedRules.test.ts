@@ -1,6 +1,6 @@
 /** Rules on shares against the same rules on vectors that everybody sees. */
 import { describe, expect, it } from "vitest";
-import { FIELDS } from "../../../../crypto/fields/field.ts";
+import { FIELDS } from "../../../../crypto/mpc/fields/field.ts";
 import { seededRandomForTests } from "../../../../src/data/testnetPartition.ts";
 import type { Circuit } from "../../../../src/mpc/circuit.ts";
 import { areSquares } from "../../../../src/mpc/execution/squares.ts";

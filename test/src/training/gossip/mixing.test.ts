@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { sha256 } from "../../../../crypto/hash.ts";
+import { sha256 } from "../../../../crypto/primitives/hash.ts";
 import { mix } from "../../../../src/training/gossip/mixing.ts";
 import { drawTopology, neighboursOf } from "../../../../src/training/gossip/topology.ts";
 

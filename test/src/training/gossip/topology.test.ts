@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { sha256 } from "../../../../crypto/hash.ts";
+import { sha256 } from "../../../../crypto/primitives/hash.ts";
 import { drawTopology, neighboursOf, type Topology } from "../../../../src/training/gossip/topology.ts";
 
 const names = (count: number) =>

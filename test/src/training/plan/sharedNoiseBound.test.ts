@@ -1,6 +1,6 @@
 /** The bound on vectors that are mostly noise: honest ones keep to it, garbage can be told from them, nothing else is told. */
 import { expect, test } from "vitest";
-import { largestProjectedNorm } from "../../../../crypto/signProjection.ts";
+import { largestProjectedNorm } from "../../../../crypto/masking/signProjection.ts";
 import { fromRing } from "../../../../src/privacy/fixedPoint.ts";
 import { checkJobSpec } from "../../../../src/training/job/jobSpec.ts";
 import { trainingCharges } from "../../../../src/training/plan/charges.ts";

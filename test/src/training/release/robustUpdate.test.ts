@@ -4,7 +4,7 @@ import {
 	largestProjectedNorm,
 	projectSigns,
 	SQUARES_LIMIT,
-} from "../../../../crypto/signProjection.ts";
+} from "../../../../crypto/masking/signProjection.ts";
 import { gather } from "../../../../src/data/dataset.ts";
 import { valuesOf, whole } from "../../../../src/learning/values.ts";
 import { fromRing } from "../../../../src/privacy/fixedPoint.ts";

@@ -1,6 +1,6 @@
 /** Which jobs can have a rule on shares, and what a site shares in them. */
 import { describe, expect, it } from "vitest";
-import { sha256 } from "../../../../crypto/hash.ts";
+import { sha256 } from "../../../../crypto/primitives/hash.ts";
 import { float32ToBytes } from "../../../../src/learning/littleEndian.ts";
 import type { SHARED_RULES } from "../../../../src/robustness/shares/sharedRule.ts";
 import { planTraining } from "../../../../src/training/plan/plan.ts";

@@ -1,0 +1,128 @@
+/**
+ * Canonical CBOR (RFC 8949 section 4.2.1, keys sorted by their encoded bytes): one value,
+ * one byte string, so that hashes and signatures over encodings are unambiguous.
+ */
+import { timingSafeEqual } from "node:crypto";
+import { AlthingError } from "../error.ts";
+import { type ByteStrings, readCanonical, SHORT_BYTES } from "./cborReader.ts";
+import { writeCanonical, writeCanonicalParts } from "./cborWriter.ts";
+
+export type Encodable =
+	| null
+	| boolean
+	| number
+	| bigint
+	| string
+	| Uint8Array
+	| readonly Encodable[]
+	| { readonly [key: string]: Encodable | undefined };
+
+/** Largest input {@link decodeCanonical} takes unless the caller says otherwise: one network message. */
+const DEFAULT_MAX_BYTES = 1024 * 1024;
+
+/** Deepest nesting of arrays and maps; far above every message, far below the stack's limit. */
+const MAX_DEPTH = 32;
+
+/**
+ * Encodes a value canonically. Map entries whose value is undefined are left out.
+ * @throws AlthingError `encoding.unsupported` for values outside {@link Encodable}
+ *   (NaN, infinities, undefined in an array, functions, integers beyond 64 bits)
+ */
+export function encodeCanonical(value: Encodable): Uint8Array {
+	return encoded(() => writeCanonical(value));
+}
+
+/**
+ * The same encoding in parts that follow each other: long byte strings in it are not copied, and not to be changed.
+ * @throws AlthingError `encoding.unsupported`
+ */
+export function encodeCanonicalParts(value: Encodable): readonly Uint8Array[] {
+	return encoded(() => writeCanonicalParts(value));
+}
+
+function encoded<T>(write: () => T): T {
+	try {
+		return write();
+	} catch (cause) {
+		throw new AlthingError(
+			"encoding.unsupported",
+			`This value has no canonical encoding: ${reason(cause)}.`,
+			{},
+			{ cause },
+		);
+	}
+}
+
+/**
+ * Decodes canonical CBOR and refuses every other form of it, so that two different byte
+ * strings never stand for one signed value.
+ * Integers beyond 2^53 come back as bigint. Byte strings are copies by default.
+ * @param maxBytes refuses longer input before looking at it (default 1 MiB)
+ * @throws AlthingError `encoding.not_canonical` | `encoding.too_large`
+ */
+export function decodeCanonical(
+	bytes: Uint8Array,
+	maxBytes: number = DEFAULT_MAX_BYTES,
+	byteStrings: ByteStrings = "copies",
+): unknown {
+	if (bytes.length > maxBytes) {
+		throw new AlthingError(
+			"encoding.too_large",
+			`The encoding has ${bytes.length} bytes; at most ${maxBytes} are accepted here.`,
+			{ sizeBytes: bytes.length, maxBytes },
+		);
+	}
+	try {
+		return readCanonical(plain(bytes), MAX_DEPTH, byteStrings);
+	} catch (cause) {
+		throw new AlthingError(
+			"encoding.not_canonical",
+			`This is not canonical CBOR: ${reason(cause)}.`,
+			{},
+			{ cause },
+		);
+	}
+}
+
+const short = Buffer.alloc(SHORT_BYTES);
+
+/** Lower-case hexadecimal text. */
+export function toHex(bytes: Uint8Array): string {
+	if (bytes.length > SHORT_BYTES)
+		return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("hex");
+	short.set(bytes);
+	const text = short.toString("hex", 0, bytes.length);
+	short.fill(0);
+	return text;
+}
+
+/**
+ * The bytes of hexadecimal text, upper or lower case.
+ * @throws AlthingError `encoding.not_hex`
+ */
+export function fromHex(text: string): Uint8Array {
+	if (text.length % 2 !== 0 || !/^[0-9a-f]*$/i.test(text)) {
+		throw new AlthingError("encoding.not_hex", "Expected an even number of hexadecimal digits.", {
+			length: text.length,
+		});
+	}
+	return Uint8Array.from(Buffer.from(text, "hex"));
+}
+
+/** True when both have the same bytes; constant time in the contents (the lengths are public). */
+export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
+	return a.length === b.length && timingSafeEqual(a, b);
+}
+
+/** {@link equalBytes} for 32-bit words. */
+export function equalWords<Words extends Int32Array | Uint32Array>(a: Words, b: Words): boolean {
+	return a.length === b.length && timingSafeEqual(a, b);
+}
+
+function plain(bytes: Uint8Array): Uint8Array {
+	return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
+}
+
+function reason(cause: unknown): string {
+	return cause instanceof Error ? cause.message : String(cause);
+}

@@ -1,0 +1,52 @@
+/** Many byte strings of one length in one array: an array for each costs more than the work on it. */
+import { AlthingError } from "../error.ts";
+
+/** Row i has `sizeBytes` bytes from `i strideBytes` on. */
+export interface Column {
+	readonly bytes: Uint8Array;
+	readonly sizeBytes: number;
+	readonly strideBytes: number;
+}
+
+/** Rows in these very bytes; without a gap between them, unless the stride says so. */
+export function column(bytes: Uint8Array, sizeBytes: number, strideBytes = sizeBytes): Column {
+	return { bytes, sizeBytes, strideBytes };
+}
+
+/** Copies of the rows. @throws AlthingError `crypto.bad_length` for one of another size */
+export function columnOf(rows: readonly Uint8Array[], sizeBytes: number): Column {
+	const bytes = new Uint8Array(rows.length * sizeBytes);
+	for (let i = 0; i < rows.length; i++) {
+		const row = rows[i] as Uint8Array;
+		if (row.length !== sizeBytes) throw uneven();
+		bytes.set(row, i * sizeBytes);
+	}
+	return column(bytes, sizeBytes);
+}
+
+/** A view. @throws AlthingError `crypto.bad_length` for a row that is not there */
+export function rowOf({ bytes, sizeBytes, strideBytes }: Column, row: number): Uint8Array {
+	if (row * strideBytes + sizeBytes > bytes.length)
+		throw new AlthingError("crypto.bad_length", `A column has no row ${row}.`);
+	return bytes.subarray(row * strideBytes, row * strideBytes + sizeBytes);
+}
+
+/** Views of the same bytes of every row. */
+export function partOfRows({ bytes, strideBytes }: Column, from: number, sizeBytes: number): Column {
+	return column(bytes.subarray(from), sizeBytes, strideBytes);
+}
+
+/** Copies so many rows to the same rows of another column, which are as long. */
+export function copyRows(count: number, to: Column, source: Column): void {
+	for (let i = 0; i < count; i++)
+		copyBytes(to.bytes, i * to.strideBytes, source.bytes, i * source.strideBytes, source.sizeBytes);
+}
+
+/** Copies a few bytes, for which a view costs more than a loop. */
+export function copyBytes(to: Uint8Array, at: number, source: Uint8Array, from: number, count: number): void {
+	for (let i = 0; i < count; i++) to[at + i] = source[from + i] as number;
+}
+
+function uneven(): AlthingError {
+	return new AlthingError("crypto.bad_length", "The rows of a column must all have the same size.");
+}

@@ -1,9 +1,0 @@
-/** Hashes of keys that organizations compare: what points are made of. */
-import { hashFields } from "../hash.ts";
-
-export const HASH_BYTES = 32;
-
-/** @param context of one job: in another one the key has another hash */
-export function hashKey(context: Uint8Array, key: string): Uint8Array {
-	return hashFields("althing/psi-key/1", context, key);
-}

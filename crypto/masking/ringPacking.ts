@@ -1,0 +1,168 @@
+/**
+ * Vectors over Z/2^m as bytes, m bits a value: value i takes the bits from i m on, least significant
+ * bit first, as in one long little-endian number. The last byte is filled up with zeros, so a vector
+ * has one encoding. For m = 16, 24 and 32 these are the values' little-endian bytes.
+ */
+import { AlthingError } from "../error.ts";
+import { RING_PACKING_BITS_KERNEL } from "../kernels/ringPackingBitsBytes.ts";
+import { type WasmGlobal, wasmInstance } from "../kernels/wasmModule.ts";
+
+/** m: an integer from {@link LEAST_MODULUS_BITS} to {@link LARGEST_MODULUS_BITS}. */
+export type ModulusBits = number;
+
+export const LEAST_MODULUS_BITS = 8;
+export const LARGEST_MODULUS_BITS = 32;
+
+export function isModulusBits(bits: number): bits is ModulusBits {
+	return Number.isInteger(bits) && bits >= LEAST_MODULUS_BITS && bits <= LARGEST_MODULUS_BITS;
+}
+
+/** Bytes of a packed vector. */
+export function packedSize(length: number, modulusBits: ModulusBits): number {
+	return Math.ceil((length * modulusBits) / 8);
+}
+
+/** True for the one encoding of some vector: the right size, and zeros behind the last value. */
+export function isPacked(bytes: Uint8Array, modulusBits: ModulusBits, length: number): boolean {
+	if (bytes.length !== packedSize(length, modulusBits)) return false;
+	const used = (length * modulusBits) % 8;
+	return used === 0 || (bytes[bytes.length - 1] as number) >>> used === 0;
+}
+
+/** @throws AlthingError `crypto.bad_length` when `bytes` is not the encoding of `length` values */
+export function requirePacked(bytes: Uint8Array, modulusBits: ModulusBits, length: number): void {
+	if (isPacked(bytes, modulusBits, length)) return;
+	const expectedBytes = packedSize(length, modulusBits);
+	throw new AlthingError(
+		"crypto.bad_length",
+		`A vector of ${length} values of ${modulusBits} bits has ${expectedBytes} bytes with zeros behind the last value; these ${bytes.length} bytes are none.`,
+		{ expectedBytes, sizeBytes: bytes.length },
+	);
+}
+
+/** True when every value is below 2^modulusBits. */
+export function isReduced(values: Uint32Array, modulusBits: ModulusBits): boolean {
+	if (modulusBits === 32) return true;
+	// Four at a time, and as signed words, which stay small integers.
+	const words = new Int32Array(values.buffer, values.byteOffset, values.length);
+	let all = 0;
+	let i = 0;
+	for (; i < words.length % 4; i++) all |= words[i]!;
+	for (; i < words.length; i += 4) all |= words[i]! | words[i + 1]! | words[i + 2]! | words[i + 3]!;
+	return all >>> modulusBits === 0;
+}
+
+/** The low `modulusBits` bits of each value, packed into {@link packedSize} bytes. */
+export function packRing(values: Uint32Array, modulusBits: ModulusBits): Uint8Array {
+	return packedSum({ values, packed: [] }, modulusBits, values.length);
+}
+
+/**
+ * Undoes {@link packRing}; every value is below 2^modulusBits by construction.
+ * @throws AlthingError `crypto.bad_length` when `bytes` is not the encoding of `length` values
+ */
+export function unpackRing(bytes: Uint8Array, modulusBits: ModulusBits, length: number): Uint32Array {
+	return unpackedSum({ packed: [bytes] }, modulusBits, length);
+}
+
+/** Vectors of one length. They are added block by block, in the cache; none is unpacked as a whole. */
+interface Summands {
+	readonly values?: Uint32Array | undefined;
+	readonly packed: readonly Uint8Array[];
+}
+
+/**
+ * The sum mod 2^modulusBits, packed.
+ * @param bytes where it is written; may be one of the summands
+ * @throws AlthingError `crypto.bad_length`
+ */
+export function packedSum(
+	summands: Summands,
+	modulusBits: ModulusBits,
+	length: number,
+	bytes: Uint8Array = new Uint8Array(packedSize(length, modulusBits)),
+): Uint8Array {
+	forEachBlock(summands, modulusBits, length, (bits, first, count) => {
+		if (modulusBits % 8 === 0) bits.packBytes(count, modulusBits / 8);
+		else bits.pack(count, BigInt(modulusBits));
+		bytes.set(bits.packed.subarray(0, packedSize(count, modulusBits)), (first * modulusBits) / 8);
+	});
+	return bytes;
+}
+
+/** The sum; below 2^modulusBits if any summand is packed. @throws AlthingError `crypto.bad_length` */
+export function unpackedSum(summands: Summands, modulusBits: ModulusBits, length: number): Uint32Array {
+	const values = new Uint32Array(length);
+	forEachBlock(summands, modulusBits, length, (bits, first, count) => {
+		if (!littleEndianHost) swap(bits.values);
+		values.set(bits.values.subarray(0, count), first);
+	});
+	return values;
+}
+
+/** Calls `use` while the module's values are the sum's from `first` on. */
+function forEachBlock(
+	{ values, packed }: Summands,
+	modulusBits: ModulusBits,
+	length: number,
+	use: (bits: Bits, first: number, count: number) => void,
+): void {
+	for (const bytes of packed) requirePacked(bytes, modulusBits, length);
+	if (values !== undefined && values.length !== length)
+		throw new AlthingError("crypto.bad_length", `A summand has ${values.length} values, not ${length}.`);
+	const bits = threadsBits();
+	for (let first = 0; first < length; first += bits.values.length) {
+		const count = Math.min(bits.values.length, length - first);
+		if (values === undefined) bits.values.fill(0, 0, count);
+		else bits.values.set(values.subarray(first, first + count));
+		if (!littleEndianHost) swap(bits.values);
+		const start = (first * modulusBits) / 8;
+		for (const bytes of packed) {
+			bits.packed.set(bytes.subarray(start, start + packedSize(count, modulusBits)));
+			if (modulusBits % 8 === 0) bits.addBytes(count, modulusBits / 8);
+			else bits.add(count, modulusBits);
+		}
+		use(bits, first, count);
+	}
+	// They may have been an input.
+	bits.values.fill(0, 0, length);
+	bits.packed.fill(0, 0, packedSize(length, modulusBits));
+}
+
+const littleEndianHost = new Uint8Array(Uint16Array.of(1).buffer)[0] === 1;
+
+/** The instance of ringPackingBits.wat that serves one thread; synchronous, so that nobody finds it in use. */
+interface Bits {
+	readonly values: Uint32Array;
+	readonly packed: Uint8Array;
+	pack(count: number, bits: bigint): void;
+	add(count: number, bits: number): void;
+	packBytes(count: number, bytes: number): void;
+	addBytes(count: number, bytes: number): void;
+}
+
+let instance: Bits | undefined;
+
+function threadsBits(): Bits {
+	instance ??= instantiate();
+	return instance;
+}
+
+function instantiate(): Bits {
+	const { memory, blockValues, valuesAt, packedAt, ...functions } = wasmInstance<
+		Omit<Bits, "values" | "packed"> & {
+			readonly memory: { readonly buffer: ArrayBuffer };
+			readonly blockValues: WasmGlobal;
+			readonly valuesAt: WasmGlobal;
+			readonly packedAt: WasmGlobal;
+		}
+	>(RING_PACKING_BITS_KERNEL);
+	const { buffer } = memory;
+	const values = new Uint32Array(buffer, valuesAt.value, blockValues.value);
+	return { values, packed: new Uint8Array(buffer, packedAt.value, values.byteLength), ...functions };
+}
+
+/** The module's memory is little-endian wherever it runs. */
+function swap(values: Uint32Array): void {
+	Buffer.from(values.buffer, values.byteOffset, values.byteLength).swap32();
+}

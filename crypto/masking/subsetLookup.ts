@@ -1,0 +1,94 @@
+/**
+ * The instance of subsetLookup.wat that serves one thread, and its memory as typed arrays: sums of random subsets of a
+ * vector's coordinates, chosen by a public keystream. Everything is synchronous, so callers never find it in use.
+ */
+import { AlthingError } from "../error.ts";
+import { SUBSET_LOOKUP_KERNEL } from "../kernels/subsetLookupBytes.ts";
+import { type WasmGlobal, wasmInstance } from "../kernels/wasmModule.ts";
+import { forEachChunk } from "./maskStream.ts";
+
+interface WasmExports {
+	readonly memory: { readonly buffer: ArrayBuffer };
+	readonly valuesAt: WasmGlobal;
+	readonly sumsAt: WasmGlobal;
+	readonly streamAt: WasmGlobal;
+	subsets(groups: number): void;
+	signs(groups: number): void;
+}
+
+/** Groups that a call takes at most. */
+const BLOCK_GROUPS = 128;
+const littleEndianHost = new Uint8Array(Uint32Array.of(1).buffer)[0] === 1;
+
+interface Lookup extends Pick<WasmExports, "subsets" | "signs"> {
+	readonly values: Uint32Array;
+	readonly sums: Uint32Array;
+	readonly stream: Uint8Array;
+}
+
+let instance: Lookup | undefined;
+
+function instantiate(): Lookup {
+	const wasm = wasmInstance<WasmExports>(SUBSET_LOOKUP_KERNEL);
+	const { buffer } = wasm.memory;
+	return {
+		values: new Uint32Array(buffer, wasm.valuesAt.value, 8 * BLOCK_GROUPS),
+		sums: new Uint32Array(buffer, wasm.sumsAt.value, 128),
+		stream: new Uint8Array(buffer, wasm.streamAt.value, 128 * BLOCK_GROUPS),
+		subsets: wasm.subsets,
+		signs: wasm.signs,
+	};
+}
+
+/** How many coordinates a group has, bytes of keystream for each, and sums that it adds to. */
+const SHAPES = {
+	/** Bit j of byte k says whether sum k has the group's coordinate j. */
+	subsets: { group: 8, streamBytes: 128, sums: 128 },
+	/** Bit j of the low half of byte k: whether sum k has coordinate j; of the high half: whether it is taken away. */
+	signs: { group: 4, streamBytes: 16, sums: 16 },
+} as const;
+
+/**
+ * Sums of the subsets that a keystream (AES-256-CTR under the seed) chooses, mod 2^32. Takes a time that depends on
+ * public lengths alone.
+ * @param seed32 32 public bytes
+ * @param before coordinates before `values`, where they are a part of a vector: whole groups
+ * @throws AlthingError `crypto.bad_key`
+ */
+export function chosenSums(
+	kind: keyof typeof SHAPES,
+	seed32: Uint8Array,
+	values: Uint32Array,
+	before: number,
+): Uint32Array {
+	if (seed32.length !== 32)
+		throw new AlthingError("crypto.bad_key", `A projection seed has 32 bytes, not ${seed32.length}.`);
+	instance ??= instantiate();
+	const lookup = instance;
+	const { group, streamBytes, sums } = SHAPES[kind];
+	lookup.sums.fill(0);
+	const add = (offset: number, words: Uint32Array) => {
+		const stream = new Uint8Array(words.buffer, words.byteOffset, words.byteLength);
+		const first = ((4 * offset) / streamBytes) * group;
+		const groups = stream.length / streamBytes;
+		for (let done = 0; done < groups; done += BLOCK_GROUPS) {
+			const count = Math.min(BLOCK_GROUPS, groups - done);
+			const some = values.subarray(first + done * group, first + (done + count) * group);
+			lookup.values.set(some);
+			lookup.values.fill(0, some.length, count * group);
+			if (!littleEndianHost) swap(lookup.values);
+			lookup.stream.set(stream.subarray(done * streamBytes, (done + count) * streamBytes));
+			lookup[kind](count);
+		}
+	};
+	const length = (Math.ceil(values.length / group) * streamBytes) / 4;
+	forEachChunk(length, seed32, add, ((before / group) * streamBytes) / 4);
+	const result = lookup.sums.slice(0, sums);
+	if (!littleEndianHost) swap(result);
+	return result;
+}
+
+/** The module's memory is little-endian wherever it runs. */
+function swap(values: Uint32Array): void {
+	Buffer.from(values.buffer, values.byteOffset, values.byteLength).swap32();
+}

@@ -1,0 +1,48 @@
+/**
+ * The hash of labels: H(x, i) = p(p(x) ^ i) ^ p(x), p being AES-128 under a key of the session (Guo, Katz, Wang and Yu 2020,
+ * eprint 2019/074). It stays safe where many labels differ by one secret.
+ */
+import { type Cipheriv, createCipheriv } from "node:crypto";
+import { releaseMemory } from "../../encoding/releaseMemory.ts";
+
+/** Of a label, and of a hash. */
+export const LABEL_BYTES = 16;
+/** 32-bit words of a label. */
+export const LABEL_WORDS = 4;
+
+/** Second word of the tweak: what a hash is for. Gates have 0 and 1 (gates.wat). */
+const USES = { inputs: 2, output: 3 } as const;
+
+export class LabelHash {
+	readonly #cipher: Cipheriv;
+
+	/** @param key 16 bytes that nobody could choose, the same on all sides, for one circuit alone */
+	constructor(key: Uint8Array) {
+		this.#cipher = createCipheriv("aes-128-ecb", key, null).setAutoPadding(false);
+	}
+
+	/**
+	 * Of each label.
+	 * @param first number of the first one, below 2^32: no two labels with the same use have the same
+	 */
+	of(labels: Uint8Array, use: keyof typeof USES, first: number): Uint8Array {
+		const once = new Uint8Array(labels.length);
+		this.encrypt(labels, once);
+		const blocks = once.slice();
+		const [words, before] = [new Int32Array(blocks.buffer), new Int32Array(once.buffer)];
+		for (let at = 0, number = first; at < words.length; at += LABEL_WORDS, number++) {
+			(words[at] as number) ^= number;
+			(words[at + 1] as number) ^= USES[use];
+		}
+		this.encrypt(blocks, blocks);
+		for (let i = 0; i < words.length; i++) (words[i] as number) ^= before[i] as number;
+		return blocks;
+	}
+
+	/** p of each block. */
+	encrypt(blocks: Uint8Array, to: Uint8Array): void {
+		const encrypted = this.#cipher.update(blocks);
+		to.set(encrypted);
+		releaseMemory(encrypted);
+	}
+}

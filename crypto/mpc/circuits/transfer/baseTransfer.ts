@@ -1,0 +1,95 @@
+/**
+ * Oblivious transfer of keys: one side has pairs of them, the other learns one of each pair, and the first does not know
+ * which. A Diffie-Hellman exchange a pair on ristretto255 (Chou and Orlandi 2015, eprint 2015/267), which few pairs can
+ * afford; correlatedTransfer.ts makes millions of them.
+ */
+import { AlthingError } from "../../../error.ts";
+import { hashFields } from "../../../primitives/hash.ts";
+import {
+	addElements,
+	ELEMENT_BYTES,
+	type Element,
+	isElement,
+	multiply,
+	multiplyBase,
+	randomScalar,
+	type Scalar,
+	subtractElements,
+} from "../../../primitives/ristretto255.ts";
+
+export type KeyPair = readonly [Uint8Array, Uint8Array];
+
+/** The side that has the pairs. */
+export class KeyOffer {
+	readonly #secret: Scalar;
+	/** To whom chooses: 32 bytes. */
+	readonly message: Element;
+
+	/** @param secret of one offer alone: a second object goes on with it, say on another thread */
+	constructor(secret: Scalar = randomScalar()) {
+		this.#secret = secret;
+		this.message = multiplyBase(secret);
+	}
+
+	/**
+	 * @param context of the session, the same on both sides
+	 * @param answer of {@link chooseKeys}
+	 * @throws AlthingError `circuits.wrong_transfer`
+	 */
+	pairs(context: Uint8Array, answer: Uint8Array, count: number): KeyPair[] {
+		if (answer.length !== count * ELEMENT_BYTES) throw noElement();
+		const both = multiply(this.#secret, this.message);
+		return Array.from({ length: count }, (_, i) => {
+			const chosen = elementIn(answer.subarray(i * ELEMENT_BYTES, (i + 1) * ELEMENT_BYTES));
+			const shared = multiply(this.#secret, chosen);
+			const keyOf = (element: Element) => derivedKey(context, i, this.message, chosen, element);
+			return [keyOf(shared), keyOf(subtractElements(shared, both))];
+		});
+	}
+}
+
+/**
+ * The side that chooses.
+ * @param choices 0 or 1 for each pair
+ * @throws AlthingError `circuits.wrong_transfer`
+ */
+export function chooseKeys(
+	context: Uint8Array,
+	offer: Uint8Array,
+	choices: Uint8Array,
+): { readonly answer: Uint8Array; readonly keys: readonly Uint8Array[] } {
+	const offered = elementIn(offer);
+	const answer = new Uint8Array(choices.length * ELEMENT_BYTES);
+	const keys = Array.from(choices, (choice, i) => {
+		const secret = randomScalar();
+		const zero = multiplyBase(secret);
+		const one = addElements(zero, offered);
+		// Both are made, and neither is looked up by what was chosen.
+		const chosen = zero.map((byte, at) => byte ^ ((byte ^ (one[at] as number)) & -choice));
+		answer.set(chosen, i * ELEMENT_BYTES);
+		return derivedKey(context, i, offered, chosen, multiply(secret, offered));
+	});
+	return { answer, keys };
+}
+
+function derivedKey(
+	context: Uint8Array,
+	i: number,
+	offer: Element,
+	answer: Element,
+	shared: Element,
+): Uint8Array {
+	return hashFields("althing/key-transfer/1", context, i, offer, answer, shared);
+}
+
+function elementIn(bytes: Uint8Array): Element {
+	if (isElement(bytes)) return bytes;
+	throw noElement();
+}
+
+function noElement(): AlthingError {
+	return new AlthingError(
+		"circuits.wrong_transfer",
+		"An oblivious transfer has bytes that are no group element.",
+	);
+}

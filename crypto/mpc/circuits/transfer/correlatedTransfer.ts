@@ -1,0 +1,151 @@
+/**
+ * Labels by oblivious transfer, millions of them from 128 keys (Ishai, Kilian, Nissim and Petrank 2003): the receiver gets a
+ * row t for each of its bits x, the sender gets q = t ^ x d, d being the secret that all its labels differ by. So q is the
+ * label for 0, and t the one that the bit stands for, without another message.
+ *
+ * A receiver that puts different bits into different columns would learn d bit by bit: a linear hash of each column tells,
+ * under a key that follows from what the receiver has sent (as in Roy 2022, eprint 2022/192). The hashes are masked by the
+ * columns' last 128 bits, which are good for nothing else.
+ */
+import { createCipheriv, createSecretKey, type KeyObject } from "node:crypto";
+import { equalWords } from "../../../encoding/cbor.ts";
+import { AlthingError } from "../../../error.ts";
+import { forEachChunk } from "../../../masking/maskStream.ts";
+import { hashFields, sha256 } from "../../../primitives/hash.ts";
+import { randomBytes } from "../../../primitives/random.ts";
+import { LABEL_WORDS } from "../labelHash.ts";
+import type { KeyPair } from "./baseTransfer.ts";
+import { rowsFromColumns } from "./transposition.ts";
+
+/** Keys that an extension starts from, and bits of a label. */
+export const COLUMNS = 128;
+
+/** 32-bit words of a hash, and of what masks it. */
+const HASH_WORDS = 4;
+
+/** 32-bit words of a column: a bit for each row, and the mask. */
+function columnWords(count: number): number {
+	return Math.ceil(count / 32) + HASH_WORDS;
+}
+
+/** Of the receiver's message for so many bits. */
+export function choicesBytes(count: number): number {
+	return 4 * (COLUMNS * columnWords(count) + (1 + COLUMNS) * HASH_WORDS);
+}
+
+/**
+ * The receiver's side.
+ * @param pairs {@link COLUMNS}, of which the sender knows one each
+ * @param choices its bits, 0 or 1
+ * @returns the message to the sender, and the labels of the bits
+ */
+export function receiveLabels(
+	context: Uint8Array,
+	pairs: readonly KeyPair[],
+	choices: Uint8Array,
+): { readonly message: Uint8Array; readonly labels: Int32Array } {
+	const words = columnWords(choices.length);
+	// Rows without a choice have a random bit.
+	const bits = new Int32Array(randomBytes(4 * words).buffer);
+	for (let i = 0; i < choices.length; i++)
+		bits[i >> 5] = ((bits[i >> 5] as number) & ~(1 << (i & 31))) | ((choices[i] as number) << (i & 31));
+	const message = new Int32Array(choicesBytes(choices.length) / 4);
+	const columns = new Int32Array(COLUMNS * words);
+	for (const [i, [zero, one]] of pairs.entries()) {
+		const own = columns.subarray(i * words, (i + 1) * words);
+		own.set(keystream(zero, words));
+		const other = keystream(one, words);
+		for (let w = 0; w < words; w++)
+			message[i * words + w] = (own[w] as number) ^ (other[w] as number) ^ (bits[w] as number);
+	}
+	const key = hashKey(context, message.subarray(0, COLUMNS * words));
+	message.set(columnHashes(key, bits, words), COLUMNS * words);
+	message.set(columnHashes(key, columns, words), COLUMNS * words + HASH_WORDS);
+	const rows = rowsFromColumns(columns, words, COLUMNS);
+	return {
+		message: new Uint8Array(message.buffer),
+		labels: rows.subarray(0, choices.length * LABEL_WORDS),
+	};
+}
+
+/**
+ * The sender's side.
+ * @param difference what each label and its counterpart differ in; its bits chose the keys
+ * @param keys {@link COLUMNS}
+ * @returns the labels for 0 of so many bits
+ * @throws AlthingError `circuits.wrong_transfer` when the receiver did not put the same bits everywhere
+ */
+export function sendLabels(
+	context: Uint8Array,
+	difference: Int32Array,
+	keys: readonly Uint8Array[],
+	received: Uint8Array,
+	count: number,
+): Int32Array {
+	const words = columnWords(count);
+	if (received.length !== choicesBytes(count)) throw inconsistent();
+	const message = new Int32Array(received.slice().buffer);
+	const columns = new Int32Array(COLUMNS * words);
+	for (const [i, key] of keys.entries()) {
+		const own = columns.subarray(i * words, (i + 1) * words);
+		own.set(keystream(key, words));
+		const isOne = -(((difference[i >> 5] as number) >>> (i & 31)) & 1);
+		for (let w = 0; w < words; w++) (own[w] as number) ^= (message[i * words + w] as number) & isOne;
+	}
+	const hashes = columnHashes(hashKey(context, message.subarray(0, COLUMNS * words)), columns, words);
+	const ofBits = message.subarray(COLUMNS * words);
+	const claimed = message.subarray(COLUMNS * words + HASH_WORDS);
+	for (let column = 0; column < COLUMNS; column++) {
+		const isOne = -(((difference[column >> 5] as number) >>> (column & 31)) & 1);
+		for (let w = 0; w < HASH_WORDS; w++)
+			(hashes[column * HASH_WORDS + w] as number) ^= (ofBits[w] as number) & isOne;
+	}
+	// In constant time: the first column that differs would reveal bits of the difference.
+	if (!equalWords<Int32Array>(hashes, claimed)) throw inconsistent();
+	return rowsFromColumns(columns, words, COLUMNS).subarray(0, count * LABEL_WORDS);
+}
+
+function keystream(key: Uint8Array, words: number): Int32Array {
+	const stream = new Int32Array(words);
+	forEachChunk(words, key, (offset, some) => stream.set(some, offset));
+	return stream;
+}
+
+/** Nobody who sends the columns can know it before. */
+function hashKey(context: Uint8Array, sent: Int32Array): KeyObject {
+	const digest = sha256(new Uint8Array(sent.buffer, sent.byteOffset, sent.byteLength));
+	return createSecretKey(hashFields("althing/transfer-check/2", context, digest).subarray(0, 16));
+}
+
+/**
+ * GHASH (NIST SP 800-38D) of each column but for its last words, which are added to it. It comes from the tag that AES-GCM
+ * has for a text without a message; the tag of zeros takes away what does not depend on the text. Two columns have the same
+ * one with a chance of 2^-128 for each of their blocks.
+ */
+function columnHashes(key: KeyObject, columns: Int32Array, words: number): Int32Array {
+	const tagOf = (text: Int32Array) => {
+		const cipher = createCipheriv("aes-128-gcm", key, NONCE);
+		cipher.setAAD(new Uint8Array(text.buffer, text.byteOffset, text.byteLength));
+		cipher.final();
+		return new Int32Array(Uint8Array.from(cipher.getAuthTag()).buffer);
+	};
+	const ofZeros = tagOf(new Int32Array(words - HASH_WORDS));
+	const hashes = new Int32Array((columns.length / words) * HASH_WORDS);
+	for (let from = 0, to = 0; from < columns.length; from += words, to += HASH_WORDS) {
+		const masked = from + words - HASH_WORDS;
+		const tag = tagOf(columns.subarray(from, masked));
+		for (let w = 0; w < HASH_WORDS; w++)
+			hashes[to + w] = (tag[w] as number) ^ (ofZeros[w] as number) ^ (columns[masked + w] as number);
+	}
+	return hashes;
+}
+
+/** Nothing is encrypted. */
+const NONCE = new Uint8Array(12);
+
+function inconsistent(): AlthingError {
+	return new AlthingError(
+		"circuits.wrong_transfer",
+		"An oblivious transfer does not hold together: its receiver did not choose the same bits throughout.",
+	);
+}

@@ -1,0 +1,630 @@
+/**
+ * The prime fields that parties compute in on shares: 2^61 - 1 and 2^127 - 1.
+ *
+ * A vector is a BigUint64Array of `words` words an element, the low one first, always reduced to [0, p). Matrices
+ * stand by rows. What is done to elements takes the same instructions whatever they are (p61.wat, p127.wat), but for
+ * conversions from and to integers; factors, weights and points are public integers. Everything is synchronous and
+ * leaves its arguments alone, but for `into`.
+ */
+import { createCipheriv, createSecretKey } from "node:crypto";
+import { AlthingError } from "../../error.ts";
+import { P61_KERNEL } from "../../kernels/p61Bytes.ts";
+import { P127_KERNEL } from "../../kernels/p127Bytes.ts";
+import { type WasmGlobal, type WasmKernel, wasmInstance } from "../../kernels/wasmModule.ts";
+import { randomBytes } from "../../primitives/random.ts";
+
+/**
+ * `p61` for counts, sums and what follows from them exactly; `p127` with room for numbers with a fraction and for
+ * comparisons.
+ */
+export type FieldName = "p61" | "p127";
+
+interface Kernel {
+	readonly memory: { readonly buffer: ArrayBuffer };
+	readonly leftAt: WasmGlobal;
+	readonly rightAt: WasmGlobal;
+	readonly totalAt: WasmGlobal;
+	add(count: number, stride: number): void;
+	subtract(count: number, stride: number): void;
+	multiply(count: number, stride: number): void;
+	multiplyAdd(count: number, stride: number): void;
+	squareRepeatedly(count: number, times: number): void;
+	multiplyMatrices(rows: number, inner: number, columns: number): void;
+	addBits(rows: number, bytes: number, stride: number, maskLow: bigint, maskHigh: bigint): void;
+	reduceBits(count: number): void;
+	splitBits(count: number, first: number, bits: number): void;
+	shiftRight(count: number, shift: number): void;
+	countUnreduced(count: number): number;
+	fromDoubles(count: number): void;
+	toDoubles(count: number): void;
+}
+
+type PairOperation = "add" | "subtract" | "multiply";
+
+/** Words of a kernel's memory for the left operand; the right one and the total have eight times as many. */
+const LEFT_WORDS = 4096;
+const RIGHT_WORDS = 8 * LEFT_WORDS;
+/** Of each vector that is combined at once: no power of two, so that rows spread over the processor's cache. */
+const COMBINED_BYTES = 2016;
+const COMBINED_ROWS = 128;
+/** Inverses, and sets of weights. */
+const REMEMBERED = 1000;
+/** Elements that are shared at once: their polynomials take this many times the threshold of memory. */
+const SHARED_AT_ONCE = 4096;
+
+export class Field {
+	readonly name: FieldName;
+	/** Of 64 bits, an element. */
+	readonly words: 1 | 2;
+	readonly modulus: bigint;
+	readonly #source: WasmKernel;
+	readonly #constants = new Map<string | bigint, unknown>();
+	#kernel: Kernel | undefined;
+	#left = new BigUint64Array();
+	#factors = new Uint32Array();
+	#right = new BigUint64Array();
+	#rightBytes = new Uint8Array();
+	#total = new BigUint64Array();
+
+	constructor(name: FieldName, words: 1 | 2, modulus: bigint, source: WasmKernel) {
+		this.name = name;
+		this.words = words;
+		this.modulus = modulus;
+		this.#source = source;
+	}
+
+	add(a: BigUint64Array, b: BigUint64Array): BigUint64Array {
+		return this.#eachPair(a, b, "add");
+	}
+
+	subtract(a: BigUint64Array, b: BigUint64Array): BigUint64Array {
+		return this.#eachPair(a, b, "subtract");
+	}
+
+	/** Element by element. */
+	multiply(a: BigUint64Array, b: BigUint64Array): BigUint64Array {
+		return this.#eachPair(a, b, "multiply");
+	}
+
+	scale(a: BigUint64Array, factor: bigint): BigUint64Array {
+		return this.#eachWith(a, factor, "multiply");
+	}
+
+	/** The same integer added to each element. */
+	addConstant(a: BigUint64Array, constant: bigint): BigUint64Array {
+		return this.#eachWith(a, constant, "add");
+	}
+
+	/** into += factor a, in place. */
+	addScaled(into: BigUint64Array, a: BigUint64Array, factor: bigint): void {
+		this.#requireLength(a, this.lengthOf(into));
+		const kernel = this.#start();
+		const isSum = factor === 1n;
+		if (!isSum) this.#right.set(this.fromIntegers([factor]));
+		const operate = (count: number, at: number) => {
+			const some = into.subarray(at, at + LEFT_WORDS);
+			(isSum ? this.#right : this.#total).set(some);
+			if (isSum) kernel.add(count, 8 * this.words);
+			else kernel.multiplyAdd(count, 0);
+		};
+		this.#each(a, operate, into);
+	}
+
+	/** Sums of so many neighbouring elements each. */
+	sums(a: BigUint64Array, group: number): BigUint64Array {
+		const ones = this.fromIntegers(new Array<number>(group).fill(1));
+		return this.matmul(a, ones, this.lengthOf(a) / group, group, 1);
+	}
+
+	/** a, rows x inner, times b, inner x columns. */
+	matmul(a: BigUint64Array, b: BigUint64Array, rows: number, inner: number, columns: number): BigUint64Array {
+		this.#requireLength(b, inner * columns);
+		const width = columns * this.words;
+		const product = new BigUint64Array(rows * width);
+		this.#multiplyMatrices(a, rows, inner, columns, {
+			read: (to, row, count, first, end) => {
+				if (end - first === width) to.set(b.subarray(row * width, (row + count) * width));
+				else
+					for (let i = 0; i < count; i++)
+						to.set(b.subarray((row + i) * width + first, (row + i) * width + end), i * (end - first));
+			},
+			write: (from, row, count, first, end) => {
+				if (end - first === width) product.set(from.subarray(0, count * width), row * width);
+				else
+					for (let i = 0; i < count; i++)
+						product.set(from.subarray(i * (end - first), (i + 1) * (end - first)), (row + i) * width + first);
+			},
+		});
+		return product;
+	}
+
+	/**
+	 * 1 / sqrt(a) for each public element, one of the two.
+	 * @throws AlthingError `crypto.bad_value` where one is zero or no square
+	 */
+	inverseRoots(a: BigUint64Array): BigUint64Array {
+		// p + 1 is a power of two: a^((p - 3) / 4) is a root of 1 / a, and its exponent has ones for bits.
+		const exponentBits = this.modulus.toString(2).length - 2;
+		let power = a;
+		let bits = 1;
+		for (const digit of exponentBits.toString(2).slice(1)) {
+			power = this.multiply(this.#squared(power, bits), power);
+			bits *= 2;
+			if (digit === "1") {
+				power = this.multiply(this.#squared(power, 1), a);
+				bits++;
+			}
+		}
+		const squares = this.multiply(this.#squared(power, 1), a);
+		if (!squares.every((word, i) => word === (i % this.words === 0 ? 1n : 0n)))
+			throw new AlthingError("crypto.bad_value", `An element of ${this.name} is no square, or zero.`);
+		return power;
+	}
+
+	/** Uniform elements from the system's generator, but for 2^-61 or less of the probability. */
+	random(length: number): BigUint64Array {
+		return this.#fromBits(randomBytes(8 * this.words * length));
+	}
+
+	/**
+	 * As {@link random}, from a key: the AES-256-CTR keystream (NIST SP 800-38A) whose counter block begins with
+	 * `counter`, 64 bits, most significant first. Each counter of a key is for one vector alone.
+	 * @param key 32 secret bytes
+	 * @throws AlthingError `crypto.bad_key`
+	 */
+	expand(key: Uint8Array, counter: number, length: number): BigUint64Array {
+		if (key.length !== 32 || !Number.isSafeInteger(counter) || counter < 0)
+			throw new AlthingError(
+				"crypto.bad_key",
+				`Elements are expanded from 32 bytes and a counter, not from ${key.length} bytes and ${counter}.`,
+			);
+		const block = Buffer.alloc(16);
+		block.writeBigUInt64BE(BigInt(counter));
+		const cipher = createCipheriv("aes-256-ctr", createSecretKey(key), block);
+		return this.#fromBits(cipher.update(new Uint8Array(8 * this.words * length)));
+	}
+
+	/**
+	 * Shamir's sharing of each element: degree + 1 parties know it, fewer learn nothing of it.
+	 * @returns by party its shares; party i has the polynomials' values at i + 1
+	 */
+	share(secrets: BigUint64Array, degree: number, parties: number): BigUint64Array[] {
+		if (!(degree >= 0 && degree < parties))
+			throw new AlthingError(
+				"crypto.bad_value",
+				`What ${degree + 1} shares open cannot be shared among ${parties} parties.`,
+			);
+		const powers = this.#remembered(`share ${degree} ${parties}`, () => {
+			const points = Array.from({ length: parties }, (_, i) => i + 1);
+			return this.#transposed(this.powers(points, degree + 1), degree + 1);
+		});
+		const shares = Array.from({ length: parties }, () => new BigUint64Array(secrets.length));
+		const chunk = SHARED_AT_ONCE * this.words;
+		for (let at = 0; at < secrets.length; at += chunk) {
+			const constants = secrets.subarray(at, at + chunk);
+			const length = this.lengthOf(constants);
+			const coefficients = [constants];
+			for (let k = 0; k < degree; k++) coefficients.push(this.random(length));
+			for (const [i, values] of this.combinations(coefficients, powers).entries())
+				(shares[i] as BigUint64Array).set(values, at);
+		}
+		return shares;
+	}
+
+	/** Lagrange weights: f(x) is the sum of each weight times f at its point, for f of degree below their number. */
+	weightsAt(x: number | bigint, points: readonly number[]): readonly bigint[] {
+		const p = this.modulus;
+		return this.#remembered(`weights ${x} ${points.join()}`, () => {
+			const differences = points.map((point) => BigInt(x) - BigInt(point));
+			// Products of all differences before and behind each point: no inverse depends on x.
+			const before = [1n];
+			for (const difference of differences) before.push(((before.at(-1) as bigint) * difference) % p);
+			const weights = new Array<bigint>(points.length);
+			let behind = 1n;
+			for (const [i, denominator] of [...this.#denominators(points).entries()].reverse()) {
+				weights[i] = this.#residue((((before[i] as bigint) * behind) % p) * denominator);
+				behind = (behind * (differences[i] as bigint)) % p;
+			}
+			return weights;
+		});
+	}
+
+	/** The powers of public points from 0 on: a matrix with a row a power and a column a point. */
+	powers(points: readonly number[], count: number): BigUint64Array {
+		let row = points.map(() => 1n);
+		const rows = [row];
+		while (rows.length < count) {
+			row = row.map((power, i) => (power * BigInt(points[i] as number)) % this.modulus);
+			rows.push(row);
+		}
+		return this.fromIntegers(rows.flat());
+	}
+
+	/** The sum of vectors, each times its weight; soonest with small weights, as interpolation at zero has. */
+	combine(vectors: readonly BigUint64Array[], weights: readonly bigint[]): BigUint64Array {
+		const small = weights.map((weight) => Number(this.#centred(this.#residue(weight))));
+		if (vectors.length === 0 || small.some((weight) => Math.abs(weight) >= 2 ** 31))
+			return this.combinations(vectors, this.fromIntegers(weights))[0] as BigUint64Array;
+		const sum = new BigUint64Array((vectors[0] as BigUint64Array).length);
+		for (const vector of vectors) this.#requireLength(vector, this.lengthOf(sum));
+		const bytes = vectors.map(
+			({ buffer, byteOffset, byteLength }) => new Uint8Array(buffer, byteOffset, byteLength),
+		);
+		this.addBits(sum, bytes, small);
+		return sum;
+	}
+
+	/** Several sums of the same vectors. @param weights a matrix: a row a sum, a column a vector */
+	combinations(vectors: readonly BigUint64Array[], weights: BigUint64Array): BigUint64Array[] {
+		const [first] = vectors;
+		if (first === undefined) throw new AlthingError("crypto.bad_length", "There are no vectors to combine.");
+		const columns = this.lengthOf(first);
+		for (const vector of vectors) this.#requireLength(vector, columns);
+		const rows = this.lengthOf(weights) / vectors.length;
+		const combined = Array.from({ length: rows }, () => new BigUint64Array(first.length));
+		this.#multiplyMatrices(weights, rows, vectors.length, columns, {
+			read: (to, row, count, start, end) => {
+				for (let i = 0; i < count; i++)
+					to.set((vectors[row + i] as BigUint64Array).subarray(start, end), i * (end - start));
+			},
+			write: (from, row, count, start, end) => {
+				for (let i = 0; i < count; i++)
+					(combined[row + i] as BigUint64Array).set(
+						from.subarray(i * (end - start), (i + 1) * (end - start)),
+						start,
+					);
+			},
+		});
+		return combined;
+	}
+
+	/**
+	 * into += the sum of vectors of bits that nobody reduced, keystreams above all, each times its factor; in place.
+	 * @param vectors little-endian, 8 or 16 bytes an element; its highest 3 bits, or the highest, are ignored
+	 * @param factors between -2^31 and 2^31
+	 * @param mask the bits that are taken of each element
+	 */
+	addBits(
+		into: BigUint64Array,
+		vectors: readonly Uint8Array[],
+		factors: readonly number[],
+		mask = this.modulus,
+	): void {
+		const kernel = this.#start();
+		const bytes = 8 * into.length;
+		const [maskLow, maskHigh] = [BigInt.asUintN(64, mask), this.words === 1 ? mask : mask >> 64n];
+		const stride = COMBINED_BYTES * Math.max(1, Math.floor(COMBINED_ROWS / vectors.length));
+		for (let at = 0; at < bytes; at += stride) {
+			const width = Math.min(stride, bytes - at);
+			this.#total.set(into.subarray(at / 8, (at + width) / 8));
+			let rows = 0;
+			let sumOfFactors = 0;
+			for (const [i, vector] of vectors.entries()) {
+				const factor = factors[i] as number;
+				const size = Math.abs(factor);
+				if (rows === COMBINED_ROWS || sumOfFactors + size >= 2 ** 31) {
+					kernel.addBits(rows, width, stride, maskLow, maskHigh);
+					rows = 0;
+					sumOfFactors = 0;
+				}
+				this.#rightBytes.set(
+					width === vector.length ? vector : vector.subarray(at, at + width),
+					rows * stride,
+				);
+				this.#factors[2 * rows] = size;
+				this.#factors[2 * rows + 1] = factor < 0 ? 2 ** 32 - 1 : 0;
+				sumOfFactors += size;
+				rows++;
+			}
+			if (rows > 0) kernel.addBits(rows, width, stride, maskLow, maskHigh);
+			into.set(this.#total.subarray(0, width / 8), at / 8);
+		}
+	}
+
+	/** Of each element, as an integer in [0, p), so many bits from `first` on, lowest first, as elements. */
+	splitBits(a: BigUint64Array, first: number, count: number): BigUint64Array {
+		if (!(first >= 0 && count > 0 && first + count <= 64 * this.words))
+			throw new AlthingError(
+				"crypto.bad_value",
+				`${this.name} has no bits ${first} to ${first + count - 1}.`,
+			);
+		const kernel = this.#start();
+		const bits = new BigUint64Array(a.length * count);
+		const step = this.words * Math.floor(LEFT_WORDS / count);
+		for (let at = 0; at < a.length; at += step) {
+			const some = a.subarray(at, at + step);
+			this.#left.set(some);
+			kernel.splitBits(this.lengthOf(some), first, count);
+			bits.set(this.#total.subarray(0, some.length * count), at * count);
+		}
+		return bits;
+	}
+
+	/** Elements as integers in [0, p), divided by 2^shift and rounded down. */
+	shiftRight(a: BigUint64Array, shift: number): BigUint64Array {
+		if (!(shift >= 0 && shift < 64 * this.words - 1))
+			throw new AlthingError(
+				"crypto.bad_value",
+				`Elements of ${this.name} are not shifted by ${shift} bits.`,
+			);
+		const kernel = this.#start();
+		return this.#each(a, (count) => kernel.shiftRight(count, shift));
+	}
+
+	/** Little-endian, 8 or 16 bytes an element. */
+	encode(a: BigUint64Array): Uint8Array {
+		return new Uint8Array(a.slice().buffer);
+	}
+
+	/**
+	 * @param length elements that there have to be
+	 * @throws AlthingError `crypto.bad_length`, and `crypto.bad_value` for an element that is not below p
+	 */
+	decode(bytes: Uint8Array, length: number): BigUint64Array {
+		if (bytes.length !== 8 * this.words * length)
+			throw new AlthingError(
+				"crypto.bad_length",
+				`${length} elements of ${this.name} have ${8 * this.words * length} bytes, not ${bytes.length}.`,
+			);
+		const decoded = new BigUint64Array(Uint8Array.from(bytes).buffer);
+		const kernel = this.#start();
+		for (let at = 0; at < decoded.length; at += LEFT_WORDS) {
+			const some = decoded.subarray(at, at + LEFT_WORDS);
+			this.#left.set(some);
+			if (kernel.countUnreduced(this.lengthOf(some)) > 0)
+				throw new AlthingError("crypto.bad_value", `An element of ${this.name} is not below its modulus.`);
+		}
+		return decoded;
+	}
+
+	/** Not constant in time. @param values any whole numbers, negative ones too */
+	fromIntegers(values: readonly (bigint | number)[]): BigUint64Array {
+		const elements = new BigUint64Array(values.length * this.words);
+		for (const [i, value] of values.entries()) {
+			const residue = this.#residue(BigInt(value));
+			elements[i * this.words] = residue;
+			if (this.words === 2) elements[2 * i + 1] = residue >> 64n;
+		}
+		return elements;
+	}
+
+	/** Not constant in time. @returns integers between -p / 2 and p / 2 */
+	toIntegers(a: BigUint64Array): bigint[] {
+		return Array.from({ length: this.lengthOf(a) }, (_, i) => {
+			const low = a[i * this.words] as bigint;
+			const value = this.words === 1 ? low : low + ((a[2 * i + 1] as bigint) << 64n);
+			return this.#centred(value);
+		});
+	}
+
+	/**
+	 * Numbers times `scale`, rounded to the nearest integer.
+	 * @throws AlthingError `crypto.bad_value` where that is not below 2^60, or 2^63 in p127, in absolute value
+	 */
+	fromFloat64(values: Float64Array, scale: number): BigUint64Array {
+		const limit = this.words === 1 ? 2 ** 60 : 2 ** 63;
+		const scaled = values.map((value) => Math.round(value * scale));
+		if (!scaled.every((value) => Math.abs(value) < limit))
+			throw new AlthingError(
+				"crypto.bad_value",
+				`A number times ${scale} has to be below ${limit} to be an element of ${this.name}.`,
+			);
+		const kernel = this.#start();
+		const elements = new BigUint64Array(values.length * this.words);
+		const words = new BigUint64Array(scaled.buffer);
+		const step = LEFT_WORDS / this.words;
+		for (let at = 0; at < words.length; at += step) {
+			const some = words.subarray(at, at + step);
+			this.#left.set(some);
+			kernel.fromDoubles(some.length);
+			elements.set(this.#total.subarray(0, some.length * this.words), at * this.words);
+		}
+		return elements;
+	}
+
+	/** The nearest numbers to elements, taken as between -p / 2 and p / 2, divided by `scale`. */
+	toFloat64(a: BigUint64Array, scale: number): Float64Array {
+		const kernel = this.#start();
+		const numbers = new BigUint64Array(this.lengthOf(a));
+		for (let at = 0; at < a.length; at += LEFT_WORDS) {
+			const some = a.subarray(at, at + LEFT_WORDS);
+			this.#left.set(some);
+			kernel.toDoubles(this.lengthOf(some));
+			numbers.set(this.#total.subarray(0, this.lengthOf(some)), at / this.words);
+		}
+		return new Float64Array(numbers.buffer).map((value) => value / scale);
+	}
+
+	/** Elements of a vector. */
+	lengthOf(a: BigUint64Array): number {
+		return a.length / this.words;
+	}
+
+	/**
+	 * The inverse of a public integer.
+	 * @throws AlthingError `crypto.bad_value` for zero
+	 */
+	invert(a: bigint): bigint {
+		const residue = this.#residue(a);
+		if (residue === 0n) throw new AlthingError("crypto.bad_value", "Zero has no inverse.");
+		return this.#remembered(residue, () => {
+			let [rest, divisor] = [this.modulus, residue];
+			let [previous, inverse] = [0n, 1n];
+			while (divisor > 1n) {
+				const quotient = rest / divisor;
+				[rest, divisor] = [divisor, rest - quotient * divisor];
+				[previous, inverse] = [inverse, previous - quotient * inverse];
+			}
+			return this.#residue(inverse);
+		});
+	}
+
+	/** Of the weights, inverted. */
+	#denominators(points: readonly number[]): readonly bigint[] {
+		return this.#remembered(`denominators ${points.join()}`, () => {
+			if (new Set(points).size < points.length)
+				throw new AlthingError("crypto.bad_value", `Points are given twice: ${points.join(", ")}.`);
+			return points.map((point) =>
+				this.invert(
+					points.reduce(
+						(product, other) =>
+							other === point ? product : (product * BigInt(point - other)) % this.modulus,
+						1n,
+					),
+				),
+			);
+		});
+	}
+
+	#transposed(matrix: BigUint64Array, rows: number): BigUint64Array {
+		const { words } = this;
+		const columns = this.lengthOf(matrix) / rows;
+		const transposed = new BigUint64Array(matrix.length);
+		for (let row = 0; row < rows; row++)
+			for (let column = 0; column < columns; column++) {
+				const at = (row * columns + column) * words;
+				transposed.set(matrix.subarray(at, at + words), (column * rows + row) * words);
+			}
+		return transposed;
+	}
+
+	/** Public constants that are wanted again and again. */
+	#remembered<Value>(key: string | bigint, compute: () => Value): Value {
+		const known = this.#constants.get(key) as Value | undefined;
+		if (known !== undefined) return known;
+		const value = compute();
+		if (this.#constants.size >= REMEMBERED) this.#constants.clear();
+		this.#constants.set(key, value);
+		return value;
+	}
+
+	#centred(residue: bigint): bigint {
+		return residue > this.modulus >> 1n ? residue - this.modulus : residue;
+	}
+
+	#residue(value: bigint): bigint {
+		const rest = value % this.modulus;
+		return rest < 0n ? rest + this.modulus : rest;
+	}
+
+	#fromBits(bytes: Uint8Array): BigUint64Array {
+		const aligned = bytes.byteOffset % 8 === 0 ? bytes : Uint8Array.from(bytes);
+		const words = new BigUint64Array(aligned.buffer, aligned.byteOffset, aligned.length / 8);
+		const kernel = this.#start();
+		return this.#each(words, (count) => kernel.reduceBits(count));
+	}
+
+	/** a^(2^times) */
+	#squared(a: BigUint64Array, times: number): BigUint64Array {
+		const kernel = this.#start();
+		return this.#each(a, (count) => kernel.squareRepeatedly(count, times));
+	}
+
+	#eachPair(a: BigUint64Array, b: BigUint64Array, operation: PairOperation): BigUint64Array {
+		this.#requireLength(b, this.lengthOf(a));
+		const kernel = this.#start();
+		return this.#each(a, (count, at) => {
+			this.#right.set(b.subarray(at, at + LEFT_WORDS));
+			kernel[operation](count, 8 * this.words);
+		});
+	}
+
+	#eachWith(a: BigUint64Array, b: bigint, operation: PairOperation): BigUint64Array {
+		const kernel = this.#start();
+		this.#right.set(this.fromIntegers([b]));
+		return this.#each(a, (count) => kernel[operation](count, 0));
+	}
+
+	/** What `operate` leaves in `total`, block by block. */
+	#each(
+		a: BigUint64Array,
+		operate: (count: number, at: number) => void,
+		result: BigUint64Array = new BigUint64Array(a.length),
+	): BigUint64Array {
+		for (let at = 0; at < a.length; at += LEFT_WORDS) {
+			const some = a.subarray(at, at + LEFT_WORDS);
+			this.#left.set(some);
+			operate(this.lengthOf(some), at);
+			result.set(this.#total.subarray(0, some.length), at);
+		}
+		return result;
+	}
+
+	/** Tile by tile. */
+	#multiplyMatrices(
+		left: BigUint64Array,
+		rows: number,
+		inner: number,
+		columns: number,
+		right: RightMatrix,
+	): void {
+		if (!Number.isInteger(rows))
+			throw new AlthingError("crypto.bad_length", `${this.lengthOf(left)} elements are no rows of ${inner}.`);
+		this.#requireLength(left, rows * inner);
+		const kernel = this.#start();
+		const { words } = this;
+		const columnsAtOnce = Math.min(columns, words === 1 ? 512 : 128);
+		const innerAtOnce = Math.min(inner, columnsAtOnce > 8 ? 64 : 512);
+		const rowsAtOnce = Math.min(
+			rows,
+			Math.floor(LEFT_WORDS / words / Math.max(4, innerAtOnce)),
+			Math.floor(RIGHT_WORDS / words / columnsAtOnce),
+		);
+		for (let column = 0; column < columns; column += columnsAtOnce) {
+			const width = Math.min(columnsAtOnce, columns - column);
+			for (let row = 0; row < rows; row += rowsAtOnce) {
+				const height = Math.min(rowsAtOnce, rows - row);
+				this.#total.fill(0n, 0, height * width * words);
+				for (let k = 0; k < inner; k += innerAtOnce) {
+					const depth = Math.min(innerAtOnce, inner - k);
+					if (depth === inner)
+						this.#left.set(left.subarray(row * inner * words, (row + height) * inner * words));
+					else
+						for (let i = 0; i < height; i++) {
+							const at = (row + i) * inner + k;
+							this.#left.set(left.subarray(at * words, (at + depth) * words), i * depth * words);
+						}
+					right.read(this.#right, k, depth, column * words, (column + width) * words);
+					kernel.multiplyMatrices(height, depth, width);
+				}
+				right.write(this.#total, row, height, column * words, (column + width) * words);
+			}
+		}
+	}
+
+	#requireLength(a: BigUint64Array, length: number): void {
+		if (a.length !== length * this.words)
+			throw new AlthingError(
+				"crypto.bad_length",
+				`A vector has ${this.lengthOf(a)} elements of ${this.name} where ${length} belong.`,
+			);
+	}
+
+	/** This thread's kernel, made when first needed. */
+	#start(): Kernel {
+		if (this.#kernel === undefined) {
+			const kernel = wasmInstance<Kernel>(this.#source);
+			const { buffer } = kernel.memory;
+			this.#left = new BigUint64Array(buffer, kernel.leftAt.value, LEFT_WORDS);
+			this.#factors = new Uint32Array(buffer, kernel.leftAt.value, 2 * LEFT_WORDS);
+			this.#right = new BigUint64Array(buffer, kernel.rightAt.value, RIGHT_WORDS);
+			this.#rightBytes = new Uint8Array(buffer, kernel.rightAt.value, 8 * RIGHT_WORDS);
+			this.#total = new BigUint64Array(buffer, kernel.totalAt.value, RIGHT_WORDS);
+			this.#kernel = kernel;
+		}
+		return this.#kernel;
+	}
+}
+
+/** How tiles of a product are read and written; places within a row are in words. */
+interface RightMatrix {
+	/** Puts `count` rows from `row` on, from word `start` to `end`, one after another. */
+	readonly read: (to: BigUint64Array, row: number, count: number, start: number, end: number) => void;
+	/** Takes them from there in the same order. */
+	readonly write: (from: BigUint64Array, row: number, count: number, start: number, end: number) => void;
+}
+
+export const FIELDS: Readonly<Record<FieldName, Field>> = {
+	p61: new Field("p61", 1, 2n ** 61n - 1n, P61_KERNEL),
+	p127: new Field("p127", 2, 2n ** 127n - 1n, P127_KERNEL),
+};

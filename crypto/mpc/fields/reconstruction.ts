@@ -1,0 +1,160 @@
+/**
+ * Opening what is shared, with a check that all shares fit, and the names of those who sent others: Reed-Solomon
+ * decoding after Gao (2003), for which the time grows with the square of the number of parties. What is opened is public,
+ * and nothing here constant in time.
+ */
+import { AlthingError } from "../../error.ts";
+import type { Field } from "./field.ts";
+
+export interface Opened {
+	readonly secrets: BigUint64Array;
+	/** Places of whoever sent wrong shares. */
+	readonly wrong: readonly number[];
+}
+
+/**
+ * @param shares by place, party i's at i + 1; undefined where there is none
+ * @returns undefined where shares are wrong and it cannot be told which: more than (shares - degree - 1) / 2 of them.
+ *   Wrong ones pass unnoticed with a probability below 2^-60.
+ */
+export function reconstruct(
+	field: Field,
+	byPlace: readonly (BigUint64Array | undefined)[],
+	degree: number,
+): Opened | undefined {
+	const points = byPlace.flatMap((share, place) => (share === undefined ? [] : [place + 1]));
+	const shares = byPlace.filter((share) => share !== undefined);
+	if (!(degree >= 0 && degree < points.length))
+		throw new AlthingError("crypto.bad_value", `${points.length} shares do not open degree ${degree}.`);
+	const some = shares.slice(0, degree + 1);
+	const secrets = field.combine(some, field.weightsAt(0, points.slice(0, degree + 1)));
+	if (some.length === shares.length) return { secrets, wrong: [] };
+	const factors = parity(field, points, degree);
+	if (some.length === shares.length - 1 && field.combine(shares, factors).every((word) => word === 0n))
+		return { secrets, wrong: [] };
+	// One number of each party, a sum with weights that nobody else knows, stands for its whole vector.
+	const weights = field.random(field.lengthOf(secrets));
+	const numbers = shares.map(
+		(share) => field.toIntegers(field.matmul(share, weights, 1, field.lengthOf(share), 1))[0] as bigint,
+	);
+	const rest = numbers.reduce((sum, number, i) => sum + number * (factors[i] as bigint), 0n);
+	if (rest % field.modulus === 0n) return { secrets, wrong: [] };
+	const wrong = wrongValues(field, numbers, degree, points);
+	if (wrong === undefined) return undefined;
+	const right = [...shares.keys()].filter((i) => !wrong.includes(i)).slice(0, degree + 1);
+	return {
+		secrets: field.combine(
+			right.map((i) => shares[i] as BigUint64Array),
+			field.weightsAt(
+				0,
+				right.map((i) => points[i] as number),
+			),
+		),
+		wrong: wrong.map((i) => (points[i] as number) - 1),
+	};
+}
+
+/**
+ * Factors with which the values at these points of every polynomial of that degree add up to zero, and others do not:
+ * weights that give the value at zero of x times the polynomial, times a random one of the degree that is left.
+ */
+function parity(field: Field, points: readonly number[], degree: number): bigint[] {
+	const free = points.length - degree - 1;
+	const coefficients = free === 1 ? [1n] : field.toIntegers(field.random(free));
+	const weights = field.weightsAt(0, points);
+	return points.map((point, i) => {
+		const x = BigInt(point);
+		return ((((weights[i] as bigint) * x) % field.modulus) * valueAt(field, coefficients, x)) % field.modulus;
+	});
+}
+
+/**
+ * Those values, by their indices, that do not lie on the polynomial of the others.
+ * @param at the points that they are of: 1, 2, ... by default
+ * @returns undefined where more than (values - degree - 1) / 2 do not
+ */
+export function wrongValues(
+	field: Field,
+	values: readonly bigint[],
+	degree: number,
+	at: readonly number[] = values.map((_, i) => i + 1),
+): readonly number[] | undefined {
+	const points = at.map(BigInt);
+	// Remainders of what is zero at all points by what has all values: the first one that is short enough is the
+	// polynomial looked for times one that is zero where values are wrong, which the cofactor is.
+	let [previous, current] = [vanishing(field, points), interpolated(field, points, values)];
+	let [previousCofactor, cofactor] = [[], [1n]] as [bigint[], bigint[]];
+	while (2 * (current.length - 1) >= points.length + degree + 1) {
+		const [quotient, rest] = divided(field, previous, current);
+		[previous, current] = [current, rest];
+		[previousCofactor, cofactor] = [cofactor, minusProduct(field, previousCofactor, quotient, cofactor)];
+	}
+	const [polynomial, rest] = divided(field, current, cofactor);
+	if (rest.length > 0 || polynomial.length > degree + 1) return undefined;
+	const wrong = points.flatMap((x, i) =>
+		(valueAt(field, polynomial, x) - (values[i] as bigint)) % field.modulus === 0n ? [] : [i],
+	);
+	return 2 * wrong.length <= points.length - degree - 1 ? wrong : undefined;
+}
+
+/** Polynomials have their lowest coefficient first and no zeros at the end, so that nothing is zero. */
+type Polynomial = readonly bigint[];
+
+function valueAt({ modulus }: Field, polynomial: Polynomial, x: bigint): bigint {
+	return polynomial.reduceRight((sum, coefficient) => (sum * x + coefficient) % modulus, 0n);
+}
+
+/** Monic, and zero at all points. */
+function vanishing(field: Field, points: readonly bigint[]): bigint[] {
+	return points.reduce<bigint[]>((product, point) => timesLinear(field, product, point), [1n]);
+}
+
+/** Times x - point. */
+function timesLinear({ modulus }: Field, polynomial: Polynomial, point: bigint): bigint[] {
+	return [0n, ...polynomial].map((coefficient, i) => (coefficient - point * (polynomial[i] ?? 0n)) % modulus);
+}
+
+/** Newton's: of least degree through all values. */
+function interpolated(field: Field, points: readonly bigint[], values: readonly bigint[]): bigint[] {
+	const p = field.modulus;
+	const differences = values.map((value) => value % p);
+	for (let order = 1; order < points.length; order++)
+		for (let j = points.length - 1; j >= order; j--) {
+			const rise = (differences[j] as bigint) - (differences[j - 1] as bigint);
+			differences[j] = (rise * field.invert((points[j] as bigint) - (points[j - order] as bigint))) % p;
+		}
+	let polynomial: bigint[] = [];
+	for (const [i, difference] of [...differences.entries()].reverse()) {
+		polynomial = timesLinear(field, polynomial, points[i] as bigint);
+		polynomial[0] = ((polynomial[0] ?? 0n) + difference) % p;
+	}
+	return trimmed(polynomial);
+}
+
+/** Quotient and rest. */
+function divided(field: Field, dividend: Polynomial, divisor: Polynomial): [bigint[], bigint[]] {
+	const p = field.modulus;
+	const rest = [...dividend];
+	const quotient: bigint[] = [];
+	const inverse = field.invert(divisor.at(-1) as bigint);
+	for (let shift = dividend.length - divisor.length; shift >= 0; shift--) {
+		const factor = ((rest.pop() as bigint) * inverse) % p;
+		quotient[shift] = factor;
+		for (let i = 0; i < divisor.length - 1; i++)
+			rest[shift + i] = ((rest[shift + i] as bigint) - factor * (divisor[i] as bigint)) % p;
+	}
+	return [quotient, trimmed(rest)];
+}
+
+/** a - b c */
+function minusProduct({ modulus }: Field, a: Polynomial, b: Polynomial, c: Polynomial): bigint[] {
+	const result = Array.from({ length: Math.max(a.length, b.length + c.length - 1) }, (_, i) => a[i] ?? 0n);
+	for (const [i, one] of b.entries())
+		for (const [j, other] of c.entries()) result[i + j] = ((result[i + j] as bigint) - one * other) % modulus;
+	return trimmed(result);
+}
+
+function trimmed(polynomial: bigint[]): bigint[] {
+	while (polynomial.at(-1) === 0n) polynomial.pop();
+	return polynomial;
+}

@@ -1,0 +1,119 @@
+/**
+ * How parties come to the keys that pseudorandomSharing.ts expands: one for each set of parties - threshold of them,
+ * known to its members alone. So many as the threshold lack at least one key together, the one of all others.
+ *
+ * Every member contributes to each key, so that one honest member makes it random:
+ * 1. A party draws a secret seed and sends each other party {@link contributionTo} it, over an encrypted link.
+ * 2. With everybody's contributions it derives its keys by {@link agreeOnKeys} and sends each other party the check
+ *    for it. Equal checks mean equal keys; where a pair differs one of the two, or whoever sent them different
+ *    contributions, is at fault, and nothing has been shared yet: they start again or give up.
+ */
+import { AlthingError } from "../../error.ts";
+import { hashFields } from "../../primitives/hash.ts";
+
+/** Of 16 parties of whom 7 may be corrupt: a party then has 6,435 keys. Each party more doubles that. */
+const MAX_SETS = 11_440;
+const KEY_BYTES = 32;
+const DOMAIN = "althing/set-keys/1";
+
+export interface Parties {
+	readonly parties: number;
+	/** Corrupt ones that learn nothing together: see {@link thresholdAmong}. */
+	readonly threshold: number;
+	/** The own place, from 0. */
+	readonly party: number;
+}
+
+/**
+ * How many parties may learn nothing together from their shares: fewer than half. Of two it is either one, who then must
+ * come to products in another way than by opening them.
+ */
+export function thresholdAmong(parties: number): number {
+	return parties === 2 ? 1 : Math.floor((parties - 1) / 2);
+}
+
+/**
+ * The sets of parties - threshold places that a party is in, in an order that all parties know.
+ * @throws AlthingError `sharing.bad_parameters` without an honest majority, or for too many sets
+ */
+export function setsWith(party: number, { parties, threshold }: Omit<Parties, "party">): number[][] {
+	if (!(threshold >= 0 && threshold <= thresholdAmong(parties)))
+		throw new AlthingError(
+			"sharing.bad_parameters",
+			`Of ${parties} parties fewer than half may be corrupt, not ${threshold}.`,
+		);
+	let count = 1;
+	for (let i = 0; i < threshold; i++) count = (count * (parties - i)) / (i + 1);
+	if (count > MAX_SETS)
+		throw new AlthingError(
+			"sharing.bad_parameters",
+			`${parties} parties of whom ${threshold} may be corrupt would need ${count} keys: above 16, share randomness by messages.`,
+		);
+	const sets: number[][] = [];
+	const extend = (set: number[], next: number): void => {
+		if (set.length === parties - threshold) {
+			if (set.includes(party)) sets.push(set);
+			return;
+		}
+		for (let place = next; place <= threshold + set.length; place++) extend([...set, place], place + 1);
+	};
+	extend([], 0);
+	return sets;
+}
+
+/**
+ * What another party has to get, secretly: 32 bytes for each set that both are in.
+ * @param seed 32 fresh secret bytes, the same for all others; never used for another run
+ */
+export function contributionTo(other: number, own: Parties, seed: Uint8Array): Uint8Array {
+	const sets = setsWith(own.party, own).filter((set) => set.includes(other));
+	return Buffer.concat(sets.map((set) => contributionOf(seed, set)));
+}
+
+export interface SetKeys {
+	/** In the order of {@link setsWith}. */
+	readonly keys: readonly Uint8Array[];
+	/** By party 32 bytes that both have to find the same; the own one is empty. */
+	readonly checks: readonly Uint8Array[];
+}
+
+/**
+ * @param received by party its contribution; the own one is ignored
+ * @param context binds the session, and in it the attempt: keys of another one are others
+ * @throws AlthingError `sharing.bad_contribution` with the party's place
+ */
+export function agreeOnKeys(
+	own: Parties,
+	seed: Uint8Array,
+	received: readonly Uint8Array[],
+	context: Uint8Array,
+): SetKeys {
+	const sets = setsWith(own.party, own);
+	const read = new Array<number>(own.parties).fill(0);
+	const keys = sets.map((set) => {
+		const contributions = set.map((place) => {
+			if (place === own.party) return contributionOf(seed, set);
+			const at = read[place] as number;
+			read[place] = at + KEY_BYTES;
+			return received[place]?.subarray(at, at + KEY_BYTES) ?? new Uint8Array();
+		});
+		return hashFields(`${DOMAIN}/key`, context, set.join(), ...contributions);
+	});
+	for (const [party, length] of read.entries())
+		if (party !== own.party && received[party]?.length !== length)
+			throw new AlthingError(
+				"sharing.bad_contribution",
+				`Party ${party} contributed ${received[party]?.length ?? 0} bytes to keys where ${length} belong.`,
+				{ party },
+			);
+	const checks = Array.from({ length: own.parties }, (_, other) =>
+		other === own.party
+			? new Uint8Array()
+			: hashFields(`${DOMAIN}/check`, ...keys.filter((_, i) => sets[i]?.includes(other))),
+	);
+	return { keys, checks };
+}
+
+function contributionOf(seed: Uint8Array, set: readonly number[]): Uint8Array {
+	return hashFields(`${DOMAIN}/contribution`, seed, set.join());
+}

@@ -1,0 +1,59 @@
+/**
+ * How products of shares are opened and tell nothing but the product. They are shares of degree 2 t, so that the first
+ * 2 t + 1 parties have what it takes: each of them weights its own for interpolation at zero and adds its part of a
+ * sum that is zero, from a key it has with each other one of them. Any t of these parties lack the keys among the
+ * others, of whom there are t + 1.
+ */
+import { AlthingError } from "../../error.ts";
+import { hashFields } from "../../primitives/hash.ts";
+import type { Field } from "./field.ts";
+import type { Parties } from "./setKeys.ts";
+import { WeightedStreams, type Weights } from "./weightedStreams.ts";
+
+const DOMAIN = "althing/zero-summands/1";
+
+export class ZeroSummands {
+	readonly #field: Field;
+	readonly #weight: bigint | undefined;
+	readonly #streams: WeightedStreams;
+	readonly #signs: Weights;
+
+	/**
+	 * @param keyWith of 32 bytes, that the own party and another one have alone; nothing else may come from it
+	 * @param context binds what is computed: never twice the same for the same keys
+	 */
+	constructor(field: Field, own: Parties, keyWith: (other: number) => Uint8Array, context: Uint8Array) {
+		const { party } = own;
+		const opening = Array.from({ length: openersOf(own) }, (_, place) => place);
+		const others = opening.filter((other) => party < opening.length && other !== party);
+		this.#field = field;
+		this.#weight = field.weightsAt(
+			0,
+			opening.map((place) => place + 1),
+		)[party];
+		this.#streams = new WeightedStreams(
+			field,
+			others.map((other) => hashFields(DOMAIN, context, field.name, keyWith(other))),
+		);
+		this.#signs = { factors: others.map((other) => (party < other ? 1n : -1n)), scale: 1n };
+	}
+
+	/**
+	 * @param shares of degree 2 threshold, or less
+	 * @returns what adds up to the shared vector over the first {@link openersOf} parties
+	 * @throws AlthingError `sharing.bad_parameters` for any other party: it sends nothing
+	 */
+	of(shares: BigUint64Array): BigUint64Array {
+		if (this.#weight === undefined)
+			throw new AlthingError("sharing.bad_parameters", "Products are opened by other parties than this one.");
+		const field = this.#field;
+		const [zeros] = this.#streams.next(field.lengthOf(shares), [{ weights: this.#signs }]);
+		field.addScaled(zeros, shares, this.#weight);
+		return zeros;
+	}
+}
+
+/** So many shares of a product determine it: the first parties send theirs. */
+export function openersOf({ threshold }: Pick<Parties, "threshold">): number {
+	return 2 * threshold + 1;
+}

@@ -1,0 +1,81 @@
+/**
+ * Labels by oblivious transfer, in as many batches as it takes: one party chooses bits, and gets a label for each; the
+ * other has the labels for 0, and that for 1 differs from each by one secret. 128 keys are exchanged once, and each batch
+ * is extended (circuits/transfer) from keys of its own that follow from them.
+ */
+
+import { hashFields } from "../../primitives/hash.ts";
+import { randomBytes } from "../../primitives/random.ts";
+import { LABEL_BYTES } from "../circuits/labelHash.ts";
+import { chooseKeys, KeyOffer, type KeyPair } from "../circuits/transfer/baseTransfer.ts";
+import { COLUMNS, receiveLabels, sendLabels } from "../circuits/transfer/correlatedTransfer.ts";
+
+const DOMAIN = "althing/label-batch/1";
+
+/** Who chooses. */
+export class LabelReceiver {
+	readonly #context: Uint8Array;
+	readonly #offer = new KeyOffer();
+	#pairs: readonly KeyPair[] = [];
+	#batches = 0;
+
+	/** @param context 32 bytes of the session, the same on both sides, never used before */
+	constructor(context: Uint8Array) {
+		this.#context = context;
+	}
+
+	/** To the other side, first of all. */
+	get offer(): Uint8Array {
+		return this.#offer.message;
+	}
+
+	/** @param answer of {@link LabelSender.answer} @throws AlthingError `circuits.wrong_transfer` */
+	accept(answer: Uint8Array): void {
+		this.#pairs = this.#offer.pairs(this.#context, answer, COLUMNS);
+	}
+
+	/** @param bits 0 or 1 each @returns the message to the other side, and the labels, one after another */
+	choose(bits: Uint8Array): { readonly message: Uint8Array; readonly labels: Int32Array } {
+		const batch = this.#batches++;
+		const pairs = this.#pairs.map(
+			([zero, one]): KeyPair => [hashFields(DOMAIN, batch, zero), hashFields(DOMAIN, batch, one)],
+		);
+		return receiveLabels(hashFields(DOMAIN, this.#context, batch), pairs, bits);
+	}
+}
+
+/** Who has both labels of each bit. */
+export class LabelSender {
+	readonly #context: Uint8Array;
+	/** What the labels of a bit differ by: four words. */
+	readonly difference = new Int32Array(randomBytes(LABEL_BYTES).buffer as ArrayBuffer);
+	#keys: readonly Uint8Array[] = [];
+	#batches = 0;
+
+	/** @param context as the other side's */
+	constructor(context: Uint8Array) {
+		this.#context = context;
+	}
+
+	/** @param offer of {@link LabelReceiver.offer} @throws AlthingError `circuits.wrong_transfer` */
+	answer(offer: Uint8Array): Uint8Array {
+		const bits = Uint8Array.from(
+			{ length: COLUMNS },
+			(_, i) => ((this.difference[i >> 5] as number) >>> (i & 31)) & 1,
+		);
+		const { answer, keys } = chooseKeys(this.#context, offer, bits);
+		this.#keys = keys;
+		return answer;
+	}
+
+	/**
+	 * @param message of {@link LabelReceiver.choose} for so many bits
+	 * @returns the labels for 0
+	 * @throws AlthingError `circuits.wrong_transfer`
+	 */
+	labels(message: Uint8Array, count: number): Int32Array {
+		const batch = this.#batches++;
+		const keys = this.#keys.map((key) => hashFields(DOMAIN, batch, key));
+		return sendLabels(hashFields(DOMAIN, this.#context, batch), this.difference, keys, message, count);
+	}
+}

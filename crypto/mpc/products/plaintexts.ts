@@ -1,0 +1,76 @@
+/**
+ * Adds plaintexts and noise to ciphertexts in the library's file format (serialization.h, ciphertext.h, plaintext.h): its own
+ * addition of a plaintext takes as long as all the rest of an encryption. The library's version is pinned, and a test finds
+ * out another format.
+ */
+import type { Plaintext } from "node-seal";
+import { bytesOf, PLAINTEXT_HEADER } from "../../homomorphic/coefficientRing.ts";
+import { CIPHERTEXT_HEADER, type Opened, primesOf } from "../../homomorphic/seal.ts";
+import { randomBytes } from "../../primitives/random.ts";
+import { MOST_ELEMENTS, residueKernel } from "./residueKernel.ts";
+
+const POLYNOMIAL_BYTES = 8 * MOST_ELEMENTS;
+
+/** A prime of the ciphertexts' modulus q. */
+interface Level {
+	readonly prime: bigint;
+	readonly inverse: number;
+	/** q / t modulo the prime, rounded down. */
+	readonly scale: bigint;
+}
+
+export class PlaintextScaling {
+	readonly #opened: Opened;
+	readonly #levels: readonly Level[];
+	/** (q mod t) / t */
+	readonly #rest: number;
+
+	/** @param plainPrime t, below 2^52 */
+	constructor(opened: Opened, plainPrime: bigint) {
+		const primes = primesOf(opened);
+		const modulus = primes.reduce((product, prime) => product * prime);
+		this.#opened = opened;
+		this.#rest = Number(modulus % plainPrime) / Number(plainPrime);
+		this.#levels = primes.map((prime) => ({
+			prime,
+			inverse: 1 / Number(prime),
+			scale: (modulus / plainPrime) % prime,
+		}));
+	}
+
+	/**
+	 * In place: q / t times the plaintext, rounded, or off by 2 at most.
+	 * @param ciphertext as saved, of the largest modulus
+	 */
+	add(ciphertext: Uint8Array, plain: Plaintext): void {
+		const { kernel, residues } = residueKernel();
+		const saved = plain.saveToArray(this.#opened.seal.ComprModeType.none) as Uint8Array;
+		bytesOf(residues).set(saved.subarray(PLAINTEXT_HEADER));
+		this.#each(ciphertext, ({ prime, inverse, scale }) =>
+			kernel.accumulate(MOST_ELEMENTS, scale, Number(scale) * inverse, this.#rest, prime, inverse),
+		);
+	}
+
+	/** In place: uniform numbers below 2^125, which drown the noise of products. */
+	flood(ciphertext: Uint8Array): void {
+		const { kernel, elements } = residueKernel();
+		const noise = randomBytes(2 * POLYNOMIAL_BYTES);
+		for (let i = 15; i < noise.length; i += 16) (noise[i] as number) &= 0x1f;
+		bytesOf(elements).set(noise);
+		this.#each(ciphertext, ({ prime, inverse }) => {
+			kernel.reduce(MOST_ELEMENTS, 16, prime, inverse, 2 ** 32 * inverse);
+			kernel.accumulate(MOST_ELEMENTS, 1n, inverse, 0, prime, inverse);
+		});
+	}
+
+	/** The first polynomial, prime by prime. */
+	#each(ciphertext: Uint8Array, accumulate: (level: Level) => void): void {
+		const polynomial = bytesOf(residueKernel().polynomial);
+		for (const [i, level] of this.#levels.entries()) {
+			const at = CIPHERTEXT_HEADER + i * POLYNOMIAL_BYTES;
+			polynomial.set(ciphertext.subarray(at, at + POLYNOMIAL_BYTES));
+			accumulate(level);
+			ciphertext.set(polynomial, at);
+		}
+	}
+}

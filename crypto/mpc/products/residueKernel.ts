@@ -1,0 +1,52 @@
+/** Arithmetic modulo primes in WebAssembly (residues.wat), with the memory that it works on. */
+
+import { RESIDUES_KERNEL } from "../../kernels/residuesBytes.ts";
+import { type WasmGlobal, wasmInstance } from "../../kernels/wasmModule.ts";
+
+interface Exports {
+	readonly memory: { readonly buffer: ArrayBuffer };
+	readonly elementsAt: WasmGlobal;
+	readonly residuesAt: WasmGlobal;
+	readonly sumsAt: WasmGlobal;
+	readonly polynomialAt: WasmGlobal;
+	reduce(count: number, bytes: number, prime: bigint, inverse: number, ratio: number): void;
+	scale(count: number, bytes: number, factor: bigint, ratio: number, prime: bigint, inverse: number): void;
+	wraps(count: number, bytes: number): void;
+	accumulate(
+		count: number,
+		factor: bigint,
+		ratio: number,
+		rest: number,
+		prime: bigint,
+		inverse: number,
+	): void;
+}
+
+/** Elements that are worked on at once. */
+export const MOST_ELEMENTS = 8192;
+
+export interface ResidueKernel {
+	readonly kernel: Exports;
+	/** Up to two words each. */
+	readonly elements: BigUint64Array;
+	readonly residues: BigUint64Array;
+	readonly sums: Float64Array;
+	readonly polynomial: BigUint64Array;
+}
+
+let started: ResidueKernel | undefined;
+
+/** This thread's. */
+export function residueKernel(): ResidueKernel {
+	if (started !== undefined) return started;
+	const kernel = wasmInstance<Exports>(RESIDUES_KERNEL);
+	const { buffer } = kernel.memory;
+	started = {
+		kernel,
+		elements: new BigUint64Array(buffer, kernel.elementsAt.value, 2 * MOST_ELEMENTS),
+		residues: new BigUint64Array(buffer, kernel.residuesAt.value, MOST_ELEMENTS),
+		sums: new Float64Array(buffer, kernel.sumsAt.value, MOST_ELEMENTS),
+		polynomial: new BigUint64Array(buffer, kernel.polynomialAt.value, MOST_ELEMENTS),
+	};
+	return started;
+}

@@ -1,0 +1,88 @@
+/**
+ * Elements of a field as residues modulo several primes, and back (Garner 1959): how ciphertexts whose numbers have 52 bits
+ * multiply elements of 127. The integer that residues stand for is below the primes' product; it is found again as a sum of
+ * multiples, of which the wraps around that product are counted in floating point: wrongly with a probability below 2^-45.
+ */
+
+import { randomBytes } from "../../primitives/random.ts";
+import type { Field } from "../fields/field.ts";
+import { MOST_ELEMENTS, residueKernel } from "./residueKernel.ts";
+
+/** A prime, with what it takes to find the integer again. */
+interface Part {
+	readonly prime: bigint;
+	readonly inverse: number;
+	/** Of the product of all others, modulo this one. */
+	readonly factor: bigint;
+}
+
+export class Residues {
+	readonly #field: Field;
+	readonly #parts: readonly Part[];
+	/** What a scaled residue counts for in the sum, and a wrap. */
+	readonly #weights: readonly bigint[];
+
+	/** @param primes below 2^52 */
+	constructor(field: Field, primes: readonly bigint[]) {
+		this.#field = field;
+		const product = primes.reduce((all, prime) => all * prime);
+		this.#parts = primes.map((prime) => ({
+			prime,
+			inverse: 1 / Number(prime),
+			factor: inverted((product / prime) % prime, prime),
+		}));
+		this.#weights = [...primes.map((prime) => product / prime), -product];
+	}
+
+	/** By prime. @param elements up to {@link MOST_ELEMENTS} */
+	of(elements: BigUint64Array): BigUint64Array<ArrayBuffer>[] {
+		const { kernel, elements: memory, residues } = residueKernel();
+		const count = this.#field.lengthOf(elements);
+		memory.set(elements);
+		return this.#parts.map(({ prime, inverse }) => {
+			kernel.reduce(count, 8 * this.#field.words, prime, inverse, 2 ** 32 * inverse);
+			return residues.slice(0, count);
+		});
+	}
+
+	/** Uniform, but for 2^-76 of the probability. */
+	random(count: number): BigUint64Array<ArrayBuffer>[] {
+		const { kernel, elements: memory, residues } = residueKernel();
+		return this.#parts.map(({ prime, inverse }) => {
+			memory.set(new BigUint64Array(randomBytes(16 * count).buffer as ArrayBuffer));
+			kernel.reduce(count, 16, prime, inverse, 2 ** 32 * inverse);
+			return residues.slice(0, count);
+		});
+	}
+
+	/**
+	 * The integers that these are of, modulo the field's.
+	 * @param residues by prime: of masked numbers, since wraps of those that are near 0 cannot be counted
+	 */
+	elements(residues: readonly BigUint64Array[]): BigUint64Array {
+		const { kernel, elements: memory, residues: given, sums } = residueKernel();
+		const { words } = this.#field;
+		const count = residues[0]?.length ?? 0;
+		const taken = () => memory.slice(0, count * words);
+		memory.fill(0n);
+		sums.fill(0);
+		const scaled = this.#parts.map(({ prime, inverse, factor }, i) => {
+			given.set(residues[i] as BigUint64Array);
+			kernel.scale(count, 8 * words, factor, Number(factor) * inverse, prime, inverse);
+			return taken();
+		});
+		kernel.wraps(count, 8 * words);
+		return this.#field.combine([...scaled, taken()], this.#weights);
+	}
+}
+
+function inverted(a: bigint, prime: bigint): bigint {
+	let [rest, divisor] = [prime, a];
+	let [previous, inverse] = [0n, 1n];
+	while (divisor > 1n) {
+		const quotient = rest / divisor;
+		[rest, divisor] = [divisor, rest - quotient * divisor];
+		[previous, inverse] = [inverse, previous - quotient * inverse];
+	}
+	return ((inverse % prime) + prime) % prime;
+}

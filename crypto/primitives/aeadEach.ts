@@ -1,0 +1,45 @@
+/** The AES-256-GCM of aead.ts for rows that each have a key of their own, such as one for each neighbour in a cohort. */
+
+import { type Column, column, rowOf } from "../encoding/columns.ts";
+import { hasCode } from "../error.ts";
+import { AEAD_TAG_BYTES, open, seal } from "./aead.ts";
+
+/**
+ * {@link seal} of each row, under its own key and with its own associated data.
+ * @param keys undefined for a row that is to be zeros
+ * @throws AlthingError `crypto.bad_key` | `crypto.bad_length`
+ */
+export function sealEach(
+	keys: readonly (Uint8Array | undefined)[],
+	nonce: Uint8Array,
+	plaintexts: Column,
+	associatedData: Column,
+): Column {
+	const sizeBytes = plaintexts.sizeBytes + AEAD_TAG_BYTES;
+	const sealed = new Uint8Array(keys.length * sizeBytes);
+	for (const [i, key] of keys.entries())
+		if (key !== undefined)
+			sealed.set(seal(key, nonce, rowOf(plaintexts, i), rowOf(associatedData, i)), i * sizeBytes);
+	return column(sealed, sizeBytes);
+}
+
+/**
+ * {@link open} of each row, under its own key and with its own associated data.
+ * @returns undefined for what is not authentic, or has no key
+ * @throws AlthingError `crypto.bad_key` | `crypto.bad_length`
+ */
+export function openEach(
+	keys: readonly (Uint8Array | undefined)[],
+	nonce: Uint8Array,
+	sealed: Column,
+	associatedData: Column,
+): (Uint8Array | undefined)[] {
+	return keys.map((key, i) => {
+		try {
+			return key && open(key, nonce, rowOf(sealed, i), rowOf(associatedData, i));
+		} catch (error) {
+			if (hasCode(error, "crypto.not_authentic")) return undefined;
+			throw error;
+		}
+	});
+}

@@ -1,0 +1,60 @@
+/** What {@link seal} and {@link open} of aead.ts do, for bytes that are too large to be in memory twice: the same result. */
+import { createCipheriv, createDecipheriv, createSecretKey } from "node:crypto";
+import { AlthingError } from "../error.ts";
+import { AEAD_TAG_BYTES } from "./aead.ts";
+
+const ALGORITHM = "aes-256-gcm";
+
+/**
+ * Encrypts and authenticates; a nonce must never repeat under one key.
+ * @param parts of the plaintext, in their order
+ * @param pieceBytes that are encrypted at a time
+ * @returns ciphertext piece by piece, then the 16-byte tag
+ */
+export function* sealInPieces(
+	key: Uint8Array,
+	nonce: Uint8Array,
+	parts: readonly Uint8Array[],
+	associatedData: Uint8Array,
+	pieceBytes: number,
+): Generator<Uint8Array, void> {
+	const cipher = createCipheriv(ALGORITHM, createSecretKey(key), nonce, { authTagLength: AEAD_TAG_BYTES });
+	cipher.setAAD(associatedData);
+	for (const part of parts)
+		for (let at = 0; at < part.length; at += pieceBytes)
+			yield cipher.update(part.subarray(at, at + pieceBytes));
+	cipher.final();
+	yield cipher.getAuthTag();
+}
+
+/** Decrypts piece by piece. Nothing of the plaintext may be used before {@link finish} has checked its tag. */
+export class Opening {
+	readonly #decipher;
+
+	constructor(key: Uint8Array, nonce: Uint8Array, associatedData: Uint8Array) {
+		this.#decipher = createDecipheriv(ALGORITHM, createSecretKey(key), nonce, {
+			authTagLength: AEAD_TAG_BYTES,
+		});
+		this.#decipher.setAAD(associatedData);
+	}
+
+	/** @returns as many bytes of the plaintext */
+	next(ciphertext: Uint8Array): Uint8Array {
+		return this.#decipher.update(ciphertext);
+	}
+
+	/** @throws AlthingError `crypto.not_authentic` when key, nonce, data or associated data differ */
+	finish(tag: Uint8Array): void {
+		try {
+			this.#decipher.setAuthTag(tag);
+			this.#decipher.final();
+		} catch (cause) {
+			throw new AlthingError(
+				"crypto.not_authentic",
+				"The sealed data was changed, or sealed under another key or for another purpose.",
+				{},
+				{ cause },
+			);
+		}
+	}
+}

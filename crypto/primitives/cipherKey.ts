@@ -1,0 +1,16 @@
+/** Keys as node:crypto takes them fastest: a KeyObject is made and taken several times as fast as bytes are looked at. */
+import { createSecretKey, type KeyObject } from "node:crypto";
+import { AlthingError } from "../error.ts";
+
+/** Handed to native code itself, each key would be given a buffer of its own. */
+const passed = new Uint8Array(32);
+
+/** An AES-256 key of 32 bytes. @throws AlthingError `crypto.bad_key` */
+export function cipherKey(key: Uint8Array): KeyObject {
+	if (key.length !== passed.length)
+		throw new AlthingError("crypto.bad_key", `An AES-256 key has ${passed.length} bytes, not ${key.length}.`);
+	passed.set(key);
+	const object = createSecretKey(passed);
+	passed.fill(0);
+	return object;
+}

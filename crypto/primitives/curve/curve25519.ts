@@ -1,0 +1,155 @@
+/**
+ * Many points times one secret scalar, and hashes as points, on Curve25519 (RFC 7748) and in ristretto255 (RFC 9496): in
+ * WebAssembly, constant in time, for a quarter of what one call for each point takes. For set intersection only: key
+ * agreement and signatures use node:crypto.
+ */
+import { AlthingError } from "../../error.ts";
+import { CURVE25519_KERNEL, UNFUSED_CURVE25519_KERNEL } from "../../kernels/curve25519Bytes.ts";
+import {
+	untestedInstance,
+	type WasmGlobal,
+	type WasmKernel,
+	wasmInstance,
+} from "../../kernels/wasmModule.ts";
+
+/** Of a point, which is a u coordinate or an element, and of a scalar; all little-endian. */
+export const POINT_BYTES = 32;
+const PAIR_BYTES = 2 * POINT_BYTES;
+
+interface Kernel {
+	readonly memory: { readonly buffer: ArrayBuffer };
+	readonly scalarAt: WasmGlobal;
+	readonly pointsAt: WasmGlobal;
+	readonly mostPairs: WasmGlobal;
+	/** c - a b; rounded twice where the processor does not fuse them. */
+	remainder(a: number, b: number, c: number): number;
+	multiply(pairs: number): void;
+	map(pairs: number): void;
+	/** 0 where one is no element, or the neutral one. */
+	multiplyElements(pairs: number): number;
+	/** Of 64 bytes each. */
+	mapElements(pairs: number): void;
+}
+
+export class Curve25519 {
+	readonly #kernel: Kernel;
+
+	/** @param build one of {@link curveBuilds} @throws AlthingError `crypto.self_test_failed` */
+	constructor(build: WasmKernel) {
+		this.#kernel = wasmInstance<Kernel>(build);
+	}
+
+	/**
+	 * X25519.
+	 * @param scalar of which the highest bits are set and the lowest cleared
+	 * @param points any encodings; their highest bits do not count
+	 * @returns points in their order; zeros for one of small order, and then for others, too
+	 */
+	multiply(scalar: Uint8Array, points: Uint8Array): Uint8Array {
+		const clamped = Uint8Array.from(scalar);
+		clamped[0] = (clamped[0] as number) & 248;
+		clamped[31] = ((clamped[31] as number) & 127) | 64;
+		return this.#withScalar(clamped, () =>
+			this.#inBatches(points, POINT_BYTES, BASE_POINT, (pairs) => this.#kernel.multiply(pairs)),
+		);
+	}
+
+	/**
+	 * Elligator 2 (RFC 9380, section 6.7.1).
+	 * @param hashes of which the highest bits do not count
+	 * @returns points on the curve itself, none on its twist, whose logarithms nobody knows
+	 */
+	map(hashes: Uint8Array): Uint8Array {
+		return this.#inBatches(hashes, POINT_BYTES, BASE_POINT, (pairs) => this.#kernel.map(pairs));
+	}
+
+	/**
+	 * @param scalar even, below 2^255
+	 * @param elements of ristretto255, each below the field's prime and even as a number
+	 * @returns elements in their order, neutral for a multiple of l; undefined where one that is given is none, or neutral
+	 * @throws AlthingError `crypto.bad_value` for another scalar
+	 */
+	multiplyElements(scalar: Uint8Array, elements: Uint8Array): Uint8Array | undefined {
+		// The ladder would return a wrong product in silence.
+		if ((((scalar[0] ?? 0) & 1) | ((scalar[31] ?? 0) >> 7)) !== 0)
+			throw new AlthingError("crypto.bad_value", "The scalar of the ladder is even and below 2^255.");
+		let areElements = 1;
+		const products = this.#withScalar(Uint8Array.from(scalar), () =>
+			this.#inBatches(elements, POINT_BYTES, GENERATOR, (pairs) => {
+				areElements &= this.#kernel.multiplyElements(pairs);
+			}),
+		);
+		return areElements === 1 ? products : undefined;
+	}
+
+	/** @param hashes of 64 bytes @returns elements of ristretto255 whose logarithms nobody knows (section 4.3.4) */
+	mapElements(hashes: Uint8Array): Uint8Array {
+		return this.#inBatches(hashes, 2 * POINT_BYTES, BASE_POINT, (pairs) => this.#kernel.mapElements(pairs));
+	}
+
+	/** @param scalar overwritten afterwards */
+	#withScalar<T>(scalar: Uint8Array, run: () => T): T {
+		if (scalar.length !== POINT_BYTES)
+			throw new AlthingError("crypto.bad_length", `A scalar has ${POINT_BYTES} bytes, not ${scalar.length}.`);
+		const { memory, scalarAt } = this.#kernel;
+		// All that follows the scalar is computed from it.
+		const secret = new Uint8Array(memory.buffer, scalarAt.value);
+		secret.set(scalar);
+		scalar.fill(0);
+		try {
+			return run();
+		} finally {
+			secret.fill(0);
+		}
+	}
+
+	/** @param other goes with the last one, which may have no other beside it */
+	#inBatches(
+		inputs: Uint8Array,
+		inputBytes: number,
+		other: Uint8Array,
+		run: (pairs: number) => void,
+	): Uint8Array {
+		if (inputs.length % inputBytes !== 0)
+			throw new AlthingError("crypto.bad_length", `Each of these has ${inputBytes} bytes.`);
+		const { memory, pointsAt, mostPairs } = this.#kernel;
+		const room = new Uint8Array(memory.buffer, pointsAt.value, PAIR_BYTES * mostPairs.value);
+		const outputs = new Uint8Array((inputs.length / inputBytes) * POINT_BYTES);
+		for (let from = 0, to = 0; from < inputs.length; from += room.length) {
+			const batch = inputs.subarray(from, from + room.length);
+			room.set(batch);
+			if (batch.length < room.length) room.set(other.subarray(0, inputBytes), batch.length);
+			const count = batch.length / inputBytes;
+			run(Math.ceil(count / 2));
+			outputs.set(room.subarray(0, count * POINT_BYTES), to);
+			to += count * POINT_BYTES;
+		}
+		return outputs;
+	}
+}
+
+/** Of Curve25519. */
+const BASE_POINT = new Uint8Array(2 * POINT_BYTES);
+BASE_POINT[0] = 9;
+/** Of ristretto255 (section A.1). */
+const GENERATOR = new Uint8Array(
+	Buffer.from("e2f2ae0a6abc4e71a884a961c500515f58e30b6aa582dd8db6a65945e08d2d76", "hex"),
+);
+
+/**
+ * The builds that are right on this processor, the faster one first. It needs fused multiply-add, which nearly all
+ * processors have had since 2013, but virtual machines may hide.
+ */
+export function curveBuilds(): readonly [WasmKernel, ...WasmKernel[]] {
+	const { remainder } = untestedInstance<Kernel>(CURVE25519_KERNEL.bytes);
+	const isFused = remainder(2 ** 27 + 1, 2 ** 27 + 1, 2 ** 54 + 2 ** 28) === -1;
+	return isFused ? [CURVE25519_KERNEL, UNFUSED_CURVE25519_KERNEL] : [UNFUSED_CURVE25519_KERNEL];
+}
+
+let opened: Curve25519 | undefined;
+
+/** This thread's instance of the faster build. @throws AlthingError `crypto.self_test_failed` */
+export function openCurve25519(): Curve25519 {
+	opened ??= new Curve25519(curveBuilds()[0]);
+	return opened;
+}

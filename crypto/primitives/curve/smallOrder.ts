@@ -1,0 +1,23 @@
+/** The points of order 1, 2, 4 and 8 on edwards25519. */
+import { toHex } from "../../encoding/cbor.ts";
+
+/** Their y coordinates, canonical and not, sign bit cleared. */
+const SMALL_ORDER = new Set([
+	"0000000000000000000000000000000000000000000000000000000000000000",
+	"0100000000000000000000000000000000000000000000000000000000000000",
+	"26e8958fc2b227b045c3f489f2ef98f0d5dfac05d3c63339b13802886d53fc05",
+	"c7176a703d4dd84fba3c0b760d10670f2a2053fa2c39ccc64ec7fd7792ac037a",
+	"ecffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f",
+	"edffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f",
+	"eeffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f",
+]);
+
+/**
+ * Whether 32 bytes are any encoding of one. Anybody can sign anything under such a key, so its owner could deny every
+ * signature.
+ */
+export function isSmallOrder(point: Uint8Array): boolean {
+	const y = new Uint8Array(point);
+	y[31] = (y[31] ?? 0) & 0x7f;
+	return SMALL_ORDER.has(toHex(y));
+}

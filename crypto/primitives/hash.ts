@@ -1,0 +1,183 @@
+/** SHA-256 (FIPS 180-4), plain and over a list of fields that cannot be confused with another list. */
+import { createHash, hash } from "node:crypto";
+import { type ByteParts, partsOf } from "../encoding/byteParts.ts";
+import { AlthingError } from "../error.ts";
+
+/** From here on bytes are neither joined to be hashed, nor hashed again where their hash is remembered. */
+export const LARGE_BYTES = 2 ** 16;
+const remembered = new WeakMap<ByteParts, Uint8Array>();
+
+/**
+ * Remembers what bytes hash to, so that {@link sha256} need not go through large ones again.
+ * @param bytes that nobody changes from now on
+ */
+export function rememberHash(bytes: Uint8Array, sha256: Uint8Array): void {
+	if (bytes.length >= LARGE_BYTES) remembered.set(bytes, sha256);
+}
+
+export function rememberedHash(bytes: Uint8Array): Uint8Array | undefined {
+	return remembered.get(bytes);
+}
+
+/** SHA-256 of bytes that nobody changes, in parts or not: of large ones it is worked out once. */
+export function hashOf(bytes: ByteParts): Uint8Array {
+	const known = remembered.get(bytes);
+	if (known !== undefined) return known;
+	const parts = partsOf(bytes);
+	const hash = sha256(...parts);
+	if (parts.some(({ length }) => length >= LARGE_BYTES)) remembered.set(bytes, hash);
+	return hash;
+}
+
+/** SHA-256 of the concatenation of `parts`: 32 bytes. */
+export function sha256(...parts: readonly Uint8Array[]): Uint8Array {
+	if (parts.length === 1) return digest(parts[0] as Uint8Array);
+	if (parts.some(({ length }) => length >= LARGE_BYTES)) {
+		const hashing = createHash("sha256");
+		for (const part of parts) hashing.update(part);
+		return new Uint8Array(hashing.digest());
+	}
+	const joined = concatenated(parts);
+	const digested = digest(joined);
+	joined.fill(0);
+	return digested;
+}
+
+const room = new Uint8Array(512);
+/** The beginnings of `room`, by their length: making a view takes as long as hashing it. */
+const rooms = new Array<Uint8Array | undefined>(room.length + 1).fill(undefined);
+
+/** Where bytes are laid out to be hashed at once. They may be secret: the caller overwrites them. */
+function roomFor(size: number): Uint8Array {
+	if (size > room.length) return Buffer.allocUnsafe(size);
+	rooms[size] ??= room.subarray(0, size);
+	return rooms[size];
+}
+
+/** A short string costs a third of what a buffer of its own does. */
+function digest(data: Uint8Array): Uint8Array {
+	const known = data.length >= LARGE_BYTES ? rememberedHash(data) : undefined;
+	if (known !== undefined) return known;
+	const characters = hash("sha256", data, "binary");
+	const bytes = new Uint8Array(DIGEST_BYTES);
+	for (let i = 0; i < DIGEST_BYTES; i++) bytes[i] = characters.charCodeAt(i);
+	return bytes;
+}
+
+/** One call on joined bytes is several times as fast as one for each short field. */
+function concatenated(parts: readonly Uint8Array[]): Uint8Array {
+	let size = 0;
+	for (const part of parts) size += part.length;
+	const joined = roomFor(size);
+	let at = 0;
+	for (const part of parts) {
+		joined.set(part, at);
+		at += part.length;
+	}
+	return joined;
+}
+
+const TYPE = { domain: 0, bytes: 1, text: 2, integer: 3 } as const;
+
+/**
+ * SHA-256 over a domain and fields, each prefixed by its type (1 byte) and its length
+ * (8 bytes, big-endian): injective, so no two different lists hash alike by shifting
+ * bytes between neighbours, and hashes of different purposes never collide.
+ * Text is UTF-8; numbers are integers, 8 bytes two's complement.
+ * @throws AlthingError `crypto.bad_field` for a number that is not a safe integer
+ */
+export function hashFields(domain: string, ...fields: (Uint8Array | string | number)[]): Uint8Array {
+	const start = domainField(domain);
+	let size = start.length;
+	for (const field of fields) size += PREFIX_BYTES + sizeOf(field);
+	if (size >= LARGE_BYTES) return hashLargeFields(domain, fields);
+	const laidOut = roomFor(size);
+	laidOut.set(start);
+	let at = start.length;
+	for (const field of fields) at = writeField(laidOut, at, field);
+	const digested = digest(laidOut);
+	laidOut.fill(0);
+	return digested;
+}
+
+/** The same without laying out megabytes. */
+function hashLargeFields(domain: string, fields: readonly (Uint8Array | string | number)[]): Uint8Array {
+	const hashing = createHash("sha256").update(domainField(domain));
+	for (const field of fields) {
+		const isLarge = field instanceof Uint8Array && field.length >= LARGE_BYTES;
+		const laidOut = Buffer.alloc(PREFIX_BYTES + (isLarge ? 0 : sizeOf(field)));
+		if (isLarge) writePrefix(laidOut, 0, TYPE.bytes, field.length);
+		else writeField(laidOut, 0, field);
+		hashing.update(laidOut);
+		if (isLarge) hashing.update(field);
+		laidOut.fill(0);
+	}
+	return new Uint8Array(hashing.digest());
+}
+
+/** @returns the position behind it */
+function writeField(to: Uint8Array, at: number, field: Uint8Array | string | number): number {
+	if (typeof field === "string") {
+		const size = sizeOf(field);
+		const start = writePrefix(to, at, TYPE.text, size);
+		if (size === field.length) for (let i = 0; i < size; i++) to[start + i] = field.charCodeAt(i);
+		else Buffer.from(to.buffer, to.byteOffset + start, size).write(field);
+		return start + size;
+	}
+	if (typeof field === "number")
+		return writeInteger(to, writePrefix(to, at, TYPE.integer, INTEGER_BYTES), field);
+	const start = writePrefix(to, at, TYPE.bytes, field.length);
+	to.set(field, start);
+	return start + field.length;
+}
+
+const DIGEST_BYTES = 32;
+const PREFIX_BYTES = 9;
+const INTEGER_BYTES = 8;
+
+/** Domains are few and the same again and again. */
+const domainFields = new Map<string, Uint8Array>();
+const KNOWN_DOMAINS = 256;
+
+/** How {@link hashFields} begins; not to be changed. */
+function domainField(domain: string): Uint8Array {
+	const known = domainFields.get(domain);
+	if (known !== undefined) return known;
+	const size = sizeOf(domain);
+	const field = Buffer.alloc(PREFIX_BYTES + size);
+	writePrefix(field, 0, TYPE.domain, size);
+	field.write(domain, PREFIX_BYTES);
+	if (domainFields.size < KNOWN_DOMAINS) domainFields.set(domain, field);
+	return field;
+}
+
+function sizeOf(field: Uint8Array | string | number): number {
+	if (typeof field === "string") return Buffer.byteLength(field);
+	return typeof field === "number" ? INTEGER_BYTES : field.length;
+}
+
+/** @returns the position behind it */
+function writePrefix(to: Uint8Array, at: number, type: number, length: number): number {
+	to[at] = type;
+	// Lengths are below 2^32 in memory; the upper half of the eight bytes stays zero.
+	writeWord(to, at + 1, 0);
+	return writeWord(to, at + 5, length);
+}
+
+function writeInteger(to: Uint8Array, at: number, value: number): number {
+	if (!Number.isSafeInteger(value)) {
+		throw new AlthingError("crypto.bad_field", `Only safe integers can be hashed as a field, not ${value}.`);
+	}
+	// Two's complement: the quotient rounds down, the remainder is below 2^32.
+	writeWord(to, at, Math.floor(value / 2 ** 32));
+	return writeWord(to, at + 4, value);
+}
+
+/** The low 32 bits, big-endian. @returns the position behind them */
+function writeWord(to: Uint8Array, at: number, word: number): number {
+	to[at] = word >>> 24;
+	to[at + 1] = word >>> 16;
+	to[at + 2] = word >>> 8;
+	to[at + 3] = word;
+	return at + 4;
+}

@@ -1,0 +1,200 @@
+/**
+ * Identities: Ed25519 keys (RFC 8032) named by their libp2p peer id, so that a signature,
+ * a Noise handshake and a charter entry all speak of the same key.
+ *
+ * A peer id is the base58btc text of the identity multihash of the protobuf
+ * `PublicKey { Type: Ed25519, Data }` (libp2p specs, peer-ids); it contains the key whole.
+ *
+ * RFC 8032 leaves some verdicts open, and libraries differ on them (Chalkias, Garillot and Nikolaenko, "Taming the many
+ * EdDSAs", 2020). Members must not, so a signature (R, S) of a message M under a key A is valid exactly if:
+ *
+ * 1. A decodes to a point of the curve, with y taken modulo p;
+ * 2. neither A nor R is any encoding of a point of small order;
+ * 3. S < l;
+ * 4. [S]B - [k]A encodes to the bytes of R, for k = SHA-512(R || A || M) mod l. The cofactor is not multiplied in.
+ *
+ * This file checks 2, on which builds of Node differ. OpenSSL checks the rest, and selfTest.ts refuses a build that
+ * judges otherwise. Stored certificates and the Python verifier (audit.py) depend on this rule: never change it.
+ */
+import { createPrivateKey, createPublicKey, hash, type KeyObject, sign, verify } from "node:crypto";
+import { base58btc } from "multiformats/bases/base58";
+import { equalBytes } from "../encoding/cbor.ts";
+import { AlthingError } from "../error.ts";
+import { isSmallOrder } from "./curve/smallOrder.ts";
+import { randomBytes } from "./random.ts";
+
+/** Text form of a libp2p Ed25519 peer id, `12D3KooW...`. */
+export type PeerId = string;
+
+/** Signs as one peer; the private key stays inside. */
+export interface SigningKey {
+	readonly peer: PeerId;
+	/** Ed25519 signature, 64 bytes, deterministic. */
+	sign(message: Uint8Array): Uint8Array;
+}
+
+const SEED_BYTES = 32;
+const PUBLIC_KEY_BYTES = 32;
+const SIGNATURE_BYTES = 64;
+/** identity multihash (0x00), 36 bytes (0x24), Type = 1 Ed25519 (08 01), Data of 32 bytes (12 20). */
+const PEER_ID_PREFIX = Uint8Array.of(0x00, 0x24, 0x08, 0x01, 0x12, 0x20);
+/** DER headers of RFC 8410 section 7 and 4 for id-Ed25519. */
+const PKCS8_PREFIX = Buffer.from("302e020100300506032b657004220420", "hex");
+const SPKI_PREFIX = Buffer.from("302a300506032b6570032100", "hex");
+
+/** Parsed keys kept; a federation has at most a few hundred members. */
+const CACHED_KEYS = 2048;
+const verifyingKeys = new Map<PeerId, KeyObject>();
+
+/** A fresh secret seed of 32 bytes from the system CSPRNG. */
+export function generateIdentitySeed(): Uint8Array {
+	return randomBytes(SEED_BYTES);
+}
+
+/**
+ * The signing key of a 32-byte seed (RFC 8032 section 5.1.5).
+ * @throws AlthingError `crypto.bad_key`
+ */
+export function signingKeyFromSeed(seed: Uint8Array): SigningKey {
+	if (seed.length !== SEED_BYTES) {
+		throw new AlthingError("crypto.bad_key", `An identity seed has ${SEED_BYTES} bytes, not ${seed.length}.`);
+	}
+	const der = Buffer.concat([PKCS8_PREFIX, seed]);
+	const privateKey = createPrivateKey({ key: der, format: "der", type: "pkcs8" });
+	der.fill(0);
+	const spki = createPublicKey(privateKey).export({ format: "der", type: "spki" });
+	return {
+		peer: peerIdFromPublicKey(Uint8Array.from(spki.subarray(SPKI_PREFIX.length))),
+		sign: (message) => new Uint8Array(sign(null, message, privateKey)),
+	};
+}
+
+/**
+ * The raw 32-byte Ed25519 public key inside a peer id.
+ * @throws AlthingError `crypto.bad_peer_id` for anything but the canonical text of a sound key
+ */
+export function publicKeyOf(peer: PeerId): Uint8Array {
+	const key = soundKeyIn(peer);
+	if (key === undefined) {
+		throw new AlthingError(
+			"crypto.bad_peer_id",
+			"This is not an Ed25519 peer id; one looks like 12D3KooW... (52 characters).",
+			{ peer: peer.slice(0, 64) },
+		);
+	}
+	return key;
+}
+
+/**
+ * The peer id of a raw 32-byte Ed25519 public key.
+ * @throws AlthingError `crypto.bad_key` for a wrong length or a key of small order
+ */
+export function peerIdFromPublicKey(raw: Uint8Array): PeerId {
+	if (raw.length !== PUBLIC_KEY_BYTES || isSmallOrder(raw)) {
+		throw new AlthingError("crypto.bad_key", `Not a sound Ed25519 public key (${raw.length} bytes).`);
+	}
+	const bytes = new Uint8Array(PEER_ID_PREFIX.length + PUBLIC_KEY_BYTES);
+	bytes.set(PEER_ID_PREFIX);
+	bytes.set(raw, PEER_ID_PREFIX.length);
+	return base58btc.baseEncode(bytes);
+}
+
+/** True for the canonical text of an Ed25519 peer id. */
+export function isPeerId(text: string): boolean {
+	// Only sound ones have a key there.
+	return verifyingKeys.has(text) || soundKeyIn(text) !== undefined;
+}
+
+/** True when `signature` is the Ed25519 signature of `message` by `peer`; false for anything malformed. */
+export function verifySignature(peer: PeerId, message: Uint8Array, signature: Uint8Array): boolean {
+	return verifySignatures(message, [peer], signature);
+}
+
+/**
+ * True when each of these signed the message.
+ * @param signatures one for each signer, one after another, 64 bytes each
+ */
+export function verifySignatures(
+	message: Uint8Array,
+	signers: readonly PeerId[],
+	signatures: Uint8Array,
+): boolean {
+	if (signatures.length !== signers.length * SIGNATURE_BYTES) return false;
+	const digest = hash("sha256", message, "binary");
+	return signers.every((peer, i) =>
+		isSignature(peer, message, digest, signatures.slice(i * SIGNATURE_BYTES, (i + 1) * SIGNATURE_BYTES)),
+	);
+}
+
+function isSignature(peer: PeerId, message: Uint8Array, digest: string, signature: Uint8Array): boolean {
+	verification.asked++;
+	const known = verifiedSignatures.get(digest)?.get(peer);
+	if (known !== undefined && equalBytes(known, signature)) return true;
+	const key = verifyingKeyOf(peer);
+	verification.computed++;
+	if (key === undefined || !verifies(key, message, signature)) return false;
+	if (++rememberedSignatures % REMEMBERED_SIGNATURES === 0) verifiedSignatures.clear();
+	const signers = verifiedSignatures.get(digest) ?? new Map<PeerId, Uint8Array>();
+	verifiedSignatures.set(digest, signers.set(peer, new Uint8Array(signature)));
+	return true;
+}
+
+/** Sound signatures seen lately, by digest and signer: a ballot comes alone, then in certificates, again and again. */
+const verifiedSignatures = new Map<string, Map<PeerId, Uint8Array>>();
+let rememberedSignatures = 0;
+const REMEMBERED_SIGNATURES = 16_384;
+
+/** How many signatures were to be verified in this process, and how many had not been seen before. */
+export const verification = { asked: 0, computed: 0 };
+
+/** The verdict under a raw key of 32 bytes, computed anew: for the self-test, which must not find it remembered. */
+export function satisfiesSignatureRule(
+	publicKey: Uint8Array,
+	message: Uint8Array,
+	signature: Uint8Array,
+): boolean {
+	return !isSmallOrder(publicKey) && verifies(keyObjectOf(publicKey), message, signature);
+}
+
+function keyObjectOf(publicKey: Uint8Array): KeyObject {
+	// OpenSSL imports a JWK several times as fast as DER.
+	const x = Buffer.from(publicKey).toString("base64url");
+	return createPublicKey({ key: { kty: "OKP", crv: "Ed25519", x }, format: "jwk" });
+}
+
+function verifies(key: KeyObject, message: Uint8Array, signature: Uint8Array): boolean {
+	return !isSmallOrder(signature.subarray(0, PUBLIC_KEY_BYTES)) && verify(null, message, key, signature);
+}
+
+function verifyingKeyOf(peer: PeerId): KeyObject | undefined {
+	const cached = verifyingKeys.get(peer);
+	if (cached !== undefined) return cached;
+	const raw = soundKeyIn(peer);
+	if (raw === undefined) return undefined;
+	const key = keyObjectOf(raw);
+	if (verifyingKeys.size >= CACHED_KEYS) {
+		const oldest = verifyingKeys.keys().next().value;
+		if (oldest !== undefined) verifyingKeys.delete(oldest);
+	}
+	verifyingKeys.set(peer, key);
+	return key;
+}
+
+function soundKeyIn(text: string): Uint8Array | undefined {
+	const key = peerIdBytes(text)?.slice(PEER_ID_PREFIX.length);
+	return key === undefined || isSmallOrder(key) ? undefined : key;
+}
+
+function peerIdBytes(text: string): Uint8Array | undefined {
+	// 38 bytes are at most 52 base58 digits; longer text is not worth decoding.
+	if (typeof text !== "string" || text.length > 52) return undefined;
+	let bytes: Uint8Array;
+	try {
+		bytes = base58btc.baseDecode(text);
+	} catch {
+		return undefined;
+	}
+	if (bytes.length !== PEER_ID_PREFIX.length + PUBLIC_KEY_BYTES) return undefined;
+	if (!equalBytes(bytes.subarray(0, PEER_ID_PREFIX.length), PEER_ID_PREFIX)) return undefined;
+	return base58btc.baseEncode(bytes) === text ? bytes : undefined;
+}

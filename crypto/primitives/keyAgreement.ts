@@ -1,0 +1,156 @@
+/** Key agreement: X25519 (RFC 7748) and HKDF-SHA256 (RFC 5869), both from node:crypto. */
+import {
+	createPrivateKey,
+	createPublicKey,
+	createSecretKey,
+	diffieHellman,
+	hkdfSync,
+	type KeyObject,
+} from "node:crypto";
+import { equalBytes, toHex } from "../encoding/cbor.ts";
+import { AlthingError } from "../error.ts";
+import { sha256 } from "./hash.ts";
+import { randomBytes } from "./random.ts";
+
+export interface AgreementKey {
+	/** 32 secret bytes. */
+	readonly secret: Uint8Array;
+	/** 32 bytes, the u coordinate. */
+	readonly publicKey: Uint8Array;
+}
+
+const KEY_BYTES = 32;
+/** The limit of node:crypto. */
+const MAX_INFO_BYTES = 1024;
+const ALL_ZERO = new Uint8Array(KEY_BYTES);
+/** DER header of RFC 8410 for id-X25519. */
+const PKCS8_PREFIX = Buffer.from("302e020100300506032b656e04220420", "hex");
+
+/** A fresh X25519 key pair. `random` is the system CSPRNG unless a test or simulation passes its own. */
+export function generateAgreementKey(random: (length: number) => Uint8Array = randomBytes): AgreementKey {
+	const secret = random(KEY_BYTES);
+	return { secret, publicKey: agreementPublicKey(secret) };
+}
+
+/**
+ * The public key of a 32-byte X25519 secret.
+ * @throws AlthingError `crypto.bad_key`
+ */
+export function agreementPublicKey(secret: Uint8Array): Uint8Array {
+	const { x } = createPublicKey(privateKeyObject(secret)).export({ format: "jwk" });
+	return new Uint8Array(Buffer.from(x as string, "base64url"));
+}
+
+/**
+ * The 32-byte X25519 shared secret; derive keys from it with {@link deriveKey}, never use it raw.
+ * @throws AlthingError `crypto.low_order` when the result is all zero, i.e. the other side
+ *   chose a point that makes the secret predictable (RFC 7748 section 6.1); `crypto.bad_key`
+ */
+export function agree(secret: Uint8Array, publicKey: Uint8Array): Uint8Array {
+	const other = publicKeyObject(publicKey);
+	const own = privateKeyObject(secret);
+	let shared: Uint8Array;
+	try {
+		shared = new Uint8Array(diffieHellman({ privateKey: own, publicKey: other }));
+	} catch (cause) {
+		// OpenSSL itself refuses the all-zero result.
+		throw lowOrder(cause);
+	}
+	if (equalBytes(shared, ALL_ZERO)) throw lowOrder();
+	return shared;
+}
+
+/**
+ * {@link agree} with each of the public keys, in their order.
+ * @throws AlthingError `crypto.low_order` when any of them is refused; `crypto.bad_key`
+ */
+export function agreeWithEach(secret: Uint8Array, publicKeys: readonly Uint8Array[]): Uint8Array[] {
+	return publicKeys.map((publicKey) => agree(secret, publicKey));
+}
+
+/**
+ * u coordinates of the points of order 1, 2, 4 and 8, canonical and not, high bit cleared: every secret
+ * gives an all-zero result with them (the list of libsodium's and curve25519-dalek's tests).
+ */
+const LOW_ORDER = new Set([
+	"0000000000000000000000000000000000000000000000000000000000000000",
+	"0100000000000000000000000000000000000000000000000000000000000000",
+	"e0eb7a7c3b41b8ae1656e3faf19fc46ada098deb9c32b1fd866205165f49b800",
+	"5f9c95bca3508c24b1d0b1559c83ef5b04445cc4581c8e86d8224eddd09f1157",
+	"ecffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f",
+	"edffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f",
+	"eeffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f",
+]);
+const LOW_ORDER_STARTS = new Set([...LOW_ORDER].map((u) => Number.parseInt(u.slice(0, 2), 16)));
+
+/** True for a public key that {@link agree} refuses whatever the own secret. */
+export function isLowOrder(publicKey: Uint8Array): boolean {
+	if (!LOW_ORDER_STARTS.has(publicKey[0] ?? 0)) return false;
+	const u = new Uint8Array(publicKey);
+	u[31] = (u[31] ?? 0) & 0x7f;
+	return LOW_ORDER.has(toHex(u));
+}
+
+/**
+ * HKDF-SHA256 extract and expand.
+ * @param info purpose of the key (text is UTF-8), at most 1024 bytes: different purposes give independent keys
+ * @param lengthBytes 1 to 8160, default 32
+ * @throws AlthingError `crypto.bad_length`
+ */
+export function deriveKey(
+	secret: Uint8Array,
+	salt: Uint8Array,
+	info: string | Uint8Array,
+	lengthBytes: number = KEY_BYTES,
+): Uint8Array {
+	if (!Number.isInteger(lengthBytes) || lengthBytes < 1 || lengthBytes > 255 * KEY_BYTES)
+		throw new AlthingError("crypto.bad_length", `HKDF gives 1 to 8160 bytes, not ${lengthBytes}.`);
+	if (Buffer.byteLength(info) > MAX_INFO_BYTES)
+		throw new AlthingError("crypto.bad_length", `The purpose of a key has at most ${MAX_INFO_BYTES} bytes.`);
+	// Node takes a KeyObject faster than bytes, even counting its creation.
+	return new Uint8Array(hkdfSync("sha256", createSecretKey(secret), salt, info, lengthBytes));
+}
+
+/** Parsed keys, of which a session agrees on a secret with each neighbour's more than once. */
+const publicKeyObjects = new Map<string, KeyObject>();
+const CACHED_KEYS = 4096;
+/** Parsed secrets, kept as long as their arrays. The digest detects an array that has been overwritten since. */
+const privateKeyObjects = new WeakMap<Uint8Array, { readonly key: KeyObject; readonly digest: Uint8Array }>();
+
+function publicKeyObject(raw: Uint8Array): KeyObject {
+	if (raw.length !== KEY_BYTES) throw badKey(raw.length);
+	const name = toHex(raw);
+	const known = publicKeyObjects.get(name);
+	if (known !== undefined) return known;
+	// As JWK: OpenSSL takes several times as long to find its decoder for DER.
+	const x = Buffer.from(raw).toString("base64url");
+	const key = createPublicKey({ key: { kty: "OKP", crv: "X25519", x }, format: "jwk" });
+	if (publicKeyObjects.size >= CACHED_KEYS) publicKeyObjects.clear();
+	publicKeyObjects.set(name, key);
+	return key;
+}
+
+function privateKeyObject(secret: Uint8Array): KeyObject {
+	if (secret.length !== KEY_BYTES) throw badKey(secret.length);
+	const known = privateKeyObjects.get(secret);
+	const digest = sha256(secret);
+	if (known !== undefined && equalBytes(known.digest, digest)) return known.key;
+	const der = Buffer.concat([PKCS8_PREFIX, secret]);
+	const key = createPrivateKey({ key: der, format: "der", type: "pkcs8" });
+	der.fill(0);
+	privateKeyObjects.set(secret, { key, digest });
+	return key;
+}
+
+function badKey(length: number): AlthingError {
+	return new AlthingError("crypto.bad_key", `An X25519 key has ${KEY_BYTES} bytes, not ${length}.`);
+}
+
+function lowOrder(cause?: unknown): AlthingError {
+	return new AlthingError(
+		"crypto.low_order",
+		"The other side's X25519 key gives an all-zero secret; refuse the peer that sent it.",
+		{},
+		{ cause },
+	);
+}

@@ -1,0 +1,73 @@
+/**
+ * Proofs that several leaves are in one Merkle tree (crypto/primitives/merkle.ts) at once: the hashes of the
+ * largest subtrees without a known leaf, left to right. For an arc of neighbouring leaves these are
+ * about 2 log2(size), however many leaves the arc has.
+ */
+import { equalBytes } from "../encoding/cbor.ts";
+import { type MerkleTree, nodeHash } from "./merkle.ts";
+
+const HASH_BYTES = 32;
+
+/**
+ * The hashes a verifier needs besides the leaves at `indices`.
+ * @param size leaves of the tree
+ * @throws RangeError for an index out of range
+ */
+export function subsetProof(tree: MerkleTree, size: number, indices: readonly number[]): Uint8Array[] {
+	const sorted = [...new Set(indices)].sort((a, b) => a - b);
+	const [first, last] = [sorted[0] ?? 0, sorted.at(-1) ?? 0];
+	if (first < 0 || last >= size)
+		throw new RangeError(`leaves ${first} to ${last} are outside a tree of ${size}`);
+	return gapsOf(size, sorted).map(([from, to]) => tree.node(from, to));
+}
+
+/**
+ * True when these are the leaf hashes at these places of a tree of `size` leaves with this root. Never throws.
+ * @param indices ascending
+ * @param hashes one for each, one behind the other
+ */
+export function verifySubset(
+	root: Uint8Array,
+	size: number,
+	indices: readonly number[],
+	hashes: Uint8Array,
+	proof: readonly Uint8Array[],
+): boolean {
+	const isInPlace = (index: number, i: number) =>
+		Number.isInteger(index) && index > (indices[i - 1] ?? -1) && index < size;
+	if (!Number.isSafeInteger(size) || size < 1) return false;
+	if (!indices.every(isInPlace) || hashes.length !== indices.length * HASH_BYTES) return false;
+	const gaps = gapsOf(size, indices);
+	if (proof.length !== gaps.length || proof.some(({ length }) => length !== HASH_BYTES)) return false;
+	let [nextGap, nextLeaf] = [0, 0];
+	const hashOf = (from: number, to: number): Uint8Array => {
+		const gap = gaps[nextGap];
+		if (gap?.[0] === from && gap[1] === to) return proof[nextGap++] as Uint8Array;
+		if (to - from === 1) return hashes.subarray(HASH_BYTES * nextLeaf, HASH_BYTES * ++nextLeaf);
+		const middle = middleOf(from, to);
+		return nodeHash(hashOf(from, middle), hashOf(middle, to));
+	};
+	return equalBytes(hashOf(0, size), root);
+}
+
+/** The first leaf of the right subtree: the left one holds the largest power of two below the whole (RFC 6962). */
+function middleOf(from: number, to: number): number {
+	return from + 2 ** (Math.ceil(Math.log2(to - from)) - 1);
+}
+
+/** The largest subtrees without any of these leaves, left to right: their first leaf, and the one behind their last. */
+function gapsOf(size: number, sorted: readonly number[]): [from: number, to: number][] {
+	const gaps: [number, number][] = [];
+	let next = 0;
+	const visit = (from: number, to: number): void => {
+		if ((sorted[next] ?? size) >= to) gaps.push([from, to]);
+		else if (sorted[next + to - from - 1] === to - 1) next += to - from;
+		else {
+			const middle = middleOf(from, to);
+			visit(from, middle);
+			visit(middle, to);
+		}
+	};
+	if (size > 0) visit(0, size);
+	return gaps;
+}

@@ -1,0 +1,70 @@
+/**
+ * An oblivious pseudorandom function: its secret is one party's, its inputs another's, and neither learns the other's
+ * (Jarecki, Kiayias and Krawczyk 2014). The input is hashed to a point of Curve25519 and blinded; who has the secret
+ * multiplies it; unblinded and hashed, it is the value.
+ */
+
+import { encodedInteger } from "../encoding/littleEndian.ts";
+import { hashFields } from "../primitives/hash.ts";
+import { randomBytes } from "../primitives/random.ts";
+import { erase, invertScalar, ORDER, reducedScalar, type Scalar } from "../primitives/ristretto255.ts";
+import { VALUE_BYTES } from "./keyedValues.ts";
+import { HASH_BYTES } from "./keyHash.ts";
+import { BLIND_BYTES, POINT_BYTES } from "./x25519Points.ts";
+
+export interface Blind {
+	/** What points are multiplied by. */
+	readonly blind: Uint8Array;
+	/** What takes that off again. */
+	readonly unblind: Uint8Array;
+}
+
+/** From the system's generator. */
+export function drawBlind(): Blind {
+	return blindFrom(randomBytes(BLIND_BYTES));
+}
+
+/** @param seed 32 random bytes, of which nobody else knows anything */
+export function blindFrom(seed: Uint8Array): Blind {
+	for (let attempt = 0; ; attempt++) {
+		const blind = hashFields("althing/psi-blind/1", seed, attempt);
+		// As X25519 takes it: a multiple of 8 that leaves nothing of a point's small part.
+		blind[0] = (blind[0] as number) & 248;
+		blind[31] = ((blind[31] as number) & 127) | 64;
+		const inverse = invertScalar(reducedScalar(blind));
+		const unblind = clampedForm(inverse);
+		erase(inverse);
+		if (unblind !== undefined) return { blind, unblind };
+	}
+}
+
+/** Of the points, which is that of ristretto255. */
+const ORDER_BYTES = encodedInteger(ORDER);
+
+/**
+ * The number below 2^255 that is the same modulo the points' order, and that X25519 takes as it is.
+ * @returns undefined for about every second scalar, which has none
+ */
+function clampedForm(scalar: Scalar): Uint8Array | undefined {
+	// The order is 5 modulo 8, and 5 * 5 is 1.
+	const times = (8 - (((scalar[0] as number) * 5) & 7)) & 7;
+	const form = new Uint8Array(BLIND_BYTES);
+	let carry = 0;
+	for (let i = 0; i < BLIND_BYTES; i++) {
+		carry += (scalar[i] as number) + times * (ORDER_BYTES[i] as number);
+		form[i] = carry & 255;
+		carry >>= 8;
+	}
+	return (form[31] as number) >> 6 === 1 ? form : undefined;
+}
+
+/** What the function makes of each input. @param points of the inputs, multiplied by the secret alone */
+export function valuesOf(hashes: Uint8Array, points: Uint8Array): Uint8Array {
+	const values = new Uint8Array((hashes.length / HASH_BYTES) * VALUE_BYTES);
+	for (let i = 0; i * HASH_BYTES < hashes.length; i++) {
+		const hash = hashes.subarray(i * HASH_BYTES, (i + 1) * HASH_BYTES);
+		const point = points.subarray(i * POINT_BYTES, (i + 1) * POINT_BYTES);
+		values.set(hashFields("althing/psi-value/1", hash, point).subarray(0, VALUE_BYTES), i * VALUE_BYTES);
+	}
+	return values;
+}

@@ -1,0 +1,45 @@
+/**
+ * A list of common keys for those who have them: a key of its own, and under it a tag of each. Whoever has a common key
+ * finds its tag; who lacks it learns nothing that it could not have guessed.
+ */
+import { randomBytes } from "../primitives/random.ts";
+import { TAG_BYTES } from "./commonTags.ts";
+import { encrypted, VALUE_BYTES } from "./keyedValues.ts";
+
+const KEY_BYTES = 32;
+
+/** @param names of the common keys, {@link VALUE_BYTES} each, in an order that tells nothing */
+export function commonList(names: Uint8Array): Uint8Array {
+	const key = randomBytes(KEY_BYTES);
+	const tags = tagsUnder(key, names);
+	const list = new Uint8Array(KEY_BYTES + tags.length);
+	list.set(key);
+	list.set(tags, KEY_BYTES);
+	return list;
+}
+
+/** Whether these bytes are such a list. */
+export function isCommonList({ length }: Uint8Array): boolean {
+	return length >= KEY_BYTES && (length - KEY_BYTES) % TAG_BYTES === 0;
+}
+
+/** Keys on a list. */
+export function countIn({ length }: Uint8Array): number {
+	return (length - KEY_BYTES) / TAG_BYTES;
+}
+
+/** Tags of own names beside those on the list: for `commonTags`. */
+export function tagsFor(
+	list: Uint8Array,
+	names: Uint8Array,
+): { readonly own: Uint8Array; readonly others: Uint8Array } {
+	return { own: tagsUnder(list.subarray(0, KEY_BYTES), names), others: list.slice(KEY_BYTES) };
+}
+
+function tagsUnder(key: Uint8Array, names: Uint8Array): Uint8Array {
+	const blocks = encrypted(key, names);
+	const tags = new Uint8Array((names.length / VALUE_BYTES) * TAG_BYTES);
+	for (let from = 0, to = 0; from < blocks.length; from += VALUE_BYTES, to += TAG_BYTES)
+		tags.set(blocks.subarray(from, from + TAG_BYTES), to);
+	return tags;
+}

@@ -1,0 +1,127 @@
+/**
+ * Threshold shares of zero. For each name, a holder's share is the value of a polynomial at the holder's place. The
+ * polynomial is zero at zero and otherwise random. So the shares of `fewest` holders are consistent, while fewer shares,
+ * or any that stand for a name that a holder lacks, are random bytes (Shamir 1979).
+ *
+ * Nobody deals the polynomial. It is derived from keys, one for each set of all holders but `fewest` - 2, which only the
+ * set's members know (Cramer, Damgard, Ishai 2005). Holders who all lack one key learn nothing about the others' shares.
+ */
+import { AlthingError } from "../error.ts";
+import { multiplyByPublic, weightsAtZero } from "../sharing/gf256.ts";
+import { encrypted, VALUE_BYTES, wordsOf } from "./keyedValues.ts";
+
+const VALUE_WORDS = VALUE_BYTES / 4;
+/** Most combinations of the fewest holders that are tried for every name. */
+const MOST_TRIED = 2000;
+/** Keys, all holders' together. */
+const MOST_SETS = 1000;
+
+export interface Threshold {
+	/** At places from 1. */
+	readonly holders: number;
+	/** Whose shares agree. */
+	readonly fewest: number;
+}
+
+/** Whether so many holders can be told apart in bearable time, with keys that fit in a message. */
+export function isBearable({ holders, fewest }: Threshold): boolean {
+	return (
+		fewest >= 1 &&
+		fewest <= holders &&
+		waysToTake(fewest, holders) <= MOST_TRIED &&
+		(fewest < 3 || waysToTake(fewest - 2, holders) <= MOST_SETS)
+	);
+}
+
+/** Sets of places that have a key together, each in ascending order; none where one holder is enough. */
+export function setsWithKeys({ holders, fewest }: Threshold): readonly (readonly number[])[] {
+	return fewest < 2 ? [] : placesTaken(holders - (fewest - 2), holders);
+}
+
+/**
+ * A holder's share for each name.
+ * @param keys of the sets that it is in, in the order of {@link setsWithKeys}; 32 bytes, of one session alone
+ * @param names `VALUE_BYTES` each
+ * @throws AlthingError `crypto.bad_value` for another number of keys
+ */
+export function thresholdShares(
+	place: number,
+	threshold: Threshold,
+	keys: readonly Uint8Array[],
+	names: Uint8Array,
+): Uint8Array {
+	const sets = setsWithKeys(threshold).filter((set) => set.includes(place));
+	if (sets.length !== keys.length)
+		throw new AlthingError(
+			"crypto.bad_value",
+			`${keys.length} keys are given for ${sets.length} sets of holders.`,
+		);
+	const shares = new Uint8Array(names.length);
+	const to = wordsOf(shares);
+	for (const [i, set] of sets.entries()) {
+		const value = valueAt(place, set, threshold.holders);
+		const random = wordsOf(encrypted(keys[i] as Uint8Array, names));
+		for (let word = 0; word < to.length; word++)
+			to[word] = (to[word] as number) ^ multiplyByPublic(random[word] as number, value);
+	}
+	return shares;
+}
+
+/** Of the polynomial that is zero at zero, and at every place outside of the set. */
+function valueAt(place: number, set: readonly number[], holders: number): number {
+	let value = place;
+	for (let other = 1; other <= holders; other++)
+		if (!set.includes(other)) value = multiplyByPublic(value, place ^ other);
+	return value;
+}
+
+/**
+ * Which names have the shares of enough holders. With random bytes in place of shares a name passes with a chance of 2^-128
+ * for each way to take the holders.
+ * @param values by holder, `VALUE_BYTES` for each name
+ * @returns places of names, ascending
+ */
+export function namesOfEnough(values: readonly Uint8Array[], fewest: number): readonly number[] {
+	const words = values.map(wordsOf);
+	const names = (words[0]?.length ?? 0) / VALUE_WORDS;
+	const isFound = new Uint8Array(names);
+	for (const places of placesTaken(fewest, values.length)) {
+		const weights = weightsAtZero(places);
+		const shares = places.map((place) => words[place - 1] as Int32Array);
+		for (let name = 0; name < names; name++)
+			if (isFound[name] === 0 && isZeroAtZero(shares, weights, name * VALUE_WORDS)) isFound[name] = 1;
+	}
+	return [...isFound.keys()].filter((name) => isFound[name] === 1);
+}
+
+/** The first word tells nearly always that it is not. */
+function isZeroAtZero(shares: readonly Int32Array[], weights: readonly number[], at: number): boolean {
+	for (let word = at; word < at + VALUE_WORDS; word++) {
+		let sum = 0;
+		for (let i = 0; i < weights.length; i++)
+			sum ^= multiplyByPublic((shares[i] as Int32Array)[word] as number, weights[i] as number);
+		if (sum !== 0) return false;
+	}
+	return true;
+}
+
+function waysToTake(taken: number, all: number): number {
+	let ways = 1;
+	for (let i = 0; i < taken; i++) ways = (ways * (all - i)) / (i + 1);
+	return Math.round(ways);
+}
+
+/** Every way to take so many places of 1 to `all`. */
+function placesTaken(taken: number, all: number): readonly (readonly number[])[] {
+	const ways: (readonly number[])[] = [];
+	const extend = (places: readonly number[], next: number): void => {
+		if (places.length === taken) {
+			ways.push(places);
+			return;
+		}
+		const last = all - (taken - places.length) + 1;
+		for (let place = next; place <= last; place++) extend([...places, place], place + 1);
+	};
+	extend([], 1);
+	return ways;
+}

@@ -1,0 +1,216 @@
+/**
+ * A pseudorandom function for each bin, which one side can compute of any key, and the other of the one key that it has
+ * there; the first does not learn which (Kolesnikov, Kumaresan, Rosulek and Trieu 2016, eprint 2016/799). It is the
+ * extension of oblivious transfer, with code words of keys in place of choices.
+ *
+ * {@link COLUMNS} pairs of keys give the receiver two rows t and u for each bin. It tells t ^ u ^ C(x), C(x) being the code
+ * word of its key. The sender knows one key of each pair, as the bits of its secret s say, and comes to q = t ^ (s & C(x)).
+ * So H(q ^ (s & C(y))) is H(t) for y = x. For any other y it is the hash of something that differs from t in at least 128
+ * bits of which only the sender knows whether they do.
+ *
+ * The function's value is that hash xor the start of the key's own hash. Otherwise a sender that chooses s = 0 would have
+ * H(t) of every bin, and its tags would match the receiver's keys without its knowing them.
+ *
+ * Hashes, tables and values may lie in shared memory, and chunks go to several threads at a time.
+ */
+import { createCipheriv, createSecretKey } from "node:crypto";
+import { rowsFromColumns } from "../../mpc/circuits/transfer/transposition.ts";
+import { binOf, CHOICES, HASH_WORDS } from "./bins.ts";
+import { BATCH_ROWS, batch, hashBatch, placeInBatch, ROW_WORDS, VALUE_WORDS } from "./rowHash.ts";
+
+/**
+ * Bits of a code word, and pairs of keys. Two random words differ in fewer than 128 bits with a chance of 2^-83 (binomial
+ * tail), and each of at most 20 million keys of the sender is held against the keys in three bins.
+ */
+export const COLUMNS = 32 * ROW_WORDS;
+export const KEY_BYTES = 32;
+/** Of the key for code words, which follows from the session. */
+export const CODE_KEY_BYTES = 16;
+/** Bins whose functions are made together: a message of 983,040 bytes. */
+export const CHUNK_BINS = 16_384;
+/** Of the receiver's message, for a bin. */
+export const BIN_BYTES = 4 * ROW_WORDS;
+
+/** What both sides know beside their own secrets. */
+interface Common {
+	readonly codeKey: Uint8Array;
+	/** Of own keys: see bins.ts. */
+	readonly hashes: Uint32Array;
+}
+
+/**
+ * @property zeros of each pair of keys the first one, {@link KEY_BYTES} each
+ * @property ones the second one
+ * @property table of own keys: see `placedKeys`
+ * @property fillerKey for code words of empty bins. They are the same each time a chunk is made: else the sender would see
+ *   which bins are empty.
+ */
+export interface ReceiverSide extends Common {
+	readonly zeros: Uint8Array;
+	readonly ones: Uint8Array;
+	readonly table: Int32Array;
+	readonly fillerKey: Uint8Array;
+}
+
+/**
+ * The receiver's message about a chunk of bins.
+ * @param values takes the function's value of each key there, {@link VALUE_WORDS} words at its place
+ */
+export function chooseInBins(
+	{ codeKey, hashes, zeros, ones, table, fillerKey }: ReceiverSide,
+	chunk: number,
+	values: Int32Array,
+): Uint8Array {
+	const first = chunk * CHUNK_BINS;
+	const bins = Math.min(CHUNK_BINS, table.length - first);
+	const words = Math.ceil(bins / 32);
+	const [own, both] = [columnsOf(zeros, chunk, words), columnsOf(ones, chunk, words)];
+	for (let i = 0; i < both.length; i++) (both[i] as number) ^= own[i] as number;
+	const rows = rowsFromColumns(own, words, COLUMNS);
+	const message = rowsFromColumns(both, words, COLUMNS);
+	const fillers = streamOf(fillerKey, chunk * HASH_WORDS * 32, bins * HASH_WORDS * 4);
+	const code = new CodeWords(codeKey);
+	for (let done = 0; done < bins; done += BATCH_ROWS) {
+		const some = Math.min(BATCH_ROWS, bins - done);
+		for (let i = 0; i < some; i++) {
+			const entry = table[first + done + i] as number;
+			if (entry < 0) code.put(i, fillers, done + i);
+			else code.put(i, hashes, Math.floor(entry / CHOICES));
+		}
+		const codeWords = code.words(some);
+		for (let i = 0; i < some; i++) {
+			const to = placeInBatch(i);
+			for (let word = 0, at = (done + i) * ROW_WORDS; word < ROW_WORDS; word++, at++) {
+				(message[at] as number) ^= codeWords[i * CODE_WORDS + word] as number;
+				batch[to + 4 * word] = rows[at] as number;
+			}
+			const bin = first + done + i;
+			batch[to + 4 * ROW_WORDS] = bin * CHOICES + Math.max(0, (table[bin] as number) % CHOICES);
+		}
+		hashBatch(some);
+		for (let i = 0; i < some; i++) {
+			const entry = table[first + done + i] as number;
+			const key = Math.floor(entry / CHOICES);
+			if (entry >= 0) takeValue(i, hashes, key, values, key);
+		}
+	}
+	batch.fill(0);
+	return new Uint8Array(message.buffer, 0, bins * BIN_BYTES);
+}
+
+/**
+ * @property keys one of each pair, {@link KEY_BYTES} each
+ * @property secret {@link COLUMNS} bits, which say of each whether it is the second one
+ * @property bins of the receiver's table
+ */
+export interface SenderSide extends Common {
+	readonly keys: Uint8Array;
+	readonly secret: Int32Array;
+	readonly bins: number;
+}
+
+/**
+ * The function's values of the sender's keys, in a chunk of bins.
+ * @param received the receiver's message about it
+ * @param entries of `entriesByChunk`: {@link CHOICES} times a key, and which of its choices is in the chunk
+ * @param values takes them, {@link VALUE_WORDS} words for each entry
+ */
+export function valuesInBins(
+	{ codeKey, hashes, keys, secret, bins }: SenderSide,
+	chunk: number,
+	received: Uint8Array,
+	entries: Uint32Array,
+	values: Int32Array,
+): void {
+	const first = chunk * CHUNK_BINS;
+	const words = Math.ceil(Math.min(CHUNK_BINS, bins - first) / 32);
+	const rows = rowsFromColumns(columnsOf(keys, chunk, words), words, COLUMNS);
+	const message = new Int32Array(received.slice().buffer);
+	for (let at = 0; at < message.length; at += ROW_WORDS)
+		for (let word = 0; word < ROW_WORDS; word++)
+			(rows[at + word] as number) ^= (message[at + word] as number) & (secret[word] as number);
+	const code = new CodeWords(codeKey);
+	for (let done = 0; done < entries.length; done += BATCH_ROWS) {
+		const some = Math.min(BATCH_ROWS, entries.length - done);
+		for (let i = 0; i < some; i++) code.put(i, hashes, Math.floor((entries[done + i] as number) / CHOICES));
+		const codeWords = code.words(some);
+		for (let i = 0; i < some; i++) {
+			const entry = entries[done + i] as number;
+			const choice = entry % CHOICES;
+			const bin = binOf(hashes, (entry - choice) / CHOICES, choice, bins);
+			const [to, from, codeAt] = [placeInBatch(i), (bin - first) * ROW_WORDS, i * CODE_WORDS];
+			for (let word = 0; word < ROW_WORDS; word++)
+				batch[to + 4 * word] =
+					(rows[from + word] as number) ^ ((codeWords[codeAt + word] as number) & (secret[word] as number));
+			batch[to + 4 * ROW_WORDS] = bin * CHOICES + choice;
+		}
+		hashBatch(some);
+		for (let i = 0; i < some; i++) {
+			const entry = entries[done + i] as number;
+			takeValue(i, hashes, Math.floor(entry / CHOICES), values, entry);
+		}
+	}
+	batch.fill(0);
+}
+
+/** Writes a key's value, from its hashed row in the batch, to place `at` of `values`. */
+function takeValue(row: number, hashes: Uint32Array, key: number, values: Int32Array, at: number): void {
+	const from = placeInBatch(row);
+	for (let word = 0; word < VALUE_WORDS; word++)
+		values[at * VALUE_WORDS + word] =
+			(batch[from + 4 * word] as number) ^ (hashes[key * HASH_WORDS + word] as number);
+}
+
+/** 32-bit words from one code word to the next: four blocks of AES, of which the last word is not used. */
+const CODE_WORDS = 16;
+
+/** Code words of a batch of keys: a pseudorandom function of the first 126 bits of their hashes. */
+class CodeWords {
+	readonly #cipher;
+	readonly #blocks = new Int32Array(BATCH_ROWS * CODE_WORDS);
+	readonly #bytes = new Uint8Array(this.#blocks.buffer);
+
+	constructor(key: Uint8Array) {
+		this.#cipher = createCipheriv("aes-128-ecb", createSecretKey(key), null).setAutoPadding(false);
+	}
+
+	put(row: number, hashes: Uint32Array, key: number): void {
+		const from = key * HASH_WORDS;
+		const [a = 0, b = 0, c = 0, d = 0] = [hashes[from], hashes[from + 1], hashes[from + 2], hashes[from + 3]];
+		for (let block = 0, to = row * CODE_WORDS; block < 4; block++, to += 4) {
+			this.#blocks[to] = (a & ~3) | block;
+			this.#blocks[to + 1] = b;
+			this.#blocks[to + 2] = c;
+			this.#blocks[to + 3] = d;
+		}
+	}
+
+	/** @returns {@link CODE_WORDS} for each of so many rows */
+	words(rows: number): Int32Array {
+		const code = this.#cipher.update(this.#bytes.subarray(0, rows * CODE_WORDS * 4));
+		return new Int32Array(code.buffer, code.byteOffset, rows * CODE_WORDS);
+	}
+}
+
+/** A chunk's part of the keys' streams, one after the other. */
+function columnsOf(keys: Uint8Array, chunk: number, words: number): Int32Array {
+	const columns = new Int32Array(COLUMNS * words);
+	for (let column = 0; column < COLUMNS; column++) {
+		const key = keys.subarray(column * KEY_BYTES, (column + 1) * KEY_BYTES);
+		const stream = streamOf(key, chunk, words * 4);
+		columns.set(new Int32Array(stream.buffer, stream.byteOffset, words), column * words);
+	}
+	return columns;
+}
+
+const ZEROS = new Uint8Array(CHUNK_BINS * HASH_WORDS * 4);
+
+/** AES-256-CTR. @param chunk of as many bits as it has bins: where the stream begins */
+function streamOf(key: Uint8Array, chunk: number, bytes: number): Uint32Array {
+	const counter = Buffer.alloc(16);
+	counter.writeUInt32BE((chunk * CHUNK_BINS) / 128, 12);
+	const stream = createCipheriv("aes-256-ctr", createSecretKey(key), counter).update(
+		ZEROS.subarray(0, bytes),
+	);
+	return new Uint32Array(stream.buffer, stream.byteOffset, bytes / 4);
+}

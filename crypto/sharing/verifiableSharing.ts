@@ -1,0 +1,414 @@
+/**
+ * Hash-verified Shamir sharing over GF(2^8) of two 32-byte secrets at once (the self
+ * seed and the mask-key secret of one aggregation session).
+ *
+ * | symbol | here |
+ * |-|-|
+ * | f_b, b = 1..64 | byte polynomials of degree < t, f_b(0) = byte b of the secret |
+ * | r_i, i = 1..16 | blinding polynomials of degree < t |
+ * | share_j | f_1(j) .. f_64(j), r_1(j) .. r_16(j): 80 bytes for holder x = j |
+ * | h_j | leaf hash of holder j |
+ * | `root` | Merkle root over h_1, sealed share 1, h_2, sealed share 2, ...: what holders are sent is bound, too |
+ * | E | 16 x 64 challenge bytes, AES-256-CTR under H(context, root, seedCommitment) |
+ * | z_i | r_i + sum_b E_ib f_b, published coefficient by coefficient: 16 t bytes |
+ *
+ * A holder checks h_j against the root and z_i(j) = r_i(j) + sum_b E_ib f_b(j) for all i.
+ * The challenge depends on every committed share, so shares of honest holders that do not
+ * lie on one polynomial of degree < t pass with probability 256^-16 = 2^-128 a try
+ * (batched low-degree test as in Ligero, CCS 2017; hash-based VSS: Atapoor, Baghery,
+ * Cozzo, Pedersen, PKC 2023). z reveals nothing, since r_i blinds it.
+ *
+ * h_j hashes the share in three separately salted parts, so that a holder can later open
+ * one part provably ({@link openPart}) while the others stay hidden. Whoever passes sealed
+ * shares on proves with one path that they are the dealer's and which h_j is theirs.
+ *
+ * Secret bytes never index memory nor steer a branch (see gf256.ts).
+ */
+import { createCipheriv } from "node:crypto";
+import { equalBytes, equalWords, toHex } from "../encoding/cbor.ts";
+import { type Column, column, columnOf, copyRows, partOfRows, rowOf } from "../encoding/columns.ts";
+import { AlthingError } from "../error.ts";
+import { AEAD_TAG_BYTES } from "../primitives/aead.ts";
+import { hashFields } from "../primitives/hash.ts";
+import {
+	leafHash,
+	type MerkleTree,
+	merkleTree,
+	verifyLeafHash,
+	verifyMerkleProof,
+} from "../primitives/merkle.ts";
+import { evaluate, linearCombination, multiplyByPublic, weightsAtZero } from "./gf256.ts";
+
+const SHARED_SECRET_BYTES = 64;
+export const SHARE_BYTES = 80;
+/** Of one of a share's three parts. */
+export const PART_SALT_BYTES = 16;
+export const SHARE_SALT_BYTES = 3 * PART_SALT_BYTES;
+const PLAIN_SHARE_BYTES = SHARE_BYTES + SHARE_SALT_BYTES;
+export const SEALED_SHARE_BYTES = PLAIN_SHARE_BYTES + AEAD_TAG_BYTES;
+/** A leaf's hash, which is all that is public of a share. */
+export const SHARE_LEAF_BYTES = 32;
+export const MAX_HOLDERS = 255;
+/** Of a path in the {@link sharingTree}. */
+export const MAX_PROOF_BYTES = 10 * 32;
+
+const HASH_BYTES = 32;
+const CHECKS = 16;
+const PART_BYTES = 32;
+const SHARE_WORDS = SHARE_BYTES / 4;
+const CHECK_WORDS = CHECKS / 4;
+
+/** Which secret: bytes 0-31 (self seed) or 32-63 (mask-key secret). */
+export type SharedPart = "seed" | "maskKey";
+
+export interface DealtShare {
+	/** The holder's x coordinate, 1 to holders. */
+	readonly index: number;
+	/** 80 secret bytes. */
+	readonly share: Uint8Array;
+	/** 48 secret bytes. */
+	readonly salt: Uint8Array;
+	/** Of h_j, which is leaf `2 index - 2` of the tree. */
+	readonly proof: Uint8Array;
+}
+
+export interface DealtSharing {
+	readonly root: Uint8Array;
+	/** z: 16 x threshold bytes, public. */
+	readonly response: Uint8Array;
+	/** h_j of all holders, 32 bytes each, public. */
+	readonly leaves: Uint8Array;
+	/** {@link SEALED_SHARE_BYTES} for each holder. */
+	readonly sealed: Uint8Array;
+	/** What the holder with this x coordinate was dealt, for answering its complaint. @throws RangeError */
+	readonly shareOf: (index: number) => DealtShare;
+}
+
+/**
+ * Shares a secret so that any `threshold` of `holders` reconstruct it and fewer learn nothing.
+ * @param secret 64 bytes: 32 self seed, 32 mask-key secret
+ * @param holders 1 to 255
+ * @param threshold 1 to holders
+ * @param context binds session and dealer
+ * @param seedCommitment the dealer's public commitment to its seed
+ * @throws AlthingError `sharing.bad_parameters`
+ */
+export function dealShares(request: {
+	readonly secret: Uint8Array;
+	readonly holders: number;
+	readonly threshold: number;
+	readonly context: Uint8Array;
+	readonly seedCommitment: Uint8Array;
+	readonly random: (length: number) => Uint8Array;
+	/** Encrypts each holder's share and salts, a row for each, to {@link SEALED_SHARE_BYTES}; zeros for one that gets none. */
+	readonly seal: (plain: Column) => Uint8Array;
+}): DealtSharing {
+	const { secret, holders, threshold, context, seedCommitment, random, seal } = request;
+	checkParameters(holders, threshold);
+	if (secret.length !== SHARED_SECRET_BYTES) {
+		throw badParameters(`the secret must have ${SHARED_SECRET_BYTES} bytes, not ${secret.length}`);
+	}
+	const coefficientBytes = new Uint8Array(random(threshold * SHARE_BYTES));
+	coefficientBytes.set(secret);
+	const coefficients = toWords(coefficientBytes);
+	const salts = column(random(holders * SHARE_SALT_BYTES), SHARE_SALT_BYTES);
+	const shares = column(toBytes(evaluate(coefficients, SHARE_WORDS, 1, holders)), SHARE_BYTES);
+	const saltedShareOf = (index: number) => ({
+		share: rowOf(shares, index - 1),
+		salt: rowOf(salts, index - 1),
+	});
+	const leaves = columnOf(
+		Array.from({ length: holders }, (_, row) =>
+			leafOf(context, row + 1, rowOf(shares, row), rowOf(salts, row)),
+		),
+		SHARE_LEAF_BYTES,
+	).bytes;
+	const plain = column(new Uint8Array(holders * PLAIN_SHARE_BYTES), PLAIN_SHARE_BYTES);
+	copyRows(holders, partOfRows(plain, 0, SHARE_BYTES), shares);
+	copyRows(holders, partOfRows(plain, SHARE_BYTES, SHARE_SALT_BYTES), salts);
+	const sealed = seal(plain);
+	plain.bytes.fill(0);
+	const tree = sharingTree(leaves, sealed);
+	const challenge = challengeOf(hashFields(CHALLENGE_DOMAIN, context, tree.root, seedCommitment));
+	const response = new Uint32Array(threshold * CHECK_WORDS);
+	for (let row = 0; row < threshold; row++) {
+		const ofDegree = coefficientBytes.subarray(row * SHARE_BYTES, (row + 1) * SHARE_BYTES);
+		response.set(combine(challenge, ofDegree), row * CHECK_WORDS);
+	}
+	coefficientBytes.fill(0);
+	coefficients.fill(0);
+	return {
+		root: tree.root,
+		response: toBytes(response),
+		leaves,
+		sealed,
+		shareOf: (index) => ({ index, ...saltedShareOf(index), proof: tree.proof(2 * index - 2) }),
+	};
+}
+
+/**
+ * The tree that a dealer commits to: leaf and sealed share of one holder after the other.
+ * @param leaves 32 bytes for each holder
+ * @param sealed {@link SEALED_SHARE_BYTES} for each
+ */
+export function sharingTree(leaves: Uint8Array, sealed: Uint8Array): MerkleTree {
+	const columns = [column(leaves, SHARE_LEAF_BYTES), column(sealed, SEALED_SHARE_BYTES)];
+	const rows = Array.from({ length: leaves.length / SHARE_LEAF_BYTES }, (_, row) => row);
+	return merkleTree(rows.flatMap((row) => columns.map((one) => rowOf(one, row))));
+}
+
+/** What the path of a sealed share proves of the share inside. */
+export interface CommittedShare {
+	/** Hash of its leaf. */
+	readonly leafHash: Uint8Array;
+	/** The leaf's own proof, for whom the share is shown to. */
+	readonly proof: Uint8Array;
+}
+
+/** A sealed share as it is passed on to holder `index`. */
+export interface SealedShare {
+	readonly root: Uint8Array;
+	readonly holders: number;
+	readonly index: number;
+	readonly sealed: Uint8Array;
+	/** Its proof in the {@link sharingTree}. */
+	readonly path: Uint8Array;
+}
+
+/** What each one's dealer committed to; undefined where the sealed share is not the one that it signed. Never throws. */
+export function committedShares(shares: readonly SealedShare[]): (CommittedShare | undefined)[] {
+	return shares.map(({ root, holders, index, sealed, path }) => {
+		if (!isHolder(index, holders) || sealed.length !== SEALED_SHARE_BYTES) return undefined;
+		const hashOfSealed = leafHash(sealed);
+		if (!verifyLeafHash(root, hashOfSealed, 2 * index - 1, 2 * holders, path)) return undefined;
+		// The two leaves are siblings, so their paths differ in the first hash only.
+		const proof = new Uint8Array(path);
+		proof.set(hashOfSealed);
+		return { leafHash: path.subarray(0, HASH_BYTES), proof };
+	});
+}
+
+interface SharingClaim {
+	readonly context: Uint8Array;
+	readonly root: Uint8Array;
+	readonly response: Uint8Array;
+	readonly seedCommitment: Uint8Array;
+	readonly threshold: number;
+	readonly holders: number;
+	readonly index: number;
+	readonly share: Uint8Array;
+	readonly salt: Uint8Array;
+}
+
+/**
+ * True when the share is the committed one of holder `index` and, but for a chance of
+ * 2^-128, lies on the same polynomials of degree < threshold as everybody else's.
+ * False for anything malformed; never throws.
+ */
+export function checkShare(claim: SharingClaim & { readonly proof: Uint8Array }): boolean {
+	if (!isWellFormed(claim)) return false;
+	const { context, root, holders, index, share, salt, proof } = claim;
+	const leaf = leafOf(context, index, share, salt);
+	return verifyMerkleProof(root, leaf, 2 * index - 2, 2 * holders, proof) && isOnPolynomials(claim);
+}
+
+/** A share that came sealed, with what {@link committedShares} said of it. Context and commitment have 32 bytes. */
+export interface UnsealedShare extends SharingClaim {
+	readonly committed: CommittedShare;
+}
+
+/** {@link checkShare} for each. */
+export function checkUnsealed(claims: readonly UnsealedShare[]): boolean[] {
+	return claims.map((claim) => {
+		const { context, seedCommitment, index, share, salt, committed } = claim;
+		if (!isWellFormed(claim) || context.length !== HASH_BYTES || seedCommitment.length !== HASH_BYTES)
+			return false;
+		return (
+			equalBytes(leafHash(leafOf(context, index, share, salt)), committed.leafHash) && isOnPolynomials(claim)
+		);
+	});
+}
+
+function isWellFormed({ threshold, holders, index, share, salt, root, response }: SharingClaim): boolean {
+	return (
+		soundParameters(holders, threshold) &&
+		isHolder(index, holders) &&
+		share.length === SHARE_BYTES &&
+		salt.length === SHARE_SALT_BYTES &&
+		root.length === 32 &&
+		// A longer response would be a polynomial of a higher degree: the very thing to refuse.
+		response.length === threshold * CHECKS
+	);
+}
+
+function isOnPolynomials({ context, root, seedCommitment, response, index, share }: SharingClaim): boolean {
+	const challenge = challengeOf(hashFields(CHALLENGE_DOMAIN, context, root, seedCommitment));
+	return equalWords(evaluate(response, CHECK_WORDS, index), combine(challenge, share));
+}
+
+/** One part of a share, opened so that others can check it against the dealer's root. */
+export interface OpenedPart {
+	readonly index: number;
+	/** 32 bytes. */
+	readonly value: Uint8Array;
+	/** 16 bytes that open the commitment of this part only. */
+	readonly partSalt: Uint8Array;
+	/** Commitments to the other two parts, in share order. */
+	readonly others: readonly [Uint8Array, Uint8Array];
+	readonly proof: Uint8Array;
+}
+
+/** What a holder publishes to open the seed or the mask-key part of a share, and nothing of the other. */
+export function openPart(context: Uint8Array, held: DealtShare, part: SharedPart): OpenedPart {
+	const commitments = PARTS.map((name) => partCommitment(context, held.index, name, held.share, held.salt));
+	const others = commitments.filter((_, position) => PARTS[position] !== part);
+	return {
+		index: held.index,
+		value: partOf(held.share, part),
+		partSalt: partSaltOf(held.salt, part),
+		others: [others[0] as Uint8Array, others[1] as Uint8Array],
+		proof: held.proof,
+	};
+}
+
+/** True when an opened part is the one committed under `root` for its holder. Never throws. */
+export function checkPart(claim: {
+	readonly context: Uint8Array;
+	readonly root: Uint8Array;
+	readonly holders: number;
+	readonly part: SharedPart;
+	readonly opened: OpenedPart;
+}): boolean {
+	const { context, root, holders, part, opened } = claim;
+	const { index, value, partSalt, others, proof } = opened;
+	if (!isHolder(index, holders) || value.length !== PART_BYTES || partSalt.length !== PART_SALT_BYTES)
+		return false;
+	if (root.length !== 32 || others.some((other) => other.length !== 32)) return false;
+	const own = commitPart(context, index, part, value, partSalt);
+	const commitments = part === "seed" ? [own, ...others] : [others[0], own, others[1]];
+	const leaf = hashFields(LEAF_DOMAIN, ...commitments);
+	return verifyMerkleProof(root, leaf, 2 * index - 2, 2 * holders, proof);
+}
+
+/**
+ * The secret part from the shares of at least `threshold` distinct holders. Shares are
+ * taken whole (80 bytes) or as opened parts (32 bytes) and must have been checked before.
+ * @throws AlthingError `sharing.too_few_shares` | `sharing.bad_parameters`
+ */
+export function reconstruct(
+	shares: readonly { readonly index: number; readonly share: Uint8Array }[],
+	threshold: number,
+	part: SharedPart,
+): Uint8Array {
+	checkParameters(MAX_HOLDERS, threshold);
+	const distinct = new Map<number, Uint8Array>();
+	for (const { index, share } of shares) {
+		if (!isHolder(index, MAX_HOLDERS)) throw badParameters(`share index ${index} is outside 1 to 255`);
+		if (share.length === PART_BYTES) distinct.set(index, share);
+		else if (share.length === SHARE_BYTES) distinct.set(index, partOf(share, part));
+		else throw badParameters(`the share of holder ${index} has ${share.length} bytes`);
+	}
+	if (distinct.size < threshold) {
+		throw new AlthingError(
+			"sharing.too_few_shares",
+			`${threshold} shares of different holders are needed to reconstruct, ${distinct.size} are here.`,
+			{ threshold, available: distinct.size },
+		);
+	}
+	const used = [...distinct].slice(0, threshold);
+	const weights = weightsAtZero(used.map(([index]) => index));
+	const secret = new Uint32Array(PART_BYTES / 4);
+	used.forEach(([, share], position) => {
+		const words = toWords(share);
+		for (let w = 0; w < secret.length; w++) {
+			secret[w] = (secret[w] as number) ^ multiplyByPublic(words[w] as number, weights[position] as number);
+		}
+	});
+	return toBytes(secret);
+}
+
+const PARTS = ["seed", "maskKey", "blinding"] as const;
+const LEAF_DOMAIN = "althing/sharing/leaf/v2";
+const PART_DOMAIN = "althing/sharing/part/v2";
+const CHALLENGE_DOMAIN = "althing/sharing/challenge/v2";
+
+function partOf(share: Uint8Array, part: (typeof PARTS)[number]): Uint8Array {
+	const start = PARTS.indexOf(part) * PART_BYTES;
+	return share.slice(start, start + PART_BYTES);
+}
+
+/** h_j, the leaf of holder `index`. */
+function leafOf(context: Uint8Array, index: number, share: Uint8Array, salt: Uint8Array): Uint8Array {
+	return hashFields(LEAF_DOMAIN, ...PARTS.map((part) => partCommitment(context, index, part, share, salt)));
+}
+
+function partCommitment(
+	context: Uint8Array,
+	index: number,
+	part: (typeof PARTS)[number],
+	share: Uint8Array,
+	salt: Uint8Array,
+): Uint8Array {
+	return commitPart(context, index, part, partOf(share, part), partSaltOf(salt, part));
+}
+
+function commitPart(
+	context: Uint8Array,
+	index: number,
+	part: (typeof PARTS)[number],
+	value: Uint8Array,
+	partSalt: Uint8Array,
+): Uint8Array {
+	return hashFields(PART_DOMAIN, context, index, part, value, partSalt);
+}
+
+function partSaltOf(salt: Uint8Array, part: (typeof PARTS)[number]): Uint8Array {
+	const start = PARTS.indexOf(part) * PART_SALT_BYTES;
+	return salt.slice(start, start + PART_SALT_BYTES);
+}
+
+const FIRST_COUNTER = new Uint8Array(16);
+const NO_CHALLENGE = new Uint8Array(SHARED_SECRET_BYTES * CHECKS);
+
+/** E as 64 columns of 16 bytes: column b multiplies secret byte b in all 16 checks. */
+function challengeOf(key: Uint8Array): Uint8Array {
+	// The key is public. As text it is taken without a KeyObject, which costs as much as the cipher.
+	const cipher = createCipheriv("aes-256-ctr", toHex(key), FIRST_COUNTER, { encoding: "hex" });
+	return cipher.update(NO_CHALLENGE);
+}
+
+/** `blinding + E * secret` */
+function combine(challenge: Uint8Array, values: Uint8Array): Uint32Array {
+	const result = linearCombination(challenge, values.subarray(0, SHARED_SECRET_BYTES));
+	const blinding = toWords(values.subarray(SHARED_SECRET_BYTES));
+	for (let w = 0; w < CHECK_WORDS; w++) result[w] = (result[w] as number) ^ (blinding[w] as number);
+	return result;
+}
+
+/** The same memory where it is aligned, else a copy: not to be written to. */
+function toWords(bytes: Uint8Array): Uint32Array {
+	const aligned = bytes.byteOffset % 4 === 0 ? bytes : new Uint8Array(bytes);
+	return new Uint32Array(aligned.buffer, aligned.byteOffset, aligned.length / 4);
+}
+
+function toBytes(words: Uint32Array): Uint8Array {
+	return new Uint8Array(words.buffer, words.byteOffset, words.byteLength);
+}
+
+function isHolder(index: number, holders: number): boolean {
+	return Number.isInteger(index) && index >= 1 && index <= holders && holders <= MAX_HOLDERS;
+}
+
+function soundParameters(holders: number, threshold: number): boolean {
+	return isHolder(threshold, holders) && Number.isInteger(holders);
+}
+
+function checkParameters(holders: number, threshold: number): void {
+	if (!soundParameters(holders, threshold)) {
+		throw badParameters(`threshold ${threshold} of ${holders} holders; 1 <= threshold <= holders <= 255`);
+	}
+}
+
+function badParameters(why: string): AlthingError {
+	return new AlthingError("sharing.bad_parameters", `Secret sharing is not possible: ${why}.`);
+}
