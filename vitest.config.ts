@@ -23,7 +23,7 @@ const filesMatching = (pattern: RegExp, files: string[], exclude: string[] = [])
 const ALONE_TESTS = [
 	...filesMatching(/\bvi\.(mock|doMock)\(/, ["test/**/*.test.ts"], PROCESS_TESTS),
 	"test/crypto/homomorphic/memory.test.ts",
-	"test/src/psi/lists.test.ts",
+	"test/src/techniques/psi/lists.test.ts",
 ];
 /** Also those with fake timers, which would catch what the stopped nodes of earlier files still schedule. */
 const ALONE_PROCESS_TESTS = filesMatching(/\bvi\.(mock|doMock|useFakeTimers)\(/, PROCESS_TESTS);

@@ -1,10 +1,10 @@
 /** The rows of the generated tables in docs/disclosure.md: the disclosure statements of the shipped jobs. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import type { StatedItem } from "../src/audit/statedDisclosure.ts";
+import { stateDisclosure } from "../src/catalog/disclosureText.ts";
+import { checkAnyJob, parseAnyJob, resolveSpecification } from "../src/catalog/specification.ts";
 import { catalog } from "../src/data/catalog.ts";
-import { stateDisclosure } from "../src/jobs/disclosureText.ts";
-import { checkAnyJob, parseAnyJob, resolveSpecification } from "../src/jobs/specification.ts";
-import type { StatedItem } from "../src/jobs/statedDisclosure.ts";
 import type { Specification } from "../src/jobs/technique.ts";
 
 const JOBS = join(import.meta.dirname, "../configs/jobs");

@@ -20,16 +20,16 @@ import * as eventTypes from "../node/rpc/eventTypes.ts";
 import { methods } from "../node/rpc/methods/index.ts";
 import { nodeEvent, problemDocument } from "../node/rpc/schemas.ts";
 import { rulesSchema } from "../protocols/federation/charter/rules.ts";
-import { evaluationJobSchema } from "../src/analysis/evaluation/technique.ts";
-import { dataDescriptionSchema } from "../src/data/description.ts";
-import { parseAnyJob, resolveSpecification, specificationHash } from "../src/jobs/specification.ts";
-import { queryReleaseSchema } from "../src/queries/release.ts";
-import { queryJobSchema } from "../src/queries/technique.ts";
-import { jobSpecSchema } from "../src/training/job/jobSpec.ts";
-import { tuningSchema } from "../src/training/tuning.ts";
-import { treeJobSchema } from "../src/trees/job/treeJob.ts";
-import { verticalTreesSchema } from "../src/vertical/trees/specification.ts";
-import { verticalJobSchema } from "../src/vertical/verticalSpec.ts";
+import { parseAnyJob, resolveSpecification, specificationHash } from "../src/catalog/specification.ts";
+import { dataDescriptionSchema } from "../src/data/schema.ts";
+import { evaluationJobSchema } from "../src/techniques/evaluation/technique.ts";
+import { queryReleaseSchema } from "../src/techniques/queries/release.ts";
+import { queryJobSchema } from "../src/techniques/queries/technique.ts";
+import { jobSpecSchema } from "../src/techniques/training/job/jobSpec.ts";
+import { tuningSchema } from "../src/techniques/training/tuning.ts";
+import { treeJobSchema } from "../src/techniques/trees/job/treeJob.ts";
+import { verticalTreesSchema } from "../src/techniques/vertical/trees/specification.ts";
+import { verticalJobSchema } from "../src/techniques/vertical/verticalSpec.ts";
 
 const ROOT = join(import.meta.dirname, "..");
 

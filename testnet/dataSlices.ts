@@ -8,8 +8,8 @@ import { loadCatalogDataset } from "../node/data/catalogRecords.ts";
 import { cellOf } from "../node/models/rows.ts";
 import { catalog } from "../src/data/catalog.ts";
 import { type Dataset, gather } from "../src/data/dataset.ts";
-import { type DataDescription, prepare } from "../src/data/description.ts";
 import { columnsOf } from "../src/data/features/featureColumns.ts";
+import { type DataDescription, prepare } from "../src/data/schema.ts";
 import { dirichletPartitionForTestnets, seededRandomForTests } from "../src/data/testnetPartition.ts";
 
 export const DATA_FOLDER = fileURLToPath(new URL("../data", import.meta.url));

@@ -1,12 +1,12 @@
 /** The job that the testnet runs: a file of configs/jobs, with the command line's changes. */
 import { readFile } from "node:fs/promises";
 import { AlthingError } from "../crypto/error.ts";
+import { checkAnyJob, parseAnyJob, resolveSpecification } from "../src/catalog/specification.ts";
+import { techniqueOf, traitsOf } from "../src/catalog/techniques.ts";
 import { catalog } from "../src/data/catalog.ts";
-import { checkAnyJob, parseAnyJob, resolveSpecification } from "../src/jobs/specification.ts";
 import type { JobTraits, Specification } from "../src/jobs/technique.ts";
-import { techniqueOf, traitsOf } from "../src/jobs/techniques.ts";
-import type { JobSpec } from "../src/training/job/jobSpec.ts";
-import { isTreeJob, type TreeJob } from "../src/trees/job/treeJob.ts";
+import type { JobSpec } from "../src/techniques/training/job/jobSpec.ts";
+import { isTreeJob, type TreeJob } from "../src/techniques/trees/job/treeJob.ts";
 import type { TestnetOptions } from "./options.ts";
 import { PATIENTS } from "./patients.ts";
 import { requireSize } from "./sizing.ts";

@@ -5,7 +5,7 @@ import { dirname, join } from "node:path";
 import { stringify } from "yaml";
 import { AlthingError } from "../crypto/error.ts";
 import { initialize } from "../node/cli/initialize.ts";
-import { techniqueNames } from "../src/jobs/techniques.ts";
+import { techniqueNames } from "../src/catalog/techniques.ts";
 import type { RecordFile } from "./dataSlices.ts";
 import type { TestnetJob } from "./job.ts";
 import { organizationName } from "./names.ts";

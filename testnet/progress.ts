@@ -2,7 +2,7 @@
 
 import { bytesText, printable } from "../node/cli/text.ts";
 import type { NodeEvent } from "../node/rpc/services.ts";
-import { accuracyText, lossText } from "../src/training/evaluation/metricText.ts";
+import { accuracyText, lossText } from "../src/techniques/training/evaluation/metricText.ts";
 import type { Daemon } from "./daemon.ts";
 import type { RoundReport } from "./eventFeed.ts";
 import type { Reporter } from "./reporter.ts";

@@ -3,18 +3,18 @@ import { AlthingError } from "../crypto/error.ts";
 import { requireCharter } from "../node/jobs/acceptance.ts";
 import { cohortTreeOf } from "../node/jobs/cohortTree.ts";
 import { participationOf } from "../node/jobs/selection.ts";
+import { cohortShapes } from "../protocols/aggregation/hierarchy/index.ts";
 import { smallestRoster } from "../protocols/aggregation/index.ts";
-import { LEAST_SELECTION_HOLDERS } from "../protocols/aggregation/screening/outcome.ts";
+import { LEAST_SELECTION_HOLDERS } from "../protocols/aggregation/inputValidation/outcome.ts";
 import { quorum } from "../protocols/decision/index.ts";
 import { rulesSchema } from "../protocols/federation/charter/rules.ts";
 import { type Charter, corruptionOf } from "../protocols/federation/index.ts";
-import { cohortShapes } from "../protocols/hierarchy/index.ts";
-import { planJob } from "../src/jobs/jobPlan.ts";
-import type { ResolvedSpecification } from "../src/jobs/specification.ts";
+import type { ResolvedSpecification } from "../src/catalog/specification.ts";
+import { traitsOf } from "../src/catalog/techniques.ts";
 import type { JobTraits } from "../src/jobs/technique.ts";
-import { traitsOf } from "../src/jobs/techniques.ts";
-import type { RobustnessChoice } from "../src/robustness/robustnessChoice.ts";
-import { selectionLeavesOut } from "../src/robustness/spectralSelection.ts";
+import type { RobustnessChoice } from "../src/techniques/training/robustness/robustnessChoice.ts";
+import { selectionLeavesOut } from "../src/techniques/training/robustness/spectralSelection.ts";
+import { planJob } from "../test/src/catalog/jobPlan.ts";
 import { LEAST_NODES, MOST_NODES } from "./options.ts";
 
 /** What the charter has to allow. */

@@ -1,10 +1,14 @@
 /** How the testnet went: what every node ended with, what it cost, and whether everything held. */
 
 import { bytesText } from "../node/cli/text.ts";
-import { EXACT_TEXT } from "../src/jobs/statedDisclosure.ts";
+import { EXACT_TEXT } from "../src/audit/statedDisclosure.ts";
 import { importSafetensors } from "../src/learning/formats/safetensors.ts";
-import { accuracyText, informative, type ShownMetrics } from "../src/training/evaluation/metricText.ts";
-import type { TreeJob } from "../src/trees/job/treeJob.ts";
+import {
+	accuracyText,
+	informative,
+	type ShownMetrics,
+} from "../src/techniques/training/evaluation/metricText.ts";
+import type { TreeJob } from "../src/techniques/trees/job/treeJob.ts";
 import type { Daemon } from "./daemon.ts";
 import type { DataSlices } from "./dataSlices.ts";
 import { until } from "./deadline.ts";

@@ -4,8 +4,8 @@
  */
 import { parentPort, workerData } from "node:worker_threads";
 import { verification } from "../../crypto/primitives/identity.ts";
+import type { OwnSum } from "../../protocols/aggregation/hierarchy/index.ts";
 import type { PeerId } from "../../protocols/contract.ts";
-import type { OwnSum } from "../../protocols/hierarchy/index.ts";
 import { HierarchyNetwork, type MemberOnNetwork } from "./hierarchyNetwork.ts";
 import { type CohortReport, cohortSumOf, type HierarchySetting, speakerOf } from "./hierarchySetting.ts";
 import { SharedComputations } from "./secaggComputations.ts";

@@ -5,6 +5,7 @@
  */
 import { hash } from "node:crypto";
 import { verification } from "../../crypto/primitives/identity.ts";
+import type { RootSum } from "../../protocols/aggregation/hierarchy/index.ts";
 import {
 	type AggregationTask,
 	type AggregationTaskResult,
@@ -15,7 +16,6 @@ import {
 	type SumOutput,
 } from "../../protocols/aggregation/index.ts";
 import type { PeerId } from "../../protocols/contract.ts";
-import type { RootSum } from "../../protocols/hierarchy/index.ts";
 import { EventQueue } from "../../testnet/simulate/eventQueue.ts";
 import { seededRandomForTests } from "../../testnet/simulate/seededRandom.ts";
 import { decodeSumMessage, encodeSumMessage } from "./secaggSetting.ts";

@@ -1,10 +1,10 @@
 /** One measured hierarchy: what every thread of it agrees on. */
 import { type SigningKey, signingKeyFromSeed } from "../../crypto/primitives/identity.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
+import { type DealtCohort, type OwnSum, RootSum } from "../../protocols/aggregation/hierarchy/index.ts";
 import { type PublicComputations, SecureSum } from "../../protocols/aggregation/index.ts";
 import type { PeerId } from "../../protocols/contract.ts";
 import type { Electorate } from "../../protocols/decision/index.ts";
-import { type DealtCohort, type OwnSum, RootSum } from "../../protocols/hierarchy/index.ts";
 import type { LinkSpeed } from "./hierarchyNetwork.ts";
 
 const PHASE_TIMEOUT_MS = 60_000;

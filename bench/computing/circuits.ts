@@ -9,7 +9,11 @@ import { differenceFrom, Evaluation, Garbling } from "../../crypto/mpc/circuits/
 import { isLess } from "../../crypto/mpc/circuits/integers.ts";
 import { LABEL_BYTES } from "../../crypto/mpc/circuits/labelHash.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
-import { type PartyCount, ProgramCircuit, type WrittenCircuit } from "../../src/garbled/programCircuit.ts";
+import {
+	type PartyCount,
+	ProgramCircuit,
+	type WrittenCircuit,
+} from "../../src/techniques/mpc/garbled/programCircuit.ts";
 import { type Bench, type Cell, cpuSeconds, median } from "../bench.ts";
 import { type GarbledCost, garbleInOneProcess } from "./garbledInOneProcess.ts";
 

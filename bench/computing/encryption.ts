@@ -7,18 +7,18 @@ import { randomBytes } from "../../crypto/primitives/random.ts";
 import { loadCatalogDataset } from "../../node/data/catalogRecords.ts";
 import { catalog } from "../../src/data/catalog.ts";
 import type { Dataset } from "../../src/data/dataset.ts";
-import { type DataDescription, prepare } from "../../src/data/description.ts";
-import type { Part } from "../../src/homomorphic/regression/messages.ts";
-import { planEncrypted, recordsOf } from "../../src/homomorphic/regression/plan.ts";
-import type { StageRecords } from "../../src/homomorphic/regression/siteTasks.ts";
+import { type DataDescription, prepare } from "../../src/data/schema.ts";
+import type { Part } from "../../src/techniques/homomorphic/regression/messages.ts";
+import { planEncrypted, recordsOf } from "../../src/techniques/homomorphic/regression/plan.ts";
+import type { StageRecords } from "../../src/techniques/homomorphic/regression/siteTasks.ts";
 import {
 	decayOf,
 	type EncryptedJob,
 	encryptedJobSchema,
 	learningRateOf,
 	trainedRecords,
-} from "../../src/homomorphic/regression/specification.ts";
-import { trainStage } from "../../src/homomorphic/regression/training.ts";
+} from "../../src/techniques/homomorphic/regression/specification.ts";
+import { trainStage } from "../../src/techniques/homomorphic/regression/training.ts";
 import { type Bench, type Cell, cpuSeconds, median } from "../bench.ts";
 
 interface Options {

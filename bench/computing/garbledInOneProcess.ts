@@ -1,8 +1,8 @@
 /** Parties that compute a garbled circuit with each other in one process, turn by turn, each counted for itself. */
 import { setTimeout as wait } from "node:timers/promises";
 import { randomBytes } from "../../crypto/primitives/random.ts";
-import { GarbledHost } from "../../src/garbled/execution/host.ts";
-import type { WrittenCircuit } from "../../src/garbled/programCircuit.ts";
+import { GarbledHost } from "../../src/techniques/mpc/garbled/execution/host.ts";
+import type { WrittenCircuit } from "../../src/techniques/mpc/garbled/programCircuit.ts";
 import { cpuSeconds } from "../bench.ts";
 
 export interface GarbledCost {

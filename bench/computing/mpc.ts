@@ -7,8 +7,8 @@ import { PseudorandomSharing } from "../../crypto/mpc/fields/pseudorandomSharing
 import { agreeOnKeys, contributionTo } from "../../crypto/mpc/fields/setKeys.ts";
 import { openersOf } from "../../crypto/mpc/fields/zeroSummands.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
-import { CircuitBuilder } from "../../src/mpc/circuitBuilder.ts";
-import { openedFrom } from "../../src/mpc/execution/openings.ts";
+import { CircuitBuilder } from "../../src/techniques/mpc/circuitBuilder.ts";
+import { openedFrom } from "../../src/techniques/mpc/execution/openings.ts";
 import { type Bench, type Cell, cpuMsOf, median } from "../bench.ts";
 import { trainRegression } from "./mpcRegression.ts";
 import { computeInOneProcess } from "./partiesInOneProcess.ts";

@@ -1,7 +1,7 @@
 /** A logistic regression on shares, with the parties as far apart as on different continents. */
-import type { DataDescription } from "../../src/data/description.ts";
-import { logisticRegression } from "../../src/mpc/programs/logisticRegression.ts";
-import { StageCircuit } from "../../src/mpc/stageCircuit.ts";
+import type { DataDescription } from "../../src/data/schema.ts";
+import { logisticRegression } from "../../src/techniques/mpc/programs/training/logisticRegression.ts";
+import { StageCircuit } from "../../src/techniques/mpc/stageCircuit.ts";
 import type { Cell } from "../bench.ts";
 import { computeInOneProcess } from "./partiesInOneProcess.ts";
 

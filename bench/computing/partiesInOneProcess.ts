@@ -2,9 +2,14 @@
 import { setTimeout as wait } from "node:timers/promises";
 import { thresholdAmong } from "../../crypto/mpc/fields/setKeys.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
-import type { Circuit } from "../../src/mpc/circuit.ts";
-import type { Exchange } from "../../src/mpc/execution/openings.ts";
-import { type Computed, Party, ringFor, type SharedVector } from "../../src/mpc/execution/party.ts";
+import type { Circuit } from "../../src/techniques/mpc/circuit.ts";
+import type { Exchange } from "../../src/techniques/mpc/execution/openings.ts";
+import {
+	type Computed,
+	Party,
+	ringFor,
+	type SharedVector,
+} from "../../src/techniques/mpc/execution/party.ts";
 
 export interface Cost {
 	/** Of all parties together, what starting the process took aside. */

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { stringify } from "yaml";
 import { AlthingError } from "../../crypto/error.ts";
-import { checkJobSpec, type JobSpec } from "../../src/training/job/jobSpec.ts";
+import { checkJobSpec, type JobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import type { Daemon } from "../../testnet/daemon.ts";
 import { until } from "../../testnet/deadline.ts";
 import { EventFeed } from "../../testnet/eventFeed.ts";

@@ -4,14 +4,14 @@
  */
 import { openLocation, type StreamedLocation } from "../../node/data/sources/location.ts";
 import { surveySet } from "../../node/data/streaming/surveySet.ts";
-import type { DataDescription } from "../../src/data/description.ts";
-import { ShuffleWindow } from "../../src/data/shuffleWindow.ts";
-import { passOver, type StepSampling } from "../../src/data/streamedPass.ts";
+import { ShuffleWindow } from "../../src/data/batches/shuffleWindow.ts";
+import { passOver, type StepSampling } from "../../src/data/batches/streamedPass.ts";
+import type { DataDescription } from "../../src/data/schema.ts";
 import { trainOverEpochs } from "../../src/learning/localTraining.ts";
 import { initialParameters, softmaxRegression } from "../../src/learning/model.ts";
 import { createTrainer } from "../../src/learning/trainer.ts";
 import { RandomWords } from "../../src/privacy/samplers/randomWords.ts";
-import { HELD_OUT_FRACTION } from "../../src/training/site/siteData.ts";
+import { HELD_OUT_FRACTION } from "../../src/techniques/training/site/siteData.ts";
 
 const SAMPLE_MS = 250;
 

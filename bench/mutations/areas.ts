@@ -32,30 +32,33 @@ export const AREAS: Readonly<Record<string, Area>> = {
 	thresholds: {
 		files: {
 			"protocols/decision/electorate.ts": ALL,
-			"src/mpc/committee.ts": /corruption/,
+			"src/techniques/mpc/committee.ts": /corruption/,
 			"src/privacy/noiseShares.ts": /Survivors|LEAST/,
-			"src/robustness/breakdown.ts": ALL,
-			"src/selection/cohort.ts": ALL,
+			"src/techniques/training/robustness/breakdown.ts": ALL,
+			"src/techniques/training/selection/cohort.ts": ALL,
 		},
 		edgeTests: ["test/limits/thresholds.test.ts"],
-		otherTests: ["test/src/selection/cohort.test.ts", "test/protocols/decision/rules.test.ts"],
+		otherTests: [
+			"test/src/techniques/training/selection/cohort.test.ts",
+			"test/protocols/decision/rules.test.ts",
+		],
 	},
 	bounds: {
 		files: {
 			"node/data/publicSize.ts": /<=/,
 			"protocols/wire.ts": ALL,
-			"src/homomorphic/sums/plan.ts": /participants [<>]/,
-			"src/mpc/technique.ts": /^rows/,
-			"src/psi/alignment.ts": ALL,
-			"src/psi/technique.ts": /most|maximum/,
-			"src/queries/release.ts": /65_535|MOST_ANSWERS/,
-			"src/queries/spec.ts": /LARGEST/,
-			"src/training/job/privacyChoice.ts": /ADAPTIVE|bands/,
-			"src/training/release/reputationUpdate.ts": /participants/,
-			"src/training/release/robustUpdate.ts": /participants|attackers|selected/,
+			"src/techniques/homomorphic/sums/plan.ts": /participants [<>]/,
+			"src/techniques/mpc/technique.ts": /^rows/,
+			"src/techniques/psi/alignment.ts": ALL,
+			"src/techniques/psi/technique.ts": /most|maximum/,
+			"src/techniques/queries/release.ts": /65_535|MOST_ANSWERS/,
+			"src/techniques/queries/spec.ts": /LARGEST/,
+			"src/techniques/training/job/privacyChoice.ts": /ADAPTIVE|bands/,
+			"src/techniques/training/release/reputationUpdate.ts": /participants/,
+			"src/techniques/training/release/robustUpdate.ts": /participants|attackers|selected/,
 		},
 		edgeTests: ["test/limits/bounds.test.ts"],
-		otherTests: ["test/src/jobs/specification.test.ts"],
+		otherTests: ["test/src/catalog/specification.test.ts"],
 	},
 	"minimum-records": {
 		files: Object.fromEntries(
@@ -65,6 +68,9 @@ export const AREAS: Readonly<Record<string, Area>> = {
 			]),
 		),
 		edgeTests: ["test/limits/minimumRecords.test.ts"],
-		otherTests: ["test/src/mpc/programs/groups.test.ts", "test/src/mpc/programs/correlation.test.ts"],
+		otherTests: [
+			"test/src/techniques/mpc/programs/groups.test.ts",
+			"test/src/techniques/mpc/programs/regression/correlation.test.ts",
+		],
 	},
 };

@@ -1,9 +1,13 @@
 /** Audits of privacy by experiment: correct and deliberately broken training through the real path. */
-import { gradientCanaries, mislabelledCanaries } from "../../src/auditing/canaries.ts";
-import { auditTraining, claimOf, type TrainingRun } from "../../src/auditing/trainingAudit.ts";
+import { gradientCanaries, mislabelledCanaries } from "../../src/analysis/privacyAudit/canaries.ts";
+import { auditTraining, claimOf, type TrainingRun } from "../../src/analysis/privacyAudit/trainingAudit.ts";
 import { createTrainer } from "../../src/learning/trainer.ts";
-import { checkJobSpec, type ResolvedJobSpec, resolveJobSpec } from "../../src/training/job/jobSpec.ts";
-import { planTraining, type TrainingPlan } from "../../src/training/plan/plan.ts";
+import {
+	checkJobSpec,
+	type ResolvedJobSpec,
+	resolveJobSpec,
+} from "../../src/techniques/training/job/jobSpec.ts";
+import { planTraining, type TrainingPlan } from "../../src/techniques/training/plan/plan.ts";
 import type { Bench, Table } from "../bench.ts";
 import { dealToSites } from "../training/sitesInOneProcess.ts";
 

@@ -13,8 +13,8 @@ import {
 import { releasedResult, type SizedJob } from "../../src/analysis/forecast/releasedResult.ts";
 import { mostTrainingRecords, shuffledRows } from "../../src/analysis/simulation/dealing.ts";
 import { simulatedJob } from "../../src/analysis/simulation/simulatedJob.ts";
+import { parseAnyJob, resolveSpecification } from "../../src/catalog/specification.ts";
 import { gather } from "../../src/data/dataset.ts";
-import { parseAnyJob, resolveSpecification } from "../../src/jobs/specification.ts";
 import { type Bench, median } from "../bench.ts";
 
 type Options = {

@@ -1,5 +1,5 @@
 /** What the robustness experiments must show, and what must fail in them. */
-import { CLEAR_RULES } from "../../src/robustness/robustnessChoice.ts";
+import { CLEAR_RULES } from "../../src/techniques/training/robustness/robustnessChoice.ts";
 import type { AttackName } from "../../testnet/attacks/vectorAttacks.ts";
 import type { DefenceName } from "./defences.ts";
 import type { Task } from "./task.ts";

@@ -6,12 +6,15 @@ import {
 	excludedByReputation,
 	nextReputations,
 	nextStandings,
-} from "../../src/robustness/directionReputation.ts";
-import { gramMatrix } from "../../src/robustness/gram.ts";
-import { type RuleChoice, robustAggregate } from "../../src/robustness/robustAggregate.ts";
-import { nextNormBound } from "../../src/robustness/runningBound.ts";
-import { selectBySpectrum } from "../../src/robustness/spectralSelection.ts";
-import { mean, medianOf, norm, type Vectors } from "../../src/robustness/vectors.ts";
+} from "../../src/techniques/training/robustness/directionReputation.ts";
+import { gramMatrix } from "../../src/techniques/training/robustness/gram.ts";
+import {
+	type RuleChoice,
+	robustAggregate,
+} from "../../src/techniques/training/robustness/robustAggregate.ts";
+import { nextNormBound } from "../../src/techniques/training/robustness/runningBound.ts";
+import { selectBySpectrum } from "../../src/techniques/training/robustness/spectralSelection.ts";
+import { mean, medianOf, norm, type Vectors } from "../../src/techniques/training/robustness/vectors.ts";
 
 interface Combined {
 	readonly aggregate: Float64Array;

@@ -3,8 +3,8 @@
  * round, held against the same rule in the clear.
  */
 import { parameterCount } from "../../src/learning/model.ts";
-import { nextNormBound } from "../../src/robustness/runningBound.ts";
-import { medianOf, norm, type Vectors } from "../../src/robustness/vectors.ts";
+import { nextNormBound } from "../../src/techniques/training/robustness/runningBound.ts";
+import { medianOf, norm, type Vectors } from "../../src/techniques/training/robustness/vectors.ts";
 import type { AttackName } from "../../testnet/attacks/vectorAttacks.ts";
 import type { Table } from "../bench.ts";
 import type { Defence } from "./defences.ts";

@@ -4,9 +4,9 @@ import { randomBytes } from "../../crypto/primitives/random.ts";
 import {
 	LEAST_SELECTION_HOLDERS,
 	type ScreeningRules,
-} from "../../protocols/aggregation/screening/outcome.ts";
+} from "../../protocols/aggregation/inputValidation/outcome.ts";
 import type { PeerId } from "../../protocols/contract.ts";
-import { leastSurvivors } from "../../src/selection/cohort.ts";
+import { leastSurvivors } from "../../src/techniques/training/selection/cohort.ts";
 import { encodeSumMessage } from "../aggregation/secaggSetting.ts";
 import { sumInOneProcess } from "../aggregation/sumInOneProcess.ts";
 import type { Bench, Table } from "../bench.ts";

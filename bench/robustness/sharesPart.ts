@@ -1,12 +1,16 @@
 /** What a round costs whose rule is computed on shares, beside the mean of the same updates: both by the same parties. */
 import { randomBytes } from "../../crypto/primitives/random.ts";
-import type { Circuit } from "../../src/mpc/circuit.ts";
-import { CircuitBuilder } from "../../src/mpc/circuitBuilder.ts";
-import { PartyHost, type Turn } from "../../src/mpc/execution/host.ts";
-import { readResult } from "../../src/mpc/result.ts";
-import { type Opened, SHARED_RULES, type SiteVectors } from "../../src/robustness/shares/sharedRule.ts";
-import { mean } from "../../src/robustness/vectors.ts";
-import { planSharedRounds } from "../../src/training/shares/sharedRounds.ts";
+import type { Circuit } from "../../src/techniques/mpc/circuit.ts";
+import { CircuitBuilder } from "../../src/techniques/mpc/circuitBuilder.ts";
+import { PartyHost, type Turn } from "../../src/techniques/mpc/execution/host.ts";
+import { readResult } from "../../src/techniques/mpc/result.ts";
+import {
+	type Opened,
+	SHARED_RULES,
+	type SiteVectors,
+} from "../../src/techniques/training/robustness/shares/sharedRule.ts";
+import { mean } from "../../src/techniques/training/robustness/vectors.ts";
+import { planSharedRounds } from "../../src/techniques/training/shares/sharedRounds.ts";
 import type { Cell, Table } from "../bench.ts";
 
 type RuleName = keyof typeof SHARED_RULES;

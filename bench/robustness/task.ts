@@ -3,7 +3,7 @@ import { fileURLToPath } from "node:url";
 import { loadCatalogDataset } from "../../node/data/catalogRecords.ts";
 import { catalog } from "../../src/data/catalog.ts";
 import { type Dataset, gather } from "../../src/data/dataset.ts";
-import { prepare } from "../../src/data/description.ts";
+import { prepare } from "../../src/data/schema.ts";
 import { dirichletPartitionForTestnets, seededRandomForTests } from "../../src/data/testnetPartition.ts";
 import { type Model, multilayerPerceptron } from "../../src/learning/model.ts";
 import { SparsePerceptron } from "./sparsePerceptron.ts";

@@ -1,7 +1,11 @@
 /** What compression saves and costs: bytes of a round beside the accuracy that is reached, by setting of the job-file key. */
 import { packedSize } from "../../crypto/masking/ringPacking.ts";
-import { checkJobSpec, type ResolvedJobSpec, resolveJobSpec } from "../../src/training/job/jobSpec.ts";
-import { planTraining } from "../../src/training/plan/plan.ts";
+import {
+	checkJobSpec,
+	type ResolvedJobSpec,
+	resolveJobSpec,
+} from "../../src/techniques/training/job/jobSpec.ts";
+import { planTraining } from "../../src/techniques/training/plan/plan.ts";
 import type { Bench, Table } from "../bench.ts";
 import { dealToSites, trainTogether } from "./sitesInOneProcess.ts";
 

@@ -10,11 +10,11 @@ import {
 	parameterCount,
 } from "../../src/learning/model.ts";
 import { type BackendName, createTrainer } from "../../src/learning/trainer.ts";
-import { discard, inDoubles } from "../../src/learning/values.ts";
 import { type EncodingPlan, planEncoding } from "../../src/privacy/fixedPoint.ts";
 import { sigmaFor } from "../../src/privacy/integerNoise.ts";
 import { addNoiseOnGrid } from "../../src/privacy/samplers/bulkEncoding.ts";
 import { type GaussianSampler, tableGaussian } from "../../src/privacy/samplers/tableGaussian.ts";
+import { discard, inDoubles } from "../../src/privacy/values.ts";
 
 export const MODELS = {
 	dense: (): Model => multilayerPerceptron(784, [256], 10, "relu"),

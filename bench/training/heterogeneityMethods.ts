@@ -1,5 +1,9 @@
 /** The ways to train that the heterogeneity benchmark compares, as the job files that ask for them. */
-import { checkJobSpec, type ResolvedJobSpec, resolveJobSpec } from "../../src/training/job/jobSpec.ts";
+import {
+	checkJobSpec,
+	type ResolvedJobSpec,
+	resolveJobSpec,
+} from "../../src/techniques/training/job/jobSpec.ts";
 
 export interface Method {
 	readonly training: Readonly<Record<string, unknown>>;

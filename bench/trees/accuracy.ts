@@ -5,13 +5,13 @@ import { loadCatalogDataset } from "../../node/data/catalogRecords.ts";
 import { trainTrees } from "../../src/analysis/simulation/trees.ts";
 import { catalog } from "../../src/data/catalog.ts";
 import type { Dataset } from "../../src/data/dataset.ts";
-import type { DataDescription } from "../../src/data/description.ts";
 import { FeatureEncoder } from "../../src/data/features/featureEncoder.ts";
-import { checkJobSpec, resolveJobSpec } from "../../src/training/job/jobSpec.ts";
-import { tableOf } from "../../src/trees/job/table.ts";
-import { TREE_KINDS } from "../../src/trees/job/treeJob.ts";
-import { largestStep } from "../../src/trees/rounds/schedule.ts";
-import { trees } from "../../src/trees/technique.ts";
+import type { DataDescription } from "../../src/data/schema.ts";
+import { checkJobSpec, resolveJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
+import { tableOf } from "../../src/techniques/trees/job/table.ts";
+import { TREE_KINDS } from "../../src/techniques/trees/job/treeJob.ts";
+import { largestStep } from "../../src/techniques/trees/rounds/schedule.ts";
+import { trees } from "../../src/techniques/trees/technique.ts";
 import {
 	accuracyOf,
 	type DescribedTable,

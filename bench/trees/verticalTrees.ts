@@ -2,23 +2,23 @@
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { randomBytes } from "../../crypto/primitives/random.ts";
-import { prepare } from "../../src/data/description.ts";
+import { prepare } from "../../src/data/schema.ts";
 import { RandomWords, systemWords } from "../../src/privacy/samplers/randomWords.ts";
-import { forward } from "../../src/vertical/denseNetwork.ts";
-import type { OwnPart } from "../../src/vertical/ownPart.ts";
-import { VerticalParty } from "../../src/vertical/party.ts";
-import { boost } from "../../src/vertical/trees/boosting.ts";
-import { noiseSizes, treeNoise } from "../../src/vertical/trees/noise.ts";
-import { planVerticalTrees } from "../../src/vertical/trees/plan.ts";
+import { forward } from "../../src/techniques/vertical/denseNetwork.ts";
+import type { OwnPart } from "../../src/techniques/vertical/ownPart.ts";
+import { VerticalParty } from "../../src/techniques/vertical/party.ts";
+import { boost } from "../../src/techniques/vertical/trees/boosting.ts";
+import { noiseSizes, treeNoise } from "../../src/techniques/vertical/trees/noise.ts";
+import { planVerticalTrees } from "../../src/techniques/vertical/trees/plan.ts";
 import {
 	outputsOf,
 	type VerticalTreesJob,
 	verticalTreesSchema,
-} from "../../src/vertical/trees/specification.ts";
-import { planVertical } from "../../src/vertical/verticalPlan.ts";
-import { applyVerticalRelease } from "../../src/vertical/verticalRelease.ts";
-import { verticalJobSchema } from "../../src/vertical/verticalSpec.ts";
-import type { VerticalState } from "../../src/vertical/verticalState.ts";
+} from "../../src/techniques/vertical/trees/specification.ts";
+import { planVertical } from "../../src/techniques/vertical/verticalPlan.ts";
+import { applyVerticalRelease } from "../../src/techniques/vertical/verticalRelease.ts";
+import { verticalJobSchema } from "../../src/techniques/vertical/verticalSpec.ts";
+import type { VerticalState } from "../../src/techniques/vertical/verticalState.ts";
 import { type Bench, type Cell, cpuSeconds } from "../bench.ts";
 import { type Columns, DIGEST, evaluate, sumOf, trainTrees } from "./verticalTreesRounds.ts";
 import { dealtTable, TABLES } from "./verticalTreesTables.ts";

@@ -1,14 +1,18 @@
 /** The rounds of vertical trees among organizations in one process, without network or masks. */
 import { hashFields } from "../../crypto/primitives/hash.ts";
 import type { Dataset } from "../../src/data/dataset.ts";
-import type { DataDescription } from "../../src/data/description.ts";
+import type { DataDescription } from "../../src/data/schema.ts";
 import type { SiteContribution } from "../../src/jobs/sumRounds.ts";
 import type { FillWords } from "../../src/privacy/samplers/randomWords.ts";
-import { initialState, modelIn, nextState } from "../../src/vertical/trees/commonState.ts";
-import { addPartScores, probabilitiesOf, type VerticalTreesModel } from "../../src/vertical/trees/model.ts";
-import { planVerticalTrees } from "../../src/vertical/trees/plan.ts";
-import { contribution } from "../../src/vertical/trees/siteTasks.ts";
-import { roundsOf, type VerticalTreesJob } from "../../src/vertical/trees/specification.ts";
+import { initialState, modelIn, nextState } from "../../src/techniques/vertical/trees/commonState.ts";
+import {
+	addPartScores,
+	probabilitiesOf,
+	type VerticalTreesModel,
+} from "../../src/techniques/vertical/trees/model.ts";
+import { planVerticalTrees } from "../../src/techniques/vertical/trees/plan.ts";
+import { contribution } from "../../src/techniques/vertical/trees/siteTasks.ts";
+import { roundsOf, type VerticalTreesJob } from "../../src/techniques/vertical/trees/specification.ts";
 
 /** One organization's columns of the common records. The first of a list has the labels. */
 export interface Columns {

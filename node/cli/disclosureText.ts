@@ -4,7 +4,7 @@ import {
 	exactStated,
 	type StatedDisclosure,
 	type StatedItem,
-} from "../../src/jobs/statedDisclosure.ts";
+} from "../../src/audit/statedDisclosure.ts";
 import type { JobDetail } from "../rpc/services.ts";
 import type { Output } from "./output.ts";
 import { fields, figure, printable } from "./text.ts";

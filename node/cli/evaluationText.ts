@@ -1,8 +1,8 @@
 /** How good a model is, for people. */
 
-import type { NoisedFigures } from "../../src/analysis/evaluation/evaluationRound.ts";
-import type { Estimated } from "../../src/analysis/measures/shares.ts";
-import { intervalText, roundedValue } from "../../src/queries/digits.ts";
+import type { Estimated } from "../../src/learning/measures/shares.ts";
+import type { NoisedFigures } from "../../src/techniques/evaluation/evaluationRound.ts";
+import { intervalText, roundedValue } from "../../src/techniques/queries/digits.ts";
 import type { LocalEvaluation } from "../rpc/evaluationSchemas.ts";
 import type { JobDetail } from "../rpc/services.ts";
 import type { Output } from "./output.ts";

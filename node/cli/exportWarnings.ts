@@ -1,7 +1,7 @@
 /** Where exported files would answer differently from `althing model predict`, or differ from the signed ones. */
 import { basename } from "node:path";
-import { type DataDescription, dataDescriptionSchema } from "../../src/data/description.ts";
 import { columnsOf } from "../../src/data/features/featureColumns.ts";
+import { type DataDescription, dataDescriptionSchema } from "../../src/data/schema.ts";
 import { offsetsOf } from "../../src/learning/formats/describedRecords.ts";
 import type { RpcClient } from "../rpc/client.ts";
 import type { ModelFormat } from "../rpc/services.ts";

@@ -1,11 +1,12 @@
 /** Reads and checks a job spec or a release before it is sent, so that errors name line and column. */
+
+import { parseOpenJob } from "../../src/catalog/protocolChoice.ts";
+import { parseAnyJob } from "../../src/catalog/specification.ts";
 import { catalog } from "../../src/data/catalog.ts";
-import { type DataDescription, placeWarning } from "../../src/data/description.ts";
-import { parseOpenJob } from "../../src/jobs/protocolChoice.ts";
-import { parseAnyJob } from "../../src/jobs/specification.ts";
+import { type DataDescription, placeWarning } from "../../src/data/schema.ts";
 import { readSpecification } from "../../src/jobs/specificationText.ts";
-import { queryReleaseSchema } from "../../src/queries/release.ts";
-import { tuningSchema } from "../../src/training/tuning.ts";
+import { queryReleaseSchema } from "../../src/techniques/queries/release.ts";
+import { tuningSchema } from "../../src/techniques/training/tuning.ts";
 import { readInput } from "./inputFile.ts";
 
 /**

@@ -1,8 +1,8 @@
 /** A job for people: what is being decided, who takes part, and how its rounds went. */
 
-import { EXACT_TEXT } from "../../src/jobs/statedDisclosure.ts";
-import type { QueryAnswer } from "../../src/queries/answer.ts";
-import { isTreeJob } from "../../src/trees/job/treeKinds.ts";
+import { EXACT_TEXT } from "../../src/audit/statedDisclosure.ts";
+import type { QueryAnswer } from "../../src/techniques/queries/answer.ts";
+import { isTreeJob } from "../../src/techniques/trees/job/treeKinds.ts";
 import { upgradeNotes } from "../network/upgrades.ts";
 import type { JobStatus } from "../rpc/jobSchemas.ts";
 import type { JobDetail } from "../rpc/services.ts";

@@ -1,6 +1,6 @@
 /** Shows an operator how a job reads the organization's own keys, before anything is sent. */
 import { AlthingError } from "../../crypto/error.ts";
-import type { KeyReport } from "../../src/psi/report/schema.ts";
+import type { KeyReport } from "../../src/techniques/psi/report/schema.ts";
 import type { JsonObject } from "../rpc/services.ts";
 import type { Session } from "./session.ts";
 import { printable, table } from "./text.ts";

@@ -1,10 +1,10 @@
 /** What is known about the formats of a file that a model is applied to, which need not be registered. */
 import { resolve } from "node:path";
 import { hasCode } from "../../crypto/error.ts";
-import { type DataDescription, dataDescriptionSchema } from "../../src/data/description.ts";
 import type { ColumnFormat, StatedFormats } from "../../src/data/features/columnFormat.ts";
 import { caseless } from "../../src/data/features/text.ts";
 import { overriding } from "../../src/data/formats/statedFormats.ts";
+import { type DataDescription, dataDescriptionSchema } from "../../src/data/schema.ts";
 import { isSameShape } from "../../src/jobs/describedRecords.ts";
 import type { RpcClient } from "../rpc/client.ts";
 import type { DatasetDetail } from "../rpc/services.ts";

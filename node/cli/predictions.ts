@@ -1,6 +1,7 @@
 /** Prints a model's answers to a file of records, or its inputs, block by block. */
-import { type DataDescription, dataDescriptionSchema } from "../../src/data/description.ts";
+
 import { columnsOf, type FeatureColumn, wordsOf } from "../../src/data/features/featureColumns.ts";
+import { type DataDescription, dataDescriptionSchema } from "../../src/data/schema.ts";
 import { cellOf, codesOf } from "../models/rows.ts";
 import type { RpcClient } from "../rpc/client.ts";
 import type { PredictedRow, Predictions } from "../rpc/services.ts";

@@ -1,5 +1,5 @@
 /** A job's rounds and its final evaluation, for a terminal. */
-import { EXACT_TEXT } from "../../src/jobs/statedDisclosure.ts";
+import { EXACT_TEXT } from "../../src/audit/statedDisclosure.ts";
 import {
 	accuracyText,
 	errorText,
@@ -7,7 +7,7 @@ import {
 	lacksInterval,
 	lossText,
 	metricsText,
-} from "../../src/training/evaluation/metricText.ts";
+} from "../../src/techniques/training/evaluation/metricText.ts";
 import type { JobDetail, RoundView } from "../rpc/services.ts";
 import { revealsExactly } from "./disclosureText.ts";
 import type { Output } from "./output.ts";

@@ -1,7 +1,7 @@
 /** Reads and checks a dataset's schema before it is sent, so that errors name line and column. */
 import { z } from "zod";
 import { AlthingError } from "../../crypto/error.ts";
-import { type DataDescription, dataDescriptionSchema } from "../../src/data/description.ts";
+import { type DataDescription, dataDescriptionSchema } from "../../src/data/schema.ts";
 import { readYaml } from "../../src/yaml/read.ts";
 import { FILL, openIn, withMiddles } from "../data/describing/proposal.ts";
 import type { JsonObject } from "../rpc/services.ts";

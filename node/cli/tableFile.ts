@@ -1,7 +1,7 @@
 /** Opens a file of records that is not registered. */
 import type { RecordSource } from "../../src/data/columns.ts";
-import type { DataDescription } from "../../src/data/description.ts";
 import type { StatedFormats } from "../../src/data/features/columnFormat.ts";
+import type { DataDescription } from "../../src/data/schema.ts";
 import { examined, openLocation } from "../data/sources/location.ts";
 
 const READING = { engineThreads: 1, engineMemoryMiB: 256, batchMemoryMiB: 8 };

@@ -3,12 +3,16 @@ import { readFile } from "node:fs/promises";
 import { z } from "zod";
 import { AlthingError } from "../../crypto/error.ts";
 import { collectRecords } from "../../src/data/collect.ts";
-import { type DataDescription, prepare, unlabelled } from "../../src/data/description.ts";
 import type { StatedFormats } from "../../src/data/features/columnFormat.ts";
-import { alignmentOf } from "../../src/psi/alignment.ts";
-import { normalizedKey } from "../../src/psi/keyForms.ts";
-import { addPartScores, probabilitiesOf, type VerticalTreesModel } from "../../src/vertical/trees/model.ts";
-import { verticalTreesSchema } from "../../src/vertical/trees/specification.ts";
+import { normalizedKey } from "../../src/data/keys/keyForms.ts";
+import { type DataDescription, prepare, unlabelled } from "../../src/data/schema.ts";
+import { alignmentOf } from "../../src/techniques/psi/alignment.ts";
+import {
+	addPartScores,
+	probabilitiesOf,
+	type VerticalTreesModel,
+} from "../../src/techniques/vertical/trees/model.ts";
+import { verticalTreesSchema } from "../../src/techniques/vertical/trees/specification.ts";
 import type { JobDetail } from "../rpc/services.ts";
 import { unreadableFile } from "./inputFile.ts";
 import { withScratchFolder } from "./scratchFolder.ts";

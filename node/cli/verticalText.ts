@@ -1,5 +1,5 @@
 /** The answer of a vertical job, for a terminal. */
-import type { VerticalTreesModel } from "../../src/vertical/trees/model.ts";
+import type { VerticalTreesModel } from "../../src/techniques/vertical/trees/model.ts";
 import type { JobDetail } from "../rpc/services.ts";
 import type { Output } from "./output.ts";
 import { table } from "./text.ts";

@@ -9,7 +9,11 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { AlthingError } from "../../crypto/error.ts";
 import { isExcessNotice } from "../../src/privacy/budget/excess.ts";
-import { lacksInterval, metricsText, NO_INTERVAL } from "../../src/training/evaluation/metricText.ts";
+import {
+	lacksInterval,
+	metricsText,
+	NO_INTERVAL,
+} from "../../src/techniques/training/evaluation/metricText.ts";
 import type { RpcClient } from "../rpc/client.ts";
 import {
 	GAP_EVENT,

@@ -4,7 +4,7 @@
  */
 import { z } from "zod";
 import { EXACT_DISCLOSURE_RULES } from "../../protocols/federation/charter/rules.ts";
-import { characteristicsSchema } from "../../src/selection/selectionChoice.ts";
+import { characteristicsSchema } from "../../src/techniques/training/selection/selectionChoice.ts";
 import { dashboardSettings } from "../dashboard/settings.ts";
 import { alertsConfig } from "../integrations/alerts/config.ts";
 import { mlflowConfig } from "../integrations/mlflow/config.ts";

@@ -4,7 +4,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import { catalog } from "../../src/data/catalog.ts";
 import { collectRecords } from "../../src/data/collect.ts";
 import type { Dataset } from "../../src/data/dataset.ts";
-import type { DataDescription } from "../../src/data/description.ts";
+import type { DataDescription } from "../../src/data/schema.ts";
 import { openLocation } from "./sources/location.ts";
 
 /** The package's data/, seen from this file, or in a build from dist/. */

@@ -1,11 +1,11 @@
 /** Data sets as the RPC shows them. */
 
-import { placeWarning } from "../../src/data/description.ts";
 import type { StatedFormats } from "../../src/data/features/columnFormat.ts";
 import { columnsOf, isLenient } from "../../src/data/features/featureColumns.ts";
 import { keyColumnsOf } from "../../src/data/features/keyColumns.ts";
 import { caseless } from "../../src/data/features/text.ts";
-import { type DataSummary, doubtful } from "../../src/data/recordSurvey.ts";
+import { placeWarning } from "../../src/data/schema.ts";
+import { type DataSummary, doubtful } from "../../src/data/survey/recordSurvey.ts";
 import type { Dataset, DatasetDetail, JsonObject } from "../rpc/services.ts";
 import { locationOf, type RegisteredDataset, trainerOf } from "./registered.ts";
 

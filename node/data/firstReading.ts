@@ -1,8 +1,8 @@
 /** Reads the records of a dataset that is being added: their number, their split, their sketch and where they stay. */
 import { equalBytes } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import { type DataSummary, withWarnings } from "../../src/data/recordSurvey.ts";
-import type { SplitKind } from "../../src/data/split.ts";
+import type { SplitKind } from "../../src/data/split/split.ts";
+import { type DataSummary, withWarnings } from "../../src/data/survey/recordSurvey.ts";
 import type { HeldSurvey } from "../trainers/attachedJobs.ts";
 import { type HeldSplit, heldSplitOf, LEGACY_HELD_SPLIT } from "../trainers/heldRecords.ts";
 import { type Sketch, sketchOfDigests } from "./overlap/sketch.ts";

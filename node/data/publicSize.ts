@@ -3,8 +3,8 @@
  * added in between; so everything that leaves the node, refusals and declarations, goes by these numbers.
  */
 import { AlthingError } from "../../crypto/error.ts";
-import { MAX_COUNTED_TRAINING_ROWS } from "../../src/data/splitSurvey.ts";
-import { HELD_OUT_FRACTION } from "../../src/training/site/siteData.ts";
+import { MAX_COUNTED_TRAINING_ROWS } from "../../src/data/split/splitSurvey.ts";
+import { HELD_OUT_FRACTION } from "../../src/techniques/training/site/siteData.ts";
 import type { RegisteredDataset } from "./registered.ts";
 
 type Sizes = Pick<RegisteredDataset, "trainingRows" | "heldOutRows">;

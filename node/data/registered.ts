@@ -3,9 +3,9 @@
 import { z } from "zod";
 import { encodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../crypto/primitives/hash.ts";
-import { type DataDescription, dataDescriptionSchema } from "../../src/data/description.ts";
 import { statedFormatsSchema } from "../../src/data/features/columnFormat.ts";
-import type { SplitKind } from "../../src/data/split.ts";
+import { type DataDescription, dataDescriptionSchema } from "../../src/data/schema.ts";
+import type { SplitKind } from "../../src/data/split/split.ts";
 import { locationSchema, type StreamedLocation } from "./sources/location.ts";
 
 export const registeredSchema = z.strictObject({
@@ -22,7 +22,7 @@ export const registeredSchema = z.strictObject({
 		"must be 32 bytes",
 	),
 	/**
-	 * Its train/test split: `KIND/COLUMNS` with a kind of src/data/split.ts, or `scaled/SCHEMA`. Where it changes, a
+	 * Its train/test split: `KIND/COLUMNS` with a kind of src/data/split/split.ts, or `scaled/SCHEMA`. Where it changes, a
 	 * record may have been in both parts.
 	 */
 	split: z.string().optional(),

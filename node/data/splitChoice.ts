@@ -1,8 +1,8 @@
 /** Which train/test split a registration gets, and whether the ledger may treat it as an earlier one. */
 import { toHex } from "../../crypto/encoding/cbor.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
-import { isLegacySplit, type SplitKind } from "../../src/data/split.ts";
-import { MAX_COUNTED_TRAINING_ROWS } from "../../src/data/splitSurvey.ts";
+import { isLegacySplit, type SplitKind } from "../../src/data/split/split.ts";
+import { MAX_COUNTED_TRAINING_ROWS } from "../../src/data/split/splitSurvey.ts";
 import { publicSizes } from "./publicSize.ts";
 import { type RegisteredDataset, scaledSplit, splitKind, splitOf } from "./registered.ts";
 

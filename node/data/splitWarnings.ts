@@ -1,6 +1,7 @@
 /** Warnings at registration about rows that repeat. They depend on exact counts, so they are for the operator only. */
-import type { RepeatedKeys } from "../../src/data/repeatedKeys.ts";
-import { MAX_COUNTED_TRAINING_ROWS } from "../../src/data/splitSurvey.ts";
+
+import { MAX_COUNTED_TRAINING_ROWS } from "../../src/data/split/splitSurvey.ts";
+import type { RepeatedKeys } from "../../src/data/survey/repeatedKeys.ts";
 import { DIGEST_RANGE, type Sketch } from "./overlap/sketch.ts";
 import { type RegisteredDataset, splitKind } from "./registered.ts";
 

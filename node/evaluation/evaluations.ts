@@ -1,7 +1,7 @@
 /** How good a trained model is: exactly and for free where the figures stay here, as a job where they leave. */
 
 import { AlthingError } from "../../crypto/error.ts";
-import { checkedGroups } from "../../src/analysis/evaluation/groups.ts";
+import { checkedGroups } from "../../src/techniques/evaluation/groups.ts";
 import type { AuditLog } from "../audit/auditLog.ts";
 import { dataUsed } from "../audit/entries/data.ts";
 import type { Datasets } from "../data/datasets.ts";

@@ -8,7 +8,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import { type SizedJob, verdictOn } from "../../src/analysis/forecast/releasedResult.ts";
 import { mostTrainingRecords } from "../../src/analysis/simulation/dealing.ts";
 import { simulatedJob, statedRecords, unsimulatedKey } from "../../src/analysis/simulation/simulatedJob.ts";
-import { specificationHash } from "../../src/jobs/specification.ts";
+import { specificationHash } from "../../src/catalog/specification.ts";
 import type { Datasets } from "../data/datasets.ts";
 import type { AllJobs } from "../jobs/allJobs.ts";
 import { type ForecastView, forecast as forecastSchema } from "../rpc/forecastSchemas.ts";

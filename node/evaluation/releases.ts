@@ -1,11 +1,11 @@
 /** What jobs have released about a finished model: noised and paid for, so free to use again. */
 
 import { type ReleasePrecision, releasedResult } from "../../src/analysis/forecast/releasedResult.ts";
-import type { Figures } from "../../src/analysis/measures/figures.ts";
-import type { Estimated } from "../../src/analysis/measures/shares.ts";
+import { traitsOf } from "../../src/catalog/techniques.ts";
 import type { Specification } from "../../src/jobs/technique.ts";
-import { traitsOf } from "../../src/jobs/techniques.ts";
-import { informative } from "../../src/training/evaluation/metricText.ts";
+import type { Figures } from "../../src/learning/measures/figures.ts";
+import type { Estimated } from "../../src/learning/measures/shares.ts";
+import { informative } from "../../src/techniques/training/evaluation/metricText.ts";
 import type { AllJobs } from "../jobs/allJobs.ts";
 import type { JobDetail } from "../rpc/services.ts";
 

@@ -1,14 +1,14 @@
 /** A job of any technique, for the person who decides whether this organization's records take part. */
 
 import type { PeerId } from "../../crypto/primitives/identity.ts";
+import { EXACT_TEXT, exactStated, type StatedDisclosure } from "../../src/audit/statedDisclosure.ts";
+import { stateDisclosure } from "../../src/catalog/disclosureText.ts";
+import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
+import { traitsOf } from "../../src/catalog/techniques.ts";
 import type { Statement } from "../../src/compliance/registers/statement.ts";
 import { keyColumnsOf } from "../../src/data/features/keyColumns.ts";
 import { caseless } from "../../src/data/features/text.ts";
-import { stateDisclosure } from "../../src/jobs/disclosureText.ts";
-import type { ResolvedSpecification } from "../../src/jobs/specification.ts";
-import { EXACT_TEXT, exactStated, type StatedDisclosure } from "../../src/jobs/statedDisclosure.ts";
 import type { OwnRecords } from "../../src/jobs/technique.ts";
-import { traitsOf } from "../../src/jobs/techniques.ts";
 import type { JobDetail } from "../rpc/services.ts";
 import { factsOf, namesText, settingsText, words } from "./facts.ts";
 import type { InboxDetail, InboxItem } from "./schemas.ts";

@@ -6,11 +6,11 @@ import {
 	corruptionAmong,
 } from "../../protocols/aggregation/index.ts";
 import { quorum } from "../../protocols/decision/index.ts";
+import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
+import { traitsOf } from "../../src/catalog/techniques.ts";
 import type { Participation } from "../../src/jobs/participation.ts";
-import type { ResolvedSpecification } from "../../src/jobs/specification.ts";
-import { traitsOf } from "../../src/jobs/techniques.ts";
-import { contributorsOf, invitedOf } from "../../src/selection/cohort.ts";
-import type { SelectionChoice } from "../../src/selection/selectionChoice.ts";
+import { contributorsOf, invitedOf } from "../../src/techniques/training/selection/cohort.ts";
+import type { SelectionChoice } from "../../src/techniques/training/selection/selectionChoice.ts";
 
 export interface CohortSecurity {
 	/** Of one sum. */

@@ -1,13 +1,13 @@
 /** What a job over a tree of cohorts means for its sums: how its participants are dealt, and what one cohort bears. */
 
 import { AlthingError } from "../../crypto/error.ts";
+import { cohortShapes, MAX_COHORTS } from "../../protocols/aggregation/hierarchy/index.ts";
 import { type Charter, corruptionOf } from "../../protocols/federation/index.ts";
-import { cohortShapes, MAX_COHORTS } from "../../protocols/hierarchy/index.ts";
 import type { TrainingJobOptions } from "../../protocols/training/index.ts";
+import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
+import { traitsOf } from "../../src/catalog/techniques.ts";
 import type { Participation } from "../../src/jobs/participation.ts";
-import type { ResolvedSpecification } from "../../src/jobs/specification.ts";
-import { traitsOf } from "../../src/jobs/techniques.ts";
-import { largestCohort } from "../../src/training/job/cohortTreeChoice.ts";
+import { largestCohort } from "../../src/techniques/training/job/cohortTreeChoice.ts";
 
 /**
  * @returns undefined for a job whose rounds are one sum of all

@@ -1,7 +1,7 @@
 /** Whether a dataset still fits a job that was accepted earlier. It may have been removed and added again since. */
 import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
-import { techniqueOf } from "../../src/jobs/techniques.ts";
+import { techniqueOf } from "../../src/catalog/techniques.ts";
 import { publicSizes } from "../data/publicSize.ts";
 import type { RegisteredDataset } from "../data/registered.ts";
 import { outgrown } from "./declaredSize.ts";

@@ -1,11 +1,11 @@
 /** The public sizes that participants declare when they accept a job without a stated record cap (src/jobs/recordCap.ts). */
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { JobStart } from "../../protocols/agreement/index.ts";
+import { disclosureOf, traitsOf } from "../../src/catalog/techniques.ts";
 import { DECLARED_SIZE } from "../../src/jobs/commonDisclosures.ts";
 import type { Participation } from "../../src/jobs/participation.ts";
 import { publicSizeOf } from "../../src/jobs/recordCap.ts";
 import type { OwnRecords, Specification, Unfit } from "../../src/jobs/technique.ts";
-import { disclosureOf, traitsOf } from "../../src/jobs/techniques.ts";
 
 type PublicSizes = Pick<OwnRecords, "trainingRows" | "heldOutRows">;
 

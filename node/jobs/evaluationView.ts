@@ -1,5 +1,5 @@
 /** The metrics of a round's result, under the names that the RPC gives them. */
-import type { RoundMetrics } from "../../src/training/evaluation/metrics.ts";
+import type { RoundMetrics } from "../../src/techniques/training/evaluation/metrics.ts";
 import type { HeldOutMetrics } from "../rpc/metricSchemas.ts";
 
 export function evaluationView(

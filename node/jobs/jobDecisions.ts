@@ -2,10 +2,10 @@
 
 import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
-import { keysQueriedOf } from "../../src/jobs/keysQueried.ts";
+import { keysQueriedOf } from "../../src/catalog/keysQueried.ts";
+import { traitsOf } from "../../src/catalog/techniques.ts";
 import type { Participation } from "../../src/jobs/participation.ts";
 import type { JobPlan } from "../../src/jobs/technique.ts";
-import { traitsOf } from "../../src/jobs/techniques.ts";
 import type { Decision, JobEntries } from "../audit/entries/jobs.ts";
 import type { Budgets } from "../budget/budgets.ts";
 import type { Datasets } from "../data/datasets.ts";

@@ -1,9 +1,9 @@
 /** A job's disclosure statement at this node. */
 import type { PeerId } from "../../crypto/primitives/identity.ts";
+import type { StatedDisclosure } from "../../src/audit/statedDisclosure.ts";
+import { stateDisclosure } from "../../src/catalog/disclosureText.ts";
+import { disclosureOf, traitsOf } from "../../src/catalog/techniques.ts";
 import { exactItems } from "../../src/jobs/disclosure.ts";
-import { stateDisclosure } from "../../src/jobs/disclosureText.ts";
-import type { StatedDisclosure } from "../../src/jobs/statedDisclosure.ts";
-import { disclosureOf, traitsOf } from "../../src/jobs/techniques.ts";
 import { organizationOf } from "./jobEvents.ts";
 import type { JobRuntime } from "./jobRuntime.ts";
 

@@ -3,9 +3,9 @@
 import { encodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError, codeOf } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
-import { traitsOf } from "../../src/jobs/techniques.ts";
+import { traitsOf } from "../../src/catalog/techniques.ts";
 import { excessNotice } from "../../src/privacy/budget/excess.ts";
-import { metricsText } from "../../src/training/evaluation/metricText.ts";
+import { metricsText } from "../../src/techniques/training/evaluation/metricText.ts";
 import type { JobEntries } from "../audit/entries/jobs.ts";
 import type { Budgets } from "../budget/budgets.ts";
 import type { Logger } from "../logging/logger.ts";

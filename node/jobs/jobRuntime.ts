@@ -15,14 +15,14 @@ import {
 } from "../../protocols/agreement/index.ts";
 import type { Fault } from "../../protocols/contract.ts";
 import { type Charter, corruptionOf, electorateOf } from "../../protocols/federation/index.ts";
-import type { Participation } from "../../src/jobs/participation.ts";
 import {
 	checkSignedJob,
 	type ResolvedSpecification,
 	resolveSpecification,
-} from "../../src/jobs/specification.ts";
-import { traitsOf } from "../../src/jobs/techniques.ts";
-import type { Characteristics } from "../../src/selection/selectionChoice.ts";
+} from "../../src/catalog/specification.ts";
+import { traitsOf } from "../../src/catalog/techniques.ts";
+import type { Participation } from "../../src/jobs/participation.ts";
+import type { Characteristics } from "../../src/techniques/training/selection/selectionChoice.ts";
 import { MachineDriver } from "../machineDriver.ts";
 import type { Packet } from "../network/port.ts";
 import type { Planner } from "./acceptance.ts";

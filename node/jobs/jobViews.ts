@@ -1,8 +1,8 @@
 /** What the admin RPC shows of a job and its rounds. */
 
 import type { PeerId } from "../../crypto/primitives/identity.ts";
-import type { ResolvedSpecification } from "../../src/jobs/specification.ts";
-import { traitsOf } from "../../src/jobs/techniques.ts";
+import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
+import { traitsOf } from "../../src/catalog/techniques.ts";
 import type { PeerState } from "../network/port.ts";
 import type { JobDetail, JobSummary, JsonObject, RoundView } from "../rpc/services.ts";
 import { cohortSecurityOf } from "./cohortSecurity.ts";

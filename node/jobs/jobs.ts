@@ -19,11 +19,11 @@ import {
 	checkAnyJob,
 	type ResolvedSpecification,
 	resolveSpecification,
-} from "../../src/jobs/specification.ts";
-import { asProposed, traitsOf } from "../../src/jobs/techniques.ts";
+} from "../../src/catalog/specification.ts";
+import { asProposed, traitsOf } from "../../src/catalog/techniques.ts";
 import type { BackendName } from "../../src/learning/trainer.ts";
 import { excessNotice, mayExceed } from "../../src/privacy/budget/excess.ts";
-import type { Characteristics } from "../../src/selection/selectionChoice.ts";
+import type { Characteristics } from "../../src/techniques/training/selection/selectionChoice.ts";
 import { JobEntries } from "../audit/entries/jobs.ts";
 import type { Datasets } from "../data/datasets.ts";
 import type { EvaluatedModels } from "../models/evaluatedModels.ts";

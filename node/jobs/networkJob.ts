@@ -1,7 +1,7 @@
 /** The job that tuning and the audit with canaries take: both work on a network's gradients. */
 import { AlthingError } from "../../crypto/error.ts";
-import { checkJobSpec, type JobSpec } from "../../src/training/job/jobSpec.ts";
-import { isTreeJob } from "../../src/trees/job/treeJob.ts";
+import { checkJobSpec, type JobSpec } from "../../src/techniques/training/job/jobSpec.ts";
+import { isTreeJob } from "../../src/techniques/trees/job/treeJob.ts";
 
 const REFUSALS = {
 	tuning:

@@ -1,19 +1,19 @@
 /** Which protocol a job takes that this organization proposes: estimated for the federation as it is, on this machine. */
 
-import type { Participation } from "../../src/jobs/participation.ts";
 import {
 	AUTOMATIC,
 	anyReading,
 	type Circumstances,
 	type OpenJob,
 	protocolOf,
-} from "../../src/jobs/protocolChoice.ts";
+} from "../../src/catalog/protocolChoice.ts";
 import {
 	checkAnyJob,
 	type ResolvedSpecification,
 	resolveSpecification,
-} from "../../src/jobs/specification.ts";
-import { asProposed } from "../../src/jobs/techniques.ts";
+} from "../../src/catalog/specification.ts";
+import { asProposed } from "../../src/catalog/techniques.ts";
+import type { Participation } from "../../src/jobs/participation.ts";
 import type { JobPlan, JobPlanRequest } from "../rpc/services.ts";
 import { requireCharter } from "./acceptance.ts";
 import type { JobsOptions } from "./jobs.ts";

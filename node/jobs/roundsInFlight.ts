@@ -1,5 +1,5 @@
 /** Lets each job end the round that it is in before the node stops, and keeps it out of the next one. */
-import { traitsOf } from "../../src/jobs/techniques.ts";
+import { traitsOf } from "../../src/catalog/techniques.ts";
 import type { Logger } from "../logging/logger.ts";
 import type { JobRuntime } from "./jobRuntime.ts";
 import type { JobStates } from "./jobStates.ts";

@@ -6,25 +6,25 @@ import { cohortParameters, LARGEST_COMPLETE_COHORT } from "../../protocols/aggre
 import type { JobStart } from "../../protocols/agreement/index.ts";
 import { type Charter, corruptionOf, minimumSurvivorsOf } from "../../protocols/federation/index.ts";
 import type { TrainingJobOptions } from "../../protocols/training/index.ts";
+import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
+import { techniqueOf, traitsOf } from "../../src/catalog/techniques.ts";
 import { contributionMsOf } from "../../src/jobs/commonKeys.ts";
 import type { Participation } from "../../src/jobs/participation.ts";
-import type { ResolvedSpecification } from "../../src/jobs/specification.ts";
 import type { JobTraits } from "../../src/jobs/technique.ts";
-import { techniqueOf, traitsOf } from "../../src/jobs/techniques.ts";
+import { REPORT_BYTES } from "../../src/techniques/training/plan/lossReports.ts";
 import {
 	contributorsOf,
 	invitedOf,
 	LEAST_ADDING,
 	leastSurvivors,
 	requireSafeCohort,
-} from "../../src/selection/cohort.ts";
+} from "../../src/techniques/training/selection/cohort.ts";
 import {
 	type Characteristics,
 	characteristicOf,
 	reportsLosses,
 	type SelectionChoice,
-} from "../../src/selection/selectionChoice.ts";
-import { REPORT_BYTES } from "../../src/training/plan/lossReports.ts";
+} from "../../src/techniques/training/selection/selectionChoice.ts";
 import { cohortParticipation, cohortTreeOf } from "./cohortTree.ts";
 
 /** Of what this organization declares, what the job's selection goes by: nobody is told more. */

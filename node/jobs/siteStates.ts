@@ -1,5 +1,5 @@
 /**
- * What this organization keeps of its jobs for itself (see src/training/site/siteState.ts), sealed in the
+ * What this organization keeps of its jobs for itself (see src/techniques/training/site/siteState.ts), sealed in the
  * store: for each job the state that counts, and those that contributions on their way propose.
  *
  * A proposal is durable before its contribution leaves. It counts once a certificate says that the very
@@ -12,7 +12,7 @@ import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts"
 import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { RoundResult } from "../../protocols/training/index.ts";
-import type { CommonOrder } from "../../src/psi/keyRecords.ts";
+import type { CommonOrder } from "../../src/techniques/psi/keyRecords.ts";
 import type { Collection, Store } from "../store/index.ts";
 
 const blobHash = z.string().regex(/^[0-9a-f]{64}$/);

@@ -8,9 +8,9 @@ import type { SiteJob, SiteOutcome, Specification, Technique } from "../../src/j
 import { WARM_BYTES, WarmSites } from "../../src/jobs/warmSites.ts";
 import { createTrainer } from "../../src/learning/trainer.ts";
 import { tightAnswer } from "../../src/privacy/budget/statement.ts";
-import { modelOf } from "../../src/training/plan/plan.ts";
-import { training } from "../../src/training/technique.ts";
-import { isTreeJob } from "../../src/trees/job/treeKinds.ts";
+import { modelOf } from "../../src/techniques/training/plan/plan.ts";
+import { training } from "../../src/techniques/training/technique.ts";
+import { isTreeJob } from "../../src/techniques/trees/job/treeKinds.ts";
 import { keepCompiledCode } from "../lifecycle/compiledCode.ts";
 import { serveTasks, type TaskOutcome } from "../workers/serveTasks.ts";
 import type { WorkerResult, WorkerTask } from "./trainingTasks.ts";
@@ -24,7 +24,7 @@ type SiteTasks = Readonly<
 
 async function techniqueOf(spec: Specification): Promise<Technique> {
 	if (spec.technique === training.name && !isTreeJob(spec)) return training;
-	return (await import("../../src/jobs/techniques.ts")).techniqueOf(spec);
+	return (await import("../../src/catalog/techniques.ts")).techniqueOf(spec);
 }
 
 async function atSite({
@@ -49,13 +49,13 @@ async function run(task: WorkerTask): Promise<TaskOutcome<WorkerResult>> {
 			return { result: { kind: "planned", plan: (await techniqueOf(spec)).plan(spec, participation) } };
 		}
 		case "compareProtocols": {
-			const { compareProtocols } = await import("../../src/jobs/protocolChoice.ts");
+			const { compareProtocols } = await import("../../src/catalog/protocolChoice.ts");
 			return {
 				result: { kind: "protocols", estimates: await compareProtocols(task.job, task.circumstances) },
 			};
 		}
 		case "quickestProtocol": {
-			const { quickestProtocol } = await import("../../src/jobs/protocolChoice.ts");
+			const { quickestProtocol } = await import("../../src/catalog/protocolChoice.ts");
 			return { result: { kind: "protocol", name: await quickestProtocol(task.job, task.circumstances) } };
 		}
 		case "site":

@@ -1,16 +1,16 @@
 /** The facts on a model's card: where it comes from, what it cost in privacy, what that does not cover. */
 
-import type { DataDescription } from "../../src/data/description.ts";
+import { stateDisclosure } from "../../src/catalog/disclosureText.ts";
+import { traitsOf } from "../../src/catalog/techniques.ts";
 import { columnsOf } from "../../src/data/features/featureColumns.ts";
-import { stateDisclosure } from "../../src/jobs/disclosureText.ts";
-import { traitsOf } from "../../src/jobs/techniques.ts";
+import type { DataDescription } from "../../src/data/schema.ts";
 import { outputNames } from "../../src/learning/formats/describedRecords.ts";
 import type { ModelCardFacts } from "../../src/learning/formats/modelCard.ts";
 import type { Model } from "../../src/learning/model.ts";
-import { informative } from "../../src/training/evaluation/metricText.ts";
-import { modelOf } from "../../src/training/plan/plan.ts";
-import { tableOf } from "../../src/trees/job/table.ts";
-import { isTreeJob } from "../../src/trees/job/treeJob.ts";
+import { informative } from "../../src/techniques/training/evaluation/metricText.ts";
+import { modelOf } from "../../src/techniques/training/plan/plan.ts";
+import { tableOf } from "../../src/techniques/trees/job/table.ts";
+import { isTreeJob } from "../../src/techniques/trees/job/treeJob.ts";
 import { cardMetrics, metricNotes } from "./cardMetrics.ts";
 import type { ModelSpec } from "./jobModel.ts";
 import type { LoadedModel } from "./recordedModels.ts";

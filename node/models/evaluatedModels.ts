@@ -1,9 +1,9 @@
 /** The models that evaluations name. */
 import { AlthingError } from "../../crypto/error.ts";
-import type { PortableModel } from "../../src/analysis/evaluation/predictor.ts";
-import type { ModelName } from "../../src/analysis/evaluation/question.ts";
-import type { DataDescription } from "../../src/data/description.ts";
+import type { DataDescription } from "../../src/data/schema.ts";
 import { isSameShape } from "../../src/jobs/describedRecords.ts";
+import type { PortableModel } from "../../src/techniques/evaluation/predictor.ts";
+import type { ModelName } from "../../src/techniques/evaluation/request.ts";
 import { isReleased, type LoadedModel, type RecordedModels } from "./recordedModels.ts";
 import { factsOf } from "./records.ts";
 

@@ -1,11 +1,11 @@
 /** What the node can do with a job's model, whatever its family: networks/ and trees/ each have one. */
 
 import { AlthingError } from "../../crypto/error.ts";
-import type { PortableModel } from "../../src/analysis/evaluation/predictor.ts";
 import type { ModelCardFacts } from "../../src/learning/formats/modelCard.ts";
-import type { ResolvedJobSpec } from "../../src/training/job/jobSpec.ts";
-import type { PersonalEvaluation } from "../../src/training/site/siteState.ts";
-import type { ResolvedTreeJob } from "../../src/trees/job/treeJob.ts";
+import type { PortableModel } from "../../src/techniques/evaluation/predictor.ts";
+import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
+import type { PersonalEvaluation } from "../../src/techniques/training/site/siteState.ts";
+import type { ResolvedTreeJob } from "../../src/techniques/trees/job/treeJob.ts";
 import type { ModelArtifact, ModelFormat, PredictedRow, Predictions } from "../rpc/services.ts";
 
 /** A job that leaves one model. */

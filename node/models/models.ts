@@ -5,7 +5,7 @@
 
 import { AlthingError, hasCode } from "../../crypto/error.ts";
 import type { TrainedModel } from "../../src/learning/formats/trainedModel.ts";
-import { isTreeJob } from "../../src/trees/job/treeJob.ts";
+import { isTreeJob } from "../../src/techniques/trees/job/treeJob.ts";
 import type { ReleasedModel } from "../keys/requests/statements.ts";
 import type {
 	CallContext,

@@ -7,9 +7,9 @@
 
 import { toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import { checkSignedJob, resolveSpecification } from "../../src/jobs/specification.ts";
-import { isFinalEvaluation } from "../../src/training/evaluation/evaluationBudget.ts";
-import type { RoundMetrics } from "../../src/training/evaluation/metrics.ts";
+import { checkSignedJob, resolveSpecification } from "../../src/catalog/specification.ts";
+import { isFinalEvaluation } from "../../src/techniques/training/evaluation/evaluationBudget.ts";
+import type { RoundMetrics } from "../../src/techniques/training/evaluation/metrics.ts";
 import type { Collection, Model, Store } from "../store/index.ts";
 import type { JobModel, ModelSource, ModelSpec } from "./jobModel.ts";
 import {

@@ -1,9 +1,9 @@
 /** Rows as people send them into features as the model was trained on, and its outputs back. */
 import { AlthingError } from "../../crypto/error.ts";
-import type { DataDescription } from "../../src/data/description.ts";
 import { codeOf } from "../../src/data/features/cellCodes.ts";
 import type { FeatureColumn } from "../../src/data/features/featureColumns.ts";
 import { FeatureEncoder } from "../../src/data/features/featureEncoder.ts";
+import type { DataDescription } from "../../src/data/schema.ts";
 import { unitOf } from "../../src/learning/formats/describedRecords.ts";
 import type { PredictedRow, Predictions } from "../rpc/services.ts";
 

@@ -1,6 +1,6 @@
 /** Planning tasks for a worker thread, and what comes back: plain data only. */
 
-import type { TrainingAudit } from "../../src/auditing/trainingAudit.ts";
+import type { TrainingAudit } from "../../src/analysis/privacyAudit/trainingAudit.ts";
 import type { Participation } from "../../src/jobs/participation.ts";
 import type { TrainerOptions } from "../../src/learning/trainer.ts";
 import type { PrivacyEvent } from "../../src/privacy/accounting/events.ts";
@@ -12,8 +12,8 @@ import type {
 	OptimizationRequest,
 	TrainingSetting,
 } from "../../src/privacy/planning/optimizeNoise.ts";
-import type { ResolvedJobSpec } from "../../src/training/job/jobSpec.ts";
-import type { SiteData } from "../../src/training/site/siteData.ts";
+import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
+import type { SiteData } from "../../src/techniques/training/site/siteData.ts";
 
 export type PrivacyTask =
 	| { readonly kind: "plan"; readonly request: Omit<AllocationRequest, "loss"> }

@@ -1,7 +1,7 @@
 /** The worker thread that plans and audits: compositions by the hundred, and whole trainings with canaries. */
 
-import { gradientCanaries, mislabelledCanaries } from "../../src/auditing/canaries.ts";
-import { auditTraining, claimOf } from "../../src/auditing/trainingAudit.ts";
+import { gradientCanaries, mislabelledCanaries } from "../../src/analysis/privacyAudit/canaries.ts";
+import { auditTraining, claimOf } from "../../src/analysis/privacyAudit/trainingAudit.ts";
 import { createTrainer } from "../../src/learning/trainer.ts";
 import { allocate } from "../../src/privacy/planning/allocation.ts";
 import {
@@ -13,7 +13,7 @@ import {
 } from "../../src/privacy/planning/forecast.ts";
 import { timeLeftInGroup } from "../../src/privacy/planning/groupForecast.ts";
 import { optimizeNoise, paretoFrontier } from "../../src/privacy/planning/optimizeNoise.ts";
-import { planTraining } from "../../src/training/plan/plan.ts";
+import { planTraining } from "../../src/techniques/training/plan/plan.ts";
 import { serveTasks } from "../workers/serveTasks.ts";
 import type { PrivacyResult, PrivacyResults, PrivacyTask } from "./privacyTasks.ts";
 

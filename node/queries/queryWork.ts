@@ -1,18 +1,18 @@
 /** What a worker thread does for questions to this organization's own records. */
 import { AlthingError } from "../../crypto/error.ts";
 import type { CodedRecords } from "../../src/data/dataset.ts";
-import type { DataDescription } from "../../src/data/description.ts";
 import { columnsOf } from "../../src/data/features/featureColumns.ts";
+import type { DataDescription } from "../../src/data/schema.ts";
 import type { PrivacyEvent } from "../../src/privacy/accounting/events.ts";
-import type { QueryAnswer } from "../../src/queries/answer.ts";
-import { planLocally } from "../../src/queries/local.ts";
+import type { QueryAnswer } from "../../src/techniques/queries/answer.ts";
+import { planLocally } from "../../src/techniques/queries/local.ts";
 import {
 	type QueryRelease,
 	type ReleasedAnswer,
 	releaseEvent,
 	releaseQueries,
-} from "../../src/queries/release.ts";
-import type { QuerySpec } from "../../src/queries/spec.ts";
+} from "../../src/techniques/queries/release.ts";
+import type { QuerySpec } from "../../src/techniques/queries/spec.ts";
 
 /** The data set asked, as far as the work needs it. */
 export interface QueriedData {

@@ -1,8 +1,8 @@
 /** Parameters and results about how good a model is. */
 import { z } from "zod";
-import { groupsSchema } from "../../src/analysis/evaluation/groups.ts";
 import { statedRecordCap } from "../../src/jobs/recordCap.ts";
-import { columnName, federatedPrivacySchema } from "../../src/queries/spec.ts";
+import { groupsSchema } from "../../src/techniques/evaluation/groups.ts";
+import { columnName, federatedPrivacySchema } from "../../src/techniques/queries/spec.ts";
 
 const job = z.string().min(4).max(128);
 

@@ -8,7 +8,7 @@
  */
 
 import { z } from "zod";
-import { statedDisclosureSchema } from "../../src/jobs/statedDisclosureSchema.ts";
+import { statedDisclosureSchema } from "../../src/audit/statedDisclosureSchema.ts";
 import { checkedForecast, forecast, forecastKeys } from "./forecastSchemas.ts";
 import { heldOutMetrics } from "./metricSchemas.ts";
 import { modelFormats } from "./modelFormats.ts";

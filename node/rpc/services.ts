@@ -8,7 +8,7 @@
  */
 
 import type { z } from "zod";
-import type { KeyReport } from "../../src/psi/report/schema.ts";
+import type { KeyReport } from "../../src/techniques/psi/report/schema.ts";
 import type { AuditLog } from "../audit/auditLog.ts";
 import type { AuditProofService } from "../audit/proofs/auditProofs.ts";
 import type { ControlService } from "../compliance/controls/controls.ts";

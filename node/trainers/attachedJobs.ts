@@ -3,12 +3,16 @@
  * ask the attached process.
  */
 import { AlthingError } from "../../crypto/error.ts";
-import type { OpenJob } from "../../src/jobs/protocolChoice.ts";
+import type { OpenJob } from "../../src/catalog/protocolChoice.ts";
 import type { SiteJob } from "../../src/jobs/technique.ts";
-import type { ResolvedJobSpec } from "../../src/training/job/jobSpec.ts";
-import { type ModelChoice, namedTrainerSchema } from "../../src/training/job/modelChoice.ts";
-import type { TrainingPlan } from "../../src/training/plan/plan.ts";
-import { NO_ANSWER, protectsRecords, type TrainerMessage } from "../../src/training/site/attachedTrainer.ts";
+import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
+import { type ModelChoice, namedTrainerSchema } from "../../src/techniques/training/job/modelChoice.ts";
+import type { TrainingPlan } from "../../src/techniques/training/plan/plan.ts";
+import {
+	NO_ANSWER,
+	protectsRecords,
+	type TrainerMessage,
+} from "../../src/techniques/training/site/attachedTrainer.ts";
 import type { Logger } from "../logging/logger.ts";
 import type { Approvals } from "./approvals.ts";
 import type { Attached } from "./attachment.ts";

@@ -1,7 +1,7 @@
 /**
  * Records that a trainer holds, as the node knows them: numbers, and a hash of each. Which part a record is in, and
  * when it takes part with correlated noise, follow from keyed hashes of that hash and its occurrence number, as for the
- * rows of a file (src/data/split.ts).
+ * rows of a file (src/data/split/split.ts).
  */
 import { toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
@@ -10,8 +10,8 @@ import { SipHash } from "../../crypto/primitives/sipHash.ts";
 import { sharedFloats } from "../../src/data/collect.ts";
 import type { Dataset } from "../../src/data/dataset.ts";
 import { OccurrenceCounter } from "../../src/data/occurrenceCounter.ts";
-import { heldOutThreshold, type SplitDataset } from "../../src/data/partition.ts";
-import { HELD_OUT_FRACTION } from "../../src/training/site/siteData.ts";
+import { heldOutThreshold, type SplitDataset } from "../../src/data/split/partition.ts";
+import { HELD_OUT_FRACTION } from "../../src/techniques/training/site/siteData.ts";
 
 const DIGEST_WORDS = 8;
 /** A record's number is a feature, and whole up to here in float32. */

@@ -2,10 +2,10 @@
 import type { MessagePort } from "node:worker_threads";
 import type { SiteJob, SiteOutcome } from "../../src/jobs/technique.ts";
 import { WARM_BYTES, WarmSites } from "../../src/jobs/warmSites.ts";
-import type { ResolvedJobSpec } from "../../src/training/job/jobSpec.ts";
-import type { TrainingPlan } from "../../src/training/plan/plan.ts";
-import { AttachedTrainer } from "../../src/training/site/attachedTrainer.ts";
-import { trainingSiteTasks } from "../../src/training/site/siteTasks.ts";
+import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
+import type { TrainingPlan } from "../../src/techniques/training/plan/plan.ts";
+import { AttachedTrainer } from "../../src/techniques/training/site/attachedTrainer.ts";
+import { trainingSiteTasks } from "../../src/techniques/training/site/siteTasks.ts";
 import { serveTasks } from "../workers/serveTasks.ts";
 import { questionsOver } from "./jobQuestions.ts";
 

@@ -1,12 +1,12 @@
 /** The organization's own trainers: approved code, attached processes, and what they do for jobs. */
 import { join } from "node:path";
-import type { Ask } from "../../src/training/site/attachedTrainer.ts";
+import type { Ask } from "../../src/techniques/training/site/attachedTrainer.ts";
 import {
 	type Influence,
 	measureInfluence,
 	requireBoundedFigures,
 	requireSameSums,
-} from "../../src/training/site/influence.ts";
+} from "../../src/techniques/training/site/influence.ts";
 import type { JsonObject, TrainerService, TrainerView } from "../rpc/services.ts";
 import { type ApprovalOptions, Approvals, type ApprovedTrainer } from "./approvals.ts";
 import { AttachedJobs, type AttachedJobsOptions, requireClipping } from "./attachedJobs.ts";

@@ -1,8 +1,8 @@
 /** Tuning for a worker thread, and what comes back: plain data only. */
 import type { BackendName } from "../../src/learning/trainer.ts";
-import type { ResolvedJobSpec } from "../../src/training/job/jobSpec.ts";
-import type { SiteData } from "../../src/training/site/siteData.ts";
-import type { Tuned, Tuning, TuningPlan } from "../../src/training/tuning.ts";
+import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
+import type { SiteData } from "../../src/techniques/training/site/siteData.ts";
+import type { Tuned, Tuning, TuningPlan } from "../../src/techniques/training/tuning.ts";
 
 export type TuningTask =
 	| { readonly kind: "plan"; readonly spec: ResolvedJobSpec; readonly tuning: Tuning; readonly rows: number }

@@ -1,6 +1,6 @@
 /** The worker thread that plans and runs tuning: calibrations, and whole trainings one after another. */
 
-import { planTuning, rehearse, runTuning } from "../../src/training/tuning.ts";
+import { planTuning, rehearse, runTuning } from "../../src/techniques/training/tuning.ts";
 import { serveTasks } from "../workers/serveTasks.ts";
 import type { TuningResult, TuningTask } from "./tuningTasks.ts";
 

@@ -10,8 +10,13 @@ import { randomBytes } from "../../crypto/primitives/random.ts";
 import { checkSpecification } from "../../src/jobs/specificationText.ts";
 import type { BackendName } from "../../src/learning/trainer.ts";
 import { PARTITIONS } from "../../src/privacy/budget/records.ts";
-import { resolveJobSpec } from "../../src/training/job/jobSpec.ts";
-import { type Tuned, type Tuning, type TuningPlan, tuningSchema } from "../../src/training/tuning.ts";
+import { resolveJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
+import {
+	type Tuned,
+	type Tuning,
+	type TuningPlan,
+	tuningSchema,
+} from "../../src/techniques/training/tuning.ts";
 import { releasedAlone } from "../audit/entries/budgets.ts";
 import { dataUsed } from "../audit/entries/data.ts";
 import type { Budgets } from "../budget/budgets.ts";

@@ -5,21 +5,21 @@ import { AlthingError } from "../../crypto/error.ts";
 import { isModulusBits, type ModulusBits } from "../../crypto/masking/ringPacking.ts";
 import { largestProjectedNorm } from "../../crypto/masking/signProjection.ts";
 import { isPeerId, type SigningKey } from "../../crypto/primitives/identity.ts";
-import { leastScreenedCoordinates } from "../../src/robustness/toldNumbers.ts";
-import { LEAST_HONEST, leastSurvivors } from "../../src/selection/cohort.ts";
+import { leastScreenedCoordinates } from "../../src/techniques/training/robustness/toldNumbers.ts";
+import { LEAST_HONEST, leastSurvivors } from "../../src/techniques/training/selection/cohort.ts";
 import type { PeerId, RandomBytes } from "../contract.ts";
 import { type Electorate, quorum } from "../decision/index.ts";
 import type { BufferRules, IdleSeats } from "./cohort/admission.ts";
 import type { CohortParameters } from "./cohort/cohortParameters.ts";
 import type { PublicComputations } from "./computations.ts";
-import { MAX_COHORT } from "./limits.ts";
 import {
 	LEAST_SELECTION_HOLDERS,
 	MAX_SELECTION_HOLDERS,
 	type ScreeningOutcome,
 	type ScreeningRules,
-} from "./screening/outcome.ts";
-import { leastHolders } from "./screening/sketching.ts";
+} from "./inputValidation/outcome.ts";
+import { leastHolders } from "./inputValidation/sketching.ts";
+import { MAX_COHORT } from "./limits.ts";
 
 export interface AggregationConfig {
 	/** Hex id of the federation. */

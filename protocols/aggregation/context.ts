@@ -6,9 +6,9 @@ import { type CohortGraph, cohortGraph } from "./cohort/cohortGraph.ts";
 import { OWN_COMPUTATIONS, type PublicComputations } from "./computations.ts";
 import type { AggregationConfig } from "./configuration.ts";
 import { HeaderLog } from "./headerLog.ts";
+import { CheckedNorms } from "./inputValidation/checkedNorms.ts";
+import { openedBytes } from "./inputValidation/sketching.ts";
 import { PublicParts } from "./participant/publicParts.ts";
-import { CheckedNorms } from "./screening/checkedNorms.ts";
-import { openedBytes } from "./screening/sketching.ts";
 import { preliminarySessionId } from "./sessionId.ts";
 
 export class Context {

@@ -1,6 +1,6 @@
 import { MAX_ELECTORATE } from "../decision/index.ts";
 
-/** The largest cohort of one session; more are served by several (protocols/hierarchy). */
+/** The largest cohort of one session; more are served by several (protocols/aggregation/hierarchy). */
 export const MAX_COHORT = MAX_ELECTORATE;
 /** Up to this size the graph is complete, and nothing about it is left to chance. */
 export const LARGEST_COMPLETE_COHORT = 128;

@@ -14,6 +14,7 @@ import {
 import { PROJECTIONS } from "../../crypto/masking/ringProjection.ts";
 import { rememberHash } from "../../crypto/primitives/hash.ts";
 import type { PeerId } from "../contract.ts";
+import type { NormStatement } from "./inputValidation/normProof.ts";
 import {
 	addInto,
 	buffersOf,
@@ -24,7 +25,6 @@ import {
 	runPiece,
 	type VectorPiece,
 } from "./pieces.ts";
-import type { NormStatement } from "./screening/normProof.ts";
 import { pairSeeds, selfMaskKeysOf } from "./sessionId.ts";
 
 interface Ring {

@@ -16,9 +16,9 @@ import {
 } from "../../crypto/sharing/verifiableSharing.ts";
 import { decodeMessageOf } from "../wire.ts";
 import { OWN_COMPUTATIONS, type PublicComputations } from "./computations.ts";
+import { LENGTH_CLASSES } from "./inputValidation/normProof.ts";
+import { MAX_SELECTION_HOLDERS } from "./inputValidation/outcome.ts";
 import { LARGEST_COMPLETE_COHORT, MAX_COHORT, MAX_NEIGHBOURS } from "./limits.ts";
-import { LENGTH_CLASSES } from "./screening/normProof.ts";
-import { MAX_SELECTION_HOLDERS } from "./screening/outcome.ts";
 import { canonical, carried } from "./statements.ts";
 
 /** The largest encoded message; vectors travel beside it as blobs. */

@@ -17,7 +17,7 @@ import { projectPacked, projectRing } from "../../crypto/masking/ringProjection.
 import { projectSigns } from "../../crypto/masking/signProjection.ts";
 import { combinedRows, projectOnRows, sketchOf } from "../../crypto/masking/signSketch.ts";
 import { sha256 } from "../../crypto/primitives/hash.ts";
-import { maskCommitment, type NormStatement, proveNorm, verifyNorms } from "./screening/normProof.ts";
+import { maskCommitment, type NormStatement, proveNorm, verifyNorms } from "./inputValidation/normProof.ts";
 
 /** Values in a piece at most, of all its vectors together: some megabytes, which take milliseconds to copy. */
 const PIECE_VALUES = 2 ** 21;

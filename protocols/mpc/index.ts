@@ -1,7 +1,7 @@
 /**
  * Computing on shares: organizations work out a result of all their records together, and none of them sees anything
  * else. This is one party's side of it: which attempt at a stage all are in, whose turn it is, what is stored before it
- * counts, and who learns the outputs. The vectors are elsewhere (src/mpc/execution).
+ * counts, and who learns the outputs. The vectors are elsewhere (src/techniques/mpc/execution).
  *
  * ```ts
  * const job = new MpcJob({ self, parties, stages, planHash, recipients, ... });

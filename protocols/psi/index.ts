@@ -1,6 +1,6 @@
 /**
  * Private set intersection: two organizations learn which keys they have in common, and of the others nothing but about
- * how many there are. This is one organization's side of it; keys and points are elsewhere (src/psi/siteTasks.ts).
+ * how many there are. This is one organization's side of it; keys and points are elsewhere (src/techniques/psi/siteTasks.ts).
  *
  * ```ts
  * const intersection = new SetIntersection({ self, parties, planHash, recipients, ... });

@@ -8,8 +8,8 @@ import {
 	historyAfter,
 	historyWithJoined,
 	type SelectionHistory,
-} from "../../src/selection/history.ts";
-import { reportsLosses } from "../../src/selection/selectionChoice.ts";
+} from "../../src/techniques/training/selection/history.ts";
+import { reportsLosses } from "../../src/techniques/training/selection/selectionChoice.ts";
 import { type SumRecord, type SumValue, valueHash } from "../aggregation/index.ts";
 import type { Certificate } from "../decision/index.ts";
 import { type CertifiedResult, proofOf } from "./certified.ts";

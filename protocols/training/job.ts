@@ -4,6 +4,7 @@ import { equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { hashOf } from "../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
+import { TreeSum } from "../aggregation/hierarchy/index.ts";
 import {
 	DEFAULT_TIMING,
 	lacksKeyHolders,
@@ -15,7 +16,6 @@ import {
 } from "../aggregation/index.ts";
 import type { Machine, PersistedStep } from "../contract.ts";
 import { EffectCollector } from "../effects.ts";
-import { TreeSum } from "../hierarchy/index.ts";
 import type { Wait } from "../wait.ts";
 import { ASK_MS, CatchUp, type Fetched } from "./catchUp.ts";
 import { type CertifiedResult, proofOf, stepSlot } from "./certified.ts";

@@ -2,7 +2,7 @@
 import { z } from "zod";
 import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../crypto/primitives/hash.ts";
-import { participantRecordSchema } from "../../src/selection/history.ts";
+import { participantRecordSchema } from "../../src/techniques/training/selection/history.ts";
 import { hashBytes, peerId } from "../wire.ts";
 
 export const roundResultSchema = z.strictObject({

@@ -1,19 +1,22 @@
 /** What the sum of one round runs under: the same at everybody that starts from the same result. */
 import type { PeerId } from "../../crypto/primitives/identity.ts";
-import { MOST_SCREENINGS } from "../../src/robustness/toldNumbers.ts";
-import { historyWithJoined, type ParticipantRecord } from "../../src/selection/history.ts";
-import { selectParticipants } from "../../src/selection/select.ts";
+import { MOST_SCREENINGS } from "../../src/techniques/training/robustness/toldNumbers.ts";
+import {
+	historyWithJoined,
+	type ParticipantRecord,
+} from "../../src/techniques/training/selection/history.ts";
+import { selectParticipants } from "../../src/techniques/training/selection/select.ts";
+import { type DealtCohort, dealCohorts, type TreeSumOptions } from "../aggregation/hierarchy/index.ts";
+import type { RoundName } from "../aggregation/hierarchy/statements.ts";
 import {
 	type AggregationConfig,
 	type BufferRules,
 	graphSeedOf,
 	type SessionRules,
 } from "../aggregation/index.ts";
-import { rulesWithout, tellsProjections } from "../aggregation/screening/outcome.ts";
+import { rulesWithout, tellsProjections } from "../aggregation/inputValidation/outcome.ts";
 import { type Electorate, type QuorumRule, quorumOfAll, quorumOfMostCohorts } from "../decision/index.ts";
 import { rankMembers } from "../election/index.ts";
-import { type DealtCohort, dealCohorts, type TreeSumOptions } from "../hierarchy/index.ts";
-import type { RoundName } from "../hierarchy/statements.ts";
 import type { Checkpoint } from "./checkpoint.ts";
 import type { TrainingJobOptions } from "./contract.ts";
 import { screeningFrom } from "./jobState.ts";
@@ -62,7 +65,7 @@ export class RoundRules {
 		return this.#isEvaluation ? undefined : screeningFrom(this.#checkpoint.state, this.#options);
 	}
 
-	/** Where screenings tell numbers of every contribution, each one tells others (src/robustness/toldNumbers.ts). */
+	/** Where screenings tell numbers of every contribution, each one tells others (src/techniques/training/robustness/toldNumbers.ts). */
 	get mostSessions(): number | undefined {
 		const rules = this.#screening;
 		return rules !== undefined && tellsProjections(rules) ? MOST_SCREENINGS : undefined;

@@ -1,6 +1,6 @@
 /** The graph of a session among selected participants: whether there is one, and which. */
 import { hasCode } from "../../crypto/error.ts";
-import type { SelectionRule } from "../../src/selection/select.ts";
+import type { SelectionRule } from "../../src/techniques/training/selection/select.ts";
 import { type CohortParameters, cohortParameters, corruptionAmong } from "../aggregation/index.ts";
 import type { Electorate } from "../decision/index.ts";
 

@@ -1,8 +1,8 @@
 /** Families of noise laws, encodings, the matrix mechanism, and audits. */
 import { z } from "zod";
-import { clopperPearsonUpper } from "../../src/auditing/clopperPearson.ts";
-import { oneRunEpsilonLower, oneRunPValue } from "../../src/auditing/oneRun.ts";
-import { oneRunGaussianEpsilonLower } from "../../src/auditing/oneRunTradeoff.ts";
+import { clopperPearsonUpper } from "../../src/analysis/privacyAudit/clopperPearson.ts";
+import { oneRunEpsilonLower, oneRunPValue } from "../../src/analysis/privacyAudit/oneRun.ts";
+import { oneRunGaussianEpsilonLower } from "../../src/analysis/privacyAudit/oneRunTradeoff.ts";
 import { squareRootCoefficients } from "../../src/privacy/accounting/matrixMechanism.ts";
 import {
 	discreteGaussianEncoding,

@@ -4,14 +4,14 @@
  */
 import { hashFields } from "../../crypto/primitives/hash.ts";
 import { type Dataset, gather } from "../data/dataset.ts";
-import { prepare } from "../data/description.ts";
+import { prepare } from "../data/schema.ts";
 import type { Participation } from "../jobs/participation.ts";
 import { unitOf } from "../learning/formats/describedRecords.ts";
 import type { Task } from "../learning/model.ts";
 import { createTrainer } from "../learning/trainer.ts";
-import { planTraining } from "../training/plan/plan.ts";
-import { predict } from "../trees/model/treeModel.ts";
-import { measuredOutputs } from "./evaluation/predictor.ts";
+import { measuredOutputs } from "../techniques/evaluation/predictor.ts";
+import { planTraining } from "../techniques/training/plan/plan.ts";
+import { predict } from "../techniques/trees/model/treeModel.ts";
 import { deal } from "./simulation/dealing.ts";
 import { trainNetwork } from "./simulation/networks.ts";
 import { type SimulatedJob, sizedFor, trainsTrees } from "./simulation/simulatedJob.ts";

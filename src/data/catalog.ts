@@ -5,7 +5,7 @@
  * numbers for the physical quantity, chosen once and published here. A federation over its
  * own data must choose its bounds the same way: from what is publicly known of the quantity.
  */
-import type { DataDescription } from "./description.ts";
+import type { DataDescription } from "./schema.ts";
 
 export interface CatalogEntry {
 	/** Names in the data folder: one CSV, or IDX images and labels. */

@@ -1,15 +1,15 @@
 /** Records of a source brought into memory: the same ones, bit for bit, as passes over it hand out. */
 import { AlthingError } from "../../crypto/error.ts";
-import { matchesNobody } from "../psi/normalization/fields.ts";
+import type { Rows } from "./batches/plannedBatches.ts";
+import { chunksUntil, type Part, passOver } from "./batches/streamedPass.ts";
 import type { RecordSource } from "./columns.ts";
 import type { CodedRecords } from "./dataset.ts";
-import type { DataDescription } from "./description.ts";
 import { FeatureEncoder } from "./features/featureEncoder.ts";
 import { keyColumnsOf } from "./features/keyColumns.ts";
-import type { SplitDataset } from "./partition.ts";
-import type { Rows } from "./plannedBatches.ts";
-import { changed, isLegacySplit, type Split } from "./split.ts";
-import { chunksUntil, type Part, passOver } from "./streamedPass.ts";
+import { matchesNobody } from "./keys/fields.ts";
+import type { DataDescription } from "./schema.ts";
+import type { SplitDataset } from "./split/partition.ts";
+import { changed, isLegacySplit, type Split } from "./split/split.ts";
 
 const BLOCK_ROWS = 2048;
 

@@ -1,8 +1,8 @@
 /** The names of the columns of a file without a header, from its schema. */
 
-import type { DataDescription } from "./description.ts";
 import { keyColumnsOf } from "./features/keyColumns.ts";
 import { normalText } from "./features/text.ts";
+import type { DataDescription } from "./schema.ts";
 
 /** The name of a column of a headerless file, as in R. @param place from 0 */
 export function positionalName(place: number): string {

@@ -4,10 +4,10 @@
  * model and the split see, with the same bounds and the same rounding as `prepare` of a data set in memory.
  */
 import { AlthingError } from "../../crypto/error.ts";
-import { type DataDescription, unknownLabel } from "./description.ts";
 import { FeatureEncoder, scaledLabel } from "./features/featureEncoder.ts";
 import { requireFeatureCount } from "./features/sourceColumns.ts";
 import type { LineFinder } from "./recordTally.ts";
+import { type DataDescription, unknownLabel } from "./schema.ts";
 
 export interface ColumnChunk {
 	readonly rows: number;

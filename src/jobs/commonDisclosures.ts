@@ -1,5 +1,5 @@
 /** Items that the disclosure statements of several techniques share. */
-import { MAX_EXCHANGES } from "../psi/restarts.ts";
+import { MAX_EXCHANGES } from "../techniques/psi/restarts.ts";
 import {
 	ASSUMPTIONS,
 	type Audience,

@@ -3,8 +3,8 @@ import { z } from "zod";
 import { encodeCanonical, equalBytes } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { catalog } from "../data/catalog.ts";
-import { type DataDescription, dataDescriptionSchema } from "../data/description.ts";
 import { sharedSchema } from "../data/formats/statedFormats.ts";
+import { type DataDescription, dataDescriptionSchema } from "../data/schema.ts";
 import { jobName } from "./commonKeys.ts";
 import type { OwnRecords, Specification, Unfit } from "./technique.ts";
 

@@ -5,20 +5,20 @@
  */
 
 import type { z } from "zod";
-import type { ModelName } from "../analysis/evaluation/question.ts";
-import type { TallyShape } from "../analysis/measures/tally.ts";
 import type { Dataset, Floats } from "../data/dataset.ts";
-import type { DataDescription } from "../data/description.ts";
-import type { SplitDataset } from "../data/partition.ts";
+import type { KeyForms, SingleKeyForms } from "../data/keys/keyForms.ts";
+import type { DataDescription } from "../data/schema.ts";
+import type { SplitDataset } from "../data/split/partition.ts";
+import type { TallyShape } from "../learning/measures/tally.ts";
 import type { BackendName } from "../learning/trainer.ts";
 import type { ChargeView } from "../privacy/budget/charges.ts";
-import type { KeyForms, SingleKeyForms } from "../psi/keyForms.ts";
-import type { Dimension, FederatedQuery } from "../queries/spec.ts";
-import type { SelectionChoice } from "../selection/selectionChoice.ts";
-import type { ResolvedJobSpec } from "../training/job/jobSpec.ts";
-import type { StartingModel } from "../training/job/startingModel.ts";
-import type { TrainingPlan } from "../training/plan/plan.ts";
-import type { ResolvedTreeJob } from "../trees/job/treeJob.ts";
+import type { ModelName } from "../techniques/evaluation/request.ts";
+import type { Dimension, FederatedQuery } from "../techniques/queries/spec.ts";
+import type { ResolvedJobSpec } from "../techniques/training/job/jobSpec.ts";
+import type { StartingModel } from "../techniques/training/job/startingModel.ts";
+import type { TrainingPlan } from "../techniques/training/plan/plan.ts";
+import type { SelectionChoice } from "../techniques/training/selection/selectionChoice.ts";
+import type { ResolvedTreeJob } from "../techniques/trees/job/treeJob.ts";
 import type { ContributionFacts, RoundCharge } from "./charges.ts";
 import type { Disclosure } from "./disclosure.ts";
 import type { Effort } from "./effort.ts";

@@ -1,4 +1,4 @@
-import type { Vector } from "./values.ts";
+import type { Vector } from "../privacy/values.ts";
 import { passes } from "./vectors/passes.ts";
 
 /** Values that one instruction reads. */

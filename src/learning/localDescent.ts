@@ -4,7 +4,7 @@
  * that comes in beside the gradient is public or was released before.
  */
 import { AlthingError } from "../../crypto/error.ts";
-import type { Vector } from "./values.ts";
+import type { Vector } from "../privacy/values.ts";
 import { descend } from "./vectors/passes.ts";
 
 export interface DescentRule {

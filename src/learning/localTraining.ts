@@ -8,12 +8,12 @@
  */
 import { AlthingError } from "../../crypto/error.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
+import { discard, inDoubles, type Vector } from "../privacy/values.ts";
 import { type Batch, takeRows } from "./batch.ts";
 import type { Clipping } from "./clipping.ts";
 import { allFinite } from "./finite.ts";
 import { Descent, type DescentRule } from "./localDescent.ts";
 import type { Trainer } from "./trainer.ts";
-import { discard, inDoubles, type Vector } from "./values.ts";
 
 export interface LocalUpdate {
 	/** Local parameters minus those that training started from. */

@@ -8,9 +8,9 @@
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
+import { forEachBlock, type Values, valuesOf } from "../privacy/values.ts";
 import { allFinite } from "./finite.ts";
 import { float32AsBytes, float32InBytes } from "./littleEndian.ts";
-import { forEachBlock, type Values, valuesOf } from "./values.ts";
 
 export interface OptimizerSettings {
 	/** Step size, > 0. */

@@ -4,6 +4,7 @@
  */
 import { AlthingError } from "../../crypto/error.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
+import { discard } from "../privacy/values.ts";
 import { type Batch, takeRows } from "./batch.ts";
 import { Descent } from "./localDescent.ts";
 import {
@@ -14,7 +15,6 @@ import {
 	shuffledRows,
 } from "./localTraining.ts";
 import type { Trainer } from "./trainer.ts";
-import { discard } from "./values.ts";
 
 export interface ProximalPlan extends Pick<LocalTrainingPlan, "epochs" | "batchSize" | "learningRate"> {
 	/** lambda, > 0; learningRate x lambda at most 1, or the shared model would step over the personal ones. */

@@ -5,6 +5,7 @@
  * chunks of bounded memory whose sums are added in double precision.
  */
 import { AlthingError } from "../../crypto/error.ts";
+import { discard, type Vector } from "../privacy/values.ts";
 import { type Batch, requireBatch } from "./batch.ts";
 import { type Clipping, clippingTargets } from "./clipping.ts";
 import { drawDropoutMasks } from "./dropout.ts";
@@ -14,7 +15,6 @@ import { uninterrupted } from "./engine/uninterrupted.ts";
 import { allFinite } from "./finite.ts";
 import { exampleLoss, exampleScore, predictionsFromLogits } from "./loss.ts";
 import { type Model, outputUnits, parameterCount, parseModel, requireParameterCount } from "./model.ts";
-import { discard, type Vector } from "./values.ts";
 import { addTo } from "./vectors/passes.ts";
 
 export type { Batch } from "./batch.ts";

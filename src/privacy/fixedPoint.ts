@@ -9,8 +9,8 @@ import {
 	LEAST_MODULUS_BITS,
 	type ModulusBits,
 } from "../../crypto/masking/ringPacking.ts";
-import { roundedReach } from "../compression/stochasticRounding.ts";
-import type { Values } from "../learning/values.ts";
+import { roundedReach } from "./stochasticRounding.ts";
+import type { Values } from "./values.ts";
 
 export interface EncodingRequest {
 	/** Number of coordinates d, an integer >= 1. */

@@ -3,7 +3,7 @@ import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
 import { sharesPart } from "../../bench/robustness/sharesPart.ts";
 import { seededRandomForTests } from "../../src/data/testnetPartition.ts";
-import { norm, squaredDistance, type Vectors } from "../../src/robustness/vectors.ts";
+import { norm, squaredDistance, type Vectors } from "../../src/techniques/training/robustness/vectors.ts";
 import {
 	BACKDOOR_LABEL,
 	withBackdoor,

@@ -1,10 +1,10 @@
 /** The 95 % intervals of queries, as they are printed, contain the reference at least that often. */
 import { describe, expect, it } from "vitest";
-import { roundedInterval } from "../../src/queries/digits.ts";
-import { planLocally, withRoomFor } from "../../src/queries/local.ts";
-import { layoutOf } from "../../src/queries/plan.ts";
-import { exactSums } from "../../src/queries/siteVector.ts";
-import { parseQuerySpec } from "../../src/queries/spec.ts";
+import { roundedInterval } from "../../src/techniques/queries/digits.ts";
+import { planLocally, withRoomFor } from "../../src/techniques/queries/local.ts";
+import { layoutOf } from "../../src/techniques/queries/plan.ts";
+import { exactSums } from "../../src/techniques/queries/siteVector.ts";
+import { parseQuerySpec } from "../../src/techniques/queries/spec.ts";
 import { seededWords } from "../src/data/seededWords.ts";
 import type { Comparison } from "./cell.ts";
 import { DESCRIPTIVE } from "./rows/descriptive.ts";

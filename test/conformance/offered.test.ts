@@ -1,14 +1,14 @@
 /** A query kind, program, model, protocol or technique that is added without a cell fails here. */
 import { expect, it } from "vitest";
-import { ALL_GARBLED_PROGRAMS } from "../../src/garbled/allPrograms.ts";
-import { encryptedJobSchema } from "../../src/homomorphic/regression/specification.ts";
-import { SUMMED_PROGRAMS } from "../../src/homomorphic/sums/specification.ts";
-import { techniqueNames } from "../../src/jobs/techniques.ts";
-import { ALL_PROGRAMS } from "../../src/mpc/allPrograms.ts";
-import { secureMpc } from "../../src/mpc/technique.ts";
-import { queryReleaseSchema } from "../../src/queries/release.ts";
-import { federatedQuerySchema } from "../../src/queries/spec.ts";
-import { verticalJobSchema } from "../../src/vertical/verticalSpec.ts";
+import { techniqueNames } from "../../src/catalog/techniques.ts";
+import { encryptedJobSchema } from "../../src/techniques/homomorphic/regression/specification.ts";
+import { SUMMED_PROGRAMS } from "../../src/techniques/homomorphic/sums/specification.ts";
+import { ALL_PROGRAMS } from "../../src/techniques/mpc/allPrograms.ts";
+import { ALL_GARBLED_PROGRAMS } from "../../src/techniques/mpc/garbled/allPrograms.ts";
+import { secureMpc } from "../../src/techniques/mpc/technique.ts";
+import { queryReleaseSchema } from "../../src/techniques/queries/release.ts";
+import { federatedQuerySchema } from "../../src/techniques/queries/spec.ts";
+import { verticalJobSchema } from "../../src/techniques/vertical/verticalSpec.ts";
 import { ALL_CELLS } from "./allCells.ts";
 import { nameOf, type Protocol } from "./cell.ts";
 

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { stringify } from "yaml";
 import { addDataset } from "../../node/cli/addDataset.ts";
 import { RECORD_KINDS } from "../../node/compliance/controls/recordKinds.ts";
-import type { QueryAnswer } from "../../src/queries/answer.ts";
+import type { QueryAnswer } from "../../src/techniques/queries/answer.ts";
 import { type Run, runCli } from "../node/cli/cli.ts";
 import { digitsSlice, Fleet, type FleetNode } from "./fleet.ts";
 

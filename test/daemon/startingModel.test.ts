@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { stringify } from "yaml";
 import { loadCatalogDataset } from "../../node/data/catalogRecords.ts";
 import { catalog } from "../../src/data/catalog.ts";
-import { prepare } from "../../src/data/description.ts";
+import { prepare } from "../../src/data/schema.ts";
 import { exportOnnx } from "../../src/learning/formats/onnx.ts";
 import { softmaxRegression } from "../../src/learning/model.ts";
 import { createTrainer } from "../../src/learning/trainer.ts";

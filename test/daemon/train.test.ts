@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { allowanceOf } from "../../node/cli/train/ledgerFit.ts";
 import { publicSize, trainingJob } from "../../node/cli/train/trainingJob.ts";
-import { dataDescriptionSchema } from "../../src/data/description.ts";
+import { dataDescriptionSchema } from "../../src/data/schema.ts";
 import { runCli } from "../node/cli/cli.ts";
 import { HAS_RUNTIMES, python } from "../node/models/trees/python.ts";
 import { Fleet, type FleetNode } from "./fleet.ts";

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { loadCatalogDataset } from "../../node/data/catalogRecords.ts";
 import { catalog } from "../../src/data/catalog.ts";
-import type { VerticalTreesModel } from "../../src/vertical/trees/model.ts";
+import type { VerticalTreesModel } from "../../src/techniques/vertical/trees/model.ts";
 import { startCli } from "../node/cli/cli.ts";
 import { approveFromInbox, pageText, untilMissed } from "./asPeopleDo.ts";
 import { Fleet, type FleetNode } from "./fleet.ts";

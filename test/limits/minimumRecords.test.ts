@@ -1,13 +1,13 @@
 /** Every exact program opens its result for `minimumRecords` records, and withholds it for one fewer. */
 import { describe, expect, it } from "vitest";
 import { z } from "zod";
-import { ALL_GARBLED_PROGRAMS } from "../../src/garbled/allPrograms.ts";
-import { ProgramCircuit } from "../../src/garbled/programCircuit.ts";
-import { ALL_PROGRAMS } from "../../src/mpc/allPrograms.ts";
-import { survival } from "../../src/mpc/programs/survival.ts";
-import { computeGarbled } from "../src/garbled/inOneProcess.ts";
-import { runProgram } from "../src/mpc/programs/clearProgram.ts";
-import { shippedRecords } from "../src/mpc/programs/shippedRecords.ts";
+import { ALL_PROGRAMS } from "../../src/techniques/mpc/allPrograms.ts";
+import { ALL_GARBLED_PROGRAMS } from "../../src/techniques/mpc/garbled/allPrograms.ts";
+import { ProgramCircuit } from "../../src/techniques/mpc/garbled/programCircuit.ts";
+import { survival } from "../../src/techniques/mpc/programs/survival/survival.ts";
+import { computeGarbled } from "../src/techniques/mpc/garbled/inOneProcess.ts";
+import { runProgram } from "../src/techniques/mpc/programs/clearProgram.ts";
+import { shippedRecords } from "../src/techniques/mpc/programs/shippedRecords.ts";
 
 const EACH = 20;
 const three = await shippedRecords("breast-cancer", 3, EACH);

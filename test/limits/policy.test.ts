@@ -2,10 +2,10 @@
 import { expect, it } from "vitest";
 import { requireCharter } from "../../node/jobs/acceptance.ts";
 import { hasRoom } from "../../node/jobs/proposalLimits.ts";
+import { checkAnyJob } from "../../src/catalog/specification.ts";
 import { inputCount } from "../../src/data/features/featureEncoder.ts";
-import { planJob } from "../../src/jobs/jobPlan.ts";
-import { checkAnyJob } from "../../src/jobs/specification.ts";
 import { charter, judge, organizations, spec } from "../node/jobs/judging.ts";
+import { planJob } from "../src/catalog/jobPlan.ts";
 import { below } from "./edges.ts";
 
 /** Epsilon 4, delta 1e-6, 650 parameters, on 300 training and 75 held-out records. */

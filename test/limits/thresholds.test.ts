@@ -3,10 +3,10 @@ import { describe, expect, it } from "vitest";
 import { quorum, quorumOfAll, quorumOfMostCohorts } from "../../protocols/decision/electorate.ts";
 import { corruptionOf, minimumSurvivorsOf } from "../../protocols/federation/index.ts";
 import { confirmationsFor, thresholdOf } from "../../protocols/threshold/plan.ts";
-import { committeeSize } from "../../src/mpc/committee.ts";
 import { largestNoiseMultiplier, planNoiseShares } from "../../src/privacy/noiseShares.ts";
-import { requireBreakdown } from "../../src/robustness/breakdown.ts";
-import { leastSurvivors, requireSafeCohort } from "../../src/selection/cohort.ts";
+import { committeeSize } from "../../src/techniques/mpc/committee.ts";
+import { requireBreakdown } from "../../src/techniques/training/robustness/breakdown.ts";
+import { leastSurvivors, requireSafeCohort } from "../../src/techniques/training/selection/cohort.ts";
 import { charter, organizations } from "../node/jobs/judging.ts";
 import { above, below } from "./edges.ts";
 

@@ -4,13 +4,13 @@ import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
 import { toHex } from "../../crypto/encoding/cbor.ts";
 import { type Example, type Surface, surface, writtenFiles } from "../../scripts/surface.ts";
-import { planJob } from "../../src/jobs/jobPlan.ts";
 import {
 	checkSignedJob,
 	parseAnyJob,
 	resolveSpecification,
 	specificationHash,
-} from "../../src/jobs/specification.ts";
+} from "../../src/catalog/specification.ts";
+import { planJob } from "../src/catalog/jobPlan.ts";
 import released from "./03bc768/surface.json" with { type: "json" };
 import { losses } from "./losses.ts";
 

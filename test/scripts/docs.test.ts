@@ -11,9 +11,9 @@ import manifest from "../../package.json" with { type: "json" };
 import { PYTHON_METHODS, pythonMethods } from "../../scripts/pythonMethods.ts";
 import { references, withReferences } from "../../scripts/reference.ts";
 import { R_MANUAL, R_METHODS, rManual, rMethods } from "../../scripts/rMethods.ts";
-import { dataDescriptionSchema } from "../../src/data/description.ts";
-import { parseAnyJob } from "../../src/jobs/specification.ts";
-import { parseJobSpec } from "../../src/training/job/jobSpec.ts";
+import { parseAnyJob } from "../../src/catalog/specification.ts";
+import { dataDescriptionSchema } from "../../src/data/schema.ts";
+import { parseJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 
 const root = join(import.meta.dirname, "../..");
 const SKIPPED = new Set(["node_modules", "dist", "coverage", "reports", ".git", ".testnet"]);

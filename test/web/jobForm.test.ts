@@ -1,10 +1,10 @@
 import { expect, it } from "vitest";
 import { parse } from "yaml";
+import { parseAnyJob, resolveSpecification } from "../../src/catalog/specification.ts";
+import { traitsOf } from "../../src/catalog/techniques.ts";
 import { catalog } from "../../src/data/catalog.ts";
-import { type DataDescription, dataDescriptionSchema } from "../../src/data/description.ts";
 import { columnsOf } from "../../src/data/features/featureColumns.ts";
-import { parseAnyJob, resolveSpecification } from "../../src/jobs/specification.ts";
-import { traitsOf } from "../../src/jobs/techniques.ts";
+import { type DataDescription, dataDescriptionSchema } from "../../src/data/schema.ts";
 import { formOf, type Typed, withTyped } from "../../web/pages/newJob/form.ts";
 import { fieldAt } from "../../web/pages/newJob/jobFile.ts";
 

@@ -3,7 +3,7 @@ import { mkdir, readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { float32FromBytes, float32ToBytes } from "../../src/learning/littleEndian.ts";
-import type { Vectors } from "../../src/robustness/vectors.ts";
+import type { Vectors } from "../../src/techniques/training/robustness/vectors.ts";
 import type { Ring } from "./nodeAttacks.ts";
 
 /** Well within a round's phase; who has told nothing by then is not of this round. */

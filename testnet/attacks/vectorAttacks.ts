@@ -5,7 +5,7 @@
  * The attackers collude and know every honest vector of the round, which is more than any real
  * participant of secure aggregation sees.
  */
-import { gramMatrix } from "../../src/robustness/gram.ts";
+import { gramMatrix } from "../../src/techniques/training/robustness/gram.ts";
 import {
 	addScaled,
 	dot,
@@ -14,7 +14,7 @@ import {
 	norm,
 	squaredDistance,
 	type Vectors,
-} from "../../src/robustness/vectors.ts";
+} from "../../src/techniques/training/robustness/vectors.ts";
 
 interface AttackView {
 	/** The honest participants' vectors of this round. */

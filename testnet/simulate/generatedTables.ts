@@ -1,9 +1,9 @@
 /** Tables of people who never were, with what trees are for: categories, missing values, skew and interactions. */
 import { type Dataset, gather } from "../../src/data/dataset.ts";
-import { type DataDescription, prepare } from "../../src/data/description.ts";
 import { columnsOf } from "../../src/data/features/featureColumns.ts";
-import type { SplitDataset } from "../../src/data/partition.ts";
-import { predict, type TreeModel } from "../../src/trees/model/treeModel.ts";
+import { type DataDescription, prepare } from "../../src/data/schema.ts";
+import type { SplitDataset } from "../../src/data/split/partition.ts";
+import { predict, type TreeModel } from "../../src/techniques/trees/model/treeModel.ts";
 import { seededRandomForTests } from "./seededRandom.ts";
 
 export interface DescribedTable {

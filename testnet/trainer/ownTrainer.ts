@@ -3,7 +3,7 @@ import { join, resolve } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
 import type { TrainerView } from "../../node/rpc/services.ts";
 import { catalog } from "../../src/data/catalog.ts";
-import { checkJobSpec, type JobSpec } from "../../src/training/job/jobSpec.ts";
+import { checkJobSpec, type JobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import type { Daemon } from "../daemon.ts";
 import { type RecordFile, recordFiles, sliceDataset } from "../dataSlices.ts";
 import { until } from "../deadline.ts";

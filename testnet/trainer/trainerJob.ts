@@ -2,10 +2,10 @@
 import { readFile } from "node:fs/promises";
 import { parse } from "yaml";
 import { AlthingError } from "../../crypto/error.ts";
-import type { DataDescription } from "../../src/data/description.ts";
-import { traitsOf } from "../../src/jobs/techniques.ts";
-import { checkJobSpec, type JobSpec, resolveJobSpec } from "../../src/training/job/jobSpec.ts";
-import { HELD_OUT_FRACTION } from "../../src/training/site/siteData.ts";
+import { traitsOf } from "../../src/catalog/techniques.ts";
+import type { DataDescription } from "../../src/data/schema.ts";
+import { checkJobSpec, type JobSpec, resolveJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
+import { HELD_OUT_FRACTION } from "../../src/techniques/training/site/siteData.ts";
 import type { TestnetJob } from "../job.ts";
 import type { TestnetOptions } from "../options.ts";
 

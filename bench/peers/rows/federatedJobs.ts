@@ -6,7 +6,7 @@ import { parse } from "yaml";
 import { AlthingError } from "../../../crypto/error.ts";
 import { createRpcClient } from "../../../node/rpc/client.ts";
 import type { Dataset } from "../../../src/data/dataset.ts";
-import { prepare } from "../../../src/data/description.ts";
+import { prepare } from "../../../src/data/schema.ts";
 import { importSafetensors } from "../../../src/learning/formats/safetensors.ts";
 import { calibrateNoiseMultiplier } from "../../../src/privacy/accounting/calibration.ts";
 import { sliceDataset } from "../../../testnet/dataSlices.ts";

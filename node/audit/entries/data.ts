@@ -1,8 +1,8 @@
 /** What the audit log says of data sets: public sizes and the names of columns, and not where the records lie. */
 
 import type { FactsOf, NewEntry } from "../../../src/audit/entry.ts";
-import type { DataDescription } from "../../../src/data/description.ts";
 import { keyColumnsOf } from "../../../src/data/features/keyColumns.ts";
+import type { DataDescription } from "../../../src/data/schema.ts";
 import { publicSizes } from "../../data/publicSize.ts";
 import type { RegisteredDataset } from "../../data/registered.ts";
 

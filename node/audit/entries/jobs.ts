@@ -6,8 +6,8 @@
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { FactsOf } from "../../../src/audit/entry.ts";
-import { specificationHash } from "../../../src/jobs/specification.ts";
-import { traitsOf } from "../../../src/jobs/techniques.ts";
+import { specificationHash } from "../../../src/catalog/specification.ts";
+import { traitsOf } from "../../../src/catalog/techniques.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import { jobDisclosure } from "../../jobs/jobDisclosure.ts";
 import { organizationOf } from "../../jobs/jobEvents.ts";

@@ -1,7 +1,7 @@
 /** `althing budget ...` */
 
 import { type Command, Option } from "commander";
-import { EXACT_TEXT } from "../../../src/jobs/statedDisclosure.ts";
+import { EXACT_TEXT } from "../../../src/audit/statedDisclosure.ts";
 import type { Budget, BudgetAccount } from "../../rpc/services.ts";
 import { parseDelta, parseInteger, parsePositive, parseTime } from "../arguments.ts";
 import type { Output } from "../output.ts";

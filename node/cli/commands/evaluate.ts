@@ -2,7 +2,7 @@
 
 import { type Command, Option } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
-import type { DataDescription } from "../../../src/data/description.ts";
+import type { DataDescription } from "../../../src/data/schema.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import type { LocalEvaluationRequest } from "../../rpc/evaluationSchemas.ts";
 import { parseInteger, parsePositive } from "../arguments.ts";

@@ -1,7 +1,7 @@
 /** `althing inbox` */
 
 import type { Command } from "commander";
-import type { KeyReport } from "../../../src/psi/report/schema.ts";
+import type { KeyReport } from "../../../src/techniques/psi/report/schema.ts";
 import type { InboxDetail, InboxForecast, InboxItem } from "../../inbox/schemas.ts";
 import { costText, disclosureBlocks } from "../disclosureText.ts";
 import { forecastText } from "../forecastText.ts";

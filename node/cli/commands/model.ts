@@ -2,8 +2,8 @@
 
 import { resolve } from "node:path";
 import { type Command, Option } from "commander";
-import { EXACT_TEXT } from "../../../src/jobs/statedDisclosure.ts";
-import { modelCaveat, scoreText } from "../../../src/training/evaluation/metricText.ts";
+import { EXACT_TEXT } from "../../../src/audit/statedDisclosure.ts";
+import { modelCaveat, scoreText } from "../../../src/techniques/training/evaluation/metricText.ts";
 import { modelFormats } from "../../rpc/modelFormats.ts";
 import type { ModelDetail, ModelFormat } from "../../rpc/services.ts";
 import { parsePositive } from "../arguments.ts";

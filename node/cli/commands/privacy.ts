@@ -278,7 +278,7 @@ async function audit({ client, out }: Session, _: string[], options: AuditOption
 	);
 	// The verdict is part of the JSON document; people get it as an error.
 	if (out.json) return answer.violated ? exitCodes.failed : exitCodes.ok;
-	const { requireNoViolation } = await import("../../../src/auditing/violation.ts");
+	const { requireNoViolation } = await import("../../../src/analysis/privacyAudit/violation.ts");
 	requireNoViolation(answer);
 	return exitCodes.ok;
 }

@@ -2,9 +2,9 @@
 
 import { Argument, type Command } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
-import type { DataDescription } from "../../../src/data/description.ts";
-import type { QueryAnswer } from "../../../src/queries/answer.ts";
-import { roundedExact, roundedSpread } from "../../../src/queries/digits.ts";
+import type { DataDescription } from "../../../src/data/schema.ts";
+import type { QueryAnswer } from "../../../src/techniques/queries/answer.ts";
+import { roundedExact, roundedSpread } from "../../../src/techniques/queries/digits.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import type { JobDetail } from "../../rpc/services.ts";
 import { parseInteger, parsePositive } from "../arguments.ts";

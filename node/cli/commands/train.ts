@@ -1,7 +1,11 @@
 /** `althing train` */
 
 import { type Command, InvalidArgumentError, Option } from "commander";
-import { accuracyText, errorText, TOO_NOISY } from "../../../src/training/evaluation/metricText.ts";
+import {
+	accuracyText,
+	errorText,
+	TOO_NOISY,
+} from "../../../src/techniques/training/evaluation/metricText.ts";
 import { fittingFormat, modelFormats, networkFormats, treeFormats } from "../../rpc/modelFormats.ts";
 import { sheetOption } from "../arguments.ts";
 import { type FormatFlags, formatOption, statedByFlags } from "../formatOptions.ts";

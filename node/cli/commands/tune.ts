@@ -2,7 +2,7 @@
 
 import { setTimeout as wait } from "node:timers/promises";
 import type { Command } from "commander";
-import { estimateText } from "../../../src/training/evaluation/metricText.ts";
+import { estimateText } from "../../../src/techniques/training/evaluation/metricText.ts";
 import type { TuningView } from "../../rpc/services.ts";
 import { type TargetOptions, withTargetOptions } from "../analyze/options.ts";
 import { exitCodes } from "../exitCodes.ts";

@@ -1,6 +1,6 @@
 /** `althing vertical` */
 import type { Command } from "commander";
-import type { DataDescription } from "../../../src/data/description.ts";
+import type { DataDescription } from "../../../src/data/schema.ts";
 import { parseInteger, sheetOption } from "../arguments.ts";
 import { type FormatFlags, formatOption } from "../formatOptions.ts";
 import type { Bind } from "../session.ts";

@@ -1,10 +1,10 @@
 /** Whether a classifier is of any use, from figures that were noised and charged and from the model itself. */
 import { randomInt } from "node:crypto";
-import { Z_95 } from "../../../src/analysis/measures/shares.ts";
-import type { DataDescription } from "../../../src/data/description.ts";
 import { columnsOf, type FeatureColumn, wordsOf } from "../../../src/data/features/featureColumns.ts";
-import type { Interval } from "../../../src/queries/digits.ts";
-import { HELD_OUT_FRACTION } from "../../../src/training/site/siteData.ts";
+import type { DataDescription } from "../../../src/data/schema.ts";
+import { Z_95 } from "../../../src/learning/measures/shares.ts";
+import type { Interval } from "../../../src/techniques/queries/digits.ts";
+import { HELD_OUT_FRACTION } from "../../../src/techniques/training/site/siteData.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import type { Shares } from "./trainingJob.ts";
 

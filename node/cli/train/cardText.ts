@@ -1,5 +1,5 @@
 /** What the model card says about the privacy of the whole command. */
-import type { DataDescription } from "../../../src/data/description.ts";
+import type { DataDescription } from "../../../src/data/schema.ts";
 import type { TrainOptions } from "./options.ts";
 import type { Shares } from "./trainingJob.ts";
 

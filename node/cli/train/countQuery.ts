@@ -1,6 +1,6 @@
 /** The query by which `althing train` counts the records: of each class, or of all for a numeric label. */
-import type { DataDescription } from "../../../src/data/description.ts";
-import { parseQuerySpec } from "../../../src/queries/spec.ts";
+import type { DataDescription } from "../../../src/data/schema.ts";
+import { parseQuerySpec } from "../../../src/techniques/queries/spec.ts";
 import type { JsonObject } from "../../rpc/services.ts";
 
 /** @throws AlthingError `query.invalid` where the node would refuse it */

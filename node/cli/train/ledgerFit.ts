@@ -18,8 +18,8 @@ import { type FilterLimits, RdpFilter } from "../../../src/privacy/accounting/fi
 import { pldEpsilon } from "../../../src/privacy/accounting/pld/index.ts";
 import { rdpOf } from "../../../src/privacy/accounting/rdp.ts";
 import { accountedDelta } from "../../../src/privacy/slack.ts";
-import { planLocally } from "../../../src/queries/local.ts";
-import { parseQuerySpec } from "../../../src/queries/spec.ts";
+import { planLocally } from "../../../src/techniques/queries/local.ts";
+import { parseQuerySpec } from "../../../src/techniques/queries/spec.ts";
 
 /** What the ledger may state for a command, and by which rule. */
 export interface Allowance {

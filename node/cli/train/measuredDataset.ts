@@ -1,8 +1,8 @@
 /** Registers a file that has no schema: checks, then the charge, then the measurement. Only the final schema reaches the node's store. */
 import { AlthingError } from "../../../crypto/error.ts";
-import type { DataDescription } from "../../../src/data/description.ts";
 import type { ColumnFormat } from "../../../src/data/features/columnFormat.ts";
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
+import type { DataDescription } from "../../../src/data/schema.ts";
 import { isIdentifierName } from "../../data/describing/identifiers.ts";
 import {
 	type FileTallies,

@@ -3,7 +3,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import { featuresSchema } from "../../../src/data/features/featureColumns.ts";
 import { normalText } from "../../../src/data/features/text.ts";
-import type { TreeJob } from "../../../src/trees/job/treeJob.ts";
+import type { TreeJob } from "../../../src/techniques/trees/job/treeJob.ts";
 import { rowsOf } from "../../data/files/separator.ts";
 import type { Declaration } from "../../data/measuring/measuringPlan.ts";
 import type { ModelFormat } from "../../rpc/services.ts";

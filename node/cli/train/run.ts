@@ -1,6 +1,6 @@
 /** What the steps of one `althing train` share, and the node's check of a job before it is paid for. */
 import { AlthingError } from "../../../crypto/error.ts";
-import type { DataDescription } from "../../../src/data/description.ts";
+import type { DataDescription } from "../../../src/data/schema.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import type { ParamsOf } from "../../rpc/methods/index.ts";
 import type { Output } from "../output.ts";

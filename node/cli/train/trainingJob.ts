@@ -1,8 +1,8 @@
 /** How `althing train` divides its budget, and the job that it submits. Pure functions of public or noised values. */
-import type { DataDescription } from "../../../src/data/description.ts";
+import type { DataDescription } from "../../../src/data/schema.ts";
 import { gaussianNoiseMultiplier } from "../../../src/privacy/accounting/pld/gaussian.ts";
 import { decimal } from "../../../src/privacy/budget/account.ts";
-import { HELD_OUT_FRACTION } from "../../../src/training/site/siteData.ts";
+import { HELD_OUT_FRACTION } from "../../../src/techniques/training/site/siteData.ts";
 import { roundedCount } from "../../data/publicSize.ts";
 import type { JsonObject } from "../../rpc/services.ts";
 import { type Allowance, fittingEpsilon } from "./ledgerFit.ts";

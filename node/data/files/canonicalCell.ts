@@ -3,7 +3,7 @@
  * same value. It depends on the cell alone, never on a schema or on a format inferred from other cells.
  *
  * Different values may share a code (1,200 is 1200 or 1.2, and 3/4/80 is in March or April). That only correlates their
- * parts: see src/data/split.ts.
+ * parts: see src/data/split/split.ts.
  *
  * FROZEN. The train/test split of stored datasets is a function of these codes, so nothing here is shared with the
  * reading of described columns.

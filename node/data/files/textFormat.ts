@@ -4,8 +4,8 @@
  * every reading after that.
  */
 import { z } from "zod";
-import type { DataDescription } from "../../../src/data/description.ts";
 import { normalText } from "../../../src/data/features/text.ts";
+import type { DataDescription } from "../../../src/data/schema.ts";
 import { encodingOf } from "./encoding.ts";
 import { empty } from "./fileKind.ts";
 import { isBlank, lastFilled, looksLikeRecord } from "./header.ts";

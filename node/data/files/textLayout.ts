@@ -1,8 +1,8 @@
 /** The layout of a delimited text, by its first rows: separator, header, row names and the names of its columns. */
 import { AlthingError } from "../../../crypto/error.ts";
 import { columnsNamed, headerlessNames, positionalName, statesOrder } from "../../../src/data/columnOrder.ts";
-import type { DataDescription } from "../../../src/data/description.ts";
 import { caseless } from "../../../src/data/features/text.ts";
+import type { DataDescription } from "../../../src/data/schema.ts";
 import { empty } from "./fileKind.ts";
 import {
 	columnName,

@@ -12,7 +12,7 @@ import {
 import type { ColumnFormat } from "../../../src/data/features/columnFormat.ts";
 import { normalText } from "../../../src/data/features/text.ts";
 import type { SparseHistogram } from "../../../src/privacy/mechanisms/partitionSelection.ts";
-import { DATE_EDGES, NUMBER_EDGES } from "../../../src/queries/measuredBounds.ts";
+import { DATE_EDGES, NUMBER_EDGES } from "../../../src/techniques/queries/measuredBounds.ts";
 import { FrequentValues } from "./frequentValues.ts";
 import { PUBLIC_WORDS } from "./publicWords.ts";
 

@@ -5,7 +5,12 @@ import {
 	selectionThreshold,
 	selectPartitions,
 } from "../../../src/privacy/mechanisms/partitionSelection.ts";
-import { boundsFrom, CLEARLY_FILLED, DATE_EDGES, NUMBER_EDGES } from "../../../src/queries/measuredBounds.ts";
+import {
+	boundsFrom,
+	CLEARLY_FILLED,
+	DATE_EDGES,
+	NUMBER_EDGES,
+} from "../../../src/techniques/queries/measuredBounds.ts";
 import { type ColumnTally, FIRST_DATE_CELL, isNone, RANGE_CELLS } from "./columnTally.ts";
 import type { FileTallies } from "./fileTallies.ts";
 import type { Declaration, MeasuredColumn, MeasuringPlan } from "./measuringPlan.ts";

@@ -1,5 +1,5 @@
 /** A schema that says nothing about records: what the node keeps of a file that has a budget account but no dataset. */
-import type { DataDescription } from "../../../src/data/description.ts";
+import type { DataDescription } from "../../../src/data/schema.ts";
 
 /**
  * Reads every file with this header, and learns nothing from it.

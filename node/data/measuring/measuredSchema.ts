@@ -1,6 +1,7 @@
 /** A dataset's schema from the operator's declarations and the findings of a measurement. It reads no record. */
-import type { DataDescription } from "../../../src/data/description.ts";
+
 import type { FeatureColumn } from "../../../src/data/features/featureColumns.ts";
+import type { DataDescription } from "../../../src/data/schema.ts";
 import { middleOf } from "../describing/proposal.ts";
 import type { Findings } from "./findings.ts";
 import type { Declaration, MeasuringPlan } from "./measuringPlan.ts";

@@ -6,11 +6,11 @@
  * removed as by `data remove`, so its budget account stays spent, and the next `althing train` measures the file again.
  */
 import { z } from "zod";
-import type { DataDescription } from "../../../src/data/description.ts";
 import { isMissingWord } from "../../../src/data/features/cellCodes.ts";
 import { columnsOf, type FeatureColumn } from "../../../src/data/features/featureColumns.ts";
 import { normalText } from "../../../src/data/features/text.ts";
-import { NUMBER_EDGES } from "../../../src/queries/measuredBounds.ts";
+import type { DataDescription } from "../../../src/data/schema.ts";
+import { NUMBER_EDGES } from "../../../src/techniques/queries/measuredBounds.ts";
 import type { Store } from "../../store/index.ts";
 import { isIdentifierName } from "../describing/identifiers.ts";
 import { type RegisteredDataset, registeredSchema } from "../registered.ts";

@@ -1,9 +1,9 @@
 /** Images in the IDX format, whose labels lie beside them, as a source of records: small enough to be read whole. */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { ColumnChunk, RecordSource } from "../../../src/data/columns.ts";
-import type { DataDescription } from "../../../src/data/description.ts";
 import { requireFeatureCount } from "../../../src/data/features/sourceColumns.ts";
 import { readIdx } from "../../../src/data/idx.ts";
+import type { DataDescription } from "../../../src/data/schema.ts";
 
 const CHUNK_ROWS = 2048;
 

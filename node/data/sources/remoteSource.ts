@@ -5,7 +5,7 @@
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { RecordSource } from "../../../src/data/columns.ts";
-import type { DataDescription } from "../../../src/data/description.ts";
+import type { DataDescription } from "../../../src/data/schema.ts";
 import { bucketCredentialsSchema, readCredentials } from "./credentials.ts";
 import { type EngineLimits, openLockedEngine, sqlText } from "./lockedEngine.ts";
 import { parquetTable } from "./parquetTable.ts";

@@ -1,8 +1,8 @@
 /** Row names, as R and pandas write them before the columns of a table. They are no part of a record. */
 import { columnsNamed } from "../../../src/data/columnOrder.ts";
-import type { DataDescription } from "../../../src/data/description.ts";
 import { type SourceColumns, sourceColumns } from "../../../src/data/features/sourceColumns.ts";
 import { caseless } from "../../../src/data/features/text.ts";
+import type { DataDescription } from "../../../src/data/schema.ts";
 import type { TableColumn } from "./table.ts";
 
 /** What pandas and readr call an unnamed first column, and Arrow an unnamed index. */

@@ -1,12 +1,12 @@
 /** The formats of a source's described columns, decided once and stored with its location. */
 import { AlthingError } from "../../../crypto/error.ts";
+import { chunksUntil } from "../../../src/data/batches/streamedPass.ts";
 import type { RecordSource, SourceTexts } from "../../../src/data/columns.ts";
-import type { DataDescription } from "../../../src/data/description.ts";
 import type { DecidedFormats, StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import { decideFormats } from "../../../src/data/formats/decideFormats.ts";
 import type { Convention } from "../../../src/data/formats/formatChoice.ts";
 import { formatsIn, overriding } from "../../../src/data/formats/statedFormats.ts";
-import { chunksUntil } from "../../../src/data/streamedPass.ts";
+import type { DataDescription } from "../../../src/data/schema.ts";
 import type { TextFormat } from "../files/textFormat.ts";
 import type { StreamedLocation } from "./location.ts";
 import { describedColumns, rowNamesWarning } from "./rowNames.ts";

@@ -1,10 +1,10 @@
 /** A table that the locked engine reads, and the rules for its columns that all readers share. */
 import type { AlthingError } from "../../../crypto/error.ts";
 import type { SourceTexts } from "../../../src/data/columns.ts";
-import type { DataDescription } from "../../../src/data/description.ts";
 import { ANY_NUMBER, type ReadColumn } from "../../../src/data/features/cellCodes.ts";
 import { caseless, normalText } from "../../../src/data/features/text.ts";
 import type { LineFinder } from "../../../src/data/recordTally.ts";
+import type { DataDescription } from "../../../src/data/schema.ts";
 import type { Notation } from "../files/notation.ts";
 import { describedColumns } from "./rowNames.ts";
 

@@ -3,10 +3,10 @@
 import bindings, { type DataChunk } from "@duckdb/node-bindings";
 import type { ColumnChunk, RecordSource, SourcePart, SourceTexts } from "../../../src/data/columns.ts";
 import type { Floats } from "../../../src/data/dataset.ts";
-import type { DataDescription } from "../../../src/data/description.ts";
 import type { DecidedFormats } from "../../../src/data/features/columnFormat.ts";
 import { BETWEEN_KEY_COLUMNS } from "../../../src/data/features/keyColumns.ts";
 import { normalText } from "../../../src/data/features/text.ts";
+import type { DataDescription } from "../../../src/data/schema.ts";
 import { textsOf } from "./chunkTexts.ts";
 import { columnCodes } from "./columnCodes.ts";
 import { type Asked, ColumnPlan } from "./columnPlan.ts";

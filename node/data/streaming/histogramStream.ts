@@ -3,14 +3,14 @@
  * pass draws them all; otherwise every round takes a pass, block by block.
  */
 import { hasCode } from "../../../crypto/error.ts";
-import type { Rows } from "../../../src/data/plannedBatches.ts";
-import type { EveryRecord } from "../../../src/data/streamedPass.ts";
-import { roundsAPass } from "../../../src/training/site/streamedRound.ts";
-import { type Table, tableOf } from "../../../src/trees/job/table.ts";
-import type { ResolvedTreeJob } from "../../../src/trees/job/treeJob.ts";
-import { Examples } from "../../../src/trees/rounds/examples.ts";
-import { RoundSums } from "../../../src/trees/rounds/roundSums.ts";
-import { decodeTreeState } from "../../../src/trees/rounds/treeState.ts";
+import type { Rows } from "../../../src/data/batches/plannedBatches.ts";
+import type { EveryRecord } from "../../../src/data/batches/streamedPass.ts";
+import { roundsAPass } from "../../../src/techniques/training/site/streamedRound.ts";
+import { type Table, tableOf } from "../../../src/techniques/trees/job/table.ts";
+import type { ResolvedTreeJob } from "../../../src/techniques/trees/job/treeJob.ts";
+import { Examples } from "../../../src/techniques/trees/rounds/examples.ts";
+import { RoundSums } from "../../../src/techniques/trees/rounds/roundSums.ts";
+import { decodeTreeState } from "../../../src/techniques/trees/rounds/treeState.ts";
 import { type JobRecords, passOfJob } from "./jobRecords.ts";
 import { PlannedRounds } from "./plannedRounds.ts";
 

@@ -1,9 +1,10 @@
 /** Records that a job reads in passes. */
+
+import { type PassRequest, type PassResult, passOver } from "../../../src/data/batches/streamedPass.ts";
 import type { RecordSource } from "../../../src/data/columns.ts";
-import type { DataDescription } from "../../../src/data/description.ts";
-import type { SplitKind } from "../../../src/data/split.ts";
-import { type PassRequest, type PassResult, passOver } from "../../../src/data/streamedPass.ts";
-import { HELD_OUT_FRACTION } from "../../../src/training/site/siteData.ts";
+import type { DataDescription } from "../../../src/data/schema.ts";
+import type { SplitKind } from "../../../src/data/split/split.ts";
+import { HELD_OUT_FRACTION } from "../../../src/techniques/training/site/siteData.ts";
 
 export interface StreamedRecords {
 	readonly description: DataDescription;

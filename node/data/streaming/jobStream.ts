@@ -5,10 +5,10 @@
  */
 
 import { AlthingError } from "../../../crypto/error.ts";
+import type { Rows } from "../../../src/data/batches/plannedBatches.ts";
+import { ShuffleWindow } from "../../../src/data/batches/shuffleWindow.ts";
+import type { EveryRecord } from "../../../src/data/batches/streamedPass.ts";
 import { inputCount } from "../../../src/data/features/featureEncoder.ts";
-import type { Rows } from "../../../src/data/plannedBatches.ts";
-import { ShuffleWindow } from "../../../src/data/shuffleWindow.ts";
-import type { EveryRecord } from "../../../src/data/streamedPass.ts";
 import { diverged, trainOverEpochs } from "../../../src/learning/localTraining.ts";
 import {
 	type BackendName,
@@ -17,19 +17,19 @@ import {
 	type Trainer,
 } from "../../../src/learning/trainer.ts";
 import { RandomWords } from "../../../src/privacy/samplers/randomWords.ts";
-import { isFinalEvaluation } from "../../../src/training/evaluation/evaluationBudget.ts";
-import type { ResolvedJobSpec } from "../../../src/training/job/jobSpec.ts";
-import { evaluatesCurve, type TrainingPlan } from "../../../src/training/plan/plan.ts";
-import type { CommonState } from "../../../src/training/release/commonState.ts";
-import { NEW_SITE, type SiteState } from "../../../src/training/site/siteState.ts";
-import { epochsStart } from "../../../src/training/site/siteSteps.ts";
+import { isFinalEvaluation } from "../../../src/techniques/training/evaluation/evaluationBudget.ts";
+import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
+import { evaluatesCurve, type TrainingPlan } from "../../../src/techniques/training/plan/plan.ts";
+import type { CommonState } from "../../../src/techniques/training/release/commonState.ts";
+import { NEW_SITE, type SiteState } from "../../../src/techniques/training/site/siteState.ts";
+import { epochsStart } from "../../../src/techniques/training/site/siteSteps.ts";
 import {
 	roundsAPass,
 	type StreamedRound,
 	type StreamedWork,
 	shuffleRows,
 	streamedWork,
-} from "../../../src/training/site/streamedRound.ts";
+} from "../../../src/techniques/training/site/streamedRound.ts";
 import { type JobRecords, passOfJob } from "./jobRecords.ts";
 import { PlannedRounds } from "./plannedRounds.ts";
 

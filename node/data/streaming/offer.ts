@@ -4,7 +4,11 @@ import { streamedLabel } from "../../../src/data/columns.ts";
 import { inputCount } from "../../../src/data/features/featureEncoder.ts";
 import { counterBytes } from "../../../src/data/occurrenceCounter.ts";
 import type { Passes } from "../../../src/jobs/technique.ts";
-import { roundsAPass, shuffleRows, streamedWork } from "../../../src/training/site/streamedRound.ts";
+import {
+	roundsAPass,
+	shuffleRows,
+	streamedWork,
+} from "../../../src/techniques/training/site/streamedRound.ts";
 import { type RegisteredDataset, splitKind } from "../registered.ts";
 import type { StreamSettings } from "../sources/location.ts";
 

@@ -6,8 +6,8 @@
  * Batches are taken once, for the round they were drawn for; those of rounds that this site missed are
  * discarded, and a round that is asked for again is drawn afresh.
  */
-import type { PlannedBatches, Rows } from "../../../src/data/plannedBatches.ts";
-import type { StepSampling } from "../../../src/data/streamedPass.ts";
+import type { PlannedBatches, Rows } from "../../../src/data/batches/plannedBatches.ts";
+import type { StepSampling } from "../../../src/data/batches/streamedPass.ts";
 import { type JobRecords, passOfJob } from "./jobRecords.ts";
 
 export interface BatchSchedule {

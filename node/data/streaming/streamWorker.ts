@@ -1,14 +1,15 @@
 /** The thread that reads one data set for one job, one question or one registration. */
+
+import { chunksUntil } from "../../../src/data/batches/streamedPass.ts";
 import { collectParts, collectRecords } from "../../../src/data/collect.ts";
 import type { RecordSource } from "../../../src/data/columns.ts";
-import { neededFor } from "../../../src/data/split.ts";
-import { chunksUntil } from "../../../src/data/streamedPass.ts";
-import { columnIn, passOver } from "../../../src/psi/lists/keyPasses.ts";
-import { streamedSums } from "../../../src/queries/streamedSums.ts";
-import { decodeCommonState } from "../../../src/training/release/commonState.ts";
-import { HELD_OUT_FRACTION } from "../../../src/training/site/siteData.ts";
-import { decodeSiteState, NEW_SITE } from "../../../src/training/site/siteState.ts";
-import { roundBuffers } from "../../../src/training/site/streamedRound.ts";
+import { neededFor } from "../../../src/data/split/split.ts";
+import { columnIn, passOver } from "../../../src/techniques/psi/lists/keyPasses.ts";
+import { streamedSums } from "../../../src/techniques/queries/streamedSums.ts";
+import { decodeCommonState } from "../../../src/techniques/training/release/commonState.ts";
+import { HELD_OUT_FRACTION } from "../../../src/techniques/training/site/siteData.ts";
+import { decodeSiteState, NEW_SITE } from "../../../src/techniques/training/site/siteState.ts";
+import { roundBuffers } from "../../../src/techniques/training/site/streamedRound.ts";
 import { serveTasks, type TaskOutcome } from "../../workers/serveTasks.ts";
 import { openLocation } from "../sources/location.ts";
 import type { HistogramStream } from "./histogramStream.ts";
@@ -61,7 +62,7 @@ async function evaluate(
 	task: Extract<StreamTask, { kind: "figures" | "tally" }>,
 	source: RecordSource,
 ): Promise<StreamResult> {
-	const { exactFigures, exactTally } = await import("../../../src/analysis/evaluation/heldOutPass.ts");
+	const { exactFigures, exactTally } = await import("../../../src/techniques/evaluation/heldOutPass.ts");
 	const { description, splitKey: key, split: kind, heldOutRows } = task.set;
 	const split = { kind, key, heldOutFraction: HELD_OUT_FRACTION };
 	const records = { source, description, split, heldOutRows, signal: ending.signal };

@@ -4,17 +4,17 @@
  */
 
 import { AlthingError } from "../../../crypto/error.ts";
-import type { SiteQuestion } from "../../../src/analysis/evaluation/heldOutPass.ts";
-import type { EvaluationQuestion } from "../../../src/analysis/evaluation/question.ts";
-import type { Figures } from "../../../src/analysis/measures/figures.ts";
 import type { CodedRecords } from "../../../src/data/dataset.ts";
-import type { SplitDataset } from "../../../src/data/partition.ts";
+import type { SplitDataset } from "../../../src/data/split/partition.ts";
+import type { Figures } from "../../../src/learning/measures/figures.ts";
 import type { BackendName } from "../../../src/learning/trainer.ts";
-import type { KeyPass, KeyPassResult } from "../../../src/psi/lists/keyPasses.ts";
-import type { QuerySpec } from "../../../src/queries/spec.ts";
-import type { ResolvedJobSpec } from "../../../src/training/job/jobSpec.ts";
-import type { TrainingPlan } from "../../../src/training/plan/plan.ts";
-import type { StreamedRound } from "../../../src/training/site/streamedRound.ts";
+import type { SiteQuestion } from "../../../src/techniques/evaluation/heldOutPass.ts";
+import type { EvaluationQuestion } from "../../../src/techniques/evaluation/request.ts";
+import type { KeyPass, KeyPassResult } from "../../../src/techniques/psi/lists/keyPasses.ts";
+import type { QuerySpec } from "../../../src/techniques/queries/spec.ts";
+import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
+import type { TrainingPlan } from "../../../src/techniques/training/plan/plan.ts";
+import type { StreamedRound } from "../../../src/techniques/training/site/streamedRound.ts";
 import type { RegisteredStream, StreamResult, StreamTask, Surveyed, SurveyedSet } from "./streamTasks.ts";
 import { StreamThread } from "./streamThread.ts";
 

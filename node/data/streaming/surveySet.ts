@@ -2,16 +2,16 @@
 import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { passOver } from "../../../src/data/batches/streamedPass.ts";
 import type { RecordSource } from "../../../src/data/columns.ts";
-import type { DataDescription } from "../../../src/data/description.ts";
 import { keyColumnsOf } from "../../../src/data/features/keyColumns.ts";
-import { type DataSummary, surveyRecords, withWarnings } from "../../../src/data/recordSurvey.ts";
-import { KeyTally } from "../../../src/data/repeatedKeys.ts";
-import { isLegacySplit, splitterOf } from "../../../src/data/split.ts";
-import { SplitSurvey } from "../../../src/data/splitSurvey.ts";
-import { passOver } from "../../../src/data/streamedPass.ts";
-import { unusable } from "../../../src/data/unusableRecords.ts";
-import { HELD_OUT_FRACTION } from "../../../src/training/site/siteData.ts";
+import type { DataDescription } from "../../../src/data/schema.ts";
+import { isLegacySplit, splitterOf } from "../../../src/data/split/split.ts";
+import { SplitSurvey } from "../../../src/data/split/splitSurvey.ts";
+import { type DataSummary, surveyRecords, withWarnings } from "../../../src/data/survey/recordSurvey.ts";
+import { KeyTally } from "../../../src/data/survey/repeatedKeys.ts";
+import { unusable } from "../../../src/data/survey/unusableRecords.ts";
+import { HELD_OUT_FRACTION } from "../../../src/techniques/training/site/siteData.ts";
 import { headerlessWarning } from "../files/textWarnings.ts";
 import { SketchBuilder } from "../overlap/sketch.ts";
 import {

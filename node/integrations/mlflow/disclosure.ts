@@ -1,8 +1,11 @@
 /** What MLflow may learn of a job. Everything is picked by name, so a new field of the RPC stays at the node. */
 
 import { z } from "zod";
-import { informative } from "../../../src/training/evaluation/metricText.ts";
-import { keepsOwnLayers, type Personalization } from "../../../src/training/job/personalizationChoice.ts";
+import { informative } from "../../../src/techniques/training/evaluation/metricText.ts";
+import {
+	keepsOwnLayers,
+	type Personalization,
+} from "../../../src/techniques/training/job/personalizationChoice.ts";
 import type { JobDetail, JobSummary, RoundView } from "../../rpc/services.ts";
 import type { LocalRpc } from "../integration.ts";
 

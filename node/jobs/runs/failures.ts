@@ -1,8 +1,8 @@
 /** Which errors end a job here, and leave the node to its other jobs. */
 import { AlthingError } from "../../../crypto/error.ts";
+import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
+import { techniqueOf } from "../../../src/catalog/techniques.ts";
 import { contributionMsOf } from "../../../src/jobs/commonKeys.ts";
-import type { ResolvedSpecification } from "../../../src/jobs/specification.ts";
-import { techniqueOf } from "../../../src/jobs/techniques.ts";
 
 /** Of any computation: too much of it, or a step size that leads nowhere; and what a resumed job gets from the others. */
 const ANY_JOBS = ["learning.not_finite", "workers.timeout", "workers.memory", "training.lost_state"];

@@ -1,7 +1,7 @@
 /** Every kind of run that this version has: one line each. */
 import { AlthingError } from "../../../crypto/error.ts";
-import type { ResolvedSpecification } from "../../../src/jobs/specification.ts";
-import { traitsOf } from "../../../src/jobs/techniques.ts";
+import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
+import { traitsOf } from "../../../src/catalog/techniques.ts";
 import type { SiteWork } from "../siteWork.ts";
 import { encryptedRuns } from "./computing/encryptedRun.ts";
 import { programRuns } from "./computing/programRun.ts";

@@ -3,11 +3,11 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { Charter } from "../../../protocols/federation/index.ts";
+import { parseOpenJob } from "../../../src/catalog/protocolChoice.ts";
+import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
+import { traitsOf } from "../../../src/catalog/techniques.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
-import { parseOpenJob } from "../../../src/jobs/protocolChoice.ts";
-import type { ResolvedSpecification } from "../../../src/jobs/specification.ts";
 import type { JobPlan } from "../../../src/jobs/technique.ts";
-import { traitsOf } from "../../../src/jobs/techniques.ts";
 import type { JobCheck } from "../../rpc/jobSchemas.ts";
 import type { JsonObject } from "../../rpc/services.ts";
 import type { JobDecisions } from "../jobDecisions.ts";

@@ -1,7 +1,7 @@
 /** Who is in a job's present round, whom it waits for and why: from its machines and this node's links. */
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { Step, Wait } from "../../../protocols/wait.ts";
-import { traitsOf } from "../../../src/jobs/techniques.ts";
+import { traitsOf } from "../../../src/catalog/techniques.ts";
 import type { JobNow } from "../../rpc/jobSchemas.ts";
 import { organizationOf } from "../jobEvents.ts";
 import type { JobRuntime } from "../jobRuntime.ts";

@@ -3,7 +3,6 @@
 import { releaseBuffer } from "../../../crypto/encoding/releaseMemory.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
-import type { PortableModel } from "../../../src/analysis/evaluation/predictor.ts";
 import {
 	createModelCard,
 	type ModelCardFacts,
@@ -11,11 +10,12 @@ import {
 } from "../../../src/learning/formats/modelCard.ts";
 import { joinTensors, type TrainedModel } from "../../../src/learning/formats/trainedModel.ts";
 import { parameterCount, parametersHash } from "../../../src/learning/model.ts";
-import type { ResolvedJobSpec } from "../../../src/training/job/jobSpec.ts";
-import { clustersOf } from "../../../src/training/job/personalizationChoice.ts";
-import { modelOf } from "../../../src/training/plan/plan.ts";
-import { trainedPart } from "../../../src/training/release/appendedSums.ts";
-import { decodeCommonState } from "../../../src/training/release/commonState.ts";
+import type { PortableModel } from "../../../src/techniques/evaluation/predictor.ts";
+import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
+import { clustersOf } from "../../../src/techniques/training/job/personalizationChoice.ts";
+import { modelOf } from "../../../src/techniques/training/plan/plan.ts";
+import { trainedPart } from "../../../src/techniques/training/release/appendedSums.ts";
+import { decodeCommonState } from "../../../src/techniques/training/release/commonState.ts";
 import { fittingFormat, networkFormats } from "../../rpc/modelFormats.ts";
 import type { ModelArtifact, ModelFormat, PredictedRow, Predictions } from "../../rpc/services.ts";
 import { type JobModel, type ModelIdentity, type ModelSource, noPersonalModel } from "../jobModel.ts";

@@ -1,14 +1,14 @@
 /** The organization's own model of a job, read out of what the organization keeps for itself. */
-import { withExactItem } from "../../../src/jobs/disclosureText.ts";
+import { withExactItem } from "../../../src/catalog/disclosureText.ts";
 import type { ModelCardFacts } from "../../../src/learning/formats/modelCard.ts";
 import type { TrainedModel } from "../../../src/learning/formats/trainedModel.ts";
 import { parameterCount } from "../../../src/learning/model.ts";
-import type { ResolvedJobSpec } from "../../../src/training/job/jobSpec.ts";
-import { clustersOf, keepsOwnLayers } from "../../../src/training/job/personalizationChoice.ts";
-import { modelOf } from "../../../src/training/plan/plan.ts";
-import { sharedParametersOf } from "../../../src/training/plan/sharedParameters.ts";
-import { personalParameters } from "../../../src/training/site/personalModel.ts";
-import { decodeSiteState, type PersonalEvaluation } from "../../../src/training/site/siteState.ts";
+import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
+import { clustersOf, keepsOwnLayers } from "../../../src/techniques/training/job/personalizationChoice.ts";
+import { modelOf } from "../../../src/techniques/training/plan/plan.ts";
+import { sharedParametersOf } from "../../../src/techniques/training/plan/sharedParameters.ts";
+import { personalParameters } from "../../../src/techniques/training/site/personalModel.ts";
+import { decodeSiteState, type PersonalEvaluation } from "../../../src/techniques/training/site/siteState.ts";
 
 export interface PersonalModel {
 	readonly trained: TrainedModel;

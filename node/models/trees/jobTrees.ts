@@ -1,8 +1,9 @@
 /** A job's explainable boosting machine or boosted trees. Whatever decodes all trees is done on a worker thread. */
-import type { PortableModel } from "../../../src/analysis/evaluation/predictor.ts";
+
 import type { ModelCardFacts } from "../../../src/learning/formats/modelCard.ts";
-import type { ResolvedTreeJob } from "../../../src/trees/job/treeJob.ts";
-import { summaryIn } from "../../../src/trees/rounds/treeState.ts";
+import type { PortableModel } from "../../../src/techniques/evaluation/predictor.ts";
+import type { ResolvedTreeJob } from "../../../src/techniques/trees/job/treeJob.ts";
+import { summaryIn } from "../../../src/techniques/trees/rounds/treeState.ts";
 import { fittingFormat, treeFormats } from "../../rpc/modelFormats.ts";
 import type { ModelArtifact, ModelFormat, PredictedRow, Predictions } from "../../rpc/services.ts";
 import { type JobModel, type ModelIdentity, type ModelSource, noPersonalModel } from "../jobModel.ts";

@@ -7,15 +7,15 @@ import {
 	type ModelCardFacts,
 	withGeneralLimits,
 } from "../../../src/learning/formats/modelCard.ts";
-import { Captions } from "../../../src/trees/explanation/captions.ts";
-import { type Explanation, explain } from "../../../src/trees/explanation/effects.ts";
-import { picturesOf } from "../../../src/trees/explanation/pictures.ts";
-import { cardSection, EFFECTS_FILE, effectsJson } from "../../../src/trees/explanation/tables.ts";
-import { exportTreesOnnx } from "../../../src/trees/formats/onnx.ts";
-import { exportXgboost } from "../../../src/trees/formats/xgboost.ts";
-import type { ResolvedTreeJob } from "../../../src/trees/job/treeJob.ts";
-import { leavesOf, predict, type TreeModel } from "../../../src/trees/model/treeModel.ts";
-import { modelIn, summaryIn } from "../../../src/trees/rounds/treeState.ts";
+import { Captions } from "../../../src/techniques/trees/explanation/captions.ts";
+import { type Explanation, explain } from "../../../src/techniques/trees/explanation/effects.ts";
+import { picturesOf } from "../../../src/techniques/trees/explanation/pictures.ts";
+import { cardSection, EFFECTS_FILE, effectsJson } from "../../../src/techniques/trees/explanation/tables.ts";
+import { exportTreesOnnx } from "../../../src/techniques/trees/formats/onnx.ts";
+import { exportXgboost } from "../../../src/techniques/trees/formats/xgboost.ts";
+import type { ResolvedTreeJob } from "../../../src/techniques/trees/job/treeJob.ts";
+import { leavesOf, predict, type TreeModel } from "../../../src/techniques/trees/model/treeModel.ts";
+import { modelIn, summaryIn } from "../../../src/techniques/trees/rounds/treeState.ts";
 import { treeFormats } from "../../rpc/modelFormats.ts";
 import type { ModelArtifact } from "../../rpc/services.ts";
 import { BINARY, cardFiles, hashesOf, textFile } from "../exportedFiles.ts";

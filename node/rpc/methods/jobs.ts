@@ -1,6 +1,6 @@
 /** Methods about jobs. */
 import { z } from "zod";
-import { keyReportSchema } from "../../../src/psi/report/schema.ts";
+import { keyReportSchema } from "../../../src/techniques/psi/report/schema.ts";
 import { jobCheck, jobStatus } from "../jobSchemas.ts";
 import { withoutOwnLoss, withoutOwnLosses } from "../ownFigures.ts";
 import { defineMethod } from "../registry.ts";

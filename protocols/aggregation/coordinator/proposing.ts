@@ -4,6 +4,7 @@ import type { PeerId } from "../../contract.ts";
 import { encodeMembers } from "../../memberSet.ts";
 import { ApartEdges, type Sharing } from "../cohort/cohort.ts";
 import { recordsOf } from "../cohort/observedSession.ts";
+import { screeningHash } from "../inputValidation/verdict.ts";
 import type { AggregationTask, AggregationTaskResult } from "../masking.ts";
 import type {
 	AggregationMessage,
@@ -16,7 +17,6 @@ import type {
 } from "../messages.ts";
 import type { Outbox } from "../outbox.ts";
 import { proposalHash, survivorsOf } from "../proposal.ts";
-import { screeningHash } from "../screening/verdict.ts";
 import { projectionSeed } from "../sessionId.ts";
 import { signStatement } from "../statements.ts";
 import { AUDIT_WORK, COMPARE_WORK, type CoordinatorState } from "./coordinator.ts";

@@ -2,11 +2,11 @@
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { isPacked } from "../../../crypto/masking/ringPacking.ts";
 import type { PeerId } from "../../contract.ts";
+import { Examination } from "../inputValidation/examination.ts";
+import { benchOf } from "../inputValidation/screener.ts";
 import type { AggregationTaskResult } from "../masking.ts";
 import type { AggregationMessage, InputMeta } from "../messages.ts";
 import type { Outbox } from "../outbox.ts";
-import { Examination } from "../screening/examination.ts";
-import { benchOf } from "../screening/screener.ts";
 import { vectorHash } from "../sessionId.ts";
 import { AGAIN_WORK, type CoordinatorState, PROOFS_WORK, SIGNS_WORK } from "./coordinator.ts";
 import type { Next, Phase, Waited } from "./phases.ts";

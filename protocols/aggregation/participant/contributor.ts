@@ -42,10 +42,10 @@ import {
 } from "../cohort/cohort.ts";
 import type { Context } from "../context.ts";
 import type { HeldSecrets } from "../heldSession.ts";
+import { screenedNorm } from "../inputValidation/outcome.ts";
 import type { AggregationTaskResult } from "../masking.ts";
 import type { Advert, Bundle, Complaint, InputMeta, MessageOf, OpenedShare } from "../messages.ts";
 import type { Outbox } from "../outbox.ts";
-import { screenedNorm } from "../screening/outcome.ts";
 import {
 	channelKeys,
 	edgeTags,

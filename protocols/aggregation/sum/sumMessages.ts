@@ -23,7 +23,7 @@ const messages = [
 
 export const sumMessages = [
 	...messages,
-	/** Over a tree of cohorts (protocols/hierarchy): about the sum of the cohort that sender and receiver are in. */
+	/** Over a tree of cohorts (protocols/aggregation/hierarchy): about the sum of the cohort that sender and receiver are in. */
 	z.strictObject({ kind: z.literal("cohort"), message: z.discriminatedUnion("kind", [...messages]) }),
 	/** What is above the cohorts' own sums. */
 	z.strictObject({ kind: z.literal("tree"), body: bytesUpTo(MAX_SESSION_BYTES) }),

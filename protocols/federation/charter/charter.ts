@@ -7,7 +7,7 @@ import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { sha256 } from "../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { leastSurvivors } from "../../../src/selection/cohort.ts";
+import { leastSurvivors } from "../../../src/techniques/training/selection/cohort.ts";
 import type { Electorate } from "../../decision/index.ts";
 import { hashBytes, peerId } from "../../wire.ts";
 import { type ChangeRequest, changeRequestSchema } from "./changeRequest.ts";

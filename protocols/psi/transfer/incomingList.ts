@@ -1,5 +1,5 @@
 /** A list of the other organization's: its chunks are asked for one after the other, and worked on as they come. */
-import { TRANSFER_LISTS, type TransferList } from "../../../src/psi/transfer/lists.ts";
+import { TRANSFER_LISTS, type TransferList } from "../../../src/techniques/psi/transfer/lists.ts";
 
 /** Chunks that are on their way or being worked on at a time: more would wait in memory, fewer let a worker idle. */
 const WINDOW = 4;

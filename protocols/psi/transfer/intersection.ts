@@ -5,7 +5,7 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import { binCount } from "../../../crypto/psi/transfer/bins.ts";
 import { COLUMNS } from "../../../crypto/psi/transfer/obliviousFunction.ts";
-import type { TransferList } from "../../../src/psi/transfer/lists.ts";
+import type { TransferList } from "../../../src/techniques/psi/transfer/lists.ts";
 import type { CommonResult, HashTask, PairCollector } from "../contract.ts";
 import type { MessageOf } from "../messages.ts";
 import { PairSession } from "../pairSession.ts";

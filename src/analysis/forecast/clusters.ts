@@ -1,7 +1,7 @@
 /** Synthetic records whose classes are as easy to tell apart as one wishes. */
 import type { Dataset } from "../../data/dataset.ts";
-import type { DataDescription } from "../../data/description.ts";
 import { columnsOf } from "../../data/features/featureColumns.ts";
+import type { DataDescription } from "../../data/schema.ts";
 import { seededRandomForTests } from "../../data/testnetPartition.ts";
 import { syntheticRecords } from "../simulation/syntheticRecords.ts";
 

@@ -4,10 +4,10 @@
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Dataset } from "../../data/dataset.ts";
-import { HELD_OUT_FRACTION } from "../../training/site/siteData.ts";
-import { measure } from "../measures/measures.ts";
-import { overSeeds, student95 } from "../measures/seeds.ts";
-import { type Estimated, reachAbove, reachBelow, withinUnit } from "../measures/shares.ts";
+import { measure } from "../../learning/measures/measures.ts";
+import { overSeeds, student95 } from "../../learning/measures/seeds.ts";
+import { type Estimated, reachAbove, reachBelow, withinUnit } from "../../learning/measures/shares.ts";
+import { HELD_OUT_FRACTION } from "../../techniques/training/site/siteData.ts";
 import { mostTrainingRecords } from "../simulation/dealing.ts";
 import { runTrial } from "../trial.ts";
 import { clusters } from "./clusters.ts";

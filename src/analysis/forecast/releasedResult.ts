@@ -1,13 +1,20 @@
 /** How far the accuracy or error that a job's rounds release is from the model's own: by plans alone, which are public. */
 
 import type { Participation } from "../../jobs/participation.ts";
-import type { FinalEvaluationPlan } from "../../training/evaluation/finalEvaluation.ts";
-import { planTraining } from "../../training/plan/plan.ts";
-import { errorOf } from "../../training/release/labelUnit.ts";
-import { figureVariance } from "../../training/site/figures.ts";
-import { HELD_OUT_FRACTION } from "../../training/site/siteData.ts";
-import { FIGURES, planTrees } from "../../trees/job/treePlan.ts";
-import { type Estimated, estimated, reachAbove, reachBelow, withinUnit, Z_95 } from "../measures/shares.ts";
+import {
+	type Estimated,
+	estimated,
+	reachAbove,
+	reachBelow,
+	withinUnit,
+	Z_95,
+} from "../../learning/measures/shares.ts";
+import type { FinalEvaluationPlan } from "../../techniques/training/evaluation/finalEvaluation.ts";
+import { planTraining } from "../../techniques/training/plan/plan.ts";
+import { errorOf } from "../../techniques/training/release/labelUnit.ts";
+import { figureVariance } from "../../techniques/training/site/figures.ts";
+import { HELD_OUT_FRACTION } from "../../techniques/training/site/siteData.ts";
+import { FIGURES, planTrees } from "../../techniques/trees/job/treePlan.ts";
 import { type SimulatedJob, trainsTrees } from "../simulation/simulatedJob.ts";
 
 /** A job, and all that is public of who trains it. */

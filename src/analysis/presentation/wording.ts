@@ -1,5 +1,5 @@
 /** Names and figures of sweeps, for people. */
-import type { OverSeeds } from "../measures/seeds.ts";
+import type { OverSeeds } from "../../learning/measures/seeds.ts";
 import type { Parameter } from "../sweeps/setting.ts";
 import { parametersOf, type Space } from "../sweeps/space.ts";
 import type { Measure } from "../sweeps/sweep.ts";

@@ -1,7 +1,7 @@
 /** Which of a public set's records each simulated site gets. */
 import { AlthingError } from "../../../crypto/error.ts";
 import { seededRandomForTests } from "../../data/testnetPartition.ts";
-import { HELD_OUT_FRACTION } from "../../training/site/siteData.ts";
+import { HELD_OUT_FRACTION } from "../../techniques/training/site/siteData.ts";
 
 /** Rows of a data set. */
 export interface Deal {

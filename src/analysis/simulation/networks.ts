@@ -6,15 +6,15 @@
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { OpenedSum } from "../../jobs/sumRounds.ts";
 import type { Trainer } from "../../learning/trainer.ts";
-import { normOf } from "../../learning/values.ts";
 import { decodedValues } from "../../privacy/fixedPoint.ts";
-import type { RoundMetrics } from "../../training/evaluation/metrics.ts";
-import type { ResolvedJobSpec } from "../../training/job/jobSpec.ts";
-import type { TrainingPlan } from "../../training/plan/plan.ts";
-import { type CommonState, initialState } from "../../training/release/commonState.ts";
-import { applyRelease } from "../../training/release/release.ts";
-import { type Contribution, type Memory, SiteTrainer } from "../../training/site/contribution.ts";
-import type { SiteData } from "../../training/site/siteData.ts";
+import { normOf } from "../../privacy/values.ts";
+import type { RoundMetrics } from "../../techniques/training/evaluation/metrics.ts";
+import type { ResolvedJobSpec } from "../../techniques/training/job/jobSpec.ts";
+import type { TrainingPlan } from "../../techniques/training/plan/plan.ts";
+import { type CommonState, initialState } from "../../techniques/training/release/commonState.ts";
+import { applyRelease } from "../../techniques/training/release/release.ts";
+import { type Contribution, type Memory, SiteTrainer } from "../../techniques/training/site/contribution.ts";
+import type { SiteData } from "../../techniques/training/site/siteData.ts";
 
 interface Member {
 	readonly siteTrainer: SiteTrainer;

@@ -1,9 +1,9 @@
 /** The jobs that can be trained in one process, and what they say of their records. */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Specification } from "../../jobs/technique.ts";
-import type { ResolvedJobSpec } from "../../training/job/jobSpec.ts";
-import { recordRate } from "../../training/job/privacyChoice.ts";
-import { isTreeJob, type ResolvedTreeJob } from "../../trees/job/treeJob.ts";
+import type { ResolvedJobSpec } from "../../techniques/training/job/jobSpec.ts";
+import { recordRate } from "../../techniques/training/job/privacyChoice.ts";
+import { isTreeJob, type ResolvedTreeJob } from "../../techniques/trees/job/treeJob.ts";
 
 /** Of a federation, or in the same form of one organization alone. */
 export type SimulatedJob = ResolvedJobSpec | ResolvedTreeJob;

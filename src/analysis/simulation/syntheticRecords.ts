@@ -4,9 +4,9 @@
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Dataset } from "../../data/dataset.ts";
-import type { DataDescription } from "../../data/description.ts";
 import type { Bounds } from "../../data/features/featureColumns.ts";
 import { FeatureEncoder } from "../../data/features/featureEncoder.ts";
+import type { DataDescription } from "../../data/schema.ts";
 import { seededRandomForTests } from "../../data/testnetPartition.ts";
 
 /** Hidden causes, which make columns correlated, and the share of a column's variance that they explain. */

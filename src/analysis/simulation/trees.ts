@@ -1,19 +1,19 @@
 /** A job for tables in one process: the sites' contributions, exactly as nodes compute them, summed without masks. */
 
 import { randomBytes } from "../../../crypto/primitives/random.ts";
-import type { SplitDataset } from "../../data/partition.ts";
+import type { SplitDataset } from "../../data/split/partition.ts";
 import type { Participation } from "../../jobs/participation.ts";
 import type { AppliedSum } from "../../jobs/sumRounds.ts";
 import type { FillWords } from "../../privacy/samplers/randomWords.ts";
-import { protocolRounds } from "../../training/evaluation/evaluationBudget.ts";
-import { tableOf } from "../../trees/job/table.ts";
-import type { ResolvedTreeJob } from "../../trees/job/treeJob.ts";
-import { planTrees } from "../../trees/job/treePlan.ts";
-import type { TreeModel } from "../../trees/model/treeModel.ts";
-import { initialTreeState } from "../../trees/rounds/schedule.ts";
-import { applySum, Contributor } from "../../trees/rounds/treeRound.ts";
-import { TreeSite } from "../../trees/rounds/treeSite.ts";
-import { decodeTreeState, encodeTreeState, modelIn } from "../../trees/rounds/treeState.ts";
+import { protocolRounds } from "../../techniques/training/evaluation/evaluationBudget.ts";
+import { tableOf } from "../../techniques/trees/job/table.ts";
+import type { ResolvedTreeJob } from "../../techniques/trees/job/treeJob.ts";
+import { planTrees } from "../../techniques/trees/job/treePlan.ts";
+import type { TreeModel } from "../../techniques/trees/model/treeModel.ts";
+import { initialTreeState } from "../../techniques/trees/rounds/schedule.ts";
+import { applySum, Contributor } from "../../techniques/trees/rounds/treeRound.ts";
+import { TreeSite } from "../../techniques/trees/rounds/treeSite.ts";
+import { decodeTreeState, encodeTreeState, modelIn } from "../../techniques/trees/rounds/treeState.ts";
 
 /**
  * @param sites records as a model takes them

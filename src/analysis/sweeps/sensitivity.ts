@@ -1,6 +1,6 @@
 /** Which parameters decide a job's score, and in which direction. */
 import { AlthingError } from "../../../crypto/error.ts";
-import { overSeeds } from "../measures/seeds.ts";
+import { overSeeds } from "../../learning/measures/seeds.ts";
 import { haltonPoints } from "./halton.ts";
 import { leastPoints } from "./polynomialChaos.ts";
 import type { Parameter } from "./setting.ts";

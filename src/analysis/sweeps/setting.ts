@@ -1,11 +1,11 @@
 /** The parameters that a sweep varies, and the keys of a job file that they stand for. */
 import { AlthingError } from "../../../crypto/error.ts";
-import { checkAnyJob } from "../../jobs/specification.ts";
+import { checkAnyJob } from "../../catalog/specification.ts";
 import { epsilonBounds } from "../../privacy/accounting/accountant.ts";
 import { roundEvent } from "../../privacy/accounting/calibration.ts";
 import { selfComposed } from "../../privacy/accounting/events.ts";
 import { accountedDelta } from "../../privacy/slack.ts";
-import { privateLocalSteps } from "../../training/plan/siteNoisePlan.ts";
+import { privateLocalSteps } from "../../techniques/training/plan/siteNoisePlan.ts";
 import { type SimulatedJob, trainsTrees } from "../simulation/simulatedJob.ts";
 
 /** Those that can be chosen freely at a given epsilon. */

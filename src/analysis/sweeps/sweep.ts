@@ -1,8 +1,8 @@
 /** What all sweeps have in common: trials that somebody else carries out, and figures from fresh seeds. */
 import { AlthingError } from "../../../crypto/error.ts";
-import type { Distance } from "../measures/distance.ts";
-import type { Measures } from "../measures/measures.ts";
-import { type OverSeeds, overSeeds } from "../measures/seeds.ts";
+import type { Distance } from "../../learning/measures/distance.ts";
+import type { Measures } from "../../learning/measures/measures.ts";
+import { type OverSeeds, overSeeds } from "../../learning/measures/seeds.ts";
 import type { SimulatedJob } from "../simulation/simulatedJob.ts";
 import type { Setting } from "./setting.ts";
 import type { Space } from "./space.ts";

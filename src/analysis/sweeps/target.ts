@@ -1,6 +1,6 @@
 /** Tuning for a target: the best score at an epsilon, or the least epsilon for a score. */
 import { AlthingError } from "../../../crypto/error.ts";
-import type { OverSeeds } from "../measures/seeds.ts";
+import type { OverSeeds } from "../../learning/measures/seeds.ts";
 import { race } from "./race.ts";
 import { type Setting, writtenSetting } from "./setting.ts";
 import { candidatesOf, neighbourhood, valueAt } from "./space.ts";

@@ -2,11 +2,11 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import { type Dataset, gather } from "../../data/dataset.ts";
 import type { Participation } from "../../jobs/participation.ts";
-import { planTraining } from "../../training/plan/plan.ts";
-import { planTrees } from "../../trees/job/treePlan.ts";
-import { distance } from "../measures/distance.ts";
-import { measure } from "../measures/measures.ts";
-import { type Predictions, widthOf } from "../measures/predictions.ts";
+import { distance } from "../../learning/measures/distance.ts";
+import { measure } from "../../learning/measures/measures.ts";
+import { type Predictions, widthOf } from "../../learning/measures/predictions.ts";
+import { planTraining } from "../../techniques/training/plan/plan.ts";
+import { planTrees } from "../../techniques/trees/job/treePlan.ts";
 import { deal } from "../simulation/dealing.ts";
 import { type SimulatedJob, sizedFor, trainsTrees } from "../simulation/simulatedJob.ts";
 import { runTrial } from "../trial.ts";

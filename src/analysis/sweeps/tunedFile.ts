@@ -1,6 +1,6 @@
 /** A job file with tuned values in it. Its other keys, their order and its comments stay. */
 import { isScalar, visit } from "yaml";
-import { techniqueOf } from "../../jobs/techniques.ts";
+import { techniqueOf } from "../../catalog/techniques.ts";
 import { readYaml } from "../../yaml/read.ts";
 import type { SimulatedJob } from "../simulation/simulatedJob.ts";
 

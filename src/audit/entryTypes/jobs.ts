@@ -1,7 +1,7 @@
 /** Entries about jobs, which they name in `job` and `dataset`, and about what comes of them. */
 
 import { z } from "zod";
-import { statedDisclosureSchema } from "../../jobs/statedDisclosureSchema.ts";
+import { statedDisclosureSchema } from "../statedDisclosureSchema.ts";
 import { count, digest, label } from "./facts.ts";
 
 const organization = z.object({ peer: label, organization: label });

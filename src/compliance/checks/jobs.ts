@@ -1,7 +1,7 @@
 /** Checks of jobs, of what they released, and of what paid for it. */
 
 import type { Entry } from "../../audit/entry.ts";
-import { exactStated } from "../../jobs/statedDisclosure.ts";
+import { exactStated } from "../../audit/statedDisclosure.ts";
 import type { Activity, RoundRule } from "../evidence/activity.ts";
 import { type Case, type Check, type Examined, judged, unknown } from "./check.ts";
 

@@ -2,7 +2,7 @@
  * A draft of a data protection impact assessment (GDPR Article 35(7)) for each data set. The log gives facts;
  * necessity, severity and what risk is acceptable are judgements, and stay open.
  */
-import { exactStated } from "../../jobs/statedDisclosure.ts";
+import { exactStated } from "../../audit/statedDisclosure.ts";
 import type { EntryRange } from "../assessment.ts";
 import type { ModelExport } from "./disclosures.ts";
 import { joined } from "./history.ts";

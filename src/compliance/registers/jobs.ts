@@ -1,5 +1,5 @@
 /** Jobs as registers list them. In all registers `null` is a gap, or something that has not happened. */
-import type { StatedDisclosure } from "../../jobs/statedDisclosure.ts";
+import type { StatedDisclosure } from "../../audit/statedDisclosure.ts";
 import type { EntryRange } from "../assessment.ts";
 import type { History, JobHistory } from "./history.ts";
 

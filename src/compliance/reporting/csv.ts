@@ -1,6 +1,7 @@
 /** One table of a report as CSV (RFC 4180), for spreadsheets. */
+
+import { exactStated } from "../../audit/statedDisclosure.ts";
 import { csvLine } from "../../csv.ts";
-import { exactStated } from "../../jobs/statedDisclosure.ts";
 import type { EntryRange } from "../assessment.ts";
 import type { JobRecord } from "../registers/jobs.ts";
 import type { Statement } from "../registers/statement.ts";

@@ -1,7 +1,7 @@
 /** Which columns of a file or table a description wants, and as what. */
 
 import { AlthingError } from "../../../crypto/error.ts";
-import type { DataDescription } from "../description.ts";
+import type { DataDescription } from "../schema.ts";
 import { columnsOf, type FeatureColumn } from "./featureColumns.ts";
 import { keyColumnsOf } from "./keyColumns.ts";
 import { caseless, normalText } from "./text.ts";

@@ -3,11 +3,11 @@
  * write numbers and dates differently, so `decimal` and `dateFormat` are taken out before a schema is stored or sent.
  */
 import { AlthingError } from "../../../crypto/error.ts";
-import type { DataDescription } from "../description.ts";
 import { valueReader } from "../features/cellCodes.ts";
 import type { ColumnFormat, StatedFormats } from "../features/columnFormat.ts";
 import type { FeatureColumn } from "../features/featureColumns.ts";
 import { caseless } from "../features/text.ts";
+import type { DataDescription } from "../schema.ts";
 
 type Notation = Pick<ColumnFormat, "decimal" | "dateFormat">;
 

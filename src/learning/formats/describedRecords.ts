@@ -3,8 +3,8 @@
  * way from a record as people have it to an answer in their words and units.
  */
 import { z } from "zod";
-import { type DataDescription, labelSchema } from "../../data/description.ts";
 import { columnsOf, featuresSchema } from "../../data/features/featureColumns.ts";
+import { type DataDescription, labelSchema } from "../../data/schema.ts";
 import type { Model } from "../model.ts";
 
 /** The part of a public data description that a model depends on. */

@@ -5,7 +5,7 @@
  */
 
 import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { EXACT_TEXT, type StatedDisclosure } from "../../jobs/statedDisclosure.ts";
+import { EXACT_TEXT, type StatedDisclosure } from "../../audit/statedDisclosure.ts";
 import { modelHash, parameterCount, parametersHash, type Task } from "../model.ts";
 import type { TrainedModel } from "./trainedModel.ts";
 

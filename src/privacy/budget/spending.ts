@@ -115,7 +115,7 @@ interface DealtState {
 /**
  * The two parts of a data set under one dealing, in parallel composition. Train and held-out records are disjoint,
  * and the part of a record depends on its own bytes and the site's key alone
- * (src/data/partition.ts), so adding or removing one record changes the input of one part's
+ * (src/data/split/partition.ts), so adding or removing one record changes the input of one part's
  * mechanisms only; the others' outputs are then a function of unchanged data and of what was
  * released already. A record's loss is that of its own part, the data set's epsilon the larger of
  * the two, not their sum.

@@ -4,8 +4,8 @@
  * for the processor's cache, and with noise no un-noised integer is ever stored.
  */
 import { AlthingError } from "../../../crypto/error.ts";
-import { type Values, type Vector, valuesOf } from "../../learning/values.ts";
 import type { EncodingPlan } from "../fixedPoint.ts";
+import { type Values, type Vector, valuesOf } from "../values.ts";
 import type { FillWords } from "./randomWords.ts";
 import type { GaussianSampler, VisitBlock } from "./tableGaussian.ts";
 import { wasmNoise } from "./wasmNoise.ts";

@@ -1,8 +1,8 @@
 /** One secure sum: without input validation, with each kind of it, on a sparse graph, and in a buffered round. */
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { sumMessages } from "../../../protocols/aggregation/index.ts";
+import { DIRECTION_LENGTH } from "../../../protocols/aggregation/inputValidation/outcome.ts";
 import { aggregationMessageSchema, type Bundle } from "../../../protocols/aggregation/messages.ts";
-import { DIRECTION_LENGTH } from "../../../protocols/aggregation/screening/outcome.ts";
 import {
 	type CohortMessage,
 	type CohortOptions,

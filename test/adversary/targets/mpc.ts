@@ -2,8 +2,8 @@
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import type { MpcMessage } from "../../../protocols/mpc/index.ts";
 import { mpcMessageSchema } from "../../../protocols/mpc/messages.ts";
-import type { Circuit } from "../../../src/mpc/circuit.ts";
-import { CircuitBuilder } from "../../../src/mpc/circuitBuilder.ts";
+import type { Circuit } from "../../../src/techniques/mpc/circuit.ts";
+import { CircuitBuilder } from "../../../src/techniques/mpc/circuitBuilder.ts";
 import { MpcSimulation } from "../../protocols/mpc/mpcSimulation.ts";
 import { PROBER, probedSurvival } from "../../protocols/mpc/probingParty.ts";
 import type { Opening, Run, Target } from "../harness/target.ts";

@@ -1,7 +1,7 @@
 /**
  * Two-party PSI by oblivious transfer, with a stand-in for the bins' functions. Neither party lists a key that the other
  * does not know. Whether a claim reveals its bin shows only between two runs with different honest inputs, which the
- * sweep does not compare; test/src/psi/transfer.test.ts does.
+ * sweep does not compare; test/src/techniques/psi/transfer.test.ts does.
  */
 import { type PsiMessage, type PsiOptions, TransferIntersection } from "../../../protocols/psi/index.ts";
 import { psiMessageSchema } from "../../../protocols/psi/messages.ts";

@@ -1,11 +1,11 @@
 /** A job file taken through the steps of a node: parsing, each organization's acceptance, and planning. */
 import { AlthingError } from "../../../crypto/error.ts";
 import { declaresSize } from "../../../node/jobs/declaredSize.ts";
+import { parseAnyJob, resolveSpecification } from "../../../src/catalog/specification.ts";
+import { techniqueOf } from "../../../src/catalog/techniques.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
 import { publicSizeOf } from "../../../src/jobs/recordCap.ts";
-import { parseAnyJob, resolveSpecification } from "../../../src/jobs/specification.ts";
 import type { JobPlan, OwnRecords, Specification } from "../../../src/jobs/technique.ts";
-import { techniqueOf } from "../../../src/jobs/techniques.ts";
 
 /** The privacy section of noised jobs. */
 export const NOISED = { mechanism: "distributed_gaussian", epsilon: 1, delta: 1e-6 } as const;

@@ -1,9 +1,9 @@
 /** Runs a job with a `program`: by secret sharing, as a garbled circuit, or as encrypted sums. */
-import { encryptingHost } from "../../../src/homomorphic/host.ts";
-import { type MpcPlan, partyHost, resultOf } from "../../../src/mpc/plan.ts";
-import { sizedJob } from "../../../src/mpc/recordCaps.ts";
-import { mpcSiteTasks } from "../../../src/mpc/siteTasks.ts";
-import type { ResolvedMpcJob } from "../../../src/mpc/specification.ts";
+import { encryptingHost } from "../../../src/techniques/homomorphic/host.ts";
+import { type MpcPlan, partyHost, resultOf } from "../../../src/techniques/mpc/plan.ts";
+import { sizedJob } from "../../../src/techniques/mpc/recordCaps.ts";
+import { mpcSiteTasks } from "../../../src/techniques/mpc/siteTasks.ts";
+import type { ResolvedMpcJob } from "../../../src/techniques/mpc/specification.ts";
 import { heldBy, offered, type Table } from "../tables.ts";
 import { agreedJob, EXACT } from "./agreedJob.ts";
 import { compute } from "./computation.ts";

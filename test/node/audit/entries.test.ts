@@ -12,7 +12,7 @@ import { createRpcClient } from "../../../node/rpc/client.ts";
 import { openTokenStore } from "../../../node/rpc/tokens.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
 import type { EntryType } from "../../../src/audit/entry.ts";
-import { parseAnyJob } from "../../../src/jobs/specification.ts";
+import { parseAnyJob } from "../../../src/catalog/specification.ts";
 import { charterOf } from "../jobs/oneNode.ts";
 import { startHarness } from "../rpc/harness.ts";
 

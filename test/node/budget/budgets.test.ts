@@ -7,11 +7,11 @@ import { Budgets, NODE } from "../../../node/budget/budgets.ts";
 import { BUDGET_KIND } from "../../../node/budget/ledgerRecords.ts";
 import { TightAccountant } from "../../../node/budget/tightAccounting.ts";
 import { type Journal, openJournal } from "../../../node/store/journal.ts";
-import { planJob } from "../../../src/jobs/jobPlan.ts";
 import { composed, gaussian, poissonSampled, selfComposed } from "../../../src/privacy/accounting/events.ts";
 import type { ChargeRequest } from "../../../src/privacy/budget/charges.ts";
 import { type Stated, tightAnswer } from "../../../src/privacy/budget/statement.ts";
-import { digitsJob } from "../../src/training/federation.ts";
+import { planJob } from "../../src/catalog/jobPlan.ts";
+import { digitsJob } from "../../src/techniques/training/federation.ts";
 
 const defaults = { epsilon: 8, delta: 1e-5 };
 const event = poissonSampled(0.01, gaussian(2));

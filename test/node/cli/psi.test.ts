@@ -3,7 +3,7 @@ import { generateIdentitySeed, signingKeyFromSeed } from "../../../crypto/primit
 import { psiSpecOf } from "../../../node/cli/commands/psi.ts";
 import { psiText } from "../../../node/cli/psiText.ts";
 import type { JobDetail } from "../../../node/rpc/services.ts";
-import { checkAnyJob } from "../../../src/jobs/specification.ts";
+import { checkAnyJob } from "../../../src/catalog/specification.ts";
 
 const members = ["Own", "Harbor", "North", "North"].map((organization, i) => ({
 	peer: signingKeyFromSeed(generateIdentitySeed()).peer as string,

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { type QueryOptions, querySpecOf } from "../../../node/cli/queryArguments.ts";
-import { parseQuerySpec } from "../../../src/queries/spec.ts";
+import { parseQuerySpec } from "../../../src/techniques/queries/spec.ts";
 
 const holdsClasses = (column: string) => column === "group";
 

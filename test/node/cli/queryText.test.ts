@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { queryText } from "../../../node/cli/queryText.ts";
-import type { QueryAnswer } from "../../../src/queries/answer.ts";
+import type { QueryAnswer } from "../../../src/techniques/queries/answer.ts";
 
 const estimate = { value: 41.23456, standardError: 1.5, interval: [38.3, 44.2] } as const;
 const counts = { counts: [3, -0.5], standardError: 1, halfWidth95: 1.96 };

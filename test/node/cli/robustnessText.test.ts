@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { robustnessText } from "../../../node/cli/robustnessText.ts";
-import { robustnessSchema } from "../../../src/robustness/robustnessChoice.ts";
+import { robustnessSchema } from "../../../src/techniques/training/robustness/robustnessChoice.ts";
 
 test("every mode is said in words, and the plain mean with what it risks", () => {
 	for (const option of robustnessSchema.options) {

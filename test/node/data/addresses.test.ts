@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { parseAddress } from "../../../node/data/sources/address.ts";
 import { locate } from "../../../node/data/sources/locate.ts";
 import { openRemote } from "../../../node/data/sources/remoteSource.ts";
-import type { DataDescription } from "../../../src/data/description.ts";
+import type { DataDescription } from "../../../src/data/schema.ts";
 
 const description: DataDescription = {
 	name: "remote",

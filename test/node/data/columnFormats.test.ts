@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
 import { type FileLocation, locationSchema, recognized } from "../../../node/data/sources/location.ts";
-import { dataDescriptionSchema } from "../../../src/data/description.ts";
 import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
+import { dataDescriptionSchema } from "../../../src/data/schema.ts";
 import { recordsIn, surveyed } from "./reading.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "althing-formats-"));

@@ -8,7 +8,7 @@ import { Datasets } from "../../../node/data/datasets.ts";
 import type { CallContext } from "../../../node/rpc/services.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
 import type { Trainers } from "../../../node/trainers/trainers.ts";
-import { keysSchema } from "../../../src/psi/keyForms.ts";
+import { keysSchema } from "../../../src/data/keys/keyForms.ts";
 
 const description = {
 	name: "patients",

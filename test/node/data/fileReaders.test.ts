@@ -8,13 +8,13 @@ import fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { openLocation } from "../../../node/data/sources/location.ts";
 import { openLockedEngine } from "../../../node/data/sources/lockedEngine.ts";
+import { passOver } from "../../../src/data/batches/streamedPass.ts";
 import { catalog } from "../../../src/data/catalog.ts";
-import { type DataDescription, dataDescriptionSchema } from "../../../src/data/description.ts";
 import { codeOf } from "../../../src/data/features/cellCodes.ts";
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
-import type { SplitDataset } from "../../../src/data/partition.ts";
-import { doubtful } from "../../../src/data/recordSurvey.ts";
-import { passOver } from "../../../src/data/streamedPass.ts";
+import { type DataDescription, dataDescriptionSchema } from "../../../src/data/schema.ts";
+import type { SplitDataset } from "../../../src/data/split/partition.ts";
+import { doubtful } from "../../../src/data/survey/recordSurvey.ts";
 import { seededWords } from "../../src/data/seededWords.ts";
 import { partsIn, partsOf, recordsIn, SETTINGS, surveyed, unread } from "./reading.ts";
 

@@ -4,14 +4,14 @@ import { HistogramStream } from "../../../node/data/streaming/histogramStream.ts
 import { surveySet } from "../../../node/data/streaming/surveySet.ts";
 import { trainTrees } from "../../../src/analysis/simulation/trees.ts";
 import { catalog } from "../../../src/data/catalog.ts";
-import type { SplitDataset } from "../../../src/data/partition.ts";
-import { tableOf } from "../../../src/trees/job/table.ts";
-import { type ResolvedTreeJob, TREE_KINDS } from "../../../src/trees/job/treeJob.ts";
-import { initialTreeState } from "../../../src/trees/rounds/schedule.ts";
-import { sumOf } from "../../../src/trees/rounds/step.ts";
-import { TreeSite } from "../../../src/trees/rounds/treeSite.ts";
-import { decodeTreeState, encodeTreeState } from "../../../src/trees/rounds/treeState.ts";
-import { BEACON, treeJob } from "../../src/trees/training/treeJobs.ts";
+import type { SplitDataset } from "../../../src/data/split/partition.ts";
+import { tableOf } from "../../../src/techniques/trees/job/table.ts";
+import { type ResolvedTreeJob, TREE_KINDS } from "../../../src/techniques/trees/job/treeJob.ts";
+import { initialTreeState } from "../../../src/techniques/trees/rounds/schedule.ts";
+import { sumOf } from "../../../src/techniques/trees/rounds/step.ts";
+import { TreeSite } from "../../../src/techniques/trees/rounds/treeSite.ts";
+import { decodeTreeState, encodeTreeState } from "../../../src/techniques/trees/rounds/treeState.ts";
+import { BEACON, treeJob } from "../../src/techniques/trees/training/treeJobs.ts";
 import { partsIn } from "./reading.ts";
 
 const { description } = catalog.get("letter-recognition")!;

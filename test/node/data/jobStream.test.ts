@@ -6,23 +6,32 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { openLocation, type StreamedLocation, stampOf } from "../../../node/data/sources/location.ts";
 import { JobStream } from "../../../node/data/streaming/jobStream.ts";
 import { DataStreams } from "../../../node/data/streaming/streams.ts";
-import type { SplitDataset } from "../../../src/data/partition.ts";
+import type { SplitDataset } from "../../../src/data/split/partition.ts";
 import { type LocalUpdate, trainLocally } from "../../../src/learning/localTraining.ts";
 import { createTrainer } from "../../../src/learning/trainer.ts";
 import type { RandomWords } from "../../../src/privacy/samplers/randomWords.ts";
-import type { ResolvedJobSpec } from "../../../src/training/job/jobSpec.ts";
-import { planTraining } from "../../../src/training/plan/plan.ts";
+import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
+import { planTraining } from "../../../src/techniques/training/plan/plan.ts";
 import {
 	type CommonState,
 	encodeCommonState,
 	initialState,
-} from "../../../src/training/release/commonState.ts";
-import { NEW_SITE } from "../../../src/training/site/siteState.ts";
-import { epochsStart, plainSteps } from "../../../src/training/site/siteSteps.ts";
-import { roundsAPass, shuffleRows, streamedWork } from "../../../src/training/site/streamedRound.ts";
+} from "../../../src/techniques/training/release/commonState.ts";
+import { NEW_SITE } from "../../../src/techniques/training/site/siteState.ts";
+import { epochsStart, plainSteps } from "../../../src/techniques/training/site/siteSteps.ts";
+import {
+	roundsAPass,
+	shuffleRows,
+	streamedWork,
+} from "../../../src/techniques/training/site/streamedRound.ts";
 import { seededWords } from "../../src/data/seededWords.ts";
 import { relativeDistance } from "../../src/learning/reference.ts";
-import { digitsJob, type Overrides, seededBytesForTests, WHO } from "../../src/training/federation.ts";
+import {
+	digitsJob,
+	type Overrides,
+	seededBytesForTests,
+	WHO,
+} from "../../src/techniques/training/federation.ts";
 import { partsIn } from "./reading.ts";
 
 const splitKey = new Uint8Array(32).fill(9);

@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { examined } from "../../../node/data/sources/location.ts";
 import { openPostgres, type PostgresTable } from "../../../node/data/sources/postgresSource.ts";
+import { passOver } from "../../../src/data/batches/streamedPass.ts";
 import type { ColumnChunk } from "../../../src/data/columns.ts";
-import { type DataDescription, dataDescriptionSchema } from "../../../src/data/description.ts";
-import { passOver } from "../../../src/data/streamedPass.ts";
+import { type DataDescription, dataDescriptionSchema } from "../../../src/data/schema.ts";
 import { SETTINGS } from "./reading.ts";
 import { type Script, type ScriptedPostgres, scriptedPostgres } from "./scriptedPostgres.ts";
 

@@ -9,10 +9,10 @@ import type { Surveyed } from "../../../node/data/streaming/streamTasks.ts";
 import { surveySet } from "../../../node/data/streaming/surveySet.ts";
 import { collectParts, collectRecords } from "../../../src/data/collect.ts";
 import type { CodedRecords } from "../../../src/data/dataset.ts";
-import type { DataDescription } from "../../../src/data/description.ts";
-import type { SplitDataset } from "../../../src/data/partition.ts";
-import { neededFor, type SplitKind } from "../../../src/data/split.ts";
-import { HELD_OUT_FRACTION } from "../../../src/training/site/siteData.ts";
+import type { DataDescription } from "../../../src/data/schema.ts";
+import type { SplitDataset } from "../../../src/data/split/partition.ts";
+import { neededFor, type SplitKind } from "../../../src/data/split/split.ts";
+import { HELD_OUT_FRACTION } from "../../../src/techniques/training/site/siteData.ts";
 
 export const SETTINGS = { engineThreads: 1, engineMemoryMiB: 256, batchMemoryMiB: 8 };
 

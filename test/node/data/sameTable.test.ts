@@ -11,10 +11,10 @@ import { openLocation } from "../../../node/data/sources/location.ts";
 import { streamOffer } from "../../../node/data/streaming/offer.ts";
 import { surveySet } from "../../../node/data/streaming/surveySet.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
+import { passOver } from "../../../src/data/batches/streamedPass.ts";
 import type { Dataset } from "../../../src/data/dataset.ts";
-import { dataDescriptionSchema } from "../../../src/data/description.ts";
-import { neededFor } from "../../../src/data/split.ts";
-import { passOver } from "../../../src/data/streamedPass.ts";
+import { dataDescriptionSchema } from "../../../src/data/schema.ts";
+import { neededFor } from "../../../src/data/split/split.ts";
 import { partsOf, SETTINGS, surveyed, unread } from "./reading.ts";
 import { scriptedPostgres } from "./scriptedPostgres.ts";
 

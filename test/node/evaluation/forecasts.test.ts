@@ -8,7 +8,7 @@ import { Forecasts } from "../../../node/evaluation/forecasts.ts";
 import { performForecast } from "../../../node/evaluation/forecastTask.ts";
 import type { CallContext, JobDetail } from "../../../node/rpc/services.ts";
 import { openStore } from "../../../node/store/index.ts";
-import { checkAnyJob, resolveSpecification } from "../../../src/jobs/specification.ts";
+import { checkAnyJob, resolveSpecification } from "../../../src/catalog/specification.ts";
 
 const folder = await mkdtemp(join(tmpdir(), "althing-forecasts-"));
 const store = await openStore({ directory: join(folder, "store"), key: new Uint8Array(32) });

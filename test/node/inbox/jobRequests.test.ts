@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { namesText, settingsText } from "../../../node/inbox/facts.ts";
 import { columnsRead, type JobCircumstances, jobRequest } from "../../../node/inbox/jobRequests.ts";
+import { parseAnyJob, resolveSpecification } from "../../../src/catalog/specification.ts";
 import { catalog } from "../../../src/data/catalog.ts";
-import { parseAnyJob, resolveSpecification } from "../../../src/jobs/specification.ts";
 
 const EXAMPLES = join(import.meta.dirname, "../../../configs/jobs");
 const description = { ...catalog.get("breast-cancer")!.description, key: "patient" };

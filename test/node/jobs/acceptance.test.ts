@@ -4,12 +4,12 @@ import { outlookOf, refusalByBudget } from "../../../node/jobs/budgetOutlook.ts"
 import { cohortSecurityOf } from "../../../node/jobs/cohortSecurity.ts";
 import { leastParticipants, participationOf } from "../../../node/jobs/selection.ts";
 import { rulesSchema } from "../../../protocols/federation/index.ts";
-import { queryEpsilonOf } from "../../../src/jobs/queryEpsilon.ts";
-import { checkAnyJob } from "../../../src/jobs/specification.ts";
+import { queryEpsilonOf } from "../../../src/catalog/queryEpsilon.ts";
+import { checkAnyJob } from "../../../src/catalog/specification.ts";
 import { gaussian } from "../../../src/privacy/accounting/events.ts";
 import type { ChangeRecord } from "../../../src/privacy/budget/changes.ts";
 import { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
-import { checkJobSpec, resolveJobSpec } from "../../../src/training/job/jobSpec.ts";
+import { checkJobSpec, resolveJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
 import { charter, judge, keys, organizations, spec } from "./judging.ts";
 
 describe("an organization's answer to a proposed job", () => {

@@ -4,10 +4,10 @@ import { cohortTreeOf } from "../../../node/jobs/cohortTree.ts";
 import { participationOf } from "../../../node/jobs/selection.ts";
 import { rulesSchema } from "../../../protocols/federation/charter/rules.ts";
 import type { Charter } from "../../../protocols/federation/index.ts";
-import type { ResolvedSpecification } from "../../../src/jobs/specification.ts";
-import { checkJobSpec, resolveJobSpec } from "../../../src/training/job/jobSpec.ts";
-import { planTraining } from "../../../src/training/plan/plan.ts";
-import { TREE_JOB } from "../../src/training/treeJob.ts";
+import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
+import { checkJobSpec, resolveJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
+import { planTraining } from "../../../src/techniques/training/plan/plan.ts";
+import { TREE_JOB } from "../../src/techniques/training/treeJob.ts";
 
 function jobWith(aggregation: Record<string, unknown>) {
 	return resolveJobSpec(checkJobSpec({ ...TREE_JOB, aggregation }));

@@ -1,7 +1,7 @@
 /** A dataset can be removed and added again after a job was accepted. */
 import { expect, it } from "vitest";
 import { type ChargedJob, SiteWork } from "../../../node/jobs/siteWork.ts";
-import { digitsJob } from "../../src/training/federation.ts";
+import { digitsJob } from "../../src/techniques/training/federation.ts";
 
 const digits = digitsJob();
 /** Its public batch has room for 1,000 training records. */

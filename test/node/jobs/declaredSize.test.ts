@@ -2,9 +2,9 @@ import { expect, it } from "vitest";
 import { generateIdentitySeed, signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
 import { declaredSize, largestDeclared, outgrown } from "../../../node/jobs/declaredSize.ts";
 import { signResponse, verifyResponse } from "../../../protocols/agreement/messages.ts";
-import { planJob } from "../../../src/jobs/jobPlan.ts";
-import { checkAnyJob, resolveSpecification } from "../../../src/jobs/specification.ts";
-import { disclosureOf, techniqueOf } from "../../../src/jobs/techniques.ts";
+import { checkAnyJob, resolveSpecification } from "../../../src/catalog/specification.ts";
+import { disclosureOf, techniqueOf } from "../../../src/catalog/techniques.ts";
+import { planJob } from "../../src/catalog/jobPlan.ts";
 
 const key = signingKeyFromSeed(generateIdentitySeed());
 const who = { participants: 3, corruption: 0, minimumSurvivors: 3 };

@@ -5,9 +5,9 @@ import { exactResultsBefore } from "../../../node/jobs/exactResults.ts";
 import { JobDecisions } from "../../../node/jobs/jobDecisions.ts";
 import type { JobRuntime } from "../../../node/jobs/jobRuntime.ts";
 import { noticesOf } from "../../../node/jobs/jobViews.ts";
-import { dataDescriptionSchema } from "../../../src/data/description.ts";
-import { planJob } from "../../../src/jobs/jobPlan.ts";
-import { checkAnyJob } from "../../../src/jobs/specification.ts";
+import { checkAnyJob } from "../../../src/catalog/specification.ts";
+import { dataDescriptionSchema } from "../../../src/data/schema.ts";
+import { planJob } from "../../src/catalog/jobPlan.ts";
 import { charterOf } from "./oneNode.ts";
 
 const LAST_YEAR = new Date(Date.now() - 366 * 24 * 3600 * 1000).toISOString();

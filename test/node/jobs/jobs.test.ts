@@ -13,7 +13,7 @@ import {
 } from "../../../protocols/agreement/index.ts";
 import { charterHash, electorateOf } from "../../../protocols/federation/index.ts";
 import { JobSimulation } from "../../protocols/training/jobSimulation.ts";
-import { digitsJob } from "../../src/training/federation.ts";
+import { digitsJob } from "../../src/techniques/training/federation.ts";
 import { charterOf, OneNode } from "./oneNode.ts";
 
 let node: OneNode;

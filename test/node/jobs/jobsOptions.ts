@@ -9,8 +9,8 @@ import type { WorkerTask } from "../../../node/jobs/trainingTasks.ts";
 import type { Store } from "../../../node/store/index.ts";
 import { runPiece } from "../../../protocols/aggregation/index.ts";
 import type { Charter } from "../../../protocols/federation/index.ts";
-import { compareProtocols, quickestProtocol } from "../../../src/jobs/protocolChoice.ts";
-import { techniqueOf } from "../../../src/jobs/techniques.ts";
+import { compareProtocols, quickestProtocol } from "../../../src/catalog/protocolChoice.ts";
+import { techniqueOf } from "../../../src/catalog/techniques.ts";
 import { WarmSites } from "../../../src/jobs/warmSites.ts";
 
 export const FEDERATION = "ab".repeat(32);

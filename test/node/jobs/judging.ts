@@ -2,9 +2,9 @@ import { generateIdentitySeed, signingKeyFromSeed } from "../../../crypto/primit
 import { type JobPolicy, judgeJob } from "../../../node/jobs/acceptance.ts";
 import type { Charter } from "../../../protocols/federation/index.ts";
 import { rulesSchema } from "../../../protocols/federation/index.ts";
-import { planJob } from "../../../src/jobs/jobPlan.ts";
 import { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
-import { checkJobSpec, resolveJobSpec } from "../../../src/training/job/jobSpec.ts";
+import { checkJobSpec, resolveJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
+import { planJob } from "../../src/catalog/jobPlan.ts";
 
 export const keys = Array.from({ length: 5 }, () => signingKeyFromSeed(generateIdentitySeed()));
 

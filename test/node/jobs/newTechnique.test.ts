@@ -19,14 +19,14 @@ import { StartBeacons } from "../../../node/jobs/startBeacons.ts";
 import { KeyUses } from "../../../node/keys/requests/keyUses.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
 import { decodePromise } from "../../../protocols/training/promises.ts";
-import { parseAnyJob } from "../../../src/jobs/specification.ts";
+import { parseAnyJob } from "../../../src/catalog/specification.ts";
 import { realClock, SimulatedWorld } from "../../../testnet/simulate/network.ts";
 import { dealKey } from "../../crypto/threshold/dealtKey.ts";
 import { FEDERATION, jobsOptions, log } from "./jobsOptions.ts";
 import { charterOf } from "./oneNode.ts";
 
-vi.mock("../../../src/jobs/allTechniques.ts", async (original) => {
-	const { ALL_TECHNIQUES } = await original<typeof import("../../../src/jobs/allTechniques.ts")>();
+vi.mock("../../../src/catalog/allTechniques.ts", async (original) => {
+	const { ALL_TECHNIQUES } = await original<typeof import("../../../src/catalog/allTechniques.ts")>();
 	const { tallying } = await import("./tallying.ts");
 	return { ALL_TECHNIQUES: [...ALL_TECHNIQUES, tallying] };
 });

@@ -25,8 +25,8 @@ import {
 } from "../../../protocols/agreement/index.ts";
 import { type Charter, charterHash, rulesSchema } from "../../../protocols/federation/index.ts";
 import { recordsThatCount } from "../../../protocols/training/index.ts";
-import { techniqueOf } from "../../../src/jobs/techniques.ts";
-import { digitsJob } from "../../src/training/federation.ts";
+import { techniqueOf } from "../../../src/catalog/techniques.ts";
+import { digitsJob } from "../../src/techniques/training/federation.ts";
 
 const OFFERED = { trainingRows: 400, heldOutRows: 100, description: digitsJob().data.description };
 const FEDERATION = "ab".repeat(32);

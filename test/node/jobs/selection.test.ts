@@ -3,8 +3,8 @@ import { declaredFor, participationOf, patientTiming } from "../../../node/jobs/
 import { DEFAULT_TIMING } from "../../../protocols/aggregation/index.ts";
 import { quorum } from "../../../protocols/decision/index.ts";
 import { type Charter, corruptionOf, rulesSchema } from "../../../protocols/federation/index.ts";
-import { selectionSchema } from "../../../src/selection/selectionChoice.ts";
-import { digitsJob } from "../../src/training/federation.ts";
+import { selectionSchema } from "../../../src/techniques/training/selection/selectionChoice.ts";
+import { digitsJob } from "../../src/techniques/training/federation.ts";
 
 const own = { region: "north", size: "medium" };
 const by = (characteristic: string) =>

@@ -8,17 +8,21 @@ import { sha256 } from "../../../crypto/primitives/hash.ts";
 import { Models } from "../../../node/models/models.ts";
 import type { FinishedRound } from "../../../node/models/recordedModels.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
-import { prepare } from "../../../src/data/description.ts";
+import { prepare } from "../../../src/data/schema.ts";
 import { importLayersModel } from "../../../src/learning/formats/layersModelImport.ts";
 import { importOnnx } from "../../../src/learning/formats/onnx.ts";
 import { importSafetensors } from "../../../src/learning/formats/safetensors.ts";
 import { initialParameters, parameterCount, parametersHash } from "../../../src/learning/model.ts";
 import { initialOptimizerState } from "../../../src/learning/optimizer.ts";
 import { createTrainer } from "../../../src/learning/trainer.ts";
-import { checkJobSpec, type ResolvedJobSpec, resolveJobSpec } from "../../../src/training/job/jobSpec.ts";
-import { modelOf } from "../../../src/training/plan/plan.ts";
-import { encodeCommonState } from "../../../src/training/release/commonState.ts";
-import { encodeSiteState } from "../../../src/training/site/siteState.ts";
+import {
+	checkJobSpec,
+	type ResolvedJobSpec,
+	resolveJobSpec,
+} from "../../../src/techniques/training/job/jobSpec.ts";
+import { modelOf } from "../../../src/techniques/training/plan/plan.ts";
+import { encodeCommonState } from "../../../src/techniques/training/release/commonState.ts";
+import { encodeSiteState } from "../../../src/techniques/training/site/siteState.ts";
 
 const key = new Uint8Array(32).fill(5);
 const jobId = "5b".repeat(32);

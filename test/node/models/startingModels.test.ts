@@ -14,8 +14,8 @@ import {
 	parametersHash,
 	parseModel,
 } from "../../../src/learning/model.ts";
-import { startingModelOf } from "../../../src/training/job/startingModel.ts";
-import { digitsJob } from "../../src/training/federation.ts";
+import { startingModelOf } from "../../../src/techniques/training/job/startingModel.ts";
+import { digitsJob } from "../../src/techniques/training/federation.ts";
 
 const model = multilayerPerceptron(64, [12], 10, "tanh");
 const trained = { model, parameters: initialParameters(model, new Uint8Array(32).fill(3)) };

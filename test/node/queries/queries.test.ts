@@ -14,9 +14,9 @@ import type { CallContext } from "../../../node/rpc/services.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
 import { auditLedger } from "../../../src/privacy/budget/audit.ts";
 import { parseEntry } from "../../../src/privacy/budget/records.ts";
-import { layoutOf } from "../../../src/queries/plan.ts";
-import { exactSums } from "../../../src/queries/siteVector.ts";
-import type { QuerySpec } from "../../../src/queries/spec.ts";
+import { layoutOf } from "../../../src/techniques/queries/plan.ts";
+import { exactSums } from "../../../src/techniques/queries/siteVector.ts";
+import type { QuerySpec } from "../../../src/techniques/queries/spec.ts";
 import { recordsIn, unread } from "../data/reading.ts";
 
 const context: CallContext = {

@@ -14,9 +14,9 @@ import { packMessage, unpackMessage } from "../../../node/trainers/trainerMessag
 import { TrainerProcess } from "../../../node/trainers/trainerProcess.ts";
 import type { SiteContribution } from "../../../src/jobs/sumRounds.ts";
 import type { SiteJob } from "../../../src/jobs/technique.ts";
-import { checkJobSpec, resolveJobSpec } from "../../../src/training/job/jobSpec.ts";
-import { planTraining } from "../../../src/training/plan/plan.ts";
-import { encodeCommonState, initialState } from "../../../src/training/release/commonState.ts";
+import { checkJobSpec, resolveJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
+import { planTraining } from "../../../src/techniques/training/plan/plan.ts";
+import { encodeCommonState, initialState } from "../../../src/techniques/training/release/commonState.ts";
 
 const HASH = "ab".repeat(32);
 const PROMISE = { epsilon: 8, delta: 1e-6, samplingRate: 0.5, clippingNorm: 2 };

@@ -6,7 +6,7 @@ import type { Logger } from "../../../node/logging/logger.ts";
 import type { CallContext } from "../../../node/rpc/services.ts";
 import type { MechanismExecution, Store } from "../../../node/store/index.ts";
 import { Tunings } from "../../../node/tuning/tunings.ts";
-import { digitsJob, digitsSites } from "../../src/training/federation.ts";
+import { digitsJob, digitsSites } from "../../src/techniques/training/federation.ts";
 
 const context = { caller: { tokenName: "ann" } } as CallContext;
 const job = digitsJob({

@@ -12,7 +12,7 @@ import {
 } from "../../../protocols/federation/index.ts";
 import { thresholdOf } from "../../../protocols/threshold/plan.ts";
 import { knownShares } from "../../../src/jobs/participation.ts";
-import { committeeSize } from "../../../src/mpc/committee.ts";
+import { committeeSize } from "../../../src/techniques/mpc/committee.ts";
 
 function charterOf(members: number, rules: object = {}): Charter {
 	const named = Array.from({ length: members }, (_, index) => ({ peer: `peer-${index}` }));

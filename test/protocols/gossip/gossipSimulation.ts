@@ -17,8 +17,12 @@ import {
 } from "../../../protocols/gossip/index.ts";
 import { decodePromise } from "../../../protocols/gossip/promises.ts";
 import { float32FromBytes, float32ToBytes } from "../../../src/learning/littleEndian.ts";
-import { mix } from "../../../src/training/gossip/mixing.ts";
-import { drawTopology, neighboursOf, type Topology } from "../../../src/training/gossip/topology.ts";
+import { mix } from "../../../src/techniques/training/gossip/mixing.ts";
+import {
+	drawTopology,
+	neighboursOf,
+	type Topology,
+} from "../../../src/techniques/training/gossip/topology.ts";
 import { MachineSimulation } from "../../../testnet/simulate/machines.ts";
 import { keysForTests } from "../aggregation/cohortSimulation.ts";
 import { type OwnedTask, owned, ownedMachine } from "../ownedMachine.ts";

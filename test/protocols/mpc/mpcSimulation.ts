@@ -17,10 +17,10 @@ import {
 	type MpcTask,
 	type MpcTaskResult,
 } from "../../../protocols/mpc/index.ts";
-import type { Circuit } from "../../../src/mpc/circuit.ts";
-import { CircuitBuilder } from "../../../src/mpc/circuitBuilder.ts";
-import { PartyHost } from "../../../src/mpc/execution/host.ts";
-import { readResult } from "../../../src/mpc/result.ts";
+import type { Circuit } from "../../../src/techniques/mpc/circuit.ts";
+import { CircuitBuilder } from "../../../src/techniques/mpc/circuitBuilder.ts";
+import { PartyHost } from "../../../src/techniques/mpc/execution/host.ts";
+import { readResult } from "../../../src/techniques/mpc/result.ts";
 import { MachineSimulation } from "../../../testnet/simulate/machines.ts";
 import { keysForTests } from "../aggregation/cohortSimulation.ts";
 import { type OwnedTask, ownedMachine } from "../ownedMachine.ts";

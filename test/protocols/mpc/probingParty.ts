@@ -4,9 +4,9 @@
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import { FIELDS } from "../../../crypto/mpc/fields/field.ts";
-import { openedFrom } from "../../../src/mpc/execution/openings.ts";
-import { survival } from "../../../src/mpc/programs/survival.ts";
-import { StageCircuit } from "../../../src/mpc/stageCircuit.ts";
+import { openedFrom } from "../../../src/techniques/mpc/execution/openings.ts";
+import { survival } from "../../../src/techniques/mpc/programs/survival/survival.ts";
+import { StageCircuit } from "../../../src/techniques/mpc/stageCircuit.ts";
 import { MpcSimulation } from "./mpcSimulation.ts";
 
 export const PROBER = 1;

@@ -18,9 +18,9 @@ import {
 	roundBytesNeeded,
 } from "../../../protocols/mpc/index.ts";
 import { seededRandomForTests } from "../../../src/data/testnetPartition.ts";
-import { CircuitBuilder } from "../../../src/mpc/circuitBuilder.ts";
-import { PartyHost } from "../../../src/mpc/execution/host.ts";
-import { readResult } from "../../../src/mpc/result.ts";
+import { CircuitBuilder } from "../../../src/techniques/mpc/circuitBuilder.ts";
+import { PartyHost } from "../../../src/techniques/mpc/execution/host.ts";
+import { readResult } from "../../../src/techniques/mpc/result.ts";
 import { keysForTests } from "../aggregation/cohortSimulation.ts";
 
 const ROUNDS = 3;

@@ -6,7 +6,7 @@ import { binCount, CHOICES, HASH_WORDS } from "../../../crypto/psi/transfer/bins
 import { type ClaimSide, claimedKeys, commonKeys } from "../../../crypto/psi/transfer/matching.ts";
 import { VALUE_WORDS } from "../../../crypto/psi/transfer/rowHash.ts";
 import type { TransferResult, TransferTask } from "../../../protocols/psi/index.ts";
-import { TRANSFER_LISTS, type TransferList } from "../../../src/psi/transfer/lists.ts";
+import { TRANSFER_LISTS, type TransferList } from "../../../src/techniques/psi/transfer/lists.ts";
 
 export class TransferParty {
 	/** The intersection as it is on the disk, in ascending order. */

@@ -1,7 +1,7 @@
 /** Whole jobs whose rounds are summed over a tree of cohorts: 12 participants in three cohorts of four. */
 import { describe, expect, test } from "vitest";
+import { dealCohorts } from "../../../protocols/aggregation/hierarchy/index.ts";
 import { graphSeedOf } from "../../../protocols/aggregation/index.ts";
-import { dealCohorts } from "../../../protocols/hierarchy/index.ts";
 import { contributionOf, inMemory, JobSimulation, type JobSimulationOptions } from "./jobSimulation.ts";
 
 const TREE = { cohortSize: 4, toleratedDropout: 0.25 };

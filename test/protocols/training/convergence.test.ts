@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import type { TrainingTask, TrainingTaskResult } from "../../../protocols/training/index.ts";
 import { fromRing, toRing } from "../../../src/privacy/fixedPoint.ts";
-import { stalenessWeight } from "../../../src/training/release/bufferedRounds.ts";
+import { stalenessWeight } from "../../../src/techniques/training/release/bufferedRounds.ts";
 import { seededRandomForTests } from "../../../testnet/simulate/seededRandom.ts";
 import { inMemory, JobSimulation } from "./jobSimulation.ts";
 

@@ -1,6 +1,9 @@
 /** Members that join a job that has begun: from which round on, and that no round is ever two generations' own. */
 import { describe, expect, test } from "vitest";
-import { type SelectionChoice, selectionSchema } from "../../../src/selection/selectionChoice.ts";
+import {
+	type SelectionChoice,
+	selectionSchema,
+} from "../../../src/techniques/training/selection/selectionChoice.ts";
 import { JobSimulation, type JobSimulationOptions } from "./jobSimulation.ts";
 
 /** Five members, of whom the last begins later. */

@@ -1,7 +1,7 @@
 /** Jobs whose inputs are screened: an offender is out for good, a bad sum is not applied, a crash loses nothing. */
 import { expect, test } from "vitest";
+import type { ScreeningRules } from "../../../protocols/aggregation/inputValidation/outcome.ts";
 import type { ScreenStatement } from "../../../protocols/aggregation/messages.ts";
-import type { ScreeningRules } from "../../../protocols/aggregation/screening/outcome.ts";
 import { signStatement } from "../../../protocols/aggregation/statements.ts";
 import { contributionOf, drawnBeacon, JobSimulation, type JobSimulationOptions } from "./jobSimulation.ts";
 

@@ -1,8 +1,8 @@
 /** Jobs over a tree of cohorts of four, in which one member shares a wrong self seed whenever it is asked. */
 import { expect, test, vi } from "vitest";
+import { dealCohorts } from "../../../protocols/aggregation/hierarchy/index.ts";
+import { decodeTreeMessage } from "../../../protocols/aggregation/hierarchy/messages.ts";
 import { graphSeedOf } from "../../../protocols/aggregation/index.ts";
-import { dealCohorts } from "../../../protocols/hierarchy/index.ts";
-import { decodeTreeMessage } from "../../../protocols/hierarchy/messages.ts";
 import type { TrainingJobOptions } from "../../../protocols/training/index.ts";
 import { drawnBeacon, JobSimulation } from "./jobSimulation.ts";
 

@@ -2,7 +2,7 @@
 import { fileURLToPath } from "node:url";
 import { loadCatalogDataset } from "../../../node/data/catalogRecords.ts";
 import { catalog } from "../../../src/data/catalog.ts";
-import { type DataDescription, dataDescriptionSchema } from "../../../src/data/description.ts";
+import { type DataDescription, dataDescriptionSchema } from "../../../src/data/schema.ts";
 import { seededRandomForTests } from "../../../src/data/testnetPartition.ts";
 
 export type Row = readonly string[];

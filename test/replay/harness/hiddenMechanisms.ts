@@ -2,15 +2,16 @@
  * Two techniques add noise to values that no single party holds, so their code has no call to record. These adapters
  * declare the equivalent mechanism to the recorder.
  */
-import type { Circuit, Register } from "../../../src/mpc/circuit.ts";
-import { circuitsOf } from "../../../src/mpc/plan.ts";
-import { mpcSiteTasks } from "../../../src/mpc/siteTasks.ts";
-import { NOISE } from "../../../src/mpc/stageCircuit.ts";
+
 import { runMechanism } from "../../../src/privacy/mechanisms/recording.ts";
-import type { CountNoise } from "../../../src/psi/countNoise.ts";
-import { PlaceBits } from "../../../src/psi/lists/placeBits.ts";
-import { psiSiteTasks } from "../../../src/psi/siteTasks.ts";
-import { stepsOf } from "../../../src/psi/specification.ts";
+import type { Circuit, Register } from "../../../src/techniques/mpc/circuit.ts";
+import { circuitsOf } from "../../../src/techniques/mpc/plan.ts";
+import { mpcSiteTasks } from "../../../src/techniques/mpc/siteTasks.ts";
+import { NOISE } from "../../../src/techniques/mpc/stageCircuit.ts";
+import type { CountNoise } from "../../../src/techniques/psi/countNoise.ts";
+import { PlaceBits } from "../../../src/techniques/psi/lists/placeBits.ts";
+import { psiSiteTasks } from "../../../src/techniques/psi/siteTasks.ts";
+import { stepsOf } from "../../../src/techniques/psi/specification.ts";
 
 /** The one mechanism whose input depends on another node's records. */
 export const INTERSECTION_SIZE = "intersection size";

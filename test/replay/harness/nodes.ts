@@ -8,7 +8,7 @@ import { addDataset } from "../../../node/cli/addDataset.ts";
 import { startDaemon } from "../../../node/daemon.ts";
 import { createKeystore } from "../../../node/keystore/keystore.ts";
 import { createRpcClient, type RpcClient } from "../../../node/rpc/client.ts";
-import { techniqueNames } from "../../../src/jobs/techniques.ts";
+import { techniqueNames } from "../../../src/catalog/techniques.ts";
 import type { Table } from "../cases/tables.ts";
 import { world } from "../process/network.ts";
 import { nodeContext } from "../process/nodeContext.ts";

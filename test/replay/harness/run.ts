@@ -4,7 +4,7 @@ import type { RpcClient } from "../../../node/rpc/client.ts";
 import type { MethodName, ParamsOf, ResultOf } from "../../../node/rpc/methods/index.ts";
 import { modelFormats } from "../../../node/rpc/modelFormats.ts";
 import type { JobDetail } from "../../../node/rpc/services.ts";
-import { parseAnyJob } from "../../../src/jobs/specification.ts";
+import { parseAnyJob } from "../../../src/catalog/specification.ts";
 import type { Specification } from "../../../src/jobs/technique.ts";
 import { setRecorder } from "../../../src/privacy/mechanisms/recording.ts";
 import type { Case } from "../cases/case.ts";

@@ -2,7 +2,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { AlthingError } from "../../../crypto/error.ts";
-import { dataDescriptionSchema } from "../../../src/data/description.ts";
 import { ANY_DATE, ANY_NUMBER, codeOf } from "../../../src/data/features/cellCodes.ts";
 import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import type { FeatureColumn } from "../../../src/data/features/featureColumns.ts";
@@ -11,6 +10,7 @@ import type { Convention } from "../../../src/data/formats/formatChoice.ts";
 import { NumberEvidence } from "../../../src/data/formats/formatEvidence.ts";
 import { standInFor } from "../../../src/data/formats/standIns.ts";
 import { formatsIn, overriding, sharedSchema } from "../../../src/data/formats/statedFormats.ts";
+import { dataDescriptionSchema } from "../../../src/data/schema.ts";
 
 const NUMBER = ANY_NUMBER;
 const LENIENT: FeatureColumn = {

@@ -1,14 +1,14 @@
 import { describe, expect, it } from "vitest";
 import { AlthingError } from "../../../crypto/error.ts";
 import { shippedJobs } from "../../../scripts/disclosureTables.ts";
-import { ALL_TECHNIQUES } from "../../../src/jobs/allTechniques.ts";
+import { EXACT_TEXT } from "../../../src/audit/statedDisclosure.ts";
+import { statedDisclosureSchema } from "../../../src/audit/statedDisclosureSchema.ts";
+import { ALL_TECHNIQUES } from "../../../src/catalog/allTechniques.ts";
+import { stateDisclosure } from "../../../src/catalog/disclosureText.ts";
+import { checkAnyJob, resolveSpecification } from "../../../src/catalog/specification.ts";
+import { disclosureOf, techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import { ASSUMPTIONS, exactItems } from "../../../src/jobs/disclosure.ts";
-import { stateDisclosure } from "../../../src/jobs/disclosureText.ts";
-import { checkAnyJob, resolveSpecification } from "../../../src/jobs/specification.ts";
-import { EXACT_TEXT } from "../../../src/jobs/statedDisclosure.ts";
-import { statedDisclosureSchema } from "../../../src/jobs/statedDisclosureSchema.ts";
 import type { Specification } from "../../../src/jobs/technique.ts";
-import { disclosureOf, techniqueOf, traitsOf } from "../../../src/jobs/techniques.ts";
 import { EXACT_TEXT as EXACT_TEXT_ON_PAGES } from "../../../web/format.ts";
 
 const SHIPPED = shippedJobs();

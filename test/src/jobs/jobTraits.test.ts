@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
-import { checkAnyJob, resolveSpecification } from "../../../src/jobs/specification.ts";
-import { traitsOf } from "../../../src/jobs/techniques.ts";
-import { verticalJobSchema } from "../../../src/vertical/verticalSpec.ts";
-import { digitsJob } from "../training/federation.ts";
+import { checkAnyJob, resolveSpecification } from "../../../src/catalog/specification.ts";
+import { traitsOf } from "../../../src/catalog/techniques.ts";
+import { verticalJobSchema } from "../../../src/techniques/vertical/verticalSpec.ts";
+import { digitsJob } from "../techniques/training/federation.ts";
 
 const open = { privacy: { mechanism: "none" } };
 

@@ -1,12 +1,12 @@
 import { describe, expect, it } from "vitest";
-import { planJob } from "../../../src/jobs/jobPlan.ts";
+import { checkAnyJob, resolveSpecification } from "../../../src/catalog/specification.ts";
 import { knownShares, type Participation } from "../../../src/jobs/participation.ts";
-import { checkAnyJob, resolveSpecification } from "../../../src/jobs/specification.ts";
 import { epsilonBounds } from "../../../src/privacy/accounting/accountant.ts";
 import { roundEvent } from "../../../src/privacy/accounting/calibration.ts";
 import { selfComposed } from "../../../src/privacy/accounting/events.ts";
 import { effectiveNoiseMultiplier, sigmaFor } from "../../../src/privacy/integerNoise.ts";
-import { digitsJob } from "../training/federation.ts";
+import { planJob } from "../catalog/jobPlan.ts";
+import { digitsJob } from "../techniques/training/federation.ts";
 
 const privacy = { epsilon: 4, delta: 1e-6 };
 const jobs = {

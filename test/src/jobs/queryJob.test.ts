@@ -1,16 +1,21 @@
 import { describe, expect, it } from "vitest";
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import { checkAnyJob, resolveSpecification } from "../../../src/catalog/specification.ts";
 import { warningsIn } from "../../../src/jobs/answerWarnings.ts";
-import { planJob } from "../../../src/jobs/jobPlan.ts";
-import { checkAnyJob, resolveSpecification } from "../../../src/jobs/specification.ts";
 import type { SumPlan } from "../../../src/jobs/sumRounds.ts";
 import { slackDelta } from "../../../src/privacy/noiseShares.ts";
-import { planQuery } from "../../../src/queries/plan.ts";
-import { answerIn, answerState, contributeToQuery, UNANSWERED } from "../../../src/queries/queryRound.ts";
-import { querySiteVector } from "../../../src/queries/siteVector.ts";
-import { federatedQuerySchema } from "../../../src/queries/spec.ts";
-import type { ResolvedQueryJob } from "../../../src/queries/technique.ts";
-import { peopleRecords, population } from "../queries/recordsForTests.ts";
+import { planQuery } from "../../../src/techniques/queries/plan.ts";
+import {
+	answerIn,
+	answerState,
+	contributeToQuery,
+	UNANSWERED,
+} from "../../../src/techniques/queries/queryRound.ts";
+import { querySiteVector } from "../../../src/techniques/queries/siteVector.ts";
+import { federatedQuerySchema } from "../../../src/techniques/queries/spec.ts";
+import type { ResolvedQueryJob } from "../../../src/techniques/queries/technique.ts";
+import { planJob } from "../catalog/jobPlan.ts";
+import { peopleRecords, population } from "../techniques/queries/recordsForTests.ts";
 
 const who = { participants: 5, corruption: 1, minimumSurvivors: 4 };
 const facts = { round: 0, level: 0, samplerDistance: 2 ** -100, newCycles: 0 };

@@ -7,7 +7,7 @@ import {
 import { initialParameters, multilayerPerceptron, parameterCount } from "../../../src/learning/model.ts";
 import { applyGradient, initialOptimizerState } from "../../../src/learning/optimizer.ts";
 import { type Batch, createTrainer, type Trainer } from "../../../src/learning/trainer.ts";
-import { inDoubles } from "../../../src/learning/values.ts";
+import { inDoubles } from "../../../src/privacy/values.ts";
 import {
 	randomBatch,
 	randomParameters,

@@ -3,10 +3,10 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
 import { AlthingError } from "../../../crypto/error.ts";
-import { dataDescriptionSchema } from "../../../src/data/description.ts";
+import { parseOpenJob } from "../../../src/catalog/protocolChoice.ts";
+import { checkAnyJob, parseAnyJob } from "../../../src/catalog/specification.ts";
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
-import { parseOpenJob } from "../../../src/jobs/protocolChoice.ts";
-import { checkAnyJob, parseAnyJob } from "../../../src/jobs/specification.ts";
+import { dataDescriptionSchema } from "../../../src/data/schema.ts";
 import { MAX_ALIASES, MAX_DEPTH } from "../../../src/yaml/parse.ts";
 import { ANY_MAPPING, readYaml } from "../../../src/yaml/read.ts";
 

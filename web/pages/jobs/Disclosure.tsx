@@ -1,6 +1,6 @@
 /** A job's disclosure statement: what it reveals, to whom, and under which protection. */
 
-import type { StatedDisclosure } from "../../../src/jobs/statedDisclosure.ts";
+import type { StatedDisclosure } from "../../../src/audit/statedDisclosure.ts";
 import { Notice, Section, Status } from "../../components/index.ts";
 import { EXACT_TEXT, formatNumber } from "../../format.ts";
 

@@ -1,14 +1,14 @@
 /** What a job found, as tables: of a query each number with its noise, of other techniques whatever they answer. */
 import { withoutWarnings } from "../../../src/jobs/answerWarnings.ts";
-import type { QueryAnswer } from "../../../src/queries/answer.ts";
+import type { QueryAnswer } from "../../../src/techniques/queries/answer.ts";
 import {
 	type Interval,
 	intervalText,
 	isInterval,
 	roundedAnswer,
 	roundedValue,
-} from "../../../src/queries/digits.ts";
-import type { NoisyCounts } from "../../../src/queries/tables.ts";
+} from "../../../src/techniques/queries/digits.ts";
+import type { NoisyCounts } from "../../../src/techniques/queries/tables.ts";
 import { formatWords } from "../../format.ts";
 import type { Job } from "./rounds.ts";
 import { flattened, isObject } from "./settings.ts";

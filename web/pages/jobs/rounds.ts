@@ -1,5 +1,5 @@
 /** A job's rounds as figures to draw. Rounds count from 1 for people. */
-import type { Interval } from "../../../src/queries/digits.ts";
+import type { Interval } from "../../../src/techniques/queries/digits.ts";
 import {
 	accuracyText,
 	errorText,
@@ -7,7 +7,7 @@ import {
 	lacksInterval,
 	lossText,
 	NO_INTERVAL,
-} from "../../../src/training/evaluation/metricText.ts";
+} from "../../../src/techniques/training/evaluation/metricText.ts";
 import { formatBytes, formatNumber, formatPercent, MISSING } from "../../format.ts";
 import type { ResultOf } from "../../rpc/types.ts";
 

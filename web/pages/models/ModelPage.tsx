@@ -1,6 +1,6 @@
 /** One model: its files and its card. */
 
-import { informative, modelCaveat } from "../../../src/training/evaluation/metricText.ts";
+import { informative, modelCaveat } from "../../../src/techniques/training/evaluation/metricText.ts";
 import { Code, Facts, Loaded, Page, Section, Stat, Table, Time } from "../../components/index.ts";
 import { counted, EXACT_TEXT, formatCount, formatNumber } from "../../format.ts";
 import { href } from "../../frame/route.ts";

@@ -1,5 +1,5 @@
 /** The latest model of every training, or the one whose job the address names. */
-import { informative, modelCaveat } from "../../../src/training/evaluation/metricText.ts";
+import { informative, modelCaveat } from "../../../src/techniques/training/evaluation/metricText.ts";
 import { Loaded, Page, Table, Time } from "../../components/index.ts";
 import { EXACT_TEXT, formatCount, formatNumber } from "../../format.ts";
 import { href, type Route } from "../../frame/route.ts";

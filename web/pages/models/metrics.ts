@@ -5,7 +5,7 @@ import {
 	informative,
 	lossText,
 	TOO_NOISY,
-} from "../../../src/training/evaluation/metricText.ts";
+} from "../../../src/techniques/training/evaluation/metricText.ts";
 import { formatNumber, formatPercent } from "../../format.ts";
 import type { ResultOf } from "../../rpc/types.ts";
 

@@ -1,6 +1,6 @@
 /** What the form asks about a data set, given what has been typed so far. Suggestions come from its public description. */
-import type { DataDescription } from "../../../src/data/description.ts";
-import { roundedExact } from "../../../src/queries/digits.ts";
+import type { DataDescription } from "../../../src/data/schema.ts";
+import { roundedExact } from "../../../src/techniques/queries/digits.ts";
 import { formatWords } from "../../format.ts";
 import type { ResultOf } from "../../rpc/types.ts";
 import { type FormField, jobFile } from "./jobFile.ts";

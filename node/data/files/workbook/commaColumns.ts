@@ -3,9 +3,9 @@
  * without a decimal mark, so that the texts alone decide the mark and cannot change the numbers.
  */
 import { columnsNamed } from "../../../../src/data/columnOrder.ts";
-import type { DataDescription } from "../../../../src/data/description.ts";
 import { columnsOf } from "../../../../src/data/features/featureColumns.ts";
 import { caseless } from "../../../../src/data/features/text.ts";
+import type { DataDescription } from "../../../../src/data/schema.ts";
 import { isNumberLike, knownNames, MAX_ROWS_ABOVE } from "../header.ts";
 import type { SheetRow } from "./sheetRows.ts";
 

@@ -1,8 +1,8 @@
 /** A worksheet as CSV, so that it is read by the same code as every delimited text. */
 import { AlthingError } from "../../../../crypto/error.ts";
 import { columnsNamed } from "../../../../src/data/columnOrder.ts";
-import type { DataDescription } from "../../../../src/data/description.ts";
 import { caseless } from "../../../../src/data/features/text.ts";
+import type { DataDescription } from "../../../../src/data/schema.ts";
 import { empty } from "../fileKind.ts";
 import { knownNames, MAX_ROWS_ABOVE } from "../header.ts";
 import { pastLimit } from "../limits.ts";

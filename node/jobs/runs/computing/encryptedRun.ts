@@ -1,7 +1,7 @@
 /** Encrypted regressions as runs: the submitter and the organization with further columns take turns. */
 import { AlthingError } from "../../../../crypto/error.ts";
-import { resultOf } from "../../../../src/homomorphic/regression/result.ts";
-import type { EncryptedJob } from "../../../../src/homomorphic/regression/specification.ts";
+import { resultOf } from "../../../../src/techniques/homomorphic/regression/result.ts";
+import type { EncryptedJob } from "../../../../src/techniques/homomorphic/regression/specification.ts";
 import type { SiteWork } from "../../siteWork.ts";
 import type { RunKind } from "../run.ts";
 import { computationRuns } from "./mpcRun.ts";

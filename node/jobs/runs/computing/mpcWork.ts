@@ -8,10 +8,10 @@ import {
 	type StoredStage,
 	standingIn,
 } from "../../../../protocols/mpc/index.ts";
-import { traitsOf } from "../../../../src/jobs/techniques.ts";
-import type { MpcSiteTasks, SiteInputs } from "../../../../src/mpc/siteTasks.ts";
+import { traitsOf } from "../../../../src/catalog/techniques.ts";
 import type { ChargeView } from "../../../../src/privacy/budget/charges.ts";
 import { LARGEST_SAMPLER_DISTANCE } from "../../../../src/privacy/slack.ts";
+import type { MpcSiteTasks, SiteInputs } from "../../../../src/techniques/mpc/siteTasks.ts";
 import { createWorkerPool, type WorkerPool } from "../../../workers/workerPool.ts";
 import type { ChargedJob, SiteTasks, SiteWork } from "../../siteWork.ts";
 import type { ProvenRound, Recovered, RunSurroundings } from "../run.ts";

@@ -2,12 +2,12 @@
 
 import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
-import type { EncryptedSetting } from "../../../../src/homomorphic/regression/party.ts";
-import { type ComputingHost, PartyHost, type Turn } from "../../../../src/mpc/execution/host.ts";
-import { partyHost } from "../../../../src/mpc/plan.ts";
-import type { ResolvedMpcJob } from "../../../../src/mpc/specification.ts";
-import { SHARED_RULES } from "../../../../src/robustness/shares/sharedRule.ts";
-import type { SharedRounds } from "../../../../src/training/shares/sharedRounds.ts";
+import type { EncryptedSetting } from "../../../../src/techniques/homomorphic/regression/party.ts";
+import { type ComputingHost, PartyHost, type Turn } from "../../../../src/techniques/mpc/execution/host.ts";
+import { partyHost } from "../../../../src/techniques/mpc/plan.ts";
+import type { ResolvedMpcJob } from "../../../../src/techniques/mpc/specification.ts";
+import { SHARED_RULES } from "../../../../src/techniques/training/robustness/shares/sharedRule.ts";
+import type { SharedRounds } from "../../../../src/techniques/training/shares/sharedRounds.ts";
 import { serveTasks } from "../../../workers/serveTasks.ts";
 
 /** Names the computation, since a thread that crashed is followed by one that knows nothing. */
@@ -72,7 +72,7 @@ async function hostOf(setting: PartySetting): Promise<ComputingHost> {
 	}
 	if ("threshold" in setting && setting.spec.technique === "secure_mpc") return partyHost(setting);
 	// With a library that no other computation loads.
-	const { encryptingHost } = await import("../../../../src/homomorphic/host.ts");
+	const { encryptingHost } = await import("../../../../src/techniques/homomorphic/host.ts");
 	return encryptingHost(setting);
 }
 

@@ -15,7 +15,7 @@ import {
 	type ManyTask,
 	type ManyTaskResult,
 } from "../../../../protocols/psi/many/index.ts";
-import { shownCount } from "../../../../src/psi/shownCount.ts";
+import { shownCount } from "../../../../src/techniques/psi/shownCount.ts";
 import type { Packet } from "../../../network/port.ts";
 import { type KeyMeter, listIdOf } from "../../keyQuota.ts";
 import type { SiteWork } from "../../siteWork.ts";

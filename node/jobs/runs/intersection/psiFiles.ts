@@ -19,9 +19,9 @@ import {
 	type InterruptedExchange,
 } from "../../../../protocols/psi/index.ts";
 import { bytes } from "../../../../protocols/wire.ts";
-import { ChunkFile, chunkOf } from "../../../../src/psi/lists/chunkFile.ts";
-import { NORMALIZATION_VERSION } from "../../../../src/psi/normalization/fields.ts";
-import type { TagFiles } from "../../../../src/psi/siteTasks.ts";
+import { NORMALIZATION_VERSION } from "../../../../src/data/keys/fields.ts";
+import { ChunkFile, chunkOf } from "../../../../src/techniques/psi/lists/chunkFile.ts";
+import type { TagFiles } from "../../../../src/techniques/psi/siteTasks.ts";
 import { syncDirectory } from "../../../store/directorySync.ts";
 
 const list = bytes(16);

@@ -17,11 +17,16 @@ import {
 	TransferIntersection,
 } from "../../../../protocols/psi/index.ts";
 import { warningsField } from "../../../../src/jobs/answerWarnings.ts";
-import { addedKeys } from "../../../../src/psi/countNoise.ts";
-import { lowRecallWarning } from "../../../../src/psi/report/warnings.ts";
-import { answersOnce } from "../../../../src/psi/restarts.ts";
-import { isRecipient, longestList, type PsiJob, stepsOf } from "../../../../src/psi/specification.ts";
-import type { PsiPlan } from "../../../../src/psi/technique.ts";
+import { addedKeys } from "../../../../src/techniques/psi/countNoise.ts";
+import { lowRecallWarning } from "../../../../src/techniques/psi/report/warnings.ts";
+import { answersOnce } from "../../../../src/techniques/psi/restarts.ts";
+import {
+	isRecipient,
+	longestList,
+	type PsiJob,
+	stepsOf,
+} from "../../../../src/techniques/psi/specification.ts";
+import type { PsiPlan } from "../../../../src/techniques/psi/technique.ts";
 import type { Packet } from "../../../network/port.ts";
 import type { KeyMeter } from "../../keyQuota.ts";
 import type { SiteWork } from "../../siteWork.ts";

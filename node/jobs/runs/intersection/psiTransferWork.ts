@@ -6,14 +6,14 @@
 import { randomBytes } from "../../../../crypto/primitives/random.ts";
 import { HASH_BYTES } from "../../../../crypto/psi/keyHash.ts";
 import type { TransferResult, TransferTask } from "../../../../protocols/psi/index.ts";
-import { hashesFrom } from "../../../../src/psi/lists/keyList.ts";
+import { hashesFrom } from "../../../../src/techniques/psi/lists/keyList.ts";
 import {
 	ReceiverExchange,
 	SenderExchange,
 	type TransferExchange,
-} from "../../../../src/psi/transfer/exchange.ts";
-import { TRANSFER_LISTS } from "../../../../src/psi/transfer/lists.ts";
-import type { TransferSiteTasks } from "../../../../src/psi/transfer/siteTasks.ts";
+} from "../../../../src/techniques/psi/transfer/exchange.ts";
+import { TRANSFER_LISTS } from "../../../../src/techniques/psi/transfer/lists.ts";
+import type { TransferSiteTasks } from "../../../../src/techniques/psi/transfer/siteTasks.ts";
 import { listIdOf } from "../../keyQuota.ts";
 import type { ChargedJob, SiteTasks, SiteWork } from "../../siteWork.ts";
 import type { PsiFiles } from "./psiFiles.ts";

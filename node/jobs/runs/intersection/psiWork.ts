@@ -5,8 +5,8 @@ import { EQUAL_LOGARITHMS_PROOF_BYTES } from "../../../../crypto/proofs/equalLog
 import { tagsOf } from "../../../../crypto/psi/commonTags.ts";
 import { POINT_BYTES } from "../../../../crypto/psi/x25519Points.ts";
 import type { Commitment, PsiTask, PsiTaskResult } from "../../../../protocols/psi/index.ts";
-import type { ChunkFile } from "../../../../src/psi/lists/chunkFile.ts";
-import type { PsiSiteTasks } from "../../../../src/psi/siteTasks.ts";
+import type { ChunkFile } from "../../../../src/techniques/psi/lists/chunkFile.ts";
+import type { PsiSiteTasks } from "../../../../src/techniques/psi/siteTasks.ts";
 import { listIdOf } from "../../keyQuota.ts";
 import type { ChargedJob, SiteTasks, SiteWork } from "../../siteWork.ts";
 import { type PsiFiles, present } from "./psiFiles.ts";

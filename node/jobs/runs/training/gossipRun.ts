@@ -15,8 +15,12 @@ import {
 	type GossipTaskResult,
 } from "../../../../protocols/gossip/index.ts";
 import type { Wait } from "../../../../protocols/wait.ts";
-import type { GossipPlan } from "../../../../src/training/gossip/gossipPlan.ts";
-import { drawTopology, type Neighbour, neighboursOf } from "../../../../src/training/gossip/topology.ts";
+import type { GossipPlan } from "../../../../src/techniques/training/gossip/gossipPlan.ts";
+import {
+	drawTopology,
+	type Neighbour,
+	neighboursOf,
+} from "../../../../src/techniques/training/gossip/topology.ts";
 import type { Packet } from "../../../network/port.ts";
 import type { JobEventData } from "../../jobEvents.ts";
 import type { SiteWork } from "../../siteWork.ts";

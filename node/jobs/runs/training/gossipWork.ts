@@ -6,7 +6,7 @@ import {
 } from "../../../../protocols/gossip/index.ts";
 import { streamedBuffers } from "../../../../src/jobs/sumRounds.ts";
 import type { ChargeView } from "../../../../src/privacy/budget/charges.ts";
-import type { GossipTasks } from "../../../../src/training/gossip/gossipPlan.ts";
+import type { GossipTasks } from "../../../../src/techniques/training/gossip/gossipPlan.ts";
 import type { ChargedJob, SiteTasks, SiteWork } from "../../siteWork.ts";
 import type { Recovered } from "../run.ts";
 

@@ -20,7 +20,11 @@ import {
 	roundBytesNeeded,
 } from "../../../../protocols/mpc/index.ts";
 import type { Wait } from "../../../../protocols/wait.ts";
-import { placesFor, type SharedPlan, withoutSites } from "../../../../src/training/shares/sharedRounds.ts";
+import {
+	placesFor,
+	type SharedPlan,
+	withoutSites,
+} from "../../../../src/techniques/training/shares/sharedRounds.ts";
 import type { Packet } from "../../../network/port.ts";
 import { type JobEventData, organizationOf } from "../../jobEvents.ts";
 import type { SettledRound } from "../../siteStates.ts";

@@ -7,7 +7,7 @@ import {
 	roundsIn,
 } from "../../../../protocols/mpc/index.ts";
 import type { ChargeView } from "../../../../src/privacy/budget/charges.ts";
-import type { SharedPlan, SharedTasks } from "../../../../src/training/shares/sharedRounds.ts";
+import type { SharedPlan, SharedTasks } from "../../../../src/techniques/training/shares/sharedRounds.ts";
 import type { WorkerPool } from "../../../workers/workerPool.ts";
 import type { SettledRound } from "../../siteStates.ts";
 import type { ChargedJob, SiteTasks, SiteWork } from "../../siteWork.ts";

@@ -27,10 +27,10 @@ import {
 	type TrainingTaskResult,
 } from "../../../../protocols/training/index.ts";
 import type { Wait } from "../../../../protocols/wait.ts";
+import type { ResolvedSpecification } from "../../../../src/catalog/specification.ts";
+import { traitsOf } from "../../../../src/catalog/techniques.ts";
 import { contributionMsOf } from "../../../../src/jobs/commonKeys.ts";
-import type { ResolvedSpecification } from "../../../../src/jobs/specification.ts";
 import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
-import { traitsOf } from "../../../../src/jobs/techniques.ts";
 import { float32AsBytes } from "../../../../src/learning/littleEndian.ts";
 import type { Packet } from "../../../network/port.ts";
 import type { JsonObject } from "../../../rpc/services.ts";

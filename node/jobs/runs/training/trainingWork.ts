@@ -11,8 +11,8 @@ import {
 	type TrainingTaskResult,
 } from "../../../../protocols/training/index.ts";
 import { decodePromise } from "../../../../protocols/training/promises.ts";
+import { traitsOf } from "../../../../src/catalog/techniques.ts";
 import { type SumTasks, streamedBuffers } from "../../../../src/jobs/sumRounds.ts";
-import { traitsOf } from "../../../../src/jobs/techniques.ts";
 import type { ChargeView } from "../../../../src/privacy/budget/charges.ts";
 import { type CorrelationHistory, historyBuffers } from "../../../../src/privacy/correlatedNoise/encoder.ts";
 import type { SettledRound } from "../../siteStates.ts";

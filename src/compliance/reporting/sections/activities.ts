@@ -1,5 +1,5 @@
 /** Registers by event in a report: jobs, disclosures, exported models, requests of individuals. */
-import { EXACT_TEXT, exactStated } from "../../../jobs/statedDisclosure.ts";
+import { EXACT_TEXT, exactStated } from "../../../audit/statedDisclosure.ts";
 import { dayOf } from "../../registers/deadlines.ts";
 import type { Disclosure, ModelExport } from "../../registers/disclosures.ts";
 import { joined } from "../../registers/history.ts";

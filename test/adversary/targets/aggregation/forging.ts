@@ -5,8 +5,8 @@ import { merkleRoot } from "../../../../crypto/primitives/merkle.ts";
 import { sharingTree } from "../../../../crypto/sharing/verifiableSharing.ts";
 import { shareSetHashOf } from "../../../../protocols/aggregation/cohort/cohort.ts";
 import { valueHash } from "../../../../protocols/aggregation/index.ts";
+import { screeningHash } from "../../../../protocols/aggregation/inputValidation/verdict.ts";
 import { proposalHash } from "../../../../protocols/aggregation/proposal.ts";
-import { screeningHash } from "../../../../protocols/aggregation/screening/verdict.ts";
 import { vectorHash } from "../../../../protocols/aggregation/sessionId.ts";
 import { signStatement } from "../../../../protocols/decision/index.ts";
 import {

@@ -12,7 +12,7 @@ import type {
 	PsiTask,
 	PsiTaskResult,
 } from "../../../../protocols/psi/index.ts";
-import { confirmedTags, provenAnswer } from "../../../../src/psi/provenAnswers.ts";
+import { confirmedTags, provenAnswer } from "../../../../src/techniques/psi/provenAnswers.ts";
 import type { Party } from "./pairRun.ts";
 
 const NOTHING = new Uint8Array();

@@ -9,16 +9,16 @@ import { publicSize, sharesOf, sizeFrom, trainingJob } from "../../../../node/cl
 import { planMeasuring } from "../../../../node/data/measuring/measuringPlan.ts";
 import { roundedCount } from "../../../../node/data/publicSize.ts";
 import type { RpcClient } from "../../../../node/rpc/client.ts";
-import { dataDescriptionSchema } from "../../../../src/data/description.ts";
-import { checkAnyJob, resolveSpecification } from "../../../../src/jobs/specification.ts";
-import { techniqueOf } from "../../../../src/jobs/techniques.ts";
+import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
+import { techniqueOf } from "../../../../src/catalog/techniques.ts";
+import { dataDescriptionSchema } from "../../../../src/data/schema.ts";
 import { composed, gaussian } from "../../../../src/privacy/accounting/events.ts";
 import { gaussianNoiseMultiplier } from "../../../../src/privacy/accounting/pld/gaussian.ts";
 import { rdpOf } from "../../../../src/privacy/accounting/rdp.ts";
 import { adaptiveEpsilon } from "../../../../src/privacy/budget/statement.ts";
-import { planLocally } from "../../../../src/queries/local.ts";
-import { parseQuerySpec } from "../../../../src/queries/spec.ts";
-import type { TrainingPlan } from "../../../../src/training/plan/plan.ts";
+import { planLocally } from "../../../../src/techniques/queries/local.ts";
+import { parseQuerySpec } from "../../../../src/techniques/queries/spec.ts";
+import type { TrainingPlan } from "../../../../src/techniques/training/plan/plan.ts";
 
 const description = dataDescriptionSchema.parse({
 	name: "table",

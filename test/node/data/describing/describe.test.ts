@@ -9,7 +9,7 @@ import { createOutput } from "../../../../node/cli/output.ts";
 import { readSchemaFile } from "../../../../node/cli/schemaFile.ts";
 import { type ColumnLook, lookInto, lookOf } from "../../../../node/data/describing/fileLook.ts";
 import { openIn, proposalText, unitIn } from "../../../../node/data/describing/proposal.ts";
-import { dataDescriptionSchema } from "../../../../src/data/description.ts";
+import { dataDescriptionSchema } from "../../../../src/data/schema.ts";
 
 let folder: string;
 beforeAll(() => {

@@ -6,7 +6,7 @@ import { afterAll, expect } from "vitest";
 import { openTable } from "../../../../node/data/sources/fileSource.ts";
 import { recognized } from "../../../../node/data/sources/location.ts";
 import { textSql } from "../../../../node/data/sources/tableTexts.ts";
-import { type DataDescription, dataDescriptionSchema } from "../../../../src/data/description.ts";
+import { type DataDescription, dataDescriptionSchema } from "../../../../src/data/schema.ts";
 
 /** Written by fixtures/make.py. */
 export function fixture(name: string): string {

@@ -7,7 +7,7 @@ import {
 	type MeasuringRequest,
 	planMeasuring,
 } from "../../../../node/data/measuring/measuringPlan.ts";
-import type { DataDescription } from "../../../../src/data/description.ts";
+import type { DataDescription } from "../../../../src/data/schema.ts";
 
 /** @returns the plan, which has the charge, and a function that draws fresh noise and gives the schema */
 export function measureFile(

@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import { aligned } from "../../../../node/jobs/runs/intersection/alignedRun.ts";
 import type { Run, StartedJob } from "../../../../node/jobs/runs/run.ts";
-import { type CommonOrder, orderByKey } from "../../../../src/psi/keyRecords.ts";
+import { type CommonOrder, orderByKey } from "../../../../src/techniques/psi/keyRecords.ts";
 
 const KEYS = ["c", "a", "b"];
 

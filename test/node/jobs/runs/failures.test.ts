@@ -3,7 +3,7 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import { DivergedSites, endsJobHere, ownFailureIn } from "../../../../node/jobs/runs/failures.ts";
 import { describeError, restoreError } from "../../../../node/workers/messages.ts";
 import { applyGradient, initialOptimizerState } from "../../../../src/learning/optimizer.ts";
-import { digitsJob } from "../../../src/training/federation.ts";
+import { digitsJob } from "../../../src/techniques/training/federation.ts";
 
 const spec = digitsJob();
 

@@ -6,8 +6,8 @@ import { randomBytes } from "../../../../crypto/primitives/random.ts";
 import { readExecuted } from "../../../../node/budget/executed.ts";
 import { MpcWork } from "../../../../node/jobs/runs/computing/mpcWork.ts";
 import { decodeMpcMessage, encodeMpcMessage } from "../../../../protocols/mpc/index.ts";
-import { dataDescriptionSchema } from "../../../../src/data/description.ts";
-import { parseAnyJob } from "../../../../src/jobs/specification.ts";
+import { parseAnyJob } from "../../../../src/catalog/specification.ts";
+import { dataDescriptionSchema } from "../../../../src/data/schema.ts";
 import { ComputingNodes, type Registered } from "./computingNodes.ts";
 
 const FILE = `

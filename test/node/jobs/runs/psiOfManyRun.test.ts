@@ -2,8 +2,8 @@
 import { readFile } from "node:fs/promises";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
-import { dataDescriptionSchema } from "../../../../src/data/description.ts";
-import { parseAnyJob } from "../../../../src/jobs/specification.ts";
+import { parseAnyJob } from "../../../../src/catalog/specification.ts";
+import { dataDescriptionSchema } from "../../../../src/data/schema.ts";
 import { ComputingNodes, type Registered } from "./computingNodes.ts";
 
 const PATIENTS = [

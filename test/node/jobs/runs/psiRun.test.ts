@@ -5,10 +5,10 @@ import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import { readExecuted } from "../../../../node/budget/executed.ts";
 import { psiRuns } from "../../../../node/jobs/runs/intersection/psiRun.ts";
-import { dataDescriptionSchema } from "../../../../src/data/description.ts";
-import { parseAnyJob } from "../../../../src/jobs/specification.ts";
-import { ChunkFile } from "../../../../src/psi/lists/chunkFile.ts";
-import type { PsiJob } from "../../../../src/psi/specification.ts";
+import { parseAnyJob } from "../../../../src/catalog/specification.ts";
+import { dataDescriptionSchema } from "../../../../src/data/schema.ts";
+import { ChunkFile } from "../../../../src/techniques/psi/lists/chunkFile.ts";
+import type { PsiJob } from "../../../../src/techniques/psi/specification.ts";
 import { ComputingNodes, type Registered } from "./computingNodes.ts";
 
 const FILE = `

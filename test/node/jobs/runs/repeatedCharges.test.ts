@@ -4,7 +4,7 @@ import { Budgets } from "../../../../node/budget/budgets.ts";
 import { PsiKeys } from "../../../../node/jobs/runs/intersection/psiKeys.ts";
 import { SharedTrainingWork } from "../../../../node/jobs/runs/training/sharedTrainingWork.ts";
 import { SiteWork } from "../../../../node/jobs/siteWork.ts";
-import { dataDescriptionSchema } from "../../../../src/data/description.ts";
+import { dataDescriptionSchema } from "../../../../src/data/schema.ts";
 import { gaussian } from "../../../../src/privacy/accounting/events.ts";
 import { ComputingNodes } from "./computingNodes.ts";
 

@@ -13,11 +13,11 @@ import { Budgets } from "../../../../node/budget/budgets.ts";
 import { Jobs } from "../../../../node/jobs/jobs.ts";
 import type { WorkerTask } from "../../../../node/jobs/trainingTasks.ts";
 import { openStore, type Store } from "../../../../node/store/index.ts";
-import { parseAnyJob } from "../../../../src/jobs/specification.ts";
+import { parseAnyJob } from "../../../../src/catalog/specification.ts";
 import { WarmSites } from "../../../../src/jobs/warmSites.ts";
 import { float32FromBytes, float32ToBytes } from "../../../../src/learning/littleEndian.ts";
 import { realClock, SimulatedWorld } from "../../../../testnet/simulate/network.ts";
-import { digitsJob, digitsSites } from "../../../src/training/federation.ts";
+import { digitsJob, digitsSites } from "../../../src/techniques/training/federation.ts";
 import { jobsOptions, onThisThread } from "../jobsOptions.ts";
 import { charterOf } from "../oneNode.ts";
 

@@ -10,11 +10,11 @@ import { trainingRuns } from "../../../../node/jobs/runs/training/trainingRun.ts
 import type { SiteWork } from "../../../../node/jobs/siteWork.ts";
 import { type Blobs, openBlobs } from "../../../../node/store/blobs.ts";
 import { encodePromise } from "../../../../protocols/training/promises.ts";
-import { planJob } from "../../../../src/jobs/jobPlan.ts";
 import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
 import { parameterCount } from "../../../../src/learning/model.ts";
-import type { TrainingPlan } from "../../../../src/training/plan/plan.ts";
-import { digitsJob, WHO } from "../../../src/training/federation.ts";
+import type { TrainingPlan } from "../../../../src/techniques/training/plan/plan.ts";
+import { planJob } from "../../../src/catalog/jobPlan.ts";
+import { digitsJob, WHO } from "../../../src/techniques/training/federation.ts";
 import { log } from "../jobsOptions.ts";
 import { charterOf } from "../oneNode.ts";
 

@@ -3,12 +3,12 @@ import { describe, expect, it } from "vitest";
 import { TrainingWork } from "../../../../node/jobs/runs/training/trainingWork.ts";
 import { type ChargedJob, SiteWork, type SiteWorkOptions } from "../../../../node/jobs/siteWork.ts";
 import type { WorkerTask } from "../../../../node/jobs/trainingTasks.ts";
-import { planJob } from "../../../../src/jobs/jobPlan.ts";
 import type { ContributeTask } from "../../../../src/jobs/sumRounds.ts";
 import type { CorrelationHistory } from "../../../../src/privacy/correlatedNoise/encoder.ts";
 import { combine } from "../../../../src/privacy/correlatedNoise/encoder.ts";
-import type { TrainingPlan } from "../../../../src/training/plan/plan.ts";
-import { digitsJob, WHO } from "../../../src/training/federation.ts";
+import type { TrainingPlan } from "../../../../src/techniques/training/plan/plan.ts";
+import { planJob } from "../../../src/catalog/jobPlan.ts";
+import { digitsJob, WHO } from "../../../src/techniques/training/federation.ts";
 
 const spec = digitsJob({
 	training: { rounds: 12 },

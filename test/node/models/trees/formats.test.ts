@@ -5,11 +5,15 @@ import { expect, onTestFinished, test } from "vitest";
 import { codesOf } from "../../../../node/models/rows.ts";
 import { columnsOf } from "../../../../src/data/features/featureColumns.ts";
 import { importOnnx } from "../../../../src/learning/formats/onnx.ts";
-import { exportTreesOnnx } from "../../../../src/trees/formats/onnx.ts";
-import { exportXgboost } from "../../../../src/trees/formats/xgboost.ts";
-import { TREE_KINDS } from "../../../../src/trees/job/treeJob.ts";
-import { predict } from "../../../../src/trees/model/treeModel.ts";
-import { awkwardRows, describedFor, drawnModel } from "../../../src/trees/explanation/drawnModels.ts";
+import { exportTreesOnnx } from "../../../../src/techniques/trees/formats/onnx.ts";
+import { exportXgboost } from "../../../../src/techniques/trees/formats/xgboost.ts";
+import { TREE_KINDS } from "../../../../src/techniques/trees/job/treeJob.ts";
+import { predict } from "../../../../src/techniques/trees/model/treeModel.ts";
+import {
+	awkwardRows,
+	describedFor,
+	drawnModel,
+} from "../../../src/techniques/trees/explanation/drawnModels.ts";
 import { csvText, expectAnswers, HAS_RUNTIMES } from "./python.ts";
 
 const trees = drawnModel("boosted_trees", "binary");

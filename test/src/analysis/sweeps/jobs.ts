@@ -3,8 +3,8 @@ import { type SimulatedJob, simulatedJob } from "../../../../src/analysis/simula
 import { epsilonOf, type Setting } from "../../../../src/analysis/sweeps/setting.ts";
 import { type Space, spaceOf } from "../../../../src/analysis/sweeps/space.ts";
 import type { Sweep, TrialRequest, TrialResult } from "../../../../src/analysis/sweeps/sweep.ts";
+import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
 import { seededRandomForTests } from "../../../../src/data/testnetPartition.ts";
-import { checkAnyJob, resolveSpecification } from "../../../../src/jobs/specification.ts";
 
 export const PRIVACY = { mechanism: "distributed_gaussian", epsilon: 8, delta: 1e-6, samplingRate: 0.5 };
 export const DESCRIPTION = {

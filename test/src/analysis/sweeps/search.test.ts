@@ -7,7 +7,7 @@ import { candidatesOf, type Space, spaceOf } from "../../../../src/analysis/swee
 import { meanOf } from "../../../../src/analysis/sweeps/sweep.ts";
 import { tuneFor } from "../../../../src/analysis/sweeps/target.ts";
 import { tunedFile } from "../../../../src/analysis/sweeps/tunedFile.ts";
-import { parseAnyJob } from "../../../../src/jobs/specification.ts";
+import { parseAnyJob } from "../../../../src/catalog/specification.ts";
 import { formulaSweep, jobWith } from "./jobs.ts";
 
 const EFFORT = { candidates: 27, seeds: 10 };

@@ -4,10 +4,10 @@ import { describe, expect, it } from "vitest";
 import { readFonts } from "../../../../node/compliance/reporting/fonts.ts";
 import { shippedJobs } from "../../../../scripts/disclosureTables.ts";
 import { encodeEntry, type FactsOf, type NewEntry } from "../../../../src/audit/entry.ts";
+import { stateDisclosure } from "../../../../src/catalog/disclosureText.ts";
 import { LAWS } from "../../../../src/compliance/assessment.ts";
 import { render } from "../../../../src/compliance/reporting/render.ts";
 import { type ReportOrder, ReportReader } from "../../../../src/compliance/reporting/reportReader.ts";
-import { stateDisclosure } from "../../../../src/jobs/disclosureText.ts";
 import { added, logOf, trained } from "./story.ts";
 
 const JOBS = shippedJobs();

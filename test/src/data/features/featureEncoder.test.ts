@@ -2,9 +2,9 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import type { Dataset } from "../../../../src/data/dataset.ts";
-import { type DataDescription, dataDescriptionSchema, prepare } from "../../../../src/data/description.ts";
 import { type Features, withNames } from "../../../../src/data/features/featureColumns.ts";
 import { FeatureEncoder, inputCount } from "../../../../src/data/features/featureEncoder.ts";
+import { type DataDescription, dataDescriptionSchema, prepare } from "../../../../src/data/schema.ts";
 
 const written = {
 	name: "patients",

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { dataDescriptionSchema, placeWarning } from "../../../../src/data/description.ts";
 import { sourceColumns } from "../../../../src/data/features/sourceColumns.ts";
+import { dataDescriptionSchema, placeWarning } from "../../../../src/data/schema.ts";
 
 const label = { kind: "class", column: "outcome", classes: [0, 1] };
 const number = { kind: "number", bounds: [0, 1] };

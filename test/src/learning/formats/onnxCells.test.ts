@@ -2,10 +2,10 @@
 import { readFileSync } from "node:fs";
 import { InferenceSession, Tensor } from "onnxruntime-node";
 import { describe, expect, test } from "vitest";
-import { dataDescriptionSchema } from "../../../../src/data/description.ts";
 import { codeOf } from "../../../../src/data/features/cellCodes.ts";
 import { columnsOf } from "../../../../src/data/features/featureColumns.ts";
 import { FeatureEncoder } from "../../../../src/data/features/featureEncoder.ts";
+import { dataDescriptionSchema } from "../../../../src/data/schema.ts";
 import { exportOnnx, importOnnx } from "../../../../src/learning/formats/onnx.ts";
 import { linearRegression } from "../../../../src/learning/model.ts";
 import { HAS_RUNTIMES, python } from "../../../node/models/trees/python.ts";

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { toeplitzSensitivitySquared } from "../../../../scripts/vectors/accounting/toeplitz.ts";
-import { participationSlots, rowsOfRound } from "../../../../src/data/participation.ts";
+import { participationSlots, rowsOfRound } from "../../../../src/data/split/participation.ts";
 import { type DecoderState, decodeRound } from "../../../../src/privacy/correlatedNoise/decoder.ts";
 import { type CorrelationHistory, combine } from "../../../../src/privacy/correlatedNoise/encoder.ts";
 import {

@@ -3,8 +3,8 @@ import { describe, expect, it } from "vitest";
 import { discreteLaplaceMoments } from "../../../../scripts/vectors/accounting/moments.ts";
 import { deltaBounds } from "../../../../src/privacy/accounting/accountant.ts";
 import { exponentialMechanism } from "../../../../src/privacy/mechanisms/exponential.ts";
-import { planLocally } from "../../../../src/queries/local.ts";
-import { parseQuerySpec } from "../../../../src/queries/spec.ts";
+import { planLocally } from "../../../../src/techniques/queries/local.ts";
+import { parseQuerySpec } from "../../../../src/techniques/queries/spec.ts";
 import { exponentialLaw } from "./exponentialLaw.ts";
 
 /** The larger of sum max(0, p - e^epsilon q) either way round. */

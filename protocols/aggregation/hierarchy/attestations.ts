@@ -1,0 +1,63 @@
+/** Members of a cohort say that something is true, which anybody can check once a quorum of them did. */
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import type { SigningKey } from "../../../crypto/primitives/identity.ts";
+import type { PeerId } from "../../contract.ts";
+import {
+	type Certificate,
+	certificateOf,
+	type Electorate,
+	isSigned,
+	quorum,
+	type SignedStatement,
+	type Slot,
+	signStatement,
+} from "../../decision/index.ts";
+
+/**
+ * A statement of fact: unlike a vote it excludes nothing, and may be said again after a restart.
+ * @param slot names what the value is said of
+ */
+export function attest(self: SigningKey, slot: Slot, value: Uint8Array): SignedStatement {
+	return signStatement(self, slot, { kind: "final", iteration: 0, value });
+}
+
+/** What a certificate of attestations is about. */
+export function attestedValue({ statement }: Certificate): Uint8Array {
+	return "value" in statement ? statement.value : new Uint8Array();
+}
+
+export class Attestations {
+	readonly #electorate: Electorate;
+	readonly #slot: Slot;
+	/** Signatures by hex of the value, each member's first value alone. */
+	readonly #said = new Map<
+		string,
+		{ readonly one: SignedStatement; readonly signatures: Map<PeerId, Uint8Array> }
+	>();
+	readonly #heard = new Set<PeerId>();
+
+	constructor(electorate: Electorate, slot: Slot) {
+		this.#electorate = electorate;
+		this.#slot = slot;
+	}
+
+	/** Counts what a member says, if it is its own. */
+	add(signed: SignedStatement): void {
+		const { by, statement, signature } = signed;
+		if (statement.kind !== "final" || statement.iteration !== 0 || this.#heard.has(by)) return;
+		if (!this.#electorate.members.includes(by) || !isSigned(this.#slot, signed)) return;
+		this.#heard.add(by);
+		const key = toHex(statement.value);
+		const known = this.#said.get(key) ?? { one: signed, signatures: new Map<PeerId, Uint8Array>() };
+		known.signatures.set(by, signature);
+		this.#said.set(key, known);
+	}
+
+	/** What a quorum said. */
+	certificate(): Certificate | undefined {
+		const q = quorum(this.#electorate);
+		for (const { one, signatures } of this.#said.values())
+			if (signatures.size >= q) return certificateOf(this.#electorate.members, one.statement, signatures);
+		return undefined;
+	}
+}

@@ -1,0 +1,125 @@
+/**
+ * What a cohort's coordinator does above its session: collects the cohort's votes into certificates, passes them
+ * to the combiner, and what the combiner answers to the members. It is trusted with nothing.
+ */
+import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
+import type { PeerId } from "../../contract.ts";
+import type { Certificate, SignedStatement } from "../../decision/index.ts";
+import { Attestations, attestedValue } from "./attestations.ts";
+import type { DealtCohort } from "./cohortAssignment.ts";
+import type { TreeMessageOf } from "./messages.ts";
+import { cohortSlot, type RoundName, rootSlot } from "./statements.ts";
+import type { TreeCollector } from "./tree.ts";
+
+/** Roots that one member can make this node collect votes for. A common limit would let one member use it up. */
+const MAX_BOXES_PER_MEMBER = 16;
+
+export class CohortDesk {
+	readonly #name: RoundName;
+	readonly #cohort: DealtCohort;
+	readonly #self: PeerId;
+	readonly #sumVotes: Attestations;
+	readonly #rootVotes = new Map<string, Attestations>();
+	readonly #boxesOpened = new Map<PeerId, number>();
+	/** Hex of the roots whose path this node has sent to its cohort. */
+	readonly #forwarded = new Set<string>();
+	#sum: { readonly message: TreeMessageOf<"cohortSum">; readonly packed: Uint8Array } | undefined;
+	#root: Certificate | undefined;
+	#path: { readonly message: TreeMessageOf<"path">; readonly totals: Uint8Array } | undefined;
+	#attested: TreeMessageOf<"attested"> | undefined;
+
+	constructor(name: RoundName, cohort: DealtCohort, self: PeerId) {
+		this.#name = name;
+		this.#cohort = cohort;
+		this.#self = self;
+		this.#sumVotes = new Attestations(cohort.electorate, cohortSlot(name, cohort.index));
+	}
+
+	/** A member has verified the cohort's sum. @param own this node's, which has to be the one certified */
+	countSum(
+		out: TreeCollector,
+		from: PeerId,
+		{ signed, knowsRoot }: TreeMessageOf<"cohortVote">,
+		own:
+			| (Pick<TreeMessageOf<"cohortSum">, "statement"> & {
+					readonly packed: Uint8Array;
+					readonly value: Uint8Array;
+			  })
+			| undefined,
+		combiner: PeerId,
+	): void {
+		this.#sumVotes.add(signed);
+		if (this.#path !== undefined && !knowsRoot) out.send(from, this.#path.message, this.#path.totals);
+		if (this.#sum !== undefined || own === undefined) return;
+		const certificate = this.#sumVotes.certificate();
+		if (certificate === undefined || !equalBytes(attestedValue(certificate), own.value)) return;
+		this.#sum = {
+			message: { kind: "cohortSum", statement: own.statement, certificate },
+			packed: own.packed,
+		};
+		out.send(combiner, this.#sum.message, this.#sum.packed);
+	}
+
+	/** A member has found the cohort's sum in a root. */
+	countRoot(out: TreeCollector, from: PeerId, signed: SignedStatement, combiner: PeerId): void {
+		const { statement } = signed;
+		if (statement.kind !== "final") return;
+		const { value } = statement;
+		if (this.#attested !== undefined) out.send(from, this.#attested);
+		const key = toHex(value);
+		const box =
+			this.#rootVotes.get(key) ??
+			new Attestations(this.#cohort.electorate, rootSlot(this.#name, this.#cohort.index, value));
+		if (!this.#rootVotes.has(key)) {
+			const opened = this.#boxesOpened.get(from) ?? 0;
+			if (opened >= MAX_BOXES_PER_MEMBER) return;
+			this.#boxesOpened.set(from, opened + 1);
+		}
+		box.add(signed);
+		this.#rootVotes.set(key, box);
+		if (this.#root !== undefined && equalBytes(attestedValue(this.#root), value)) return;
+		const certificate = box.certificate();
+		if (certificate === undefined) return;
+		this.#root = certificate;
+		this.#sendRoot(out, combiner);
+	}
+
+	/**
+	 * A way to the root that this node has checked itself, for members that ask. All are shown it once, if this node
+	 * speaks for them: two that both believe they do must not go on telling each other.
+	 */
+	takePath(
+		value: Uint8Array,
+		message: TreeMessageOf<"path">,
+		totals: Uint8Array,
+		toAll: TreeCollector | undefined,
+	): void {
+		this.#path = { message, totals };
+		if (toAll === undefined || this.#forwarded.has(toHex(value))) return;
+		this.#forwarded.add(toHex(value));
+		for (const member of this.#others) toAll.send(member, message, totals);
+	}
+
+	takeAttested(message: TreeMessageOf<"attested">, toAll: TreeCollector | undefined): void {
+		this.#attested = message;
+		toAll?.sendAll(this.#others, message);
+	}
+
+	/** Tells the combiner, perhaps a new one, all that it may lack. */
+	report(out: TreeCollector, combiner: PeerId): void {
+		if (this.#attested !== undefined) out.send(combiner, this.#attested);
+		else {
+			if (this.#sum !== undefined) out.send(combiner, this.#sum.message, this.#sum.packed);
+			this.#sendRoot(out, combiner);
+		}
+	}
+
+	#sendRoot(out: TreeCollector, combiner: PeerId): void {
+		if (this.#root === undefined) return;
+		out.send(combiner, { kind: "rootCertificate", cohort: this.#cohort.index, certificate: this.#root });
+	}
+
+	get #others(): PeerId[] {
+		return this.#cohort.electorate.members.filter((member) => member !== this.#self);
+	}
+}

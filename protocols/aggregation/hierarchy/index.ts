@@ -1,0 +1,13 @@
+/**
+ * Secure sums of more members than one session holds: cohorts dealt by a beacon, each with a sum of its own, added
+ * along a tree that every member checks and every included cohort attests to. README.md.
+ */
+
+export {
+	cohortShapes,
+	type DealtCohort,
+	dealCohorts,
+} from "./cohortAssignment.ts";
+export { decodeTreeMessage, encodeTreeMessage, MAX_COHORTS, type TreeMessage } from "./messages.ts";
+export { type OwnSum, RootSum } from "./rootSum.ts";
+export { TreeSum, type TreeSumOptions } from "./treeSum.ts";

@@ -1,0 +1,273 @@
+/**
+ * The way from a cohort's sum to the root that a round goes by, as one member sees it, and the decision on that root by
+ * quorums of more than half of the cohorts. A conviction that a cohort attests to can be decided in place of a root.
+ */
+import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
+import { packRing } from "../../../crypto/masking/ringPacking.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import type { Effects, PeerId } from "../../contract.ts";
+import { type Certificate, type Electorate, quorumOfMostCohorts } from "../../decision/index.ts";
+import { EffectCollector } from "../../effects.ts";
+import {
+	type AggregationTask,
+	type PublicComputations,
+	type RoundMessage,
+	SumDecision,
+	type SumDecisionOptions,
+	type SumOutput,
+	type SumPromise,
+	type SumRecord,
+	type SumValue,
+} from "../index.ts";
+import { cohortIn, type DealtCohort } from "./cohortAssignment.ts";
+import { decodeTreeMessage, encodeTreeMessage } from "./messages.ts";
+import type { RoundName } from "./statements.ts";
+import { type TreeEffects, TreeMember } from "./tree.ts";
+
+const TICK_TIMER = "tick";
+const TICK_MS = 250;
+const CONVICTION_REPEAT_MS = 3000;
+const TREE = "tree/";
+/** The combiner waits this many phase timeouts for cohorts that are late, or do not check its root. */
+const COMBINE_PHASES = 2;
+/** A speaker that brings its cohort nowhere is replaced after as many timeouts of the combiner. */
+const SPEAKER_TIMEOUTS = 3;
+
+export interface RootSumOptions extends Omit<SumDecisionOptions, "isLast" | "isQuorum">, RoundName {
+	/** From {@link dealCohorts}; the same at everybody. */
+	readonly cohorts: readonly DealtCohort[];
+	/** Who leads an iteration within a cohort. */
+	readonly cohortLeaderOf: (cohort: Electorate, iteration: number) => PeerId;
+	readonly length: number;
+	readonly modulusBits: number;
+	readonly phaseTimeoutMs: number;
+	readonly computations?: PublicComputations | undefined;
+}
+
+/** The sum of this member's cohort, which it has verified. */
+export interface OwnSum {
+	readonly sum: Uint32Array;
+	readonly survivors: readonly PeerId[];
+	readonly beacon: Uint8Array;
+	/** Of the decision on it: whoever led that speaks for the cohort. */
+	readonly iteration: number;
+}
+
+type RootMessage = Exclude<RoundMessage, { kind: "cohort" }>;
+export type RootEffects = Effects<RootMessage, AggregationTask, SumOutput, SumPromise>;
+type Collector = EffectCollector<RootMessage, AggregationTask, SumOutput, SumPromise>;
+
+export class RootSum {
+	readonly #options: RootSumOptions;
+	readonly #cohort: DealtCohort;
+	readonly #decision: SumDecision;
+	readonly #member: TreeMember;
+	/** The first root that all it includes have checked: what this member proposes, combining. */
+	#attested: Uint8Array | undefined;
+	#speaker: PeerId;
+	#combiner: PeerId;
+	#from: Uint8Array | undefined;
+	/** The member that the decided value convicts, until that is output. */
+	#offender: PeerId | undefined;
+	#nowMs = 0;
+	#repeatedMs = 0;
+	#summed: { readonly atMs: number; readonly iteration: number } | undefined;
+	#announced = false;
+	#released = false;
+
+	/** @throws AlthingError `hierarchy.not_dealt` */
+	constructor(options: RootSumOptions) {
+		this.#options = options;
+		const { self, cohorts, leaderOf, phaseTimeoutMs, cohortLeaderOf } = options;
+		this.#cohort = cohortIn(cohorts, self.peer);
+		this.#decision = new SumDecision(
+			{ ...options, isQuorum: quorumOfMostCohorts(cohorts.map((one) => one.electorate)), isLast: false },
+			{
+				// The iteration names who leads the next round first: a combiner must not name a later leader.
+				holds: ({ iteration, proposalHash }) =>
+					iteration <= this.iteration &&
+					(this.#member.accepts(proposalHash) || this.#member.convictions.accepts(proposalHash)),
+				offer: (iteration) => {
+					// A root without the spoiled cohort would let the offender spoil the next round too.
+					const proposalHash = this.#member.convictions.first ?? this.#attested;
+					return proposalHash && { iteration, proposalHash };
+				},
+				canSum: () => true,
+				isConfirmed: () => true,
+				isMute: () => false,
+			},
+		);
+		this.#speaker = cohortLeaderOf(this.#cohort.electorate, 0);
+		this.#combiner = leaderOf(0);
+		const combineTimeoutMs = COMBINE_PHASES * phaseTimeoutMs;
+		this.#member = new TreeMember({ ...options, combineTimeoutMs }, this.#speaker, this.#combiner);
+	}
+
+	get iteration(): number {
+		return this.#decision.iteration;
+	}
+
+	get leader(): PeerId {
+		return this.#decision.leader;
+	}
+
+	get isFree(): boolean {
+		return this.#decision.isFree;
+	}
+
+	get certificate(): Certificate | undefined {
+		return this.#decision.certificate;
+	}
+
+	get value(): SumValue | undefined {
+		return this.#decision.value;
+	}
+
+	get survivors(): readonly PeerId[] | undefined {
+		const sum = this.value?.sum;
+		return sum && this.#member.rootOf(sum.proposalHash)?.survivors;
+	}
+
+	get records(): readonly SumRecord[] {
+		return this.#decision.records;
+	}
+
+	start(nowMs: number): RootEffects {
+		return this.#step(nowMs, (out) => {
+			this.#decision.wake();
+			out.timer(TICK_TIMER, TICK_MS);
+		});
+	}
+
+	startFrom(from: Uint8Array, nowMs: number): RootEffects {
+		this.#from = from;
+		return this.#step(nowMs, () => this.#decision.startFrom(from));
+	}
+
+	receive(from: PeerId, message: RoundMessage, nowMs: number, blob?: Uint8Array): RootEffects {
+		return this.#step(nowMs, (out) => {
+			this.#decision.heard(from);
+			if (message.kind === "session" || message.kind === "cohort") return;
+			if (message.kind !== "tree") {
+				this.#decision.receive(from, message, out);
+				return;
+			}
+			const body = out.read(from, () => decodeTreeMessage(message.body));
+			if (body !== undefined) this.#climb(out, this.#member.receive(from, body, blob));
+		});
+	}
+
+	expired(timerId: string, nowMs: number): RootEffects {
+		return this.#step(nowMs, (out) => {
+			if (timerId.startsWith(TREE)) {
+				this.#climb(out, this.#member.expired(timerId.slice(TREE.length)));
+				return;
+			}
+			out.timer(TICK_TIMER, TICK_MS);
+			this.#decision.tick(out);
+			this.#followSpeaker(out);
+			this.#repeatConvictions(out);
+		});
+	}
+
+	connectivity(peer: PeerId, connected: boolean, nowMs: number): RootEffects {
+		return this.#step(nowMs, () => this.#decision.connectivity(peer, connected));
+	}
+
+	/** Something came of the cohort's sum: whoever combines does not stall. */
+	progressed(): void {
+		this.#decision.progressed();
+	}
+
+	provideSum({ sum, survivors, beacon, iteration }: OwnSum, nowMs: number): RootEffects {
+		return this.#step(nowMs, (out) => {
+			this.#decision.progressed();
+			this.#summed = { atMs: nowMs, iteration };
+			this.#speak(out, this.#options.cohortLeaderOf(this.#cohort.electorate, iteration));
+			const packed = packRing(sum, this.#options.modulusBits);
+			this.#climb(out, this.#member.provideSum({ packed, survivors, beacon }));
+		});
+	}
+
+	/** The cohort has no sum: this member has checked the proof that the offender spoiled it. */
+	spoiled(offender: PeerId, nowMs: number): RootEffects {
+		return this.#step(nowMs, (out) => this.#climb(out, this.#member.spoiled(offender)));
+	}
+
+	#repeatConvictions(out: Collector): void {
+		if (this.certificate !== undefined || this.#nowMs - this.#repeatedMs < CONVICTION_REPEAT_MS) return;
+		this.#repeatedMs = this.#nowMs;
+		this.#climb(out, this.#member.repeatConvictions());
+	}
+
+	#climb(out: Collector, effects: TreeEffects): void {
+		for (const { to, message, blob } of effects.send ?? [])
+			out.send(to, { kind: "tree", body: encodeTreeMessage(message) }, blob);
+		for (const { id, afterMs } of effects.setTimer ?? []) out.timer(TREE + id, afterMs);
+		for (const fault of effects.faults ?? []) out.fault(fault);
+		for (const root of effects.output ?? []) {
+			this.#attested ??= root;
+			this.#decision.progressed();
+			for (let iteration = 0; iteration <= this.iteration; iteration++)
+				this.#decision.learn(this.#decision.valueOf({ iteration, proposalHash: root }));
+		}
+	}
+
+	/** Who speaks for the cohort: who led its sum, then the next in line that is there, should nothing follow. */
+	#followSpeaker(out: Collector): void {
+		if (this.#summed === undefined || this.certificate !== undefined) return;
+		const { electorate } = this.#cohort;
+		const { atMs, iteration } = this.#summed;
+		const patienceMs = SPEAKER_TIMEOUTS * COMBINE_PHASES * this.#options.phaseTimeoutMs;
+		const turn = Math.floor((this.#nowMs - atMs) / patienceMs);
+		const line = electorate.members.map((_, i) => this.#options.cohortLeaderOf(electorate, iteration + i));
+		const there = line.filter((peer) => this.#decision.alive.has(peer));
+		this.#speak(out, there[turn % Math.max(1, there.length)] ?? this.#speaker);
+	}
+
+	#speak(out: Collector, speaker: PeerId): void {
+		if (speaker === this.#speaker) return;
+		this.#speaker = speaker;
+		this.#climb(out, this.#member.coordinatorChanged(speaker));
+	}
+
+	/** Outputs the decision, then its root or its conviction. */
+	#announce(out: Collector): void {
+		const { certificate, value } = this.#decision;
+		if (certificate === undefined || value === undefined) return;
+		if (!this.#announced) {
+			this.#announced = true;
+			this.#member.end();
+			out.output({ kind: "decided", value, certificate });
+			this.#offender = value.sum && this.#member.convictions.offenderOf(value.sum.proposalHash);
+		}
+		if (this.#offender !== undefined && this.#from !== undefined && equalBytes(value.from, this.#from)) {
+			out.output({ kind: "spoiled", offender: this.#offender });
+			this.#offender = undefined;
+		}
+		const root = value.sum && this.#member.rootOf(value.sum.proposalHash);
+		if (root === undefined || this.#released) return;
+		this.#released = true;
+		const { sum, survivors, included } = root;
+		const beacons = included.map(({ cohort, beacon }) => `${cohort} ${toHex(beacon)}`).join();
+		const beacon = hashFields("althing/hierarchy/3/beacon", beacons);
+		// From the value, not the certificate: members may hold certificates of different iterations for one value.
+		const proposer = this.#options.leaderOf(value.sum?.iteration ?? 0);
+		out.output({ kind: "released", sum, survivors, beacon, proposer, iteration: 0 });
+	}
+
+	#step(nowMs: number, run: (out: Collector) => void): RootEffects {
+		this.#nowMs = nowMs;
+		this.#decision.at(nowMs);
+		const out: Collector = new EffectCollector();
+		run(out);
+		this.#decision.advance(out);
+		if (this.leader !== this.#combiner) {
+			this.#combiner = this.leader;
+			if (this.certificate === undefined) this.#climb(out, this.#member.combinerChanged(this.#combiner));
+		}
+		this.#announce(out);
+		this.#decision.flush(out);
+		return out.effects();
+	}
+}

@@ -1,0 +1,131 @@
+/**
+ * What the members of a hierarchy attest to in one round: their cohort's sum, and that a root holds it truly.
+ */
+import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../contract.ts";
+import { type Certificate, isCertified, quorumOfAll, type Slot } from "../../decision/index.ts";
+import { decodeMembers, type PublicComputations } from "../index.ts";
+import type { DealtCohort } from "./cohortAssignment.ts";
+
+const DOMAIN = "althing/hierarchy/2";
+
+/** What a cohort says of its sum beside the vector. */
+export interface CohortStatement {
+	readonly cohort: number;
+	/** Whose inputs are in the sum: one bit a member, in the cohort's order. */
+	readonly survivors: Uint8Array;
+	/** The session's 32 public random bytes. */
+	readonly beacon: Uint8Array;
+	/** Hash of the packed vector. */
+	readonly sumHash: Uint8Array;
+}
+
+export interface CertificateOfCohort {
+	readonly cohort: number;
+	readonly certificate: Certificate;
+}
+
+/** Which round of which job. */
+export interface RoundName {
+	readonly federationId: string;
+	readonly jobId: string;
+	readonly round: number;
+}
+
+/** What a cohort's members certify when they have verified its sum. */
+export function cohortValue(
+	dealing: Uint8Array,
+	{ cohort, survivors, beacon, sumHash }: CohortStatement,
+): Uint8Array {
+	return hashFields(`${DOMAIN}/cohort`, dealing, cohort, survivors, beacon, sumHash);
+}
+
+/**
+ * The value that every included cohort attests to and all members decide on. It covers each cohort's sum and all
+ * additions: otherwise a combiner could show each cohort other parts for the rest, and so choose the total.
+ *
+ * Stored decisions hold it as an opaque hash. Those of earlier releases verify without it, and no member signs or
+ * accepts their form of it.
+ */
+export function rootValue(
+	dealing: Uint8Array,
+	included: readonly CohortStatement[],
+	additionsHash: Uint8Array,
+): Uint8Array {
+	const sums = included.map((statement) => cohortValue(dealing, statement));
+	return hashFields(`${DOMAIN}/root-of-additions`, dealing, additionsHash, ...sums);
+}
+
+/** The value that a cohort attests to when a member spoiled its sum, and that all members decide on in place of a root. */
+export function convictionValue(dealing: Uint8Array, offender: PeerId): Uint8Array {
+	return hashFields(`${DOMAIN}/conviction`, dealing, offender);
+}
+
+/** The slot of a conviction. It is apart from the cohort's: the offender can still open the sum, and both are true. */
+export function convictionSlot(name: RoundName, offender: PeerId): Slot {
+	return slotOf(name, "conviction", offender);
+}
+
+/** What a cohort's sum is said in. */
+export function cohortSlot(name: RoundName, cohort: number): Slot {
+	return slotOf(name, "cohort", `${cohort}`);
+}
+
+/**
+ * That a root holds the cohort's sum truly. The value is part of the slot: true statements about several roots
+ * do not contradict each other.
+ */
+export function rootSlot(name: RoundName, cohort: number, value: Uint8Array): Slot {
+	return slotOf(name, "root", `${cohort}/${toHex(value)}`);
+}
+
+function slotOf({ federationId, jobId, round }: RoundName, subject: string, which: string): Slot {
+	return { scope: federationId, subject, instance: `${jobId}/${round}/${which}` };
+}
+
+/** Survivors that a statement names; undefined where it is none of its cohort, or of too few. */
+export function survivorsOf(
+	cohorts: readonly DealtCohort[],
+	{ cohort, survivors }: Pick<CohortStatement, "cohort" | "survivors">,
+): PeerId[] | undefined {
+	const dealt = cohorts[cohort];
+	if (dealt === undefined) return undefined;
+	const named = decodeMembers(dealt.electorate.members, survivors);
+	return named === undefined || named.length < dealt.minimumSurvivors ? undefined : named;
+}
+
+/** A root may leave out fewer than half of the cohorts: any two that are decided on share one. */
+export function isMajority(included: number, cohorts: number): boolean {
+	return 2 * included > cohorts;
+}
+
+/**
+ * The cohorts among those given that a quorum of certified this value in the slot.
+ * @param computations what a simulation of many members shares among them; a node shares nothing
+ */
+export function certifiedBy(
+	cohorts: readonly DealtCohort[],
+	certificates: readonly CertificateOfCohort[],
+	slotOfCohort: (cohort: number) => Slot,
+	value: Uint8Array,
+	computations: PublicComputations,
+): Set<number> {
+	const certified = new Set<number>();
+	for (const { cohort, certificate } of certificates) {
+		const dealt = cohorts[cohort];
+		const { statement, signers, signatures } = certificate;
+		if (dealt === undefined || statement.kind !== "final" || !equalBytes(statement.value, value)) continue;
+		const slot = slotOfCohort(cohort);
+		const { electorate, graphSeed } = dealt;
+		// The seed of the cohort's ring stands for who its members are.
+		const name = Buffer.from(JSON.stringify([slot.scope, slot.subject, slot.instance]));
+		const sound = computations.once(
+			"certificate",
+			() => [graphSeed, name, value, signers, signatures],
+			() => isCertified(electorate.members, quorumOfAll(electorate), slot, certificate),
+		);
+		if (sound) certified.add(cohort);
+	}
+	return certified;
+}

@@ -1,0 +1,345 @@
+/**
+ * A member's part above its cohort's sum: attests to that, and checks its way to a root. Whoever speaks for its cohort,
+ * and whoever combines, only collect and pass on (cohortDesk.ts, combiner.ts); its owner says who they are, and
+ * decides which root the round goes by (treeSum.ts).
+ */
+import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
+import { packedSize, unpackRing } from "../../../crypto/masking/ringPacking.ts";
+import type { SigningKey } from "../../../crypto/primitives/identity.ts";
+import type { Effects, PeerId } from "../../contract.ts";
+import type { SignedStatement, Slot } from "../../decision/index.ts";
+import { EffectCollector } from "../../effects.ts";
+import { encodeMembers, OWN_COMPUTATIONS, type PublicComputations } from "../index.ts";
+import { attest } from "./attestations.ts";
+import { cohortIn, type DealtCohort, dealingHash } from "./cohortAssignment.ts";
+import { CohortDesk } from "./cohortRelay.ts";
+import { additionsHashOf, sumHashOf, treeFlaw } from "./combination.ts";
+import { Combiner } from "./combiner.ts";
+import { Convictions } from "./convictions.ts";
+import type { TreeMessage, TreeMessageOf } from "./messages.ts";
+import {
+	type CohortStatement,
+	certifiedBy,
+	cohortSlot,
+	cohortValue,
+	isMajority,
+	type RoundName,
+	rootSlot,
+	rootValue,
+	survivorsOf,
+} from "./statements.ts";
+
+export interface TreeConfig extends RoundName {
+	/** From {@link dealCohorts}; the same at everybody. */
+	readonly cohorts: readonly DealtCohort[];
+	readonly self: SigningKey;
+	readonly length: number;
+	readonly modulusBits: number;
+	/** How long the combiner waits for cohorts that are late, then for cohorts that do not check its root. */
+	readonly combineTimeoutMs: number;
+	/** What a simulation of many members shares among them; a node has none. */
+	readonly computations?: PublicComputations | undefined;
+}
+
+/** The sum over all included cohorts that the round goes by. */
+export interface RootSum {
+	readonly sum: Uint32Array;
+	/** Of all included cohorts, sorted. */
+	readonly survivors: readonly PeerId[];
+	readonly included: readonly CohortStatement[];
+}
+
+/** `output` names a root that all it includes have checked, this member among them. */
+export type TreeEffects = Effects<TreeMessage, never, Uint8Array, never>;
+export type TreeCollector = EffectCollector<TreeMessage, never, Uint8Array, never>;
+
+interface Own {
+	readonly statement: CohortStatement;
+	readonly packed: Uint8Array;
+	readonly value: Uint8Array;
+}
+
+interface Root {
+	readonly packed: Uint8Array;
+	readonly value: Uint8Array;
+	readonly included: readonly CohortStatement[];
+}
+
+type Vote = TreeMessageOf<"cohortVote" | "rootVote">;
+
+const REPEAT_TIMER = "repeat";
+/** What was said and led to nothing is sent again after this long, then after twice as long each time. */
+const REPEAT_MS = 3000;
+const MOST_REPEAT_MS = 24_000;
+/** Different roots that one peer can have this node check. */
+const MAX_ROOTS_OF_ONE = 8;
+
+export class TreeMember {
+	readonly convictions: Convictions;
+	readonly #config: TreeConfig;
+	readonly #cohort: DealtCohort;
+	readonly #dealing: Uint8Array;
+	readonly #desk: CohortDesk;
+	readonly #combination: Combiner;
+	#coordinator: PeerId;
+	#combiner: PeerId;
+	#own: Own | undefined;
+	readonly #roots = new Map<string, Root>();
+	readonly #shown = new Map<PeerId, number>();
+	/** Hex of roots that all they include have checked. */
+	readonly #attested = new Set<string>();
+	/** What this node said of the cohort's sum, and what it has said last: repeated until something follows. */
+	#sumVote: SignedStatement | undefined;
+	#vote: Vote | undefined;
+	#repeatMs = REPEAT_MS;
+
+	/** @throws AlthingError `hierarchy.not_dealt` */
+	constructor(config: TreeConfig, coordinator: PeerId, combiner: PeerId) {
+		this.#config = config;
+		this.#cohort = cohortIn(config.cohorts, config.self.peer);
+		this.#dealing = dealingHash(config.cohorts);
+		this.#desk = new CohortDesk(config, this.#cohort, config.self.peer);
+		this.#combination = new Combiner(config, this.#dealing);
+		this.convictions = new Convictions(config);
+		this.#coordinator = coordinator;
+		this.#combiner = combiner;
+	}
+
+	/** A root, if this member was shown its vector and found the way to it true. */
+	rootOf(value: Uint8Array): RootSum | undefined {
+		const root = this.#roots.get(toHex(value));
+		if (root === undefined) return undefined;
+		const { cohorts, length, modulusBits } = this.#config;
+		const { packed, included } = root;
+		const survivors = included.flatMap((statement) => survivorsOf(cohorts, statement) ?? []).sort();
+		return { sum: unpackRing(packed, modulusBits, length), survivors, included };
+	}
+
+	/** The round has its root: nothing is repeated any more. */
+	end(): void {
+		this.#vote = undefined;
+	}
+
+	/** Whether all that a root includes have checked it, and this member holds it. */
+	accepts(value: Uint8Array): boolean {
+		return this.#attested.has(toHex(value)) && this.#roots.has(toHex(value));
+	}
+
+	/** The cohort's sum, which this node has verified itself. */
+	provideSum({
+		packed,
+		survivors,
+		beacon,
+	}: {
+		readonly packed: Uint8Array;
+		readonly survivors: readonly PeerId[];
+		readonly beacon: Uint8Array;
+	}): TreeEffects {
+		return this.#step((out) => {
+			const { index, electorate } = this.#cohort;
+			const statement = {
+				cohort: index,
+				survivors: encodeMembers(electorate.members, survivors),
+				beacon,
+				sumHash: sumHashOf(packed),
+			};
+			const value = cohortValue(this.#dealing, statement);
+			this.#own = { statement, packed, value };
+			this.#sumVote = attest(this.#config.self, cohortSlot(this.#config, index), value);
+			this.#say(out, { kind: "cohortVote", signed: this.#sumVote, knowsRoot: false });
+		});
+	}
+
+	/** The cohort has no sum: this member has checked the proof that the offender spoiled it. */
+	spoiled(offender: PeerId): TreeEffects {
+		return this.#step((out) => {
+			this.convictions.convict(out, offender, this.#combiner);
+			if (this.#own === undefined) out.send(this.#combiner, { kind: "absent", cohort: this.#cohort.index });
+		});
+	}
+
+	/** Sends votes and certificates of convictions again, in case they were lost. */
+	repeatConvictions(): TreeEffects {
+		return this.#step((out) => this.convictions.report(out, this.#combiner));
+	}
+
+	/** Another member coordinates the cohort now. */
+	coordinatorChanged(coordinator: PeerId): TreeEffects {
+		return this.#step((out) => {
+			this.#coordinator = coordinator;
+			this.#repeat(out);
+		});
+	}
+
+	/** Another peer combines now. */
+	combinerChanged(combiner: PeerId): TreeEffects {
+		return this.#step((out) => {
+			this.#combiner = combiner;
+			this.convictions.report(out, combiner);
+			if (this.#coordinates) this.#desk.report(out, combiner);
+		});
+	}
+
+	expired(timerId: string): TreeEffects {
+		return this.#step((out) => {
+			if (timerId !== REPEAT_TIMER) {
+				this.#combination.expired(out, timerId);
+				return;
+			}
+			if (this.#vote === undefined) return;
+			this.#repeat(out);
+			this.#repeatMs = Math.min(2 * this.#repeatMs, MOST_REPEAT_MS);
+			out.timer(REPEAT_TIMER, this.#repeatMs);
+		});
+	}
+
+	receive(from: PeerId, message: TreeMessage, blob: Uint8Array | undefined): TreeEffects {
+		return this.#step((out) => this.#take(out, from, message, blob));
+	}
+
+	get #computations(): PublicComputations {
+		return this.#config.computations ?? OWN_COMPUTATIONS;
+	}
+
+	get #coordinates(): boolean {
+		return this.#coordinator === this.#config.self.peer;
+	}
+
+	#take(out: TreeCollector, from: PeerId, message: TreeMessage, blob: Uint8Array | undefined): void {
+		switch (message.kind) {
+			case "cohortVote":
+				if (this.#isMate(from)) this.#desk.countSum(out, from, message, this.#own, this.#combiner);
+				return;
+			case "rootVote":
+				if (this.#isMate(from)) this.#desk.countRoot(out, from, message.signed, this.#combiner);
+				return;
+			case "cohortSum":
+				if (blob !== undefined) this.#combination.takeSum(out, from, message, blob);
+				return;
+			case "absent":
+				this.#combination.takeAbsent(out, from, message.cohort);
+				return;
+			case "convictionVote":
+			case "convicted":
+				this.convictions.take(out, message, this.#combiner);
+				return;
+			case "rootCertificate":
+				this.#combination.takeRootCertificate(out, from, message);
+				return;
+			case "path":
+				this.#climb(out, from, message, blob);
+				return;
+			case "attested":
+				this.#accept(out, message);
+				return;
+		}
+	}
+
+	/** Checks a way to the root and says that it is true. */
+	#climb(
+		out: TreeCollector,
+		from: PeerId,
+		message: TreeMessageOf<"path">,
+		blob: Uint8Array | undefined,
+	): void {
+		const own = this.#own;
+		if (own === undefined || blob === undefined) return;
+		const shown = this.#shown.get(from) ?? 0;
+		if (shown >= MAX_ROOTS_OF_ONE) return;
+		const root = this.#rootOf(own, message, blob);
+		if (typeof root === "string") {
+			this.#shown.set(from, shown + 1);
+			const text = `${from} showed a wrong addition of cohort sums: ${root}.`;
+			out.fault({ peer: from, code: "hierarchy.wrong_addition", message: text, proof: false });
+			return;
+		}
+		const key = toHex(root.value);
+		const isNew = !this.#roots.has(key);
+		if (isNew) this.#shown.set(from, shown + 1);
+		this.#roots.set(key, root);
+		// What it has found wrong itself it passes to nobody: who is blamed is who made it.
+		// It forwards only the combiner's roots: another member's would use up what its cohort takes from this node.
+		const forwards = this.#coordinates && from === this.#combiner;
+		this.#desk.takePath(root.value, message, blob, forwards ? out : undefined);
+		const slot = rootSlot(this.#config, this.#cohort.index, root.value);
+		this.#say(out, { kind: "rootVote", signed: attest(this.#config.self, slot, root.value) });
+	}
+
+	/** @returns what is wrong with it, or the root */
+	#rootOf(own: Own, { included, additions }: TreeMessageOf<"path">, totals: Uint8Array): Root | string {
+		const { cohorts, length, modulusBits } = this.#config;
+		const size = packedSize(length, modulusBits);
+		if (totals.length === 0 || totals.length % size !== 0) return "a vector is missing";
+		if (included.some(({ cohort }, i) => i > 0 && (included[i - 1] as CohortStatement).cohort >= cohort))
+			return "its cohorts are not in order";
+		if (!isMajority(included.length, cohorts.length)) return "it leaves out half of the cohorts";
+		const index = included.findIndex(({ cohort }) => cohort === own.statement.cohort);
+		const mine = included[index];
+		if (mine === undefined) return "this cohort is not in it";
+		if (!equalBytes(cohortValue(this.#dealing, mine), own.value))
+			return "it names other survivors or another sum of this cohort";
+		const sums = included.map((statement) => ({
+			sumHash: statement.sumHash,
+			survivors: survivorsOf(cohorts, statement)?.length ?? 0,
+		}));
+		if (sums.some(({ survivors }) => survivors === 0)) return "it names survivors that cannot be";
+		const levels = Math.min(totals.length / size, additions.length + 1);
+		const path = Array.from({ length: levels }, (_, level) => totals.slice(level * size, (level + 1) * size));
+		const flaw = treeFlaw({ sums, additions }, { index, packed: own.packed }, path, { length, modulusBits });
+		if (flaw !== undefined) return flaw;
+		const value = rootValue(this.#dealing, included, additionsHashOf(additions));
+		return { packed: path.at(-1) as Uint8Array, value, included };
+	}
+
+	/** A quorum of every cohort in a root has checked it. */
+	#accept(out: TreeCollector, message: TreeMessageOf<"attested">): void {
+		const { cohorts } = this.#config;
+		const { included, additionsHash, certificates } = message;
+		const value = rootValue(this.#dealing, included, additionsHash);
+		if (this.#attested.has(toHex(value)) || !isMajority(included.length, cohorts.length)) return;
+		const slot = (cohort: number): Slot => rootSlot(this.#config, cohort, value);
+		const certified = certifiedBy(cohorts, certificates, slot, value, this.#computations);
+		if (!included.every(({ cohort }) => certified.has(cohort))) return;
+		this.#attested.add(toHex(value));
+		this.#combination.takeAttested(out, message);
+		this.#desk.takeAttested(message, this.#coordinates ? out : undefined);
+		if (this.#roots.has(toHex(value))) out.output(value);
+	}
+
+	/** Says something to whoever speaks for the cohort, until it leads to something. */
+	#say(out: TreeCollector, vote: Vote): void {
+		this.#vote = vote;
+		this.#repeatMs = REPEAT_MS;
+		out.timer(REPEAT_TIMER, REPEAT_MS);
+		out.send(this.#coordinator, vote);
+	}
+
+	/** Whatever was lost on the way is said again; whoever is further answers with what follows. */
+	#repeat(out: TreeCollector): void {
+		const vote = this.#vote;
+		if (vote === undefined) return;
+		// A coordinator that restarted has lost both.
+		if (this.#sumVote !== undefined && vote.kind !== "cohortVote")
+			out.send(this.#coordinator, { kind: "cohortVote", signed: this.#sumVote, knowsRoot: true });
+		out.send(this.#coordinator, vote);
+		if (this.#coordinates) this.#desk.report(out, this.#combiner);
+	}
+
+	#isMate(peer: PeerId): boolean {
+		return this.#cohort.electorate.members.includes(peer);
+	}
+
+	/** Runs a step, delivering messages from this node to itself within it. */
+	#step(run: (out: TreeCollector) => void): TreeEffects {
+		const out: TreeCollector = new EffectCollector();
+		run(out);
+		const effects = out.effects();
+		const leaving: NonNullable<TreeEffects["send"]>[number][] = [];
+		// The list grows while it is worked off.
+		for (const one of effects.send ?? []) {
+			if (one.to === this.#config.self.peer) this.#take(out, one.to, one.message, one.blob);
+			else leaving.push(one);
+		}
+		return { ...effects, send: leaving };
+	}
+}

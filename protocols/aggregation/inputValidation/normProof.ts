@@ -1,0 +1,123 @@
+/**
+ * Proofs that an input keeps to the bound, from commitments to the projections of the masks that hide it: the work of
+ * whoever makes one, and of everybody that checks them. Both ends of a mask know its key, and so make the same commitment.
+ */
+import { integerOf } from "../../../crypto/encoding/littleEndian.ts";
+import { type ModulusBits, unpackRing } from "../../../crypto/masking/ringPacking.ts";
+import { SIGN_PROJECTIONS, SQUARES_LIMIT } from "../../../crypto/masking/signProjection.ts";
+import { type Element, hashToScalar } from "../../../crypto/primitives/ristretto255.ts";
+import { commitVector } from "../../../crypto/proofs/commitment.ts";
+import {
+	proveShortVector,
+	type ShortVectorStatement,
+	verifyShortVector,
+} from "../../../crypto/proofs/shortVectorProof.ts";
+import { Transcript } from "../../../crypto/proofs/transcript.ts";
+import { Verification } from "../../../crypto/proofs/verification.ts";
+import type { PeerId } from "../../contract.ts";
+
+/**
+ * A proof is for one of so many bounds, the round's and shorter ones: the next round's bound follows from them
+ * (src/techniques/training/robustness/runningBound.ts), and half of this one is as far as that looks.
+ */
+export const LENGTH_CLASSES = 8;
+const CLASS_RATIO = 1.1;
+
+/** The bound of a class, 0 for the round's own. */
+export function boundOfClass(normBound: number, lengthClass: number): number {
+	let bound = normBound;
+	for (let i = 0; i < lengthClass; i++) bound /= CLASS_RATIO;
+	return bound;
+}
+
+/** What an author states of its masked input, and what everybody knows of it. */
+export interface NormStatement {
+	readonly author: PeerId;
+	/** What the projections were drawn from. */
+	readonly basis: Uint8Array;
+	/** Packed projections of the masked input. */
+	readonly input: Uint8Array;
+	/** Commitments to those of the masks in it; -1 where the author took one away. */
+	readonly masks: readonly { readonly sign: 1 | -1; readonly commitment: Element }[];
+	readonly lengthClass: number;
+}
+
+interface Ring {
+	readonly modulusBits: ModulusBits;
+	readonly normBound: number;
+}
+
+function blindingOf(key: Uint8Array, basis: Uint8Array): Uint8Array {
+	return hashToScalar("althing/screening/blinding/1", basis, key);
+}
+
+/** What everybody that knows a mask's key commits to its projections by. */
+export function maskCommitment(key: Uint8Array, basis: Uint8Array, projections: Uint32Array): Element {
+	return commitVector(Array.from(projections, BigInt), blindingOf(key, basis));
+}
+
+/**
+ * Commits to the masks of an input and proves that it is within a bound, the shortest class that it seems to be in.
+ * @param input packed projections of the masked input
+ * @param masks the keys and projections of all that was added to the input or taken away
+ * @param classes to choose from
+ * @returns an empty proof for an input that is too long
+ */
+export function proveNorm(
+	{ modulusBits, normBound }: Ring,
+	{ author, basis, input }: Pick<NormStatement, "author" | "basis" | "input">,
+	masks: readonly { readonly sign: 1 | -1; readonly key: Uint8Array; readonly projections: Uint32Array }[],
+	classes: number,
+): { readonly commitments: Element[]; readonly lengthClass: number; readonly proof: Uint8Array } {
+	const commitments = masks.map(({ key, projections }) => maskCommitment(key, basis, projections));
+	const values = Array.from(unpackRing(input, modulusBits, SIGN_PROJECTIONS), BigInt);
+	let blinding = 0n;
+	for (const { sign, key, projections } of masks) {
+		for (const [k, value] of projections.entries()) values[k]! -= BigInt(sign) * BigInt(value);
+		blinding -= BigInt(sign) * integerOf(blindingOf(key, basis));
+	}
+	const squares = values.reduce((sum, value) => sum + BigInt.asIntN(modulusBits, value) ** 2n, 0n);
+	const lengthClass = classOf(Number(squares), normBound, classes);
+	const stated = masks.map(({ sign }, i) => ({ sign, commitment: commitments[i] as Element }));
+	const statement = proofStatement(
+		{ modulusBits, normBound },
+		{ author, basis, input, masks: stated, lengthClass },
+	);
+	const isShort = squares <= statement.limit;
+	const proof = isShort ? proveShortVector(statement, { values, blinding }) : new Uint8Array();
+	return { commitments, lengthClass, proof };
+}
+
+/** Checks all at once, and halves of them when that fails. @returns for each whether its proof holds */
+export function verifyNorms(
+	ring: Ring,
+	statements: readonly (NormStatement & { readonly proof: Uint8Array })[],
+): boolean[] {
+	const verification = new Verification();
+	for (const one of statements) verifyShortVector(verification, proofStatement(ring, one), one.proof);
+	if (verification.holds()) return statements.map(() => true);
+	if (statements.length === 1) return [false];
+	const half = Math.ceil(statements.length / 2);
+	return [...verifyNorms(ring, statements.slice(0, half)), ...verifyNorms(ring, statements.slice(half))];
+}
+
+/** The class whose bound is just above the length that the squares of the projections suggest. */
+function classOf(squares: number, normBound: number, classes: number): number {
+	const length = Math.sqrt(squares / (SIGN_PROJECTIONS / 2));
+	let lengthClass = 0;
+	while (lengthClass < classes - 1 && length <= boundOfClass(normBound, lengthClass + 1)) lengthClass++;
+	return lengthClass;
+}
+
+function proofStatement({ modulusBits, normBound }: Ring, one: NormStatement): ShortVectorStatement {
+	const bound = boundOfClass(normBound, one.lengthClass);
+	return {
+		transcript: new Transcript("althing/screening/norm/1").absorb(one.basis, one.author),
+		modulusBits,
+		limit: BigInt(Math.floor(SQUARES_LIMIT * bound * bound)),
+		commitment: {
+			values: Array.from(unpackRing(one.input, modulusBits, SIGN_PROJECTIONS), BigInt),
+			elements: one.masks.map(({ sign, commitment }) => [BigInt(-sign), commitment]),
+		},
+	};
+}

@@ -1,0 +1,102 @@
+/** Puts a job's disclosure statement into words. */
+
+import { EXACT_TEXT, type StatedDisclosure, type StatedItem } from "../audit/statedDisclosure.ts";
+import type { Audience, DisclosedItem, Protection } from "../jobs/disclosure.ts";
+import type { Specification } from "../jobs/technique.ts";
+import { keysQueriedOf } from "./keysQueried.ts";
+import { disclosureOf } from "./techniques.ts";
+
+/** For whom a statement is worded. */
+export interface Reader {
+	/** Peer id of the reader's organization. Without it, the statement has no `keysQueried`. */
+	readonly self?: string;
+	/** Peer id of the job's submitter, where known. */
+	readonly submitter?: string;
+	/** The organization's name for a peer id. */
+	readonly nameOf: (peer: string) => string;
+}
+
+const ORDER: readonly Protection["kind"][] = ["exact", "differential_privacy", "public_size"];
+/** Keeps the audit entry of a job with a thousand recipients within its size limit. */
+const MAX_NAMES = 25;
+
+const AUDIENCES = {
+	participants: "all participants",
+	members: "all members of the federation",
+	submitter: "the submitter",
+	coordinator: "the round's coordinator",
+} as const;
+
+const UNITS = {
+	record: "per record, over the whole job",
+	organization: "per organization, over the whole job",
+	aligned_record:
+		"per record at one organization, over the whole job (against a blank record; between two real records, twice the epsilon and a larger delta; presence is not hidden)",
+} as const;
+
+/** The statement of a resolved job, with exact items first and organizations by name. */
+export function stateDisclosure(spec: Specification, reader: Reader): StatedDisclosure {
+	const { items, status, statusReason } = disclosureOf(spec);
+	const sorted = items.toSorted(
+		(a, b) => ORDER.indexOf(a.protection.kind) - ORDER.indexOf(b.protection.kind),
+	);
+	const keysQueried = reader.self === undefined ? 0 : keysQueriedOf(spec, reader.self);
+	return {
+		summary: summaryOf(sorted),
+		status,
+		...(statusReason === undefined ? {} : { statusReason }),
+		items: sorted.map((item) => statedItem(item, reader)),
+		...(keysQueried === 0 ? {} : { keysQueried, keysQueriedText: keysText(keysQueried) }),
+	};
+}
+
+/** A statement with one more exact item before all others, for an output that only this organization has. */
+export function withExactItem(
+	stated: StatedDisclosure,
+	item: Pick<StatedItem, "id" | "what" | "to">,
+): StatedDisclosure {
+	const exact: StatedItem = { ...item, protection: "exact", protectionText: EXACT_TEXT, assumes: [] };
+	return { ...stated, summary: `${EXACT_TEXT}: ${item.what}`, items: [exact, ...stated.items] };
+}
+
+function keysText(count: number): string {
+	const keys = `${count.toLocaleString("en-US")} ${count === 1 ? "key" : "keys"}`;
+	return `Other organizations can test up to ${keys} against your records and get an exact answer.`;
+}
+
+function summaryOf(items: readonly DisclosedItem[]): string {
+	const [first, ...more] = items.filter(({ protection }) => protection.kind === "exact");
+	const noised = items.find(({ protection }) => protection.kind === "differential_privacy")?.protection;
+	const epsilon = noised?.kind === "differential_privacy" ? `epsilon ${noised.epsilon}` : undefined;
+	if (first === undefined) return epsilon ?? "public sizes only";
+	const others = more.length === 0 ? "" : ` (and ${more.length} more)`;
+	return `${EXACT_TEXT}: ${first.what}${others}${epsilon === undefined ? "" : `; ${epsilon} for the rest`}`;
+}
+
+function statedItem({ id, what, to, protection, assumes }: DisclosedItem, reader: Reader): StatedItem {
+	const minimum = protection.kind === "exact" ? protection.minimumRecords : undefined;
+	return {
+		id,
+		what: minimum === undefined ? what : `${what} (withheld below ${minimum} records)`,
+		to: audienceText(to, reader),
+		protection: protection.kind,
+		protectionText: protectionText(protection),
+		assumes: [...assumes],
+	};
+}
+
+function protectionText(protection: Protection): string {
+	if (protection.kind === "exact") return EXACT_TEXT;
+	if (protection.kind === "public_size") return "public size: a declared capacity or a rounded count";
+	const { epsilon, delta, unit } = protection;
+	return `differential privacy: epsilon ${epsilon}, delta ${delta.toExponential()} ${UNITS[unit]}`;
+}
+
+function audienceText(to: Audience, { submitter, nameOf }: Reader): string {
+	if (to.kind === "role") return to.role;
+	if (to.kind === "submitter" && submitter !== undefined) return `${nameOf(submitter)} (the submitter)`;
+	if (to.kind !== "peers") return AUDIENCES[to.kind];
+	const names = to.peers.slice(0, MAX_NAMES).map(nameOf).join(", ");
+	const more = to.peers.length - MAX_NAMES;
+	return more > 0 ? `${names} and ${more} more that the job lists` : names || "nobody";
+}

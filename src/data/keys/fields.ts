@@ -1,0 +1,121 @@
+/** Reads one field of a key: its normal form, or why it matches nobody. */
+import { colognePhonetic } from "cologne-phonetic";
+import { doubleMetaphone } from "double-metaphone";
+import { BETWEEN_KEY_COLUMNS } from "../../data/features/keyColumns.ts";
+import { isoDate } from "./dates.ts";
+import type { KeyField } from "./keyForms.ts";
+import { restoredInteger, withoutLeadingZeros } from "./numbers.ts";
+import { normalIdentifier, withoutDifferences } from "./text.ts";
+
+/** Raise it when a normal form changes, so that published lists are encoded again. */
+export const NORMALIZATION_VERSION = 2;
+
+const KEY_PROBLEMS = ["missing", "shortened", "unreadable"] as const;
+type KeyProblem = (typeof KEY_PROBLEMS)[number];
+/** A normal form, which is never empty, or the reason why there is none. */
+export type Reading = string | { readonly problem: KeyProblem };
+
+const MISSING: Reading = { problem: "missing" };
+const SHORTENED: Reading = { problem: "shortened" };
+export const UNREADABLE: Reading = { problem: "unreadable" };
+
+/** Matches a text that consists of such words only, as `NA NA` does when two missing values were pasted together. */
+const onlyOf = ({ source, flags }: RegExp) => new RegExp(`^(?:${source})(?:[ _,-]+(?:${source}))*$`, flags);
+/** What programs and people write instead of an identifier. */
+const MISSING_WORDS = onlyOf(
+	/n[./]?a\.?|<na>|-?nan|nat|null|<null>|none|nil|\\n|undefined|unknown|missing|-?inf(?:inity)?|#(?:n\/a|nv|(?:value|ref|num|null|div\/0)!|name\?)/i,
+);
+/** People have these names, and programs do not capitalize the words this way. */
+const NAME_LIKE_WORDS = onlyOf(/Na|Nan|Nat|Nil|Null/);
+const NAME_KINDS: ReadonlySet<string> = new Set(["name", "similar", "given_name", "family_name"]);
+const CONTENT = /[\p{L}\p{N}\p{So}\p{Co}]/u;
+/** These join fields in a key that the job reads as one text. */
+const JOINER = new RegExp(`[;|\t${BETWEEN_KEY_COLUMNS}]`);
+/** Quotes or brackets around a value, or the apostrophe that marks text in a spreadsheet. */
+const WRAPPED = /^["'([]([^"'()[\]]+)["')\]]?$/;
+const DECIMAL_NUMBER = /^-?\d+(?:\.\d+)?$/;
+
+/** @param isAlone whether the field is the whole key; a text beside other fields may be a name */
+export function readField(written: string, field: KeyField, isAlone: boolean): Reading {
+	const text = written.trim();
+	const isDefaultText = field.kind === "id" || (field.kind === "text" && field.ignore === undefined);
+	const mayBeName = NAME_KINDS.has(field.kind) || (field.kind === "text" && !isAlone);
+	const isJoined = isDefaultText ? JOINER.test(text) : text.includes(BETWEEN_KEY_COLUMNS);
+	const reading = isJoined ? readJoined(text, field) : readValue(text, field, mayBeName);
+	return typeof reading === "string" && placeholdersOf(field).has(reading) ? MISSING : reading;
+}
+
+/** The field that changes least. */
+export const AS_WRITTEN = { kind: "text", ignore: [] } satisfies KeyField;
+
+/** Whether a key is missing, shortened or unreadable whatever a job's rules are. */
+export function matchesNobody(key: string): boolean {
+	return typeof readField(key, AS_WRITTEN, true) !== "string";
+}
+
+/** Normalizes each part separately. Parts may be empty, as a middle name is, but one part alone identifies nobody. */
+function readJoined(text: string, field: KeyField): Reading {
+	// The cells of several key columns may contain joiners, which are then part of the cell.
+	const parts = text
+		.split(text.includes(BETWEEN_KEY_COLUMNS) ? BETWEEN_KEY_COLUMNS : JOINER)
+		.map((part) => part.trim());
+	const readings = parts.map((part) => (CONTENT.test(part) ? readValue(part, field, true) : ""));
+	const problem = readings.find((reading) => typeof reading !== "string");
+	if (problem !== undefined) return problem;
+	const escaped = (readings as string[]).map((reading) => reading.replace(/[\\;]/g, "\\$&"));
+	return escaped.filter(Boolean).length < 2 ? MISSING : escaped.join(";");
+}
+
+function readValue(text: string, field: KeyField, mayBeName: boolean): Reading {
+	if (!CONTENT.test(text)) return MISSING;
+	const bare = withoutDifferences(text, []).replace(WRAPPED, "$1");
+	if (MISSING_WORDS.test(bare) && !(mayBeName && NAME_LIKE_WORDS.test(bare))) return MISSING;
+	// A decoder writes U+FFFD for every character that it loses.
+	if (text.includes("\ufffd")) return UNREADABLE;
+	const restored = restoredInteger(bare);
+	if (restored === undefined) return SHORTENED;
+	const normal = normalValue(restored === bare ? text : restored, field);
+	if (normal === undefined || normal === "") return UNREADABLE;
+	return "ignoreLeadingZeros" in field && field.ignoreLeadingZeros ? withoutLeadingZeros(normal) : normal;
+}
+
+function normalValue(text: string, field: KeyField): string | undefined {
+	switch (field.kind) {
+		case "text":
+			if (field.ignore === undefined) return normalIdentifier(text);
+			return DECIMAL_NUMBER.test(text) ? text : withoutDifferences(text, field.ignore);
+		case "id":
+		case "house_number":
+		case "category":
+			return normalIdentifier(text);
+		case "similar":
+		case "given_name":
+		case "family_name":
+		case "street":
+		case "city":
+		case "postcode":
+			return withoutDifferences(text);
+		case "name":
+			return soundOf(withoutDifferences(text), field.sound);
+		case "digits":
+			return withoutDifferences(text).replace(/\D/g, "");
+		case "date":
+			return isoDate(text, field.order);
+	}
+}
+
+/** The phonetic code of a normalized name. The rules know only Latin letters; other names stay as they are. */
+export function soundOf(name: string, rules: "double_metaphone" | "cologne" = "double_metaphone"): string {
+	if (/[^\P{L}\p{sc=Latin}]/u.test(name)) return name;
+	return (rules === "cologne" ? colognePhonetic(name) : doubleMetaphone(name)[0]) || name;
+}
+
+const placeholders = new WeakMap<KeyField, ReadonlySet<Reading>>();
+
+/** The normal forms of the values that the job declares missing. */
+function placeholdersOf(field: KeyField): ReadonlySet<Reading> {
+	const known =
+		placeholders.get(field) ?? new Set(field.missing?.map((text) => readValue(text, field, true)));
+	placeholders.set(field, known);
+	return known;
+}

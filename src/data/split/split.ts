@@ -1,0 +1,126 @@
+/**
+ * The train/test split of a source's rows. The two parts compose in parallel, which needs one property: adding or
+ * removing a row changes one part, by exactly that row.
+ *
+ * A keyed hash of the row alone has it (partition.ts), but puts all identical rows into one part. So the k-th of several
+ * identical rows is hashed together with k, its occurrence number. Removing any of them then removes the last number,
+ * and the order in which they are read does not matter, provided that no job can tell them apart. Canonical cells do
+ * not ensure that, since `01` and `1` may be two categories: rows share a counter only if their codes are equal too.
+ */
+import { AlthingError } from "../../../crypto/error.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { SipHash } from "../../../crypto/primitives/sipHash.ts";
+import { type ColumnChunk, RecordShaper, type RecordSource } from "../columns.ts";
+import { MAX_DISTINCT, OccurrenceCounter } from "../occurrenceCounter.ts";
+import type { DataDescription } from "../schema.ts";
+import { heldOutTest, heldOutThreshold } from "./partition.ts";
+import { onePattern, RowHashes } from "./rowHashes.ts";
+
+/**
+ * What is hashed:
+ * - `occurrences`: the canonical cells and the occurrence number.
+ * - `cells`: the same, with the number 0 for every row. For datasets that are too large to count, and a faster way to
+ *   the same split for those without identical rows.
+ * - `raw`: the float32 raw codes, for datasets that earlier releases registered.
+ * - `scaled`: the model inputs, for datasets of release 0.1.
+ */
+export type SplitKind = "occurrences" | "cells" | "raw" | "scaled";
+
+export interface Split {
+	readonly kind: SplitKind;
+	/** The dataset's secret 32-byte key. */
+	readonly key: Uint8Array;
+	readonly heldOutFraction: number;
+}
+
+export function isLegacySplit(kind: SplitKind): kind is "raw" | "scaled" {
+	return kind === "raw" || kind === "scaled";
+}
+
+/** What a source must hand out for a split, beside the codes. */
+export function neededFor(kind: SplitKind): { readonly raw: boolean; readonly cells: boolean } {
+	return { raw: kind === "raw", cells: !isLegacySplit(kind) };
+}
+
+/** Assigns the rows of one pass to their parts. */
+export interface Splitter {
+	/** If set, every row of the pass must be asked about exactly once, in any order. */
+	readonly needsEveryRow: boolean;
+	/** @throws AlthingError `data.bad_split`, `data.changed` */
+	isHeldOut(chunk: ColumnChunk, row: number): boolean;
+	/** A uniform 32-bit number of the row last asked about, for participation cycles. Legacy splits have none. */
+	readonly lot?: () => number;
+}
+
+/** @throws AlthingError `data.bad_split` */
+export function splitterOf(
+	split: Split,
+	source: Pick<RecordSource, "name" | "columns">,
+	description: DataDescription,
+): Splitter {
+	if (split.kind === "raw") return rawSplitter(split);
+	return split.kind === "scaled"
+		? scaledSplitter(split, source, description)
+		: cellSplitter(split, source.name);
+}
+
+/** The records are not those that were registered. */
+export function changed(source: string): AlthingError {
+	return new AlthingError(
+		"data.changed",
+		`${source} has changed since it was registered as a data set. Remove the data set and add it again: its split and its budget stay.`,
+		{ source },
+	);
+}
+
+function cellSplitter({ kind, key, heldOutFraction }: Split, source: string): Splitter {
+	const threshold = heldOutThreshold(heldOutFraction);
+	const hashes = new RowHashes(key);
+	const counter = kind === "occurrences" ? new OccurrenceCounter() : undefined;
+	let content = 0;
+	let occurrence = 0;
+	return {
+		needsEveryRow: counter !== undefined,
+		isHeldOut(chunk, row) {
+			content = hashes.content(chunk, row);
+			occurrence = counter?.add(content, hashes.reading(chunk, row, content)) ?? 0;
+			// Registration never chooses this split for so many rows.
+			if (counter !== undefined && counter.distinct > MAX_DISTINCT) throw changed(source);
+			return hashes.split(content, occurrence) < threshold;
+		},
+		lot: () => hashes.lot(content, occurrence) >>> 0,
+	};
+}
+
+function rawSplitter({ key, heldOutFraction }: Split): Splitter {
+	const threshold = heldOutThreshold(heldOutFraction);
+	const hash = new SipHash(hashFields("althing/raw-split/1", key).subarray(0, 16));
+	let cells = new Float32Array(0);
+	let words = new Uint32Array(0);
+	return {
+		needsEveryRow: false,
+		isHeldOut({ raw }, row) {
+			if (raw === undefined) throw new AlthingError("data.bad_split", "The source has no raw codes.");
+			if (cells.length !== raw.length) {
+				cells = new Float32Array(raw.length);
+				words = new Uint32Array(cells.buffer);
+			}
+			for (let i = 0; i < raw.length; i++) cells[i] = onePattern(raw[i]![row]!);
+			return hash.uint48(words) < threshold;
+		},
+	};
+}
+
+function scaledSplitter(
+	{ key, heldOutFraction }: Split,
+	source: Pick<RecordSource, "name" | "columns">,
+	description: DataDescription,
+): Splitter {
+	const shaper = new RecordShaper(source, description, { float32Codes: true });
+	const isHeldOut = heldOutTest(key, heldOutFraction, shaper.width);
+	const inputs = new Float32Array(shaper.width);
+	return {
+		needsEveryRow: false,
+		isHeldOut: (chunk, row) => isHeldOut(inputs, 0, shaper.shape(chunk, row, row, inputs)),
+	};
+}

@@ -1,0 +1,209 @@
+/**
+ * All records of a source looked at once, for the operator who registers them: how many there are, and which cells
+ * cannot be used as they are described. Counts and line numbers, never a cell; and for nobody else, since they are exact.
+ */
+
+import { chunksUntil } from "../batches/streamedPass.ts";
+import type { ColumnChunk, RecordSource } from "../columns.ts";
+import { columnsOf, dayBounds, type FeatureColumn } from "../features/featureColumns.ts";
+import { type LineFinder, placeNamer, RecordTally } from "../recordTally.ts";
+import type { DataDescription } from "../schema.ts";
+
+const FINDINGS = ["missing", "unreadable", "outside"] as const;
+
+export interface ColumnSummary {
+	readonly name: string;
+	readonly kind: FeatureColumn["kind"] | "label";
+	/** Cells without a value. */
+	readonly missing: number;
+	/** Cells whose text is no number, date, or answer, where the column has these. */
+	readonly unreadable: number;
+	/** The first of them, from 1. */
+	readonly firstUnreadable?: number;
+	/** Cells beyond the public bounds, which are moved to them; or outside the public list. */
+	readonly outside: number;
+	/** The values differ, and the bounds make one of them all. */
+	readonly flattened: boolean;
+	/** Where the first cells of each sort are: `lines 4, 9`. */
+	readonly where?: Partial<Record<(typeof FINDINGS)[number], string>>;
+}
+
+export interface DataSummary {
+	readonly rows: number;
+	readonly columns: readonly ColumnSummary[];
+	/** Classes of the public list that no record has. */
+	readonly unseenClasses: readonly string[];
+	/** Readings that the operator should check. */
+	readonly warnings?: readonly string[];
+}
+
+export function withWarnings(summary: DataSummary, more: readonly string[]): DataSummary {
+	return more.length === 0 ? summary : { ...summary, warnings: [...(summary.warnings ?? []), ...more] };
+}
+
+/** What can be said of a column's numbers as they come. */
+class Tally {
+	readonly missing = new RecordTally();
+	readonly unreadable = new RecordTally();
+	readonly outside = new RecordTally();
+	#least = Number.POSITIVE_INFINITY;
+	#largest = Number.NEGATIVE_INFINITY;
+	readonly #bounds: readonly [number, number] | undefined;
+
+	constructor(bounds: readonly [number, number] | undefined) {
+		this.#bounds = bounds;
+	}
+
+	add(codes: Float64Array, rows: number, before: number): void {
+		const [least, largest] = this.#bounds ?? [0, Number.POSITIVE_INFINITY];
+		for (let row = 0; row < rows; row++) {
+			const code = codes[row]!;
+			const record = before + row + 1;
+			if (Number.isNaN(code)) this.missing.add(record);
+			else if (!Number.isFinite(code)) this.unreadable.add(record);
+			else {
+				if (code < least || code > largest) this.outside.add(record);
+				if (code < this.#least) this.#least = code;
+				if (code > this.#largest) this.#largest = code;
+			}
+		}
+	}
+
+	/** Whether the bounds leave one value of several. */
+	get flattened(): boolean {
+		if (this.#bounds === undefined || !(this.#least < this.#largest)) return false;
+		const [least, largest] = this.#bounds;
+		return this.#largest <= least || this.#least >= largest;
+	}
+}
+
+const CONTENTS = 2 ** 52;
+
+/** A sum over the records, so that their order does not matter, of a mixture of each one's cells. */
+function contentOf(raw: readonly Float32Array[], rows: number): number {
+	const columns = raw.map((column) => new Uint32Array(column.buffer, column.byteOffset, rows));
+	let sum = 0;
+	for (let row = 0; row < rows; row++) {
+		let high = 0x811c9dc5;
+		let low = 0x9e3779b1;
+		for (const column of columns) {
+			high = Math.imul(high ^ column[row]!, 0x01000193);
+			low = Math.imul(low ^ (column[row]! + (high >>> 15)), 0x85ebca6b);
+		}
+		sum = (sum + (high >>> 12) * 2 ** 32 + (low >>> 0)) % CONTENTS;
+	}
+	return sum;
+}
+
+class RecordSurvey {
+	readonly #description: DataDescription;
+	readonly #features: readonly { readonly column: FeatureColumn; readonly tally: Tally }[];
+	readonly #label: Tally | undefined;
+	readonly #seen: readonly { readonly name: string; count: number }[];
+	#rows = 0;
+	#content = 0;
+
+	constructor(description: DataDescription) {
+		const { features, label } = description;
+		this.#description = description;
+		this.#features = columnsOf(features).map((column) => ({ column, tally: new Tally(boundsOf(column)) }));
+		if (label.kind !== "none") this.#label = new Tally(label.kind === "number" ? label.bounds : undefined);
+		this.#seen = label.kind === "class" ? label.classes.map((name) => ({ name, count: 0 })) : [];
+	}
+
+	add({ rows, columns, labels, raw }: ColumnChunk): void {
+		for (const [i, { tally }] of this.#features.entries()) tally.add(columns[i]!, rows, this.#rows);
+		this.#label?.add(labels, rows, this.#rows);
+		if (this.#seen.length > 0)
+			for (let row = 0; row < rows; row++) {
+				const seen = this.#seen[labels[row]!];
+				if (seen !== undefined) seen.count++;
+			}
+		this.#rows += rows;
+		if (raw !== undefined) this.#content = (this.#content + contentOf(raw, rows)) % CONTENTS;
+	}
+
+	/** The same for the same records in any order; by accident alone for others. */
+	get content(): number {
+		return this.#content;
+	}
+
+	/** @param names of the features in the source, where the description takes them by place */
+	async summary(names: readonly string[], linesOf: LineFinder | undefined): Promise<DataSummary> {
+		const { label } = this.#description;
+		const tallies = [...this.#features.map(({ tally }) => tally), ...(this.#label ? [this.#label] : [])];
+		const placesOf = await placeNamer(
+			tallies.flatMap((tally) => FINDINGS.map((finding) => tally[finding])),
+			linesOf,
+		);
+		const columns = this.#features.map(({ column, tally }, place) =>
+			summaryOf(names[place] ?? column.name, column.kind, tally, placesOf),
+		);
+		if (this.#label !== undefined && label.kind !== "none")
+			columns.push(summaryOf(label.column, "label", this.#label, placesOf));
+		const unseenClasses = this.#seen.filter(({ count }) => count === 0).map(({ name }) => name);
+		return { rows: this.#rows, columns, unseenClasses };
+	}
+}
+
+/**
+ * Checks all records in one pass.
+ * @param visit is shown every chunk
+ * @throws AlthingError `data.*` of the source, `data.pass_ended` when the signal is given; not for cells: see unusableRecords.ts
+ */
+export async function surveyRecords(
+	source: RecordSource,
+	description: DataDescription,
+	signal?: AbortSignal,
+	visit?: (chunk: ColumnChunk) => void,
+): Promise<{ readonly summary: DataSummary; readonly content: number }> {
+	const survey = new RecordSurvey(description);
+	for await (const chunk of chunksUntil(source, signal)) {
+		survey.add(chunk);
+		visit?.(chunk);
+	}
+	const summary = await survey.summary(source.columns, source.texts?.linesOf);
+	return { summary, content: survey.content };
+}
+
+function boundsOf(column: FeatureColumn): readonly [number, number] | undefined {
+	if (column.kind === "number") return column.bounds;
+	return column.kind === "date" ? dayBounds(column) : undefined;
+}
+
+function summaryOf(
+	name: string,
+	kind: ColumnSummary["kind"],
+	tally: Tally,
+	placesOf: (records: RecordTally) => string,
+): ColumnSummary {
+	const { missing, unreadable, outside, flattened } = tally;
+	const [firstUnreadable] = unreadable.first;
+	const found = FINDINGS.filter((finding) => tally[finding].count > 0);
+	const where = Object.fromEntries(found.map((finding) => [finding, placesOf(tally[finding])]));
+	return {
+		name,
+		kind,
+		missing: missing.count,
+		unreadable: unreadable.count,
+		...(firstUnreadable === undefined ? {} : { firstUnreadable }),
+		outside: outside.count,
+		flattened,
+		...(found.length === 0 ? {} : { where }),
+	};
+}
+
+/** What is likely a mistake of the description, or of the file's units: nobody would notice in a trained model. */
+export function doubtful({ rows, columns }: DataSummary): readonly string[] {
+	return columns.flatMap(({ name, kind, missing, unreadable, outside, flattened }) => {
+		if (kind === "yes-no") return [];
+		const present = rows - missing - unreadable;
+		if (present > 0 && outside === present)
+			return [
+				kind === "category"
+					? `none of the values of "${name}" is in its public list`
+					: `all values of "${name}" lie beyond its public bounds`,
+			];
+		return flattened ? [`the public bounds make all values of "${name}" the same`] : [];
+	});
+}

@@ -1,0 +1,97 @@
+/** Why a surveyed source cannot be used, for the local operator: counts and line numbers, never a cell. */
+import { AlthingError } from "../../../crypto/error.ts";
+import { columnsOf, type FeatureColumn } from "../features/featureColumns.ts";
+import type { DataDescription } from "../schema.ts";
+import type { ColumnSummary, DataSummary } from "./recordSurvey.ts";
+
+/**
+ * Everything that keeps the records from being used, in one error.
+ * @param source names them
+ */
+export function unusable(
+	source: string,
+	{ rows, columns }: DataSummary,
+	{ name, features, label }: DataDescription,
+): AlthingError | undefined {
+	const described = columnsOf(features);
+	const problems = columns.flatMap((column, place) => {
+		const found = problemOf(column, described[place], rows, label);
+		return found === undefined ? [] : [{ ...found, column: column.name }];
+	});
+	const [first] = problems;
+	if (first === undefined) return undefined;
+	const advice = [...new Set(problems.flatMap((problem) => problem.advice))];
+	return new AlthingError(
+		first.code,
+		`${source} cannot be used as "${name}" describes it. ${problems.map(({ what }) => what).join("; ")}. ${advice.join(" ")}`,
+		{ source, columns: problems.map(({ column }) => column) },
+	);
+}
+
+interface Problem {
+	readonly code: string;
+	readonly what: string;
+	readonly advice: readonly string[];
+}
+
+const MEANT = { number: "numbers", date: "dates", "yes-no": "yes or no" } as const;
+
+const CORRECTION = {
+	number: "Replace such cells with numbers, also results beyond a detection limit.",
+	date: "Write dates as 1980-12-31, or state their order with --date-format. Serial numbers of a spreadsheet, such as 29586, are not dates: give their cells a date format and export again.",
+	"yes-no": "List the column's words under `yes` and `no`.",
+} as const;
+const AS_MISSING =
+	"To count them as missing instead, give the column `unreadable: missing`, or list their codes under `missingValues`; both need a value under `missing`.";
+const AS_TEXTS = "Describe columns of texts as categories, or leave them out with `ignore`.";
+const FILL = "Fill in the missing cells, or give the column a public value for them with `missing`.";
+
+function problemOf(
+	column: ColumnSummary,
+	described: FeatureColumn | undefined,
+	rows: number,
+	label: DataDescription["label"],
+): Problem | undefined {
+	const { name, kind, missing, unreadable, where = {} } = column;
+	if (kind === "label") return labelProblemOf(column, rows, label);
+	if (kind === "category") return undefined;
+	const isUnfilled = missing > 0 && (described?.kind === "category" || described?.missing === undefined);
+	if (unreadable === 0 && !isUnfilled) return undefined;
+	const isText = unreadable > 0 && unreadable + missing === rows;
+	const others = isText
+		? `no cell holds ${MEANT[kind]}, all hold other texts`
+		: `${unreadable} of ${rows} cells are not ${MEANT[kind]}`;
+	return {
+		code: "data.not_numeric",
+		what: `Column "${name}": ${[
+			...(unreadable > 0 ? [`${others} (${where.unreadable})`] : []),
+			...(isUnfilled ? [`${missing} of ${rows} cells are missing (${where.missing})`] : []),
+		].join(", ")}`,
+		advice: [
+			...(unreadable > 0 ? [CORRECTION[kind], isText ? AS_TEXTS : AS_MISSING] : []),
+			...(isUnfilled ? [FILL] : []),
+		],
+	};
+}
+
+function labelProblemOf(
+	{ name, missing, unreadable, outside, where = {} }: ColumnSummary,
+	rows: number,
+	label: DataDescription["label"],
+): Problem | undefined {
+	if (label.kind === "class" && outside > 0)
+		return {
+			code: "data.unknown_label",
+			what: `Label "${name}": ${outside} of ${rows} labels are none of the public classes ${label.classes.join(", ")} (${where.outside})`,
+			advice: ["Correct these labels, or agree on a description with their classes."],
+		};
+	if (missing + unreadable === 0) return undefined;
+	return {
+		code: unreadable > 0 ? "data.not_numeric" : "data.missing_label",
+		what: `Label "${name}": ${[
+			...(missing > 0 ? [`${missing} of ${rows} are missing (${where.missing})`] : []),
+			...(unreadable > 0 ? [`${unreadable} of ${rows} are no numbers (${where.unreadable})`] : []),
+		].join(", ")}`,
+		advice: ["Label these records or remove them."],
+	};
+}

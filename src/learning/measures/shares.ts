@@ -1,0 +1,133 @@
+/** Shares and means with intervals that cover both the sampling of records and the noise in their sums. */
+import { normalQuantile } from "../../privacy/gaussianTradeoff.ts";
+
+/** The interval is at 95 %, for the population that the records were drawn from. */
+export interface Estimated {
+	readonly value: number;
+	readonly interval: [low: number, high: number];
+}
+
+/** Sums over records of a value v in [0, 1]; counts where v is 0 or 1. */
+export interface Share {
+	/** Of v. */
+	readonly yes: number;
+	/** Of 1 - v. */
+	readonly no: number;
+	/** Of v (1 - v): by so much the values vary less than zeros and ones would. */
+	readonly between: number;
+	/** Of the independent noise in each of the sums. */
+	readonly noiseVariance: number;
+}
+
+export const Z_95 = 1.959963984540054;
+
+/** Whether a noisy count shows that there are records at all. A ratio to a count that does not says nothing. */
+export function standsOut(count: number, noiseVariance: number): boolean {
+	return count > 3 * Math.sqrt(noiseVariance);
+}
+
+/** The records of both. */
+export function pooled(a: Share, b: Share): Share {
+	return {
+		yes: a.yes + b.yes,
+		no: a.no + b.no,
+		between: a.between + b.between,
+		noiseVariance: a.noiseVariance + b.noiseVariance,
+	};
+}
+
+/** The share of 1 - v. */
+export function complement(share: Share): Share {
+	return { ...share, yes: share.no, no: share.yes };
+}
+
+/**
+ * The mean of v, and all p for which `yes - p n` is within z standard deviations of 0. For exact counts that is
+ * Wilson's interval; for noise alone it is Fieller's.
+ * @returns undefined where there are no records, or too few for the noise
+ */
+export function estimated(share: Share, z = Z_95): Estimated | undefined {
+	if (!standsOut(share.yes + share.no, 2 * share.noiseVariance)) return undefined;
+	const yes = Math.max(0, share.yes);
+	const records = yes + Math.max(0, share.no);
+	const value = yes / records;
+	const sampling = z * z * records * dispersion(share, records, value);
+	const noise = z * z * share.noiseVariance;
+	// (yes - p n)^2 <= sampling p (1 - p) + noise (p^2 + (1 - p)^2), as a p^2 - 2 b p + c <= 0.
+	const a = records * records + sampling - 2 * noise;
+	const b = yes * records + sampling / 2 - noise;
+	if (a <= 0) return { value, interval: [0, 1] };
+	const reach = Math.sqrt(Math.max(0, b * b - a * (yes * yes - noise)));
+	return withinUnit(value, (b - reach) / a, (b + reach) / a);
+}
+
+/** The variance of v over p (1 - p), from above: with one more record at the ends, since a few may agree by chance. */
+function dispersion({ between, noiseVariance }: Share, records: number, mean: number): number {
+	const certain = between - Z_95 * Math.sqrt(noiseVariance);
+	const most = records * mean * (1 - mean);
+	if (certain <= 0 || most === 0) return 1;
+	return (records * Math.max(0, 1 - certain / most) + 1) / (records + 1);
+}
+
+export function withinUnit(value: number, low: number, high: number): Estimated {
+	const clamped = (x: number) => Math.max(0, Math.min(1, x));
+	return { value: clamped(value), interval: [clamped(Math.min(low, value)), clamped(Math.max(high, value))] };
+}
+
+/** @param rising a function that keeps the order */
+export function mapped(
+	estimate: Estimated | undefined,
+	rising: (x: number) => number,
+): Estimated | undefined {
+	if (estimate === undefined) return undefined;
+	const [low, high] = estimate.interval;
+	return { value: rising(estimate.value), interval: [rising(low), rising(high)] };
+}
+
+export const reachBelow = ({ value, interval }: Estimated) => value - interval[0];
+export const reachAbove = ({ value, interval }: Estimated) => interval[1] - value;
+
+/**
+ * The largest share less the smallest, of disjoint sets of records. Chance alone makes that positive, so the interval
+ * is made of Newcombe's for all differences at once (Bonferroni): it begins at 0 unless a gap is shown.
+ * @returns undefined unless two shares can be estimated; those that cannot are left out
+ */
+export function gap(shares: readonly Share[]): Estimated | undefined {
+	const known = shares.filter((share) => estimated(share) !== undefined);
+	if (known.length < 2) return undefined;
+	const z = -normalQuantile(0.05 / (known.length * (known.length - 1)));
+	const estimates = known.map((share) => estimated(share, z)!);
+	let [value, low, high] = [0, 0, 0];
+	for (const one of estimates) {
+		for (const other of estimates) {
+			if (one === other) continue;
+			const difference = one.value - other.value;
+			value = Math.max(value, difference);
+			low = Math.max(low, difference - Math.hypot(reachBelow(one), reachAbove(other)));
+			high = Math.max(high, difference + Math.hypot(reachAbove(one), reachBelow(other)));
+		}
+	}
+	return withinUnit(value, low, high);
+}
+
+/**
+ * The mean of a measure in [0, 1] over classes. A mistake counts at two classes, which may double the variance.
+ * @param isNoised a class without an estimate may then have any value; otherwise it has no records, and is left out
+ */
+export function meanOverClasses(
+	all: readonly (Estimated | undefined)[],
+	isNoised: boolean,
+): Estimated | undefined {
+	const known = all.filter((one) => one !== undefined);
+	const unknown = isNoised ? all.length - known.length : 0;
+	if (known.length <= unknown) return undefined;
+	if (all.length === 1) return known[0];
+	const sum = known.reduce((total, { value }) => total + value, 0);
+	const reach = (side: typeof reachBelow) => Math.SQRT2 * Math.hypot(...known.map(side));
+	const classes = known.length + unknown;
+	return withinUnit(
+		sum / known.length,
+		(sum - reach(reachBelow)) / classes,
+		(sum + reach(reachAbove) + unknown) / classes,
+	);
+}

@@ -1,0 +1,60 @@
+/** The one round of an evaluation: a site's noised tally, and the figures that the sum of all gives. */
+import { z } from "zod";
+import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../../crypto/error.ts";
+import { passedFor, type SumTasks } from "../../jobs/sumRounds.ts";
+import type { SiteJob, Specification } from "../../jobs/technique.ts";
+import { type Figures, figuresOf } from "../../learning/measures/figures.ts";
+import { Tally, type TallyShape } from "../../learning/measures/tally.ts";
+import { fromRing } from "../../privacy/fixedPoint.ts";
+import type { QueryPlan } from "../queries/plan.ts";
+import { withNoiseShare } from "../queries/queryRound.ts";
+import { inUnits } from "../queries/siteVector.ts";
+
+type Job = SiteJob<Specification, QueryPlan>;
+
+/** The common state before the round. */
+export const NOT_EVALUATED = encodeCanonical(null);
+
+export const evaluationSiteTasks: SumTasks = {
+	async contribute(job: Job, { streamed }) {
+		const contribution = withNoiseShare(inUnits(passedFor(job, streamed, "sums")!.sums, job.plan), job.plan);
+		return {
+			result: { ...contribution, level: 0, participations: [] },
+			transfer: [contribution.vector.buffer as ArrayBuffer],
+		};
+	},
+	// The state is the sum itself: intervals take logarithms, whose last bits differ between processors.
+	async apply({ plan }: Job, { sum, survivors }) {
+		const sums = Array.from(fromRing(sum, plan.encoding.modulusBits));
+		return { result: { state: encodeCanonical({ sums, survivors }), metrics: {} } };
+	},
+};
+
+export interface NoisedFigures extends Figures {
+	/** Standard deviation of the noise in each sum. */
+	readonly noiseRecords: number;
+}
+
+/**
+ * @returns undefined before the round
+ * @throws AlthingError `query.bad_state` for a state of something else
+ */
+export function figuresIn(
+	state: Uint8Array,
+	plan: QueryPlan,
+	shape: TallyShape,
+	names: Parameters<typeof figuresOf>[2],
+): NoisedFigures | undefined {
+	const { success, data } = z
+		.strictObject({ sums: z.array(z.int()).length(plan.length), survivors: z.int().min(1) })
+		.nullable()
+		.safeParse(decodeCanonical(state));
+	if (!success)
+		throw new AlthingError("query.bad_state", "the stored evaluation is damaged; fetch it again from a peer");
+	if (data === null) return undefined;
+	const tally = new Tally(shape);
+	tally.sums.set(data.sums.map((sum) => sum / plan.unitsPerRecord));
+	const noiseRecords = (plan.sigmaLocal * Math.sqrt(data.survivors)) / plan.unitsPerRecord;
+	return { ...figuresOf(tally, noiseRecords ** 2, names), noiseRecords };
+}

@@ -1,0 +1,65 @@
+/** Groups of records that an evaluation compares: by one column, with public categories or edges, as in queries. */
+import { AlthingError } from "../../../crypto/error.ts";
+import type { Dataset, Floats } from "../../data/dataset.ts";
+import { columnsOf } from "../../data/features/featureColumns.ts";
+import type { DataDescription } from "../../data/schema.ts";
+import { cellOf, listedValues, type QueryRecords } from "../queries/records.ts";
+import { cellCount, type Dimension, dimensionSchema } from "../queries/spec.ts";
+
+const MOST_GROUPS = 64;
+
+export const groupsSchema = dimensionSchema.refine(
+	(by) => cellCount(by) <= MOST_GROUPS,
+	`at most ${MOST_GROUPS} groups are compared`,
+);
+
+/** Of a data set: its public description, and the names of its feature columns. */
+export interface DescribedColumns {
+	readonly description: DataDescription;
+	readonly columns: readonly string[];
+}
+
+type Codes = Pick<Dataset<Floats>, "features" | "labels" | "rows">;
+const NO_RECORDS: Codes = { features: new Float64Array(), labels: new Float64Array(), rows: 0 };
+
+function queried(
+	{ description: { label, features }, columns }: DescribedColumns,
+	codes: Codes,
+): QueryRecords {
+	const labelNames = label.kind === "class" ? label.classes : [];
+	return { dataset: { ...codes, columns, labelNames }, label, features: columnsOf(features) };
+}
+
+/** The group of each record; -1 for none. @throws AlthingError `query.*`, of columns alone */
+export function groupsOf(by: Dimension, set: DescribedColumns, codes: Codes): Int32Array {
+	const group = cellOf(queried(set, codes), by);
+	return Int32Array.from({ length: codes.rows }, (_, row) => group(row));
+}
+
+/**
+ * Checks groups against a data set's columns, without any record.
+ * @param by a column's name stands for all values of its public list
+ * @throws AlthingError `evaluation.bad_groups`, `query.unknown_column` and the like
+ */
+export function checkedGroups(by: Dimension | string, set: DescribedColumns): Dimension {
+	if (typeof by !== "string") {
+		groupsOf(by, set, NO_RECORDS);
+		return by;
+	}
+	const listed = groupsSchema.safeParse({
+		column: by,
+		categories: listedValues(queried(set, NO_RECORDS), by),
+	});
+	if (listed.success) return listed.data;
+	throw new AlthingError(
+		"evaluation.bad_groups",
+		`Column "${by}" has no public list of 2 to ${MOST_GROUPS} values. Name the groups: --by ${by}:edge,edge,... or --by ${by}=value,value,...`,
+		{ column: by },
+	);
+}
+
+export function groupNames(by: Dimension | undefined): string[] {
+	if (by === undefined) return [];
+	if ("categories" in by) return by.categories.map((category) => `${by.column} = ${category}`);
+	return by.edges.slice(1).map((edge, below) => `${by.column} ${by.edges[below]} to ${edge}`);
+}

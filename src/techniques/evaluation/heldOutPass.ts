@@ -1,0 +1,146 @@
+/** One pass that shows a site's held-out records to a model, block by block, in memory that does not grow with them. */
+import { AlthingError } from "../../../crypto/error.ts";
+import { chunksUntil } from "../../data/batches/streamedPass.ts";
+import { RecordShaper, type RecordSource } from "../../data/columns.ts";
+import type { DataDescription } from "../../data/schema.ts";
+import { changed, type Split, splitterOf } from "../../data/split/split.ts";
+import { type Figures, figuresOf } from "../../learning/measures/figures.ts";
+import { type Predictions, widthOf } from "../../learning/measures/predictions.ts";
+import { exactAuc } from "../../learning/measures/ranking.ts";
+import { type TalliedRecords, Tally, type TallyShape } from "../../learning/measures/tally.ts";
+import { clamp, VALUE_STEPS } from "../queries/siteVector.ts";
+import { groupNames, groupsOf } from "./groups.ts";
+import { type Predictor, predictorOf } from "./predictor.ts";
+import { type EvaluationQuestion, shapeOf } from "./request.ts";
+
+export interface HeldOutRecords {
+	readonly source: RecordSource;
+	readonly description: DataDescription;
+	readonly split: Split;
+	/** As registered: another number is an error. */
+	readonly heldOutRows: number;
+	readonly signal?: AbortSignal;
+}
+
+const BLOCK_ROWS = 256;
+/** Outputs that are kept to be sorted: 64 MiB. With more, the AUC is that of a fine histogram. */
+const MOST_SORTED = 2 ** 23;
+const FINE_SCORE_BINS = 2048;
+
+/**
+ * Figures without noise: a secret of the site.
+ * @throws AlthingError `data.*`, `learning.*`, `model.not_finite`, `evaluation.no_records`
+ */
+export async function exactFigures(records: HeldOutRecords, question: EvaluationQuestion): Promise<Figures> {
+	const { description, heldOutRows } = records;
+	if (heldOutRows === 0) {
+		throw new AlthingError(
+			"evaluation.no_records",
+			"The data set has no held-out records: evaluate on a larger one.",
+		);
+	}
+	const shape = shapeOf(description, question.by);
+	const tally = new Tally({
+		...shape,
+		scoreBins: FINE_SCORE_BINS,
+		sites: 0,
+		hasReference: question.models.length > 1,
+	});
+	const width = widthOf(shape);
+	const kept =
+		shape.classes > 0 && heldOutRows * width <= MOST_SORTED
+			? { ...shape, outputs: new Float64Array(heldOutRows * width), labels: new Float32Array(heldOutRows) }
+			: undefined;
+	let row = 0;
+	for await (const block of predicted(records, question)) {
+		const { outputs, labels } = block.predictions;
+		if (!Array.from(outputs).every(Number.isFinite)) {
+			throw new AlthingError(
+				"model.not_finite",
+				"The model has no finite answer to some records: its training diverged. Train it again with a lower learning rate.",
+			);
+		}
+		tally.add(block);
+		kept?.outputs.set(outputs, row * width);
+		kept?.labels.set(labels, row);
+		row += labels.length;
+	}
+	const figures = figuresOf(tally, 0, { groups: groupNames(question.by), sites: [] });
+	return kept === undefined
+		? figures
+		: { ...figures, measures: { ...figures.measures, auc: exactAuc(kept) } };
+}
+
+/** The site's part in an evaluation across the federation. */
+export interface SiteQuestion extends EvaluationQuestion {
+	readonly shape: TallyShape;
+	/** Its place among the sites that are compared; -1 for none. */
+	readonly site: number;
+}
+
+/**
+ * A tally's sums before noise: whole numbers, in the steps of a query's sums.
+ * @throws AlthingError `data.*`, `learning.*`; none for what a model says of a record
+ */
+export async function exactTally(records: HeldOutRecords, question: SiteQuestion): Promise<Float64Array> {
+	const tally = new Tally(question.shape, VALUE_STEPS);
+	for await (const block of predicted(records, question)) tally.add({ ...block, site: question.site });
+	return tally.sums.map((sum) => sum * VALUE_STEPS);
+}
+
+async function* predicted(
+	records: HeldOutRecords,
+	{ models, by }: EvaluationQuestion,
+): AsyncIterable<TalliedRecords> {
+	const { description, source } = records;
+	const { classes, bounds } = shapeOf(description, by);
+	const predictors: Predictor[] = [];
+	try {
+		for (const model of models) predictors.push(await predictorOf(model));
+		for await (const block of heldOutBlocks(records)) {
+			const given = block.labels.subarray(0, block.rows);
+			const labels = classes === 0 ? given.map((label) => clamp(label, bounds)) : given;
+			const said: Predictions[] = [];
+			for (const predictor of predictors) {
+				// Always a whole block: a graph for fewer rows may round differently, and one record would move the others.
+				const outputs = await predictor.outputs(block);
+				said.push({ classes, labels, outputs: outputs.subarray(0, block.rows * widthOf({ classes })) });
+			}
+			const groups =
+				by && groupsOf(by, { description, columns: source.columns }, { ...block, features: block.codes });
+			yield { predictions: said[0]!, reference: said[1], groups };
+		}
+	} finally {
+		for (const predictor of predictors) await predictor.dispose();
+	}
+}
+
+/** Records in codes and as a network takes them. A block is valid until the next is asked for; the last may be empty. */
+async function* heldOutBlocks({ source, description, split, heldOutRows, signal }: HeldOutRecords) {
+	const shaper = new RecordShaper(source, description);
+	const { isHeldOut } = splitterOf(split, source, description);
+	const record = new Float32Array(shaper.width);
+	const columns = source.columns.length;
+	const block = {
+		codes: new Float64Array(BLOCK_ROWS * columns),
+		features: new Float32Array(BLOCK_ROWS * shaper.width),
+		labels: new Float64Array(BLOCK_ROWS),
+		rows: 0,
+	};
+	let [read, heldOut] = [0, 0];
+	for await (const chunk of chunksUntil(source, signal)) {
+		for (let row = 0; row < chunk.rows; row++) {
+			shaper.shape(chunk, row, read++, record);
+			if (!isHeldOut(chunk, row)) continue;
+			if (++heldOut > heldOutRows) throw changed(source.name);
+			for (let i = 0; i < columns; i++) block.codes[block.rows * columns + i] = chunk.columns[i]![row]!;
+			block.features.set(record, block.rows * shaper.width);
+			block.labels[block.rows] = chunk.labels[row]!;
+			if (++block.rows < BLOCK_ROWS) continue;
+			yield block;
+			block.rows = 0;
+		}
+	}
+	if (heldOut < heldOutRows) throw changed(source.name);
+	yield block;
+}

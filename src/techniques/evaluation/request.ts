@@ -1,0 +1,29 @@
+/** What an evaluation asks of held-out records, here or across a federation. */
+import type { DataDescription } from "../../data/schema.ts";
+import type { TallyShape } from "../../learning/measures/tally.ts";
+import { cellCount, type Dimension } from "../queries/spec.ts";
+import type { PortableModel } from "./predictor.ts";
+
+export interface EvaluationQuestion {
+	/** The one that is measured, and perhaps one to compare it with. */
+	readonly models: readonly PortableModel[];
+	readonly by: Dimension | undefined;
+}
+
+/** A job's finished common model. The hash is the one on its card. */
+export interface ModelName {
+	readonly job: string;
+	readonly hash: string;
+}
+
+/** What follows from the label and the groups. */
+export function shapeOf(
+	{ label }: DataDescription,
+	by: Dimension | undefined,
+): Pick<TallyShape, "classes" | "bounds" | "groups"> {
+	return {
+		classes: label.kind === "class" ? label.classes.length : 0,
+		bounds: label.kind === "number" ? label.bounds : [0, 1],
+		groups: by === undefined ? 0 : cellCount(by),
+	};
+}

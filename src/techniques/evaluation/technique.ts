@@ -1,0 +1,156 @@
+/**
+ * How good a model is on the held-out records of all participants: one round that adds up their tallies
+ * (measures/tally.ts) under noise. To charters and policies it is a query.
+ */
+import { z } from "zod";
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../../crypto/error.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { isPeerId } from "../../../crypto/primitives/identity.ts";
+import type { DataDescription } from "../../data/schema.ts";
+import {
+	aggregated,
+	DECLARED_SIZE,
+	OWN_COHORTS,
+	PUBLIC_SIZE,
+	statementOf,
+	summedOver,
+} from "../../jobs/commonDisclosures.ts";
+import { described, otherDescription } from "../../jobs/describedRecords.ts";
+import { aboveStatedCap, statedRecordCap } from "../../jobs/recordCap.ts";
+import type { SumPlan } from "../../jobs/sumRounds.ts";
+import { type OwnRecords, PLAIN_ROUNDS, type Technique, type Unfit } from "../../jobs/technique.ts";
+import { Tally, type TallyShape } from "../../learning/measures/tally.ts";
+import { planSums, type QueryPlan } from "../queries/plan.ts";
+import { federatedPrivacySchema } from "../queries/spec.ts";
+import { oneSumPlan, queryJobSchema } from "../queries/technique.ts";
+import { evaluationSiteTasks, figuresIn, NOT_EVALUATED } from "./evaluationRound.ts";
+import { checkedGroups, groupNames, groupsSchema } from "./groups.ts";
+import { type ModelName, shapeOf } from "./request.ts";
+
+const MOST_SITES = 256;
+const MOST_CLASSES = 1000;
+/** Fewer hide more of the scores' order, more gather more noise. */
+const SCORE_BINS = 16;
+
+const modelName = z.strictObject({
+	job: z
+		.string()
+		.regex(/^[0-9a-f]{1,64}$/)
+		.describe("the whole id of the job that trained it"),
+	hash: z
+		.string()
+		.regex(/^[0-9a-f]{64}$/)
+		.describe("as on its card"),
+});
+
+export const evaluationJobSchema = queryJobSchema.omit({ query: true }).extend({
+	model: modelName.extend({ kind: z.literal("trained") }),
+	evaluation: z.strictObject({
+		against: modelName.optional().describe("a model to compare it with"),
+		by: groupsSchema.optional(),
+		sites: z
+			.array(z.string().max(128).refine(isPeerId, "must be a peer id"))
+			.max(MOST_SITES)
+			.refine((sites) => new Set(sites).size === sites.length, "sites must differ")
+			.default([])
+			.describe("members whose noised accuracy and number of records every participant learns"),
+		privacy: federatedPrivacySchema,
+		maximumRecordsPerSite: statedRecordCap,
+	}),
+});
+
+type EvaluationJob = z.infer<typeof evaluationJobSchema>;
+export type ResolvedEvaluationJob = EvaluationJob & { data: { description: DataDescription } };
+
+export const evaluations: Technique<EvaluationJob, ResolvedEvaluationJob, QueryPlan> = {
+	name: "query",
+	modelKinds: ["trained"],
+	schema: evaluationJobSchema,
+	validated: (spec) => spec,
+	resolved: (spec, own) => {
+		const resolved = described(spec, own);
+		if (resolved.data.description.label.kind !== "none" && tallyShape(resolved).classes <= MOST_CLASSES)
+			return resolved;
+		throw new AlthingError(
+			"job.model_mismatch",
+			`An evaluation needs records with a label: a number, or one of at most ${MOST_CLASSES} classes.`,
+		);
+	},
+	hash: (spec) => hashFields("althing/evaluation-job/1", encodeCanonical(spec as never)),
+	traits: (spec) => ({
+		...PLAIN_ROUNDS,
+		rounds: 1,
+		promise: { mechanism: "distributed_gaussian", ...spec.evaluation.privacy },
+		evaluates: { models: modelsOf(spec), sites: spec.evaluation.sites },
+		recorded: { privacy: spec.evaluation.privacy, mechanism: "distributed_gaussian", model: spec.model },
+	}),
+	disclosure: ({ evaluation: { by, sites, privacy, maximumRecordsPerSite }, aggregation }) => {
+		const groups = by === undefined ? "" : `, overall and by ${by.column}`;
+		const metrics = `the model's errors and score histograms on held-out records${groups}, ${summedOver(aggregation)}`;
+		const own = "the accuracy and number of held-out records of each organization that the job lists";
+		return statementOf(
+			[
+				aggregated("held_out_metrics", metrics, privacy),
+				sites.length > 0 && aggregated("organization_metrics", own, privacy),
+				maximumRecordsPerSite === undefined ? DECLARED_SIZE : PUBLIC_SIZE,
+			],
+			[aggregation.cohortSize !== undefined && OWN_COHORTS],
+		);
+	},
+	plan: (spec, who) => {
+		const { sums, squaredSensitivity, sumsTouched } = new Tally(tallyShape(spec));
+		return planSums(
+			spec.evaluation,
+			{ length: sums.length, touched: squaredSensitivity, fractional: sumsTouched },
+			who,
+		);
+	},
+	jobPlan: (spec, who, plan): SumPlan => {
+		const { by, sites, privacy } = spec.evaluation;
+		const shape = tallyShape(spec);
+		const asked = {
+			hash: evaluations.hash(spec),
+			kind: "evaluation",
+			privacy,
+			partitions: ["heldOut"],
+		} as const;
+		return {
+			...oneSumPlan(asked, who, plan),
+			initialState: () => NOT_EVALUATED,
+			answer: (state) => figuresIn(state, plan, shape, { groups: groupNames(by), sites }),
+			passes: { kind: "tally", models: modelsOf(spec), shape, by, sites },
+		};
+	},
+	unfit: (spec, own) => otherDescription(spec, own) ?? unfitRecords(spec, own),
+	siteTasks: async () => evaluationSiteTasks,
+};
+
+function modelsOf({ model, evaluation: { against } }: EvaluationJob): ModelName[] {
+	return against === undefined ? [model] : [model, against];
+}
+
+function tallyShape({ data, evaluation: { by, sites, against } }: ResolvedEvaluationJob): TallyShape {
+	return {
+		...shapeOf(data.description, by),
+		scoreBins: SCORE_BINS,
+		sites: sites.length,
+		hasReference: against !== undefined,
+	};
+}
+
+function unfitRecords(
+	{ evaluation }: EvaluationJob,
+	{ description, columns = [], heldOutRows }: OwnRecords,
+): Unfit | undefined {
+	const key = "evaluation.maximumRecordsPerSite (--maximum-records)";
+	const tooMany = aboveStatedCap(key, evaluation.maximumRecordsPerSite, heldOutRows);
+	if (tooMany !== undefined) return tooMany;
+	try {
+		if (evaluation.by !== undefined) checkedGroups(evaluation.by, { description, columns });
+		return undefined;
+	} catch (error) {
+		if (error instanceof AlthingError) return { code: error.code, reason: error.message };
+		throw error;
+	}
+}

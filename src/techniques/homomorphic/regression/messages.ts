@@ -1,0 +1,88 @@
+/** What the two organizations of an encrypted regression tell each other in a turn, and keep of a stage. */
+import { z } from "zod";
+import { decodeCanonical, type Encodable, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../../../crypto/error.ts";
+import { float64FromBytes, float64ToBytes } from "../../../learning/littleEndian.ts";
+
+const bytes = z.custom<Uint8Array>((value) => value instanceof Uint8Array);
+const eights = bytes.refine((value) => value.length % 8 === 0);
+const reals = eights
+	.transform((value) => float64FromBytes(value))
+	.refine((values) => values.every(Number.isFinite));
+const words = eights.transform((value): BigUint64Array => new BigUint64Array(value.slice().buffer));
+const names = z.array(z.string()).max(256).readonly();
+const some = (most: number) => z.array(bytes).max(most).readonly();
+const amount = z.number().min(0);
+
+/** Of one organization's part of the model, once it is trained. */
+const evaluation = z.strictObject({
+	heldOutRecords: amount,
+	/** Part of the records that are told right; of a linear regression the root mean squared error. */
+	together: amount,
+	/** The same of a model on the submitter's columns alone, trained alike. */
+	alone: amount,
+});
+
+const SHAPES = {
+	/** At the beginning of a stage. */
+	opening: z.strictObject({ digest: bytes, publicKey: bytes, columns: z.int().min(1).max(256) }),
+	/** Encrypted under the sender's key. */
+	vectors: z.strictObject({ vectors: some(3) }),
+	/** Encrypted under the receiver's key. */
+	products: z.strictObject({ replies: some(64) }),
+	/** Decrypted, still masked. */
+	masked: z.strictObject({ products: words }),
+	/** What an organization keeps of a stage. */
+	part: z.strictObject({
+		names,
+		weights: reals,
+		/** Of a model of the submitter's columns alone, until it is evaluated; empty at the other organization. */
+		alone: reals,
+		/** Time of the encrypted steps here, and of the same steps in the clear. */
+		encryptedMs: amount,
+		plainMs: amount,
+		sentBytes: amount,
+		evaluation: evaluation.optional(),
+		/** Least squares while it trains: the preconditioner and the running averages (leastSquares.ts). */
+		inverse: reals.optional(),
+		stepSize: amount.optional(),
+		meanWeights: reals.optional(),
+		meanGradient: reals.optional(),
+		/** Least squares: whether a score was clipped in an averaged step, and in the end the norm of the mean gradient. */
+		wasClipped: z.boolean().optional(),
+		decrement: amount.optional(),
+		/** Once trained. An input is slope x value + offset, and a numeric label is slope x score + offset. */
+		trainedRecords: amount.optional(),
+		slopes: reals.optional(),
+		offsets: reals.optional(),
+		labelScale: z.strictObject({ slope: z.number(), offset: z.number() }).optional(),
+	}),
+	/** What whoever learns the result is told: both organizations' parts. */
+	result: z.strictObject({ parts: some(2) }),
+} as const;
+
+export type MessageKind = keyof typeof SHAPES;
+export type Message<Kind extends MessageKind> = z.output<(typeof SHAPES)[Kind]>;
+export type Part = Message<"part">;
+
+export function say<Kind extends MessageKind>(_kind: Kind, message: Message<Kind>): Uint8Array {
+	const fields = Object.entries(
+		message as Readonly<Record<string, Encodable | Float64Array | BigUint64Array>>,
+	);
+	return encodeCanonical(Object.fromEntries(fields.map(([name, value]) => [name, encodable(value)])));
+}
+
+function encodable(value: Encodable | Float64Array | BigUint64Array): Encodable {
+	if (value instanceof Float64Array) return float64ToBytes(value);
+	if (value instanceof BigUint64Array) return new Uint8Array(value.slice().buffer);
+	return value as Encodable;
+}
+
+/** @throws AlthingError `encryption.malformed` */
+export function read<Kind extends MessageKind>(kind: Kind, message: Uint8Array): Message<Kind> {
+	try {
+		return SHAPES[kind].parse(decodeCanonical(message, message.length)) as Message<Kind>;
+	} catch (cause) {
+		throw new AlthingError("encryption.malformed", `What should be "${kind}" cannot be read.`, {}, { cause });
+	}
+}

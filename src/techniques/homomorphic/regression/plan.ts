@@ -1,0 +1,42 @@
+/** Steps of an encrypted regression by stages: what a crash repeats, and what is in memory at once. */
+import { AlthingError } from "../../../../crypto/error.ts";
+import { type EncryptedJob, trainedRecords } from "./specification.ts";
+
+const STEPS_PER_STAGE = 10;
+/** Of one organization, the constant one included. */
+export const MOST_COLUMNS = 256;
+
+export interface EncryptedPlan {
+	readonly stages: number;
+}
+
+/** @throws AlthingError `job.invalid` when it is not clear who computes */
+export function planEncrypted(spec: EncryptedJob, participants: number): EncryptedPlan {
+	if (participants < 2 || (participants > 2 && spec.data.from === undefined))
+		throw new AlthingError(
+			"job.invalid",
+			`Two organizations train under encryption, and ${participants} take part: name the submitter and the other one in data.from.`,
+			{ participants },
+		);
+	return { stages: Math.ceil(spec.training.steps / STEPS_PER_STAGE) };
+}
+
+export function stepsOf({ training }: EncryptedJob, stage: number): number {
+	return Math.min(STEPS_PER_STAGE, training.steps - stage * STEPS_PER_STAGE);
+}
+
+/** The number of a stage's first step, counted from 0. */
+export function firstStepOf(stage: number): number {
+	return stage * STEPS_PER_STAGE;
+}
+
+export function isLast({ training }: EncryptedJob, stage: number): boolean {
+	return (stage + 1) * STEPS_PER_STAGE >= training.steps;
+}
+
+/** Places in the common order of the records that a stage trains on, step after step. */
+export function recordsOf(spec: EncryptedJob, stage: number, trained = trainedRecords(spec)): Int32Array {
+	const { batch } = spec.training;
+	const from = firstStepOf(stage) * batch;
+	return Int32Array.from({ length: stepsOf(spec, stage) * batch }, (_, i) => (from + i) % trained);
+}

@@ -1,0 +1,118 @@
+/** What a worker thread does at a site for an encrypted regression: its columns in the common order of the records. */
+import { AlthingError } from "../../../../crypto/error.ts";
+import { type Dataset, type Floats, gather } from "../../../data/dataset.ts";
+import { type DataDescription, prepareAs } from "../../../data/schema.ts";
+import type { SiteJob, SiteOutcome } from "../../../jobs/technique.ts";
+import { MATRIX_SCALE } from "./gradient.ts";
+import { preconditionerOf } from "./leastSquares.ts";
+import type { Part } from "./messages.ts";
+import { type EncryptedPlan, isLast, MOST_COLUMNS, recordsOf } from "./plan.ts";
+import { decayOf, type EncryptedJob, heldOutRecords, isLeastSquares } from "./specification.ts";
+import { unitsOf } from "./units.ts";
+
+type Job = SiteJob<EncryptedJob, EncryptedPlan>;
+
+/** Of the records of one stage, and in the last one of those held out: features row after row, the submitter's labels. */
+export interface StageRecords {
+	/** Equal at organizations with the same records. */
+	readonly digest: Uint8Array;
+	/** Of the columns, the constant one last. */
+	readonly names: readonly string[];
+	readonly features: Float64Array;
+	readonly heldOutFeatures: Float64Array;
+	readonly labels?: Float64Array;
+	readonly heldOutLabels?: Float64Array;
+	/** The common records that are not held out. */
+	readonly trainedRecords: number;
+	readonly units: Pick<Part, "slopes" | "offsets" | "labelScale">;
+	/** In the first stage of least squares. */
+	readonly preconditioner?: ReturnType<typeof preconditionerOf>;
+}
+
+export interface EncryptedSiteTasks {
+	contribute(job: Job, task: { readonly stage: number }): Promise<SiteOutcome<StageRecords>>;
+	/** Of an organization that does not compute. */
+	drawNoise(): Promise<SiteOutcome<Record<string, never>>>;
+}
+
+export const encryptedSiteTasks: EncryptedSiteTasks = {
+	async contribute({ spec, records, description, submitted: holdsLabels }, { stage }) {
+		if (records?.kind !== "whole" || records.digest === undefined)
+			throw new AlthingError(
+				"workers.protocol",
+				"an encrypted regression needs its records in the common order",
+			);
+		const { digest } = records;
+		const dataset = prepared(records.dataset, description);
+		// The last ones, of perhaps more than the job asks for.
+		const count = isLast(spec, stage) ? heldOutRecords(spec) : 0;
+		const first = dataset.rows - heldOutRecords(spec);
+		const trained = gather(dataset, recordsOf(spec, stage, first));
+		const heldOut = gather(
+			dataset,
+			Int32Array.from({ length: count }, (_, i) => first + i),
+		);
+		const hasConstant = holdsLabels || isLeastSquares(spec);
+		const names = hasConstant ? [...dataset.columns, "constant"] : dataset.columns;
+		const inputsOf = (some: Dataset<Float64Array>) => featuresOf(some, names.length, isLeastSquares(spec));
+		const result: StageRecords = {
+			digest,
+			names,
+			features: inputsOf(trained),
+			heldOutFeatures: inputsOf(heldOut),
+			trainedRecords: first,
+			units: unitsOf(description, hasConstant, holdsLabels),
+			...(holdsLabels
+				? { labels: Float64Array.from(trained.labels), heldOutLabels: Float64Array.from(heldOut.labels) }
+				: {}),
+		};
+		if (stage > 0 || !isLeastSquares(spec)) return { result };
+		const descent = { batch: spec.training.batch, decay: decayOf(spec) };
+		const preconditioner = preconditionerOf(inputsOf({ ...dataset, rows: first }), names.length, descent);
+		return { result: { ...result, preconditioner } };
+	},
+	drawNoise: async () => ({ result: {} }),
+};
+
+/**
+ * Scales the records. An error is sent to the other organization, for which a position in the common order identifies a
+ * person, so it names no record.
+ * @throws AlthingError `data.*`
+ */
+function prepared(dataset: Dataset<Floats>, description: DataDescription): Dataset<Float64Array> {
+	try {
+		return prepareAs(Float64Array, dataset, description);
+	} catch (error) {
+		if (!(error instanceof AlthingError) || error.facts.record === undefined) throw error;
+		const { label } = description;
+		const column = String(error.facts.column ?? (label.kind === "none" ? "" : label.column));
+		throw new AlthingError(
+			error.code,
+			`A record has no usable value in column "${column}". Correct the file, or declare the value in the dataset's schema (\`missing\` for a feature, \`classes\` for the label).`,
+			{ column },
+		);
+	}
+}
+
+/**
+ * @param width one more than the dataset's columns for a last column of ones, whose weight is the model's constant
+ * @param isRounded to the grid of the encrypted products, so that both halves of a gradient are of the same values
+ */
+function featuresOf(
+	{ features, columns, rows }: Dataset<Float64Array>,
+	width: number,
+	isRounded: boolean,
+): Float64Array {
+	if (width > MOST_COLUMNS)
+		throw new AlthingError(
+			"encryption.too_many_columns",
+			`An organization trains on ${MOST_COLUMNS} columns at most under encryption.`,
+		);
+	const values = new Float64Array(rows * width).fill(1);
+	for (let row = 0; row < rows; row++)
+		for (let j = 0; j < columns.length; j++)
+			values[row * width + j] = features[row * columns.length + j] as number;
+	if (isRounded)
+		for (const [at, value] of values.entries()) values[at] = Math.round(value * MATRIX_SCALE) / MATRIX_SCALE;
+	return values;
+}

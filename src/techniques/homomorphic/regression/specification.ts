@@ -1,0 +1,132 @@
+/**
+ * Regression over columns of two organizations, under homomorphic encryption: the submitter has the labels and perhaps
+ * columns of its own, the other one more columns of the same records.
+ */
+import { z } from "zod";
+import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../../../crypto/error.ts";
+import { hashFields } from "../../../../crypto/primitives/hash.ts";
+import { isPeerId } from "../../../../crypto/primitives/identity.ts";
+import { jobDescription, jobName, phaseTimeoutMs } from "../../../jobs/commonKeys.ts";
+import { alignedKeys, maximumRecords } from "../../psi/alignment.ts";
+import { encryptionKeys } from "../securityBits.ts";
+
+export const encryptedJobSchema = z.strictObject({
+	name: jobName,
+	technique: z.literal("homomorphic_encryption"),
+	description: jobDescription,
+	data: z.strictObject({
+		set: jobName.describe("name under which both organizations registered their own columns"),
+		records: z
+			.int()
+			.min(10)
+			.max(1_000_000)
+			.describe(
+				"how many records the organizations must have in common at least, by their key columns, or the job ends",
+			),
+		maximumRecords,
+		from: z
+			.array(z.string().max(64).refine(isPeerId, "must be a peer id, as `althing peers` shows them"))
+			.length(2)
+			.optional()
+			.describe(
+				"peer ids of the submitter and the other organization with columns; needed where more than two take part in the job",
+			),
+	}),
+	keys: alignedKeys,
+	model: z
+		.discriminatedUnion("kind", [
+			z.strictObject({
+				kind: z.literal("logistic_regression").describe("tells the second of the label's two classes"),
+			}),
+			z.strictObject({ kind: z.literal("linear_regression").describe("the label is a number") }),
+		])
+		.describe("what is trained"),
+	training: z.strictObject({
+		steps: z.int().min(1).max(10_000).describe("of gradient descent"),
+		batch: z.int().min(2).max(1024).default(512).describe("records a step, in an order that nobody chooses"),
+		learningRate: z
+			.number()
+			.positive()
+			.max(100)
+			.optional()
+			.describe(
+				"fixed step size; 2 by default for a logistic regression. Without it a linear regression converges to least squares",
+			),
+		decay: z
+			.number()
+			.min(0)
+			.max(1)
+			.optional()
+			.describe(
+				"L2 (ridge) penalty on the weights; by default 0.001 for a logistic regression and 0 for a linear one",
+			),
+	}),
+	evaluation: z
+		.strictObject({
+			heldOut: z
+				.number()
+				.min(0.01)
+				.max(0.5)
+				.default(0.2)
+				.describe(
+					"fraction of the records that is not trained on. Only the model's quality over all of them is revealed, and none for fewer than 10",
+				),
+		})
+		.prefault({}),
+	encryption: encryptionKeys,
+	privacy: z.discriminatedUnion("mechanism", [
+		z.strictObject({
+			mechanism: z
+				.literal("none")
+				.describe(
+					"each organization learns the exact gradients of its own columns; charter and policies must allow it",
+				),
+		}),
+	]),
+	aggregation: z.strictObject({ phaseTimeoutMs }).prefault({}),
+});
+
+export type EncryptedJob = z.infer<typeof encryptedJobSchema>;
+
+/** @throws AlthingError `job.invalid` for keys that contradict each other */
+export function requireConsistent(spec: EncryptedJob, where: string): EncryptedJob {
+	const { data, training } = spec;
+	const refuse = (message: string): never => {
+		throw new AlthingError("job.invalid", `${where}: ${message}`, { job: spec.name });
+	};
+	if (data.from !== undefined && data.from[0] === data.from[1])
+		refuse("data.from names one organization twice");
+	if (training.batch > trainedRecords(spec))
+		refuse(`training.batch is larger than the ${trainedRecords(spec)} records that are trained on`);
+	return spec;
+}
+
+/** Whether the job is solved as in leastSquares.ts. Specifications stored by earlier versions all state a learning rate. */
+export function isLeastSquares({ model, training }: EncryptedJob): boolean {
+	return model.kind === "linear_regression" && training.learningRate === undefined;
+}
+
+export function learningRateOf({ training }: EncryptedJob): number {
+	return training.learningRate ?? 2;
+}
+
+export function decayOf({ model, training }: EncryptedJob): number {
+	return training.decay ?? (model.kind === "logistic_regression" ? 0.001 : 0);
+}
+
+/** Records that are not held out. */
+export function trainedRecords({ data, evaluation }: Pick<EncryptedJob, "data" | "evaluation">): number {
+	return data.records - Math.ceil(data.records * evaluation.heldOut);
+}
+
+/** With fewer held-out records no quality is computed: it would be close to the error of an individual record. */
+export const MINIMUM_HELD_OUT = 10;
+
+export function heldOutRecords(spec: Pick<EncryptedJob, "data" | "evaluation">): number {
+	return spec.data.records - trainedRecords(spec);
+}
+
+export function encryptedJobHash(spec: EncryptedJob): Uint8Array {
+	return hashFields("althing/encrypted-job/1", encodeCanonical(spec as never));
+}

@@ -1,0 +1,120 @@
+/** Regression over columns of two organizations. Per-record errors travel encrypted; each learns its exact gradients. */
+import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../../../crypto/error.ts";
+import { ciphertextBytes } from "../../../../crypto/homomorphic/coefficientRing.ts";
+import { productLayout } from "../../../../crypto/homomorphic/maskedProducts.ts";
+import { LIBRARY_BYTES } from "../../../../crypto/homomorphic/seal.ts";
+import { hashFields } from "../../../../crypto/primitives/hash.ts";
+import { hashedParticipation } from "../../../jobs/participation.ts";
+import { type OwnRecords, PLAIN_ROUNDS, type Technique, type Unfit } from "../../../jobs/technique.ts";
+import { alignmentOf, otherCount } from "../../psi/alignment.ts";
+import { comparisonBytes } from "../../psi/keyRecords.ts";
+import { regressionDisclosure } from "./disclosure.ts";
+import { accuracyMessageBytes } from "./heldOutAccuracy.ts";
+import { type EncryptedPlan, MOST_COLUMNS, planEncrypted } from "./plan.ts";
+import {
+	type EncryptedJob,
+	encryptedJobHash,
+	encryptedJobSchema,
+	heldOutRecords,
+	isLeastSquares,
+	requireConsistent,
+} from "./specification.ts";
+
+export const encryptedRegressions: Technique<EncryptedJob, EncryptedJob, EncryptedPlan> = {
+	name: "homomorphic_encryption",
+	schema: encryptedJobSchema,
+	validated: requireConsistent,
+	resolved: (spec) => spec,
+	hash: encryptedJobHash,
+	traits: (spec) => {
+		const { privacy, model, data, training } = spec;
+		return {
+			...PLAIN_ROUNDS,
+			rounds: planEncrypted(spec, 2).stages,
+			run: "encryption",
+			sums: "none",
+			bringsRecords: (peer) => data.from?.includes(peer) ?? true,
+			promise: undefined,
+			alignment: alignmentOf(spec),
+			isExact: true,
+			comparesKeys: true,
+			recorded: { privacy, mechanism: privacy.mechanism, model: { ...model, ...training } },
+		};
+	},
+	disclosure: regressionDisclosure,
+	plan: (spec, { participants, corruption }) => {
+		requireNoneCorrupt(corruption);
+		return planEncrypted(spec, participants);
+	},
+	jobPlan: (spec, who, plan) => {
+		const { securityBits } = spec.encryption;
+		const { replies } = productLayout(securityBits, MOST_COLUMNS, spec.training.batch);
+		const messageBytes = Math.max(
+			ciphertextBytes(securityBits) * (1 + replies),
+			spec.model.kind === "logistic_regression" ? accuracyMessageBytes(heldOutRecords(spec)) : 0,
+		);
+		return {
+			...PLAIN_ROUNDS,
+			rounds: plan.stages,
+			hash: hashFields(
+				"althing/encrypted-plan/2",
+				encryptedJobHash(spec),
+				encodeCanonical({ ...hashedParticipation(who) }),
+			),
+			planned: plan,
+			charges: () => [],
+			total: [],
+			footprintBytes: ({ rows, columns }) =>
+				// Least squares holds a second copy for its preconditioner.
+				(isLeastSquares(spec) ? 2 : 1) * Float64Array.BYTES_PER_ELEMENT * rows * columns +
+				LIBRARY_BYTES +
+				4 * messageBytes +
+				comparisonBytes(rows, alignmentOf(spec).maximumRecords),
+			messageBytes,
+			passes: {
+				kind: "none",
+				because: "an encrypted regression needs its records in the order of the other organization",
+			},
+			mechanism: () => ({}),
+		};
+	},
+	unfit,
+	endedBy: ["encryption.misaligned", "encryption.small_batch"],
+	siteTasks: async () => (await import("./siteTasks.ts")).encryptedSiteTasks,
+};
+
+/** @throws AlthingError `job.too_many_corrupt` */
+function requireNoneCorrupt(corruption: number): void {
+	if (corruption === 0) return;
+	throw new AlthingError(
+		"job.too_many_corrupt",
+		`The charter assumes up to ${corruption} corrupt members, and encrypted regressions are for two that keep to the protocol. Take technique vertical_learning, or found a federation of these two.`,
+		{ corruption, threshold: 0 },
+	);
+}
+
+function unfit({ data, model }: EncryptedJob, own: OwnRecords): Unfit | undefined {
+	const { description, trainingRows, heldOutRows, submitted: holdsLabels } = own;
+	const { key, label, features } = description;
+	const set = `data set ${data.set}`;
+	if (key === undefined)
+		return { code: "encryption.no_key", reason: `${set} is registered here without a key column` };
+	if (features.scale === "none")
+		return {
+			code: "encryption.not_scaled",
+			reason: `${set} is registered here with scale: none; take symmetric`,
+		};
+	const reason = otherCount(data.set, trainingRows + heldOutRows, alignmentOf({ data }));
+	if (reason !== undefined) return { code: "encryption.record_count", reason };
+	const fits =
+		model.kind === "linear_regression"
+			? label.kind === "number"
+			: label.kind === "class" && label.classes.length === 2;
+	if (holdsLabels && !fits)
+		return {
+			code: "encryption.other_label",
+			reason: `${set} has no label here that a ${model.kind.replace("_", " ")} learns; who submits the job has the labels`,
+		};
+	return undefined;
+}

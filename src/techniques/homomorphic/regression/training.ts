@@ -1,0 +1,203 @@
+/**
+ * A stage of an encrypted regression at one of its two organizations:
+ *
+ * ```
+ * both -> both   digest of the records' order, public key   of a key for this stage alone, never on a disk
+ * each step:
+ * both -> both   what it knows of the errors, encrypted under its own key
+ * both -> both   its columns times the other's vectors, masked
+ * both -> both   the same decrypted, still masked         each takes its mask off and has its gradient
+ * at the end of the last stage:
+ * both           the quality on the held-out records      one number (heldOutAccuracy.ts, heldOutError.ts)
+ * ```
+ */
+import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../../../crypto/error.ts";
+import {
+	MatrixOwner,
+	productLayout,
+	unmasked,
+	VectorOwner,
+} from "../../../../crypto/homomorphic/maskedProducts.ts";
+import { hashFields } from "../../../../crypto/primitives/hash.ts";
+import { averaged, finished, stepped, untrained } from "./descent.ts";
+import { type Exchange, exchanged, wrongLength } from "./exchange.ts";
+import {
+	gradientOf,
+	offeredVectors,
+	ownErrors,
+	ownMatrices,
+	plainProducts,
+	type Side,
+	scoresOf,
+} from "./gradient.ts";
+import { contributeToAccuracy, measureAccuracy } from "./heldOutAccuracy.ts";
+import { contributeToError, measureError } from "./heldOutError.ts";
+import type { Part } from "./messages.ts";
+import { firstStepOf, isLast, stepsOf } from "./plan.ts";
+import type { StageRecords } from "./siteTasks.ts";
+import { type EncryptedJob, MINIMUM_HELD_OUT } from "./specification.ts";
+
+/** @param before what the stage before left @throws AlthingError `encryption.*` */
+export async function* trainStage(
+	spec: EncryptedJob,
+	stage: number,
+	records: StageRecords,
+	before: Part | undefined,
+): Exchange<Part> {
+	const { securityBits } = spec.encryption;
+	const { batch } = spec.training;
+	const { names, labels, digest } = records;
+	const columns = names.length;
+	const own = await VectorOwner.create(securityBits);
+	let other: MatrixOwner | undefined;
+	try {
+		const opening = yield* exchanged("opening", { digest, publicKey: own.publicKey, columns });
+		if (!equalBytes(digest, opening.digest)) throw misaligned();
+		requireLargeBatch(batch, Math.max(columns, opening.columns));
+		other = await MatrixOwner.create(securityBits, opening.publicKey);
+		const publicKeys =
+			labels === undefined ? [opening.publicKey, own.publicKey] : [own.publicKey, opening.publicKey];
+		const session = hashFields("althing/encrypted-stage-keys/1", ...publicKeys);
+		const keys = { own, other, otherColumns: opening.columns, session };
+		let part = before ?? untrained(records);
+		for (let step = 0; step < stepsOf(spec, stage); step++) {
+			const features = records.features.subarray(step * batch * columns, (step + 1) * batch * columns);
+			const side = { features, labels: labels?.subarray(step * batch, (step + 1) * batch) };
+			part = yield* descend(spec, part, firstStepOf(stage) + step, side, keys);
+		}
+		return isLast(spec, stage) ? yield* evaluated(spec, part, records, keys) : part;
+	} finally {
+		own.free();
+		other?.free();
+	}
+}
+
+interface Keys {
+	readonly own: VectorOwner;
+	readonly other: MatrixOwner;
+	readonly otherColumns: number;
+	/** Hash of both public keys, which are fresh in every attempt. */
+	readonly session: Uint8Array;
+}
+
+async function* descend(
+	spec: EncryptedJob,
+	part: Part,
+	step: number,
+	records: Omit<Side, "weights">,
+	{ own, other, otherColumns }: Keys,
+): Exchange<Part> {
+	const { model, training, encryption } = spec;
+	const { kind } = model;
+	const side = { ...records, weights: part.weights };
+	const work = new Stopwatch();
+	const scores = scoresOf(side);
+	const errors = ownErrors(kind, scores, side.labels);
+	const vectors = offeredVectors(kind, scores, errors).map((vector) => own.encrypt(vector));
+	const offered = yield* work.pausedFor(exchanged("vectors", { vectors }));
+	const { replies, masks } = other.multiply(
+		offered.vectors,
+		ownMatrices(kind, side, scores),
+		productLayout(encryption.securityBits, side.weights.length, training.batch),
+	);
+	const returned = yield* work.pausedFor(exchanged("products", { replies }));
+	const layout = productLayout(encryption.securityBits, otherColumns, training.batch);
+	const products = own.open(returned.replies, layout);
+	const { products: masked } = yield* work.pausedFor(exchanged("masked", { products }));
+	if (masked.length !== masks.length) throw wrongLength();
+	const gradient = gradientOf(side, plainProducts(side, errors), unmasked(masked, masks));
+	const weights = stepped(spec, part, part.weights, gradient);
+	const encryptedMs = part.encryptedMs + work.elapsedMs;
+	const sentBytes = [...vectors, ...replies].reduce((sum, { length }) => sum + length, part.sentBytes);
+
+	// Too short for a processor's clock, and to be interrupted.
+	const plainStartedMs = performance.now();
+	const alone = { ...side, weights: part.alone.length === 0 ? part.weights : part.alone };
+	const errorsAlone = ownErrors(kind, scoresOf(alone), side.labels);
+	const next = stepped(spec, part, alone.weights, gradientOf(alone, plainProducts(alone, errorsAlone)));
+	const plainMs = part.plainMs + performance.now() - plainStartedMs;
+	return {
+		...averaged(spec, part, step, { gradient, scores }),
+		weights,
+		alone: part.alone.length === 0 ? part.alone : next,
+		encryptedMs,
+		plainMs,
+		sentBytes,
+	};
+}
+
+/** Adds the model's quality on the held-out records to the submitter's part. */
+async function* evaluated(spec: EncryptedJob, part: Part, records: StageRecords, keys: Keys): Exchange<Part> {
+	const { heldOutFeatures: features, heldOutLabels: labels } = records;
+	const { kind } = spec.model;
+	const { securityBits } = spec.encryption;
+	const shared = finished(part, records);
+	const scores = scoresOf({ features, weights: shared.weights });
+	if (scores.length < MINIMUM_HELD_OUT) return shared;
+	if (labels === undefined) {
+		yield* kind === "logistic_regression"
+			? contributeToAccuracy(scores, keys.session)
+			: contributeToError(scores, keys.own, securityBits);
+		return shared;
+	}
+	const together = yield* kind === "logistic_regression"
+		? measureAccuracy(scores, labels, keys.session)
+		: measureError(
+				scores.map((score, i) => score - (labels[i] as number)),
+				keys.other,
+				securityBits,
+			);
+	const alone = quality(kind, scoresOf({ features, weights: part.alone }), labels);
+	return { ...shared, evaluation: { heldOutRecords: labels.length, together, alone } };
+}
+
+function quality(kind: EncryptedJob["model"]["kind"], scores: Float64Array, labels: Float64Array): number {
+	if (kind === "logistic_regression")
+		return scores.filter((score, i) => score > 0 === (labels[i] === 1)).length / labels.length;
+	return Math.sqrt(
+		scores.reduce((sum, score, i) => sum + (score - (labels[i] as number)) ** 2, 0) / labels.length,
+	);
+}
+
+/** Processor time of this thread's own work, without what happens in it while this waits. */
+class Stopwatch {
+	#startedMs = threadCpuMs();
+	#beforeMs = 0;
+
+	async *pausedFor<Result>(waiting: Exchange<Result>): Exchange<Result> {
+		this.#beforeMs = this.elapsedMs;
+		const result = yield* waiting;
+		this.#startedMs = threadCpuMs();
+		return result;
+	}
+
+	get elapsedMs(): number {
+		return this.#beforeMs + threadCpuMs() - this.#startedMs;
+	}
+}
+
+function threadCpuMs(): number {
+	const { user, system } = process.threadCpuUsage();
+	return (user + system) / 1000;
+}
+
+/**
+ * A gradient has a sum over the batch for each column: as many as there are records tell each one's error, and its label.
+ * @throws AlthingError `encryption.small_batch`
+ */
+function requireLargeBatch(batch: number, columns: number): void {
+	if (batch > columns) return;
+	throw new AlthingError(
+		"encryption.small_batch",
+		`An organization with ${columns} columns could work out single records from gradients of ${batch}. Submit the job with a training.batch many times the number of columns.`,
+		{ batch, columns },
+	);
+}
+
+function misaligned(): AlthingError {
+	return new AlthingError(
+		"encryption.misaligned",
+		"The two organizations do not have their common records in the same order, as after one of them was restored from an older backup. Submit the job anew.",
+	);
+}

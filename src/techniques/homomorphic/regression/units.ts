@@ -1,0 +1,31 @@
+/** How a schema scales columns and label, so that weights can be reported in the units of the file. */
+
+import type { Bounds } from "../../../data/features/featureColumns.ts";
+import { FeatureEncoder, rangeOf } from "../../../data/features/featureEncoder.ts";
+import type { DataDescription } from "../../../data/schema.ts";
+import type { Part } from "./messages.ts";
+
+/** The line that takes one range to another. */
+function mapping([fromLow, fromHigh]: Bounds, [toLow, toHigh]: Bounds): { slope: number; offset: number } {
+	const slope = (toHigh - toLow) / (fromHigh - fromLow);
+	return { slope, offset: toLow - slope * fromLow };
+}
+
+/** The slope and offset of each input, and of a numeric label. Indicators are 0 or 1 and are not scaled. */
+export function unitsOf(
+	{ features, label }: DataDescription,
+	hasConstant: boolean,
+	holdsLabels: boolean,
+): Pick<Part, "slopes" | "offsets" | "labelScale"> {
+	const { layout, width, scale } = new FeatureEncoder(features);
+	const slopes = new Float64Array(width + (hasConstant ? 1 : 0)).fill(1).fill(0, width);
+	const offsets = new Float64Array(slopes.length).fill(1, width);
+	for (const inputs of layout) {
+		if (inputs.kind !== "scaled") continue;
+		const { slope, offset } = mapping(inputs.bounds, rangeOf(inputs.bounds, scale));
+		slopes[inputs.first] = slope;
+		offsets[inputs.first] = offset;
+	}
+	if (!holdsLabels || label.kind !== "number") return { slopes, offsets };
+	return { slopes, offsets, labelScale: mapping(rangeOf(label.bounds, scale), label.bounds) };
+}

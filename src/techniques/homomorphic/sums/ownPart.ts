@@ -1,0 +1,51 @@
+/** What one organization adds to the result of a program that only adds up. */
+import { AlthingError } from "../../../../crypto/error.ts";
+import type { Circuit, Instruction } from "../../mpc/circuit.ts";
+
+type Inputs = Readonly<Record<string, Float64Array>>;
+
+/**
+ * The circuit's outputs with nobody else's inputs: those of all parties add up to the outputs with everybody's.
+ * @param party whose inputs these are; constants are the first one's
+ * @returns by the outputs' names, in order
+ * @throws AlthingError `mpc.malformed_program` for a circuit that does more than add up
+ */
+export function ownPart(circuit: Circuit, party: number, inputs: Inputs): Map<string, readonly bigint[]> {
+	const { instructions, lengths, outputs } = circuit;
+	const registers: (readonly bigint[])[] = [];
+	for (const [register, instruction] of instructions.entries())
+		registers.push(valuesOf(instruction, lengths[register] as number, registers, party, inputs));
+	const names = Object.keys(outputs).sort();
+	return new Map(names.map((name) => [name, registers[outputs[name]?.from as number] as readonly bigint[]]));
+}
+
+function valuesOf(
+	instruction: Instruction,
+	length: number,
+	registers: readonly (readonly bigint[])[],
+	party: number,
+	inputs: Inputs,
+): readonly bigint[] {
+	const values = (from: number) => registers[from] as readonly bigint[];
+	switch (instruction.op) {
+		case "input": {
+			// Without a promise there is no noise.
+			const own = instruction.party === party ? inputs[instruction.name] : undefined;
+			return Array.from(own ?? new Float64Array(length), BigInt);
+		}
+		case "combine": {
+			const plus = party === 0 ? BigInt(instruction.plus) : 0n;
+			const terms = instruction.terms.map(({ from, factor }) => [values(from), BigInt(factor)] as const);
+			return Array.from({ length }, (_, i) =>
+				terms.reduce((sum, [vector, factor]) => sum + (vector[i] as bigint) * factor, plus),
+			);
+		}
+		case "join":
+			return instruction.parts.flatMap(values);
+		default:
+			throw new AlthingError(
+				"mpc.malformed_program",
+				`Under encryption numbers are added up, and the program asks for ${instruction.op}.`,
+			);
+	}
+}

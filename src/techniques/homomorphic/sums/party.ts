@@ -1,0 +1,228 @@
+/**
+ * One organization in a sum under encryption, for the thread that holds its numbers and its part of the key:
+ *
+ * ```
+ * all -> all   hashes, then their parts of a public key       of a key for this attempt alone, never on a disk
+ * all -> all   the hash of the whole key
+ * all -> all   hashes, then their numbers, encrypted          both with proofs that they are made as they should be
+ *              everybody adds them up, makes its part of the decryption and erases its part of the key
+ * all          stored: the same sum
+ * all -> recipients   their parts of the decryption
+ * ```
+ *
+ * The hashes come first so that nobody can make its key or its numbers from those of the others.
+ */
+import { z } from "zod";
+import { decodeCanonical, encodeCanonical, equalBytes } from "../../../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../../../crypto/error.ts";
+import type { SecurityBits } from "../../../../crypto/homomorphic/parameters.ts";
+import {
+	KeyPart,
+	openSum,
+	type Proven,
+	PublicKeyOfAll,
+	readFrom,
+} from "../../../../crypto/homomorphic/sharedKey.ts";
+import { hashFields } from "../../../../crypto/primitives/hash.ts";
+import { type Circuit, circuitHash } from "../../mpc/circuit.ts";
+import { earlierCircuit } from "../../mpc/execution/earlierCircuit.ts";
+import type { ComputingHost, Turn } from "../../mpc/execution/host.ts";
+import { SUM_ENCODING, summandsOf, valuesOf } from "./numbers.ts";
+import { ownPart } from "./ownPart.ts";
+
+const bytes = z.instanceof(Uint8Array);
+const pieces = z.array(bytes).max(256);
+const proven = z.array(z.strictObject({ content: bytes, proof: bytes })).max(256);
+/** What is left of the numbers, and of the key: the sums, and this organization's part of their decryption. */
+const stateSchema = z.strictObject({
+	sums: pieces,
+	parts: pieces,
+	encoding: z.string().optional(),
+	circuit: bytes.optional(),
+});
+
+type Inputs = Readonly<Record<string, Float64Array>>;
+/** Speaks to all, and is given what everybody said, by place; ends with what is kept. */
+type Exchange<Result> = AsyncGenerator<Uint8Array, Result, readonly Uint8Array[]>;
+
+interface Keys {
+	readonly own: KeyPart;
+	readonly all: PublicKeyOfAll;
+}
+
+export class SumParty implements ComputingHost {
+	readonly #circuit: Circuit;
+	readonly #party: number;
+	readonly #securityBits: SecurityBits;
+	#session: Uint8Array = new Uint8Array();
+	/** Of all public parts: who tells some another one than others is found out before anything is encrypted. */
+	#keyHash: Uint8Array = new Uint8Array();
+	#own: KeyPart | undefined;
+	#all: PublicKeyOfAll | undefined;
+	#exchange: Exchange<Turn> | undefined;
+
+	/** @param party place */
+	constructor(circuit: Circuit, party: number, securityBits: SecurityBits) {
+		this.#circuit = circuit;
+		this.#party = party;
+		this.#securityBits = securityBits;
+	}
+
+	async begin(_stage: number, session: Uint8Array): Promise<Turn> {
+		this.#erase();
+		this.#session = session;
+		this.#own = await KeyPart.create({ securityBits: this.#securityBits, common: session }, this.#party);
+		return this.#begun(this.#agreeOnKey(this.#own));
+	}
+
+	share(inputs: Inputs): Promise<Turn> {
+		if (this.#own === undefined || this.#all === undefined) throw interrupted();
+		return this.#begun(this.#addUp({ own: this.#own, all: this.#all }, inputs));
+	}
+
+	hear(received: readonly Uint8Array[]): Promise<Turn> {
+		if (this.#exchange === undefined) throw interrupted();
+		return this.#step(this.#exchange.next(received));
+	}
+
+	/** The same for all who may read the result. */
+	disclose(_stage: number, state: Uint8Array): readonly Uint8Array[] {
+		const parts = encodeCanonical(readState(state).parts);
+		return this.#toAll(parts);
+	}
+
+	async open(_stage: number, state: Uint8Array, received: readonly Uint8Array[]): Promise<Uint8Array> {
+		const { sums, encoding, circuit } = readState(state);
+		if (encoding !== SUM_ENCODING)
+			throw new AlthingError(
+				"encryption.old_encoding",
+				"An earlier version encrypted this sum in an encoding that reveals more than the total, so it is not opened. Submit the job again.",
+			);
+		if (circuit === undefined || !equalBytes(circuit, circuitHash(this.#circuit))) throw earlierCircuit();
+		const parts = received.map((message, place) =>
+			readFrom(place, () => read(pieces.length(sums.length), message)),
+		);
+		const opened: BigUint64Array[] = [];
+		for (const [i, sum] of sums.entries()) {
+			const all = parts.map((of) => of[i] as Uint8Array);
+			opened.push(await openSum(this.#securityBits, sum, all));
+		}
+		const { lengths, outputs } = this.#circuit;
+		const names = Object.keys(outputs).sort();
+		const values = valuesOf(opened);
+		let at = 0;
+		const result = names.map((name) => {
+			const from = at;
+			at += lengths[outputs[name]?.from as number] as number;
+			return [name, values.slice(from, at).map(String)];
+		});
+		return encodeCanonical(Object.fromEntries(result));
+	}
+
+	async *#agreeOnKey(own: KeyPart): Exchange<Turn> {
+		const said = yield* this.#revealed([own.publicPart]);
+		const parts = said.map(([part]) => part as Proven);
+		this.#all = await PublicKeyOfAll.create(
+			{ securityBits: this.#securityBits, common: this.#session },
+			parts,
+			this.#party,
+		);
+		this.#keyHash = hashFields("althing/encrypted-sums-key/1", ...parts.map(({ content }) => content));
+		// Under another key an honest party's proofs would fail, and it would be named for them.
+		if ((yield this.#keyHash).some((hash) => !equalBytes(hash, this.#keyHash)))
+			throw new AlthingError(
+				"encryption.changed",
+				"The organizations have different public keys: one of them sent different parts to different others.",
+				{ places: [] },
+			);
+		const { instructions, lengths } = this.#circuit;
+		const wanted = instructions.flatMap((instruction, register) =>
+			instruction.op === "input" && instruction.party === this.#party
+				? [[instruction.name, lengths[register] as number] as const]
+				: [],
+		);
+		return { kind: "inputs", wanted: new Map(wanted) };
+	}
+
+	async *#addUp({ own, all }: Keys, inputs: Inputs): Exchange<Turn> {
+		const numbers = [...ownPart(this.#circuit, this.#party, inputs).values()].flat();
+		const encrypted = summandsOf(numbers, all.length).map((summands) => all.encrypt(summands));
+		const said = yield* this.#revealed(encrypted);
+		const sums = encrypted.map((_, i) => all.sum(said.map((ciphertexts) => ciphertexts[i] as Proven)));
+		const parts = sums.map((sum) => own.decryptPart(sum));
+		this.#erase();
+		const common = hashFields("althing/encrypted-sums/1", this.#session, this.#keyHash, ...sums);
+		const state = { sums, parts, encoding: SUM_ENCODING, circuit: circuitHash(this.#circuit) };
+		return { kind: "computed", state: encodeCanonical(state), common };
+	}
+
+	/** Everybody's pieces, by place: as many as the own ones, and chosen before anybody's were known. */
+	async *#revealed(own: readonly Proven[]): Exchange<readonly (readonly Proven[])[]> {
+		const message = encodeCanonical(own.map((one) => ({ ...one })));
+		const hashes = yield this.#hashOf(this.#party, message);
+		const said = yield message;
+		return said.map((one, place) =>
+			readFrom(place, () => {
+				if (equalBytes(this.#hashOf(place, one), hashes[place] as Uint8Array))
+					return read(proven.length(own.length), one);
+				throw new AlthingError("encryption.changed", "It is not what was announced.");
+			}),
+		);
+	}
+
+	#hashOf(place: number, message: Uint8Array): Uint8Array {
+		return hashFields("althing/encrypted-sum-message/1", this.#session, place, message);
+	}
+
+	#begun(exchange: Exchange<Turn>): Promise<Turn> {
+		this.#exchange = exchange;
+		return this.#step(exchange.next([]));
+	}
+
+	async #step(next: Promise<IteratorResult<Uint8Array, Turn>>): Promise<Turn> {
+		const { done, value } = await next;
+		if (done !== true) return { kind: "speak", messages: this.#toAll(value) };
+		this.#exchange = undefined;
+		return value;
+	}
+
+	#toAll(message: Uint8Array): readonly Uint8Array[] {
+		return Array.from({ length: this.#circuit.parties }, () => message);
+	}
+
+	/** The key's part first of all. */
+	#erase(): void {
+		this.#own?.free();
+		this.#all?.free();
+		this.#own = undefined;
+		this.#all = undefined;
+		this.#exchange = undefined;
+	}
+}
+
+function readState(state: Uint8Array): z.infer<typeof stateSchema> {
+	const parsed = stateSchema.safeParse(decoded(state));
+	if (parsed.success) return parsed.data;
+	throw new AlthingError("mpc.lost_state", "what this organization kept of the sum is damaged on its disk");
+}
+
+function read<Content>(schema: z.ZodType<Content>, message: Uint8Array): Content {
+	const parsed = schema.safeParse(decoded(message));
+	if (parsed.success) return parsed.data;
+	throw new AlthingError("encryption.malformed", "It has another form.");
+}
+
+function decoded(message: Uint8Array): unknown {
+	try {
+		return decodeCanonical(message, message.length);
+	} catch {
+		return undefined;
+	}
+}
+
+function interrupted(): AlthingError {
+	return new AlthingError(
+		"encryption.interrupted",
+		"the thread that held this organization's part of the key was ended; the sum begins again",
+	);
+}

@@ -1,0 +1,69 @@
+/** What follows from a sum under encryption and its participants, all of whom have a part of the key. */
+import { AlthingError } from "../../../../crypto/error.ts";
+import { coefficientCount } from "../../../../crypto/homomorphic/coefficientRing.ts";
+import { MOST_KEY_PARTS, provenBytes } from "../../../../crypto/homomorphic/sharedKey.ts";
+import type { Participation } from "../../../jobs/participation.ts";
+import type { Circuit } from "../../mpc/circuit.ts";
+import { requireNoised } from "../../mpc/noiseCheck.ts";
+import { circuitsOf, type MpcPlan, type WrittenStage, withNoise } from "../../mpc/plan.ts";
+import { ciphertextCount } from "./numbers.ts";
+import type { ResolvedSumsJob } from "./specification.ts";
+
+export interface SumsPlan extends MpcPlan {
+	/** Of the largest turn: all numbers that the program opens, encrypted. */
+	readonly messageBytes: number;
+}
+
+/** @throws AlthingError `job.too_few_parties`, `job.invalid`, `privacy.*` */
+export function planSums(spec: ResolvedSumsJob, who: Participation): SumsPlan {
+	const { participants } = who;
+	if (participants < 2 || participants > MOST_KEY_PARTS)
+		throw new AlthingError(
+			"job.too_few_parties",
+			`From 2 to ${MOST_KEY_PARTS} organizations share a key, not ${participants}.`,
+			{ participants },
+		);
+	const contributors = spec.data.from?.length ?? participants;
+	if (spec.privacy.mechanism === "none") requireManyOthers(spec, contributors, who.corruption);
+	const written = writtenStage(spec, { parties: participants, contributors });
+	if (spec.privacy.mechanism !== "none") requireNoised([written]);
+	return {
+		parties: participants,
+		contributors,
+		threshold: participants - 1,
+		stages: withNoise(spec, { ...who, minimumSurvivors: participants }, [written]),
+		messageBytes: messageBytesOf(spec, written.circuit),
+	};
+}
+
+/** Every organization writes it down for itself. */
+export function writtenStage(
+	spec: ResolvedSumsJob,
+	of: Pick<MpcPlan, "parties" | "contributors">,
+): WrittenStage {
+	// Programs only add up where they make room for noise, whether there is any or not.
+	return circuitsOf(spec, of, true)[0] as WrittenStage;
+}
+
+/** Who knows a sum, and some of the numbers in it, knows the sum of all others. @throws AlthingError `job.too_few_parties` */
+function requireManyOthers(
+	{ data, results }: ResolvedSumsJob,
+	contributors: number,
+	corruption: number,
+): void {
+	const brings = (peer: string) => data.from?.includes(peer) ?? true;
+	const tellsContributors = results.to === undefined || results.to.some(brings);
+	const others = contributors - Math.max(tellsContributors ? 1 : 0, corruption);
+	if (others >= 2) return;
+	throw new AlthingError(
+		"job.too_few_parties",
+		"An exact sum would tell one organization's numbers to another. Give the job a privacy promise, let more organizations bring records, or tell the result only to one that brings none (results.to).",
+		{ contributors },
+	);
+}
+
+function messageBytesOf({ encryption: { securityBits } }: ResolvedSumsJob, circuit: Circuit): number {
+	const { lengths, outputs } = circuit;
+	const values = Object.values(outputs).reduce((sum, { from }) => sum + (lengths[from] as number), 0);
+	return ciphertextCount(values, coefficientCount(securityBits)) * provenBytes(securityBits);
+}

@@ -1,0 +1,54 @@
+/** Sums of many organizations' records under a key that none of them holds. */
+import { z } from "zod";
+import { AlthingError } from "../../../../crypto/error.ts";
+import type { DataDescription } from "../../../data/schema.ts";
+import type { Program } from "../../mpc/program.ts";
+import { correlation } from "../../mpc/programs/regression/correlation.ts";
+import { linearRegression } from "../../mpc/programs/regression/linearRegression.ts";
+import { groupBy, histogram } from "../../mpc/programs/statistics/groupBy.ts";
+import { mean, variance } from "../../mpc/programs/statistics/mean.ts";
+import { quantiles } from "../../mpc/programs/statistics/quantiles.ts";
+import { sum } from "../../mpc/programs/statistics/sum.ts";
+import { survival } from "../../mpc/programs/survival/survival.ts";
+import { type MpcJob, privacySchema, programJobKeys, programSchema } from "../../mpc/specification.ts";
+import { encryptionKeys } from "../securityBits.ts";
+
+/** Those whose sums organizations may know as they are. */
+export const EXACT_PROGRAMS: readonly Program[] = [sum, mean, variance, histogram, groupBy];
+/** Those that follow from noised sums. */
+export const SUMMED_PROGRAMS: readonly Program[] = [
+	...EXACT_PROGRAMS,
+	quantiles,
+	correlation,
+	survival,
+	linearRegression,
+];
+
+export const sumsJobSchema = z.strictObject({
+	technique: z.literal("homomorphic_encryption"),
+	...programJobKeys,
+	program: programSchema(SUMMED_PROGRAMS),
+	encryption: encryptionKeys,
+	privacy: privacySchema,
+});
+
+export type SumsJob = MpcJob & Pick<z.infer<typeof sumsJobSchema>, "encryption">;
+export type ResolvedSumsJob = SumsJob & { data: { description: DataDescription } };
+
+/** @throws AlthingError `job.invalid` for exact sums that would tell more than people expect */
+export function requireOpenable(spec: SumsJob, where: string): SumsJob {
+	if (spec.privacy.mechanism !== "none") return spec;
+	const { name, minimumRecords } = spec.program as { readonly name: string; readonly minimumRecords: number };
+	const refuse = (message: string): never => {
+		throw new AlthingError("job.invalid", `${where}: ${message}`, { job: spec.name });
+	};
+	if (!EXACT_PROGRAMS.some((program) => program.name === name))
+		refuse(
+			`the sums that ${name} follows from tell much of single records, and under encryption they are opened: give the job a privacy promise, or take technique secure_mpc`,
+		);
+	if (minimumRecords > 1)
+		refuse(
+			"under encryption nobody can see how many records are in a sum before it is opened: write program.minimumRecords: 1 where any number may be told, or take technique secure_mpc",
+		);
+	return spec;
+}

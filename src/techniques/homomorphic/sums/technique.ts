@@ -1,0 +1,33 @@
+/** Programs that only add up, under encryption: jobs like those on shares, with another way to carry them out. */
+
+import { LIBRARY_BYTES } from "../../../../crypto/homomorphic/seal.ts";
+import { hashFields } from "../../../../crypto/primitives/hash.ts";
+import type { Technique } from "../../../jobs/technique.ts";
+import { secureMpc } from "../../mpc/technique.ts";
+import { sumsDisclosure } from "./disclosure.ts";
+import { SUM_ENCODING } from "./numbers.ts";
+import { planSums, type SumsPlan } from "./plan.ts";
+import { type ResolvedSumsJob, requireOpenable, type SumsJob, sumsJobSchema } from "./specification.ts";
+
+export const encryptedSums: Technique<SumsJob, ResolvedSumsJob, SumsPlan> = {
+	...(secureMpc as never as Technique<SumsJob, ResolvedSumsJob, SumsPlan>),
+	name: "homomorphic_encryption",
+	schema: sumsJobSchema as never,
+	validated: requireOpenable,
+	disclosure: sumsDisclosure,
+	plan: planSums,
+	jobPlan: (spec, who, plan) => {
+		const planned = secureMpc.jobPlan(spec, who, plan);
+		return {
+			...planned,
+			hash: hashFields("althing/encrypted-sums-plan/1", planned.hash, SUM_ENCODING),
+			// What everybody says, as it came and as it is read.
+			footprintBytes: ({ rows, columns, participants }) =>
+				Float64Array.BYTES_PER_ELEMENT * rows * columns +
+				LIBRARY_BYTES +
+				3 * participants * plan.messageBytes,
+			messageBytes: plan.messageBytes,
+			passes: { kind: "none", because: "a sum under encryption needs all records at once" },
+		};
+	},
+};

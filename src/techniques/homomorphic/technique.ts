@@ -1,0 +1,33 @@
+/** What organizations compute under homomorphic encryption: a regression of two of them, or sums of many. */
+import { z } from "zod";
+import type { Disclosure } from "../../jobs/disclosure.ts";
+import type { Specification, Technique } from "../../jobs/technique.ts";
+import { encryptedRegressions } from "./regression/technique.ts";
+import { encryptedSums } from "./sums/technique.ts";
+
+/** Told apart by their keys: a regression has a model, sums a program. */
+function formOf(spec: object): Technique {
+	return ("program" in spec ? encryptedSums : encryptedRegressions) as never;
+}
+
+const schema = z.looseObject({}).transform((job, context) => {
+	const checked = formOf(job).schema.safeParse(job);
+	if (checked.success) return checked.data;
+	for (const issue of checked.error.issues) context.issues.push({ ...issue, input: job } as never);
+	return z.NEVER;
+});
+
+export const homomorphicEncryption: Technique = {
+	name: "homomorphic_encryption",
+	schema: schema as z.ZodType<Specification>,
+	validated: (spec, where) => formOf(spec).validated(spec, where),
+	resolved: (spec, own) => formOf(spec).resolved(spec, own),
+	hash: (spec) => formOf(spec).hash(spec),
+	traits: (spec) => formOf(spec).traits(spec),
+	disclosure: (spec) => formOf(spec).disclosure?.(spec) as Disclosure,
+	plan: (spec, who) => formOf(spec).plan(spec, who),
+	jobPlan: (spec, who, plan) => formOf(spec).jobPlan(spec, who, plan),
+	unfit: (spec, own) => formOf(spec).unfit(spec, own),
+	endedBy: [...(encryptedRegressions.endedBy ?? []), ...(encryptedSums.endedBy ?? [])],
+	siteTasks: async () => (await import("./siteTasks.ts")).homomorphicSiteTasks,
+};

@@ -1,0 +1,30 @@
+/** Every program that runs on shares: one line each. */
+import type { Program } from "./program.ts";
+import { correlation } from "./programs/regression/correlation.ts";
+import { linearRegression } from "./programs/regression/linearRegression.ts";
+import { groupBy, histogram } from "./programs/statistics/groupBy.ts";
+import { largestGroupsOnShares, largestSiteOnShares } from "./programs/statistics/largest.ts";
+import { mean, variance } from "./programs/statistics/mean.ts";
+import { quantiles } from "./programs/statistics/quantiles.ts";
+import { sum } from "./programs/statistics/sum.ts";
+import { survival } from "./programs/survival/survival.ts";
+import { logisticRegression } from "./programs/training/logisticRegression.ts";
+import { perceptron } from "./programs/training/perceptron.ts";
+import { scoring } from "./programs/training/scoring.ts";
+
+export const ALL_PROGRAMS: readonly Program[] = [
+	sum,
+	mean,
+	variance,
+	histogram,
+	groupBy,
+	quantiles,
+	largestSiteOnShares,
+	largestGroupsOnShares,
+	correlation,
+	survival,
+	linearRegression,
+	logisticRegression,
+	perceptron,
+	scoring,
+];

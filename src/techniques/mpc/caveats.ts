@@ -1,0 +1,42 @@
+/** What the result of any program says about its own limits. All of it follows from the job and the schema. */
+import type { DataDescription } from "../../data/schema.ts";
+import { withWarnings } from "../../jobs/answerWarnings.ts";
+import { narrowBounds } from "../queries/caveats.ts";
+import type { Measure } from "./programs/common/siteMoments.ts";
+import type { MpcJob } from "./specification.ts";
+
+/**
+ * A result with the bounds that its values were clamped to, as the answer to a query has them: one pair for a program
+ * with the key `bounds`, and otherwise a pair for each column. A result over joined columns also states its sample.
+ * @param schema undefined where each organization has columns of its own
+ */
+export function withCaveats(
+	result: object,
+	{ program, data }: MpcJob,
+	schema: DataDescription | undefined,
+): object {
+	const measures = measuresIn(program);
+	if (measures.length === 0) return result;
+	const byColumn = Object.fromEntries(measures.map(({ column, bounds }) => [column, bounds]));
+	const stated = {
+		...result,
+		clampedTo: "bounds" in program ? program.bounds : byColumn,
+		...(data.records === undefined
+			? {}
+			: {
+					sample: `${data.records} of the common records (data.records), drawn at random if there are more`,
+				}),
+	};
+	return schema === undefined
+		? stated
+		: withWarnings(
+				stated,
+				measures.map((measure) => narrowBounds(measure, schema)),
+			);
+}
+
+/** The columns with bounds that a program names, at any depth. */
+function measuresIn(keys: unknown): Measure[] {
+	if (typeof keys !== "object" || keys === null) return [];
+	return "column" in keys && "bounds" in keys ? [keys as Measure] : Object.values(keys).flatMap(measuresIn);
+}

@@ -1,0 +1,42 @@
+/**
+ * The committee that computes when there are too many participants for comparisons and fractions. All participants
+ * share their inputs to it. It is large enough for an honest majority whoever is drawn, so a biased draw gains nothing.
+ */
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../../crypto/error.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+
+/** The smallest committee. Sizes are odd, since an even number withstands no more corrupt parties. */
+const MIN_SIZE = 7;
+
+/**
+ * The number of parties of a committee: 2 f + 1, at least 7, and at most all participants.
+ * @param corruption f, the corrupt participants that the charter assumes
+ * @throws AlthingError `job.too_many_corrupt` where not even all participants have an honest majority
+ */
+export function committeeSize(participants: number, corruption: number): number {
+	if (2 * corruption < participants) return Math.min(participants, Math.max(MIN_SIZE, 2 * corruption + 1));
+	throw new AlthingError(
+		"job.too_many_corrupt",
+		`The charter assumes up to ${corruption} corrupt members of ${participants}: MPC needs an honest majority.`,
+		{ participants, corruption },
+	);
+}
+
+/** The committee first, then all others in their order. @param seed the 32-byte beacon of the job's start */
+export function drawCommittee<Peer extends string>(
+	participants: readonly Peer[],
+	size: number,
+	seed: Uint8Array,
+): readonly Peer[] {
+	if (size >= participants.length) return participants;
+	const lots = new Map(
+		participants.map((peer) => [peer, toHex(hashFields("althing/mpc-committee/1", seed, peer))]),
+	);
+	const lot = (peer: Peer) => lots.get(peer) as string;
+	const drawn = new Set([...participants].sort((a, b) => (lot(a) < lot(b) ? -1 : 1)).slice(0, size));
+	return [
+		...participants.filter((peer) => drawn.has(peer)),
+		...participants.filter((peer) => !drawn.has(peer)),
+	];
+}

@@ -1,0 +1,166 @@
+/**
+ * What a program takes on shares, and as a garbled circuit. Small ones are rehearsed as they are; of larger ones the
+ * operations are counted, and a small one tells how long each takes.
+ */
+import type { Row } from "../../../crypto/mpc/circuits/circuit.ts";
+import { isLess } from "../../../crypto/mpc/circuits/integers.ts";
+import { type Effort, measured, type Sample } from "../../jobs/effort.ts";
+import type { Participation } from "../../jobs/participation.ts";
+import { boundedInputs, sumOf } from "./arithmetic/bounds.ts";
+import { isAtLeast } from "./arithmetic/comparison.ts";
+import type { Circuit } from "./circuit.ts";
+import { PartyHost } from "./execution/host.ts";
+import { checkedBits } from "./execution/inputs.ts";
+import { ringFor } from "./execution/party.ts";
+import { scheduleOf } from "./execution/schedule.ts";
+import { GarbledHost } from "./garbled/execution/host.ts";
+import { writtenCircuit } from "./garbled/plan.ts";
+import { type PartyCount, ProgramCircuit, type WrittenCircuit } from "./garbled/programCircuit.ts";
+import { bytesByTurn } from "./garbled/traffic.ts";
+import { circuitsOf, planMpc } from "./plan.ts";
+import { sizedJob } from "./recordCaps.ts";
+import { rehearse } from "./rehearsal.ts";
+import type { ResolvedMpcJob } from "./specification.ts";
+import { StageCircuit } from "./stageCircuit.ts";
+
+/** Times the number of parties: some tenths of a second for all of them. */
+const MOST_REHEARSED = { elements: 200_000, gates: 200_000 } as const;
+
+/** @throws AlthingError as {@link planMpc} does */
+export async function mpcEffort(agreed: ResolvedMpcJob, who: Participation): Promise<Effort> {
+	const spec = sizedJob(agreed, who);
+	if (spec.protocol === "garbled_circuits") return garbledEffort(writtenCircuit(spec, who.participants));
+	const { parties, contributors, threshold } = planMpc(spec, who);
+	return sharedEffort(
+		circuitsOf(spec, { parties, contributors }).map(({ circuit }) => circuit),
+		threshold,
+	);
+}
+
+async function sharedEffort(circuits: readonly Circuit[], threshold: number): Promise<Effort> {
+	const parties = circuits[0]?.parties as number;
+	const works = circuits.map(workOf);
+	const elements = works.reduce((sum, work) => sum + work.elements, 0);
+	// Those that only share inputs compute next to nothing.
+	const isSmall = elements * parties <= MOST_REHEARSED.elements && parties >= contributorsOf(circuits);
+	if (isSmall) return onShares(circuits, threshold);
+	const { each, ...once } = await measured(sharedSample(parties, threshold));
+	return {
+		cpuSeconds: once.cpuSeconds * circuits.length + each.cpuSeconds * elements,
+		bytes: once.bytes * circuits.length + each.bytes * elements,
+		rounds: works.reduce((sum, work) => sum + once.rounds + work.rounds, 0),
+	};
+}
+
+async function onShares(circuits: readonly Circuit[], threshold: number): Promise<Effort> {
+	const parties = circuits[0]?.parties as number;
+	const ring = await ringFor(circuits);
+	const hosts = Array.from(
+		{ length: parties },
+		(_, party) => new PartyHost(circuits, party, threshold, parties, ring),
+	);
+	return rehearse(hosts, circuits.length);
+}
+
+/** Elements that are prepared or opened, and rounds of both. An input bit takes half the bytes of an element. */
+function workOf(circuit: Circuit): { readonly elements: number; readonly rounds: number } {
+	const { preparations, layers } = scheduleOf(circuit);
+	const opening = layers.filter(({ opened }) => opened.length > 0);
+	const registers = [
+		...preparations.flat(),
+		...opening.flatMap(({ opened }) => opened.map((one) => one.register)),
+	];
+	return {
+		elements: registers.reduce(
+			(sum, register) => sum + (circuit.lengths[register] as number),
+			checkedBits(circuit) / 2,
+		),
+		rounds: preparations.length + opening.length,
+	};
+}
+
+function contributorsOf(circuits: readonly Circuit[]): number {
+	const places = circuits.flatMap(({ instructions }) =>
+		instructions.map((instruction) => (instruction.op === "input" ? instruction.party : 0)),
+	);
+	return 1 + places.reduce((most, place) => Math.max(most, place), 0);
+}
+
+interface Linear extends Effort {
+	/** Of one more element. */
+	readonly each: { readonly cpuSeconds: number; readonly bytes: number };
+}
+
+/** Comparisons, which most programs consist of. */
+function sharedSample(parties: number, threshold: number): Sample<Linear> {
+	const compared = (count: number) => {
+		const circuit = new StageCircuit("p127", { parties, contributors: 1, isPrivate: false });
+		const numbers = sumOf(boundedInputs(circuit, "x", count, { least: 0n, largest: 2n ** 50n }));
+		circuit.output("bits", isAtLeast(numbers, [2n ** 40n]).vector);
+		return circuit.build();
+	};
+	return {
+		name: `shares among ${parties}`,
+		take: async () => {
+			const circuits = [1, Math.max(16, Math.ceil(1000 / parties))].map(compared) as [Circuit, Circuit];
+			const [small, large] = circuits.map(workOf) as [ReturnType<typeof workOf>, ReturnType<typeof workOf>];
+			const few = await onShares([circuits[0]], threshold);
+			const many = await onShares([circuits[1]], threshold);
+			return linear(few, many, small.elements, large.elements, small.rounds);
+		},
+	};
+}
+
+async function garbledEffort(written: WrittenCircuit): Promise<Effort> {
+	const { circuit, inputs, parties } = written;
+	const work = circuit.ands + inputs.reduce((sum, { bits, lanes }) => sum + bits * lanes, 0);
+	if (work * parties <= MOST_REHEARSED.gates) return asCircuit(written);
+	const { each, ...once } = await measured(garbledSample(parties));
+	const turns = bytesByTurn(written);
+	return {
+		cpuSeconds: once.cpuSeconds + each.cpuSeconds * work,
+		bytes: turns.reduce((sum, bytes) => sum + Math.max(...bytes), 0),
+		rounds: turns.length + 1,
+	};
+}
+
+function asCircuit(written: WrittenCircuit): Promise<Effort> {
+	return rehearse(
+		Array.from({ length: written.parties }, (_, party) => new GarbledHost(written, party)),
+		1,
+	);
+}
+
+function garbledSample(parties: PartyCount): Sample<Linear> {
+	const compared = (lanes: number, times: number) => {
+		const circuit = new ProgramCircuit(2, parties);
+		const [a, b] = circuit.numbersOfEach("x", 50, lanes);
+		let bit = isLess(circuit, a!, b!);
+		for (let i = 1; i < times; i++) bit = circuit.and(bit, isLess(circuit, b!, a!));
+		circuit.tell("bit", [bit], a?.[0] as Row);
+		return circuit.written();
+	};
+	return {
+		name: `circuits among ${parties}`,
+		take: async () => {
+			const [few, many] = [compared(1, 1), compared(200, 4)];
+			const work = ({ circuit }: WrittenCircuit, lanes: number) => circuit.ands + 100 * lanes;
+			return linear(await asCircuit(few), await asCircuit(many), work(few, 1), work(many, 200), 0);
+		},
+	};
+}
+
+/** @param rounds of the small one that are counted by themselves */
+function linear(few: Effort, many: Effort, small: number, large: number, rounds: number): Linear {
+	const slope = (less: number, more: number) => Math.max(0, more - less) / (large - small);
+	const each = {
+		cpuSeconds: slope(few.cpuSeconds, many.cpuSeconds),
+		bytes: slope(few.bytes, many.bytes),
+	};
+	return {
+		cpuSeconds: Math.max(0, few.cpuSeconds - each.cpuSeconds * small),
+		bytes: Math.max(0, few.bytes - each.bytes * small),
+		rounds: few.rounds - rounds,
+		each,
+	};
+}

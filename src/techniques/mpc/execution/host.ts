@@ -1,0 +1,257 @@
+/** Keeps a party between its turns, and what a stage leaves as bytes: for whatever thread holds the vectors. */
+import { z } from "zod";
+import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../../../crypto/error.ts";
+import { FIELDS, type Field } from "../../../../crypto/mpc/fields/field.ts";
+import type { ProductRing } from "../../../../crypto/mpc/products/encryptedProducts.ts";
+import type { Circuit } from "../circuit.ts";
+import { Client } from "./client.ts";
+import { earlierCircuit } from "./earlierCircuit.ts";
+import { joined } from "./elements.ts";
+import { type Exchange, openedFrom, sharesFrom } from "./openings.ts";
+import { type Computed, Party, type SharedVector } from "./party.ts";
+import { clientsTurnOf } from "./randomness.ts";
+import { areSquares } from "./squares.ts";
+
+/** What a party does next. */
+export type Turn =
+	/** By place. */
+	| { readonly kind: "speak"; readonly messages: readonly Uint8Array[] }
+	/** Of an organization that computes nothing: it waits for what the parties tell it in this turn. */
+	| { readonly kind: "listen"; readonly turn: number }
+	/** Its last word, to every party; none where the stage wants nothing of it. */
+	| { readonly kind: "shared"; readonly messages: readonly Uint8Array[] }
+	/** All is prepared: {@link PartyHost.share} takes these vectors, by name with their lengths. */
+	| { readonly kind: "inputs"; readonly wanted: ReadonlyMap<string, number> }
+	| {
+			readonly kind: "computed";
+			readonly state: Uint8Array;
+			readonly common: Uint8Array;
+			/** Places of those who sent wrong shares, which made no difference. */
+			readonly liars?: readonly number[];
+	  };
+
+/** One participant's work in a program, whatever its protocol is. */
+export interface ComputingHost {
+	/** @param state that the stage before left @throws AlthingError `mpc.*` */
+	begin(stage: number, context: Uint8Array, state?: Uint8Array): Turn | Promise<Turn>;
+	/** @param received by place, the own message as it was */
+	hear(received: readonly Uint8Array[]): Turn | Promise<Turn>;
+	/** Goes on with what this party brings. */
+	share(inputs: Readonly<Record<string, Float64Array>>): Turn | Promise<Turn>;
+	/** What others need to read a stage's outputs, by the place of whom it is for. */
+	disclose(stage: number, state: Uint8Array): readonly Uint8Array[];
+	/**
+	 * What this party learns from a stage.
+	 * @param state that it left here; undefined where this is none of the parties
+	 * @param received what everybody disclosed, by place; nothing of who has not, where it can be done without
+	 * @throws AlthingError `mpc.*`
+	 */
+	open(
+		stage: number,
+		state: Uint8Array | undefined,
+		received: readonly Uint8Array[],
+	): Uint8Array | Promise<Uint8Array>;
+}
+
+const vectorsSchema = z.record(
+	z.string(),
+	z.strictObject({ known: z.instanceof(Uint8Array), hidden: z.instanceof(Uint8Array) }),
+);
+const stateSchema = z.strictObject({ kept: vectorsSchema, outputs: vectorsSchema });
+
+export class PartyHost implements ComputingHost {
+	readonly #circuits: readonly Circuit[];
+	readonly #party: number;
+	readonly #threshold: number;
+	readonly #participants: number;
+	readonly #ring: ProductRing | undefined;
+	#current: Party | undefined;
+	/** Where this is none of the parties: what they told it. */
+	#told: readonly Uint8Array[] = [];
+	#client: Client | undefined;
+	#exchange: Exchange<Computed | undefined> | undefined;
+
+	/**
+	 * @param circuits by stage
+	 * @param party place; behind those of the parties for who only shares inputs, or learns outputs
+	 * @param participants all of them
+	 * @param ring of two parties, where `ringFor` gives one
+	 */
+	constructor(
+		circuits: readonly Circuit[],
+		party: number,
+		threshold: number,
+		participants?: number,
+		ring?: ProductRing,
+	) {
+		this.#circuits = circuits;
+		this.#party = party;
+		this.#threshold = threshold;
+		this.#participants = participants ?? (circuits[0]?.parties as number);
+		this.#ring = ring;
+	}
+
+	/** @param state that the stage before left @throws AlthingError `mpc.*` */
+	begin(stage: number, context: Uint8Array, state?: Uint8Array): Turn {
+		const circuit = this.#circuit(stage);
+		// An attempt that was given up gives its keys back.
+		this.#exchange?.return(undefined);
+		if (this.#party >= circuit.parties) {
+			this.#client = new Client(circuit, this.#party, this.#threshold);
+			return this.#client.inputs.size === 0
+				? { kind: "shared", messages: [] }
+				: { kind: "listen", turn: clientsTurnOf(circuit) };
+		}
+		const kept = state === undefined ? {} : vectorsIn(FIELDS[circuit.field], state, "kept");
+		const [party, threshold, ring] = [this.#party, this.#threshold, this.#ring];
+		this.#current = new Party({ circuit, party, threshold, context, kept, ring });
+		this.#exchange = this.#current.prepare() as Exchange<undefined>;
+		return this.#step(this.#exchange.next());
+	}
+
+	/** @param received by place, the own message as it was */
+	hear(received: readonly Uint8Array[]): Turn {
+		if (this.#client !== undefined) {
+			this.#told = received;
+			return { kind: "inputs", wanted: this.#client.inputs };
+		}
+		if (this.#exchange === undefined) throw interrupted();
+		return this.#step(this.#exchange.next(received));
+	}
+
+	/** Goes on with what this party shares. */
+	share(inputs: Readonly<Record<string, Float64Array>>): Turn {
+		if (this.#client !== undefined) {
+			const message = this.#client.share(this.#told, inputs);
+			return { kind: "shared", messages: this.#told.map(() => message) };
+		}
+		if (this.#current === undefined) throw interrupted();
+		this.#exchange = this.#current.compute(inputs);
+		return this.#step(this.#exchange.next());
+	}
+
+	/**
+	 * Shares of a stage's outputs, by the place of whom they are for. They are empty if an earlier version stored other
+	 * outputs. That is no error, because a completed job discloses again whenever it is shown.
+	 */
+	disclose(stage: number, state: Uint8Array): readonly Uint8Array[] {
+		const circuit = this.#circuit(stage);
+		const field = FIELDS[circuit.field];
+		const outputs = vectorsIn(field, state, "outputs");
+		const isCurrent = areOutputsOf(circuit, outputs);
+		return Array.from({ length: this.#participants }, (_, place) => {
+			if (!isCurrent) return new Uint8Array();
+			const vectors = outputsFor(circuit, place).map((name) => outputs[name] as SharedVector);
+			// Only the parties know what is known of a vector.
+			const shares = vectors.map(({ known, hidden }) =>
+				place < circuit.parties ? hidden : field.add(known, hidden),
+			);
+			return field.encode(joined(shares));
+		});
+	}
+
+	/**
+	 * What this party learns from a stage.
+	 * @param state that it left here; undefined where this is none of the parties
+	 * @param received everybody's shares, by place; an empty one counts as wrong
+	 * @throws AlthingError `mpc.wrong_share`, `mpc.malformed`, `mpc.earlier_version`
+	 */
+	open(stage: number, state: Uint8Array | undefined, received: readonly Uint8Array[]): Uint8Array {
+		const circuit = this.#circuit(stage);
+		const field = FIELDS[circuit.field];
+		const outputs = state === undefined ? undefined : vectorsIn(field, state, "outputs");
+		const names = outputsFor(circuit, this.#party);
+		const lengthOf = (name: string) => circuit.lengths[circuit.outputs[name]?.from as number] as number;
+		const length = names.reduce((sum, name) => sum + lengthOf(name), 0);
+		if (length === 0) return encodeCanonical({});
+		const isCurrent =
+			outputs === undefined ? received.some((one) => one.length > 0) : areOutputsOf(circuit, outputs);
+		if (!isCurrent) throw earlierCircuit();
+		const shares = sharesFrom(field, received, length, this.#threshold);
+		const opened = openedFrom(field, shares, this.#threshold);
+		const values =
+			outputs === undefined
+				? opened
+				: field.add(opened, joined(names.map((name) => (outputs[name] as SharedVector).known)));
+		let at = 0;
+		const result = names.map((name) => {
+			const words = lengthOf(name) * field.words;
+			at += words;
+			const part = values.subarray(at - words, at);
+			const told = circuit.outputs[name]?.as === "squares" ? areSquares(field, part) : part;
+			return [name, field.toIntegers(told).map(String)];
+		});
+		return encodeCanonical(Object.fromEntries(result));
+	}
+
+	#step(step: IteratorResult<readonly Uint8Array[], Computed | undefined>): Turn {
+		if (step.done !== true) return { kind: "speak", messages: step.value };
+		const { value: computed } = step;
+		if (computed === undefined) return { kind: "inputs", wanted: (this.#current as Party).inputs };
+		this.#current = undefined;
+		this.#exchange = undefined;
+		const { common, liars } = computed;
+		return { kind: "computed", state: encodedState(computed), common, liars };
+	}
+
+	#circuit(stage: number): Circuit {
+		return this.#circuits[stage] as Circuit;
+	}
+}
+
+/** Those that a party learns, in order. */
+function outputsFor({ outputs }: Circuit, place: number): string[] {
+	return Object.keys(outputs)
+		.sort()
+		.filter((name) => outputs[name]?.to?.includes(place) ?? true);
+}
+
+/** Whether stored vectors have the names and lengths of a circuit's outputs. A new meaning always gets a new name. */
+function areOutputsOf(
+	{ field, outputs, lengths }: Circuit,
+	stored: Readonly<Record<string, SharedVector>>,
+): boolean {
+	const expected = Object.entries(outputs);
+	return (
+		expected.length === Object.keys(stored).length &&
+		expected.every(([name, { from }]) => stored[name]?.hidden.length === lengths[from]! * FIELDS[field].words)
+	);
+}
+
+/** In the field's encoding. */
+function encodedState({ kept, outputs }: Computed): Uint8Array {
+	const bytes = (vectors: Readonly<Record<string, SharedVector>>) =>
+		Object.fromEntries(
+			Object.entries(vectors).map(([name, { known, hidden }]) => [
+				name,
+				{ known: new Uint8Array(known.slice().buffer), hidden: new Uint8Array(hidden.slice().buffer) },
+			]),
+		);
+	return encodeCanonical({ kept: bytes(kept), outputs: bytes(outputs) });
+}
+
+/** @throws AlthingError `mpc.lost_state` for bytes that are no such state */
+function vectorsIn(field: Field, state: Uint8Array, part: "kept" | "outputs"): Record<string, SharedVector> {
+	try {
+		const read = (bytes: Uint8Array) => field.decode(bytes, bytes.length / (8 * field.words));
+		const vectors = Object.entries(stateSchema.parse(decodeCanonical(state, state.length))[part]);
+		return Object.fromEntries(
+			vectors.map(([name, { known, hidden }]) => [name, { known: read(known), hidden: read(hidden) }]),
+		);
+	} catch (cause) {
+		throw new AlthingError(
+			"mpc.lost_state",
+			"this party's shares of the stage before are damaged on its disk",
+			{},
+			{ cause },
+		);
+	}
+}
+
+function interrupted(): AlthingError {
+	return new AlthingError(
+		"mpc.interrupted",
+		"the thread that held this party's shares was ended; the stage begins again",
+	);
+}

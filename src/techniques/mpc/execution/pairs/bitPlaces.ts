@@ -1,0 +1,64 @@
+/** Which vectors of a circuit are random bits or products of such, and of which: these cost two parties little. */
+import type { TableIndex } from "../../../../../crypto/mpc/products/selections.ts";
+import type { Circuit, Register } from "../../circuit.ts";
+
+/** Tables double with each bit. */
+const MOST_FACTORS = 4;
+
+export class BitPlaces {
+	readonly #circuit: Circuit;
+	/** Of all random bits. */
+	readonly count: number;
+	readonly #known = new Map<Register, TableIndex | undefined>();
+
+	constructor(circuit: Circuit) {
+		this.#circuit = circuit;
+		let place = 0;
+		for (const [register, { op }] of circuit.instructions.entries()) {
+			if (op !== "randomBits") continue;
+			const first = place;
+			place += circuit.lengths[register] as number;
+			this.#known.set(register, [Int32Array.from({ length: place - first }, (_, i) => first + i)]);
+		}
+		this.count = place;
+	}
+
+	/** Of each element the places of the bits that it is the product of; undefined for vectors of other numbers. */
+	of(register: Register): TableIndex | undefined {
+		if (this.#known.has(register)) return this.#known.get(register);
+		const places = this.#found(register);
+		this.#known.set(register, places);
+		return places;
+	}
+
+	#found(register: Register): TableIndex | undefined {
+		const instruction = this.#circuit.instructions[register];
+		if (instruction?.op === "gather")
+			return this.of(instruction.from)?.map((factor) =>
+				Int32Array.from(instruction.places, (place) => factor[place] as number),
+			);
+		if (instruction?.op === "join") {
+			const parts = instruction.parts.map((part) => this.of(part) ?? []);
+			const [{ length: factors }] = parts as [TableIndex];
+			if (factors === 0 || parts.some(({ length }) => length !== factors)) return undefined;
+			return Array.from({ length: factors }, (_, i) =>
+				joinedPlaces(parts.map((part) => part[i] as Int32Array)),
+			);
+		}
+		if (instruction?.op !== "multiply" || instruction.shift > 0) return undefined;
+		const [a, b] = [this.of(instruction.a), this.of(instruction.b)];
+		return a === undefined || b === undefined || a.length + b.length > MOST_FACTORS
+			? undefined
+			: [...a, ...b];
+	}
+}
+
+function joinedPlaces(parts: readonly Int32Array[]): Int32Array {
+	const all = new Int32Array(parts.reduce((sum, { length }) => sum + length, 0));
+	let at = 0;
+	for (const part of parts) {
+		all.set(part, at);
+		at += part.length;
+	}
+	return all;
+}

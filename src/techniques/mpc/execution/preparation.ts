@@ -1,0 +1,110 @@
+/**
+ * What parties make before there are any data: random bits that nobody knows, and products of random numbers that nobody
+ * knows. An honest majority opens products under masks and checks them all together (here); two parties have other means
+ * (pairs/).
+ */
+import type { Field } from "../../../../crypto/mpc/fields/field.ts";
+import type { Register } from "../circuit.ts";
+import { cutLike, joined } from "./elements.ts";
+import { requireBits } from "./inputChecks.ts";
+import { cheating, type Exchange, type Openings, type Sharing } from "./openings.ts";
+import { checkProducts, type MatrixShape, type Product } from "./productCheck.ts";
+
+/** Own shares of what is to be multiplied, element by element or as matrices. */
+export interface Factors {
+	readonly left: BigUint64Array;
+	readonly right: BigUint64Array;
+	readonly shape?: MatrixShape | undefined;
+}
+
+/** One of what a round prepares. */
+export interface Draft {
+	readonly register: Register;
+	/** Of elements that come out. */
+	readonly length: number;
+	/** Undefined for random bits. */
+	readonly factors: Factors | undefined;
+}
+
+export interface Preparation {
+	/** @returns by draft the own shares of its bits, or of the product */
+	make(drafts: readonly Draft[]): Exchange<readonly BigUint64Array[]>;
+	/** Nothing that was made is used before this is over. @throws AlthingError `mpc.wrong_product` */
+	check(): Exchange<void>;
+	/** The bit check of inputChecks.ts. @throws AlthingError `mpc.bad_input`, `mpc.wrong_product` */
+	requireBits(bits: readonly BigUint64Array[], coins: Uint8Array): Exchange<void>;
+	/** Gives back what only {@link make} needs, whether or not all is made. */
+	free(): void;
+}
+
+/** By an honest majority, of which each round takes one message. */
+export class OpenedPreparation implements Preparation {
+	readonly #field: Field;
+	readonly #openings: Openings;
+	readonly #sharing: Sharing;
+	readonly #products: Product[] = [];
+
+	constructor(field: Field, openings: Openings, sharing: Sharing) {
+		this.#field = field;
+		this.#openings = openings;
+		this.#sharing = sharing;
+	}
+
+	*make(drafts: readonly Draft[]): Exchange<readonly BigUint64Array[]> {
+		const field = this.#field;
+		const masked = drafts.map(({ length, factors }) => {
+			const random = this.#sharing.random(length);
+			// A bit is made of a number whose square is known.
+			return factors === undefined
+				? { left: random, right: random, shape: undefined, mask: undefined }
+				: { ...factors, mask: random };
+		});
+		const shares = masked.map(({ left, right, shape, mask }) => {
+			const product = multiplied(field, left, right, shape);
+			return mask === undefined ? product : field.add(product, mask);
+		});
+		const opened = cutLike(yield* this.#openings.openProducts(joined(shares)), shares);
+		return masked.map(({ mask, ...factors }, i) => {
+			const part = opened[i] as BigUint64Array;
+			const product = mask === undefined ? part : field.subtract(part, mask);
+			this.#products.push({ ...factors, product });
+			return mask === undefined ? bitsFrom(field, factors.left, part) : product;
+		});
+	}
+
+	check(): Exchange<void> {
+		return checkProducts(this.#products.splice(0), this.#field, this.#openings, this.#sharing);
+	}
+
+	requireBits(bits: readonly BigUint64Array[], coins: Uint8Array): Exchange<void> {
+		return requireBits(bits, coins, this.#field, this.#openings, this.#sharing);
+	}
+
+	free(): void {}
+}
+
+/** Element by element, or as matrices. */
+export function multiplied(
+	field: Field,
+	a: BigUint64Array,
+	b: BigUint64Array,
+	shape: MatrixShape | undefined,
+): BigUint64Array {
+	return shape === undefined
+		? field.multiply(a, b)
+		: field.matmul(a, b, shape.rows, shape.inner, shape.columns);
+}
+
+/**
+ * Shares of (r / sqrt(r^2) + 1) / 2, which is 0 or 1 (Damgard, Fitzi, Kiltz, Nielsen, Toft 2006, section 3): nobody knows
+ * which of the two roots r is.
+ * @param squares r^2, public
+ */
+function bitsFrom(field: Field, shares: BigUint64Array, squares: BigUint64Array): BigUint64Array {
+	const half = field.invert(2n);
+	try {
+		return field.addConstant(field.scale(field.multiply(shares, field.inverseRoots(squares)), half), half);
+	} catch {
+		throw cheating("wrong_product", "answered with a wrong product before any data were shared", []);
+	}
+}

@@ -1,0 +1,248 @@
+/**
+ * Where a party's shares of random numbers come from: few parties expand keys that sets of them have in common, and send
+ * nothing more; more parties deal them to each other, which bounded integers cannot be. Each of two has a key of its own.
+ */
+
+import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
+import { hasCode } from "../../../../crypto/error.ts";
+import { DealtSharing } from "../../../../crypto/mpc/fields/dealtSharing.ts";
+import type { Field } from "../../../../crypto/mpc/fields/field.ts";
+import {
+	hiddenBits,
+	type KnownElements,
+	PseudorandomSharing,
+} from "../../../../crypto/mpc/fields/pseudorandomSharing.ts";
+import {
+	agreeOnKeys,
+	contributionTo,
+	type Parties,
+	type SetKeys,
+} from "../../../../crypto/mpc/fields/setKeys.ts";
+import type { ProductRing } from "../../../../crypto/mpc/products/encryptedProducts.ts";
+import { hashFields } from "../../../../crypto/primitives/hash.ts";
+import { randomBytes } from "../../../../crypto/primitives/random.ts";
+import type { Circuit, Register } from "../circuit.ts";
+import { demandOf, expandsKeys } from "./demand.ts";
+import { cutLike, joined } from "./elements.ts";
+import { allInputs, bitsToHide, type CircuitInput, clientsOf, InputEncoding } from "./inputs.ts";
+import { cheating, decodedFrom, type Exchange, Openings, openedFrom } from "./openings.ts";
+import { PairPreparation } from "./pairs/pairPreparation.ts";
+import { OpenedPreparation, type Preparation } from "./preparation.ts";
+import type { Schedule } from "./schedule.ts";
+
+/** Turns before they agree on keys, or on what was dealt. */
+const CLIENTS_TURN = { expanded: 2, dealt: 4 };
+
+/** In which organizations that compute nothing are told what hides their inputs; they answer in the next one. */
+export function clientsTurnOf(circuit: Circuit): number {
+	return CLIENTS_TURN[expandsKeys(circuit) ? "expanded" : "dealt"];
+}
+
+export interface Randomness {
+	readonly sharing: Pick<PseudorandomSharing, "random" | "summands">;
+	/** Bounded integers, and what truncates; undefined among too many parties. */
+	readonly integers: Pick<PseudorandomSharing, "integers" | "truncation"> | undefined;
+	readonly openings: Openings;
+	readonly preparation: Preparation;
+	/** The wire encoding of an input less its masks. */
+	encodingOf(input: CircuitInput): InputEncoding;
+	/** By input: the own shares of a random vector that its owner knows. */
+	maskShares(register: Register): BigUint64Array;
+	/** Of an own input: that vector. */
+	maskValues(register: Register): BigUint64Array;
+	/** What organizations said that share inputs and compute nothing, by their place after the parties'. */
+	readonly clients: readonly Uint8Array[];
+}
+
+/**
+ * @param context 32 bytes that were never used before
+ * @param ring of two parties, where they need it
+ * @throws AlthingError `mpc.*`
+ */
+export function* agreeOnRandomness(
+	field: Field,
+	own: Parties,
+	context: Uint8Array,
+	circuit: Circuit,
+	schedule: Schedule,
+	ring?: ProductRing,
+): Exchange<Randomness> {
+	if (own.parties === 2) return betweenTwo(field, own, context, circuit, ring);
+	return expandsKeys(circuit, schedule)
+		? yield* expanded(field, own, context, circuit)
+		: yield* dealt(field, own, context, circuit, schedule);
+}
+
+function* expanded(field: Field, own: Parties, context: Uint8Array, circuit: Circuit): Exchange<Randomness> {
+	const seed = randomBytes(32);
+	const contributions = yield toOthers(own, (place) => contributionTo(place, own, seed));
+	const { keys, checks } = keysFrom(own, seed, contributions, context);
+	const received = yield checks;
+	if (received.some((check, place) => place !== own.party && !equalBytes(check, checks[place] as Uint8Array)))
+		throw cheating("different_keys", "gave out different keys before any data were shared", []);
+	const sharing = new PseudorandomSharing(field, own, keys, context);
+	const ofClients = new Map<Register, BigUint64Array>();
+	const clients = yield* hearClients(field, own, circuit, ({ register, sharedLength }) => {
+		const shares = sharing.random(sharedLength);
+		ofClients.set(register, shares);
+		return shares;
+	});
+	const masks = masksFrom(sharing, field, own, circuit);
+	const openings = new Openings(field, own, sharing, context);
+	return {
+		sharing,
+		integers: sharing,
+		openings,
+		preparation: new OpenedPreparation(field, openings, sharing),
+		clients,
+		encodingOf: (input) => hiddenEncoding(field, own, input),
+		maskShares: (register) => ofClients.get(register) ?? (masks.get(register)?.shares as BigUint64Array),
+		maskValues: (register) => masks.get(register)?.elements as BigUint64Array,
+	};
+}
+
+/** An error that names nobody counts as this party's own failure, and rounds would continue without it. */
+function keysFrom(...agreement: Parameters<typeof agreeOnKeys>): SetKeys {
+	try {
+		return agreeOnKeys(...agreement);
+	} catch (error) {
+		if (!hasCode(error, "sharing.bad_contribution")) throw error;
+		const place = error.facts.party as number;
+		throw cheating("malformed", "sent a contribution to the keys of the wrong length", [place]);
+	}
+}
+
+/** No key is anybody else's, so that none has to be agreed on. */
+function betweenTwo(
+	field: Field,
+	own: Parties,
+	context: Uint8Array,
+	circuit: Circuit,
+	ring: ProductRing | undefined,
+): Randomness {
+	const sharing = new PseudorandomSharing(field, own, [randomBytes(32)], context);
+	const masks = masksFrom(sharing, field, own, circuit);
+	return {
+		sharing,
+		integers: sharing,
+		openings: new Openings(field, own, sharing, context),
+		preparation: new PairPreparation(field, own.party, context, circuit, ring),
+		clients: [],
+		encodingOf: (input) => hiddenEncoding(field, own, input),
+		maskShares: (register) => masks.get(register)?.shares as BigUint64Array,
+		maskValues: (register) => masks.get(register)?.elements as BigUint64Array,
+	};
+}
+
+/** By input of a party: what hides it; integers where the field has room for them. */
+function masksFrom(
+	sharing: PseudorandomSharing,
+	field: Field,
+	{ parties }: Parties,
+	circuit: Circuit,
+): ReadonlyMap<Register, KnownElements> {
+	const masksOf = (input: CircuitInput) =>
+		hasRoom(field)
+			? sharing.integersKnownTo(input.party, input.sharedLength, bitsToHide(input))
+			: sharing.knownTo(input.party, input.sharedLength);
+	const inputs = allInputs(circuit).filter(({ party }) => party < parties);
+	return new Map(inputs.map((input) => [input.register, masksOf(input)]));
+}
+
+/** Organizations outside the committee get whole field elements as masks. */
+function hiddenEncoding(field: Field, own: Parties, input: CircuitInput): InputEncoding {
+	const hasShortMasks = hasRoom(field) && input.party < own.parties;
+	return new InputEncoding(field, hasShortMasks ? hiddenBits(own, bitsToHide(input)) : undefined);
+}
+
+function hasRoom({ name }: Field): boolean {
+	return name === "p127";
+}
+
+/**
+ * Organizations outside are told random numbers, and answer with their inputs less these: in turns {@link clientsTurnOf}
+ * and the next. A turn's messages go on behind the parties' where others have a part in it; what is empty is awaited.
+ */
+function* hearClients(
+	field: Field,
+	{ parties }: Parties,
+	circuit: Circuit,
+	draw: (input: CircuitInput) => BigUint64Array,
+): Exchange<readonly Uint8Array[]> {
+	const clients = Array.from({ length: clientsOf(circuit) }, (_, i) => parties + i);
+	if (clients.length === 0) return [];
+	const silence = new Array<Uint8Array>(parties).fill(new Uint8Array());
+	const inputs = allInputs(circuit);
+	const told = clients.map((place) =>
+		field.encode(joined(inputs.filter(({ party }) => party === place).map(draw))),
+	);
+	yield [...silence, ...told];
+	return (yield [...silence, ...clients.map(() => new Uint8Array())]).slice(parties);
+}
+
+function* dealt(
+	field: Field,
+	own: Parties,
+	context: Uint8Array,
+	circuit: Circuit,
+	schedule: Schedule,
+): Exchange<Randomness> {
+	const inputs = allInputs(circuit);
+	const drafts = toOthers(own, () => randomBytes(32));
+	const keys = yield drafts;
+	const keyWith = (other: number) => {
+		const [first, second] = own.party < other ? [drafts, keys] : [keys, drafts];
+		return hashFields("althing/mpc-pair/1", first[other] as Uint8Array, second[other] as Uint8Array);
+	};
+	const sharing = new DealtSharing(field, own, keyWith, context);
+	const length = demandOf(circuit, schedule);
+	const shares = sharing.deal(length);
+	const received = yield shares.map((vector) => field.encode(vector));
+	sharing.accept(
+		received.map((bytes, place) => decodedFrom(field, bytes, sharing.dealtLength(length), place)),
+	);
+	const openings = new Openings(field, own, sharing, context);
+	yield* openings.open(sharing.checks(yield* openings.agree()));
+
+	const masks = new Map(
+		inputs.map(({ register, sharedLength }) => [register, sharing.random(sharedLength)] as const),
+	);
+	const clients = yield* hearClients(
+		field,
+		own,
+		circuit,
+		({ register }) => masks.get(register) as BigUint64Array,
+	);
+	const ofOwner = (place: number) =>
+		inputs.flatMap(({ register, party }) => (party === place ? [masks.get(register) as BigUint64Array] : []));
+	const told = yield Array.from({ length: own.parties }, (_, place) => field.encode(joined(ofOwner(place))));
+	const ownMasks = ofOwner(own.party);
+	const expected = ownMasks.reduce((sum, mask) => sum + field.lengthOf(mask), 0);
+	const values =
+		expected === 0
+			? []
+			: cutLike(
+					openedFrom(
+						field,
+						told.map((bytes, place) => decodedFrom(field, bytes, expected, place)),
+						own.threshold,
+					),
+					ownMasks,
+				);
+	const ownInputs = inputs.filter(({ party }) => party === own.party).map(({ register }) => register);
+	return {
+		sharing,
+		integers: undefined,
+		openings,
+		preparation: new OpenedPreparation(field, openings, sharing),
+		clients,
+		encodingOf: () => new InputEncoding(field),
+		maskShares: (register) => masks.get(register) as BigUint64Array,
+		maskValues: (register) => values[ownInputs.indexOf(register)] as BigUint64Array,
+	};
+}
+
+/** By place what each other party gets; nothing for the own one. */
+function toOthers({ parties, party }: Parties, message: (place: number) => Uint8Array): Uint8Array[] {
+	return Array.from({ length: parties }, (_, place) => (place === party ? new Uint8Array() : message(place)));
+}

@@ -1,0 +1,19 @@
+import type { Field } from "../../../../crypto/mpc/fields/field.ts";
+
+/** Of each public element 1 if it is a square, 0 if not: x^((p - 1) / 2) is 1 or -1 (Euler's criterion). */
+export function areSquares(field: Field, values: BigUint64Array): BigUint64Array {
+	// p = 2^n - 1, so that the exponent has n - 1 ones for bits.
+	const exponentBits = field.modulus.toString(2).length - 1;
+	let power = values;
+	let bits = 1;
+	for (const digit of exponentBits.toString(2).slice(1)) {
+		let raised = power;
+		for (let i = 0; i < bits; i++) raised = field.multiply(raised, raised);
+		power = field.multiply(raised, power);
+		bits *= 2;
+		if (digit === "0") continue;
+		power = field.multiply(field.multiply(power, power), values);
+		bits++;
+	}
+	return field.scale(field.addConstant(power, 1n), field.invert(2n));
+}

@@ -1,0 +1,30 @@
+/** A column's values in the order that circuits compare them in, as whole numbers from 0. */
+import type { z } from "zod";
+import { numberOf, type QueryRecords, rowFilter } from "../../queries/records.ts";
+import { clamp } from "../../queries/siteVector.ts";
+import type { boundsSchema, whereSchema } from "../../queries/spec.ts";
+
+export const VALUE_BITS = 24;
+/** Of a value at its upper bound; 0 is one at the lower bound. */
+export const LARGEST_STEP = 2 ** VALUE_BITS - 1;
+
+interface Column {
+	readonly column: string;
+	readonly bounds: z.infer<typeof boundsSchema>;
+	readonly where: z.infer<typeof whereSchema>;
+}
+
+/** Of a site's records that meet the conditions and have a value, the least one first. @throws AlthingError `query.*` */
+export function sortedSteps(records: QueryRecords, { column, bounds, where }: Column): Float64Array {
+	const value = numberOf(records, column);
+	const meets = rowFilter(records, where, [column]);
+	const [least, largest] = bounds;
+	const rows = Array.from({ length: records.dataset.rows }, (_, row) => row).filter(meets);
+	const values = rows.map(value);
+	const steps = values.map((one) => ((clamp(one, bounds) - least) / (largest - least)) * LARGEST_STEP);
+	return Float64Array.from(steps, Math.round).sort();
+}
+
+export function valueAt(step: number, { bounds: [least, largest] }: Pick<Column, "bounds">): number {
+	return least + (step / LARGEST_STEP) * (largest - least);
+}

@@ -1,0 +1,50 @@
+/** What programs compare organizations and groups by: whole numbers from 0 that grow with it. */
+import { z } from "zod";
+import type { QueryRecords } from "../../queries/records.ts";
+import { sumScale } from "../../queries/siteVector.ts";
+import { boundsSchema, columnName } from "../../queries/spec.ts";
+import { capOf, FINE_STEPS, type GroupLimits, STEPS, siteGroups } from "../programs/common/recordGroups.ts";
+
+/** `compared: { measure: records }`, or these measures of a column's values. */
+export function comparedSchema<const Names extends readonly [string, ...string[]]>(...ofColumn: Names) {
+	return z
+		.discriminatedUnion("measure", [
+			z.strictObject({ measure: z.literal("records") }),
+			z.strictObject({ measure: z.enum(ofColumn), column: columnName, bounds: boundsSchema }),
+		])
+		.default({ measure: "records" });
+}
+
+/** The compared quantity as a noun phrase. */
+export function comparedText({
+	measure,
+	column,
+}: {
+	readonly measure: string;
+	readonly column?: string;
+}): string {
+	return column === undefined ? "number of records" : `${measure} of ${column}`;
+}
+
+/** Sums of 10^9 records have 52 bits, their sign included. */
+export const TOTAL_BITS = 53;
+
+/**
+ * By group, a site's records, and the sum of a column's values or again the records: all above 0 that count, so that 0 is
+ * below whatever there is.
+ * @throws AlthingError `query.*`, of columns alone
+ */
+export function siteTotals(
+	records: QueryRecords,
+	question: Parameters<typeof siteGroups>[1] & Pick<GroupLimits, "maximumRecordsPerSite">,
+	summed: { readonly column: string; readonly bounds: [number, number] } | undefined,
+): { readonly records: Float64Array; readonly totals: Float64Array } {
+	const measure = summed && { ...summed, centre: 0, halfWidth: sumScale(summed) };
+	const { records: counts, deviations, deviationsRest } = siteGroups(records, question, measure);
+	const offset = 1 + capOf(question) * STEPS;
+	// The sum is rounded once, not value by value, so that equal sums of different values tie.
+	const totals = deviations.map(
+		(sum, group) => offset + sum + Math.round(deviationsRest[group]! / FINE_STEPS),
+	);
+	return { records: counts, totals: summed === undefined ? counts : totals };
+}

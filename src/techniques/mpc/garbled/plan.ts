@@ -1,0 +1,70 @@
+/** What follows from a job that is computed as a garbled circuit, and from its participants. */
+
+import { AlthingError } from "../../../../crypto/error.ts";
+import { booleanCircuitHash } from "../../../../crypto/mpc/circuits/circuit.ts";
+import { LABEL_BYTES } from "../../../../crypto/mpc/circuits/labelHash.ts";
+import { scheduleOf } from "../../../../crypto/mpc/circuits/schedule.ts";
+import type { Participation } from "../../../jobs/participation.ts";
+import type { MpcPlan } from "../plan.ts";
+import type { ResolvedMpcJob } from "../specification.ts";
+import { ALL_GARBLED_PROGRAMS } from "./allPrograms.ts";
+import type { GarbledProgram } from "./program.ts";
+import { type PartyCount, ProgramCircuit, type WrittenCircuit } from "./programCircuit.ts";
+import { bytesByTurn } from "./traffic.ts";
+
+/** Those that learn nothing, and are found out, when they cheat: by number of parties. */
+const CORRUPT = { 2: 0, 3: 1 } as const;
+/** Of memory, for a gate however many lanes it has, and its place in the order. */
+const BYTES_PER_GATE = 500;
+
+export function garbledProgramOf({ program: { name } }: Pick<ResolvedMpcJob, "program">): GarbledProgram {
+	// The schema knows no others.
+	return ALL_GARBLED_PROGRAMS.find((program) => program.name === name) as GarbledProgram;
+}
+
+export function writtenCircuit(spec: ResolvedMpcJob, parties: number): WrittenCircuit {
+	const circuit = new ProgramCircuit(spec.data.from?.length ?? parties, parties as PartyCount);
+	garbledProgramOf(spec).write(spec.program, circuit);
+	return circuit.written();
+}
+
+/** @throws AlthingError `job.invalid`, `job.too_many_corrupt` */
+export function planGarbled(spec: ResolvedMpcJob, { participants, corruption }: Participation): MpcPlan {
+	if (participants !== 2 && participants !== 3)
+		throw new AlthingError(
+			"job.invalid",
+			`A garbled circuit is computed by two or three organizations, not ${participants}; protocol secret_sharing takes any number from 3.`,
+			{ participants },
+		);
+	const contributors = spec.data.from?.length ?? participants;
+	if (contributors < 2)
+		throw new AlthingError(
+			"job.invalid",
+			"Only one organization has records for this job: its result would be that organization's own. Name two at least under data.from.",
+		);
+	const threshold = CORRUPT[participants];
+	if (corruption > threshold)
+		throw new AlthingError(
+			"job.too_many_corrupt",
+			`The charter assumes up to ${corruption} corrupt members; a garbled circuit among ${participants} withstands ${threshold}.${participants === 2 ? " Let a third organization take part; it needs no records." : ""}`,
+			{ corruption, threshold },
+		);
+	const written = writtenCircuit(spec, participants);
+	const { circuit } = written;
+	return {
+		parties: participants,
+		contributors,
+		threshold,
+		stages: [
+			{
+				hash: booleanCircuitHash(circuit),
+				noise: [],
+				event: undefined,
+				extraDelta: 0,
+				elements: scheduleOf(circuit).lanes,
+				libraryBytes: circuit.gates.length * BYTES_PER_GATE,
+				largestTurn: Math.ceil(Math.max(...bytesByTurn(written).flat()) / LABEL_BYTES),
+			},
+		],
+	};
+}

@@ -1,0 +1,99 @@
+/**
+ * Which groups have the most records of all organizations together, or the largest sum of a column, without any group's
+ * number.
+ */
+import { z } from "zod";
+import type { Bit, Bits, Row } from "../../../../../crypto/mpc/circuits/circuit.ts";
+import { add, constant, isLess } from "../../../../../crypto/mpc/circuits/integers.ts";
+import { groupCount, groupKeys, groupNames, groupsSchema } from "../../programs/common/recordGroups.ts";
+import { columnList } from "../../revealed.ts";
+import { comparedSchema, comparedText, siteTotals, TOTAL_BITS } from "../compared.ts";
+import { lanesToOrder, largestOf } from "../order.ts";
+import type { GarbledProgram } from "../program.ts";
+import type { ProgramCircuit } from "../programCircuit.ts";
+
+const schema = z.strictObject({
+	name: z.literal("largest_groups"),
+	by: groupsSchema,
+	compared: comparedSchema("sum").describe("what groups are compared by"),
+	top: z.int().min(1).max(20).default(1).describe("how many groups are told, the largest one first"),
+	...groupKeys,
+	minimumRecords: groupKeys.minimumRecords.describe("groups with fewer records of all are not told"),
+});
+type Choice = z.infer<typeof schema>;
+
+/** Of one site's records in a group: 10^9 at most. */
+const COUNT_BITS = 30;
+
+export const largestGroups: GarbledProgram<Choice> = {
+	name: "largest_groups",
+	summary: "the groups with the most records of all organizations together, or the largest sum of a column",
+	schema,
+	write: ({ by, compared, top, minimumRecords }, circuit) => {
+		const lanes = lanesFor(by);
+		const sum = (numbers: readonly Bits[]) => numbers.reduce((all, more) => add(circuit, all, more));
+		const records = sum(circuit.numbersOfEach("records", COUNT_BITS, lanes));
+		const isEnough = circuit.not(isLess(circuit, records, constant(minimumRecords, records.length)));
+		const totals =
+			compared.measure === "records" ? records : sum(circuit.numbersOfEach("totals", TOTAL_BITS, lanes));
+		// Nothing is left of a group with too few records: it comes behind all others, and is not told.
+		let left = totals.map((bit) => circuit.and(bit, isEnough));
+		for (let rank = 0; rank < Math.min(top, groupCount(by)); rank++) {
+			const { largest, place } = largestOf(circuit, left, lanes);
+			const isTold = isLess(circuit, constant(0, largest.length), largest);
+			const like = largest[0] as Row;
+			circuit.tell(`isTold/${rank}`, [isTold], like);
+			circuit.tell(
+				`group/${rank}`,
+				place.map((bit) => circuit.and(bit, isTold)),
+				like,
+			);
+			const isOther = circuit.not(only(circuit, place, like));
+			left = left.map((bit) => circuit.and(bit, isOther));
+		}
+	},
+	inputs: (choice, records) => {
+		const { by, compared } = choice;
+		const site = siteTotals(records, choice, compared.measure === "records" ? undefined : compared);
+		const padded = (numbers: Float64Array) => {
+			const all = new Float64Array(lanesFor(by));
+			all.set(numbers);
+			return all;
+		};
+		return { records: padded(site.records), totals: padded(site.totals) };
+	},
+	revealed: ({ by, compared, top, minimumRecords }) => [
+		{
+			id: "result",
+			what: `the top ${top} of the groups of ${columnList(by)} by ${comparedText(compared)}, in order`,
+			minimumRecords,
+		},
+		{
+			id: "threshold_reached",
+			what: `how many groups, up to ${top}, have at least ${minimumRecords} records`,
+		},
+	],
+	result: ({ by, top, minimumRecords }, { outputs }) => {
+		const names = groupNames(by);
+		const told = Array.from({ length: Math.min(top, names.length) }, (_, rank) =>
+			outputs[`isTold/${rank}`]?.[0] === 1n ? names[Number(outputs[`group/${rank}`]?.[0])] : undefined,
+		).filter((name) => name !== undefined);
+		return { largest: told, fewerRecordsThan: minimumRecords };
+	},
+};
+
+/** Groups, and empty ones up to a power of two. */
+export function lanesFor(by: Choice["by"]): number {
+	return Math.max(2, lanesToOrder(groupCount(by)));
+}
+
+/** 1 in the lane with this number, 0 in all others. */
+function only(circuit: ProgramCircuit, place: Bits, like: Row): Bit {
+	let lanes: Row = circuit.rowLike(true, like);
+	for (const bit of place) {
+		const wide = circuit.repeated(circuit.rowLike(bit, like), circuit.lanesOf(lanes));
+		const high = circuit.and(lanes, wide);
+		lanes = circuit.join(circuit.xor(lanes, high) as Row, high as Row);
+	}
+	return lanes;
+}

@@ -1,0 +1,60 @@
+/** Which organization has the most records, or the largest sum or mean of a column: nobody learns how much anybody has. */
+import { z } from "zod";
+import type { Bit, Row } from "../../../../../crypto/mpc/circuits/circuit.ts";
+import { constant, isLess } from "../../../../../crypto/mpc/circuits/integers.ts";
+import type { QueryRecords } from "../../../queries/records.ts";
+import { rangeOf } from "../../../queries/siteVector.ts";
+import { FINE_STEPS, groupKeys, STEPS, siteGroups } from "../../programs/common/recordGroups.ts";
+import { comparedSchema, comparedText, siteTotals, TOTAL_BITS } from "../compared.ts";
+import type { GarbledProgram } from "../program.ts";
+
+const schema = z.strictObject({
+	name: z.literal("largest_site"),
+	compared: comparedSchema("sum", "mean").describe("what organizations are compared by"),
+	...groupKeys,
+	minimumRecords: groupKeys.minimumRecords.describe(
+		"an organization with fewer records is not compared: it is never the largest",
+	),
+});
+type Choice = z.infer<typeof schema>;
+
+export const largestSite: GarbledProgram<Choice> = {
+	name: "largest_site",
+	summary: "which organization has the most records, or the largest sum or mean of a column",
+	schema,
+	write: (_, circuit) => {
+		const values = circuit.numbersOfEach("value", TOTAL_BITS, 1);
+		const like = values[0]?.[0] as Row;
+		for (const [i, own] of values.entries()) {
+			// Equal ones lead together; none leads with nothing.
+			let leads: Bit = isLess(circuit, constant(0, TOTAL_BITS), own);
+			for (const [j, other] of values.entries())
+				if (j !== i) leads = circuit.and(leads, circuit.not(isLess(circuit, own, other)));
+			circuit.tell(`leads/${i}`, [leads], like);
+		}
+	},
+	inputs: (choice, records) => ({ value: Float64Array.of(comparedNumber(choice, records)) }),
+	revealed: ({ compared, minimumRecords }) => [
+		{ id: "result", what: `which organizations have the largest ${comparedText(compared)}`, minimumRecords },
+		{ id: "threshold_reached", what: `whether any organization has at least ${minimumRecords} records` },
+	],
+	result: (_, { outputs, contributors }) => ({
+		largest: contributors.filter((_, i) => outputs[`leads/${i}`]?.[0] === 1n),
+	}),
+};
+
+/** Grows with what is compared; 0 for too few records. */
+function comparedNumber(choice: Choice, records: QueryRecords): number {
+	const { compared, minimumRecords } = choice;
+	if (compared.measure !== "mean") {
+		const summed = compared.measure === "records" ? undefined : compared;
+		const { records: counts, totals } = siteTotals(records, choice, summed);
+		return (counts[0] as number) < minimumRecords ? 0 : (totals[0] as number);
+	}
+	const { column, bounds } = compared;
+	const sums = siteGroups(records, choice, { column, bounds, ...rangeOf(compared) });
+	const count = sums.records[0] as number;
+	const deviations = (sums.deviations[0] as number) + (sums.deviationsRest[0] as number) / FINE_STEPS;
+	// Far coarser than the error of the sum, so that equal means tie.
+	return count < minimumRecords ? 0 : 1 + Math.round((1 + deviations / count / STEPS) * 2 ** 30);
+}

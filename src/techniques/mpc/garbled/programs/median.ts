@@ -1,0 +1,90 @@
+/**
+ * The median of a column over the records of two organizations, and nothing else of them. Both sort their values; then the
+ * lower half of all is what is smaller of the first one's i-th from below and the second one's i-th from above, and the
+ * median is the largest of that half.
+ */
+import { z } from "zod";
+import { AlthingError } from "../../../../../crypto/error.ts";
+import type { Bits, Row } from "../../../../../crypto/mpc/circuits/circuit.ts";
+import { add, constant, isLess, select } from "../../../../../crypto/mpc/circuits/integers.ts";
+import { boundsSchema, columnName, whereSchema } from "../../../queries/spec.ts";
+import { MOST_MEDIAN_VALUES, requireRoom, sharedRowCap } from "../../recordCaps.ts";
+import { thresholdBit } from "../../revealed.ts";
+import { LARGEST_STEP, sortedSteps, VALUE_BITS, valueAt } from "../columnValues.ts";
+import { lanesToOrder, largestOf } from "../order.ts";
+import type { GarbledProgram } from "../program.ts";
+
+const schema = z.strictObject({
+	name: z.literal("median"),
+	column: columnName,
+	bounds: boundsSchema,
+	where: whereSchema,
+	recordsPerSite: z
+		.int()
+		.min(2)
+		.max(MOST_MEDIAN_VALUES)
+		.optional()
+		.describe(
+			"values that each organization shares, with padding; an organization whose dataset has a larger public size refuses the job. By default, the largest public size among the participants",
+		),
+	minimumRecords: z
+		.int()
+		.min(1)
+		.max(2 ** 16)
+		.default(10)
+		.describe("no median of fewer records of both together is told"),
+});
+type Choice = z.infer<typeof schema>;
+
+const COUNT_BITS = 17;
+
+export const median: GarbledProgram<Choice> = {
+	name: "median",
+	summary: "the median of one column over the records of two organizations",
+	schema,
+	write: ({ recordsPerSite, minimumRecords }, circuit) => {
+		if (circuit.contributors !== 2)
+			throw new AlthingError(
+				"job.invalid",
+				`The program median is for the records of two organizations, not ${circuit.contributors}: name two under data.from, or take program quantiles of protocol secret_sharing.`,
+			);
+		const lanes = lanesToOrder(Math.max(2, sharedRowCap(recordsPerSite)));
+		const first = circuit.numbersOf("ascending", 0, VALUE_BITS, lanes);
+		const second = circuit.numbersOf("descending", 1, VALUE_BITS, lanes);
+		const counts = circuit.numbersOfEach("records", COUNT_BITS, 1) as [Bits, Bits];
+		const lower = select(circuit, isLess(circuit, first, second), first, second);
+		const { largest } = largestOf(circuit, lower, lanes);
+		const records = add(circuit, ...counts);
+		const isTold = circuit.not(isLess(circuit, records, constant(minimumRecords, records.length)));
+		const like = counts[0][0] as Row;
+		circuit.tell("isTold", [isTold], like);
+		circuit.tell(
+			"median",
+			largest.map((bit) => circuit.and(bit, isTold)),
+			like,
+		);
+	},
+	inputs: (choice, records) => {
+		const sorted = sortedSteps(records, choice);
+		const cap = Math.max(2, sharedRowCap(choice.recordsPerSite));
+		const lanes = lanesToOrder(cap);
+		requireRoom(sorted.length, { key: "program.recordsPerSite", records: cap });
+		// As many values below all as above them leave the median where it is.
+		const below = Math.floor((lanes - sorted.length) / 2);
+		const ascending = new Float64Array(lanes).fill(LARGEST_STEP, below);
+		ascending.set(sorted, below);
+		return { ascending, descending: ascending.toReversed(), records: Float64Array.of(sorted.length) };
+	},
+	revealed: ({ column, minimumRecords }) => [
+		{
+			id: "result",
+			what: `the median of ${column} over both organizations' records, which is the value of one record`,
+			minimumRecords,
+		},
+		thresholdBit("there are", minimumRecords),
+	],
+	result: (choice, { outputs }) =>
+		outputs.isTold?.[0] === 1n
+			? { median: valueAt(Number(outputs.median?.[0]), choice) }
+			: { median: null, fewerRecordsThan: choice.minimumRecords },
+};

@@ -1,0 +1,39 @@
+/** How much the parties of a garbled computation say to each other, from the circuit alone. */
+import { pieceLengths, SUMS } from "../../../../crypto/mpc/circuits/garbling.ts";
+import { LABEL_BYTES } from "../../../../crypto/mpc/circuits/labelHash.ts";
+import { COLUMNS, choicesBytes } from "../../../../crypto/mpc/circuits/transfer/correlatedTransfer.ts";
+import { ELEMENT_BYTES } from "../../../../crypto/primitives/ristretto255.ts";
+import { packedBytes } from "./execution/bits.ts";
+import { DIGEST_BYTES, heldNumbers, lanesIn } from "./execution/messages.ts";
+import { EVALUATOR, GARBLERS, type WrittenCircuit } from "./programCircuit.ts";
+
+/** Of what a garbler sends before the labels of inputs among three: hashes that vouch for the other's, and masks of sums. */
+export const VOUCHING_BYTES = 2 * SUMS * LABEL_BYTES;
+export const MASK_BYTES = SUMS * LABEL_BYTES;
+
+/** By turn and place, the bytes that a party sends to all others together, before results are told. */
+export function bytesByTurn(written: WrittenCircuit): readonly (readonly number[])[] {
+	const numbers = heldNumbers(written);
+	const pieces = pieceLengths(written.circuit);
+	if (written.parties === 2) {
+		const chosen = lanesIn(numbers.filter(({ party }) => party === 1));
+		return [
+			[0, ELEMENT_BYTES],
+			[COLUMNS * ELEMENT_BYTES + DIGEST_BYTES, 0],
+			[0, choicesBytes(chosen)],
+			...pieces.map((length) => [length, 0]),
+		];
+	}
+	const held = GARBLERS.map((garbler) => numbers.filter(({ by }) => by === garbler));
+	const halves = held.map((some) =>
+		packedBytes(lanesIn(some.filter(({ party }) => party === EVALUATOR))),
+	) as [number, number];
+	return [
+		[DIGEST_BYTES, DIGEST_BYTES, 2 * DIGEST_BYTES + halves[0] + halves[1]],
+		[...held.map((some) => VOUCHING_BYTES + MASK_BYTES + lanesIn(some) * LABEL_BYTES), 0],
+		...Array.from({ length: Math.ceil(pieces.length / 2) }, (_, i) => [
+			...GARBLERS.map((garbler) => DIGEST_BYTES + (pieces[2 * i + garbler] ?? 0)),
+			0,
+		]),
+	];
+}

@@ -1,0 +1,38 @@
+/** Whether a private program opens nothing of the records but what it added noise to: told by its circuits alone. */
+import { AlthingError } from "../../../crypto/error.ts";
+import type { Circuit, Instruction, Register } from "./circuit.ts";
+import { operandsOf } from "./execution/schedule.ts";
+import { NOISE } from "./stageCircuit.ts";
+
+/**
+ * Follows what depends on records from stage to stage. Vectors that a program opens under a mask of its own are no
+ * outputs: what it works out with them counts as depending on what was masked. openingCheck.ts refuses any other
+ * opening, noised or not: a stage that begins again after a crash would open a second draw, unpaid for.
+ * @param noised registers of each stage that have their noise
+ * @throws AlthingError `mpc.malformed_program` naming the output
+ */
+export function requireNoised(
+	stages: readonly { readonly circuit: Circuit; readonly noised: ReadonlySet<Register> }[],
+): void {
+	let keptBare = new Set<string>();
+	for (const { circuit, noised } of stages) {
+		const isBare: boolean[] = [];
+		for (const [register, instruction] of circuit.instructions.entries())
+			isBare.push(
+				!noised.has(register) &&
+					(readsRecords(instruction, keptBare) || operandsOf(instruction).some((from) => isBare[from])),
+			);
+		for (const [name, { from }] of Object.entries(circuit.outputs))
+			if (isBare[from])
+				throw new AlthingError(
+					"mpc.malformed_program",
+					`The program would open "${name}" without the noise that this job promises; run it with privacy mechanism none, or ask for another program.`,
+				);
+		keptBare = new Set(Object.entries(circuit.kept).flatMap(([name, from]) => (isBare[from] ? [name] : [])));
+	}
+}
+
+function readsRecords(instruction: Instruction, keptBare: ReadonlySet<string>): boolean {
+	if (instruction.op === "carried") return keptBare.has(instruction.name);
+	return instruction.op === "input" && !instruction.name.startsWith(NOISE);
+}

@@ -1,0 +1,344 @@
+/**
+ * What follows from a job on shares and its participants: the circuits of its stages, and noise for what they open.
+ *
+ * Noise. The program says which vectors are noised and how far one record moves each (L2). K vectors in all get noise of
+ * z sqrt(K) times their sensitivity, z the multiplier that the job's promise takes, so that all together cost what one
+ * Gaussian of multiplier z does; each stage is charged its part. All parties' inputs are in every result, so what the
+ * honest of them add is sure to be there.
+ */
+import { AlthingError } from "../../../crypto/error.ts";
+import { thresholdAmong } from "../../../crypto/mpc/fields/setKeys.ts";
+import { withNames } from "../../data/features/featureColumns.ts";
+import { knownShares, type Participation } from "../../jobs/participation.ts";
+import { calibrateNoiseMultiplier } from "../../privacy/accounting/calibration.ts";
+import { gaussian, type PrivacyEvent } from "../../privacy/accounting/events.ts";
+import { planNoiseShares, slackDelta } from "../../privacy/noiseShares.ts";
+import { accountedDelta, LARGEST_SAMPLER_DISTANCE, slackEpsilon } from "../../privacy/slack.ts";
+import { withCaveats } from "./caveats.ts";
+import { type Circuit, circuitHash, MOST_PARTIES_WITH_INTEGERS } from "./circuit.ts";
+import { committeeSize, drawCommittee } from "./committee.ts";
+import { expandsKeys } from "./execution/demand.ts";
+import { type ComputingHost, PartyHost } from "./execution/host.ts";
+import { BITS_PER_CHECK, checkedBits } from "./execution/inputs.ts";
+import { preparationMessages } from "./execution/pairs/pairTraffic.ts";
+import { needsEncryption } from "./execution/pairs/preparedProducts.ts";
+import { ringFor } from "./execution/party.ts";
+import { scheduleOf } from "./execution/schedule.ts";
+import { largestTurnOf } from "./execution/traffic.ts";
+import { GarbledHost } from "./garbled/execution/host.ts";
+import { garbledProgramOf, planGarbled, writtenCircuit } from "./garbled/plan.ts";
+import { requireNoised } from "./noiseCheck.ts";
+import { requireSafeOpenings } from "./openingCheck.ts";
+import type { Opened } from "./program.ts";
+import { sizedJob } from "./recordCaps.ts";
+import { readResult } from "./result.ts";
+import { programOf, type ResolvedMpcJob } from "./specification.ts";
+import { type NoisedVector, StageCircuit } from "./stageCircuit.ts";
+
+export interface NoiseShare extends NoisedVector {
+	/** Standard deviation of each party's share, in units of the vector. */
+	readonly sigmaLocal: number;
+}
+
+interface PlannedStage {
+	/** SHA-256 of the circuit. */
+	readonly hash: Uint8Array;
+	readonly noise: readonly NoiseShare[];
+	/** What its outputs cost a record; undefined where nothing is promised, or nothing of the records opened. */
+	readonly event: PrivacyEvent | undefined;
+	/** Charged to delta beside it. */
+	readonly extraDelta: number;
+	/** Its memory, in elements of vectors. */
+	readonly elements: number;
+	/** Of the largest message to one party. */
+	readonly largestTurn: number;
+	/** Memory that it takes beside its vectors. */
+	readonly libraryBytes?: number;
+}
+
+export interface MpcPlan {
+	/** Those that compute: all participants, or a committee of them. */
+	readonly parties: number;
+	/** Those that bring records. */
+	readonly contributors: number;
+	/** Parties that learn nothing together, and are found out when they cheat, which either of two is not. */
+	readonly threshold: number;
+	readonly stages: readonly PlannedStage[];
+	/** The largest public size among the participants, which caps that the job does not state follow (recordCaps.ts). */
+	readonly largestSize?: number | undefined;
+}
+
+/**
+ * @throws AlthingError `job.too_few_parties`, `job.too_many_corrupt`, `mpc.malformed_program`, `mpc.number_too_large`,
+ *   `privacy.*`
+ */
+export function planMpc(spec: ResolvedMpcJob, who: Participation): MpcPlan {
+	const plan = spec.protocol === "garbled_circuits" ? planGarbled : planShared;
+	return { ...plan(sizedJob(spec, who), who), largestSize: who.largestSize };
+}
+
+function planShared(spec: ResolvedMpcJob, who: Participation): MpcPlan {
+	const { participants, corruption } = who;
+	if (participants < 2)
+		throw new AlthingError(
+			"job.too_few_parties",
+			"A computation on shares takes two organizations at least: one alone has nobody to hide its records from.",
+			{ participants },
+		);
+	const contributors = spec.data.from?.length ?? participants;
+	const all = circuitsOf(spec, { parties: participants, contributors });
+	const committee =
+		participants > MOST_PARTIES_WITH_INTEGERS && all.some(({ circuit }) => takesBits(circuit))
+			? committeeSize(participants, corruption)
+			: undefined;
+	if (committee !== undefined && spec.data.from !== undefined)
+		throw new AlthingError(
+			"job.invalid",
+			`Among ${participants} participants a committee is drawn to compute with fractions, and all of them bring records: leave out data.from, or propose the job to ${MOST_PARTIES_WITH_INTEGERS} at most.`,
+		);
+	const parties = committee ?? participants;
+	const threshold = thresholdAmong(parties);
+	// Two find out nothing that the other does wrongly.
+	const withstood = parties === 2 ? 0 : threshold;
+	if (committee === undefined && corruption > withstood)
+		throw new AlthingError(
+			"job.too_many_corrupt",
+			`The charter assumes up to ${corruption} corrupt members; shares among ${parties} withstand ${withstood}.${parties === 2 ? " Let a third organization take part; it needs no records." : ""}`,
+			{ corruption, threshold: withstood },
+		);
+	const stages = committee === undefined ? all : circuitsOf(spec, { parties, contributors });
+	if (parties > MOST_PARTIES_WITH_INTEGERS) requireMemory(stages, who, parties);
+	for (const { circuit } of stages) requireSafeOpenings(circuit);
+	if (spec.privacy.mechanism !== "none") requireNoised(stages);
+	// Noise is drawn by those who compute, whose honest majority is all that is counted on.
+	const drawing = {
+		participants: parties,
+		minimumSurvivors: parties,
+		corruption: Math.min(corruption, threshold),
+	};
+	return {
+		parties,
+		contributors,
+		threshold,
+		stages: withNoise(spec, drawing, stages),
+	};
+}
+
+/**
+ * Participants by their places: where all compute, those with records first; otherwise the committee. Each part in the
+ * order of the start.
+ * @param seed 32 bytes that nobody could choose
+ * @throws AlthingError `job.missing_participant` when one that the job names takes no part
+ */
+export function placesOf<Peer extends string>(
+	spec: ResolvedMpcJob,
+	participants: readonly Peer[],
+	{ parties }: Pick<MpcPlan, "parties">,
+	seed: Uint8Array,
+): readonly Peer[] {
+	const from: readonly string[] = spec.data.from ?? participants;
+	const missing = [...from, ...(spec.results.to ?? [])].find(
+		(peer) => !(participants as readonly string[]).includes(peer),
+	);
+	if (missing !== undefined)
+		throw new AlthingError(
+			"job.missing_participant",
+			`The job names ${missing}, which takes no part in it. Propose it again when that organization accepts, or without it.`,
+			{ missing },
+		);
+	const inOrder = [
+		...participants.filter((peer) => from.includes(peer)),
+		...participants.filter((peer) => !from.includes(peer)),
+	];
+	return drawCommittee(inOrder, parties, seed);
+}
+
+/** Elements of a stage that a party can hold: some 2 GB. */
+const MOST_ELEMENTS = 2 ** 24;
+
+/**
+ * Above 16 parties every number that is rounded takes a hundred random bits: few have memory for those of a regression.
+ * @throws AlthingError `job.too_many_parties`
+ */
+function requireMemory(
+	stages: readonly WrittenStage[],
+	{ participants, corruption }: Participation,
+	parties: number,
+): void {
+	const elements = Math.max(...stages.map(({ circuit }) => elementsOf(circuit)));
+	if (elements <= MOST_ELEMENTS) return;
+	throw new AlthingError(
+		"job.too_many_parties",
+		`Of ${participants} participants with ${corruption} corrupt it takes ${parties} to compute on shares with an honest majority, and this program rounds too many numbers for so many: propose it to fewer organizations, or take a training with robustness.mode norm_bound.`,
+		{ participants, corruption, parties, elements },
+	);
+}
+
+function elementsOf({ lengths }: Circuit): number {
+	return lengths.reduce((sum, length) => sum + length, 0);
+}
+
+/**
+ * The memory of input bits, in elements of vectors. A bit takes half an element, and three while it is checked. Where its
+ * mask is dealt, it takes ten field elements on their way: two each as dealt, sent, received, decoded and extracted.
+ */
+function inputCheckElements(circuit: Circuit): number {
+	const bits = checkedBits(circuit);
+	return Math.ceil(bits * (expandsKeys(circuit) ? 0.5 : 1.25)) + 3 * Math.min(bits, BITS_PER_CHECK);
+}
+
+/** Fractions and comparisons: dear enough for many to leave them to a few. */
+function takesBits({ instructions }: Circuit): boolean {
+	return instructions.some(({ op }) => op === "randomBits");
+}
+
+export interface WrittenStage {
+	readonly circuit: Circuit;
+	readonly noised: StageCircuit["noisedRegisters"];
+	readonly vectors: readonly NoisedVector[];
+}
+
+/** Of the larger field. */
+const ELEMENT_BYTES = 16;
+/** Encryption for two parties, with keys and what is under way. */
+const LIBRARY_BYTES = 300 * 2 ** 20;
+
+/**
+ * Every party writes them down for itself.
+ * @param isPrivate whether noise is added to what they open
+ * @throws AlthingError `mpc.*`
+ */
+export function circuitsOf(
+	spec: ResolvedMpcJob,
+	of: Pick<MpcPlan, "parties" | "contributors">,
+	isPrivate = spec.privacy.mechanism !== "none",
+): readonly WrittenStage[] {
+	const isExact = spec.privacy.mechanism === "none";
+	const program = programOf(spec);
+	return program.stages(spec.program, spec.data.description).map((write) => {
+		const stage = new StageCircuit(program.field, {
+			...of,
+			isPrivate,
+			isExact,
+			joinedRecords: spec.data.records,
+		});
+		write(stage);
+		return { circuit: stage.build(), noised: stage.noisedRegisters, vectors: stage.noisedVectors };
+	});
+}
+
+/** Two parties send more before there are data than these products have. */
+function betweenTwo(circuit: Circuit): Pick<PlannedStage, "largestTurn" | "libraryBytes"> {
+	const schedule = scheduleOf(circuit);
+	const largestMessage = Math.max(...preparationMessages(circuit, schedule));
+	return {
+		largestTurn: Math.max(largestTurnOf(circuit, schedule), Math.ceil(largestMessage / ELEMENT_BYTES)),
+		libraryBytes: needsEncryption(circuit, schedule) ? LIBRARY_BYTES : 0,
+	};
+}
+
+/** What the stages open, with noise for the job's promise. @throws AlthingError `privacy.*` */
+export function withNoise(
+	spec: ResolvedMpcJob,
+	who: Participation,
+	stages: readonly WrittenStage[],
+): PlannedStage[] {
+	const { privacy } = spec;
+	const bare = stages.map(({ circuit }) => ({
+		hash: circuitHash(circuit),
+		noise: [],
+		event: undefined,
+		extraDelta: 0,
+		elements: elementsOf(circuit) + inputCheckElements(circuit),
+		...(circuit.parties === 2 ? betweenTwo(circuit) : { largestTurn: largestTurnOf(circuit) }),
+	}));
+	const count = stages.reduce((sum, { vectors }) => sum + vectors.length, 0);
+	if (privacy.mechanism === "none" || count === 0) return bare;
+	const { epsilon, delta } = privacy;
+	const noiseMultiplier = calibrateNoiseMultiplier({
+		epsilon,
+		delta: accountedDelta(delta),
+		samplingProbability: 1,
+		steps: 1,
+	});
+	return bare.map((stage, i) => {
+		const { vectors } = stages[i] as WrittenStage;
+		if (vectors.length === 0) return stage;
+		const noise = vectors.map((vector) => {
+			const { sigmaLocal } = planNoiseShares({
+				noiseMultiplier: noiseMultiplier * Math.sqrt(count),
+				sensitivity: vector.sensitivity,
+				minimumSurvivors: who.participants,
+				knownShares: knownShares(who),
+				maximumContributors: who.participants,
+			});
+			return { ...vector, sigmaLocal };
+		});
+		return {
+			...stage,
+			noise,
+			event: gaussian(noiseMultiplier * Math.sqrt(count / vectors.length)),
+			extraDelta: slackDelta({
+				sigmaLocal: Math.min(...noise.map(({ sigmaLocal }) => sigmaLocal)),
+				length: noise.reduce((sum, { length }) => sum + length, 0),
+				maximumContributors: who.participants,
+				samplerDistance: LARGEST_SAMPLER_DISTANCE,
+				epsilon: slackEpsilon(epsilon),
+			}),
+		};
+	});
+}
+
+/**
+ * One participant of the job, for the thread that is to hold its vectors.
+ * @param of the job with its caps filled in (`sizedJob`); places of all, those that compute first
+ */
+export async function partyHost(of: {
+	readonly spec: ResolvedMpcJob;
+	readonly parties: number;
+	readonly participants: number;
+	readonly party: number;
+	readonly threshold: number;
+}): Promise<ComputingHost> {
+	const { spec, parties, participants, party, threshold } = of;
+	if (spec.protocol === "garbled_circuits") return new GarbledHost(writtenCircuit(spec, parties), party);
+	const contributors = spec.data.from?.length ?? participants;
+	const circuits = circuitsOf(spec, { parties, contributors }).map(({ circuit }) => circuit);
+	return new PartyHost(circuits, party, threshold, participants, await ringFor(circuits));
+}
+
+/**
+ * What people read.
+ * @param places peers by place @param learned by stage: what `ComputingHost.open` gave
+ * @param header names of the features in this organization's file, where it has one: the job may only count them
+ */
+export function resultOf(
+	agreed: ResolvedMpcJob,
+	plan: MpcPlan,
+	places: readonly string[],
+	learned: readonly Uint8Array[],
+	header: readonly string[] = [],
+): object {
+	const spec = sizedJob(agreed, plan);
+	const { parties, contributors, stages } = plan;
+	const outputs = Object.assign({}, ...learned.map(readResult)) as Record<string, bigint[]>;
+	const { description, records } = spec.data;
+	// Of columns at different organizations there is none.
+	const schema =
+		records === undefined ? { ...description, features: withNames(description.features, header) } : undefined;
+	if (spec.protocol === "garbled_circuits") {
+		const told = { outputs, contributors: places.slice(0, contributors) };
+		return withCaveats(garbledProgramOf(spec).result(spec.program, told), spec, schema);
+	}
+	const noise = stages.flatMap((stage) => stage.noise);
+	const opened: Opened = {
+		outputs,
+		contributors,
+		organizations: places.slice(0, contributors),
+		deviation: (name) => {
+			const share = noise.find((one) => one.name === name);
+			return share === undefined ? 0 : share.sigmaLocal * Math.sqrt(parties);
+		},
+	};
+	return withCaveats(programOf(spec).result(spec.program, opened, schema ?? description), spec, schema);
+}

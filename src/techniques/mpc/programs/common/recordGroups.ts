@@ -1,0 +1,138 @@
+/** What organizations share of their records by group, and the keys that all programs on groups have. */
+import { z } from "zod";
+import { recordCap, statedRecordCap } from "../../../../jobs/recordCap.ts";
+import { cellOf, numberOf, type QueryRecords, rowFilter } from "../../../queries/records.ts";
+import { clamp } from "../../../queries/siteVector.ts";
+import {
+	type Condition,
+	cellCount,
+	type Dimension,
+	dimensionSchema,
+	whereSchema,
+} from "../../../queries/spec.ts";
+import { axisOf } from "../../../queries/tables.ts";
+
+/** Keys that programs on groups of records have alike. */
+export const groupKeys = {
+	where: whereSchema,
+	minimumRecords: z
+		.int()
+		.min(1)
+		.max(1_000_000)
+		.default(10)
+		.describe(
+			"results of fewer records are not opened; without effect where the job has a privacy promise, whose noise covers any number",
+		),
+	maximumRecordsPerSite: statedRecordCap.describe(
+		"public limit on the records of one organization, which refuses if its public size is larger. By default, the largest public size among the participants. No effect on differentially private or encrypted sums",
+	),
+};
+
+/** A comparison each takes some kilobytes of messages. */
+const MOST_GROUPS = 4096;
+export const groupsSchema = z
+	.array(dimensionSchema)
+	.min(1)
+	.max(4)
+	.refine((dimensions) => groupCount(dimensions) <= MOST_GROUPS, `at most ${MOST_GROUPS} groups`)
+	.describe("one column or several; their groups are all combinations");
+
+export interface GroupLimits {
+	readonly minimumRecords: number;
+	readonly maximumRecordsPerSite?: number | undefined;
+}
+
+/** The records per organization that a circuit is sized for. A plan fills in an absent cap (recordCaps.ts). */
+export function capOf({ maximumRecordsPerSite }: Pick<GroupLimits, "maximumRecordsPerSite">): number {
+	return recordCap(maximumRecordsPerSite, {});
+}
+
+/** Steps of the largest deviation: sums of values are whole numbers of these. */
+export const STEPS = 2 ** 20;
+/** Parts of a step. Exact jobs also add up what rounding to steps left over, in these. */
+export const FINE_STEPS = 2 ** 22;
+
+/** How a value becomes a deviation in [-1, 1]. */
+export interface Measure {
+	readonly column: string;
+	readonly bounds: readonly [number, number];
+	readonly centre: number;
+	readonly halfWidth: number;
+}
+
+/** A value as a deviation in [-1, 1]. Sensitivities rest on this range. */
+export function deviationOf(value: number, { bounds, centre, halfWidth }: Omit<Measure, "column">): number {
+	// The centre of very narrow bounds is rounded, up to a whole width away from one of them.
+	return clamp((clamp(value, bounds) - centre) / halfWidth, [-1, 1]);
+}
+
+export interface GroupQuestion {
+	readonly where: readonly Condition[];
+	readonly by?: readonly Dimension[];
+}
+
+export function groupCount(by: readonly Dimension[]): number {
+	return by.reduce((cells, one) => cells * cellCount(one), 1);
+}
+
+/** By group, the cell that it is in each column's; the last column runs fastest. */
+export function groupNames(dimensions: readonly Dimension[]): Record<string, string>[] {
+	return dimensions
+		.map(axisOf)
+		.reduce<Record<string, string>[]>(
+			(names, { column, cells }) =>
+				names.flatMap((name) => cells.map((cell) => ({ ...name, [column]: cell }))),
+			[{}],
+		);
+}
+
+/**
+ * By group (the last dimension runs fastest) a site's records and, where a measure is given, the sums of their
+ * deviations and of the squares of these, in {@link STEPS}, and the rests of these sums in {@link FINE_STEPS}.
+ * @throws AlthingError `query.*`, of columns alone
+ */
+export function siteGroups(
+	records: QueryRecords,
+	{ where, by = [] }: GroupQuestion,
+	measure?: Measure,
+): SiteGroups {
+	const zeros = () => new Float64Array(groupCount(by));
+	const [counts, deviations, squares] = [zeros(), zeros(), zeros()];
+	const [deviationsRest, squaresRest] = [zeros(), zeros()];
+	const meets = rowFilter(records, where, measure === undefined ? [] : [measure.column]);
+	const cells = by.map((dimension) => cellOf(records, dimension));
+	const value = measure === undefined ? undefined : numberOf(records, measure.column);
+	for (let row = 0; row < records.dataset.rows; row++) {
+		if (!meets(row)) continue;
+		let group = 0;
+		for (const [axis, cell] of cells.entries()) {
+			const along = cell(row);
+			group = group < 0 || along < 0 ? -1 : group * cellCount(by[axis]!) + along;
+		}
+		if (group < 0) continue;
+		counts[group]! += 1;
+		if (measure === undefined || value === undefined) continue;
+		const deviation = deviationOf(value(row), measure);
+		addSteps(deviations, deviationsRest, group, deviation * STEPS);
+		addSteps(squares, squaresRest, group, deviation * deviation * STEPS);
+	}
+	const fine = (rests: Float64Array) => rests.map((rest) => Math.round(rest * FINE_STEPS));
+	return {
+		records: counts,
+		deviations,
+		squares,
+		deviationsRest: fine(deviationsRest),
+		squaresRest: fine(squaresRest),
+	};
+}
+
+function addSteps(wholes: Float64Array, rests: Float64Array, group: number, steps: number): void {
+	const whole = Math.round(steps);
+	wholes[group]! += whole;
+	rests[group]! += steps - whole;
+}
+
+export type SiteGroups = Readonly<Record<GroupSum | "deviationsRest" | "squaresRest", Float64Array>>;
+
+/** What a site's groups are summed up in: whole records, and {@link STEPS} of the largest deviation. */
+export type GroupSum = "records" | "deviations" | "squares";

@@ -1,0 +1,138 @@
+/** Adds up the organizations' groups, keeps small groups hidden, and reads what was opened. */
+import type { AnswerWarning } from "../../../../jobs/answerWarnings.ts";
+import { type Estimate, gaussianLaw, type NoiseLaw } from "../../../queries/estimate.ts";
+import { boundedInputs, sumOf } from "../../arithmetic/bounds.ts";
+import { isAtLeast } from "../../arithmetic/comparison.ts";
+import type { Opened } from "../../program.ts";
+import { type Revealed, thresholdBit } from "../../revealed.ts";
+import type { StageCircuit } from "../../stageCircuit.ts";
+import {
+	capOf,
+	FINE_STEPS,
+	type GroupLimits,
+	type GroupQuestion,
+	type GroupSum,
+	STEPS,
+} from "../common/recordGroups.ts";
+
+/** A variance of this many times its rounding error has three correct digits. */
+const LEAST_PRECISE = 1000;
+
+/**
+ * Adds the sites' groups up and opens them: with noise where the job has a promise, else those with enough records.
+ * One record moves each vector by one {@link STEPS} at most. Without a promise: the rounds of a comparison, and 1.
+ */
+export function openGroups(
+	circuit: StageCircuit,
+	groups: number,
+	names: readonly GroupSum[],
+	limits: GroupLimits,
+): void {
+	if (circuit.isPrivate) {
+		for (const name of names) openSum(circuit, name, groups);
+		return;
+	}
+	const cap = BigInt(capOf(limits));
+	const summed = (name: string, leastEach: number, largestEach: number) =>
+		sumOf(
+			boundedInputs(circuit, name, groups, {
+				least: cap * BigInt(leastEach),
+				largest: cap * BigInt(largestEach),
+			}),
+		);
+	const records = summed("records", 0, 1);
+	const enough = isAtLeast(records, [BigInt(limits.minimumRecords)]);
+	circuit.output("enough", enough.vector);
+	// Only the counts are compared. The other sums pass no mask, so they need not be consistent with the counts.
+	for (const name of names) {
+		if (name === "records") {
+			circuit.output(name, records.times(enough).vector);
+			continue;
+		}
+		const steps = summed(name, name === "deviations" ? -STEPS : 0, STEPS);
+		const rests = summed(`${name}Rest`, -FINE_STEPS / 2, FINE_STEPS / 2);
+		circuit.output(fineName(name), steps.scaled(BigInt(FINE_STEPS)).plus(rests).times(enough).vector);
+	}
+}
+
+/** Opens one sum by additions alone: with noise, or exactly under homomorphic encryption. */
+function openSum(circuit: StageCircuit, name: GroupSum, groups: number): void {
+	const sum = circuit.sumOfInputs(name, groups);
+	if (name !== "records" && circuit.isExact) {
+		const rests = circuit.sumOfInputs(`${name}Rest`, groups);
+		circuit.output(fineName(name), circuit.add(circuit.combine([[sum, BigInt(FINE_STEPS)]]), rests));
+		return;
+	}
+	const steps = name === "records" ? circuit.combine([[sum, BigInt(STEPS)]]) : sum;
+	circuit.output(name, circuit.noised(name, steps, STEPS));
+}
+
+/** Noised sums, and the exact ones that earlier versions stored, are opened in whole steps under their plain name. */
+function fineName(name: GroupSum): string {
+	return `fine/${name}`;
+}
+
+/**
+ * Describes what {@link openGroups} opens.
+ * @param what the sums, as a noun phrase
+ */
+export function revealedGroups(
+	what: string,
+	{ minimumRecords, by }: Pick<GroupLimits, "minimumRecords"> & Pick<GroupQuestion, "by">,
+	isPrivate: boolean,
+): Revealed[] {
+	if (isPrivate) return [{ id: "result", what }];
+	return [
+		{ id: "result", what, minimumRecords },
+		thresholdBit(by === undefined ? "there are" : "each group has", minimumRecords),
+	];
+}
+
+/** What was opened of one group, in records: what one record can add to a number is 1. */
+export interface OpenedGroups {
+	readonly law: NoiseLaw;
+	/** Whether numbers of the group were opened. */
+	isOpen(group: number): boolean;
+	value(name: GroupSum, group: number): number;
+	/** Warns if rounding distorts the exact variance of a group. */
+	precisionWarning(column: string): AnswerWarning | false;
+}
+
+export function openedGroups(opened: Opened, names: readonly GroupSum[]): OpenedGroups {
+	const { outputs, deviation, contributors } = opened;
+	const noise = Math.max(...names.map(deviation)) / STEPS;
+	const isOpen = (group: number) => outputs.enough === undefined || outputs.enough[group] === 1n;
+	const value = (name: GroupSum, group: number) => {
+		const fine = outputs[fineName(name)];
+		if (fine !== undefined) return Number(fine[group]) / STEPS / FINE_STEPS;
+		return Number(outputs[name]![group]) / (outputs.enough !== undefined && name === "records" ? 1 : STEPS);
+	};
+	const isImprecise = (group: number) => {
+		const records = value("records", group);
+		const squares = value("squares", group) - value("deviations", group) ** 2 / records;
+		const isFine = fineName("squares") in outputs;
+		const error = isFine ? (2 * contributors) / STEPS / FINE_STEPS + records * 2 ** -51 : records / STEPS / 4;
+		return isOpen(group) && records > 1 && squares < LEAST_PRECISE * error;
+	};
+	return {
+		// Intervals are those of the noise alone. They are computed anew for stored results, which must not change.
+		law: { ...gaussianLaw(noise, 0), valueRounding: 0 },
+		isOpen,
+		value,
+		precisionWarning: (column) =>
+			noise === 0 && outputs.records!.some((_, group) => isImprecise(group)) && nearlyConstant(column),
+	};
+}
+
+function nearlyConstant(column: string): AnswerWarning {
+	return {
+		code: "mpc.wide_bounds",
+		message: `A variance of ${column} is too small to resolve within its bounds. Unless the values are constant, narrow the bounds, and check that they contain the values.`,
+	};
+}
+
+/** An exact number as it is, and a noised one with its uncertainty; null for the mean or variance of no records. */
+export function told(estimate: Estimate): number | Estimate | null {
+	if (Number.isNaN(estimate.value)) return null;
+	return estimate.standardError === 0 ? estimate.value : estimate;
+}

@@ -1,0 +1,100 @@
+/** Exact Kaplan-Meier curves and the log-rank test under MPC. */
+import { sumOfCounts } from "../../arithmetic/bounds.ts";
+import { isAtLeast, nearest } from "../../arithmetic/comparison.ts";
+import { overRoots, quotient } from "../../arithmetic/division.ts";
+import { indices } from "../../arithmetic/matrices.ts";
+import { Numbers } from "../../arithmetic/numbers.ts";
+import { prefixProducts, prefixSums } from "../../arithmetic/prefixes.ts";
+import type { StageCircuit } from "../../stageCircuit.ts";
+import { capOf } from "../common/recordGroups.ts";
+import type { SurvivalChoice } from "./survival.ts";
+import { gridOf, groupsOf } from "./survivalGrid.ts";
+
+const WORKING_BITS = 23;
+export const CURVE_BITS = 10;
+export const TEST_BITS = 24;
+/** Squares of sums that a root is taken of. */
+const SQUARE_BITS = 61;
+/** The result warns if the order of events and censorings within cells could change a curve by this much. */
+export const LARGEST_AMBIGUITY = 0.005;
+/** Below 2^-6, the variance of the log-rank statistic counts as 0. */
+const LEAST_VARIANCE_BITS = 6;
+
+/** Rounds: four comparisons, one after another, and about 25. */
+export function openCurves(circuit: StageCircuit, choice: SurvivalChoice): void {
+	const groups = groupsOf(choice).length;
+	const { points, parts, cells } = gridOf(choice, false);
+	const ends = sumOfCounts(circuit, "fineEnds", groups * 3 * cells, capOf(choice));
+	// Any sum of different counts is in their range.
+	const counts = (numbers: Numbers) => numbers.within(0, Number(ends.range.largest));
+	const each = indices(groups * cells);
+	const [events, atEnd, inside] = [0, 1, 2].map((kind) =>
+		ends.at(each.map((index) => index + (2 * Math.floor(index / cells) + kind) * cells)),
+	) as [Numbers, Numbers, Numbers];
+	const backwards = each.map((index) => index - 2 * (index % cells) + cells - 1);
+	const atRisk = counts(prefixSums(events.plus(atEnd).plus(inside).at(backwards), cells).at(backwards));
+
+	const atPoints = (cellOf: (point: number) => number) =>
+		indices(groups).flatMap((group) => indices(points).map((point) => group * cells + cellOf(point)));
+	const curvesAmong = (observed: Numbers) =>
+		prefixProducts(quotient(events, observed, WORKING_BITS, 1).negated().plus(1), cells).at(
+			atPoints((point) => point * parts),
+		);
+	// The true curve lies between these, whose censorings all follow the events of their cell, or all precede them.
+	const [upper, lower] = [curvesAmong(atRisk), curvesAmong(counts(atRisk.minus(inside)))];
+	const entering = atRisk.at(atPoints((point) => Math.max(0, (point - 1) * parts + 1)));
+	const shown = isAtLeast(entering, [BigInt(choice.minimumRecords)]);
+	// One more than the curve: 0 says that it is hidden.
+	circuit.output("survival", nearest(upper.plus(1).times(shown), CURVE_BITS).vector);
+	const threshold = BigInt(Math.round(LARGEST_AMBIGUITY * 2 ** WORKING_BITS));
+	const ambiguous = isAtLeast(upper.minus(lower), [threshold]).times(shown).sum();
+	circuit.output("isAmbiguous", isAtLeast(ambiguous, [1n]).vector);
+	if (groups === 2) openLogRank(circuit, events, atRisk, choice.minimumRecords);
+}
+
+/** The bits behind the point of the log-rank test's surplus of events, for this many records of all organizations. */
+export function surplusBits(records: number): number {
+	return Math.min(WORKING_BITS, Math.floor(SQUARE_BITS / 2 - Math.log2(2 * records)));
+}
+
+/**
+ * The log-rank test (Mantel 1966): how far the first group's events are from those expected, sum d n1 / n over all
+ * intervals, in standard deviations, the root of the sum of d (n1 / n) (1 - n1 / n) (n - d) / (n - 1).
+ */
+function openLogRank(circuit: StageCircuit, events: Numbers, atRisk: Numbers, minimumRecords: number): void {
+	const intervals = events.length / 2;
+	const [ownEvents, otherEvents] = [events.slice(0, intervals), events.slice(intervals)];
+	const [ownAtRisk, otherAtRisk] = [atRisk.slice(0, intervals), atRisk.slice(intervals)];
+	const most = Number(atRisk.range.largest);
+	const allEvents = ownEvents.plus(otherEvents).within(0, most);
+	const allAtRisk = ownAtRisk.plus(otherAtRisk).within(0, most);
+	const others = allAtRisk.minus(isAtLeast(allAtRisk, [1n])).within(0, most);
+
+	const share = quotient(ownAtRisk, allAtRisk, WORKING_BITS, 1);
+	// At most 1 where there are events; without events it may be 2, and does not count.
+	const correction = quotient(allAtRisk.minus(allEvents), others, WORKING_BITS - 1, 2);
+	const spread = share
+		.times(share.negated().plus(1), WORKING_BITS, 1)
+		.times(correction, WORKING_BITS, 2)
+		.times(allEvents)
+		.sum()
+		.within(-most, most);
+	const surplus = ownEvents.minus(share.times(allEvents)).sum().within(-most, most);
+
+	const bits = surplusBits(most);
+	const rounded = surplus.shortened(bits);
+	const variance = spread.shortened(2 * bits);
+	// Rounding can leave a variance of 0 below 0, and a root of a negative number overflows its masks.
+	const varies = isAtLeast(spread, [2n ** BigInt(WORKING_BITS - LEAST_VARIANCE_BITS)]);
+	const squares = rounded
+		.times(rounded, 2 * bits)
+		.plus(variance.times(varies, 2 * bits))
+		.within(0, 2 * most ** 2);
+	const enough = isAtLeast(Numbers.join([ownAtRisk.at([0]), otherAtRisk.at([0])]), [BigInt(minimumRecords)]);
+	const isDefined = enough
+		.at([0])
+		.times(enough.at([1]))
+		.times(varies);
+	circuit.output("enough", isDefined.vector);
+	circuit.output("logRankShare", overRoots(rounded, squares, [[0]], TEST_BITS).times(isDefined).vector);
+}

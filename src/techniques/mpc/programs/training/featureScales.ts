@@ -1,0 +1,27 @@
+/** How the numbers that a model learns from relate to the columns' own units. */
+
+import { FeatureEncoder } from "../../../../data/features/featureEncoder.ts";
+import type { DataDescription } from "../../../../data/schema.ts";
+import { rangeOf } from "../../../queries/siteVector.ts";
+import type { TrainingChoice } from "./trainingRecords.ts";
+
+/** A model's input is (value - centre) / halfWidth. */
+export interface FeatureScale {
+	readonly centre: number;
+	readonly halfWidth: number;
+}
+
+const INDICATOR: FeatureScale = { centre: 0, halfWidth: 1 };
+
+/** In the order of `featureNames`. Yes-no columns have the values 0 and 1, and dates are days since 1970. */
+export function featureScales(
+	{ features }: Pick<TrainingChoice, "features">,
+	description: DataDescription,
+): readonly FeatureScale[] {
+	if (features !== undefined) return features.map(rangeOf);
+	const { layout, width } = new FeatureEncoder(description.features);
+	const scales = new Array<FeatureScale>(width).fill(INDICATOR);
+	for (const column of layout)
+		if (column.kind === "scaled") scales[column.first] = rangeOf({ bounds: [...column.bounds] });
+	return scales;
+}

@@ -1,0 +1,142 @@
+/** The keys of the programs that train a logistic regression, the choice of their solver, and what they share. */
+import { z } from "zod";
+import { AlthingError } from "../../../../../crypto/error.ts";
+import type { DataDescription } from "../../../../data/schema.ts";
+import type { AnswerWarning } from "../../../../jobs/answerWarnings.ts";
+import { type QueryRecords, rowFilter } from "../../../queries/records.ts";
+import { columnName } from "../../../queries/spec.ts";
+import { MOST_PARTIES_WITH_INTEGERS } from "../../circuit.ts";
+import type { StageCircuit } from "../../stageCircuit.ts";
+import { guardBits } from "./lengthChecks.ts";
+import { FINE_BITS, fineInputs } from "./logisticRows.ts";
+import { featureNames, rowsOf, siteRows, trainingKeys } from "./trainingRecords.ts";
+
+/** The penalty of a classifier whose job states none, and the least one that the approximate solvers can work with. */
+export const CLASSIFIER_L2 = 0.001;
+/** Enough for an outcome in one record of a thousand. */
+export const IRLS_STEPS = 12;
+export const APPROXIMATE_STEPS = 10;
+/** Elements of vectors up to which `irls` is the default: its largest message then fits the default limit of 128 MiB. */
+const MOST_IRLS_ELEMENTS = 15e6;
+/** A product between two parties takes about this many times the work of one among three. */
+const TWO_PARTY_COST = 5.5;
+
+export const logisticKeys = {
+	positive: z
+		.strictObject({ column: columnName, equals: z.union([z.string().min(1).max(200), z.number()]) })
+		.describe("records that the model is to tell from all others"),
+	...trainingKeys,
+	steps: z
+		.int()
+		.min(1)
+		.max(200)
+		.optional()
+		.describe(`by default ${IRLS_STEPS} for irls, and ${APPROXIMATE_STEPS} for the other solvers`),
+	batches: z
+		.int()
+		.min(1)
+		.max(1000)
+		.default(1)
+		.describe("parts that the rows are divided into; each step takes one, in turn"),
+	solver: z
+		.enum(["irls", "newton", "descent"])
+		.optional()
+		.describe(
+			"irls: Newton's method, accurate enough for inference; newton: approximate, with a fixed Hessian; descent: approximate, with the fewest messages. By default irls, and newton for large jobs",
+		),
+	rate: z
+		.number()
+		.min(0.001)
+		.max(8)
+		.optional()
+		.describe(
+			"of a step; by default 1 for newton, and for descent 4 over the number of coefficients, which no data make diverge",
+		),
+	l2: z
+		.number()
+		.min(0)
+		.max(1)
+		.optional()
+		.describe(
+			`penalty on large coefficients. By default ${CLASSIFIER_L2} for the classifier, and none for the odds ratios`,
+		),
+	sigmoid: z
+		.enum(["wide", "narrow"])
+		.default("wide")
+		.describe(
+			"of the approximate solvers. wide: within 0.011; narrow: a third of the messages, for records that are hard to tell apart, and diverges with others",
+		),
+};
+
+const logisticSchema = z.strictObject(logisticKeys);
+export type LogisticChoice = z.infer<typeof logisticSchema>;
+
+/**
+ * Whether a job takes `irls`: if it asks for it or needs it, or leaves the choice open and can afford it. This depends on
+ * public sizes alone.
+ * @param fits how many models the program would fit
+ * @throws AlthingError `job.invalid` for keys that the solver does not support
+ */
+export function takesIrls(
+	circuit: StageCircuit,
+	choice: LogisticChoice,
+	width: number,
+	fits: number,
+): boolean {
+	const { solver, batches, rate, sigmoid, l2 = CLASSIFIER_L2, steps = IRLS_STEPS } = choice;
+	const asksApproximate =
+		(solver !== undefined && solver !== "irls") || batches > 1 || rate !== undefined || sigmoid === "narrow";
+	const needsIrls = solver === "irls" || l2 < CLASSIFIER_L2;
+	if (asksApproximate && needsIrls)
+		throw new AlthingError(
+			"job.invalid",
+			`program.solver irls, which an l2 below ${CLASSIFIER_L2} requires, takes no other solver, batches, rate or narrow sigmoid. Leave these keys out.`,
+		);
+	if (asksApproximate || needsIrls) return needsIrls;
+	const { parties, contributors } = circuit;
+	if (parties > MOST_PARTIES_WITH_INTEGERS) return false;
+	const perRow = 75 + 2 * width + (parties === 2 ? width ** 2 / 4 : 0);
+	const perStep = rowsOf(choice).all * contributors * perRow + 100 * width * (width + 40);
+	// Fewer steps do not make room for more rows, since sharing and standardizing them costs the same.
+	const elements = fits * Math.max(steps, IRLS_STEPS) * perStep;
+	return elements * (parties === 2 ? TWO_PARTY_COST : 2 ** guardBits(parties)) <= MOST_IRLS_ELEMENTS;
+}
+
+/** What an organization shares. The circuit asks for the rows in the form of its solver. */
+export function trainingInputs(
+	choice: LogisticChoice,
+	records: QueryRecords,
+	description: DataDescription,
+): Readonly<Record<string, Float64Array>> {
+	const isPositive = rowFilter(records, [choice.positive]);
+	const targets = (row: number, into: Float64Array) => {
+		into[0] = isPositive(row) ? 1 : 0;
+	};
+	const hasTarget = rowFilter(records, [], [choice.positive.column]);
+	const width = featureNames(choice, description).length + 1;
+	const { training, testing } = siteRows(records, choice, description, 1, targets, hasTarget, FINE_BITS);
+	return {
+		...siteRows(records, choice, description, 1, targets, hasTarget),
+		...fineInputs("training", training, width),
+		...fineInputs("testing", testing, width),
+	};
+}
+
+export const APPROXIMATE: AnswerWarning = {
+	code: "fit.approximate",
+	message:
+		"This model comes from an approximate solver: its probabilities are off by 0.01 or more, it is penalized, and its convergence was not checked. It can classify, but its coefficients and small probabilities are not fit for inference. Set program.solver: irls, which takes more time and memory.",
+};
+
+export const NOT_CONVERGED: AnswerWarning = {
+	code: "fit.not_converged",
+	message:
+		"The model has not converged. Raise program.steps, or program.l2 if the features separate the outcomes.",
+};
+
+export function penalized(l2: number): AnswerWarning {
+	return {
+		code: "fit.penalized",
+		message: `The penalty l2 of ${l2} shrinks the model toward zero, most of all for rare outcomes and correlated features. Set program.l2: 0 for maximum likelihood.`,
+	};
+}

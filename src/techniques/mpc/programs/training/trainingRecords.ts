@@ -1,0 +1,256 @@
+/** Records that are trained on, as sites share them: numbers in [-1, 1] by public bounds, as many rows from each site. */
+import { z } from "zod";
+import { AlthingError } from "../../../../../crypto/error.ts";
+import { sha256 } from "../../../../../crypto/primitives/hash.ts";
+import { FeatureEncoder } from "../../../../data/features/featureEncoder.ts";
+import type { DataDescription } from "../../../../data/schema.ts";
+import { numberOf, type QueryRecords, rowFilter } from "../../../queries/records.ts";
+import { rangeOf } from "../../../queries/siteVector.ts";
+import { type Condition, whereSchema } from "../../../queries/spec.ts";
+import { publicPermutation } from "../../../training/robustness/mixing.ts";
+import { boundedInputs } from "../../arithmetic/bounds.ts";
+import { Numbers } from "../../arithmetic/numbers.ts";
+import { MOST_SHARED_ROWS, requireRoom, sharedRowCap } from "../../recordCaps.ts";
+import { type Revealed, ROUNDING_TRACE } from "../../revealed.ts";
+import type { StageCircuit } from "../../stageCircuit.ts";
+import { deviationOf } from "../common/recordGroups.ts";
+import { type Measure, measures } from "../common/siteMoments.ts";
+
+export const trainingKeys = {
+	features: measures
+		.min(1)
+		.optional()
+		.describe("columns to learn from, with public bounds; all features of the data description by default"),
+	where: whereSchema,
+	recordsPerSite: z
+		.int()
+		.min(10)
+		.max(MOST_SHARED_ROWS)
+		.optional()
+		.describe(
+			"rows that each organization shares, padded with empty ones; an organization whose dataset has a larger public size refuses the job. By default, the largest public size among the participants",
+		),
+	heldOut: z
+		.number()
+		.min(0)
+		.max(0.5)
+		.default(0.2)
+		.describe("share of the rows that are not trained on, but tell how good the model is; 0: nothing tells"),
+};
+
+export interface TrainingChoice {
+	readonly features?: readonly Measure[] | undefined;
+	readonly where: readonly Condition[];
+	readonly recordsPerSite?: number | undefined;
+	readonly batches?: number;
+	readonly heldOut: number;
+}
+
+/** Bits of a feature. */
+export const FEATURE_BITS = 12;
+/** The fewest rows of each organization in a batch. */
+const LEAST_BATCH_ROWS = 4;
+
+export function hasFullBatches({
+	batches = 1,
+	recordsPerSite,
+}: Pick<TrainingChoice, "batches" | "recordsPerSite">): boolean {
+	return recordsPerSite === undefined || batches * LEAST_BATCH_ROWS <= recordsPerSite;
+}
+
+/** Rows of one site, by what they are for. */
+export function rowsOf({ recordsPerSite, heldOut, batches = 1 }: TrainingChoice): {
+	readonly all: number;
+	readonly training: number;
+	readonly testing: number;
+} {
+	const all = Math.max(sharedRowCap(recordsPerSite), batches * LEAST_BATCH_ROWS);
+	const testing = Math.floor(all * heldOut);
+	return { all, training: all - testing, testing };
+}
+
+/**
+ * Names of a record's numbers, as every organization derives them.
+ * @throws AlthingError `job.invalid` for a description whose features are tokens
+ */
+export function featureNames(
+	{ features }: Pick<TrainingChoice, "features">,
+	description: DataDescription,
+): readonly string[] {
+	if (features !== undefined) return features.map(({ column }) => column);
+	if (description.features.scale === "none")
+		throw new AlthingError(
+			"job.invalid",
+			`The features of ${description.name} are tokens (scale: none); name the columns that are quantities under program.features.`,
+		);
+	return new FeatureEncoder(description.features).inputs;
+}
+
+/** Columns without whose values a record is left out; by the description others have a value that stands for them. */
+export function measuredFeatures({ features }: Pick<TrainingChoice, "features">): string[] {
+	return (features ?? []).map(({ column }) => column);
+}
+
+/** Writes a record's numbers. */
+type FeatureReader = (row: number, into: Float64Array) => void;
+
+/** @throws AlthingError `query.unknown_column`, `query.not_numeric` */
+export function featureReader(
+	records: QueryRecords,
+	{ features }: Pick<TrainingChoice, "features">,
+	description: DataDescription,
+): FeatureReader {
+	if (features !== undefined) {
+		const values = features.map(({ column }) => numberOf(records, column));
+		const ranges = features.map((feature) => ({ ...feature, ...rangeOf(feature) }));
+		return (row, into) => {
+			for (const [i, value] of values.entries()) into[i] = deviationOf(value(row), ranges[i]!);
+		};
+	}
+	const encoder = new FeatureEncoder({ ...description.features, scale: "symmetric" });
+	const { dataset } = records;
+	const columns = dataset.columns.length;
+	const encoded = new Float64Array(encoder.width);
+	return (row, into) => {
+		// A missing value without a substitute is not written: it must not keep the previous record's.
+		encoded.fill(0);
+		for (let column = 0; column < columns; column++)
+			encoder.write(column, dataset.features[row * columns + column]!, encoded);
+		into.set(encoded);
+	};
+}
+
+/** Records in no order of the file's, which often goes by label; the same one every time. */
+const ORDER_SEED = sha256(new TextEncoder().encode("althing/mpc-training-order/1"));
+
+/** What a site shares for training: rows of features with a 1 at the end, and of what the model is to say. */
+export type TrainingInputs = Readonly<
+	Record<"training" | "trainingTargets" | "testing" | "testingTargets", Float64Array>
+>;
+
+/**
+ * Rows are all 0 where the site has no record left: these are spread out, so that batches are alike.
+ * @param outputs numbers that the model is to say of a record, written by `targets`
+ * @param hasTarget whether a record has a target; others are not trained on
+ * @param bits of a feature
+ * @throws AlthingError `mpc.many_records`
+ */
+export function siteRows(
+	records: QueryRecords,
+	choice: TrainingChoice,
+	description: DataDescription,
+	outputs: number,
+	targets: (row: number, into: Float64Array) => void,
+	hasTarget: (row: number) => boolean,
+	bits = FEATURE_BITS,
+): TrainingInputs {
+	const read = featureReader(records, choice, description);
+	const width = featureNames(choice, description).length + 1;
+	const matches = rowFilter(records, choice.where, measuredFeatures(choice));
+	const chosen = publicPermutation(records.dataset.rows, ORDER_SEED).filter(
+		(row) => matches(row) && hasTarget(row),
+	);
+	const rows = rowsOf(choice);
+	requireRoom(chosen.length, { key: "program.recordsPerSite", records: rows.all });
+	const tested = Math.floor((chosen.length * rows.testing) / rows.all);
+	const shared = (some: readonly number[], room: number) => {
+		const features = new Float64Array(room * width);
+		const wanted = new Float64Array(room * outputs);
+		for (const [i, row] of some.entries()) {
+			const place = Math.floor((i * room) / some.length);
+			const into = features.subarray(place * width, (place + 1) * width);
+			read(row, into);
+			into[width - 1] = 1;
+			for (const [column, value] of into.entries()) into[column] = Math.round(value * 2 ** bits);
+			targets(row, wanted.subarray(place * outputs, (place + 1) * outputs));
+		}
+		return [features, wanted] as const;
+	};
+	const [training, trainingTargets] = shared(chosen.slice(tested), rows.training);
+	const [testing, testingTargets] = shared(chosen.slice(0, tested), rows.testing);
+	return { training, trainingTargets, testing, testingTargets };
+}
+
+/** Describes what a training program opens in addition to its model. */
+export function revealedByTraining(choice: TrainingChoice): Revealed[] {
+	const heldOut = {
+		id: "held_out_quality",
+		what: "the number of held-out records, which implies the approximate number of all records, and how many of them the model classifies correctly",
+	};
+	return [
+		...(choice.heldOut === 0 ? [] : [heldOut]),
+		{
+			id: "few_records",
+			what: "the features and labels of individual records if few match `where`, because training has no minimum number of records",
+		},
+		{ id: "divergence", what: "whether the training diverged, and whether it converged" },
+		ROUNDING_TRACE,
+	];
+}
+
+/**
+ * The rows of each batch that a training reaches, as indices into {@link SharedRows}. Every row is in exactly one batch,
+ * so the sizes of batches may differ by one row per site.
+ */
+export function batchRows(
+	sites: number,
+	rowsPerSite: number,
+	{ steps, batches }: { readonly steps: number; readonly batches: number },
+): number[][] {
+	const start = (batch: number) => Math.floor((batch * rowsPerSite) / batches);
+	return Array.from({ length: Math.min(steps, batches) }, (_, batch) =>
+		Array.from({ length: sites }, (_, site) =>
+			Array.from(
+				{ length: start(batch + 1) - start(batch) },
+				(_, i) => site * rowsPerSite + start(batch) + i,
+			),
+		).flat(),
+	);
+}
+
+/** All sites' rows of a kind, under one another. */
+export interface SharedRows {
+	/** Rows of all sites. */
+	readonly count: number;
+	readonly features: Numbers;
+	readonly targets: Numbers;
+	/** The numbers at these rows, by rows or by columns. */
+	at(rows: readonly number[], order?: "rows" | "columns"): Numbers;
+}
+
+/** The features of all organizations, one organization after another, each validated to be in [-1, 1]. */
+export function sharedFeatures(
+	circuit: StageCircuit,
+	name: string,
+	lengthPerSite: number,
+	bits = FEATURE_BITS,
+): Numbers {
+	const unit = 2n ** BigInt(bits);
+	return Numbers.join(boundedInputs(circuit, name, lengthPerSite, { least: -unit, largest: unit }, bits));
+}
+
+/** @param width of a row of features, the 1 at its end included */
+export function sharedRows(
+	circuit: StageCircuit,
+	kind: "training" | "testing",
+	rowsPerSite: number,
+	width: number,
+	outputs: number,
+): SharedRows {
+	const features = sharedFeatures(circuit, kind, rowsPerSite * width);
+	const targets = Numbers.join(
+		boundedInputs(circuit, `${kind}Targets`, rowsPerSite * outputs, { least: 0n, largest: 1n }),
+	);
+	const columns = Array.from({ length: width }, (_, column) => column);
+	return {
+		count: rowsPerSite * circuit.contributors,
+		features,
+		targets,
+		at: (rows, order = "rows") =>
+			features.at(
+				order === "rows"
+					? rows.flatMap((row) => columns.map((column) => row * width + column))
+					: columns.flatMap((column) => rows.map((row) => row * width + column)),
+			),
+	};
+}

@@ -1,0 +1,60 @@
+/** All parties of a program on this thread, with zeros for records: how long the real ones take follows from it. */
+import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { cpuSecondsOf, type Effort } from "../../jobs/effort.ts";
+import type { ComputingHost, Turn } from "./execution/host.ts";
+
+/**
+ * @param hosts by place; all of them compute
+ * @param inputs by place and name; zeros by default
+ */
+export async function rehearse(
+	hosts: readonly ComputingHost[],
+	stages: number,
+	inputs: readonly Readonly<Record<string, Float64Array>>[] = [],
+): Promise<Effort> {
+	const total = { cpuSeconds: 0, bytes: 0, rounds: 0 };
+	/** Everybody waits for the slowest. */
+	const all = async <T>(step: (host: ComputingHost, place: number) => T | Promise<T>): Promise<T[]> => {
+		const done = [];
+		for (const [place, host] of hosts.entries()) done.push(await cpuSecondsOf(() => step(host, place)));
+		total.cpuSeconds += Math.max(...done.map(({ cpuSeconds }) => cpuSeconds));
+		return done.map(({ value }) => value);
+	};
+	const sent = (messages: readonly (readonly Uint8Array[])[]) => {
+		total.rounds += 1;
+		const bytes = messages.map((some, from) =>
+			some.reduce((sum, { length }, to) => (to === from ? sum : sum + length), 0),
+		);
+		total.bytes += Math.max(...bytes);
+		return messages;
+	};
+	let states: readonly (Uint8Array | undefined)[] = hosts.map(() => undefined);
+	for (let stage = 0; stage < stages; stage++) {
+		const context = randomBytes(32);
+		let turns: Turn[] = await all((host, place) => host.begin(stage, context, states[place]));
+		while (turns.some(({ kind }) => kind !== "computed")) {
+			if (turns.every((turn) => turn.kind === "inputs")) {
+				const wanted = turns.map((turn) => turn.wanted);
+				turns = await all((host, place) => host.share({ ...zeros(wanted[place]!), ...inputs[place] }));
+				continue;
+			}
+			const messages = sent(turns.map((turn) => ("messages" in turn ? turn.messages : [])));
+			turns = await all((host, to) => host.hear(messages.map((some) => some[to] ?? new Uint8Array())));
+		}
+		const ended = turns.map((turn) => (turn.kind === "computed" ? turn.state : new Uint8Array()));
+		const disclosed = sent(await all((host, place) => host.disclose(stage, ended[place]!)));
+		await all((host, to) =>
+			host.open(
+				stage,
+				ended[to],
+				disclosed.map((some) => some[to]!),
+			),
+		);
+		states = ended;
+	}
+	return total;
+}
+
+function zeros(wanted: ReadonlyMap<string, number>): Record<string, Float64Array> {
+	return Object.fromEntries([...wanted].map(([name, length]) => [name, new Float64Array(length)]));
+}

@@ -1,0 +1,11 @@
+/** What a party learns from a computation. */
+import { z } from "zod";
+import { decodeCanonical } from "../../../crypto/encoding/cbor.ts";
+
+const resultSchema = z.record(z.string(), z.array(z.string()));
+
+/** What `PartyHost.open` gave: signed integers by output. */
+export function readResult(result: Uint8Array): Record<string, bigint[]> {
+	const named = Object.entries(resultSchema.parse(decodeCanonical(result, result.length)));
+	return Object.fromEntries(named.map(([name, values]) => [name, values.map(BigInt)]));
+}

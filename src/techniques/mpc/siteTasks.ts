@@ -1,0 +1,80 @@
+/** What a worker thread does at a site for a job on shares: read its records, and draw its share of the noise. */
+import { AlthingError } from "../../../crypto/error.ts";
+import { gather } from "../../data/dataset.ts";
+import { columnsOf } from "../../data/features/featureColumns.ts";
+import type { SiteJob, SiteOutcome } from "../../jobs/technique.ts";
+import { sampleExactGaussian } from "../../privacy/samplers/exactGaussian.ts";
+import { RandomWords } from "../../privacy/samplers/randomWords.ts";
+import { tableGaussian } from "../../privacy/samplers/tableGaussian.ts";
+import { garbledProgramOf } from "./garbled/plan.ts";
+import type { MpcPlan, NoiseShare } from "./plan.ts";
+import { requireWithinCaps, sizedJob } from "./recordCaps.ts";
+import { programOf, type ResolvedMpcJob } from "./specification.ts";
+import { NOISE } from "./stageCircuit.ts";
+
+type Job = SiteJob<ResolvedMpcJob, MpcPlan>;
+
+export interface ContributeTask {
+	readonly stage: number;
+	/** That the circuit asks this party for. */
+	readonly inputs: readonly string[];
+}
+
+/** By name: whole numbers below 2^53. */
+export type SiteInputs = Readonly<Record<string, Float64Array>>;
+
+export interface MpcSiteTasks {
+	contribute(job: Job, task: ContributeTask): Promise<SiteOutcome<SiteInputs>>;
+	/** Of an organization that brings no records. */
+	drawNoise(job: Job, task: Pick<ContributeTask, "stage">): Promise<SiteOutcome<SiteInputs>>;
+}
+
+/** Above it the table's sampler ends; the exact one takes some microseconds a value. */
+const LARGEST_TABLE_SIGMA = 2 ** 22;
+
+export const mpcSiteTasks: MpcSiteTasks = {
+	async contribute({ spec: agreed, plan, records, description }, { stage, inputs }) {
+		const spec = sizedJob(agreed, plan);
+		const wanted = inputs.filter((name) => !name.startsWith(NOISE));
+		if (records?.kind !== "whole")
+			throw new AlthingError("workers.protocol", "a program on shares reads its records from memory");
+		const { dataset: all } = records;
+		requireWithinCaps(spec, all.rows);
+		const { records: joined } = spec.data;
+		// In the common order there may be more than the job takes.
+		const dataset =
+			joined === undefined
+				? all
+				: gather(
+						all,
+						Int32Array.from({ length: joined }, (_, row) => row),
+					);
+		const read = { dataset, label: description.label, features: columnsOf(description.features) };
+		if (spec.protocol === "garbled_circuits")
+			return outcome({ ...garbledProgramOf(spec).inputs(spec.program, read) });
+		const offered =
+			wanted.length === 0 ? {} : programOf(spec).inputs(spec.program, read, wanted, spec.data.description);
+		const values = Object.fromEntries(Object.entries(offered).filter(([name]) => wanted.includes(name)));
+		return outcome({ ...values, ...noiseOf(plan, stage) });
+	},
+	drawNoise: async ({ plan }, { stage }) => outcome(noiseOf(plan, stage)),
+};
+
+function outcome(result: SiteInputs): SiteOutcome<SiteInputs> {
+	return { result, transfer: Object.values(result).map(({ buffer }) => buffer as ArrayBuffer) };
+}
+
+function noiseOf({ stages }: MpcPlan, stage: number): SiteInputs {
+	const shares = stages[stage]?.noise ?? [];
+	return Object.fromEntries(shares.map((share) => [`${NOISE}${share.name}`, drawn(share)]));
+}
+
+function drawn({ length, sigmaLocal }: NoiseShare): Float64Array {
+	if (sigmaLocal > LARGEST_TABLE_SIGMA) {
+		const words = new RandomWords();
+		return Float64Array.from({ length }, () => sampleExactGaussian(sigmaLocal, words));
+	}
+	const values = new Int32Array(length);
+	tableGaussian(sigmaLocal).fill(values);
+	return Float64Array.from(values);
+}

@@ -1,0 +1,143 @@
+/** Jobs that organizations compute together, on shares or as garbled circuits: disclosure.ts lists what they reveal. */
+import { z } from "zod";
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { described, otherDescription } from "../../jobs/describedRecords.ts";
+import { hashedParticipation, type Participation } from "../../jobs/participation.ts";
+import {
+	type Alignment,
+	type JobPlan,
+	type OwnRecords,
+	PLAIN_ROUNDS,
+	type Technique,
+	type Unfit,
+} from "../../jobs/technique.ts";
+import { PARTITIONS } from "../../privacy/budget/records.ts";
+import { alignmentOf as alignmentFor } from "../psi/alignment.ts";
+import { comparisonBytes } from "../psi/keyRecords.ts";
+import { namedColumns } from "../queries/namedColumns.ts";
+import { mpcDisclosure } from "./disclosure.ts";
+import { type MpcPlan, planMpc } from "./plan.ts";
+import { aboveCaps } from "./recordCaps.ts";
+import {
+	type MpcJob,
+	mpcJobHash,
+	mpcJobSchema,
+	programOf,
+	type ResolvedMpcJob,
+	requireConsistent,
+} from "./specification.ts";
+
+export const secureMpc: Technique<MpcJob, ResolvedMpcJob, MpcPlan> = {
+	name: "secure_mpc",
+	schema: mpcJobSchema as never,
+	validated: requireConsistent,
+	resolved: (spec, own) =>
+		spec.data.records === undefined ? described(spec, own) : (spec as ResolvedMpcJob),
+	hash: mpcJobHash,
+	traits: (spec) => {
+		const { privacy, program, data } = spec;
+		return {
+			...PLAIN_ROUNDS,
+			rounds:
+				spec.protocol === "garbled_circuits" ? 1 : programOf(spec).stages(program, data.description).length,
+			run: "mpc",
+			sums: "none",
+			bringsRecords: (peer) => data.from?.includes(peer) ?? true,
+			promise: privacy.mechanism === "none" ? undefined : privacy,
+			columns: () => (readsAllFeatures(spec) ? undefined : namedColumns(program)),
+			isExact: privacy.mechanism === "none",
+			...(spec.data.records === undefined ? {} : { alignment: alignmentOf(spec), comparesKeys: true }),
+			recorded: { privacy, mechanism: privacy.mechanism, model: program },
+		};
+	},
+	disclosure: mpcDisclosure,
+	plan: planMpc,
+	jobPlan,
+	protocols: {
+		names: ["secret_sharing", "garbled_circuits"],
+		whenAbsent: "automatic",
+		effort: async (spec, who) => (await import("./effort.ts")).mpcEffort(spec, who),
+	},
+	unfit: (spec, own) =>
+		spec.data.records === undefined
+			? (otherDescription(spec, own) ?? aboveCaps(spec, own))
+			: otherRecords(spec, own),
+	siteTasks: async () => (await import("./siteTasks.ts")).mpcSiteTasks,
+};
+
+/** A program that learns takes all features unless its job names some. */
+function readsAllFeatures(spec: MpcJob): boolean {
+	if (spec.protocol === "garbled_circuits" || "features" in spec.program) return false;
+	const { schema } = programOf(spec);
+	return schema instanceof z.ZodObject && "features" in schema.shape;
+}
+
+function alignmentOf({ data, keys }: MpcJob): Alignment {
+	const { records = 0, maximumRecords } = data;
+	return alignmentFor({ data: { records, maximumRecords }, keys });
+}
+
+/** Of columns at different organizations. */
+function otherRecords(
+	spec: MpcJob,
+	{ description, trainingRows, heldOutRows }: OwnRecords,
+): Unfit | undefined {
+	const { set } = spec.data;
+	if (description.key === undefined)
+		return { code: "mpc.no_key", reason: `data set ${set} is registered here without a key column` };
+	const { fewest, maximumRecords } = alignmentOf(spec);
+	const rows = trainingRows + heldOutRows;
+	if (rows >= fewest && rows <= maximumRecords) return undefined;
+	return {
+		code: "mpc.record_count",
+		reason: `data set ${set} has fewer records here than the ${fewest} of the job, or may have more than ${maximumRecords} (data.maximumRecords)`,
+	};
+}
+
+/** Of a vector's elements, each in p127: known and hidden parts, products, and copies on their way. */
+const BYTES_PER_ELEMENT = 16 * 8;
+
+function jobPlan(spec: ResolvedMpcJob, who: Participation, plan: MpcPlan): JobPlan {
+	const { stages, threshold } = plan;
+	const largest = Math.max(
+		...stages.map(({ elements, libraryBytes = 0 }) => elements * BYTES_PER_ELEMENT + libraryBytes),
+	);
+	return {
+		rounds: stages.length,
+		hash: hashFields(
+			// Nodes of plan 1 truncate their inputs to the same circuits, so they must not compute with this one.
+			"althing/mpc-plan/2",
+			mpcJobHash(spec),
+			encodeCanonical({
+				...hashedParticipation(who),
+				threshold,
+				circuits: stages.map(({ hash }) => hash),
+				sigmas: stages.map(({ noise }) => noise.map(({ sigmaLocal }) => sigmaLocal)),
+			}),
+		),
+		planned: plan,
+		charges: ({ round }) => {
+			const { event, extraDelta = 0 } = stages[round] ?? {};
+			return event === undefined ? [] : PARTITIONS.map((partition) => ({ partition, event, extraDelta }));
+		},
+		total: stages.flatMap(({ event }) =>
+			event === undefined ? [] : PARTITIONS.map((partition) => ({ partition, event })),
+		),
+		footprintBytes: ({ rows, columns }) =>
+			rows * columns * Float64Array.BYTES_PER_ELEMENT +
+			largest +
+			(spec.data.records === undefined ? 0 : comparisonBytes(rows, alignmentOf(spec).maximumRecords)),
+		messageBytes: 16 * Math.max(...stages.map(({ largestTurn }) => largestTurn)),
+		passes: { kind: "none", because: "a program on shares needs all records at once" },
+		mechanism: (round) => ({
+			program: spec.program.name,
+			noise: (stages[round]?.noise ?? []).map(({ name, sensitivity, sigmaLocal }) => ({
+				name,
+				sensitivity,
+				sigmaLocal,
+			})),
+			privacyUnit: "record",
+		}),
+	};
+}

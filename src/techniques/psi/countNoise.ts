@@ -1,0 +1,78 @@
+/**
+ * Noise in a number of common keys, without anybody who sees the exact one. Both organizations know a list of keys that
+ * no record has. Who is told the number has all of them among its own; the other one has some, and nobody else knows how
+ * many: they are counted as common.
+ */
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { calibrate } from "../../privacy/accounting/calibration.ts";
+import type { PrivacyEvent } from "../../privacy/accounting/events.ts";
+import { sampleExactGaussian } from "../../privacy/samplers/exactGaussian.ts";
+import { RandomWords } from "../../privacy/samplers/randomWords.ts";
+import { accountedDelta, slackEpsilon } from "../../privacy/slack.ts";
+
+export interface CountNoise {
+	/** Of the discrete Gaussian law. */
+	readonly sigma: number;
+	/** No draw is farther from zero. */
+	readonly reach: number;
+	/** For the draws beyond it, which are drawn again. */
+	readonly extraDelta: number;
+}
+
+/** Of delta, for draws beyond the reach: budgets have little room for what is charged beside the accountant. */
+const TAIL_SHARE = 2 ** -30;
+
+/**
+ * @param change what one record changes the number by, at most
+ * @throws AlthingError `privacy.bad_target`, `privacy.unreachable_target`
+ */
+export function planCountNoise(
+	{ epsilon, delta }: { readonly epsilon: number; readonly delta: number },
+	change = 1,
+): CountNoise {
+	const multiplier = calibrate({
+		epsilon,
+		delta: accountedDelta(delta),
+		eventOf: (sigma) => eventOf(sigma * change, change),
+	});
+	const sigma = multiplier * change;
+	const extraDelta = delta * TAIL_SHARE;
+	// P[|X| >= r] <= 2 exp(-r^2 / (2 sigma^2)) (Canonne, Kamath, Steinke 2020, proposition 25).
+	const tail = extraDelta / (2 * (1 + Math.exp(slackEpsilon(epsilon))));
+	return { sigma, reach: Math.ceil(sigma * Math.sqrt(-2 * Math.log(tail))), extraDelta };
+}
+
+export function eventOf(sigma: number, sensitivity = 1): PrivacyEvent {
+	return { kind: "discreteGaussian", sigma, sensitivity };
+}
+
+/** Keys that noise adds to a list, for each number that is told. */
+export function addedKeys({ reach }: CountNoise): number {
+	return 2 * reach;
+}
+
+/**
+ * Hashes of the keys that no record has.
+ * @param place of the organization whose noise they are
+ */
+export function commonDummies(context: Uint8Array, place: number, noise: CountNoise): Uint8Array[] {
+	return Array.from({ length: addedKeys(noise) }, (_, i) =>
+		hashFields("althing/psi-noise/1", context, place, i),
+	);
+}
+
+/** Some of them, and others that nobody else has in place of the rest. @returns beside them how many are common */
+export function drawDummies(
+	context: Uint8Array,
+	place: number,
+	noise: CountNoise,
+): { readonly hashes: readonly Uint8Array[]; readonly common: number } {
+	const words = new RandomWords();
+	let drawn: number;
+	do drawn = sampleExactGaussian(noise.sigma, words);
+	while (Math.abs(drawn) > noise.reach);
+	const common = noise.reach + drawn;
+	const hashes = commonDummies(context, place, noise).map((hash, i) => (i < common ? hash : randomBytes(32)));
+	return { hashes, common };
+}

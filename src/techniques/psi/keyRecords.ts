@@ -1,0 +1,133 @@
+/** The records of one organization by keys that are compared: what stands for each, and which are common. */
+import { AlthingError } from "../../../crypto/error.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { countIn, tagsFor } from "../../../crypto/psi/commonList.ts";
+import { commonTags, TAG_BYTES } from "../../../crypto/psi/commonTags.ts";
+import { namesOf } from "../../../crypto/psi/keyedValues.ts";
+import { HASH_BYTES, hashKey } from "../../../crypto/psi/keyHash.ts";
+import { tableBytes } from "../../../crypto/psi/keyValueStore.ts";
+import { AS_WRITTEN } from "../../data/keys/fields.ts";
+import { normalizedKey, type SingleKeyForms } from "../../data/keys/keyForms.ts";
+import { PlaceBits } from "./lists/placeBits.ts";
+
+/** Of an own record while keys are compared: hashes, blinded keys, values and sums of them, the text of the key. */
+const BYTES_PER_RECORD = 300;
+/** Others' tables that are in memory at a time. */
+const TABLES = 5;
+
+/** For jobs without `keys`: case, accents and punctuation count. */
+export const KEYS_AS_WRITTEN: SingleKeyForms = { fields: [AS_WRITTEN] };
+
+/** Memory that it takes to compare keys, from above. @param rows own records @param maximumRecords of any organization */
+export function comparisonBytes(rows: number, maximumRecords: number): number {
+	return rows * BYTES_PER_RECORD + TABLES * tableBytes(maximumRecords);
+}
+
+export interface KeyRecords {
+	/** 32 bytes each, in an order that nobody can guess, with others between them that stand for no record. */
+	readonly hashes: Uint8Array;
+	/** By record: the place of its hash; -1 where the key cannot be read, or is no one record's. */
+	readonly placeOf: Int32Array;
+}
+
+/**
+ * @param keys by record, as the organization wrote them; one that several records have stands for none
+ * @param context of the hashes: the same at all organizations, and another one in another job
+ * @param publicRecords the dataset's public size, which the hashes are padded to
+ * @throws AlthingError `data.changed` for more keys than that
+ */
+export function keyRecords(
+	keys: readonly string[],
+	forms: SingleKeyForms,
+	context: Uint8Array,
+	publicRecords: number,
+): KeyRecords {
+	if (keys.length > publicRecords)
+		throw new AlthingError("data.changed", "The dataset has grown beyond its public size; add it again.");
+	const normal = keys.map((key) => normalizedKey(key, forms));
+	const counts = new Map<string, number>();
+	for (const key of normal) if (key !== undefined) counts.set(key, (counts.get(key) ?? 0) + 1);
+	const different = [...counts].flatMap(([key, count]) => (count === 1 ? [key] : []));
+	const order = randomOrder(Math.max(1, publicRecords));
+	const hashes = randomBytes(order.length * HASH_BYTES);
+	const places = new Map(different.map((key, i) => [key, order[i] as number]));
+	for (const [key, place] of places) hashes.set(hashKey(context, key), place * HASH_BYTES);
+	const placeOf = Int32Array.from(normal, (key) => (key === undefined ? -1 : (places.get(key) ?? -1)));
+	return { hashes, placeOf };
+}
+
+/** Which records all have, in an order that is the same everywhere. */
+export interface CommonOrder {
+	/** rows[i] is the own record that is the i-th common one. */
+	readonly rows: Int32Array;
+	/** Equal where the common records and their order are; 32 bytes that nobody else can guess. */
+	readonly digest: Uint8Array;
+}
+
+/**
+ * @param list of common keys, the same for all
+ * @param records each key at most one's
+ * @throws AlthingError `psi.keys_changed`
+ */
+export function commonOrder(list: Uint8Array, { hashes, placeOf }: KeyRecords): CommonOrder {
+	const { own, others } = tagsFor(list, namesOf(hashes));
+	const rowOf = new Int32Array(own.length / TAG_BYTES);
+	for (const [row, place] of placeOf.entries()) if (place >= 0) rowOf[place] = row;
+	const places = commonTags(own, others);
+	requireAllFound(list, places.length);
+	const tags = new Uint8Array(places.length * TAG_BYTES);
+	for (const [i, place] of places.entries())
+		tags.set(own.subarray(place * TAG_BYTES, (place + 1) * TAG_BYTES), i * TAG_BYTES);
+	return {
+		rows: places.map((place) => rowOf[place] as number),
+		digest: hashFields("althing/common-order/1", list.subarray(0, HASH_BYTES), tags),
+	};
+}
+
+/**
+ * A list of the keys that all organizations have can outlast an upgrade that changes how keys are normalized.
+ * @param found how many own keys are on it
+ * @throws AlthingError `psi.keys_changed` unless all of its keys were found
+ */
+export function requireAllFound(list: Uint8Array, found: number): void {
+	if (found !== countIn(list))
+		throw new AlthingError(
+			"psi.keys_changed",
+			"The common keys are not all among the keys here, which happens if an upgrade during the job changed how keys are normalized. Propose a new job.",
+		);
+}
+
+/** Places of own keys that are on a list of common ones, as `PlaceBits` has them. @param hashes of own keys */
+export function commonPlaces(list: Uint8Array, hashes: Uint8Array): Uint8Array {
+	const { own, others } = tagsFor(list, namesOf(hashes));
+	const places = new PlaceBits(own.length / TAG_BYTES);
+	for (const place of commonTags(own, others)) places.add(place);
+	return places.bytes;
+}
+
+/**
+ * The order of jobs that release 0.1 began: by the hashes of the keys, which are the same at all its organizations.
+ * @param context of one job
+ */
+export function orderByKey(keys: readonly string[], context: Uint8Array): CommonOrder {
+	const ordered = keys
+		.map((key, row) => ({ row, hash: Buffer.from(hashFields("althing/vertical-order/1", key)) }))
+		.sort((a, b) => Buffer.compare(a.hash, b.hash));
+	return {
+		rows: Int32Array.from(ordered, ({ row }) => row),
+		digest: hashFields("althing/vertical-records/1", context, ...ordered.map(({ hash }) => hash)),
+	};
+}
+
+/** A random permutation of the places below `count`: an order by keys, or by their hashes, would tell of them. */
+function randomOrder(count: number): Uint32Array {
+	const order = Uint32Array.from({ length: count }, (_, i) => i);
+	const random = new BigUint64Array(randomBytes(8 * count).buffer);
+	for (let i = count - 1; i > 0; i--) {
+		// Off from even chances by 2^-39 at most.
+		const j = Number((random[i] as bigint) % BigInt(i + 1));
+		[order[i], order[j]] = [order[j] as number, order[i] as number];
+	}
+	return order;
+}

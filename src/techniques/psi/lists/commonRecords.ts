@@ -1,0 +1,164 @@
+/** From the places of common keys to the records that have them, and to a file for people. */
+import { join } from "node:path";
+import { AlthingError } from "../../../../crypto/error.ts";
+import { hashKey } from "../../../../crypto/psi/keyHash.ts";
+import { csvLine } from "../../../csv.ts";
+import { comparedKeys, shownKey } from "../../../data/keys/keyForms.ts";
+import { passOf } from "../matchKeys/passes.ts";
+import { type KeyHashing, listedPairs, recordsByPlace } from "./keyList.ts";
+import { Partitions, wordsOf } from "./partitions.ts";
+import { PlaceBits } from "./placeBits.ts";
+import { SortedLines } from "./sortedLines.ts";
+
+/** Of a hash: enough to tell all keys apart. */
+const SORTED_WORDS = 4;
+
+/** A record here whose key the other organization has, too. */
+export interface CommonRecord {
+	/** Of the key: from 0, the same at both organizations, whatever became of the exchange. */
+	readonly match: number;
+	/** From 0, in the order of the source. */
+	readonly record: number;
+	/** First words of the key's hash. */
+	readonly hash: Uint32Array;
+}
+
+/**
+ * In the order that both organizations find: by hashes of keys. Records with the same key follow each other.
+ * @param directory of the key list
+ */
+export async function* commonRecords(directory: string, common: PlaceBits): AsyncIterable<CommonRecord> {
+	const ordered = new Partitions(join(directory, "common"), {
+		words: SORTED_WORDS + 1,
+		sortedWords: SORTED_WORDS,
+		expected: await listedPairs(directory),
+	});
+	const entry = new Uint32Array(SORTED_WORDS + 1);
+	for await (const { place, record, hash } of recordsByPlace(directory)) {
+		if (!common.has(place)) continue;
+		for (let word = 0; word < SORTED_WORDS; word++) entry[word] = hash[word] as number;
+		entry[SORTED_WORDS] = record;
+		ordered.add(entry);
+	}
+	let match = -1;
+	for (const { entries, order } of ordered.parts()) {
+		let last: Uint32Array | undefined;
+		for (const place of order) {
+			const at = place * (SORTED_WORDS + 1);
+			const hash = entries.subarray(at, at + SORTED_WORDS);
+			if (last === undefined || last.some((word, i) => word !== hash[i])) match++;
+			last = hash;
+			yield { match, record: entries[at + SORTED_WORDS] as number, hash };
+		}
+	}
+	ordered.remove();
+}
+
+/** What an organization learns. */
+export interface CommonRecords {
+	/** Keys that both have; several for two records with similar names. With passes, only those that are listed. */
+	readonly matches: number;
+	/** Records here that have them. */
+	readonly records: number;
+}
+
+export interface CommonFileRequest extends KeyHashing {
+	/** Of the key list. */
+	readonly directory: string;
+	/** Records that the list was made of. */
+	readonly records: number;
+	/** Of {@link PlaceBits}. */
+	readonly common: Uint8Array;
+	/** Of the file; written durably, in place of what is there. */
+	readonly path: string;
+}
+
+/**
+ * Writes a CSV file in UTF-8: which records, by keys as the organization wrote them.
+ * @param keys as they were when the list was made
+ * @throws AlthingError `data.changed` where they are others now, and what the source throws
+ */
+export async function writeCommonRecords(
+	keys: AsyncIterable<readonly string[]>,
+	{ directory, records: all, common, path, context, forms }: CommonFileRequest,
+): Promise<CommonRecords> {
+	const expected = await listedPairs(directory);
+	const byRecord = new Partitions(join(directory, "wanted"), { words: 4, sortedWords: 2, expected });
+	// Partitions go by first bits, which numbers of records have only if they are spread.
+	const unit = Math.floor(2 ** 32 / Math.max(1, all));
+	let matches = 0;
+	let records = 0;
+	for await (const { match, record, hash } of commonRecords(directory, new PlaceBits(common))) {
+		byRecord.add(Uint32Array.of(record * unit, record, match, hash[0] as number));
+		matches = match + 1;
+	}
+	const lines = new SortedLines(join(directory, "lines"), matches);
+	const wanted = wantedRecords(byRecord);
+	const listed = new PlaceBits(matches);
+	const hasPasses = forms.passes !== undefined;
+	let next = wanted.next();
+	let before = 0;
+	for await (const block of keys) {
+		for (; !next.done && next.value.record < before + block.length; next = wanted.next()) {
+			const { record, matchOf } = next.value;
+			const key = block[record - before] as string;
+			const found = commonKeysOf(key, matchOf, { context, forms });
+			// Both organizations take a record's best pass, so a match number on both lists is a one-to-one link.
+			for (const { match, compared } of hasPasses ? found.slice(0, 1) : found) {
+				const cells = [match + 1, record + 1, shownKey(key, forms), ...(hasPasses ? [passOf(compared)] : [])];
+				lines.add(match, record, `${csvLine(cells)}\n`);
+			}
+			records++;
+			if (hasPasses) listed.add(found[0]!.match);
+		}
+		before += block.length;
+	}
+	if (before !== all) throw changed();
+	byRecord.remove();
+	lines.write(path, `match,record,key${hasPasses ? ",pass" : ""}\n`);
+	return { matches: hasPasses ? listed.count : matches, records };
+}
+
+/** A record's match numbers, by the first word of each common key's hash. */
+type MatchesByHash = ReadonlyMap<number, number>;
+
+/**
+ * The common keys of one record, best first.
+ * @throws AlthingError `data.changed` if the key no longer gives all of them
+ */
+function commonKeysOf(
+	key: string,
+	matchOf: MatchesByHash,
+	{ context, forms }: KeyHashing,
+): { readonly match: number; readonly compared: string }[] {
+	const found = (comparedKeys(key, forms) ?? []).flatMap((compared) => {
+		const match = matchOf.get(wordsOf(hashKey(context, compared))[0] as number);
+		return match === undefined ? [] : [{ match, compared }];
+	});
+	if (found.length < matchOf.size) throw changed();
+	return found;
+}
+
+/** The records with common keys, in the order of the source. */
+function* wantedRecords(
+	byRecord: Partitions,
+): Generator<{ readonly record: number; readonly matchOf: MatchesByHash }> {
+	let current: { record: number; matchOf: Map<number, number> } | undefined;
+	for (const { entries, order } of byRecord.parts())
+		for (const place of order) {
+			const [, record = 0, match = 0, hash = 0] = entries.subarray(4 * place, 4 * place + 4);
+			if (current?.record !== record) {
+				if (current !== undefined) yield current;
+				current = { record, matchOf: new Map() };
+			}
+			current.matchOf.set(hash, match);
+		}
+	if (current !== undefined) yield current;
+}
+
+function changed(): AlthingError {
+	return new AlthingError(
+		"data.changed",
+		"The records have changed while they were compared. Remove the data set, add it again, and propose a new job.",
+	);
+}

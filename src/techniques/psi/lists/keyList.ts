@@ -1,0 +1,286 @@
+/**
+ * A site's keys as they are compared, on the disk: hashes in an order that nobody can guess, and which records have each.
+ * Memory does not grow with them.
+ */
+import { type Cipheriv, createCipheriv, createDecipheriv, type Decipheriv } from "node:crypto";
+import { closeSync, fsyncSync, openSync, writeSync } from "node:fs";
+import { open, stat } from "node:fs/promises";
+import { join } from "node:path";
+import { AlthingError } from "../../../../crypto/error.ts";
+import { randomBytes } from "../../../../crypto/primitives/random.ts";
+import { HASH_BYTES, hashKey } from "../../../../crypto/psi/keyHash.ts";
+import { type KeyForms, keysARecord, keysOfReadings, readKey } from "../../../data/keys/keyForms.ts";
+import { type CountNoise, commonDummies, drawDummies } from "../countNoise.ts";
+import { UniqueKeys } from "../matchKeys/uniqueKeys.ts";
+import { countedHashes, type SteppedKeys } from "./countedHashes.ts";
+import { compared, Partitions, type SortedPart, wordsOf } from "./partitions.ts";
+
+/** How keys are hashed: the same at both organizations. */
+export interface KeyHashing {
+	/** Of one job. */
+	readonly context: Uint8Array;
+	readonly forms: KeyForms;
+}
+
+export interface KeyListRequest extends KeyHashing {
+	/** Of this list alone. */
+	readonly directory: string;
+	/** The dataset's public size. The list is padded to it, whatever the records are. */
+	readonly maximumRecords: number;
+	/** Of a number that is told; null for none. */
+	readonly noise: CountNoise | null;
+	/** Of this organization among the two. */
+	readonly place: number;
+	/** The organizations that are told the result. */
+	readonly told: { readonly self: boolean; readonly other: boolean };
+	/** Where a sum is told instead of the records or their number. */
+	readonly sum?: SteppedKeys | undefined;
+}
+
+export interface ListedKeys {
+	/** As many as the other organization sees, with others between them that stand for no record. */
+	readonly keys: number;
+	/** Keys of no record that the other organization has, too, if it is told a number. */
+	readonly added: number;
+	/** Records that the source has. */
+	readonly records: number;
+	/** Those of them whose key could not be read. */
+	readonly unreadable: number;
+	/** With passes: readable records that share each of their match keys with another person's record. */
+	readonly ambiguous?: number;
+}
+
+/** In the order of places, {@link HASH_BYTES} each. */
+const HASHES = "hashes";
+/** Which records have a key: its place and the record's number, from 0, as 32-bit words; in the order of places. */
+const RECORDS = "records";
+const PAIR_BYTES = 8;
+/** In place of a record's number. */
+const NO_RECORD = 0xffffffff;
+
+const HASH_WORDS = HASH_BYTES / 4;
+/** What is encrypted of a hash, so that the order of keys tells nothing of them. */
+const HEAD_BYTES = 16;
+/** Random hashes that are drawn at a time. */
+const FILLED_AT_ONCE = 4096;
+
+/** The length of a dataset's list of keys, before the steps of a sum and noise. */
+export function paddedKeys(publicRecords: number, forms: KeyForms): number {
+	return Math.max(1, publicRecords) * keysARecord(forms);
+}
+
+/**
+ * Writes the list. Its length follows from the request alone, because the other organization sees it without noise.
+ * @param keys as the source has them, in blocks
+ * @param numberOf a record of the block that is being read, where its value is asked for
+ * @throws AlthingError `psi.same_keys`, `data.changed` for more than `maximumRecords`, and what the source throws
+ */
+export async function listKeys(
+	keys: AsyncIterable<readonly string[]>,
+	{ directory, maximumRecords, context, forms, noise, place: self, told, sum }: KeyListRequest,
+	numberOf?: (record: number) => number,
+): Promise<ListedKeys> {
+	const secret = randomBytes(32);
+	const padded = paddedKeys(maximumRecords, forms) * (sum?.steps ?? 1);
+	const dealt = new Partitions(join(directory, "dealt"), {
+		words: HASH_WORDS + 1,
+		sortedWords: HASH_WORDS,
+		expected: padded,
+	});
+	const entries = new ShuffledEntries(dealt, secret);
+	const counted = sum || noise ? countedHashes(context, sum, numberOf) : undefined;
+	const unique = forms.passes === undefined ? undefined : new UniqueKeys(context, maximumRecords);
+	const parts = () => (unique === undefined ? dealt.parts() : uniqueParts(dealt, unique));
+	let unreadable = 0;
+	let record = 0;
+	for await (const block of keys) {
+		for (const key of block) {
+			const readings = readKey(key, forms);
+			const compared = keysOfReadings(readings, forms);
+			unique?.add(record, readings);
+			if (compared === undefined) unreadable++;
+			else if (counted !== undefined)
+				for (const hash of counted(compared[0] as string, record)) entries.add(hash, NO_RECORD);
+			else for (const one of compared) entries.add(hashKey(context, one), record);
+			record++;
+		}
+		if (record > maximumRecords)
+			throw new AlthingError("data.changed", "The dataset has grown beyond its public size; add it again.");
+	}
+	entries.flush();
+	let different = 0;
+	for (const { entries: sorted, order } of parts())
+		for (let i = 0; i < order.length; i++) if (isNew(sorted, order, i)) different++;
+	const drawn = noise !== null && told.other ? drawDummies(context, self, noise) : undefined;
+	const dummies = [
+		...(drawn?.hashes ?? []),
+		...(noise !== null && told.self ? commonDummies(context, 1 - self, noise) : []),
+	];
+	for (const dummy of dummies) entries.add(dummy, NO_RECORD);
+	// What stands for no record is as random as a hash.
+	for (let left = padded - different; left > 0; left -= FILLED_AT_ONCE) {
+		const random = randomBytes(Math.min(left, FILLED_AT_ONCE) * HASH_BYTES);
+		for (let at = 0; at < random.length; at += HASH_BYTES)
+			entries.add(random.subarray(at, at + HASH_BYTES), NO_RECORD);
+	}
+	entries.flush();
+	const listed = writeList(directory, parts(), createDecipheriv("aes-256-ecb", secret, null));
+	dealt.remove();
+	secret.fill(0);
+	const ambiguous = unique && { ambiguous: record - unreadable - unique.recordsWithKey };
+	return { keys: listed, added: drawn?.common ?? 0, records: record, unreadable, ...ambiguous };
+}
+
+/** The sorted entries without the keys that several people have. Padding takes their place in the list. */
+function* uniqueParts(dealt: Partitions, unique: UniqueKeys): Generator<SortedPart> {
+	for (const { entries, order } of dealt.parts()) {
+		const kept: number[] = [];
+		for (let from = 0, to = 1; from < order.length; from = to++) {
+			while (to < order.length && !isNew(entries, order, to)) to++;
+			const places = [...order.subarray(from, to)];
+			const records = places.map((place) => entries[place * (HASH_WORDS + 1) + HASH_WORDS] as number);
+			if (records[0] === NO_RECORD || unique.keeps(records)) for (const place of places) kept.push(place);
+		}
+		yield { entries, order: Uint32Array.from(kept) };
+	}
+}
+
+/** By a secret encryption of the first half of their hashes: random to others, and the same for the same key. */
+class ShuffledEntries {
+	readonly #to: Partitions;
+	readonly #cipher: Cipheriv;
+	readonly #hashes = new Uint8Array(FILLED_AT_ONCE * HASH_BYTES);
+	readonly #heads = new Uint8Array(FILLED_AT_ONCE * HEAD_BYTES);
+	readonly #records = new Uint32Array(FILLED_AT_ONCE);
+	#count = 0;
+
+	constructor(to: Partitions, secret: Uint8Array) {
+		this.#to = to;
+		this.#cipher = createCipheriv("aes-256-ecb", secret, null).setAutoPadding(false);
+	}
+
+	add(hash: Uint8Array, record: number): void {
+		if (this.#count === FILLED_AT_ONCE) this.flush();
+		this.#hashes.set(hash, this.#count * HASH_BYTES);
+		this.#records[this.#count++] = record;
+	}
+
+	flush(): void {
+		const count = this.#count;
+		for (let i = 0; i < count; i++)
+			this.#heads.set(this.#hashes.subarray(i * HASH_BYTES, i * HASH_BYTES + HEAD_BYTES), i * HEAD_BYTES);
+		const encrypted = wordsOf(this.#cipher.update(this.#heads.subarray(0, count * HEAD_BYTES)));
+		const hashes = new Uint32Array(this.#hashes.buffer);
+		const entry = new Uint32Array(HASH_WORDS + 1);
+		for (let i = 0; i < count; i++) {
+			for (let word = 0; word < HASH_WORDS / 2; word++) {
+				entry[word] = encrypted[(i * HASH_WORDS) / 2 + word] as number;
+				entry[HASH_WORDS / 2 + word] = hashes[i * HASH_WORDS + HASH_WORDS / 2 + word] as number;
+			}
+			entry[HASH_WORDS] = this.#records[i] as number;
+			this.#to.add(entry);
+		}
+		this.#count = 0;
+	}
+}
+
+/** Durable when it returns. @returns keys of the list */
+function writeList(directory: string, parts: Iterable<SortedPart>, decipher: Decipheriv): number {
+	decipher.setAutoPadding(false);
+	const hashes = openSync(join(directory, HASHES), "w", 0o600);
+	const records = openSync(join(directory, RECORDS), "w", 0o600);
+	try {
+		let place = -1;
+		for (const { entries, order } of parts) {
+			const first = place + 1;
+			const heads = new Uint32Array((order.length * HASH_WORDS) / 2);
+			const list = new Uint32Array(order.length * HASH_WORDS);
+			const having = new Uint32Array(order.length * 2);
+			let had = 0;
+			for (let i = 0; i < order.length; i++) {
+				const from = (order[i] as number) * (HASH_WORDS + 1);
+				if (isNew(entries, order, i)) {
+					place++;
+					const to = (place - first) * HASH_WORDS;
+					heads.set(entries.subarray(from, from + HASH_WORDS / 2), to / 2);
+					list.set(entries.subarray(from + HASH_WORDS / 2, from + HASH_WORDS), to + HASH_WORDS / 2);
+				}
+				const record = entries[from + HASH_WORDS] as number;
+				if (record === NO_RECORD) continue;
+				having[had++] = place;
+				having[had++] = record;
+			}
+			const count = place + 1 - first;
+			const decrypted = wordsOf(decipher.update(bytesOf(heads.subarray(0, (count * HASH_WORDS) / 2))));
+			for (let i = 0; i < count; i++)
+				list.set(decrypted.subarray((i * HASH_WORDS) / 2, ((i + 1) * HASH_WORDS) / 2), i * HASH_WORDS);
+			writeSync(hashes, bytesOf(list.subarray(0, count * HASH_WORDS)));
+			writeSync(records, bytesOf(having.subarray(0, had)));
+		}
+		fsyncSync(hashes);
+		fsyncSync(records);
+		return place + 1;
+	} finally {
+		closeSync(hashes);
+		closeSync(records);
+	}
+}
+
+/** Of the entries in order, whether it has another key than the one before. */
+function isNew(entries: Uint32Array, order: Uint32Array, i: number): boolean {
+	if (i === 0) return true;
+	const [a, b] = [(order[i] as number) * (HASH_WORDS + 1), (order[i - 1] as number) * (HASH_WORDS + 1)];
+	return compared(entries, a, entries, b, HASH_WORDS) !== 0;
+}
+
+/** Hashes of own keys, {@link HASH_BYTES} each. @param from the first one's place */
+export async function hashesFrom(directory: string, from: number, count: number): Promise<Uint8Array> {
+	const file = await open(join(directory, HASHES));
+	try {
+		const hashes = new Uint8Array(count * HASH_BYTES);
+		const { bytesRead } = await file.read(hashes, 0, hashes.length, from * HASH_BYTES);
+		return hashes.subarray(0, bytesRead);
+	} finally {
+		await file.close();
+	}
+}
+
+/** How often a record has a key of the list: a record may have several, and a key several records. */
+export async function listedPairs(directory: string): Promise<number> {
+	const { size } = await stat(join(directory, RECORDS));
+	return size / PAIR_BYTES;
+}
+
+/** Records that have a key of the list, with its place and its hash, in the order of places. */
+export async function* recordsByPlace(directory: string): AsyncIterable<{
+	readonly place: number;
+	readonly record: number;
+	/** Valid until the next one is asked for. */
+	readonly hash: Uint32Array;
+}> {
+	const file = await open(join(directory, RECORDS));
+	try {
+		const block = new Uint32Array(2 * FILLED_AT_ONCE);
+		let first = 0;
+		let hashes: Uint32Array = new Uint32Array();
+		for (;;) {
+			const { bytesRead } = await file.read(bytesOf(block));
+			if (bytesRead === 0) return;
+			for (let i = 0; i < bytesRead / 4; i += 2) {
+				const place = block[i] as number;
+				while ((place - first) * HASH_WORDS >= hashes.length) {
+					first = place;
+					hashes = wordsOf(await hashesFrom(directory, first, FILLED_AT_ONCE));
+				}
+				const at = (place - first) * HASH_WORDS;
+				yield { place, record: block[i + 1] as number, hash: hashes.subarray(at, at + HASH_WORDS) };
+			}
+		}
+	} finally {
+		await file.close();
+	}
+}
+
+function bytesOf(words: Uint32Array): Uint8Array {
+	return new Uint8Array(words.buffer, words.byteOffset, words.byteLength);
+}

@@ -1,0 +1,79 @@
+/** Which of two lists of tags are alike, from files of millions: both are put in order, part by part, and gone through side by side. */
+import { join } from "node:path";
+import { TAG_BYTES } from "../../../../crypto/psi/commonTags.ts";
+import { compared, Partitions, wordsOf } from "./partitions.ts";
+import { PlaceBits } from "./placeBits.ts";
+
+const TAG_WORDS = TAG_BYTES / 4;
+type Chunks = AsyncIterable<Uint8Array>;
+
+/**
+ * @param own tags of own keys in the order of their list, {@link TAG_BYTES} each
+ * @param others the other organization's, in any order
+ * @property directory where files may be made
+ * @property keys of each list, from above
+ * @returns places of own keys that both have: one for each of the other's
+ */
+export async function matchedPlaces(
+	own: Chunks,
+	others: Chunks,
+	{ directory, keys }: { readonly directory: string; readonly keys: number },
+): Promise<PlaceBits> {
+	const size = { sortedWords: TAG_WORDS, expected: keys };
+	const ownParts = new Partitions(join(directory, "own"), { words: TAG_WORDS + 1, ...size });
+	const otherParts = new Partitions(join(directory, "others"), { words: TAG_WORDS, ...size });
+	const entry = new Uint32Array(TAG_WORDS + 1);
+	let place = 0;
+	for await (const tags of own) {
+		const words = wordsOf(tags);
+		for (let at = 0; at < words.length; at += TAG_WORDS) {
+			for (let word = 0; word < TAG_WORDS; word++) entry[word] = words[at + word] as number;
+			entry[TAG_WORDS] = place++;
+			ownParts.add(entry);
+		}
+	}
+	await addAll(otherParts, others);
+	const matched = new PlaceBits(place);
+	const beside = otherParts.parts();
+	for (const a of ownParts.parts()) {
+		const b = beside.next().value as typeof a;
+		for (let i = 0, j = 0; i < a.order.length && j < b.order.length; ) {
+			const [left, right] = [(a.order[i] as number) * (TAG_WORDS + 1), (b.order[j] as number) * TAG_WORDS];
+			const difference = compared(a.entries, left, b.entries, right, TAG_WORDS);
+			if (difference === 0) matched.add(a.entries[left + TAG_WORDS] as number);
+			if (difference <= 0) i++;
+			if (difference >= 0) j++;
+		}
+	}
+	ownParts.remove();
+	otherParts.remove();
+	return matched;
+}
+
+/** The same tags in ascending order, which tells nothing of whose they are. */
+export async function* sortedTags(
+	tags: Chunks,
+	{ directory, keys }: { readonly directory: string; readonly keys: number },
+): Chunks {
+	const parts = new Partitions(join(directory, "sorted"), {
+		words: TAG_WORDS,
+		sortedWords: TAG_WORDS,
+		expected: keys,
+	});
+	await addAll(parts, tags);
+	for (const { entries, order } of parts.parts()) {
+		const sorted = new Uint32Array(entries.length);
+		for (let i = 0; i < order.length; i++)
+			for (let word = 0; word < TAG_WORDS; word++)
+				sorted[i * TAG_WORDS + word] = entries[(order[i] as number) * TAG_WORDS + word] as number;
+		yield new Uint8Array(sorted.buffer);
+	}
+	parts.remove();
+}
+
+async function addAll(parts: Partitions, tags: Chunks): Promise<void> {
+	for await (const chunk of tags) {
+		const words = wordsOf(chunk);
+		for (let at = 0; at < words.length; at += TAG_WORDS) parts.add(words, at);
+	}
+}

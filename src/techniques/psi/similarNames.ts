@@ -1,0 +1,63 @@
+/**
+ * Names that differ in a letter or two, found by keys that are equal or not. A name becomes a Bloom filter of its pairs of
+ * letters (Schnell, Bachteler, Reiher 2009), and samples of the filter's bits become keys (locality-sensitive hashing, for
+ * such filters: Durham 2012): the more two filters have in common, the likelier they are to agree in some sample.
+ */
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+
+const FILTER_BITS = 1024;
+/** Bits that a pair of letters sets. */
+const PAIR_BITS = 15;
+/** Samples of a filter: the keys of a name. */
+export const SAMPLES = 40;
+const SAMPLE_BITS = 50;
+/** That fit into one number. */
+const HALF_BITS = 25;
+
+/** Bits that each sample takes, in its order: the same everywhere. */
+const SAMPLED = Array.from({ length: SAMPLES }, (_, sample) => positions(`sample ${sample}`, SAMPLE_BITS));
+/** There are few pairs of letters, and many names. */
+const bitsOfPairs = new Map<string, Uint16Array>();
+const MOST_PAIRS = 10_000;
+
+/**
+ * The keys of a name. Similar names are likely to share one; docs/psi.md has the measured rates.
+ * @param name without differences in writing that do not count
+ * @returns {@link SAMPLES} keys; none for an empty name
+ */
+export function sampledKeys(name: string): readonly string[] {
+	if (name === "") return [];
+	const filter = new Uint8Array(FILTER_BITS);
+	const letters = [" ", ...name, " "];
+	for (let i = 1; i < letters.length; i++)
+		for (const bit of bitsOf(`${letters[i - 1]}${letters[i]}`)) filter[bit] = 1;
+	return SAMPLED.map((sample, place) => {
+		let key = `${place}`;
+		for (let from = 0; from < SAMPLE_BITS; from += HALF_BITS) {
+			let bits = 0;
+			for (let i = from; i < from + HALF_BITS; i++) bits = 2 * bits + (filter[sample[i] as number] as number);
+			key += `:${bits}`;
+		}
+		// Short names have few bits: that both lack the same ones makes nobody alike.
+		return key.endsWith(":0:0") ? `${key}:${name}` : key;
+	});
+}
+
+function bitsOf(pair: string): Uint16Array {
+	const known = bitsOfPairs.get(pair);
+	if (known !== undefined) return known;
+	if (bitsOfPairs.size >= MOST_PAIRS) bitsOfPairs.clear();
+	const bits = positions(`pair ${pair}`, PAIR_BITS);
+	bitsOfPairs.set(pair, bits);
+	return bits;
+}
+
+/** Places in a filter, as random as a hash. */
+function positions(of: string, count: number): Uint16Array {
+	const words = Array.from({ length: Math.ceil(count / 16) }, (_, i) =>
+		hashFields("althing/similar-names/1", of, i),
+	);
+	return new Uint16Array(Buffer.concat(words))
+		.map((_, i, all) => ((all[2 * i] ?? 0) * 256 + (all[2 * i + 1] ?? 0)) % FILTER_BITS)
+		.subarray(0, count);
+}

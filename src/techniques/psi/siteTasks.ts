@@ -1,0 +1,135 @@
+/** What worker threads do for a set intersection: hash keys to points, multiply points, find tags that are alike. */
+import { AlthingError, hasCode } from "../../../crypto/error.ts";
+import { TAG_BYTES, tagsOf } from "../../../crypto/psi/commonTags.ts";
+import { elementsOfHashes, multiplyElements, secretOf } from "../../../crypto/psi/ristrettoPoints.ts";
+import { multiplyPoints, POINT_BYTES, pointsOfHashes } from "../../../crypto/psi/x25519Points.ts";
+import type { SiteJob, SiteOutcome } from "../../jobs/technique.ts";
+import { ChunkFile, chunksOf } from "./lists/chunkFile.ts";
+import { matchedPlaces, sortedTags } from "./lists/matching.ts";
+import {
+	type Answer,
+	confirmedTags,
+	provenAnswer,
+	type Question,
+	type ReceivedAnswer,
+} from "./provenAnswers.ts";
+import { mostKeys, type PsiJob } from "./specification.ts";
+import type { PsiPlan } from "./technique.ts";
+
+type Job = SiteJob<PsiJob, PsiPlan>;
+
+/** Tags of an exchange on the disk, in chunks of so many. */
+export interface TagFiles {
+	/** The other organization's keys, and own ones. */
+	readonly others: string;
+	readonly own: string;
+	/** The others in an order that tells nothing. */
+	readonly sorted: string;
+	readonly chunkKeys: number;
+	/** For what does not fit in memory. */
+	readonly directory: string;
+}
+
+export interface PsiSiteTasks {
+	/** Points of own keys, to be shown. */
+	blind(
+		job: Job,
+		task: { readonly blind: Uint8Array; readonly hashes: Uint8Array },
+	): Promise<SiteOutcome<Uint8Array>>;
+	/** Tags of what the other organization has blinded. */
+	blindAgain(
+		job: Job,
+		task: { readonly blind: Uint8Array; readonly points: Uint8Array },
+	): Promise<SiteOutcome<Uint8Array>>;
+	/** Points, each so many times. */
+	multiply(
+		job: Job,
+		task: { readonly blind: Uint8Array; readonly points: Uint8Array },
+	): Promise<SiteOutcome<Uint8Array>>;
+	/** What the secret makes of the generator, for both to know. */
+	keyOf(job: Job, task: { readonly blind: Uint8Array }): Promise<SiteOutcome<Uint8Array>>;
+	/** See {@link provenAnswer}. */
+	answer(job: Job, task: Question): Promise<SiteOutcome<Answer>>;
+	/** See {@link confirmedTags}. */
+	confirm(job: Job, task: ReceivedAnswer): Promise<SiteOutcome<Uint8Array>>;
+	/** Writes the other organization's tags in an order that tells nothing. */
+	sort(job: Job, files: TagFiles): Promise<SiteOutcome<null>>;
+	/** Places of own keys that both have, as bits: see lists/placeBits.ts. */
+	match(job: Job, files: TagFiles): Promise<SiteOutcome<Uint8Array>>;
+}
+
+export const psiSiteTasks: PsiSiteTasks = {
+	async blind({ spec }, { blind, hashes }) {
+		return moved(
+			spec.protocol === "ristretto255"
+				? multiplyElements(secretOf(blind).secret, elementsOfHashes(hashes))
+				: multiplyPoints(blind, pointsOfHashes(hashes)),
+		);
+	},
+	async blindAgain(_, { blind, points }) {
+		return moved(tagsOf(multiplyPoints(blind, points), POINT_BYTES));
+	},
+	async multiply(_, { blind, points }) {
+		return moved(multiplyPoints(blind, points));
+	},
+	async keyOf(_, { blind }) {
+		return moved(secretOf(blind).key);
+	},
+	async answer(_, task) {
+		const result = provenAnswer(task);
+		return { result, transfer: [result.elements.buffer as ArrayBuffer] };
+	},
+	async confirm(_, task) {
+		return moved(confirmedTags(task));
+	},
+	async sort({ spec }, { others, sorted, chunkKeys, directory }) {
+		const to = await ChunkFile.open(sorted, chunkKeys * TAG_BYTES);
+		try {
+			const tags = sortedTags(chunksOf(others, chunkKeys * TAG_BYTES), keysOf(spec, directory));
+			let chunk = 0;
+			for await (const content of inChunks(tags, chunkKeys * TAG_BYTES)) await to.write(chunk++, content);
+		} catch (cause) {
+			throw asTheirs(cause);
+		} finally {
+			await to.close();
+		}
+		return { result: null };
+	},
+	async match({ spec }, { own, others, chunkKeys, directory }) {
+		const chunkBytes = chunkKeys * TAG_BYTES;
+		const lists = [chunksOf(own, chunkBytes), chunksOf(others, chunkBytes)] as const;
+		try {
+			return moved((await matchedPlaces(...lists, keysOf(spec, directory))).bytes);
+		} catch (cause) {
+			throw asTheirs(cause);
+		}
+	},
+};
+
+/** Keys of a list are different, and so are their tags: no own records are to blame. */
+function asTheirs(cause: unknown): unknown {
+	if (!hasCode(cause, "psi.same_keys")) return cause;
+	const what = "The other organization sent millions of keys that are alike, which no list has.";
+	return new AlthingError("psi.malformed", what, {}, { cause });
+}
+
+function keysOf(spec: PsiJob, directory: string) {
+	return { directory, keys: mostKeys(spec) };
+}
+
+async function* inChunks(blocks: AsyncIterable<Uint8Array>, bytes: number): AsyncIterable<Uint8Array> {
+	let left = new Uint8Array();
+	for await (const block of blocks) {
+		const all = new Uint8Array(left.length + block.length);
+		all.set(left);
+		all.set(block, left.length);
+		let at = 0;
+		for (; at + bytes <= all.length; at += bytes) yield all.subarray(at, at + bytes);
+		left = all.slice(at);
+	}
+	if (left.length > 0) yield left;
+}
+
+function moved(result: Uint8Array): SiteOutcome<Uint8Array> {
+	return { result, transfer: [result.buffer as ArrayBuffer] };
+}

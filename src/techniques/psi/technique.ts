@@ -1,0 +1,200 @@
+/** Private set intersection: organizations learn which records they have in common, and nothing of the others. */
+
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../../crypto/error.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { keyColumnsOf } from "../../data/features/keyColumns.ts";
+import { keysARecord } from "../../data/keys/keyForms.ts";
+import { hashedParticipation, type Participation } from "../../jobs/participation.ts";
+import {
+	type JobPlan,
+	type JobTraits,
+	type OwnRecords,
+	PLAIN_ROUNDS,
+	type Technique,
+	type Unfit,
+} from "../../jobs/technique.ts";
+import { PARTITIONS } from "../../privacy/budget/records.ts";
+import { namedColumns } from "../queries/namedColumns.ts";
+import { type CountNoise, eventOf, planCountNoise } from "./countNoise.ts";
+import { keysQueried, psiDisclosure } from "./disclosure.ts";
+import { comparisonBytes } from "./keyRecords.ts";
+import { canBeEnough, ENOUGH, MOST_COMPARED } from "./organizations.ts";
+import {
+	isRecipient,
+	maximumKeysQueried,
+	mostKeys,
+	type PsiJob,
+	psiJobHash,
+	psiJobSchema,
+	stepsOf,
+	withDerivedPasses,
+} from "./specification.ts";
+
+/** Of a count with a promise; nothing otherwise. */
+export type PsiPlan = CountNoise | null;
+
+export const setIntersection: Technique<PsiJob, PsiJob, PsiPlan> = {
+	name: "psi",
+	schema: psiJobSchema as never,
+	validated: (spec) => spec,
+	resolved: withDerivedPasses,
+	hash: psiJobHash,
+	disclosure: psiDisclosure,
+	traits,
+	plan: (spec, { corruption }) => {
+		const { privacy, protocol, results } = spec;
+		if (corruption > 0 && !AGAINST_CHEATS.has(protocol))
+			throw tooManyCorrupt(corruption, protocol, results.kind);
+		return privacy.mechanism === "none" ? null : planCountNoise(privacy, stepsOf(spec));
+	},
+	jobPlan,
+	protocols: {
+		names: ["x25519", "oblivious_transfer", "ristretto255", "shares_of_zero"],
+		whenAbsent: "x25519",
+		inadvisable: ({ protocol, data }, { participants }) =>
+			protocol === "shares_of_zero" && (data.from?.length ?? participants) === 2
+				? "It is for more than two organizations: the others go on after a crash, or name who cheats."
+				: undefined,
+		effort: async (spec, { participants }, records) =>
+			(await import("./effort.ts")).psiEffort(spec, spec.data.from?.length ?? participants, records),
+	},
+	unfit,
+	siteTasks: async () => ({
+		...(await import("./siteTasks.ts")).psiSiteTasks,
+		...(await import("./transfer/siteTasks.ts")).transferSiteTasks,
+	}),
+};
+
+function traits(spec: PsiJob): JobTraits {
+	const { data, privacy, protocol, results } = spec;
+	return {
+		...PLAIN_ROUNDS,
+		rounds: 1,
+		run: protocol === "shares_of_zero" ? "psi_of_many" : "psi",
+		sums: "none",
+		contributors: (participants) => data.from?.length ?? participants,
+		bringsRecords: (peer) => data.from?.includes(peer) ?? true,
+		requireSafe: (participants) => {
+			const most = protocol === "shares_of_zero" ? MOST_COMPARED : 2;
+			if (data.from !== undefined) return;
+			if (results.atLeast !== undefined && !canBeEnough(results.atLeast, participants))
+				throw new AlthingError("job.invalid", `results.atLeast must be ${ENOUGH}.`);
+			if (participants <= most) return;
+			throw new AlthingError(
+				"job.invalid",
+				`Records of ${most} organizations at most are compared by protocol ${protocol}, and ${participants} take part: name those whose records are meant under data.from, or take protocol shares_of_zero.`,
+			);
+		},
+		promise: privacy.mechanism === "none" ? undefined : privacy,
+		isExact: privacy.mechanism === "none",
+		comparesKeys: true,
+		keyForms: spec.keys,
+		waitsForUsableKeys: privacy.mechanism === "none",
+		...(privacy.mechanism === "none" ? { keysQueried: (peer) => keysQueried(spec, peer) } : {}),
+		columns: () => namedColumns(results),
+		recorded: { privacy, mechanism: privacy.mechanism, model: { protocol } },
+	};
+}
+
+/** By these nobody learns more by cheating than by bringing other keys. */
+const AGAINST_CHEATS: ReadonlySet<PsiJob["protocol"]> = new Set(["ristretto255", "shares_of_zero"]);
+
+function tooManyCorrupt(
+	corruption: number,
+	protocol: PsiJob["protocol"],
+	results: PsiJob["results"]["kind"],
+): AlthingError {
+	const advice =
+		results === "records"
+			? "Say protocol: ristretto255, under which cheats are found out."
+			: "Ask for the records that both have, under protocol: ristretto255; a number alone has no proof.";
+	return new AlthingError(
+		"job.too_many_corrupt",
+		`The charter assumes up to ${corruption} corrupt members, and protocol ${protocol} is for those that keep to it. ${advice}`,
+		{ corruption, threshold: 0 },
+	);
+}
+
+/** However many records there are: of the engine that reads them, and of lists that are put in order part by part. */
+const MEMORY_BYTES = 200 * 2 ** 20;
+
+/**
+ * By oblivious transfer, for each record: a hash, and at the sender three values and places, at the receiver a value, a bin,
+ * the other's tags, a claim and places to look them up.
+ */
+const TRANSFER_BYTES = 180;
+
+/** Where some organizations are enough, for each record and other organization: values, and a share in a table. */
+const PART_BYTES = 60;
+
+function jobPlan(spec: PsiJob, who: Participation, noise: PsiPlan): JobPlan {
+	const event = noise === null ? undefined : eventOf(noise.sigma, stepsOf(spec));
+	return {
+		rounds: 1,
+		hash: hashFields(
+			"althing/psi-plan/1",
+			psiJobHash(spec),
+			encodeCanonical({
+				...hashedParticipation(who),
+				noise: noise === null ? [] : [noise.sigma, noise.reach],
+			}),
+		),
+		planned: noise,
+		// A draw of noise that was shown is paid for, even if a crash makes another one necessary.
+		charges: () =>
+			event === undefined || noise === null
+				? []
+				: PARTITIONS.map((partition) => ({
+						partition,
+						event,
+						extraDelta: noise.extraDelta,
+						standing: true,
+					})),
+		total: event === undefined ? [] : PARTITIONS.map((partition) => ({ partition, event })),
+		// Who has no records looks on.
+		footprintBytes: ({ rows }) => {
+			const { protocol, data, results } = spec;
+			const parts = results.atLeast === undefined ? 0 : who.participants;
+			const inMemory = {
+				x25519: 0,
+				ristretto255: 0,
+				published_set: 0,
+				oblivious_transfer: mostKeys(spec) * TRANSFER_BYTES,
+				shares_of_zero: comparisonBytes(rows, data.maximumRecords) + parts * rows * PART_BYTES,
+			};
+			return rows === 0 ? 0 : MEMORY_BYTES + inMemory[protocol];
+		},
+		messageBytes: 0,
+		passes: { kind: "keys" },
+		mechanism: () => ({ ...noise, privacyUnit: "record" }),
+	};
+}
+
+function unfit(
+	spec: PsiJob,
+	{ description, trainingRows, heldOutRows, peer }: OwnRecords,
+): Unfit | undefined {
+	const { data, keys } = spec;
+	if (description.key === undefined)
+		return { code: "psi.no_key", reason: `data set ${data.set} is registered here without a key column` };
+	const columns = keyColumnsOf(description).length;
+	const fits = columns === 1 ? keys.separator !== undefined : columns === keys.fields.length;
+	if (keys.fields.length > 1 && !fits)
+		return {
+			code: "psi.key_fields",
+			reason: `the job's keys have ${keys.fields.length} fields: dataset ${data.set} needs as many key columns here, or one key column and keys.separator`,
+		};
+	if (trainingRows + heldOutRows > data.maximumRecords)
+		return {
+			code: "psi.too_many_records",
+			reason: `data set ${data.set} may have more records here than the job's ${data.maximumRecords} (data.maximumRecords)`,
+		};
+	const listed = (trainingRows + heldOutRows) * keysARecord(keys);
+	if (peer !== undefined && isRecipient(spec, peer) && listed > maximumKeysQueried(spec))
+		return {
+			code: "psi.too_many_keys",
+			reason: `the padded list of dataset ${data.set} has ${listed} keys here, more than the job's ${maximumKeysQueried(spec)} (data.maximumKeysQueried)`,
+		};
+	return undefined;
+}

@@ -1,0 +1,130 @@
+/** What worker threads do for a set intersection by oblivious transfer. What is large lies in memory that all threads share. */
+
+import { AlthingError, hasCode } from "../../../../crypto/error.ts";
+import { chooseKeys, KeyOffer, type KeyPair } from "../../../../crypto/mpc/circuits/transfer/baseTransfer.ts";
+import type { Scalar } from "../../../../crypto/primitives/ristretto255.ts";
+import { binCount, entriesByChunk, placedKeys } from "../../../../crypto/psi/transfer/bins.ts";
+import { type ClaimSide, commonKeys } from "../../../../crypto/psi/transfer/matching.ts";
+import {
+	CHUNK_BINS,
+	COLUMNS,
+	chooseInBins,
+	KEY_BYTES,
+	type ReceiverSide,
+	type SenderSide,
+	valuesInBins,
+} from "../../../../crypto/psi/transfer/obliviousFunction.ts";
+import type { SiteOutcome } from "../../../jobs/technique.ts";
+
+export interface TransferSiteTasks {
+	/** See {@link placedKeys}. */
+	placeKeys(
+		job: unknown,
+		task: { readonly hashes: Uint32Array },
+	): Promise<SiteOutcome<ReceiverSide["table"]>>;
+	/**
+	 * The receiver's pairs of keys.
+	 * @property context of the exchange: the same on both sides
+	 * @property secret of its offer
+	 */
+	pairKeys(
+		job: unknown,
+		task: { readonly context: Uint8Array; readonly secret: Scalar; readonly answer: Uint8Array },
+	): Promise<SiteOutcome<Pick<ReceiverSide, "zeros" | "ones">>>;
+	/**
+	 * The sender's keys, one of each pair, and where its own keys are to be looked for.
+	 * @property receiversKeys as many as the receiver has
+	 */
+	chooseKeys(
+		job: unknown,
+		task: {
+			readonly context: Uint8Array;
+			readonly offer: Uint8Array;
+			readonly secret: Int32Array;
+			readonly hashes: Uint32Array;
+			readonly receiversKeys: number;
+		},
+	): Promise<
+		SiteOutcome<
+			Pick<SenderSide, "keys" | "bins"> & ReturnType<typeof entriesByChunk> & { readonly answer: Uint8Array }
+		>
+	>;
+	/** See {@link chooseInBins}. @property values in shared memory */
+	chooseInBins(
+		job: unknown,
+		task: { readonly side: ReceiverSide; readonly chunk: number; readonly values: Int32Array },
+	): Promise<SiteOutcome<Uint8Array>>;
+	/** See {@link valuesInBins}. @property values in shared memory */
+	valuesInBins(
+		job: unknown,
+		task: {
+			readonly side: SenderSide;
+			readonly chunk: number;
+			readonly received: Uint8Array;
+			readonly entries: Uint32Array;
+			readonly values: Int32Array;
+		},
+	): Promise<SiteOutcome<undefined>>;
+	/** See {@link commonKeys}. */
+	commonKeys(
+		job: unknown,
+		task: { readonly side: ClaimSide; readonly values: Int32Array; readonly tags: Int32Array },
+	): Promise<SiteOutcome<ReturnType<typeof commonKeys>>>;
+}
+
+export const transferSiteTasks: TransferSiteTasks = {
+	async placeKeys(_, { hashes }) {
+		return { result: shared(placedKeys(hashes)) };
+	},
+	async pairKeys(_, { context, secret, answer }) {
+		const pairs = transferred(() => new KeyOffer(secret).pairs(context, answer, COLUMNS));
+		const side = (which: 0 | 1) => joined(pairs.map((pair: KeyPair) => pair[which]));
+		return { result: { zeros: side(0), ones: side(1) } };
+	},
+	async chooseKeys(_, { context, offer, secret, hashes, receiversKeys }) {
+		const bits = Uint8Array.from(
+			{ length: COLUMNS },
+			(_, i) => ((secret[i >> 5] as number) >>> (i & 31)) & 1,
+		);
+		const { answer, keys } = transferred(() => chooseKeys(context, offer, bits));
+		const bins = binCount(receiversKeys);
+		const { entries, ends } = entriesByChunk(hashes, bins, CHUNK_BINS);
+		return { result: { answer, keys: joined(keys), bins, entries: shared(entries), ends } };
+	},
+	async chooseInBins(_, { side, chunk, values }) {
+		const result = chooseInBins(side, chunk, values);
+		return { result, transfer: [result.buffer as ArrayBuffer] };
+	},
+	async valuesInBins(_, { side, chunk, received, entries, values }) {
+		valuesInBins(side, chunk, received, entries, values);
+		return { result: undefined };
+	},
+	async commonKeys(_, { side, values, tags }) {
+		const result = commonKeys(side, values, tags);
+		return { result, transfer: [result.keys.buffer as ArrayBuffer, result.claims.buffer as ArrayBuffer] };
+	},
+};
+
+/** @throws AlthingError `psi.wrong_transfer` */
+function transferred<Result>(transfer: () => Result): Result {
+	try {
+		return transfer();
+	} catch (cause) {
+		if (!hasCode(cause, "circuits.wrong_transfer")) throw cause;
+		const what = "The other organization sent something that is no half of an exchange of keys.";
+		throw new AlthingError("psi.wrong_transfer", what, {}, { cause });
+	}
+}
+
+function joined(keys: readonly Uint8Array[]): Uint8Array {
+	const all = new Uint8Array(keys.length * KEY_BYTES);
+	for (const [i, key] of keys.entries()) all.set(key, i * KEY_BYTES);
+	return all;
+}
+
+/** The same in memory that threads share. */
+export function shared<Words extends Int32Array | Uint32Array>(words: Words): Words {
+	const copy = new (words.constructor as Int32ArrayConstructor)(new SharedArrayBuffer(words.byteLength));
+	copy.set(words);
+	return copy as Words;
+}

@@ -1,0 +1,30 @@
+/** Whether a question can be asked of described records, found out without any. */
+
+import { columnsOf } from "../../data/features/featureColumns.ts";
+import type { DataDescription } from "../../data/schema.ts";
+import { namedColumns } from "./namedColumns.ts";
+import { layoutOf } from "./plan.ts";
+import { exactSums } from "./siteVector.ts";
+import type { QuerySpec } from "./spec.ts";
+
+/**
+ * Asks it of no records at all, before anybody is charged.
+ * @throws AlthingError `query.unknown_column` where the description names its columns, `query.unknown_category`,
+ *   `query.not_numeric`, `query.not_categorical`
+ */
+export function requireAnswerable(spec: QuerySpec, { features, label }: DataDescription): void {
+	const isNamed = "columns" in features;
+	const dataset = {
+		features: new Float64Array(0),
+		labels: new Float64Array(0),
+		rows: 0,
+		// Which columns there are is known to the sites alone where the description only counts them.
+		columns: isNamed ? features.columns.map(({ name }) => name) : namedColumns(spec),
+		labelNames: label.kind === "class" ? label.classes : [],
+	};
+	exactSums(
+		{ dataset, label, features: isNamed ? columnsOf(features) : undefined },
+		spec,
+		layoutOf(spec).length,
+	);
+}

@@ -1,0 +1,116 @@
+/** What an answer says about its own limits. All of it follows from the query, the schema and the noised answer. */
+
+import { type Bounds, columnsOf, dayOf } from "../../data/features/featureColumns.ts";
+import type { DataDescription } from "../../data/schema.ts";
+import { type AnswerWarning, warningsField, warningsIn } from "../../jobs/answerWarnings.ts";
+import { recordCap } from "../../jobs/recordCap.ts";
+import type { QueryAnswer } from "./answer.ts";
+import type { Estimate } from "./estimate.ts";
+import type { QueryRelease, ReleasedAnswer } from "./release.ts";
+import { sumScale } from "./siteVector.ts";
+import type { QuerySpec } from "./spec.ts";
+
+export interface Caveats {
+	/** The bounds that the column's values were clamped to. */
+	readonly clampedTo?: Bounds;
+	readonly warnings?: readonly AnswerWarning[];
+}
+
+/** An answer with the bounds that its values were clamped to, and a warning if the schema expects values outside them. */
+export function withCaveats(answer: QueryAnswer, query: QuerySpec, schema: DataDescription): QueryAnswer {
+	if (!("bounds" in query)) return answer;
+	const warnings = warningsField([...warningsIn(answer), narrowBounds(query, schema)]);
+	return { ...answer, clampedTo: query.bounds, ...warnings };
+}
+
+/** A count that was cut at the cap ends up within this many standard errors of it, or above. */
+const CAP_MARGIN_ERRORS = 5;
+
+/** The answer of a version that cut each organization's sums at the cap, with a warning if its totals reach the cap. */
+export function withTruncationWarning(answer: QueryAnswer, query: QuerySpec): QueryAnswer {
+	const cap = recordCap(query.maximumRecordsPerSite, {});
+	const total = largestTotal(answer);
+	const perRecord = query.kind === "sum" ? sumScale(query) : 1;
+	if (
+		total === undefined ||
+		Math.abs(total.value) + CAP_MARGIN_ERRORS * total.standardError < cap * perRecord
+	)
+		return answer;
+	const message = `An earlier version computed this answer, and cut each organization's counts and sums at ${cap} records. If an organization had more, the answer is wrong and its interval does not show it. Submit the query again.`;
+	return { ...answer, warnings: [{ code: "query.truncated", message }] };
+}
+
+/** The total that reaches the cap first. */
+function largestTotal(answer: QueryAnswer): Omit<Estimate, "interval"> | undefined {
+	switch (answer.kind) {
+		case "count":
+			return answer.count;
+		case "sum":
+			return answer.sum;
+		case "histogram":
+		case "contingencyTable":
+			return { ...answer, value: answer.counts.reduce((a, b) => Math.max(a, b)) };
+		case "topK":
+			return answer.top[0]?.count;
+		default:
+			return answer.records;
+	}
+}
+
+/** The warnings for the answers of a release. */
+export function releaseCaveats(
+	answers: readonly ReleasedAnswer[],
+	{ queries }: QueryRelease,
+	schema: DataDescription,
+): Caveats {
+	return warningsField(
+		queries.flatMap((query, index) => [
+			"bounds" in query && narrowBounds(query, schema),
+			"answers" in query && atEndOfAnswers(query, answers[index]!, index),
+		]),
+	);
+}
+
+/** The warning for bounds that are narrower than the column's bounds in the schema. */
+export function narrowBounds(
+	{ column, bounds: [low, high] }: { readonly column: string; readonly bounds: Bounds },
+	schema: DataDescription,
+): AnswerWarning | false {
+	const [least, largest] = schemaBounds(schema, column) ?? [low, high];
+	return (
+		(low > least || high < largest) && {
+			code: "query.clamped",
+			message: `Values of ${column} outside ${low} to ${high} count as the nearest bound, but the schema allows ${least} to ${largest}. If there are such values, the answer is biased and its interval does not show it.`,
+		}
+	);
+}
+
+function schemaBounds({ label, features }: DataDescription, name: string): Bounds | undefined {
+	if (label.kind === "number" && label.column === name) return label.bounds;
+	const column = columnsOf(features).find((one) => one.name === name);
+	// A schema that only counts its columns has no names, so the column can be any of them.
+	if (column === undefined && "count" in features) {
+		const ends = features.bounds.flat();
+		return [ends.reduce((a, b) => Math.min(a, b)), ends.reduce((a, b) => Math.max(a, b))];
+	}
+	if (column?.kind === "date") return [dayOf(column.bounds[0]), dayOf(column.bounds[1])];
+	return column?.kind === "number" ? column.bounds : undefined;
+}
+
+/** The exponential mechanism returns an end of the candidates for any true value beyond it. */
+function atEndOfAnswers(
+	query: Extract<QueryRelease["queries"][number], { readonly answers: object }>,
+	{ answer, error95 }: ReleasedAnswer,
+	index: number,
+): AnswerWarning | false {
+	const { least, largest, step } = query.answers;
+	// Twice the 95 % error, so that a true value beyond the end is flagged almost always.
+	const isNear = (end: number) => Math.abs(Number(answer) - end) <= step + 2 * error95;
+	const canBeLower = least > 0 || (query.kind === "sum" && query.bounds[0] < 0);
+	return (
+		(isNear(largest) || (canBeLower && isNear(least))) && {
+			code: "query.outside_answers",
+			message: `The answer to query ${index + 1} is near an end of its candidate answers (${least} to ${largest}), so the true value may be far beyond that end. Widen \`answers\`.`,
+		}
+	);
+}

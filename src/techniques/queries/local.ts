@@ -1,0 +1,115 @@
+/** A query answered by one site on its own records, with noise that nobody else must be trusted for. */
+import { AlthingError } from "../../../crypto/error.ts";
+import { aboveStatedCap, recordCap } from "../../jobs/recordCap.ts";
+import { type PrivacyEvent, selfComposed } from "../../privacy/accounting/events.ts";
+import { latticeSlack } from "../../privacy/integerNoise.ts";
+import { runMechanism } from "../../privacy/mechanisms/recording.ts";
+import { fillDiscreteLaplace } from "../../privacy/samplers/discreteLaplace.ts";
+import { sampleExactGaussian } from "../../privacy/samplers/exactGaussian.ts";
+import { RandomWords } from "../../privacy/samplers/randomWords.ts";
+import { answerFrom, type QueryAnswer, releaseQuery } from "./answer.ts";
+import { laplaceLaw } from "./estimate.ts";
+import { layoutOf, planQuery } from "./plan.ts";
+import { type Queried, querySiteVector } from "./siteVector.ts";
+import type { QuerySpec } from "./spec.ts";
+
+/** A Laplace plan gives half of the 32-bit range to the records and half to the noise. */
+const RECORDS_RANGE = 2 ** 30;
+
+/**
+ * A query with room for every record of a dataset: its cap is the dataset's public size.
+ * @param minStatedCap the lowest cap that may be stated. Public sizes are rounded up, so a true cap can be below them
+ * @throws AlthingError `policy.many_records` if the query states a lower cap, or the dataset is too large for any
+ */
+export function withRoomFor(spec: QuerySpec, publicSize: number, minStatedCap = publicSize): QuerySpec {
+	const { maximumRecordsPerSite: stated = publicSize } = spec;
+	const key = "maximumRecordsPerSite (--maximum-records)";
+	const refusal = stated < minStatedCap ? aboveStatedCap(key, stated, publicSize) : undefined;
+	if (refusal === undefined && publicSize <= RECORDS_RANGE)
+		return { ...spec, maximumRecordsPerSite: Math.max(1, publicSize) };
+	const reason =
+		refusal?.reason ??
+		`the dataset has a public size of ${publicSize} records, and queries have room for ${RECORDS_RANGE}`;
+	throw new AlthingError("policy.many_records", `The query is refused: ${reason}. Nothing was charged.`, {
+		publicSize,
+	});
+}
+
+/** What an answer by one site costs and how it will be made; public, and known before a record is read. */
+export interface LocalPlan {
+	readonly mechanism: "discrete Laplace" | "discrete Gaussian";
+	readonly event: PrivacyEvent;
+	/**
+	 * Of the noise to the law the event charges: with an epsilon from the event, (1 + e^epsilon)
+	 * times it is charged to delta beside it.
+	 */
+	readonly totalVariationDistance: number;
+	/** Charge the event before this is called. @throws AlthingError `query.*`, of columns alone */
+	answer(records: Queried, words?: RandomWords): QueryAnswer;
+}
+
+/** Who takes part when a site answers alone. */
+const ALONE = { participants: 1, corruption: 0, minimumSurvivors: 1 };
+/** Units for a value that need not be whole: its rounding is below 2^-10 of what a record can add. */
+const VALUE_UNITS = 2 ** 10;
+
+/**
+ * Pure epsilon (no delta): discrete Laplace noise of scale touched / epsilon records on every
+ * coordinate, charged as the `touched` discrete Laplace mechanisms a record takes part in. With a
+ * delta or a noise multiplier: the plan of a federation of one, Gaussian noise, exactly sampled.
+ * @throws AlthingError `privacy.no_headroom`, `privacy.unreachable_target`
+ */
+export function planLocally(spec: QuerySpec): LocalPlan {
+	const { privacy } = spec;
+	if ("noiseMultiplier" in privacy || privacy.delta !== undefined) return gaussianPlan(spec);
+	return laplacePlan(spec, privacy.epsilon);
+}
+
+function gaussianPlan(spec: QuerySpec): LocalPlan {
+	const plan = planQuery(spec, ALONE);
+	return {
+		mechanism: "discrete Gaussian",
+		event: plan.event,
+		totalVariationDistance: latticeSlack({ length: plan.length }),
+		answer: (records, words = new RandomWords()) => {
+			const sum = querySiteVector(records, spec, plan);
+			const noised = runMechanism(
+				{ name: "query", sensitivity: plan.encoding.sensitivity, norm: "l2", parameter: plan.sigmaLocal },
+				() => sum,
+				() => sum.map((value) => value + sampleExactGaussian(plan.sigmaLocal, words)),
+			);
+			return releaseQuery(spec, plan, noised, 1);
+		},
+	};
+}
+
+function laplacePlan(spec: QuerySpec, epsilon: number): LocalPlan {
+	const { length, touched } = layoutOf(spec);
+	const counts = spec.kind !== "sum" && spec.kind !== "mean" && spec.kind !== "variance";
+	const cap = recordCap(spec.maximumRecordsPerSite, {});
+	const room = 2 ** Math.floor(Math.log2(RECORDS_RANGE / cap));
+	const units = counts ? 1 : Math.min(VALUE_UNITS, room);
+	// Upwards over the rounding of the quotient.
+	const scale = ((units * touched) / epsilon) * (1 + 2 ** -51);
+	const single: PrivacyEvent = { kind: "discreteLaplace", scale, sensitivity: units };
+	return {
+		mechanism: "discrete Laplace",
+		event: touched === 1 ? single : selfComposed(single, touched),
+		totalVariationDistance: 0,
+		answer: (records, words = new RandomWords()) => {
+			const encoding = { coordinateBound: units * cap };
+			const vector = querySiteVector(records, spec, { length, unitsPerRecord: units, encoding });
+			const noised = runMechanism(
+				{ name: "query", sensitivity: units * touched, norm: "l1", parameter: scale },
+				() => vector,
+				() => {
+					const noise = new Float64Array(length);
+					fillDiscreteLaplace(noise, scale, words);
+					return noise.map((drawn, i) => vector[i]! + drawn);
+				},
+			);
+			const values = noised.map((value) => value / units);
+			return answerFrom(spec, laplaceLaw(scale, units, counts ? 0 : 1 / (2 * units)), values, cap);
+		},
+	};
+}

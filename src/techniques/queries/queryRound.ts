@@ -1,0 +1,79 @@
+/** The one round of a query job: a site's noised integers, and the answer that their sum gives. */
+import { z } from "zod";
+import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../../crypto/error.ts";
+import { fromRing, toRing } from "../../privacy/fixedPoint.ts";
+import { addGaussian } from "../../privacy/mechanisms/gaussian.ts";
+import { tableGaussian } from "../../privacy/samplers/tableGaussian.ts";
+import { type QueryAnswer, releaseQuery } from "./answer.ts";
+import { withTruncationWarning } from "./caveats.ts";
+import type { QueryPlan } from "./plan.ts";
+import { type Queried, querySiteVector } from "./siteVector.ts";
+import type { QuerySpec } from "./spec.ts";
+
+const stateSchema = z.strictObject({
+	answer: z.string().nullable(),
+	/** Absent in the states of versions that cut an organization's sums at the record cap. */
+	hasAllRecords: z.literal(true).optional(),
+});
+
+/** The common state of a query job before its round. */
+export const UNANSWERED = encodeCanonical({ answer: null });
+
+/**
+ * A site's contribution mod 2^modulusBits: exact integers plus this site's share of the noise.
+ * The un-noised integers exist nowhere else.
+ * @throws AlthingError `query.*` when the records do not have the columns asked for
+ */
+export function contributeToQuery(
+	records: Queried,
+	spec: QuerySpec,
+	plan: QueryPlan,
+): ReturnType<typeof withNoiseShare> {
+	return withNoiseShare(querySiteVector(records, spec, plan), plan);
+}
+
+/** @param values a site's exact integers, which are overwritten */
+export function withNoiseShare(
+	values: Int32Array,
+	plan: QueryPlan,
+): { readonly vector: Uint32Array; readonly samplerDistance: number } {
+	const sampler = tableGaussian(plan.sigmaLocal);
+	addGaussian(values, { name: "query", isShare: true, sensitivity: plan.encoding.sensitivity, sampler });
+	return {
+		vector: toRing(values, plan.encoding.modulusBits),
+		samplerDistance: sampler.totalVariationDistance,
+	};
+}
+
+/** The state after the round: the answer, which every participant computes bit for bit alike. */
+export function answerState(
+	spec: QuerySpec,
+	plan: QueryPlan,
+	sum: Uint32Array,
+	survivors: number,
+): Uint8Array {
+	const answer = releaseQuery(spec, plan, fromRing(sum, plan.encoding.modulusBits), survivors);
+	return encodeCanonical({ answer: JSON.stringify(answer), hasAllRecords: true });
+}
+
+/**
+ * The answer in a state; undefined before the round.
+ * @param spec of the job. With it, an answer that an earlier version may have truncated carries a warning
+ * @throws AlthingError `query.bad_state` for bytes that are no such state
+ */
+export function answerIn(state: Uint8Array, spec?: QuerySpec): QueryAnswer | undefined {
+	try {
+		const { answer, hasAllRecords } = stateSchema.parse(decodeCanonical(state));
+		if (answer === null) return undefined;
+		const stored = JSON.parse(answer) as QueryAnswer;
+		return hasAllRecords || spec === undefined ? stored : withTruncationWarning(stored, spec);
+	} catch (cause) {
+		throw new AlthingError(
+			"query.bad_state",
+			"the stored answer is damaged; fetch it again from a peer",
+			{},
+			{ cause },
+		);
+	}
+}

@@ -1,0 +1,170 @@
+/** A site's records as queries read them: columns by name, conditions, cells. */
+import { AlthingError } from "../../../crypto/error.ts";
+import type { Dataset, Floats } from "../../data/dataset.ts";
+import { categoryIndex } from "../../data/features/categories.ts";
+import type { FeatureColumn } from "../../data/features/featureColumns.ts";
+import { numberIn } from "../../data/features/numberTexts.ts";
+import { caseless, normalText } from "../../data/features/text.ts";
+import type { Category, Condition, Dimension } from "./spec.ts";
+
+/**
+ * Records in the codes of their source (as passes hand them out, before `prepare` scales them to a model's range), with
+ * what each column is. All of it comes from the public description: it must not depend on the records.
+ */
+export interface QueryRecords {
+	/** `labelNames` is the public list of classes. */
+	readonly dataset: Dataset<Floats>;
+	readonly label: { readonly column: string; readonly kind: "class" | "number" } | { readonly kind: "none" };
+	/** One for each column; all are numbers without it. */
+	readonly features?: readonly FeatureColumn[] | undefined;
+}
+
+/** One column; one of texts yields indices into the public list `names`. */
+interface Column {
+	readonly name: string;
+	readonly names: readonly string[] | undefined;
+	at(row: number): number;
+}
+
+/**
+ * @throws AlthingError `query.unknown_column`. Like all errors of this file it tells of the
+ *   columns alone, never of a record: an error is no way around the noise.
+ */
+function columnOf({ dataset, label, features: kinds }: QueryRecords, given: string): Column {
+	const name = columnNamed({ dataset, label }, given) ?? given;
+	if (label.kind !== "none" && name === label.column) {
+		const { labels, labelNames } = dataset;
+		return { name, names: label.kind === "class" ? labelNames : undefined, at: (row) => labels[row]! };
+	}
+	const index = dataset.columns.indexOf(name);
+	if (index < 0) {
+		throw new AlthingError(
+			"query.unknown_column",
+			`The records have no column "${name}". Ask for one of their columns, or give the data set that has it.`,
+			{ column: name },
+		);
+	}
+	const { features, columns } = dataset;
+	return { name, names: namesIn(kinds?.[index]), at: (row) => features[row * columns.length + index]! };
+}
+
+/** A column's name in the schema's spelling, whatever its case unless that distinguishes two; undefined for none. */
+export function columnNamed({ dataset, label }: QueryRecords, given: string): string | undefined {
+	const names = [...dataset.columns, ...(label.kind === "none" ? [] : [label.column])];
+	if (names.includes(given)) return given;
+	const alike = names.filter((name) => caseless(name) === caseless(given));
+	return alike.length === 1 ? alike[0] : undefined;
+}
+
+function namesIn(column: FeatureColumn | undefined): readonly string[] | undefined {
+	if (column?.kind === "category") return column.values;
+	return column?.kind === "yes-no" ? ["no", "yes"] : undefined;
+}
+
+/** The public list of a column of texts. @throws AlthingError `query.unknown_column` */
+export function listedValues(records: QueryRecords, name: string): readonly string[] | undefined {
+	return columnOf(records, name).names;
+}
+
+/** A numeric column's value by row. @throws AlthingError `query.unknown_column`, `query.not_numeric` */
+export function numberOf(records: QueryRecords, name: string): (row: number) => number {
+	const column = columnOf(records, name);
+	if (column.names !== undefined) {
+		throw new AlthingError(
+			"query.not_numeric",
+			`Column "${name}" holds classes, not numbers. Use categories or equals for it.`,
+			{ column: name },
+		);
+	}
+	return column.at;
+}
+
+/**
+ * Whether a row meets every condition, and has a value in each of the columns `measured`: a missing one is no number
+ * that could be added up.
+ * @throws AlthingError `query.unknown_column`, `query.not_numeric`, `query.not_categorical`
+ */
+export function rowFilter(
+	records: QueryRecords,
+	conditions: readonly Condition[],
+	measured: readonly string[] = [],
+): (row: number) => boolean {
+	const values = measured.map((name) => columnOf(records, name));
+	const tests = conditions.map((condition) => {
+		if ("equals" in condition) {
+			const column = columnOf(records, condition.column);
+			const wanted = categoryCodes(column)(condition.equals);
+			return (row: number) => column.at(row) === wanted;
+		}
+		const value = numberOf(records, condition.column);
+		const [least, largest] = condition.between;
+		return (row: number) => value(row) >= least && value(row) <= largest;
+	});
+	return (row) => tests.every((test) => test(row)) && values.every((column) => !Number.isNaN(column.at(row)));
+}
+
+/**
+ * The cell of a row along a dimension; -1 for a record outside the public domain.
+ * @throws AlthingError `query.unknown_column`, `query.not_numeric`, `query.not_categorical`
+ */
+export function cellOf(records: QueryRecords, dimension: Dimension): (row: number) => number {
+	if ("edges" in dimension) {
+		const value = numberOf(records, dimension.column);
+		const edges = Float64Array.from(dimension.edges);
+		return (row) => binOf(value(row), edges);
+	}
+	const column = columnOf(records, dimension.column);
+	const codeOf = categoryCodes(column);
+	const cells = new Map<number, number>();
+	for (const [cell, category] of dimension.categories.entries()) {
+		const code = codeOf(category);
+		if (cells.has(code))
+			throw new AlthingError(
+				"query.unknown_category",
+				`The categories "${dimension.categories[cells.get(code)!]}" and "${category}" are the same value of column "${column.name}". List it once.`,
+				{ column: column.name },
+			);
+		cells.set(code, cell);
+	}
+	return (row) => cells.get(column.at(row)) ?? -1;
+}
+
+/**
+ * Builds the lookup of the number that stands for a category in a column. Categories match as cells do.
+ * @throws AlthingError `query.unknown_category` for one that is not in the public list: its count would be nothing but noise
+ */
+function categoryCodes({ name, names }: Column): (category: Category) => number {
+	const indexOf = categoryIndex(names ?? []);
+	return (category) => {
+		if (names !== undefined) {
+			const index = indexOf(String(category));
+			if (index >= 0) return index;
+			throw new AlthingError(
+				"query.unknown_category",
+				`Column "${name}" has no "${category}" in its public list: ${names.join(", ")}.`,
+				{ column: name },
+			);
+		}
+		const number = typeof category === "number" ? category : numberIn(normalText(String(category)));
+		if (number !== undefined) return number;
+		throw new AlthingError(
+			"query.not_categorical",
+			`Column "${name}" holds numbers; the category "${category}" is a text. Give a number.`,
+			{ column: name },
+		);
+	};
+}
+
+/** Binary search: the cell with edges[cell] <= value < edges[cell + 1]; the last edge belongs to the last cell. */
+function binOf(value: number, edges: Float64Array): number {
+	const last = edges.length - 1;
+	if (!(value >= edges[0]! && value <= edges[last]!)) return -1;
+	let low = 0;
+	let high = last;
+	while (high - low > 1) {
+		const middle = (low + high) >> 1;
+		if (value >= edges[middle]!) low = middle;
+		else high = middle;
+	}
+	return low;
+}

@@ -1,0 +1,174 @@
+/** A question to the records of all participants: one round, whose answer everybody learns. */
+
+import { z } from "zod";
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import { packedSize } from "../../../crypto/masking/ringPacking.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import type { DataDescription } from "../../data/schema.ts";
+import {
+	aggregated,
+	DECLARED_SIZE,
+	OWN_COHORTS,
+	PUBLIC_SIZE,
+	statementOf,
+	summedOver,
+} from "../../jobs/commonDisclosures.ts";
+import {
+	cohortSize,
+	jobDescription,
+	jobName,
+	minimumSurvivors,
+	phaseTimeoutMs,
+} from "../../jobs/commonKeys.ts";
+import { described, describedData, otherDescription } from "../../jobs/describedRecords.ts";
+import { hashedParticipation, type Participation } from "../../jobs/participation.ts";
+import { aboveStatedCap, publicSizeOf } from "../../jobs/recordCap.ts";
+import { type SumPlan, sumBytes } from "../../jobs/sumRounds.ts";
+import { PLAIN_ROUNDS, type Technique } from "../../jobs/technique.ts";
+import { PARTITIONS, type Partition } from "../../privacy/budget/records.ts";
+import { slackDelta } from "../../privacy/noiseShares.ts";
+import { slackEpsilon } from "../../privacy/slack.ts";
+import { requireAnswerable } from "./answerable.ts";
+import { withCaveats } from "./caveats.ts";
+import { namedColumns } from "./namedColumns.ts";
+import { planQuery, type QueryPlan } from "./plan.ts";
+import { answerIn, UNANSWERED } from "./queryRound.ts";
+import { federatedQuerySchema } from "./spec.ts";
+
+export const queryJobSchema = z.strictObject({
+	name: jobName,
+	technique: z.literal("query"),
+	description: jobDescription,
+	data: describedData,
+	query: federatedQuerySchema,
+	aggregation: z.strictObject({ minimumSurvivors, cohortSize, phaseTimeoutMs }).prefault({}),
+});
+
+type QueryJob = z.infer<typeof queryJobSchema>;
+export type ResolvedQueryJob = QueryJob & { data: { description: DataDescription } };
+
+function queryJobHash(spec: ResolvedQueryJob): Uint8Array {
+	return hashFields("althing/query-job/1", encodeCanonical(spec as never));
+}
+
+/** The sums that each kind of query opens. Participants see all of them, not only the answer derived from them. */
+const SUMS_OF: Readonly<Record<QueryJob["query"]["kind"], string>> = {
+	count: "the number of matching records",
+	sum: "the total of the column",
+	mean: "the number of matching records and the total of the column",
+	variance: "the number of matching records and the totals of the column and its squares",
+	histogram: "the count in each cell of the histogram",
+	quantiles: "a hierarchical histogram of the column",
+	topK: "the count of every category, including those outside the top k",
+	contingencyTable: "the count in each cell of the table",
+};
+
+export const queries: Technique<QueryJob, ResolvedQueryJob, QueryPlan> = {
+	name: "query",
+	schema: queryJobSchema,
+	validated: (spec) => spec,
+	resolved: (spec, own) => {
+		const resolved = described(spec, own);
+		requireAnswerable(resolved.query, resolved.data.description);
+		return resolved;
+	},
+	hash: queryJobHash,
+	traits: ({ query }) => ({
+		...PLAIN_ROUNDS,
+		rounds: 1,
+		columns: () => namedColumns(query),
+		promise: { mechanism: "distributed_gaussian", ...query.privacy },
+		recorded: { privacy: query.privacy, mechanism: "distributed_gaussian", model: query },
+	}),
+	disclosure: ({ query, aggregation }) => {
+		const what = `${SUMS_OF[query.kind]}, ${summedOver(aggregation)}`;
+		return statementOf(
+			[
+				aggregated("aggregate", what, query.privacy),
+				query.maximumRecordsPerSite === undefined ? DECLARED_SIZE : PUBLIC_SIZE,
+			],
+			[aggregation.cohortSize !== undefined && OWN_COHORTS],
+		);
+	},
+	plan: ({ query }, who) => planQuery(query, who),
+	jobPlan: queryJobPlan,
+	unfit: (spec, own) =>
+		otherDescription(spec, own) ??
+		aboveStatedCap(
+			"query.maximumRecordsPerSite (--maximum-records)",
+			spec.query.maximumRecordsPerSite,
+			publicSizeOf(own),
+		),
+	siteTasks: async () => (await import("./siteTasks.ts")).querySiteTasks,
+};
+
+function queryJobPlan(spec: ResolvedQueryJob, who: Participation, plan: QueryPlan): SumPlan {
+	const { kind, privacy } = spec.query;
+	return {
+		...oneSumPlan({ hash: queryJobHash(spec), kind, privacy, partitions: PARTITIONS }, who, plan),
+		initialState: () => UNANSWERED,
+		answer: (state) => {
+			const answer = answerIn(state, spec.query);
+			return answer && withCaveats(answer, spec.query, spec.data.description);
+		},
+		passes: { kind: "sums", query: spec.query },
+	};
+}
+
+interface AskedSum {
+	/** Of the job. */
+	readonly hash: Uint8Array;
+	readonly kind: string;
+	readonly privacy: { readonly epsilon: number };
+	/** Whose records are read, and charged. */
+	readonly partitions: readonly Partition[];
+}
+
+/** What all jobs have in common that release one noised sum. */
+export function oneSumPlan(
+	asked: AskedSum,
+	who: Participation,
+	plan: QueryPlan,
+): Omit<SumPlan, "initialState" | "passes"> {
+	const { length, event } = plan;
+	// Exact numbers that its square roots and fractions give alike on every processor: no exponentials.
+	const { scale, modulusBits, coordinateBound, sensitivity, wrapProbability } = plan.encoding;
+	return {
+		rounds: 1,
+		length,
+		modulusBits,
+		wrapProbability,
+		hash: hashFields(
+			"althing/query-plan/1",
+			asked.hash,
+			encodeCanonical({
+				...hashedParticipation(who),
+				length,
+				encoding: { scale, modulusBits, coordinateBound, sensitivity },
+				unitsPerRecord: plan.unitsPerRecord,
+				sigmaLocal: plan.sigmaLocal,
+			}),
+		),
+		planned: plan,
+		charges: ({ samplerDistance }) => {
+			const extraDelta = slackDelta({
+				sigmaLocal: plan.sigmaLocal,
+				length,
+				maximumContributors: who.participants,
+				samplerDistance,
+				epsilon: slackEpsilon(asked.privacy.epsilon),
+			});
+			return asked.partitions.map((partition) => ({ partition, event, extraDelta }));
+		},
+		total: asked.partitions.map((partition) => ({ partition, event })),
+		footprintBytes: ({ participants }) => sumBytes(plan.encoding, participants),
+		messageBytes: packedSize(length, modulusBits),
+		mechanism: () => ({
+			sensitivity,
+			noiseMultiplier: plan.noiseMultiplier,
+			query: asked.kind,
+			sigmaLocal: plan.sigmaLocal,
+			privacyUnit: "record",
+		}),
+	};
+}

@@ -1,0 +1,209 @@
+/** The disclosure statement of a job that trains a network. */
+import {
+	aggregated,
+	assuming,
+	EXACT,
+	OWN_COHORTS,
+	OWN_COUNT,
+	PARTICIPANTS,
+	PUBLIC_SIZE,
+	protectionOf,
+	type StatedPrivacy,
+	statementOf,
+	summedOver,
+} from "../../jobs/commonDisclosures.ts";
+import type { Audience, DisclosedItem, Disclosure } from "../../jobs/disclosure.ts";
+import type { ResolvedJobSpec } from "./job/jobSpec.ts";
+import { appendsSums, usesAllRecords } from "./job/statisticsChoice.ts";
+import { isScreened, weighsAlike } from "./release/robustUpdate.ts";
+import { reportsLosses, type SelectionChoice } from "./selection/selectionChoice.ts";
+
+const NEIGHBORS: Audience = {
+	kind: "role",
+	role: "your neighbors in the gossip graph, and all participants through their models",
+};
+/** For items that leave before their round is decided, so that a second draw of noise is a second release. */
+const ONE_DRAW =
+	"no restart of your node within a round: it then sends new noise, which is charged beyond this epsilon";
+/** A trainer's statistics can reveal more than a gradient, and the node cannot tell what they are. */
+const APPENDED =
+	"the statistics that the trainer computes in each round (for a GLM in R: counts of used, incomplete and clamped records, column moments, score, deviance and the information matrix, which holds all two-way counts and, without noise, the values of a record that alone has a level)";
+
+export function trainingDisclosure(spec: ResolvedJobSpec): Disclosure {
+	const { privacy, selection, training } = spec;
+	const released =
+		training.schedule === "gossip"
+			? [individual(privacy, "own_contribution", "your model after each round of local training", NEIGHBORS)]
+			: [...contributionItems(spec), ...aggregateItems(spec), ...lossReports(privacy, selection)];
+	const conditions = conditionsOf(spec);
+	return statementOf(
+		[
+			...released.map((item) => assuming(item, ...conditions)),
+			// With noise, a diverged update is replaced by zeros instead.
+			privacy.mechanism === "none" && {
+				id: "divergence",
+				what: "whether your local training fails in a round",
+				to: PARTICIPANTS,
+				protection: EXACT,
+				assumes: [],
+			},
+			PUBLIC_SIZE,
+		],
+		experimentalBecause(spec),
+	);
+}
+
+/** The losses that participants report for a selection strategy. Each adds all the noise to its own. */
+export function lossReports(privacy: StatedPrivacy, selection: SelectionChoice | undefined): DisclosedItem[] {
+	if (!reportsLosses(selection)) return [];
+	const what = "your own held-out loss in each round that you contribute to";
+	return [assuming(individual(privacy, "reported_loss", what), ONE_DRAW)];
+}
+
+/** An item that is attributed to one organization, so that secure aggregation does not protect it. */
+function individual(privacy: StatedPrivacy, id: string, what: string, to = PARTICIPANTS): DisclosedItem {
+	return { id, what, to, protection: protectionOf(privacy), assumes: [] };
+}
+
+/** What the robustness mode reveals of each update (protocols/aggregation/inputValidation/README.md). */
+function contributionItems({ privacy, robustness }: ResolvedJobSpec): DisclosedItem[] {
+	// The only mode with distributed noise is a norm bound that hides lengths, and its failures are charged to delta.
+	if (privacy.mechanism === "distributed_gaussian") return [];
+	const norm = aggregated(
+		"update_norm",
+		"the L2 norm of your update in each round, as one of 8 classes",
+		privacy,
+	);
+	const projections = (count: number) =>
+		aggregated(
+			"update_projections",
+			`${count} linear projections of your update in each attempt at a round, which over many rounds can determine it`,
+			privacy,
+		);
+	switch (robustness?.mode) {
+		case "norm_bound":
+			return [norm];
+		case "reputation":
+			return [norm, projections(17)];
+		case "strict": {
+			const what = "the length of your update and its angle to every other update, to within a few percent";
+			return [norm, projections(16), aggregated("update_distances", what, privacy)];
+		}
+		case "secret_sharing": {
+			const what =
+				"for each coordinate, whether a majority of the updates reaches each of 12 thresholds, opened in four steps and even if the round then fails; a participant that votes inconsistently learns this of values next to the median too";
+			return robustness.rule === "coordinate_median" ? [aggregated("median_digits", what, privacy)] : [];
+		}
+		case "clear":
+			return [individual(privacy, "own_contribution", "your whole update in each round")];
+		default:
+			return [];
+	}
+}
+
+function aggregateItems(spec: ResolvedJobSpec): DisclosedItem[] {
+	const { privacy, robustness, aggregation, compression, personalization, training } = spec;
+	const isExact = privacy.mechanism === "none";
+	const summed = summedOver(aggregation);
+	// Quantized jobs sum each figure in limbs, and the sums of the limbs determine more than their total.
+	const figures = isExact && compression?.bits !== undefined ? `${summed} in pieces of a few bits` : summed;
+	const isWeighted =
+		!weighsAlike(spec) || (robustness?.mode === "norm_bound" && robustness.largestWeight !== undefined);
+	const ownCount = isExact ? OWN_COUNT : "";
+	const perModel = personalization?.method === "clustered" ? " that chose each model" : "";
+	const steps = training.algorithm === "fednova" ? " and of local steps" : "";
+	return [
+		aggregated("aggregate", `the global model and ${updateText(spec)}${recordsText(spec)}`, privacy),
+		...(usesAllRecords(spec)
+			? []
+			: [
+					aggregated(
+						"held_out_metrics",
+						`the loss, accuracy and number of held-out records, ${figures}${ownCount}`,
+						privacy,
+					),
+				]),
+		...(isExact && isWeighted
+			? [
+					aggregated(
+						"record_count",
+						`the number of ${usesAllRecords(spec) ? "" : "training "}records${steps}, ${figures}${perModel}${ownCount}`,
+						privacy,
+					),
+				]
+			: []),
+	];
+}
+
+/** What a round reveals of the participants' updates together. */
+function updateText(spec: ResolvedJobSpec): string {
+	const { privacy, robustness, aggregation, personalization } = spec;
+	if (robustness?.mode === "secret_sharing" || robustness?.mode === "clear")
+		return `the ${robustness.rule.replaceAll("_", " ")} of each round's updates`;
+	const isExact = privacy.mechanism === "none";
+	// Only stored jobs have this mode.
+	const summed =
+		robustness?.mode === "bucketed"
+			? `summed over each bucket of about ${robustness.bucketSize} participants`
+			: summedOver(aggregation);
+	const perModel =
+		personalization?.method === "clustered"
+			? ` that chose each model${isExact ? ", which is your own update if you are the only one" : ""}`
+			: "";
+	const update = appendsSums(spec) ? APPENDED : "the update of each round";
+	return `${update}, ${summed}${perModel}${isExact ? "; a participant can subtract its own part" : ""}`;
+}
+
+function recordsText(spec: ResolvedJobSpec): string {
+	if (!usesAllRecords(spec)) return "";
+	const charged = spec.privacy.mechanism === "none" ? "" : ", and both parts of the budget are charged";
+	return `; all records are used, including the held-out ones${charged}`;
+}
+
+function conditionsOf(spec: ResolvedJobSpec): (string | false)[] {
+	const { privacy, model, personalization, robustness, training } = spec;
+	const isExact = privacy.mechanism === "none";
+	const isTrainer = model.kind === "trainer";
+	const clips = privacy.mechanism !== "none" && privacy.unit === "record";
+	const hasRule = robustness?.mode === "clear" || robustness?.mode === "secret_sharing";
+	const chargesEachDraw = hasRule || isScreened(spec);
+	return [
+		privacy.mechanism === "distributed_gaussian" &&
+			privacy.correlation !== "none" &&
+			"no restart of your node: its records then take part in a cycle twice, which is charged beyond this epsilon",
+		privacy.mechanism === "site_gaussian" && chargesEachDraw && ONE_DRAW,
+		isExact &&
+			!hasRule &&
+			training.schedule !== "gossip" &&
+			"no participant that steers the model so that later sums expose records: a corrupt coordinator can add a vector of its choice to a sum",
+		isTrainer && "trainer code that sends nothing elsewhere",
+		isTrainer && clips && "trainer code that computes and clips each record's gradient separately",
+		isTrainer &&
+			!isExact &&
+			"no record that crashes or stalls a trainer, because participants see which rounds you miss",
+		model.start !== undefined &&
+			(isExact
+				? "a starting model that was not crafted to single out records"
+				: "a starting model that was not trained on these records, or was charged for separately"),
+		personalization !== undefined &&
+			personalization.method !== "clustered" &&
+			`personal models that stay at their organization: its data scientists can export them${isExact ? "" : ", and epsilon does not cover them"}`,
+	];
+}
+
+function experimentalBecause(spec: ResolvedJobSpec): (string | false)[] {
+	const { privacy, robustness, aggregation, training, model } = spec;
+	return [
+		training.schedule === "gossip" && "Gossip is our own protocol and has had no independent review.",
+		aggregation.cohortSize !== undefined && OWN_COHORTS,
+		(isScreened(spec) || robustness?.mode === "secret_sharing") &&
+			`Robustness mode ${robustness?.mode} is our own protocol and has had no independent review.`,
+		isScreened(spec) &&
+			"In a round with a corrupt coordinator it limits only the length of the sum, not its direction.",
+		robustness?.mode === "bucketed" && "Robustness mode bucketed was retired because it reveals small sums.",
+		privacy.mechanism === "distributed_gaussian" &&
+			privacy.correlation !== "none" &&
+			"The proof for distributed correlated noise is our own and has had no independent review.",
+		model.kind === "trainer" && "The node tests an attached trainer's code but cannot verify it.",
+	];
+}

@@ -1,0 +1,172 @@
+/**
+ * The evaluation of the final model: one more secure sum after the training rounds, of six integers modulo 2^32.
+ *
+ * Each participant sums its held-out records' loss, score and 1 - score. A record adds at most 1 to the first and splits 1
+ * between the other two, so the L2 sensitivity is sqrt(2). Releasing the count instead of 1 - score would cost sqrt(3) and
+ * about double the interval.
+ *
+ * Nothing is clamped, so every record has the same weight however large its organization is. A sum may wrap around the
+ * ring instead, which is post-processing. Each sum is therefore sent a second time on a coarse grid, which adds almost no
+ * sensitivity and says how often the fine one wrapped.
+ */
+import { AlthingError } from "../../../../crypto/error.ts";
+import type { RoundCharge } from "../../../jobs/charges.ts";
+import { knownShares, type Participation } from "../../../jobs/participation.ts";
+import type { SiteContribution } from "../../../jobs/sumRounds.ts";
+import type { Evaluation } from "../../../learning/trainer.ts";
+import { gaussian } from "../../../privacy/accounting/events.ts";
+import { PARTITIONS } from "../../../privacy/budget/records.ts";
+import { addGaussian } from "../../../privacy/mechanisms/gaussian.ts";
+import { planNoiseShares, slackDelta } from "../../../privacy/noiseShares.ts";
+import type { FillWords } from "../../../privacy/samplers/randomWords.ts";
+import { type GaussianSampler, tableGaussian } from "../../../privacy/samplers/tableGaussian.ts";
+import { slackEpsilon } from "../../../privacy/slack.ts";
+import { LOSS_BOUND, metricsOf, type RoundMetrics } from "./metrics.ts";
+
+const SUMS = 3;
+/** The vector is [ three fine sums | the same three on the coarse grid ]. */
+export const FINAL_RING = { length: 2 * SUMS, modulusBits: 32 } as const;
+const MODULUS = 2 ** FINAL_RING.modulusBits;
+/** Integer units per record. With {@link COARSE_STEP}, the coarse sums have room for 2^29 held-out records. */
+const FINEST_SCALE = 2 ** 10;
+/** Fine units per coarse unit. */
+const COARSE_STEP = 2 ** 8;
+/** Of the sum's noise. Sixteen of these on the coarse grid are less than half the ring on the fine one. */
+const MAX_DEVIATION = MODULUS / 2 / COARSE_STEP / 16;
+/** What a sum of discrete Gaussian shares needs at least (noiseShares.ts). */
+const MIN_SIGMA = 4;
+/** Integer units by which rounding can move a coordinate: 1, and far more than floating-point error for the rest. */
+const ROUNDING = 1.25;
+
+export interface FinalEvaluationPlan {
+	/** Integer units per record, or per organization where those are protected. */
+	readonly scale: number;
+	/** L2, in integer units. */
+	readonly sensitivity: number;
+	/** 0 without privacy. */
+	readonly noiseMultiplier: number;
+	/** Standard deviation of one participant's noise, in integer units; 0 without privacy. */
+	readonly sigmaLocal: number;
+}
+
+/** The keys of a job's `privacy` that the final evaluation depends on. */
+type Privacy =
+	| { readonly mechanism: "none" }
+	| { readonly mechanism: string; readonly epsilon: number; readonly unit: string };
+
+function protectsOrganizations(privacy: Privacy): boolean {
+	return "unit" in privacy && privacy.unit === "client";
+}
+
+/**
+ * Plans the finest grid on which the noise fits the ring.
+ * @param noiseMultiplier 0 without privacy
+ * @throws AlthingError `privacy.no_headroom`, `privacy.no_honest_noise`
+ */
+export function planFinalEvaluation(
+	{ mechanism }: Privacy,
+	who: Participation,
+	noiseMultiplier: number,
+): FinalEvaluationPlan {
+	const { participants, minimumSurvivors, cohorts = 1 } = who;
+	const counts =
+		mechanism === "site_gaussian"
+			? { minimumSurvivors: 1, knownShares: 0, maximumContributors: 1 }
+			: { minimumSurvivors, knownShares: knownShares(who), maximumContributors: participants };
+	for (let scale = FINEST_SCALE; scale >= 1; scale /= 2) {
+		const [fine, coarse] = [reachAt(scale), reachAt(scale / COARSE_STEP)];
+		const reach = Math.sqrt(fine * fine + coarse * coarse);
+		if (noiseMultiplier === 0) return { scale, sensitivity: reach, noiseMultiplier, sigmaLocal: 0 };
+		const sensitivity = Math.max(reach, (MIN_SIGMA * Math.sqrt(counts.minimumSurvivors)) / noiseMultiplier);
+		const { sigmaLocal } = planNoiseShares({ ...counts, noiseMultiplier, sensitivity });
+		if (sigmaLocal * Math.sqrt(participants * cohorts) <= MAX_DEVIATION)
+			return { scale, sensitivity, noiseMultiplier, sigmaLocal };
+	}
+	throw new AlthingError(
+		"privacy.no_headroom",
+		"The noise of the final evaluation does not fit 32 bits. Raise privacy.epsilon or training.finalEvaluationShare.",
+		{ noiseMultiplier },
+	);
+}
+
+/** How far one record moves the three rounded sums on a grid, in L2 norm. */
+function reachAt(scale: number): number {
+	return Math.SQRT2 * scale + Math.sqrt(SUMS) * ROUNDING;
+}
+
+let lastSampler: GaussianSampler | undefined;
+
+/** Building a table takes milliseconds, and a simulation asks for the same one for every participant. */
+function samplerOf(sigma: number): GaussianSampler {
+	if (lastSampler?.sigma !== sigma) lastSampler = tableGaussian(sigma);
+	return lastSampler;
+}
+
+/**
+ * One participant's vector, with its noise. Where organizations are protected, each sends its means.
+ * @param evaluation of the final model on its held-out records, with losses bounded by {@link LOSS_BOUND}
+ * @param words the system's generator, unless a test passes a seeded source
+ */
+export function finalContribution(
+	privacy: Privacy,
+	{ scale, sensitivity, sigmaLocal }: FinalEvaluationPlan,
+	{ lossSum, correct, examples }: Evaluation,
+	words?: FillWords,
+): SiteContribution {
+	const unit = protectsOrganizations(privacy) ? scale / Math.max(1, examples) : scale;
+	const sums = [lossSum / LOSS_BOUND, correct, examples - correct].map((sum) => sum * unit);
+	const integers = Float64Array.from([...sums, ...sums.map((sum) => sum / COARSE_STEP)], Math.round);
+	const sampler = sigmaLocal === 0 ? undefined : samplerOf(sigmaLocal);
+	const isShare = privacy.mechanism === "distributed_gaussian";
+	if (sampler !== undefined)
+		addGaussian(integers, { name: "final evaluation", isShare, sensitivity, sampler }, words);
+	return {
+		vector: Uint32Array.from(integers),
+		level: 0,
+		samplerDistance: sampler?.totalVariationDistance ?? 0,
+		participations: [],
+	};
+}
+
+/**
+ * The final model's metrics, from the sum of all survivors' vectors. Each survivor added one share of the noise.
+ * @param largestError as for {@link metricsOf}
+ */
+export function finalMetrics(
+	{ sigmaLocal }: FinalEvaluationPlan,
+	{ sum, survivors }: { readonly sum: Uint32Array; readonly survivors: number },
+	largestError: number | undefined,
+): RoundMetrics {
+	const signed = Int32Array.from(sum);
+	const unwrapped = (index: number): number => {
+		const [fine, coarse] = [signed[index]!, signed[SUMS + index]! * COARSE_STEP];
+		return fine + MODULUS * Math.round((coarse - fine) / MODULUS);
+	};
+	const [loss, score, rest] = [unwrapped(0), unwrapped(1), unwrapped(2)];
+	const noiseVariance = survivors * sigmaLocal * sigmaLocal;
+	return metricsOf({ loss, score, count: score + rest, noiseVariance, isCountDerived: true }, largestError);
+}
+
+/** What the final evaluation costs. An organization's records are in both parts, so protecting it charges both. */
+export function finalCharges(
+	privacy: Privacy,
+	{ noiseMultiplier, sigmaLocal }: FinalEvaluationPlan,
+	{ participants }: Participation,
+	samplerDistance: number,
+): RoundCharge[] {
+	if (!("epsilon" in privacy)) return [];
+	const extraDelta = slackDelta({
+		sigmaLocal,
+		length: FINAL_RING.length,
+		maximumContributors: participants,
+		samplerDistance,
+		epsilon: slackEpsilon(privacy.epsilon),
+	});
+	const partitions = protectsOrganizations(privacy) ? PARTITIONS : (["heldOut"] as const);
+	return partitions.map((partition) => ({ partition, event: gaussian(noiseMultiplier), extraDelta }));
+}
+
+/** The mechanism's parameters, for the records that an auditor reads. */
+export function finalMechanism({ scale: _, ...mechanism }: FinalEvaluationPlan): object {
+	return { ...mechanism, finalEvaluation: true };
+}

@@ -1,0 +1,123 @@
+/**
+ * From the sums of an evaluation to metrics with 95 % intervals. The intervals cover the noise, so they are for the true
+ * value on the held-out records, not for the population. Only +, -, *, / and square roots are used: the metrics are part
+ * of a round's certified result, and every node must compute the same bits.
+ */
+import { Z_95 } from "../../../learning/measures/shares.ts";
+
+/** What a round's result holds of an evaluation. The ends of an interval are absent without noise. */
+export type RoundMetrics = {
+	readonly loss?: number;
+	readonly lossLow?: number;
+	readonly lossHigh?: number;
+	/** In [0, 1]; absent for regression. */
+	readonly accuracy?: number;
+	readonly accuracyLow?: number;
+	readonly accuracyHigh?: number;
+	/** Regression: the mean absolute error, in the label's unit. */
+	readonly error?: number;
+	readonly errorLow?: number;
+	readonly errorHigh?: number;
+	/** Standard error that noise leaves in `error`. */
+	readonly errorMargin?: number;
+	/** 1 if all of these are mostly noise. Programs still get them; people are not shown them (metricText.ts). */
+	readonly tooNoisy?: number;
+	/** 1 if the loss is mostly noise. */
+	readonly lossTooNoisy?: number;
+};
+
+/** Each record's loss counts at most this in an evaluation. */
+export const LOSS_BOUND = 8;
+
+/** Sums over the held-out records, in any one unit. A record adds from 0 to 1 to the first two, and 1 to the count. */
+export interface EvaluationSums {
+	/** Of losses divided by {@link LOSS_BOUND}. */
+	readonly loss: number;
+	/** Of correct answers; for regression, of 1 minus the absolute error over the largest one. */
+	readonly score: number;
+	readonly count: number;
+	/** Variance of the independent noise in each released sum; 0 without noise. */
+	readonly noiseVariance: number;
+	/** Whether the count was not released itself but is the score plus the sum of 1 - score. */
+	readonly isCountDerived?: boolean;
+}
+
+/** A score is too noisy if its interval could be wider than this share of its range, whatever its value. */
+const MAX_SCORE_WIDTH = 0.5;
+/** A loss is too noisy if its interval is wider than this. Guessing between two classes has a loss of 0.69. */
+const MAX_LOSS_WIDTH = 1;
+
+type Estimate = readonly [value: number, low: number, high: number];
+
+/**
+ * The metrics of an evaluation, with marks on those that are mostly noise. There are none without a positive count.
+ * @param largestError for regression, the error of a record that scores 0; undefined for classification
+ */
+export function metricsOf(sums: EvaluationSums, largestError: number | undefined): RoundMetrics {
+	const { count, noiseVariance, isCountDerived } = sums;
+	if (noiseVariance === 0) return count > 0 ? exactMetrics(sums, largestError) : {};
+	if (count <= 0) return { tooNoisy: 1 };
+	const countVariance = (isCountDerived ? 2 : 1) * noiseVariance;
+	// The rule goes by the count alone. One that looked at the score would show only the luckier draws.
+	const widestWidth = 2 * Z_95 * Math.sqrt((isCountDerived ? 1 : 2) * noiseVariance);
+	const score = ratio(sums.score, count, [noiseVariance, isCountDerived ? noiseVariance : 0, countVariance]);
+	return {
+		...noisyLoss(ratio(sums.loss, count, [noiseVariance, 0, countVariance])),
+		...(largestError === undefined
+			? { accuracy: score[0], accuracyLow: score[1], accuracyHigh: score[2] }
+			: noisyError(score, largestError)),
+		...(widestWidth > MAX_SCORE_WIDTH * count && { tooNoisy: 1 }),
+	};
+}
+
+function exactMetrics(
+	{ loss, score, count }: EvaluationSums,
+	largestError: number | undefined,
+): RoundMetrics {
+	const mean = withinUnit(score / count);
+	return {
+		loss: LOSS_BOUND * withinUnit(loss / count),
+		...(largestError === undefined ? { accuracy: mean } : { error: (1 - mean) * largestError }),
+	};
+}
+
+/** An estimate of 0 would read as a perfect model, so it is marked and replaced by the middle of its interval. */
+function noisyLoss(estimate: Estimate): RoundMetrics {
+	const [loss, lossLow, lossHigh] = estimate.map((value) => LOSS_BOUND * value) as unknown as Estimate;
+	const isTooNoisy = loss === 0 || lossHigh - lossLow > MAX_LOSS_WIDTH;
+	return { loss: loss || lossHigh / 2, lossLow, lossHigh, ...(isTooNoisy && { lossTooNoisy: 1 }) };
+}
+
+/** Treats an estimate of 0 as {@link noisyLoss} does. */
+function noisyError([score, low, high]: Estimate, largestError: number): RoundMetrics {
+	const [errorLow, errorHigh] = [(1 - high) * largestError, (1 - low) * largestError];
+	const error = (1 - score) * largestError || errorHigh / 2;
+	const errorMargin = Math.max(error - errorLow, errorHigh - error) / Z_95;
+	return { error, errorLow, errorHigh, errorMargin, ...(score === 1 && { tooNoisy: 1 }) };
+}
+
+/**
+ * A ratio in [0, 1] of two sums with Gaussian noise, and Fieller's (1954) interval: all p for which
+ * `numerator - p * denominator` is within 1.96 of its standard deviations of 0. A numerator outside its range is clamped
+ * first, which keeps the interval from shrinking to a point at 0 or 1.
+ * @param denominator positive; within 1.96 of its standard deviations of 0, the interval is the whole range
+ */
+function ratio(
+	numerator: number,
+	denominator: number,
+	[numeratorVariance, covariance, denominatorVariance]: readonly [number, number, number],
+): Estimate {
+	const value = withinUnit(numerator / denominator);
+	const scale = (Z_95 * Z_95) / (denominator * denominator);
+	// a p^2 - 2 b p + c <= 0
+	const a = 1 - scale * denominatorVariance;
+	if (a <= 0) return [value, 0, 1];
+	const b = value - scale * covariance;
+	const c = value * value - scale * numeratorVariance;
+	const reach = Math.sqrt(Math.max(0, b * b - a * c));
+	return [value, withinUnit((b - reach) / a), withinUnit((b + reach) / a)];
+}
+
+function withinUnit(value: number): number {
+	return Math.min(1, Math.max(0, value));
+}

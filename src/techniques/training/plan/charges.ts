@@ -1,0 +1,220 @@
+/**
+ * What the rounds of a training job cost: the events that a site charges its own ledger, and what
+ * is charged to delta beside them. One place, so that what runs and what is charged stay together
+ * (src/privacy/README.md derives each).
+ */
+
+import { AlthingError } from "../../../../crypto/error.ts";
+import type { ContributionFacts, RoundCharge } from "../../../jobs/charges.ts";
+import type { Participation } from "../../../jobs/participation.ts";
+import { roundEvent } from "../../../privacy/accounting/calibration.ts";
+import { composed, gaussian, type PrivacyEvent, selfComposed } from "../../../privacy/accounting/events.ts";
+import { eventKey } from "../../../privacy/budget/spending.ts";
+import { slackDelta } from "../../../privacy/noiseShares.ts";
+import { DELTA_RESERVE, LARGEST_SAMPLER_DISTANCE, slackEpsilon } from "../../../privacy/slack.ts";
+import { ROUNDING_TAIL } from "../../../privacy/stochasticRounding.ts";
+import { isFinalEvaluation } from "../evaluation/evaluationBudget.ts";
+import { finalCharges } from "../evaluation/finalEvaluation.ts";
+import type { ResolvedJobSpec } from "../job/jobSpec.ts";
+import { levelOf } from "../job/noiseSchedule.ts";
+import { recordRate } from "../job/privacyChoice.ts";
+import { usesAllRecords } from "../job/statisticsChoice.ts";
+import { isScreened } from "../release/robustUpdate.ts";
+import { REPORTED_INTEGERS, type ReportPlan } from "./lossReports.ts";
+import { evaluatesCurve, type TrainingPlan } from "./plan.ts";
+import { SAMPLE_TAIL } from "./recordReach.ts";
+import { PROOF_TAIL } from "./sharedNoiseBound.ts";
+
+/** What a site charges before its contribution to a round leaves; nothing for a job without privacy. */
+export function trainingCharges(
+	spec: ResolvedJobSpec,
+	plan: TrainingPlan,
+	who: Participation,
+	facts: ContributionFacts,
+): RoundCharge[] {
+	const { privacy } = spec;
+	if (privacy.mechanism === "none") return [];
+	const { round, level } = facts;
+	if (isFinalEvaluation(spec.training, round))
+		return finalCharges(privacy, plan.final!, who, facts.samplerDistance);
+	const { parameterSigma, metricSigma } = plan.noise[level]!;
+	const slack = { samplerDistance: facts.samplerDistance, epsilon: slackEpsilon(privacy.epsilon) };
+	const roundingTail = plan.compression === undefined ? 0 : ROUNDING_TAIL;
+	const extraDelta =
+		privacy.mechanism === "distributed_gaussian"
+			? slackDelta({
+					...slack,
+					sigmaLocal: parameterSigma,
+					length: plan.length,
+					maximumContributors: who.participants,
+				}) +
+				SAMPLE_TAIL +
+				roundingTail +
+				(isScreened(spec) ? PROOF_TAIL : 0)
+			: slackDelta({
+					...slack,
+					sigmaLocal: metricSigma,
+					length: (plan.length + (plan.publicValues ?? 0)) * plan.localSteps,
+					maximumContributors: 1,
+				}) +
+				SAMPLE_TAIL * plan.localSteps;
+	const train = {
+		partition: "train" as const,
+		event: trainingEvent(spec, plan, facts),
+		extraDelta,
+		// A cycle's participations are charged in one round and shown in the next ones, too.
+		...(isShownBeforeVote(spec, plan) || plan.correlation !== undefined ? { standing: true } : {}),
+	};
+	const evaluation = evaluates(spec, plan, round) ? evaluationEvent(plan, level) : undefined;
+	// An organization's records are in both parts, so what is told about it is charged to both.
+	if (isClientLevel(spec)) {
+		const event = evaluation === undefined ? train.event : composed(train.event, evaluation);
+		return [
+			{ partition: "train", event, extraDelta },
+			{ partition: "heldOut", event, extraDelta },
+		];
+	}
+	if (usesAllRecords(spec)) return [train, { ...train, partition: "heldOut" }];
+	const evaluations =
+		evaluation === undefined ? [] : [{ partition: "heldOut" as const, event: evaluation, extraDelta }];
+	return [train, ...evaluations, ...reportCharges(plan, slack)];
+}
+
+/**
+ * The sampler's distance to the exact law is charged to delta e^epsilon-fold, so from an epsilon of about 40 on the
+ * ledger would refuse the job's rounds.
+ * @throws AlthingError `job.invalid`
+ */
+export function requireNegligibleSlack(
+	{ privacy, training }: ResolvedJobSpec,
+	plan: TrainingPlan,
+	who: Participation,
+): void {
+	if (privacy.mechanism === "none") return;
+	const values = training.rounds * Math.max(1, plan.localSteps) * plan.length;
+	const samplers = privacy.mechanism === "distributed_gaussian" ? who.participants : 1;
+	const slack = (1 + Math.exp(privacy.epsilon)) * values * samplers * LARGEST_SAMPLER_DISTANCE;
+	if (slack <= DELTA_RESERVE * privacy.delta) return;
+	throw new AlthingError(
+		"job.invalid",
+		`At epsilon ${privacy.epsilon} a delta of ${privacy.delta} cannot be kept: the distance of sampled noise to its exact law comes to ${slack.toPrecision(2)}, and may take a hundredth of delta. Lower epsilon or raise delta.`,
+		{ slack },
+	);
+}
+
+/**
+ * Whether something of the update is seen before the survivors are voted on, dead attempt or not: all of it in
+ * the clear; of inputs that are screened projections, inner products of sketches, or a class of their length.
+ */
+function isShownBeforeVote(spec: ResolvedJobSpec, plan: TrainingPlan): boolean {
+	// With noise in shares nothing is told but that the vector is short, as every honest one is.
+	const isTold = isScreened(spec) && spec.privacy.mechanism !== "distributed_gaussian";
+	return plan.publicValues !== undefined || isTold;
+}
+
+/** A report is seen by all as soon as it is sent, whatever becomes of the sum: its charge is never taken back. */
+export function reportCharges(
+	{ report }: { readonly report?: ReportPlan | undefined },
+	slack: { readonly samplerDistance: number; readonly epsilon: number },
+): RoundCharge[] {
+	if (report === undefined) return [];
+	const extraDelta = slackDelta({
+		...slack,
+		sigmaLocal: report.sigma,
+		length: REPORTED_INTEGERS,
+		maximumContributors: 1,
+	});
+	return [{ partition: "heldOut", event: gaussian(report.noiseMultiplier), extraDelta, standing: true }];
+}
+
+/**
+ * All rounds together, for whoever decides whether the job fits a budget. With adaptive noise those
+ * of an even run: others cost as much of the job's epsilon, but an account's filter may weigh them otherwise.
+ */
+export function totalCharges(spec: ResolvedJobSpec, plan: TrainingPlan): Omit<RoundCharge, "extraDelta">[] {
+	if (spec.privacy.mechanism === "none") return [];
+	const { rounds } = spec.training;
+	const separation = plan.correlation?.minimumSeparation;
+	const training = new EventCounts();
+	const evaluation = new EventCounts();
+	for (let round = 0; round < rounds; round++) {
+		const level = levelOf(round, rounds, plan.noise.length);
+		const newCycles = separation !== undefined && round % separation === 0 ? 1 : 0;
+		training.add(`${level}/${newCycles}`, () => trainingEvent(spec, plan, { level, newCycles }));
+		if (evaluates(spec, plan, round)) evaluation.add(`${level}`, () => evaluationEvent(plan, level));
+	}
+	const { final } = plan;
+	if (final !== undefined) evaluation.add("final", () => gaussian(final.noiseMultiplier));
+	if (isClientLevel(spec) || usesAllRecords(spec)) {
+		const event = composed(...training.events(), ...evaluation.events());
+		return [
+			{ partition: "train", event },
+			{ partition: "heldOut", event },
+		];
+	}
+	const reports =
+		plan.report === undefined ? [] : [selfComposed(gaussian(plan.report.noiseMultiplier), rounds)];
+	return [
+		{ partition: "train", event: composed(...training.events()) },
+		{ partition: "heldOut", event: composed(...evaluation.events(), ...reports) },
+	];
+}
+
+/** Equal events of many rounds, counted. */
+class EventCounts {
+	readonly #counts = new Map<string, { readonly event: PrivacyEvent; count: number }>();
+
+	add(key: string, eventOf: () => PrivacyEvent): void {
+		const known = this.#counts.get(key);
+		if (known === undefined) this.#counts.set(key, { event: eventOf(), count: 1 });
+		else known.count += 1;
+	}
+
+	events(): PrivacyEvent[] {
+		return [...this.#counts.values()].map(({ event, count }) => selfComposed(event, count));
+	}
+}
+
+/** What a round's update tells about one record of the training part, or about the organization. */
+export function trainingEvent(
+	spec: ResolvedJobSpec,
+	plan: TrainingPlan,
+	{ level, newCycles }: Pick<ContributionFacts, "level" | "newCycles">,
+): PrivacyEvent {
+	const { privacy } = spec;
+	if (privacy.mechanism === "none") return composed();
+	const { noiseMultiplier } = plan.noise[level]!;
+	if (isClientLevel(spec)) return gaussian(noiseMultiplier);
+	if (plan.correlation !== undefined) return selfComposed(gaussian(noiseMultiplier), newCycles);
+	const step = roundEvent(recordRate(privacy), noiseMultiplier);
+	return plan.localSteps > 0 ? selfComposed(step, plan.localSteps) : step;
+}
+
+/** Which level of adaptive noise a round ran at that was charged so; undefined where none is. */
+export function levelCharged(
+	spec: ResolvedJobSpec,
+	plan: TrainingPlan,
+	charges: readonly Pick<RoundCharge, "partition" | "event">[],
+): number | undefined {
+	const update = charges.find(({ partition }) => partition === "train");
+	if (update === undefined) return undefined;
+	const key = eventKey(update.event);
+	const level = plan.noise.findIndex(
+		(_, index) => eventKey(trainingEvent(spec, plan, { level: index, newCycles: 0 })) === key,
+	);
+	return level < 0 ? undefined : level;
+}
+
+/** What a round's evaluation tells about one held-out record, or about the organization. */
+function evaluationEvent(plan: TrainingPlan, level: number): PrivacyEvent {
+	return gaussian(plan.noise[level]!.evaluationMultiplier);
+}
+
+/** Whether a round releases an evaluation; in gossip each node's own stays at the node. */
+function evaluates(spec: ResolvedJobSpec, plan: TrainingPlan, round: number): boolean {
+	return spec.training.schedule !== "gossip" && evaluatesCurve(spec, plan, round);
+}
+
+function isClientLevel({ privacy }: ResolvedJobSpec): boolean {
+	return privacy.mechanism === "distributed_gaussian" && privacy.unit === "client";
+}

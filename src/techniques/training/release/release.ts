@@ -1,0 +1,220 @@
+/** From a verified sum to the next common model: public arithmetic that every node repeats bit for bit. */
+
+import type { OpenedSum } from "../../../jobs/sumRounds.ts";
+import { nextClippingNorm } from "../../../learning/adaptiveClipping.ts";
+import { applyGradient } from "../../../learning/optimizer.ts";
+import { decodeRound } from "../../../privacy/correlatedNoise/decoder.ts";
+import { decodedValues } from "../../../privacy/fixedPoint.ts";
+import { part, type Values, valueAt, valuesOf, whole } from "../../../privacy/values.ts";
+import { curvePoint } from "../evaluation/curve.ts";
+import type { RoundMetrics } from "../evaluation/metrics.ts";
+import type { ResolvedJobSpec } from "../job/jobSpec.ts";
+import { type ClusterPhase, clusterPhase } from "../job/personalizationChoice.ts";
+import { appendsSums } from "../job/statisticsChoice.ts";
+import { optimizerOf } from "../job/trainingChoice.ts";
+import { allocationAfter } from "../plan/adaptiveNoise.ts";
+import { boundedWeightOf, weightedDivisor } from "../plan/boundedWeight.ts";
+import { noiseLevelOf, type TrainingPlan } from "../plan/plan.ts";
+import { placeShared } from "../plan/sharedParameters.ts";
+import { keptOfShared } from "../shares/sharedUpdate.ts";
+import { takeFigures } from "../site/figures.ts";
+import { LOSS_UNIT, MOST_STEPS, variateUnit } from "../site/siteSteps.ts";
+import { withAppendedSum } from "./appendedSums.ts";
+import { clearChoiceOf, robustMean } from "./clearUpdate.ts";
+import type { CommonState } from "./commonState.ts";
+import { reputationAfter } from "./reputationUpdate.ts";
+import { isScreened, normBoundAfter, siteNormBound } from "./robustUpdate.ts";
+import { type RoundCompression, roundCompression } from "./roundCompression.ts";
+
+export function applyRelease(
+	input: OpenedSum & {
+		readonly spec: ResolvedJobSpec;
+		readonly plan: TrainingPlan;
+		readonly state: CommonState;
+		/** The next state is written over the state's own vectors where it can be. */
+		readonly inPlace?: boolean;
+	},
+): { state: CommonState; metrics: RoundMetrics; leftOut?: readonly number[] } {
+	const { spec, plan, state, round, sum, survivors, inPlace } = input;
+	const { metrics: figures, weights } = takeFigures(plan, sum);
+	const compression =
+		plan.compression === undefined ? undefined : roundCompression(plan.compression, state.compression, round);
+	const { estimate, ...decoded } = releasedValues(plan, state, round, sum, compression);
+	const phase = clusterPhase(spec.personalization, spec.training, round);
+	const units = unitsOf(spec, plan, phase, state, {
+		weights,
+		survivors,
+		// What a norm bound holds with the update, where sites weigh by records under one.
+		bounded: plan.layout.update === 0 ? 0 : valueAt(estimate, plan.layout.update - 1),
+	});
+	const { shown } = input;
+	const robust =
+		shown === undefined || clearChoiceOf(spec) === undefined
+			? undefined
+			: robustMean(spec, plan, state, shown.parts, shown.beacon);
+	const aggregate = input.aggregate ?? robust?.mean;
+	const means = aggregate === undefined ? meansOf(plan, estimate, units) : valuesOf(aggregate);
+	const restored = compression?.restore(whole(means));
+	const clippingNorm = clippingNormAfter(spec, plan, state, estimate, publicDivisor(spec, survivors));
+	const controlVariate = controlVariateAfter(spec, plan, state, estimate);
+	const reputation = reputationAfter(spec, state, () => whole(means), input.alignments, round);
+	const update = restored === undefined ? means : valuesOf(restored.update);
+	const { parameters, optimizer, clusterLosses } = appendsSums(spec)
+		? { ...state, parameters: withAppendedSum(spec, plan, state.parameters, estimate) }
+		: stateAfter(spec, plan, phase, state, update, inPlace);
+	const { rounds } = spec.training;
+	const noise = plan.noise[noiseLevelOf(plan, round, rounds, state)]!;
+	const { metrics, loss } = curvePoint(spec, plan, noise, { round, figures, survivors });
+	return {
+		state: {
+			parameters,
+			optimizer,
+			...(clippingNorm === undefined ? {} : { clippingNorm }),
+			...(controlVariate === undefined ? {} : { controlVariate }),
+			...(clusterLosses === undefined ? {} : { clusterLosses }),
+			...decoded,
+			...normBoundAfter(spec, plan, state, input.norms),
+			...robust?.kept,
+			...keptOfShared(spec, input.aggregate),
+			...reputation,
+			...(restored === undefined ? {} : { compression: restored.state }),
+			...(plan.allocation === undefined || state.allocation === undefined
+				? {}
+				: { allocation: allocationAfter(plan.allocation, state.allocation, { round, rounds, loss }) }),
+		},
+		metrics,
+		...(robust === undefined ? {} : { leftOut: robust.leftOut }),
+	};
+}
+
+/** What the sum says in real units; of compressed updates, and with correlated noise, all of it is needed at once. */
+function releasedValues(
+	{ layout, encoding, correlation }: TrainingPlan,
+	state: CommonState,
+	round: number,
+	sum: Uint32Array,
+	compression: RoundCompression | undefined,
+): { readonly estimate: Values } & Pick<CommonState, "decoder"> {
+	const released = decodedValues(sum.subarray(0, layout.update), encoding);
+	if (compression === undefined && correlation === undefined) return { estimate: released };
+	const values = whole(released);
+	compression?.gatherBack(values);
+	if (correlation === undefined) return { estimate: valuesOf(values) };
+	const decoded = decodeRound(correlation, state.decoder ?? [], round, values);
+	return { estimate: valuesOf(decoded.estimate), decoder: decoded.state };
+}
+
+/** The expected batch, or the number of survivors: never anything that depends on records. */
+function publicDivisor({ privacy, training }: ResolvedJobSpec, survivors: number): number {
+	const perRecord = privacy.mechanism === "distributed_gaussian" && privacy.unit === "record";
+	return perRecord ? (training.expectedBatch ?? 1) : survivors;
+}
+
+/** What the sum of each common model's updates is multiplied by to be a mean. */
+function unitsOf(
+	spec: ResolvedJobSpec,
+	{ whole }: TrainingPlan,
+	phase: ClusterPhase,
+	state: CommonState,
+	sums: { readonly weights: Float64Array; readonly survivors: number; readonly bounded: number },
+): number[] {
+	const { privacy, aggregation } = spec;
+	const { clippingNorm = 1 } = state;
+	const { weights, survivors } = sums;
+	if (boundedWeightOf(spec) !== undefined)
+		return [1 / weightedDivisor(sums.bounded, siteNormBound(spec, state), survivors)];
+	return Array.from({ length: whole.clusters }, (_, cluster) => {
+		if (privacy.mechanism !== "none" || isScreened(spec)) {
+			// How many sites chose a cluster would have to be noised and charged: each is taken to have an equal part.
+			const parted = phase === "parting" || phase === "apart" ? whole.clusters : 1;
+			// Adaptive clipping sums gradients in units of the norm of their round.
+			return (clippingNorm / publicDivisor(spec, survivors)) * parted;
+		}
+		const weight = weights[cluster]!;
+		// Nobody had records, or nobody chose this model: the sum is zero as well.
+		if (weight <= 0) return 1;
+		const mean = aggregation.updateNormBound / weight;
+		// FedNova: updates by step are moved along by the sites' mean number of steps.
+		return whole.steps === undefined ? mean : mean * ((weights[whole.steps]! / weight) * MOST_STEPS);
+	});
+}
+
+/** Every common model's mean update; what lies behind them in the update is left out. */
+function meansOf({ whole, compression }: TrainingPlan, estimate: Values, units: readonly number[]): Values {
+	// Compressed updates are of one common model.
+	const { shared, clusters } =
+		compression === undefined ? whole : { shared: compression.values, clusters: 1 };
+	return {
+		length: clusters * shared,
+		read: (from, into) => {
+			estimate.read(from, into);
+			for (let i = 0; i < into.length; i++) into[i]! *= units[Math.floor((from + i) / shared)]!;
+		},
+	};
+}
+
+/** The common models moved against their mean gradients, or in the round for it their measured losses. */
+function stateAfter(
+	spec: ResolvedJobSpec,
+	plan: TrainingPlan,
+	phase: ClusterPhase,
+	state: CommonState,
+	means: Values,
+	inPlace: boolean | undefined,
+): Pick<CommonState, "parameters" | "optimizer" | "clusterLosses"> {
+	if (phase === "measured") {
+		const losses = whole(part(means, 0, plan.whole.clusters));
+		return { ...state, clusterLosses: Array.from(losses, (value) => value / LOSS_UNIT) };
+	}
+	const gradient = gradientOf(plan, phase, means);
+	const next = applyGradient(optimizerOf(spec), state.optimizer, state.parameters, gradient, inPlace);
+	const { clusterLosses } = state;
+	return {
+		parameters: next.parameters,
+		optimizer: next.state,
+		...(clusterLosses === undefined ? {} : { clusterLosses }),
+	};
+}
+
+/** The means in the places of all common models' parameters. */
+function gradientOf(
+	{ whole: { clusters }, shared }: TrainingPlan,
+	phase: ClusterPhase,
+	means: Values,
+): Values {
+	if (clusters === 1 && shared.count === shared.of) return part(means, 0, shared.count);
+	const gradient = new Float64Array(clusters * shared.of);
+	for (let cluster = 0; cluster < clusters; cluster++) {
+		const from = (phase === "joint" ? 0 : cluster) * shared.count;
+		gradient.set(placeShared(shared, whole(part(means, from, shared.count))), cluster * shared.of);
+	}
+	return valuesOf(gradient);
+}
+
+/** c + the sum of the sites' changes over all sites, those that are not in the sum having changed nothing. */
+function controlVariateAfter(
+	{ training }: ResolvedJobSpec,
+	{ whole: layout, participants }: TrainingPlan,
+	{ controlVariate, clippingNorm = 1 }: CommonState,
+	estimate: Values,
+): Float64Array | undefined {
+	if (controlVariate === undefined || layout.variates === undefined) return undefined;
+	const changes = whole(part(estimate, layout.variates, controlVariate.length));
+	const unit = clippingNorm / (variateUnit(training) * participants);
+	return controlVariate.map((value, i) => value + changes[i]! * unit);
+}
+
+/** The norm that the next round clips to, from the noised count of gradients within this round's. */
+function clippingNormAfter(
+	{ privacy }: ResolvedJobSpec,
+	plan: TrainingPlan,
+	state: CommonState,
+	estimate: Values,
+	divisor: number,
+): number | undefined {
+	if (state.clippingNorm === undefined || privacy.mechanism !== "distributed_gaussian") return undefined;
+	const { clippingNorm: initialNorm, targetQuantile = 0.5, clippingRate: rate = 0.2 } = privacy;
+	// Each example adds half a unit up or down, so that the public divisor is all that is needed.
+	const withinShare = valueAt(estimate, plan.layout.update - 1) / plan.withinUnit / divisor + 0.5;
+	return nextClippingNorm({ targetQuantile, rate, initialNorm }, state.clippingNorm, withinShare);
+}

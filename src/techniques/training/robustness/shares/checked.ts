@@ -1,0 +1,13 @@
+import type { Circuit } from "../../../mpc/circuit.ts";
+import type { CircuitBuilder } from "../../../mpc/circuitBuilder.ts";
+import { requireSafeOpenings } from "../../../mpc/openingCheck.ts";
+
+/**
+ * Builds a rule's circuit, and refuses it if it would open anything of an update before its outputs.
+ * @throws AlthingError `mpc.malformed_program`
+ */
+export function checked(builder: CircuitBuilder): Circuit {
+	const circuit = builder.build();
+	requireSafeOpenings(circuit);
+	return circuit;
+}

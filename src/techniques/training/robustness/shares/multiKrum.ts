@@ -1,0 +1,131 @@
+/**
+ * Multi-Krum (Blanchard et al. 2017): the mean of the n - f vectors that are nearest to their neighbours. Distances,
+ * scores and who is chosen stay on shares; the sum of the chosen is opened. Of more sites than {@link MOST_APART} the
+ * means of groups take the vectors' place (as in Karimireddy, He, Jaggi 2022), which are on shares as well.
+ *
+ * Field elements can wrap around the modulus, so that a huge vector would look close to all others. Each party's vector
+ * is therefore held to length 1 before it meets another's ({@link heldToLength}).
+ */
+import { heldToLength } from "../../../mpc/arithmetic/bounds.ts";
+import { isAtLeast } from "../../../mpc/arithmetic/comparison.ts";
+import { Numbers } from "../../../mpc/arithmetic/numbers.ts";
+import { ranks } from "../../../mpc/arithmetic/order.ts";
+import { CircuitBuilder, type Vector } from "../../../mpc/circuitBuilder.ts";
+import { checked } from "./checked.ts";
+import { sumFigures } from "./figures.ts";
+import type { SharedRule, SharedShape } from "./sharedRule.ts";
+
+/** Sites whose vectors are compared one by one. */
+export const MOST_APART = 9;
+const LEAST_GROUPS = 9;
+const MOST_GROUPS = 13;
+/** Each attacker may be in a group of its own, and 2 f + 3 groups stand f. */
+export const MOST_ATTACKERS_OF_MANY = (MOST_GROUPS - 3) / 2;
+
+/** Bits of distances that are compared: they resolve 2^-22 of a squared length of 1, or less. */
+const COMPARED_BITS = 28;
+
+const UPDATE = "update";
+const SUM = "sum";
+
+export const sharedMultiKrum: SharedRule = {
+	circuits: (shape) => {
+		const { parties, attackers, length } = shape;
+		const circuit = new CircuitBuilder("p127", parties);
+		sumFigures(circuit, shape);
+		const { vectors, factor } = grouped(circuit, validatedInputs(circuit, shape), shape);
+		const scores = scoresOf(circuit, vectors, attackers, longestOf(shape) * factor);
+		const chosen = isBelow(ranks(scores, vectors.length), vectors.length - attackers);
+		const product = { rows: 1, inner: vectors.length, columns: length };
+		circuit.output(SUM, circuit.matmul(chosen.vector, circuit.join(vectors), product));
+		return [checked(circuit)];
+	},
+	inputs: (shape, vector) => {
+		// A vector that is too long would have its honest owner named as a cheater.
+		const norm = Math.sqrt(vector.reduce((sum, value) => sum + value * value, 0));
+		const scale = unitsOf(shape) / Math.max(1, norm);
+		// Stochastic rounding: what is less than a unit counts on average.
+		return { [UPDATE]: vector.map((value) => Math.floor(value * scale + Math.random())) };
+	},
+	aggregate: (shape, [opened = {}]) => {
+		const { count, factor } = groupsOf(shape);
+		const units = unitsOf(shape) * factor * (count - shape.attackers);
+		return Float64Array.from(opened[SUM]!, (sum) => Number(sum) / units);
+	},
+};
+
+/** The integer that stands for 1. Among many it is smaller, since every participant's check grows with its bits. */
+function unitsOf({ sites }: SharedShape): number {
+	return 2 ** (sites > MOST_APART ? 14 : 20);
+}
+
+/** The longest vector that passes the check, in those units: rounding moves each coordinate by less than 1. */
+function longestOf(shape: SharedShape): number {
+	return unitsOf(shape) + Math.ceil(Math.sqrt(shape.length)) + 1;
+}
+
+/** @property factor that the groups' means are multiplied by, so that they are whole numbers */
+function groupsOf({ sites, attackers }: SharedShape): { readonly count: number; readonly factor: number } {
+	if (sites <= MOST_APART) return { count: sites, factor: 1 };
+	const count = Math.max(LEAST_GROUPS, 2 * attackers + 3);
+	const least = Math.floor(sites / count);
+	return { count, factor: sites % count === 0 ? least : least * (least + 1) };
+}
+
+/** Means of groups of sites, dealt in turn, each times the same factor. */
+function grouped(circuit: CircuitBuilder, inputs: readonly Vector[], shape: SharedShape) {
+	const { count, factor } = groupsOf(shape);
+	const vectors = Array.from({ length: count }, (_, group) => {
+		const members = inputs.filter((__, site) => site % count === group);
+		return circuit.combine(members.map((member) => [member, BigInt(factor / members.length)]));
+	});
+	return { vectors, factor };
+}
+
+/** Every party's vector, released once it is known to be short. */
+function validatedInputs(circuit: CircuitBuilder, shape: SharedShape): Vector[] {
+	const largest = BigInt(longestOf(shape));
+	const inputs = Array.from({ length: shape.sites }, (_, party) => {
+		return new Numbers(circuit, circuit.input(party, UPDATE, shape.length), 0, { least: -largest, largest });
+	});
+	return heldToLength(inputs).map(({ vector }) => vector);
+}
+
+/**
+ * Each vector's sum of squared distances to its n - f - 2 nearest others.
+ * @param longest bound on the vectors' Euclidean lengths
+ */
+function scoresOf(
+	circuit: CircuitBuilder,
+	vectors: readonly Vector[],
+	attackers: number,
+	longest: number,
+): Numbers {
+	const count = vectors.length;
+	const places = vectors.map((_, i) => i);
+	const pairs = places.flatMap((i) => places.slice(0, i).map((j) => [j, i] as const));
+	const shape = { rows: 1, inner: vectors[0]!.length, columns: 1 };
+	const largest = BigInt(2 * longest) ** 2n;
+	const squares = circuit.join(
+		pairs.map(([j, i]) => {
+			const difference = circuit.subtract(vectors[j]!, vectors[i]!);
+			return circuit.matmul(difference, difference, shape);
+		}),
+	);
+	const distances = new Numbers(circuit, squares, 0, { least: 0n, largest })
+		.asFraction(largest.toString(2).length - COMPARED_BITS)
+		.withFraction(0);
+	const pairOf = (i: number, j: number) => (Math.max(i, j) * (Math.max(i, j) - 1)) / 2 + Math.min(i, j);
+	const toOthers = distances.at(
+		places.flatMap((i) => places.flatMap((j) => (i === j ? [] : [pairOf(i, j)]))),
+	);
+	const nearest = isBelow(ranks(toOthers, count - 1), Math.max(1, count - attackers - 2));
+	return nearest.times(toOthers).sum(count - 1);
+}
+
+function isBelow(x: Numbers, limit: number): Numbers {
+	return isAtLeast(x, [BigInt(limit)])
+		.negated()
+		.plus(1)
+		.within(0, 1);
+}

@@ -1,0 +1,47 @@
+/**
+ * The trimmed mean of every coordinate: all values of a coordinate are compared with each other on shares, and the f
+ * largest and f least are left out of the sum that is opened. Sites share their values bit by bit, so that nobody's is
+ * out of bounds.
+ */
+import { type Bits, isAtLeast } from "../../../mpc/arithmetic/comparison.ts";
+import { Numbers } from "../../../mpc/arithmetic/numbers.ts";
+import { ranks } from "../../../mpc/arithmetic/order.ts";
+import { CircuitBuilder } from "../../../mpc/circuitBuilder.ts";
+import { checked } from "./checked.ts";
+import { sumFigures } from "./figures.ts";
+import type { SharedRule } from "./sharedRule.ts";
+
+/** Of a value, sign included. */
+const VALUE_BITS = 10;
+const LARGEST = 2 ** (VALUE_BITS - 1) - 1;
+const RANGE = { least: BigInt(-LARGEST - 1), largest: BigInt(LARGEST) };
+
+const VALUES = "values";
+const SUM = "sum";
+
+export const sharedTrimmedMean: SharedRule = {
+	circuits: (shape) => {
+		const { sites, parties, attackers, length } = shape;
+		const circuit = new CircuitBuilder("p61", parties);
+		sumFigures(circuit, shape);
+		const values = Array.from({ length: sites }, (_, party) => circuit.input(party, VALUES, length, RANGE));
+		// The values of one coordinate side by side.
+		const byCoordinate = Array.from({ length: length * sites }, (_, place) => {
+			return (place % sites) * length + Math.floor(place / sites);
+		});
+		const all = new Numbers(circuit, circuit.gather(circuit.join(values), byCoordinate), 0, RANGE);
+		const limits = [attackers, sites - attackers];
+		const passed = isAtLeast(ranks(all, sites), limits.map(BigInt));
+		const passes = (limit: number): Bits =>
+			passed.at(Array.from({ length: all.length }, (_, place) => limits.length * place + limit));
+		const kept = passes(0).minus(passes(1)).within(0, 1);
+		circuit.output(SUM, kept.times(all).sum(sites).vector);
+		return [checked(circuit)];
+	},
+	inputs: (_, vector) => ({
+		// Stochastic rounding: what is less than a step counts on average.
+		[VALUES]: vector.map((value) => Math.floor(Math.max(-1, Math.min(1, value)) * LARGEST + Math.random())),
+	}),
+	aggregate: ({ sites, attackers }, [opened = {}]) =>
+		Float64Array.from(opened[SUM]!, (sum) => Number(sum) / LARGEST / (sites - 2 * attackers)),
+};

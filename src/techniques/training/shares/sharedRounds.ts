@@ -1,0 +1,195 @@
+/**
+ * Jobs whose sites share their updates, and compute a robust rule on shares (robustness.mode secret_sharing): who can,
+ * and what everybody does for it.
+ */
+import { toHex } from "../../../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../../../crypto/error.ts";
+import { hashFields } from "../../../../crypto/primitives/hash.ts";
+import type { Participation } from "../../../jobs/participation.ts";
+import type { AppliedSum, SumPlan } from "../../../jobs/sumRounds.ts";
+import type { JobPlan, SiteJob, SiteOutcome } from "../../../jobs/technique.ts";
+import { type Circuit, circuitHash } from "../../mpc/circuit.ts";
+import { committeeSize } from "../../mpc/committee.ts";
+import { scheduleOf } from "../../mpc/execution/schedule.ts";
+import { bytesSent } from "../../mpc/execution/traffic.ts";
+import type { ResolvedJobSpec } from "../job/jobSpec.ts";
+import { requireBreakdown } from "../robustness/breakdown.ts";
+import type { SharedChoice } from "../robustness/robustnessChoice.ts";
+import { MOST_APART, MOST_ATTACKERS_OF_MANY } from "../robustness/shares/multiKrum.ts";
+import {
+	MOST_SITES,
+	SHARED_RULES,
+	type SharedShape,
+	type SiteVectors,
+} from "../robustness/shares/sharedRule.ts";
+
+/** Of a job whose rounds are computed on shares. */
+export interface SharedPlan extends JobPlan, Pick<SumPlan, "initialState"> {
+	readonly onShares: SharedRounds;
+}
+
+/** What a worker thread does for it, beside `contribute`. @property opened results of the round's computations so far */
+export interface SharedTasks {
+	shareUpdate(job: SiteJob, task: ShareUpdateTask): Promise<SiteOutcome<SiteVectors>>;
+	applyShared(job: SiteJob, task: ApplySharedTask): Promise<SiteOutcome<AppliedSum>>;
+}
+
+export interface ShareUpdateTask {
+	/** That the round starts from. */
+	readonly state: Uint8Array;
+	/** What `contribute` made. */
+	readonly vector: Uint32Array;
+	readonly publicPart: Uint8Array;
+	/** Results of the round's computations so far. */
+	readonly opened: readonly Uint8Array[];
+}
+
+export interface ApplySharedTask {
+	readonly round: number;
+	readonly state: Uint8Array;
+	readonly opened: readonly Uint8Array[];
+}
+
+/** Of what one site sends in a round: more would take minutes on ordinary links. */
+const MOST_BYTES_A_ROUND = 50_000_000;
+/** Multi-Krum may send this much more for each participant: the check of its update takes that whatever the model. */
+const BYTES_A_LENGTH_CHECK = 1_000_000;
+
+/** The computations of a round. */
+export interface SharedRounds {
+	readonly rule: SharedChoice["rule"];
+	readonly shape: SharedShape;
+	/** So many participants together learn nothing but the result, and are found out when they cheat. */
+	readonly threshold: number;
+	/** That may be corrupt, by the charter or as attackers. */
+	readonly corruption: number;
+	/** Hashes of the circuits, in hex: all participants have the same. */
+	readonly circuits: readonly string[];
+	/** That one site sends in a round. */
+	readonly bytesSent: number;
+	/** Memory that the vectors of a computation take. */
+	readonly vectorBytes: number;
+}
+
+/** Copies of a shared element: its known and hidden parts, products, and messages. */
+const SHARED_COPIES = 8;
+/** A public element is neither shared nor sent. */
+const PUBLIC_COPIES = 2;
+
+export function sharedChoiceOf({
+	robustness,
+}: Pick<ResolvedJobSpec, "robustness">): SharedChoice | undefined {
+	return robustness?.mode === "secret_sharing" ? robustness : undefined;
+}
+
+/**
+ * How a job goes on without some of its sites: whoever cheated is one attacker less.
+ * @param gone how many of them cheated, and how many left for reasons of their own
+ * @throws AlthingError as {@link planSharedRounds} where too few are left for the rule
+ */
+export function withoutSites(
+	plan: SharedPlan,
+	gone: { readonly cheated: number; readonly left: number },
+): SharedPlan {
+	const { cheated, left } = gone;
+	if (cheated + left === 0) return plan;
+	const { rule, shape, corruption } = plan.onShares;
+	const participants = shape.sites - cheated - left;
+	const onShares = planSharedRounds(
+		{ mode: "secret_sharing", rule, attackers: Math.max(0, shape.attackers - cheated), clientMomentum: 0 },
+		shape.length,
+		shape.figures,
+		{ participants, corruption: Math.max(1, corruption - cheated), minimumSurvivors: participants },
+	);
+	return {
+		...plan,
+		onShares,
+		planned: { ...(plan.planned as object), participants, onShares },
+		hash: hashFields("althing/shared-plan-without/1", plan.hash, cheated, left),
+	};
+}
+
+/**
+ * Participants by their places in a round: in the order of the start, and where only some compute, or not for the first
+ * time, in one that is drawn. @param draw 32 bytes that nobody could choose
+ */
+export function placesFor<Peer extends string>(
+	{ shape }: SharedRounds,
+	participants: readonly Peer[],
+	draw: Uint8Array,
+	isFirst = true,
+): readonly Peer[] {
+	if (isFirst && shape.parties === shape.sites) return participants;
+	const lots = participants.map(
+		(peer) => [toHex(hashFields("althing/round-places/1", draw, peer)), peer] as const,
+	);
+	return lots.sort(([a], [b]) => (a < b ? -1 : 1)).map(([, peer]) => peer);
+}
+
+/** The first contradiction between shares and other keys, with the way out. */
+export function sharedContradiction(
+	spec: Pick<ResolvedJobSpec, "robustness" | "selection">,
+): string | undefined {
+	if (sharedChoiceOf(spec) === undefined || spec.selection === undefined) return undefined;
+	return "robustness.mode secret_sharing computes among all participants in every round: leave selection out, or use robustness.mode norm_bound";
+}
+
+/**
+ * @param length numbers of an update
+ * @param figures that are summed beside it
+ * @throws AlthingError `job.invalid`, `robustness.too_many_attackers`
+ */
+export function planSharedRounds(
+	choice: SharedChoice,
+	length: number,
+	figures: number,
+	{ participants: sites, corruption }: Participation,
+): SharedRounds {
+	const { rule, attackers } = choice;
+	const refuse = (why: string): never => {
+		const facts = { rule, attackers, participants: sites, length };
+		throw new AlthingError("job.invalid", `robustness.mode secret_sharing ${why}`, facts);
+	};
+	requireBreakdown(rule, sites, attackers);
+	const corrupt = Math.max(attackers, corruption);
+	if (2 * corrupt >= sites)
+		refuse(
+			`hides updates from ${Math.ceil(sites / 2) - 1} of ${sites} participants, and ${corrupt} may be corrupt, by the federation's charter: let more take part`,
+		);
+	if (sites > MOST_SITES[rule])
+		refuse(
+			`computes ${rule} of ${MOST_SITES[rule]} participants at most, not ${sites}: use ${rule === "multi_krum" ? "" : "robustness.rule multi_krum, which is for 101, or "}robustness.mode reputation or norm_bound, which are for 128`,
+		);
+	if (rule === "multi_krum" && sites > MOST_APART && attackers > MOST_ATTACKERS_OF_MANY)
+		refuse(
+			`stands ${MOST_ATTACKERS_OF_MANY} attackers among more than ${MOST_APART} participants, not ${attackers}: use robustness.mode reputation`,
+		);
+	const parties = sites > MOST_APART ? committeeSize(sites, corrupt) : sites;
+	const threshold = sites > MOST_APART ? Math.floor((parties - 1) / 2) : corrupt;
+	const shape = { sites, parties, attackers, length, figures };
+	const circuits = SHARED_RULES[rule].circuits(shape);
+	const sent = circuits.reduce((sum, circuit) => sum + bytesSent(circuit), 0);
+	const allowed = MOST_BYTES_A_ROUND + (rule === "multi_krum" ? sites * BYTES_A_LENGTH_CHECK : 0);
+	if (sent > allowed)
+		refuse(
+			`would have each site send ${Math.ceil(sent / 1e6)} MB in a round for ${rule} over updates of ${length} numbers of ${sites} participants, and ${allowed / 1e6} are allowed: ${rule === "multi_krum" ? "" : "use robustness.rule multi_krum, which takes least for large models, or "}use robustness.mode reputation or norm_bound`,
+		);
+	return {
+		rule,
+		shape,
+		threshold,
+		corruption: corrupt,
+		circuits: circuits.map((circuit) => toHex(circuitHash(circuit))),
+		bytesSent: sent,
+		vectorBytes: Math.max(...circuits.map(vectorBytesOf)),
+	};
+}
+
+function vectorBytesOf(circuit: Circuit): number {
+	const { timings } = scheduleOf(circuit);
+	const elements = circuit.lengths.reduce(
+		(sum, length, register) => sum + length * (timings[register]?.isPublic ? PUBLIC_COPIES : SHARED_COPIES),
+		0,
+	);
+	return elements * (circuit.field === "p61" ? 8 : 16);
+}

@@ -1,0 +1,331 @@
+/**
+ * A model that the organization's own process computes. The site's algorithms run on it as on any other: here a record
+ * is only a number, and each step asks the process for what it needs. Noise, charges and masks are added as always.
+ *
+ * A record that cannot be computed is isolated by the process, and counts as zero by itself. If the whole process fails
+ * (a crash, silence or a bad answer), what happens depends on the job's unit of privacy:
+ * - Records: the node sits the round out. Zeros would differ from the true sum by all its records, which noise that is
+ *   sized for one record does not hide.
+ * - Organizations, or none: zeros replace the answer. They are within the sensitivity, so the failure stays hidden.
+ */
+
+import { releaseBuffer } from "../../../../crypto/encoding/releaseMemory.ts";
+import { AlthingError } from "../../../../crypto/error.ts";
+import type { Batch } from "../../../learning/batch.ts";
+import { type Clipping, contributionBound } from "../../../learning/clipping.ts";
+import { diverged, type LocalTrainingPlan, type LocalUpdate } from "../../../learning/localTraining.ts";
+import { layerNameOf, type Model, parameterCount, parameterLayout } from "../../../learning/model.ts";
+import type { ClippedGradientSum, Evaluation, GradientSum, Trainer } from "../../../learning/trainer.ts";
+import { normOf, valuesOf } from "../../../privacy/values.ts";
+import type { ResolvedJobSpec } from "../job/jobSpec.ts";
+import { appendsSums } from "../job/statisticsChoice.ts";
+import type { TrainingPlan } from "../plan/plan.ts";
+import { type AskedClipping, measureInfluence } from "./influence.ts";
+
+/** What node and process say to each other. */
+export interface TrainerMessage {
+	readonly facts: Readonly<Record<string, unknown>>;
+	readonly arrays: Readonly<Record<string, Float32Array | Uint32Array>>;
+}
+
+/** Asks the process, when earlier questions are answered. */
+export type Ask = (message: TrainerMessage) => Promise<TrainerMessage>;
+
+/** A site's part of one round, or what is left to be done after the last. */
+export interface Questioning {
+	readonly ask: Ask;
+	/** The process clips each record by itself, as was seen before. */
+	readonly isChecked: boolean;
+	/** That has been seen now. */
+	readonly onChecked: () => void;
+	/** Called with the cause when the process fails. The cause is for the operator alone. */
+	readonly onFailure: (error: AlthingError) => void;
+}
+
+/** Plain epochs by the model's own loop, in place of the node's steps. */
+export interface OwnLoop {
+	/** @throws AlthingError `learning.not_finite` when training diverges */
+	trainEpochs(
+		start: Float32Array,
+		data: Batch,
+		plan: Pick<LocalTrainingPlan, "epochs" | "batchSize" | "learningRate">,
+	): Promise<LocalUpdate>;
+}
+
+/** Known to the others anyway: the job has gone on, or the code can promise no privacy, whatever the records. */
+const SHOWN = new Set(["trainer.late", "trainer.not_clipped"]);
+/** Code of the one error that stands for every failure of the process in a job that protects records. */
+export const NO_ANSWER = "trainer.no_answer";
+/** Relative room for the rounding of a sum of figures that are all at their bound. */
+const FIGURE_ROUNDING = 1e-6;
+/** Room for what float32 norms err by: a clipped gradient is a little shorter than it may be. */
+const CLIPPED_TO = 1 - 2 ** -16;
+/** Automatic clipping: gradients are scaled up to the norm down to this length. */
+const AUTOMATIC_FROM = 0.01;
+
+export class AttachedTrainer implements Trainer, OwnLoop {
+	readonly parameterCount: number;
+	readonly backend = "own trainer";
+	readonly #model: Model;
+	readonly #protectsRecords: boolean;
+	/** Tells the process that it must not end even if every record fails. */
+	readonly #privateFacts: TrainerMessage["facts"];
+	readonly #gradientFacts: TrainerMessage["facts"];
+	readonly #appendFacts: Pick<AskedClipping, "append">;
+	/** L2 bound of a sum that is appended without noise. */
+	readonly #maxSumNorm: number | undefined;
+	/** Numbers of records that the clipping is tried with. */
+	readonly #records: Uint32Array;
+	#questioning: Questioning | undefined;
+	/** The process has been given records since then. */
+	#hasAsked = false;
+	#isChecked = false;
+	/** Of a sum or an update: as large as the model. */
+	#latest: Float32Array | undefined;
+
+	constructor(
+		{ training, privacy, personalization, aggregation }: ResolvedJobSpec,
+		{ model }: Pick<TrainingPlan, "model">,
+		trainingRecords: Batch,
+	) {
+		this.#model = model;
+		this.parameterCount = parameterCount(model);
+		this.#records = numbersOf(trainingRecords);
+		this.#protectsRecords = protectsRecords(privacy);
+		this.#privateFacts = this.#protectsRecords ? { private: true } : {};
+		const isExact =
+			training.algorithm === "fedsgd" && privacy.mechanism === "none" && personalization === undefined;
+		// All records, no noise, one common step: a model may have more to say than its gradient then.
+		const exact = isExact ? { exact: true } : {};
+		const appends = appendsSums({ training });
+		this.#appendFacts = appends ? { append: true } : {};
+		this.#maxSumNorm = appends ? aggregation.updateNormBound : undefined;
+		const appended = appends ? { append: true, norm: this.#maxSumNorm } : {};
+		this.#gradientFacts = { kind: "gradientSum", ...this.#privateFacts, ...exact, ...appended };
+	}
+
+	/** What follows belongs to another round, and maybe to another process. */
+	begin(questioning: Questioning): void {
+		this.#questioning = questioning;
+		this.#hasAsked = false;
+		this.#isChecked = questioning.isChecked;
+	}
+
+	/** Nothing that came of its answers is read any more: as large as models, they would wait long for a collector. */
+	releaseAnswers(): void {
+		if (this.#latest !== undefined) releaseBuffer(this.#latest);
+		this.#latest = undefined;
+	}
+
+	/**
+	 * The sum stays where it is until the next one, or the next update, is asked for.
+	 * @throws AlthingError `trainer.away` where nothing has been asked yet, `trainer.late`, `trainer.not_clipped`,
+	 *   `trainer.no_answer`
+	 */
+	async clippedGradientSum(
+		parameters: Float32Array,
+		batch: Batch,
+		clipping: Clipping,
+	): Promise<ClippedGradientSum> {
+		const examples = batch.rows;
+		const nothing = () => ({
+			sum: new Float32Array(this.parameterCount),
+			lossSum: 0,
+			examples,
+			withinNorm: 0,
+		});
+		if (examples === 0) return nothing();
+		const { asked: norms, scale } = this.#askedClipping(clipping);
+		const asked = { ...norms, ...this.#appendFacts };
+		return await this.#guarded<ClippedGradientSum>(async () => {
+			await this.#requireClipped(parameters, asked);
+			const arrays = { parameters, records: numbersOf(batch) };
+			const answer = await this.#ask({ facts: { kind: "clippedSum", ...asked }, arrays });
+			const values = this.#vectorIn(answer, (examples * contributionBound(clipping)) / scale);
+			const sum = scale === 1 ? values : Float64Array.from(values, (value) => value * scale);
+			return { sum, lossSum: 0, examples, withinNorm: countIn(answer, "within", examples) };
+		}, nothing);
+	}
+
+	/** @throws AlthingError as {@link clippedGradientSum}; `learning.not_finite` */
+	async gradientSum(parameters: Float32Array, batch: Batch): Promise<GradientSum> {
+		const examples = batch.rows;
+		const nothing = () => ({ sum: new Float32Array(this.parameterCount), lossSum: 0, examples });
+		if (examples === 0) return nothing();
+		return await this.#guarded<GradientSum>(async () => {
+			const arrays = { parameters, records: numbersOf(batch) };
+			const answer = await this.#ask({ facts: this.#gradientFacts, arrays });
+			return { sum: this.#vectorIn(answer, this.#maxSumNorm), lossSum: 0, examples };
+		}, nothing);
+	}
+
+	async trainEpochs(
+		start: Float32Array,
+		data: Batch,
+		{
+			epochs,
+			batchSize: batch,
+			learningRate,
+		}: Pick<LocalTrainingPlan, "epochs" | "batchSize" | "learningRate">,
+	): Promise<LocalUpdate> {
+		const nothing = () => ({ delta: new Float32Array(this.parameterCount), steps: 0 });
+		if (data.rows === 0) return nothing();
+		return await this.#guarded<LocalUpdate>(async () => {
+			const arrays = { parameters: start, records: numbersOf(data) };
+			const facts = { kind: "update", epochs, batch, learningRate, ...this.#privateFacts };
+			const answer = await this.#ask({ facts, arrays });
+			return { delta: this.#vectorIn(answer), steps: countIn(answer, "steps") };
+		}, nothing);
+	}
+
+	/** Where zeros replace an answer, every prediction counts as wrong. @throws AlthingError as {@link clippedGradientSum} */
+	async evaluate(parameters: Float32Array, batch: Batch, lossBound: number): Promise<Evaluation> {
+		const examples = batch.rows;
+		if (examples === 0) return { lossSum: 0, correct: 0, examples };
+		return await this.#guarded(
+			async () => {
+				const arrays = { parameters, records: numbersOf(batch) };
+				const answer = await this.#ask({ facts: { kind: "evaluate", bound: lossBound }, arrays });
+				const lossSum = countIn(answer, "lossSum", examples * lossBound);
+				return { lossSum, correct: countIn(answer, "correct", examples), examples };
+			},
+			() => ({ lossSum: examples * lossBound, correct: 0, examples }),
+		);
+	}
+
+	async predict(): Promise<never> {
+		throw new AlthingError(
+			"learning.computed_elsewhere",
+			"This network is computed by the organizations' own trainers, not by the node.",
+		);
+	}
+
+	async dispose(): Promise<void> {}
+
+	/**
+	 * What the process is asked to clip to, and what its sum is multiplied by. Automatic clipping scales every gradient g
+	 * to the norm: by flat clipping to a short one, with max(|g|, 0.01) where the node's own models have |g| + 0.01.
+	 */
+	#askedClipping(clipping: Clipping): { readonly asked: AskedClipping; readonly scale: number } {
+		switch (clipping.mode) {
+			case "flat":
+				return { asked: { norm: clipping.norm * CLIPPED_TO }, scale: 1 };
+			case "automatic":
+				return { asked: { norm: AUTOMATIC_FROM * CLIPPED_TO }, scale: clipping.norm / AUTOMATIC_FROM };
+			case "perLayer": {
+				const norms = clipping.norms.map((norm) => norm * CLIPPED_TO);
+				const names = layerNames(this.#model);
+				return {
+					asked: {
+						norm: Math.hypot(...norms),
+						norms: Object.fromEntries(names.map((name, layer) => [name, norms[layer]!])),
+					},
+					scale: 1,
+				};
+			}
+		}
+	}
+
+	async #requireClipped(parameters: Float32Array, clipping: AskedClipping): Promise<void> {
+		if (this.#isChecked) return;
+		try {
+			await measureInfluence((message) => this.#ask(message), parameters, this.#records, clipping);
+		} catch (error) {
+			if (!(error instanceof AlthingError) || error.code !== "trainer.not_clipped") throw error;
+			// Without the measured distance: it comes from the records, and this error appears in the job's state.
+			throw new AlthingError(
+				error.code,
+				"the trainer does not clip each record separately, so no privacy guarantee would hold: restart it and run `althing trainer check`",
+			);
+		}
+		this.#isChecked = true;
+		this.#questioning?.onChecked();
+	}
+
+	#ask(message: TrainerMessage): Promise<TrainerMessage> {
+		const answer = this.#questioning!.ask(message);
+		return answer.then(
+			(given) => {
+				this.#hasAsked = true;
+				return given;
+			},
+			(error: unknown) => {
+				// Nothing was given to a process that is not there.
+				this.#hasAsked ||= !(error instanceof AlthingError && error.code === "trainer.away");
+				throw error;
+			},
+		);
+	}
+
+	/** Applies the rule for failures of the process that this file's header states. */
+	async #guarded<T>(answer: () => Promise<T>, zeros: () => T): Promise<T> {
+		try {
+			return await answer();
+		} catch (error) {
+			if (!(error instanceof AlthingError) || !error.code.startsWith("trainer.") || SHOWN.has(error.code))
+				throw error;
+			if (error.code === "trainer.away" && !this.#hasAsked) throw error;
+			this.#questioning?.onFailure(error);
+			if (this.#protectsRecords) throw noAnswer();
+			return zeros();
+		}
+	}
+
+	/**
+	 * @param longest L2 norm that the vector may have
+	 * @throws AlthingError `trainer.bad_answer`; `learning.not_finite` where nothing bounds it
+	 */
+	#vectorIn({ arrays }: TrainerMessage, longest?: number): Float32Array {
+		const { values } = arrays;
+		if (!(values instanceof Float32Array) || values.length !== this.parameterCount)
+			throw badAnswer(
+				`it has ${values?.length ?? "no"} values, and the model ${this.parameterCount} parameters`,
+			);
+		const norm = normOf(valuesOf(values));
+		// As of the node's own models: training without a bound has diverged, and its algorithm knows what to do.
+		if (!Number.isFinite(norm) && longest === undefined) throw diverged();
+		if (!Number.isFinite(norm)) throw badAnswer("it has values that are not finite");
+		if (norm > (longest ?? norm))
+			throw badAnswer("the sum is longer than so many clipped gradients can be, or than its bound");
+		this.releaseAnswers();
+		this.#latest = values;
+		return values;
+	}
+}
+
+/** Whether a job's epsilon is for one record, and not for a whole organization. */
+export function protectsRecords(privacy: ResolvedJobSpec["privacy"]): boolean {
+	return privacy.mechanism !== "none" && privacy.unit !== "client";
+}
+
+/** The same text for every cause, because it appears in the job's state. */
+function noAnswer(): AlthingError {
+	return new AlthingError(
+		NO_ANSWER,
+		"the trainer gave no usable answer, so this organization sits the round out: the node's log and the trainer's output say why",
+	);
+}
+
+/** Of the layers that are clipped by themselves, in their order: what the names of their tensors have in common. */
+function layerNames(model: Model): string[] {
+	const names = new Map<number, string>();
+	for (const { layer, name } of parameterLayout(model))
+		if (!names.has(layer)) names.set(layer, layerNameOf(name));
+	return [...names.values()];
+}
+
+function numbersOf({ features }: Batch): Uint32Array {
+	return Uint32Array.from(features);
+}
+
+/** @throws AlthingError `trainer.bad_answer` */
+function countIn({ facts }: TrainerMessage, name: string, most = Number.MAX_SAFE_INTEGER): number {
+	const count = facts[name];
+	if (typeof count === "number" && count >= 0 && count <= most * (1 + FIGURE_ROUNDING))
+		return Math.min(count, most);
+	throw badAnswer(`"${name}" is no number from 0 to ${most}`);
+}
+
+function badAnswer(why: string): AlthingError {
+	return new AlthingError("trainer.bad_answer", `the trainer's answer cannot be taken: ${why}`);
+}

@@ -1,0 +1,145 @@
+/**
+ * Whether one record moves a sum of clipped gradients by no more than the clipping norm. It moves it by more where
+ * records influence each other, as under a mean over the batch: then no epsilon holds, though every sum is short enough.
+ */
+
+import { releaseBuffer } from "../../../../crypto/encoding/releaseMemory.ts";
+import { AlthingError } from "../../../../crypto/error.ts";
+import type { Ask, TrainerMessage } from "./attachedTrainer.ts";
+
+const MOST_RECORDS = 32;
+/** Left out one after the other. */
+const LEFT_OUT = 3;
+/** For sums in float32. */
+const ROUNDING = 1e-3;
+/** For sums of figures, which a model in half precision rounds differently in each batch. */
+const FIGURES_ROUNDING = 0.1;
+/** Longer than the gradients of models that train. */
+const UNREACHED = 1e9;
+/** Chance, such as dropout, does not change a length by this factor; a mean over several records does. */
+const APART = 4;
+
+/** How a process is asked to clip. */
+export interface AskedClipping {
+	/** Longest that a record's part of the sum may be. */
+	readonly norm: number;
+	/** By layer, where each is clipped by itself. */
+	readonly norms?: Readonly<Record<string, number>>;
+	/** The job appends its sums: the process answers with the statistics of the next row. */
+	readonly append?: true;
+}
+
+export interface Influence {
+	/** The clipping norm that was asked for. */
+	readonly norm: number;
+	/** By how much the sum moved at most when a record was left out. */
+	readonly largest: number;
+}
+
+/** @throws AlthingError `trainer.not_clipped` naming both figures, `trainer.bad_answer`, `trainer.away`, `trainer.silent` */
+export async function measureInfluence(
+	ask: Ask,
+	parameters: Float32Array,
+	records: Uint32Array,
+	clipping: AskedClipping,
+): Promise<Influence> {
+	const { norm } = clipping;
+	const sumOf = (chosen: Uint32Array) =>
+		askSum(ask, { kind: "clippedSum", ...clipping }, { parameters, records: chosen });
+	const chosen = records.slice(0, MOST_RECORDS);
+	// The message that an answer came in is as large as the model, and nobody else's.
+	const all = await sumOf(chosen);
+	let largest = 0;
+	for (let left = 0; left < Math.min(LEFT_OUT, chosen.length); left++) {
+		const others = await sumOf(chosen.filter((_, place) => place !== left));
+		largest = Math.max(largest, distance(all, others));
+		releaseBuffer(others);
+	}
+	releaseBuffer(all);
+	if (largest <= norm * (1 + ROUNDING)) return { norm, largest };
+	throw new AlthingError(
+		"trainer.not_clipped",
+		`one record moves the trainer's sum by ${largest.toPrecision(3)} where its gradient is clipped to ${norm}: records influence each other, as by a mean over the batch, or are not clipped one by one. No privacy could be promised`,
+		{ norm, largest },
+	);
+}
+
+/**
+ * Whether a sum of gradients is the one that is clipped elsewhere, and no mean: local steps would be too short.
+ * @throws AlthingError `trainer.other_sum`, `trainer.bad_answer`, `trainer.away`, `trainer.silent`
+ */
+export async function requireSameSums(
+	ask: Ask,
+	parameters: Float32Array,
+	records: Uint32Array,
+): Promise<void> {
+	const arrays = { parameters, records: records.slice(0, MOST_RECORDS) };
+	const clipped = await askSum(ask, { kind: "clippedSum", norm: UNREACHED }, arrays);
+	const plain = await askSum(ask, { kind: "gradientSum" }, arrays);
+	const [length, other] = [distance(clipped), distance(plain)];
+	releaseBuffer(clipped);
+	releaseBuffer(plain);
+	if (other >= length / APART && other <= length * APART) return;
+	throw new AlthingError(
+		"trainer.other_sum",
+		`the trainer's sum of gradients has a length of ${other.toPrecision(3)}, and ${length.toPrecision(3)} as a clipped one that nothing is clipped of: both are sums over the records, and none is a mean`,
+	);
+}
+
+/**
+ * Checks that the trainer can compute records at all, and that one record adds at most `lossBound` to the sum of losses
+ * and one to the correct answers. For `trainer check` only: in a job, the refusal would depend on the records.
+ * @throws AlthingError `trainer.bad_answer`, `trainer.not_clipped`, `trainer.away`, `trainer.silent`
+ */
+export async function requireBoundedFigures(
+	ask: Ask,
+	parameters: Float32Array,
+	records: Uint32Array,
+	lossBound: number,
+): Promise<void> {
+	const chosen = records.slice(0, MOST_RECORDS);
+	const figuresOf = async (some: Uint32Array) => {
+		const facts = { kind: "evaluate", bound: lossBound, steady: true };
+		const { lossSum, correct, failed } = (await ask({ facts, arrays: { parameters, records: some } })).facts;
+		if (typeof lossSum !== "number" || typeof correct !== "number")
+			throw new AlthingError("trainer.bad_answer", "the trainer's evaluation lacks lossSum or correct");
+		return { shares: [lossSum / lossBound, correct], failed };
+	};
+	const all = await figuresOf(chosen);
+	if (all.failed === chosen.length)
+		throw new AlthingError(
+			"trainer.bad_answer",
+			`the trainer fails on each of its first ${chosen.length} records: its output says where`,
+		);
+	for (let left = 0; left < Math.min(LEFT_OUT, chosen.length - 1); left++) {
+		const others = await figuresOf(chosen.filter((_, index) => index !== left));
+		if (all.shares.every((share, i) => Math.abs(share - others.shares[i]! - 0.5) <= 0.5 + FIGURES_ROUNDING))
+			continue;
+		throw new AlthingError(
+			"trainer.not_clipped",
+			"one record changes the trainer's evaluation by more than the noise hides: each record must add a loss from 0 to the bound, and from 0 to 1 correct answers",
+		);
+	}
+}
+
+/** Of which nothing depends on chance, such as dropout. */
+async function askSum(
+	ask: Ask,
+	facts: TrainerMessage["facts"],
+	arrays: { readonly parameters: Float32Array; readonly records: Uint32Array },
+): Promise<Float32Array | Uint32Array> {
+	const { values } = (await ask({ facts: { ...facts, steady: true }, arrays })).arrays;
+	if (values?.length !== arrays.parameters.length)
+		throw new AlthingError("trainer.bad_answer", "the trainer's sum has another length than the model");
+	// One record may be the cause: that is no finding about the code.
+	if (!values.every(Number.isFinite))
+		throw new AlthingError("trainer.bad_answer", "the trainer's sum has values that are not finite");
+	return values;
+}
+
+/** Length of the difference, or of one vector alone. */
+function distance(one: ArrayLike<number>, other?: ArrayLike<number>): number {
+	let squares = 0;
+	for (let i = 0; i < one.length; i++) squares += (one[i]! - (other?.[i] ?? 0)) ** 2;
+	return Math.sqrt(squares);
+}

@@ -1,0 +1,216 @@
+/** The training of a model over many rounds, by a coordinator's sums or by gossip. */
+
+import { packedSize } from "../../../crypto/masking/ringPacking.ts";
+import { otherDescription } from "../../jobs/describedRecords.ts";
+import type { Participation } from "../../jobs/participation.ts";
+import type { SumPlan } from "../../jobs/sumRounds.ts";
+import type {
+	JobPlan,
+	JobTraits,
+	OwnRecords,
+	PrivacyPromise,
+	Technique,
+	Unfit,
+} from "../../jobs/technique.ts";
+import { parameterCount } from "../../learning/model.ts";
+import type { ChargeView } from "../../privacy/budget/charges.ts";
+import { trainingDisclosure } from "./disclosure.ts";
+import { isFinalEvaluation, protocolRounds, withFinalEvaluation } from "./evaluation/evaluationBudget.ts";
+import { FINAL_RING, finalMechanism } from "./evaluation/finalEvaluation.ts";
+import { gossipDegree } from "./gossip/gossipChoice.ts";
+import type { GossipPlan } from "./gossip/gossipPlan.ts";
+import {
+	type JobSpec,
+	jobSpecHash,
+	jobSpecSchema,
+	type ResolvedJobSpec,
+	resolveJobSpec,
+	validated,
+} from "./job/jobSpec.ts";
+import { requireTokens } from "./job/modelChoice.ts";
+import { keepsSiteState } from "./job/personalizationChoice.ts";
+import { requireNoBuckets, withoutBuckets } from "./job/replacedRobustness.ts";
+import { startingModelOf } from "./job/startingModel.ts";
+import { usesAllRecords } from "./job/statisticsChoice.ts";
+import { levelCharged, requireNegligibleSlack, totalCharges, trainingCharges } from "./plan/charges.ts";
+import { trainingFootprint } from "./plan/footprint.ts";
+import {
+	commonParameterCount,
+	modelOf,
+	noiseLevelOf,
+	planHash,
+	planTraining,
+	type TrainingPlan,
+} from "./plan/plan.ts";
+import { fitsPublicBatch } from "./plan/recordReach.ts";
+import { requireScreeningRoom } from "./plan/screeningRoom.ts";
+import { bufferOf } from "./release/bufferedRounds.ts";
+import { publicBytesOf } from "./release/clearUpdate.ts";
+import { decodeCommonState, encodeCommonState, initialState } from "./release/commonState.ts";
+import { isScreened, screeningRules } from "./release/robustUpdate.ts";
+import { contributorsOf } from "./selection/cohort.ts";
+import { type SharedPlan, type SharedRounds, sharedChoiceOf } from "./shares/sharedRounds.ts";
+
+export const training: Technique<JobSpec, ResolvedJobSpec, TrainingPlan> = {
+	name: "federated_learning",
+	schema: jobSpecSchema,
+	validated,
+	replaced: withoutBuckets,
+	proposed: withFinalEvaluation,
+	resolved: resolveJobSpec,
+	hash: jobSpecHash,
+	traits,
+	disclosure: trainingDisclosure,
+	plan: planTraining,
+	jobPlan: (spec, who, plan) => {
+		if (plan.onShares !== undefined) return sharedPlan(spec, who, plan, plan.onShares);
+		return spec.training.schedule === "gossip" ? gossipPlan(spec, who, plan) : sumPlan(spec, who, plan);
+	},
+	unfit,
+	siteTasks: async (sites) => (await import("./site/siteTasks.ts")).trainingSiteTasks(sites),
+};
+
+function traits(spec: ResolvedJobSpec): JobTraits {
+	const { training, selection, privacy, model } = spec;
+	const buffer = (participants: number) => bufferOf(training, participants);
+	const withoutSums = training.schedule === "gossip" || sharedChoiceOf(spec) !== undefined;
+	return {
+		rounds: training.rounds,
+		promise: promiseOf(spec),
+		run: training.schedule === "gossip" ? "gossip" : withoutSums ? "training_on_shares" : "training",
+		sums: training.schedule === "gossip" || withoutSums ? "none" : training.schedule,
+		showsContributions: spec.robustness?.mode === "clear" || training.schedule === "gossip",
+		selection,
+		contributors: (participants) => buffer(participants)?.capacity ?? contributorsOf(selection, participants),
+		buffer,
+		cohortSize: spec.aggregation.cohortSize,
+		model: { spec, parameters: () => parameterCount(modelOf(spec)) },
+		start: startingModelOf(spec),
+		requireSafe: (participants) => {
+			requireNoBuckets(spec);
+			requireTokens(spec);
+			requireScreeningRoom(spec, participants);
+		},
+		joinable: isJoinable(spec),
+		siteState: keepsSiteState(spec) ? "if_summed" : "none",
+		personalizes: spec.personalization !== undefined,
+		recorded: { privacy, mechanism: privacy.mechanism, model },
+	};
+}
+
+/**
+ * Not where a place among the participants means something from round to round (reputations, cohorts), where what is
+ * kept is scaled for their number (correlated noise, control variates), and where there is no next round for all.
+ */
+function isJoinable({ training, aggregation, privacy, robustness }: ResolvedJobSpec): boolean {
+	const isCorrelated = privacy.mechanism === "distributed_gaussian" && privacy.correlation !== "none";
+	const isByPlace =
+		robustness?.mode === "reputation" ||
+		robustness?.mode === "bucketed" ||
+		robustness?.mode === "secret_sharing";
+	return (
+		training.schedule === "synchronous" &&
+		training.algorithm !== "scaffold" &&
+		aggregation.cohortSize === undefined &&
+		!isCorrelated &&
+		!isByPlace
+	);
+}
+
+function promiseOf({ privacy }: ResolvedJobSpec): PrivacyPromise | undefined {
+	if (privacy.mechanism === "none") return undefined;
+	const { mechanism, epsilon, delta } = privacy;
+	const adaptive = mechanism === "distributed_gaussian" && privacy.noiseSchedule === "adaptive";
+	return { mechanism, epsilon, delta, ...(adaptive ? { filterEpsilon: epsilon } : {}) };
+}
+
+/** What the plans of both schedules have in common. */
+function commonPlan(spec: ResolvedJobSpec, who: Participation, plan: TrainingPlan) {
+	requireNegligibleSlack(spec, plan, who);
+	return {
+		rounds: protocolRounds(spec.training),
+		hash: planHash(jobSpecHash(spec), plan, who),
+		planned: plan,
+		initialState: (jobId: string, seed: Uint8Array, start?: Float32Array) =>
+			encodeCommonState(initialState(spec, plan, jobId, seed, start)),
+		charges: (facts) => trainingCharges(spec, plan, who, facts),
+		total: totalCharges(spec, plan),
+		footprintBytes: (facts) => trainingFootprint(spec, plan, facts),
+		messageBytes: Math.max(
+			packedSize(plan.length, plan.encoding.modulusBits),
+			Float32Array.BYTES_PER_ELEMENT * commonParameterCount(plan),
+		),
+		passes: { kind: "rounds", spec, plan },
+		mechanism: (round, charges) => mechanismOf(spec, plan, round, charges),
+	} satisfies JobPlan & Pick<SumPlan, "initialState">;
+}
+
+function gossipPlan(spec: ResolvedJobSpec, who: Participation, plan: TrainingPlan): GossipPlan {
+	return {
+		...commonPlan(spec, who, plan),
+		degree: gossipDegree(spec),
+		modelBytes: Float32Array.BYTES_PER_ELEMENT * plan.parameterCount,
+	};
+}
+
+function sharedPlan(
+	spec: ResolvedJobSpec,
+	who: Participation,
+	plan: TrainingPlan,
+	onShares: SharedRounds,
+): SharedPlan {
+	const common = commonPlan(spec, who, plan);
+	return { ...common, messageBytes: Math.max(common.messageBytes, onShares.bytesSent), onShares };
+}
+
+function sumPlan(spec: ResolvedJobSpec, who: Participation, plan: TrainingPlan): SumPlan {
+	const stateOf = (state: Uint8Array) => decodeCommonState(state, plan.parameterCount);
+	return {
+		...commonPlan(spec, who, plan),
+		length: plan.length,
+		modulusBits: plan.encoding.modulusBits,
+		wrapProbability: plan.encoding.wrapProbability,
+		publicBytes: publicBytesOf(plan),
+		evaluationRing: plan.final && FINAL_RING,
+		...(isScreened(spec)
+			? { screening: (state: Uint8Array) => screeningRules(spec, plan, stateOf(state)) }
+			: {}),
+	};
+}
+
+function mechanismOf(
+	spec: ResolvedJobSpec,
+	plan: TrainingPlan,
+	round: number,
+	charges: readonly ChargeView[],
+): object {
+	const { privacy, training } = spec;
+	if (isFinalEvaluation(training, round)) return finalMechanism(plan.final!);
+	const level =
+		plan.allocation === undefined
+			? noiseLevelOf(plan, round, training.rounds, {})
+			: levelCharged(spec, plan, charges);
+	const noise = level === undefined ? undefined : plan.noise[level];
+	return {
+		sensitivity: plan.encoding.sensitivity,
+		noiseMultiplier: noise?.noiseMultiplier,
+		sigmaLocal: noise?.parameterSigma,
+		...(privacy.mechanism === "none"
+			? {}
+			: {
+					samplingRate: privacy.samplingRate,
+					clippingNorm: privacy.clippingNorm,
+					privacyUnit: privacy.unit,
+				}),
+	};
+}
+
+function unfit(spec: ResolvedJobSpec, own: OwnRecords): Unfit | undefined {
+	const other = otherDescription(spec, own);
+	const rows = own.trainingRows + (usesAllRecords(spec) ? own.heldOutRows : 0);
+	if (other !== undefined || fitsPublicBatch(spec, rows)) return other;
+	return {
+		code: "job.batch_too_small",
+		reason: "this site alone samples more than the job's public batch size",
+	};
+}

@@ -1,0 +1,55 @@
+/** From a model's inputs, which is how a site holds its records, to the bin of each column. */
+
+import type { Rows } from "../../../data/batches/plannedBatches.ts";
+import type { Bounds } from "../../../data/features/featureColumns.ts";
+import { type FeatureEncoder, scaled } from "../../../data/features/featureEncoder.ts";
+import { edgesUpTo } from "../model/treeModel.ts";
+
+/**
+ * @param edges of each column, as codes
+ * @returns [rows, columns], numbered as `ColumnBins` says
+ */
+export function binned(
+	{ layout, width, scale }: FeatureEncoder,
+	edges: readonly (readonly number[])[],
+	{ features, rows }: Rows,
+): Uint16Array {
+	const columns = layout.length;
+	const bins = new Uint16Array(rows * columns);
+	for (const [column, inputs] of layout.entries()) {
+		if (inputs.kind === "oneHot") {
+			for (let row = 0, at = inputs.first; row < rows; row++, at += width) {
+				let value = 0;
+				while (value < inputs.values && features[at + value] !== 1) value++;
+				bins[row * columns + column] = value;
+			}
+			continue;
+		}
+		// Scaled and rounded as the records were, so that a value on an edge stays on it.
+		const scaledEdges = Float32Array.from(edges[column]!, (edge) => scaled(edge, inputs.bounds, scale));
+		const mayBeMissing = inputs.fill !== undefined;
+		for (let row = 0, at = inputs.first; row < rows; row++, at += width)
+			bins[row * columns + column] =
+				mayBeMissing && features[at + 1] === 1
+					? scaledEdges.length + 1
+					: edgesUpTo(scaledEdges, features[at]!);
+	}
+	return bins;
+}
+
+/**
+ * The least float32 code that a site cannot tell from an edge, once both are scaled and rounded. As an edge it parts
+ * codes, which predictions go by, exactly as {@link binned} parts a site's records.
+ */
+export function leastAlike(edge: number, bounds: Bounds, scale: FeatureEncoder["scale"]): number {
+	const held = Math.fround(scaled(edge, bounds, scale));
+	const isAlike = (code: number) => Math.fround(scaled(code, bounds, scale)) === held;
+	let [low, high] = [Math.fround(bounds[0]), edge];
+	if (isAlike(low)) return low;
+	for (;;) {
+		const middle = Math.fround((low + high) / 2);
+		if (!(middle > low && middle < high)) return high;
+		if (isAlike(middle)) high = middle;
+		else low = middle;
+	}
+}

@@ -1,0 +1,34 @@
+/** The disclosure statement of a job that trains trees or an additive model on horizontally partitioned records. */
+import {
+	aggregated,
+	OWN_COHORTS,
+	OWN_COUNT,
+	PUBLIC_SIZE,
+	statementOf,
+	summedOver,
+} from "../../jobs/commonDisclosures.ts";
+import type { Disclosure } from "../../jobs/disclosure.ts";
+import { lossReports } from "../training/disclosure.ts";
+import type { ResolvedTreeJob } from "./job/treeJob.ts";
+
+export function treesDisclosure({ privacy, aggregation, selection }: ResolvedTreeJob): Disclosure {
+	const summed = summedOver(aggregation);
+	const isExact = privacy.mechanism === "none";
+	const singles = isExact ? "; a bin with one record reveals its values and label" : "";
+	return statementOf(
+		[
+			aggregated("aggregate", `the global model and each round's histograms, ${summed}${singles}`, privacy),
+			aggregated(
+				"held_out_metrics",
+				`the loss, accuracy and number of held-out records, ${summed}${isExact ? OWN_COUNT : ""}`,
+				privacy,
+			),
+			...lossReports(privacy, selection),
+			PUBLIC_SIZE,
+		],
+		[
+			!isExact && "The sensitivity analysis of the histograms is our own and has had no independent review.",
+			aggregation.cohortSize !== undefined && OWN_COHORTS,
+		],
+	);
+}

@@ -1,0 +1,81 @@
+/** Columns, cells and scores in the words and units of the data description. */
+import { dateText, type Interval, numberText } from "../../../charts/scales.ts";
+import { columnsOf, dayOf, type FeatureColumn } from "../../../data/features/featureColumns.ts";
+import type { DescribedRecords } from "../../../learning/formats/describedRecords.ts";
+import type { TreeModel } from "../model/treeModel.ts";
+import type { Cell, Effect } from "./effects.ts";
+
+export class Captions {
+	readonly model: TreeModel;
+	readonly columns: readonly FeatureColumn[];
+	/** What each output is about: a class, or the label. */
+	readonly outputs: readonly string[];
+	/** What effects add to, as "the log-odds of outcome = died". */
+	readonly score: string;
+
+	constructor(model: TreeModel, { features, label }: DescribedRecords) {
+		this.model = model;
+		this.columns = columnsOf(features);
+		const name = label.kind === "none" ? "value" : label.column;
+		this.outputs = label.kind === "class" ? label.classes.slice(-model.intercept.length) : [name];
+		this.score = {
+			binary: `the log-odds of ${name} = ${this.outputs[0]}`,
+			multiclass: `the logit of each class of ${name}`,
+			regression: `the predicted ${name}`,
+		}[model.task];
+	}
+
+	/** With its unit. */
+	column(place: number): string {
+		const column = this.columns[place]!;
+		const unit = column.kind === "number" ? column.unit : undefined;
+		const isSaid = unit === undefined || column.name.split(/[\s_()[\]]/).includes(unit);
+		return isSaid ? column.name : `${column.name} (${unit})`;
+	}
+
+	effect({ axes }: Effect): string {
+		return axes.map(({ column }) => this.column(column)).join(" × ");
+	}
+
+	/** As "40 to under 50", "surgery" or "missing". */
+	cell(place: number, cell: Cell): string {
+		const column = this.columns[place]!;
+		if (this.isMissing(place, cell)) return column.kind === "category" ? "other or missing" : "missing";
+		if (column.kind === "category") return cell.bins.map((bin) => column.values[bin]).join(", ");
+		const { edges } = this.model.bins[place]!;
+		const [from, below] = [edges[cell.bins[0]! - 1], edges[cell.bins.at(-1)!]].map((edge) => {
+			if (edge === undefined) return undefined;
+			return column.kind === "date" ? dateText(Math.ceil(edge)) : numberText(edge, 4);
+		});
+		if (from === undefined && below === undefined) return "any value";
+		if (column.kind === "yes-no") return below === undefined ? "yes" : "no";
+		if (from === undefined) return `under ${below}`;
+		return below === undefined ? `from ${from}` : `${from} to under ${below}`;
+	}
+
+	isMissing(place: number, { bins }: Cell): boolean {
+		return bins[0] === this.model.bins[place]!.shares.length - 1;
+	}
+
+	/** False for missing values of a column whose description allows none. */
+	isPossible(place: number, cell: Cell): boolean {
+		const column = this.columns[place]!;
+		return column.kind === "category" || column.missing !== undefined || !this.isMissing(place, cell);
+	}
+
+	/** Of a number or a date, as codes; undefined for other columns. */
+	bounds(place: number): Interval | undefined {
+		const column = this.columns[place]!;
+		if (column.kind === "date") return [dayOf(column.bounds[0]), dayOf(column.bounds[1])];
+		return column.kind === "number" ? column.bounds : undefined;
+	}
+}
+
+/** As +0.25 or -1.5. */
+export function signedText(score: number): string {
+	return `${score > 0 ? "+" : ""}${numberText(score)}`;
+}
+
+export function percentText(share: number): string {
+	return share < 0.005 ? "<1%" : `${Math.round(100 * share)}%`;
+}

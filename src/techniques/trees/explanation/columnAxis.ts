@@ -1,0 +1,96 @@
+/** Where the cells of a column lie along one side of a plot. */
+import {
+	dateTicks,
+	type Interval,
+	linearScale,
+	numberTicks,
+	squareRootScale,
+	squareRootTicks,
+	type Tick,
+} from "../../../charts/scales.ts";
+import type { Captions } from "./captions.ts";
+import type { EffectAxis } from "./effects.ts";
+
+export interface Span {
+	/** Its place among the axis's cells. */
+	readonly cell: number;
+	readonly fromPx: number;
+	readonly toPx: number;
+}
+
+export interface ColumnAxis {
+	readonly spans: readonly Span[];
+	/** Of a number or a date that may be missing: set apart, behind the values. */
+	readonly missing?: Span;
+	/** Their values are pixels. */
+	readonly ticks: readonly Tick[];
+	/** What a reader must know of how it is drawn. */
+	readonly note?: string;
+}
+
+const MOST_CATEGORIES = 10;
+/** An axis is stretched where so many of the records lie in this first part of it. */
+const CROWDED = { records: 0.7, part: 0.15 };
+/** Parts of the axis at which values end and missing ones begin. */
+const BESIDE_MISSING = [0.8, 0.89] as const;
+/** Part of the axis by which the outer cells pass the bounds: one that holds a single value, as zero, must show. */
+const OVERHANG = 0.03;
+
+/** @param pixels where the lowest value or the first category lies, and the other end */
+export function columnAxis(axis: EffectAxis, captions: Captions, pixels: Interval): ColumnAxis {
+	const bounds = captions.bounds(axis.column);
+	return bounds === undefined
+		? listedAxis(axis, captions, pixels)
+		: scaledAxis(axis, captions, pixels, bounds);
+}
+
+function listedAxis({ column, cells }: EffectAxis, captions: Captions, pixels: Interval): ColumnAxis {
+	const possible = [...cells.keys()].filter((cell) => captions.isPossible(column, cells[cell]!));
+	const isCut = possible.length > MOST_CATEGORIES;
+	const shown = isCut
+		? possible.toSorted((a, b) => cells[b]!.share - cells[a]!.share).slice(0, MOST_CATEGORIES)
+		: possible;
+	const scale = linearScale([0, shown.length], pixels);
+	return {
+		spans: shown.map((cell, i) => ({ cell, fromPx: scale(i), toPx: scale(i + 1) })),
+		ticks: shown.map((cell, i) => ({ value: scale(i + 0.5), label: captions.cell(column, cells[cell]!) })),
+		...(isCut ? { note: `the ${shown.length} commonest of ${possible.length}` } : {}),
+	};
+}
+
+function scaledAxis(
+	{ column, cells }: EffectAxis,
+	captions: Captions,
+	pixels: Interval,
+	bounds: Interval,
+): ColumnAxis {
+	const { edges, shares } = captions.model.bins[column]!;
+	const [least, largest] = bounds;
+	const isDate = captions.columns[column]!.kind === "date";
+	const low = edges.reduce(
+		(sum, edge, bin) => sum + (edge <= least + CROWDED.part * (largest - least) ? shares[bin]! : 0),
+		0,
+	);
+	const isStretched = !isDate && low > CROWDED.records * (1 - shares.at(-1)!);
+	const mayBeMissing = captions.isPossible(column, cells.at(-1)!);
+	const along = linearScale([0, 1], pixels);
+	const end = mayBeMissing ? BESIDE_MISSING[0] : 1;
+	const valuePixels: Interval = [along(OVERHANG), along(end - OVERHANG)];
+	const scale = (isStretched ? squareRootScale : linearScale)(bounds, valuePixels);
+	const round = isDate ? dateTicks(bounds) : isStretched ? squareRootTicks(bounds) : numberTicks(bounds);
+	const missing = { cell: cells.length - 1, fromPx: along(BESIDE_MISSING[1]), toPx: along(1) };
+	return {
+		spans: cells.slice(0, -1).map(({ bins }, cell) => ({
+			cell,
+			fromPx: cell === 0 ? along(0) : scale(edges[bins[0]! - 1]!),
+			toPx: cell === cells.length - 2 ? along(end) : scale(edges[bins.at(-1)!]!),
+		})),
+		ticks: round.map(({ value, label }) => ({ value: scale(value), label })),
+		...(mayBeMissing ? { missing } : {}),
+		...(isStretched ? { note: "√ scale" } : {}),
+	};
+}
+
+export function middleOf({ fromPx, toPx }: Span): number {
+	return (fromPx + toPx) / 2;
+}

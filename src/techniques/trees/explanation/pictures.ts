@@ -1,0 +1,108 @@
+/** A model's importances and curves as SVG files that say how they are read. */
+import { bottomAxis, SMALL_PRINT } from "../../../charts/axes.ts";
+import { MUTED, SERIES } from "../../../charts/colors.ts";
+import { type Interval, linearScale, numberText, numberTicks } from "../../../charts/scales.ts";
+import { element, rectangle, svgDocument, text } from "../../../charts/svg.ts";
+import type { Captions } from "./captions.ts";
+import type { Effect } from "./effects.ts";
+import { PANEL, panelOf } from "./panels.ts";
+
+export const IMPORTANCES_FILE = "importances.svg";
+const MOST_BARS = 30;
+const PAGE = { columns: 3, panels: 12, most: 10 };
+const MARGIN_PX = 24;
+
+/** Names of the pages of curves. */
+export function curveFiles(effects: readonly Effect[]): string[] {
+	const length = Math.min(PAGE.most, Math.ceil(effects.length / PAGE.panels));
+	return Array.from({ length }, (_, page) => (page === 0 ? "curves.svg" : `curves-${page + 1}.svg`));
+}
+
+/** SVG by file name; none of a model that uses no column yet. @param effects the most important first */
+export function picturesOf(effects: readonly Effect[], captions: Captions): Map<string, string> {
+	if (effects.length === 0) return new Map();
+	return new Map([
+		[IMPORTANCES_FILE, importancesSvg(effects, captions)],
+		...curveFiles(effects).map((name, page) => [name, curvesSvg(effects, page, captions)] as const),
+	]);
+}
+
+/** Sentences on what an effect is, and what it is not. */
+export function readingNotes({ model }: Captions): string[] {
+	const method =
+		model.kind === "boosted_trees"
+			? "Each effect is averaged over the other columns (partial dependence), so it hides interactions."
+			: "The effects are the whole model: a record's score is the baseline plus one value from each.";
+	const odds = model.task === "binary" ? " +0.7 doubles the odds, -0.7 halves them." : "";
+	return [method, `Zero is the average record.${odds} Effects show associations, not causes.`];
+}
+
+function importancesSvg(effects: readonly Effect[], captions: Captions): string {
+	const [width, rowPx] = [760, 22];
+	const shown = effects.slice(0, MOST_BARS);
+	const title = "What the model depends on";
+	const head = heading(title, width, [
+		`How far each column moves ${captions.score}, up or down, on average.`,
+		...(shown.length < effects.length ? [`The ${shown.length} most important of ${effects.length}.`] : []),
+	]);
+	const plot = { x: 270, y: head.heightPx, width: 420, height: shown.length * rowPx };
+	const range: Interval = [0, shown[0]!.importance || 1];
+	const x = linearScale(range, [plot.x, plot.x + plot.width]);
+	const rows = shown.flatMap((effect, row) => {
+		const [y, end] = [plot.y + row * rowPx, x(effect.importance)];
+		return [
+			text(plot.x - 8, y + 15, captions.effect(effect), { sizePx: 12, anchor: "end", widthPx: 240 }),
+			rectangle({ x: plot.x, y: y + 4, width: end - plot.x, height: 14 }, SERIES[0]),
+			text(end + 5, y + 15, numberText(effect.importance, 2), SMALL_PRINT),
+		];
+	});
+	const content = [...head.elements, ...bottomAxis(plot, x, numberTicks(range)), ...rows];
+	return svgDocument(title, width, plot.y + plot.height + 36, content);
+}
+
+function curvesSvg(effects: readonly Effect[], page: number, captions: Captions): string {
+	const first = page * PAGE.panels;
+	const shown = effects.slice(first, first + PAGE.panels);
+	const width = MARGIN_PX + PAGE.columns * PANEL.widthPx;
+	const title = `What each column adds to ${captions.score}`;
+	const classes =
+		captions.outputs.length > SERIES.length
+			? `, each for the ${SERIES.length} classes that it moves most: see its own legend`
+			: "";
+	const head = heading(title, width, [
+		...readingNotes(captions),
+		"Grey bars and percentages show where the training records lie. Where they are few, an effect is uncertain.",
+		`Effects ${first + 1} to ${first + shown.length} of ${effects.length}, by importance${classes}.`,
+	]);
+	const range = rangeOf(shown, captions);
+	const panels = shown.map((effect, i) => {
+		const x = MARGIN_PX + (i % PAGE.columns) * PANEL.widthPx;
+		const y = head.heightPx + Math.floor(i / PAGE.columns) * PANEL.heightPx;
+		return element("g", { transform: `translate(${x} ${y})` }, panelOf(effect, captions, range));
+	});
+	const height = head.heightPx + Math.ceil(shown.length / PAGE.columns) * PANEL.heightPx;
+	return svgDocument(title, width, height, [...head.elements, ...panels]);
+}
+
+/** One scale for a page, so that a small effect looks small. */
+function rangeOf(effects: readonly Effect[], captions: Captions): Interval {
+	let [least, largest] = [0, 0];
+	for (const { axes, scores } of effects.filter(({ axes }) => axes.length === 1)) {
+		const { column, cells } = axes[0]!;
+		const possible = scores.flatMap((all) => all.filter((_, i) => captions.isPossible(column, cells[i]!)));
+		for (const score of possible) [least, largest] = [Math.min(least, score), Math.max(largest, score)];
+	}
+	const room = 0.04 * (largest - least) || 1;
+	return [least - room, largest + room];
+}
+
+function heading(title: string, pagePx: number, notes: readonly string[]) {
+	const widthPx = pagePx - 2 * MARGIN_PX;
+	return {
+		heightPx: 66 + 17 * notes.length,
+		elements: [
+			text(MARGIN_PX, 36, title, { sizePx: 18, isBold: true, widthPx }),
+			...notes.map((note, i) => text(MARGIN_PX, 58 + 17 * i, note, { sizePx: 12, color: MUTED, widthPx })),
+		],
+	};
+}

@@ -1,0 +1,78 @@
+/** A model's effects in figures: the most important ones for its card, all of them as JSON. */
+import { numberText } from "../../../charts/scales.ts";
+import { escapeMarkdown, markdownTable } from "../../../learning/formats/modelCard.ts";
+import { type Captions, percentText, signedText } from "./captions.ts";
+import { type Effect, type Explanation, gridOf } from "./effects.ts";
+import { curveFiles, IMPORTANCES_FILE, readingNotes } from "./pictures.ts";
+
+export const EFFECTS_FILE = "effects.json";
+const MOST_ROWS = 20;
+
+/** Lines of Markdown. @param isExported whether the pictures lie beside the card */
+export function cardSection(
+	{ baseline, effects }: Explanation,
+	captions: Captions,
+	isExported: boolean,
+): string[] {
+	const title = "## What the model depends on";
+	if (effects.length === 0) return [title, "", "No column yet: every record gets the same answer."];
+	const gain = captions.model.kind === "boosted_trees" ? ["Share of gain"] : [];
+	const rows = effects
+		.slice(0, MOST_ROWS)
+		.map((effect) => [
+			captions.effect(effect),
+			numberText(effect.importance),
+			...(effect.gainShare === undefined ? [] : [percentText(effect.gainShare)]),
+			...extremesOf(effect, captions),
+		]);
+	const sentences = [
+		`Importance is how far a column moves ${captions.score}, up or down, on average.`,
+		...readingNotes(captions),
+		...(baseline.length === 1 ? [`The baseline is ${numberText(baseline[0]!, 4)}.`] : []),
+		...(rows.length < effects.length
+			? [`These are the ${rows.length} most important of ${effects.length}.`]
+			: []),
+	];
+	const pictures = isExported
+		? [
+				`All figures are in [${EFFECTS_FILE}](${EFFECTS_FILE}).`,
+				`![Importances](${IMPORTANCES_FILE})`,
+				...curveFiles(effects).map((name) => `![Curves](${name})`),
+			]
+		: ["`althing model export` writes the curves as pictures."];
+	return [
+		title,
+		"",
+		escapeMarkdown(sentences.join(" ")),
+		"",
+		...markdownTable(["Column", "Importance", ...gain, "Lowest", "Highest"], rows),
+		...pictures.flatMap((line) => ["", line]),
+	];
+}
+
+/** Where the effect is lowest and highest, for the output that it moves most. */
+function extremesOf({ axes, scores, importances }: Effect, captions: Captions): string[] {
+	const output = importances.indexOf(Math.max(...importances));
+	const ascending = gridOf(axes)
+		.map((cells, i) => ({ cells, score: scores[output]![i]! }))
+		.filter(({ cells }) => cells.every((cell, i) => captions.isPossible(axes[i]!.column, cell)))
+		.sort((a, b) => a.score - b.score);
+	const whose = scores.length > 1 ? ` for ${captions.outputs[output]}` : "";
+	return [ascending[0]!, ascending.at(-1)!].map(({ cells, score }) => {
+		const where = cells.map((cell, i) => captions.cell(axes[i]!.column, cell));
+		return `${signedText(score)}${whose}: ${where.join(" and ")}`;
+	});
+}
+
+/** The text of {@link EFFECTS_FILE}: the explanation, with names for columns and cells and the exact edges of bins. */
+export function effectsJson({ baseline, effects }: Explanation, captions: Captions): string {
+	const named = effects.map(({ axes, ...figures }) => ({
+		axes: axes.map(({ column, cells }) => ({
+			column: captions.columns[column]!.name,
+			edges: captions.model.bins[column]!.edges,
+			cells: cells.map((cell) => ({ label: captions.cell(column, cell), ...cell })),
+		})),
+		...figures,
+	}));
+	return `${JSON.stringify({ score: captions.score, outputs: captions.outputs, baseline, effects: named })}\n`;
+}

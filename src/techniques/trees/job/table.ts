@@ -1,0 +1,108 @@
+/** What a job and its data description say of the table: columns, their public edges, the task. */
+import { AlthingError } from "../../../../crypto/error.ts";
+import { type Bounds, dayOf } from "../../../data/features/featureColumns.ts";
+import { FeatureEncoder } from "../../../data/features/featureEncoder.ts";
+import { normalText } from "../../../data/features/text.ts";
+import type { Task } from "../../../learning/model.ts";
+import type { ResolvedTreeJob } from "./treeJob.ts";
+
+export interface OrderedColumn {
+	readonly kind: "ordered";
+	/** Most bins, that of missing values included. */
+	readonly bins: number;
+	readonly bounds: Bounds;
+	readonly mayBeMissing: boolean;
+	/** Ascending float32 codes, or what they go by: a short proposal may ask for millions, so they are not listed here. */
+	readonly edges: readonly number[] | "bounds" | "quantiles";
+}
+
+export type Column = OrderedColumn | { readonly kind: "category"; readonly bins: number };
+
+export interface Table {
+	readonly spec: ResolvedTreeJob;
+	readonly encoder: FeatureEncoder;
+	readonly columns: readonly Column[];
+	readonly task: Task;
+	/** Scores of a record: one, or one for each of more than two classes. */
+	readonly outputs: number;
+	/** Of columns, by their places: those that the job names. */
+	readonly namedPairs: readonly (readonly number[])[];
+	readonly hasNoise: boolean;
+}
+
+/** A category's term has a contrast for each value, over all values: its cost grows with the square. */
+const MOST_VALUES = 1000;
+const MOST_COLUMNS = 10_000;
+
+/** @throws AlthingError `job.model_mismatch` */
+export function tableOf(spec: ResolvedTreeJob): Table {
+	const { model, privacy } = spec;
+	const { features, label } = spec.data.description;
+	if (label.kind === "none") throw mismatch("the data description has no label to learn");
+	if ("heldBy" in features)
+		throw mismatch("the node has to read the columns itself, and a trainer holds them");
+	if (("count" in features ? features.count : features.columns.length) > MOST_COLUMNS)
+		throw mismatch(`it takes at most ${MOST_COLUMNS} columns; describe fewer`);
+	const encoder = new FeatureEncoder(features);
+	const places = new Map(encoder.columns.map(({ name }, place) => [name, place]));
+	const placeOf = (name: string, key: string): number => {
+		const place = places.get(normalText(name));
+		if (place !== undefined) return place;
+		throw mismatch(`${key} names column "${name}", which the data description does not have`);
+	};
+	const edges = new Map(
+		Object.entries(model.bins.edges ?? {}).map(([name, given]) => [placeOf(name, "bins.edges"), given]),
+	);
+	const pairs = "pairs" in model && Array.isArray(model.pairs) ? model.pairs : [];
+	const namedPairs = pairs.map((pair) => pair.map((name) => placeOf(name, "pairs")).sort((a, b) => a - b));
+	if (namedPairs.some(([a, b]) => a === b) || new Set(namedPairs.map(String)).size < namedPairs.length)
+		throw mismatch("each of the pairs needs two different columns, and may be named once");
+	const classes = label.kind === "class" ? label.classes.length : 0;
+	return {
+		spec,
+		encoder,
+		columns: encoder.columns.map((_, place) => columnAt(encoder, place, model.bins, edges.get(place))),
+		task: classes === 0 ? "regression" : classes === 2 ? "binary" : "multiclass",
+		outputs: classes > 2 ? classes : 1,
+		namedPairs,
+		hasNoise: privacy.mechanism !== "none",
+	};
+}
+
+function columnAt(
+	encoder: FeatureEncoder,
+	place: number,
+	{ by, count }: ResolvedTreeJob["model"]["bins"],
+	given: readonly (number | string)[] | undefined,
+): Column {
+	const inputs = encoder.layout[place]!;
+	const { name, kind } = encoder.columns[place]!;
+	if (given?.some((edge) => kind !== (typeof edge === "string" ? "date" : "number")))
+		throw mismatch(`bins.edges are numbers for a number and dates for a date; column "${name}" is a ${kind}`);
+	if (inputs.kind === "oneHot") {
+		if (inputs.values <= MOST_VALUES) return { kind: "category", bins: inputs.values + 1 };
+		throw mismatch(`column "${name}" lists more than ${MOST_VALUES} values; leave out the rare ones`);
+	}
+	const { bounds } = inputs;
+	const wanted =
+		given?.map((edge) => (typeof edge === "string" ? dayOf(edge) : edge)) ??
+		(kind === "yes-no" ? [0.5] : undefined);
+	const publicEdges = wanted && edgesWithin(bounds, wanted);
+	if (given !== undefined && publicEdges?.length !== given.length)
+		throw mismatch(
+			`bins.edges of "${name}" must differ, lie above its lower bound and not above its upper one`,
+		);
+	const bins = (publicEdges?.length ?? count - 1) + 2;
+	return { kind: "ordered", bins, bounds, mayBeMissing: inputs.fill !== undefined, edges: publicEdges ?? by };
+}
+
+/** Those of the values that can separate two records, as distinct ascending float32. */
+export function edgesWithin([least, largest]: Bounds, values: readonly number[]): number[] {
+	return [...new Set(values.map(Math.fround))]
+		.filter((edge) => Number.isFinite(edge) && edge > Math.fround(least) && edge <= Math.fround(largest))
+		.sort((a, b) => a - b);
+}
+
+function mismatch(why: string): AlthingError {
+	return new AlthingError("job.model_mismatch", `model: ${why}`);
+}

@@ -1,0 +1,232 @@
+/**
+ * Integers, noise and charges of a job for tables: a pure function of the job and its participants.
+ *
+ * A round's vector has two parts: the step's, about training records, and three figures about held-out ones. One record
+ * moves its part by at most 1 in L2 norm, in at most `touched` coordinates. A site multiplies by `scale` and rounds,
+ * which moves each of these by less than 1 more: the sensitivity is scale + sqrt(touched). Clamping to the ring's room
+ * does not increase it. So every round is the same Gaussian mechanism, whatever it measures.
+ */
+
+import { AlthingError } from "../../../../crypto/error.ts";
+import type { ContributionFacts, RoundCharge } from "../../../jobs/charges.ts";
+import { knownShares, type Participation } from "../../../jobs/participation.ts";
+import { calibrateNoiseMultiplier, roundEvent } from "../../../privacy/accounting/calibration.ts";
+import { composed, gaussian, type PrivacyEvent, selfComposed } from "../../../privacy/accounting/events.ts";
+import { PARTITIONS } from "../../../privacy/budget/records.ts";
+import { planNoiseShares, slackDelta } from "../../../privacy/noiseShares.ts";
+import {
+	accountedDelta,
+	DELTA_RESERVE,
+	LARGEST_SAMPLER_DISTANCE,
+	slackEpsilon,
+} from "../../../privacy/slack.ts";
+import { divideEvaluationBudget, isFinalEvaluation } from "../../training/evaluation/evaluationBudget.ts";
+import {
+	type FinalEvaluationPlan,
+	finalCharges,
+	planFinalEvaluation,
+} from "../../training/evaluation/finalEvaluation.ts";
+import { reportCharges } from "../../training/plan/charges.ts";
+import { planReports, type ReportPlan, SHARED_EVALUATION } from "../../training/plan/lossReports.ts";
+import { largestSample } from "../../training/plan/recordReach.ts";
+import { evaluates, largestStep } from "../rounds/schedule.ts";
+import type { StepSize } from "../rounds/step.ts";
+import { tableOf } from "./table.ts";
+import type { ResolvedTreeJob } from "./treeJob.ts";
+
+export interface PartPlan {
+	readonly length: number;
+	/** Integer units of one record, or with unit client of one organization. */
+	readonly scale: number;
+	/** L2, in integer units. */
+	readonly sensitivity: number;
+	/** Both 0 without noise; sigma is that of one site, in integer units. */
+	readonly noiseMultiplier: number;
+	readonly sigmaLocal: number;
+}
+
+export interface TreePlan {
+	readonly step: PartPlan;
+	/** Of a point of the learning curve. */
+	readonly evaluation: PartPlan;
+	/** Absent in jobs that were signed without `training.finalEvaluationShare`. */
+	readonly final?: FinalEvaluationPlan;
+	/** Of a site's coordinates before noise, in integer units. */
+	readonly coordinateBound: number;
+	readonly report?: ReportPlan | undefined;
+}
+
+export const MODULUS_BITS = 32;
+/** Loss, score and number of the held-out records. */
+export const FIGURES = 3;
+/** Of the ring's positive half, one half is for the sums and one for their noise. */
+const ROOM = 2 ** (MODULUS_BITS - 2);
+export const NOISE_TAIL = 12;
+const LARGEST_SCALE = 2 ** 16;
+/** What the proof about shares needs, and what the sampler covers. */
+const LEAST_SIGMA = 4;
+const LARGEST_SIGMA = 2 ** 22;
+/** Far more than floating point adds to a record's length, and to the rounding of a coordinate. */
+const LENGTH_MARGIN = 1 + 2 ** -20;
+const ROUNDING_MARGIN = 1 + 2 ** -4;
+
+/** @throws AlthingError `job.model_mismatch`, `job.invalid`, `privacy.no_headroom`, `privacy.no_honest_noise` */
+export function planTrees(spec: ResolvedTreeJob, who: Participation): TreePlan {
+	const records = spec.data.maximumRecordsPerSite;
+	const sampled = Math.min(records, largestSample(records * spec.privacy.samplingRate));
+	const report = planReports(spec);
+	const [ofStep, ofEvaluation] = multipliersOf(spec);
+	const figures = { length: FIGURES, touched: FIGURES };
+	const even = ofEvaluation * (report === undefined ? 1 : SHARED_EVALUATION);
+	const { curveFactor, finalMultiplier } = divideEvaluationBudget(
+		spec.training.finalEvaluationShare,
+		new Array<number>(evaluationsOf(spec)).fill(even),
+	);
+	const plan = {
+		step: planPart(spec, who, largestStep(tableOf(spec)), sampled, ofStep),
+		evaluation: planPart(spec, who, figures, records, even * curveFactor),
+		...(finalMultiplier !== undefined && { final: planFinalEvaluation(spec.privacy, who, finalMultiplier) }),
+		coordinateBound: Math.floor(ROOM / who.participants),
+		report,
+	};
+	requireRoomInDelta(spec, plan, who);
+	return plan;
+}
+
+export function protectsOrganizations({ privacy }: ResolvedTreeJob): boolean {
+	return privacy.mechanism !== "none" && privacy.unit === "client";
+}
+
+function evaluationsOf({ training }: ResolvedTreeJob): number {
+	return Math.ceil(training.rounds / training.evaluateEveryRounds);
+}
+
+/** Training and held-out records are disjoint, so each part has the whole epsilon; an organization is in both. */
+function multipliersOf(spec: ResolvedTreeJob): readonly [step: number, evaluation: number] {
+	const { privacy, training } = spec;
+	if (privacy.mechanism === "none") return [0, 0];
+	const calibrated = (steps: number, samplingProbability = 1) =>
+		calibrateNoiseMultiplier({
+			epsilon: privacy.epsilon,
+			delta: accountedDelta(privacy.delta),
+			samplingProbability,
+			steps,
+		});
+	if (!protectsOrganizations(spec))
+		return [calibrated(training.rounds, privacy.samplingRate), calibrated(evaluationsOf(spec))];
+	const both = calibrated(training.rounds + evaluationsOf(spec));
+	return [both, both];
+}
+
+/** The finest integers at which the sums of so many records a site, and their noise, fit the ring. */
+function planPart(
+	spec: ResolvedTreeJob,
+	who: Participation,
+	{ length, touched }: StepSize,
+	records: number,
+	noiseMultiplier: number,
+): PartPlan {
+	const { participants, minimumSurvivors } = who;
+	const [units, changed] = protectsOrganizations(spec) ? [1, length] : [records, touched];
+	const counts =
+		spec.privacy.mechanism === "site_gaussian"
+			? { minimumSurvivors: 1, knownShares: 0, maximumContributors: 1 }
+			: { minimumSurvivors, knownShares: knownShares(who), maximumContributors: participants };
+	for (
+		let scale = Math.min(LARGEST_SCALE, Math.floor(ROOM / (participants * units)));
+		scale >= 1;
+		scale >>= 1
+	) {
+		const reach = scale * LENGTH_MARGIN + Math.sqrt(changed) * ROUNDING_MARGIN;
+		if (noiseMultiplier === 0) return { length, scale, sensitivity: reach, noiseMultiplier, sigmaLocal: 0 };
+		const sensitivity = Math.max(reach, (LEAST_SIGMA * Math.sqrt(counts.minimumSurvivors)) / noiseMultiplier);
+		const { sigmaLocal } = planNoiseShares({ ...counts, noiseMultiplier, sensitivity });
+		if (sigmaLocal <= LARGEST_SIGMA && NOISE_TAIL * sigmaLocal * Math.sqrt(participants) < ROOM)
+			return { length, scale, sensitivity, noiseMultiplier, sigmaLocal };
+	}
+	throw new AlthingError(
+		"privacy.no_headroom",
+		`The sums of ${participants} sites with up to ${spec.data.maximumRecordsPerSite} records each, and their noise, do not fit ${MODULUS_BITS} bits. Lower data.maximumRecordsPerSite, or raise privacy.epsilon.`,
+		{ participants },
+	);
+}
+
+/** The promise has to hold with all that is charged to delta beside the accountant. */
+function requireRoomInDelta(spec: ResolvedTreeJob, plan: TreePlan, who: Participation): void {
+	const { privacy, training } = spec;
+	if (privacy.mechanism === "none") return;
+	const slack = training.rounds * slackOfRound(plan, who, LARGEST_SAMPLER_DISTANCE, privacy.epsilon);
+	if (slack <= DELTA_RESERVE * privacy.delta) return;
+	throw new AlthingError(
+		"job.invalid",
+		`At epsilon ${privacy.epsilon} a delta of ${privacy.delta} cannot be kept: the distance of sampled noise to its exact law comes to ${slack.toPrecision(2)}, and may take a hundredth of delta. Lower privacy.epsilon or raise privacy.delta.`,
+		{ slack },
+	);
+}
+
+function slackOfRound(
+	{ step, evaluation }: TreePlan,
+	who: Participation,
+	samplerDistance: number,
+	epsilon: number,
+): number {
+	return slackDelta({
+		sigmaLocal: Math.min(step.sigmaLocal, evaluation.sigmaLocal),
+		length: step.length + evaluation.length,
+		maximumContributors: who.participants,
+		samplerDistance,
+		epsilon: slackEpsilon(epsilon),
+	});
+}
+
+/** What a site charges before its contribution to a round leaves; nothing for a job without privacy. */
+export function roundCharges(
+	spec: ResolvedTreeJob,
+	plan: TreePlan,
+	who: Participation,
+	{ round, samplerDistance }: ContributionFacts,
+): RoundCharge[] {
+	const { privacy, training } = spec;
+	if (privacy.mechanism === "none") return [];
+	if (isFinalEvaluation(training, round)) return finalCharges(privacy, plan.final!, who, samplerDistance);
+	const extraDelta = slackOfRound(plan, who, samplerDistance, privacy.epsilon);
+	const evaluations = evaluates(training, round) ? [gaussian(plan.evaluation.noiseMultiplier)] : [];
+	return [
+		...byPartition(spec, stepEvent(spec, plan), evaluations).map((charge) => ({ ...charge, extraDelta })),
+		...reportCharges(plan, { samplerDistance, epsilon: slackEpsilon(privacy.epsilon) }),
+	];
+}
+
+/** All rounds together, for whoever decides whether the job fits a budget. */
+export function totalCharges(spec: ResolvedTreeJob, plan: TreePlan): Omit<RoundCharge, "extraDelta">[] {
+	if (spec.privacy.mechanism === "none") return [];
+	const { rounds, finalEvaluationShare } = spec.training;
+	const curve = selfComposed(gaussian(plan.evaluation.noiseMultiplier), evaluationsOf(spec));
+	const evaluations = [
+		...(finalEvaluationShare === 1 ? [] : [curve]),
+		...(plan.final === undefined ? [] : [gaussian(plan.final.noiseMultiplier)]),
+	];
+	const reports =
+		plan.report === undefined ? [] : [selfComposed(gaussian(plan.report.noiseMultiplier), rounds)];
+	return byPartition(spec, selfComposed(stepEvent(spec, plan), rounds), [
+		composed(...evaluations, ...reports),
+	]);
+}
+
+/** Sampling records hides no organization. */
+function stepEvent(spec: ResolvedTreeJob, { step }: TreePlan): PrivacyEvent {
+	return roundEvent(protectsOrganizations(spec) ? 1 : spec.privacy.samplingRate, step.noiseMultiplier);
+}
+
+function byPartition(
+	spec: ResolvedTreeJob,
+	train: PrivacyEvent,
+	heldOut: readonly PrivacyEvent[],
+): Omit<RoundCharge, "extraDelta">[] {
+	if (protectsOrganizations(spec))
+		return PARTITIONS.map((partition) => ({ partition, event: composed(train, ...heldOut) }));
+	return [
+		{ partition: "train", event: train },
+		...heldOut.map((event) => ({ partition: "heldOut" as const, event })),
+	];
+}

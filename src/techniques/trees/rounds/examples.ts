@@ -1,0 +1,121 @@
+/** A site's records under the current model: their residuals for a step, and their losses for an evaluation. */
+import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
+import type { Rows } from "../../../data/batches/plannedBatches.ts";
+import { exampleLoss, exampleScore } from "../../../learning/loss.ts";
+import type { Task } from "../../../learning/model.ts";
+import type { Evaluation } from "../../../learning/trainer.ts";
+import { LOSS_BOUND } from "../../training/evaluation/metrics.ts";
+import { binned } from "../bins/binnedRecords.ts";
+import type { Table } from "../job/table.ts";
+import { addScores, applyLink } from "../model/treeModel.ts";
+import { type Example, onGrid, type Step, sumOfSquares } from "./step.ts";
+import { decodeTree, type TreeState } from "./treeState.ts";
+
+/** Residuals and curvatures are scaled to norms of at most 1: Newton's step is so many times their ratio. */
+export const NEWTON_FACTOR = 4;
+
+/** Records with their bins and scores, which are kept from round to round as far as they stay the same. */
+export class Examples {
+	readonly #table: Table;
+	readonly #records: Rows;
+	#edges: string | undefined;
+	#bins: Uint16Array = new Uint16Array();
+	readonly #scores: Float64Array;
+	/** That the scores include. */
+	#trees = 0;
+	/** The last of them. It is not certified yet, and the job may go on with another in its place. */
+	#newest: Uint8Array = new Uint8Array();
+
+	constructor(table: Table, records: Rows) {
+		this.#table = table;
+		this.#records = records;
+		this.#scores = new Float64Array(records.rows * table.outputs);
+	}
+
+	get records(): Rows {
+		return this.#records;
+	}
+
+	get rows(): number {
+		return this.#records.rows;
+	}
+
+	/** Memory for so many records, beside the records themselves. */
+	static bytesFor({ columns, outputs }: Table, rows: number): number {
+		return rows * (Uint16Array.BYTES_PER_ELEMENT * columns.length + Float64Array.BYTES_PER_ELEMENT * outputs);
+	}
+
+	/** @param sample places of the records that join the round; all by default */
+	addTo(histograms: Float64Array, step: Step, state: TreeState, sample?: Int32Array): void {
+		this.#follow(step, state);
+		const { task, outputs, columns } = this.#table;
+		const { labels, rows } = this.#records;
+		const { centre, spread } = state.output;
+		const [residual, curvature] = [new Float64Array(outputs), new Float64Array(outputs)];
+		const example: Example = { bins: this.#bins, offset: 0, label: 0, score: 0, residual, curvature };
+		for (let i = 0; i < (sample?.length ?? rows); i++) {
+			const row = sample?.[i] ?? i;
+			example.offset = row * columns.length;
+			example.label = labels[row]!;
+			for (let k = 0; k < outputs; k++) residual[k] = centre + spread * this.#scores[row * outputs + k]!;
+			example.score = residual[0]!;
+			differentiate(task, example, spread);
+			step.add(histograms, example);
+		}
+	}
+
+	evaluate(step: Step, state: TreeState): Evaluation {
+		this.#follow(step, state);
+		const { task, outputs } = this.#table;
+		const { labels, rows } = this.#records;
+		const { centre, spread } = state.output;
+		const logits = new Float32Array(outputs);
+		let [lossSum, correct] = [0, 0];
+		for (let row = 0; row < rows; row++) {
+			for (let k = 0; k < outputs; k++) logits[k] = centre + spread * this.#scores[row * outputs + k]!;
+			const loss = exampleLoss(task, logits, labels[row]!);
+			lossSum += loss < LOSS_BOUND ? onGrid(loss) : LOSS_BOUND;
+			correct += onGrid(exampleScore(task, logits, labels[row]!));
+		}
+		return { lossSum, correct, examples: rows };
+	}
+
+	#follow({ edges }: Step, { terms, trees }: TreeState): void {
+		const name = JSON.stringify(edges);
+		if (name !== this.#edges) this.#bins = binned(this.#table.encoder, edges, this.#records);
+		const newest = trees[this.#trees - 1];
+		if (name !== this.#edges || newest === undefined || !equalBytes(newest, this.#newest)) {
+			this.#scores.fill(0);
+			this.#trees = 0;
+		}
+		addScores(
+			{ terms, trees: trees.slice(this.#trees).map(decodeTree) },
+			this.#bins,
+			this.#records.rows,
+			this.#scores,
+		);
+		this.#edges = name;
+		this.#trees = trees.length;
+		this.#newest = trees.at(-1) ?? this.#newest;
+	}
+}
+
+/** Replaces the scores in `residual` by the residuals, and fills in the curvatures. */
+function differentiate(task: Task, { label, residual, curvature }: Example, spread: number): void {
+	if (task === "regression") {
+		residual[0] = (label - residual[0]!) / spread / NEWTON_FACTOR;
+		curvature[0] = 1;
+		return;
+	}
+	applyLink(task, residual);
+	// With an output for each class, every mistake counts at two of them.
+	const scale = task === "binary" ? 1 : Math.SQRT1_2;
+	for (let k = 0; k < residual.length; k++) {
+		const probability = residual[k]!;
+		residual[k] = scale * ((task === "binary" ? label : Number(label === k)) - probability);
+		curvature[k] = scale * NEWTON_FACTOR * probability * (1 - probability);
+	}
+	// p (1 - p) has its largest norm at three classes alike, a little above that at two.
+	const excess = Math.sqrt(sumOfSquares(curvature));
+	if (excess > 1) for (let k = 0; k < curvature.length; k++) curvature[k]! /= excess;
+}

@@ -1,0 +1,54 @@
+/** A site's exact sums for one round, collected from its records at once or block by block. They never leave the site. */
+
+import { sampleRecords } from "../../../data/batches/poissonSampling.ts";
+import { isFinalEvaluation } from "../../training/evaluation/evaluationBudget.ts";
+import { LOSS_BOUND } from "../../training/evaluation/metrics.ts";
+import { reportsLosses } from "../../training/selection/selectionChoice.ts";
+import type { Table } from "../job/table.ts";
+import { FIGURES } from "../job/treePlan.ts";
+import type { Examples } from "./examples.ts";
+import { evaluates, stepOf } from "./schedule.ts";
+import type { Step } from "./step.ts";
+import type { TreeState } from "./treeState.ts";
+
+export class RoundSums {
+	/** Whether the round takes the training records: all but the final evaluation do. */
+	readonly needsTraining: boolean;
+	/** Whether the round takes the held-out records. */
+	readonly needsHeldOut: boolean;
+	readonly #state: TreeState;
+	readonly #step: Step;
+	readonly #histograms: Float64Array;
+	readonly #figures = new Float64Array(FIGURES);
+
+	constructor(table: Table, round: number, state: TreeState) {
+		const { training, selection } = table.spec;
+		this.needsTraining = !isFinalEvaluation(training, round);
+		this.needsHeldOut = !this.needsTraining || evaluates(training, round) || reportsLosses(selection);
+		this.#state = state;
+		this.#step = stepOf(table, state);
+		this.#histograms = new Float64Array(this.#step.histogramLength);
+	}
+
+	/** @param samplingRate with which each of them joins the round; 1 for records that were sampled already */
+	addTraining(examples: Examples, samplingRate: number): void {
+		const sample = samplingRate < 1 ? sampleRecords(examples.records, samplingRate) : undefined;
+		examples.addTo(this.#histograms, this.#step, this.#state, sample);
+	}
+
+	addHeldOut(examples: Examples): void {
+		const { lossSum, correct } = examples.evaluate(this.#step, this.#state);
+		for (const [i, figure] of [lossSum / LOSS_BOUND, correct, examples.rows].entries())
+			this.#figures[i]! += figure;
+	}
+
+	/** The three figures, to each of which a record adds 0 to 1, then the step's vector if there is a step. */
+	result(): Float64Array {
+		if (!this.needsTraining) return this.#figures;
+		const vector = this.#step.vector(this.#histograms);
+		const sums = new Float64Array(FIGURES + vector.length);
+		sums.set(this.#figures);
+		sums.set(vector, FIGURES);
+		return sums;
+	}
+}

@@ -1,0 +1,77 @@
+/** Which step comes next: first the bins, then trees, or cycles with a search for pairs among them, last calibration. */
+import { hashFields } from "../../../../crypto/primitives/hash.ts";
+import { surveySize, surveyStep, unsurveyed } from "../bins/survey.ts";
+import { growthStep } from "../growth/growth.ts";
+import { growthSize, shapeOf } from "../growth/shape.ts";
+import type { Table } from "../job/table.ts";
+import { cycleSize, cycleStep } from "../terms/cycle.ts";
+import { isSearching, pairSearchSize, pairSearchStep, pairsSought } from "../terms/pairSearch.ts";
+import { PAIR_CELLS } from "../terms/terms.ts";
+import { CALIBRATION_SIZE, calibrationStep, isCalibrating } from "./calibration.ts";
+import { type Step, type StepSize, sumOf } from "./step.ts";
+import type { TreeState } from "./treeState.ts";
+
+/** @param beacon of the job's start */
+export function initialTreeState(table: Table, beacon: Uint8Array): TreeState {
+	return {
+		...unsurveyed(table),
+		seed: hashFields("althing/tree-draws/1", beacon),
+		steps: 0,
+		signalToNoise: 0,
+		terms: [],
+		squaredGradient: 0,
+		pairSums: new Float64Array(),
+		trees: [],
+		leafValues: 0,
+		growing: [],
+	};
+}
+
+export function stepOf(table: Table, state: TreeState): Step {
+	const { model } = table.spec;
+	if (state.survey.length > 0) return surveyStep(table, state);
+	if (isCalibrating(table, state)) return calibrationStep(state);
+	if (model.kind === "boosted_trees") return growthStep(table, shapeOf(table, model), state);
+	return isSearching(table, state) ? pairSearchStep(table, state) : cycleStep(table, state);
+}
+
+/** Holds for every step of the job: all its rounds have one length and one noise. */
+export function largestStep(table: Table): StepSize {
+	const { model } = table.spec;
+	const boosting =
+		model.kind === "boosted_trees"
+			? [growthSize(table, shapeOf(table, model))]
+			: [cycleSize(table), pairSearchSize(table)];
+	const sizes = [surveySize(table), ...boosting, CALIBRATION_SIZE];
+	return {
+		length: Math.max(...sizes.map(({ length }) => length)),
+		touched: Math.max(...sizes.map(({ touched }) => touched)),
+	};
+}
+
+/** Of the model when the job is over, at most. */
+export function largestModel(table: Table): { readonly parameters: number; readonly stateBytes: number } {
+	const { spec, columns, outputs, namedPairs } = table;
+	const bins = columns.map((column) => column.bins);
+	// Up to thirty rounds of probes, of two numbers each.
+	const surveyBytes = 30 * 16 * sumOf(bins);
+	if (spec.model.kind === "boosted_trees") {
+		const leaves = spec.training.rounds * shapeOf(table, spec.model).leaves;
+		return {
+			parameters: leaves * outputs,
+			stateBytes: surveyBytes + leaves * (64 + 5 * outputs + Math.max(...bins)),
+		};
+	}
+	const parameters =
+		(1 + sumOf(bins) + (namedPairs.length + pairsSought(table)) * (PAIR_CELLS + 1) ** 2) * outputs;
+	return { parameters, stateBytes: surveyBytes + 16 * parameters + 8 * largestStep(table).length };
+}
+
+/** Whether a training round releases a point of the learning curve. The last one always does, if there is a curve. */
+export function evaluates(
+	{ rounds, evaluateEveryRounds, finalEvaluationShare }: Table["spec"]["training"],
+	round: number,
+): boolean {
+	if (finalEvaluationShare === 1) return false;
+	return (round + 1) % evaluateEveryRounds === 0 || round === rounds - 1;
+}

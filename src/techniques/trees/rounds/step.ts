@@ -1,0 +1,89 @@
+/**
+ * What one round measures, and what it makes of the sum. A step follows from the common state alone, so every
+ * participant derives the same one. It uses only arithmetic that every processor rounds alike: no exp, no log.
+ */
+import { uniformIntegers } from "../../training/selection/publicDraw.ts";
+import type { TreeState } from "./treeState.ts";
+
+/** One training record, as the model stands. The arrays are reused for the next record. */
+export interface Example {
+	/** Holds the record's bin in each column, from `offset` on. */
+	bins: Uint16Array;
+	offset: number;
+	/** As the site holds it: a class's place, or a scaled number. */
+	label: number;
+	/** Of two classes: the log-odds. */
+	score: number;
+	/** By output: label minus prediction. Of classes its L2 norm is at most 1. */
+	readonly residual: Float64Array;
+	/** By output: the second derivative of the loss, scaled to an L2 norm of at most 1. */
+	readonly curvature: Float64Array;
+}
+
+export interface Step {
+	/** That records are binned by, for each column. */
+	readonly edges: readonly (readonly number[])[];
+	/** Values in all histograms together. */
+	readonly histogramLength: number;
+	/** Adds a record to the histograms, in values that {@link onGrid} leaves as they are. */
+	add(histograms: Float64Array, example: Example): void;
+	/** A linear function of the histograms. In a job with noise one record moves it by at most 1 in L2 norm. */
+	vector(histograms: Float64Array): Float64Array;
+	/**
+	 * @param sum of the survivors' vectors
+	 * @param deviation standard deviation of the noise on each coordinate of it
+	 */
+	next(sum: Float64Array, deviation: number): TreeState;
+}
+
+/** Of the vectors of one kind of step, whatever the state. */
+export interface StepSize {
+	/** Most coordinates. */
+	readonly length: number;
+	/** Most coordinates that one record changes. */
+	readonly touched: number;
+}
+
+const GRID = 2 ** 18;
+
+/**
+ * Rounds towards zero to a multiple of 2^-18. Sums of such values are exact in doubles, so that no record changes how
+ * the others' sum is rounded (Casacuberta et al. 2022).
+ */
+export function onGrid(value: number): number {
+	return Math.trunc(value * GRID) / GRID;
+}
+
+export function sumOf(values: ArrayLike<number>): number {
+	let sum = 0;
+	for (let i = 0; i < values.length; i++) sum += values[i]!;
+	return sum;
+}
+
+export function sumOfSquares(values: ArrayLike<number>): number {
+	let sum = 0;
+	for (let i = 0; i < values.length; i++) sum += values[i]! * values[i]!;
+	return sum;
+}
+
+/** Where each of consecutive parts starts, and last where they end. */
+export function startsOf(lengths: readonly number[]): number[] {
+	const starts = [0];
+	for (const length of lengths) starts.push(starts.at(-1)! + length);
+	return starts;
+}
+
+/** Uniform in [0, below). */
+export type Draw = (below: number) => number;
+
+/** The public randomness of the state's next step. */
+export function drawsOf({ seed, steps }: TreeState): Draw {
+	return uniformIntegers({ jobId: "trees", round: steps, beacon: seed });
+}
+
+/** One integer from each of `count` equal stretches of [0, below), ascending; all of them where there are no more. */
+export function stratified(draw: Draw, count: number, below: number): number[] {
+	if (below <= count) return Array.from({ length: below }, (_, place) => place);
+	const startOf = (stretch: number) => Math.floor((stretch * below) / count);
+	return Array.from({ length: count }, (_, i) => startOf(i) + draw(startOf(i + 1) - startOf(i)));
+}

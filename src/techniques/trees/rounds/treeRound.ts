@@ -1,0 +1,145 @@
+/** Both ends of a round: a site's noised integers, and the next state that their sum gives. */
+
+import type { AppliedSum, OpenedSum, SiteContribution } from "../../../jobs/sumRounds.ts";
+import { fromRing, toRing } from "../../../privacy/fixedPoint.ts";
+import { addGaussian, type GaussianNoise } from "../../../privacy/mechanisms/gaussian.ts";
+import type { FillWords } from "../../../privacy/samplers/randomWords.ts";
+import { tableGaussian } from "../../../privacy/samplers/tableGaussian.ts";
+import { isFinalEvaluation } from "../../training/evaluation/evaluationBudget.ts";
+import { finalContribution, finalMetrics } from "../../training/evaluation/finalEvaluation.ts";
+import { LOSS_BOUND, metricsOf } from "../../training/evaluation/metrics.ts";
+import { noisedReport } from "../../training/plan/lossReports.ts";
+import { errorOf, largestErrorOf } from "../../training/release/labelUnit.ts";
+import type { Table } from "../job/table.ts";
+import {
+	FIGURES,
+	MODULUS_BITS,
+	type PartPlan,
+	protectsOrganizations,
+	type TreePlan,
+} from "../job/treePlan.ts";
+import { evaluates, stepOf } from "./schedule.ts";
+import { sumOfSquares } from "./step.ts";
+import { encodeTreeState, type TreeState } from "./treeState.ts";
+
+/** With unit client nobody knows numbers of records: an organization's vector counts as that of so many. */
+const RECORDS_OF_ORGANIZATION = 1000;
+
+/** Turns a site's exact sums into what it may send under masks. */
+export class Contributor {
+	readonly #table: Table;
+	readonly #plan: TreePlan;
+	/** Of the figures and of the step; none without noise. */
+	readonly #noise: readonly GaussianNoise[];
+
+	constructor(table: Table, plan: TreePlan) {
+		this.#table = table;
+		this.#plan = plan;
+		const isShare = table.spec.privacy.mechanism === "distributed_gaussian";
+		const noiseOf = (name: string, { sensitivity, sigmaLocal }: PartPlan): GaussianNoise => ({
+			name,
+			isShare,
+			sensitivity,
+			sampler: tableGaussian(sigmaLocal),
+		});
+		this.#noise = table.hasNoise
+			? [noiseOf("evaluation", plan.evaluation), noiseOf("histograms", plan.step)]
+			: [];
+	}
+
+	/** Before noise. @param sums of `RoundSums` */
+	integers(round: number, sums: Float64Array): Int32Array {
+		const { evaluation, step } = this.#plan;
+		const integers = new Int32Array(FIGURES + step.length);
+		const figures = sums.subarray(0, FIGURES).map((figure) => figure / Math.sqrt(FIGURES));
+		if (evaluates(this.#table.spec.training, round)) integers.set(this.#encoded(figures, evaluation));
+		integers.set(this.#encoded(sums.subarray(FIGURES), step), FIGURES);
+		return integers;
+	}
+
+	/**
+	 * @param sums of `RoundSums`
+	 * @param words of the system CSPRNG, unless a test passes a named seeded source
+	 */
+	contribute(round: number, sums: Float64Array, words?: FillWords): SiteContribution {
+		const { training, privacy } = this.#table.spec;
+		if (isFinalEvaluation(training, round)) {
+			const evaluation = { lossSum: sums[0]! * LOSS_BOUND, correct: sums[1]!, examples: sums[2]! };
+			return finalContribution(privacy, this.#plan.final!, evaluation, words);
+		}
+		const integers = this.integers(round, sums);
+		const parts = [integers.subarray(0, FIGURES), integers.subarray(FIGURES)];
+		for (const [part, noise] of this.#noise.entries()) addGaussian(parts[part]!, noise, words);
+		const reported = this.#plan.report && noisedReport(sums[0]!, sums[2]!, this.#plan.report);
+		return {
+			vector: toRing(integers, MODULUS_BITS),
+			level: 0,
+			samplerDistance: Math.max(
+				reported?.samplerDistance ?? 0,
+				...this.#noise.map(({ sampler }) => sampler.totalVariationDistance),
+			),
+			participations: [],
+			...(reported === undefined ? {} : { publicPart: reported.report }),
+		};
+	}
+
+	#encoded(values: Float64Array, { scale }: PartPlan): Int32Array {
+		const bound = this.#plan.coordinateBound;
+		const factor = protectsOrganizations(this.#table.spec)
+			? scale / (Math.sqrt(sumOfSquares(values)) || 1)
+			: scale;
+		const integers = new Int32Array(values.length);
+		for (let i = 0; i < values.length; i++)
+			integers[i] = Math.max(-bound, Math.min(bound, Math.round(values[i]! * factor)));
+		return integers;
+	}
+}
+
+/** The same bytes at every participant. The metrics are of the model that the round started from. */
+export function applySum(
+	table: Table,
+	plan: TreePlan,
+	state: TreeState,
+	{ round, sum, survivors }: OpenedSum,
+): AppliedSum {
+	if (isFinalEvaluation(table.spec.training, round)) {
+		const largestError = largestErrorOf(table.task, table.spec.data.description);
+		const metrics = finalMetrics(plan.final!, { sum, survivors }, largestError);
+		return { state: encodeTreeState(state), metrics };
+	}
+	const values = new Float64Array(fromRing(sum, MODULUS_BITS));
+	const unit = plan.step.scale / (protectsOrganizations(table.spec) ? RECORDS_OF_ORGANIZATION : 1);
+	for (let i = FIGURES; i < values.length; i++) values[i]! /= unit;
+	const next = stepOf(table, state).next(
+		values.subarray(FIGURES),
+		(plan.step.sigmaLocal * Math.sqrt(survivors)) / unit,
+	);
+	const noise = plan.evaluation.sigmaLocal * Math.sqrt(survivors);
+	return {
+		state: encodeTreeState({ ...next, steps: state.steps + 1 }),
+		metrics: evaluates(table.spec.training, round) ? curvePoint(table, values, noise) : {},
+	};
+}
+
+function curvePoint(
+	{ task, spec }: Table,
+	[loss = 0, score = 0, count = 0]: Float64Array,
+	noise: number,
+): AppliedSum["metrics"] {
+	if (spec.training.finalEvaluationShare !== undefined) {
+		const sums = { loss, score, count, noiseVariance: noise * noise };
+		return metricsOf(sums, largestErrorOf(task, spec.data.description));
+	}
+	// Metrics are part of certified results, so a job that an older version started keeps their form.
+	// Noise can make the count of a tiny federation useless: then there is nothing to report.
+	if (count <= noise) return {};
+	const mean = { loss: Math.max(0, (LOSS_BOUND * loss) / count) };
+	const ratio = Math.max(0, Math.min(1, score / count));
+	if (task !== "regression") return { ...mean, accuracy: ratio };
+	const { description } = spec.data;
+	return {
+		...mean,
+		error: errorOf(description, ratio),
+		...(noise > 0 ? { errorMargin: errorOf(description, 1 - noise / count) } : {}),
+	};
+}

@@ -1,0 +1,186 @@
+/** What all participants know between two rounds, bit for bit alike, and the model in it. */
+import { z } from "zod";
+import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../../../crypto/error.ts";
+import { hashFields } from "../../../../crypto/primitives/hash.ts";
+import { unitOf } from "../../../learning/formats/describedRecords.ts";
+import { float64FromBytes, float64ToBytes } from "../../../learning/littleEndian.ts";
+import type { Probe } from "../bins/distribution.ts";
+import type { Candidate } from "../growth/splits.ts";
+import { tableOf } from "../job/table.ts";
+import type { ResolvedTreeJob } from "../job/treeJob.ts";
+import {
+	type ColumnBins,
+	leavesOf,
+	mapLeaves,
+	type Term,
+	type Tree,
+	type TreeModel,
+} from "../model/treeModel.ts";
+
+/** What the first rounds have found of one column so far. */
+export interface Surveyed {
+	readonly probes: readonly Probe[];
+	/** Over all those rounds: of each category, or of present and of missing values. */
+	readonly counts: readonly number[];
+}
+
+export interface MovingTerm extends Term {
+	/** The last change of its scores. */
+	readonly velocity: Float64Array;
+}
+
+/** A leaf of a tree that still grows. */
+export interface Bud {
+	/** No round has measured it yet. */
+	readonly isNew: boolean;
+	readonly best?: Candidate | undefined;
+}
+
+export interface TreeState {
+	/** Of all public draws. */
+	readonly seed: Uint8Array;
+	/** Sums applied so far: a void round is none. */
+	readonly steps: number;
+	/** Empty once the bins are known. */
+	readonly survey: readonly Surveyed[];
+	readonly bins: readonly ColumnBins[];
+	/** The model says centre + spread x score: log-odds, or a label on the scale that sites hold it in. */
+	readonly output: { readonly centre: number; readonly spread: number };
+	/** Records of a round for each standard deviation of its noise; 0 without noise. */
+	readonly signalToNoise: number;
+	/** Explainable boosting; the first has no axis and is the intercept. */
+	readonly terms: readonly MovingTerm[];
+	/** Moving average, for one output. */
+	readonly squaredGradient: number;
+	/** Of the rounds that search for pairs, so far. */
+	readonly pairSums: Float64Array;
+	/** Boosted trees: the finished ones, encoded, since a round needs the newest alone. */
+	readonly trees: readonly Uint8Array[];
+	readonly leafValues: number;
+	/** One after each stage, the youngest first. */
+	readonly growing: readonly Tree<Bud>[];
+}
+
+const bytes = z.custom<Uint8Array>((value) => value instanceof Uint8Array);
+/** Whole numbers from 2^53 on are decoded as bigint. */
+const number = z.union([z.number(), z.bigint().transform(Number)]);
+const numbers = z.array(number);
+const count = z.int().nonnegative();
+const doubles = bytes
+	.transform((encoded) => float64FromBytes(encoded))
+	.refine((values) => values.every(Number.isFinite));
+const split = { column: count, goesLeft: bytes };
+
+function treeSchemaOf<End>(end: z.ZodType<End>): z.ZodType<Tree<End>> {
+	const tree: z.ZodType<Tree<End>> = z.lazy(() =>
+		z.union([end, z.strictObject({ ...split, left: tree, right: tree })]),
+	);
+	return tree;
+}
+
+const treeSchema = treeSchemaOf(z.strictObject({ values: numbers, records: count }));
+const stateSchema: z.ZodType<TreeState> = z.strictObject({
+	seed: bytes,
+	steps: count,
+	survey: z.array(z.strictObject({ probes: z.array(z.tuple([number, number])), counts: numbers })),
+	bins: z.array(z.strictObject({ kind: z.enum(["ordered", "category"]), edges: numbers, shares: numbers })),
+	output: z.strictObject({ centre: number, spread: z.number().positive() }),
+	signalToNoise: number,
+	terms: z.array(
+		z.strictObject({
+			axes: z.array(z.strictObject({ column: count, cells: count, cellOf: z.array(count) })),
+			scores: doubles,
+			velocity: doubles,
+		}),
+	),
+	squaredGradient: number,
+	pairSums: doubles,
+	trees: z.array(bytes),
+	leafValues: count,
+	growing: z.array(
+		treeSchemaOf(
+			z.strictObject({ isNew: z.boolean(), best: z.strictObject({ ...split, gain: number }).optional() }),
+		),
+	),
+});
+
+export function encodeTreeState(state: TreeState): Uint8Array {
+	const terms = state.terms.map(({ axes, scores, velocity }) => ({
+		axes,
+		scores: float64ToBytes(scores),
+		velocity: float64ToBytes(velocity),
+	}));
+	return encodeCanonical({ ...state, terms, pairSums: float64ToBytes(state.pairSums) } as never);
+}
+
+/** @throws AlthingError `training.bad_state` */
+export function decodeTreeState(encoded: Uint8Array): TreeState {
+	return decoded(stateSchema, encoded);
+}
+
+/** A pass asks for every tree with every block of records. */
+const decodedTrees = new WeakMap<Uint8Array, Tree>();
+
+/** @throws AlthingError `training.bad_state` */
+export function decodeTree(encoded: Uint8Array): Tree {
+	const tree = decodedTrees.get(encoded) ?? decoded(treeSchema, encoded);
+	decodedTrees.set(encoded, tree);
+	return tree;
+}
+
+function decoded<Value>(schema: z.ZodType<Value>, encoded: Uint8Array): Value {
+	try {
+		return schema.parse(decodeCanonical(encoded, encoded.length));
+	} catch (cause) {
+		throw new AlthingError(
+			"training.bad_state",
+			"the stored model is damaged; fetch it again from a peer",
+			{},
+			{ cause },
+		);
+	}
+}
+
+export function withTree(state: TreeState, tree: Tree): TreeState {
+	const leafValues = leavesOf(tree).reduce((sum, { values }) => sum + values.length, state.leafValues);
+	return { ...state, leafValues, trees: [...state.trees, encodeCanonical(tree as never)] };
+}
+
+/** The model after any round; a regression's in the unit of its label. @throws AlthingError `training.bad_state` */
+export function modelIn(encoded: Uint8Array, spec: ResolvedTreeJob): TreeModel {
+	const {
+		bins,
+		output,
+		terms: [constant, ...terms],
+		trees,
+	} = decodeTreeState(encoded);
+	const { task, outputs } = tableOf(spec);
+	const { factor, offset } = unitOf(spec.data.description) ?? { factor: 1, offset: 0 };
+	const inUnit = (score: number) => score * output.spread * factor;
+	return {
+		kind: spec.model.kind,
+		task,
+		bins,
+		intercept: Array.from(
+			{ length: outputs },
+			(_, k) => offset + output.centre * factor + inUnit(constant?.scores[k] ?? 0),
+		),
+		terms: terms.map(({ axes, scores }) => ({ axes, scores: scores.map(inUnit) })),
+		trees: trees.map((tree) =>
+			mapLeaves(decodeTree(tree), ({ values, records }) => ({ values: values.map(inUnit), records })),
+		),
+	};
+}
+
+/** What names and sizes a model, without decoding its trees. @throws AlthingError `training.bad_state` */
+export function summaryIn(encoded: Uint8Array): {
+	readonly hash: Uint8Array;
+	readonly parameterCount: number;
+} {
+	const { terms, leafValues } = decodeTreeState(encoded);
+	return {
+		hash: hashFields("althing/tree-model/1", encoded),
+		parameterCount: terms.reduce((sum, { scores }) => sum + scores.length, leafValues),
+	};
+}

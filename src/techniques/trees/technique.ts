@@ -1,0 +1,141 @@
+/** Models for tables, trained by rounds of secure sums: in a federation, or by one organization alone. */
+
+import { z } from "zod";
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../../crypto/error.ts";
+import { packedSize } from "../../../crypto/masking/ringPacking.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { described, otherDescription } from "../../jobs/describedRecords.ts";
+import { hashedParticipation, type Participation } from "../../jobs/participation.ts";
+import { type SumPlan, sumBytes } from "../../jobs/sumRounds.ts";
+import {
+	type JobTraits,
+	type OwnRecords,
+	PLAIN_ROUNDS,
+	type Technique,
+	type Unfit,
+} from "../../jobs/technique.ts";
+import { aloneForm } from "../training/central/technique.ts";
+import {
+	isFinalEvaluation,
+	protocolRounds,
+	withFinalEvaluation,
+} from "../training/evaluation/evaluationBudget.ts";
+import { FINAL_RING, finalMechanism } from "../training/evaluation/finalEvaluation.ts";
+import { contributorsOf } from "../training/selection/cohort.ts";
+import { treesDisclosure } from "./disclosure.ts";
+import { tableOf } from "./job/table.ts";
+import {
+	type ResolvedTreeJob,
+	TREE_KINDS,
+	type TreeJob,
+	treeJobSchema,
+	validatedTreeJob,
+} from "./job/treeJob.ts";
+import {
+	MODULUS_BITS,
+	NOISE_TAIL,
+	planTrees,
+	roundCharges,
+	type TreePlan,
+	totalCharges,
+} from "./job/treePlan.ts";
+import { Examples } from "./rounds/examples.ts";
+import { initialTreeState, largestModel, largestStep } from "./rounds/schedule.ts";
+import { encodeTreeState } from "./rounds/treeState.ts";
+
+/** Of a round's vector: 32 MiB. */
+const MOST_COORDINATES = 2 ** 23;
+
+export const trees: Technique<TreeJob, ResolvedTreeJob, TreePlan> = {
+	name: "federated_learning",
+	modelKinds: TREE_KINDS,
+	schema: treeJobSchema,
+	validated: validatedTreeJob,
+	proposed: withFinalEvaluation,
+	resolved(spec, own) {
+		const resolved = described(spec, own);
+		const { length } = largestStep(tableOf(resolved));
+		if (length <= MOST_COORDINATES) return resolved;
+		throw new AlthingError(
+			"job.model_mismatch",
+			`model: a round's histograms would have ${length} values, and may have ${MOST_COORDINATES}; ask for less depth, or for fewer leaves, columnsPerSplit, bins or pairs`,
+			{ length },
+		);
+	},
+	hash: (spec) => hashFields("althing/tree-job/1", encodeCanonical(spec as never)),
+	traits,
+	disclosure: treesDisclosure,
+	plan: planTrees,
+	jobPlan,
+	unfit,
+	siteTasks: async (sites) => (await import("./siteTasks.ts")).treeSiteTasks(sites),
+};
+
+export const aloneTrees = aloneForm(
+	trees,
+	treeJobSchema.extend({ technique: z.literal("differential_privacy") }),
+);
+
+function traits(spec: ResolvedTreeJob): JobTraits {
+	const { training, privacy, selection, aggregation, model } = spec;
+	const { mechanism } = privacy;
+	return {
+		...PLAIN_ROUNDS,
+		rounds: training.rounds,
+		promise: mechanism === "none" ? undefined : { mechanism, epsilon: privacy.epsilon, delta: privacy.delta },
+		selection,
+		contributors: (participants) => contributorsOf(selection, participants),
+		cohortSize: aggregation.cohortSize,
+		model: { spec, parameters: () => largestModel(tableOf(spec)).parameters },
+		joinable: aggregation.cohortSize === undefined,
+		recorded: { privacy, mechanism, model },
+	};
+}
+
+function jobPlan(spec: ResolvedTreeJob, who: Participation, plan: TreePlan): SumPlan {
+	const table = tableOf(spec);
+	const { privacy } = spec;
+	const { sensitivity, noiseMultiplier, sigmaLocal } = plan.step;
+	const ring = { length: plan.evaluation.length + plan.step.length, modulusBits: MODULUS_BITS };
+	const { stateBytes } = largestModel(table);
+	// Histograms, the sums made of them, and the opened sum in doubles; the state before, decoded, and after.
+	const workBytes = 4 * Float64Array.BYTES_PER_ELEMENT * ring.length + 8 * stateBytes;
+	return {
+		...ring,
+		rounds: protocolRounds(spec.training),
+		evaluationRing: plan.final && FINAL_RING,
+		wrapProbability: table.hasNoise ? 2 * ring.length * Math.exp(-(NOISE_TAIL ** 2) / 2) : 0,
+		hash: hashFields(
+			"althing/tree-plan/1",
+			trees.hash(spec),
+			encodeCanonical({ ...hashedParticipation(who), ...plan } as never),
+		),
+		planned: plan,
+		initialState: (_, beacon) => encodeTreeState(initialTreeState(table, beacon)),
+		charges: (facts) => roundCharges(spec, plan, who, facts),
+		total: totalCharges(spec, plan),
+		footprintBytes: ({ rows, columns, participants }) =>
+			rows * (columns + 1) * Float32Array.BYTES_PER_ELEMENT +
+			Examples.bytesFor(table, rows) +
+			workBytes +
+			sumBytes(ring, participants),
+		messageBytes: Math.max(packedSize(ring.length, MODULUS_BITS), stateBytes),
+		passes: { kind: "histograms", spec },
+		mechanism: (round) => {
+			if (privacy.mechanism === "none") return {};
+			if (isFinalEvaluation(spec.training, round)) return finalMechanism(plan.final!);
+			const { samplingRate, clippingNorm, unit: privacyUnit } = privacy;
+			return { sensitivity, noiseMultiplier, sigmaLocal, samplingRate, clippingNorm, privacyUnit };
+		},
+	};
+}
+
+function unfit(spec: ResolvedTreeJob, own: OwnRecords): Unfit | undefined {
+	const other = otherDescription(spec, own);
+	if (other !== undefined || own.trainingRows <= spec.data.maximumRecordsPerSite) return other;
+	return {
+		code: "job.too_many_records",
+		reason: `this site may have more records than the job's sums have room for; set data.maximumRecordsPerSite to ${own.trainingRows} or more`,
+	};
+}

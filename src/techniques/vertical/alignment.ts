@@ -1,0 +1,47 @@
+/**
+ * Whether all organizations have the same records in the same order. They were put in one by a private set intersection
+ * (protocols/psi/many), which gives each a digest that nobody else can guess; the first round compares these in sums.
+ */
+import { AlthingError } from "../../../crypto/error.ts";
+
+/** Words of a digest that are summed, and their bits: n squares of them fit a ring of 32 bits. */
+const WORDS = 21;
+const WORD_BITS = 12;
+
+/** Coordinates of the round that compares digests. */
+export const ALIGNMENT_LENGTH = 2 * WORDS;
+
+/** Most organizations whose squares fit. */
+export const LARGEST_FEDERATION = 127;
+
+/** What an organization adds to the sum: words of its digest and their squares. */
+export function alignmentVector(digest: Uint8Array): Uint32Array {
+	const vector = new Uint32Array(ALIGNMENT_LENGTH);
+	for (let word = 0; word < WORDS; word++) {
+		const bit = word * WORD_BITS;
+		const value = ((digest[bit >> 3]! << 8) | digest[(bit >> 3) + 1]!) >> (4 - (bit & 7));
+		vector[word] = value & (2 ** WORD_BITS - 1);
+		vector[WORDS + word] = vector[word]! ** 2;
+	}
+	return vector;
+}
+
+/**
+ * Whether all digests that were summed are equal: n sum d^2 = (sum d)^2 holds for equal numbers
+ * alone (Cauchy and Schwarz), so 252 bits are compared and none but their sums are seen.
+ */
+export function areAligned(sum: Uint32Array, survivors: number): boolean {
+	for (let word = 0; word < WORDS; word++) {
+		if (survivors * sum[WORDS + word]! !== sum[word]! ** 2) return false;
+	}
+	return true;
+}
+
+/** @throws AlthingError `vertical.misaligned` unless all digests that were summed are equal */
+export function requireAligned(sum: Uint32Array, survivors: number): void {
+	if (areAligned(sum, survivors)) return;
+	throw new AlthingError(
+		"vertical.misaligned",
+		"The organizations do not have their common records in the same order, as after one of them was restored from an older backup. Submit the job anew.",
+	);
+}

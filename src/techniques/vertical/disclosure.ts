@@ -1,0 +1,83 @@
+/** The disclosure statements of vertical federated learning: split networks and boosted trees. */
+import {
+	aggregated,
+	alignmentItems,
+	EXACT,
+	OWN_ALIGNMENT,
+	PARTICIPANTS,
+	PUBLIC_SIZE,
+	protectionOf,
+	type StatedPrivacy,
+	statementOf,
+} from "../../jobs/commonDisclosures.ts";
+import type { Audience, Disclosure, Protection } from "../../jobs/disclosure.ts";
+import { alignmentOf } from "../psi/alignment.ts";
+import type { VerticalTreesJob } from "./trees/specification.ts";
+import type { VerticalJob } from "./verticalSpec.ts";
+
+const LABEL_HOLDER: Audience = { kind: "submitter" };
+
+/** Neighboring datasets have the same keys, and differ in whether one organization's row contributes or is zero. */
+function rowProtection(privacy: StatedPrivacy): Protection {
+	const protection = protectionOf(privacy);
+	return protection.kind === "differential_privacy" ? { ...protection, unit: "aligned_record" } : protection;
+}
+
+export function splitModelDisclosure(spec: VerticalJob): Disclosure {
+	const { privacy } = spec;
+	const isExact = privacy.mechanism === "none";
+	const item = (id: string, what: string) => ({
+		...aggregated(id, what, privacy),
+		protection: rowProtection(privacy),
+	});
+	const errors = item(
+		isExact ? "labels" : "errors",
+		isExact
+			? "the submitter's label of every training record, through its error at the cut layer"
+			: "each training record's error at the cut layer, which depends on the submitter's label",
+	);
+	const activations = item(
+		"activations",
+		`each common record's activations at the cut layer, summed over the participants${isExact ? "; with two participants, each learns the other's" : ""}`,
+	);
+	const scores = item("held_out_metrics", "the loss and accuracy on held-out records after each epoch");
+	return statementOf(
+		[
+			// The labels are the gravest disclosure, and summaries name the first exact item.
+			isExact && errors,
+			...alignmentItems(alignmentOf(spec), LABEL_HOLDER),
+			activations,
+			!isExact && errors,
+			scores,
+			PUBLIC_SIZE,
+		],
+		[OWN_ALIGNMENT, isExact && "Without noise, split learning reveals every training label."],
+	);
+}
+
+export function verticalTreesDisclosure(spec: VerticalTreesJob): Disclosure {
+	const noised = { to: PARTICIPANTS, protection: rowProtection(spec.privacy), assumes: [] };
+	return statementOf(
+		[
+			...alignmentItems(alignmentOf(spec), LABEL_HOLDER),
+			{
+				id: "schema",
+				what: "your dataset's schema: column names, bounds and categories",
+				to: PARTICIPANTS,
+				protection: EXACT,
+				assumes: [],
+			},
+			{ id: "own_contribution", what: "your trees: splits, leaf values and leaf counts", ...noised },
+			{
+				id: "randomized_labels",
+				what: "the submitter's label of each training record, under randomized response",
+				...noised,
+			},
+			PUBLIC_SIZE,
+		],
+		[
+			OWN_ALIGNMENT,
+			"The proof that charges the choice of splits as a Gaussian mechanism is also our own and unreviewed.",
+		],
+	);
+}

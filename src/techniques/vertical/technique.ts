@@ -1,0 +1,108 @@
+/** Vertical federated learning with a split model: each organization holds different columns of the same records. */
+
+import { packedSize } from "../../../crypto/masking/ringPacking.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import type { Participation } from "../../jobs/participation.ts";
+import { type SumPlan, sumBytes } from "../../jobs/sumRounds.ts";
+import { type OwnRecords, PLAIN_ROUNDS, type Technique, type Unfit } from "../../jobs/technique.ts";
+import { alignmentOf, otherCount } from "../psi/alignment.ts";
+import { comparisonBytes } from "../psi/keyRecords.ts";
+import { splitModelAnswer } from "./convergence.ts";
+import { splitModelDisclosure } from "./disclosure.ts";
+import { paidEvents } from "./paidEvents.ts";
+import { hasClasses } from "./party.ts";
+import { purposeOf, scheduleOf } from "./schedule.ts";
+import {
+	planVertical,
+	totalVerticalCharges,
+	type VerticalPlan,
+	verticalCharges,
+	verticalPlanHash,
+} from "./verticalPlan.ts";
+import { requireConsistent, type VerticalJob, verticalJobHash, verticalJobSchema } from "./verticalSpec.ts";
+import { encodeVerticalState } from "./verticalState.ts";
+
+export const verticalLearning: Technique<VerticalJob, VerticalJob, VerticalPlan> = {
+	name: "vertical_learning",
+	schema: verticalJobSchema,
+	validated: requireConsistent,
+	proposed: (spec) => ({ ...spec, training: { ...spec.training, metricIntervals: true } }),
+	resolved: (spec) => spec,
+	hash: verticalJobHash,
+	traits: (spec) => {
+		const { privacy, model } = spec;
+		return {
+			...PLAIN_ROUNDS,
+			rounds: scheduleOf(spec).rounds,
+			promise:
+				privacy.mechanism === "none"
+					? undefined
+					: { mechanism: privacy.mechanism, epsilon: privacy.epsilon, delta: privacy.delta },
+			alignment: alignmentOf(spec),
+			// Whose records are common is told exactly.
+			isExact: true,
+			comparesKeys: true,
+			answerFrom: (rounds) => splitModelAnswer(spec, rounds),
+			// Own parts never leave, and move once a batch.
+			siteState: "standing",
+			recorded: { privacy, mechanism: privacy.mechanism, model },
+		};
+	},
+	disclosure: splitModelDisclosure,
+	plan: planVertical,
+	jobPlan: verticalJobPlan,
+	unfit,
+	endedBy: ["vertical.misaligned"],
+	siteTasks: async (sites) => (await import("./siteTasks.ts")).verticalSiteTasks(sites),
+};
+
+function verticalJobPlan(spec: VerticalJob, who: Participation, plan: VerticalPlan): SumPlan {
+	const { modulusBits, sensitivity, wrapProbability } = plan.encoding;
+	return {
+		rounds: plan.schedule.rounds,
+		length: plan.length,
+		modulusBits,
+		wrapProbability,
+		hash: verticalPlanHash(spec, plan, who),
+		planned: plan,
+		initialState: (jobId, seed) =>
+			encodeVerticalState({ seed: hashFields("althing/vertical-job-seed/1", jobId, seed), activations: [] }),
+		charges: (facts) => verticalCharges(spec, plan, who, facts),
+		paidParticipations: (charges, holdsLabels) => paidEvents(plan.schedule, charges, holdsLabels),
+		total: totalVerticalCharges(spec, plan),
+		footprintBytes: ({ rows, columns, participants }) =>
+			rows * columns * Float64Array.BYTES_PER_ELEMENT +
+			sumBytes({ length: plan.length, modulusBits }, participants) +
+			comparisonBytes(rows, alignmentOf(spec).maximumRecords),
+		messageBytes: packedSize(plan.length, modulusBits),
+		passes: {
+			kind: "none",
+			because: "vertical learning needs its records in the order of the other organizations",
+		},
+		mechanism: (round) => ({
+			sensitivity,
+			noiseMultiplier: plan.noiseMultiplier,
+			sigmaLocal: plan.sigmaLocal,
+			step: purposeOf(plan.schedule, round).kind,
+			privacyUnit: "record",
+		}),
+	};
+}
+
+/** Why an organization's columns are none for a vertical job of any model. */
+export function unfit({ data }: Pick<VerticalJob, "data">, own: OwnRecords): Unfit | undefined {
+	const { description, trainingRows, heldOutRows, submitted: holdsLabels } = own;
+	if (description.key === undefined)
+		return {
+			code: "vertical.no_key",
+			reason: `data set ${data.set} is registered here without a key column`,
+		};
+	const reason = otherCount(data.set, trainingRows + heldOutRows, alignmentOf({ data }));
+	if (reason !== undefined) return { code: "vertical.record_count", reason };
+	if (holdsLabels && !hasClasses(description, data.classes))
+		return {
+			code: "vertical.other_classes",
+			reason: `data set ${data.set} does not have the job's classes here; who submits the job has the labels`,
+		};
+	return undefined;
+}

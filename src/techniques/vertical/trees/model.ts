@@ -1,0 +1,82 @@
+/**
+ * The model that a job answers with, as plain JSON: an intercept, plus each organization's trees over its own columns.
+ * Splits name values and no bins, so that the answer is all it takes to predict.
+ */
+import type { Dataset, Floats } from "../../../data/dataset.ts";
+import { columnsOf } from "../../../data/features/featureColumns.ts";
+import type { DataDescription } from "../../../data/schema.ts";
+import { applyLink, type Leaf } from "../../trees/model/treeModel.ts";
+
+/** Over the codes of src/data/features/featureEncoder.ts. Without `below` and `equals` all values go right. */
+export interface Condition {
+	/** Place in the organization's description. */
+	readonly column: number;
+	/** Of an ordered column: smaller codes go left. */
+	readonly below?: number | undefined;
+	/** Of a category: the value at this place of the public list goes left. */
+	readonly equals?: number | undefined;
+	/** Where missing values and unlisted categories go. */
+	readonly missing: "left" | "right";
+}
+
+export type PartTree<End = Leaf> =
+	| End
+	| (Condition & { readonly left: PartTree<End>; readonly right: PartTree<End> });
+
+/** One organization's trees. */
+export interface ModelPart {
+	readonly description: DataDescription;
+	readonly trees: readonly PartTree[];
+}
+
+export interface VerticalTreesModel {
+	readonly classes: readonly string[];
+	/** The log-odds of the second of two classes, or a logit for each of more. */
+	readonly intercept: readonly number[];
+	readonly parts: readonly ModelPart[];
+	/** Organizations of the job whose trees did not arrive. */
+	readonly absent: number;
+}
+
+/** [rows, columns] codes of one organization. */
+export type Codes = Pick<Dataset<Floats>, "features" | "rows">;
+
+function goesLeft({ below, equals, missing }: Condition, code: number, isCategory: boolean): boolean {
+	if (Number.isNaN(code) || (isCategory && code < 0)) return missing === "left";
+	// Thresholds are float32, and training compared the codes as such.
+	return below === undefined ? code === equals : Math.fround(code) < below;
+}
+
+/** Adds what a part says of each record to its scores. @param scores [rows, outputs] */
+export function addPartScores(
+	{ description, trees }: ModelPart,
+	{ features, rows }: Codes,
+	scores: Float64Array,
+): void {
+	const isCategory = columnsOf(description.features).map(({ kind }) => kind === "category");
+	for (const tree of trees)
+		for (let row = 0; row < rows; row++) {
+			let node = tree;
+			while ("column" in node) {
+				const code = features[row * isCategory.length + node.column]!;
+				node = goesLeft(node, code, isCategory[node.column]!) ? node.left : node.right;
+			}
+			const { values } = node;
+			for (let k = 0; k < values.length; k++) scores[row * values.length + k]! += values[k]!;
+		}
+}
+
+/**
+ * @param scores [parts, outputs] of one record
+ * @returns the probability of each class
+ */
+export function probabilitiesOf(
+	{ intercept }: VerticalTreesModel,
+	scores: readonly ArrayLike<number>[],
+): number[] {
+	const total = Float64Array.from(intercept, (start, k) =>
+		scores.reduce((sum, part) => sum + part[k]!, start),
+	);
+	applyLink(total.length === 1 ? "binary" : "multiclass", total);
+	return total.length === 1 ? [1 - total[0]!, total[0]!] : [...total];
+}

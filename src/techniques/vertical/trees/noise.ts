@@ -1,0 +1,74 @@
+/**
+ * The noise in one organization's trees, which together are as private as one Gaussian mechanism.
+ *
+ * In Gaussian differential privacy (Dong, Roth, Su 2022) a multiplier z is mu = 1 / z, and the squares of mu add up
+ * under adaptive composition. Half of mu^2 goes to the leaves' sums, half to the choice of splits. A row is in one
+ * leaf of each tree and in one node of each level.
+ *
+ * Lemma. A mechanism of epsilon-bounded range, such as the exponential one, is mu-GDP for mu = epsilon sqrt(pi / 8).
+ *
+ * Proof. Between neighbours all likelihood ratios lie in some [e^(t - epsilon), e^t], so those of a test and of its
+ * complement do, and the logits of the test's two probabilities differ by at most epsilon. mu-GDP says that their
+ * probits differ by at most mu. The probit's derivative by the logit is Phi(x) (1 - Phi(x)) / phi(x). A square holds
+ * its inscribed disc, so (2 Phi(x) - 1)^2 >= 1 - exp(-x^2 / 2), which bounds the derivative by sqrt(2 pi) / 4. QED.
+ */
+import { sigmaFor } from "../../../privacy/integerNoise.ts";
+import { exponentialMechanism } from "../../../privacy/mechanisms/exponential.ts";
+import { addGaussian } from "../../../privacy/mechanisms/gaussian.ts";
+import { type FillWords, RandomWords } from "../../../privacy/samplers/randomWords.ts";
+import { tableGaussian } from "../../../privacy/samplers/tableGaussian.ts";
+import { GAIN_SENSITIVITY, LEAF_SENSITIVITY } from "./gradients.ts";
+
+export interface NoiseSizes {
+	/** Of the discrete Gaussian on each sum of a leaf, in integer units. */
+	readonly leafSigma: number;
+	/** Of the exponential mechanism at each node. */
+	readonly splitEpsilon: number;
+	/** Number of trees that both are sized for. */
+	readonly trees: number;
+}
+
+export interface TreeNoise {
+	readonly leafSigma: number;
+	/** Total-variation distance of each value drawn to its exact law. */
+	readonly samplerDistance: number;
+	/** @param gains whole numbers @returns the place of the chosen one */
+	select(gains: Float64Array): number;
+	/** @param sums whole numbers */
+	noised(sums: Float64Array): Float64Array;
+}
+
+/** Covers floating-point rounding. */
+const MARGIN = 1 + 2 ** -40;
+
+/** @param noiseMultiplier z of the one Gaussian that all the trees are charged as */
+export function noiseSizes(
+	noiseMultiplier: number,
+	{ trees, depth }: { readonly trees: number; readonly depth: number },
+): NoiseSizes {
+	const ofLeaves = noiseMultiplier * Math.sqrt(2 * trees) * MARGIN;
+	const ofLevel = ofLeaves * Math.sqrt(depth);
+	return {
+		leafSigma: sigmaFor({ noiseMultiplier: ofLeaves, sensitivity: LEAF_SENSITIVITY }),
+		splitEpsilon: Math.sqrt(8 / Math.PI) / ofLevel,
+		trees,
+	};
+}
+
+/** @throws AlthingError `privacy.bad_sigma` for more noise than can be drawn */
+export function treeNoise({ leafSigma, splitEpsilon, trees }: NoiseSizes, words: FillWords): TreeNoise {
+	const sampler = tableGaussian(leafSigma);
+	const request = { epsilon: splitEpsilon, sensitivity: GAIN_SENSITIVITY, monotone: false };
+	return {
+		leafSigma,
+		samplerDistance: sampler.totalVariationDistance,
+		select: exponentialMechanism(request, new RandomWords(words)).select,
+		noised(sums) {
+			const noised = sums.slice();
+			// A row is in one leaf of each tree.
+			const sensitivity = LEAF_SENSITIVITY * Math.sqrt(trees);
+			addGaussian(noised, { name: "leaf", pool: "trees", sensitivity, sampler }, words);
+			return noised;
+		},
+	};
+}

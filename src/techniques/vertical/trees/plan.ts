@@ -1,0 +1,95 @@
+/** How much noise vertical trees have, and what they cost each organization's rows. The theorem: docs/vertical-trees.md. */
+import { AlthingError } from "../../../../crypto/error.ts";
+import type { ContributionFacts, RoundCharge } from "../../../jobs/charges.ts";
+import type { Participation } from "../../../jobs/participation.ts";
+import { calibrate } from "../../../privacy/accounting/calibration.ts";
+import { composed, gaussian, type PrivacyEvent, selfComposed } from "../../../privacy/accounting/events.ts";
+import { PARTITIONS } from "../../../privacy/budget/records.ts";
+import { slackDelta } from "../../../privacy/noiseShares.ts";
+import { accountedDelta, slackEpsilon } from "../../../privacy/slack.ts";
+import { sumsPerLeaf } from "./gradients.ts";
+import { noiseSizes } from "./noise.ts";
+import { noiseProbabilityFor } from "./randomizedLabels.ts";
+import { outputsOf, type VerticalTreesJob } from "./specification.ts";
+
+export interface VerticalTreesPlan {
+	readonly organizations: number;
+	/** Chance that a label is replaced by a uniform class. */
+	readonly noiseProbability: number;
+	/** z of all trees of an organization without labels. */
+	readonly noiseMultiplier: number;
+	/** z of all trees of the label holder, which pays for the randomized labels too. */
+	readonly labelHolderMultiplier: number;
+}
+
+/** A contribution's level: what its organization drew noise for in that round. */
+export const DRAWN = { nothing: 0, trees: 1, labelsAndTrees: 2 } as const;
+
+/** Everybody holds everybody's trees, in every round's state. */
+const MOST_ORGANIZATIONS = 16;
+const LABEL_SHARE = 0.7;
+/** By default a shown label is right at no better odds, whatever epsilon is: 12% are wrong. */
+const LARGEST_LABEL_LOG_ODDS = 2;
+
+/** @throws AlthingError `job.invalid`, `privacy.unreachable_target` */
+export function planVerticalTrees(
+	spec: VerticalTreesJob,
+	{ participants }: Participation,
+): VerticalTreesPlan {
+	if (participants > MOST_ORGANIZATIONS)
+		throw new AlthingError(
+			"job.invalid",
+			`vertical trees are for at most ${MOST_ORGANIZATIONS} organizations, not ${participants}`,
+		);
+	const classes = spec.data.classes.length;
+	const { epsilon, delta, labelEpsilon } = spec.privacy;
+	const usual = Math.min(LABEL_SHARE * epsilon, LARGEST_LABEL_LOG_ODDS + Math.log(classes - 1));
+	const noiseProbability = noiseProbabilityFor(labelEpsilon ?? usual, classes);
+	const target = { epsilon, delta: accountedDelta(delta) };
+	return {
+		organizations: participants,
+		noiseProbability,
+		noiseMultiplier: calibrate({ ...target, eventOf: gaussian }),
+		labelHolderMultiplier: calibrate({
+			...target,
+			eventOf: (z) => labelHolderEvent(spec, noiseProbability, z),
+		}),
+	};
+}
+
+function labelHolderEvent(
+	{ data }: VerticalTreesJob,
+	noiseProbability: number,
+	noiseMultiplier: number,
+): PrivacyEvent {
+	return composed(
+		{ kind: "randomizedResponse", categories: data.classes.length, noiseProbability },
+		gaussian(noiseMultiplier),
+	);
+}
+
+/**
+ * The whole price falls in the round in which an organization draws its noise. Other rounds charge an empty event,
+ * since the ledger's audit wants a charge for each. Both partitions pay: common records are of either.
+ */
+export function verticalTreesCharges(
+	spec: VerticalTreesJob,
+	plan: VerticalTreesPlan,
+	{ level, samplerDistance }: Pick<ContributionFacts, "level" | "samplerDistance">,
+): RoundCharge[] {
+	const { model, data, privacy } = spec;
+	const holdsLabels = level === DRAWN.labelsAndTrees;
+	const z = holdsLabels ? plan.labelHolderMultiplier : plan.noiseMultiplier;
+	const draws = level === DRAWN.nothing ? 0 : 1;
+	const event = holdsLabels
+		? labelHolderEvent(spec, plan.noiseProbability, z)
+		: selfComposed(gaussian(z), draws);
+	const extraDelta = slackDelta({
+		sigmaLocal: noiseSizes(z, model).leafSigma,
+		length: draws * model.trees * 2 ** model.depth * sumsPerLeaf(outputsOf(data.classes)),
+		maximumContributors: 1,
+		samplerDistance,
+		epsilon: slackEpsilon(privacy.epsilon),
+	});
+	return PARTITIONS.map((partition) => ({ partition, event, extraDelta }));
+}

@@ -1,0 +1,107 @@
+/** What an organization shows to all, once: its trees, and at the label holder the randomized labels. */
+import { z } from "zod";
+import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../../../crypto/error.ts";
+import { columnsOf, type Features } from "../../../data/features/featureColumns.ts";
+import { dataDescriptionSchema } from "../../../data/schema.ts";
+import { LARGEST_STEP } from "./gradients.ts";
+import type { ModelPart, PartTree } from "./model.ts";
+import { outputsOf, type VerticalTreesJob } from "./specification.ts";
+
+export interface Publication extends ModelPart {
+	/** By common record: places in the list of classes. */
+	readonly labels?: Uint8Array | undefined;
+}
+
+/** Of an organization's description, in the canonical encoding. */
+export const LARGEST_DESCRIPTION_BYTES = 2 ** 16;
+export const MOST_COLUMNS = 1000;
+/** Bounds on encoded sizes: of a leaf and a branch together without the leaf's values, and of a number. */
+const NODE_BYTES = 96;
+const NUMBER_BYTES = 9;
+const LENGTH_BYTES = 4;
+
+/** Of what every organization shows in every round: a length, a publication or none, and zeros. */
+export function frameBytes({ data, model }: VerticalTreesJob): number {
+	const nodes = model.trees * 2 ** model.depth + 1;
+	const treeBytes = nodes * (NODE_BYTES + NUMBER_BYTES * outputsOf(data.classes));
+	return LENGTH_BYTES + LARGEST_DESCRIPTION_BYTES + treeBytes + data.records;
+}
+
+export function framed(spec: VerticalTreesJob, publication: Uint8Array = new Uint8Array()): Uint8Array {
+	const frame = new Uint8Array(frameBytes(spec));
+	new DataView(frame.buffer).setUint32(0, publication.length);
+	frame.set(publication, LENGTH_BYTES);
+	return frame;
+}
+
+/**
+ * @param frame of {@link frameBytes}, as the secure sum has checked
+ * @returns no bytes where nothing is shown
+ * @throws AlthingError `vertical.bad_publication`
+ */
+export function unframed(frame: Uint8Array): Uint8Array {
+	const end = LENGTH_BYTES + new DataView(frame.buffer, frame.byteOffset).getUint32(0);
+	if (end > frame.length || frame.subarray(end).some((byte) => byte !== 0))
+		throw badPublication("bytes of a wrong length");
+	return frame.subarray(LENGTH_BYTES, end);
+}
+
+export function encodePublication(publication: Publication): Uint8Array {
+	return encodeCanonical(publication as never);
+}
+
+/** @throws AlthingError `vertical.bad_publication` for anything that the job could not have made */
+export function decodePublication({ data, model }: VerticalTreesJob, bytes: Uint8Array): Publication {
+	const isLabels = (labels: Uint8Array) =>
+		labels.length === data.records && labels.every((label) => label < data.classes.length);
+	const schema = z.strictObject({
+		description: dataDescriptionSchema.refine(
+			(one) => encodeCanonical(one as never).length <= LARGEST_DESCRIPTION_BYTES,
+		),
+		trees: z.array(z.unknown()).length(model.trees),
+		labels: z.instanceof(Uint8Array).refine(isLabels).optional(),
+	});
+	try {
+		const { trees, ...rest } = schema.parse(decodeCanonical(bytes, bytes.length));
+		const columns = z.int().min(1).max(MOST_COLUMNS).parse(columnCount(rest.description.features));
+		return {
+			...rest,
+			trees: z.array(treeSchema(model.depth, columns, outputsOf(data.classes))).parse(trees),
+		};
+	} catch (cause) {
+		throw badPublication("trees or labels that do not fit the job", cause);
+	}
+}
+
+/** Without listing them: a peer's description may count billions. */
+export function columnCount(features: Features): number {
+	return "count" in features ? features.count : columnsOf(features).length;
+}
+
+function treeSchema(depth: number, columns: number, outputs: number): z.ZodType<PartTree> {
+	const leaf = z.strictObject({
+		values: z.array(z.number().min(-LARGEST_STEP).max(LARGEST_STEP)).length(outputs),
+		records: z.int().min(0),
+	});
+	if (depth === 0) return leaf;
+	const child = treeSchema(depth - 1, columns, outputs);
+	const branch = z.strictObject({
+		column: z.int().min(0).lt(columns),
+		below: z.number().optional(),
+		equals: z.int().min(0).optional(),
+		missing: z.enum(["left", "right"]),
+		left: child,
+		right: child,
+	});
+	return z.union([leaf, branch]);
+}
+
+export function badPublication(what: string, cause?: unknown): AlthingError {
+	return new AlthingError(
+		"vertical.bad_publication",
+		`An organization showed ${what}. Check that all run the same, unchanged version, and submit the job anew.`,
+		{},
+		{ cause },
+	);
+}

@@ -1,0 +1,90 @@
+/** The job file of boosted trees over columns at different organizations. */
+import { z } from "zod";
+import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../../../crypto/error.ts";
+import { hashFields } from "../../../../crypto/primitives/hash.ts";
+import { minimumSurvivors, phaseTimeoutMs } from "../../../jobs/commonKeys.ts";
+import { contributionTimeoutMs } from "../../training/job/contributionTime.ts";
+import { requireConsistentData, verticalJobSchema } from "../verticalSpec.ts";
+
+const { data } = verticalJobSchema.shape;
+
+export const verticalTreesSchema = verticalJobSchema.extend({
+	data: data.extend({
+		records: data.shape.records.describe("how many common records are trained on; with fewer the job ends"),
+		classes: data.shape.classes.max(16).describe("the 2 to 16 classes of the submitter's label"),
+	}),
+	model: z.strictObject({
+		kind: z.literal("boosted_trees"),
+		trees: z.int().min(1).max(100).default(25).describe("trees of each organization"),
+		depth: z.int().min(1).max(4).default(2).describe("most splits between root and leaf"),
+		minimumLeafRecords: z
+			.int()
+			.min(1)
+			.max(1_000_000)
+			.default(20)
+			.describe("a leaf whose noised count is lower is merged"),
+	}),
+	training: z
+		.strictObject({
+			learningRate: z.number().positive().max(1).default(0.5).describe("factor on each leaf's Newton step"),
+			spareRounds: z
+				.int()
+				.min(0)
+				.max(100)
+				.default(2)
+				.describe("rounds beyond the six that are needed, in which an organization that was away catches up"),
+		})
+		.prefault({}),
+	privacy: z.strictObject({
+		mechanism: z
+			.literal(
+				"site_gaussian",
+				"vertical trees need site_gaussian: without noise every organization would see the labels",
+			)
+			.describe("each organization adds all the noise for its own rows"),
+		epsilon: z.number().min(0.1).max(24).describe("of a row at any one organization, over the whole job"),
+		delta: z.number().min(1e-10).max(1e-2),
+		labelEpsilon: z
+			.number()
+			.min(0.05)
+			.max(5)
+			.optional()
+			.describe(
+				"the part of epsilon spent on randomized labels; by default 70%, and at most 2 + ln(classes - 1)",
+			),
+	}),
+	aggregation: z.strictObject({ minimumSurvivors, phaseTimeoutMs, contributionTimeoutMs }).prefault({}),
+});
+
+export type VerticalTreesJob = z.infer<typeof verticalTreesSchema>;
+
+/** @throws AlthingError `job.invalid` for keys that contradict each other */
+export function requireConsistent(spec: VerticalTreesJob): VerticalTreesJob {
+	requireConsistentData(spec);
+	const { epsilon, labelEpsilon = 0 } = spec.privacy;
+	if (labelEpsilon <= 0.9 * epsilon) return spec;
+	throw new AlthingError(
+		"job.invalid",
+		"privacy.labelEpsilon may be at most 90% of privacy.epsilon: the label holder's own trees need the rest",
+		{ job: spec.name },
+	);
+}
+
+/** SHA-256 of the canonical encoding: what every organization signs for. */
+export function verticalTreesHash(spec: VerticalTreesJob): Uint8Array {
+	return hashFields("althing/vertical-trees-job/1", encodeCanonical(spec as never));
+}
+
+/** Noise is drawn in one round, the next certifies that round, and the third shows the result. */
+export const ROUNDS_TO_PUBLISH = 3;
+
+/** The label holder publishes first, then the others. */
+export function roundsOf({ training }: VerticalTreesJob): number {
+	return 2 * ROUNDS_TO_PUBLISH + training.spareRounds;
+}
+
+/** Scores of a record: the log-odds of the second of two classes, or a logit for each of more. */
+export function outputsOf(classes: readonly string[]): number {
+	return classes.length === 2 ? 1 : classes.length;
+}

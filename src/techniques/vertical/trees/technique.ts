@@ -1,0 +1,95 @@
+/** Vertical trees: labels are randomized once, each organization boosts private trees on its columns, and scores add up. */
+import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
+import { hashFields } from "../../../../crypto/primitives/hash.ts";
+import { hashedParticipation, type Participation } from "../../../jobs/participation.ts";
+import type { SumPlan } from "../../../jobs/sumRounds.ts";
+import { PLAIN_ROUNDS, type Technique } from "../../../jobs/technique.ts";
+import { alignmentOf } from "../../psi/alignment.ts";
+import { comparisonBytes } from "../../psi/keyRecords.ts";
+import { ALIGNMENT_LENGTH } from "../alignment.ts";
+import { verticalTreesDisclosure } from "../disclosure.ts";
+import { initialState, modelIn } from "./commonState.ts";
+import { DRAWN, planVerticalTrees, type VerticalTreesPlan, verticalTreesCharges } from "./plan.ts";
+import { frameBytes } from "./publication.ts";
+import {
+	requireConsistent,
+	roundsOf,
+	type VerticalTreesJob,
+	verticalTreesHash,
+	verticalTreesSchema,
+} from "./specification.ts";
+import { unfitForTrees } from "./unfit.ts";
+
+export const verticalTrees: Technique<VerticalTreesJob, VerticalTreesJob, VerticalTreesPlan> = {
+	name: "vertical_learning",
+	modelKinds: ["boosted_trees"],
+	schema: verticalTreesSchema,
+	validated: requireConsistent,
+	resolved: (spec) => spec,
+	hash: verticalTreesHash,
+	traits: (spec) => {
+		const { privacy, model } = spec;
+		const { mechanism, epsilon, delta } = privacy;
+		return {
+			...PLAIN_ROUNDS,
+			rounds: roundsOf(spec),
+			promise: { mechanism, epsilon, delta },
+			alignment: alignmentOf(spec),
+			// Whose records are common is told exactly.
+			isExact: true,
+			comparesKeys: true,
+			// A draw is kept, and later shown, only where its charge has become final.
+			showsContributions: true,
+			siteState: "if_certified",
+			recorded: { privacy, mechanism, model },
+		};
+	},
+	disclosure: verticalTreesDisclosure,
+	plan: planVerticalTrees,
+	jobPlan,
+	unfit: unfitForTrees,
+	endedBy: ["vertical.misaligned", "vertical.bad_publication", "vertical.too_few_parts"],
+	siteTasks: async () => (await import("./siteTasks.ts")).verticalTreesTasks,
+};
+
+/** A code as it was read, again in the common order, and its bin. */
+const CELL_BYTES = 18;
+/** For each record and class: scores, gradients, and lists of the records in nodes. */
+const BOOSTING_BYTES = 32;
+/** As it arrives, in the state before a round, and in the one after. */
+const FRAME_COPIES = 3;
+
+function jobPlan(spec: VerticalTreesJob, who: Participation, plan: VerticalTreesPlan): SumPlan {
+	const publicBytes = frameBytes(spec);
+	const { records, classes } = spec.data;
+	const whole = verticalTreesCharges(spec, plan, { level: DRAWN.labelsAndTrees, samplerDistance: 0 });
+	return {
+		rounds: roundsOf(spec),
+		length: ALIGNMENT_LENGTH,
+		modulusBits: 32,
+		wrapProbability: 0,
+		publicBytes,
+		hash: hashFields(
+			"althing/vertical-trees-plan/1",
+			verticalTreesHash(spec),
+			encodeCanonical({ ...hashedParticipation(who), ...plan }),
+		),
+		planned: plan,
+		initialState,
+		answer: (state) => modelIn(spec, plan, state),
+		charges: (facts) => verticalTreesCharges(spec, plan, facts),
+		total: whole.map(({ partition, event }) => ({ partition, event })),
+		footprintBytes: ({ rows, columns, participants }) =>
+			rows * columns * CELL_BYTES +
+			records * classes.length * BOOSTING_BYTES +
+			participants * publicBytes * FRAME_COPIES +
+			comparisonBytes(rows, alignmentOf(spec).maximumRecords),
+		// The common state, in which the labels stand once.
+		messageBytes: who.participants * (publicBytes - records) + records,
+		passes: {
+			kind: "none",
+			because: "vertical trees need their records in the order of the other organizations",
+		},
+		mechanism: () => ({ ...plan, privacyUnit: "record" }),
+	};
+}
