@@ -9,13 +9,13 @@ const root = join(import.meta.dirname, "..");
 
 /** Started by name: a file of their own each. */
 const WORKERS = [
-	"node/jobs/runs/computing/partyWorker.ts",
-	"node/sweeps/trialWorker.ts",
-	"node/tuning/tuningWorker.ts",
+	"node/jobs/runs/mpc/partyWorker.ts",
+	"node/analysis/sweeps/trialWorker.ts",
+	"node/analysis/tuning/tuningWorker.ts",
 	"node/budget/summaryWorker.ts",
 	"node/compliance/reporting/reportWorker.ts",
-	"node/privacy/privacyWorker.ts",
-	"node/evaluation/forecastWorker.ts",
+	"node/analysis/privacy/privacyWorker.ts",
+	"node/analysis/evaluation/forecastWorker.ts",
 	"node/trainers/jobWorker.ts",
 ];
 
@@ -27,7 +27,7 @@ const named = (...paths: string[]) => Object.fromEntries(paths.map((path) => [ba
  */
 const BUNDLES: Readonly<Record<string, Record<string, string>>> = {
 	shared: named("crypto/error.ts", "node/lifecycle/compiledCode.ts"),
-	daemon: named("node/daemon.ts"),
+	daemon: named("node/daemon/daemon.ts"),
 	cli: { althing: "node/cli/main.ts" },
 	testnet: { testnet: "testnet/launch.ts" },
 	// The attacker replaces a method of the worker's trainer.

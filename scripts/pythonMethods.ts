@@ -3,12 +3,12 @@
  * `npm run docs` writes the file; test/scripts/docs.test.ts fails when it is out of date.
  */
 import { z } from "zod";
-import * as budgetSchemas from "../node/rpc/budgetSchemas.ts";
-import * as keySchemas from "../node/rpc/keySchemas.ts";
+import * as budgetSchemas from "../node/api/schemas/budget.ts";
+import * as privacySchemas from "../node/api/schemas/privacy.ts";
+import * as schemas from "../node/api/schemas/schemas.ts";
+import * as keySchemas from "../node/api/schemas/thresholdKey.ts";
 import { methods } from "../node/rpc/methods/index.ts";
-import * as privacySchemas from "../node/rpc/privacySchemas.ts";
 import type { Method } from "../node/rpc/registry.ts";
-import * as schemas from "../node/rpc/schemas.ts";
 
 export const PYTHON_METHODS = "sdk/python/src/althing_node/methods.py";
 

@@ -1,8 +1,8 @@
 /** Jobs that leave an answer instead of a model: submitted, followed to their end, shown as `althing job show` does. */
 import { AlthingError } from "../crypto/error.ts";
-import { jobText, resultText } from "../node/cli/jobText.ts";
-import { createOutput } from "../node/cli/output.ts";
-import type { JobDetail } from "../node/rpc/services.ts";
+import type { JobDetail } from "../node/api/services.ts";
+import { createOutput } from "../node/cli/common/output.ts";
+import { jobText, resultText } from "../node/cli/jobs/jobText.ts";
 import type { Daemon } from "./daemon.ts";
 import { until } from "./deadline.ts";
 import type { TestnetJob } from "./job.ts";

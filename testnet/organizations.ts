@@ -4,7 +4,7 @@ import { mkdir, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { stringify } from "yaml";
 import { AlthingError } from "../crypto/error.ts";
-import { initialize } from "../node/cli/initialize.ts";
+import { initialize } from "../node/cli/operations/initialize.ts";
 import { techniqueNames } from "../src/catalog/techniques.ts";
 import type { RecordFile } from "./dataSlices.ts";
 import type { TestnetJob } from "./job.ts";

@@ -3,8 +3,8 @@
  * the columns split among the organizations. The first organization has the diagnoses.
  */
 import { writeFile } from "node:fs/promises";
+import type { JsonObject } from "../node/api/services.ts";
 import { loadCatalogDataset } from "../node/data/catalogRecords.ts";
-import type { JsonObject } from "../node/rpc/services.ts";
 import { catalog } from "../src/data/catalog.ts";
 import { seededRandomForTests } from "../src/data/testnetPartition.ts";
 import type { Specification } from "../src/jobs/technique.ts";

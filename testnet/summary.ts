@@ -1,6 +1,6 @@
 /** How the testnet went: what every node ended with, what it cost, and whether everything held. */
 
-import { bytesText } from "../node/cli/text.ts";
+import { bytesText } from "../node/cli/common/text.ts";
 import { EXACT_TEXT } from "../src/audit/statedDisclosure.ts";
 import { importSafetensors } from "../src/learning/formats/safetensors.ts";
 import {

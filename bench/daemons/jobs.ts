@@ -2,7 +2,7 @@
 import { readFile } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { AlthingError } from "../../crypto/error.ts";
-import { JOB_ROUND_EVENT } from "../../node/rpc/eventTypes.ts";
+import { JOB_ROUND_EVENT } from "../../node/api/eventTypes.ts";
 import type { Daemon } from "../../testnet/daemon.ts";
 import { EventFeed } from "../../testnet/eventFeed.ts";
 import { type Bench, median, quantile, type Table } from "../bench.ts";

@@ -3,7 +3,7 @@ import { fileURLToPath } from "node:url";
 import { legacyRawCodeOf } from "../../node/data/files/legacyRawCode.ts";
 import { overlapping } from "../../node/data/overlap/overlap.ts";
 import { type Sketch, SketchBuilder } from "../../node/data/overlap/sketch.ts";
-import { inOrderOfNames } from "../../node/data/sources/table.ts";
+import { inOrderOfNames } from "../../node/data/sources/engine/table.ts";
 import { readDataFile } from "../../src/data/file.ts";
 
 export type Random = () => number;

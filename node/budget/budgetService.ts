@@ -21,7 +21,7 @@ import type {
 	BudgetTransfer,
 	CallContext,
 	StatedBudget,
-} from "../rpc/services.ts";
+} from "../api/services.ts";
 import type { Store } from "../store/index.ts";
 import { accountView, budgetView } from "./accountView.ts";
 import type { Budgets } from "./budgets.ts";

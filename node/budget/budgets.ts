@@ -11,8 +11,8 @@ import type { BudgetLedger } from "../../src/privacy/budget/ledger.ts";
 import { entryOf, type LedgerEntry, type Stamp } from "../../src/privacy/budget/records.ts";
 import { type Stated, type TightQuestion, tightAnswer } from "../../src/privacy/budget/statement.ts";
 import type { AuditLog } from "../audit/auditLog.ts";
-import { budgetEntry } from "../audit/entries/budgets.ts";
 import type { Journal } from "../store/index.ts";
+import { budgetEntry } from "./auditEntries.ts";
 import { BudgetClock, type BudgetTime } from "./budgetClock.ts";
 import { BUDGET_KIND, budgetsIn, isChange } from "./ledgerRecords.ts";
 

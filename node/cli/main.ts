@@ -34,9 +34,9 @@ import { registerTrain } from "./commands/train.ts";
 import { registerTrainer } from "./commands/trainer.ts";
 import { registerTune } from "./commands/tune.ts";
 import { registerVertical } from "./commands/vertical.ts";
-import { exitCodeOf, exitCodes } from "./exitCodes.ts";
-import { createOutput } from "./output.ts";
-import { type Bind, createSession, type GlobalOptions } from "./session.ts";
+import { exitCodeOf, exitCodes } from "./common/exitCodes.ts";
+import { createOutput } from "./common/output.ts";
+import { type Bind, createSession, type GlobalOptions } from "./common/session.ts";
 
 /** The testnet is no part of a node: who calls the command line has it. */
 const noTestnet: LaunchTestnet = async () => {

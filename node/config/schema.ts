@@ -5,10 +5,10 @@
 import { z } from "zod";
 import { EXACT_DISCLOSURE_RULES } from "../../protocols/federation/charter/rules.ts";
 import { characteristicsSchema } from "../../src/techniques/training/selection/selectionChoice.ts";
-import { dashboardSettings } from "../dashboard/settings.ts";
 import { alertsConfig } from "../integrations/alerts/config.ts";
 import { mlflowConfig } from "../integrations/mlflow/config.ts";
 import { LOG_LEVELS } from "../logging/logger.ts";
+import { dashboardSettings } from "./dashboard.ts";
 
 const multiaddr = z
 	.string()

@@ -11,12 +11,12 @@ import type { SplitDataset } from "../../src/data/split/partition.ts";
 import { isLegacySplit } from "../../src/data/split/split.ts";
 import { type DataSummary, doubtful } from "../../src/data/survey/recordSurvey.ts";
 import type { Passes } from "../../src/jobs/technique.ts";
+import type { CallContext, DataService, Dataset, DatasetDetail } from "../api/services.ts";
 import type { AuditLog } from "../audit/auditLog.ts";
-import { dataAdded } from "../audit/entries/data.ts";
-import type { CallContext, DataService, Dataset, DatasetDetail } from "../rpc/services.ts";
 import type { Collection, Store } from "../store/index.ts";
 import type { AttachedJobs } from "../trainers/attachedJobs.ts";
 import type { Trainers } from "../trainers/trainers.ts";
+import { dataAdded } from "./auditEntries.ts";
 import { detailOf, viewOf } from "./datasetViews.ts";
 import {
 	type ReadDataset,

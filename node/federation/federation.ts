@@ -29,15 +29,6 @@ import {
 	requestIdOf,
 	rulesSchema,
 } from "../../protocols/federation/index.ts";
-import { charterChanged } from "../audit/entries/federation.ts";
-import type { Logger } from "../logging/logger.ts";
-import { MachineDriver } from "../machineDriver.ts";
-import {
-	createLibp2pNetwork,
-	type Libp2pNetwork,
-	type NetworkOptions,
-	requireListenable,
-} from "../network/libp2p/index.ts";
 import type {
 	CallContext,
 	CharterFile,
@@ -46,8 +37,17 @@ import type {
 	FederationView,
 	JsonObject,
 	PendingRequest as PendingView,
-} from "../rpc/services.ts";
+} from "../api/services.ts";
+import type { Logger } from "../logging/logger.ts";
+import { MachineDriver } from "../machineDriver.ts";
+import {
+	createLibp2pNetwork,
+	type Libp2pNetwork,
+	type NetworkOptions,
+	requireListenable,
+} from "../network/libp2p/index.ts";
 import type { Store } from "../store/index.ts";
+import { charterChanged } from "./auditEntries.ts";
 import { changedRules } from "./changedRules.ts";
 import { MembershipView } from "./membershipView.ts";
 

@@ -1,7 +1,7 @@
 /** Privacy budgets with the names that people use: of organizations, of access tokens, of jobs. */
 import { AlthingError } from "../../crypto/error.ts";
+import type { Budget, BudgetAccount, BudgetReport, BudgetReportQuery, CallContext } from "../api/services.ts";
 import { BudgetOffice, type BudgetOfficeOptions } from "../budget/budgetService.ts";
-import type { Budget, BudgetAccount, BudgetReport, BudgetReportQuery, CallContext } from "../rpc/services.ts";
 
 export interface KnownNames {
 	/** Organizations by peer id, former members too. */

@@ -1,11 +1,11 @@
 /** Everything that waits for a person of this organization. It keeps nothing: each area has its own requests. */
 import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
+import type { CallContext, ForecastService, OpeningService } from "../api/services.ts";
 import type { RegisterService } from "../compliance/registers/registers.ts";
 import type { Datasets } from "../data/datasets.ts";
 import type { Federation } from "../federation/federation.ts";
 import type { AllJobs } from "../jobs/allJobs.ts";
-import type { CallContext, ForecastService, OpeningService } from "../rpc/services.ts";
 import { jobItem, jobRequest, type WaitingJob } from "./jobRequests.ts";
 import { charterRequests, openingRequest } from "./memberRequests.ts";
 import type { InboxDetail, InboxForecast, InboxItem } from "./schemas.ts";

@@ -1,7 +1,7 @@
 /** What members ask for beside jobs: a change of the charter, or the opening of a sealed file. */
 import type { Declaration } from "../../protocols/federation/index.ts";
-import { requestIdOf } from "../keys/requests/openingRequestId.ts";
-import type { FederationView, OpeningRequest, PendingRequest } from "../rpc/services.ts";
+import type { FederationView, OpeningRequest, PendingRequest } from "../api/services.ts";
+import { requestIdOf } from "../threshold/requests/openingRequestId.ts";
 import { factsOf } from "./facts.ts";
 import type { InboxDetail } from "./schemas.ts";
 

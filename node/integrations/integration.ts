@@ -1,8 +1,9 @@
 /** What an integration has of the node: the admin RPC's methods and events, the audit log, and collections of its own. */
+
+import type { ModelFile, Role, Services } from "../api/services.ts";
 import type { Logger } from "../logging/logger.ts";
 import type { RpcClient } from "../rpc/client.ts";
 import type { EventHub } from "../rpc/events.ts";
-import type { ModelFile, Role, Services } from "../rpc/services.ts";
 import type { Store } from "../store/index.ts";
 
 /** The admin RPC without a socket or a token. It permits and shows what it would to a token of the same role. */

@@ -1,7 +1,7 @@
 /** The daemon's component that runs integrations. Each is loaded when it is needed, and none can stop the node. */
 import { AlthingError } from "../../crypto/error.ts";
+import type { MlflowService } from "../api/schemas/mlflow.ts";
 import type { NodeConfig } from "../config/schema.ts";
-import type { MlflowService } from "../rpc/mlflowSchemas.ts";
 import type { AlertService } from "./alerts/alerts.ts";
 import { startAlerts } from "./alerts/start.ts";
 import type { IntegrationParts } from "./integration.ts";

@@ -1,10 +1,10 @@
 /** Calls of the admin RPC from within the daemon. They are no entries of the audit log: what leaves the node is. */
 import { AlthingError } from "../../crypto/error.ts";
+import type { Role, Services } from "../api/services.ts";
 import type { EventHub } from "../rpc/events.ts";
 import { methods, type ResultOf } from "../rpc/methods/index.ts";
 import { withoutOwnFigures } from "../rpc/ownFigures.ts";
 import { type Method, permits } from "../rpc/registry.ts";
-import type { Role, Services } from "../rpc/services.ts";
 import type { TokenStore } from "../rpc/tokens.ts";
 import type { LocalRpc } from "./integration.ts";
 

@@ -3,7 +3,7 @@
 import { AlthingError } from "../../crypto/error.ts";
 import { ALL_TECHNIQUES } from "../../src/catalog/allTechniques.ts";
 import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
-import type { JobCheck, JobStatus } from "../rpc/jobSchemas.ts";
+import type { JobCheck, JobStatus } from "../api/schemas/jobStatus.ts";
 import type {
 	CallContext,
 	JobDetail,
@@ -12,7 +12,7 @@ import type {
 	JobService,
 	JobSummary,
 	JsonObject,
-} from "../rpc/services.ts";
+} from "../api/services.ts";
 import type { Jobs } from "./jobs.ts";
 import type { JobUse } from "./jobUse.ts";
 import { checkJobFile } from "./status/jobCheck.ts";

@@ -6,12 +6,11 @@ import { keysQueriedOf } from "../../src/catalog/keysQueried.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import type { Participation } from "../../src/jobs/participation.ts";
 import type { JobPlan } from "../../src/jobs/technique.ts";
-import type { Decision, JobEntries } from "../audit/entries/jobs.ts";
+import type { Caller, JobDetail, JsonObject } from "../api/services.ts";
 import type { Budgets } from "../budget/budgets.ts";
 import type { Datasets } from "../data/datasets.ts";
 import type { Logger } from "../logging/logger.ts";
 import type { EvaluatedModels } from "../models/evaluatedModels.ts";
-import type { Caller, JobDetail, JsonObject } from "../rpc/services.ts";
 import {
 	type Acceptance,
 	type JobPolicy,
@@ -21,6 +20,7 @@ import {
 	requireCharter,
 	requireMessageRoom,
 } from "./acceptance.ts";
+import type { Decision, JobEntries } from "./auditEntries.ts";
 import { costsOf, outlookOf } from "./budgetOutlook.ts";
 import { declaredSize, sizedFor } from "./declaredSize.ts";
 import type { JobProgress } from "./jobProgress.ts";

@@ -3,8 +3,8 @@
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
+import type { JobDetail, JobSummary, JsonObject, RoundView } from "../api/services.ts";
 import type { PeerState } from "../network/port.ts";
-import type { JobDetail, JobSummary, JsonObject, RoundView } from "../rpc/services.ts";
 import { cohortSecurityOf } from "./cohortSecurity.ts";
 import { evaluationView } from "./evaluationView.ts";
 import { jobDisclosure } from "./jobDisclosure.ts";

@@ -24,12 +24,7 @@ import { asProposed, traitsOf } from "../../src/catalog/techniques.ts";
 import type { BackendName } from "../../src/learning/trainer.ts";
 import { excessNotice, mayExceed } from "../../src/privacy/budget/excess.ts";
 import type { Characteristics } from "../../src/techniques/training/selection/selectionChoice.ts";
-import { JobEntries } from "../audit/entries/jobs.ts";
-import type { Datasets } from "../data/datasets.ts";
-import type { EvaluatedModels } from "../models/evaluatedModels.ts";
-import type { StartingModels } from "../models/startingModels.ts";
-import { MAX_ANNOUNCEMENT_BYTES, type Network } from "../network/port.ts";
-import type { JobCheck, JobStatus } from "../rpc/jobSchemas.ts";
+import type { JobCheck, JobStatus } from "../api/schemas/jobStatus.ts";
 import type {
 	CallContext,
 	Caller,
@@ -38,11 +33,16 @@ import type {
 	JobState,
 	JobSummary,
 	JsonObject,
-} from "../rpc/services.ts";
+} from "../api/services.ts";
+import type { Datasets } from "../data/datasets.ts";
+import type { EvaluatedModels } from "../models/evaluatedModels.ts";
+import type { StartingModels } from "../models/startingModels.ts";
+import { MAX_ANNOUNCEMENT_BYTES, type Network } from "../network/port.ts";
 import type { Store } from "../store/index.ts";
 import type { WorkerPool } from "../workers/workerPool.ts";
 import { type JobPolicy, requireMessageRoom } from "./acceptance.ts";
 import { AttendedClock } from "./attendedClock.ts";
+import { JobEntries } from "./auditEntries.ts";
 import { hasCohorts } from "./cohortJobs.ts";
 import { exactResultsBefore } from "./exactResults.ts";
 import type { BeaconOccasion, JobBeacons } from "./jobBeacons.ts";

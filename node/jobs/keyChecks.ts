@@ -6,8 +6,8 @@ import { traitsOf } from "../../src/catalog/techniques.ts";
 import type { KeyForms } from "../../src/data/keys/keyForms.ts";
 import { MAX_KEY_HOLDS } from "../../src/techniques/psi/disclosure.ts";
 import type { KeyReport } from "../../src/techniques/psi/report/schema.ts";
+import type { Role } from "../api/services.ts";
 import type { Datasets } from "../data/datasets.ts";
-import type { Role } from "../rpc/services.ts";
 
 export class KeyChecks {
 	readonly #datasets: Datasets;

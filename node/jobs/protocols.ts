@@ -14,7 +14,7 @@ import {
 } from "../../src/catalog/specification.ts";
 import { asProposed } from "../../src/catalog/techniques.ts";
 import type { Participation } from "../../src/jobs/participation.ts";
-import type { JobPlan, JobPlanRequest } from "../rpc/services.ts";
+import type { JobPlan, JobPlanRequest } from "../api/services.ts";
 import { requireCharter } from "./acceptance.ts";
 import type { JobsOptions } from "./jobs.ts";
 import type { SiteWork } from "./siteWork.ts";

@@ -3,8 +3,8 @@
  * of a round; where the index has lost it, it is told from the journal, as far as that goes.
  */
 import { z } from "zod";
-import { roundView } from "../rpc/schemas.ts";
-import type { RoundView } from "../rpc/services.ts";
+import { roundView } from "../api/schemas/schemas.ts";
+import type { RoundView } from "../api/services.ts";
 import type { Collection, MechanismExecution, Store } from "../store/index.ts";
 import { evaluationView } from "./evaluationView.ts";
 import type { ProvenRound } from "./runs/run.ts";

@@ -7,8 +7,14 @@ import type { Participation } from "../../src/jobs/participation.ts";
 import type { SiteJob } from "../../src/jobs/technique.ts";
 import type { Stated, TightQuestion } from "../../src/privacy/budget/statement.ts";
 import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
+import type {
+	Asked,
+	QueriedData,
+	Question,
+	QuestionAnswer,
+	QuestionCost,
+} from "../analysis/queries/queryWork.ts";
 import type { TreeAnswers, TreeTask } from "../models/trees/treeTasks.ts";
-import type { Asked, QueriedData, Question, QuestionAnswer, QuestionCost } from "../queries/queryWork.ts";
 import type { KeyTasks } from "./keyTasks.ts";
 
 export type WorkerTask =

@@ -86,11 +86,11 @@ async function run(task: WorkerTask): Promise<TaskOutcome<WorkerResult>> {
 			return { result: { kind: "trees", answer: performOnTrees(task.task) } };
 		}
 		case "costOfQuestion": {
-			const { costOfQuestion } = await import("../queries/queryWork.ts");
+			const { costOfQuestion } = await import("../analysis/queries/queryWork.ts");
 			return { result: { kind: "questionCost", cost: costOfQuestion(task.data, task.question) } };
 		}
 		case "answerQuestion": {
-			const { answerQuestion } = await import("../queries/queryWork.ts");
+			const { answerQuestion } = await import("../analysis/queries/queryWork.ts");
 			return {
 				result: { kind: "questionAnswer", answer: answerQuestion(task.data, task.question, task.asked) },
 			};

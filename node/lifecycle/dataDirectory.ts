@@ -1,7 +1,7 @@
 import { access, chmod, constants, mkdir, rm, stat } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
-import { ADMIN_TOKEN_FILE, TOKENS_FILE } from "../rpc/paths.ts";
+import { ADMIN_TOKEN_FILE, TOKENS_FILE } from "../api/paths.ts";
 import { explainDiskFailure } from "./diskFailure.ts";
 
 /** What tells a backup (node/backup) from a data directory. */

@@ -2,8 +2,8 @@
 import { toHex } from "../../crypto/encoding/cbor.ts";
 import { sha256 } from "../../crypto/primitives/hash.ts";
 import { type ModelCard, modelCardJson } from "../../src/learning/formats/modelCard.ts";
-import { signatureFiles } from "../keys/signatureFiles.ts";
-import type { ModelArtifact } from "../rpc/services.ts";
+import type { ModelArtifact } from "../api/services.ts";
+import { signatureFiles } from "../threshold/signatureFiles.ts";
 
 export const BINARY = "application/octet-stream";
 

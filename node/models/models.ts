@@ -6,7 +6,6 @@
 import { AlthingError, hasCode } from "../../crypto/error.ts";
 import type { TrainedModel } from "../../src/learning/formats/trainedModel.ts";
 import { isTreeJob } from "../../src/techniques/trees/job/treeJob.ts";
-import type { ReleasedModel } from "../keys/requests/statements.ts";
 import type {
 	CallContext,
 	FederationSignature,
@@ -19,7 +18,8 @@ import type {
 	ModelSummary,
 	PredictedRow,
 	Predictions,
-} from "../rpc/services.ts";
+} from "../api/services.ts";
+import type { ReleasedModel } from "../threshold/requests/statements.ts";
 import { cardFacts } from "./card.ts";
 import { EvaluatedModels } from "./evaluatedModels.ts";
 import { JobNetwork, type NetworkOptions } from "./networks/jobNetwork.ts";

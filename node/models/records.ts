@@ -1,8 +1,8 @@
 /** What is kept of a job's current model, beside the state itself, which lies among the blobs. */
 
 import { z } from "zod";
+import type { HeldOutMetrics } from "../api/schemas/metrics.ts";
 import { evaluationView } from "../jobs/evaluationView.ts";
-import type { HeldOutMetrics } from "../rpc/metricSchemas.ts";
 import type { Model } from "../store/index.ts";
 
 const hash = z.string().regex(/^[0-9a-f]{64}$/);

@@ -8,7 +8,7 @@ import type { TrainedModel } from "../../src/learning/formats/trainedModel.ts";
 import { float32AsBytes } from "../../src/learning/littleEndian.ts";
 import { parameterCount } from "../../src/learning/model.ts";
 import { type StartingModel, trainableModel } from "../../src/techniques/training/job/startingModel.ts";
-import type { ImportedModel, JsonObject } from "../rpc/services.ts";
+import type { ImportedModel, JsonObject } from "../api/services.ts";
 import type { Collection, Store } from "../store/index.ts";
 
 const keptSchema = z.strictObject({ hash: z.string(), blob: z.string() });

@@ -3,10 +3,10 @@ import { statfs } from "node:fs/promises";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { quorum } from "../../protocols/decision/index.ts";
 import { electorateOf } from "../../protocols/federation/index.ts";
+import type { NodeResources } from "../api/schemas/resources.ts";
 import type { Budgets } from "../budget/budgets.ts";
 import type { Federation } from "../federation/federation.ts";
 import { askTime } from "../federation/memberClocks.ts";
-import type { NodeResources } from "../rpc/resourceSchemas.ts";
 import type { WorkerPool } from "../workers/workerPool.ts";
 
 const GiB = 1024 ** 3;

@@ -2,9 +2,10 @@
  * The metrics that are read off a node's state, named after prometheus.io/docs/practices/naming. They are served
  * without a token: no count of records, no figure of the data, no person's name and no free text belongs here.
  */
+
+import type { NodeResources } from "../api/schemas/resources.ts";
+import type { NodeStatus, PeerView } from "../api/services.ts";
 import type { WitnessingView } from "../audit/proofs/views.ts";
-import type { NodeResources } from "../rpc/resourceSchemas.ts";
-import type { NodeStatus, PeerView } from "../rpc/services.ts";
 import type { AccountUse, BudgetUse } from "./budgetUse.ts";
 import type { EntryCounts } from "./entryCounts.ts";
 

@@ -9,7 +9,9 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { z } from "zod";
 import { AlthingError } from "../../crypto/error.ts";
-import type { CallEntries } from "../audit/entries/calls.ts";
+import { modelFormat } from "../api/schemas/schemas.ts";
+import type { CallContext, Caller, Role, Services } from "../api/services.ts";
+import type { CallEntries } from "./auditEntries.ts";
 import type { EventHub } from "./events.ts";
 import {
 	Access,
@@ -27,8 +29,6 @@ import { openApiDocument } from "./openapi.ts";
 import { withoutOwnFigures } from "./ownFigures.ts";
 import { problemOf, problemReply } from "./problems.ts";
 import type { Method } from "./registry.ts";
-import { modelFormat } from "./schemas.ts";
-import type { CallContext, Caller, Role, Services } from "./services.ts";
 
 /** The part of a pino logger the RPC uses. */
 export interface Log {

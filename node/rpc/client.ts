@@ -12,9 +12,9 @@
  */
 import { request as httpRequest, type IncomingMessage } from "node:http";
 import { AlthingError } from "../../crypto/error.ts";
+import type { NodeEvent, ProblemDocument } from "../api/services.ts";
 import { sseEvents } from "./eventStreamReader.ts";
 import type { MethodName, ParamsOf, ResultOf } from "./methods/index.ts";
-import type { NodeEvent, ProblemDocument } from "./services.ts";
 
 export type Endpoint = { readonly socketPath: string } | { readonly url: string };
 

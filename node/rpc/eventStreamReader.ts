@@ -1,6 +1,6 @@
 /** Reads the node's Server-Sent Events (WHATWG HTML, section 9.2.6; one `data` line for each event). */
 import { AlthingError } from "../../crypto/error.ts";
-import type { NodeEvent } from "./services.ts";
+import type { NodeEvent } from "../api/services.ts";
 
 /** Far above any event; a stream that never ends a line is not ours. */
 const MAX_EVENT_CHARS = 4 * 1024 * 1024;

@@ -6,9 +6,9 @@
  * one and begin at the start time, so they go on growing over a restart and an id from
  * before it is seen to be too old.
  */
-import type { Clock } from "./clock.ts";
-import { GAP_EVENT } from "./eventTypes.ts";
-import type { JsonObject, NodeEvent } from "./services.ts";
+import type { Clock } from "../api/clock.ts";
+import { GAP_EVENT } from "../api/eventTypes.ts";
+import type { JsonObject, NodeEvent } from "../api/services.ts";
 
 /** A round makes some ten events: hours of history for a busy node in a few MB. */
 const DEFAULT_CAPACITY = 4096;

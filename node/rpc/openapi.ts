@@ -1,9 +1,9 @@
 /** The OpenAPI 3.1 document, generated from the registry. */
 import { z } from "zod";
-import { modelFormats } from "./modelFormats.ts";
+import { modelFormats } from "../api/modelFormats.ts";
+import { nodeEvent, problemDocument } from "../api/schemas/schemas.ts";
 import { PROBLEM_MEDIA_TYPE } from "./problems.ts";
 import type { Method } from "./registry.ts";
-import { nodeEvent, problemDocument } from "./schemas.ts";
 
 const problem = (description: string) => ({
 	description,

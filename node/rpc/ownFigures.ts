@@ -2,8 +2,9 @@
  * What the role `data_scientist` sees of this organization's records: nothing exact, and nothing without noise that
  * was not paid for. Fields that hold such figures stay, rounded, or are left out where they may be.
  */
+
+import type { Dataset, JobDetail, ModelDetail, NodeEvent, RoundView, TrainerView } from "../api/services.ts";
 import { publicSizes, roundedCount } from "../data/publicSize.ts";
-import type { Dataset, JobDetail, ModelDetail, NodeEvent, RoundView, TrainerView } from "./services.ts";
 
 /** Both counts follow from the dataset's public sizes alone. */
 export function withRoundedCounts<Shown extends Dataset & { readonly capacity?: number }>(

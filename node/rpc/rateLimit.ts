@@ -1,5 +1,5 @@
 /** Token buckets, one for each key, so that one caller's flood is that caller's alone. */
-import type { Clock } from "./clock.ts";
+import type { Clock } from "../api/clock.ts";
 
 export interface RateLimit {
 	/** Requests that may come at once. */

@@ -12,8 +12,8 @@
  * ```
  */
 import type { z } from "zod";
-import type { DashboardOnDemand } from "../dashboard/onDemand.ts";
-import type { CallContext, Role, Services } from "./services.ts";
+import type { CallContext, Role, Services } from "../api/services.ts";
+import type { DashboardOnDemand } from "./dashboard/onDemand.ts";
 import type { TokenStore } from "./tokens.ts";
 
 /** What a handler gets: the call's context, the daemon's services and the token store. */

@@ -12,18 +12,18 @@ import { createServer, type RequestListener, type Server, type ServerOptions } f
 import { type AddressInfo, connect, isIPv4, isIPv6 } from "node:net";
 import { dirname } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
+import type { Clock } from "../api/clock.ts";
+import { checkSocketPath } from "../api/paths.ts";
+import type { Services } from "../api/services.ts";
 import type { AuditLog } from "../audit/auditLog.ts";
-import type { CallEntries } from "../audit/entries/calls.ts";
-import { DashboardOnDemand } from "../dashboard/onDemand.ts";
-import { type DashboardSettings, dashboardSettings } from "../dashboard/settings.ts";
+import { type DashboardSettings, dashboardSettings } from "../config/dashboard.ts";
 import { whyNotListening } from "../network/listenFailure.ts";
 import { type Log, RpcApp } from "./app.ts";
-import type { Clock } from "./clock.ts";
+import type { CallEntries } from "./auditEntries.ts";
+import { DashboardOnDemand } from "./dashboard/onDemand.ts";
 import type { EventHub } from "./events.ts";
 import type { ListenerBindings } from "./http/access.ts";
 import { defaultLimits, type RpcLimits } from "./limits.ts";
-import { checkSocketPath } from "./paths.ts";
-import type { Services } from "./services.ts";
 import type { TokenStore } from "./tokens.ts";
 
 /** With any port: the near end of a tunnel may have another. DNS rebinding needs a name of its own. */

@@ -13,12 +13,12 @@ import { equalBytes, fromHex, toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { sha256 } from "../../crypto/primitives/hash.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
+import type { Clock } from "../api/clock.ts";
+import { ADMIN_TOKEN_FILE, TOKENS_FILE } from "../api/paths.ts";
+import { tokenView } from "../api/schemas/schemas.ts";
+import type { Caller, Role, TokenView } from "../api/services.ts";
 import type { AuditLog } from "../audit/auditLog.ts";
-import { tokenEntries } from "../audit/entries/calls.ts";
-import type { Clock } from "./clock.ts";
-import { ADMIN_TOKEN_FILE, TOKENS_FILE } from "./paths.ts";
-import { tokenView } from "./schemas.ts";
-import type { Caller, Role, TokenView } from "./services.ts";
+import { tokenEntries } from "./auditEntries.ts";
 
 /** Name of the record behind `admin.token`. */
 const ADMIN_TOKEN_NAME = "data-directory";

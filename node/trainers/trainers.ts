@@ -7,7 +7,7 @@ import {
 	requireBoundedFigures,
 	requireSameSums,
 } from "../../src/techniques/training/site/influence.ts";
-import type { JsonObject, TrainerService, TrainerView } from "../rpc/services.ts";
+import type { JsonObject, TrainerService, TrainerView } from "../api/services.ts";
 import { type ApprovalOptions, Approvals, type ApprovedTrainer } from "./approvals.ts";
 import { AttachedJobs, type AttachedJobsOptions, requireClipping } from "./attachedJobs.ts";
 import { Attachments } from "./attachments.ts";

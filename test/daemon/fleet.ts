@@ -23,12 +23,12 @@ import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { stringify } from "yaml";
 import { WEAK_PASSPHRASE_COST_FOR_TESTS } from "../../crypto/primitives/passphraseEncryption.ts";
-import { addDataset } from "../../node/cli/addDataset.ts";
+import type { FederationView, JobDetail, NodeEvent } from "../../node/api/services.ts";
+import { addDataset } from "../../node/cli/data/addDataset.ts";
 import { loadCatalogDataset } from "../../node/data/catalogRecords.ts";
 import { createKeystore } from "../../node/keystore/keystore.ts";
 import { createRpcClient, type RpcClient } from "../../node/rpc/client.ts";
 import type { MethodName, ParamsOf, ResultOf } from "../../node/rpc/methods/index.ts";
-import type { FederationView, JobDetail, NodeEvent } from "../../node/rpc/services.ts";
 import { builtProgram } from "../../scripts/builtPackage.ts";
 import { freePort } from "../../testnet/freePort.ts";
 

@@ -3,7 +3,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { stringify } from "yaml";
-import { addDataset } from "../../node/cli/addDataset.ts";
+import { addDataset } from "../../node/cli/data/addDataset.ts";
 import { RECORD_KINDS } from "../../node/compliance/controls/recordKinds.ts";
 import type { QueryAnswer } from "../../src/techniques/queries/answer.ts";
 import { type Run, runCli } from "../node/cli/cli.ts";

@@ -2,7 +2,7 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect } from "vitest";
-import { addDataset } from "../../node/cli/addDataset.ts";
+import { addDataset } from "../../node/cli/data/addDataset.ts";
 import { runCli } from "../node/cli/cli.ts";
 import { digitsSlice, type FleetNode } from "./fleet.ts";
 

@@ -4,7 +4,7 @@
  */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { startDaemon } from "../../node/daemon.ts";
+import { startDaemon } from "../../node/daemon/daemon.ts";
 
 const daemons = await Promise.all(
 	process.argv.slice(2).map(async (dataDirectory) => {

@@ -8,9 +8,9 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { parseDocument } from "yaml";
+import { createOutput } from "../../node/cli/common/output.ts";
+import { createSession, type GlobalOptions } from "../../node/cli/common/session.ts";
 import { buildProgram } from "../../node/cli/main.ts";
-import { createOutput } from "../../node/cli/output.ts";
-import { createSession, type GlobalOptions } from "../../node/cli/session.ts";
 import { createRpcClient, type RpcClient } from "../../node/rpc/client.ts";
 import { freePort } from "../../testnet/freePort.ts";
 

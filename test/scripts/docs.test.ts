@@ -3,7 +3,7 @@ import { dirname, join, relative } from "node:path";
 import type { Command } from "commander";
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
-import { exitCodes } from "../../node/cli/exitCodes.ts";
+import { exitCodes } from "../../node/cli/common/exitCodes.ts";
 import { buildProgram } from "../../node/cli/main.ts";
 import { nodeConfigSchema } from "../../node/config/schema.ts";
 import { EXIT } from "../../node/lifecycle/exitCodes.ts";

@@ -1,7 +1,7 @@
 /** `testnet --trainer`: a model of the user's own, trained by a script beside each organization's node. */
 import { join, resolve } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
-import type { TrainerView } from "../../node/rpc/services.ts";
+import type { TrainerView } from "../../node/api/services.ts";
 import { catalog } from "../../src/data/catalog.ts";
 import { checkJobSpec, type JobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import type { Daemon } from "../daemon.ts";

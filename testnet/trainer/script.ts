@@ -6,9 +6,9 @@ import { availableParallelism } from "node:os";
 import { delimiter, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { AlthingError } from "../../crypto/error.ts";
-import { printable } from "../../node/cli/text.ts";
+import type { TrainerView } from "../../node/api/services.ts";
+import { printable } from "../../node/cli/common/text.ts";
 import type { RpcClient } from "../../node/rpc/client.ts";
-import type { TrainerView } from "../../node/rpc/services.ts";
 import { until, within } from "../deadline.ts";
 import type { Organization } from "../organizations.ts";
 

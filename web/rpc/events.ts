@@ -3,8 +3,8 @@
  * which is right however much was missed.
  */
 import { signal } from "@preact/signals";
+import { GAP_EVENT } from "../../node/api/eventTypes.ts";
 import { sseEvents } from "../../node/rpc/eventStreamReader.ts";
-import { GAP_EVENT } from "../../node/rpc/eventTypes.ts";
 import { send } from "./call.ts";
 import type { NodeEvent } from "./types.ts";
 

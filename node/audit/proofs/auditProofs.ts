@@ -8,7 +8,7 @@ import { writeBundleHeader } from "../../../src/audit/bundle/bundleHeader.ts";
 import { formatEntryProof } from "../../../src/audit/bundle/entryProof.ts";
 import { formatPolicy } from "../../../src/audit/notes/policy.ts";
 import { inclusionProof } from "../../../src/audit/tree/proofs.ts";
-import type { CallContext, DoctorReport } from "../../rpc/services.ts";
+import type { CallContext, DoctorReport } from "../../api/services.ts";
 import type { AuditLog } from "../auditLog.ts";
 import { noSuchEntry } from "../log/journalLog.ts";
 import { alarmView, witnessingChecks } from "./alarms.ts";

@@ -23,12 +23,12 @@ import { tuneFor } from "../../../src/analysis/sweeps/target.ts";
 import { tunedFile } from "../../../src/analysis/sweeps/tunedFile.ts";
 import { parseAnyJob } from "../../../src/catalog/specification.ts";
 import { SERIES } from "../../../src/charts/colors.ts";
-import { TrialLog } from "../../sweeps/trialLog.ts";
-import { createTrialPool } from "../../sweeps/trialPool.ts";
-import { exitCodes } from "../exitCodes.ts";
-import type { Output } from "../output.ts";
-import type { Outcome } from "../session.ts";
-import { csvText, printable, table } from "../text.ts";
+import { TrialLog } from "../../analysis/sweeps/trialLog.ts";
+import { createTrialPool } from "../../analysis/sweeps/trialPool.ts";
+import { exitCodes } from "../common/exitCodes.ts";
+import type { Output } from "../common/output.ts";
+import type { Outcome } from "../common/session.ts";
+import { csvText, printable, table } from "../common/text.ts";
 import type {
 	LevelOptions,
 	SearchOptions,

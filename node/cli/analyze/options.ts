@@ -2,7 +2,7 @@
 import { type Command, InvalidArgumentError, Option } from "commander";
 import type { Domain } from "../../../src/analysis/sweeps/space.ts";
 import type { Effort, Score } from "../../../src/analysis/sweeps/sweep.ts";
-import { parseInteger, parsePositive } from "../arguments.ts";
+import { parseInteger, parsePositive } from "../common/arguments.ts";
 
 export interface StudyOptions {
 	readonly clipping?: Domain;

@@ -1,5 +1,5 @@
 /** How far a stage of a sweep is: one line that changes on a terminal, a line now and then elsewhere. */
-import type { Streams } from "../output.ts";
+import type { Streams } from "../common/output.ts";
 
 const BAR_CELLS = 12;
 const LOG_EVERY_MS = 10_000;

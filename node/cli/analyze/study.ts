@@ -30,7 +30,7 @@ import { readSpecification } from "../../../src/jobs/specificationText.ts";
 import { leastSurvivors } from "../../../src/techniques/training/selection/cohort.ts";
 import { HELD_OUT_FRACTION } from "../../../src/techniques/training/site/siteData.ts";
 import { loadRecords, SHIPPED_FOLDER } from "../../data/catalogRecords.ts";
-import { readInput, unreadableFile } from "../inputFile.ts";
+import { readInput, unreadableFile } from "../common/inputFile.ts";
 import type { StudyOptions } from "./options.ts";
 
 export interface Study {

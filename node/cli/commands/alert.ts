@@ -1,9 +1,9 @@
 /** `althing alert ...` */
 import type { Command } from "commander";
 import type { ResultOf } from "../../rpc/methods/index.ts";
-import { exitCodes } from "../exitCodes.ts";
-import type { Bind } from "../session.ts";
-import { printable, table, timeText } from "../text.ts";
+import { exitCodes } from "../common/exitCodes.ts";
+import type { Bind } from "../common/session.ts";
+import { printable, table, timeText } from "../common/text.ts";
 
 export function registerAlert(program: Command, bind: Bind): void {
 	const alert = program.command("alert").description("what needs attention, and the routes that are told");

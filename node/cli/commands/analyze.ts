@@ -6,7 +6,7 @@ import {
 	withSearchOptions,
 	withSensitivityOptions,
 } from "../analyze/options.ts";
-import type { Bind } from "../session.ts";
+import type { Bind } from "../common/session.ts";
 
 const commands = () => import("../analyze/commands.ts");
 

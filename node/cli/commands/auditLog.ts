@@ -3,9 +3,9 @@ import { setTimeout } from "node:timers/promises";
 import type { Command } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { ParamsOf, ResultOf } from "../../rpc/methods/index.ts";
-import { parseInteger, parseTime } from "../arguments.ts";
-import type { Bind, Session } from "../session.ts";
-import { fields, figure, printable, shortId, shortPeer } from "../text.ts";
+import { parseInteger, parseTime } from "../common/arguments.ts";
+import type { Bind, Session } from "../common/session.ts";
+import { fields, figure, printable, shortId, shortPeer } from "../common/text.ts";
 
 type ShownEntry = ResultOf<"audit.show">["entry"];
 

@@ -5,12 +5,12 @@ import { rename, rm, writeFile } from "node:fs/promises";
 import type { Command } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { CheckpointView, WitnessingView } from "../../audit/proofs/views.ts";
-import { parseInteger } from "../arguments.ts";
-import { exitCodes } from "../exitCodes.ts";
-import { readInput } from "../inputFile.ts";
-import type { Output } from "../output.ts";
-import type { Bind, Session } from "../session.ts";
-import { printable, shortPeer, table, timeText } from "../text.ts";
+import { parseInteger } from "../common/arguments.ts";
+import { exitCodes } from "../common/exitCodes.ts";
+import { readInput } from "../common/inputFile.ts";
+import type { Output } from "../common/output.ts";
+import type { Bind, Session } from "../common/session.ts";
+import { printable, shortPeer, table, timeText } from "../common/text.ts";
 import { registerAuditVerify } from "./auditVerify.ts";
 
 interface FileOptions {

@@ -2,11 +2,11 @@
 import { createReadStream } from "node:fs";
 import type { Command } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
-import { parseTime } from "../arguments.ts";
-import { readInput, unreadableFile } from "../inputFile.ts";
-import type { Output } from "../output.ts";
-import type { Bind, Session } from "../session.ts";
-import { fields, printable } from "../text.ts";
+import { parseTime } from "../common/arguments.ts";
+import { readInput, unreadableFile } from "../common/inputFile.ts";
+import type { Output } from "../common/output.ts";
+import type { Bind, Session } from "../common/session.ts";
+import { fields, printable } from "../common/text.ts";
 
 interface VerifyOptions {
 	readonly policy?: string;

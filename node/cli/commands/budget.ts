@@ -2,11 +2,11 @@
 
 import { type Command, Option } from "commander";
 import { EXACT_TEXT } from "../../../src/audit/statedDisclosure.ts";
-import type { Budget, BudgetAccount } from "../../rpc/services.ts";
-import { parseDelta, parseInteger, parsePositive, parseTime } from "../arguments.ts";
-import type { Output } from "../output.ts";
-import type { Bind } from "../session.ts";
-import { figure, peoplesRound, printable, shortId, table, timeText } from "../text.ts";
+import type { Budget, BudgetAccount } from "../../api/services.ts";
+import { parseDelta, parseInteger, parsePositive, parseTime } from "../common/arguments.ts";
+import type { Output } from "../common/output.ts";
+import type { Bind } from "../common/session.ts";
+import { figure, peoplesRound, printable, shortId, table, timeText } from "../common/text.ts";
 import { registerBudgetProof } from "./budgetProof.ts";
 import { registerBudgetReview } from "./budgetReview.ts";
 

@@ -4,12 +4,12 @@ import type { Command } from "commander";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { BudgetProof } from "../../../src/privacy/budget/proof/proof.ts";
-import { parsePositive } from "../arguments.ts";
-import { exitCodes } from "../exitCodes.ts";
-import { readObjectFile } from "../inputFile.ts";
-import type { Output } from "../output.ts";
-import type { Bind } from "../session.ts";
-import { fields, figure, printable, shortId, table, timeText } from "../text.ts";
+import { parsePositive } from "../common/arguments.ts";
+import { exitCodes } from "../common/exitCodes.ts";
+import { readObjectFile } from "../common/inputFile.ts";
+import type { Output } from "../common/output.ts";
+import type { Bind } from "../common/session.ts";
+import { fields, figure, printable, shortId, table, timeText } from "../common/text.ts";
 
 export function registerBudgetProof(budget: Command, bind: Bind): void {
 	bind<{ ceiling?: number; show?: string[]; output?: string; force?: true }>(

@@ -1,11 +1,11 @@
 /** `althing budget report` and `althing budget audit`: what was charged, and whether it is what was executed. */
 import { type Command, Option } from "commander";
-import type { BudgetAudit, BudgetReport } from "../../rpc/services.ts";
-import { parseTime } from "../arguments.ts";
-import { exitCodes } from "../exitCodes.ts";
-import type { Output } from "../output.ts";
-import type { Bind } from "../session.ts";
-import { csvText, fields, figure, printable, shortId, table, timeText } from "../text.ts";
+import type { BudgetAudit, BudgetReport } from "../../api/services.ts";
+import { parseTime } from "../common/arguments.ts";
+import { exitCodes } from "../common/exitCodes.ts";
+import type { Output } from "../common/output.ts";
+import type { Bind } from "../common/session.ts";
+import { csvText, fields, figure, printable, shortId, table, timeText } from "../common/text.ts";
 
 interface ReportOptions {
 	readonly account?: string;

@@ -1,10 +1,10 @@
 /** `althing compliance ...` */
 import type { Command } from "commander";
+import type { Bind } from "../common/session.ts";
 import { registerDeclarations } from "../compliance/declarations.ts";
 import { registerRegisters } from "../compliance/registers.ts";
 import { registerReport } from "../compliance/report.ts";
 import { registerStatus } from "../compliance/status.ts";
-import type { Bind } from "../session.ts";
 
 export function registerCompliance(program: Command, bind: Bind): void {
 	const compliance = program.command("compliance").description("evidence for GDPR, HIPAA and CCPA");

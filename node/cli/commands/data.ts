@@ -1,11 +1,11 @@
 /** `althing data ...` */
 import { resolve } from "node:path";
 import { type Command, Option } from "commander";
-import type { DatasetDetail } from "../../rpc/services.ts";
-import { parseInteger, sheetOption } from "../arguments.ts";
-import { type FormatFlags, formatOption, statedByFlags } from "../formatOptions.ts";
-import type { Bind } from "../session.ts";
-import { fields, printable, table } from "../text.ts";
+import type { DatasetDetail } from "../../api/services.ts";
+import { parseInteger, sheetOption } from "../common/arguments.ts";
+import type { Bind } from "../common/session.ts";
+import { fields, printable, table } from "../common/text.ts";
+import { type FormatFlags, formatOption, statedByFlags } from "../data/formatOptions.ts";
 
 export function registerData(program: Command, bind: Bind): void {
 	const data = program.command("data").description("this organization's data sets");
@@ -54,7 +54,7 @@ export function registerData(program: Command, bind: Bind): void {
 			.option("--reason <text>", "why --budget-of is right, for the audit log")
 			.option("--accept", "register it although its values do not look like what the description says"),
 		async ({ client, out }, [name = "", path = ""], options) => {
-			const { addDataset, namedDescription } = await import("../addDataset.ts");
+			const { addDataset, namedDescription } = await import("../data/addDataset.ts");
 			const description = await namedDescription(options.description);
 			const node = await client();
 			const stream = options.stream ?? false;
@@ -97,7 +97,7 @@ export function registerData(program: Command, bind: Bind): void {
 			.addOption(new Option("--decimal <mark>", "decimal mark of all columns").choices(["point", "comma"]))
 			.addOption(sheetOption()),
 		async ({ out }, [file = ""], options) => {
-			const { describeFile } = await import("../describeFile.ts");
+			const { describeFile } = await import("../data/describeFile.ts");
 			const { text, isComplete } = await describeFile(file, options, out);
 			if (options.output === undefined)
 				out.result({ description: text }, ({ description }) => description.trimEnd());

@@ -3,13 +3,13 @@
 import { type Command, Option } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { DataDescription } from "../../../src/data/schema.ts";
+import type { LocalEvaluationRequest } from "../../api/schemas/evaluation.ts";
 import type { RpcClient } from "../../rpc/client.ts";
-import type { LocalEvaluationRequest } from "../../rpc/evaluationSchemas.ts";
-import { parseInteger, parsePositive } from "../arguments.ts";
-import { evaluationText, figuresText } from "../evaluationText.ts";
-import { exitCodes } from "../exitCodes.ts";
-import { dimensionOf } from "../queryArguments.ts";
-import type { Bind, Outcome, Session } from "../session.ts";
+import { parseInteger, parsePositive } from "../common/arguments.ts";
+import { exitCodes } from "../common/exitCodes.ts";
+import type { Bind, Outcome, Session } from "../common/session.ts";
+import { evaluationText, figuresText } from "../jobs/evaluationText.ts";
+import { dimensionOf } from "../jobs/queryArguments.ts";
 import { answeredJob } from "./query.ts";
 
 const EXAMPLES = `

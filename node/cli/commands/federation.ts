@@ -1,11 +1,11 @@
 /** `althing federation ...` */
 import type { Command } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
-import type { FederationView, PendingRequest } from "../../rpc/services.ts";
-import { parseInteger } from "../arguments.ts";
-import type { Output } from "../output.ts";
-import type { Bind } from "../session.ts";
-import { fields, printable, shortId, shortPeer, table, timeText } from "../text.ts";
+import type { FederationView, PendingRequest } from "../../api/services.ts";
+import { parseInteger } from "../common/arguments.ts";
+import type { Output } from "../common/output.ts";
+import type { Bind } from "../common/session.ts";
+import { fields, printable, shortId, shortPeer, table, timeText } from "../common/text.ts";
 
 export function registerFederation(program: Command, bind: Bind): void {
 	const federation = program.command("federation").description("found, join and govern a federation");
@@ -43,7 +43,7 @@ export function registerFederation(program: Command, bind: Bind): void {
 			.option("--ticket-file <file>", "read the ticket from a file, - for standard input")
 			.option("--declaration <file>", "what this organization declares about itself and its data, in YAML"),
 		async ({ client, out }, [given], options) => {
-			const { readInput } = await import("../inputFile.ts");
+			const { readInput } = await import("../common/inputFile.ts");
 			const ticket = options.ticketFile === undefined ? given : (await readInput(options.ticketFile)).trim();
 			if (ticket === undefined) {
 				throw new AlthingError("usage.missing_ticket", "Give the ticket, or --ticket-file FILE.", {});
@@ -102,7 +102,7 @@ export function registerFederation(program: Command, bind: Bind): void {
 			.option("--charter-version <number>", "an earlier version", parseInteger)
 			.option("--force", "replace files that exist"),
 		async ({ client, out }, _, { output, charterVersion, force }) => {
-			const { exportCharter } = await import("../charterExport.ts");
+			const { exportCharter } = await import("../operations/charterExport.ts");
 			const written = await exportCharter(await client(), {
 				version: charterVersion,
 				directory: output,
@@ -135,7 +135,7 @@ export function registerFederation(program: Command, bind: Bind): void {
 }
 
 async function readObject(path: string): Promise<Record<string, unknown>> {
-	const { readObjectFile } = await import("../inputFile.ts");
+	const { readObjectFile } = await import("../common/inputFile.ts");
 	return readObjectFile(path);
 }
 

@@ -3,12 +3,12 @@
 import type { Command } from "commander";
 import type { KeyReport } from "../../../src/techniques/psi/report/schema.ts";
 import type { InboxDetail, InboxForecast, InboxItem } from "../../inbox/schemas.ts";
-import { costText, disclosureBlocks } from "../disclosureText.ts";
-import { forecastText } from "../forecastText.ts";
-import { fetchKeyReport, keyReportText } from "../keyReport.ts";
-import type { Output } from "../output.ts";
-import type { Bind } from "../session.ts";
-import { fields, printable, shortId, table, timeText } from "../text.ts";
+import type { Output } from "../common/output.ts";
+import type { Bind } from "../common/session.ts";
+import { fields, printable, shortId, table, timeText } from "../common/text.ts";
+import { fetchKeyReport, keyReportText } from "../data/keyReport.ts";
+import { costText, disclosureBlocks } from "../jobs/disclosureText.ts";
+import { forecastText } from "../jobs/forecastText.ts";
 
 /** The commands that approve and refuse. */
 const COMMANDS: Readonly<Record<InboxItem["kind"], readonly [string, string]>> = {

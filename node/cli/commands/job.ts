@@ -2,14 +2,14 @@
 
 import { resolve } from "node:path";
 import { type Command, Option } from "commander";
-import { parsePositive } from "../arguments.ts";
-import { disclosureBlocks } from "../disclosureText.ts";
-import { exitCodes } from "../exitCodes.ts";
-import { jobCheckText } from "../jobCheckText.ts";
-import { jobLine, jobStatusText, jobText } from "../jobText.ts";
-import { ACCEPT_KEYS, fetchKeyReport, keyReportText, reviewKeys, UNUSABLE_KEYS } from "../keyReport.ts";
-import type { Bind } from "../session.ts";
-import { shortId, table, timeText } from "../text.ts";
+import { parsePositive } from "../common/arguments.ts";
+import { exitCodes } from "../common/exitCodes.ts";
+import type { Bind } from "../common/session.ts";
+import { shortId, table, timeText } from "../common/text.ts";
+import { ACCEPT_KEYS, fetchKeyReport, keyReportText, reviewKeys, UNUSABLE_KEYS } from "../data/keyReport.ts";
+import { disclosureBlocks } from "../jobs/disclosureText.ts";
+import { jobCheckText } from "../jobs/jobCheckText.ts";
+import { jobLine, jobStatusText, jobText } from "../jobs/jobText.ts";
 
 export function registerJob(program: Command, bind: Bind): void {
 	const job = program.command("job").description("propose, decide and follow jobs");
@@ -21,7 +21,7 @@ export function registerJob(program: Command, bind: Bind): void {
 			.option(...ACCEPT_KEYS),
 		async (session, [file = ""], { acceptKeys }) => {
 			const { client, out } = session;
-			const { jobFileWarning, readOpenJobFile } = await import("../jobFile.ts");
+			const { jobFileWarning, readOpenJobFile } = await import("../jobs/jobFile.ts");
 			const spec = await readOpenJobFile(file, (note) => out.note(`warning: ${note}`));
 			const warning = jobFileWarning(spec);
 			if (warning !== undefined) out.note(`warning: ${warning}`);
@@ -40,7 +40,7 @@ export function registerJob(program: Command, bind: Bind): void {
 			),
 		async (session, [file = ""]) => {
 			const { client, out } = session;
-			const { readOpenJobFile } = await import("../jobFile.ts");
+			const { readOpenJobFile } = await import("../jobs/jobFile.ts");
 			// Parsed here first, so that errors name the file's line and column.
 			const spec = await readOpenJobFile(file, (note) => out.note(`warning: ${note}`));
 			const check = await (await client()).call("job.check", { file: JSON.stringify(spec) });
@@ -78,10 +78,10 @@ export function registerJob(program: Command, bind: Bind): void {
 					.conflicts("standIn"),
 			),
 		async ({ client, out }, [file = ""], { records, roundTrip, megabits, standIn, ceiling }) => {
-			const { readOpenJobFile } = await import("../jobFile.ts");
+			const { readOpenJobFile } = await import("../jobs/jobFile.ts");
 			const spec = await readOpenJobFile(file, (note) => out.note(`warning: ${note}`));
 			const given = { records, roundTripMs: roundTrip, megabitsPerSecond: megabits, standIn, ceiling };
-			const { jobPlanText } = await import("../jobPlanText.ts");
+			const { jobPlanText } = await import("../jobs/jobPlanText.ts");
 			out.result(await (await client()).call("job.plan", { spec, ...given }), (plan) =>
 				jobPlanText(plan, out),
 			);
@@ -132,7 +132,7 @@ export function registerJob(program: Command, bind: Bind): void {
 			.description("follow a job until it ends")
 			.option("--timeout <seconds>", "give up after this long, with exit code 7", parsePositive),
 		async (session, [id = ""], { timeout }) => {
-			const { watchJob } = await import("../watch.ts");
+			const { watchJob } = await import("../jobs/watch.ts");
 			return watchJob(session, id, timeout);
 		},
 	);

@@ -1,11 +1,11 @@
 /** `althing keys ...` */
 import type { Command } from "commander";
-import { RENEWAL_REASONS } from "../../keys/renewalText.ts";
-import type { KeyStatus } from "../../rpc/services.ts";
-import { parseInteger } from "../arguments.ts";
-import type { Output } from "../output.ts";
-import type { Bind } from "../session.ts";
-import { fields, printable, shortPeer, table, timeText } from "../text.ts";
+import type { KeyStatus } from "../../api/services.ts";
+import { RENEWAL_REASONS } from "../../threshold/renewalText.ts";
+import { parseInteger } from "../common/arguments.ts";
+import type { Output } from "../common/output.ts";
+import type { Bind } from "../common/session.ts";
+import { fields, printable, shortPeer, table, timeText } from "../common/text.ts";
 
 export function registerKeys(program: Command, bind: Bind): void {
 	const keys = program

@@ -1,8 +1,8 @@
 /** `althing mlflow ...` */
 import type { Command } from "commander";
-import type { MlflowStatus } from "../../rpc/mlflowSchemas.ts";
-import type { Bind } from "../session.ts";
-import { table } from "../text.ts";
+import type { MlflowStatus } from "../../api/schemas/mlflow.ts";
+import type { Bind } from "../common/session.ts";
+import { table } from "../common/text.ts";
 
 export function registerMlflow(program: Command, bind: Bind): void {
 	const mlflow = program.command("mlflow").description("runs and models that this node sends to MLflow");

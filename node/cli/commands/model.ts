@@ -4,12 +4,12 @@ import { resolve } from "node:path";
 import { type Command, Option } from "commander";
 import { EXACT_TEXT } from "../../../src/audit/statedDisclosure.ts";
 import { modelCaveat, scoreText } from "../../../src/techniques/training/evaluation/metricText.ts";
-import { modelFormats } from "../../rpc/modelFormats.ts";
-import type { ModelDetail, ModelFormat } from "../../rpc/services.ts";
-import { parsePositive } from "../arguments.ts";
-import type { WrittenFile } from "../modelExport.ts";
-import type { Bind } from "../session.ts";
-import { bytesText, figure, shortId, table, timeText } from "../text.ts";
+import { modelFormats } from "../../api/modelFormats.ts";
+import type { ModelDetail, ModelFormat } from "../../api/services.ts";
+import { parsePositive } from "../common/arguments.ts";
+import type { Bind } from "../common/session.ts";
+import { bytesText, figure, shortId, table, timeText } from "../common/text.ts";
+import type { WrittenFile } from "../models/modelExport.ts";
 import { registerEvaluate } from "./evaluate.ts";
 import { registerPredict } from "./predict.ts";
 
@@ -79,8 +79,8 @@ export function registerModel(program: Command, bind: Bind): void {
 			.option("--personal", "this organization's own model instead of the common one")
 			.option("--force", "replace files that exist"),
 		async ({ client, out }, [job = ""], { format, output, force, personal }) => {
-			const { exportModel } = await import("../modelExport.ts");
-			const { exportWarnings } = await import("../exportWarnings.ts");
+			const { exportModel } = await import("../models/modelExport.ts");
+			const { exportWarnings } = await import("../models/exportWarnings.ts");
 			const node = await client();
 			const written = await exportModel(node, {
 				job,
@@ -104,7 +104,7 @@ export function registerModel(program: Command, bind: Bind): void {
 			.option("--note <text>", "for those who decide whether it is opened; everybody can read it")
 			.option("--force", "replace a file that exists"),
 		async ({ client, out }, [what = ""], { format, output, note, force }) => {
-			const { sealToFederation } = await import("../sealing.ts");
+			const { sealToFederation } = await import("../models/encryption.ts");
 			const sealed = await sealToFederation(await client(), {
 				what,
 				format,
@@ -133,7 +133,7 @@ export function registerModel(program: Command, bind: Bind): void {
 			.option("--force", "replace files that exist"),
 		async ({ client, out }, [path = ""], { output, timeout, force }) => {
 			const [{ openSealed }, { openingLine }] = await Promise.all([
-				import("../sealing.ts"),
+				import("../models/encryption.ts"),
 				import("./opening.ts"),
 			]);
 			const files = await openSealed(await client(), {

@@ -1,11 +1,11 @@
 /** Commands about the node as a whole: `init`, `start`, `stop`, `backup`, `restore`, `status`, `doctor`, `peers`. */
 import type { Command } from "commander";
+import type { NodeStatus } from "../../api/services.ts";
 import type { Restored } from "../../backup/restore.ts";
 import { upgradeNotes } from "../../network/upgrades.ts";
-import type { NodeStatus } from "../../rpc/services.ts";
-import { exitCodes } from "../exitCodes.ts";
-import type { Bind } from "../session.ts";
-import { bytesText, fields, figure, printable, shortPeer, table, timeText } from "../text.ts";
+import { exitCodes } from "../common/exitCodes.ts";
+import type { Bind } from "../common/session.ts";
+import { bytesText, fields, figure, printable, shortPeer, table, timeText } from "../common/text.ts";
 
 export function registerNode(program: Command, bind: Bind): void {
 	bind<{ organization?: string; passphraseFile?: string }>(
@@ -15,7 +15,7 @@ export function registerNode(program: Command, bind: Bind): void {
 			.option("--organization <name>", "this organization's name, as the federation will see it")
 			.option("--passphrase-file <file>", "seals the keys (or ALTHING_PASSPHRASE, or a prompt)"),
 		async ({ dataDirectory, out }, _, options) => {
-			const { initialize } = await import("../initialize.ts");
+			const { initialize } = await import("../operations/initialize.ts");
 			const made = await initialize({ directory: dataDirectory, ...options });
 			out.result(made, (value) =>
 				[
@@ -49,7 +49,7 @@ export function registerNode(program: Command, bind: Bind): void {
 				"\nEnds with the daemon's exit codes: 0 stopped, 1 forced, 70 defect, 74 storage, 75 busy, 77 keys, 78 configuration.",
 			),
 		async (session, _, options) => {
-			const { start } = await import("../start.ts");
+			const { start } = await import("../operations/start.ts");
 			return start(session, options);
 		},
 	);
@@ -57,7 +57,7 @@ export function registerNode(program: Command, bind: Bind): void {
 	bind(
 		program.command("stop").description("stop the node: what is under way comes to a safe point first"),
 		async (session) => {
-			const { stop } = await import("../stop.ts");
+			const { stop } = await import("../operations/stop.ts");
 			await stop(session);
 			session.out.result({ stopped: true }, () => "Stopped.");
 		},
@@ -106,7 +106,7 @@ export function registerNode(program: Command, bind: Bind): void {
 	bind(
 		program.command("doctor").description("check this machine and, when it runs, the node"),
 		async (session) => {
-			const { examine } = await import("../doctor.ts");
+			const { examine } = await import("../operations/doctor.ts");
 			const report = await examine(session);
 			const { colors } = session.out;
 			const color = { ok: colors.green, warning: colors.yellow, failed: colors.red };

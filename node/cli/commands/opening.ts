@@ -1,11 +1,11 @@
 /** `althing opening ...` */
 
 import type { Command } from "commander";
-import { requestIdOf } from "../../keys/requests/openingRequestId.ts";
-import type { OpeningRequest, OpeningView } from "../../rpc/services.ts";
-import type { Output } from "../output.ts";
-import type { Bind } from "../session.ts";
-import { printable, shortId, table, timeText } from "../text.ts";
+import type { OpeningRequest, OpeningView } from "../../api/services.ts";
+import { requestIdOf } from "../../threshold/requests/openingRequestId.ts";
+import type { Output } from "../common/output.ts";
+import type { Bind } from "../common/session.ts";
+import { printable, shortId, table, timeText } from "../common/text.ts";
 
 export function registerOpening(program: Command, bind: Bind): void {
 	const opening = program

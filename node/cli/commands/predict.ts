@@ -1,9 +1,9 @@
 /** `althing model predict` and `althing model inputs`, which read a file of records in the same way. */
 import type { Command } from "commander";
-import { sheetOption } from "../arguments.ts";
-import { formatOption } from "../formatOptions.ts";
-import type { FileOptions } from "../predictions.ts";
-import type { Bind } from "../session.ts";
+import { sheetOption } from "../common/arguments.ts";
+import type { Bind } from "../common/session.ts";
+import { formatOption } from "../data/formatOptions.ts";
+import type { FileOptions } from "../models/predictions.ts";
 
 export function registerPredict(model: Command, bind: Bind): void {
 	bind<FileOptions & { personal?: boolean }>(
@@ -16,7 +16,7 @@ export function registerPredict(model: Command, bind: Bind): void {
 				.option("--personal", "this organization's own model instead of the common one"),
 		),
 		async ({ client, out }, [job = "", file = ""], { personal = false, ...options }) => {
-			const { printPredictions } = await import("../predictions.ts");
+			const { printPredictions } = await import("../models/predictions.ts");
 			await printPredictions({ node: await client(), out, job, file, options }, personal);
 		},
 	);
@@ -28,7 +28,7 @@ export function registerPredict(model: Command, bind: Bind): void {
 				.description("print a file's records as JSON Lines, normalized for the job's exported model"),
 		),
 		async ({ client, out }, [job = "", file = ""], options) => {
-			const { printInputs } = await import("../predictions.ts");
+			const { printInputs } = await import("../models/predictions.ts");
 			await printInputs({ node: await client(), out, job, file, options });
 		},
 	);

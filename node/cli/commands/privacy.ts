@@ -1,12 +1,12 @@
 /** `althing privacy ...`: planning and auditing; nothing here charges a budget. */
 import { Argument, type Command, InvalidArgumentError, Option } from "commander";
-import { allocationStrategies } from "../../rpc/allocationStrategies.ts";
+import { allocationStrategies } from "../../api/allocationStrategies.ts";
 import type { ParamsOf, ResultOf } from "../../rpc/methods/index.ts";
-import { parseInteger, parsePositive } from "../arguments.ts";
-import { exitCodes } from "../exitCodes.ts";
-import type { Output } from "../output.ts";
-import type { Bind, Session } from "../session.ts";
-import { fields, figure, table } from "../text.ts";
+import { parseInteger, parsePositive } from "../common/arguments.ts";
+import { exitCodes } from "../common/exitCodes.ts";
+import type { Output } from "../common/output.ts";
+import type { Bind, Session } from "../common/session.ts";
+import { fields, figure, table } from "../common/text.ts";
 
 /** A plan by rounds is made of so many phases at most. */
 const MOST_PHASES = 20;
@@ -183,7 +183,7 @@ async function plan({ client, out }: Session, _: string[], options: PlanOptions)
 /** Phases of a file, or rounds cut into phases of nearly equal length. */
 async function phasesOf({ rounds, sampling = 1, phases }: PlanOptions): Promise<unknown> {
 	if (phases !== undefined) {
-		const { readObjectFile } = await import("../inputFile.ts");
+		const { readObjectFile } = await import("../common/inputFile.ts");
 		return (await readObjectFile(phases)).phases;
 	}
 	const total = rounds ?? 1;
@@ -251,7 +251,7 @@ async function optimize({ client, out }: Session, _: string[], options: Optimize
 
 async function audit({ client, out }: Session, _: string[], options: AuditOptions): Promise<number> {
 	const { data, job, attacker, canaries, rounds, participants, significance } = options;
-	const { readJobFile } = await import("../jobFile.ts");
+	const { readJobFile } = await import("../jobs/jobFile.ts");
 	const spec = await readJobFile(job);
 	if (!out.json) out.note("Training once with canaries; this takes as long as the job's rounds do.");
 	const answer = await (await client()).call("privacy.audit", {

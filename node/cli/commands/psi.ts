@@ -1,12 +1,12 @@
 /** `althing psi` */
 import { type Command, Option } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
-import type { JsonObject } from "../../rpc/services.ts";
-import { parseInteger, parsePositive } from "../arguments.ts";
-import { exitCodes } from "../exitCodes.ts";
-import { ACCEPT_KEYS, keyReportText, reviewKeys } from "../keyReport.ts";
-import { commonText } from "../psiText.ts";
-import type { Bind, Outcome, Session } from "../session.ts";
+import type { JsonObject } from "../../api/services.ts";
+import { parseInteger, parsePositive } from "../common/arguments.ts";
+import { exitCodes } from "../common/exitCodes.ts";
+import type { Bind, Outcome, Session } from "../common/session.ts";
+import { ACCEPT_KEYS, keyReportText, reviewKeys } from "../data/keyReport.ts";
+import { commonText } from "../jobs/psiText.ts";
 
 const EXAMPLES = `
 All organizations have added their records under one name, each with a key column.
@@ -106,7 +106,7 @@ async function intersect(session: Session, options: PsiOptions): Promise<Outcome
 	await reviewKeys(session, { spec }, options.acceptKeys);
 	const { id } = await client.call("job.submit", { spec });
 	out.note(`Proposed as job ${id}.`);
-	const { watchJob } = await import("../watch.ts");
+	const { watchJob } = await import("../jobs/watch.ts");
 	const code = await watchJob({ ...session, out: { ...out, line: () => undefined } }, id, options.timeout);
 	if (code === exitCodes.interrupted) return code;
 	const { state, reason, answer } = await client.call("job.show", { job: id });

@@ -5,15 +5,15 @@ import { AlthingError } from "../../../crypto/error.ts";
 import type { DataDescription } from "../../../src/data/schema.ts";
 import type { QueryAnswer } from "../../../src/techniques/queries/answer.ts";
 import { roundedExact, roundedSpread } from "../../../src/techniques/queries/digits.ts";
+import type { JobDetail } from "../../api/services.ts";
 import type { RpcClient } from "../../rpc/client.ts";
-import type { JobDetail } from "../../rpc/services.ts";
-import { parseInteger, parsePositive } from "../arguments.ts";
-import { exitCodes } from "../exitCodes.ts";
-import { type HoldsClasses, type QueryOptions, querySpecOf } from "../queryArguments.ts";
-import { queryText } from "../queryText.ts";
-import type { Bind, Outcome, Session } from "../session.ts";
-import { table } from "../text.ts";
-import { warningBlocks } from "../warningText.ts";
+import { parseInteger, parsePositive } from "../common/arguments.ts";
+import { exitCodes } from "../common/exitCodes.ts";
+import type { Bind, Outcome, Session } from "../common/session.ts";
+import { table } from "../common/text.ts";
+import { type HoldsClasses, type QueryOptions, querySpecOf } from "../jobs/queryArguments.ts";
+import { queryText } from "../jobs/queryText.ts";
+import { warningBlocks } from "../jobs/warningText.ts";
 
 const KINDS = ["count", "sum", "mean", "variance", "histogram", "quantiles", "topK", "contingencyTable"];
 
@@ -81,7 +81,7 @@ export function registerQuery(program: Command, bind: Bind): void {
 			.description("answers to a file of queries, each chosen by the exponential mechanism")
 			.requiredOption("--data <set>", "name of the data set"),
 		async ({ client, out }, [file = ""], { data }) => {
-			const { readReleaseFile } = await import("../jobFile.ts");
+			const { readReleaseFile } = await import("../jobs/jobFile.ts");
 			const release = await readReleaseFile(file);
 			const answer = await (await client()).call("query.release", { dataset: data, release });
 			out.result(answer, ({ answers, charged }) =>
@@ -150,7 +150,7 @@ export async function answeredJob(
 	const { out } = session;
 	const client = await session.client();
 	out.note(`Proposed as job ${id}.`);
-	const { watchJob } = await import("../watch.ts");
+	const { watchJob } = await import("../jobs/watch.ts");
 	const code = await watchJob({ ...session, out: { ...out, line: () => undefined } }, id, timeoutSeconds);
 	if (code === exitCodes.interrupted) return undefined;
 	const detail = await client.call("job.show", { job: id });

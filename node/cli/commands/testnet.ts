@@ -1,6 +1,6 @@
 /** `althing testnet`: a program of its own, with its own options. */
 import type { Command } from "commander";
-import type { Bind } from "../session.ts";
+import type { Bind } from "../common/session.ts";
 
 /** Runs the testnet with its arguments. @returns the exit code */
 export type LaunchTestnet = (args: readonly string[]) => Promise<number>;

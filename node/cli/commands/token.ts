@@ -1,10 +1,10 @@
 /** `althing token ...` */
 import { type Command, Option } from "commander";
-import { roles } from "../../rpc/roles.ts";
-import type { Role } from "../../rpc/services.ts";
-import { parseInteger } from "../arguments.ts";
-import type { Bind } from "../session.ts";
-import { table, timeText } from "../text.ts";
+import { roles } from "../../api/roles.ts";
+import type { Role } from "../../api/services.ts";
+import { parseInteger } from "../common/arguments.ts";
+import type { Bind } from "../common/session.ts";
+import { table, timeText } from "../common/text.ts";
 
 export function registerToken(program: Command, bind: Bind): void {
 	const token = program.command("token").description("access tokens of the admin RPC");

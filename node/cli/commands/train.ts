@@ -6,11 +6,11 @@ import {
 	errorText,
 	TOO_NOISY,
 } from "../../../src/techniques/training/evaluation/metricText.ts";
-import { fittingFormat, modelFormats, networkFormats, treeFormats } from "../../rpc/modelFormats.ts";
-import { sheetOption } from "../arguments.ts";
-import { type FormatFlags, formatOption, statedByFlags } from "../formatOptions.ts";
-import type { Bind } from "../session.ts";
-import { bytesText, figure, printable, table } from "../text.ts";
+import { fittingFormat, modelFormats, networkFormats, treeFormats } from "../../api/modelFormats.ts";
+import { sheetOption } from "../common/arguments.ts";
+import type { Bind } from "../common/session.ts";
+import { bytesText, figure, printable, table } from "../common/text.ts";
+import { type FormatFlags, formatOption, statedByFlags } from "../data/formatOptions.ts";
 import type { TrainOptions } from "../train/options.ts";
 import type { Trained } from "../train/train.ts";
 

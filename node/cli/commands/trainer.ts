@@ -1,9 +1,9 @@
 /** `althing trainer ...` */
 import { resolve } from "node:path";
 import type { Command } from "commander";
-import type { TrainerView } from "../../rpc/services.ts";
-import type { Bind } from "../session.ts";
-import { fields, figure, table } from "../text.ts";
+import type { TrainerView } from "../../api/services.ts";
+import type { Bind } from "../common/session.ts";
+import { fields, figure, table } from "../common/text.ts";
 
 export function registerTrainer(program: Command, bind: Bind): void {
 	const trainer = program.command("trainer").description("models of your own, trained by your own code");

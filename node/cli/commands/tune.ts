@@ -3,11 +3,11 @@
 import { setTimeout as wait } from "node:timers/promises";
 import type { Command } from "commander";
 import { estimateText } from "../../../src/techniques/training/evaluation/metricText.ts";
-import type { TuningView } from "../../rpc/services.ts";
+import type { TuningView } from "../../api/services.ts";
 import { type TargetOptions, withTargetOptions } from "../analyze/options.ts";
-import { exitCodes } from "../exitCodes.ts";
-import type { Bind, Outcome, Session } from "../session.ts";
-import { fields } from "../text.ts";
+import { exitCodes } from "../common/exitCodes.ts";
+import type { Bind, Outcome, Session } from "../common/session.ts";
+import { fields } from "../common/text.ts";
 
 const POLL_MS = 1000;
 
@@ -40,7 +40,7 @@ export function registerTune(program: Command, bind: Bind): void {
 
 async function run(session: Session, [job = "", tuning = ""]: string[]): Promise<Outcome> {
 	const { out } = session;
-	const { readJobFile, readTuningFile } = await import("../jobFile.ts");
+	const { readJobFile, readTuningFile } = await import("../jobs/jobFile.ts");
 	const request = { spec: await readJobFile(job), tuning: await readTuningFile(tuning) };
 	const client = await session.client();
 	let view = await client.call("tuning.start", request);

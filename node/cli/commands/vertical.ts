@@ -1,10 +1,10 @@
 /** `althing vertical` */
 import type { Command } from "commander";
 import type { DataDescription } from "../../../src/data/schema.ts";
-import { parseInteger, sheetOption } from "../arguments.ts";
-import { type FormatFlags, formatOption } from "../formatOptions.ts";
-import type { Bind } from "../session.ts";
-import { figure, table } from "../text.ts";
+import { parseInteger, sheetOption } from "../common/arguments.ts";
+import type { Bind } from "../common/session.ts";
+import { figure, table } from "../common/text.ts";
+import { type FormatFlags, formatOption } from "../data/formatOptions.ts";
 
 const EXAMPLES = `
 Each organization scores its own columns; whoever is given all scores predicts.
@@ -29,8 +29,8 @@ export function registerVertical(program: Command, bind: Bind): void {
 			.addOption(formatOption("missingValues"))
 			.addOption(sheetOption()),
 		async ({ client, out }, [job = "", file = ""], { part, sheet, ...flags }) => {
-			const { predictionFormats } = await import("../predictionFormats.ts");
-			const { scoreFile } = await import("../verticalScores.ts");
+			const { predictionFormats } = await import("../models/predictionFormats.ts");
+			const { scoreFile } = await import("../models/verticalScores.ts");
 			const node = await client();
 			const detail = await node.call("job.show", { job });
 			const formatsOf = (schema: DataDescription) => predictionFormats(node, { job, schema }, file, flags);
@@ -44,7 +44,7 @@ export function registerVertical(program: Command, bind: Bind): void {
 			.command("predict <job> <scores...>")
 			.description("join the scores of all parts by key, and print each record's class and probabilities"),
 		async ({ client, out }, [job = "", ...files]) => {
-			const { predictFromScores } = await import("../verticalScores.ts");
+			const { predictFromScores } = await import("../models/verticalScores.ts");
 			const answer = await predictFromScores(await (await client()).call("job.show", { job }), files);
 			out.result(answer, ({ classes, predictions }) =>
 				table(

@@ -3,9 +3,9 @@ import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
 import type { Command } from "commander";
 import type { ParamsOf } from "../../rpc/methods/index.ts";
-import { parseInteger, parseTime } from "../arguments.ts";
-import { unreadableFile } from "../inputFile.ts";
-import type { Bind } from "../session.ts";
+import { parseInteger, parseTime } from "../common/arguments.ts";
+import { unreadableFile } from "../common/inputFile.ts";
+import type { Bind } from "../common/session.ts";
 import { attestationText } from "./statusText.ts";
 
 interface DocumentOptions {

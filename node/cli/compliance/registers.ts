@@ -18,9 +18,9 @@ import {
 	statedText,
 	words,
 } from "../../../src/compliance/registers/wording.ts";
-import type { Output } from "../output.ts";
-import type { Bind } from "../session.ts";
-import { fields, shortId, table } from "../text.ts";
+import type { Output } from "../common/output.ts";
+import type { Bind } from "../common/session.ts";
+import { fields, shortId, table } from "../common/text.ts";
 
 export function registerRegisters(compliance: Command, bind: Bind): void {
 	registerProcessing(compliance, bind);

@@ -13,10 +13,10 @@ import {
 	REPORT_FORMATS,
 	type ReportFormat,
 } from "../../../src/compliance/reporting/formats.ts";
-import { parseInteger, parseTime } from "../arguments.ts";
-import { readInput, unreadableFile } from "../inputFile.ts";
-import type { Bind, Session } from "../session.ts";
-import { fields, printable } from "../text.ts";
+import { parseInteger, parseTime } from "../common/arguments.ts";
+import { readInput, unreadableFile } from "../common/inputFile.ts";
+import type { Bind, Session } from "../common/session.ts";
+import { fields, printable } from "../common/text.ts";
 
 interface ReportOptions extends Scope {
 	readonly law?: Law[];

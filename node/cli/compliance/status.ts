@@ -3,10 +3,10 @@ import { Argument, type Command, Option } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
 import { LAWS, type Law, type Scope } from "../../../src/compliance/assessment.ts";
 import { RECORD_KINDS, type RecordKind } from "../../compliance/controls/recordKinds.ts";
-import { parseTime } from "../arguments.ts";
-import { exitCodes } from "../exitCodes.ts";
-import type { Bind } from "../session.ts";
-import { fields } from "../text.ts";
+import { parseTime } from "../common/arguments.ts";
+import { exitCodes } from "../common/exitCodes.ts";
+import type { Bind } from "../common/session.ts";
+import { fields } from "../common/text.ts";
 import { assessmentText, controlText } from "./statusText.ts";
 
 export function registerStatus(compliance: Command, bind: Bind): void {

@@ -8,7 +8,7 @@ import {
 	type LawResult,
 	stateText,
 } from "../../../src/compliance/assessment.ts";
-import { fields, printable, table, timeText } from "../text.ts";
+import { fields, printable, table, timeText } from "../common/text.ts";
 
 type Heading = (text: string) => string;
 

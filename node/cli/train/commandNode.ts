@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { AlthingError } from "../../../crypto/error.ts";
 import { readPassphrase } from "../../keystore/passphrase.ts";
 import type { RpcClient } from "../../rpc/client.ts";
-import { initialize } from "../initialize.ts";
-import { CONFIG_FILE, type Session } from "../session.ts";
+import { CONFIG_FILE, type Session } from "../common/session.ts";
+import { initialize } from "../operations/initialize.ts";
 
 /** Of a node that nobody else hears of yet; its operator can change it in node.yaml. */
 const ORGANIZATION = "This organization";
@@ -27,7 +27,7 @@ export async function withNode<T>(
 		out.note(`Making a node in ${directory}: it keeps this machine's privacy budgets and models, sealed.`);
 	const passphrase = await readPassphrase({ file: options.passphraseFile, confirm: isNew });
 	if (isNew) await initialize({ directory, organization: ORGANIZATION, passphrase });
-	const { startDaemon } = await import("../../daemon.ts");
+	const { startDaemon } = await import("../../daemon/daemon.ts");
 	const { stopped, status } = await startDaemon({ dataDirectory: directory, passphrase, forCommand: true });
 	const client = await session.client();
 	try {

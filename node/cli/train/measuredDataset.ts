@@ -3,6 +3,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import type { ColumnFormat } from "../../../src/data/features/columnFormat.ts";
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import type { DataDescription } from "../../../src/data/schema.ts";
+import type { JsonObject } from "../../api/services.ts";
 import { isIdentifierName } from "../../data/describing/identifiers.ts";
 import {
 	type FileTallies,
@@ -13,8 +14,7 @@ import { type Findings, measureColumns, rehearseColumns } from "../../data/measu
 import { MAX_CATEGORIES, schemaOf } from "../../data/measuring/measuredSchema.ts";
 import { type Declaration, type MeasuringPlan, planMeasuring } from "../../data/measuring/measuringPlan.ts";
 import type { ParamsOf } from "../../rpc/methods/index.ts";
-import type { JsonObject } from "../../rpc/services.ts";
-import { addDataset } from "../addDataset.ts";
+import { addDataset } from "../data/addDataset.ts";
 import { cardText } from "./cardText.ts";
 import { countQuery } from "./countQuery.ts";
 import { allowanceOf } from "./ledgerFit.ts";

@@ -3,7 +3,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import type { DataDescription } from "../../../src/data/schema.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import type { ParamsOf } from "../../rpc/methods/index.ts";
-import type { Output } from "../output.ts";
+import type { Output } from "../common/output.ts";
 import type { Allowance } from "./ledgerFit.ts";
 import type { TrainOptions } from "./options.ts";
 

@@ -14,7 +14,7 @@ import { type Findings, ROW_NUMBER_PAIRS, rehearseColumns } from "../../data/mea
 import { labelOf, schemaOf } from "../../data/measuring/measuredSchema.ts";
 import type { Declaration, MeasuringPlan } from "../../data/measuring/measuringPlan.ts";
 import { isYesOrNo, PUBLIC_WORDS } from "../../data/measuring/publicWords.ts";
-import { printable } from "../text.ts";
+import { printable } from "../common/text.ts";
 import { parseBounds, parseCategories } from "./options.ts";
 
 /** A column that needs a declaration, with the kind that most of its cells have. */

@@ -3,8 +3,8 @@ import type { DataDescription } from "../../../src/data/schema.ts";
 import { gaussianNoiseMultiplier } from "../../../src/privacy/accounting/pld/gaussian.ts";
 import { decimal } from "../../../src/privacy/budget/account.ts";
 import { HELD_OUT_FRACTION } from "../../../src/techniques/training/site/siteData.ts";
+import type { JsonObject } from "../../api/services.ts";
 import { roundedCount } from "../../data/publicSize.ts";
-import type { JsonObject } from "../../rpc/services.ts";
 import { type Allowance, fittingEpsilon } from "./ledgerFit.ts";
 import type { TrainOptions } from "./options.ts";
 

@@ -3,10 +3,10 @@
  * asked for. From then on they are assessed when the log has grown, when something expires, and every hour.
  */
 import { setTimeout as delay } from "node:timers/promises";
+import type { JsonObject } from "../../api/services.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { Libp2pNetwork } from "../../network/libp2p/index.ts";
-import type { JsonObject } from "../../rpc/services.ts";
 import type { TokenStore } from "../../rpc/tokens.ts";
 import type { Store } from "../../store/index.ts";
 import type { ControlOffice } from "./office.ts";

@@ -12,8 +12,8 @@ import {
 } from "../../../src/compliance/assessment.ts";
 import { nextDeadlineMs } from "../../../src/compliance/evidence/deadlines.ts";
 import { Evidence } from "../../../src/compliance/evidence/evidence.ts";
+import type { JobState } from "../../api/services.ts";
 import { isEnd } from "../../jobs/jobStates.ts";
-import type { JobState } from "../../rpc/services.ts";
 import type { ControlParts } from "./controls.ts";
 import { complianceRecordsIn, recordsOf } from "./jobRecords.ts";
 import { LogReader } from "./logReader.ts";

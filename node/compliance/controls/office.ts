@@ -10,8 +10,8 @@ import {
 	standingOf,
 } from "../../../src/compliance/attestations.ts";
 import { memberNamed, resolvedScope } from "../../../src/compliance/evidence/names.ts";
+import type { CallContext } from "../../api/services.ts";
 import { noSuchEntry } from "../../audit/log/journalLog.ts";
-import type { CallContext } from "../../rpc/services.ts";
 import type { ControlParts } from "./controls.ts";
 import { Monitor } from "./monitor.ts";
 import { pageOfRecords } from "./recordPages.ts";

@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { costOf } from "../../../crypto/primitives/passphraseEncryption.ts";
 import type { FactsOf } from "../../../src/audit/entry.ts";
+import { ADMIN_TOKEN_FILE, TOKENS_FILE } from "../../api/paths.ts";
 import { KEYSTORE_FILE } from "../../keystore/keystore.ts";
-import { ADMIN_TOKEN_FILE, TOKENS_FILE } from "../../rpc/paths.ts";
 
 const GUARDED = [".", KEYSTORE_FILE, ADMIN_TOKEN_FILE, TOKENS_FILE, "store", "keys"];
 const SEARCHED_BYTES = 2 ** 20;

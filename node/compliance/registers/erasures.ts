@@ -3,9 +3,9 @@ import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
 import { type AffectedJob, affectedJobs, erasureRecords } from "../../../src/compliance/registers/erasure.ts";
 import type { History } from "../../../src/compliance/registers/history.ts";
+import type { CallContext, JobSummary, JsonObject } from "../../api/services.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import type { AllJobs } from "../../jobs/allJobs.ts";
-import type { CallContext, JobSummary, JsonObject } from "../../rpc/services.ts";
 import type { Collection, Store } from "../../store/index.ts";
 import { completedDescent } from "./descent.ts";
 

@@ -6,7 +6,7 @@ import { sha256 } from "../../../crypto/primitives/hash.ts";
 import type { AssessmentRequest, LogIntegrity } from "../../../src/compliance/assessment.ts";
 import { CSV_TABLES, FILE_TYPES, REPORT_FORMATS } from "../../../src/compliance/reporting/formats.ts";
 import type { ReportOrder } from "../../../src/compliance/reporting/reportReader.ts";
-import type { CallContext } from "../../rpc/services.ts";
+import type { CallContext } from "../../api/services.ts";
 import { SOFTWARE } from "../../version.ts";
 import { createWorkerPool } from "../../workers/workerPool.ts";
 import { completedDescent, type DescentStore } from "../registers/descent.ts";

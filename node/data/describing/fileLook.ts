@@ -10,12 +10,12 @@ import { DECIMAL_MARKS, type DecimalMark } from "../../../src/data/features/numb
 import { normalText } from "../../../src/data/features/text.ts";
 import type { TextFormat } from "../files/textFormat.ts";
 import { WORDS } from "../measuring/publicWords.ts";
+import type { LockedEngine } from "../sources/engine/lockedEngine.ts";
+import { rowNamesWarning } from "../sources/engine/rowNames.ts";
+import type { Table, TableColumn } from "../sources/engine/table.ts";
+import { textSql } from "../sources/engine/tableTexts.ts";
 import { openTable } from "../sources/fileSource.ts";
 import { type FileLocation, recognized, type UnreadFile } from "../sources/location.ts";
-import type { LockedEngine } from "../sources/lockedEngine.ts";
-import { rowNamesWarning } from "../sources/rowNames.ts";
-import type { Table, TableColumn } from "../sources/table.ts";
-import { textSql } from "../sources/tableTexts.ts";
 import { isIdentifierName } from "./identifiers.ts";
 
 export interface ColumnLook {

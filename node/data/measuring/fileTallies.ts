@@ -6,8 +6,8 @@ import type { FormatColumn } from "../../../src/data/formats/statedFormats.ts";
 import { type NamedFile, openUndescribed } from "../describing/fileLook.ts";
 import { isIdentifierName } from "../describing/identifiers.ts";
 import { roundedCount } from "../publicSize.ts";
+import { tableTexts } from "../sources/engine/tableTexts.ts";
 import { pointConventionOf } from "../sources/sourceFormats.ts";
-import { tableTexts } from "../sources/tableTexts.ts";
 import { ColumnTally } from "./columnTally.ts";
 import type { MeasuringPlan } from "./measuringPlan.ts";
 

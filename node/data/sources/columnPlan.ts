@@ -2,13 +2,13 @@ import type { CellCode, ReadColumn } from "../../../src/data/features/cellCodes.
 import type { FeatureColumn } from "../../../src/data/features/featureColumns.ts";
 import { COMPOSED, canonicalNumber, canonicalText, shortenedSql } from "../files/canonicalCell.ts";
 import { BLANKS, LONG, LONG_DIGITS, legacyRawCodeOf } from "../files/legacyRawCode.ts";
-import { booleanCodeOf } from "./booleanCells.ts";
-import type { ColumnCodes } from "./columnCodes.ts";
-import { sqlName, sqlText } from "./lockedEngine.ts";
-import { canonicalFloat32, legacyRawNumber, type NumberCode, NumberColumn } from "./numberColumn.ts";
-import type { Table } from "./table.ts";
-import { isNumeric, textSql } from "./tableTexts.ts";
-import { SHORT_BYTES, TextColumn } from "./textColumn.ts";
+import { booleanCodeOf } from "./columns/booleanCells.ts";
+import type { ColumnCodes } from "./columns/columnCodes.ts";
+import { canonicalFloat32, legacyRawNumber, type NumberCode, NumberColumn } from "./columns/numberColumn.ts";
+import { SHORT_BYTES, TextColumn } from "./columns/textColumn.ts";
+import { sqlName, sqlText } from "./engine/lockedEngine.ts";
+import type { Table } from "./engine/table.ts";
+import { isNumeric, textSql } from "./engine/tableTexts.ts";
 
 /** What is asked of the engine for one column, and where the numbers go that are made of it. */
 export interface Asked {

@@ -4,14 +4,14 @@ import type { DataDescription } from "../../../src/data/schema.ts";
 import { fileKind } from "../files/fileKind.ts";
 import { needsCopy, utf8Copy } from "../files/textBytes.ts";
 import { formerFormat, type TextFormat } from "../files/textFormat.ts";
+import { type EngineLimits, type LockedEngine, openLockedEngine } from "./engine/lockedEngine.ts";
+import { plainPlaces, type Table } from "./engine/table.ts";
 import { openIdx } from "./idxSource.ts";
-import { jsonTable } from "./jsonTable.ts";
 import type { FileLocation } from "./location.ts";
-import { type EngineLimits, type LockedEngine, openLockedEngine } from "./lockedEngine.ts";
-import { parquetTable } from "./parquetTable.ts";
-import { plainPlaces, type Table } from "./table.ts";
 import { TableSource, type TableSourceOptions } from "./tableSource.ts";
-import { textColumns, textTable } from "./textTable.ts";
+import { jsonTable } from "./tables/jsonTable.ts";
+import { parquetTable } from "./tables/parquetTable.ts";
+import { textColumns, textTable } from "./tables/textTable.ts";
 
 export interface FileOptions extends TableSourceOptions {
 	readonly limits: EngineLimits;

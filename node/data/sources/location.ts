@@ -98,7 +98,7 @@ export async function openLocation(
 				options,
 			);
 		case "postgres":
-			return (await import("./postgresSource.ts")).openPostgres(location, description);
+			return (await import("./postgres/postgresSource.ts")).openPostgres(location, description);
 		case "remote":
 			return (await import("./remoteSource.ts")).openRemote(location, description, {
 				...options,

@@ -7,9 +7,9 @@ import { AlthingError } from "../../../crypto/error.ts";
 import type { RecordSource } from "../../../src/data/columns.ts";
 import type { DataDescription } from "../../../src/data/schema.ts";
 import { bucketCredentialsSchema, readCredentials } from "./credentials.ts";
-import { type EngineLimits, openLockedEngine, sqlText } from "./lockedEngine.ts";
-import { parquetTable } from "./parquetTable.ts";
+import { type EngineLimits, openLockedEngine, sqlText } from "./engine/lockedEngine.ts";
 import { TableSource, type TableSourceOptions } from "./tableSource.ts";
+import { parquetTable } from "./tables/parquetTable.ts";
 
 export interface RemoteFile {
 	readonly url: string;

@@ -8,9 +8,9 @@ import type { Convention } from "../../../src/data/formats/formatChoice.ts";
 import { formatsIn, overriding } from "../../../src/data/formats/statedFormats.ts";
 import type { DataDescription } from "../../../src/data/schema.ts";
 import type { TextFormat } from "../files/textFormat.ts";
+import { describedColumns, rowNamesWarning } from "./engine/rowNames.ts";
+import { labelColumn } from "./engine/table.ts";
 import type { StreamedLocation } from "./location.ts";
-import { describedColumns, rowNamesWarning } from "./rowNames.ts";
-import { labelColumn } from "./table.ts";
 
 /** Whether 1.234 is little more than one in a source of this kind, where no cell shows it. */
 export function pointConventionOf({

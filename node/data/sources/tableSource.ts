@@ -7,15 +7,15 @@ import type { DecidedFormats } from "../../../src/data/features/columnFormat.ts"
 import { BETWEEN_KEY_COLUMNS } from "../../../src/data/features/keyColumns.ts";
 import { normalText } from "../../../src/data/features/text.ts";
 import type { DataDescription } from "../../../src/data/schema.ts";
-import { textsOf } from "./chunkTexts.ts";
-import { columnCodes } from "./columnCodes.ts";
 import { type Asked, ColumnPlan } from "./columnPlan.ts";
-import { engineChunks } from "./engineChunks.ts";
-import { type LockedEngine, sqlText } from "./lockedEngine.ts";
-import { NumberColumn } from "./numberColumn.ts";
-import { describedColumns } from "./rowNames.ts";
-import { inOrderOfNames, labelColumn, type Table } from "./table.ts";
-import { tableTexts, textSql } from "./tableTexts.ts";
+import { columnCodes } from "./columns/columnCodes.ts";
+import { NumberColumn } from "./columns/numberColumn.ts";
+import { textsOf } from "./engine/chunkTexts.ts";
+import { engineChunks } from "./engine/engineChunks.ts";
+import { type LockedEngine, sqlText } from "./engine/lockedEngine.ts";
+import { describedColumns } from "./engine/rowNames.ts";
+import { inOrderOfNames, labelColumn, type Table } from "./engine/table.ts";
+import { tableTexts, textSql } from "./engine/tableTexts.ts";
 
 const ENGINE_CHUNK_ROWS = bindings.vector_size();
 

@@ -6,7 +6,7 @@ import {
 	keepsOwnLayers,
 	type Personalization,
 } from "../../../src/techniques/training/job/personalizationChoice.ts";
-import type { JobDetail, JobSummary, RoundView } from "../../rpc/services.ts";
+import type { JobDetail, JobSummary, RoundView } from "../../api/services.ts";
 import type { LocalRpc } from "../integration.ts";
 
 export interface Metric {

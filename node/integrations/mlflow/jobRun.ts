@@ -5,8 +5,8 @@
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { codeOf } from "../../../crypto/error.ts";
 import { sha256 } from "../../../crypto/primitives/hash.ts";
-import { signatureFiles } from "../../keys/signatureFiles.ts";
-import type { JobDetail, JobState, ModelDetail, ModelFile, NodeStatus } from "../../rpc/services.ts";
+import type { JobDetail, JobState, ModelDetail, ModelFile, NodeStatus } from "../../api/services.ts";
+import { signatureFiles } from "../../threshold/signatureFiles.ts";
 import type { LocalRpc } from "../integration.ts";
 import type { EgressLog } from "../outbound/egressLog.ts";
 import { artifactFolder, batches, type MlflowApi, type Run, type RunStatus } from "./api.ts";

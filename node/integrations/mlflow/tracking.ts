@@ -6,14 +6,14 @@ import { z } from "zod";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
-import { GAP_EVENT, JOB_ROUND_EVENT, JOB_STATE_EVENT } from "../../rpc/eventTypes.ts";
+import { GAP_EVENT, JOB_ROUND_EVENT, JOB_STATE_EVENT } from "../../api/eventTypes.ts";
 import {
 	type MlflowService,
 	type MlflowStatus,
 	type TrackedJob,
 	trackedJob,
-} from "../../rpc/mlflowSchemas.ts";
-import type { JobDetail, JobSummary } from "../../rpc/services.ts";
+} from "../../api/schemas/mlflow.ts";
+import type { JobDetail, JobSummary } from "../../api/services.ts";
 import type { Collection } from "../../store/index.ts";
 import type { IntegrationParts, LocalRpc } from "../integration.ts";
 import { EgressLog } from "../outbound/egressLog.ts";

@@ -14,9 +14,9 @@ import type { ResolvedSpecification } from "../../../src/catalog/specification.t
 import type { Participation } from "../../../src/jobs/participation.ts";
 import type { JobPlan } from "../../../src/jobs/technique.ts";
 import type { ChargeView } from "../../../src/privacy/budget/charges.ts";
+import type { JobDetail } from "../../api/services.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { Network, Packet } from "../../network/port.ts";
-import type { JobDetail } from "../../rpc/services.ts";
 import type { JobBeacons } from "../jobBeacons.ts";
 import type { JobEventData } from "../jobEvents.ts";
 import type { RoundUsage } from "./roundMeter.ts";

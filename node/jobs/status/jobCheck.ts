@@ -8,8 +8,8 @@ import type { ResolvedSpecification } from "../../../src/catalog/specification.t
 import { traitsOf } from "../../../src/catalog/techniques.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
 import type { JobPlan } from "../../../src/jobs/technique.ts";
-import type { JobCheck } from "../../rpc/jobSchemas.ts";
-import type { JsonObject } from "../../rpc/services.ts";
+import type { JobCheck } from "../../api/schemas/jobStatus.ts";
+import type { JsonObject } from "../../api/services.ts";
 import type { JobDecisions } from "../jobDecisions.ts";
 import { jobDisclosure } from "../jobDisclosure.ts";
 

@@ -2,7 +2,7 @@
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { Step, Wait } from "../../../protocols/wait.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
-import type { JobNow } from "../../rpc/jobSchemas.ts";
+import type { JobNow } from "../../api/schemas/jobStatus.ts";
 import { organizationOf } from "../jobEvents.ts";
 import type { JobRuntime } from "../jobRuntime.ts";
 import type { MemberAnswer } from "../memberAnswers.ts";

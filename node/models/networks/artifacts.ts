@@ -14,8 +14,8 @@ import { exportOnnx } from "../../../src/learning/formats/onnx.ts";
 import { recordsJson } from "../../../src/learning/formats/recordsJson.ts";
 import { exportSafetensors } from "../../../src/learning/formats/safetensors.ts";
 import type { TrainedModel } from "../../../src/learning/formats/trainedModel.ts";
-import { networkFormats } from "../../rpc/modelFormats.ts";
-import type { ModelArtifact } from "../../rpc/services.ts";
+import { networkFormats } from "../../api/modelFormats.ts";
+import type { ModelArtifact } from "../../api/services.ts";
 import { BINARY, cardFiles, hashesOf, textFile } from "../exportedFiles.ts";
 
 type NetworkFormat = (typeof networkFormats)[number];

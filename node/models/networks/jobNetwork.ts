@@ -16,8 +16,8 @@ import { clustersOf } from "../../../src/techniques/training/job/personalization
 import { modelOf } from "../../../src/techniques/training/plan/plan.ts";
 import { trainedPart } from "../../../src/techniques/training/release/appendedSums.ts";
 import { decodeCommonState } from "../../../src/techniques/training/release/commonState.ts";
-import { fittingFormat, networkFormats } from "../../rpc/modelFormats.ts";
-import type { ModelArtifact, ModelFormat, PredictedRow, Predictions } from "../../rpc/services.ts";
+import { fittingFormat, networkFormats } from "../../api/modelFormats.ts";
+import type { ModelArtifact, ModelFormat, PredictedRow, Predictions } from "../../api/services.ts";
 import { type JobModel, type ModelIdentity, type ModelSource, noPersonalModel } from "../jobModel.ts";
 import { featuresOf, predictionsOf } from "../rows.ts";
 import { commonModelLimits, type PersonalModel, personalCardFacts, personalModelOf } from "./personal.ts";

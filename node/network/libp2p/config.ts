@@ -14,8 +14,8 @@ import { createLibp2p, type Libp2p, type Libp2pOptions } from "libp2p";
 import { batching } from "./batching/writes.ts";
 import type { Gate } from "./gate.ts";
 import { announcementId, MAX_GOSSIP_BYTES } from "./gossip.ts";
-import type { FederationNames } from "./names.ts";
 import type { NetworkLimits, NetworkOptions } from "./options.ts";
+import type { FederationNames } from "./wire/names.ts";
 
 const MiB = 1024 * 1024;
 const DAY_MS = 24 * 3600 * 1000;

@@ -7,9 +7,9 @@ import type {
 } from "@libp2p/interface";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { joinWrites } from "./batching/writes.ts";
-import type { Conduct } from "./conduct.ts";
+import type { Conduct } from "./limits/conduct.ts";
+import type { TrafficMeter } from "./limits/traffic.ts";
 import type { PeerClass } from "./options.ts";
-import type { TrafficMeter } from "./traffic.ts";
 
 /** What of libp2p's registrar the gate stands in front of. */
 interface Registrar {

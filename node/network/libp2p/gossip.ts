@@ -4,9 +4,9 @@ import type { Connection } from "@libp2p/interface";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { checkName, type Handlers, tooLarge } from "../channels.ts";
 import { type AnnouncementHandler, MAX_ANNOUNCEMENT_BYTES } from "../port.ts";
-import { type Conduct, FAULT_POINTS } from "./conduct.ts";
-import type { FederationNames } from "./names.ts";
+import { type Conduct, FAULT_POINTS } from "./limits/conduct.ts";
 import type { NetworkLog, PeerClass } from "./options.ts";
+import type { FederationNames } from "./wire/names.ts";
 
 /** Largest message between two members' gossipsub: 64 announcements of full size. */
 export const MAX_GOSSIP_BYTES = 64 * MAX_ANNOUNCEMENT_BYTES;

@@ -14,14 +14,14 @@
 import { privateKeyFromRaw } from "@libp2p/crypto/keys";
 import { MemoryDatastore } from "datastore-core/memory";
 import { publicKeyOf, signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
-import { openAddressBook } from "./addressBook.ts";
 import { createNode, openProtocols } from "./config.ts";
-import { federationNames } from "./names.ts";
+import { openAddressBook } from "./discovery/addressBook.ts";
+import { PeerRecords } from "./discovery/peerRecords.ts";
 import { Libp2pNetwork } from "./network.ts";
 import { DEFAULT_LIMITS, type NetworkOptions } from "./options.ts";
-import { PeerRecords } from "./peerRecords.ts";
+import { federationNames } from "./wire/names.ts";
 
-export { requireListenable } from "./addresses.ts";
+export { requireListenable } from "./discovery/addresses.ts";
 export type { Libp2pNetwork } from "./network.ts";
 export type {
 	Membership,

@@ -14,29 +14,29 @@ import type {
 	RequestHandler,
 	SendOptions,
 } from "../port.ts";
-import { listenError, parseAddress, reachabilityNotes, withPeer } from "./addresses.ts";
-import { Conduct, PROTOCOL_FAULT_POINTS } from "./conduct.ts";
 import type { Node } from "./config.ts";
-import { dialInTurn } from "./dialing.ts";
-import { type Discovered, Discovery } from "./discovery.ts";
-import { FRAME, type Frame, inlinePayload, MAX_INLINE_BYTES } from "./frames.ts";
+import { listenError, parseAddress, reachabilityNotes, withPeer } from "./discovery/addresses.ts";
+import { dialInTurn } from "./discovery/dialing.ts";
+import { type Discovered, Discovery } from "./discovery/discovery.ts";
+import { MemberSearch } from "./discovery/memberSearch.ts";
+import { Redialer } from "./discovery/redial.ts";
+import { pushChanges } from "./discovery/selfUpdates.ts";
 import { Gate } from "./gate.ts";
 import { Gossip } from "./gossip.ts";
-import { Heartbeat } from "./heartbeat.ts";
-import { type Hello, readRefusal, VersionMismatch } from "./hello.ts";
-import { Link, unreachable } from "./link.ts";
-import { MemberSearch } from "./memberSearch.ts";
-import type { FederationNames } from "./names.ts";
+import { Conduct, PROTOCOL_FAULT_POINTS } from "./limits/conduct.ts";
+import { type Permit, PermitPool } from "./limits/permits.ts";
+import { TrafficMeter } from "./limits/traffic.ts";
+import { Heartbeat } from "./links/heartbeat.ts";
+import { type Hello, readRefusal, VersionMismatch } from "./links/hello.ts";
+import { Link, unreachable } from "./links/link.ts";
+import { PeerVersions } from "./links/peerVersions.ts";
+import { ControlServer } from "./links/serve.ts";
 import type { NetworkLimits, NetworkOptions, PeerClass } from "./options.ts";
-import { queueMs, transferDeadlineMs } from "./payloadFormat.ts";
-import { PayloadReceiver } from "./payloadReceiver.ts";
-import { PayloadSender } from "./payloadSender.ts";
-import { PeerVersions } from "./peerVersions.ts";
-import { type Permit, PermitPool } from "./permits.ts";
-import { Redialer } from "./redial.ts";
-import { pushChanges } from "./selfUpdates.ts";
-import { ControlServer } from "./serve.ts";
-import { TrafficMeter } from "./traffic.ts";
+import { queueMs, transferDeadlineMs } from "./payloads/payloadFormat.ts";
+import { PayloadReceiver } from "./payloads/payloadReceiver.ts";
+import { PayloadSender } from "./payloads/payloadSender.ts";
+import { FRAME, type Frame, inlinePayload, MAX_INLINE_BYTES } from "./wire/frames.ts";
+import type { FederationNames } from "./wire/names.ts";
 
 const MAX_LEARNED_PEERS = 1_000;
 const MAX_LEARNED_ADDRESSES = 16;

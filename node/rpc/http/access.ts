@@ -1,11 +1,11 @@
 /** Who may ask what of the admin RPC: Host and Origin, token or session, rate, role. */
 import { AlthingError } from "../../../crypto/error.ts";
-import type { DashboardOnDemand } from "../../dashboard/onDemand.ts";
-import type { Clock } from "../clock.ts";
+import type { Clock } from "../../api/clock.ts";
+import type { Caller } from "../../api/services.ts";
+import type { DashboardOnDemand } from "../dashboard/onDemand.ts";
 import type { RpcLimits } from "../limits.ts";
 import { RateLimiter } from "../rateLimit.ts";
 import { type Method, permits } from "../registry.ts";
-import type { Caller } from "../services.ts";
 import { SESSION_PREFIX, type TokenStore } from "../tokens.ts";
 import type { HttpRequest } from "./request.ts";
 

@@ -1,8 +1,8 @@
 /** The way into the dashboard. */
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
+import { role, time } from "../../api/schemas/schemas.ts";
 import { defineMethod } from "../registry.ts";
-import { role, time } from "../schemas.ts";
 
 export const dashboardMethods = [
 	defineMethod({

@@ -1,9 +1,9 @@
 /** Methods about this organization's data sets. */
 import { z } from "zod";
 import { statedFormatsSchema } from "../../../src/data/features/columnFormat.ts";
+import { dataset, datasetDetail, jsonObject, shortName } from "../../api/schemas/schemas.ts";
 import { withRoundedCounts } from "../ownFigures.ts";
 import { defineMethod } from "../registry.ts";
-import { dataset, datasetDetail, jsonObject, shortName } from "../schemas.ts";
 
 const named = z.strictObject({ name: shortName });
 

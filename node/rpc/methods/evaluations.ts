@@ -1,7 +1,11 @@
 /** Methods that measure a trained model on held-out records. */
-import { federatedEvaluationRequest, localEvaluation, localEvaluationRequest } from "../evaluationSchemas.ts";
+import {
+	federatedEvaluationRequest,
+	localEvaluation,
+	localEvaluationRequest,
+} from "../../api/schemas/evaluation.ts";
+import { jobSummary } from "../../api/schemas/schemas.ts";
 import { defineMethod } from "../registry.ts";
-import { jobSummary } from "../schemas.ts";
 
 const errors = [
 	"model.not_found",

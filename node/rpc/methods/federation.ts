@@ -1,6 +1,5 @@
 /** Methods about the federation: founding, membership, approvals. */
 import { z } from "zod";
-import { defineMethod } from "../registry.ts";
 import {
 	charterFile,
 	federationView,
@@ -9,7 +8,8 @@ import {
 	pendingRequest,
 	shortName,
 	time,
-} from "../schemas.ts";
+} from "../../api/schemas/schemas.ts";
+import { defineMethod } from "../registry.ts";
 
 const nothing = z.strictObject({});
 const requestId = z.string().min(1).max(128);

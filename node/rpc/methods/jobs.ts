@@ -1,10 +1,17 @@
 /** Methods about jobs. */
 import { z } from "zod";
 import { keyReportSchema } from "../../../src/techniques/psi/report/schema.ts";
-import { jobCheck, jobStatus } from "../jobSchemas.ts";
+import { jobCheck, jobStatus } from "../../api/schemas/jobStatus.ts";
+import {
+	jobDetail,
+	jobPlan,
+	jobPlanRequest,
+	jobSummary,
+	jsonObject,
+	roundView,
+} from "../../api/schemas/schemas.ts";
 import { withoutOwnLoss, withoutOwnLosses } from "../ownFigures.ts";
 import { defineMethod } from "../registry.ts";
-import { jobDetail, jobPlan, jobPlanRequest, jobSummary, jsonObject, roundView } from "../schemas.ts";
 
 /** A job's id or an unambiguous prefix of it. */
 const job = z.string().min(4).max(128);

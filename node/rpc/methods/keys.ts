@@ -1,6 +1,6 @@
 /** Methods about the federation's threshold key. */
 import { z } from "zod";
-import { keyRules, keyView } from "../keySchemas.ts";
+import { keyRules, keyView } from "../../api/schemas/thresholdKey.ts";
 import { defineMethod } from "../registry.ts";
 
 const nothing = z.strictObject({});

@@ -2,8 +2,6 @@
 import { z } from "zod";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { sha256 } from "../../../crypto/primitives/hash.ts";
-import { withoutOwnEvaluation } from "../ownFigures.ts";
-import { defineMethod } from "../registry.ts";
 import {
 	importedModel,
 	modelDetail,
@@ -12,7 +10,9 @@ import {
 	modelSummary,
 	predictedRow,
 	predictions,
-} from "../schemas.ts";
+} from "../../api/schemas/schemas.ts";
+import { withoutOwnEvaluation } from "../ownFigures.ts";
+import { defineMethod } from "../registry.ts";
 
 const personal = z.boolean().optional().describe("this organization's own model instead of the common one");
 const job = z.string().min(4).max(128);

@@ -1,8 +1,8 @@
 /** Methods about the node itself. */
 import { z } from "zod";
+import { nodeResources } from "../../api/schemas/resources.ts";
+import { doctorReport, nodeStatus, peerView } from "../../api/schemas/schemas.ts";
 import { defineMethod } from "../registry.ts";
-import { nodeResources } from "../resourceSchemas.ts";
-import { doctorReport, nodeStatus, peerView } from "../schemas.ts";
 
 const nothing = z.strictObject({});
 

@@ -1,7 +1,7 @@
 /** Methods about queries of this organization's own records; a federation's query is a job. */
 import { z } from "zod";
+import { jsonObject, localAnswer, localRelease, shortName } from "../../api/schemas/schemas.ts";
 import { defineMethod } from "../registry.ts";
-import { jsonObject, localAnswer, localRelease, shortName } from "../schemas.ts";
 
 export const queryMethods = [
 	defineMethod({

@@ -6,8 +6,8 @@ import { REQUEST_OUTCOMES, RIGHTS } from "../../../src/compliance/registers/dead
 import { affectedJobSchema } from "../../../src/compliance/registers/erasure.ts";
 import { requestRecordSchema } from "../../../src/compliance/registers/requests.ts";
 import { statementSchema } from "../../../src/compliance/registers/statement.ts";
+import { jobSummary, shortName } from "../../api/schemas/schemas.ts";
 import { defineMethod } from "../registry.ts";
-import { jobSummary, shortName } from "../schemas.ts";
 
 const dataset = shortName;
 const reference = z.string().min(1).max(64);

@@ -1,7 +1,7 @@
 /** Methods about access tokens. */
 import { z } from "zod";
+import { role, shortName, tokenView } from "../../api/schemas/schemas.ts";
 import { defineMethod } from "../registry.ts";
-import { role, shortName, tokenView } from "../schemas.ts";
 
 export const tokenMethods = [
 	defineMethod({

@@ -1,7 +1,12 @@
 /** Methods behind `althing train`, for the operator alone, who has the file and measures its schema. */
 import { z } from "zod";
+import {
+	trainChargeRequest,
+	trainCheckRequest,
+	trainOpened,
+	trainOpenRequest,
+} from "../../api/schemas/train.ts";
 import { defineMethod } from "../registry.ts";
-import { trainChargeRequest, trainCheckRequest, trainOpened, trainOpenRequest } from "../trainSchemas.ts";
 
 /** Reading a file has no limit of its own. */
 const OPEN_TIMEOUT_MS = 86_400_000;

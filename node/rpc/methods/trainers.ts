@@ -1,9 +1,9 @@
 /** Methods about the organization's own trainers. */
 import { z } from "zod";
+import { shortName, trainerView } from "../../api/schemas/schemas.ts";
+import type { CallContext, Services, TrainerView } from "../../api/services.ts";
 import { withBoundAlone, withPublicRecords, withRoundedRecords } from "../ownFigures.ts";
 import { defineMethod } from "../registry.ts";
-import { shortName, trainerView } from "../schemas.ts";
-import type { CallContext, Services, TrainerView } from "../services.ts";
 
 const named = z.strictObject({ name: shortName });
 

@@ -1,7 +1,7 @@
 /** Methods about tuning a job's settings on this organization's own records. */
 import { z } from "zod";
+import { jsonObject, tuningView } from "../../api/schemas/schemas.ts";
 import { defineMethod } from "../registry.ts";
-import { jsonObject, tuningView } from "../schemas.ts";
 
 export const tuningMethods = [
 	defineMethod({

@@ -2,10 +2,10 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { budget, budgetAccount, budgetAudit, budgetReport } from "../../../node/api/schemas/budget.ts";
+import type { CallContext } from "../../../node/api/services.ts";
 import { BudgetOffice } from "../../../node/budget/budgetService.ts";
 import { Budgets } from "../../../node/budget/budgets.ts";
-import { budget, budgetAccount, budgetAudit, budgetReport } from "../../../node/rpc/budgetSchemas.ts";
-import type { CallContext } from "../../../node/rpc/services.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
 import { gaussian, poissonSampled } from "../../../src/privacy/accounting/events.ts";
 

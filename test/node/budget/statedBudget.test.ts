@@ -8,7 +8,7 @@ import { signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
 import { ORDER, randomScalar } from "../../../crypto/primitives/ristretto255.ts";
 import { commit } from "../../../crypto/proofs/commitment.ts";
 import { statedBudget } from "../../../node/budget/statedBudget.ts";
-import { exitCodes } from "../../../node/cli/exitCodes.ts";
+import { exitCodes } from "../../../node/cli/common/exitCodes.ts";
 import { gaussian, type PrivacyEvent, poissonSampled } from "../../../src/privacy/accounting/events.ts";
 import { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
 import { UNITS } from "../../../src/privacy/budget/proof/prices.ts";

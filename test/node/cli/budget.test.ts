@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { exitCodes } from "../../../node/cli/exitCodes.ts";
+import { exitCodes } from "../../../node/cli/common/exitCodes.ts";
 import { type Harness, startHarness } from "../rpc/harness.ts";
 import { runCli } from "./cli.ts";
 

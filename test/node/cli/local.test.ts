@@ -4,7 +4,7 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { exitCodes } from "../../../node/cli/exitCodes.ts";
+import { exitCodes } from "../../../node/cli/common/exitCodes.ts";
 import { buildProgram } from "../../../node/cli/main.ts";
 import { loadConfig } from "../../../node/config/loadConfig.ts";
 import { openKeystore } from "../../../node/keystore/keystore.ts";

@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
 import { generateIdentitySeed, signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
+import type { JobDetail } from "../../../node/api/services.ts";
 import { psiSpecOf } from "../../../node/cli/commands/psi.ts";
-import { psiText } from "../../../node/cli/psiText.ts";
-import type { JobDetail } from "../../../node/rpc/services.ts";
+import { psiText } from "../../../node/cli/jobs/psiText.ts";
 import { checkAnyJob } from "../../../src/catalog/specification.ts";
 
 const members = ["Own", "Harbor", "North", "North"].map((organization, i) => ({

@@ -2,7 +2,7 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { canonicalNumber, canonicalText } from "../../../node/data/files/canonicalCell.ts";
-import { shortestDecimal } from "../../../node/data/sources/float32Cells.ts";
+import { shortestDecimal } from "../../../node/data/sources/columns/float32Cells.ts";
 
 /** Spellings of one value each. */
 const VALUES = [

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { examined } from "../../../node/data/sources/location.ts";
-import { openPostgres, type PostgresTable } from "../../../node/data/sources/postgresSource.ts";
+import { openPostgres, type PostgresTable } from "../../../node/data/sources/postgres/postgresSource.ts";
 import { passOver } from "../../../src/data/batches/streamedPass.ts";
 import type { ColumnChunk } from "../../../src/data/columns.ts";
 import { type DataDescription, dataDescriptionSchema } from "../../../src/data/schema.ts";

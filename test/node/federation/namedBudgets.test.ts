@@ -2,9 +2,9 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeEach, expect, it, onTestFinished } from "vitest";
+import type { CallContext } from "../../../node/api/services.ts";
 import { Budgets } from "../../../node/budget/budgets.ts";
 import { NamedBudgets } from "../../../node/federation/namedBudgets.ts";
-import type { CallContext } from "../../../node/rpc/services.ts";
 import { openStore } from "../../../node/store/index.ts";
 import { gaussian } from "../../../src/privacy/accounting/events.ts";
 

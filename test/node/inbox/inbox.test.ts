@@ -1,9 +1,9 @@
 import { describe, expect, it, vi } from "vitest";
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import type { CallContext, PendingRequest } from "../../../node/api/services.ts";
 import { Inbox, type InboxParts } from "../../../node/inbox/inbox.ts";
 import { openingRequest } from "../../../node/inbox/memberRequests.ts";
-import { Openings } from "../../../node/keys/requests/openings.ts";
-import type { CallContext, PendingRequest } from "../../../node/rpc/services.ts";
+import { Openings } from "../../../node/threshold/requests/openings.ts";
 
 const context = {} as CallContext;
 const at = "2026-01-01T00:00:00Z";

@@ -16,8 +16,8 @@ import { type BeaconOccasion, beaconName } from "../../../node/jobs/jobBeacons.t
 import { Jobs } from "../../../node/jobs/jobs.ts";
 import { RoundHistory } from "../../../node/jobs/roundHistory.ts";
 import { StartBeacons } from "../../../node/jobs/startBeacons.ts";
-import { KeyUses } from "../../../node/keys/requests/keyUses.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
+import { KeyUses } from "../../../node/threshold/requests/keyUses.ts";
 import { decodePromise } from "../../../protocols/training/promises.ts";
 import { parseAnyJob } from "../../../src/catalog/specification.ts";
 import { realClock, SimulatedWorld } from "../../../testnet/simulate/network.ts";

@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { Level } from "level";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { generateIdentitySeed, signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
+import type { RoundView } from "../../../node/api/services.ts";
 import { RoundHistory } from "../../../node/jobs/roundHistory.ts";
-import type { RoundView } from "../../../node/rpc/services.ts";
 import {
 	type ArchivePosition,
 	type JournalLocation,

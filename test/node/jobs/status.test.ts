@@ -10,7 +10,7 @@ import {
 	signingKeyFromSeed,
 } from "../../../crypto/primitives/identity.ts";
 import { Budgets } from "../../../node/budget/budgets.ts";
-import { jobStatusText } from "../../../node/cli/jobText.ts";
+import { jobStatusText } from "../../../node/cli/jobs/jobText.ts";
 import { Jobs } from "../../../node/jobs/jobs.ts";
 import type { WorkerTask } from "../../../node/jobs/trainingTasks.ts";
 import { openStore } from "../../../node/store/index.ts";

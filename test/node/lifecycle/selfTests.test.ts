@@ -7,7 +7,7 @@ import { MASK_ADDITION_KERNEL } from "../../../crypto/kernels/maskAdditionBytes.
 import { P61_KERNEL } from "../../../crypto/kernels/p61Bytes.ts";
 import { type WasmKernel, wasmInstance } from "../../../crypto/kernels/wasmModule.ts";
 import { curveBuilds } from "../../../crypto/primitives/curve/curve25519.ts";
-import { startDaemon } from "../../../node/daemon.ts";
+import { startDaemon } from "../../../node/daemon/daemon.ts";
 import { failingSelfTests } from "../../../node/lifecycle/selfTests.ts";
 import { bytesFileOf, WASM_TEXTS } from "../../../scripts/wasm.ts";
 

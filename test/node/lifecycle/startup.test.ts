@@ -31,7 +31,7 @@ test.each([
 	{
 		entry: "daemon.js",
 		mostKB: 4200,
-		has: "node/daemon.ts",
+		has: "node/daemon/daemon.ts",
 		lacks: /duckdb|compliance\/assess\.ts|commander|node:http2/,
 	},
 	{

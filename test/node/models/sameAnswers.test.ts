@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { withRows } from "../../../node/cli/rowsFile.ts";
+import { withRows } from "../../../node/cli/models/rowsFile.ts";
 import { artifactsOf } from "../../../node/models/networks/artifacts.ts";
 import { featuresOf, predictionsOf } from "../../../node/models/rows.ts";
 import { inputCount } from "../../../src/data/features/featureEncoder.ts";

@@ -3,7 +3,11 @@ import fc from "fast-check";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { AlthingError } from "../../../crypto/error.ts";
 import { batchFrames } from "../../../node/network/libp2p/batching/writes.ts";
-import { inlinePayload, MAX_INLINE_BYTES, readInlinePayload } from "../../../node/network/libp2p/frames.ts";
+import {
+	inlinePayload,
+	MAX_INLINE_BYTES,
+	readInlinePayload,
+} from "../../../node/network/libp2p/wire/frames.ts";
 import type { Packet } from "../../../node/network/port.ts";
 import { codeOf, pattern } from "./contract.ts";
 import { bytes, startLinked } from "./fixtures.ts";

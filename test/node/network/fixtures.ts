@@ -11,9 +11,9 @@ import {
 	type NetworkOptions,
 	type PeerClass,
 } from "../../../node/network/libp2p/index.ts";
-import { federationNames } from "../../../node/network/libp2p/names.ts";
 import { Libp2pNetwork } from "../../../node/network/libp2p/network.ts";
 import { DEFAULT_LIMITS } from "../../../node/network/libp2p/options.ts";
+import { federationNames } from "../../../node/network/libp2p/wire/names.ts";
 import type { Network } from "../../../node/network/port.ts";
 
 const text = new TextEncoder();

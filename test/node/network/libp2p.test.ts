@@ -6,7 +6,7 @@ import { Registry } from "prom-client";
 import { expect, it, onTestFinished } from "vitest";
 import { releaseMemory } from "../../../crypto/encoding/releaseMemory.ts";
 import { requireListenable } from "../../../node/network/libp2p/index.ts";
-import { SLICE_BYTES, Wire } from "../../../node/network/libp2p/wire.ts";
+import { SLICE_BYTES, Wire } from "../../../node/network/libp2p/wire/wire.ts";
 import { codeOf, pattern } from "./contract.ts";
 import {
 	bytes,

@@ -1,11 +1,11 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { decodeFrame, encodeFrame, FRAME, FrameCutter } from "../../../node/network/libp2p/frames.ts";
-import { encodeHello, type Hello, readHello } from "../../../node/network/libp2p/hello.ts";
-import { PermitPool } from "../../../node/network/libp2p/permits.ts";
-import { Redialer } from "../../../node/network/libp2p/redial.ts";
-import { TokenBucket } from "../../../node/network/libp2p/tokenBucket.ts";
+import { Redialer } from "../../../node/network/libp2p/discovery/redial.ts";
+import { PermitPool } from "../../../node/network/libp2p/limits/permits.ts";
+import { TokenBucket } from "../../../node/network/libp2p/limits/tokenBucket.ts";
+import { encodeHello, type Hello, readHello } from "../../../node/network/libp2p/links/hello.ts";
+import { decodeFrame, encodeFrame, FRAME, FrameCutter } from "../../../node/network/libp2p/wire/frames.ts";
 
 describe("frames", () => {
 	it("come out as they went in, however the stream is cut", () => {

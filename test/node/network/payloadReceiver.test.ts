@@ -4,8 +4,12 @@ import { expect, it } from "vitest";
 import { sha256 } from "../../../crypto/primitives/hash.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
 import { DEFAULT_LIMITS } from "../../../node/network/libp2p/options.ts";
-import { encodeHeader, encodeOffer, readAnswer } from "../../../node/network/libp2p/payloadFormat.ts";
-import { PayloadReceiver } from "../../../node/network/libp2p/payloadReceiver.ts";
+import {
+	encodeHeader,
+	encodeOffer,
+	readAnswer,
+} from "../../../node/network/libp2p/payloads/payloadFormat.ts";
+import { PayloadReceiver } from "../../../node/network/libp2p/payloads/payloadReceiver.ts";
 
 const PAYLOAD = new Uint8Array(1000).fill(7);
 

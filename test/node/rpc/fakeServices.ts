@@ -1,7 +1,6 @@
 /** Small stand-ins for the daemon's services: enough state to be asked about, nothing behind it. */
 
 import { AlthingError } from "../../../crypto/error.ts";
-import { openingRequest as inboxOpening } from "../../../node/inbox/memberRequests.ts";
 import type {
 	Budget,
 	BudgetAccount,
@@ -19,7 +18,8 @@ import type {
 	Services,
 	TrainerView,
 	TuningView,
-} from "../../../node/rpc/services.ts";
+} from "../../../node/api/services.ts";
+import { openingRequest as inboxOpening } from "../../../node/inbox/memberRequests.ts";
 import { fakeControls } from "./fakeControls.ts";
 import { fakeRegisters } from "./fakeRegisters.ts";
 

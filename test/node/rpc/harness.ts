@@ -3,13 +3,13 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { type IncomingHttpHeaders, request } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { Role, Services } from "../../../node/api/services.ts";
 import type { AuditLog } from "../../../node/audit/auditLog.ts";
-import type { CallEntries } from "../../../node/audit/entries/calls.ts";
-import type { DashboardSettings } from "../../../node/dashboard/settings.ts";
+import type { DashboardSettings } from "../../../node/config/dashboard.ts";
+import type { CallEntries } from "../../../node/rpc/auditEntries.ts";
 import { EventHub } from "../../../node/rpc/events.ts";
 import type { RpcLimits } from "../../../node/rpc/limits.ts";
 import { createRpcServer, type HttpListener, type RpcServer } from "../../../node/rpc/server.ts";
-import type { Role, Services } from "../../../node/rpc/services.ts";
 import { openTokenStore, type TokenStore } from "../../../node/rpc/tokens.ts";
 import { type Fakes, fakeServices } from "./fakeServices.ts";
 

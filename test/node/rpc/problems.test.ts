@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { AlthingError } from "../../../crypto/error.ts";
-import { exitCodeOf, exitCodes } from "../../../node/cli/exitCodes.ts";
+import { exitCodeOf, exitCodes } from "../../../node/cli/common/exitCodes.ts";
 import { problemOf } from "../../../node/rpc/problems.ts";
 
 /** Of each kind of failure one code: the HTTP status, and how the command line ends. */

@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { roles } from "../../../node/api/roles.ts";
 import { methods } from "../../../node/rpc/methods/index.ts";
-import { roles } from "../../../node/rpc/roles.ts";
 import { type Harness, post, startHarness } from "./harness.ts";
 
 const root = join(import.meta.dirname, "../../..");

@@ -2,7 +2,7 @@ import { mkdtemp, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { ADMIN_TOKEN_FILE, TOKENS_FILE } from "../../../node/rpc/paths.ts";
+import { ADMIN_TOKEN_FILE, TOKENS_FILE } from "../../../node/api/paths.ts";
 import { openTokenStore } from "../../../node/rpc/tokens.ts";
 import { post, startHarness } from "./harness.ts";
 

@@ -1,9 +1,9 @@
 /** One run of a case on one dataset: its mechanisms, and everything else that leaves the nodes. */
 import { AlthingError } from "../../../crypto/error.ts";
+import { modelFormats } from "../../../node/api/modelFormats.ts";
+import type { JobDetail } from "../../../node/api/services.ts";
 import type { RpcClient } from "../../../node/rpc/client.ts";
 import type { MethodName, ParamsOf, ResultOf } from "../../../node/rpc/methods/index.ts";
-import { modelFormats } from "../../../node/rpc/modelFormats.ts";
-import type { JobDetail } from "../../../node/rpc/services.ts";
 import { parseAnyJob } from "../../../src/catalog/specification.ts";
 import type { Specification } from "../../../src/jobs/technique.ts";
 import { setRecorder } from "../../../src/privacy/mechanisms/recording.ts";

@@ -30,8 +30,8 @@ import { type JobEventData, organizationOf } from "../../jobEvents.ts";
 import type { SettledRound } from "../../siteStates.ts";
 import type { SiteWork } from "../../siteWork.ts";
 import { released, tellOf } from "../computationEvents.ts";
-import { ownShares } from "../computing/mpcWork.ts";
 import { JobChannel } from "../jobChannel.ts";
+import { ownShares } from "../mpc/mpcWork.ts";
 import {
 	channelOf,
 	type RoundModel,

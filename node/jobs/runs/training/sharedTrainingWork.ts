@@ -11,8 +11,8 @@ import type { SharedPlan, SharedTasks } from "../../../../src/techniques/trainin
 import type { WorkerPool } from "../../../workers/workerPool.ts";
 import type { SettledRound } from "../../siteStates.ts";
 import type { ChargedJob, SiteTasks, SiteWork } from "../../siteWork.ts";
-import { partyThread } from "../computing/mpcWork.ts";
-import type { PartyAnswer, PartyTask } from "../computing/partyWorker.ts";
+import { partyThread } from "../mpc/mpcWork.ts";
+import type { PartyAnswer, PartyTask } from "../mpc/partyWorker.ts";
 import type { ProvenRound, Recovered } from "../run.ts";
 import { type Progress, TrainingWork } from "./trainingWork.ts";
 

@@ -1,5 +1,5 @@
 /** Acknowledgements that nobody is waiting for leave together, so that a message does not cost a second one. */
-import { encodeFrame, FRAME } from "../frames.ts";
+import { encodeFrame, FRAME } from "../wire/frames.ts";
 
 /** Far below the time after which a sender gives a message up. */
 const DELAY_MS = 1000;

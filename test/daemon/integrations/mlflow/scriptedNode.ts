@@ -1,11 +1,11 @@
 /** The integration on a node whose jobs a test writes itself: for what would take a federation, or hundreds of rounds. */
 import { randomBytes } from "node:crypto";
 import { expect, onTestFinished } from "vitest";
+import type { JobDetail, ModelDetail, RoundView } from "../../../../node/api/services.ts";
 import type { IntegrationParts } from "../../../../node/integrations/integration.ts";
 import { mlflowConfig } from "../../../../node/integrations/mlflow/config.ts";
 import { MlflowTracking } from "../../../../node/integrations/mlflow/tracking.ts";
 import { EventHub } from "../../../../node/rpc/events.ts";
-import type { JobDetail, ModelDetail, RoundView } from "../../../../node/rpc/services.ts";
 import { catalog } from "../../../../src/data/catalog.ts";
 
 export const PATIENCE = { timeout: 60_000, interval: 100 };

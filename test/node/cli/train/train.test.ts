@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { AlthingError } from "../../../../crypto/error.ts";
-import type { Session } from "../../../../node/cli/session.ts";
+import type { Session } from "../../../../node/cli/common/session.ts";
 import { train } from "../../../../node/cli/train/train.ts";
 import type { RpcClient } from "../../../../node/rpc/client.ts";
 import { runCli } from "../cli.ts";

@@ -3,9 +3,9 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect } from "vitest";
+import { textSql } from "../../../../node/data/sources/engine/tableTexts.ts";
 import { openTable } from "../../../../node/data/sources/fileSource.ts";
 import { recognized } from "../../../../node/data/sources/location.ts";
-import { textSql } from "../../../../node/data/sources/tableTexts.ts";
 import { type DataDescription, dataDescriptionSchema } from "../../../../src/data/schema.ts";
 
 /** Written by fixtures/make.py. */

@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DuckDBInstance } from "@duckdb/node-api";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import type { CallContext } from "../../../../node/api/services.ts";
 import { backUp } from "../../../../node/backup/backup.ts";
 import { restore } from "../../../../node/backup/restore.ts";
 import { Budgets } from "../../../../node/budget/budgets.ts";
@@ -16,7 +17,6 @@ import { retireUnsafeSchemas } from "../../../../node/data/measuring/unsafeSchem
 import { SketchStore } from "../../../../node/data/overlap/sketchStore.ts";
 import { DataStreams } from "../../../../node/data/streaming/streams.ts";
 import { createKeystore } from "../../../../node/keystore/keystore.ts";
-import type { CallContext } from "../../../../node/rpc/services.ts";
 import { openStore, rewriteStore, type Store } from "../../../../node/store/index.ts";
 import { HeldRecords, type HeldSplit } from "../../../../node/trainers/heldRecords.ts";
 import type { Trainers } from "../../../../node/trainers/trainers.ts";

@@ -4,7 +4,7 @@ import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { generateIdentitySeed, signingKeyFromSeed } from "../../../../crypto/primitives/identity.ts";
 import { randomBytes } from "../../../../crypto/primitives/random.ts";
 import { readExecuted } from "../../../../node/budget/executed.ts";
-import { MpcWork } from "../../../../node/jobs/runs/computing/mpcWork.ts";
+import { MpcWork } from "../../../../node/jobs/runs/mpc/mpcWork.ts";
 import { decodeMpcMessage, encodeMpcMessage } from "../../../../protocols/mpc/index.ts";
 import { parseAnyJob } from "../../../../src/catalog/specification.ts";
 import { dataDescriptionSchema } from "../../../../src/data/schema.ts";

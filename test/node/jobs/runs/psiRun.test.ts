@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import { readExecuted } from "../../../../node/budget/executed.ts";
-import { psiRuns } from "../../../../node/jobs/runs/intersection/psiRun.ts";
+import { psiRuns } from "../../../../node/jobs/runs/psi/psiRun.ts";
 import { parseAnyJob } from "../../../../src/catalog/specification.ts";
 import { dataDescriptionSchema } from "../../../../src/data/schema.ts";
 import { ChunkFile } from "../../../../src/techniques/psi/lists/chunkFile.ts";

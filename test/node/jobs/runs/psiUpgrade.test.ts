@@ -8,7 +8,7 @@ import { randomBytes } from "../../../../crypto/primitives/random.ts";
 import { commonList } from "../../../../crypto/psi/commonList.ts";
 import { namesOf } from "../../../../crypto/psi/keyedValues.ts";
 import { hashKey } from "../../../../crypto/psi/keyHash.ts";
-import { PsiFiles } from "../../../../node/jobs/runs/intersection/psiFiles.ts";
+import { PsiFiles } from "../../../../node/jobs/runs/psi/psiFiles.ts";
 import { commonOrder, KEYS_AS_WRITTEN, keyRecords } from "../../../../src/techniques/psi/keyRecords.ts";
 
 it("resumes an exchange only if its key list records the current normalization", async () => {

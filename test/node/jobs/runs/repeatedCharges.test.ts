@@ -1,7 +1,7 @@
 /** Attempts that may have been answered stay charged, and a job that they take above its epsilon says so. */
 import { expect, it, onTestFinished, vi } from "vitest";
 import { Budgets } from "../../../../node/budget/budgets.ts";
-import { PsiKeys } from "../../../../node/jobs/runs/intersection/psiKeys.ts";
+import { PsiKeys } from "../../../../node/jobs/runs/psi/psiKeys.ts";
 import { SharedTrainingWork } from "../../../../node/jobs/runs/training/sharedTrainingWork.ts";
 import { SiteWork } from "../../../../node/jobs/siteWork.ts";
 import { dataDescriptionSchema } from "../../../../src/data/schema.ts";

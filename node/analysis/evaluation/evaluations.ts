@@ -1,0 +1,100 @@
+/** How good a trained model is: exactly and for free where the figures stay here, as a job where they leave. */
+
+import { AlthingError } from "../../../crypto/error.ts";
+import { checkedGroups } from "../../../src/techniques/evaluation/groups.ts";
+import type {
+	FederatedEvaluationRequest,
+	LocalEvaluation,
+	LocalEvaluationRequest,
+} from "../../api/schemas/evaluation.ts";
+import type { CallContext, EvaluationService, JobService, JobSummary } from "../../api/services.ts";
+import type { AuditLog } from "../../audit/auditLog.ts";
+import { dataUsed } from "../../data/auditEntries.ts";
+import type { Datasets } from "../../data/datasets.ts";
+import { trainerOf } from "../../data/registered.ts";
+import { type EvaluatedModels, modelName, requireSameRecords } from "../../models/evaluatedModels.ts";
+
+interface EvaluationParts {
+	readonly audit: Pick<AuditLog, "append">;
+	readonly models: EvaluatedModels;
+	readonly datasets: Pick<Datasets, "require" | "source" | "streams">;
+	readonly jobs: Pick<JobService, "submit">;
+	/** Of the charter in force. */
+	readonly members: () => readonly { readonly peer: string }[];
+}
+
+export class Evaluations implements EvaluationService {
+	readonly #parts: EvaluationParts;
+
+	constructor(parts: EvaluationParts) {
+		this.#parts = parts;
+	}
+
+	async evaluate(request: LocalEvaluationRequest, { caller }: CallContext): Promise<LocalEvaluation> {
+		// Narrow edges of the caller's choice would read out single records' values.
+		if (caller.role === "auditor" && typeof request.by === "object") {
+			throw new AlthingError(
+				"rpc.forbidden",
+				"An auditor compares the groups that the data description lists: give the column's name alone, or ask a privacy officer.",
+			);
+		}
+		const { datasets, audit } = this.#parts;
+		const { measured, reference, dataset, by } = await this.#resolved(request);
+		const models = [await measured.model.portable(request.personal ?? false)];
+		if (reference !== undefined) models.push(await reference.model.portable(false));
+		await audit.append(dataUsed(datasets.require(dataset), "evaluation", { actor: caller.tokenName }));
+		const figures = await datasets.streams.figures(datasets.source(dataset), { models, by });
+		return { model: measured.record.id, dataset, ...figures };
+	}
+
+	async propose(request: FederatedEvaluationRequest, context: CallContext): Promise<JobSummary> {
+		const { datasets, models, jobs, members } = this.#parts;
+		const { epsilon, delta, sites, maximumRecordsPerSite } = request;
+		const { measured, reference, dataset, by } = await this.#resolved(request);
+		const [model, against] = [modelName(measured), reference && modelName(reference)];
+		// What every member is going to check.
+		await models.released(against ? [model, against] : [model], datasets.require(dataset).description);
+		const evaluation = {
+			...(against && { against }),
+			...(by && { by }),
+			sites: sites ? members().map(({ peer }) => peer) : [],
+			privacy: { epsilon, delta },
+			...(maximumRecordsPerSite === undefined ? {} : { maximumRecordsPerSite }),
+		};
+		const name = `evaluate-${measured.record.id}`;
+		return jobs.submit(
+			{
+				spec: {
+					name,
+					technique: "query",
+					data: { set: dataset },
+					model: { kind: "trained", ...model },
+					evaluation,
+				},
+			},
+			context,
+		);
+	}
+
+	async #resolved({ job, against, dataset, by }: LocalEvaluationRequest) {
+		const { models, datasets } = this.#parts;
+		const measured = await models.find(job);
+		const reference = against === undefined ? undefined : await models.find(against);
+		const set = datasets.require(dataset ?? measured.spec.data.set);
+		if (trainerOf(set) !== undefined) {
+			throw new AlthingError(
+				"evaluation.other_records",
+				`A trainer holds the records of ${set.name}, and the node cannot read them: measure the model there.`,
+				{ dataset: set.name },
+			);
+		}
+		requireSameRecords(measured, set.description);
+		if (reference !== undefined) requireSameRecords(reference, set.description);
+		return {
+			measured,
+			reference,
+			dataset: set.name,
+			by: by === undefined ? undefined : checkedGroups(by, set),
+		};
+	}
+}

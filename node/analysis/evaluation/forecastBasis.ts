@@ -1,0 +1,96 @@
+/** What a forecast can rest on. Data scientists read forecasts, so all of it is public or was released. */
+import { stat } from "node:fs/promises";
+import { AlthingError } from "../../../crypto/error.ts";
+import type { SizedJob } from "../../../src/analysis/forecast/releasedResult.ts";
+import {
+	type SimulatedJob,
+	statedRecords,
+	unsimulatedKey,
+} from "../../../src/analysis/simulation/simulatedJob.ts";
+import { catalog } from "../../../src/data/catalog.ts";
+import { isSameShape } from "../../../src/jobs/describedRecords.ts";
+import type { Specification } from "../../../src/jobs/technique.ts";
+import type { Caller, JobPlanRequest } from "../../api/services.ts";
+import type { Datasets } from "../../data/datasets.ts";
+import type { Basis } from "./forecastTask.ts";
+import { completedJobs, type ReleasingJobs, releasesOf } from "./releases.ts";
+
+/** What the caller gives, else a shipped set, else an earlier job. @returns a text where there is none: why */
+export async function basisOf(
+	job: SizedJob,
+	{ standIn, ceiling }: JobPlanRequest,
+	jobs: ReleasingJobs,
+): Promise<Basis | string> {
+	const { description } = job.spec.data;
+	const hasClasses = description.label.kind === "class";
+	if (standIn !== undefined) return { kind: "public_records", path: standIn };
+	if (ceiling !== undefined && hasClasses) return { kind: "ceiling", accuracy: ceiling };
+	const [shipped] = [...catalog].find(([, entry]) => isSameShape(entry.description, description)) ?? [];
+	if (shipped !== undefined) return { kind: "public_records", shipped };
+	if (!hasClasses)
+		return "a regression is forecast on public records alone: give a file of them (--stand-in)";
+	return (
+		(await earlierJob(job, jobs)) ??
+		"nothing public tells how hard the task is, and no job with this kind of model has released an accuracy on these records: give public records like them (--stand-in), or the accuracy that you expect without noise (--ceiling)"
+	);
+}
+
+/** Synthetic records say nothing of what another kind of model would make of the real ones. */
+async function earlierJob(job: SizedJob, jobs: ReleasingJobs): Promise<Basis | undefined> {
+	const { technique, data, model } = job.spec;
+	const isAlike = (other: Specification) =>
+		other.technique === technique &&
+		other.data.set === data.set &&
+		unsimulatedKey(other) === undefined &&
+		(other as SimulatedJob).model.kind === model.kind &&
+		isSameShape(other.data.description!, data.description);
+	const { participants } = job.who;
+	for (const earlier of await completedJobs(jobs, isAlike)) {
+		if (!earlier.history.some(({ survivors }) => survivors.length === participants)) continue;
+		const releases = await releasesOf(earlier, jobs);
+		if (releases.length === 0) continue;
+		const spec = earlier.spec as SimulatedJob;
+		const trainingRecords = statedRecords(spec, participants) ?? job.trainingRecords;
+		return { kind: "earlier_job", id: earlier.id, job: { ...job, spec, trainingRecords }, releases };
+	}
+	return undefined;
+}
+
+export function basisText(basis: Basis): string {
+	if (basis.kind === "ceiling")
+		return `synthetic records, and a stated accuracy of ${basis.accuracy} without noise`;
+	if (basis.kind === "earlier_job")
+		return `synthetic records, and the accuracy released of job ${basis.id.slice(0, 12)}`;
+	return "path" in basis ? "a file that the operator gave as public" : `the shipped set ${basis.shipped}`;
+}
+
+/**
+ * Catches a slip, not a copy: that a file is public is the operator's word.
+ * @throws AlthingError `rpc.forbidden`, `policy.private_stand_in`
+ */
+export async function requireStandIn(
+	path: string,
+	caller: Caller,
+	datasets: Pick<Datasets, "list">,
+): Promise<void> {
+	if (caller.role !== "admin") {
+		throw new AlthingError(
+			"rpc.forbidden",
+			"Only the role admin names a file for the node to read: leave the stand-in out.",
+		);
+	}
+	const identity = (file: string) =>
+		stat(file).then(
+			({ dev, ino }) => `${dev}/${ino}`,
+			() => file,
+		);
+	const given = await identity(path);
+	for (const dataset of await datasets.list()) {
+		if ((await identity(dataset.path)) !== given) continue;
+		throw new AlthingError(
+			"policy.private_stand_in",
+			`${path} holds the records of data set ${dataset.name}. A forecast is not charged, so it needs public records.`,
+			{ dataset: dataset.name },
+		);
+	}
+}

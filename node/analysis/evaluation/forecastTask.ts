@@ -1,0 +1,62 @@
+/** The trials of one forecast, as plain data for a thread and back. It is handed no registered data set. */
+import {
+	type Forecast,
+	forecastFromCeiling,
+	forecastFromEarlier,
+	forecastOnPublic,
+} from "../../../src/analysis/forecast/forecast.ts";
+import {
+	type ReleasePrecision,
+	releasePrecision,
+	type SizedJob,
+} from "../../../src/analysis/forecast/releasedResult.ts";
+import { loadCatalogDataset, loadRecords, SHIPPED_FOLDER } from "../../data/catalogRecords.ts";
+import { type Release, sharpest } from "./releases.ts";
+
+export type Basis =
+	| { readonly kind: "public_records"; readonly shipped: string }
+	| { readonly kind: "public_records"; readonly path: string }
+	/** With one release at least. */
+	| {
+			readonly kind: "earlier_job";
+			readonly id: string;
+			readonly job: SizedJob;
+			readonly releases: readonly Release[];
+	  }
+	| { readonly kind: "ceiling"; readonly accuracy: number };
+
+export interface ForecastTask {
+	readonly job: SizedJob;
+	readonly basis: Basis;
+}
+
+export type ForecastResult = Forecast & { readonly precision: ReleasePrecision };
+
+/** After this long no more than the fewest trials are run. */
+const PATIENCE_MS = 30_000;
+
+/** @throws AlthingError what planning the job, reading the stand-in and trials throw */
+export async function performForecast(task: ForecastTask): Promise<ForecastResult> {
+	const endMs = performance.now() + PATIENCE_MS;
+	return {
+		precision: releasePrecision(task.job),
+		...(await forecastOn(task, () => performance.now() < endMs)),
+	};
+}
+
+async function forecastOn({ job, basis }: ForecastTask, hasTime: () => boolean): Promise<Forecast> {
+	if (basis.kind === "ceiling") return forecastFromCeiling(job, basis.accuracy, hasTime);
+	if (basis.kind === "earlier_job") {
+		return forecastFromEarlier(
+			job,
+			basis.job,
+			sharpest(basis.releases, releasePrecision(basis.job))!,
+			hasTime,
+		);
+	}
+	const records =
+		"path" in basis
+			? await loadRecords(basis.path, job.spec.data.description)
+			: await loadCatalogDataset(basis.shipped, SHIPPED_FOLDER);
+	return forecastOnPublic(job, records, hasTime);
+}

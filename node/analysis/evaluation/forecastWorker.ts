@@ -1,0 +1,5 @@
+/** The thread that simulates jobs for forecasts. */
+import { serveTasks } from "../../workers/serveTasks.ts";
+import { type ForecastResult, type ForecastTask, performForecast } from "./forecastTask.ts";
+
+serveTasks<ForecastTask, ForecastResult>(async (task) => ({ result: await performForecast(task) }));

@@ -1,0 +1,145 @@
+/**
+ * Forecasts of how good a job's model will be, and how they turned out. One is kept under the hash of the job's
+ * specification and looked up when the finished job is shown: proposing and running a job know nothing of it.
+ */
+import { z } from "zod";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../../crypto/error.ts";
+import { type SizedJob, verdictOn } from "../../../src/analysis/forecast/releasedResult.ts";
+import { mostTrainingRecords } from "../../../src/analysis/simulation/dealing.ts";
+import {
+	simulatedJob,
+	statedRecords,
+	unsimulatedKey,
+} from "../../../src/analysis/simulation/simulatedJob.ts";
+import { specificationHash } from "../../../src/catalog/specification.ts";
+import { type ForecastView, forecast as forecastSchema } from "../../api/schemas/forecast.ts";
+import type { CallContext, ForecastService, JobDetail, JobPlanRequest } from "../../api/services.ts";
+import type { Datasets } from "../../data/datasets.ts";
+import type { AllJobs } from "../../jobs/allJobs.ts";
+import type { Collection, Store } from "../../store/index.ts";
+import { createWorkerPool, type WorkerPool } from "../../workers/workerPool.ts";
+import { basisOf, basisText, requireStandIn } from "./forecastBasis.ts";
+import type { Basis, ForecastResult, ForecastTask } from "./forecastTask.ts";
+import { type ReleasingJobs, releasesOf, sharpest } from "./releases.ts";
+
+export type ForecastThread = WorkerPool<ForecastTask, ForecastResult>;
+
+interface ForecastParts {
+	readonly store: Pick<Store, "collection">;
+	readonly datasets: Pick<Datasets, "offered" | "list">;
+	readonly jobs: ReleasingJobs & Pick<AllJobs, "training">;
+	readonly thread: Pick<ForecastThread, "run">;
+}
+
+const keptSchema = z.strictObject({
+	forecast: forecastSchema,
+	precision: z.strictObject({
+		heldOutRecords: z.number(),
+		relativeNoise: z.number(),
+		largestError: z.number().optional(),
+	}),
+});
+
+/** Within the time that `job.plan` has. */
+const LONGEST_SECONDS = 100;
+/** Ends of a simulation that are an answer to the caller, by their code. */
+const NO_FORECAST: Readonly<Record<string, string>> = {
+	"workers.timeout": `its trials take more than ${LONGEST_SECONDS} s here; \`althing analyze\` has no such limit`,
+	"workers.memory": "its trials take more memory than policy.maximumMemoryMiB",
+	"learning.not_finite": "the model diverged in a trial: lower the learning rate",
+	"analysis.too_few_records": "there are too few records for so many organizations",
+	"analysis.no_synthetic_records":
+		"no synthetic records can be made on which the job has that accuracy: give public ones (--stand-in)",
+};
+
+/** Of its own, and started when first needed: trials must not hold up a job's rounds. */
+export function createForecastThread(maximumMemoryMiB: number): ForecastThread {
+	return createWorkerPool({
+		script: new URL("./forecastWorker.ts", import.meta.url),
+		threads: 1,
+		maximumMemoryMiB,
+		mayEndIdle: () => true,
+	});
+}
+
+export class Forecasts implements ForecastService {
+	readonly #parts: ForecastParts;
+	/** By specification, then time. */
+	readonly #kept: Collection<z.infer<typeof keptSchema>>;
+
+	constructor(parts: ForecastParts) {
+		this.#parts = parts;
+		this.#kept = parts.store.collection("forecasts", keptSchema);
+	}
+
+	async make(request: JobPlanRequest, { caller, signal }: CallContext): ReturnType<ForecastService["make"]> {
+		const { jobs, datasets } = this.#parts;
+		const training = await jobs.training(request);
+		if (training === undefined) return {};
+		const key = unsimulatedKey(training.spec);
+		if (key !== undefined) return { noForecast: `a job with ${key} is not simulated` };
+		if (request.standIn !== undefined) await requireStandIn(request.standIn, caller, datasets);
+		const job = this.#sized({ ...training, spec: simulatedJob(training.spec) }, request.records);
+		if (job === undefined) return { noForecast: "the number of records is not known: give it (--records)" };
+		const basis = await basisOf(job, request, jobs);
+		if (typeof basis === "string") return { noForecast: basis };
+		try {
+			return { forecast: await this.#simulated(job, basis, signal) };
+		} catch (error) {
+			const noForecast = error instanceof AlthingError ? NO_FORECAST[error.code] : undefined;
+			if (noForecast === undefined) throw error;
+			return { noForecast };
+		}
+	}
+
+	async checked(job: JobDetail): Promise<JobDetail["forecast"]> {
+		if (job.state !== "completed" || job.model === undefined) return undefined;
+		let latest: z.infer<typeof keptSchema> | undefined;
+		for await (const [, kept] of this.#kept.entries(prefixOf(job.spec))) {
+			// A later one may rest on this very job.
+			if (kept.forecast.madeAt <= job.createdAt) latest = kept;
+		}
+		if (latest === undefined) return undefined;
+		const { forecast, precision } = latest;
+		const release = sharpest(await releasesOf(job, this.#parts.jobs), precision);
+		if (release === undefined) return forecast;
+		const { job: releasedBy, ...result } = release;
+		return { ...forecast, outcome: { ...result, releasedBy, verdict: verdictOn(forecast.band, result) } };
+	}
+
+	/** By the caller's number for each site, else the job's public batch, else this site's public size. */
+	#sized(
+		{ spec, who }: Omit<SizedJob, "trainingRecords">,
+		records: number | undefined,
+	): SizedJob | undefined {
+		const ofAll = (ofOne: number | undefined) => ofOne && ofOne * who.participants;
+		const trainingRecords =
+			ofAll(records && mostTrainingRecords(records)) ??
+			statedRecords(spec, who.participants) ??
+			ofAll(this.#parts.datasets.offered(spec.data.set)?.trainingRows);
+		return trainingRecords ? { spec, who, trainingRecords } : undefined;
+	}
+
+	async #simulated(job: SizedJob, basis: Basis, signal: AbortSignal): Promise<ForecastView> {
+		const options = { signal, timeoutMs: 1000 * LONGEST_SECONDS };
+		const { interval, precision, ...found } = await this.#parts.thread.run({ job, basis }, options);
+		const forecast: ForecastView = {
+			...found,
+			measure: job.spec.data.description.label.kind === "class" ? "accuracy" : "meanAbsoluteError",
+			band: interval,
+			basis: basis.kind,
+			restsOn: basisText(basis),
+			participants: job.who.participants,
+			trainingRecords: job.trainingRecords,
+			madeAt: new Date().toISOString(),
+		};
+		await this.#kept.put(prefixOf(job.spec) + forecast.madeAt, { forecast, precision });
+		return forecast;
+	}
+}
+
+/** Of a resolved specification, as `job.show` has it. */
+function prefixOf(spec: object): string {
+	return `${toHex(specificationHash(JSON.parse(JSON.stringify(spec))))}/`;
+}

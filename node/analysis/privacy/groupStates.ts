@@ -1,0 +1,36 @@
+/** What a forecast needs of the accounts above data sets. */
+import type { Account } from "../../../src/privacy/budget/account.ts";
+import type { ChargeView } from "../../../src/privacy/budget/charges.ts";
+import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
+import type { GroupState } from "../../../src/privacy/planning/groupForecast.ts";
+
+/** Of the groups that any of these charges counts against. @param charged lately, by the data set's account */
+export function* groupStates(
+	ledger: BudgetLedger,
+	charged: ReadonlyMap<string, readonly ChargeView[]>,
+): Generator<[Account, GroupState]> {
+	const all = ledger.accounts().filter(({ kind }) => kind !== "job");
+	const below = Map.groupBy(all, ({ parent }) => parent);
+	const subtree = (top: Account): Account[] => [top, ...(below.get(top.id) ?? []).flatMap(subtree)];
+	// The node widens and renews a provisional account along with those below it.
+	for (const group of all.filter(({ kind, provisional }) => kind !== "dataset" && !provisional)) {
+		const { limits, period } = group;
+		// What is below a delegated account counts against what was set aside for it.
+		const sharing = (below.get(group.id) ?? []).filter(({ delegated }) => !delegated).flatMap(subtree);
+		const recent = sharing
+			.flatMap(({ id }) => charged.get(id) ?? [])
+			.filter(({ at, state }) => state !== "refunded" && at >= period.startedAt)
+			.map(({ dataset, partition, event, extraDelta }) => ({ dataset, partition, event, extraDelta }));
+		if (recent.length === 0) continue;
+		const { delegated } = ledger.spent(group.id);
+		const state = {
+			accounts: [group, ...sharing].map(({ id, kind, parent, children }) => ({ id, kind, parent, children })),
+			limits: { epsilon: limits.epsilon - delegated.epsilon, delta: limits.delta - delegated.delta },
+			filterEpsilon: period.filterEpsilon,
+			filterWeights: period.filterWeights,
+			spent: period.window.state,
+			recent,
+		};
+		yield [group, state];
+	}
+}

@@ -1,0 +1,274 @@
+/**
+ * Planning and auditing for the admin RPC: figures from the ledger, the arithmetic on a worker
+ * thread. Nothing here charges a budget; what-if questions leave no trace.
+ */
+import { AlthingError } from "../../../crypto/error.ts";
+import { roundEvent } from "../../../src/privacy/accounting/calibration.ts";
+import { selfComposed } from "../../../src/privacy/accounting/events.ts";
+import { periodEndsAt } from "../../../src/privacy/budget/account.ts";
+import type { ChargeView } from "../../../src/privacy/budget/charges.ts";
+import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
+import { PARTITIONS } from "../../../src/privacy/budget/records.ts";
+import type { Strategy } from "../../../src/privacy/planning/allocation.ts";
+import type { BudgetState } from "../../../src/privacy/planning/forecast.ts";
+import { type ResolvedJobSpec, resolveJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
+import type { SiteData } from "../../../src/techniques/training/site/siteData.ts";
+import type { CallContext, PrivacyService } from "../../api/services.ts";
+import type { AuditLog } from "../../audit/auditLog.ts";
+import { dataUsed } from "../../data/auditEntries.ts";
+import type { RegisteredDataset } from "../../data/datasets.ts";
+import { trainerOf } from "../../data/registered.ts";
+import { checkNetworkJob } from "../../jobs/networkJob.ts";
+import { createWorkerPool, type WorkerPool } from "../../workers/workerPool.ts";
+import { groupStates } from "./groupStates.ts";
+import type { PrivacyResult, PrivacyResults, PrivacyTask } from "./privacyTasks.ts";
+
+export interface PrivacyParts {
+	readonly ledger: BudgetLedger;
+	readonly auditLog: Pick<AuditLog, "append">;
+	readonly datasets: {
+		get(name: string): RegisteredDataset | undefined;
+		/** Its records, where they fit in memory. */
+		parts(name: string): Promise<SiteData>;
+	};
+	readonly engine: { readonly backend: "onnx" | "tfjs"; readonly threads: number };
+	readonly nowMs: () => number;
+}
+
+const FORECAST_KEPT_MS = 3_600_000;
+const DAY_MS = 86_400_000;
+const LONGEST_TASK_MS = 3_600_000;
+const MOST_AUDITED_ROUNDS = 200;
+/** Passes over the records that an optimization may spend unless told otherwise. */
+const DEFAULT_PASSES = 100;
+
+/** When one account's limit is reached, for each data set that it holds for. */
+type Ends = readonly (readonly [dataset: string, atMs: number])[];
+type Params<Name extends keyof PrivacyService> = Parameters<PrivacyService[Name]>[0];
+type Result<Name extends keyof PrivacyService> = ReturnType<PrivacyService[Name]>;
+
+export class Privacy implements PrivacyService {
+	readonly #parts: PrivacyParts;
+	readonly #pool: WorkerPool<PrivacyTask, PrivacyResult>;
+	/** By account: a page that stays open asks again after every job, which changes one of them. */
+	readonly #ends = new Map<string, { readonly basis: string; readonly ends: Ends }>();
+
+	constructor(parts: PrivacyParts) {
+		this.#parts = parts;
+		// Threads of their own: planning must not wait for a job's training, nor for an audit.
+		this.#pool = createWorkerPool({
+			script: new URL("./privacyWorker.ts", import.meta.url),
+			threads: 2,
+			mayEndIdle: () => true,
+		});
+	}
+
+	stop(): Promise<void> {
+		return this.#pool.stop();
+	}
+
+	async plan(params: Params<"plan">, context: CallContext): Result<"plan"> {
+		const { epsilon, delta, phases, strategy, ratio } = params;
+		const chosen =
+			strategy === "geometric"
+				? { kind: strategy, ratio }
+				: { kind: strategy === "sensitivity_proportional" ? "sensitivityProportional" : strategy };
+		const request = { epsilon, delta, phases, strategy: chosen as Strategy };
+		const allocation = await this.#ask("plan", { request }, context);
+		return { ...allocation, phases: [...allocation.phases] };
+	}
+
+	async cost(params: Params<"cost">, context: CallContext): Result<"cost"> {
+		const { dataset, samplingProbability, noiseMultiplier, rounds } = params;
+		const [state] = this.#states(dataset);
+		const event = roundEvent(samplingProbability, noiseMultiplier);
+		const answer = await this.#ask("cost", { state: state!, event, rounds }, context);
+		const whole = { partition: "train" as const, event: selfComposed(event, rounds), extraDelta: 0 };
+		// The ledger has the last word: it knows delegations and the accounts above.
+		return { ...answer, fits: this.#parts.ledger.affords(dataset, [whole]) };
+	}
+
+	async forecast(params: Params<"forecast">, context: CallContext): Result<"forecast"> {
+		const states = this.#states(params.dataset);
+		const task = { states, nowMs: this.#parts.nowMs(), windowMs: params.windowDays * DAY_MS };
+		const { course, exhaustedAtMs, ...rest } = await this.#ask("forecast", task, context);
+		return {
+			...rest,
+			epsilonLimit: states[0]!.epsilonLimit,
+			...(exhaustedAtMs === undefined ? {} : { exhaustedAt: isoTime(exhaustedAtMs) }),
+			course: course.map(({ atMs, epsilon }) => ({ at: isoTime(atMs), epsilon })),
+		};
+	}
+
+	async exhaustion({ windowDays }: Params<"exhaustion">, context: CallContext): Result<"exhaustion"> {
+		const nowMs = this.#parts.nowMs();
+		const windowMs = windowDays * DAY_MS;
+		const since = isoTime(nowMs - windowMs);
+		const { ledger } = this.#parts;
+		const ends = new Map<string, { atMs: number; limitedBy?: string }>();
+		const recent = new Map<string, ChargeView[]>();
+		for (const [account, charges] of Map.groupBy(ledger.history(), ({ dataset }) => dataset)) {
+			const latest = charges.filter(({ at }) => at > since);
+			if (latest.length === 0) continue;
+			recent.set(account, latest);
+			const states = this.#states(account, charges);
+			const summed = states.map(({ charged, ...limits }) => [limits, charged.length, charged.at(-1)?.atMs]);
+			const own = await this.#kept(account, [windowMs, summed], async () => {
+				const { exhaustedAtMs } = await this.#ask("forecast", { states, nowMs, windowMs }, context);
+				return exhaustedAtMs === undefined ? [] : [[account, exhaustedAtMs]];
+			});
+			for (const [, atMs] of own) ends.set(account, { atMs });
+		}
+		const isReached = (id: string, atMs: number) => atMs < (periodEndsAt(ledger.account(id)!) ?? Infinity);
+		for (const [{ id }, group] of groupStates(ledger, recent)) {
+			const basis = [windowMs, group.accounts, group.limits, group.recent.length, ledger.spent(id).epsilon];
+			const shared = await this.#kept(id, basis, async () => {
+				const left = await this.#ask("groupForecast", { group, windowMs }, context);
+				return [...left].map(([account, leftMs]) => [account, nowMs + leftMs]);
+			});
+			for (const [account, atMs] of shared) {
+				const known = ends.get(account);
+				const isLater = known && known.atMs <= atMs && isReached(known.limitedBy ?? account, known.atMs);
+				if (!isLater && isReached(id, atMs)) ends.set(account, { atMs, limitedBy: id });
+			}
+		}
+		return {
+			accounts: [...ends].map(([account, { atMs, ...by }]) => ({
+				account,
+				exhaustedAt: isoTime(atMs),
+				...by,
+			})),
+		};
+	}
+
+	/** @param grounds what the forecast of this account depends on, beside the time */
+	async #kept(account: string, grounds: unknown, forecast: () => Promise<Ends>): Promise<Ends> {
+		const basis = JSON.stringify([Math.floor(this.#parts.nowMs() / FORECAST_KEPT_MS), grounds]);
+		const known = this.#ends.get(account);
+		const ends = known?.basis === basis ? known.ends : await forecast();
+		this.#ends.set(account, { basis, ends });
+		return ends;
+	}
+
+	async optimize(params: Params<"optimize">, context: CallContext): Result<"optimize"> {
+		const { frontier, rounds, largestWork, ...rest } = params;
+		const request = { ...rest, steps: rounds, largestWork: largestWork ?? DEFAULT_PASSES * params.records };
+		const found = await this.#ask("optimize", { request, frontier }, context);
+		const { wouldMeet } = found;
+		const settingOf = <T extends { steps: number }>({ steps, ...setting }: T) => ({
+			...setting,
+			rounds: steps,
+		});
+		return {
+			best: settingOf(found.best),
+			meetsLimit: found.meetsLimit,
+			excess: found.excess,
+			...(wouldMeet === undefined ? {} : { wouldMeet }),
+			frontier: found.frontier.map(settingOf),
+		};
+	}
+
+	async audit(params: Params<"audit">, context: CallContext): Result<"audit"> {
+		const dataset = this.#parts.datasets.get(params.dataset);
+		if (dataset === undefined) throw noDataset(params.dataset);
+		if (dataset.streamed !== undefined) throw notInMemory(dataset.name);
+		const trainer = trainerOf(dataset);
+		if (trainer !== undefined) throw heldBy(trainer, dataset.name);
+		const { participants, corruption, attacker, canaries, significance } = params;
+		const spec = checkNetworkJob(params.spec, "audit");
+		// The site's own records under the job's settings, whatever the job calls its data.
+		const data = { set: dataset.name, description: dataset.description };
+		await this.#parts.auditLog.append(
+			dataUsed(dataset, "privacy_audit", { actor: context.caller.tokenName }),
+		);
+		return this.#ask(
+			"audit",
+			{
+				spec: withRoom(resolveJobSpec({ ...spec, data }), dataset.trainingRows + canaries),
+				who: { participants, corruption, minimumSurvivors: participants },
+				records: await this.#parts.datasets.parts(dataset.name),
+				engine: this.#parts.engine,
+				attacker,
+				canaries,
+				rounds: Math.min(params.rounds ?? MOST_AUDITED_ROUNDS, spec.training.rounds),
+				significance,
+			},
+			context,
+		);
+	}
+
+	/** What the ledger holds for each partition of a data set in the account's present period. */
+	#states(dataset: string, charges = this.#parts.ledger.history(dataset)): BudgetState[] {
+		const { ledger } = this.#parts;
+		const account = ledger.account(dataset);
+		if (account === undefined) throw noDataset(dataset);
+		const { limits, composition, period } = account;
+		const { delegated } = ledger.spent(dataset);
+		const delta =
+			composition === "adaptive" ? limits.delta - delegated.delta : ledger.remaining(dataset).delta;
+		const counting = charges.filter(({ state, at }) => state !== "refunded" && at >= period.startedAt);
+		// Where records were dealt anew, one may have been in both parts.
+		const isDealtAnew = ledger.periodQuestions(dataset).length === 1;
+		const parts = isDealtAnew ? [PARTITIONS] : PARTITIONS.map((partition) => [partition]);
+		return parts.map((partitions) => ({
+			epsilonLimit: limits.epsilon - delegated.epsilon,
+			filterEpsilon: period.filterEpsilon,
+			filterWeights: period.filterWeights,
+			delta,
+			composition,
+			charged: counting
+				.filter(({ partition }) => partitions.includes(partition))
+				.map(({ at, event }) => ({ atMs: Date.parse(at), event })),
+		}));
+	}
+
+	async #ask<Kind extends PrivacyTask["kind"]>(
+		kind: Kind,
+		task: Omit<Extract<PrivacyTask, { kind: Kind }>, "kind">,
+		{ signal }: CallContext,
+	): Promise<PrivacyResults[Kind]> {
+		// The call's own time limit ends the task through its signal.
+		const options = { signal, group: kind, timeoutMs: LONGEST_TASK_MS };
+		const result = await this.#pool.run({ kind, ...task } as never, options);
+		if (result.kind !== kind) {
+			throw new AlthingError("workers.protocol", `a worker answered ${result.kind} where ${kind} was asked`);
+		}
+		return result.value as PrivacyResults[Kind];
+	}
+}
+
+/** Canaries come on top of the records: the public expected batch has to hold a sample of both. */
+function withRoom(spec: ResolvedJobSpec, records: number): ResolvedJobSpec {
+	const { privacy, training } = spec;
+	if (privacy.mechanism !== "distributed_gaussian" || training.expectedBatch === undefined) return spec;
+	const expectedBatch = Math.max(training.expectedBatch, records * (privacy.samplingRate ?? 1));
+	return { ...spec, training: { ...training, expectedBatch } };
+}
+
+function isoTime(atMs: number): string {
+	return new Date(atMs).toISOString();
+}
+
+function notInMemory(name: string): AlthingError {
+	return new AlthingError(
+		"data.cannot_stream",
+		`data set ${name} is read in passes, and an audit needs its records in memory; add a part of it that fits as a data set of its own`,
+		{ name },
+	);
+}
+
+function heldBy(trainer: string, name: string): AlthingError {
+	return new AlthingError(
+		"data.cannot_stream",
+		`data set ${name} is held by trainer ${trainer}, and an audit needs its records here; \`althing trainer check ${trainer}\` tries whether its process clips each record by itself`,
+		{ name, trainer },
+	);
+}
+
+function noDataset(name: string): AlthingError {
+	return new AlthingError(
+		"data.not_found",
+		`there is no data set named ${name}; \`althing data ls\` lists them`,
+		{ name },
+	);
+}

@@ -1,0 +1,188 @@
+/** Questions to this organization's own records: planned, charged, then answered, in this order. */
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../../crypto/error.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { withNames } from "../../../src/data/features/featureColumns.ts";
+import type { DataDescription } from "../../../src/data/schema.ts";
+import { publicSizeOf } from "../../../src/jobs/recordCap.ts";
+import { epsilonBounds } from "../../../src/privacy/accounting/accountant.ts";
+import { PARTITIONS } from "../../../src/privacy/budget/records.ts";
+import { accountedDelta, slackEpsilon } from "../../../src/privacy/slack.ts";
+import type { QueryAnswer } from "../../../src/techniques/queries/answer.ts";
+import { releaseCaveats, withCaveats } from "../../../src/techniques/queries/caveats.ts";
+import { withRoomFor } from "../../../src/techniques/queries/local.ts";
+import { parseQueryRelease, type ReleasedAnswer } from "../../../src/techniques/queries/release.ts";
+import { parseQuerySpec } from "../../../src/techniques/queries/spec.ts";
+import type { CallContext, JsonObject, LocalAnswer, LocalRelease, QueryService } from "../../api/services.ts";
+import { releasedAlone } from "../../budget/auditEntries.ts";
+import type { Budgets } from "../../budget/budgets.ts";
+import { dataUsed } from "../../data/auditEntries.ts";
+import type { Datasets } from "../../data/datasets.ts";
+import { minPublicSize, publicSizes } from "../../data/publicSize.ts";
+import { answerOf, type WorkerResult, type WorkerTask } from "../../jobs/trainingTasks.ts";
+import type { Store } from "../../store/index.ts";
+import type { WorkerPool } from "../../workers/workerPool.ts";
+import type { Asked, QueriedData, Question, QuestionAnswer, QuestionCost } from "./queryWork.ts";
+
+export interface QueriesOptions {
+	readonly store: Pick<Store, "mechanismExecutions" | "audit">;
+	readonly pool: () => WorkerPool<WorkerTask, WorkerResult>;
+	readonly datasets: Datasets;
+	readonly budgets: Budgets;
+	readonly policy?: { readonly maximumQueryEpsilon?: number | undefined };
+}
+
+type Charged = LocalAnswer["charged"];
+
+const USUAL_DELTA = 1e-6;
+
+export class Queries implements QueryService {
+	readonly #options: QueriesOptions;
+
+	constructor(options: QueriesOptions) {
+		this.#options = options;
+	}
+
+	/**
+	 * One query, answered with noise.
+	 * @throws AlthingError `query.invalid`, `query.unknown_column`, `data.not_found`, `policy.epsilon`,
+	 *   `policy.many_records`, `budget.exceeded`: then nothing was charged
+	 */
+	async ask(
+		{ dataset, query }: { readonly dataset: string; readonly query: JsonObject },
+		context: CallContext,
+	): Promise<LocalAnswer> {
+		const parsed = parseQuerySpec(query);
+		const registered = this.#options.datasets.require(dataset);
+		const spec = withRoomFor(parsed, publicSizeOf(publicSizes(registered)), minPublicSize(registered));
+		const { id, answer, charged } = await this.#answer(dataset, { kind: "query", spec }, context);
+		return { id, answer: plain(withCaveats(answer as QueryAnswer, spec, schemaOf(registered))), charged };
+	}
+
+	/** Several queries, each answered by the exponential mechanism. @throws AlthingError as {@link Queries.ask} */
+	async release(
+		{ dataset, release }: { readonly dataset: string; readonly release: JsonObject },
+		context: CallContext,
+	): Promise<LocalRelease> {
+		const spec = parseQueryRelease(release);
+		const schema = schemaOf(this.#options.datasets.require(dataset));
+		const { id, answer, charged } = await this.#answer(dataset, { kind: "release", spec }, context);
+		const released = answer as readonly ReleasedAnswer[];
+		const answers = released.map(({ event: _, ...shown }) => shown);
+		const { warnings } = releaseCaveats(released, spec, schema);
+		return { id, answers, charged, ...(warnings && { warnings: [...warnings] }) };
+	}
+
+	async #answer(
+		dataset: string,
+		question: Question,
+		{ caller }: CallContext,
+	): Promise<{ id: string; answer: QuestionAnswer; charged: Charged }> {
+		const { pool, datasets, store } = this.#options;
+		const registered = datasets.require(dataset);
+		const { description, columns } = registered;
+		const data: QueriedData = { description, columns };
+		if (question.kind === "release") datasets.requireInMemory(dataset, "a release of several queries");
+		// What cannot be read any more is not charged for.
+		await datasets.requireUnchanged(dataset);
+		const startedMs = performance.now();
+		const { cost } = answerOf(await pool().run({ kind: "costOfQuestion", data, question }), "questionCost");
+		const id = `query-${toHex(randomBytes(8))}`;
+		const charged = await this.#charge(id, dataset, question, cost, caller.tokenName);
+		const subject = { actor: caller.tokenName, job: id, dataset };
+		await store.audit.append(dataUsed(registered, "query", subject));
+		const asked: Asked =
+			question.kind === "query"
+				? { sums: await datasets.streams.sums(datasets.source(dataset), question.spec) }
+				: { dataset: await datasets.records(dataset) };
+		const { answer } = answerOf(
+			await pool().run({ kind: "answerQuestion", data, question, asked }),
+			"questionAnswer",
+		);
+		await Promise.all([
+			store.audit.append(
+				releasedAlone(subject, { kind: "query", mechanism: cost.mechanism, epsilonSpent: charged.epsilon }),
+			),
+			this.#record(id, dataset, question, cost, charged, performance.now() - startedMs),
+		]);
+		return { id, answer, charged };
+	}
+
+	async #charge(
+		id: string,
+		dataset: string,
+		question: Question,
+		{ event, totalVariationDistance: distance }: QuestionCost,
+		analyst: string,
+	): Promise<Charged> {
+		const stated = statedCost(question, event);
+		requireWithinPolicy(stated, event, this.#options.policy?.maximumQueryEpsilon);
+		const extraDelta = distance === 0 ? 0 : (1 + Math.exp(slackEpsilon(stated.epsilon))) * distance;
+		const costs = PARTITIONS.map((partition) => ({ partition, event, extraDelta }));
+		await this.#options.budgets.chargeForGood(dataset, id, analyst, costs);
+		return stated;
+	}
+
+	/** An execution for each charge, as the audit of the ledger wants it. */
+	async #record(
+		id: string,
+		dataset: string,
+		question: Question,
+		{ mechanism, event }: QuestionCost,
+		charged: Charged,
+		durationMs: number,
+	): Promise<void> {
+		const asked =
+			question.kind === "query" ? question.spec.kind : question.spec.queries.map(({ kind }) => kind);
+		const parameters = plain({ query: asked, event, privacyUnit: "record" });
+		for (const partition of PARTITIONS) {
+			const execution = `${id}/${partition}`;
+			await this.#options.store.mechanismExecutions.put(execution, {
+				id: execution,
+				budgetId: dataset,
+				mechanism,
+				parameters: { ...parameters, partition },
+				epsilonConsumed: charged.epsilon,
+				deltaConsumed: charged.delta,
+				utilityMetrics: {},
+				durationMs,
+				executedAt: new Date().toISOString(),
+			});
+		}
+	}
+}
+
+/** A dataset's schema, with the file's column names where the schema only counts its columns. */
+function schemaOf({ description, columns }: QueriedData): DataDescription {
+	return { ...description, features: withNames(description.features, columns) };
+}
+
+/** What the answer costs by itself, as it was asked for; a given noise is stated at a delta of 1e-6. */
+function statedCost(question: Question, event: QuestionCost["event"]): Charged {
+	if (question.kind === "release") return { epsilon: question.spec.epsilon, delta: 0 };
+	const { privacy } = question.spec;
+	if ("epsilon" in privacy) return { epsilon: privacy.epsilon, delta: privacy.delta ?? 0 };
+	return atUsualDelta(event);
+}
+
+function atUsualDelta(event: QuestionCost["event"]): Charged {
+	return { epsilon: epsilonBounds(event, accountedDelta(USUAL_DELTA)).upper, delta: USUAL_DELTA };
+}
+
+/** @throws AlthingError `policy.epsilon` */
+function requireWithinPolicy(stated: Charged, event: QuestionCost["event"], limit: number | undefined): void {
+	if (limit === undefined) return;
+	// A large delta would otherwise buy less noise under the same epsilon.
+	const { epsilon, delta } = stated.delta > USUAL_DELTA ? atUsualDelta(event) : stated;
+	if (epsilon <= limit) return;
+	throw new AlthingError(
+		"policy.epsilon",
+		`The query costs epsilon ${epsilon} at delta ${delta}, and policy.maximumQueryEpsilon allows ${limit}. Ask with a smaller epsilon or more noise. Nothing was charged.`,
+		{ epsilon, maximumQueryEpsilon: limit },
+	);
+}
+
+/** JSON's idea of a value: no undefined keys. */
+function plain(value: object): JsonObject {
+	return JSON.parse(JSON.stringify(value)) as JsonObject;
+}

@@ -1,0 +1,75 @@
+/** What a worker thread does for questions to this organization's own records. */
+import { AlthingError } from "../../../crypto/error.ts";
+import type { CodedRecords } from "../../../src/data/dataset.ts";
+import { columnsOf } from "../../../src/data/features/featureColumns.ts";
+import type { DataDescription } from "../../../src/data/schema.ts";
+import type { PrivacyEvent } from "../../../src/privacy/accounting/events.ts";
+import type { QueryAnswer } from "../../../src/techniques/queries/answer.ts";
+import { planLocally } from "../../../src/techniques/queries/local.ts";
+import {
+	type QueryRelease,
+	type ReleasedAnswer,
+	releaseEvent,
+	releaseQueries,
+} from "../../../src/techniques/queries/release.ts";
+import type { QuerySpec } from "../../../src/techniques/queries/spec.ts";
+
+/** The data set asked, as far as the work needs it. */
+export interface QueriedData {
+	readonly description: DataDescription;
+	readonly columns: readonly string[];
+}
+
+/** One query with noise, or several by the exponential mechanism over their public answers. */
+export type Question =
+	| { readonly kind: "query"; readonly spec: QuerySpec }
+	| { readonly kind: "release"; readonly spec: QueryRelease };
+
+/** What the answer will cost: public, worked out before a record is read. */
+export interface QuestionCost {
+	readonly mechanism: string;
+	readonly event: PrivacyEvent;
+	readonly totalVariationDistance: number;
+}
+
+export type QuestionAnswer = QueryAnswer | readonly ReleasedAnswer[];
+
+/**
+ * Plans the answer, and asks it of no records at all, so that a column that does not exist is told
+ * before anything is charged.
+ * @throws AlthingError `query.*`, `privacy.*`
+ */
+export function costOfQuestion(data: QueriedData, question: Question): QuestionCost {
+	const { label } = data.description;
+	const features = columnsOf(data.description.features);
+	const dataset = {
+		features: new Float64Array(0),
+		labels: new Float64Array(0),
+		rows: 0,
+		columns: data.columns,
+		labelNames: label.kind === "class" ? label.classes : [],
+	};
+	if (question.kind === "release") {
+		releaseQueries({ dataset, label, features }, question.spec);
+		return { mechanism: "exponential", event: releaseEvent(question.spec), totalVariationDistance: 0 };
+	}
+	const { mechanism, event, totalVariationDistance, answer } = planLocally(question.spec);
+	answer({ dataset, label, features });
+	return { mechanism, event, totalVariationDistance };
+}
+
+/** What a question is answered from: the exact sums of a query, or all records. */
+export type Asked = { readonly sums: Float64Array } | { readonly dataset: CodedRecords };
+
+/** Charged before this is called. @throws AlthingError `query.*` */
+export function answerQuestion(
+	{ description }: QueriedData,
+	question: Question,
+	asked: Asked,
+): QuestionAnswer {
+	const { label } = description;
+	const records = "sums" in asked ? asked : { ...asked, label, features: columnsOf(description.features) };
+	if (question.kind === "query") return planLocally(question.spec).answer(records);
+	if ("sums" in records) throw new AlthingError("workers.protocol", "a release needs all records");
+	return releaseQueries(records, question.spec);
+}

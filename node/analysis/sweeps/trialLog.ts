@@ -1,0 +1,56 @@
+/**
+ * The finished trials of a folder, a line of JSON each, so that a sweep goes on where it was stopped. A line that is
+ * torn or lost costs its trial once more, and nothing else: so the file is appended to, but never synced.
+ */
+import { appendFileSync, readFileSync } from "node:fs";
+import { z } from "zod";
+import type { TrialResult } from "../../../src/analysis/sweeps/sweep.ts";
+import type { TrialTask } from "../../../src/analysis/sweeps/trialMeter.ts";
+
+const lineSchema = z.object({
+	key: z.string(),
+	result: z.union([
+		z.strictObject({ refusal: z.string() }),
+		z.strictObject({
+			epsilon: z.number().positive().optional(),
+			noiseMultiplier: z.number().optional(),
+			diverged: z.boolean(),
+			measures: z.record(z.string(), z.number()),
+		}),
+	]),
+});
+
+export class TrialLog {
+	readonly #path: string;
+	readonly #results = new Map<string, TrialResult>();
+
+	/** Makes the file where there is none. */
+	constructor(path: string) {
+		this.#path = path;
+		const lines = readFileSync(path, { encoding: "utf8", flag: "a+" }).split("\n");
+		// Or the next line would be lost with the torn one.
+		if (lines.at(-1) !== "") appendFileSync(path, "\n");
+		for (const line of lines) {
+			const entry = parsed(line);
+			if (entry !== undefined) this.#results.set(entry.key, entry.result);
+		}
+	}
+
+	get(key: string): TrialResult | undefined {
+		return this.#results.get(key);
+	}
+
+	/** Job, setting and seed are for people who study the file. */
+	add(key: string, { job, setting, seed }: TrialTask, result: TrialResult): void {
+		appendFileSync(this.#path, `${JSON.stringify({ job: job.name, setting, seed, result, key })}\n`);
+		this.#results.set(key, result);
+	}
+}
+
+function parsed(line: string): z.infer<typeof lineSchema> | undefined {
+	try {
+		return lineSchema.parse(JSON.parse(line));
+	} catch {
+		return undefined;
+	}
+}

@@ -1,0 +1,21 @@
+/** Tuning for a worker thread, and what comes back: plain data only. */
+import type { BackendName } from "../../../src/learning/trainer.ts";
+import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
+import type { SiteData } from "../../../src/techniques/training/site/siteData.ts";
+import type { Tuned, Tuning, TuningPlan } from "../../../src/techniques/training/tuning.ts";
+
+export type TuningTask =
+	| { readonly kind: "plan"; readonly spec: ResolvedJobSpec; readonly tuning: Tuning; readonly rows: number }
+	| {
+			/** `rehearse`: one trial for nothing but the time it takes. */
+			readonly kind: "rehearse" | "run";
+			readonly plan: TuningPlan;
+			/** That trials run on. */
+			readonly records: SiteData;
+			readonly backend: BackendName;
+	  };
+
+export type TuningResult =
+	| { readonly kind: "plan"; readonly plan: TuningPlan }
+	| { readonly kind: "rehearse"; readonly tookMs: number }
+	| { readonly kind: "run"; readonly tuned: Tuned };

@@ -1,0 +1,245 @@
+/**
+ * Tuning of a job's settings on this organization's own records: planned, charged, then run in the
+ * background; the outcome is kept with the record of what was charged, so a restart loses at most
+ * one that was still running, never its charge.
+ */
+import { setTimeout } from "node:timers/promises";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../../crypto/error.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { checkSpecification } from "../../../src/jobs/specificationText.ts";
+import type { BackendName } from "../../../src/learning/trainer.ts";
+import { PARTITIONS } from "../../../src/privacy/budget/records.ts";
+import { resolveJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
+import {
+	type Tuned,
+	type Tuning,
+	type TuningPlan,
+	tuningSchema,
+} from "../../../src/techniques/training/tuning.ts";
+import type { CallContext, JsonObject, TuningService, TuningView } from "../../api/services.ts";
+import { releasedAlone } from "../../budget/auditEntries.ts";
+import type { Budgets } from "../../budget/budgets.ts";
+import { dataUsed } from "../../data/auditEntries.ts";
+import type { Datasets, RegisteredDataset } from "../../data/datasets.ts";
+import { publicSizes } from "../../data/publicSize.ts";
+import { checkNetworkJob } from "../../jobs/networkJob.ts";
+import type { Logger } from "../../logging/logger.ts";
+import type { Store } from "../../store/index.ts";
+import { createWorkerPool, type WorkerPool } from "../../workers/workerPool.ts";
+import type { TuningResult, TuningTask } from "./tuningTasks.ts";
+
+export interface TuningsOptions {
+	readonly store: Pick<Store, "mechanismExecutions" | "audit">;
+	readonly datasets: Datasets;
+	readonly budgets: Budgets;
+	readonly backend: BackendName;
+	readonly log: Logger;
+}
+
+/** Trainings by the dozen; a tuning that takes longer than a day is ended. */
+const RUN_TIMEOUT_MS = 86_400_000;
+/** What timers can wait: 24 days. */
+const LONGEST_WAIT_MS = 2 ** 31 - 1;
+const MECHANISM = "repeat_and_select";
+
+export class Tunings implements TuningService {
+	readonly #options: TuningsOptions;
+	readonly #pool: WorkerPool<TuningTask, TuningResult>;
+	readonly #running = new Map<string, Promise<void>>();
+	readonly #stopping = new AbortController();
+	#last: Promise<void> = Promise.resolve();
+
+	constructor(options: TuningsOptions) {
+		this.#options = options;
+		// Threads of their own: trials must not hold up the rounds of jobs, nor the plan of the next tuning.
+		this.#pool = createWorkerPool({
+			script: new URL("./tuningWorker.ts", import.meta.url),
+			threads: 2,
+			mayEndIdle: () => true,
+		});
+	}
+
+	/** Ends what runs; its outcome says so. */
+	async stop(): Promise<void> {
+		this.#stopping.abort();
+		await this.#pool.stop();
+		await Promise.all(this.#running.values());
+	}
+
+	/**
+	 * Charges the whole tuning and begins it.
+	 * @throws AlthingError `job.invalid`, `tuning.unsupported`, `tuning.unreachable_target`, `data.not_found`,
+	 *   `budget.exceeded`: then nothing was charged
+	 */
+	async start(
+		{ spec, tuning: asked }: { readonly spec: JsonObject; readonly tuning: JsonObject },
+		{ caller }: CallContext,
+	): Promise<TuningView> {
+		const tuning = checkSpecification(asked, tuningSchema);
+		const job = checkNetworkJob(spec, "tuning");
+		const data = this.#options.datasets.requireInMemory(job.data.set, "tuning");
+		const { description } = data;
+		const resolved = resolveJobSpec({ ...job, data: { ...job.data, description } });
+		const { plan } = (await this.#pool.run({
+			kind: "plan",
+			spec: resolved,
+			tuning,
+			// What is refused here costs nothing: by a public number.
+			rows: publicSizes(data).trainingRows,
+		})) as Extract<TuningResult, { kind: "plan" }>;
+		const id = `tuning-${toHex(randomBytes(8))}`;
+		await this.#options.budgets.chargeForGood(data.name, id, caller.tokenName, plan.charges);
+		const startedAt = new Date().toISOString();
+		const record: KeepOutcome = (outcome, hiddenUntil) =>
+			this.#record(id, data.name, plan, tuning, { outcome, hiddenUntil }, startedAt);
+		const { audit } = this.#options.store;
+		const subject = { actor: caller.tokenName, job: id, dataset: data.name };
+		await Promise.all([
+			audit.append(dataUsed(data, "tuning", subject)),
+			// Now, since the time at which the trials end would tell how many there were.
+			audit.append(
+				releasedAlone(subject, { kind: "tuning", mechanism: MECHANISM, epsilonSpent: tuning.epsilon }),
+			),
+			record({ state: "running" }),
+		]);
+		const running = this.#inTurn(() => this.#run(data, plan, tuning, record));
+		this.#running.set(
+			id,
+			running.finally(() => this.#running.delete(id)),
+		);
+		return this.show({ tuning: id });
+	}
+
+	/** @throws AlthingError `tuning.not_found` */
+	async show({ tuning: id }: { readonly tuning: string }): Promise<TuningView> {
+		const execution = await this.#options.store.mechanismExecutions.get(`${id}/${PARTITIONS[0]}`);
+		if (execution === undefined || execution.mechanism !== MECHANISM)
+			throw new AlthingError("tuning.not_found", `there is no tuning ${id}`, { tuning: id });
+		const { dataset, epsilon, delta, outcome, hiddenUntil } = execution.parameters as unknown as Recorded;
+		const common = { id, dataset, charged: { epsilon, delta } };
+		if (hiddenUntil !== undefined && Date.parse(hiddenUntil) > Date.now())
+			return { ...common, state: "running", toldAt: hiddenUntil };
+		if (outcome.state !== "running" || this.#running.has(id)) return { ...common, ...outcome };
+		const reason = "the node was stopped while it ran; what was charged stays charged";
+		return { ...common, state: "failed", reason };
+	}
+
+	/** One after the other: how long a tuning waits for the one before would tell how many trials that had. */
+	#inTurn(run: () => Promise<void>): Promise<void> {
+		const turn = this.#last.then(run);
+		this.#last = turn;
+		return turn;
+	}
+
+	async #run(data: RegisteredDataset, plan: TuningPlan, tuning: Tuning, record: KeepOutcome): Promise<void> {
+		const { log } = this.#options;
+		try {
+			const toldAt = await this.#trials(data, plan, tuning, record).catch(async (error: unknown) => {
+				const reason = error instanceof Error ? error.message : String(error);
+				await record({ state: "failed", reason });
+			});
+			if (toldAt === undefined) return;
+			await setTimeout(toldAt.ms - Date.now(), undefined, { signal: this.#stopping.signal });
+			await record(toldAt.outcome);
+		} catch (error) {
+			// Stopped while it waited: the outcome is on the disk, and told by its time.
+			if (!this.#stopping.signal.aborted)
+				log.error({ err: error }, "the outcome of a tuning could not be kept");
+		}
+	}
+
+	/** @returns the outcome, which is on the disk, and when it may be told */
+	async #trials(
+		data: RegisteredDataset,
+		plan: TuningPlan,
+		tuning: Tuning,
+		record: KeepOutcome,
+	): Promise<{ readonly outcome: Outcome; readonly ms: number }> {
+		const { backend, datasets } = this.#options;
+		const records = await datasets.parts(data.name);
+		const work = { plan, records, backend };
+		const options = { timeoutMs: RUN_TIMEOUT_MS };
+		const rehearsed = await this.#pool.run({ kind: "rehearse", ...work }, options);
+		const { tookMs } = rehearsed as Extract<TuningResult, { kind: "rehearse" }>;
+		const longestMs = Math.min(LONGEST_WAIT_MS, plan.mostTrials * tookMs);
+		let ms = Date.now() + longestMs;
+		await record({ state: "running", toldAt: new Date(ms).toISOString() });
+		const { tuned } = (await this.#pool.run({ kind: "run", ...work }, options)) as Extract<
+			TuningResult,
+			{ kind: "run" }
+		>;
+		// The machine had other things to do.
+		while (ms < Date.now()) ms += longestMs;
+		const outcome = found(tuned, tuning);
+		await record(outcome, new Date(ms).toISOString());
+		return { outcome, ms };
+	}
+
+	/**
+	 * An execution for each charge, as the audit of the ledger wants it, with the outcome. When it ended is
+	 * not kept: how long a tuning took tells how many trials there were, and records are read by many.
+	 */
+	async #record(
+		id: string,
+		dataset: string,
+		plan: TuningPlan,
+		{ epsilon, delta, candidates }: Tuning,
+		{ outcome, hiddenUntil }: Pick<Recorded, "outcome" | "hiddenUntil">,
+		startedAt: string,
+	): Promise<void> {
+		for (const { partition, event } of plan.charges) {
+			const execution = `${id}/${partition}`;
+			const parameters = {
+				event,
+				partition,
+				dataset,
+				candidates,
+				epsilon,
+				delta,
+				outcome,
+				hiddenUntil,
+				privacyUnit: "record",
+			};
+			await this.#options.store.mechanismExecutions.put(execution, {
+				id: execution,
+				budgetId: dataset,
+				mechanism: MECHANISM,
+				parameters: JSON.parse(JSON.stringify(parameters)),
+				epsilonConsumed: epsilon,
+				deltaConsumed: delta,
+				utilityMetrics:
+					outcome.state === "done" && outcome.score !== undefined && hiddenUntil === undefined
+						? { score: outcome.score }
+						: {},
+				durationMs: 0,
+				executedAt: startedAt,
+			});
+		}
+	}
+}
+
+type Outcome = Omit<TuningView, "id" | "dataset" | "charged">;
+
+/** What {@link Tunings} keeps beside the event. */
+interface Recorded {
+	readonly dataset: string;
+	readonly epsilon: number;
+	readonly delta: number;
+	readonly outcome: Outcome;
+	/** ISO time before which the tuning counts as running. */
+	readonly hiddenUntil?: string | undefined;
+}
+
+type KeepOutcome = (outcome: Outcome, hiddenUntil?: string) => Promise<void>;
+
+function found({ candidate, score, scoreInterval }: Tuned, { candidates }: Tuning): Outcome {
+	if (candidate === undefined) return { state: "done" };
+	return {
+		state: "done",
+		chosen: { index: candidate, settings: JSON.parse(JSON.stringify(candidates[candidate])) },
+		...(score === undefined || !Number.isFinite(score)
+			? {}
+			: { score, ...(scoreInterval && { scoreInterval }) }),
+	};
+}

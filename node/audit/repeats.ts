@@ -1,0 +1,42 @@
+/** Entries that others can cause at will: the first is written at once, its repetitions are counted. */
+import type { NewEntry } from "../../src/audit/entry.ts";
+import type { AuditLog } from "./auditLog.ts";
+
+/** The entry that stands for so many occurrences. */
+type Counted = (times: number) => NewEntry;
+
+export class Repeats {
+	readonly #log: Pick<AuditLog, "append">;
+	readonly #seen = new Map<
+		string,
+		{ readonly counted: Counted; readonly first: Promise<unknown>; times: number }
+	>();
+
+	constructor(log: Pick<AuditLog, "append">) {
+		this.#log = log;
+	}
+
+	/**
+	 * Resolves when the first of its kind is on the disk.
+	 * @param counted has nothing in it that whoever causes it may choose freely: each kind takes memory and entries
+	 */
+	async note(counted: Counted): Promise<void> {
+		const entry = counted(1);
+		const kind = JSON.stringify(entry);
+		const seen = this.#seen.get(kind) ?? { counted, first: this.#log.append(entry), times: -1 };
+		seen.times += 1;
+		this.#seen.set(kind, seen);
+		await seen.first;
+	}
+
+	/** Writes one entry for each kind that was repeated since the last time, and forgets the others. */
+	async flush(): Promise<void> {
+		const writes: Promise<unknown>[] = [];
+		for (const [kind, seen] of this.#seen) {
+			if (seen.times === 0) this.#seen.delete(kind);
+			else writes.push(this.#log.append(seen.counted(seen.times)));
+			seen.times = 0;
+		}
+		await Promise.all(writes);
+	}
+}

@@ -1,0 +1,53 @@
+/** What the audit log says of the privacy ledger. */
+import type { FactsOf, NewEntry } from "../../src/audit/entry.ts";
+import type { BudgetLedger } from "../../src/privacy/budget/ledger.ts";
+import { type LedgerEntry, PARTITIONS } from "../../src/privacy/budget/records.ts";
+import { mechanismOf } from "../../src/privacy/budget/report.ts";
+import { isChange } from "./ledgerRecords.ts";
+
+/**
+ * None for the node's daily note of the time, nor for a charge that becomes final: its release is an entry.
+ * @param actor who decided, if a person did
+ */
+export function budgetEntry(
+	written: LedgerEntry,
+	ledger: BudgetLedger,
+	actor: string | undefined,
+): NewEntry | undefined {
+	const { record, epsilonAfter } = written;
+	if (record.type === "charge") {
+		const { type: _, dataset, jobId: job, analyst, ...charge } = record;
+		const epsilonLimit = ledger.account(dataset)?.limits.epsilon;
+		const facts = { ...charge, mechanism: mechanismOf(charge.event), epsilonAfter, epsilonLimit };
+		return { type: "budget.charged", actor: analyst, job, dataset, facts };
+	}
+	if (record.type === "refund") {
+		const { chargeId, attempt } = record;
+		const charge = ledger.charge(chargeId);
+		return {
+			type: "budget.refunded",
+			job: charge.jobId,
+			dataset: charge.dataset,
+			facts: { chargeId, attempt },
+		};
+	}
+	if (!isChange(written)) return undefined;
+	// Why an account is frozen is free text, which may name a person.
+	const { type: change, reason: _, ...details } = { reason: "", ...record };
+	const account = "account" in record ? ledger.account(record.account) : undefined;
+	const dataset = account?.kind === "dataset" ? account.id : undefined;
+	return { type: "budget.changed", actor, dataset, facts: { change, details } };
+}
+
+/** Of what this organization releases by itself, paid for by `Budgets.chargeForGood`. */
+export function releasedAlone(
+	subject: { readonly actor: string; readonly job: string; readonly dataset: string },
+	facts: Pick<FactsOf<"release.made">, "kind" | "mechanism" | "epsilonSpent">,
+): NewEntry {
+	const chargeIds = PARTITIONS.map((partition) => `${subject.job}/${partition}`);
+	return {
+		type: "release.made",
+		...subject,
+		facts: { ...facts, contributors: 1, contributed: true, chargeIds },
+	};
+}

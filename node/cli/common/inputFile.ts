@@ -1,0 +1,43 @@
+/** Files a person hands to a command: YAML or JSON, errors with line and column. */
+import { readFile } from "node:fs/promises";
+import { AlthingError } from "../../../crypto/error.ts";
+import { decodedText } from "../../data/files/encoding.ts";
+
+/** Far above any spec or description written by hand. */
+const MAX_FILE_BYTES = 1024 * 1024;
+
+/** Reads a text file; `-` is standard input. Throws `usage.unreadable_file`, `usage.file_too_large`. */
+export async function readInput(path: string): Promise<string> {
+	let bytes: Buffer;
+	try {
+		bytes = path === "-" ? await readStandardInput() : await readFile(path);
+	} catch (cause) {
+		throw unreadableFile(path, cause);
+	}
+	if (bytes.byteLength > MAX_FILE_BYTES) {
+		throw new AlthingError("usage.file_too_large", `${path} is larger than 1 MiB.`, { path });
+	}
+	return decodedText(bytes);
+}
+
+export function unreadableFile(path: string, cause: unknown): AlthingError {
+	const reason = (cause as NodeJS.ErrnoException).code ?? String(cause);
+	return new AlthingError(
+		"usage.unreadable_file",
+		`Cannot read ${path}: ${reason}.`,
+		{ path, reason },
+		{ cause },
+	);
+}
+
+async function readStandardInput(): Promise<Buffer> {
+	const chunks: Buffer[] = [];
+	for await (const chunk of process.stdin) chunks.push(chunk as Buffer);
+	return Buffer.concat(chunks);
+}
+
+/** Reads a YAML (or JSON) file that holds one mapping. Throws `usage.invalid_file` naming line and column. */
+export async function readObjectFile(path: string): Promise<Record<string, unknown>> {
+	const { ANY_MAPPING, readYaml } = await import("../../../src/yaml/read.ts");
+	return readYaml(await readInput(path), ANY_MAPPING, { file: path, code: "usage.invalid_file" }).data;
+}

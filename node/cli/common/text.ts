@@ -1,0 +1,114 @@
+/** Text for terminals: safe cells, aligned tables, short numbers. */
+import { type CsvValue, csvLine } from "../../../src/csv.ts";
+
+/**
+ * Control characters made visible as `?`. Names come from other organizations: an escape
+ * sequence in one must not reach the operator's terminal.
+ */
+export function printable(text: string): string {
+	// biome-ignore lint/suspicious/noControlCharactersInRegex: these are the ones to catch
+	return text.replace(/[\u0000-\u001f\u007f-\u009f\u2028\u2029\u202a-\u202e\u2066-\u2069]/g, "?");
+}
+
+export type Cell = string | number | boolean | null | undefined;
+
+function cellText(cell: Cell): string {
+	if (cell === undefined || cell === null || cell === "") return "-";
+	if (typeof cell === "boolean") return cell ? "yes" : "no";
+	return printable(String(cell));
+}
+
+/** Rows under headers, columns two spaces apart; numbers to the right. Answers `none` when there are no rows. */
+export function table(
+	headers: readonly string[],
+	rows: readonly (readonly Cell[])[],
+	none: string,
+	heading: (text: string) => string = (text) => text,
+): string {
+	if (rows.length === 0) return none;
+	const texts = rows.map((row) => headers.map((_, column) => cellText(row[column])));
+	const widths = headers.map((header, column) =>
+		texts.reduce((width, row) => Math.max(width, (row[column] ?? "").length), header.length),
+	);
+	const numeric = headers.map((_, column) => rows.every((row) => typeof row[column] !== "string"));
+	const line = (cells: readonly string[]) =>
+		cells
+			.map((cell, column) =>
+				numeric[column] ? cell.padStart(widths[column] ?? 0) : cell.padEnd(widths[column] ?? 0),
+			)
+			.join("  ")
+			.trimEnd();
+	return [heading(line(headers)), ...texts.map(line)].join("\n");
+}
+
+/**
+ * `name: value` lines with the values aligned, and broken between words where they would leave the terminal.
+ * @param columns of the terminal; undefined where there is none
+ */
+export function fields(
+	entries: readonly (readonly [string, Cell])[],
+	columns: number | undefined = process.stdout.columns,
+): string {
+	const indent = Math.max(...entries.map(([name]) => name.length)) + 2;
+	const room = columns === undefined ? Number.POSITIVE_INFINITY : Math.max(20, columns - indent);
+	return entries
+		.map(([name, value]) => {
+			const lines = linesOf(cellText(value), room);
+			return `${`${name}:`.padEnd(indent)}${lines.join(`\n${" ".repeat(indent)}`)}`;
+		})
+		.join("\n");
+}
+
+/** Breaks a text between words. A word that is longer than a line, such as a path, stays whole. */
+function linesOf(text: string, room: number): string[] {
+	const lines: string[] = [];
+	for (const word of text.split(" ")) {
+		const last = lines.at(-1);
+		if (last !== undefined && last.length + 1 + word.length <= room)
+			lines[lines.length - 1] = `${last} ${word}`;
+		else lines.push(word);
+	}
+	return lines;
+}
+
+/** CSV that is safe for terminals too, without a line break at the end. */
+export function csvText(rows: readonly (readonly CsvValue[])[]): string {
+	const shown = (value: CsvValue) => (typeof value === "string" ? printable(value) : value);
+	return rows.map((row) => csvLine(row.map(shown))).join("\r\n");
+}
+
+/** Four significant digits, for people. */
+export function figure(value: number | undefined, digits = 4): string | undefined {
+	return value === undefined ? undefined : Number(value.toPrecision(digits)).toString();
+}
+
+/** An ISO time to the minute, in UTC: `2026-01-02 03:04Z`. */
+export function timeText(isoTime: string): string {
+	return `${isoTime.slice(0, 10)} ${isoTime.slice(11, 16)}Z`;
+}
+
+/** Rounds count from 0 on the wire and in files, and from 1 for people. */
+export function peoplesRound({ round }: { readonly round: number }): number {
+	return round + 1;
+}
+
+export function percentage(share: number | undefined): string | undefined {
+	return share === undefined ? undefined : `${(100 * share).toFixed(1)} %`;
+}
+
+/** Bytes in binary units. */
+export function bytesText(sizeBytes: number): string {
+	if (sizeBytes < 1024) return `${sizeBytes} B`;
+	const exponent = Math.min(4, Math.floor(Math.log2(sizeBytes) / 10));
+	return `${(sizeBytes / 1024 ** exponent).toFixed(1)} ${["KiB", "MiB", "GiB", "TiB"][exponent - 1]}`;
+}
+
+/** The start of a long id: enough for every command that takes one. */
+export function shortId(id: string): string {
+	return id.slice(0, 12);
+}
+
+/** The recognizable end of a peer id or the start of a hash. */
+export function shortPeer(peer: string): string {
+	return peer.length > 12 ? `…${peer.slice(-8)}` : peer;
+}

@@ -1,0 +1,32 @@
+/** Registers a data set from the command line. */
+import { setTimeout } from "node:timers/promises";
+import type { DatasetDetail, JsonObject } from "../../api/services.ts";
+import type { RpcClient } from "../../rpc/client.ts";
+import type { ParamsOf } from "../../rpc/methods/index.ts";
+
+const POLL_MS = 250;
+
+/**
+ * What `--description` names: a schema of the catalog, or a file.
+ * @throws AlthingError as `readSchemaFile`
+ */
+export async function namedDescription(option: string): Promise<string | JsonObject> {
+	if (!/[/\\]|\.(ya?ml|json)$/i.test(option)) return option;
+	const { readSchemaFile } = await import("./schemaFile.ts");
+	return (await readSchemaFile(option)).written;
+}
+
+/** Resolves when the records are read. @param onLong called when that takes so long that it may be left alone */
+export async function addDataset(
+	node: RpcClient,
+	request: ParamsOf<"data.add">,
+	onLong: () => void = () => undefined,
+): Promise<DatasetDetail> {
+	let added = await node.call("data.add", request);
+	if (added.reading) onLong();
+	while (added.reading) {
+		await setTimeout(POLL_MS);
+		added = await node.call("data.show", { name: request.name });
+	}
+	return added;
+}

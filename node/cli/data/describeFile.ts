@@ -1,0 +1,93 @@
+/** `althing data describe`: looks into a file, asks on a terminal, and writes the description down. */
+import { writeFile } from "node:fs/promises";
+import { basename } from "node:path";
+import { createInterface } from "node:readline/promises";
+import { parse } from "yaml";
+import { AlthingError } from "../../../crypto/error.ts";
+import { lookInto } from "../../data/describing/fileLook.ts";
+import {
+	type DescriptionChoice,
+	likelyLabel,
+	openIn,
+	proposalText,
+	unitIn,
+} from "../../data/describing/proposal.ts";
+import type { Output } from "../common/output.ts";
+import { askDescription } from "./describeWizard.ts";
+
+export interface DescribeOptions {
+	readonly name?: string;
+	readonly label?: string;
+	readonly output?: string;
+	readonly decimal?: "point" | "comma";
+	readonly sheet?: string;
+	readonly force?: true;
+}
+
+/**
+ * @returns the text, which is in `output` too where that is given, and whether anything is left to fill in
+ * @throws AlthingError `data.*` of the file, `usage.no_such_column`, `usage.file_exists`
+ */
+export async function describeFile(
+	path: string,
+	options: DescribeOptions,
+	out: Output,
+): Promise<{ readonly text: string; readonly isComplete: boolean }> {
+	const { label, output, force = false } = options;
+	const {
+		columns: looks,
+		hasHeader,
+		warnings,
+	} = await lookInto({ path, sheet: options.sheet }, options.decimal);
+	for (const warning of warnings) out.note(`warning: ${warning}`);
+	if (label !== undefined && !looks.some(({ name }) => name === label))
+		throw new AlthingError(
+			"usage.no_such_column",
+			`${path} has no column "${label}". It has: ${looks.map(({ name }) => name).join(", ")}.`,
+			{ path, column: label },
+		);
+	const name = options.name ?? nameFrom(path);
+	const isTerminal = process.stdin.isTTY === true && process.stderr.isTTY === true && !out.json;
+	const choice = isTerminal ? await asked() : unasked();
+	const text = proposalText({
+		...choice,
+		columnOrder: hasHeader ? undefined : looks.map((look) => look.name),
+	});
+	if (output !== undefined)
+		await writeFile(output, text, { flag: force ? "w" : "wx" }).catch((cause: NodeJS.ErrnoException) => {
+			const why = cause.code === "EEXIST" ? "it exists; --force replaces it" : cause.code;
+			throw new AlthingError("usage.file_exists", `${output} cannot be written: ${why}.`, { path: output });
+		});
+	return { text, isComplete: openIn(parse(text)).length === 0 };
+
+	function unasked(): DescriptionChoice {
+		const told = looks.find((look) => look.name === label) ?? likelyLabel(looks);
+		return {
+			name,
+			label: { kind: told?.isMeasured ? "number" : "class", column: told?.name ?? "FILL" },
+			columns: looks.map((look) => ({ ...look, unit: unitIn(look.name) })),
+		};
+	}
+
+	async function asked(): Promise<DescriptionChoice> {
+		const terminal = createInterface({ input: process.stdin, output: process.stderr });
+		try {
+			return await askDescription(name, looks, (question) => terminal.question(question), label);
+		} finally {
+			terminal.close();
+		}
+	}
+}
+
+/** A file's name as a description may have it. */
+function nameFrom(path: string): string {
+	const [stem = ""] = basename(path).split(".");
+	const name = stem
+		.normalize("NFKD")
+		.replace(/\p{M}/gu, "")
+		.toLowerCase()
+		.replace(/[^a-z0-9]+/g, "-")
+		.replace(/^-+|-+$/g, "")
+		.slice(0, 64);
+	return name === "" ? "records" : name;
+}

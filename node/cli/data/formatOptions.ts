@@ -1,0 +1,46 @@
+/** The flags that state how a file writes its cells, for every command that reads one. */
+import { Option } from "commander";
+import { AlthingError } from "../../../crypto/error.ts";
+import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
+
+/** Each flag's values as they were typed: `comma`, or `weight=comma`. */
+export interface FormatFlags {
+	readonly decimal?: readonly string[] | undefined;
+	readonly dateFormat?: readonly string[] | undefined;
+	readonly missingValues?: readonly string[] | undefined;
+}
+
+const FLAGS = {
+	decimal: ["--decimal", "[column=]mark", "decimal mark: point or comma"],
+	dateFormat: ["--date-format", "[column=]order", "order of day, month and year: dmy, mdy or ymd"],
+	missingValues: ["--missing-values", "[column=]codes", "codes for a missing value, such as -99,999"],
+} as const;
+
+/** The option for one of the flags. */
+export function formatOption(key: keyof FormatFlags): Option {
+	const [flag, value, about] = FLAGS[key];
+	return new Option(`${flag} <${value}>`, `${about}; for all columns or one; repeatable`).argParser(
+		(text: string, before: readonly string[] = []) => [...before, text],
+	);
+}
+
+/** @throws AlthingError `usage.invalid` for a value that its flag does not take */
+export async function statedByFlags(flags: FormatFlags): Promise<StatedFormats> {
+	// Loaded here, so that other commands start without them.
+	const { columnFormatSchema } = await import("../../../src/data/features/columnFormat.ts");
+	const { overriding } = await import("../../../src/data/formats/statedFormats.ts");
+	let [forAll, forOne]: [StatedFormats, StatedFormats] = [{}, {}];
+	for (const key of Object.keys(FLAGS) as (keyof FormatFlags)[])
+		for (const text of flags[key] ?? []) {
+			const equals = text.lastIndexOf("=");
+			const value = text.slice(equals + 1);
+			const { data, error } = columnFormatSchema.safeParse({
+				[key]: key === "missingValues" ? value.split(",") : value,
+			});
+			if (data === undefined)
+				throw new AlthingError("usage.invalid", `${FLAGS[key][0]} ${text}: ${error.issues[0]?.message}.`);
+			if (equals < 0) forAll = overriding(forAll, data);
+			else forOne = overriding(forOne, { formats: { [text.slice(0, equals)]: data } });
+		}
+	return overriding(forAll, forOne);
+}

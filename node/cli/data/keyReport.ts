@@ -1,0 +1,74 @@
+/** Shows an operator how a job reads the organization's own keys, before anything is sent. */
+import { AlthingError } from "../../../crypto/error.ts";
+import type { KeyReport } from "../../../src/techniques/psi/report/schema.ts";
+import type { JsonObject } from "../../api/services.ts";
+import type { Session } from "../common/session.ts";
+import { printable, table } from "../common/text.ts";
+
+/** A proposed job, or one that may be submitted. */
+type Subject = { readonly job: string } | { readonly spec: JsonObject };
+
+export const ACCEPT_KEYS = [
+	"--accept-keys",
+	"continue although nearly all keys here are unreadable",
+] as const;
+
+export const UNUSABLE_KEYS = {
+	code: "psi.unusable_keys",
+	message:
+		"Nearly all keys here cannot be read as the job states, so it would match almost nobody. Correct the file or the job's `keys`, or continue with --accept-keys.",
+} as const;
+
+/** @returns undefined if the job compares no keys here, the caller's role gets no report, or the report fails */
+export async function fetchKeyReport(
+	{ client, out }: Session,
+	subject: Subject,
+): Promise<KeyReport | undefined> {
+	if ("spec" in subject && !mayCompareKeys(subject.spec)) return undefined;
+	const node = await client();
+	try {
+		return (await node.call("job.keys", subject)).keys;
+	} catch (error) {
+		if (!(error instanceof AlthingError)) throw error;
+		// Any other error recurs in the call that follows.
+		if (/^data\.|timeout$/.test(error.code)) out.note(`warning: the keys were not checked: ${error.message}`);
+		return undefined;
+	}
+}
+
+/** Jobs that join records by key state how many they need. */
+function mayCompareKeys({ technique, data }: JsonObject): boolean {
+	return technique === "psi" || (data as JsonObject | undefined)?.records !== undefined;
+}
+
+/** Prints the report. @throws AlthingError `psi.unusable_keys` unless `acceptKeys` is set */
+export async function reviewKeys(session: Session, subject: Subject, acceptKeys = false): Promise<void> {
+	const report = await fetchKeyReport(session, subject);
+	if (report === undefined) return;
+	for (const line of keyReportText(report).split("\n")) session.out.note(line);
+	if (!report.isUsable && !acceptKeys) throw new AlthingError(UNUSABLE_KEYS.code, UNUSABLE_KEYS.message);
+}
+
+export function keyReportText(report: KeyReport): string {
+	const { records, readable, missing, shortened, unreadable, merged, mergedAmong, mergedExamples } = report;
+	const rows = report.fields.flatMap(({ name, shapes }) =>
+		shapes.map(({ records, written, read, outcome }) => [
+			name,
+			records,
+			`"${written}"`,
+			read ?? `(${outcome})`,
+		]),
+	);
+	const among = mergedAmong === undefined ? "" : ` (checked for the first ${mergedAmong} keys)`;
+	const pairs = mergedExamples.map((pair) => `; ${pair.map((key) => `"${printable(key)}"`).join(" = ")}`);
+	return [
+		`Keys of ${records} records here: ${readable} readable, ${missing} missing, ${shortened} shortened, ${unreadable} unreadable.`,
+		table(["FIELD", "RECORDS", "WRITTEN LIKE", "READ AS"], rows, ""),
+		`Distinct keys that normalization merges with another: ${merged}${among}${pairs.join("")}.`,
+		shortened > 0 && "Shortened keys have lost digits and match nobody. Export the column as text.",
+		...report.warnings.map(({ code, message }) => `Warning: ${printable(message)} (${code})`),
+		!report.isUsable && "Warning: nearly all keys, or nearly all values of one field, cannot be read.",
+	]
+		.filter(Boolean)
+		.join("\n");
+}

@@ -1,0 +1,34 @@
+/** Reads and checks a dataset's schema before it is sent, so that errors name line and column. */
+import { z } from "zod";
+import { AlthingError } from "../../../crypto/error.ts";
+import { type DataDescription, dataDescriptionSchema } from "../../../src/data/schema.ts";
+import { readYaml } from "../../../src/yaml/read.ts";
+import type { JsonObject } from "../../api/services.ts";
+import { FILL, openIn, withMiddles } from "../../data/describing/proposal.ts";
+import { readInput } from "../common/inputFile.ts";
+
+/**
+ * @returns the checked schema, and the same as the file has it, for the RPC
+ * @throws AlthingError `usage.unreadable_file`, `data.bad_description`, and `usage.open_description` for a proposal of
+ *   `data describe` that nobody has completed
+ */
+export async function readSchemaFile(
+	path: string,
+): Promise<{ readonly description: DataDescription; readonly written: JsonObject }> {
+	const schema = z.preprocess((value) => withMiddles(completed(value, path)), dataDescriptionSchema);
+	const { data, written } = readYaml(await readInput(path), schema, {
+		file: path,
+		code: "data.bad_description",
+	});
+	return { description: data, written: withMiddles(written) as JsonObject };
+}
+
+function completed(value: unknown, path: string): unknown {
+	const open = openIn(value);
+	if (open.length === 0) return value;
+	throw new AlthingError(
+		"usage.open_description",
+		`${path} still says ${FILL} at ${open.join(", ")}. Fill it in from what is publicly known, not from the records.`,
+		{ path, open },
+	);
+}

@@ -1,0 +1,32 @@
+/** Opens a file of records that is not registered. */
+import type { RecordSource } from "../../../src/data/columns.ts";
+import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
+import type { DataDescription } from "../../../src/data/schema.ts";
+import { examined, openLocation } from "../../data/sources/location.ts";
+
+const READING = { engineThreads: 1, engineMemoryMiB: 256, batchMemoryMiB: 8 };
+
+export interface RowsOptions {
+	/** Of a workbook. */
+	readonly sheet?: string | undefined;
+	readonly stated?: StatedFormats | undefined;
+	/** Receives what the operator should know about how the file was read. */
+	readonly warn?: ((warning: string) => void) | undefined;
+}
+
+/**
+ * Examines a file as the node does a new dataset.
+ * @param folder for copies of the file
+ * @returns a function that opens it for one pass
+ */
+export async function tableOpener(
+	path: string,
+	folder: string,
+	description: DataDescription,
+	{ sheet, stated, warn }: RowsOptions,
+): Promise<() => Promise<RecordSource>> {
+	const settings = { ...READING, copiesFolder: folder };
+	const { location, warnings } = await examined({ kind: "file", path, sheet, stated }, description, settings);
+	for (const warning of warnings) warn?.(warning);
+	return () => openLocation(location, description, settings);
+}

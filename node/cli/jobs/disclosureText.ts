@@ -1,0 +1,55 @@
+/** A job's disclosure statement and privacy cost for a terminal. */
+import {
+	EXACT_TEXT,
+	exactStated,
+	type StatedDisclosure,
+	type StatedItem,
+} from "../../../src/audit/statedDisclosure.ts";
+import type { JobDetail } from "../../api/services.ts";
+import type { Output } from "../common/output.ts";
+import { fields, figure, printable } from "../common/text.ts";
+
+/**
+ * The items under one heading for each kind of protection, then the status.
+ * @param stated undefined from a node of an earlier release, which gives no blocks
+ */
+export function disclosureBlocks(stated: StatedDisclosure | undefined, out: Output): string[] {
+	if (stated === undefined) return [];
+	const { items, status, statusReason, keysQueriedText: keys } = stated;
+	const groups = [...Map.groupBy(items, ({ protectionText }) => protectionText)].map(
+		([protection, group]) =>
+			`${out.colors.bold(printable(`Reveals (${protection})`))}\n${fields(group.flatMap(itemFields))}`,
+	);
+	return [
+		...groups,
+		fields([
+			...(keys === undefined ? [] : [["Keys", keys] as const]),
+			["Status", statusReason === undefined ? status : `${status}. ${statusReason}`],
+		]),
+	];
+}
+
+function itemFields({ what, to, assumes }: StatedItem): [string, string][] {
+	const lines: [string, string][] = [
+		["  what", what],
+		["    to", to],
+	];
+	return assumes.length === 0 ? lines : [...lines, ["    assumes", assumes.join("; ")]];
+}
+
+/** Whether a job reveals anything without differential privacy. */
+export function revealsExactly({ promise, disclosure }: Pick<JobDetail, "promise" | "disclosure">): boolean {
+	return promise === undefined || exactStated(disclosure).length > 0;
+}
+
+/** What a job has cost after a round. Exact results are charged nothing, which must not read as epsilon 0. */
+export function spentText(epsilonSpent: number, isExact: boolean): string {
+	return isExact && epsilonSpent === 0 ? EXACT_TEXT : `epsilon ${figure(epsilonSpent)}`;
+}
+
+/** What a job would take from a dataset's budget. */
+export function costText(budget: Record<"epsilonBefore" | "epsilonAfter" | "epsilonLimit", number>): string {
+	const { epsilonBefore, epsilonAfter, epsilonLimit } = budget;
+	const left = figure(Math.max(0, epsilonLimit - epsilonAfter));
+	return `from epsilon ${figure(epsilonBefore)} to ${figure(epsilonAfter)} of ${epsilonLimit}, which leaves ${left}`;
+}

@@ -1,0 +1,25 @@
+/** The result of `althing job check` for a terminal. */
+import type { JobCheck } from "../../api/schemas/jobStatus.ts";
+import type { Output } from "../common/output.ts";
+import { fields } from "../common/text.ts";
+import { costText, disclosureBlocks } from "./disclosureText.ts";
+
+/** The job's disclosure statement and cost where it can be planned, then its problems or that it has none. */
+export function jobCheckText({ problems, cost }: JobCheck, out: Output): string {
+	const verdict =
+		problems.length === 0
+			? "This organization can submit the job. Other members decide for themselves. Nothing was proposed or spent."
+			: fields(problems.map((problem) => ["Problem", problemText(problem)]));
+	if (cost === undefined) return verdict;
+	const { disclosure, participants, rounds, budget } = cost;
+	const costs = fields([
+		["Participants", participants],
+		["Rounds", rounds],
+		...(budget === undefined ? [] : [["Cost here", costText(budget)] as const]),
+	]);
+	return [...disclosureBlocks(disclosure, out), costs, verdict].join("\n\n");
+}
+
+function problemText({ code, message, key }: JobCheck["problems"][number]): string {
+	return `${key === undefined || message.includes(key) ? "" : `${key}: `}${message} (${code})`;
+}

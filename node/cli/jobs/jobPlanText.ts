@@ -1,0 +1,51 @@
+/** Protocols that a job could take, for people: what each would cost, and which one it is. */
+
+import type { JobPlan } from "../../api/services.ts";
+import type { Output } from "../common/output.ts";
+import { bytesText, fields, figure, table } from "../common/text.ts";
+import { forecastText } from "./forecastText.ts";
+
+type Estimate = Extract<JobPlan["protocols"][number], { seconds: number }>;
+
+export function jobPlanText(plan: JobPlan, out: Output): string {
+	if (plan.forecast !== undefined) return forecastText(plan.forecast);
+	if (plan.noForecast !== undefined) return fields([["no forecast", plan.noForecast]]);
+	const estimates = plan.protocols.filter((one): one is Estimate => "seconds" in one);
+	const refused = plan.protocols.flatMap((one) =>
+		"refused" in one ? [[one.protocol, one.refused] as const] : [],
+	);
+	const rows = estimates.map(({ protocol, seconds, cpuSeconds, bytes, rounds }) => [
+		protocol,
+		figure(seconds, 2),
+		figure(cpuSeconds, 2),
+		bytesText(bytes),
+		rounds,
+	]);
+	const { participants, records, roundTripMs, megabitsPerSecond } = plan;
+	const assumed = `${participants} organizations, ${records} records, round trips of ${figure(roundTripMs, 2)} ms, ${figure(megabitsPerSecond)} Mbit/s`;
+	return [
+		table(
+			["PROTOCOL", "SECONDS", "CPU SECONDS", "SENT", "ROUNDS"],
+			rows,
+			"No protocol can carry out this job.",
+			out.colors.bold,
+		),
+		...(refused.length === 0 ? [] : [fields(refused.map(([protocol, why]) => [`not ${protocol}`, why]))]),
+		fields([
+			["estimated for", assumed],
+			[
+				"the job takes",
+				plan.protocol === undefined ? undefined : `${plan.protocol}, ${reasonOf(plan, estimates)}`,
+			],
+		]),
+	].join("\n\n");
+}
+
+function reasonOf({ protocol, isChosen }: JobPlan, [quickest, next]: readonly Estimate[]): string {
+	if (!isChosen)
+		return quickest === undefined || quickest.protocol === protocol
+			? "as its file says"
+			: `as its file says; with protocol: automatic it would take ${quickest.protocol}`;
+	if (quickest === undefined || next === undefined) return "the only one that can carry it out";
+	return `in ${figure((100 * quickest.seconds) / next.seconds, 2)} % of the time of ${next.protocol}`;
+}

@@ -1,0 +1,64 @@
+/** A job's rounds and its final evaluation, for a terminal. */
+import { EXACT_TEXT } from "../../../src/audit/statedDisclosure.ts";
+import {
+	accuracyText,
+	errorText,
+	informative,
+	lacksInterval,
+	lossText,
+	metricsText,
+} from "../../../src/techniques/training/evaluation/metricText.ts";
+import type { JobDetail, RoundView } from "../../api/services.ts";
+import type { Output } from "../common/output.ts";
+import { bytesText, figure, peoplesRound, shortPeer, table } from "../common/text.ts";
+import { revealsExactly } from "./disclosureText.ts";
+
+/** The table of rounds, notes on its metrics, and the final evaluation. @param names of the organizations, by peer */
+export function roundsText(job: JobDetail, names: ReadonlyMap<string, string>, out: Output): string[] {
+	const { history, finalEvaluation } = job;
+	const isRegression = [...history, finalEvaluation].some((one) => one?.meanError !== undefined);
+	const quality = isRegression ? ["OFF BY"] : ["LOSS", "ACCURACY"];
+	const rounds = table(
+		["ROUND", "COORDINATOR", "IN THE SUM", ...quality, "EPSILON", "SENT", "SECONDS"],
+		history.map((one) => [
+			peoplesRound(one),
+			one.coordinator === undefined ? undefined : (names.get(one.coordinator) ?? shortPeer(one.coordinator)),
+			`${one.survivors.length} of ${one.cohort.length}`,
+			...(isRegression ? [errorText(one)] : [lossText(one) ?? figure(one.trainingLoss), accuracyText(one)]),
+			one.epsilonSpent === 0 && revealsExactly(job) ? EXACT_TEXT : figure(one.epsilonSpent),
+			bytesText(one.bytesSent),
+			figure(one.seconds),
+		]),
+		"No rounds yet.",
+		out.colors.bold,
+	);
+	const notes = curveNotes(job).join("\n");
+	return [
+		rounds,
+		...(notes === "" ? [] : [notes]),
+		...(finalEvaluation === undefined ? [] : [finalEvaluationText(finalEvaluation)]),
+	];
+}
+
+function curveNotes({ history, promise, spec }: JobDetail): string[] {
+	const { schedule } = (spec.training ?? {}) as { readonly schedule?: string };
+	const hasNoise = promise !== undefined && schedule !== "gossip";
+	const leftOut = history.filter(({ tooNoisy }) => tooNoisy).length;
+	return [
+		hasNoise &&
+			history.some(lacksInterval) &&
+			"These metrics contain noise, and the version that started this job recorded no intervals: they may be far off.",
+		history.map(informative).some((one) => (one.accuracyInterval ?? one.meanErrorInterval) !== undefined) &&
+			"In parentheses: 95 % intervals for the noise.",
+		leftOut > 0 && `The metrics of ${leftOut} of ${history.length} rounds are mostly noise and are left out.`,
+	].filter((note) => note !== false);
+}
+
+export function finalEvaluationText(evaluation: RoundView): string {
+	const metrics = metricsText(evaluation);
+	if (metrics === undefined) return "final model: not evaluated; `althing model evaluate` measures it";
+	const { survivors, accuracyInterval, meanErrorInterval } = informative(evaluation);
+	const whose = survivors.length === 1 ? "" : ` of ${survivors.length} organizations`;
+	const noise = (accuracyInterval ?? meanErrorInterval) === undefined ? "" : ", with 95 % intervals";
+	return `final model on the held-out records${whose}${noise}: ${metrics}`;
+}

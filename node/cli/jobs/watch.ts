@@ -1,0 +1,236 @@
+/**
+ * `althing job watch`: follows a job over the event stream until it ends.
+ *
+ * The job's own record is the truth and is read after each (re)connection; events only
+ * say sooner what changed. So a lost connection, a restarted node or an overrun event
+ * ring cannot make it miss a round or the end, or print one twice.
+ */
+
+import { setTimeout as sleep } from "node:timers/promises";
+import { AlthingError } from "../../../crypto/error.ts";
+import { isExcessNotice } from "../../../src/privacy/budget/excess.ts";
+import {
+	lacksInterval,
+	metricsText,
+	NO_INTERVAL,
+} from "../../../src/techniques/training/evaluation/metricText.ts";
+import {
+	GAP_EVENT,
+	JOB_EVALUATED_EVENT,
+	JOB_STAGE_EVENT,
+	jobRoundEvent,
+	jobStateEvent,
+} from "../../api/eventTypes.ts";
+import type { JobDetail, JobState, NodeEvent, RoundView } from "../../api/services.ts";
+import type { RpcClient } from "../../rpc/client.ts";
+import { type ExitCode, exitCodes } from "../common/exitCodes.ts";
+import type { Output } from "../common/output.ts";
+import type { Session } from "../common/session.ts";
+import { bytesText, figure, peoplesRound, printable, shortPeer } from "../common/text.ts";
+import { revealsExactly, spentText } from "./disclosureText.ts";
+import { finalEvaluationText } from "./roundsText.ts";
+
+const exitCodeOfEnd: Partial<Record<JobState, ExitCode>> = {
+	completed: exitCodes.ok,
+	failed: exitCodes.failed,
+	aborted: exitCodes.failed,
+	rejected: exitCodes.refused,
+};
+const RETRY_FIRST_MS = 250;
+const RETRY_MAX_MS = 5_000;
+
+/** Errors that pass: the node restarts, or is busy. */
+const passing = new Set([
+	"rpc.not_running",
+	"rpc.connection_lost",
+	"rpc.stopping",
+	"rpc.too_many_streams",
+	"rpc.rate_limited",
+]);
+
+export async function watchJob(session: Session, prefix: string, timeoutSeconds?: number): Promise<ExitCode> {
+	const client = await session.client();
+	// The first answer must come: a node that is not running, or a wrong id, is an error and not a pause.
+	const { id } = await client.call("job.show", { job: prefix });
+	const ended = new AbortController();
+	const interrupt = () => ended.abort("interrupted");
+	process.once("SIGINT", interrupt);
+	const timer =
+		timeoutSeconds === undefined
+			? undefined
+			: setTimeout(() => ended.abort("timeout"), timeoutSeconds * 1000);
+	try {
+		return await follow(client, id, new Progress(session.out), ended.signal, session.out);
+	} catch (error) {
+		if (ended.signal.reason === "interrupted") return exitCodes.interrupted;
+		if (ended.signal.reason === "timeout") {
+			throw new AlthingError("job.watch_timeout", `Job ${id} did not end within ${timeoutSeconds} s.`, {
+				job: id,
+			});
+		}
+		throw error;
+	} finally {
+		clearTimeout(timer);
+		process.removeListener("SIGINT", interrupt);
+		ended.abort("done");
+	}
+}
+
+async function follow(
+	client: RpcClient,
+	id: string,
+	progress: Progress,
+	signal: AbortSignal,
+	out: Output,
+): Promise<ExitCode> {
+	let after: number | undefined;
+	let retryMs = RETRY_FIRST_MS;
+	for (;;) {
+		try {
+			const connected = Promise.withResolvers<void>();
+			const events = client.events({ after, job: id, signal, connected: connected.resolve });
+			let next = events.next();
+			await Promise.race([connected.promise, next]);
+			retryMs = RETRY_FIRST_MS;
+			// Only now, so that nothing falls between the record and the stream.
+			let end = progress.record(await client.call("job.show", { job: id }, { signal }));
+			while (end === undefined) {
+				const { value, done } = await next;
+				if (done === true || value === undefined) break;
+				after = value.id;
+				const state = jobStateEvent(value)?.state;
+				// Charges after the last round have no event. A node that stops now must not hide the end.
+				if (state !== undefined && state in exitCodeOfEnd)
+					progress.excess(await client.call("job.show", { job: id }, { signal }).catch(() => ({})));
+				end =
+					value.type === GAP_EVENT
+						? progress.record(await client.call("job.show", { job: id }, { signal }))
+						: progress.event(value);
+				next = events.next();
+			}
+			if (end !== undefined) {
+				// The stream ends with the watch; how does not matter any more.
+				next.catch(() => undefined);
+				return end;
+			}
+		} catch (error) {
+			if (signal.aborted || !(error instanceof AlthingError) || !passing.has(error.code)) throw error;
+			if (retryMs === RETRY_FIRST_MS) out.note("Lost the connection to the node; trying again ...");
+		}
+		await sleep(retryMs, undefined, { signal });
+		retryMs = Math.min(RETRY_MAX_MS, retryMs * 2);
+	}
+}
+
+/** Prints each round and state once, whichever way it becomes known. */
+class Progress {
+	readonly #out: Output;
+	readonly #names = new Map<string, string>();
+	#coordinator = "";
+	/** In its rounds each site takes its neighbours' models. */
+	#isGossip = false;
+	#isExact = false;
+	#lastRound = -1;
+	/** The last notice printed of the job's cost above its epsilon. */
+	#excess: unknown;
+	#state: JobState | undefined;
+
+	constructor(out: Output) {
+		this.#out = out;
+	}
+
+	/** Takes in the job's record. Returns the exit code when the job has ended. */
+	record(job: JobDetail): ExitCode | undefined {
+		for (const { peer, organization } of job.participants) this.#names.set(peer, organization);
+		const { training } = job.spec as { readonly training?: { readonly schedule?: string } };
+		this.#isGossip = training?.schedule === "gossip";
+		this.#isExact = revealsExactly(job);
+		for (const round of job.history) this.#round(round);
+		if (job.finalEvaluation !== undefined) this.#evaluated(job.finalEvaluation);
+		this.excess(job);
+		return this.#enter(job.state, job.reason);
+	}
+
+	/** Prints that the job has cost more than its epsilon, if its record says so. */
+	excess({ notices }: Pick<JobDetail, "notices">): void {
+		const message = notices?.find(isExcessNotice);
+		if (message === undefined || message === this.#excess) return;
+		this.#excess = message;
+		this.#out.line({ type: "job.epsilon_exceeded", data: { message } }, () => printable(message));
+	}
+
+	event(event: NodeEvent): ExitCode | undefined {
+		const round = jobRoundEvent(event);
+		if (round !== undefined) {
+			this.#round(round);
+			return undefined;
+		}
+		if (event.type === JOB_EVALUATED_EVENT) {
+			this.#evaluated(event.data as RoundView);
+			return undefined;
+		}
+		const change = jobStateEvent(event);
+		if (change !== undefined) return this.#enter(change.state, change.reason);
+		// A round has seven stages: news for programs, noise for people.
+		if (event.type === JOB_STAGE_EVENT && !this.#out.json) return undefined;
+		const { message } = event.data;
+		if (event.type === "job.epsilon_exceeded") {
+			if (message === this.#excess) return undefined;
+			this.#excess = message;
+		}
+		if (event.type === "job.coordinator" && !this.#out.json) {
+			if (message === this.#coordinator) return undefined;
+			this.#coordinator = String(message);
+		}
+		this.#out.line(event, ({ type, data }) =>
+			this.#out.colors.dim(
+				printable(typeof message === "string" ? message : `${type} ${JSON.stringify(data)}`),
+			),
+		);
+		return undefined;
+	}
+
+	#round(round: RoundView): void {
+		if (round.round <= this.#lastRound) return;
+		this.#lastRound = round.round;
+		this.#out.line({ type: "job.round", data: round }, ({ data }) =>
+			[
+				`round ${peoplesRound(data)}`,
+				this.#isGossip
+					? `${data.survivors.length - 1}/${data.cohort.length - 1} neighbours`
+					: `${data.survivors.length}/${data.cohort.length} survivors`,
+				...(data.excluded === undefined ? [] : [`${data.excluded.length} excluded`]),
+				...(data.coordinator === undefined
+					? []
+					: [`coordinator ${printable(this.#names.get(data.coordinator) ?? shortPeer(data.coordinator))}`]),
+				...this.#metrics(data),
+				spentText(data.epsilonSpent, this.#isExact),
+				`${bytesText(data.bytesSent)} sent`,
+				`${figure(data.seconds)} s`,
+			].join("  "),
+		);
+	}
+
+	#evaluated(evaluation: RoundView): void {
+		if (evaluation.round <= this.#lastRound) return;
+		this.#lastRound = evaluation.round;
+		this.#out.line({ type: JOB_EVALUATED_EVENT, data: evaluation }, ({ data }) => finalEvaluationText(data));
+	}
+
+	#metrics(round: RoundView): string[] {
+		const text = metricsText(round);
+		if (text === undefined) return [];
+		return [!this.#isExact && !this.#isGossip && lacksInterval(round) ? `${text} (${NO_INTERVAL})` : text];
+	}
+
+	#enter(state: JobState, reason: string | undefined): ExitCode | undefined {
+		if (state !== this.#state) {
+			this.#state = state;
+			const data = reason === undefined ? { state } : { state, reason };
+			this.#out.line({ type: "job.state", data }, () =>
+				this.#out.colors.bold(printable(reason === undefined ? state : `${state}: ${reason}`)),
+			);
+		}
+		return exitCodeOfEnd[state];
+	}
+}

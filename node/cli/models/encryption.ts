@@ -1,0 +1,212 @@
+/** `althing model seal` and `open`: files are encrypted and decrypted here; the node is asked for keys alone. */
+import { createReadStream, existsSync } from "node:fs";
+import { mkdir, open, rename, rm, stat } from "node:fs/promises";
+import { basename, join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { fromHex, toHex } from "../../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../../crypto/error.ts";
+import type { ModelFormat, OpeningView } from "../../api/services.ts";
+import type { RpcClient } from "../../rpc/client.ts";
+import {
+	fileName,
+	HEADING_BYTES,
+	openFiles,
+	readHeading,
+	type SealedHeading,
+	sealFiles,
+} from "../../threshold/sealedFile.ts";
+import type { WrittenFile } from "./modelExport.ts";
+
+/** What is to be sealed, one file after another. */
+interface Content {
+	readonly name: string;
+	readonly sizeBytes: number;
+	read(): AsyncIterable<Uint8Array>;
+}
+
+const POLL_MS = 1_000;
+
+/**
+ * Seals a file, or the files of a job's model, to the federation.
+ * @param request.what path of a file, or a job
+ * @throws AlthingError `keys.none`, `model.file_exists`, `model.not_found`, `usage.bad_file`
+ */
+export async function sealToFederation(
+	client: RpcClient,
+	request: {
+		what: string;
+		format: ModelFormat;
+		output: string | undefined;
+		note: string | undefined;
+		replace: boolean;
+	},
+): Promise<{ path: string; sizeBytes: number; threshold: number; holders: number }> {
+	const { what, format, note, replace } = request;
+	const { key } = await client.call("keys.show", {});
+	if (key === null)
+		throw new AlthingError("keys.none", "The federation has no key yet; `althing keys show` tells when.");
+	const { id } = await client.call("federation.show", {});
+	const isFile = existsSync(what);
+	const content = isFile ? [await fileContent(what)] : await modelContent(client, what, format);
+	const path = request.output ?? `${isFile ? basename(what) : `model-${what.slice(0, 12)}`}.sealed`;
+	const description = {
+		format: "althing/sealed-files/1" as const,
+		federationId: id,
+		key: key.publicKeys.sealing,
+		files: content.map(({ name, sizeBytes }) => ({ name, sizeBytes })),
+		sealedAt: new Date().toISOString(),
+		...(note === undefined ? {} : { note }),
+	};
+	const sizeBytes = await writeWhole(
+		path,
+		replace,
+		sealFiles(description, fromHex(key.publicKeys.sealing), all(content)),
+	);
+	return { path, sizeBytes, threshold: key.threshold, holders: key.holders.length };
+}
+
+/**
+ * Has a sealed file opened and writes what is in it. Ending the command leaves the request standing: the next one
+ * goes on with it.
+ * @param request.onProgress called when something has changed
+ * @throws AlthingError `opening.refused`, `opening.timeout`, `model.file_exists`, `seal.*`
+ */
+export async function openSealed(
+	client: RpcClient,
+	request: {
+		path: string;
+		directory: string;
+		replace: boolean;
+		timeoutSeconds: number | undefined;
+		onProgress: (view: OpeningView) => void;
+	},
+): Promise<WrittenFile[]> {
+	const { path, directory, replace } = request;
+	const heading = readHeading(await beginningOf(path));
+	const targets = heading.description.files.map(({ name }) => join(directory, name));
+	for (const target of targets) refuseExisting(target, replace);
+	const key = await keyOf(client, heading, request);
+	await mkdir(directory, { recursive: true });
+	const parts = targets.map((target) => `${target}.part`);
+	const files = await Promise.all(parts.map((part) => open(part, "w", 0o600)));
+	try {
+		const chunks = createReadStream(path, { start: heading.lengthBytes });
+		for await (const { file, bytes } of openFiles(heading.description, key, chunks))
+			await files[file]?.writeFile(bytes);
+		for (const file of files) await file.close();
+		for (const [i, part] of parts.entries()) await rename(part, targets[i] as string);
+	} catch (error) {
+		for (const file of files) await file.close().catch(() => undefined);
+		for (const part of parts) await rm(part, { force: true });
+		throw error;
+	} finally {
+		key.fill(0);
+	}
+	const { createHash } = await import("node:crypto");
+	return await Promise.all(
+		targets.map(async (target, i) => {
+			const hashing = createHash("sha256");
+			for await (const chunk of createReadStream(target)) hashing.update(chunk as Uint8Array);
+			return {
+				path: target,
+				sizeBytes: heading.description.files[i]?.sizeBytes ?? 0,
+				sha256: hashing.digest("hex"),
+			};
+		}),
+	);
+}
+
+async function keyOf(
+	client: RpcClient,
+	{ described, capsule }: SealedHeading,
+	{ timeoutSeconds, onProgress }: Parameters<typeof openSealed>[1],
+): Promise<Uint8Array> {
+	const parameters = {
+		description: toHex(described),
+		capsule: { element: toHex(capsule.element), second: toHex(capsule.second), proof: toHex(capsule.proof) },
+	};
+	const endMs = timeoutSeconds === undefined ? Number.POSITIVE_INFINITY : Date.now() + 1000 * timeoutSeconds;
+	let told = "";
+	for (;;) {
+		const { key, ...view } = await client.call("opening.request", { ...parameters, again: told === "" });
+		const text = JSON.stringify(view);
+		if (text !== told) onProgress(view);
+		told = text;
+		if (key !== undefined) return fromHex(key);
+		if (view.state === "refused")
+			throw new AlthingError("opening.refused", view.reason ?? "Too many organizations refuse.");
+		if (Date.now() >= endMs) {
+			const message = `${view.agreed.length} of ${view.needed} organizations have agreed so far. The request stands: run the command again to go on.`;
+			throw new AlthingError("opening.timeout", message, { request: view.id });
+		}
+		await sleep(Math.min(POLL_MS, endMs - Date.now()));
+	}
+}
+
+async function fileContent(path: string): Promise<Content> {
+	const found = await stat(path);
+	const name = basename(path);
+	if (!found.isFile() || !fileName.safeParse(name).success) {
+		const message = `${path} cannot be sealed: it takes a file with a plain name, without signs that other systems refuse.`;
+		throw new AlthingError("usage.bad_file", message, { path });
+	}
+	return { name, sizeBytes: found.size, read: () => createReadStream(path) };
+}
+
+async function modelContent(client: RpcClient, job: string, format: ModelFormat): Promise<Content[]> {
+	const { files } = await client.call("model.export", { job, format });
+	return files.map(({ name, sizeBytes, path }) => ({
+		name,
+		sizeBytes,
+		async *read() {
+			yield await client.download(path);
+		},
+	}));
+}
+
+async function* all(content: readonly Content[]): AsyncGenerator<Uint8Array, void, void> {
+	for (const one of content) yield* one.read();
+}
+
+/** Under its name only when it is complete. */
+async function writeWhole(
+	path: string,
+	replace: boolean,
+	content: AsyncIterable<Uint8Array>,
+): Promise<number> {
+	refuseExisting(path, replace);
+	const part = `${path}.part`;
+	const file = await open(part, "w");
+	let sizeBytes = 0;
+	try {
+		for await (const bytes of content) {
+			await file.writeFile(bytes);
+			sizeBytes += bytes.length;
+		}
+		await file.close();
+		await rename(part, path);
+	} catch (error) {
+		await file.close().catch(() => undefined);
+		await rm(part, { force: true });
+		throw error;
+	}
+	return sizeBytes;
+}
+
+async function beginningOf(path: string): Promise<Uint8Array> {
+	const file = await open(path, "r");
+	try {
+		const buffer = new Uint8Array(HEADING_BYTES);
+		const { bytesRead } = await file.read(buffer, 0, HEADING_BYTES, 0);
+		return buffer.subarray(0, bytesRead);
+	} finally {
+		await file.close();
+	}
+}
+
+function refuseExisting(path: string, replace: boolean): void {
+	if (replace || !existsSync(path)) return;
+	throw new AlthingError("model.file_exists", `${path} exists. Choose another --output, or --force.`, {
+		path,
+	});
+}

@@ -1,0 +1,54 @@
+/** Where exported files would answer differently from `althing model predict`, or differ from the signed ones. */
+import { basename } from "node:path";
+import { columnsOf } from "../../../src/data/features/featureColumns.ts";
+import { type DataDescription, dataDescriptionSchema } from "../../../src/data/schema.ts";
+import { offsetsOf } from "../../../src/learning/formats/describedRecords.ts";
+import type { ModelFormat } from "../../api/services.ts";
+import type { RpcClient } from "../../rpc/client.ts";
+import { printable } from "../common/text.ts";
+import type { WrittenFile } from "./modelExport.ts";
+import { datasetOf } from "./predictionFormats.ts";
+
+/** @param signedFiles those of the written files that the federation's signature should cover */
+export async function exportWarnings(
+	node: RpcClient,
+	job: string,
+	format: ModelFormat,
+	signedFiles: readonly WrittenFile[],
+): Promise<string[]> {
+	const shown = await node.call("model.show", { job });
+	return [
+		...(await localFormatWarnings(node, shown.job)),
+		...(format === "tfjs" ? float32Warnings(dataDescriptionSchema.parse(shown.records)) : []),
+		...signedFiles.flatMap((file) => signatureWarnings(file, shown.signature?.statement ?? "")),
+	].map(printable);
+}
+
+/** An export is the same at every organization, so it cannot know how one organization writes its file. */
+async function localFormatWarnings(node: RpcClient, job: string): Promise<string[]> {
+	const { formats, stated } = (await datasetOf(node, job)) ?? {};
+	const known = formats ?? [stated ?? {}, ...Object.values(stated?.formats ?? {})];
+	if (!known.some(({ decimal, missingValues = [] }) => decimal === "comma" || missingValues.length > 0))
+		return [];
+	return [
+		`The export does not know the decimal commas or missing-value codes of this organization's file. Convert such a file first: althing model inputs ${job.slice(0, 12)} FILE`,
+	];
+}
+
+function float32Warnings(schema: DataDescription): string[] {
+	const offsets = offsetsOf(schema);
+	const names = columnsOf(schema.features).flatMap(({ name }, i) => (offsets[i] === 0 ? [] : [name]));
+	if (names.length === 0) return [];
+	return [
+		`TensorFlow.js computes in float32, which is too coarse for the bounds of ${names.join(", ")}, so its answers differ from the node's. Export as onnx.`,
+	];
+}
+
+function signatureWarnings({ path, sha256 }: WrittenFile, statement: string): string[] {
+	const name = basename(path);
+	const signed = statement.split("\n").find((line) => line.endsWith(`  ${name}`));
+	if (signed === undefined || signed.startsWith(sha256)) return [];
+	return [
+		`The federation signed ${name} as an earlier release wrote it, so its checksum in signed.txt differs. The signed hash of the parameters still applies.`,
+	];
+}

@@ -1,0 +1,47 @@
+/** What is known about the formats of a file that a model is applied to, which need not be registered. */
+import { resolve } from "node:path";
+import { hasCode } from "../../../crypto/error.ts";
+import type { ColumnFormat, StatedFormats } from "../../../src/data/features/columnFormat.ts";
+import { caseless } from "../../../src/data/features/text.ts";
+import { overriding } from "../../../src/data/formats/statedFormats.ts";
+import { type DataDescription, dataDescriptionSchema } from "../../../src/data/schema.ts";
+import { isSameShape } from "../../../src/jobs/describedRecords.ts";
+import type { DatasetDetail } from "../../api/services.ts";
+import type { RpcClient } from "../../rpc/client.ts";
+import { type FormatFlags, statedByFlags } from "../data/formatOptions.ts";
+
+/**
+ * The flags, and below them what this organization stated when it registered the job's dataset. Formats that were
+ * found in the registered file hold for that file alone: another file is judged by its own cells.
+ * @param schema of the model
+ */
+export async function predictionFormats(
+	node: RpcClient,
+	{ job, schema }: { readonly job: string; readonly schema: DataDescription },
+	path: string,
+	flags: FormatFlags,
+): Promise<StatedFormats> {
+	const given = await statedByFlags(flags);
+	const dataset = await datasetOf(node, job);
+	if (dataset === undefined || !isSameShape(dataDescriptionSchema.parse(dataset.records), schema))
+		return given;
+	const { formats: stated = {}, ...common } = dataset.stated ?? {};
+	const found = dataset.path === resolve(path) ? dataset.formats : undefined;
+	const columns: [string, ColumnFormat][] =
+		found?.map(({ column, ...format }) => [column, format]) ?? Object.entries(stated);
+	const label = schema.label.kind === "none" ? undefined : caseless(schema.label.column);
+	const formats = Object.fromEntries(columns.filter(([column]) => caseless(column) !== label));
+	return overriding({ ...common, formats }, given);
+}
+
+/** Undefined where this node has the model but not the dataset. */
+export async function datasetOf(node: RpcClient, job: string): Promise<DatasetDetail | undefined> {
+	try {
+		const { spec } = await node.call("job.show", { job });
+		const name = (spec.data as { set?: string } | undefined)?.set;
+		return name === undefined ? undefined : await node.call("data.show", { name });
+	} catch (error) {
+		if (hasCode(error, "job.not_found") || hasCode(error, "data.not_found")) return undefined;
+		throw error;
+	}
+}

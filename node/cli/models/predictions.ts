@@ -1,0 +1,148 @@
+/** Prints a model's answers to a file of records, or its inputs, block by block. */
+
+import { columnsOf, type FeatureColumn, wordsOf } from "../../../src/data/features/featureColumns.ts";
+import { type DataDescription, dataDescriptionSchema } from "../../../src/data/schema.ts";
+import type { PredictedRow, Predictions } from "../../api/services.ts";
+import { cellOf, codesOf } from "../../models/rows.ts";
+import type { RpcClient } from "../../rpc/client.ts";
+import { jsonText, type Output } from "../common/output.ts";
+import { figure, printable } from "../common/text.ts";
+import type { FormatFlags } from "../data/formatOptions.ts";
+import { predictionFormats } from "./predictionFormats.ts";
+import { type CheckedRows, withRows } from "./rowsFile.ts";
+
+/** What a call has room for. */
+const CELLS_A_CALL = 30_000;
+const ROWS_A_CALL = 10_000;
+/** Characters of a number with seven digits: `0.000001234567`. */
+const NUMBER_WIDTH = 14;
+
+export type FileOptions = FormatFlags & { readonly sheet?: string };
+
+interface Request {
+	readonly node: RpcClient;
+	readonly out: Output;
+	readonly job: string;
+	readonly file: string;
+	readonly options: FileOptions;
+}
+
+interface OpenedRows extends CheckedRows {
+	readonly modelId: string;
+	readonly schema: DataDescription;
+}
+
+/** @throws AlthingError as `withRows` and the RPC method `model.predict` */
+export function printPredictions(request: Request, personal: boolean): Promise<void> {
+	const { node, out, job } = request;
+	return withModelRows(request, async (opened) => {
+		const perCall = Math.min(ROWS_A_CALL, Math.ceil(CELLS_A_CALL / columnsOf(opened.schema.features).length));
+		// A job that is still training must not answer one file with two models.
+		const model = opened.count > perCall ? opened.modelId : job;
+		async function* answers(): AsyncIterable<Predictions> {
+			for await (const rows of inCalls(opened, perCall))
+				yield await node.call("model.predict", { job: model, rows, personal });
+		}
+		await (out.json ? printJson(answers(), out) : printTable(answers(), opened.count, out));
+	});
+}
+
+/** One object for each record. Every value is a text, empty for a missing one, as in a CSV file. */
+export function printInputs(request: Request): Promise<void> {
+	return withModelRows(request, async ({ blocks, schema }) => {
+		const columns = columnsOf(schema.features);
+		for await (const rows of blocks()) {
+			const codes = codesOf(rows, schema);
+			const lines = rows.map((_, row) => {
+				const cells = columns.map((column, i) => [
+					column.name,
+					inputText(column, codes[row * columns.length + i]!),
+				]);
+				return `${jsonText(Object.fromEntries(cells))}\n`;
+			});
+			await request.out.write(lines.join(""));
+		}
+	});
+}
+
+function inputText(column: FeatureColumn, code: number): string {
+	if (column.kind !== "yes-no" || Number.isNaN(code)) return String(cellOf(column, code) ?? "");
+	return wordsOf(column)[code === 1 ? "yes" : "no"][0]!;
+}
+
+async function withModelRows(
+	{ node, out, job, file, options: { sheet, ...flags } }: Request,
+	use: (rows: OpenedRows) => Promise<void>,
+): Promise<void> {
+	const shown = await node.call("model.show", { job });
+	const schema = dataDescriptionSchema.parse(shown.records);
+	const stated = await predictionFormats(node, { job: shown.job, schema }, file, flags);
+	const warn = (warning: string) => out.note(`warning: ${warning}`);
+	await withRows(file, schema, { sheet, stated, warn }, (rows) =>
+		use({ ...rows, modelId: shown.id, schema }),
+	);
+}
+
+async function* inCalls({ blocks }: CheckedRows, perCall: number): AsyncIterable<PredictedRow[]> {
+	let waiting: PredictedRow[] = [];
+	for await (const block of blocks())
+		for (const row of block) {
+			if (waiting.push(row) < perCall) continue;
+			yield waiting;
+			waiting = [];
+		}
+	if (waiting.length > 0) yield waiting;
+}
+
+/** One document. Its `classes` follow its `outputs`, so they wait in memory, as indices. */
+async function printJson(answers: AsyncIterable<Predictions>, out: Output): Promise<void> {
+	const classNumbers = new Map<string | number, number>();
+	const numberOf = (name: string | number) =>
+		classNumbers.get(name) ?? classNumbers.set(name, classNumbers.size).get(name)!;
+	const waiting: Uint32Array[] = [];
+	let isFirst = true;
+	for await (const { names, outputs, classes } of answers) {
+		const start = `{\n${names === undefined ? "" : `\t"names": ${jsonText(names)},\n`}\t"outputs": [\n`;
+		await out.write(`${isFirst ? start : ",\n"}${itemLines(outputs)}`);
+		if (classes !== undefined) waiting.push(Uint32Array.from(classes, numberOf));
+		isFirst = false;
+	}
+	const names = [...classNumbers.keys()];
+	for (const [i, block] of waiting.entries())
+		await out.write(
+			`${i === 0 ? '\n\t],\n\t"classes": [' : ","}\n${itemLines(Array.from(block, (number) => names[number]))}`,
+		);
+	await out.write("\n\t]\n}\n");
+}
+
+function itemLines(items: readonly unknown[]): string {
+	return items.map((item) => `\t\t${jsonText(item)}`).join(",\n");
+}
+
+/** The widths of the columns are fixed before the first row. */
+async function printTable(answers: AsyncIterable<Predictions>, count: number, out: Output): Promise<void> {
+	const rowWidth = Math.max("ROW".length, String(count).length);
+	let row = 0;
+	for await (const { names = ["OUTPUTS"], outputs, classes } of answers) {
+		const headers = names.map(printable);
+		const classWidth = headers.reduce((width, { length }) => Math.max(width, length), "CLASS".length);
+		const line = (number: string, name: string | number | undefined, values: readonly string[]) =>
+			[
+				number.padStart(rowWidth),
+				...(name === undefined ? [] : [printable(String(name)).padEnd(classWidth)]),
+				...values.map((value, i) => value.padEnd(Math.max(NUMBER_WIDTH, headers[i]?.length ?? 0))),
+			]
+				.join("  ")
+				.trimEnd();
+		if (row === 0) await out.write(`${out.colors.bold(line("ROW", classes && "CLASS", headers))}\n`);
+		const lines = outputs.map((values, i) =>
+			line(
+				String(row + i + 1),
+				classes?.[i],
+				values.map((value) => figure(value, 7)!),
+			),
+		);
+		await out.write(`${lines.join("\n")}\n`);
+		row += outputs.length;
+	}
+}

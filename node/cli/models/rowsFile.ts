@@ -1,0 +1,231 @@
+/** Reads records for predictions, in any number: any file that can be registered, rows without a header, or JSON. */
+import { createReadStream } from "node:fs";
+import { open, readFile, stat, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { AlthingError, hasCode } from "../../../crypto/error.ts";
+import { codeOf } from "../../../src/data/features/cellCodes.ts";
+import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
+import { columnsOf } from "../../../src/data/features/featureColumns.ts";
+import { formatsByColumn } from "../../../src/data/formats/statedFormats.ts";
+import { type DataDescription, unlabelled } from "../../../src/data/schema.ts";
+import type { PredictedRow } from "../../api/services.ts";
+import { decodedText, encodingOf } from "../../data/files/encoding.ts";
+import { type Cell, cellOf, codesOf } from "../../models/rows.ts";
+import { unreadableFile } from "../common/inputFile.ts";
+import { withScratchFolder } from "../common/scratchFolder.ts";
+import { type RowsOptions, tableOpener } from "../data/tableFile.ts";
+
+/** Name of the copy that a file without a header gets. */
+const WITH_HEADER = "rows";
+const START_BYTES = 2 ** 16;
+/** A JSON array is parsed whole. */
+const MAX_JSON_MIB = 256;
+
+/** Starts a pass over the rows, in blocks. */
+type Pass = () => AsyncIterable<PredictedRow[]> | Iterable<PredictedRow[]>;
+
+/** Rows that a model can take, all of them checked. */
+export interface CheckedRows {
+	readonly count: number;
+	readonly blocks: Pass;
+}
+
+/**
+ * Checks every row of a file, then lets `use` read them. So a bad row is found before the first one is answered.
+ * @param path `-` for standard input. The file is as it would be registered, with or without its label; or has rows
+ *   without a header, in the schema's order; or is JSON, `[[...], ...]` or `[{column: value}, ...]`
+ * @throws AlthingError `usage.invalid_file`, `usage.unreadable_file`, `usage.file_too_large`, `data.*`
+ */
+export function withRows<T>(
+	path: string,
+	description: DataDescription,
+	options: RowsOptions,
+	use: (rows: CheckedRows) => Promise<T>,
+): Promise<T> {
+	return withScratchFolder(async (folder) => {
+		const input = join(folder, "input");
+		try {
+			const stream = await streamAt(path);
+			if (stream !== undefined) await writeFile(input, stream, { mode: 0o600 });
+			const blocks = await passOf(
+				stream === undefined ? path : input,
+				folder,
+				unlabelled(description),
+				options,
+			);
+			return await use({ count: await checkedCount(blocks, description, path), blocks });
+		} catch (error) {
+			if (!(error instanceof AlthingError && error.message.includes(folder))) throw error;
+			const message = error.message.replaceAll(input, path).replaceAll(join(folder, WITH_HEADER), path);
+			throw new AlthingError(error.code, message, { path }, { cause: error });
+		}
+	});
+}
+
+/** Standard input and other pipes can be read only once. Undefined for any other path. */
+async function streamAt(path: string): Promise<AsyncIterable<Buffer> | undefined> {
+	if (path === "-") return process.stdin;
+	const found = await stat(path).catch(() => undefined);
+	return found?.isFIFO() ? createReadStream(path) : undefined;
+}
+
+async function checkedCount(blocks: Pass, description: DataDescription, path: string): Promise<number> {
+	let count = 0;
+	for await (const rows of blocks()) {
+		try {
+			if (rows.length > 0) codesOf(rows, description, count);
+		} catch (cause) {
+			throw cause instanceof AlthingError ? invalid(path, cause.message.replace(/\.$/, "")) : cause;
+		}
+		count += rows.length;
+	}
+	if (count === 0) throw invalid(path, "holds no rows");
+	return count;
+}
+
+/** @param folder for copies of the file */
+async function passOf(
+	path: string,
+	folder: string,
+	description: DataDescription,
+	options: RowsOptions,
+): Promise<Pass> {
+	const start = await startOf(path);
+	const text = decodedText(start);
+	if (text.trim() === "") return () => [];
+	if (/^\s*\[/.test(text)) return jsonPass(path, description, options);
+	const [first = ""] = text.split(/\r?\n/, 1);
+	if (!("count" in description.features && first !== "" && isNumbers(first)))
+		try {
+			return await tablePass(path, folder, description, options);
+		} catch (error) {
+			if (!hasCode(error, "data.no_header") || options.sheet !== undefined) throw error;
+		}
+	const names = columnsOf(description.features).map(({ name }) => `"${name.replaceAll('"', '""')}"`);
+	const cells = first.split(separatorIn(first)).length;
+	if (isNumbers(first) && cells !== names.length)
+		throw invalid(path, `has ${cells} cells in its first row, and the model takes ${names.length} columns`);
+	const copy = join(folder, WITH_HEADER);
+	await writeFile(copy, textBelow(names.join(separatorIn(first)), path, start), { mode: 0o600 });
+	return tablePass(copy, folder, description, options);
+}
+
+async function* textBelow(header: string, path: string, start: Buffer): AsyncIterable<string> {
+	yield `${header}\n`;
+	const decoder = new TextDecoder(encodingOf(start), { fatal: true });
+	try {
+		for await (const bytes of createReadStream(path)) yield decoder.decode(bytes, { stream: true });
+		yield decoder.decode();
+	} catch (cause) {
+		throw unreadableFile(path, cause);
+	}
+}
+
+async function tablePass(
+	path: string,
+	folder: string,
+	description: DataDescription,
+	options: RowsOptions,
+): Promise<Pass> {
+	const openTable = await tableOpener(path, folder, description, options);
+	const columns = columnsOf(description.features);
+	return async function* () {
+		const source = await openTable();
+		try {
+			for await (const chunk of source.chunks())
+				yield Array.from({ length: chunk.rows }, (_, row) =>
+					columns.map((column, i) => cellOf(column, chunk.columns[i]![row]!)),
+				);
+		} finally {
+			await source.close();
+		}
+	};
+}
+
+async function jsonPass(path: string, description: DataDescription, options: RowsOptions): Promise<Pass> {
+	if ((await stat(path)).size > MAX_JSON_MIB * 2 ** 20)
+		throw new AlthingError(
+			"usage.file_too_large",
+			`${path} is a JSON array above the limit of ${MAX_JSON_MIB} MiB. Save it as JSON Lines, CSV or Parquet.`,
+			{ path },
+		);
+	const rows = asStated(
+		parseJson(decodedText(await readFile(path)), path),
+		description,
+		options.stated ?? {},
+	);
+	return () => [rows];
+}
+
+/** Enough for the first line. @throws AlthingError `usage.unreadable_file` */
+async function startOf(path: string): Promise<Buffer> {
+	try {
+		const file = await open(path);
+		try {
+			const { buffer, bytesRead } = await file.read(Buffer.alloc(START_BYTES), 0, START_BYTES, 0);
+			return buffer.subarray(0, bytesRead);
+		} finally {
+			await file.close();
+		}
+	} catch (cause) {
+		throw unreadableFile(path, cause);
+	}
+}
+
+function separatorIn(line: string): string {
+	return [",", ";", "\t", "|"].reduce((most, other) =>
+		line.split(other).length > line.split(most).length ? other : most,
+	);
+}
+
+function isNumbers(line: string): boolean {
+	return line.split(separatorIn(line)).every((cell) => /^\s*(?:[+-]?[\d.,]+(?:e[+-]?\d+)?)?\s*$/i.test(cell));
+}
+
+function parseJson(text: string, path: string): PredictedRow[] {
+	let value: unknown;
+	try {
+		value = JSON.parse(text);
+	} catch {
+		// The parser's message would quote a record.
+		throw invalid(path, "is not valid JSON");
+	}
+	if (!Array.isArray(value)) throw invalid(path, "must hold an array of rows");
+	const wrong = value.findIndex((row) => typeof row !== "object" || row === null);
+	if (wrong >= 0) throw invalid(path, `row ${wrong + 1} is neither an array nor an object`);
+	return value;
+}
+
+/** JSON rows as the RPC takes them, which knows no formats: its texts and missing-value codes are read here. */
+function asStated(
+	rows: PredictedRow[],
+	{ features }: DataDescription,
+	stated: StatedFormats,
+): PredictedRow[] {
+	const columns = columnsOf(features);
+	const formats = formatsByColumn(
+		stated,
+		columns.map((as, place) => ({ as, place, name: as.name })),
+	);
+	const readers = columns.map((column, place) => {
+		const format = formats[place]!;
+		const ofText = codeOf(column, format);
+		const ofNumber = codeOf(column, { ...format, decimal: "point" });
+		return (cell: Cell): Cell => {
+			if (cell === null || typeof cell === "boolean") return cell;
+			return cellOf(column, typeof cell === "number" ? ofNumber(String(cell)) : ofText(cell));
+		};
+	});
+	const byName = new Map(columns.map(({ name }, place) => [name, readers[place]!]));
+	const read = (reader: ((cell: Cell) => Cell) | undefined, cell: Cell) =>
+		reader === undefined || typeof cell === "object" ? cell : reader(cell);
+	return rows.map((row) =>
+		Array.isArray(row)
+			? row.map((cell, place) => read(readers[place], cell))
+			: Object.fromEntries(Object.entries(row).map(([name, cell]) => [name, read(byName.get(name), cell)])),
+	);
+}
+
+function invalid(path: string, what: string): AlthingError {
+	return new AlthingError("usage.invalid_file", `${path}: ${what}.`, { path });
+}

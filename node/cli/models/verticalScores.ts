@@ -1,0 +1,139 @@
+/** Predictions of vertical trees: each organization scores a file of its own, and the scores are joined by key. */
+import { readFile } from "node:fs/promises";
+import { z } from "zod";
+import { AlthingError } from "../../../crypto/error.ts";
+import { collectRecords } from "../../../src/data/collect.ts";
+import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
+import { normalizedKey } from "../../../src/data/keys/keyForms.ts";
+import { type DataDescription, prepare, unlabelled } from "../../../src/data/schema.ts";
+import { alignmentOf } from "../../../src/techniques/psi/alignment.ts";
+import {
+	addPartScores,
+	probabilitiesOf,
+	type VerticalTreesModel,
+} from "../../../src/techniques/vertical/trees/model.ts";
+import { verticalTreesSchema } from "../../../src/techniques/vertical/trees/specification.ts";
+import type { JobDetail } from "../../api/services.ts";
+import { unreadableFile } from "../common/inputFile.ts";
+import { withScratchFolder } from "../common/scratchFolder.ts";
+import { type RowsOptions, tableOpener } from "../data/tableFile.ts";
+import { isVerticalTrees } from "../jobs/verticalText.ts";
+
+interface ScoreOptions extends Omit<RowsOptions, "stated"> {
+	/** What is stated about the formats of a file with the part's schema. */
+	readonly formatsOf?: (schema: DataDescription) => Promise<StatedFormats>;
+}
+
+interface PartScores {
+	readonly job: string;
+	/** From 1. */
+	readonly part: number;
+	readonly records: readonly { readonly key: string; readonly scores: readonly number[] }[];
+}
+
+interface JoinedPredictions {
+	readonly classes: readonly string[];
+	/** In the order, and with the keys, of the first file. */
+	readonly predictions: readonly { key: string; class: string; probabilities: number[] }[];
+	/** Records of the first file that are left out. */
+	readonly unmatched: number;
+}
+
+function modelOf(job: JobDetail): VerticalTreesModel {
+	if (isVerticalTrees(job) && job.state === "completed" && job.answer !== undefined)
+		return job.answer as unknown as VerticalTreesModel;
+	throw new AlthingError(
+		"usage.invalid",
+		`Job ${job.name} is not a completed job of vertical trees in which this organization took part.`,
+	);
+}
+
+/**
+ * @param number of the part, from 1
+ * @param path of a file like the one that was registered, with or without its label
+ * @throws AlthingError `usage.invalid`, `data.*` for a file that does not fit the part's description
+ */
+export async function scoreFile(
+	job: JobDetail,
+	number: number,
+	path: string,
+	{ formatsOf, ...options }: ScoreOptions = {},
+): Promise<PartScores> {
+	const { parts, intercept } = modelOf(job);
+	const part = parts[number - 1];
+	if (part === undefined)
+		throw new AlthingError("usage.invalid", `--part is from 1 to ${parts.length}: see althing job show.`);
+	const { key, ...unkeyed } = part.description;
+	const description = { ...unlabelled(unkeyed), key };
+	const stated = await formatsOf?.(part.description);
+	const dataset = await withScratchFolder(async (folder) => {
+		const openTable = await tableOpener(path, folder, description, { ...options, stated });
+		const source = await openTable();
+		return collectRecords(source, description).finally(() => source.close());
+	});
+	// Refuses the values that registering the file would refuse.
+	prepare(dataset, description);
+	const outputs = intercept.length;
+	const scores = new Float64Array(dataset.rows * outputs);
+	addPartScores(part, dataset, scores);
+	const records = (dataset.keys ?? []).map((key, row) => ({
+		key,
+		scores: [...scores.subarray(row * outputs, (row + 1) * outputs)],
+	}));
+	return { job: job.id, part: number, records };
+}
+
+/**
+ * Keys are compared as in the job: one that cannot be read, or that several records of a file have, matches none.
+ * @param paths of what {@link scoreFile} gave, one for each part
+ * @throws AlthingError `usage.invalid`, `usage.invalid_file`, `usage.unreadable_file`
+ */
+export async function predictFromScores(
+	job: JobDetail,
+	paths: readonly string[],
+): Promise<JoinedPredictions> {
+	const model = modelOf(job);
+	const { classes, parts, intercept } = model;
+	const files = await Promise.all(paths.map((path) => readScores(path, job.id, intercept.length)));
+	if (files.length !== parts.length || !parts.every((_, i) => files.some(({ part }) => part === i + 1)))
+		throw new AlthingError(
+			"usage.invalid",
+			`Give one file of scores for each of the model's ${parts.length} parts.`,
+		);
+	const { keys } = alignmentOf(verticalTreesSchema.parse(job.spec));
+	const byKey = files.map(({ records }) => Map.groupBy(records, ({ key }) => normalizedKey(key, keys)));
+	const predictions = [...byKey[0]!.keys()].flatMap((normal) => {
+		const matches = byKey.map((records) => records.get(normal) ?? []);
+		if (normal === undefined || matches.some(({ length }) => length !== 1)) return [];
+		const joined = matches.flat();
+		const probabilities = probabilitiesOf(
+			model,
+			joined.map(({ scores }) => scores),
+		);
+		return {
+			key: joined[0]!.key,
+			class: classes[probabilities.indexOf(Math.max(...probabilities))]!,
+			probabilities,
+		};
+	});
+	return { classes, predictions, unmatched: files[0]!.records.length - predictions.length };
+}
+
+async function readScores(path: string, jobId: string, outputs: number): Promise<PartScores> {
+	const text = await readFile(path, "utf8").catch((cause: unknown) => {
+		throw unreadableFile(path, cause);
+	});
+	const record = z.strictObject({ key: z.string(), scores: z.array(z.number()).length(outputs) });
+	try {
+		return z
+			.strictObject({ job: z.literal(jobId), part: z.int(), records: z.array(record) })
+			.parse(JSON.parse(text));
+	} catch {
+		// A parser's message would quote the records.
+		throw new AlthingError(
+			"usage.invalid_file",
+			`${path} holds no scores of this job: write it with althing vertical score.`,
+			{ path },
+		);
+	}
+}

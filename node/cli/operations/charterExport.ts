@@ -1,0 +1,31 @@
+/** Writes a version of the charter as it was decided, beside the federation's signature. */
+import { existsSync } from "node:fs";
+import { mkdir, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { fromHex } from "../../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../../crypto/error.ts";
+import type { RpcClient } from "../../rpc/client.ts";
+import { charterFileName } from "../../threshold/requests/statements.ts";
+import { signatureFiles } from "../../threshold/signatureFiles.ts";
+
+/** @throws AlthingError `federation.file_exists` unless `replace`, and what the node answers */
+export async function exportCharter(
+	client: RpcClient,
+	request: { version: number | undefined; directory: string; replace: boolean },
+): Promise<{ paths: string[]; signed: boolean }> {
+	const { version, charter, signature } = await client.call("federation.charter", {
+		version: request.version,
+	});
+	const files = [
+		{ name: charterFileName(version), bytes: fromHex(charter) },
+		...(signature === undefined ? [] : signatureFiles(signature)),
+	].map(({ name, bytes }) => ({ path: join(request.directory, name), bytes }));
+	for (const { path } of files) {
+		if (request.replace || !existsSync(path)) continue;
+		const message = `${path} exists. Choose another --output, or --force.`;
+		throw new AlthingError("federation.file_exists", message, { path });
+	}
+	await mkdir(request.directory, { recursive: true });
+	for (const { path, bytes } of files) await writeFile(path, bytes);
+	return { paths: files.map(({ path }) => path), signed: signature !== undefined };
+}

@@ -1,0 +1,114 @@
+/** `althing doctor`: what can be checked without the node, then what the node says of itself. */
+import { stat, statfs } from "node:fs/promises";
+import { join, resolve } from "node:path";
+import { AlthingError } from "../../../crypto/error.ts";
+import { checkSocketPath, SOCKET_NAME } from "../../api/paths.ts";
+import type { DoctorReport } from "../../api/services.ts";
+import { loadConfig } from "../../config/loadConfig.ts";
+import { KEYSTORE_FILE } from "../../keystore/keystore.ts";
+import { refuseOpenToOthers } from "../../keystore/permissions.ts";
+import { hasRunBefore } from "../../lifecycle/dataDirectory.ts";
+import { CONFIG_FILE, type Session } from "../common/session.ts";
+
+type Check = DoctorReport["checks"][number];
+
+/** Below this, checkpoints of a larger model soon fill the disk. */
+const LOW_DISK_BYTES = 1024 ** 3;
+/** Below this, the next start may fail. */
+const LEAST_DISK_BYTES = LOW_DISK_BYTES / 16;
+
+export async function examine(session: Session): Promise<DoctorReport> {
+	const { dataDirectory } = session;
+	const checks: Check[] = [
+		{ name: "runtime", state: "ok", detail: `Node.js ${process.versions.node}` },
+		await secretPath("data directory", dataDirectory),
+		await secretPath("keys", join(dataDirectory, KEYSTORE_FILE)),
+		await configuration(join(dataDirectory, CONFIG_FILE)),
+		await disk(dataDirectory),
+	];
+	const told = await online(session);
+	const isRunning = told[0]?.state === "ok";
+	// What the node says of the same thing says more.
+	const own = checks.filter(({ name }) => !told.some((check) => check.name === name));
+	const all = [...own, ...told, ...(isRunning ? [] : await startable(dataDirectory))];
+	return { healthy: all.every((check) => check.state !== "failed"), checks: all };
+}
+
+async function secretPath(name: string, path: string): Promise<Check> {
+	try {
+		await stat(path);
+		await refuseOpenToOthers(path);
+		return { name, state: "ok", detail: path };
+	} catch (error) {
+		if (error instanceof AlthingError) return { name, state: "failed", detail: error.message };
+		return { name, state: "failed", detail: `${path} is not there.`, remedy: "Run althing init." };
+	}
+}
+
+async function configuration(path: string): Promise<Check> {
+	try {
+		await loadConfig(path);
+		return { name: "configuration", state: "ok", detail: path };
+	} catch (error) {
+		if (!(error instanceof AlthingError)) throw error;
+		return { name: "configuration", state: "failed", detail: error.message };
+	}
+}
+
+async function disk(directory: string): Promise<Check> {
+	try {
+		const { bavail, bsize } = await statfs(directory);
+		const freeBytes = bavail * bsize;
+		const detail = `${(freeBytes / 1024 ** 3).toFixed(1)} GiB free`;
+		if (freeBytes >= LOW_DISK_BYTES) return { name: "disk", state: "ok", detail };
+		const state = freeBytes < LEAST_DISK_BYTES ? "failed" : "warning";
+		return { name: "disk", state, detail, remedy: "Make room: checkpoints and the journal grow." };
+	} catch {
+		return { name: "disk", state: "warning", detail: `${directory} cannot be measured.` };
+	}
+}
+
+/** What would keep the node from starting, though all is there. */
+async function startable(dataDirectory: string): Promise<Check[]> {
+	const config = await loadConfig(join(dataDirectory, CONFIG_FILE)).catch(() => undefined);
+	if (config === undefined) return [];
+	const { network, rpc } = config;
+	const checks: Check[] = [];
+	const attempt = async (name: string, detail: string, look: () => unknown): Promise<void> => {
+		try {
+			await look();
+			checks.push({ name, state: "ok", detail });
+		} catch (error) {
+			if (!(error instanceof AlthingError)) throw error;
+			checks.push({ name, state: "failed", detail: error.message });
+		}
+	};
+	const socket =
+		rpc.socket === undefined ? join(dataDirectory, SOCKET_NAME) : resolve(dataDirectory, rpc.socket);
+	await attempt("admin socket", socket, () => checkSocketPath(socket));
+	const listen = [...network.listen, ...network.webSocket.listen];
+	await attempt("peer-to-peer port", `free: ${listen.join(", ")}`, async () => {
+		const { requireListenable } = await import("../../network/libp2p/discovery/addresses.ts");
+		await requireListenable(listen);
+	});
+	return checks;
+}
+
+async function online(session: Session): Promise<Check[]> {
+	try {
+		const { checks } = await (await session.client()).call("node.doctor", {});
+		return [{ name: "node", state: "ok", detail: "running" }, ...checks];
+	} catch (error) {
+		if (!(error instanceof AlthingError)) throw error;
+		if (error.code !== "rpc.not_running") return [{ name: "node", state: "failed", detail: error.message }];
+		return [
+			{
+				name: "node",
+				// One that has run before was meant to.
+				state: (await hasRunBefore(session.dataDirectory)) ? "failed" : "warning",
+				detail: "not running: peers and engines were not checked",
+				remedy: "Run althing start.",
+			},
+		];
+	}
+}

@@ -1,0 +1,126 @@
+/** `althing init`: a data directory with sealed keys and a first configuration. */
+import { existsSync } from "node:fs";
+import { type FileHandle, open, unlink } from "node:fs/promises";
+import { dirname, join, resolve } from "node:path";
+import { AlthingError } from "../../../crypto/error.ts";
+import { PASSPHRASE_COST, type PassphraseCost } from "../../../crypto/primitives/passphraseEncryption.ts";
+import { checkSocketPath, SOCKET_NAME } from "../../api/paths.ts";
+import { createKeystore, KEYSTORE_FILE } from "../../keystore/keystore.ts";
+import { readPassphrase } from "../../keystore/passphrase.ts";
+import { hasRunBefore, prepareDataDirectory } from "../../lifecycle/dataDirectory.ts";
+import { explainDiskFailure } from "../../lifecycle/diskFailure.ts";
+import { CONFIG_FILE } from "../common/session.ts";
+
+export interface Initialized {
+	readonly dataDirectory: string;
+	readonly configFile: string;
+	readonly organization: string;
+	readonly peer: string;
+}
+
+/**
+ * Makes configuration and keystore. Throws `config.exists` and `keystore.exists` rather
+ * than replace either, `usage.missing_organization` when there is nobody to ask, and
+ * `rpc.socket_path_too_long` for a directory in which no node can start.
+ */
+export async function initialize(options: {
+	directory: string;
+	organization?: string;
+	passphraseFile?: string;
+	/** Asked for where it is absent. */
+	passphrase?: string;
+	/** Of stretching the passphrase, for the testnet. No command sets it. */
+	cost?: PassphraseCost;
+}): Promise<Initialized> {
+	checkSocketPath(join(resolve(options.directory), SOCKET_NAME));
+	const organization = checkedName(options.organization ?? (await askOrganization()));
+	const passphrase =
+		options.passphrase ?? (await readPassphrase({ file: options.passphraseFile, confirm: true }));
+	const dataDirectory = await prepareDataDirectory(options.directory);
+	const configFile = join(dataDirectory, CONFIG_FILE);
+	await writeConfiguration(configFile, organization);
+	try {
+		const { peer } = await createKeystore({
+			directory: dataDirectory,
+			passphrase,
+			cost: options.cost ?? PASSPHRASE_COST,
+		});
+		return { dataDirectory, configFile, organization, peer };
+	} catch (error) {
+		// Ours from a moment ago; without keys it would only be in the way of the next try.
+		await unlink(configFile);
+		throw error;
+	}
+}
+
+/**
+ * `althing start --init`: makes what a first start lacks. Where a node has run and its keys are gone, it makes none:
+ * the start then says what to do. Throws as {@link initialize}.
+ * @param options.config a configuration outside the data directory
+ */
+export async function initializeIfNew(options: {
+	directory: string;
+	passphrase: string;
+	config?: string;
+	organization?: string;
+}): Promise<void> {
+	const { directory, passphrase, config } = options;
+	if (existsSync(join(directory, KEYSTORE_FILE)) || (await hasRunBefore(directory))) return;
+	if (config === undefined && !existsSync(join(directory, CONFIG_FILE))) await initialize(options);
+	else await createKeystore({ directory: await prepareDataDirectory(directory), passphrase });
+}
+
+async function writeConfiguration(path: string, organization: string): Promise<void> {
+	const { stringify } = await import("yaml");
+	const text = [
+		"# Configuration of an Althing node. Every key and its default: configs/node.schema.json",
+		stringify({ organization: { name: organization } }).trimEnd(),
+		"",
+	].join("\n");
+	let file: FileHandle;
+	try {
+		file = await open(path, "wx", 0o600);
+	} catch (cause) {
+		if ((cause as NodeJS.ErrnoException).code !== "EEXIST") throw explainDiskFailure(cause, dirname(path));
+		throw new AlthingError(
+			"config.exists",
+			`${path} exists already; it is not replaced. Choose another --data-dir, or edit it.`,
+			{ file: path },
+			{ cause },
+		);
+	}
+	try {
+		await file.writeFile(text);
+		await file.sync();
+	} catch (cause) {
+		// Half a configuration would only be in the way of the next try.
+		await unlink(path);
+		throw explainDiskFailure(cause, dirname(path));
+	} finally {
+		await file.close();
+	}
+}
+
+function checkedName(name: string): string {
+	const trimmed = name.trim();
+	if (trimmed.length >= 1 && trimmed.length <= 100 && !/\p{Cc}/u.test(trimmed)) return trimmed;
+	throw new AlthingError(
+		"usage.organization",
+		"The organization's name must be 1 to 100 printable characters.",
+		{},
+	);
+}
+
+async function askOrganization(): Promise<string> {
+	if (!process.stdin.isTTY) {
+		throw new AlthingError(
+			"usage.missing_organization",
+			"Give --organization NAME, or run on a terminal.",
+			{},
+		);
+	}
+	const { isCancel, text } = await import("@clack/prompts");
+	const answer = await text({ message: "This organization's name, as the federation will see it" });
+	if (isCancel(answer)) throw new AlthingError("usage.cancelled", "Cancelled. Nothing was written.", {});
+	return answer;
+}

@@ -1,0 +1,35 @@
+/** `althing stop`: asks the node to end and waits until it has. */
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { AlthingError } from "../../../crypto/error.ts";
+import { LOCK_FILE } from "../../lifecycle/instanceLock.ts";
+import { STOP_DEADLINE_MS } from "../../lifecycle/lifecycle.ts";
+import type { Session } from "../common/session.ts";
+
+const LOOK_MS = 100;
+
+/** Throws `rpc.not_running`, `node.stop_timeout`. */
+export async function stop({ client, dataDirectory }: Session): Promise<void> {
+	const node = await client();
+	// A node of an earlier release does not drain.
+	const { drainSeconds = 0 } = await node.call("node.stop", {});
+	const lock = join(dataDirectory, LOCK_FILE);
+	// A node elsewhere has no lock here; its RPC is the first part of it that ends.
+	const isThere = existsSync(lock) ? async () => existsSync(lock) : () => answers(node);
+	for (let waitedMs = 0; waitedMs < drainSeconds * 1000 + STOP_DEADLINE_MS + 5_000; waitedMs += LOOK_MS) {
+		if (!(await isThere())) return;
+		await delay(LOOK_MS);
+	}
+	throw new AlthingError(
+		"node.stop_timeout",
+		"The node was told to stop and has not ended yet; its log says why.",
+	);
+}
+
+async function answers(node: Awaited<ReturnType<Session["client"]>>): Promise<boolean> {
+	return node.call("node.status", {}).then(
+		() => true,
+		() => false,
+	);
+}

@@ -1,0 +1,150 @@
+/** What the audit log says of the node as a whole, from its start to its stop. */
+import { toHex } from "../../crypto/encoding/cbor.ts";
+import { codeOf, hasCode } from "../../crypto/error.ts";
+import { sha256 } from "../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
+import type { CharterChain } from "../../protocols/federation/index.ts";
+import type { EntryType } from "../../src/audit/entry.ts";
+import type { JsonObject } from "../api/services.ts";
+import type { AuditLog } from "../audit/auditLog.ts";
+import { Repeats } from "../audit/repeats.ts";
+import { backupNotes } from "../backup/backupNotes.ts";
+import type { NodeConfig } from "../config/schema.ts";
+import { dataAdded } from "../data/auditEntries.ts";
+import type { Datasets } from "../data/datasets.ts";
+import { charterChanged } from "../federation/auditEntries.ts";
+import { loggedAlertsConfig } from "../integrations/alerts/config.ts";
+import { CallEntries } from "../rpc/auditEntries.ts";
+import type { Store } from "../store/index.ts";
+import { SOFTWARE } from "../version.ts";
+
+interface NodeEntriesOptions {
+	readonly store: Pick<Store, "audit" | "recovery">;
+	readonly directory: string;
+	readonly config: NodeConfig;
+	readonly peer: PeerId;
+	readonly onFatal: (error: unknown) => void;
+}
+
+/** Whoever repeats something all day long causes 144 entries. */
+const REPEATS_MS = 600_000;
+const BACKUP_NOTES_MS = 10_000;
+/** Work that was under way may add a few entries after `node.stopped`. */
+const LAST_ENTRIES = 64;
+
+export class NodeEntries {
+	readonly calls: CallEntries;
+	readonly #options: NodeEntriesOptions;
+	readonly #log: AuditLog;
+	readonly #repeats: Repeats;
+	readonly #timers: NodeJS.Timeout[] = [];
+	#backups = Promise.resolve();
+	#hasFailed = false;
+
+	constructor(options: NodeEntriesOptions) {
+		this.#options = options;
+		this.#log = options.store.audit;
+		this.#repeats = new Repeats(this.#log);
+		this.calls = new CallEntries(this.#log, this.#repeats);
+	}
+
+	async start(): Promise<void> {
+		const { config, peer, store, onFatal } = this.#options;
+		const configuration = { ...config, alerts: loggedAlertsConfig(config.alerts) };
+		const from = Math.max(0, this.#log.size - LAST_ENTRIES);
+		const [last] = await this.#log.latest(1, {
+			from,
+			types: ["log.began", "node.started", "node.stopped", "backup.restored"],
+		});
+		await this.#log.append({
+			type: "node.started",
+			facts: {
+				software: SOFTWARE,
+				peer,
+				organization: config.organization.name,
+				configuration,
+				configurationHash: toHex(sha256(Buffer.from(JSON.stringify(configuration)))),
+				afterCrash: last === undefined ? from > 0 : last.type === "node.started",
+			},
+		});
+		if (store.recovery.damagedIndex !== undefined) this.damaged("index");
+		if (store.recovery.damagedSummary) this.damaged("summary");
+		await this.#enterBackups();
+		this.#timers.push(
+			setInterval(() => this.#repeats.flush().catch(onFatal), REPEATS_MS).unref(),
+			setInterval(() => this.#enterBackups().catch(onFatal), BACKUP_NOTES_MS).unref(),
+		);
+	}
+
+	/** A log that begins on an older store says which data sets there were by then, even if its first start failed. */
+	async foundDatasets(datasets: Pick<Datasets, "list" | "require">): Promise<void> {
+		if (await this.#has("data.added")) return;
+		const found = (await datasets.list()).map(({ name }) => datasets.require(name));
+		await Promise.all(
+			found.map((dataset) => this.#log.append(dataAdded(dataset, { since: dataset.addedAt }))),
+		);
+	}
+
+	/** And which charter. */
+	async foundCharter(chain: CharterChain | undefined): Promise<void> {
+		if (chain !== undefined && !(await this.#has("charter.changed")))
+			await this.#log.append(charterChanged(chain.federationId, chain.head));
+	}
+
+	/** @returns undefined for an event that blames nobody */
+	blamed({
+		type,
+		job,
+		data,
+	}: {
+		type: string;
+		job?: string;
+		data: JsonObject;
+	}): Promise<unknown> | undefined {
+		const blame = (peer: string, code: string, proven: boolean) =>
+			this.#repeats.note((faults) => ({ type: "peer.blamed", job, facts: { peer, code, proven, faults } }));
+		if (type === "federation.fork")
+			return Promise.all((data.suspects as string[]).map((peer) => blame(peer, type, true)));
+		return type.endsWith(".fault") ? blame(`${data.peer}`, `${data.code}`, data.proof === true) : undefined;
+	}
+
+	damaged(part: string): void {
+		this.#repeats.note(() => ({ type: "store.damaged", facts: { part } })).catch(this.#options.onFatal);
+	}
+
+	/** The first error alone: the others follow from it. */
+	failed(error: unknown): void {
+		if (this.#hasFailed) return;
+		this.#hasFailed = true;
+		// It may be the journal that has failed.
+		this.#log.append({ type: "node.failed", facts: { code: codeOf(error) } }).catch(() => undefined);
+	}
+
+	async stop(): Promise<void> {
+		for (const timer of this.#timers) clearInterval(timer);
+		try {
+			await Promise.all([this.#backups, this.#repeats.flush()]);
+			if (!this.#hasFailed) await this.#log.append({ type: "node.stopped", facts: {} });
+		} catch (error) {
+			if (!this.#hasFailed) throw error;
+		}
+	}
+
+	async #has(type: EntryType): Promise<boolean> {
+		try {
+			return (await this.#log.latest(1, { types: [type] })).length > 0;
+		} catch (error) {
+			// Only a tile with such an entry is read. Its damage is for a verification to tell, and stops no start.
+			if (hasCode(error, "store.corrupt")) return true;
+			throw error;
+		}
+	}
+
+	#enterBackups(): Promise<void> {
+		this.#backups = this.#backups.then(async () => {
+			for await (const facts of backupNotes(this.#options.directory))
+				await this.#log.append({ type: "backup.made", facts });
+		});
+		return this.#backups;
+	}
+}

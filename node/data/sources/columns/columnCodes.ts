@@ -1,0 +1,48 @@
+/** The readers of a source's described columns, by the formats that were stored when it was registered. */
+import {
+	type CellCode,
+	codeOf,
+	missingCodeValues,
+	type ReadColumn,
+	type ValueReader,
+} from "../../../../src/data/features/cellCodes.ts";
+import type { DecidedFormats } from "../../../../src/data/features/columnFormat.ts";
+import { type LegacyNotation, legacyDayIn, legacyNumberIn } from "../../files/legacyRawCode.ts";
+import { type NumberCode, numberCodeOf } from "./numberColumn.ts";
+
+export interface ColumnCodes {
+	/** @param name of the column in the source */
+	ofTexts(name: string, column: ReadColumn): CellCode;
+	/** @param type the engine's type of a column that holds numbers */
+	ofNumbers(name: string, column: ReadColumn, type: string): NumberCode;
+}
+
+/**
+ * @param formats undefined for a dataset that was registered with one notation for its whole file
+ * @param notation by which such a dataset's numbers and dates are still read
+ */
+export function columnCodes(formats: DecidedFormats | undefined, notation: LegacyNotation): ColumnCodes {
+	const byName = new Map(formats?.map((format) => [format.column, format]));
+	return {
+		ofTexts: (name, column) =>
+			codeOf(column, byName.get(name), formats === undefined ? legacyReader(column, notation) : undefined),
+		ofNumbers(name, column, type) {
+			const code = numberCodeOf(column, type);
+			const missing = missingCodeValues(column, byName.get(name));
+			if (missing.size === 0) return code;
+			return (number) => {
+				const value = code(number);
+				return missing.has(value) ? Number.NaN : value;
+			};
+		},
+	};
+}
+
+function legacyReader({ kind }: ReadColumn, notation: LegacyNotation): ValueReader | undefined {
+	if (kind === "date") return (text) => legacyDayIn(text, notation);
+	if (kind !== "number") return undefined;
+	return (text) => {
+		const value = legacyNumberIn(text.replace("\u2212", "-"), notation);
+		return Number.isFinite(Math.fround(value)) ? value : undefined;
+	};
+}

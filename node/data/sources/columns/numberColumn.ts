@@ -1,0 +1,65 @@
+/** A column that the engine hands out as doubles, turned into codes. */
+import bindings, { type Vector } from "@duckdb/node-bindings";
+import type { Floats } from "../../../../src/data/dataset.ts";
+import { type FeatureColumn, isLenient } from "../../../../src/data/features/featureColumns.ts";
+import { canonicalNumber } from "../../files/canonicalCell.ts";
+import { shortestDecimal } from "./float32Cells.ts";
+
+/** The code of a number; NaN is a missing cell. */
+export type NumberCode = (value: number) => number;
+
+export class NumberColumn {
+	readonly #codes: readonly NumberCode[];
+	#held = new Float64Array(0);
+
+	constructor(codes: readonly NumberCode[]) {
+		this.#codes = codes;
+	}
+
+	/**
+	 * Copies a chunk's numbers for {@link decode}. Decoding allocates, and an engine chunk that is still held then outlives
+	 * the minor garbage collections: a pass would gain a megabyte with each.
+	 * @param vector of doubles, none of them NULL; valid as long as its chunk
+	 */
+	hold(vector: Vector, rows: number): void {
+		if (this.#held.length < rows) this.#held = new Float64Array(rows);
+		const bytes = bindings.vector_get_data(vector, rows * Float64Array.BYTES_PER_ELEMENT);
+		this.#held.set(new Float64Array(bytes.buffer, bytes.byteOffset, rows));
+	}
+
+	/**
+	 * Writes the codes of the held rows in [from, to).
+	 * @param into one array for each code
+	 */
+	decode(from: number, to: number, into: readonly Floats[]): void {
+		const values = this.#held;
+		for (let i = 0; i < into.length; i++) {
+			const code = this.#codes[i]!;
+			const codes = into[i]!;
+			for (let row = from; row < to; row++) codes[row] = code(values[row]!);
+		}
+	}
+}
+
+/**
+ * The code of a described column's numbers. Models take float32, so a number beyond its range is unreadable.
+ * @param type the engine's type of the column
+ */
+export function numberCodeOf(column: FeatureColumn, type: string): NumberCode {
+	const unreadable = isLenient(column) ? Number.NaN : Number.POSITIVE_INFINITY;
+	const isFloat32 = type === "FLOAT";
+	return (value) => {
+		if (Math.abs(Math.fround(value)) === Number.POSITIVE_INFINITY) return unreadable;
+		return isFloat32 ? shortestDecimal(value) : value;
+	};
+}
+
+/** FROZEN, as files/legacyRawCode.ts is: a finite number of either sign that overflows a float32 is +Infinity. */
+export function legacyRawNumber(value: number): number {
+	return Number.isFinite(value) && !Number.isFinite(Math.fround(value)) ? Number.POSITIVE_INFINITY : value;
+}
+
+/** The canonical code of a FLOAT cell. A small one is rounded to float32 anyway, so its decimal is not needed. */
+export function canonicalFloat32(cell: number): number {
+	return canonicalNumber(Math.abs(cell) < 2 ** 24 ? cell : shortestDecimal(cell));
+}

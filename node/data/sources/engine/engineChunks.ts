@@ -1,0 +1,48 @@
+/** A streamed pass of the engine over a table, which never ends early unnoticed. */
+import { type DuckDBResult, ResultReturnType } from "@duckdb/node-api";
+import type { DataChunk } from "@duckdb/node-bindings";
+import { AlthingError } from "../../../../crypto/error.ts";
+import type { LockedEngine } from "./lockedEngine.ts";
+import type { Table } from "./table.ts";
+
+/**
+ * Yields what `copy` makes of each chunk. The engine's chunk is not held meanwhile: an object that outlives a few
+ * garbage collections waits for a full one, and half a megabyte with it.
+ * @param select SQL expressions
+ * @param table `records` is compared with the number of records read
+ * @throws AlthingError `data.unreadable`, `data.malformed`, and as the table explains the engine's errors
+ */
+export async function* engineChunks<T>(
+	{ connection }: LockedEngine,
+	table: Pick<Table, "name" | "from" | "records" | "explain">,
+	select: readonly string[],
+	copy: (chunk: DataChunk, rows: number) => T,
+): AsyncGenerator<T> {
+	const explained = (error: unknown) => Promise.reject(table.explain(error));
+	const result = await connection.stream(`SELECT ${select.join(", ")} FROM ${table.from}`).catch(explained);
+	let read = 0;
+	const next = async () => {
+		const fetched = await result.fetchChunk().catch(explained);
+		if (fetched === null || fetched.rowCount === 0) return undefined;
+		read += fetched.rowCount;
+		return { copied: copy(fetched.chunk, fetched.rowCount) };
+	};
+	for (let chunk = await next(); chunk !== undefined; chunk = await next()) yield chunk.copied;
+	if (hasFailed(result))
+		throw new AlthingError(
+			"data.unreadable",
+			`${table.name} cannot be read to its end: reading failed after ${read} records. It is damaged, or needs more memory than data.streaming.engineMemoryMiB allows. Restore it or export it again.`,
+			{ source: table.name },
+		);
+	if (table.records !== undefined && read !== table.records)
+		throw new AlthingError(
+			"data.malformed",
+			`${table.name} should have ${table.records} records, but ${read} can be read. Export it again, as CSV in UTF-8 or as Parquet.`,
+			{ source: table.name },
+		);
+}
+
+/** A failed stream ends like a complete one. The Node bindings reveal the failure only as the result's type. */
+function hasFailed(result: DuckDBResult): boolean {
+	return result.returnType === ResultReturnType.INVALID;
+}

@@ -1,0 +1,45 @@
+/** Row names, as R and pandas write them before the columns of a table. They are no part of a record. */
+import { columnsNamed } from "../../../../src/data/columnOrder.ts";
+import { type SourceColumns, sourceColumns } from "../../../../src/data/features/sourceColumns.ts";
+import { caseless } from "../../../../src/data/features/text.ts";
+import type { DataDescription } from "../../../../src/data/schema.ts";
+import type { TableColumn } from "./table.ts";
+
+/** What pandas and readr call an unnamed first column, and Arrow an unnamed index. */
+const NAMES = /^(?:Unnamed: 0(?:\.\d+)?|\.\.\.1|__index_level_\d+__)$/;
+
+/** Marks a column that has such a name. */
+export function markingRowNames<Column extends { readonly name: string }>(
+	column: Column,
+): Column & { readonly isRowNames?: boolean } {
+	return NAMES.test(column.name) ? { ...column, isRowNames: true } : column;
+}
+
+type NamedColumn = Pick<TableColumn, "name" | "isRowNames">;
+
+/**
+ * Matches a table's columns with a schema, ignoring row names unless the schema names them or counts them as features.
+ * @throws AlthingError as sourceColumns
+ */
+export function describedColumns(
+	description: DataDescription,
+	columns: readonly NamedColumn[],
+	source: string,
+): SourceColumns & { readonly ignoredRowNames: readonly string[] } {
+	const { features, ignore = [] } = description;
+	const named = new Set([...columnsNamed(description), ...ignore].map(caseless));
+	const others = columns.filter(({ name }) => !named.has(caseless(name)));
+	const isCounted = "count" in features && features.count === others.length;
+	const ignoredRowNames = isCounted
+		? []
+		: others.filter(({ isRowNames }) => isRowNames).map(({ name }) => name);
+	const header = columns.map(({ name }) => name);
+	return {
+		...sourceColumns({ ...description, ignore: [...ignore, ...ignoredRowNames] }, header, source),
+		ignoredRowNames,
+	};
+}
+
+export function rowNamesWarning(name: string): string {
+	return `"${name}" is an unnamed column, and is ignored. It is empty, or taken for row names as R and pandas write them.`;
+}

@@ -1,0 +1,86 @@
+/** A table that the locked engine reads, and the rules for its columns that all readers share. */
+import type { AlthingError } from "../../../../crypto/error.ts";
+import type { SourceTexts } from "../../../../src/data/columns.ts";
+import { ANY_NUMBER, type ReadColumn } from "../../../../src/data/features/cellCodes.ts";
+import { caseless, normalText } from "../../../../src/data/features/text.ts";
+import type { LineFinder } from "../../../../src/data/recordTally.ts";
+import type { DataDescription } from "../../../../src/data/schema.ts";
+import type { Notation } from "../../files/notation.ts";
+import { describedColumns } from "./rowNames.ts";
+
+export interface TableColumn {
+	/** In errors, and in descriptions. */
+	readonly name: string;
+	/** In the engine's table. */
+	readonly sqlName: string;
+	/** The engine's type. */
+	readonly type: string;
+	/** Row names of R or pandas, or an empty column without a name: no part of a record. */
+	readonly isRowNames?: boolean | undefined;
+	/** Of a zoned timestamp: the SQL of its local time. */
+	readonly localSql?: string;
+	/** For the operator, if the column is read. */
+	readonly warning?: string;
+}
+
+export interface Table {
+	/** In errors. */
+	readonly name: string;
+	/** What stands behind FROM. */
+	readonly from: string;
+	/** Where records can be read from any place on. */
+	readonly seekable?: {
+		/** A column with the records' places, and what stands behind FROM for that. */
+		readonly place: string;
+		readonly from: string;
+		/** A query of one column: the number of records of each part, in order. */
+		readonly parts: string;
+	};
+	/** All of them, in the order of the source. */
+	readonly columns: readonly TableColumn[];
+	/** The source's own count, which every pass must reach. */
+	readonly records?: number | undefined;
+	/** For the operator, about how the file's structure was read. */
+	readonly warnings?: readonly string[];
+	readonly linesOf?: LineFinder;
+	readonly hasTypedFractions?: SourceTexts["hasTypedFractions"];
+	/** For the raw codes of cells, and for datasets that were registered without formats. */
+	readonly notation: Notation;
+	/** The engine's error as ours: its own message may quote a record. */
+	readonly explain: (error: unknown) => AlthingError;
+}
+
+/** A label is read as a feature of its kind is. */
+export function labelColumn({ label }: DataDescription): ReadColumn {
+	if (label.kind === "none") return ANY_NUMBER;
+	if (label.kind === "number") return { ...ANY_NUMBER, missingValues: label.missingValues };
+	const { classes, otherwise } = label;
+	const other = otherwise === undefined ? {} : { otherCode: classes.indexOf(otherwise) };
+	return { kind: "category", name: "", values: classes.map(normalText), ...other };
+}
+
+/** So that neither the file's order nor its capitals matter. */
+export function inOrderOfNames(
+	names: readonly string[],
+): { readonly place: number; readonly name: string }[] {
+	return names
+		.map((name, place) => ({ place, name: caseless(name) }))
+		.sort((a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : a.place - b.place));
+}
+
+/**
+ * Places of the columns of a text that are read as plain numbers: those that a description takes for numbers.
+ * @param texts places that are known to hold more than that; undefined for all
+ */
+export function plainPlaces(
+	description: DataDescription,
+	columns: readonly Pick<TableColumn, "name" | "isRowNames">[],
+	source: string,
+	texts: readonly number[] | undefined,
+): Set<number> {
+	if (texts === undefined) return new Set();
+	const { features, label } = describedColumns(description, columns, source);
+	const numbers = features.filter(({ as }) => as.kind === "number").map(({ place }) => place);
+	if (label !== undefined && description.label.kind === "number") numbers.push(label.place);
+	return new Set(numbers).difference(new Set(texts));
+}

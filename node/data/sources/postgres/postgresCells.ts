@@ -1,0 +1,63 @@
+/** The cells of a Postgres table, fetched as text, so that a table gives what its `COPY ... CSV` gives. */
+import type { ReadColumn } from "../../../../src/data/features/cellCodes.ts";
+import { legacyRawCodeOf } from "../../files/legacyRawCode.ts";
+import { booleanCodeOf } from "../columns/booleanCells.ts";
+import type { ColumnCodes } from "../columns/columnCodes.ts";
+
+/** A value cast to text; null for NULL. */
+export type Cell = string | null;
+
+export interface PostgresColumn {
+	readonly name: string;
+	/** As `format_type` names it. */
+	readonly type: string;
+	readonly holds: "texts" | "numbers" | "dates";
+	readonly isZoned: boolean;
+	readonly isRowNames?: boolean;
+}
+
+/** A server writes numbers and dates in one way. */
+export const NOTATION = { decimal: "." } as const;
+
+const NUMBERS = new Set(["smallint", "integer", "bigint", "numeric", "real", "double precision", "boolean"]);
+const ZONED = "timestamp with time zone";
+const DATES = new Set(["date", "timestamp without time zone", ZONED]);
+
+export function postgresColumn(name: string, type: string): PostgresColumn {
+	const holds = NUMBERS.has(type) ? "numbers" : DATES.has(type) ? "dates" : "texts";
+	return { name, type, holds, isZoned: type === ZONED };
+}
+
+/** The text of a cell; empty for NULL. The cast adds a netmask to a host's address, and COPY does not. */
+export function textOf({ type }: PostgresColumn, cell: Cell): string {
+	if (cell === null) return "";
+	return type === "inet" ? cell.replace(cell.includes(":") ? /\/128$/ : /\/32$/, "") : cell;
+}
+
+/** The code of a described column's cells. */
+export function cellCodeOf(
+	column: PostgresColumn,
+	as: ReadColumn,
+	codes: ColumnCodes,
+): (cell: Cell) => number {
+	const { name, type, holds } = column;
+	if (as.kind === "number" && holds === "numbers") {
+		const code = codes.ofNumbers(name, as, "DOUBLE");
+		return (cell) => code(numberOf(cell));
+	}
+	const codeOf = (read: ReadColumn) => codes.ofTexts(name, read);
+	const code = type === "boolean" ? booleanCodeOf(as, codeOf) : codeOf(as);
+	return (cell) => code(textOf(column, cell));
+}
+
+/** FROZEN, as files/legacyRawCode.ts is: stored splits rest on it, with booleans as 0 and 1. */
+export function legacyRawCellCode({ holds }: PostgresColumn): (cell: Cell) => number {
+	if (holds === "numbers") return numberOf;
+	const code = legacyRawCodeOf(NOTATION);
+	return (cell) => code(cell ?? "");
+}
+
+function numberOf(cell: Cell): number {
+	if (cell === "true" || cell === "false") return Number(cell === "true");
+	return cell === null ? Number.NaN : Number(cell);
+}

@@ -1,0 +1,97 @@
+/** A delimited text as the engine reads it, once its format is known. */
+import { AlthingError } from "../../../../crypto/error.ts";
+import { unreadable } from "../../files/fileKind.ts";
+import { lineTooLong, MAX_LINE_BYTES } from "../../files/limits.ts";
+import type { TextFormat } from "../../files/textFormat.ts";
+import { linesOfRecords } from "../../files/textStructure.ts";
+import { textWarnings } from "../../files/textWarnings.ts";
+import { sqlName, sqlText } from "../engine/lockedEngine.ts";
+import { markingRowNames } from "../engine/rowNames.ts";
+import type { Table, TableColumn } from "../engine/table.ts";
+
+export interface TextTableOptions {
+	/** As people know it. */
+	readonly path: string;
+	/** What the engine reads in its place: a copy in UTF-8. */
+	readonly copy?: string | undefined;
+	/**
+	 * Places of columns that are read as numbers, which costs less than a text that is then looked at. All their cells must
+	 * be empty or plain numbers.
+	 */
+	readonly plain?: ReadonlySet<number>;
+}
+
+/** The engine counts the line end too. */
+const LINE_END_BYTES = 2;
+
+/** The names of a text's columns, and which of them hold row names. */
+export function textColumns(format: TextFormat): Pick<TableColumn, "name" | "isRowNames">[] {
+	const { columns, rowNames, emptyColumns = [] } = format;
+	const unnamed = new Set(rowNames ? [0, ...emptyColumns] : emptyColumns);
+	return columns.map((name, place) =>
+		unnamed.has(place) ? { name, isRowNames: true } : markingRowNames({ name }),
+	);
+}
+
+export function textTable(format: TextFormat, { path, copy, plain = new Set() }: TextTableOptions): Table {
+	const cells = Array.from({ length: format.cells }, (_, place) => ({
+		sqlName: `c${place}`,
+		type: plain.has(place) ? "DOUBLE" : "VARCHAR",
+	}));
+	const columns = textColumns(format).map((column, place) => ({ ...column, ...cells[place]! }));
+	const types = cells.map(({ sqlName: name, type }) => `${sqlText(name)}: ${sqlText(type)}`);
+	// Padding is for empty rows alone: the format has been found to have no short record.
+	const padding = format.blankRows === "short" ? "null_padding = true, parallel = false, " : "";
+	const quote = sqlText(format.literalQuotes ? "" : '"');
+	const read =
+		`read_csv(${sqlText(copy ?? path)}, auto_detect = false, strict_mode = ${format.oneLineEnd}, ` +
+		`max_line_size = ${MAX_LINE_BYTES + LINE_END_BYTES}, header = ${format.header !== "none"}, skip = ${format.headerRow}, delim = ${sqlText(format.separator)}, quote = ${quote}, escape = ${quote}, comment = '', nullstr = '', decimal_separator = '${format.decimal}', ` +
+		`${padding}compression = '${format.gzip && copy === undefined ? "gzip" : "none"}', columns = {${types.join(", ")}})`;
+	const blank = columns.map(({ sqlName: name, type }) =>
+		type === "VARCHAR" ? `coalesce(trim(${sqlName(name)}, ' \t'), '') = ''` : `${sqlName(name)} IS NULL`,
+	);
+	return {
+		name: `Data file ${path}`,
+		from: format.blankRows === "none" ? read : `(SELECT * FROM ${read} WHERE NOT (${blank.join(" AND ")}))`,
+		columns,
+		// Release 0.1 did not scan its texts.
+		records: format.bytes === 0 ? undefined : format.records,
+		notation: format,
+		linesOf: (records) =>
+			linesOfRecords(copy ?? path, copy === undefined ? format : asCopied(format), records),
+		warnings: textWarnings(format),
+		explain: (error) => explained(path, error),
+	};
+}
+
+function asCopied(format: TextFormat): TextFormat & { readonly linesAreRows: boolean } {
+	const linesAreRows = format.sheet !== undefined;
+	return {
+		...format,
+		linesAreRows,
+		gzip: false,
+		encoding: "utf-8",
+		sheet: undefined,
+		blankSeparated: undefined,
+	};
+}
+
+/** What the engine says quotes lines of the file, so that only its kind is taken from it. */
+function explained(path: string, error: unknown): AlthingError {
+	const said = error instanceof Error ? error.message : "";
+	if (said.startsWith("Out of Memory Error"))
+		return new AlthingError(
+			"data.streaming_memory",
+			`Data file ${path} needs more memory than the limit of the reading engine, data.streaming.engineMemoryMiB. Raise it, or export fewer columns.`,
+			{ path },
+		);
+	if (/^(?:IO|HTTP) Error/.test(said)) return unreadable(path, "it cannot be read to its end");
+	const line = /^.*CSV Error on Line: (\d+)$/m.exec(said)?.[1];
+	// Letters of Windows-1252 grow in UTF-8.
+	if (line !== undefined && /^Maximum line size of/m.test(said)) return lineTooLong(path, Number(line));
+	return new AlthingError(
+		"data.malformed",
+		`Data file ${path}${line === undefined ? "" : `, line ${line}`} is not well-formed. Correct it or export it again.`,
+		{ path, ...(line === undefined ? {} : { line: Number(line) }) },
+	);
+}

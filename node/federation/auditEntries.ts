@@ -1,0 +1,31 @@
+/** What the audit log says of the charter and of the federation's key. */
+import { equalBytes } from "../../crypto/encoding/cbor.ts";
+import { publicKey } from "../../crypto/threshold/keyset.ts";
+import { type Charter, charterHashText } from "../../protocols/federation/index.ts";
+import type { CurrentKey } from "../../protocols/threshold/index.ts";
+import type { NewEntry } from "../../src/audit/entry.ts";
+
+export function charterChanged(federationId: string, charter: Charter): NewEntry {
+	const { federation, version, rules } = charter;
+	const members = charter.members.map(({ peer, organization }) => ({ peer, organization }));
+	const facts = { federationId, federation, version, charterHash: charterHashText(charter), members, rules };
+	return { type: "charter.changed", facts };
+}
+
+/** @returns undefined where nothing has changed */
+export function keyChanged(before: CurrentKey | undefined, now: CurrentKey): NewEntry | undefined {
+	const change = changeOf(before, now);
+	const { epoch, threshold, holders } = now.keyset;
+	return change && { type: "key.changed", facts: { change, epoch, threshold, holders: [...holders] } };
+}
+
+function changeOf(before: CurrentKey | undefined, { keyset, share }: CurrentKey) {
+	if (before === undefined) return "made";
+	const { epoch, threshold, holders } = before.keyset;
+	if (epoch === keyset.epoch)
+		return before.share === undefined && share !== undefined ? "recovered" : undefined;
+	if (!equalBytes(publicKey(before.keyset, "signing"), publicKey(keyset, "signing"))) return "made";
+	return threshold === keyset.threshold && holders.join() === keyset.holders.join()
+		? "refreshed"
+		: "reshared";
+}

@@ -1,0 +1,208 @@
+/** A started computation of several parties on this node, on shares or encrypted: its machine, and what drives it. */
+
+import { hashFields, sha256 } from "../../../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../../../crypto/primitives/identity.ts";
+import { randomBytes } from "../../../../crypto/primitives/random.ts";
+import type { PersistedStep } from "../../../../protocols/contract.ts";
+import { charterHash } from "../../../../protocols/federation/index.ts";
+import {
+	bytesNeeded,
+	decodeMpcMessage,
+	encodeMpcMessage,
+	MpcJob,
+	type MpcMessage,
+	type MpcOutput,
+	type MpcTask,
+	type MpcTaskResult,
+} from "../../../../protocols/mpc/index.ts";
+import type { Wait } from "../../../../protocols/wait.ts";
+import type { JsonObject } from "../../../api/services.ts";
+import type { Packet } from "../../../network/port.ts";
+import type { SiteWork } from "../../siteWork.ts";
+import { released, tellOf } from "../computationEvents.ts";
+import { JobChannel } from "../jobChannel.ts";
+import {
+	channelOf,
+	connectedAmong,
+	type Run,
+	type RunKind,
+	type RunSurroundings,
+	type RunView,
+	type StartedJob,
+	storedFor,
+} from "../run.ts";
+import { MpcWork, ownShares } from "./mpcWork.ts";
+import type { ComputingSetting } from "./partyWorker.ts";
+
+/** What a technique decides of such a run. */
+export interface Computation {
+	/** By place: those that compute first. */
+	readonly parties: readonly PeerId[];
+	/** Who learns the result. */
+	readonly recipients: readonly PeerId[];
+	readonly setting: ComputingSetting;
+	/** What people read. @param learned by stage */
+	result(learned: readonly Uint8Array[]): object;
+	/** Of a stage, for auditors. */
+	session(stage: number): { readonly type: string; readonly parameters: object };
+}
+
+/**
+ * @param name of the kind of run
+ * @param computationOf throws AlthingError where a participant is missing
+ */
+export function computationRuns(
+	name: string,
+	site: SiteWork,
+	computationOf: (job: StartedJob, self: PeerId) => Computation,
+): RunKind {
+	const work = new MpcWork(site);
+	return {
+		name,
+		open: (job, node) => MpcRun.open(name, job, node, work, computationOf(job, node.self.peer)),
+		recover: (jobId, records) => work.recover(jobId, records),
+		forget: (jobId) => void work.forget(jobId),
+	};
+}
+
+class MpcRun implements Run {
+	readonly #started: StartedJob;
+	readonly #node: RunSurroundings;
+	readonly #work: MpcWork;
+	readonly #computation: Computation;
+	readonly #machine: MpcJob;
+	readonly #channel: JobChannel<MpcMessage, MpcTask, MpcTaskResult, MpcOutput, PersistedStep>;
+
+	/** @throws AlthingError `mpc.bad_record`, `mpc.lost_state` */
+	static async open(
+		name: string,
+		job: StartedJob,
+		node: RunSurroundings,
+		work: MpcWork,
+		computation: Computation,
+	): Promise<MpcRun> {
+		const stored = await storedFor(bytesNeeded(job.records), node);
+		return new MpcRun(name, job, node, work, computation, stored);
+	}
+
+	private constructor(
+		name: string,
+		job: StartedJob,
+		node: RunSurroundings,
+		work: MpcWork,
+		computation: Computation,
+		stored: ReadonlyMap<string, Uint8Array>,
+	) {
+		const { self, charter } = node;
+		const { jobId, seed, plan } = job;
+		const { parties, recipients, setting } = computation;
+		this.#started = job;
+		this.#node = node;
+		this.#work = work;
+		this.#computation = computation;
+		this.#machine = new MpcJob({
+			self: self.peer,
+			federationId: job.federationId,
+			jobId,
+			planHash: hashFields("althing/mpc-parties/1", plan.hash, charterHash(charter), seed, ...parties),
+			parties,
+			computing: setting.parties,
+			stages: plan.rounds,
+			recipients,
+			phaseTimeoutMs: job.spec.aggregation.phaseTimeoutMs,
+			random: randomBytes,
+			promises: job.records,
+			stored,
+		});
+		this.#channel = new JobChannel(this.#machine, node, {
+			name: channelOf({ name }, jobId),
+			encode: encodeMpcMessage,
+			decode: decodeMpcMessage,
+			execute: (task) => work.execute(job, setting, task, (hash) => ownShares(hash, node)),
+			onOutput: (output) => this.#onOutput(output),
+		});
+	}
+
+	get round(): number {
+		return this.#machine.round;
+	}
+
+	start(): void {
+		this.#channel.start();
+	}
+
+	/**
+	 * @returns false when the job has no room for it now
+	 * @throws AlthingError `mpc.malformed`
+	 */
+	receive(from: PeerId, packet: Packet): boolean {
+		return this.#channel.receive(from, packet);
+	}
+
+	connectivity(peer: PeerId, connected: boolean): void {
+		this.#channel.connectivity(peer, connected);
+	}
+
+	/** All are needed: nobody holds another's shares. */
+	outOfReach(): string | undefined {
+		if (this.#machine.done) return undefined;
+		const { participants } = this.#started;
+		const connected = connectedAmong(participants, this.#node);
+		if (connected === participants.length) return undefined;
+		return `${connected} of ${participants.length} participants are connected, and all are needed; it goes on by itself`;
+	}
+
+	wait(): Wait {
+		return { step: "computation", awaited: this.#machine.missing };
+	}
+
+	/** The result, once all that it takes has been opened to this organization. */
+	view(): RunView {
+		const { learned } = this.#machine;
+		if (learned.size < this.#started.plan.rounds) return {};
+		const answer = this.#computation.result(Array.from(learned, ([, result]) => result));
+		return { answer: JSON.parse(JSON.stringify(answer)) as JsonObject };
+	}
+
+	async stop(): Promise<void> {
+		await this.#channel.stop();
+		await this.#work.forget(this.#started.jobId);
+	}
+
+	async #onOutput(output: MpcOutput): Promise<void> {
+		switch (output.kind) {
+			case "stage":
+				await this.#onStage(output);
+				return;
+			case "again": {
+				const { because: peer, stage: round, isAfterInputs } = output;
+				await this.#node.onEvent({ kind: "restarted", peer, round, isAfterInputs });
+				return;
+			}
+			case "opened":
+				return;
+			case "done":
+				// Whoever still asks is answered from what is at hand.
+				await this.#work.forget(this.#started.jobId);
+				await this.#node.onEvent({ kind: "done" });
+				return;
+			default:
+				await tellOf(output, this.#node, "computation");
+		}
+	}
+
+	async #onStage({ stage, attempt, common }: Extract<MpcOutput, { kind: "stage" }>): Promise<void> {
+		const { jobId, participants, plan } = this.#started;
+		const charges = await this.#work.settle(jobId, { stage, attempt }, participants);
+		const event = released(plan, charges, {
+			round: stage,
+			attempt: attempt ?? 0,
+			survivors: participants,
+			stateHash: common,
+			resultHash: sha256(common),
+			usage: this.#channel.usage(),
+			session: this.#computation.session(stage),
+		});
+		await this.#node.onEvent(event);
+	}
+}

@@ -1,0 +1,267 @@
+/** What a running node can tell of its own health: clock, disk, training engine, federation, peers. */
+import { access, constants } from "node:fs/promises";
+import { type Electorate, quorum } from "../../protocols/decision/index.ts";
+import { type Charter, electorateOf, protectionOf } from "../../protocols/federation/index.ts";
+import { describeBackends } from "../../src/learning/trainer.ts";
+import type { DoctorReport, KeyStatus } from "../api/services.ts";
+import type { BudgetTime } from "../budget/budgetClock.ts";
+import type { NodeConfig } from "../config/schema.ts";
+import type { Federation } from "../federation/federation.ts";
+import { askTime } from "../federation/memberClocks.ts";
+import { upgradeNotes } from "../network/upgrades.ts";
+import { keyChecks } from "../threshold/keyCheck.ts";
+import { CLOCK_DRIFT_MS, diskOf } from "./resources.ts";
+
+type Check = DoctorReport["checks"][number];
+
+const GiB = 1024 ** 3;
+/** Of a budget: no job of use fits in less. */
+const SPENT_SHARE = 0.01;
+
+/** A privacy budget, as far as jobs may be refused for it. */
+interface AccountStanding {
+	readonly id: string;
+	readonly frozen?: string | undefined;
+	readonly epsilonLimit: number;
+	readonly epsilonLeft: number;
+}
+
+export async function examineNode(node: {
+	readonly directory: string;
+	readonly config: NodeConfig;
+	readonly federation: Federation;
+	readonly budgetTime: BudgetTime;
+	readonly journalRecords: number;
+	/** Registered data sets. */
+	readonly datasets?: readonly { readonly name: string; readonly path: string }[];
+	readonly accounts?: readonly AccountStanding[];
+	/** The federation's, where this node is a member. */
+	readonly key?: KeyStatus | undefined;
+	readonly witnessing?: readonly Check[] | undefined;
+}): Promise<DoctorReport> {
+	const checks = [
+		await disk(node.directory),
+		clock(),
+		...(await membersClocks(node.federation)),
+		...budgetClock(node.budgetTime),
+		{
+			name: "store",
+			state: "ok",
+			detail: `${node.journalRecords} journal records, every checksum verified at start`,
+		} as Check,
+		...(await backends(node.config)),
+		...(await files(node.datasets ?? [])),
+		...budgets(node.accounts ?? []),
+		...federation(node.federation),
+		...keyChecks(node.key),
+		...(node.witnessing ?? []),
+	];
+	return { healthy: checks.every(({ state }) => state !== "failed"), checks };
+}
+
+async function disk(directory: string): Promise<Check> {
+	const { state, freeBytes } = await diskOf(directory);
+	const detail = `${(freeBytes / GiB).toFixed(1)} GiB free for ${directory}`;
+	if (state === "ok") return { name: "disk", state, detail };
+	return { name: "disk", state, detail, remedy: "free space or move the data directory to a larger disk" };
+}
+
+/** The wall clock against the monotonic one: a jump since the start means that somebody sets the clock by hand. */
+const startedMs = { wall: Date.now(), monotonic: performance.now() };
+
+function clock(): Check {
+	const drift = Date.now() - startedMs.wall - (performance.now() - startedMs.monotonic);
+	const detail = `${new Date().toISOString()}, moved ${Math.round(drift)} ms against the monotonic clock since the start`;
+	if (Math.abs(drift) < CLOCK_DRIFT_MS) return { name: "clock", state: "ok", detail };
+	return {
+		name: "clock",
+		state: "warning",
+		detail,
+		remedy: "keep the clock with NTP: invitations expire by it",
+	};
+}
+
+/** Against the middle of the other members' clocks: one of them may be wrong itself. */
+async function membersClocks({ chain, network }: Federation): Promise<Check[]> {
+	if (chain === undefined || network === undefined) return [];
+	const ahead = [...(await askTime(network, Date.now)).values()].sort((a, b) => a - b);
+	const middle = ahead[Math.floor(ahead.length / 2)];
+	if (middle === undefined) return [];
+	const name = "members' clocks";
+	const seconds = Math.round(Math.abs(middle) / 1000);
+	const compared = `the clocks of ${ahead.length} other members`;
+	if (Math.abs(middle) < CLOCK_DRIFT_MS)
+		return [{ name, state: "ok", detail: `within ${seconds + 1} s of ${compared}` }];
+	return [
+		{
+			name,
+			state: "warning",
+			detail: `${seconds} s ${middle < 0 ? "ahead of" : "behind"} ${compared}`,
+			remedy:
+				"set this machine's clock by NTP: budgets are renewed and expire by it, and invitations as well",
+		},
+	];
+}
+
+function budgetClock({ wallMs, trustedMs, hasJumped }: BudgetTime): Check[] {
+	if (!hasJumped) return [];
+	const days = Math.floor((wallMs - trustedMs) / 86_400_000);
+	return [
+		{
+			name: "budgets' clock",
+			state: "warning",
+			detail: `the clock is ${days} days ahead of when this node last ran: no budget is renewed by it yet`,
+			remedy: "if it is right now, say so: `althing budget clock --confirm`",
+		},
+	];
+}
+
+/** Nothing to say of accounts that can be charged. */
+function budgets(accounts: readonly AccountStanding[]): Check[] {
+	return accounts.flatMap(({ id, frozen, epsilonLimit, epsilonLeft }): Check[] => {
+		const name = `budget ${id}`;
+		if (frozen !== undefined) {
+			const detail = `frozen${frozen === "" ? "" : `: ${frozen}`}. Nothing private runs on it`;
+			return [
+				{ name, state: "warning", detail, remedy: `when that is settled: althing budget unfreeze ${id}` },
+			];
+		}
+		if (epsilonLeft > SPENT_SHARE * epsilonLimit) return [];
+		const detail = `spent: epsilon ${epsilonLeft.toPrecision(2)} of ${epsilonLimit} is left`;
+		return [
+			{ name, state: "warning", detail, remedy: "jobs that need it are refused; its limit is yours to set" },
+		];
+	});
+}
+
+/** Jobs that ask for a data set fail without its file. Those behind an address are looked at when they are read. */
+async function files(
+	datasets: readonly { readonly name: string; readonly path: string }[],
+): Promise<Check[]> {
+	const lost: Check[] = [];
+	for (const { name, path } of datasets.filter((one) => !one.path.includes("://"))) {
+		const reason = await access(path, constants.R_OK).then(
+			() => undefined,
+			(error: NodeJS.ErrnoException) => (error.code === "ENOENT" ? "is not there" : "may not be read"),
+		);
+		if (reason === undefined) continue;
+		lost.push({
+			name: `data set ${name}`,
+			state: "failed",
+			detail: `its file ${path} ${reason}`,
+			remedy: `put it back and let this user read it, or forget the data set: althing data rm ${name}`,
+		});
+	}
+	const all = {
+		name: "data sets",
+		state: "ok",
+		detail: `${datasets.length} registered; their files can be read`,
+	} as const;
+	return lost.length > 0 || datasets.length === 0 ? lost : [all];
+}
+
+async function backends(config: NodeConfig): Promise<Check[]> {
+	const wanted = config.training.backend;
+	return (await describeBackends()).map(({ backend, runtime, available, note }) => {
+		const used = backend === wanted;
+		const detail = `${runtime}${used ? ", in use" : ""}${note === undefined ? "" : ` (${note})`}`;
+		const name = `engine ${backend}`;
+		if (available) return { name, state: "ok", detail };
+		return {
+			name,
+			state: used ? "failed" : "warning",
+			detail,
+			remedy: used
+				? "reinstall, or choose the other engine under training.backend"
+				: "nothing to do: the engine in use works",
+		};
+	});
+}
+
+/** Nothing to say where all that were met speak this node's version. */
+function versions({ chain, network }: Federation): Check[] {
+	const organizations = new Map(chain?.head.members.map(({ peer, organization }) => [peer, organization]));
+	const peers = network?.peers() ?? [];
+	const named = peers.map(({ peer, upgrade }) => ({ name: organizations.get(peer) ?? peer, upgrade }));
+	const isBehind = peers.some(({ upgrade }) => upgrade?.who === "self");
+	return upgradeNotes(named).map((detail) => ({
+		name: "versions",
+		state: isBehind ? "failed" : "warning",
+		detail,
+		remedy: isBehind
+			? "upgrade this node: docs/operations.md says how"
+			: "tell them; rounds go on without them as long as a quorum is connected",
+	}));
+}
+
+function federation(node: Federation): Check[] {
+	const { chain, network } = node;
+	if (chain === undefined || network === undefined) {
+		return [
+			...versions(node),
+			{
+				name: "federation",
+				state: "warning",
+				detail:
+					chain !== undefined
+						? `no member of ${chain.head.federation} any more`
+						: network === undefined
+							? "none"
+							: "waiting for admission",
+				remedy: "found one with `althing federation create`, or join with a ticket",
+			},
+		];
+	}
+	const status = network.status();
+	const electorate = electorateOf(chain.head);
+	const q = quorum(electorate);
+	const n = electorate.members.length;
+	const up = status.peers.filter(({ connected }) => connected).length + 1;
+	const bound = `${n} members, f = ${electorate.corruption}, quorum ${q}: up to ${n - q} may be down`;
+	const missing = status.missingMembers.length;
+	const reach: Check =
+		missing === 0
+			? { name: "peers", state: "ok", detail: `all ${n - 1} other members are connected` }
+			: {
+					name: "peers",
+					state: up >= q ? "warning" : "failed",
+					detail: `${missing} of ${n - 1} other members are not connected: ${status.missingMembers.map((peer) => node.organizations().get(peer) ?? peer).join(", ")}`,
+					remedy:
+						up >= q
+							? "they may be down; rounds go on without them"
+							: "no quorum: check the network and ask the others",
+				};
+	return [
+		decisions(
+			`${chain.head.federation}, charter version ${chain.head.version}; ${bound}`,
+			electorate,
+			chain.head,
+		),
+		{ name: "protection", state: "ok", detail: protectionOf(chain.head) },
+		reach,
+		...versions(node),
+		{
+			name: "addresses",
+			state: status.addresses.length > 0 ? "ok" : "warning",
+			detail: status.addresses.join(" ") || "not listening",
+		},
+		...status.notes.map((note): Check => ({ name: "network", state: "ok", detail: note })),
+	];
+}
+
+/** Whether the federation can decide anything, and run jobs. */
+function decisions(charter: string, { corruption, members }: Electorate, { rules }: Charter): Check {
+	const name = "federation";
+	const n = members.length;
+	if (n < rules.minimumCohort) {
+		const detail = `${charter}; jobs take ${rules.minimumCohort} members`;
+		return { name, state: "warning", detail, remedy: "invite more with `althing federation invite`" };
+	}
+	if (n - corruption >= quorum({ corruption, members })) return { name, state: "ok", detail: charter };
+	return {
+		name,
+		state: "warning",
+		detail: `${charter}; the ${corruption} that may be corrupt could hold up every decision`,
+		remedy: "admit one more member",
+	};
+}

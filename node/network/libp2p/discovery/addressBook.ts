@@ -1,0 +1,48 @@
+/** Addresses of peers, remembered between starts in `peerstore/`. */
+import { mkdir, rm } from "node:fs/promises";
+import { join } from "node:path";
+import { LevelDatastore } from "datastore-level";
+import { Level } from "level";
+import { AlthingError } from "../../../../crypto/error.ts";
+import { levelFailure } from "../../../store/levelFailure.ts";
+import type { NetworkLog } from "../options.ts";
+
+/**
+ * Opens or makes the address book; a damaged one begins anew, since peers tell their addresses again.
+ * Throws `network.store_locked`, `network.store_unreadable`.
+ */
+export async function openAddressBook(dataDirectory: string, log: NetworkLog): Promise<LevelDatastore> {
+	const path = join(dataDirectory, "peerstore");
+	try {
+		return await open(path);
+	} catch (cause) {
+		const { kind, reason } = levelFailure(cause);
+		if (kind === "locked") {
+			throw new AlthingError(
+				"network.store_locked",
+				`The address book in ${path} is open in another process; is another daemon running on this data directory?`,
+				{ path },
+				{ cause },
+			);
+		}
+		if (kind === "disk") {
+			throw new AlthingError(
+				"network.store_unreadable",
+				`Cannot use the address book in ${path}: ${reason}. Mend the disk, its free space or its permissions, then start the node again.`,
+				{ path },
+				{ cause },
+			);
+		}
+		log.warn({ path, reason }, "the address book was damaged: it begins anew");
+		await rm(path, { recursive: true });
+		return await open(path);
+	}
+}
+
+async function open(path: string): Promise<LevelDatastore> {
+	await mkdir(path, { recursive: true, mode: 0o700 });
+	const database = new Level<string, Uint8Array>(path, { keyEncoding: "utf8", valueEncoding: "view" });
+	// As the datastore would, which keeps the reason of a failure to itself.
+	await database.open({ compression: false });
+	return new LevelDatastore(database);
+}

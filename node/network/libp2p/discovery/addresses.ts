@@ -1,0 +1,88 @@
+import { once } from "node:events";
+import { createServer } from "node:net";
+import { type Multiaddr, multiaddr } from "@multiformats/multiaddr";
+import { AlthingError } from "../../../../crypto/error.ts";
+import type { PeerId } from "../../../../crypto/primitives/identity.ts";
+import { whyNotListening } from "../../listenFailure.ts";
+import type { NetworkOptions } from "../options.ts";
+
+/** The multiaddr, or undefined when the text is none. */
+export function parseAddress(text: string): Multiaddr | undefined {
+	try {
+		return multiaddr(text);
+	} catch {
+		return undefined;
+	}
+}
+
+/** The address with the peer's id at its end, so that only that peer can answer. */
+export function withPeer(address: string, peer: PeerId): string {
+	return address.endsWith(`/p2p/${peer}`) ? address : `${address}/p2p/${peer}`;
+}
+
+/** libp2p's error at start as `network.port_taken` or `network.cannot_listen`. */
+export function listenError(error: unknown, listen: readonly string[]): unknown {
+	const text = String((error as Error).message);
+	const taken = /EADDRINUSE[^\n]*?(\d+)\s*$/m.exec(text);
+	if (taken === null) {
+		// Each address that failed begins a paragraph: "ADDRESS: Error: listen CODE: ...", and a stack.
+		const [, address = listen.join(", "), failure = text] = /^\s*(\/\S+): (?:\w+: )?(.+)$/m.exec(text) ?? [];
+		const code = /\bE[A-Z]{3,}\b/.exec(failure)?.[0];
+		const reason = whyNotListening(code) ?? `${failure}. Choose an address with /tcp/ and a port`;
+		return new AlthingError(
+			"network.cannot_listen",
+			`Cannot listen on ${address}, from network.listen: ${reason}.`,
+			{ listen, address, reason: code },
+			{ cause: error },
+		);
+	}
+	const port = Number(taken[1]);
+	return new AlthingError(
+		"network.port_taken",
+		`Port ${port} is already in use on this machine; stop the other program, or choose another port under network.listen in node.yaml.`,
+		{ port, listen },
+		{ cause: error },
+	);
+}
+
+/**
+ * Tries whether a network could listen there, for a node that has none yet.
+ * Throws `network.port_taken`, `network.cannot_listen`.
+ */
+export async function requireListenable(listen: readonly string[]): Promise<void> {
+	for (const address of listen) {
+		const [, host, port] = /^\/ip[46]\/([^/]+)\/tcp\/(\d+)/.exec(address) ?? [];
+		if (host === undefined || port === "0") continue;
+		const server = createServer();
+		server.listen({ host, port: Number(port) });
+		try {
+			await once(server, "listening");
+		} catch (error) {
+			throw listenError(new Error(`${address}: ${error}`), listen);
+		}
+		server.close();
+		await once(server, "close");
+	}
+}
+
+/** Sentences on how a node with these addresses can be reached, for `doctor`. */
+export function reachabilityNotes(addresses: readonly string[], options: NetworkOptions): string[] {
+	const notes: string[] = [];
+	const relayed = addresses.some((address) => address.includes("/p2p-circuit"));
+	const direct = addresses.filter((address) => !address.includes("/p2p-circuit"));
+	if (direct.length === 0) notes.push("No listen address: this site can dial others but not be dialled.");
+	else if (direct.every((address) => /\/ip4\/127\.|\/ip6\/::1\//.test(address))) {
+		notes.push("Only loopback addresses: other machines cannot dial this site.");
+	} else if (
+		direct.every((address) => /\/ip4\/(127\.|10\.|192\.168\.|172\.(1[6-9]|2\d|3[01])\.)/.test(address))
+	) {
+		notes.push("Only private addresses: sites outside this network need a port forward, or a relay.");
+	}
+	if ((options.relay?.use ?? []).length > 0) {
+		notes.push(
+			relayed ? "Reachable through a relay." : "A relay is configured but has given no reservation yet.",
+		);
+	}
+	if (options.relay?.serve === true) notes.push("Relays for other members.");
+	return notes;
+}

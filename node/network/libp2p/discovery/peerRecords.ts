@@ -1,0 +1,97 @@
+import { peerIdFromCID } from "@libp2p/peer-id";
+import { BaseDatastore } from "datastore-core/base";
+import { type Datastore, Key, type KeyQuery, type Pair, type Query } from "interface-datastore";
+import { base32 } from "multiformats/bases/base32";
+import { CID } from "multiformats/cid";
+import type { PeerId } from "../../../../crypto/primitives/identity.ts";
+
+/** What is kept of all strangers together. A stranger's record is below 10 KiB. */
+const STRANGERS_BYTES = 4 * 1024 * 1024;
+
+/**
+ * What libp2p keeps of peers: members' addresses in the address book, a stranger's for a while in
+ * memory, and of the DHT one record a member.
+ *
+ * libp2p writes whatever it hears to the store it is given. Anybody who knows the federation's id
+ * could fill a member's disk with records of keys and identities that they make up: 300 in 0.3 s
+ * (measured), kept for two days.
+ */
+export class PeerRecords extends BaseDatastore {
+	readonly #book: Datastore;
+	readonly #isMember: (peer: PeerId) => boolean;
+	readonly #providers: string;
+	readonly #strangers = new Map<string, Uint8Array>();
+	#strangersBytes = 0;
+
+	/**
+	 * @param book keeps what concerns members
+	 * @param isMember members of the charter, and this node itself
+	 * @param provider key under which the federation's nodes find one another
+	 */
+	constructor(book: Datastore, isMember: (peer: PeerId) => boolean, provider: CID) {
+		super();
+		this.#book = book;
+		this.#isMember = isMember;
+		this.#providers = `/dht/provider/${base32.baseEncode(provider.multihash.bytes)}/`;
+	}
+
+	override async put(key: Key, value: Uint8Array): Promise<Key> {
+		const name = key.toString();
+		const home = this.#homeOf(name);
+		this.#forget(name);
+		if (home === "book") return await this.#book.put(key, value);
+		if (home === "memory") this.#remember(name, value);
+		return key;
+	}
+
+	override async get(key: Key): Promise<Uint8Array> {
+		return this.#strangers.get(key.toString()) ?? (await this.#book.get(key));
+	}
+
+	override async has(key: Key): Promise<boolean> {
+		return this.#strangers.has(key.toString()) || (await this.#book.has(key));
+	}
+
+	override async delete(key: Key): Promise<void> {
+		this.#forget(key.toString());
+		await this.#book.delete(key);
+	}
+
+	override async *_all({ prefix }: Query): AsyncGenerator<Pair> {
+		for await (const pair of this.#book.query(prefix === undefined ? {} : { prefix })) {
+			if (!this.#strangers.has(pair.key.toString())) yield pair;
+		}
+		for (const [name, value] of [...this.#strangers]) yield { key: new Key(name, false), value };
+	}
+
+	override async *_allKeys(query: KeyQuery): AsyncGenerator<Key> {
+		const { prefix } = query;
+		for await (const { key } of this._all(prefix === undefined ? {} : { prefix })) yield key;
+	}
+
+	#homeOf(name: string): "book" | "memory" | "nowhere" {
+		const [, area = "", id = ""] = name.split("/");
+		if (area === "peers") {
+			const peer = peerIdFromCID(CID.parse(id, base32)).toString();
+			return this.#isMember(peer) ? "book" : "memory";
+		}
+		if (area !== "dht") return "memory";
+		return name.startsWith(this.#providers) && this.#isMember(name.slice(this.#providers.length))
+			? "book"
+			: "nowhere";
+	}
+
+	#remember(name: string, value: Uint8Array): void {
+		this.#strangers.set(name, value);
+		this.#strangersBytes += value.length;
+		for (const oldest of this.#strangers.keys()) {
+			if (this.#strangersBytes <= STRANGERS_BYTES) return;
+			this.#forget(oldest);
+		}
+	}
+
+	#forget(name: string): void {
+		this.#strangersBytes -= this.#strangers.get(name)?.length ?? 0;
+		this.#strangers.delete(name);
+	}
+}

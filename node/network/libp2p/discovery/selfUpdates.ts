@@ -1,0 +1,22 @@
+/**
+ * Tells connected peers when this node's addresses or protocols have changed. By itself libp2p also tells them a second
+ * after every start, with a stream and a signed record for each, what they were told when they connected.
+ */
+import type { Node } from "../config.ts";
+
+type Self = Pick<Node, "getMultiaddrs" | "getProtocols" | "getConnections" | "addEventListener">;
+
+/** @param node just started */
+export function pushChanges(node: Self, push: () => Promise<void>): void {
+	const describe = () =>
+		JSON.stringify([node.getMultiaddrs().map(String).sort(), node.getProtocols().sort()]);
+	// A peer that connected during the start, as a relay does, may know less.
+	let told = node.getConnections().length === 0 ? describe() : undefined;
+	node.addEventListener("self:peer:update", () => {
+		const now = describe();
+		if (now === told) return;
+		told = now;
+		// Whoever misses it learns it with its next connection.
+		push().catch(() => {});
+	});
+}

@@ -1,0 +1,110 @@
+import { z } from "zod";
+import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../../../crypto/error.ts";
+import { malformed } from "../wire/frames.ts";
+import type { SpokenVersion } from "./peerVersions.ts";
+
+/** What each side of a link tells the other before anything else. */
+export interface Hello extends SpokenVersion {
+	readonly federation: string;
+	/** Height of the newest charter the node knows. */
+	readonly charterVersion: number;
+	/** What the node accepts, so that the other can keep within it. */
+	readonly messagesPerSecond: number;
+	readonly maxBlobBytes: number;
+}
+
+// Must be readable in every version, so that a mismatch can be explained.
+const versionSchema = z.object({
+	protocolVersion: z.number().int().nonnegative(),
+	// Shown to people as it is.
+	softwareVersion: z.string().regex(/^[\x20-\x7e]{1,64}$/),
+});
+
+const helloSchema = versionSchema.extend({
+	federation: z.string().max(64),
+	charterVersion: z.number().int().nonnegative(),
+	messagesPerSecond: z.number().positive(),
+	maxBlobBytes: z.number().int().positive(),
+});
+
+export function encodeHello(hello: Hello): Uint8Array {
+	return encodeCanonical({ ...hello });
+}
+
+/**
+ * Reads a peer's hello and holds it against ours. Throws {@link VersionMismatch},
+ * `network.other_federation` or `network.malformed`.
+ */
+export function readHello(bytes: Uint8Array, ours: Hello): Hello {
+	const decoded = decodeOrThrow(bytes);
+	const version = versionSchema.safeParse(decoded);
+	if (!version.success) throw malformed("a hello that cannot be read");
+	if (version.data.protocolVersion !== ours.protocolVersion) throw new VersionMismatch(version.data, ours);
+	const hello = helloSchema.safeParse(decoded);
+	if (!hello.success) throw malformed("a hello that cannot be read");
+	if (hello.data.federation !== ours.federation) {
+		throw new AlthingError(
+			"network.other_federation",
+			`The peer belongs to federation ${hello.data.federation}, this node to ${ours.federation}.`,
+		);
+	}
+	return hello.data;
+}
+
+function decodeOrThrow(bytes: Uint8Array): unknown {
+	try {
+		return decodeCanonical(bytes, 4096);
+	} catch (cause) {
+		throw new AlthingError(
+			"network.malformed",
+			"The peer sent a hello that is not canonical CBOR.",
+			{},
+			{ cause },
+		);
+	}
+}
+
+/** `network.version_mismatch`: the peer speaks another version of the protocols. */
+export class VersionMismatch extends AlthingError {
+	readonly theirs: SpokenVersion;
+
+	constructor(theirs: SpokenVersion, ours: SpokenVersion) {
+		super("network.version_mismatch", mismatchText(theirs, ours), {
+			theirs: theirs.protocolVersion,
+			ours: ours.protocolVersion,
+		});
+		this.theirs = theirs;
+	}
+}
+
+/** Names the older side. */
+export function mismatchText(theirs: SpokenVersion, ours: SpokenVersion): string {
+	const peerIsOlder = theirs.protocolVersion < ours.protocolVersion;
+	const older = peerIsOlder ? "the peer is older" : "this node is older";
+	const { softwareVersion } = peerIsOlder ? ours : theirs;
+	return `The peer speaks protocol version ${theirs.protocolVersion}, this node version ${ours.protocolVersion}: ${older} and must be upgraded to ${softwareVersion} or later.`;
+}
+
+const refusalSchema = z.object({
+	code: z.string().max(80),
+	message: z.string().max(1000),
+	handler: z.boolean(),
+	/** With `network.version_mismatch`; the first release left it out. */
+	speaks: versionSchema.optional(),
+});
+
+/** Why a peer refused something; `handler` when its request handler threw. */
+export type Refusal = z.infer<typeof refusalSchema>;
+
+export function encodeRefusal(refusal: Refusal): Uint8Array {
+	return encodeCanonical({ ...refusal, message: refusal.message.slice(0, 500) });
+}
+
+export function readRefusal(bytes: Uint8Array): Refusal {
+	try {
+		return refusalSchema.parse(decodeCanonical(bytes, 4096));
+	} catch {
+		throw malformed("a refusal that cannot be read");
+	}
+}

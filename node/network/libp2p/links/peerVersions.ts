@@ -1,0 +1,52 @@
+import type { PeerId } from "../../../../crypto/primitives/identity.ts";
+import type { PeerState } from "../../port.ts";
+import { upgradeNotes } from "../../upgrades.ts";
+import type { NetworkLog } from "../options.ts";
+
+/** What a node says of itself in every version of the hello. */
+export interface SpokenVersion {
+	readonly protocolVersion: number;
+	/** Name and version of its software, e.g. `althing 0.2.0`. */
+	readonly softwareVersion: string;
+}
+
+/** What each peer said it runs, and which of the two must upgrade where that cannot work. */
+export class PeerVersions {
+	readonly #ours: SpokenVersion;
+	readonly #log: NetworkLog;
+	readonly #nameOf: (peer: PeerId) => string;
+	readonly #said = new Map<PeerId, SpokenVersion>();
+
+	constructor(ours: SpokenVersion, log: NetworkLog, nameOf: (peer: PeerId) => string) {
+		this.#ours = ours;
+		this.#log = log;
+		this.#nameOf = nameOf;
+	}
+
+	/** Keeps what a peer said, and warns when that is new and cannot work. */
+	heard(peer: PeerId, { protocolVersion, softwareVersion }: SpokenVersion): void {
+		const before = this.#said.get(peer);
+		this.#said.set(peer, { protocolVersion, softwareVersion });
+		if (before?.protocolVersion === protocolVersion && before.softwareVersion === softwareVersion) return;
+		const [note] = upgradeNotes([{ name: this.#nameOf(peer), upgrade: this.of(peer).upgrade }]);
+		if (note === undefined) return;
+		const facts = { peer, code: "network.version_mismatch", software: softwareVersion, protocolVersion };
+		this.#log.warn(facts, note);
+	}
+
+	of(peer: PeerId): Pick<PeerState, "software" | "upgrade"> {
+		const theirs = this.#said.get(peer);
+		if (theirs === undefined) return {};
+		const software = theirs.softwareVersion;
+		const lead = theirs.protocolVersion - this.#ours.protocolVersion;
+		if (lead === 0) return { software };
+		return {
+			software,
+			upgrade: lead > 0 ? { who: "self", to: software } : { who: "peer", to: this.#ours.softwareVersion },
+		};
+	}
+
+	forget(peer: PeerId): void {
+		this.#said.delete(peer);
+	}
+}

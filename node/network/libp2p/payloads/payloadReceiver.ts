@@ -1,0 +1,308 @@
+import { createHash, type Hash } from "node:crypto";
+import type { Connection, Stream } from "@libp2p/interface";
+import { equalBytes, toHex } from "../../../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../../../crypto/error.ts";
+import { rememberHash } from "../../../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../../../crypto/primitives/identity.ts";
+import { tooLarge } from "../../channels.ts";
+import { type Conduct, FAULT_POINTS } from "../limits/conduct.ts";
+import { type Permit, PermitPool } from "../limits/permits.ts";
+import type { NetworkLimits, NetworkLog } from "../options.ts";
+import { malformed } from "../wire/frames.ts";
+import { Wire } from "../wire/wire.ts";
+import {
+	type Answer,
+	checkHeader,
+	encodeAnswer,
+	encodeVerdict,
+	HEADER_BYTES,
+	MAX_OFFER_BYTES,
+	type Offer,
+	queueMs,
+	readOffer,
+	transferDeadlineMs,
+} from "./payloadFormat.ts";
+
+/**
+ * What part of the memory is for small payloads, each of which takes an even share of it: they never wait for large ones,
+ * of which one that comes slowly keeps its room for minutes.
+ */
+const SMALL_PART = 1 / 16;
+
+/** A payload on its way in; kept for a while when its stream breaks, so that it can resume. */
+interface Partial_ {
+	readonly peer: PeerId;
+	/** Of sender and bytes. */
+	readonly content: string;
+	/** The same with the transfer that brings them, or brought them last. */
+	key: string;
+	readonly bytes: Uint8Array;
+	readonly hash: Hash;
+	readonly permit: Permit;
+	received: number;
+	stream: Stream | undefined;
+	expiry: NodeJS.Timeout | undefined;
+}
+
+interface Complete {
+	readonly bytes: Uint8Array;
+	readonly permit: Permit;
+	readonly expiry: NodeJS.Timeout;
+}
+
+/**
+ * Receives payloads into memory bounded by permits, and hands each to the message that
+ * names its transfer.
+ *
+ * Threats: a peer that offers too much, sends before the grant, sends other bytes than it
+ * offered, stalls, or leaves payloads unclaimed. It costs at most its own permits, for at
+ * most the deadline.
+ */
+export class PayloadReceiver {
+	readonly #limits: NetworkLimits;
+	readonly #log: NetworkLog;
+	readonly #conduct: Conduct;
+	readonly #accepts: (peer: PeerId, replyTo: number) => boolean;
+	readonly #largestSmallBytes: number;
+	readonly #small: PermitPool;
+	readonly #large: PermitPool;
+	readonly #partial = new Map<string, Partial_>();
+	readonly #complete = new Map<string, Complete>();
+
+	constructor(deps: {
+		limits: NetworkLimits;
+		log: NetworkLog;
+		conduct: Conduct;
+		/** Members may offer; anyone may answer a request of ours (`replyTo` not 0) that is pending. */
+		accepts: (peer: PeerId, replyTo: number) => boolean;
+	}) {
+		this.#limits = deps.limits;
+		this.#log = deps.log;
+		this.#conduct = deps.conduct;
+		this.#accepts = deps.accepts;
+		const { payloadPermits, payloadPermitsPerPeer, payloadMemoryBytes } = deps.limits;
+		this.#largestSmallBytes = (payloadMemoryBytes * SMALL_PART) / payloadPermits;
+		this.#small = new PermitPool(payloadPermits, payloadPermitsPerPeer);
+		const largeBytes = payloadMemoryBytes * (1 - SMALL_PART);
+		this.#large = new PermitPool(payloadPermits, payloadPermitsPerPeer, largeBytes);
+	}
+
+	get permitsTaken(): number {
+		return this.#small.taken + this.#large.taken;
+	}
+
+	#permitsFor(sizeBytes: number): PermitPool {
+		return sizeBytes <= this.#largestSmallBytes ? this.#small : this.#large;
+	}
+
+	/** Takes the payload of `transfer` out, freeing its permit; undefined when it never came or has expired. */
+	claim(peer: PeerId, transfer: string): Uint8Array | undefined {
+		const key = `${peer}/${transfer}`;
+		const complete = this.#complete.get(key);
+		if (complete === undefined) return undefined;
+		this.#complete.delete(key);
+		clearTimeout(complete.expiry);
+		complete.permit.release();
+		return complete.bytes;
+	}
+
+	/** The stream handler of the payload protocol. */
+	handle(stream: Stream, connection: Connection): void {
+		const peer = connection.remotePeer.toString();
+		const ended = new AbortController();
+		const wire: Wire = new Wire(stream, MAX_OFFER_BYTES, {
+			onFrame: (frame) => {
+				const offer = readOffer(frame);
+				// Until the grant no further byte may come: flow control is ours, not Yamux's,
+				// which widens the window whether or not we have consumed anything.
+				wire.raw(() => {
+					this.#conduct.fault(peer, "network.ungranted_payload", FAULT_POINTS.serious);
+					throw malformed("payload bytes before they were granted");
+				});
+				this.#answer(peer, offer, wire, ended.signal).catch((error) => wire.abort(error));
+			},
+			onEnd: (error) => ended.abort(error ?? new Error("the payload stream ended")),
+		});
+	}
+
+	stop(): void {
+		for (const partial of this.#partial.values()) this.#drop(partial);
+		for (const complete of this.#complete.values()) {
+			clearTimeout(complete.expiry);
+			complete.permit.release();
+		}
+		this.#complete.clear();
+	}
+
+	async #answer(peer: PeerId, offer: Offer, wire: Wire, ended: AbortSignal): Promise<void> {
+		const refuse = async (code: string, message: string): Promise<void> => {
+			await wire.write(encodeAnswer({ kind: "refused", code, message }));
+			await wire.close();
+		};
+		if (!this.#accepts(peer, offer.replyTo)) {
+			this.#conduct.fault(peer, "network.not_a_member", FAULT_POINTS.minor);
+			return refuse("network.refused", "Only members may send payloads.");
+		}
+		if (offer.length > this.#limits.maxBlobBytes) {
+			this.#conduct.fault(peer, "network.too_large", FAULT_POINTS.minor);
+			return refuse(
+				"network.too_large",
+				tooLarge("payload", offer.length, this.#limits.maxBlobBytes).message,
+			);
+		}
+		const partial = await this.#place(peer, offer, wire.stream, ended);
+		const have = partial.received;
+		const deadline = setTimeout(
+			() => wire.abort(new Error("the payload missed its deadline")),
+			transferDeadlineMs(offer.length - have),
+		);
+		// The sink must stand before the grant leaves: bytes may answer it at once.
+		const header = new Uint8Array(HEADER_BYTES);
+		let headerFill = 0;
+		wire.raw((chunk) => {
+			let data = chunk;
+			if (headerFill < HEADER_BYTES) {
+				const take = Math.min(HEADER_BYTES - headerFill, data.length);
+				header.set(data.subarray(0, take), headerFill);
+				headerFill += take;
+				data = data.subarray(take);
+				if (headerFill < HEADER_BYTES) return;
+				this.#checkHeader(peer, partial, header, offer, have);
+			}
+			this.#append(peer, partial, data);
+			if (partial.received === partial.bytes.length) {
+				clearTimeout(deadline);
+				this.#finish(peer, offer, partial, wire).catch((error) => wire.abort(error));
+			}
+		});
+		ended.addEventListener("abort", () => {
+			clearTimeout(deadline);
+			this.#park(partial, wire.stream);
+		});
+		if (ended.aborted) {
+			clearTimeout(deadline);
+			this.#park(partial, wire.stream);
+			return;
+		}
+		const grant: Answer = { kind: "grant", have };
+		await wire.write(encodeAnswer(grant));
+		if (have > 0) this.#log.info({ peer, have, sizeBytes: offer.length }, "payload resumes");
+	}
+
+	/** What an earlier, broken transfer of the same bytes has left, or a new buffer under a new permit. */
+	async #place(peer: PeerId, offer: Offer, stream: Stream, ended: AbortSignal): Promise<Partial_> {
+		const content = `${peer}/${toHex(offer.sha256)}/${offer.length}`;
+		const key = `${content}/${toHex(offer.transfer)}`;
+		const known = this.#takeOver(content, key, stream);
+		if (known !== undefined) return known;
+		const { length } = offer;
+		const permits = this.#permitsFor(length);
+		if (permits.exhausted(peer, length)) this.#evict(peer, length);
+		const waitMs = this.#limits.payloadWaitMs + queueMs(length);
+		const wait = AbortSignal.any([ended, AbortSignal.timeout(waitMs)]);
+		const permit = await permits.acquire(peer, wait, length);
+		// The same may have been offered on another stream, and begun or broken there, while this one waited.
+		const begun = this.#takeOver(content, key, stream);
+		if (begun !== undefined) {
+			permit.release();
+			return begun;
+		}
+		const partial: Partial_ = {
+			peer,
+			content,
+			key,
+			bytes: new Uint8Array(length),
+			hash: createHash("sha256"),
+			permit,
+			received: 0,
+			stream,
+			expiry: undefined,
+		};
+		this.#partial.set(key, partial);
+		return partial;
+	}
+
+	/** Goes on with this very transfer, or one of the same bytes that broke; never with another that is under way. */
+	#takeOver(content: string, key: string, stream: Stream): Partial_ | undefined {
+		const broken = (one: Partial_) => one.content === content && one.stream === undefined;
+		const known = this.#partial.get(key) ?? [...this.#partial.values()].find(broken);
+		if (known === undefined) return undefined;
+		clearTimeout(known.expiry);
+		this.#partial.delete(known.key);
+		known.key = key;
+		this.#partial.set(key, known);
+		const previous = known.stream;
+		known.stream = stream;
+		// The sender knows its old stream is broken before we do.
+		previous?.abort(new Error("the payload continues on another stream"));
+		return known;
+	}
+
+	#checkHeader(peer: PeerId, partial: Partial_, header: Uint8Array, offer: Offer, have: number): void {
+		try {
+			checkHeader(header, offer, have);
+		} catch (error) {
+			this.#conduct.fault(peer, "network.malformed", FAULT_POINTS.serious);
+			this.#drop(partial);
+			throw error;
+		}
+	}
+
+	#append(peer: PeerId, partial: Partial_, data: Uint8Array): void {
+		if (data.length > partial.bytes.length - partial.received) {
+			this.#conduct.fault(peer, "network.payload_overrun", FAULT_POINTS.serious);
+			this.#drop(partial);
+			throw malformed("more payload bytes than it offered");
+		}
+		partial.bytes.set(data, partial.received);
+		partial.hash.update(data);
+		partial.received += data.length;
+	}
+
+	async #finish(peer: PeerId, offer: Offer, partial: Partial_, wire: Wire): Promise<void> {
+		this.#partial.delete(partial.key);
+		if (!equalBytes(partial.hash.digest(), offer.sha256)) {
+			partial.permit.release();
+			this.#conduct.fault(peer, "network.corrupt_payload", FAULT_POINTS.minor);
+			await wire.write(encodeVerdict({ kind: "corrupt" }));
+			await wire.close();
+			return;
+		}
+		const transfer = toHex(offer.transfer);
+		rememberHash(partial.bytes, offer.sha256);
+		// Its sender missed the verdict and sent all of it again: one is kept, and one permit.
+		this.claim(peer, transfer);
+		const expiry = setTimeout(() => {
+			this.#log.warn({ peer }, "a payload was never claimed by its message");
+			this.claim(peer, transfer);
+		}, this.#limits.payloadWaitMs);
+		this.#complete.set(`${peer}/${transfer}`, { bytes: partial.bytes, permit: partial.permit, expiry });
+		await wire.write(encodeVerdict({ kind: "whole" }));
+		await wire.close();
+	}
+
+	/** Keeps what a broken stream brought, in case the sender offers the same bytes again. */
+	#park(partial: Partial_, stream: Stream): void {
+		if (this.#partial.get(partial.key) !== partial || partial.stream !== stream) return;
+		partial.stream = undefined;
+		partial.expiry = setTimeout(() => this.#drop(partial), this.#limits.payloadWaitMs);
+	}
+
+	/** Parked partials must not keep live transfers waiting: the peer's own goes first, then the oldest, if that helps. */
+	#evict(peer: PeerId, sizeBytes: number): void {
+		const permits = this.#permitsFor(sizeBytes);
+		const parked = [...this.#partial.values()].filter(
+			({ stream, bytes }) => stream === undefined && this.#permitsFor(bytes.length) === permits,
+		);
+		const isFull = permits.full(sizeBytes);
+		const dropped = parked.find((one) => one.peer === peer) ?? (isFull ? parked[0] : undefined);
+		if (dropped !== undefined) this.#drop(dropped);
+	}
+
+	#drop(partial: Partial_): void {
+		clearTimeout(partial.expiry);
+		this.#partial.delete(partial.key);
+		partial.permit.release();
+		partial.stream?.abort(new AlthingError("network.stopped", "The payload was given up."));
+	}
+}

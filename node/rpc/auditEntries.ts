@@ -1,0 +1,63 @@
+/** What the audit log says of the admin RPC. Parameters stay out of it: they may hold records. */
+import { toHex } from "../../crypto/encoding/cbor.ts";
+import { sha256 } from "../../crypto/primitives/hash.ts";
+import type { NewEntry } from "../../src/audit/entry.ts";
+import type { Caller, ModelFile, TokenView } from "../api/services.ts";
+import type { AuditLog } from "../audit/auditLog.ts";
+import type { Repeats } from "../audit/repeats.ts";
+
+/** Last words of the methods that change nothing and that programs call in loops. Any other call is an entry. */
+const POLLED =
+	/(^|\.)(charter|clock|doctor|entries|events|exhaustion|list|log|pending|predict|resources|show|status|tree|witnesses)$|^budget\.report$|^job\.(check|rounds)$/;
+
+export class CallEntries {
+	readonly #log: Pick<AuditLog, "append">;
+	readonly #repeats: Repeats;
+
+	constructor(log: Pick<AuditLog, "append">, repeats: Repeats) {
+		this.#log = log;
+		this.#repeats = repeats;
+	}
+
+	async called({ tokenName: actor, tokenId, role, session }: Caller, method: string): Promise<void> {
+		const counted = (calls: number): NewEntry => ({
+			type: "rpc.called",
+			actor,
+			facts: { method, role, tokenId, session, calls },
+		});
+		await (POLLED.test(method) ? this.#repeats.note(counted) : this.#log.append(counted(1)));
+	}
+
+	/** @param method of the registry, never as a caller wrote it */
+	refused({ tokenName: actor, tokenId, role, session }: Caller, method: string, code: string): Promise<void> {
+		return this.#repeats.note((calls) => ({
+			type: "rpc.refused",
+			actor,
+			facts: { method, role, tokenId, session, code, calls },
+		}));
+	}
+
+	unauthenticated(reason: string): Promise<void> {
+		return this.#repeats.note((calls) => ({ type: "auth.failed", facts: { reason, calls } }));
+	}
+
+	async exported(
+		{ tokenName: actor }: Caller,
+		format: string,
+		{ name: file, bytes, model, job }: ModelFile,
+	): Promise<void> {
+		const facts = { model, format, file, sha256: toHex(sha256(bytes)), sizeBytes: bytes.length };
+		await this.#log.append({ type: "model.exported", actor, job, facts });
+	}
+}
+
+/** What leads from one list of tokens to the next. Who asked for it is in the entry of the call before. */
+export function tokenEntries(before: readonly TokenView[], after: readonly TokenView[]): NewEntry[] {
+	const known = new Map(before.map(({ id, revokedAt }) => [id, revokedAt]));
+	return after
+		.filter(({ id, revokedAt }) => known.get(id) !== revokedAt)
+		.map(({ id: tokenId, name, role, expiresAt, revokedAt }) => ({
+			type: revokedAt === null ? "token.created" : "token.revoked",
+			facts: { tokenId, name, role, expiresAt: expiresAt ?? undefined },
+		}));
+}

@@ -1,0 +1,61 @@
+/** The dashboard as the RPC server holds it: nothing is loaded, and no port is open, until somebody asks for it. */
+import { AlthingError } from "../../../crypto/error.ts";
+import type { Caller, Role } from "../../api/services.ts";
+import type { DashboardSettings } from "../../config/dashboard.ts";
+import type { Dashboard } from "./dashboard.ts";
+import type { SessionsOptions } from "./sessions.ts";
+
+interface Options extends SessionsOptions {
+	readonly settings: DashboardSettings;
+	/** Starts a listener on loopback that takes sessions alone, and resolves with its origin. */
+	listen(port: number): Promise<string>;
+}
+
+export class DashboardOnDemand {
+	/** @throws AlthingError `dashboard.disabled`, `dashboard.unavailable` */
+	readonly load: () => Promise<Dashboard>;
+	readonly #listen: () => Promise<string>;
+	#loaded: Dashboard | undefined;
+
+	constructor(options: Options) {
+		this.#listen = untilSuccess(() => options.listen(options.settings.port));
+		this.load = untilSuccess(async () => {
+			if (!options.settings.enabled) {
+				const message = "The dashboard is turned off on this node (dashboard.enabled in node.yaml).";
+				throw new AlthingError("dashboard.disabled", message);
+			}
+			this.#loaded = await (await import("./dashboard.ts")).Dashboard.load(options);
+			return this.#loaded;
+		});
+	}
+
+	/** Carries out `dashboard.link`. */
+	async link(caller: Caller, request: { role?: Role | undefined; origin?: string | undefined }) {
+		const { role = caller.role } = request;
+		const { secret, expiresAtMs } = (await this.load()).sessions.createLink(caller, role);
+		// In the fragment, which browsers send to no server or proxy.
+		const url = new URL(`/dashboard/#link=${secret}`, request.origin ?? (await this.#listen())).href;
+		return { url, role, expiresAt: new Date(expiresAtMs).toISOString() };
+	}
+
+	/** Whose session a secret is, while it lasts. */
+	authenticate(secret: string): Caller | undefined {
+		return this.#loaded?.sessions.find(secret)?.caller;
+	}
+
+	async stop(): Promise<void> {
+		await this.#loaded?.stop();
+	}
+}
+
+/** All callers share one attempt and its result; after a failure the next caller tries again. */
+function untilSuccess<T>(attempt: () => Promise<T>): () => Promise<T> {
+	let shared: Promise<T> | undefined;
+	return () => {
+		shared ??= attempt().catch((error) => {
+			shared = undefined;
+			throw error;
+		});
+		return shared;
+	};
+}

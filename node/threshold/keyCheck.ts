@@ -1,0 +1,73 @@
+/** What `althing doctor` says of the federation's key. */
+import type { DoctorReport, KeyStatus } from "../api/services.ts";
+import { RENEWAL_REASONS } from "./renewalText.ts";
+
+type Check = DoctorReport["checks"][number];
+
+const name = "key";
+
+/** @param status undefined for a node that is in no federation */
+export function keyChecks(status: KeyStatus | undefined): Check[] {
+	if (status === undefined) return [];
+	const { key, making, convicted } = status;
+	const guilty = convicted.map(
+		({ organization, what }): Check => ({
+			name,
+			state: "warning",
+			detail: `${organization} ${what}`,
+			remedy: "its own signatures prove it: talk to it, or expel it with `althing federation expel`",
+		}),
+	);
+	return [...(key === null ? unmade(making) : [standing(key)]), ...pending(status), ...guilty];
+}
+
+/** Findings that wait for people: an overdue renewal, repairs to approve, a refused epoch. */
+function pending({ renewal, repairs, conflict }: KeyStatus): Check[] {
+	const checks = repairs.map(
+		({ organization }): Check => ({
+			name,
+			state: "warning",
+			detail: `${organization} asks for a repair of its share`,
+			remedy: "confirm with its operator that its node was not broken into, then run `althing keys approve`",
+		}),
+	);
+	if (renewal?.overdue)
+		checks.push({
+			name,
+			state: "warning",
+			detail: `the renewal of the shares is overdue: ${RENEWAL_REASONS[renewal.reason]} (${renewal.since})`,
+			remedy:
+				"the old shares stay valid until enough holders are connected; `althing peers` shows who is away",
+		});
+	if (conflict !== null)
+		checks.push({
+			name,
+			state: "failed",
+			detail: `this node refuses epoch ${conflict.epoch}, which a quorum signed: ${conflict.reason}`,
+			remedy: "seal nothing more, and compare `althing keys show` with the other members (docs/keys.md)",
+		});
+	return checks;
+}
+
+/** Too few members for a key are no trouble of its own. */
+function unmade(making: KeyStatus["making"]): Check[] {
+	if (making === null) return [];
+	const remedy = "it is made as soon as enough members are connected, the earliest ones among them";
+	return [{ name, state: "warning", detail: "the federation's key is not made yet", remedy }];
+}
+
+function standing({ epoch, threshold, holders }: NonNullable<KeyStatus["key"]>): Check {
+	const ready = holders.filter((holder) => holder.ready).length;
+	const detail = `epoch ${epoch}; ${ready} of ${holders.length} holders are known to have their shares, ${threshold} can use it`;
+	if (holders.some((holder) => holder.self && !holder.ready)) {
+		const remedy = `${threshold} connected holders can repair it; unless this node only missed a routine epoch, ask their operators to run \`althing keys approve\``;
+		return { name, state: "warning", detail: `${detail}; this node lacks its own`, remedy };
+	}
+	if (ready >= threshold) return { name, state: "ok", detail };
+	return {
+		name,
+		state: "warning",
+		detail,
+		remedy: "connect more members: nothing can be signed or opened now",
+	};
+}

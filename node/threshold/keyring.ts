@@ -1,0 +1,249 @@
+/**
+ * This node's part in the federation's threshold key: runs its machine over the network, keeps its promises in the
+ * journal and its secrets in a file of their own.
+ */
+
+import { AlthingError } from "../../crypto/error.ts";
+import type { PeerId, SigningKey } from "../../crypto/primitives/identity.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
+import type { CharterChain } from "../../protocols/federation/index.ts";
+import {
+	type CurrentKey,
+	decodeKeyMessage,
+	decodeKeyPromise,
+	encodeKeyMessage,
+	type KeyMessage,
+	type KeyOutput,
+	type KeyTask,
+	type KeyTaskResult,
+	type KeyView,
+	runKeyTask,
+	ThresholdKeys,
+} from "../../protocols/threshold/index.ts";
+import type { JsonObject } from "../api/services.ts";
+import type { AuditLog } from "../audit/auditLog.ts";
+import { keyChanged } from "../federation/auditEntries.ts";
+import type { Logger } from "../logging/logger.ts";
+import { MachineDriver } from "../machineDriver.ts";
+import type { Libp2pNetwork } from "../network/libp2p/index.ts";
+import type { Journal } from "../store/journal.ts";
+import { ShareFile } from "./shareFile.ts";
+
+const CHANNEL = "keys";
+/** Journal kind of what was promised. */
+const PROMISES = "threshold-key";
+
+export interface KeyringOptions {
+	readonly self: SigningKey;
+	readonly network: Libp2pNetwork;
+	readonly chain: CharterChain;
+	/** Where the secrets lie. */
+	readonly directory: string;
+	readonly storeKey: Uint8Array;
+	readonly journal: Pick<Journal, "append">;
+	readonly audit: Pick<AuditLog, "append">;
+	readonly records: ReadonlyMap<string, readonly Uint8Array[]>;
+	readonly log: Logger;
+	readonly nowMs: () => number;
+	readonly publish: (event: { type: string; data: JsonObject }) => void;
+	readonly onFatal: (error: unknown) => void;
+}
+
+type Driver = MachineDriver<KeyMessage, KeyTask, KeyTaskResult, KeyOutput, Uint8Array>;
+
+export class Keyring {
+	readonly #options: KeyringOptions;
+	readonly #file: ShareFile;
+	readonly #machine: ThresholdKeys;
+	readonly #driver: Driver;
+	readonly #unsubscribe: (() => void)[];
+	/** What a step writes down is written in this order: a vote comes after the shares that it speaks for. */
+	#writing: Promise<unknown> = Promise.resolve();
+	/** The key as the audit log knows it. */
+	#entered: CurrentKey | undefined;
+
+	private constructor(options: KeyringOptions, file: ShareFile, secrets: Uint8Array | undefined) {
+		const { self, chain, records, network, log, nowMs } = options;
+		this.#options = options;
+		this.#file = file;
+		const machine = new ThresholdKeys({
+			self,
+			chain,
+			promises: records.get(PROMISES) ?? [],
+			secrets,
+			random: randomBytes,
+			unixMs: Date.now,
+		});
+		this.#machine = machine;
+		this.#entered = machine.current;
+		this.#driver = new MachineDriver(machine, {
+			persist: (record) => this.#persist(record),
+			send: (to, message) => network.send(to, CHANNEL, { body: encodeKeyMessage(message) }),
+			execute,
+			onOutput: (output) => this.#onOutput(output),
+			onFault: (fault) => {
+				if (!fault.proof) network.reportFault(fault.peer, fault.code);
+				log.warn({ peer: fault.peer, code: fault.code }, fault.message);
+				const { peer, code, message, proof } = fault;
+				options.publish({ type: "keys.fault", data: { peer, code, message, proof } });
+			},
+			onFatal: options.onFatal,
+			onUndelivered: (to, error) => log.debug({ peer: to, err: error }, "key message not delivered"),
+			nowMs,
+		});
+		this.#unsubscribe = [
+			network.onPeerChange((peer, connected) => this.#driver.step(() => machine.linked(peer, connected))),
+			network.onMessage(CHANNEL, (from, _channel, { body }) => {
+				let message: KeyMessage;
+				try {
+					message = decodeKeyMessage(body);
+				} catch (error) {
+					log.warn({ peer: from, err: error }, "a key message was dropped");
+					network.reportFault(from, "keys.malformed");
+					return;
+				}
+				this.#driver.step((now) => machine.receive(from, message, now));
+			}),
+		];
+		this.#driver.step((now) => machine.start(now));
+		for (const { peer, connected } of network.peers())
+			if (connected) this.#driver.step(() => machine.linked(peer, true));
+	}
+
+	static async open(options: KeyringOptions): Promise<Keyring> {
+		const { file, content, isDamaged } = await ShareFile.open(options.directory, options.storeKey);
+		if (isDamaged)
+			options.log.warn(
+				{ directory: options.directory },
+				"this node's share of the federation's key cannot be read; the other holders can repair it once they approve",
+			);
+		const keyring = new Keyring(options, file, content);
+		content?.fill(0);
+		return keyring;
+	}
+
+	/** The federation's key, with this node's share of it where it has one. Another one after every `keys.epoch` event. */
+	current(): CurrentKey | undefined {
+		return this.#machine.current;
+	}
+
+	view(): KeyView {
+		return this.#machine.view;
+	}
+
+	charterChanged(chain: CharterChain): void {
+		this.#driver.step((nowMs) => this.#machine.charterChanged(chain, nowMs));
+	}
+
+	/** Resolves once the request is in the journal. @throws AlthingError `keys.none` | `keys.no_share` */
+	refresh(): Promise<void> {
+		return this.#command((nowMs) => this.#machine.refresh(nowMs));
+	}
+
+	/** @throws AlthingError `keys.none` */
+	recover(): Promise<void> {
+		return this.#command((nowMs) => this.#machine.recover(nowMs));
+	}
+
+	/**
+	 * Resolves once the approval is in the audit log and the journal.
+	 * @param actor the name of the access token that approves
+	 * @throws AlthingError `keys.no_repair`
+	 */
+	approveRepair(peer: PeerId, actor: string): Promise<void> {
+		return this.#command(() => {
+			const effects = this.#machine.approveRepair(peer);
+			const facts = { step: "approved", peer, epoch: this.current()?.keyset.epoch ?? 0 } as const;
+			// Before the step's own record, and so before any piece of a share leaves.
+			this.#write(() => this.#options.audit.append({ type: "key.repair", actor, facts }));
+			return effects;
+		});
+	}
+
+	async stop(): Promise<void> {
+		for (const unsubscribe of this.#unsubscribe) unsubscribe();
+		await this.#driver.stop();
+	}
+
+	/** For a node that has left: the others pass the key on without it. */
+	async erase(): Promise<void> {
+		await this.stop();
+		await this.#options.audit.append({ type: "key.changed", facts: { change: "destroyed" } });
+		await this.#file.erase();
+	}
+
+	/** Steps the machine and waits for its records. A command that it refuses is the caller's error, not the node's end. */
+	async #command(input: (nowMs: number) => ReturnType<ThresholdKeys["refresh"]>): Promise<void> {
+		let refused: unknown = new AlthingError(
+			"rpc.stopping",
+			"the node is stopping; repeat the command after its start",
+		);
+		this.#driver.step((nowMs) => {
+			try {
+				const effects = input(nowMs);
+				refused = undefined;
+				return effects;
+			} catch (error) {
+				refused = error;
+				return {};
+			}
+		});
+		if (refused !== undefined) throw refused;
+		await this.#driver.idle();
+		// The driver reports a failed write to the node alone.
+		await this.#writing;
+	}
+
+	#persist(record: Uint8Array): Promise<void> {
+		const isSecret = decodeKeyPromise(record).kind === "secrets";
+		return this.#write(async () => {
+			await this.#enterChange();
+			if (!isSecret) {
+				await this.#options.journal.append(PROMISES, record);
+				return;
+			}
+			await this.#file.write(record);
+			record.fill(0);
+		});
+	}
+
+	#write(write: () => Promise<unknown>): Promise<void> {
+		const written = this.#writing.then(write).then(() => undefined);
+		// What follows a write that failed is not written either: a vote would speak for shares that are not there.
+		this.#writing = written;
+		written.catch(() => undefined);
+		return written;
+	}
+
+	/** Before the records that make the change last, so that no crash keeps it out of the log. */
+	async #enterChange(): Promise<void> {
+		const { current } = this.#machine;
+		const entry = current && keyChanged(this.#entered, current);
+		this.#entered = current;
+		if (entry !== undefined) await this.#options.audit.append(entry);
+	}
+
+	async #onOutput(output: KeyOutput): Promise<void> {
+		if (output.kind === "repair_waits") {
+			const { peer, epoch } = output;
+			await this.#options.audit.append({ type: "key.repair", facts: { step: "requested", peer, epoch } });
+			this.#options.publish({ type: "keys.repair", data: { peer, epoch } });
+			return;
+		}
+		const { keyset, share } = output.key;
+		const { epoch, threshold, holders } = keyset;
+		const facts = { epoch, threshold, holders: holders.length, hasShare: share !== undefined };
+		this.#options.publish({ type: "keys.epoch", data: facts });
+		this.#options.log.info(facts, "the federation's key has a new epoch");
+	}
+}
+
+/** Runs a task with pauses in which the event loop moves messages. */
+async function execute(task: KeyTask): Promise<KeyTaskResult> {
+	const steps = runKeyTask(task);
+	for (;;) {
+		const { done, value } = steps.next();
+		if (done === true) return value;
+		await new Promise((resolve) => setImmediate(resolve));
+	}
+}

@@ -1,0 +1,200 @@
+/** The federation's threshold key as people and the rest of the node see it; it exists while this node is a member. */
+import { encodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../crypto/error.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
+import { forEachPurpose, publicKey } from "../../crypto/threshold/keyset.ts";
+import { type Charter, corruptionOf } from "../../protocols/federation/index.ts";
+import { type CurrentKey, type KeyView, refreshMs } from "../../protocols/threshold/index.ts";
+import type { CallContext, KeyService, KeyStatus } from "../api/services.ts";
+import { changedRules } from "../federation/changedRules.ts";
+import type { Federation } from "../federation/federation.ts";
+import { Keyring, type KeyringOptions } from "./keyring.ts";
+import { pendingRenewal } from "./pendingRenewal.ts";
+
+export type KeysOptions = Omit<KeyringOptions, "network" | "chain">;
+
+export class Keys implements KeyService {
+	readonly #options: KeysOptions;
+	readonly #federation: () => Federation | undefined;
+	/** Of which this node is a member; known here before it is open for everybody else. */
+	#joined: Pick<Federation, "chain"> | undefined;
+	#keyring: Keyring | undefined;
+
+	/** @param federation of this node, once it is open */
+	constructor(options: KeysOptions, federation: () => Federation | undefined) {
+		this.#options = options;
+		this.#federation = federation;
+	}
+
+	/** The key, with this node's share where it has one; undefined as long as there is none. `keys.epoch` events tell of others. */
+	current(): CurrentKey | undefined {
+		return this.#keyring?.current();
+	}
+
+	/** This node is a member now. */
+	async open(network: KeyringOptions["network"], federation: Pick<Federation, "chain">): Promise<void> {
+		const { chain } = federation;
+		if (chain === undefined) return;
+		this.#joined = federation;
+		this.#keyring = await Keyring.open({ ...this.#options, network, chain });
+		// The charter may have changed while the share was read.
+		if (federation.chain !== chain) this.charterChanged();
+	}
+
+	charterChanged(): void {
+		const chain = this.#joined?.chain;
+		if (chain !== undefined) this.#keyring?.charterChanged(chain);
+	}
+
+	async stop(): Promise<void> {
+		await this.#keyring?.stop();
+		this.#keyring = undefined;
+	}
+
+	/** This node is no member any more: the others pass the key on without it. */
+	async leave(): Promise<void> {
+		const keyring = this.#keyring;
+		this.#keyring = undefined;
+		await keyring?.erase();
+	}
+
+	/** Undefined for a node that is no member of a federation. */
+	get status(): KeyStatus | undefined {
+		return this.#keyring && this.#status(this.#keyring);
+	}
+
+	async show(): Promise<KeyStatus> {
+		return this.#status(this.#opened());
+	}
+
+	async refresh(): Promise<KeyStatus> {
+		const keyring = this.#opened();
+		await keyring.refresh();
+		return this.#status(keyring);
+	}
+
+	async recover(): Promise<KeyStatus> {
+		const keyring = this.#opened();
+		await keyring.recover();
+		return this.#status(keyring);
+	}
+
+	async approve({ member }: { member: string }, { caller }: CallContext): Promise<KeyStatus> {
+		const keyring = this.#opened();
+		const [named, another] = this.#status(keyring).repairs.filter(({ peer, organization }) =>
+			[peer, organization].includes(member),
+		);
+		if (named === undefined || another !== undefined)
+			throw new AlthingError(
+				"keys.no_repair",
+				named === undefined
+					? "no repair of this member's share waits for approval; `althing keys show` lists those that do"
+					: "several members have this name; give the peer id that `althing keys show` lists",
+			);
+		await keyring.approveRepair(named.peer, caller.tokenName);
+		return this.#status(keyring);
+	}
+
+	async reshare(wanted: Parameters<KeyService["reshare"]>[0]): Promise<{ requestId: string }> {
+		const federation = this.#federation();
+		const head = federation?.chain?.head;
+		if (federation === undefined || head === undefined) throw noFederation();
+		const { threshold, refreshDays, newKey } = wanted;
+		if (threshold === undefined && refreshDays === undefined && !newKey) {
+			throw new AlthingError(
+				"keys.no_change",
+				"say what is to change: the threshold, the days between renewals, or that another key is to be made; `althing keys refresh` renews the shares as they are",
+			);
+		}
+		if (threshold !== undefined) requirePossible(head, threshold);
+		const before = head.rules.thresholdKey;
+		const generation = this.#keyring?.view().latest?.generation;
+		if (newKey && generation === undefined)
+			throw new AlthingError("keys.none", "there is no key yet that another one could replace");
+		const thresholdKey = {
+			...before,
+			...(threshold === undefined ? {} : { threshold }),
+			...(refreshDays === undefined ? {} : { refreshDays }),
+			...(newKey && generation !== undefined ? { generation: generation + 1 } : {}),
+		};
+		if (changedRules({ thresholdKey: before ?? {} }, { thresholdKey }).length === 0)
+			throw new AlthingError("keys.no_change", "the charter says so already");
+		return federation.amend({ ...head.rules, thresholdKey });
+	}
+
+	#opened(): Keyring {
+		if (this.#keyring === undefined) throw noFederation();
+		return this.#keyring;
+	}
+
+	#status(keyring: Keyring): KeyStatus {
+		const view = keyring.view();
+		const { latest, ready, making, convicted, waitingRepairs, conflict } = view;
+		const chain = this.#joined?.chain;
+		const organizations = this.#federation()?.organizations() ?? new Map<PeerId, string>();
+		const nameOf = (peer: PeerId) => organizations.get(peer) ?? peer;
+		return {
+			key: latest === undefined ? null : this.#keyStatus(latest, ready, nameOf),
+			making:
+				making === undefined
+					? null
+					: { epoch: making.epoch, newKey: !making.passesOn, threshold: making.threshold },
+			renewal: chain === undefined ? null : pendingRenewal(view, chain, Date.now()),
+			repairs: waitingRepairs.map(({ peer, sinceMs }) => ({
+				peer,
+				organization: nameOf(peer),
+				since: new Date(sinceMs).toISOString(),
+			})),
+			conflict: conflict ?? null,
+			convicted: convicted.map(({ peer, what, proof }) => ({
+				peer,
+				organization: nameOf(peer),
+				what,
+				proof: toHex(encodeCanonical(proof as never)),
+			})),
+		};
+	}
+
+	#keyStatus(
+		{ keyset, generation, sinceMs }: NonNullable<KeyView["latest"]>,
+		ready: readonly PeerId[],
+		nameOf: (peer: PeerId) => string,
+	): NonNullable<KeyStatus["key"]> {
+		const { epoch, charterVersion, threshold, holders } = keyset;
+		const head = this.#federation()?.chain?.head as Charter;
+		return {
+			epoch,
+			generation,
+			charterVersion,
+			threshold,
+			holders: holders.map((peer) => ({
+				peer,
+				organization: nameOf(peer),
+				self: peer === this.#options.self.peer,
+				ready: ready.includes(peer),
+			})),
+			publicKeys: forEachPurpose((purpose) => toHex(publicKey(keyset, purpose))),
+			since: new Date(sinceMs).toISOString(),
+			refreshAt: new Date(sinceMs + refreshMs(head)).toISOString(),
+		};
+	}
+}
+
+function noFederation(): AlthingError {
+	return new AlthingError(
+		"federation.none",
+		"this node is no member of a federation, and only a federation has a key",
+	);
+}
+
+function requirePossible(charter: Charter, threshold: number): void {
+	const members = charter.members.length;
+	const f = corruptionOf(charter);
+	const least = Math.max(2, f + 1);
+	if (threshold >= least && threshold <= members - f) return;
+	throw new AlthingError(
+		"keys.bad_threshold",
+		`with ${members} members of whom ${f} may be corrupt, the threshold lies between ${least} and ${members - f}: below, the corrupt ones could use the key; above, they could keep the others from using it`,
+		{ members, corruption: f, least, most: members - f },
+	);
+}

@@ -1,0 +1,176 @@
+/** What the federation's key is used for at this node, while it is a member: signatures and openings. */
+import { AlthingError } from "../../../crypto/error.ts";
+import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
+import type { CurrentKey, HeldRequest, Verdict } from "../../../protocols/threshold/requests/index.ts";
+import type {
+	CallContext,
+	FederationSignature,
+	JsonObject,
+	KeyUseView,
+	OpeningRequest,
+	OpeningService,
+	OpeningView,
+	SealedHeadingParameters,
+} from "../../api/services.ts";
+import type { Federation } from "../../federation/federation.ts";
+import type { BeaconOccasion, JobBeacons } from "../../jobs/jobBeacons.ts";
+import type { Logger } from "../../logging/logger.ts";
+import type { Libp2pNetwork } from "../../network/libp2p/index.ts";
+import type { Store } from "../../store/index.ts";
+import { KeyBeacons } from "./beacons.ts";
+import { Openings } from "./openings.ts";
+import { RequestDriver } from "./requestDriver.ts";
+import { FederationSignatures, nameOf } from "./signatures.ts";
+import type { ReleasedModel, StatementSubject } from "./statements.ts";
+import { UseLog } from "./useLog.ts";
+
+export interface KeyUsesOptions {
+	readonly self: SigningKey;
+	readonly key: () => CurrentKey | undefined;
+	readonly autoApproveOpenings: boolean;
+	/** Whether the time for a job's beacon has come, as far as this node knows. */
+	readonly isDue: (occasion: BeaconOccasion) => boolean;
+	readonly released: (jobId: string) => Promise<ReleasedModel | undefined>;
+	readonly releasedJobs: () => Promise<readonly string[]>;
+	readonly store: Pick<Store, "collection" | "audit">;
+	readonly log: Logger;
+	readonly nowMs: () => number;
+	readonly publish: (event: { type: string; data: JsonObject }) => void;
+	readonly onFatal: (error: unknown) => void;
+}
+
+interface Opened {
+	readonly driver: RequestDriver;
+	readonly signatures: FederationSignatures;
+	readonly openings: Openings;
+	readonly beacons: KeyBeacons;
+}
+
+export class KeyUses implements OpeningService {
+	readonly #options: KeyUsesOptions;
+	readonly #log: UseLog;
+	#opened: Opened | undefined;
+	#organizationOf: (peer: PeerId) => string = (peer) => peer;
+
+	constructor(options: KeyUsesOptions) {
+		this.#options = options;
+		this.#log = new UseLog(options.store);
+	}
+
+	/** This node is a member now. */
+	async open(network: Libp2pNetwork, federation: Federation): Promise<void> {
+		const { chain } = federation;
+		if (chain === undefined) return;
+		const { self, key, autoApproveOpenings, publish, log, nowMs, onFatal } = this.#options;
+		this.#organizationOf = (peer) => federation.organizations().get(peer) ?? peer;
+		const openings = new Openings({
+			self: self.peer,
+			federationId: chain.federationId,
+			key,
+			autoApprove: autoApproveOpenings,
+			uses: this.#log,
+			organizationOf: this.#organizationOf,
+			publish,
+		});
+		const signatures = new FederationSignatures({
+			...this.#options,
+			self: self.peer,
+			chain: () => federation.chain ?? chain,
+			uses: this.#log,
+			onSigned: (subject, { signature, publicKey }) => {
+				const message = `the federation signed ${nameOf(subject)}`;
+				publish({ type: "federation.signed", data: { message, ...subject, signature, publicKey } });
+			},
+		});
+		const beacons = new KeyBeacons({ ...this.#options, federationId: chain.federationId }, () => driver);
+		const judges = { signature: signatures, opening: openings, value: beacons };
+		const judge = async (request: HeldRequest): Promise<Verdict> => judges[request.use.kind].judge(request);
+		const driver: RequestDriver = new RequestDriver({
+			self,
+			network,
+			key,
+			judge,
+			onSigned: (statement, signature) => signatures.keep(statement, signature),
+			onAsked: (request) => openings.announce(request),
+			onWithdrawn: (asker, id) => {
+				const message = `${this.#organizationOf(asker)} needs nobody's agreement any more to open what it asked for`;
+				publish({ type: "opening.withdrawn", data: { message, asker, id } });
+			},
+			onFault: (fault) => publish({ type: "keys.fault", data: { ...fault } }),
+			log,
+			nowMs,
+			onFatal,
+		});
+		openings.start(driver);
+		// Before anything is awaited: versions of the charter that come meanwhile are to be signed, too.
+		this.#opened = { driver, signatures, openings, beacons };
+		beacons.keyChanged();
+		await signatures.start(driver);
+	}
+
+	async stop(): Promise<void> {
+		const opened = this.#opened;
+		this.#opened = undefined;
+		opened?.signatures.stop();
+		opened?.openings.stop();
+		await opened?.driver.stop();
+	}
+
+	/** The key has another epoch, or this node its share of it. */
+	keyChanged(): void {
+		this.#opened?.driver.keyChanged();
+		this.#opened?.beacons.keyChanged();
+	}
+
+	charterChanged(version: number): void {
+		this.#opened?.signatures.charterChanged(version);
+	}
+
+	/** The last round of a job with others is over. */
+	modelReleased(jobId: string): void {
+		this.#opened?.signatures.modelReleased(jobId);
+	}
+
+	/** Beacons for the jobs of the federation; undefined while this node is no member. */
+	get beacons(): JobBeacons | undefined {
+		return this.#opened?.beacons;
+	}
+
+	async signatureOf(subject: StatementSubject): Promise<FederationSignature | undefined> {
+		return await this.#opened?.signatures.of(subject);
+	}
+
+	request(heading: SealedHeadingParameters, { caller }: CallContext): OpeningView {
+		return this.#member.openings.request(heading, caller.tokenName);
+	}
+
+	withdraw({ request }: { request: string }): OpeningView {
+		return this.#member.openings.withdraw(request);
+	}
+
+	list(): { own: OpeningView[]; waiting: OpeningRequest[] } {
+		return this.#member.openings.list();
+	}
+
+	async approve({ request }: { request: string }, { caller }: CallContext): Promise<OpeningRequest> {
+		return await this.#member.openings.approve(request, caller.tokenName);
+	}
+
+	reject({ request, reason }: { request: string; reason?: string | undefined }): OpeningRequest {
+		return this.#member.openings.reject(request, reason ?? "an operator refused");
+	}
+
+	/** Of a former member, too. */
+	async log(): Promise<KeyUseView[]> {
+		const uses = await this.#log.list();
+		return uses.map((use) => ({ ...use, organization: this.#organizationOf(use.asker) }));
+	}
+
+	get #member(): Opened {
+		if (this.#opened !== undefined) return this.#opened;
+		throw new AlthingError(
+			"federation.none",
+			"this node is no member of a federation, and only a federation has a key",
+		);
+	}
+}

@@ -1,0 +1,9 @@
+/** What people decide an opening by. */
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import type { OpeningRequest } from "../../api/services.ts";
+
+/** Names one member's request. The `id` names the file alone: after a withdrawal it may stand for another's request. */
+export function requestIdOf({ id, asker }: Pick<OpeningRequest, "id" | "asker">): string {
+	return toHex(hashFields("althing/opening-request/1", id, asker));
+}

@@ -1,0 +1,26 @@
+/** A signed statement as files that `openssl` and any Ed25519 library take. docs/signatures-and-sealing.md shows the commands. */
+import { createPublicKey } from "node:crypto";
+import { fromHex } from "../../crypto/encoding/cbor.ts";
+import type { FederationSignature, ModelArtifact } from "../api/services.ts";
+
+/** DER header of an Ed25519 public key (RFC 8410). */
+const SPKI_PREFIX = fromHex("302a300506032b6570032100");
+
+/** The statement, its 64 bytes of signature, and the federation's key. */
+export function signatureFiles({ statement, signature, publicKey }: FederationSignature): ModelArtifact[] {
+	const spki = Buffer.concat([SPKI_PREFIX, fromHex(publicKey)]);
+	const pem = createPublicKey({ key: spki, format: "der", type: "spki" }).export({
+		format: "pem",
+		type: "spki",
+	});
+	const text = (name: string, content: string) => ({
+		name,
+		mediaType: "text/plain; charset=utf-8",
+		bytes: new TextEncoder().encode(content),
+	});
+	return [
+		text("signed.txt", statement),
+		{ name: "signed.txt.sig", mediaType: "application/octet-stream", bytes: fromHex(signature) },
+		text("federation-key.pem", String(pem)),
+	];
+}

@@ -1,0 +1,98 @@
+import { tmpdir } from "node:os";
+import { expect, test } from "vitest";
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import type { NodeConfig } from "../../../node/config/schema.ts";
+import type { Federation } from "../../../node/federation/federation.ts";
+import { examineNode } from "../../../node/monitoring/doctor.ts";
+import { Simulation } from "../../protocols/federation/simulation.ts";
+
+interface Clocks {
+	/** How far the members' clocks are ahead, ms. */
+	readonly aheadMs?: number;
+	readonly hasJumped?: boolean;
+}
+
+type Own = Partial<Pick<Parameters<typeof examineNode>[0], "datasets" | "accounts">>;
+
+/** What the doctor says of a federation with this many members, all linked. */
+async function examined(
+	names: readonly string[],
+	assumedCorruptFraction: number,
+	{ aheadMs = 0, hasJumped = false, datasets = [], accounts = [] }: Clocks & Own = {},
+) {
+	const [founder] = new Simulation("doctor").found(names, assumedCorruptFraction);
+	const peers = names.slice(1).map((peer) => ({ peer, connected: true }));
+	const status = () => ({ peers, missingMembers: [], addresses: ["/ip4/127.0.0.1/tcp/4001"], notes: [] });
+	const { checks } = await examineNode({
+		directory: tmpdir(),
+		config: { training: { backend: "onnx" } } as NodeConfig,
+		federation: {
+			chain: founder?.machine.chain,
+			network: {
+				status,
+				peers: () => peers,
+				request: async () => ({ body: encodeCanonical(Date.now() + aheadMs) }),
+			},
+		} as unknown as Federation,
+		budgetTime: { wallMs: Date.now(), trustedMs: Date.now() - 90 * 86_400_000, hasJumped },
+		journalRecords: 1,
+		datasets,
+		accounts,
+	});
+	return (name: string) => checks.find((check) => check.name === name);
+}
+
+test("the doctor warns where the members that may be corrupt could hold up every decision", async () => {
+	expect((await examined(["a", "b", "c", "d"], 1 / 3))("federation")).toMatchObject({ state: "ok" });
+	const warned = (await examined(["a", "b", "c"], 1 / 3))("federation");
+	expect(warned).toMatchObject({ state: "warning" });
+	expect(warned?.detail).toContain("the 1 that may be corrupt could hold up every decision");
+});
+
+test("the doctor says what the federation is protected against", async () => {
+	const detailOf = async (names: string) => (await examined([...names], 0.2))("protection")?.detail;
+	expect(await detailOf("abcd")).toContain("assumes no corrupt member");
+	expect(await detailOf("abcde")).toContain("protected against up to 1 corrupt member of 5");
+});
+
+test("the doctor compares the clock with the members', and says when budgets do not follow it", async () => {
+	const right = await examined(["a", "b", "c", "d"], 0.2);
+	expect(right("members' clocks")).toMatchObject({ state: "ok" });
+	expect(right("budgets' clock")).toBeUndefined();
+	const wrong = await examined(["a", "b", "c", "d"], 0.2, { aheadMs: -7_200_000, hasJumped: true });
+	expect(wrong("members' clocks")).toMatchObject({
+		state: "warning",
+		detail: expect.stringMatching(/^7[12]\d\d s ahead of the clocks of 3 other members$/),
+	});
+	expect(wrong("budgets' clock")?.detail).toContain("90 days ahead");
+});
+
+test("the doctor names what jobs are refused for: lost files, frozen and spent budgets, too few members", async () => {
+	const check = await examined(["a", "b"], 0, {
+		datasets: [
+			{ name: "here", path: import.meta.filename },
+			{ name: "gone", path: "/nonexistent/patients.csv" },
+			{ name: "elsewhere", path: "https://data.example/x.parquet" },
+		],
+		accounts: [
+			{ id: "here", epsilonLimit: 10, epsilonLeft: 4 },
+			{ id: "gone", epsilonLimit: 10, epsilonLeft: 0.01 },
+			{ id: "clinic", epsilonLimit: 10, epsilonLeft: 9, frozen: "inquiry" },
+		],
+	});
+	expect(check("data set gone")).toMatchObject({
+		state: "failed",
+		detail: expect.stringContaining("is not there"),
+	});
+	expect([check("data set here"), check("data set elsewhere"), check("budget here")]).toEqual([
+		undefined,
+		undefined,
+		undefined,
+	]);
+	expect(check("budget gone")?.detail).toBe("spent: epsilon 0.010 of 10 is left");
+	expect(check("budget clinic")?.detail).toContain("frozen: inquiry");
+	expect(check("federation")).toMatchObject({
+		state: "warning",
+		detail: expect.stringMatching(/jobs take 3 members$/),
+	});
+});

@@ -1,0 +1,26 @@
+/** The federation's key follows its charter, also when that changes while a node starts. */
+import { afterEach, expect, it, vi } from "vitest";
+import { Keyring } from "../../../node/threshold/keyring.ts";
+import { Keys } from "../../../node/threshold/keys.ts";
+
+afterEach(() => vi.restoreAllMocks());
+
+it.each([
+	["while its share is read", async (change: () => void) => change()],
+	["before the federation is open for the rest of the node", async () => undefined],
+])("hears of a charter that changes %s", async (_when, whileOpening) => {
+	const charterChanged = vi.fn();
+	const federation = { chain: "version 1" as never };
+	const change = () => {
+		federation.chain = "version 2" as never;
+		keys.charterChanged();
+	};
+	vi.spyOn(Keyring, "open").mockImplementation(async () => {
+		await whileOpening(change);
+		return { charterChanged } as never;
+	});
+	const keys = new Keys({} as never, () => undefined);
+	await keys.open({} as never, federation);
+	if (charterChanged.mock.calls.length === 0) change();
+	expect(charterChanged.mock.calls).toEqual([["version 2"]]);
+});
