@@ -1,84 +1,72 @@
 /**
- * Enforces the one direction of imports, node -> protocols -> src -> crypto, and keeps network
- * and disk out of the layers that are free of them (ARCHITECTURE.md). web/ takes types from them, and no code.
- * Usage: `node scripts/check-imports.ts [ROOT]`; prints each violation, exit code 1 if any.
+ * Checks that imports point one way, type imports included: down the layers of imports/layers.ts, and without cycles in
+ * any folder. Also keeps network and disk access out of the layers below node/.
+ * Usage: `node scripts/check-imports.ts [ROOT]`. Prints each violation, and exits with 1 if there is one.
  */
-import { readdirSync, readFileSync } from "node:fs";
-import { dirname, join, relative, resolve, sep } from "node:path";
+import { join, posix, resolve } from "node:path";
+import { cyclesOf, type Import, readImports, siblingsOf } from "./imports/graph.ts";
+import {
+	DISK_PACKAGES,
+	FOLDERS_WITH_DISK_ACCESS,
+	LAYERS,
+	NETWORK_PACKAGES,
+	SHARED_WITH_WEB,
+	WEB_PACKAGES,
+} from "./imports/layers.ts";
 
-/** Which top-level folders each one may import from, itself included. */
-const ALLOWED: Readonly<Record<string, readonly string[]>> = {
-	crypto: ["crypto"],
-	src: ["src", "crypto"],
-	protocols: ["protocols", "src", "crypto"],
-	node: ["node", "protocols", "src", "crypto"],
-	web: ["web"],
-};
-
-/** Except for the client's side of the event stream, and how statistics and warnings are displayed. */
-const SHARED_WITH_WEB =
-	/\/(?:node\/rpc\/event(?:StreamReader|Types)|src\/queries\/digits|src\/jobs\/answerWarnings|evaluation\/metricText)\.ts$/;
-const WEB_PACKAGES = /^(?:preact(?:\/hooks)?|@preact\/signals|uplot)$/;
-const TYPES_ONLY = /^\s*(?:import|export) type\s/;
-
-/** Imports, re-exports, dynamic imports, imports for effect, and scripts started by URL. */
-const IMPORT =
-	/(?:^|\s)(?:import|export)\s[^"';]*?from\s*["']([^"']+)["']|import\(\s*["']([^"']+)["']|^\s*import\s+["']([^"']+)["']|new URL\(\s*["'](\.[^"']+\.ts)["']/gm;
-
-const NETWORK =
-	/^(?:node:(?:net|http|https|http2|tls|dgram|dns|child_process|cluster)(?:\/|$)|libp2p|@libp2p\/|@chainsafe\/libp2p)/;
-const DISK = /^(?:node:fs(?:\/|$)|level$|classic-level|datastore-level)/;
-
-/** Why a file may not import a package, or undefined when it may. */
-function forbiddenPackage(file: string, name: string): string | undefined {
-	const [folder = "", ...path] = file.split(sep);
-	if (folder === "node") return undefined;
-	if (folder === "web") return WEB_PACKAGES.test(name) ? undefined : "web/ has preact, signals and uPlot";
-	if (NETWORK.test(name)) return `${folder}/ is free of network`;
-	// These get their paths as arguments; nothing else below node/ sees the disk.
-	const hasPaths = folder === "src" && WITH_FILES.some((area) => path.join("/").startsWith(area));
-	return DISK.test(name) && !hasPaths ? `${folder}/ is free of disk` : undefined;
+function webProblem({ target, isPackage, isTypeOnly }: Import): string | undefined {
+	const isAllowed = isPackage
+		? WEB_PACKAGES.test(target)
+		: target.startsWith("web/") || SHARED_WITH_WEB.includes(target);
+	return isAllowed || isTypeOnly ? undefined : `web/ may import only types from ${target}`;
 }
 
-/** Readers of data files, and lists of keys that are too long for memory. */
-const WITH_FILES = ["data/", "psi/lists/"];
+function packageProblem({ file, target }: Import): string | undefined {
+	if (file.startsWith("node/")) return undefined;
+	if (NETWORK_PACKAGES.test(target)) return `only node/ may access the network, but this imports ${target}`;
+	if (DISK_PACKAGES.test(target) && !FOLDERS_WITH_DISK_ACCESS.some((folder) => file.startsWith(folder)))
+		return `this folder must not access the disk, but imports ${target}`;
+	return undefined;
+}
 
-/** @returns one line for each violation below `root`: file, line, what is wrong */
+function layerProblem(one: Import): string | undefined {
+	const [from, to] = siblingsOf(one);
+	const layers = LAYERS[posix.dirname(from)];
+	if (layers === undefined || from === to) return undefined;
+	const layerOf = (entry: string): number =>
+		layers.findIndex((layer) => layer.includes(posix.basename(entry)));
+	const unlisted = [from, to].find((entry) => layerOf(entry) < 0);
+	if (unlisted !== undefined) return `${unlisted} is in no layer of scripts/imports/layers.ts`;
+	return layerOf(to) > layerOf(from) ? `${from} must not import from ${to} (${one.target})` : undefined;
+}
+
+function problemOf(one: Import): string | undefined {
+	if (one.file.startsWith("web/")) return webProblem(one);
+	return one.isPackage ? packageProblem(one) : layerProblem(one);
+}
+
+function cycleText(cycle: readonly Import[]): string {
+	const steps = cycle.map(({ file, line, target }) => `${file}:${line} imports ${target}`);
+	return `cycle of ${cycle.map((step) => siblingsOf(step)[0]).join(", ")}: ${steps.join("; ")}`;
+}
+
+/** Returns one line for each violation under `root`, with the file, the line and the rule. */
 export function violations(root: string): string[] {
 	const found: string[] = [];
-	for (const [folder, allowed] of Object.entries(ALLOWED)) {
-		for (const path of typescriptFiles(join(root, folder))) {
-			const file = relative(root, path);
-			const text = readFileSync(path, "utf8");
-			for (const match of text.matchAll(IMPORT)) {
-				const target = match[1] ?? match[2] ?? match[3] ?? match[4] ?? "";
-				const line = text.slice(0, match.index + match[0].length).split("\n").length;
-				if (folder === "web" && (TYPES_ONLY.test(match[0]) || SHARED_WITH_WEB.test(target))) continue;
-				if (target.startsWith(".")) {
-					const top = relative(root, resolve(dirname(path), target)).split(sep)[0] ?? "";
-					if (!allowed.includes(top))
-						found.push(`${file}:${line}: ${folder}/ must not import from ${top}/ (${target})`);
-				} else {
-					const reason = forbiddenPackage(file, target);
-					if (reason !== undefined) found.push(`${file}:${line}: ${reason}, but imports ${target}`);
-				}
-			}
-		}
+	const permitted: Import[] = [];
+	for (const one of readImports(root, ["crypto", "src", "protocols", "node", "web"])) {
+		const problem = problemOf(one);
+		if (problem === undefined) permitted.push(one);
+		else found.push(`${one.file}:${one.line}: ${problem}`);
 	}
-	return found;
-}
-
-function typescriptFiles(folder: string): string[] {
-	return readdirSync(folder, { withFileTypes: true, recursive: true })
-		.filter((entry) => entry.isFile() && /\.tsx?$/.test(entry.name))
-		.map((entry) => join(entry.parentPath, entry.name));
+	return [...found, ...cyclesOf(permitted).map(cycleText)];
 }
 
 if (process.argv[1] && resolve(process.argv[1]) === import.meta.filename) {
 	const found = violations(resolve(process.argv[2] ?? join(import.meta.dirname, "..")));
 	for (const violation of found) console.error(violation);
 	console.log(
-		found.length === 0 ? "imports: one direction, no violation" : `imports: ${found.length} violations`,
+		found.length === 0 ? "imports: one direction, no cycles" : `imports: ${found.length} violations`,
 	);
 	process.exitCode = found.length === 0 ? 0 : 1;
 }

@@ -62,10 +62,9 @@ export const AREAS: Readonly<Record<string, Area>> = {
 	},
 	"minimum-records": {
 		files: Object.fromEntries(
-			["columnSums", "largest", "groupSums", "survivalCircuit"].map((program) => [
-				`src/mpc/programs/${program}.ts`,
-				/^BigInt/,
-			]),
+			["regression/columnSums", "statistics/largest", "statistics/groupSums", "survival/survivalCircuit"].map(
+				(program) => [`src/techniques/mpc/programs/${program}.ts`, /^BigInt/],
+			),
 		),
 		edgeTests: ["test/limits/minimumRecords.test.ts"],
 		otherTests: [

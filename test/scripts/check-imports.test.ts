@@ -19,16 +19,11 @@ function file(path: string, text: string): void {
 
 describe("the direction of imports", () => {
 	it("is one way: node -> protocols -> src -> crypto", () => {
-		file(
-			"crypto/primitives/hash.ts",
-			`import { createHash } from "node:crypto";\nexport const x = createHash;\n`,
-		);
-		file("src/a.ts", `import { x } from "../crypto/hash.ts";\nexport { x };\n`);
-		file(
-			"protocols/p/b.ts",
-			`import { x } from "../../src/a.ts";\nimport "../../crypto/primitives/hash.ts";\n`,
-		);
-		file("node/c.ts", `import { readFileSync } from "node:fs";\nimport "../protocols/p/b.ts";\n`);
+		file("crypto/a.ts", `import { createHash } from "node:crypto";\n`);
+		file("src/data/a.ts", `import "../../crypto/a.ts";\n`);
+		file("src/jobs/a.ts", `import "../data/a.ts";\n`);
+		file("protocols/p/b.ts", `import "../../src/jobs/a.ts";\nimport "../../crypto/a.ts";\n`);
+		file("node/store/c.ts", `import "node:fs";\nimport "../../protocols/p/b.ts";\n`);
 		expect(violations(root)).toEqual([]);
 	});
 
@@ -44,7 +39,7 @@ describe("the direction of imports", () => {
 		file("src/a.ts", `// first line\n${text}\n`);
 		const found = violations(root);
 		expect(found).toHaveLength(1);
-		expect(found[0]).toMatch(/^src[/\\]a\.ts:[2345]: src\/ must not import from node\//);
+		expect(found[0]).toMatch(/^src\/a\.ts:[2345]: src must not import from node /);
 	});
 
 	it.each([
@@ -55,7 +50,13 @@ describe("the direction of imports", () => {
 		["node/a.ts", "../testnet/b.ts"],
 		["node/a.ts", "../test/b.ts"],
 		["node/a.ts", "../web/b.ts"],
-		["web/A.tsx", "../node/rpc/schemas.ts"],
+		["src/jobs/a.ts", "../techniques/psi/b.ts"],
+		["src/techniques/psi/a.ts", "../../catalog/b.ts"],
+		["node/api/a.ts", "../store/b.ts"],
+		["node/audit/a.ts", "../jobs/b.ts"],
+		["node/jobs/a.ts", "../rpc/b.ts"],
+		["node/unlisted/a.ts", "../api/b.ts"],
+		["web/A.tsx", "../node/api/b.ts"],
 		["web/A.tsx", "zod"],
 	])("refuses %s importing %s", (from, target) => {
 		file(from, `import "${target}";\n`);
@@ -87,6 +88,29 @@ describe("the direction of imports", () => {
 
 	it("gives web/ the types of the node", () => {
 		file("web/A.tsx", `import { h } from "preact";\nimport type { Y } from "../node/c.ts";\n`);
+		expect(violations(root)).toEqual([]);
+	});
+
+	it("refuses a cycle of files that only import each other's types", () => {
+		file("protocols/p/a.ts", `import type { B } from "./b.ts";\n`);
+		file("protocols/p/b.ts", `import type { C } from "./c.ts";\n`);
+		file("protocols/p/c.ts", `import type { A } from "./a.ts";\n`);
+		expect(violations(root)).toEqual([
+			expect.stringContaining("cycle of protocols/p/a.ts, protocols/p/b.ts, protocols/p/c.ts:"),
+		]);
+	});
+
+	it.each(["node", "node/jobs"])("refuses two folders of %s that import each other", (parent) => {
+		file(`${parent}/data/a.ts`, `import "../budget/a.ts";\n`);
+		expect(violations(root)).toEqual([]);
+		file(`${parent}/budget/b.ts`, `import type { B } from "../data/b.ts";\n`);
+		expect(violations(root)).toEqual([expect.stringContaining(`cycle of ${parent}/budget, ${parent}/data:`)]);
+	});
+
+	it("accepts two paths to one file, and examples in docstrings", () => {
+		file("crypto/a.ts", `import "./b.ts";\nimport "./c.ts";\n`);
+		file("crypto/b.ts", `import "./c.ts";\n`);
+		file("crypto/c.ts", `/**\n * import { a } from "./a.ts";\n */\n`);
 		expect(violations(root)).toEqual([]);
 	});
 

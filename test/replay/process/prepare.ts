@@ -7,7 +7,7 @@ import { runWorkersInline } from "./threads.ts";
 /** Modules that are replaced, and for which importers. */
 const REPLACED = [
 	{ module: /node\/network\/libp2p\/index\.ts$/, importer: /\/node\//, by: "./network.ts" },
-	{ module: /homomorphic\/sharedKey\.ts$/, importer: /\/src\/homomorphic\//, by: "./decryption.ts" },
+	{ module: /homomorphic\/sharedKey\.ts$/, importer: /\/techniques\/homomorphic\//, by: "./decryption.ts" },
 ];
 
 makeDeterministic();

@@ -7,7 +7,7 @@ import { nodeContext } from "./nodeContext.ts";
 
 const START_MS = Date.parse("2027-01-15T12:00:00Z");
 /** Frames that only pass a request for randomness on. */
-const PASSING = /crypto\/random\.ts|randomWords\.ts|process\/randomness\.ts|node:/;
+const PASSING = /primitives\/random\.ts|randomWords\.ts|process\/randomness\.ts|node:/;
 
 const draws = new Map<string, number>();
 let seed = "";

@@ -1,0 +1,83 @@
+/** Reads the import statements of a source tree, and finds cycles among them. */
+import { globSync, readFileSync } from "node:fs";
+import { join, posix } from "node:path";
+
+/** One import. Paths are relative to the root and use forward slashes. */
+export interface Import {
+	readonly file: string;
+	readonly line: number;
+	/** A path for a relative import; otherwise the package name. */
+	readonly target: string;
+	readonly isPackage: boolean;
+	readonly isTypeOnly: boolean;
+}
+
+/** Imports, re-exports, dynamic imports, imports for side effects, and worker scripts started by URL. */
+const IMPORT =
+	/(?:^|\s)(?:import|export)\s[^"';]*?from\s*["']([^"']+)["']|import\(\s*["']([^"']+)["']|^\s*import\s+["']([^"']+)["']|new URL\(\s*["'](\.[^"']+\.ts)["']/gm;
+const TYPE_ONLY = /^\s*(?:import|export) type\s/;
+const BLOCK_COMMENT = /^\s*\/\*[\s\S]*?\*\//gm;
+
+/** Lists the imports of all TypeScript files in the given top-level folders of `root`. */
+export function readImports(root: string, folders: readonly string[]): Import[] {
+	const files = folders.flatMap((folder) => globSync(`${folder}/**/*.{ts,tsx}`, { cwd: root }).sort());
+	return files.flatMap((file) =>
+		importsOf(file.replaceAll("\\", "/"), readFileSync(join(root, file), "utf8")),
+	);
+}
+
+function importsOf(file: string, source: string): Import[] {
+	// Examples in docstrings are not imports. Line breaks stay, to keep the line numbers.
+	const code = source.replace(BLOCK_COMMENT, (comment) => comment.replace(/[^\n]/g, ""));
+	return [...code.matchAll(IMPORT)].map((match) => {
+		const specifier = match[1] ?? match[2] ?? match[3] ?? match[4] ?? "";
+		const isPackage = !specifier.startsWith(".");
+		return {
+			file,
+			line: code.slice(0, match.index + match[0].length).split("\n").length,
+			target: isPackage ? specifier : posix.join(posix.dirname(file), specifier),
+			isPackage,
+			isTypeOnly: TYPE_ONLY.test(match[0]),
+		};
+	});
+}
+
+/**
+ * The two entries, files or folders, through which an import leaves one branch of the tree and enters another:
+ * `a/b/x.ts` importing `a/c/y.ts` gives `a/b` and `a/c`.
+ */
+export function siblingsOf({ file, target }: Import): [from: string, to: string] {
+	const [from, to] = [file.split("/"), target.split("/")];
+	const depth = from.findIndex((name, index) => name !== to[index]) + 1;
+	return [from.slice(0, depth).join("/"), to.slice(0, depth).join("/")];
+}
+
+/**
+ * Finds cycles among the entries of any one folder. Every cycle of files shows up as one of these, and so do two folders
+ * that import each other through different files.
+ * @returns for each cycle, one import per step
+ */
+export function cyclesOf(imports: readonly Import[]): Import[][] {
+	const edges = new Map<string, Map<string, Import>>();
+	for (const one of imports) {
+		if (one.isPackage || one.file === one.target) continue;
+		const [from, to] = siblingsOf(one);
+		edges.set(from, (edges.get(from) ?? new Map<string, Import>()).set(to, one));
+	}
+	const cycles: Import[][] = [];
+	const finished = new Set<string>();
+	const path: Import[] = [];
+	const visit = (entry: string): void => {
+		const start = path.findIndex((step) => siblingsOf(step)[0] === entry);
+		if (start >= 0) cycles.push(path.slice(start));
+		if (start >= 0 || finished.has(entry)) return;
+		for (const [next, step] of edges.get(entry) ?? []) {
+			path.push(step);
+			visit(next);
+			path.pop();
+		}
+		finished.add(entry);
+	};
+	for (const entry of edges.keys()) visit(entry);
+	return cycles;
+}

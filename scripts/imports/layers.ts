@@ -1,0 +1,43 @@
+/** The layers of the source tree, as ARCHITECTURE.md describes them. */
+
+/**
+ * The entries of a folder, lowest layer first. An entry imports from its own layer and from those below. Entries of one
+ * layer must not form a cycle.
+ */
+export const LAYERS: Readonly<Record<string, readonly (readonly string[])[]>> = {
+	".": [["crypto"], ["src"], ["protocols"], ["node"]],
+	src: [
+		["yaml", "csv.ts", "charts", "privacy", "data", "learning", "audit"],
+		["jobs"],
+		["techniques"],
+		["catalog"],
+		["analysis", "compliance"],
+	],
+	node: [
+		["api", "version.ts"],
+		["store", "workers", "network", "keystore", "config", "logging", "lifecycle", "machineDriver.ts"],
+		["audit"],
+		["data", "budget", "federation", "threshold", "models", "trainers"],
+		["jobs"],
+		["analysis"],
+		["compliance", "integrations", "inbox", "monitoring", "backup"],
+		["rpc", "cli", "daemon", "index.ts"],
+	],
+};
+
+/** The dashboard imports types from any layer, and code from these files only. */
+export const SHARED_WITH_WEB: readonly string[] = [
+	"node/api/eventTypes.ts",
+	"node/rpc/eventStreamReader.ts",
+	"src/jobs/answerWarnings.ts",
+	"src/techniques/queries/digits.ts",
+	"src/techniques/training/evaluation/metricText.ts",
+];
+export const WEB_PACKAGES = /^(?:preact(?:\/hooks)?|@preact\/signals|uplot)$/;
+
+export const NETWORK_PACKAGES =
+	/^(?:node:(?:net|http|https|http2|tls|dgram|dns|child_process|cluster)(?:\/|$)|libp2p|@libp2p\/|@chainsafe\/libp2p)/;
+export const DISK_PACKAGES = /^(?:node:fs(?:\/|$)|level$|classic-level|datastore-level)/;
+
+/** The only folders below node/ that access the disk: data readers, and key lists that do not fit in memory. */
+export const FOLDERS_WITH_DISK_ACCESS: readonly string[] = ["src/data/", "src/techniques/psi/lists/"];
