@@ -10,7 +10,6 @@ import type { Dataset } from "../../src/data/dataset.ts";
 import { type DataDescription, prepare } from "../../src/data/schema.ts";
 import type { Part } from "../../src/techniques/homomorphic/regression/messages.ts";
 import { planEncrypted, recordsOf } from "../../src/techniques/homomorphic/regression/plan.ts";
-import type { StageRecords } from "../../src/techniques/homomorphic/regression/siteTasks.ts";
 import {
 	decayOf,
 	type EncryptedJob,
@@ -19,6 +18,7 @@ import {
 	trainedRecords,
 } from "../../src/techniques/homomorphic/regression/specification.ts";
 import { trainStage } from "../../src/techniques/homomorphic/regression/training.ts";
+import type { StageRecords } from "../../src/techniques/homomorphic/regression/workerTasks.ts";
 import { type Bench, type Cell, cpuSeconds, median } from "../bench.ts";
 
 interface Options {

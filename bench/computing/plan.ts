@@ -13,10 +13,10 @@ import { garbledProgramOf } from "../../src/techniques/mpc/garbled/plan.ts";
 import { partyHost, planMpc } from "../../src/techniques/mpc/plan.ts";
 import { rehearse } from "../../src/techniques/mpc/rehearsal.ts";
 import { programOf, type ResolvedMpcJob } from "../../src/techniques/mpc/specification.ts";
-import { psiSiteTasks } from "../../src/techniques/psi/siteTasks.ts";
 import type { PsiJob } from "../../src/techniques/psi/specification.ts";
 import type { PsiPlan } from "../../src/techniques/psi/technique.ts";
 import { exchangeByTransfer } from "../../src/techniques/psi/transfer/rehearsal.ts";
+import { psiSiteTasks } from "../../src/techniques/psi/workerTasks.ts";
 import type { Bench, Cell } from "../bench.ts";
 
 interface Options {

@@ -12,12 +12,12 @@ import type { SiteJob } from "../../src/jobs/technique.ts";
 import { ChunkFile } from "../../src/techniques/psi/lists/chunkFile.ts";
 import { type CommonRecords, writeCommonRecords } from "../../src/techniques/psi/lists/commonRecords.ts";
 import { hashesFrom, type KeyHashing, listKeys } from "../../src/techniques/psi/lists/keyList.ts";
-import { psiSiteTasks, type TagFiles } from "../../src/techniques/psi/siteTasks.ts";
 import { type PsiJob, psiJobSchema } from "../../src/techniques/psi/specification.ts";
 import type { PsiPlan } from "../../src/techniques/psi/technique.ts";
 import { exchangeByTransfer } from "../../src/techniques/psi/transfer/rehearsal.ts";
+import { psiSiteTasks, type TagFiles } from "../../src/techniques/psi/workerTasks.ts";
 import type { Bench, Table } from "../bench.ts";
-import { compareMany } from "./psiOfMany.ts";
+import { compareMany } from "./multiPartyPsi.ts";
 
 /** Of processor time, so that a busy machine does not count. */
 async function seconds<T>(step: () => T | Promise<T>): Promise<{ readonly value: T; readonly cpu: number }> {

@@ -5,7 +5,7 @@ import type { RoundView } from "../../node/api/services.ts";
 import type { Store } from "../../node/store/index.ts";
 import { type SumValue, valueHash } from "../../protocols/aggregation/index.ts";
 import { type RoundResult, resultHash } from "../../protocols/training/index.ts";
-import { decodePromise, type TrainingPromise } from "../../protocols/training/promises.ts";
+import { decodePromise, type TrainingPromise } from "../../protocols/training/writeAhead.ts";
 import type { Daemon } from "../../testnet/daemon.ts";
 import { until } from "../../testnet/deadline.ts";
 import type { Organization } from "../../testnet/organizations.ts";

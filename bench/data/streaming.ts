@@ -6,8 +6,8 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { type StreamedLocation, stampOf } from "../../node/data/sources/location.ts";
-import { HELD_OUT_FRACTION } from "../../src/techniques/training/site/siteData.ts";
-import { roundsAPass, shuffleRows } from "../../src/techniques/training/site/streamedRound.ts";
+import { HELD_OUT_FRACTION } from "../../src/techniques/training/local/localData.ts";
+import { roundsAPass, shuffleRows } from "../../src/techniques/training/local/streamedRound.ts";
 import { type Bench, type Cell, median } from "../bench.ts";
 import type { PassFigures, PassOrder } from "./streamingPass.ts";
 

@@ -11,7 +11,7 @@ import { trainOverEpochs } from "../../src/learning/localTraining.ts";
 import { initialParameters, softmaxRegression } from "../../src/learning/model.ts";
 import { createTrainer } from "../../src/learning/trainer.ts";
 import { RandomWords } from "../../src/privacy/samplers/randomWords.ts";
-import { HELD_OUT_FRACTION } from "../../src/techniques/training/site/siteData.ts";
+import { HELD_OUT_FRACTION } from "../../src/techniques/training/local/localData.ts";
 
 const SAMPLE_MS = 250;
 

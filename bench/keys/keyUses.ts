@@ -1,8 +1,8 @@
 /** What it costs one holder to use a threshold key: to sign, to open, and to draw a value. */
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import { deal } from "../../crypto/threshold/dealing.ts";
+import { isOpeningShare, openingShare, openKey, sealKey } from "../../crypto/threshold/encryption.ts";
 import { type KeyShare, type Keyset, publicKey } from "../../crypto/threshold/keyset.ts";
-import { isOpeningShare, openingShare, openKey, sealKey } from "../../crypto/threshold/sealing.ts";
 import { combineSignature, SigningNonces, signatureShare } from "../../crypto/threshold/signing.ts";
 import { isValueShare, uniqueValue, valueShare } from "../../crypto/threshold/uniqueValue.ts";
 import { type Bench, cpuMsOf, median, type Table } from "../bench.ts";

@@ -11,7 +11,7 @@ import {
 	scoreOf,
 } from "../../src/analysis/forecast/forecast.ts";
 import { releasedResult, type SizedJob } from "../../src/analysis/forecast/releasedResult.ts";
-import { mostTrainingRecords, shuffledRows } from "../../src/analysis/simulation/dealing.ts";
+import { mostTrainingRecords, shuffledRows } from "../../src/analysis/simulation/partition.ts";
 import { simulatedJob } from "../../src/analysis/simulation/simulatedJob.ts";
 import { parseAnyJob, resolveSpecification } from "../../src/catalog/specification.ts";
 import { gather } from "../../src/data/dataset.ts";

@@ -1,8 +1,8 @@
 /** Shipped data sets dealt to simulated sites, and the accuracy that a job reaches on them. */
 
 import { loadCatalogDataset } from "../../node/data/catalogRecords.ts";
-import { shuffledRows } from "../../src/analysis/simulation/dealing.ts";
 import { trainNetwork } from "../../src/analysis/simulation/networks.ts";
+import { shuffledRows } from "../../src/analysis/simulation/partition.ts";
 import { type Dataset, gather } from "../../src/data/dataset.ts";
 import { prepare } from "../../src/data/schema.ts";
 import { splitHeldOut } from "../../src/data/split/partition.ts";
@@ -10,10 +10,10 @@ import { dirichletPartitionForTestnets } from "../../src/data/testnetPartition.t
 import type { Participation } from "../../src/jobs/participation.ts";
 import { createTrainer, type Trainer } from "../../src/learning/trainer.ts";
 import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
+import { HELD_OUT_FRACTION, type SiteData } from "../../src/techniques/training/local/localData.ts";
+import { NEW_SITE } from "../../src/techniques/training/local/localState.ts";
+import { commonModels } from "../../src/techniques/training/local/localSteps.ts";
 import { planTraining } from "../../src/techniques/training/plan/plan.ts";
-import { HELD_OUT_FRACTION, type SiteData } from "../../src/techniques/training/site/siteData.ts";
-import { NEW_SITE } from "../../src/techniques/training/site/siteState.ts";
-import { commonModels } from "../../src/techniques/training/site/siteSteps.ts";
 
 /** Deals a shipped data set to sites at random; `seed` also decides which records each holds out. */
 export async function dealToSites(spec: ResolvedJobSpec, sites: number, seed: number): Promise<SiteData[]> {

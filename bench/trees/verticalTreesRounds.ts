@@ -4,15 +4,15 @@ import type { Dataset } from "../../src/data/dataset.ts";
 import type { DataDescription } from "../../src/data/schema.ts";
 import type { SiteContribution } from "../../src/jobs/sumRounds.ts";
 import type { FillWords } from "../../src/privacy/samplers/randomWords.ts";
-import { initialState, modelIn, nextState } from "../../src/techniques/vertical/trees/commonState.ts";
+import { initialState, modelIn, nextState } from "../../src/techniques/vertical/trees/globalState.ts";
 import {
 	addPartScores,
 	probabilitiesOf,
 	type VerticalTreesModel,
 } from "../../src/techniques/vertical/trees/model.ts";
 import { planVerticalTrees } from "../../src/techniques/vertical/trees/plan.ts";
-import { contribution } from "../../src/techniques/vertical/trees/siteTasks.ts";
 import { roundsOf, type VerticalTreesJob } from "../../src/techniques/vertical/trees/specification.ts";
+import { contribution } from "../../src/techniques/vertical/trees/workerTasks.ts";
 
 /** One organization's columns of the common records. The first of a list has the labels. */
 export interface Columns {

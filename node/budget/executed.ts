@@ -5,7 +5,7 @@ import { roundsReleased } from "../../protocols/gossip/index.ts";
 import { appliedIn, CompleteStages } from "../../protocols/mpc/index.ts";
 import { paidAnswerIn } from "../../protocols/psi/index.ts";
 import { CertifiedRounds } from "../../protocols/training/certifiedRounds.ts";
-import { decodePromise } from "../../protocols/training/promises.ts";
+import { decodePromise } from "../../protocols/training/writeAhead.ts";
 import { privacyEventSchema } from "../../src/privacy/accounting/events.ts";
 import type {
 	CertifiedRound,
@@ -15,7 +15,7 @@ import type {
 } from "../../src/privacy/budget/audit.ts";
 import { ENTRY_KIND } from "../audit/log/tiles.ts";
 import { hasCohorts } from "../jobs/cohortJobs.ts";
-import { ALONE, decodeReleased } from "../jobs/runs/training/aloneRounds.ts";
+import { ALONE, decodeReleased } from "../jobs/runs/training/centralRounds.ts";
 import { CHANGE_KIND, decodeChange, type Store } from "../store/index.ts";
 import { linesOf } from "../store/journal.ts";
 import { BUDGET_KIND } from "./ledgerRecords.ts";

@@ -4,7 +4,7 @@
  */
 import { AlthingError } from "../../crypto/error.ts";
 import { MAX_COUNTED_TRAINING_ROWS } from "../../src/data/split/splitSurvey.ts";
-import { HELD_OUT_FRACTION } from "../../src/techniques/training/site/siteData.ts";
+import { HELD_OUT_FRACTION } from "../../src/techniques/training/local/localData.ts";
 import type { RegisteredDataset } from "./registered.ts";
 
 type Sizes = Pick<RegisteredDataset, "trainingRows" | "heldOutRows">;

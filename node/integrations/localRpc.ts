@@ -2,8 +2,8 @@
 import { AlthingError } from "../../crypto/error.ts";
 import type { Role, Services } from "../api/services.ts";
 import type { EventHub } from "../rpc/events.ts";
+import { withoutOwnFigures } from "../rpc/exactValues.ts";
 import { methods, type ResultOf } from "../rpc/methods/index.ts";
-import { withoutOwnFigures } from "../rpc/ownFigures.ts";
 import { type Method, permits } from "../rpc/registry.ts";
 import type { TokenStore } from "../rpc/tokens.ts";
 import type { LocalRpc } from "./integration.ts";

@@ -27,7 +27,7 @@ import type { JobProgress } from "./jobProgress.ts";
 import type { JobRuntime } from "./jobRuntime.ts";
 import type { KeyChecks } from "./keyChecks.ts";
 import { keysPerYearOf } from "./keyQuota.ts";
-import type { SiteWork } from "./siteWork.ts";
+import type { SiteWork } from "./localWork.ts";
 import type { StartingParameters } from "./startingParameters.ts";
 
 interface JobDecisionsOptions {

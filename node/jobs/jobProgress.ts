@@ -19,6 +19,7 @@ import type { JobEvent, JobRuntime } from "./jobRuntime.ts";
 import type { JobSlots } from "./jobSlots.ts";
 import { isEnd, type JobStates } from "./jobStates.ts";
 import { roundViewOf } from "./jobViews.ts";
+import type { SiteWork } from "./localWork.ts";
 import type { MemberAnswers } from "./memberAnswers.ts";
 import type { RecordKeeping } from "./recordKeeping.ts";
 import type { RoundHistory } from "./roundHistory.ts";
@@ -26,7 +27,6 @@ import { DivergedSites, endsJobHere } from "./runs/failures.ts";
 import { heapRoom } from "./runs/heapRoom.ts";
 import type { FinishedRound, RoundModel } from "./runs/run.ts";
 import type { Runs } from "./runs/runs.ts";
-import type { SiteWork } from "./siteWork.ts";
 
 export interface JobProgressOptions extends ExactRuleOptions {
 	readonly self: { readonly peer: PeerId };

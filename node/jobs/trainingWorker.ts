@@ -4,8 +4,8 @@
  */
 
 import { AlthingError } from "../../crypto/error.ts";
+import { WARM_BYTES, WarmSites } from "../../src/jobs/jobCache.ts";
 import type { SiteJob, SiteOutcome, Specification, Technique } from "../../src/jobs/technique.ts";
-import { WARM_BYTES, WarmSites } from "../../src/jobs/warmSites.ts";
 import { createTrainer } from "../../src/learning/trainer.ts";
 import { tightAnswer } from "../../src/privacy/budget/statement.ts";
 import { modelOf } from "../../src/techniques/training/plan/plan.ts";

@@ -4,7 +4,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import type { ModelCardFacts } from "../../src/learning/formats/modelCard.ts";
 import type { PortableModel } from "../../src/techniques/evaluation/predictor.ts";
 import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
-import type { PersonalEvaluation } from "../../src/techniques/training/site/siteState.ts";
+import type { PersonalEvaluation } from "../../src/techniques/training/local/localState.ts";
 import type { ResolvedTreeJob } from "../../src/techniques/trees/job/treeJob.ts";
 import type { ModelArtifact, ModelFormat, PredictedRow, Predictions } from "../api/services.ts";
 

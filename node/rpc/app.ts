@@ -13,6 +13,7 @@ import { modelFormat } from "../api/schemas/schemas.ts";
 import type { CallContext, Caller, Role, Services } from "../api/services.ts";
 import type { CallEntries } from "./auditEntries.ts";
 import type { EventHub } from "./events.ts";
+import { withoutOwnFigures } from "./exactValues.ts";
 import {
 	Access,
 	type AccessOptions,
@@ -26,7 +27,6 @@ import { jsonReply, type Reply, sendReply } from "./http/reply.ts";
 import { HttpRequest } from "./http/request.ts";
 import { methods } from "./methods/index.ts";
 import { openApiDocument } from "./openapi.ts";
-import { withoutOwnFigures } from "./ownFigures.ts";
 import { problemOf, problemReply } from "./problems.ts";
 import type { Method } from "./registry.ts";
 

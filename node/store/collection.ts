@@ -2,8 +2,8 @@ import type { z } from "zod";
 import type { Encodable } from "../../crypto/encoding/cbor.ts";
 import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError, hasCode } from "../../crypto/error.ts";
-import type { SealedIndex } from "./sealedIndex.ts";
-import { parseValue, type Versioned } from "./sealedValue.ts";
+import type { SealedIndex } from "./encryptedIndex.ts";
+import { parseValue, type Versioned } from "./encryptedValue.ts";
 
 /**
  * Where the truth of a collection lies: `journal` values are on the disk in the journal

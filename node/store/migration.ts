@@ -14,9 +14,9 @@ import { join } from "node:path";
 import { type Encodable, encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import type { Blobs } from "./blobs.ts";
 import { syncDirectory } from "./directorySync.ts";
+import type { SealedIndex } from "./encryptedIndex.ts";
 import type { Journal, JournalRecord } from "./journal.ts";
 import { CHANGE_KIND, decodeChange, reconcileIndex } from "./reconcile.ts";
-import type { SealedIndex } from "./sealedIndex.ts";
 import { encodeVersion, stateVersion, VERSION_KIND } from "./storeVersion.ts";
 
 /** A value of a collection, as the version before has it. */

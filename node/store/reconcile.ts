@@ -3,11 +3,11 @@ import { z } from "zod";
 import { decodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { hasCode } from "../../crypto/error.ts";
 import { corruptStore } from "./corruption.ts";
+import type { IndexEntry, NewValue, SealedIndex } from "./encryptedIndex.ts";
+import type { Versioned } from "./encryptedValue.ts";
 import type { Journal } from "./journal.ts";
 import type { ArchivePosition } from "./journalArchive.ts";
 import { MAX_BODY_BYTES } from "./journalFormat.ts";
-import type { IndexEntry, NewValue, SealedIndex } from "./sealedIndex.ts";
-import type { Versioned } from "./sealedValue.ts";
 
 /** Journal kind of a change in a journal-backed collection. */
 export const CHANGE_KIND = "collection";

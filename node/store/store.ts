@@ -23,6 +23,7 @@ import { ENTRY_KIND } from "../audit/log/tiles.ts";
 import { type Blobs, openBlobs } from "./blobs.ts";
 import { type ChangeLog, type Collection, type Durability, StoredCollection } from "./collection.ts";
 import { corruptStore } from "./corruption.ts";
+import { SealedIndex } from "./encryptedIndex.ts";
 import { type Journal, type JournalLocation, openJournal } from "./journal.ts";
 import type { ArchivePosition } from "./journalArchive.ts";
 import { LEAST_JOURNAL_BYTES } from "./journalFormat.ts";
@@ -42,7 +43,6 @@ import {
 	type TrainingJob,
 	trainingJobSchema,
 } from "./records.ts";
-import { SealedIndex } from "./sealedIndex.ts";
 import {
 	encodeVersion,
 	refuseNewer,

@@ -7,12 +7,12 @@ import type { OpenJob } from "../../src/catalog/protocolChoice.ts";
 import type { SiteJob } from "../../src/jobs/technique.ts";
 import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import { type ModelChoice, namedTrainerSchema } from "../../src/techniques/training/job/modelChoice.ts";
-import type { TrainingPlan } from "../../src/techniques/training/plan/plan.ts";
 import {
 	NO_ANSWER,
 	protectsRecords,
 	type TrainerMessage,
-} from "../../src/techniques/training/site/attachedTrainer.ts";
+} from "../../src/techniques/training/local/attachedTrainer.ts";
+import type { TrainingPlan } from "../../src/techniques/training/plan/plan.ts";
 import type { Logger } from "../logging/logger.ts";
 import type { Approvals } from "./approvals.ts";
 import type { Attached } from "./attachment.ts";

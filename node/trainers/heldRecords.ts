@@ -11,7 +11,7 @@ import { sharedFloats } from "../../src/data/collect.ts";
 import type { Dataset } from "../../src/data/dataset.ts";
 import { OccurrenceCounter } from "../../src/data/occurrenceCounter.ts";
 import { heldOutThreshold, type SplitDataset } from "../../src/data/split/partition.ts";
-import { HELD_OUT_FRACTION } from "../../src/techniques/training/site/siteData.ts";
+import { HELD_OUT_FRACTION } from "../../src/techniques/training/local/localData.ts";
 
 const DIGEST_WORDS = 8;
 /** A record's number is a feature, and whole up to here in float32. */

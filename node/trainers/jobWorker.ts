@@ -1,11 +1,11 @@
 /** The thread of a job whose model the organization's own process trains: it may wait for that process for hours. */
 import type { MessagePort } from "node:worker_threads";
+import { WARM_BYTES, WarmSites } from "../../src/jobs/jobCache.ts";
 import type { SiteJob, SiteOutcome } from "../../src/jobs/technique.ts";
-import { WARM_BYTES, WarmSites } from "../../src/jobs/warmSites.ts";
 import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
+import { AttachedTrainer } from "../../src/techniques/training/local/attachedTrainer.ts";
 import type { TrainingPlan } from "../../src/techniques/training/plan/plan.ts";
-import { AttachedTrainer } from "../../src/techniques/training/site/attachedTrainer.ts";
-import { trainingSiteTasks } from "../../src/techniques/training/site/siteTasks.ts";
+import { trainingSiteTasks } from "../../src/techniques/training/workerTasks.ts";
 import { serveTasks } from "../workers/serveTasks.ts";
 import { questionsOver } from "./jobQuestions.ts";
 

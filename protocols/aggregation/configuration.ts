@@ -5,7 +5,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import { isModulusBits, type ModulusBits } from "../../crypto/masking/ringPacking.ts";
 import { largestProjectedNorm } from "../../crypto/masking/signProjection.ts";
 import { isPeerId, type SigningKey } from "../../crypto/primitives/identity.ts";
-import { leastScreenedCoordinates } from "../../src/techniques/training/robustness/toldNumbers.ts";
+import { leastScreenedCoordinates } from "../../src/techniques/training/robustness/leakageBound.ts";
 import { LEAST_HONEST, leastSurvivors } from "../../src/techniques/training/selection/cohort.ts";
 import type { PeerId, RandomBytes } from "../contract.ts";
 import { type Electorate, quorum } from "../decision/index.ts";

@@ -21,7 +21,6 @@ import {
 	verifyProposal,
 	verifyResponse,
 } from "./messages.ts";
-import { type AgreementPromise, decodePromise, encodePromise } from "./promises.ts";
 import { StartDecision, type StartDecisionOptions } from "./startDecision.ts";
 import {
 	acceptancesNeeded,
@@ -30,6 +29,7 @@ import {
 	opensCommitment,
 	type StartRules,
 } from "./validity.ts";
+import { type AgreementPromise, decodePromise, encodePromise } from "./writeAhead.ts";
 
 export type AgreementOutput =
 	/** Answer with {@link JobAgreement.respond}, also when the job has started: who accepts then joins it later. */

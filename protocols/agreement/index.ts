@@ -32,4 +32,4 @@ export {
 	startHash,
 	verifyProposal,
 } from "./messages.ts";
-export { proposalAmong } from "./promises.ts";
+export { proposalAmong } from "./writeAhead.ts";

@@ -4,8 +4,8 @@ import type { PeerId, SigningKey } from "../../crypto/primitives/identity.ts";
 import { Decision, type DecisionMessage, type DecisionSink, Pace, restoredState } from "../decision/index.ts";
 import type { EffectCollector } from "../effects.ts";
 import { type AgreementMessage, type CertifiedStart, type JobStart, startHash } from "./messages.ts";
-import { type AgreementPromise, encodePromise } from "./promises.ts";
 import { isValidStart, leadersOf, type StartRules, startSlot } from "./validity.ts";
+import { type AgreementPromise, encodePromise } from "./writeAhead.ts";
 
 type DecisionPromise = Extract<AgreementPromise, { kind: "decision" }>;
 type Collector = Pick<

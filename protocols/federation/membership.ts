@@ -26,9 +26,9 @@ import { CANDIDATE_RETRY_MS, DECISION_TICK_MS, GOSSIP_FANOUT, GOSSIP_MS } from "
 import { blame, forkFaults, messageOf } from "./faults.ts";
 import type { FederationMessage, StatusMessage } from "./messages.ts";
 import type { FederationOutput, MembershipPolicy } from "./outputs.ts";
-import { decodePromise, encodePromise, type FederationPromise, versionOf } from "./promises.ts";
 import { chainPiece, lastMembershipOf, statusGap, statusOf } from "./sync.ts";
 import { CharterDecision, type Out } from "./version/charterDecision.ts";
+import { decodePromise, encodePromise, type FederationPromise, versionOf } from "./writeAhead.ts";
 
 type Step = Effects<FederationMessage, never, FederationOutput, Uint8Array>;
 

@@ -21,4 +21,4 @@ export type {
 } from "./contract.ts";
 export { GossipJob } from "./job.ts";
 export { decodeGossipMessage, encodeGossipMessage, type GossipMessage } from "./messages.ts";
-export { bytesNeeded, roundsReleased } from "./promises.ts";
+export { bytesNeeded, roundsReleased } from "./writeAhead.ts";

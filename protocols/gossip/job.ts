@@ -15,7 +15,7 @@ import type {
 } from "./contract.ts";
 import { type GossipMessage, type GossipSession, type ModelMessage, signModel } from "./messages.ts";
 import { Neighbourhood } from "./neighbourhood.ts";
-import { releases, standingIn, standsAt } from "./promises.ts";
+import { releases, standingIn, standsAt } from "./writeAhead.ts";
 
 /** How often what is missing is asked for again. */
 const TICK_MS = 2000;

@@ -13,9 +13,8 @@
 export type { MpcOptions, MpcOutput, MpcTask, MpcTaskResult } from "./contract.ts";
 export { MpcJob } from "./job.ts";
 export { decodeMpcMessage, encodeMpcMessage, type MpcMessage } from "./messages.ts";
-export { bytesNeeded, CompleteStages, type StoredStage, standingIn } from "./promises.ts";
 export { MAX_RESTARTS, MAX_RESTARTS_AFTER_INPUTS } from "./restarts.ts";
-export type { Gone } from "./rounds/aftermath.ts";
+export type { Gone } from "./rounds/abortRecovery.ts";
 export type {
 	AppliedRound,
 	RoundOutput,
@@ -24,5 +23,6 @@ export type {
 	RoundTaskResult,
 } from "./rounds/contract.ts";
 export { decodeRoundMessage, encodeRoundMessage, type RoundMessage } from "./rounds/messages.ts";
-export { appliedIn, roundBytesNeeded, roundsIn } from "./rounds/promises.ts";
 export { MpcRounds } from "./rounds/rounds.ts";
+export { appliedIn, roundBytesNeeded, roundsIn } from "./rounds/writeAhead.ts";
+export { bytesNeeded, CompleteStages, type StoredStage, standingIn } from "./writeAhead.ts";

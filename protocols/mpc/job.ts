@@ -8,9 +8,9 @@ import { EffectCollector } from "../effects.ts";
 import { blameFor } from "./blame.ts";
 import type { Collector, End, MpcOptions, MpcOutput, MpcTask, MpcTaskResult, Step } from "./contract.ts";
 import { carrying, endMessage, type MessageOf, type MpcMessage } from "./messages.ts";
-import { completes, opens, type StoredStage, standingIn, stores } from "./promises.ts";
 import { RestartCount } from "./restarts.ts";
 import { EarlyTurns, Turns } from "./turns.ts";
+import { completes, opens, type StoredStage, standingIn, stores } from "./writeAhead.ts";
 
 /** How often what is missing is asked for again. */
 const TICK_MS = 1000;

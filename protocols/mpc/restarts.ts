@@ -7,7 +7,7 @@
  */
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { Collector } from "./contract.ts";
-import { type Restart, restarts, type Standing, shares } from "./promises.ts";
+import { type Restart, restarts, type Standing, shares } from "./writeAhead.ts";
 
 /** Restarts that one party may cause in a stage after this party has sent anything that depends on its inputs. */
 export const MAX_RESTARTS_AFTER_INPUTS = 3;

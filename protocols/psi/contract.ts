@@ -3,7 +3,7 @@ import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { Effects, Machine, RandomBytes } from "../contract.ts";
 import type { EffectCollector } from "../effects.ts";
 import type { PsiMessage } from "./messages.ts";
-import type { Learned } from "./promises.ts";
+import type { Learned } from "./writeAhead.ts";
 
 export interface PsiOptions {
 	readonly self: PeerId;

@@ -1,6 +1,6 @@
 /**
  * Private set intersection: two organizations learn which keys they have in common, and of the others nothing but about
- * how many there are. This is one organization's side of it; keys and points are elsewhere (src/techniques/psi/siteTasks.ts).
+ * how many there are. This is one organization's side of it; keys and points are elsewhere (src/techniques/psi/workerTasks.ts).
  *
  * ```ts
  * const intersection = new SetIntersection({ self, parties, planHash, recipients, ... });
@@ -21,5 +21,5 @@ export type {
 } from "./contract.ts";
 export { SetIntersection } from "./intersection.ts";
 export { CHUNK_KEYS, decodePsiMessage, encodePsiMessage, type PsiMessage } from "./messages.ts";
-export { paidAnswerIn, standingIn } from "./promises.ts";
 export { TransferIntersection, type TransferResult, type TransferTask } from "./transfer/intersection.ts";
+export { paidAnswerIn, standingIn } from "./writeAhead.ts";

@@ -20,7 +20,7 @@ import type {
 } from "./contract.ts";
 import { isOfProtocol } from "./failures.ts";
 import type { MessageOf, PsiMessage } from "./messages.ts";
-import { encodePromise, type Learned, standingIn } from "./promises.ts";
+import { encodePromise, type Learned, standingIn } from "./writeAhead.ts";
 
 /** How often what is missing is asked for again. */
 const TICK_MS = 1000;

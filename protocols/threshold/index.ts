@@ -3,6 +3,6 @@ export { type KeyTask, type KeyTaskResult, runKeyTask } from "./combination.ts";
 export { decodeKeyMessage, encodeKeyMessage, type KeyMessage } from "./messages.ts";
 export type { CurrentKey, KeyOutput } from "./outputs.ts";
 export { refreshMs } from "./plan.ts";
-export { decodeKeyPromise } from "./promises.ts";
 export { newKeyOrder } from "./succession.ts";
 export { type KeyView, ThresholdKeys } from "./thresholdKeys.ts";
+export { decodeKeyPromise } from "./writeAhead.ts";

@@ -10,15 +10,15 @@ import type { Dealing } from "./dealing.ts";
 import { type CertifiedEpoch, indexOf, isLater, type KnownEpoch, recordHash, shareOf } from "./epoch.ts";
 import type { CurrentKey } from "./outputs.ts";
 import { type KeyPlan, planHash } from "./plan.ts";
+import { type Conviction, faultOf, type Proof } from "./proofs.ts";
+import { RefreshRequest } from "./refreshRequest.ts";
 import {
 	type DecisionPromise,
 	decodeKeyPromise,
 	encodeKeyPromise,
 	type KeyPromise,
 	type KeySecrets,
-} from "./promises.ts";
-import { type Conviction, faultOf, type Proof } from "./proofs.ts";
-import { RefreshRequest } from "./refreshRequest.ts";
+} from "./writeAhead.ts";
 
 /** A member that broke the protocol, with its own signatures on it. */
 export interface Convicted extends Conviction {

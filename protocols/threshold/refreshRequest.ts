@@ -4,7 +4,7 @@
  */
 import { toHex } from "../../crypto/encoding/cbor.ts";
 import type { Out } from "./outputs.ts";
-import { encodeKeyPromise, type KeyPromise } from "./promises.ts";
+import { encodeKeyPromise, type KeyPromise } from "./writeAhead.ts";
 
 export class RefreshRequest {
 	#sinceMs: number | undefined;

@@ -7,7 +7,7 @@ import { equalBytes } from "../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { KnownEpoch } from "./epoch.ts";
 import type { Out } from "./outputs.ts";
-import { encodeKeyPromise, type KeyPromise } from "./promises.ts";
+import { encodeKeyPromise, type KeyPromise } from "./writeAhead.ts";
 
 /** How long an approval lasts: t organizations must give theirs within this time. */
 export const APPROVAL_MS = 86_400_000;

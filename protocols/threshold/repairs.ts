@@ -7,11 +7,11 @@ import type { RandomBytes } from "../contract.ts";
 import type { KnownEpoch } from "./epoch.ts";
 import type { KeyMessage } from "./messages.ts";
 import type { Out } from "./outputs.ts";
-import type { KeyPromise } from "./promises.ts";
 import type { KeyRecords } from "./records.ts";
 import { RepairHelp } from "./repairHelp.ts";
 import { type EpochStart, RepairPermits } from "./repairPermits.ts";
 import { ShareRepair } from "./shareRepair.ts";
+import type { KeyPromise } from "./writeAhead.ts";
 
 type RepairMessage = Extract<KeyMessage, { kind: "permit" | "repair" | "piece" | "pieces" | "missing" }>;
 

@@ -19,11 +19,11 @@ import { Making } from "./making.ts";
 import type { DealingMessage, EpochMessage, KeyMessage, StatusMessage } from "./messages.ts";
 import type { CurrentKey, KeyOutput, Out } from "./outputs.ts";
 import { isSamePlan, type KeyPlan, planFor, refreshMs } from "./plan.ts";
-import { decodeKeyPromise } from "./promises.ts";
 import { convictionOf, type Proof } from "./proofs.ts";
 import { type Convicted, type EvidencedEpoch, KeyRecords } from "./records.ts";
 import { Repairs, type WaitingRepair } from "./repairs.ts";
 import { hasMissedNoKey } from "./succession.ts";
+import { decodeKeyPromise } from "./writeAhead.ts";
 
 type Step = Effects<KeyMessage, KeyTask, KeyOutput>;
 

@@ -2,8 +2,8 @@
 import { toHex } from "../../crypto/encoding/cbor.ts";
 import type { SumRecord } from "../aggregation/index.ts";
 import { decisionIn } from "./checkpoint.ts";
-import type { TrainingPromise } from "./promises.ts";
 import { type RoundResult, resultHash } from "./result.ts";
+import type { TrainingPromise } from "./writeAhead.ts";
 
 export interface CertifiedRound {
 	readonly content: RoundResult;

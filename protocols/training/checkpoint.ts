@@ -15,8 +15,8 @@ import type { Certificate } from "../decision/index.ts";
 import { type CertifiedResult, proofOf } from "./certified.ts";
 import type { TrainingJobOptions } from "./contract.ts";
 import { hashOfState, type JobState } from "./jobState.ts";
-import { decodePromise, type TrainingPromise } from "./promises.ts";
 import { type RoundResult, resultHash } from "./result.ts";
+import { decodePromise, type TrainingPromise } from "./writeAhead.ts";
 
 export interface Checkpoint {
 	/** The round to work on next; equals the job's `rounds` when there is none. */

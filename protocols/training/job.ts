@@ -44,9 +44,9 @@ import { Contribution } from "./contribution.ts";
 import { type JobState, storedState } from "./jobState.ts";
 import type { TrainingMessage } from "./messages.ts";
 import { Preparation } from "./preparation.ts";
-import { encodePromise, type TrainingPromise } from "./promises.ts";
 import type { RoundResult } from "./result.ts";
 import { quorumOf, RoundRules } from "./roundRules.ts";
+import { encodePromise, type TrainingPromise } from "./writeAhead.ts";
 
 const TICK_MS = 250;
 /** A decided sum that nobody opened for so many phases is held to be lost, unless the job says otherwise. */

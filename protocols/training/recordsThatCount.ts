@@ -1,6 +1,6 @@
 /** What of a job's journal still matters when the node starts again. */
 import { lastCertifiedRound } from "./checkpoint.ts";
-import { decodePromise, type TrainingPromise } from "./promises.ts";
+import { decodePromise, type TrainingPromise } from "./writeAhead.ts";
 
 /**
  * Leaves out what is older than the last certified round and the one before it. A node takes a job up behind the last

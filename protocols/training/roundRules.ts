@@ -1,6 +1,6 @@
 /** What the sum of one round runs under: the same at everybody that starts from the same result. */
 import type { PeerId } from "../../crypto/primitives/identity.ts";
-import { MOST_SCREENINGS } from "../../src/techniques/training/robustness/toldNumbers.ts";
+import { MOST_SCREENINGS } from "../../src/techniques/training/robustness/leakageBound.ts";
 import {
 	historyWithJoined,
 	type ParticipantRecord,
@@ -65,7 +65,7 @@ export class RoundRules {
 		return this.#isEvaluation ? undefined : screeningFrom(this.#checkpoint.state, this.#options);
 	}
 
-	/** Where screenings tell numbers of every contribution, each one tells others (src/techniques/training/robustness/toldNumbers.ts). */
+	/** Where screenings tell numbers of every contribution, each one tells others (src/techniques/training/robustness/leakageBound.ts). */
 	get mostSessions(): number | undefined {
 		const rules = this.#screening;
 		return rules !== undefined && tellsProjections(rules) ? MOST_SCREENINGS : undefined;

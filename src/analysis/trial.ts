@@ -12,8 +12,8 @@ import { createTrainer } from "../learning/trainer.ts";
 import { measuredOutputs } from "../techniques/evaluation/predictor.ts";
 import { planTraining } from "../techniques/training/plan/plan.ts";
 import { predict } from "../techniques/trees/model/treeModel.ts";
-import { deal } from "./simulation/dealing.ts";
 import { trainNetwork } from "./simulation/networks.ts";
+import { deal } from "./simulation/partition.ts";
 import { type SimulatedJob, sizedFor, trainsTrees } from "./simulation/simulatedJob.ts";
 import { trainTrees } from "./simulation/trees.ts";
 

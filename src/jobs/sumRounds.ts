@@ -6,9 +6,9 @@ import { AlthingError } from "../../crypto/error.ts";
 import type { ModulusBits } from "../../crypto/masking/ringPacking.ts";
 import type { ChargeView } from "../privacy/budget/charges.ts";
 import type { CorrelationHistory } from "../privacy/correlatedNoise/encoder.ts";
+import { roundBuffers, type StreamedRound } from "../techniques/training/local/streamedRound.ts";
 import type { screeningRules } from "../techniques/training/release/robustUpdate.ts";
 import { KEPT_INPUT_BYTES } from "../techniques/training/robustness/keptInputs.ts";
-import { roundBuffers, type StreamedRound } from "../techniques/training/site/streamedRound.ts";
 import type { JobPlan, SiteJob, SiteOutcome } from "./technique.ts";
 
 export interface SumPlan extends JobPlan {

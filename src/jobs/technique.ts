@@ -22,8 +22,8 @@ import type { ResolvedTreeJob } from "../techniques/trees/job/treeJob.ts";
 import type { ContributionFacts, RoundCharge } from "./charges.ts";
 import type { Disclosure } from "./disclosure.ts";
 import type { Effort } from "./effort.ts";
+import type { WarmSites } from "./jobCache.ts";
 import type { Participation } from "./participation.ts";
-import type { WarmSites } from "./warmSites.ts";
 
 /** Of a job, whatever its technique: the keys that every job file has. */
 export interface Specification {

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { compareMany } from "../../bench/computing/psiOfMany.ts";
+import { compareMany } from "../../bench/computing/multiPartyPsi.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 
 it("finds what all have, or enough of them, when it measures that", () => {

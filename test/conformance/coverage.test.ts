@@ -2,8 +2,8 @@
 import { describe, expect, it } from "vitest";
 import { roundedInterval } from "../../src/techniques/queries/digits.ts";
 import { planLocally, withRoomFor } from "../../src/techniques/queries/local.ts";
+import { exactSums } from "../../src/techniques/queries/localVector.ts";
 import { layoutOf } from "../../src/techniques/queries/plan.ts";
-import { exactSums } from "../../src/techniques/queries/siteVector.ts";
 import { parseQuerySpec } from "../../src/techniques/queries/spec.ts";
 import { seededWords } from "../src/data/seededWords.ts";
 import type { Comparison } from "./cell.ts";

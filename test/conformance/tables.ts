@@ -7,7 +7,7 @@ import { collectRecords } from "../../src/data/collect.ts";
 import { type CodedRecords, gather } from "../../src/data/dataset.ts";
 import { type DataDescription, dataDescriptionSchema } from "../../src/data/schema.ts";
 import type { OwnRecords } from "../../src/jobs/technique.ts";
-import { HELD_OUT_FRACTION } from "../../src/techniques/training/site/siteData.ts";
+import { HELD_OUT_FRACTION } from "../../src/techniques/training/local/localData.ts";
 
 const ENGINE = { engineThreads: 1, engineMemoryMiB: 256, batchMemoryMiB: 0 };
 

@@ -102,7 +102,10 @@ it("sees every draw of noise: samplers are called by mechanisms alone", () => {
 		);
 	});
 	// harness/hiddenMechanisms.ts declares these two.
-	expect(unrecorded.sort()).toEqual(["src/techniques/mpc/siteTasks.ts", "src/techniques/psi/countNoise.ts"]);
+	expect(unrecorded.sort()).toEqual([
+		"src/techniques/mpc/workerTasks.ts",
+		"src/techniques/psi/countNoise.ts",
+	]);
 });
 
 it("is out of the product's reach: no source installs a recorder", () => {

@@ -9,8 +9,8 @@
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import { float32FromBytes, float32ToBytes } from "../../src/learning/littleEndian.ts";
 import { fromRing, toRing } from "../../src/privacy/fixedPoint.ts";
+import { type Contribution, SiteTrainer } from "../../src/techniques/training/local/contribution.ts";
 import { norm, type Vectors } from "../../src/techniques/training/robustness/vectors.ts";
-import { type Contribution, SiteTrainer } from "../../src/techniques/training/site/contribution.ts";
 import { pooledUpdates } from "./collusion.ts";
 import { attackOf, isNodeAttack, nodeAttacks, type Ring } from "./nodeAttacks.ts";
 import { type AttackName, vectorAttacks } from "./vectorAttacks.ts";

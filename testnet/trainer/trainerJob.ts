@@ -5,7 +5,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import type { DataDescription } from "../../src/data/schema.ts";
 import { checkJobSpec, type JobSpec, resolveJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
-import { HELD_OUT_FRACTION } from "../../src/techniques/training/site/siteData.ts";
+import { HELD_OUT_FRACTION } from "../../src/techniques/training/local/localData.ts";
 import type { TestnetJob } from "../job.ts";
 import type { TestnetOptions } from "../options.ts";
 

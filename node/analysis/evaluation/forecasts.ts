@@ -6,7 +6,7 @@ import { z } from "zod";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { type SizedJob, verdictOn } from "../../../src/analysis/forecast/releasedResult.ts";
-import { mostTrainingRecords } from "../../../src/analysis/simulation/dealing.ts";
+import { mostTrainingRecords } from "../../../src/analysis/simulation/partition.ts";
 import {
 	simulatedJob,
 	statedRecords,

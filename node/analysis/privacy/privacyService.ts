@@ -12,7 +12,7 @@ import { PARTITIONS } from "../../../src/privacy/budget/records.ts";
 import type { Strategy } from "../../../src/privacy/planning/allocation.ts";
 import type { BudgetState } from "../../../src/privacy/planning/forecast.ts";
 import { type ResolvedJobSpec, resolveJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
-import type { SiteData } from "../../../src/techniques/training/site/siteData.ts";
+import type { SiteData } from "../../../src/techniques/training/local/localData.ts";
 import type { CallContext, PrivacyService } from "../../api/services.ts";
 import type { AuditLog } from "../../audit/auditLog.ts";
 import { dataUsed } from "../../data/auditEntries.ts";

@@ -13,7 +13,7 @@ import type {
 	TrainingSetting,
 } from "../../../src/privacy/planning/optimizeNoise.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
-import type { SiteData } from "../../../src/techniques/training/site/siteData.ts";
+import type { SiteData } from "../../../src/techniques/training/local/localData.ts";
 
 export type PrivacyTask =
 	| { readonly kind: "plan"; readonly request: Omit<AllocationRequest, "loss"> }

@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from "node:util";
 import { AlthingError } from "../../../crypto/error.ts";
 import { rulesSchema } from "../../../protocols/federation/index.ts";
 import type { Conditions } from "../../../src/analysis/presentation/report.ts";
-import { mostTrainingRecords, requireDealable } from "../../../src/analysis/simulation/dealing.ts";
+import { mostTrainingRecords, requireDealable } from "../../../src/analysis/simulation/partition.ts";
 import {
 	type SimulatedJob,
 	simulatedJob,
@@ -27,8 +27,8 @@ import { sharedSchema } from "../../../src/data/formats/statedFormats.ts";
 import { type DataDescription, dataDescriptionSchema } from "../../../src/data/schema.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
 import { readSpecification } from "../../../src/jobs/specificationText.ts";
+import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
 import { leastSurvivors } from "../../../src/techniques/training/selection/cohort.ts";
-import { HELD_OUT_FRACTION } from "../../../src/techniques/training/site/siteData.ts";
 import { loadRecords, SHIPPED_FOLDER } from "../../data/catalogRecords.ts";
 import { readInput, unreadableFile } from "../common/inputFile.ts";
 import type { StudyOptions } from "./options.ts";

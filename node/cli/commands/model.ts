@@ -134,7 +134,7 @@ export function registerModel(program: Command, bind: Bind): void {
 		async ({ client, out }, [path = ""], { output, timeout, force }) => {
 			const [{ openSealed }, { openingLine }] = await Promise.all([
 				import("../models/encryption.ts"),
-				import("./opening.ts"),
+				import("./decryption.ts"),
 			]);
 			const files = await openSealed(await client(), {
 				path,

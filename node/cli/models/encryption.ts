@@ -14,7 +14,7 @@ import {
 	readHeading,
 	type SealedHeading,
 	sealFiles,
-} from "../../threshold/sealedFile.ts";
+} from "../../threshold/encryptedFile.ts";
 import type { WrittenFile } from "./modelExport.ts";
 
 /** What is to be sealed, one file after another. */

@@ -4,7 +4,7 @@ import { columnsOf, type FeatureColumn, wordsOf } from "../../../src/data/featur
 import type { DataDescription } from "../../../src/data/schema.ts";
 import { Z_95 } from "../../../src/learning/measures/shares.ts";
 import type { Interval } from "../../../src/techniques/queries/digits.ts";
-import { HELD_OUT_FRACTION } from "../../../src/techniques/training/site/siteData.ts";
+import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import type { Shares } from "./trainingJob.ts";
 

@@ -2,7 +2,7 @@
 import type { DataDescription } from "../../../src/data/schema.ts";
 import { gaussianNoiseMultiplier } from "../../../src/privacy/accounting/pld/gaussian.ts";
 import { decimal } from "../../../src/privacy/budget/account.ts";
-import { HELD_OUT_FRACTION } from "../../../src/techniques/training/site/siteData.ts";
+import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
 import type { JsonObject } from "../../api/services.ts";
 import { roundedCount } from "../../data/publicSize.ts";
 import { type Allowance, fittingEpsilon } from "./ledgerFit.ts";

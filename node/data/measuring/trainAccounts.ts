@@ -21,7 +21,7 @@ import type { Budgets } from "../../budget/budgets.ts";
 import type { NodeConfig } from "../../config/schema.ts";
 import { judgeJob, type Planner, requireCharter } from "../../jobs/acceptance.ts";
 import { refusalByBudget } from "../../jobs/budgetOutlook.ts";
-import { ownCharter } from "../../jobs/organizationAlone.ts";
+import { ownCharter } from "../../jobs/singleOrganization.ts";
 import { answerOf, type WorkerResult, type WorkerTask } from "../../jobs/trainingTasks.ts";
 import type { Store } from "../../store/index.ts";
 import type { WorkerPool } from "../../workers/workerPool.ts";

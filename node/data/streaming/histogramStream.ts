@@ -5,7 +5,7 @@
 import { hasCode } from "../../../crypto/error.ts";
 import type { Rows } from "../../../src/data/batches/plannedBatches.ts";
 import type { EveryRecord } from "../../../src/data/batches/streamedPass.ts";
-import { roundsAPass } from "../../../src/techniques/training/site/streamedRound.ts";
+import { roundsAPass } from "../../../src/techniques/training/local/streamedRound.ts";
 import { type Table, tableOf } from "../../../src/techniques/trees/job/table.ts";
 import type { ResolvedTreeJob } from "../../../src/techniques/trees/job/treeJob.ts";
 import { Examples } from "../../../src/techniques/trees/rounds/examples.ts";

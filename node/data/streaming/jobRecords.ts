@@ -4,7 +4,7 @@ import { type PassRequest, type PassResult, passOver } from "../../../src/data/b
 import type { RecordSource } from "../../../src/data/columns.ts";
 import type { DataDescription } from "../../../src/data/schema.ts";
 import type { SplitKind } from "../../../src/data/split/split.ts";
-import { HELD_OUT_FRACTION } from "../../../src/techniques/training/site/siteData.ts";
+import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
 
 export interface StreamedRecords {
 	readonly description: DataDescription;

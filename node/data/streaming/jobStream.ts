@@ -19,17 +19,17 @@ import {
 import { RandomWords } from "../../../src/privacy/samplers/randomWords.ts";
 import { isFinalEvaluation } from "../../../src/techniques/training/evaluation/evaluationBudget.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
-import { evaluatesCurve, type TrainingPlan } from "../../../src/techniques/training/plan/plan.ts";
-import type { CommonState } from "../../../src/techniques/training/release/commonState.ts";
-import { NEW_SITE, type SiteState } from "../../../src/techniques/training/site/siteState.ts";
-import { epochsStart } from "../../../src/techniques/training/site/siteSteps.ts";
+import { NEW_SITE, type SiteState } from "../../../src/techniques/training/local/localState.ts";
+import { epochsStart } from "../../../src/techniques/training/local/localSteps.ts";
 import {
 	roundsAPass,
 	type StreamedRound,
 	type StreamedWork,
 	shuffleRows,
 	streamedWork,
-} from "../../../src/techniques/training/site/streamedRound.ts";
+} from "../../../src/techniques/training/local/streamedRound.ts";
+import { evaluatesCurve, type TrainingPlan } from "../../../src/techniques/training/plan/plan.ts";
+import type { CommonState } from "../../../src/techniques/training/release/globalState.ts";
 import { type JobRecords, passOfJob } from "./jobRecords.ts";
 import { PlannedRounds } from "./plannedRounds.ts";
 

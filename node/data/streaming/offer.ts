@@ -8,7 +8,7 @@ import {
 	roundsAPass,
 	shuffleRows,
 	streamedWork,
-} from "../../../src/techniques/training/site/streamedRound.ts";
+} from "../../../src/techniques/training/local/streamedRound.ts";
 import { type RegisteredDataset, splitKind } from "../registered.ts";
 import type { StreamSettings } from "../sources/location.ts";
 

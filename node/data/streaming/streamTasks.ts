@@ -13,8 +13,8 @@ import type { EvaluationQuestion } from "../../../src/techniques/evaluation/requ
 import type { KeyPass, KeyPassResult } from "../../../src/techniques/psi/lists/keyPasses.ts";
 import type { QuerySpec } from "../../../src/techniques/queries/spec.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
+import type { StreamedRound } from "../../../src/techniques/training/local/streamedRound.ts";
 import type { TrainingPlan } from "../../../src/techniques/training/plan/plan.ts";
-import type { StreamedRound } from "../../../src/techniques/training/site/streamedRound.ts";
 import type { ResolvedTreeJob } from "../../../src/techniques/trees/job/treeJob.ts";
 import type { Sketch } from "../overlap/sketch.ts";
 import type { FileLocation, StreamedLocation, StreamSettings, UnreadFile } from "../sources/location.ts";

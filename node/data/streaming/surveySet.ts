@@ -11,7 +11,7 @@ import { SplitSurvey } from "../../../src/data/split/splitSurvey.ts";
 import { type DataSummary, surveyRecords, withWarnings } from "../../../src/data/survey/recordSurvey.ts";
 import { KeyTally } from "../../../src/data/survey/repeatedKeys.ts";
 import { unusable } from "../../../src/data/survey/unusableRecords.ts";
-import { HELD_OUT_FRACTION } from "../../../src/techniques/training/site/siteData.ts";
+import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
 import { headerlessWarning } from "../files/textWarnings.ts";
 import { SketchBuilder } from "../overlap/sketch.ts";
 import {

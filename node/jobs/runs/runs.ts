@@ -2,14 +2,14 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
-import type { SiteWork } from "../siteWork.ts";
+import type { SiteWork } from "../localWork.ts";
 import { encryptedRuns } from "./mpc/encryptedRun.ts";
 import { programRuns } from "./mpc/programRun.ts";
 import { ALIGNMENT, aligned } from "./psi/alignedRun.ts";
 import { psiOfManyRuns } from "./psi/multiPartyPsiRun.ts";
 import { psiRuns } from "./psi/psiRun.ts";
 import type { RunKind } from "./run.ts";
-import { aloneRuns } from "./training/aloneRun.ts";
+import { aloneRuns } from "./training/centralRun.ts";
 import { gossipRuns } from "./training/gossipRun.ts";
 import { sharedTrainingRuns } from "./training/sharedTrainingRun.ts";
 import { trainingRuns } from "./training/trainingRun.ts";

@@ -15,7 +15,7 @@ import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSp
 import { clustersOf } from "../../../src/techniques/training/job/personalizationChoice.ts";
 import { modelOf } from "../../../src/techniques/training/plan/plan.ts";
 import { trainedPart } from "../../../src/techniques/training/release/appendedSums.ts";
-import { decodeCommonState } from "../../../src/techniques/training/release/commonState.ts";
+import { decodeCommonState } from "../../../src/techniques/training/release/globalState.ts";
 import { fittingFormat, networkFormats } from "../../api/modelFormats.ts";
 import type { ModelArtifact, ModelFormat, PredictedRow, Predictions } from "../../api/services.ts";
 import { type JobModel, type ModelIdentity, type ModelSource, noPersonalModel } from "../jobModel.ts";

@@ -2,7 +2,7 @@
 import { z } from "zod";
 import { statedFormatsSchema } from "../../../src/data/features/columnFormat.ts";
 import { dataset, datasetDetail, jsonObject, shortName } from "../../api/schemas/schemas.ts";
-import { withRoundedCounts } from "../ownFigures.ts";
+import { withRoundedCounts } from "../exactValues.ts";
 import { defineMethod } from "../registry.ts";
 
 const named = z.strictObject({ name: shortName });

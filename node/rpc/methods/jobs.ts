@@ -10,7 +10,7 @@ import {
 	jsonObject,
 	roundView,
 } from "../../api/schemas/schemas.ts";
-import { withoutOwnLoss, withoutOwnLosses } from "../ownFigures.ts";
+import { withoutOwnLoss, withoutOwnLosses } from "../exactValues.ts";
 import { defineMethod } from "../registry.ts";
 
 /** A job's id or an unambiguous prefix of it. */

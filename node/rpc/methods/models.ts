@@ -11,7 +11,7 @@ import {
 	predictedRow,
 	predictions,
 } from "../../api/schemas/schemas.ts";
-import { withoutOwnEvaluation } from "../ownFigures.ts";
+import { withoutOwnEvaluation } from "../exactValues.ts";
 import { defineMethod } from "../registry.ts";
 
 const personal = z.boolean().optional().describe("this organization's own model instead of the common one");

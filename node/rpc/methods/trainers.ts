@@ -2,7 +2,7 @@
 import { z } from "zod";
 import { shortName, trainerView } from "../../api/schemas/schemas.ts";
 import type { CallContext, Services, TrainerView } from "../../api/services.ts";
-import { withBoundAlone, withPublicRecords, withRoundedRecords } from "../ownFigures.ts";
+import { withBoundAlone, withPublicRecords, withRoundedRecords } from "../exactValues.ts";
 import { defineMethod } from "../registry.ts";
 
 const named = z.strictObject({ name: shortName });

@@ -15,7 +15,7 @@ import {
 	type Verdict,
 } from "../../../protocols/threshold/requests/index.ts";
 import type { JsonObject, OpeningRequest, OpeningView, SealedHeadingParameters } from "../../api/services.ts";
-import { readDescription, type SealedDescription } from "../sealedFile.ts";
+import { readDescription, type SealedDescription } from "../encryptedFile.ts";
 import { requestIdOf } from "./openingRequestId.ts";
 import { noKey, type RequestDriver } from "./requestDriver.ts";
 import type { UseLog } from "./useLog.ts";

@@ -18,7 +18,7 @@ export interface ScreeningRules {
 	readonly normBound: number;
 	/**
 	 * Whether each input is private by noise of its own: then numbers of it may be told however short it is.
-	 * Others have to be long enough (src/techniques/training/robustness/toldNumbers.ts), where numbers are told.
+	 * Others have to be long enough (src/techniques/training/robustness/leakageBound.ts), where numbers are told.
 	 */
 	readonly privateInputs?: boolean | undefined;
 	/** Noise covers the sum alone: not even a class of lengths may be told. */

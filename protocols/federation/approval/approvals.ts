@@ -16,9 +16,9 @@ import { memberOf } from "../charter/charter.ts";
 import { type Ticket, verifyTicket } from "../charter/ticket.ts";
 import { blame } from "../faults.ts";
 import type { MembershipPolicy } from "../outputs.ts";
-import { encodePromise, type FederationPromise } from "../promises.ts";
 import type { Out } from "../version/charterDecision.ts";
 import type { Proposal } from "../version/proposal.ts";
+import { encodePromise, type FederationPromise } from "../writeAhead.ts";
 import { Gathering } from "./gathering.ts";
 import { PendingRequests } from "./pendingRequests.ts";
 

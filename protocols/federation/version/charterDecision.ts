@@ -19,7 +19,7 @@ import { type Charter, charterHash } from "../charter/charter.ts";
 import { CLOCK_TOLERANCE_MS, EARLIER_VOTES_ITERATIONS, EXCHANGE_MS, PAUSE_MS } from "../constants.ts";
 import type { FederationMessage } from "../messages.ts";
 import type { FederationOutput } from "../outputs.ts";
-import { encodePromise, type FederationPromise, versionOf } from "../promises.ts";
+import { encodePromise, type FederationPromise, versionOf } from "../writeAhead.ts";
 import { type EarlierVote, EarlierVotes } from "./earlierVotes.ts";
 import { Patience } from "./patience.ts";
 import { checkProposal, leadersOf, type Proposal, restoredProposal, type Verified } from "./proposal.ts";

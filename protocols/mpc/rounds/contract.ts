@@ -3,7 +3,7 @@ import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts"
 import type { PersistedStep } from "../../contract.ts";
 import type { EffectCollector } from "../../effects.ts";
 import type { MpcOptions, MpcTask, MpcTaskResult } from "../contract.ts";
-import type { Gone } from "./aftermath.ts";
+import type { Gone } from "./abortRecovery.ts";
 import type { RoundMessage } from "./messages.ts";
 
 export interface MpcRoundsOptions

@@ -16,8 +16,8 @@ import type { Wait } from "../../wait.ts";
 import type { End, MpcOutput, MpcTaskResult, Step } from "../contract.ts";
 import { MpcJob } from "../job.ts";
 import { endMessage } from "../messages.ts";
-import { standingIn } from "../promises.ts";
-import { Aftermath, type Gone, MAY_BE_OPENED, type Outcome } from "./aftermath.ts";
+import { standingIn } from "../writeAhead.ts";
+import { Aftermath, type Gone, MAY_BE_OPENED, type Outcome } from "./abortRecovery.ts";
 import type {
 	AppliedRound,
 	MpcRoundsOptions,
@@ -29,7 +29,15 @@ import type {
 	RoundTaskResult,
 } from "./contract.ts";
 import type { RoundMessage } from "./messages.ts";
-import { applies, computes, keeps, roundsIn, type Trial, triesAgain, type WrittenRound } from "./promises.ts";
+import {
+	applies,
+	computes,
+	keeps,
+	roundsIn,
+	type Trial,
+	triesAgain,
+	type WrittenRound,
+} from "./writeAhead.ts";
 
 interface Computation extends Trial {
 	readonly round: number;

@@ -3,7 +3,7 @@ import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts"
 import type { PersistedStep, RandomBytes } from "../../contract.ts";
 import type { EffectCollector } from "../../effects.ts";
 import type { ListLength } from "../contract.ts";
-import type { Learned } from "../promises.ts";
+import type { Learned } from "../writeAhead.ts";
 import type { KeyWork } from "./keyWork.ts";
 import type { SideMessage } from "./messages.ts";
 

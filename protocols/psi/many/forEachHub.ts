@@ -6,11 +6,11 @@ import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { Effects, Machine, PersistedStep } from "../../contract.ts";
 import { EffectCollector } from "../../effects.ts";
-import type { Learned } from "../promises.ts";
+import type { Learned } from "../writeAhead.ts";
 import type { ManyOptions, ManyOutput, ManyTask, ManyTaskResult, Step } from "./contract.ts";
 import type { ManyMessage } from "./messages.ts";
-import { encodePromise, recordsOfPart, standingIn } from "./promises.ts";
 import type { Side } from "./side.ts";
+import { encodePromise, recordsOfPart, standingIn } from "./writeAhead.ts";
 
 type Collector = EffectCollector<ManyMessage, ManyTask, ManyOutput, PersistedStep>;
 type AllSteps = Effects<ManyMessage, ManyTask, ManyOutput, PersistedStep>;

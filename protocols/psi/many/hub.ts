@@ -14,11 +14,11 @@ import type { Collector, ManyOptions } from "./contract.ts";
 import type { KeyWork } from "./keyWork.ts";
 import { type Card, type MessageOf, PIECE_BYTES, type SideMessage } from "./messages.ts";
 import { Pieces, WINDOW } from "./pieces.ts";
-import { encodePromise } from "./promises.ts";
 import { tooManyRestarts } from "./restarts.ts";
 import { cardOf, isCardOf, isSameCard, sessionOf, sharedSecrets } from "./session.ts";
 import { thresholdOf } from "./setKeys.ts";
 import { Side } from "./side.ts";
+import { encodePromise } from "./writeAhead.ts";
 
 /** Organizations whose answers are in memory at a time. */
 const MOST_OPEN = 4;

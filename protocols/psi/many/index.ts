@@ -10,7 +10,7 @@
  * ```
  */
 import type { Effects, Machine, PeerId, PersistedStep } from "../../contract.ts";
-import type { Learned } from "../promises.ts";
+import type { Learned } from "../writeAhead.ts";
 import type { ManyOptions, ManyOutput, ManyTask, ManyTaskResult } from "./contract.ts";
 import { ForEachHub } from "./forEachHub.ts";
 import { Hub } from "./hub.ts";
@@ -18,11 +18,11 @@ import type { ManyMessage } from "./messages.ts";
 import type { Side } from "./side.ts";
 import { Spoke } from "./spoke.ts";
 
-export type { Learned } from "../promises.ts";
+export type { Learned } from "../writeAhead.ts";
 export type { ManyOptions, ManyOutput, ManyTask, ManyTaskResult } from "./contract.ts";
 export { runKeyWork } from "./keyWork.ts";
 export { decodeManyMessage, encodeManyMessage, type ManyMessage } from "./messages.ts";
-export { blobsNeeded, standingIn } from "./promises.ts";
+export { blobsNeeded, standingIn } from "./writeAhead.ts";
 
 /** Of one organization. */
 export interface IntersectionOfMany

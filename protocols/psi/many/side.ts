@@ -6,7 +6,7 @@ import type { Machine, PersistedStep } from "../../contract.ts";
 import { EffectCollector } from "../../effects.ts";
 import { isOfProtocol } from "../failures.ts";
 import { CHUNK_KEYS } from "../messages.ts";
-import type { Learned } from "../promises.ts";
+import type { Learned } from "../writeAhead.ts";
 import type {
 	Collector,
 	ManyOptions,
@@ -18,7 +18,7 @@ import type {
 } from "./contract.ts";
 import type { KeyWork } from "./keyWork.ts";
 import { MAX_REASON_LENGTH, type SideMessage } from "./messages.ts";
-import { encodePromise, type Standing, standingIn } from "./promises.ts";
+import { encodePromise, type Standing, standingIn } from "./writeAhead.ts";
 
 /** How often what is missing is asked for again. */
 const TICK_MS = 1000;

@@ -15,10 +15,10 @@ import type { Collector, ManyOptions } from "./contract.ts";
 import type { Shared } from "./keyWork.ts";
 import { type Card, type MessageOf, PIECE_BYTES, type SideMessage } from "./messages.ts";
 import { Pieces } from "./pieces.ts";
-import { encodePromise } from "./promises.ts";
 import { cardOf, isCardOf, isSameCard, sessionOf, sharedSecrets } from "./session.ts";
 import { type Dealer, openedKeys, sealedKeys, thresholdOf } from "./setKeys.ts";
 import { Side } from "./side.ts";
+import { encodePromise } from "./writeAhead.ts";
 
 interface Session {
 	readonly id: Uint8Array;

@@ -2,8 +2,8 @@
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
+import { openingShare } from "../../../crypto/threshold/encryption.ts";
 import type { KeyShare, Keyset } from "../../../crypto/threshold/keyset.ts";
-import { openingShare } from "../../../crypto/threshold/sealing.ts";
 import { SigningNonces, signatureShare } from "../../../crypto/threshold/signing.ts";
 import { valueShare } from "../../../crypto/threshold/uniqueValue.ts";
 import type { RandomBytes } from "../../contract.ts";

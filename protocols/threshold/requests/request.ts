@@ -7,8 +7,8 @@
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { ElementShare } from "../../../crypto/threshold/elementShares.ts";
+import { openKey } from "../../../crypto/threshold/encryption.ts";
 import type { Keyset } from "../../../crypto/threshold/keyset.ts";
-import { openKey } from "../../../crypto/threshold/sealing.ts";
 import {
 	combineSignature,
 	isNonceCommitment,

@@ -9,7 +9,7 @@ import { takeRows } from "../../learning/batch.ts";
 import { type Clipping, contributionBound } from "../../learning/clipping.ts";
 import type { Batch, ClippedGradientSum, Evaluation, GradientSum, Trainer } from "../../learning/trainer.ts";
 import { inDoubles } from "../../privacy/values.ts";
-import type { SiteData } from "../../techniques/training/site/siteData.ts";
+import type { SiteData } from "../../techniques/training/local/localData.ts";
 
 export type Canary = GradientCanary | ExampleCanary;
 

@@ -10,11 +10,11 @@ import { decodedValues } from "../../privacy/fixedPoint.ts";
 import { normOf } from "../../privacy/values.ts";
 import type { RoundMetrics } from "../../techniques/training/evaluation/metrics.ts";
 import type { ResolvedJobSpec } from "../../techniques/training/job/jobSpec.ts";
+import { type Contribution, type Memory, SiteTrainer } from "../../techniques/training/local/contribution.ts";
+import type { SiteData } from "../../techniques/training/local/localData.ts";
 import type { TrainingPlan } from "../../techniques/training/plan/plan.ts";
-import { type CommonState, initialState } from "../../techniques/training/release/commonState.ts";
+import { type CommonState, initialState } from "../../techniques/training/release/globalState.ts";
 import { applyRelease } from "../../techniques/training/release/release.ts";
-import { type Contribution, type Memory, SiteTrainer } from "../../techniques/training/site/contribution.ts";
-import type { SiteData } from "../../techniques/training/site/siteData.ts";
 
 interface Member {
 	readonly siteTrainer: SiteTrainer;

@@ -1,5 +1,5 @@
 /** Points that fill the unit cube more evenly than random ones. */
-import { shuffledRows } from "../simulation/dealing.ts";
+import { shuffledRows } from "../simulation/partition.ts";
 
 const BASES = [2, 3, 5, 7, 11, 13];
 /** Digits are taken down to this place value. */

@@ -7,7 +7,7 @@ import { measure } from "../../learning/measures/measures.ts";
 import { type Predictions, widthOf } from "../../learning/measures/predictions.ts";
 import { planTraining } from "../../techniques/training/plan/plan.ts";
 import { planTrees } from "../../techniques/trees/job/treePlan.ts";
-import { deal } from "../simulation/dealing.ts";
+import { deal } from "../simulation/partition.ts";
 import { type SimulatedJob, sizedFor, trainsTrees } from "../simulation/simulatedJob.ts";
 import { runTrial } from "../trial.ts";
 import { jobAt } from "./setting.ts";

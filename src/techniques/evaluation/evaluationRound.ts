@@ -7,9 +7,9 @@ import type { SiteJob, Specification } from "../../jobs/technique.ts";
 import { type Figures, figuresOf } from "../../learning/measures/figures.ts";
 import { Tally, type TallyShape } from "../../learning/measures/tally.ts";
 import { fromRing } from "../../privacy/fixedPoint.ts";
+import { inUnits } from "../queries/localVector.ts";
 import type { QueryPlan } from "../queries/plan.ts";
 import { withNoiseShare } from "../queries/queryRound.ts";
-import { inUnits } from "../queries/siteVector.ts";
 
 type Job = SiteJob<Specification, QueryPlan>;
 

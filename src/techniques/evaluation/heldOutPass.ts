@@ -8,7 +8,7 @@ import { type Figures, figuresOf } from "../../learning/measures/figures.ts";
 import { type Predictions, widthOf } from "../../learning/measures/predictions.ts";
 import { exactAuc } from "../../learning/measures/ranking.ts";
 import { type TalliedRecords, Tally, type TallyShape } from "../../learning/measures/tally.ts";
-import { clamp, VALUE_STEPS } from "../queries/siteVector.ts";
+import { clamp, VALUE_STEPS } from "../queries/localVector.ts";
 import { groupNames, groupsOf } from "./groups.ts";
 import { type Predictor, predictorOf } from "./predictor.ts";
 import { type EvaluationQuestion, shapeOf } from "./request.ts";

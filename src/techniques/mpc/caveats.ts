@@ -2,7 +2,7 @@
 import type { DataDescription } from "../../data/schema.ts";
 import { withWarnings } from "../../jobs/answerWarnings.ts";
 import { narrowBounds } from "../queries/caveats.ts";
-import type { Measure } from "./programs/common/siteMoments.ts";
+import type { Measure } from "./programs/common/localMoments.ts";
 import type { MpcJob } from "./specification.ts";
 
 /**

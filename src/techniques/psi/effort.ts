@@ -9,10 +9,10 @@ import { TAG_BYTES } from "../../../crypto/psi/commonTags.ts";
 import { HASH_BYTES } from "../../../crypto/psi/keyHash.ts";
 import { cpuSecondsOf, type Effort, measured, type Sample } from "../../jobs/effort.ts";
 import type { SiteJob } from "../../jobs/technique.ts";
-import { psiSiteTasks } from "./siteTasks.ts";
 import type { PsiJob } from "./specification.ts";
 import type { PsiPlan } from "./technique.ts";
 import { exchangeByTransfer } from "./transfer/rehearsal.ts";
+import { psiSiteTasks } from "./workerTasks.ts";
 
 const POINT_BYTES = 32;
 /** Of a share in a table, with the table's room to spare. */

@@ -61,8 +61,8 @@ export const setIntersection: Technique<PsiJob, PsiJob, PsiPlan> = {
 	},
 	unfit,
 	siteTasks: async () => ({
-		...(await import("./siteTasks.ts")).psiSiteTasks,
-		...(await import("./transfer/siteTasks.ts")).transferSiteTasks,
+		...(await import("./workerTasks.ts")).psiSiteTasks,
+		...(await import("./transfer/workerTasks.ts")).transferSiteTasks,
 	}),
 };
 

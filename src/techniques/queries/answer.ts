@@ -2,10 +2,10 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Caveats } from "./caveats.ts";
 import { countEstimate, type Estimate, gaussianLaw, linearEstimate, type NoiseLaw } from "./estimate.ts";
+import { sumScale, VALUE_ROUNDING } from "./localVector.ts";
 import { type MomentAnswer, meanAnswer, varianceAnswer } from "./moments.ts";
 import type { QueryPlan } from "./plan.ts";
 import { type QuantilesAnswer, quantilesAnswer } from "./quantiles.ts";
-import { sumScale, VALUE_ROUNDING } from "./siteVector.ts";
 import type { QuerySpec } from "./spec.ts";
 import {
 	type ContingencyAnswer,

@@ -2,9 +2,9 @@
 
 import { columnsOf } from "../../data/features/featureColumns.ts";
 import type { DataDescription } from "../../data/schema.ts";
+import { exactSums } from "./localVector.ts";
 import { namedColumns } from "./namedColumns.ts";
 import { layoutOf } from "./plan.ts";
-import { exactSums } from "./siteVector.ts";
 import type { QuerySpec } from "./spec.ts";
 
 /**

@@ -6,8 +6,8 @@ import { type AnswerWarning, warningsField, warningsIn } from "../../jobs/answer
 import { recordCap } from "../../jobs/recordCap.ts";
 import type { QueryAnswer } from "./answer.ts";
 import type { Estimate } from "./estimate.ts";
+import { sumScale } from "./localVector.ts";
 import type { QueryRelease, ReleasedAnswer } from "./release.ts";
-import { sumScale } from "./siteVector.ts";
 import type { QuerySpec } from "./spec.ts";
 
 export interface Caveats {

@@ -9,8 +9,8 @@ import { sampleExactGaussian } from "../../privacy/samplers/exactGaussian.ts";
 import { RandomWords } from "../../privacy/samplers/randomWords.ts";
 import { answerFrom, type QueryAnswer, releaseQuery } from "./answer.ts";
 import { laplaceLaw } from "./estimate.ts";
+import { type Queried, querySiteVector } from "./localVector.ts";
 import { layoutOf, planQuery } from "./plan.ts";
-import { type Queried, querySiteVector } from "./siteVector.ts";
 import type { QuerySpec } from "./spec.ts";
 
 /** A Laplace plan gives half of the 32-bit range to the records and half to the noise. */

@@ -7,8 +7,8 @@ import { addGaussian } from "../../privacy/mechanisms/gaussian.ts";
 import { tableGaussian } from "../../privacy/samplers/tableGaussian.ts";
 import { type QueryAnswer, releaseQuery } from "./answer.ts";
 import { withTruncationWarning } from "./caveats.ts";
+import { type Queried, querySiteVector } from "./localVector.ts";
 import type { QueryPlan } from "./plan.ts";
-import { type Queried, querySiteVector } from "./siteVector.ts";
 import type { QuerySpec } from "./spec.ts";
 
 const stateSchema = z.strictObject({

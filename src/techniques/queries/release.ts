@@ -13,8 +13,8 @@ import { composed, type PrivacyEvent } from "../../privacy/accounting/events.ts"
 import { exponentialMechanism } from "../../privacy/mechanisms/exponential.ts";
 import { privateQuantile } from "../../privacy/mechanisms/privateQuantile.ts";
 import { RandomWords } from "../../privacy/samplers/randomWords.ts";
+import { exactSums, sumScale, VALUE_STEPS } from "./localVector.ts";
 import { numberOf, type QueryRecords, rowFilter } from "./records.ts";
-import { exactSums, sumScale, VALUE_STEPS } from "./siteVector.ts";
 import { boundsSchema, categoricalSchema, columnName, parsedQuestion, whereSchema } from "./spec.ts";
 
 /** Most answers that all queries of one release may choose among: each costs an exponential to some hundred bits. */

@@ -4,9 +4,9 @@ import { chunksUntil } from "../../data/batches/streamedPass.ts";
 import type { ColumnChunk, RecordSource } from "../../data/columns.ts";
 import { columnsOf } from "../../data/features/featureColumns.ts";
 import type { DataDescription } from "../../data/schema.ts";
+import { exactSums } from "./localVector.ts";
 import { layoutOf } from "./plan.ts";
 import type { QueryRecords } from "./records.ts";
-import { exactSums } from "./siteVector.ts";
 import type { QuerySpec } from "./spec.ts";
 
 /**

@@ -99,7 +99,7 @@ export const queries: Technique<QueryJob, ResolvedQueryJob, QueryPlan> = {
 			spec.query.maximumRecordsPerSite,
 			publicSizeOf(own),
 		),
-	siteTasks: async () => (await import("./siteTasks.ts")).querySiteTasks,
+	siteTasks: async () => (await import("./workerTasks.ts")).querySiteTasks,
 };
 
 function queryJobPlan(spec: ResolvedQueryJob, who: Participation, plan: QueryPlan): SumPlan {

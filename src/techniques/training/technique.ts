@@ -46,7 +46,7 @@ import { fitsPublicBatch } from "./plan/recordReach.ts";
 import { requireScreeningRoom } from "./plan/screeningRoom.ts";
 import { bufferOf } from "./release/bufferedRounds.ts";
 import { publicBytesOf } from "./release/clearUpdate.ts";
-import { decodeCommonState, encodeCommonState, initialState } from "./release/commonState.ts";
+import { decodeCommonState, encodeCommonState, initialState } from "./release/globalState.ts";
 import { isScreened, screeningRules } from "./release/robustUpdate.ts";
 import { contributorsOf } from "./selection/cohort.ts";
 import { type SharedPlan, type SharedRounds, sharedChoiceOf } from "./shares/sharedRounds.ts";
@@ -67,7 +67,7 @@ export const training: Technique<JobSpec, ResolvedJobSpec, TrainingPlan> = {
 		return spec.training.schedule === "gossip" ? gossipPlan(spec, who, plan) : sumPlan(spec, who, plan);
 	},
 	unfit,
-	siteTasks: async (sites) => (await import("./site/siteTasks.ts")).trainingSiteTasks(sites),
+	siteTasks: async (sites) => (await import("./workerTasks.ts")).trainingSiteTasks(sites),
 };
 
 function traits(spec: ResolvedJobSpec): JobTraits {

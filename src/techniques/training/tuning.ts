@@ -23,13 +23,13 @@ import { accountedDelta, LARGEST_SAMPLER_DISTANCE, slackEpsilon } from "../../pr
 import { mostTrials, type TrialLaw } from "../../privacy/tuning/trialCount.ts";
 import { type Trial, tunePrivately } from "../../privacy/tuning/tuning.ts";
 import { checkJobSpec, type JobSpec, type ResolvedJobSpec, resolveJobSpec } from "./job/jobSpec.ts";
+import { SiteTrainer } from "./local/contribution.ts";
+import type { SiteData } from "./local/localData.ts";
 import { totalCharges, trainingCharges } from "./plan/charges.ts";
 import { noiseLevelOf, planTraining, type TrainingPlan } from "./plan/plan.ts";
 import { fitsPublicBatch } from "./plan/recordReach.ts";
-import { initialState } from "./release/commonState.ts";
+import { initialState } from "./release/globalState.ts";
 import { applyRelease } from "./release/release.ts";
-import { SiteTrainer } from "./site/contribution.ts";
-import type { SiteData } from "./site/siteData.ts";
 
 /** Settings that may differ between candidates: none of them changes what a trial costs. */
 const tuningCandidateSchema = z

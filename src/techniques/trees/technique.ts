@@ -69,7 +69,7 @@ export const trees: Technique<TreeJob, ResolvedTreeJob, TreePlan> = {
 	plan: planTrees,
 	jobPlan,
 	unfit,
-	siteTasks: async (sites) => (await import("./siteTasks.ts")).treeSiteTasks(sites),
+	siteTasks: async (sites) => (await import("./workerTasks.ts")).treeSiteTasks(sites),
 };
 
 export const aloneTrees = aloneForm(

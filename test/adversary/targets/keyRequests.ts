@@ -2,8 +2,8 @@
 import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { type PeerId, peerIdFromPublicKey, verifySignature } from "../../../crypto/primitives/identity.ts";
+import { sealKey } from "../../../crypto/threshold/encryption.ts";
 import { publicKey } from "../../../crypto/threshold/keyset.ts";
-import { sealKey } from "../../../crypto/threshold/sealing.ts";
 import { uniqueValue, valueShare } from "../../../crypto/threshold/uniqueValue.ts";
 import { signAnswer } from "../../../protocols/threshold/requests/answers.ts";
 import type {

@@ -2,8 +2,8 @@
 import { encryptingHost } from "../../../src/techniques/homomorphic/host.ts";
 import { type MpcPlan, partyHost, resultOf } from "../../../src/techniques/mpc/plan.ts";
 import { sizedJob } from "../../../src/techniques/mpc/recordCaps.ts";
-import { mpcSiteTasks } from "../../../src/techniques/mpc/siteTasks.ts";
 import type { ResolvedMpcJob } from "../../../src/techniques/mpc/specification.ts";
+import { mpcSiteTasks } from "../../../src/techniques/mpc/workerTasks.ts";
 import { heldBy, offered, type Table } from "../tables.ts";
 import { agreedJob, EXACT } from "./agreedJob.ts";
 import { compute } from "./computation.ts";

@@ -11,7 +11,7 @@ import { BudgetOffice } from "../../../node/budget/budgetService.ts";
 import { Budgets } from "../../../node/budget/budgets.ts";
 import { BUDGET_KIND } from "../../../node/budget/ledgerRecords.ts";
 import { PROOFS_KIND } from "../../../node/budget/restoredProofs.ts";
-import { ALONE } from "../../../node/jobs/runs/training/aloneRounds.ts";
+import { ALONE } from "../../../node/jobs/runs/training/centralRounds.ts";
 import { createKeystore } from "../../../node/keystore/keystore.ts";
 import { openStore, rewriteStore, type Store } from "../../../node/store/index.ts";
 import { gaussian } from "../../../src/privacy/accounting/events.ts";

@@ -11,19 +11,19 @@ import { type LocalUpdate, trainLocally } from "../../../src/learning/localTrain
 import { createTrainer } from "../../../src/learning/trainer.ts";
 import type { RandomWords } from "../../../src/privacy/samplers/randomWords.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
+import { NEW_SITE } from "../../../src/techniques/training/local/localState.ts";
+import { epochsStart, plainSteps } from "../../../src/techniques/training/local/localSteps.ts";
+import {
+	roundsAPass,
+	shuffleRows,
+	streamedWork,
+} from "../../../src/techniques/training/local/streamedRound.ts";
 import { planTraining } from "../../../src/techniques/training/plan/plan.ts";
 import {
 	type CommonState,
 	encodeCommonState,
 	initialState,
-} from "../../../src/techniques/training/release/commonState.ts";
-import { NEW_SITE } from "../../../src/techniques/training/site/siteState.ts";
-import { epochsStart, plainSteps } from "../../../src/techniques/training/site/siteSteps.ts";
-import {
-	roundsAPass,
-	shuffleRows,
-	streamedWork,
-} from "../../../src/techniques/training/site/streamedRound.ts";
+} from "../../../src/techniques/training/release/globalState.ts";
 import { seededWords } from "../../src/data/seededWords.ts";
 import { relativeDistance } from "../../src/learning/reference.ts";
 import {

@@ -12,7 +12,7 @@ import type { CodedRecords } from "../../../src/data/dataset.ts";
 import type { DataDescription } from "../../../src/data/schema.ts";
 import type { SplitDataset } from "../../../src/data/split/partition.ts";
 import { neededFor, type SplitKind } from "../../../src/data/split/split.ts";
-import { HELD_OUT_FRACTION } from "../../../src/techniques/training/site/siteData.ts";
+import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
 
 export const SETTINGS = { engineThreads: 1, engineMemoryMiB: 256, batchMemoryMiB: 8 };
 

@@ -1,6 +1,6 @@
 /** A dataset can be removed and added again after a job was accepted. */
 import { expect, it } from "vitest";
-import { type ChargedJob, SiteWork } from "../../../node/jobs/siteWork.ts";
+import { type ChargedJob, SiteWork } from "../../../node/jobs/localWork.ts";
 import { digitsJob } from "../../src/techniques/training/federation.ts";
 
 const digits = digitsJob();

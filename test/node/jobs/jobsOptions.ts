@@ -4,14 +4,14 @@ import type { SigningKey } from "../../../crypto/primitives/identity.ts";
 import type { Budgets } from "../../../node/budget/budgets.ts";
 import type { JobsOptions } from "../../../node/jobs/jobs.ts";
 import { performOnKeys } from "../../../node/jobs/keyTasks.ts";
-import { SiteStates } from "../../../node/jobs/siteStates.ts";
+import { SiteStates } from "../../../node/jobs/localStates.ts";
 import type { WorkerTask } from "../../../node/jobs/trainingTasks.ts";
 import type { Store } from "../../../node/store/index.ts";
 import { runPiece } from "../../../protocols/aggregation/index.ts";
 import type { Charter } from "../../../protocols/federation/index.ts";
 import { compareProtocols, quickestProtocol } from "../../../src/catalog/protocolChoice.ts";
 import { techniqueOf } from "../../../src/catalog/techniques.ts";
-import { WarmSites } from "../../../src/jobs/warmSites.ts";
+import { WarmSites } from "../../../src/jobs/jobCache.ts";
 
 export const FEDERATION = "ab".repeat(32);
 const ignored = { inc() {}, set() {}, observe() {} };

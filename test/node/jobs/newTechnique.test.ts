@@ -18,7 +18,7 @@ import { RoundHistory } from "../../../node/jobs/roundHistory.ts";
 import { StartBeacons } from "../../../node/jobs/startBeacons.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
 import { KeyUses } from "../../../node/threshold/requests/keyUses.ts";
-import { decodePromise } from "../../../protocols/training/promises.ts";
+import { decodePromise } from "../../../protocols/training/writeAhead.ts";
 import { parseAnyJob } from "../../../src/catalog/specification.ts";
 import { realClock, SimulatedWorld } from "../../../testnet/simulate/network.ts";
 import { dealKey } from "../../crypto/threshold/dealtKey.ts";

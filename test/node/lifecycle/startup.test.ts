@@ -43,7 +43,7 @@ test.each([
 	{
 		entry: "trainingWorker.js",
 		mostKB: 700,
-		has: "src/jobs/warmSites.ts",
+		has: "src/jobs/jobCache.ts",
 		lacks: /duckdb|libp2p|libsodium|node_modules\/yaml|allTechniques/,
 	},
 	{ entry: "streamWorker.js", mostKB: 1000, has: "src/data/collect.ts", lacks: /libp2p|libsodium/ },

@@ -20,9 +20,9 @@ import {
 	type ResolvedJobSpec,
 	resolveJobSpec,
 } from "../../../src/techniques/training/job/jobSpec.ts";
+import { encodeSiteState } from "../../../src/techniques/training/local/localState.ts";
 import { modelOf } from "../../../src/techniques/training/plan/plan.ts";
-import { encodeCommonState } from "../../../src/techniques/training/release/commonState.ts";
-import { encodeSiteState } from "../../../src/techniques/training/site/siteState.ts";
+import { encodeCommonState } from "../../../src/techniques/training/release/globalState.ts";
 
 const key = new Uint8Array(32).fill(5);
 const jobId = "5b".repeat(32);

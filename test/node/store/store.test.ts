@@ -10,8 +10,8 @@ import { sha256 } from "../../../crypto/primitives/hash.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
 import { openBlobs } from "../../../node/store/blobs.ts";
 import { StoredCollection } from "../../../node/store/collection.ts";
+import { SealedIndex } from "../../../node/store/encryptedIndex.ts";
 import { openStore, summariseJournal, type TrainingJob } from "../../../node/store/index.ts";
-import { SealedIndex } from "../../../node/store/sealedIndex.ts";
 
 let directory: string;
 const key = new Uint8Array(32).fill(3);

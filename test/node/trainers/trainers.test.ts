@@ -16,7 +16,7 @@ import type { SiteContribution } from "../../../src/jobs/sumRounds.ts";
 import type { SiteJob } from "../../../src/jobs/technique.ts";
 import { checkJobSpec, resolveJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
 import { planTraining } from "../../../src/techniques/training/plan/plan.ts";
-import { encodeCommonState, initialState } from "../../../src/techniques/training/release/commonState.ts";
+import { encodeCommonState, initialState } from "../../../src/techniques/training/release/globalState.ts";
 
 const HASH = "ab".repeat(32);
 const PROMISE = { epsilon: 8, delta: 1e-6, samplingRate: 0.5, clippingNorm: 2 };

@@ -10,8 +10,8 @@ import {
 	signResponse,
 	signReveal,
 } from "../../../protocols/agreement/messages.ts";
-import { decodePromise } from "../../../protocols/agreement/promises.ts";
 import { startSlot } from "../../../protocols/agreement/validity.ts";
+import { decodePromise } from "../../../protocols/agreement/writeAhead.ts";
 import {
 	type DecisionMessage,
 	type SignedStatement,

@@ -14,8 +14,8 @@ import {
 	startHash,
 } from "../../../protocols/agreement/index.ts";
 import type { CertifiedStart } from "../../../protocols/agreement/messages.ts";
-import { decodePromise } from "../../../protocols/agreement/promises.ts";
 import { leadersOf } from "../../../protocols/agreement/validity.ts";
+import { decodePromise } from "../../../protocols/agreement/writeAhead.ts";
 import type { Machine, PeerId } from "../../../protocols/contract.ts";
 import { contradicts } from "../../../protocols/decision/statements.ts";
 import { MachineSimulation } from "../../../testnet/simulate/machines.ts";

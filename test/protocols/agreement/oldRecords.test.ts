@@ -4,8 +4,8 @@ import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import type { SigningKey } from "../../../crypto/primitives/identity.ts";
 import { type JobStart, startHash } from "../../../protocols/agreement/index.ts";
 import type { CertifiedStart } from "../../../protocols/agreement/messages.ts";
-import { encodePromise } from "../../../protocols/agreement/promises.ts";
 import { isCertifiedStart } from "../../../protocols/agreement/validity.ts";
+import { encodePromise } from "../../../protocols/agreement/writeAhead.ts";
 import { castBallot } from "../decision/castBallots.ts";
 import { AgreementSimulation } from "./agreementSimulation.ts";
 

@@ -8,8 +8,8 @@ import {
 	charterHash,
 	requestIdOf,
 } from "../../../protocols/federation/index.ts";
-import { decodePromise } from "../../../protocols/federation/promises.ts";
 import { checkProposal, leadersOf } from "../../../protocols/federation/version/proposal.ts";
+import { decodePromise } from "../../../protocols/federation/writeAhead.ts";
 import {
 	expectNoContradiction,
 	expectOneChain,

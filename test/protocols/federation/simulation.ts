@@ -18,8 +18,8 @@ import {
 	parseTicket,
 	rulesSchema,
 } from "../../../protocols/federation/index.ts";
-import { decodePromise } from "../../../protocols/federation/promises.ts";
 import type { Proposal } from "../../../protocols/federation/version/proposal.ts";
+import { decodePromise } from "../../../protocols/federation/writeAhead.ts";
 
 export const START = Date.parse("2030-01-01T00:00:00Z");
 

@@ -12,8 +12,8 @@ import {
 	requestIdOf,
 	rulesSchema,
 } from "../../../protocols/federation/index.ts";
-import { decodePromise } from "../../../protocols/federation/promises.ts";
 import { leadersOf } from "../../../protocols/federation/version/proposal.ts";
+import { decodePromise } from "../../../protocols/federation/writeAhead.ts";
 import { playCase } from "../../adversary/harness/sweep.ts";
 import { target } from "../../adversary/targets/membership.ts";
 import { voted } from "./links.ts";

@@ -15,7 +15,7 @@ import {
 	type GossipTask,
 	type GossipTaskResult,
 } from "../../../protocols/gossip/index.ts";
-import { decodePromise } from "../../../protocols/gossip/promises.ts";
+import { decodePromise } from "../../../protocols/gossip/writeAhead.ts";
 import { float32FromBytes, float32ToBytes } from "../../../src/learning/littleEndian.ts";
 import { mix } from "../../../src/techniques/training/gossip/mixing.ts";
 import {

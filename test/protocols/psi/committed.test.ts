@@ -17,7 +17,7 @@ import {
 	type PsiTaskResult,
 	SetIntersection,
 } from "../../../protocols/psi/index.ts";
-import { psiSiteTasks } from "../../../src/techniques/psi/siteTasks.ts";
+import { psiSiteTasks } from "../../../src/techniques/psi/workerTasks.ts";
 import { PointsParty } from "../../adversary/targets/psi/pointsParty.ts";
 import { keysForTests } from "../aggregation/cohortSimulation.ts";
 import { PairSimulation, parties } from "./pairSimulation.ts";

@@ -9,7 +9,7 @@ import {
 	type TransferResult,
 	type TransferTask,
 } from "../../../protocols/psi/index.ts";
-import { encodePromise } from "../../../protocols/psi/promises.ts";
+import { encodePromise } from "../../../protocols/psi/writeAhead.ts";
 import { outsider, PairSimulation, PLAN, parties } from "./pairSimulation.ts";
 import { TransferParty } from "./transferParty.ts";
 

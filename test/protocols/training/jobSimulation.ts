@@ -26,7 +26,7 @@ import {
 	type TrainingTaskResult,
 } from "../../../protocols/training/index.ts";
 import { hashOfState, type JobState } from "../../../protocols/training/jobState.ts";
-import { decodePromise } from "../../../protocols/training/promises.ts";
+import { decodePromise } from "../../../protocols/training/writeAhead.ts";
 import { MachineSimulation } from "../../../testnet/simulate/machines.ts";
 import { keysForTests } from "../aggregation/cohortSimulation.ts";
 import { runSharedTask } from "../aggregation/sharedWork.ts";

@@ -8,7 +8,7 @@ import {
 	recordsThatCount,
 	type TrainingJobOptions,
 } from "../../../protocols/training/index.ts";
-import { decodePromise } from "../../../protocols/training/promises.ts";
+import { decodePromise } from "../../../protocols/training/writeAhead.ts";
 import { JobSimulation } from "./jobSimulation.ts";
 
 type Records = readonly Uint8Array[];

@@ -8,7 +8,7 @@ import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { sha256 } from "../../../crypto/primitives/hash.ts";
 import { CertifiedRounds } from "../../../protocols/training/certifiedRounds.ts";
 import { TrainingJob } from "../../../protocols/training/index.ts";
-import { decodePromise } from "../../../protocols/training/promises.ts";
+import { decodePromise } from "../../../protocols/training/writeAhead.ts";
 import { JobSimulation } from "./jobSimulation.ts";
 
 const stored: { journal: string[]; state: string } = JSON.parse(

@@ -6,12 +6,12 @@
 import { runMechanism } from "../../../src/privacy/mechanisms/recording.ts";
 import type { Circuit, Register } from "../../../src/techniques/mpc/circuit.ts";
 import { circuitsOf } from "../../../src/techniques/mpc/plan.ts";
-import { mpcSiteTasks } from "../../../src/techniques/mpc/siteTasks.ts";
 import { NOISE } from "../../../src/techniques/mpc/stageCircuit.ts";
+import { mpcSiteTasks } from "../../../src/techniques/mpc/workerTasks.ts";
 import type { CountNoise } from "../../../src/techniques/psi/countNoise.ts";
 import { PlaceBits } from "../../../src/techniques/psi/lists/placeBits.ts";
-import { psiSiteTasks } from "../../../src/techniques/psi/siteTasks.ts";
 import { stepsOf } from "../../../src/techniques/psi/specification.ts";
+import { psiSiteTasks } from "../../../src/techniques/psi/workerTasks.ts";
 
 /** The one mechanism whose input depends on another node's records. */
 export const INTERSECTION_SIZE = "intersection size";

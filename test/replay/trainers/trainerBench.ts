@@ -13,8 +13,8 @@ import { Attachments } from "../../../node/trainers/attachments.ts";
 import { TrainerServer } from "../../../node/trainers/trainerServer.ts";
 import { TRAINER_SOCKET } from "../../../node/trainers/trainers.ts";
 import { checkJobSpec, resolveJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
+import { AttachedTrainer } from "../../../src/techniques/training/local/attachedTrainer.ts";
 import { planTraining } from "../../../src/techniques/training/plan/plan.ts";
-import { AttachedTrainer } from "../../../src/techniques/training/site/attachedTrainer.ts";
 
 const NAME = "replay";
 /** Short enough that most gradients are clipped. */

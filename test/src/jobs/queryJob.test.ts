@@ -4,6 +4,7 @@ import { checkAnyJob, resolveSpecification } from "../../../src/catalog/specific
 import { warningsIn } from "../../../src/jobs/answerWarnings.ts";
 import type { SumPlan } from "../../../src/jobs/sumRounds.ts";
 import { slackDelta } from "../../../src/privacy/noiseShares.ts";
+import { querySiteVector } from "../../../src/techniques/queries/localVector.ts";
 import { planQuery } from "../../../src/techniques/queries/plan.ts";
 import {
 	answerIn,
@@ -11,7 +12,6 @@ import {
 	contributeToQuery,
 	UNANSWERED,
 } from "../../../src/techniques/queries/queryRound.ts";
-import { querySiteVector } from "../../../src/techniques/queries/siteVector.ts";
 import { federatedQuerySchema } from "../../../src/techniques/queries/spec.ts";
 import type { ResolvedQueryJob } from "../../../src/techniques/queries/technique.ts";
 import { planJob } from "../catalog/jobPlan.ts";

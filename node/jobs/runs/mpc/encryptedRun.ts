@@ -2,7 +2,7 @@
 import { AlthingError } from "../../../../crypto/error.ts";
 import { resultOf } from "../../../../src/techniques/homomorphic/regression/result.ts";
 import type { EncryptedJob } from "../../../../src/techniques/homomorphic/regression/specification.ts";
-import type { SiteWork } from "../../siteWork.ts";
+import type { SiteWork } from "../../localWork.ts";
 import type { RunKind } from "../run.ts";
 import { computationRuns } from "./mpcRun.ts";
 

@@ -11,9 +11,9 @@ import {
 import { traitsOf } from "../../../../src/catalog/techniques.ts";
 import type { ChargeView } from "../../../../src/privacy/budget/charges.ts";
 import { LARGEST_SAMPLER_DISTANCE } from "../../../../src/privacy/slack.ts";
-import type { MpcSiteTasks, SiteInputs } from "../../../../src/techniques/mpc/siteTasks.ts";
+import type { MpcSiteTasks, SiteInputs } from "../../../../src/techniques/mpc/workerTasks.ts";
 import { createWorkerPool, type WorkerPool } from "../../../workers/workerPool.ts";
-import type { ChargedJob, SiteTasks, SiteWork } from "../../siteWork.ts";
+import type { ChargedJob, SiteTasks, SiteWork } from "../../localWork.ts";
 import type { ProvenRound, Recovered, RunSurroundings } from "../run.ts";
 import type { ComputingSetting, PartyAnswer, PartyTask } from "./partyWorker.ts";
 

@@ -14,7 +14,7 @@ import type { Alignment } from "../../../../src/jobs/technique.ts";
 import type { KeyRecords } from "../../../../src/techniques/psi/keyRecords.ts";
 import { MOST_COMPARED } from "../../../../src/techniques/psi/organizations.ts";
 import type { Packet } from "../../../network/port.ts";
-import type { SiteWork } from "../../siteWork.ts";
+import type { SiteWork } from "../../localWork.ts";
 import { tellOf } from "../computationEvents.ts";
 import {
 	channelOf,

@@ -18,7 +18,7 @@ import {
 import { shownCount } from "../../../../src/techniques/psi/shownCount.ts";
 import type { Packet } from "../../../network/port.ts";
 import { type KeyMeter, listIdOf } from "../../keyQuota.ts";
-import type { SiteWork } from "../../siteWork.ts";
+import type { SiteWork } from "../../localWork.ts";
 import { JobChannel } from "../jobChannel.ts";
 import type { RoundUsage } from "../roundMeter.ts";
 import { type RunSurroundings, type StartedJob, storedFor } from "../run.ts";

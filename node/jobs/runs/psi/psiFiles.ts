@@ -21,7 +21,7 @@ import {
 import { bytes } from "../../../../protocols/wire.ts";
 import { NORMALIZATION_VERSION } from "../../../../src/data/keys/fields.ts";
 import { ChunkFile, chunkOf } from "../../../../src/techniques/psi/lists/chunkFile.ts";
-import type { TagFiles } from "../../../../src/techniques/psi/siteTasks.ts";
+import type { TagFiles } from "../../../../src/techniques/psi/workerTasks.ts";
 import { syncDirectory } from "../../../store/directorySync.ts";
 
 const list = bytes(16);

@@ -9,11 +9,11 @@ import { LARGEST_SAMPLER_DISTANCE } from "../../../../src/privacy/slack.ts";
 import type { ChunkFile } from "../../../../src/techniques/psi/lists/chunkFile.ts";
 import { hashesFrom, type KeyHashing } from "../../../../src/techniques/psi/lists/keyList.ts";
 import { PlaceBits } from "../../../../src/techniques/psi/lists/placeBits.ts";
-import type { PsiSiteTasks } from "../../../../src/techniques/psi/siteTasks.ts";
 import { type PsiJob, publishedContext } from "../../../../src/techniques/psi/specification.ts";
 import type { PsiPlan } from "../../../../src/techniques/psi/technique.ts";
+import type { PsiSiteTasks } from "../../../../src/techniques/psi/workerTasks.ts";
 import type { QueriedList } from "../../keyQuota.ts";
-import type { ChargedJob, SiteTasks, SiteWork } from "../../siteWork.ts";
+import type { ChargedJob, SiteTasks, SiteWork } from "../../localWork.ts";
 import { type ListedHere, PsiFiles, putInPlace } from "./psiFiles.ts";
 
 /** Chunks, for all worker threads. */

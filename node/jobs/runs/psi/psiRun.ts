@@ -29,7 +29,7 @@ import {
 import type { PsiPlan } from "../../../../src/techniques/psi/technique.ts";
 import type { Packet } from "../../../network/port.ts";
 import type { KeyMeter } from "../../keyQuota.ts";
-import type { SiteWork } from "../../siteWork.ts";
+import type { SiteWork } from "../../localWork.ts";
 import { comparedBy, tellOf } from "../computationEvents.ts";
 import { JobChannel } from "../jobChannel.ts";
 import {

@@ -13,9 +13,9 @@ import {
 	type TransferExchange,
 } from "../../../../src/techniques/psi/transfer/exchange.ts";
 import { TRANSFER_LISTS } from "../../../../src/techniques/psi/transfer/lists.ts";
-import type { TransferSiteTasks } from "../../../../src/techniques/psi/transfer/siteTasks.ts";
+import type { TransferSiteTasks } from "../../../../src/techniques/psi/transfer/workerTasks.ts";
 import { listIdOf } from "../../keyQuota.ts";
-import type { ChargedJob, SiteTasks, SiteWork } from "../../siteWork.ts";
+import type { ChargedJob, SiteTasks, SiteWork } from "../../localWork.ts";
 import type { PsiFiles } from "./psiFiles.ts";
 import type { PsiKeys, PsiSetting } from "./psiKeys.ts";
 

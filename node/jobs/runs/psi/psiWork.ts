@@ -6,9 +6,9 @@ import { tagsOf } from "../../../../crypto/psi/commonTags.ts";
 import { POINT_BYTES } from "../../../../crypto/psi/x25519Points.ts";
 import type { Commitment, PsiTask, PsiTaskResult } from "../../../../protocols/psi/index.ts";
 import type { ChunkFile } from "../../../../src/techniques/psi/lists/chunkFile.ts";
-import type { PsiSiteTasks } from "../../../../src/techniques/psi/siteTasks.ts";
+import type { PsiSiteTasks } from "../../../../src/techniques/psi/workerTasks.ts";
 import { listIdOf } from "../../keyQuota.ts";
-import type { ChargedJob, SiteTasks, SiteWork } from "../../siteWork.ts";
+import type { ChargedJob, SiteTasks, SiteWork } from "../../localWork.ts";
 import { type PsiFiles, present } from "./psiFiles.ts";
 import type { PsiKeys, PsiSetting } from "./psiKeys.ts";
 

@@ -14,11 +14,11 @@ import { CHUNK_KEYS, type PsiTask, type PsiTaskResult } from "../../../../protoc
 import { NORMALIZATION_VERSION } from "../../../../src/data/keys/fields.ts";
 import { ChunkFile, chunkOf, putChunk } from "../../../../src/techniques/psi/lists/chunkFile.ts";
 import { paddedKeys } from "../../../../src/techniques/psi/lists/keyList.ts";
-import type { PsiSiteTasks } from "../../../../src/techniques/psi/siteTasks.ts";
 import { type PsiJob, publishedContext } from "../../../../src/techniques/psi/specification.ts";
+import type { PsiSiteTasks } from "../../../../src/techniques/psi/workerTasks.ts";
 import type { Collection } from "../../../store/index.ts";
 import { listIdOf } from "../../keyQuota.ts";
-import type { ChargedJob, SiteTasks, SiteWork } from "../../siteWork.ts";
+import type { ChargedJob, SiteTasks, SiteWork } from "../../localWork.ts";
 import { type PsiFiles, present } from "./psiFiles.ts";
 import type { PsiKeys, PsiSetting } from "./psiKeys.ts";
 

@@ -23,7 +23,7 @@ import {
 } from "../../../../src/techniques/training/gossip/topology.ts";
 import type { Packet } from "../../../network/port.ts";
 import type { JobEventData } from "../../jobEvents.ts";
-import type { SiteWork } from "../../siteWork.ts";
+import type { SiteWork } from "../../localWork.ts";
 import { JobChannel } from "../jobChannel.ts";
 import {
 	channelOf,

@@ -27,8 +27,8 @@ import {
 } from "../../../../src/techniques/training/shares/sharedRounds.ts";
 import type { Packet } from "../../../network/port.ts";
 import { type JobEventData, organizationOf } from "../../jobEvents.ts";
-import type { SettledRound } from "../../siteStates.ts";
-import type { SiteWork } from "../../siteWork.ts";
+import type { SettledRound } from "../../localStates.ts";
+import type { SiteWork } from "../../localWork.ts";
 import { released, tellOf } from "../computationEvents.ts";
 import { JobChannel } from "../jobChannel.ts";
 import { ownShares } from "../mpc/mpcWork.ts";

@@ -36,8 +36,8 @@ import type { JsonObject } from "../../../api/services.ts";
 import type { Packet } from "../../../network/port.ts";
 import { cohortSecurityOf } from "../../cohortSecurity.ts";
 import { cohortTreeOf } from "../../cohortTree.ts";
+import type { ChargedJob, SiteWork } from "../../localWork.ts";
 import { patientTiming, selectionFor } from "../../selection.ts";
-import type { ChargedJob, SiteWork } from "../../siteWork.ts";
 import { ownFailureIn } from "../failures.ts";
 import { JobChannel } from "../jobChannel.ts";
 import {

@@ -10,13 +10,13 @@ import {
 	type TrainingTask,
 	type TrainingTaskResult,
 } from "../../../../protocols/training/index.ts";
-import { decodePromise } from "../../../../protocols/training/promises.ts";
+import { decodePromise } from "../../../../protocols/training/writeAhead.ts";
 import { traitsOf } from "../../../../src/catalog/techniques.ts";
 import { type SumTasks, streamedBuffers } from "../../../../src/jobs/sumRounds.ts";
 import type { ChargeView } from "../../../../src/privacy/budget/charges.ts";
 import { type CorrelationHistory, historyBuffers } from "../../../../src/privacy/correlatedNoise/encoder.ts";
-import type { SettledRound } from "../../siteStates.ts";
-import type { ChargedJob, SiteTasks, SiteWork } from "../../siteWork.ts";
+import type { SettledRound } from "../../localStates.ts";
+import type { ChargedJob, SiteTasks, SiteWork } from "../../localWork.ts";
 import { answerOf } from "../../trainingTasks.ts";
 import type { Recovered } from "../run.ts";
 import { UnsentUpdates } from "./unsentUpdates.ts";

@@ -3,8 +3,8 @@
 import { LARGEST_SCORE } from "./gradient.ts";
 import { averagingWeight, squaredNorm, times } from "./leastSquares.ts";
 import type { Part } from "./messages.ts";
-import type { StageRecords } from "./siteTasks.ts";
 import { decayOf, type EncryptedJob, learningRateOf } from "./specification.ts";
+import type { StageRecords } from "./workerTasks.ts";
 
 export function untrained({ names, labels, preconditioner }: StageRecords): Part {
 	const zeros = new Float64Array(names.length);

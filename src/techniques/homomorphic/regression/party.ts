@@ -5,9 +5,9 @@ import type { ComputingHost, Turn } from "../../mpc/execution/host.ts";
 import type { Exchange } from "./exchange.ts";
 import { type Part, read, say } from "./messages.ts";
 import { isLast } from "./plan.ts";
-import type { StageRecords } from "./siteTasks.ts";
 import type { EncryptedJob } from "./specification.ts";
 import { trainStage } from "./training.ts";
+import type { StageRecords } from "./workerTasks.ts";
 
 export interface EncryptedSetting {
 	readonly spec: EncryptedJob;

@@ -81,7 +81,7 @@ export const encryptedRegressions: Technique<EncryptedJob, EncryptedJob, Encrypt
 	},
 	unfit,
 	endedBy: ["encryption.misaligned", "encryption.small_batch"],
-	siteTasks: async () => (await import("./siteTasks.ts")).encryptedSiteTasks,
+	siteTasks: async () => (await import("./workerTasks.ts")).encryptedSiteTasks,
 };
 
 /** @throws AlthingError `job.too_many_corrupt` */

@@ -35,8 +35,8 @@ import { contributeToAccuracy, measureAccuracy } from "./heldOutAccuracy.ts";
 import { contributeToError, measureError } from "./heldOutError.ts";
 import type { Part } from "./messages.ts";
 import { firstStepOf, isLast, stepsOf } from "./plan.ts";
-import type { StageRecords } from "./siteTasks.ts";
 import { type EncryptedJob, MINIMUM_HELD_OUT } from "./specification.ts";
+import type { StageRecords } from "./workerTasks.ts";
 
 /** @param before what the stage before left @throws AlthingError `encryption.*` */
 export async function* trainStage(

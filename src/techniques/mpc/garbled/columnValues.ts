@@ -1,7 +1,7 @@
 /** A column's values in the order that circuits compare them in, as whole numbers from 0. */
 import type { z } from "zod";
+import { clamp } from "../../queries/localVector.ts";
 import { numberOf, type QueryRecords, rowFilter } from "../../queries/records.ts";
-import { clamp } from "../../queries/siteVector.ts";
 import type { boundsSchema, whereSchema } from "../../queries/spec.ts";
 
 export const VALUE_BITS = 24;

@@ -1,7 +1,7 @@
 /** What programs compare organizations and groups by: whole numbers from 0 that grow with it. */
 import { z } from "zod";
+import { sumScale } from "../../queries/localVector.ts";
 import type { QueryRecords } from "../../queries/records.ts";
-import { sumScale } from "../../queries/siteVector.ts";
 import { boundsSchema, columnName } from "../../queries/spec.ts";
 import { capOf, FINE_STEPS, type GroupLimits, STEPS, siteGroups } from "../programs/common/recordGroups.ts";
 

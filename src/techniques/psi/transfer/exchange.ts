@@ -18,7 +18,7 @@ import {
 import { VALUE_WORDS } from "../../../../crypto/psi/transfer/rowHash.ts";
 import { PlaceBits } from "../lists/placeBits.ts";
 import { TRANSFER_LISTS, type TransferList } from "./lists.ts";
-import type { TransferSiteTasks } from "./siteTasks.ts";
+import type { TransferSiteTasks } from "./workerTasks.ts";
 
 /** Carries out a task, on whatever thread. */
 export type TransferWorkers = <Name extends keyof TransferSiteTasks>(

@@ -8,7 +8,7 @@ import { wordsOf } from "../lists/partitions.ts";
 import type { PlaceBits } from "../lists/placeBits.ts";
 import { ReceiverExchange, SenderExchange, type TransferExchange, type TransferWorkers } from "./exchange.ts";
 import { TRANSFER_LISTS, type TransferList } from "./lists.ts";
-import { shared, transferSiteTasks } from "./siteTasks.ts";
+import { shared, transferSiteTasks } from "./workerTasks.ts";
 
 export interface Side {
 	readonly common: PlaceBits;

@@ -1,8 +1,8 @@
 /** The points of a network's learning curve, from the figures that are summed beside each round's update. */
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
+import { figureVariance } from "../local/figures.ts";
 import { evaluatesCurve, type RoundNoise, type TrainingPlan } from "../plan/plan.ts";
 import { errorOf, largestErrorOf } from "../release/labelUnit.ts";
-import { figureVariance } from "../site/figures.ts";
 import { metricsOf, type RoundMetrics } from "./metrics.ts";
 
 interface SummedFigures {

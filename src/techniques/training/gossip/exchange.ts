@@ -4,7 +4,7 @@ import { allFinite } from "../../../learning/finite.ts";
 import { float32FromBytes } from "../../../learning/littleEndian.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import type { TrainingPlan } from "../plan/plan.ts";
-import { decodeCommonState, encodeCommonState } from "../release/commonState.ts";
+import { decodeCommonState, encodeCommonState } from "../release/globalState.ts";
 import { mixingRadius } from "./gossipChoice.ts";
 import { mix } from "./mixing.ts";
 

@@ -37,11 +37,11 @@ import {
 	hashedCompression,
 	planCompression,
 } from "./compressionPlan.ts";
+import { planSiteNoise } from "./localNoisePlan.ts";
 import { planReports, type ReportPlan } from "./lossReports.ts";
 import { withRoomForBound } from "./sharedNoiseBound.ts";
 import { planSharedNoise } from "./sharedNoisePlan.ts";
 import { type SharedParameters, sharedParametersOf } from "./sharedParameters.ts";
-import { planSiteNoise } from "./siteNoisePlan.ts";
 import { planWithoutNoise } from "./unprotectedPlan.ts";
 import { type UpdateLayout, updateLayoutOf } from "./updateLayout.ts";
 

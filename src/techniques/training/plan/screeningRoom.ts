@@ -1,8 +1,8 @@
-/** Whether a job's updates are long enough for what its robustness tells of each (src/techniques/training/robustness/toldNumbers.ts). */
+/** Whether a job's updates are long enough for what its robustness tells of each (src/techniques/training/robustness/leakageBound.ts). */
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { modelFor } from "../job/modelChoice.ts";
-import { leastScreenedCoordinates, numbersTold } from "../robustness/toldNumbers.ts";
+import { leastScreenedCoordinates, numbersTold } from "../robustness/leakageBound.ts";
 import { planCompression } from "./compressionPlan.ts";
 import { sharedParametersOf } from "./sharedParameters.ts";
 import { updateLayoutOf } from "./updateLayout.ts";

@@ -6,12 +6,12 @@ import type { Participation } from "../../../jobs/participation.ts";
 import { allFinite } from "../../../learning/finite.ts";
 import { float32FromBytes, float32ToBytes } from "../../../learning/littleEndian.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
+import { rootDataOf } from "../local/rootData.ts";
 import type { TrainingPlan } from "../plan/plan.ts";
 import { coordinateMedian } from "../robustness/coordinates.ts";
 import { requireChoiceFits, robustAggregate } from "../robustness/robustAggregate.ts";
 import type { ClearChoice } from "../robustness/robustnessChoice.ts";
-import { rootDataOf } from "../site/rootData.ts";
-import type { CommonState } from "./commonState.ts";
+import type { CommonState } from "./globalState.ts";
 
 const BYTES_PER_VALUE = 4;
 

@@ -10,7 +10,7 @@ import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { nextReputations, nextStandings } from "../robustness/directionReputation.ts";
 import type { RobustnessChoice } from "../robustness/robustnessChoice.ts";
 import { norm } from "../robustness/vectors.ts";
-import type { CommonState } from "./commonState.ts";
+import type { CommonState } from "./globalState.ts";
 
 type Reputation = Extract<RobustnessChoice, { mode: "reputation" }>;
 type Kept = Pick<CommonState, "reputations" | "standings" | "lastAggregate">;

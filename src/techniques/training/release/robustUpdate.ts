@@ -14,7 +14,7 @@ import { sharedNoiseBound } from "../plan/sharedNoiseBound.ts";
 import { SCREENED_MODES } from "../robustness/robustnessChoice.ts";
 import { nextNormBound } from "../robustness/runningBound.ts";
 import { selectionLeavesOut } from "../robustness/spectralSelection.ts";
-import type { CommonState } from "./commonState.ts";
+import type { CommonState } from "./globalState.ts";
 import { reputationRules } from "./reputationUpdate.ts";
 
 /** Encodings leave room for so many sites, so that no length that the screening has to tell apart wraps. */

@@ -1,7 +1,7 @@
 /** What a site shares of its update, and the public step from what was opened to the round's mean. */
 import { float32FromBytes } from "../../../learning/littleEndian.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
-import type { CommonState } from "../release/commonState.ts";
+import type { CommonState } from "../release/globalState.ts";
 import { FIGURES } from "../robustness/shares/figures.ts";
 import {
 	type Opened,

@@ -8,7 +8,7 @@ import { alignmentOf } from "../../psi/alignment.ts";
 import { comparisonBytes } from "../../psi/keyRecords.ts";
 import { ALIGNMENT_LENGTH } from "../alignment.ts";
 import { verticalTreesDisclosure } from "../disclosure.ts";
-import { initialState, modelIn } from "./commonState.ts";
+import { initialState, modelIn } from "./globalState.ts";
 import { DRAWN, planVerticalTrees, type VerticalTreesPlan, verticalTreesCharges } from "./plan.ts";
 import { frameBytes } from "./publication.ts";
 import {
@@ -49,7 +49,7 @@ export const verticalTrees: Technique<VerticalTreesJob, VerticalTreesJob, Vertic
 	jobPlan,
 	unfit: unfitForTrees,
 	endedBy: ["vertical.misaligned", "vertical.bad_publication", "vertical.too_few_parts"],
-	siteTasks: async () => (await import("./siteTasks.ts")).verticalTreesTasks,
+	siteTasks: async () => (await import("./workerTasks.ts")).verticalTreesTasks,
 };
 
 /** A code as it was read, again in the common order, and its bin. */

@@ -14,8 +14,8 @@ import type { WorkerResult, WorkerTask } from "../../../../node/jobs/trainingTas
 import { openStore, type Store } from "../../../../node/store/index.ts";
 import { auditLedger } from "../../../../src/privacy/budget/audit.ts";
 import { parseEntry } from "../../../../src/privacy/budget/records.ts";
+import { exactSums } from "../../../../src/techniques/queries/localVector.ts";
 import { layoutOf } from "../../../../src/techniques/queries/plan.ts";
-import { exactSums } from "../../../../src/techniques/queries/siteVector.ts";
 import type { QuerySpec } from "../../../../src/techniques/queries/spec.ts";
 import { recordsIn, unread } from "../../data/reading.ts";
 

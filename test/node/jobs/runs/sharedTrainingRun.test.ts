@@ -14,7 +14,7 @@ import { Jobs } from "../../../../node/jobs/jobs.ts";
 import type { WorkerTask } from "../../../../node/jobs/trainingTasks.ts";
 import { openStore, type Store } from "../../../../node/store/index.ts";
 import { parseAnyJob } from "../../../../src/catalog/specification.ts";
-import { WarmSites } from "../../../../src/jobs/warmSites.ts";
+import { WarmSites } from "../../../../src/jobs/jobCache.ts";
 import { float32FromBytes, float32ToBytes } from "../../../../src/learning/littleEndian.ts";
 import { realClock, SimulatedWorld } from "../../../../testnet/simulate/network.ts";
 import { digitsJob, digitsSites } from "../../../src/techniques/training/federation.ts";

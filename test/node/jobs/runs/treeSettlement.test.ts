@@ -6,11 +6,11 @@ import { expect, it } from "vitest";
 import { generateIdentitySeed, signingKeyFromSeed } from "../../../../crypto/primitives/identity.ts";
 import { BudgetOffice } from "../../../../node/budget/budgetService.ts";
 import { Budgets } from "../../../../node/budget/budgets.ts";
+import { SiteStates } from "../../../../node/jobs/localStates.ts";
+import { SiteWork, type SiteWorkOptions } from "../../../../node/jobs/localWork.ts";
 import { TrainingWork } from "../../../../node/jobs/runs/training/trainingWork.ts";
-import { SiteStates } from "../../../../node/jobs/siteStates.ts";
-import { SiteWork, type SiteWorkOptions } from "../../../../node/jobs/siteWork.ts";
 import { openStore } from "../../../../node/store/index.ts";
-import { encodePromise } from "../../../../protocols/training/promises.ts";
+import { encodePromise } from "../../../../protocols/training/writeAhead.ts";
 import { gaussian, poissonSampled } from "../../../../src/privacy/accounting/events.ts";
 
 const peer = signingKeyFromSeed(generateIdentitySeed()).peer;

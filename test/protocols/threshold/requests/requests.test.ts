@@ -3,8 +3,8 @@ import { toHex } from "../../../../crypto/encoding/cbor.ts";
 import { hasCode } from "../../../../crypto/error.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import { peerIdFromPublicKey, verifySignature } from "../../../../crypto/primitives/identity.ts";
+import { sealKey } from "../../../../crypto/threshold/encryption.ts";
 import { publicKey } from "../../../../crypto/threshold/keyset.ts";
-import { sealKey } from "../../../../crypto/threshold/sealing.ts";
 import {
 	type KeyRequestMessage,
 	type KeyUse,

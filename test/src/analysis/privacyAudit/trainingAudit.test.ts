@@ -27,8 +27,8 @@ import {
 	type ResolvedJobSpec,
 	resolveJobSpec,
 } from "../../../../src/techniques/training/job/jobSpec.ts";
+import type { SiteData } from "../../../../src/techniques/training/local/localData.ts";
 import { planTraining, type TrainingPlan } from "../../../../src/techniques/training/plan/plan.ts";
-import type { SiteData } from "../../../../src/techniques/training/site/siteData.ts";
 import { seededRandomForTests } from "../../../../testnet/simulate/seededRandom.ts";
 import { CohortSimulation } from "../../../protocols/aggregation/cohortSimulation.ts";
 

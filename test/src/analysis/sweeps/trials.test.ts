@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { deal } from "../../../../src/analysis/simulation/dealing.ts";
+import { deal } from "../../../../src/analysis/simulation/partition.ts";
 import type { SimulatedJob } from "../../../../src/analysis/simulation/simulatedJob.ts";
 import { syntheticRecords } from "../../../../src/analysis/simulation/syntheticRecords.ts";
 import { epsilonOf, type Setting } from "../../../../src/analysis/sweeps/setting.ts";

@@ -21,7 +21,7 @@ import {
 	type HeldOutRecords,
 } from "../../../../src/techniques/evaluation/heldOutPass.ts";
 import { evaluations, type ResolvedEvaluationJob } from "../../../../src/techniques/evaluation/technique.ts";
-import { inUnits, VALUE_STEPS } from "../../../../src/techniques/queries/siteVector.ts";
+import { inUnits, VALUE_STEPS } from "../../../../src/techniques/queries/localVector.ts";
 import type { ResolvedJobSpec } from "../../../../src/techniques/training/job/jobSpec.ts";
 
 const who = { participants: 3, corruption: 0, minimumSurvivors: 3 };

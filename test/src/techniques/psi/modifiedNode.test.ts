@@ -16,7 +16,7 @@ import {
 	SenderExchange,
 	type TransferWorkers,
 } from "../../../../src/techniques/psi/transfer/exchange.ts";
-import { transferSiteTasks } from "../../../../src/techniques/psi/transfer/siteTasks.ts";
+import { transferSiteTasks } from "../../../../src/techniques/psi/transfer/workerTasks.ts";
 import { keysForTests } from "../../../protocols/aggregation/cohortSimulation.ts";
 
 function assumed(job: object): string | undefined {

@@ -9,7 +9,7 @@ import {
 	SenderExchange,
 	type TransferWorkers,
 } from "../../../../src/techniques/psi/transfer/exchange.ts";
-import { transferSiteTasks } from "../../../../src/techniques/psi/transfer/siteTasks.ts";
+import { transferSiteTasks } from "../../../../src/techniques/psi/transfer/workerTasks.ts";
 
 const workers = (async (name: keyof typeof transferSiteTasks, task: never) =>
 	(await transferSiteTasks[name](undefined, task)).result) as TransferWorkers;

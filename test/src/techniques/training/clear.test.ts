@@ -5,6 +5,7 @@ import { loadCatalogDataset } from "../../../../node/data/catalogRecords.ts";
 import { float32FromBytes, float32ToBytes } from "../../../../src/learning/littleEndian.ts";
 import { createTrainer, type Trainer } from "../../../../src/learning/trainer.ts";
 import type { ResolvedJobSpec } from "../../../../src/techniques/training/job/jobSpec.ts";
+import { type Memory, SiteTrainer } from "../../../../src/techniques/training/local/contribution.ts";
 import { trainingCharges } from "../../../../src/techniques/training/plan/charges.ts";
 import { planTraining } from "../../../../src/techniques/training/plan/plan.ts";
 import { publicBytesOf } from "../../../../src/techniques/training/release/clearUpdate.ts";
@@ -13,9 +14,8 @@ import {
 	decodeCommonState,
 	encodeCommonState,
 	initialState,
-} from "../../../../src/techniques/training/release/commonState.ts";
+} from "../../../../src/techniques/training/release/globalState.ts";
 import { applyRelease } from "../../../../src/techniques/training/release/release.ts";
-import { type Memory, SiteTrainer } from "../../../../src/techniques/training/site/contribution.ts";
 import { digitsJob, digitsSites, WHO } from "./federation.ts";
 
 /** Everybody survives every round. */

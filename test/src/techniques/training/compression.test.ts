@@ -5,6 +5,8 @@ import { gather } from "../../../../src/data/dataset.ts";
 import { createTrainer, type Trainer } from "../../../../src/learning/trainer.ts";
 import { fromRing } from "../../../../src/privacy/fixedPoint.ts";
 import { checkJobSpec, type ResolvedJobSpec } from "../../../../src/techniques/training/job/jobSpec.ts";
+import { SiteTrainer } from "../../../../src/techniques/training/local/contribution.ts";
+import type { SiteData } from "../../../../src/techniques/training/local/localData.ts";
 import { trainingCharges } from "../../../../src/techniques/training/plan/charges.ts";
 import { planHash, planTraining, type TrainingPlan } from "../../../../src/techniques/training/plan/plan.ts";
 import {
@@ -12,11 +14,9 @@ import {
 	decodeCommonState,
 	encodeCommonState,
 	initialState,
-} from "../../../../src/techniques/training/release/commonState.ts";
+} from "../../../../src/techniques/training/release/globalState.ts";
 import { applyRelease } from "../../../../src/techniques/training/release/release.ts";
 import { screeningRules } from "../../../../src/techniques/training/release/robustUpdate.ts";
-import { SiteTrainer } from "../../../../src/techniques/training/site/contribution.ts";
-import type { SiteData } from "../../../../src/techniques/training/site/siteData.ts";
 import { seededWordsForTests } from "../../privacy/seededWordsForTests.ts";
 import { digitsJob, digitsSites, emptySite, TestFederation, WHO } from "./federation.ts";
 

@@ -7,16 +7,16 @@ import {
 	type ResolvedJobSpec,
 	resolveJobSpec,
 } from "../../../../src/techniques/training/job/jobSpec.ts";
+import { SiteTrainer } from "../../../../src/techniques/training/local/contribution.ts";
+import type { SiteData } from "../../../../src/techniques/training/local/localData.ts";
+import { decodeSiteState, encodeSiteState } from "../../../../src/techniques/training/local/localState.ts";
 import { commonParameterCount, planTraining } from "../../../../src/techniques/training/plan/plan.ts";
 import {
 	decodeCommonState,
 	encodeCommonState,
 	initialState,
-} from "../../../../src/techniques/training/release/commonState.ts";
+} from "../../../../src/techniques/training/release/globalState.ts";
 import { applyRelease } from "../../../../src/techniques/training/release/release.ts";
-import { SiteTrainer } from "../../../../src/techniques/training/site/contribution.ts";
-import type { SiteData } from "../../../../src/techniques/training/site/siteData.ts";
-import { decodeSiteState, encodeSiteState } from "../../../../src/techniques/training/site/siteState.ts";
 import { digitsJob, TestFederation } from "./federation.ts";
 
 const WHO = { participants: 3, corruption: 0, minimumSurvivors: 2 };

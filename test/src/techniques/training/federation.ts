@@ -13,16 +13,16 @@ import {
 	type ResolvedJobSpec,
 	resolveJobSpec,
 } from "../../../../src/techniques/training/job/jobSpec.ts";
-import { planTraining, type TrainingPlan } from "../../../../src/techniques/training/plan/plan.ts";
-import { type CommonState, initialState } from "../../../../src/techniques/training/release/commonState.ts";
-import { applyRelease } from "../../../../src/techniques/training/release/release.ts";
 import {
 	type Contribution,
 	type Memory,
 	SiteTrainer,
-} from "../../../../src/techniques/training/site/contribution.ts";
-import type { SiteData } from "../../../../src/techniques/training/site/siteData.ts";
-import { NEW_SITE, type SiteState } from "../../../../src/techniques/training/site/siteState.ts";
+} from "../../../../src/techniques/training/local/contribution.ts";
+import type { SiteData } from "../../../../src/techniques/training/local/localData.ts";
+import { NEW_SITE, type SiteState } from "../../../../src/techniques/training/local/localState.ts";
+import { planTraining, type TrainingPlan } from "../../../../src/techniques/training/plan/plan.ts";
+import { type CommonState, initialState } from "../../../../src/techniques/training/release/globalState.ts";
+import { applyRelease } from "../../../../src/techniques/training/release/release.ts";
 import { seededWordsForTests } from "../../privacy/seededWordsForTests.ts";
 
 export const WHO: Participation = { participants: 5, corruption: 1, minimumSurvivors: 4 };

@@ -7,6 +7,7 @@ import { participationReach } from "../../../../src/privacy/correlatedNoise/stra
 import { fromRing } from "../../../../src/privacy/fixedPoint.ts";
 import { effectiveNoiseMultiplier } from "../../../../src/privacy/integerNoise.ts";
 import type { ResolvedJobSpec } from "../../../../src/techniques/training/job/jobSpec.ts";
+import { SiteTrainer } from "../../../../src/techniques/training/local/contribution.ts";
 import { totalCharges, trainingCharges } from "../../../../src/techniques/training/plan/charges.ts";
 import {
 	noiseLevelOf,
@@ -17,8 +18,7 @@ import {
 	decodeCommonState,
 	encodeCommonState,
 	initialState,
-} from "../../../../src/techniques/training/release/commonState.ts";
-import { SiteTrainer } from "../../../../src/techniques/training/site/contribution.ts";
+} from "../../../../src/techniques/training/release/globalState.ts";
 import { digitsJob, digitsSites, emptySite, TestFederation, WHO } from "./federation.ts";
 
 const shared = { mechanism: "distributed_gaussian", epsilon: 8, delta: 1e-6 };

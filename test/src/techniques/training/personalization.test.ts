@@ -1,19 +1,19 @@
 /** Models of the organizations' own, where the organizations call things by different names. */
 import { afterEach, describe, expect, it } from "vitest";
 import { createTrainer } from "../../../../src/learning/trainer.ts";
+import type { SiteData } from "../../../../src/techniques/training/local/localData.ts";
+import {
+	decodeSiteState,
+	encodeSiteState,
+	type SiteState,
+} from "../../../../src/techniques/training/local/localState.ts";
+import { personalParameters } from "../../../../src/techniques/training/local/personalModel.ts";
 import { commonParameterCount, planTraining } from "../../../../src/techniques/training/plan/plan.ts";
 import {
 	decodeCommonState,
 	encodeCommonState,
 	initialState,
-} from "../../../../src/techniques/training/release/commonState.ts";
-import { personalParameters } from "../../../../src/techniques/training/site/personalModel.ts";
-import type { SiteData } from "../../../../src/techniques/training/site/siteData.ts";
-import {
-	decodeSiteState,
-	encodeSiteState,
-	type SiteState,
-} from "../../../../src/techniques/training/site/siteState.ts";
+} from "../../../../src/techniques/training/release/globalState.ts";
 import { digitsJob, digitsSites, TestFederation } from "./federation.ts";
 
 const WHO = { participants: 4, corruption: 0, minimumSurvivors: 3 };

@@ -8,6 +8,8 @@ import { epsilonBounds } from "../../../../src/privacy/accounting/accountant.ts"
 import { fromRing } from "../../../../src/privacy/fixedPoint.ts";
 import { effectiveNoiseMultiplier } from "../../../../src/privacy/integerNoise.ts";
 import { jobSpecHash, type ResolvedJobSpec } from "../../../../src/techniques/training/job/jobSpec.ts";
+import { SiteTrainer } from "../../../../src/techniques/training/local/contribution.ts";
+import type { SiteData } from "../../../../src/techniques/training/local/localData.ts";
 import { totalCharges } from "../../../../src/techniques/training/plan/charges.ts";
 import { planHash, planTraining, type TrainingPlan } from "../../../../src/techniques/training/plan/plan.ts";
 import {
@@ -15,10 +17,8 @@ import {
 	decodeCommonState,
 	encodeCommonState,
 	initialState,
-} from "../../../../src/techniques/training/release/commonState.ts";
+} from "../../../../src/techniques/training/release/globalState.ts";
 import { applyRelease } from "../../../../src/techniques/training/release/release.ts";
-import { SiteTrainer } from "../../../../src/techniques/training/site/contribution.ts";
-import type { SiteData } from "../../../../src/techniques/training/site/siteData.ts";
 import { digitsJob, digitsSites, emptySite, WHO } from "./federation.ts";
 
 const trainers: Trainer[] = [];

@@ -5,10 +5,10 @@ import { createTrainer, type Trainer } from "../../../../src/learning/trainer.ts
 import type { CorrelationHistory } from "../../../../src/privacy/correlatedNoise/encoder.ts";
 import { fromRing } from "../../../../src/privacy/fixedPoint.ts";
 import type { ResolvedJobSpec } from "../../../../src/techniques/training/job/jobSpec.ts";
+import { SiteTrainer } from "../../../../src/techniques/training/local/contribution.ts";
+import type { SiteData } from "../../../../src/techniques/training/local/localData.ts";
 import { planTraining, type TrainingPlan } from "../../../../src/techniques/training/plan/plan.ts";
-import { initialState } from "../../../../src/techniques/training/release/commonState.ts";
-import { SiteTrainer } from "../../../../src/techniques/training/site/contribution.ts";
-import type { SiteData } from "../../../../src/techniques/training/site/siteData.ts";
+import { initialState } from "../../../../src/techniques/training/release/globalState.ts";
 import { digitsJob, digitsSites, WHO } from "./federation.ts";
 
 const shared = { mechanism: "distributed_gaussian", epsilon: 8, delta: 1e-6 };

@@ -2,8 +2,8 @@
 import { z } from "zod";
 import type { Bit, Row } from "../../../../../crypto/mpc/circuits/circuit.ts";
 import { constant, isLess } from "../../../../../crypto/mpc/circuits/integers.ts";
+import { rangeOf } from "../../../queries/localVector.ts";
 import type { QueryRecords } from "../../../queries/records.ts";
-import { rangeOf } from "../../../queries/siteVector.ts";
 import { FINE_STEPS, groupKeys, STEPS, siteGroups } from "../../programs/common/recordGroups.ts";
 import { comparedSchema, comparedText, siteTotals, TOTAL_BITS } from "../compared.ts";
 import type { GarbledProgram } from "../program.ts";

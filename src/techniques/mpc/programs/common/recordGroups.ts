@@ -1,8 +1,8 @@
 /** What organizations share of their records by group, and the keys that all programs on groups have. */
 import { z } from "zod";
 import { recordCap, statedRecordCap } from "../../../../jobs/recordCap.ts";
+import { clamp } from "../../../queries/localVector.ts";
 import { cellOf, numberOf, type QueryRecords, rowFilter } from "../../../queries/records.ts";
-import { clamp } from "../../../queries/siteVector.ts";
 import {
 	type Condition,
 	cellCount,

@@ -4,8 +4,8 @@ import { meansOf } from "../../arithmetic/division.ts";
 import { Numbers } from "../../arithmetic/numbers.ts";
 import { upperPairs } from "../../arithmetic/semidefinite.ts";
 import type { StageCircuit } from "../../stageCircuit.ts";
+import { JOINED_BITS } from "../common/localMoments.ts";
 import { capOf, type GroupLimits } from "../common/recordGroups.ts";
-import { JOINED_BITS } from "../common/siteMoments.ts";
 import { type ValidatedMoments, validatedMoments } from "../common/validatedMoments.ts";
 import { joinedMoments } from "./joinedColumns.ts";
 

@@ -9,7 +9,7 @@ import { upperPairs } from "../../arithmetic/semidefinite.ts";
 import type { Opened } from "../../program.ts";
 import { columnList, type Revealed } from "../../revealed.ts";
 import type { StageCircuit } from "../../stageCircuit.ts";
-import { JOINED_BITS, type Measure } from "../common/siteMoments.ts";
+import { JOINED_BITS, type Measure } from "../common/localMoments.ts";
 import type { ValidatedMoments } from "../common/validatedMoments.ts";
 
 /** Fourth powers have four times as many, and room in a comparison. */

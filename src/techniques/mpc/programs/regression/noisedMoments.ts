@@ -3,7 +3,7 @@ import { upperIndex, upperPairs } from "../../arithmetic/semidefinite.ts";
 import type { Opened } from "../../program.ts";
 import { columnList, type Revealed } from "../../revealed.ts";
 import type { StageCircuit } from "../../stageCircuit.ts";
-import { type Measure, NOISED_BITS } from "../common/siteMoments.ts";
+import { type Measure, NOISED_BITS } from "../common/localMoments.ts";
 
 /** The most that one record adds to a noised sum. */
 const UNITS = 2 ** (2 * NOISED_BITS);

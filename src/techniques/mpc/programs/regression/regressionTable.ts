@@ -1,9 +1,9 @@
 /** The table of an exact linear regression and its warnings, computed in the clear from what was opened. */
 import { type AnswerWarning, warningsField } from "../../../../jobs/answerWarnings.ts";
-import { rangeOf } from "../../../queries/siteVector.ts";
+import { rangeOf } from "../../../queries/localVector.ts";
 import type { Opened } from "../../program.ts";
+import type { Measure } from "../common/localMoments.ts";
 import { collinearColumns, constantColumns, wideBounds } from "../common/resultWarnings.ts";
-import type { Measure } from "../common/siteMoments.ts";
 import { LEAST_RESOLVED } from "./columnSums.ts";
 import { gapsWarning } from "./joinedColumns.ts";
 

@@ -2,8 +2,8 @@
 import { z } from "zod";
 import { warningsField } from "../../../../jobs/answerWarnings.ts";
 import { countEstimate } from "../../../queries/estimate.ts";
+import { rangeOf } from "../../../queries/localVector.ts";
 import { meanAnswer, varianceAnswer } from "../../../queries/moments.ts";
-import { rangeOf } from "../../../queries/siteVector.ts";
 import { boundsSchema, columnName } from "../../../queries/spec.ts";
 import type { Program } from "../../program.ts";
 import { columnList } from "../../revealed.ts";

@@ -1,9 +1,9 @@
 /** Mean and variance of one column over the records of all sites. */
 import { z } from "zod";
 import { warningsField } from "../../../../jobs/answerWarnings.ts";
+import { rangeOf } from "../../../queries/localVector.ts";
 import { meanAnswer, varianceAnswer } from "../../../queries/moments.ts";
 import type { QueryRecords } from "../../../queries/records.ts";
-import { rangeOf } from "../../../queries/siteVector.ts";
 import { boundsSchema, columnName } from "../../../queries/spec.ts";
 import type { Program } from "../../program.ts";
 import { groupKeys, type SiteGroups, siteGroups } from "../common/recordGroups.ts";

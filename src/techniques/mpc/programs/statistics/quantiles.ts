@@ -9,10 +9,10 @@
 import { z } from "zod";
 import { type AnswerWarning, warningsField } from "../../../../jobs/answerWarnings.ts";
 import { gaussianLaw } from "../../../queries/estimate.ts";
+import { clamp } from "../../../queries/localVector.ts";
 import { quantilesAnswer } from "../../../queries/quantiles.ts";
 import { nodeAbove, treeLength } from "../../../queries/quantileTree.ts";
 import { numberOf, type QueryRecords, rowFilter } from "../../../queries/records.ts";
-import { clamp } from "../../../queries/siteVector.ts";
 import { boundsSchema, columnName } from "../../../queries/spec.ts";
 import { countInputs, sumOfCounts } from "../../arithmetic/bounds.ts";
 import { isAtLeast, isNegative } from "../../arithmetic/comparison.ts";

@@ -1,7 +1,7 @@
 /** The sum of one column over the records of all sites. */
 import { z } from "zod";
 import { linearEstimate } from "../../../queries/estimate.ts";
-import { sumScale } from "../../../queries/siteVector.ts";
+import { sumScale } from "../../../queries/localVector.ts";
 import { boundsSchema, columnName } from "../../../queries/spec.ts";
 import type { Program } from "../../program.ts";
 import { groupKeys, siteGroups } from "../common/recordGroups.ts";

@@ -4,8 +4,8 @@ import { AlthingError } from "../../../../../crypto/error.ts";
 import { sha256 } from "../../../../../crypto/primitives/hash.ts";
 import { FeatureEncoder } from "../../../../data/features/featureEncoder.ts";
 import type { DataDescription } from "../../../../data/schema.ts";
+import { rangeOf } from "../../../queries/localVector.ts";
 import { numberOf, type QueryRecords, rowFilter } from "../../../queries/records.ts";
-import { rangeOf } from "../../../queries/siteVector.ts";
 import { type Condition, whereSchema } from "../../../queries/spec.ts";
 import { publicPermutation } from "../../../training/robustness/mixing.ts";
 import { boundedInputs } from "../../arithmetic/bounds.ts";
@@ -13,8 +13,8 @@ import { Numbers } from "../../arithmetic/numbers.ts";
 import { MOST_SHARED_ROWS, requireRoom, sharedRowCap } from "../../recordCaps.ts";
 import { type Revealed, ROUNDING_TRACE } from "../../revealed.ts";
 import type { StageCircuit } from "../../stageCircuit.ts";
+import { type Measure, measures } from "../common/localMoments.ts";
 import { deviationOf } from "../common/recordGroups.ts";
-import { type Measure, measures } from "../common/siteMoments.ts";
 
 export const trainingKeys = {
 	features: measures

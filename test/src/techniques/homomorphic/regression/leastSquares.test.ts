@@ -18,8 +18,8 @@ import { averagingWeight } from "../../../../../src/techniques/homomorphic/regre
 import { type Part, read, say } from "../../../../../src/techniques/homomorphic/regression/messages.ts";
 import { firstStepOf, isLast, stepsOf } from "../../../../../src/techniques/homomorphic/regression/plan.ts";
 import { resultOf } from "../../../../../src/techniques/homomorphic/regression/result.ts";
-import { encryptedSiteTasks } from "../../../../../src/techniques/homomorphic/regression/siteTasks.ts";
 import { encryptedJobSchema } from "../../../../../src/techniques/homomorphic/regression/specification.ts";
+import { encryptedSiteTasks } from "../../../../../src/techniques/homomorphic/regression/workerTasks.ts";
 
 const BATCH = 512;
 const NOISE = 2;

@@ -8,14 +8,14 @@ import { EncryptedParty } from "../../../../../src/techniques/homomorphic/regres
 import { recordsOf } from "../../../../../src/techniques/homomorphic/regression/plan.ts";
 import { resultOf } from "../../../../../src/techniques/homomorphic/regression/result.ts";
 import {
-	encryptedSiteTasks,
-	type StageRecords,
-} from "../../../../../src/techniques/homomorphic/regression/siteTasks.ts";
-import {
 	type EncryptedJob,
 	encryptedJobSchema,
 	trainedRecords,
 } from "../../../../../src/techniques/homomorphic/regression/specification.ts";
+import {
+	encryptedSiteTasks,
+	type StageRecords,
+} from "../../../../../src/techniques/homomorphic/regression/workerTasks.ts";
 import type { Turn } from "../../../../../src/techniques/mpc/execution/host.ts";
 
 const RECORDS = 250;

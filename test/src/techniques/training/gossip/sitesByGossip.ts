@@ -20,10 +20,10 @@ import {
 	type ResolvedJobSpec,
 	resolveJobSpec,
 } from "../../../../../src/techniques/training/job/jobSpec.ts";
+import { SiteTrainer } from "../../../../../src/techniques/training/local/contribution.ts";
+import { HELD_OUT_FRACTION, type SiteData } from "../../../../../src/techniques/training/local/localData.ts";
 import type { TrainingPlan } from "../../../../../src/techniques/training/plan/plan.ts";
-import { decodeCommonState } from "../../../../../src/techniques/training/release/commonState.ts";
-import { SiteTrainer } from "../../../../../src/techniques/training/site/contribution.ts";
-import { HELD_OUT_FRACTION, type SiteData } from "../../../../../src/techniques/training/site/siteData.ts";
+import { decodeCommonState } from "../../../../../src/techniques/training/release/globalState.ts";
 import { planJob } from "../../../catalog/jobPlan.ts";
 
 const DATA = "digits-8x8";

@@ -21,7 +21,7 @@ import {
 	decodeCommonState,
 	encodeCommonState,
 	initialState,
-} from "../../../../../src/techniques/training/release/commonState.ts";
+} from "../../../../../src/techniques/training/release/globalState.ts";
 import { planTuning } from "../../../../../src/techniques/training/tuning.ts";
 import { digitsJob, digitsSites, TestFederation, WHO } from "../federation.ts";
 

@@ -3,11 +3,11 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { gather } from "../../../../../src/data/dataset.ts";
 import { valuesOf, whole } from "../../../../../src/privacy/values.ts";
+import type { SiteData } from "../../../../../src/techniques/training/local/localData.ts";
 import {
 	weightedDivisor,
 	weightedWithin,
 } from "../../../../../src/techniques/training/plan/boundedWeight.ts";
-import type { SiteData } from "../../../../../src/techniques/training/site/siteData.ts";
 import { digitsJob, digitsSites, TestFederation } from "../federation.ts";
 
 const WHO = { participants: 3, corruption: 0, minimumSurvivors: 2 };

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { checkJobSpec, resolveJobSpec } from "../../../../../src/techniques/training/job/jobSpec.ts";
 import { requireScreeningRoom } from "../../../../../src/techniques/training/plan/screeningRoom.ts";
-import { leastScreenedCoordinates } from "../../../../../src/techniques/training/robustness/toldNumbers.ts";
+import { leastScreenedCoordinates } from "../../../../../src/techniques/training/robustness/leakageBound.ts";
 
 /** A softmax regression of so many features and two classes: 2 (features + 1) parameters. */
 function job(features: number, overrides: object = {}) {

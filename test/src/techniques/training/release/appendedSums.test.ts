@@ -2,27 +2,27 @@
 import { describe, expect, it } from "vitest";
 import type { AlthingError } from "../../../../../crypto/error.ts";
 import { metricNotes } from "../../../../../node/models/cardMetrics.ts";
+import { WarmSites } from "../../../../../src/jobs/jobCache.ts";
 import type { SumPlan } from "../../../../../src/jobs/sumRounds.ts";
-import { WarmSites } from "../../../../../src/jobs/warmSites.ts";
 import {
 	checkJobSpec,
 	type ResolvedJobSpec,
 	resolveJobSpec,
 } from "../../../../../src/techniques/training/job/jobSpec.ts";
+import {
+	AttachedTrainer,
+	type TrainerMessage,
+} from "../../../../../src/techniques/training/local/attachedTrainer.ts";
 import { planTraining } from "../../../../../src/techniques/training/plan/plan.ts";
 import { trainedPart } from "../../../../../src/techniques/training/release/appendedSums.ts";
 import {
 	encodeCommonState,
 	initialState,
-} from "../../../../../src/techniques/training/release/commonState.ts";
+} from "../../../../../src/techniques/training/release/globalState.ts";
 import { applyRelease } from "../../../../../src/techniques/training/release/release.ts";
-import {
-	AttachedTrainer,
-	type TrainerMessage,
-} from "../../../../../src/techniques/training/site/attachedTrainer.ts";
-import { trainingSiteTasks } from "../../../../../src/techniques/training/site/siteTasks.ts";
 import { training } from "../../../../../src/techniques/training/technique.ts";
-import { questioning } from "../site/digitsProcess.ts";
+import { trainingSiteTasks } from "../../../../../src/techniques/training/workerTasks.ts";
+import { questioning } from "../local/digitsProcess.ts";
 
 const WHO = { participants: 3, corruption: 0, minimumSurvivors: 3 };
 const HASH = "0".repeat(64);

@@ -6,7 +6,7 @@ import {
 	encodeCommonState,
 	encodeCommonStateInto,
 	initialState,
-} from "../../../../../src/techniques/training/release/commonState.ts";
+} from "../../../../../src/techniques/training/release/globalState.ts";
 import { applyRelease } from "../../../../../src/techniques/training/release/release.ts";
 import { digitsJob, type Overrides, WHO } from "../federation.ts";
 

@@ -5,7 +5,7 @@ import {
 	decodeCommonState,
 	encodeCommonState,
 	initialState,
-} from "../../../../../src/techniques/training/release/commonState.ts";
+} from "../../../../../src/techniques/training/release/globalState.ts";
 import { applyRelease } from "../../../../../src/techniques/training/release/release.ts";
 import {
 	reputationAfter,

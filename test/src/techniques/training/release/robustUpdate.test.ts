@@ -14,7 +14,7 @@ import {
 	decodeCommonState,
 	encodeCommonState,
 	initialState,
-} from "../../../../../src/techniques/training/release/commonState.ts";
+} from "../../../../../src/techniques/training/release/globalState.ts";
 import {
 	normBoundAfter,
 	robustUpdate,

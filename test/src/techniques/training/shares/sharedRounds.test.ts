@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { sha256 } from "../../../../../crypto/primitives/hash.ts";
 import { float32ToBytes } from "../../../../../src/learning/littleEndian.ts";
 import { planTraining } from "../../../../../src/techniques/training/plan/plan.ts";
-import { initialState } from "../../../../../src/techniques/training/release/commonState.ts";
+import { initialState } from "../../../../../src/techniques/training/release/globalState.ts";
 import type { SHARED_RULES } from "../../../../../src/techniques/training/robustness/shares/sharedRule.ts";
 import {
 	placesFor,

@@ -7,7 +7,7 @@ import {
 	initialState,
 	nextState,
 	publicationsIn,
-} from "../../../../../src/techniques/vertical/trees/commonState.ts";
+} from "../../../../../src/techniques/vertical/trees/globalState.ts";
 import type { PartTree } from "../../../../../src/techniques/vertical/trees/model.ts";
 import { planVerticalTrees } from "../../../../../src/techniques/vertical/trees/plan.ts";
 import {

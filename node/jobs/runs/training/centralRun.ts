@@ -1,0 +1,193 @@
+/**
+ * A started job of one organization by itself: round after round on its own records. No protocol: what a round
+ * released is written down, and its charge before that, so that a restart repeats nothing that anybody saw.
+ */
+import { encodeCanonical, fromHex } from "../../../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../../../crypto/error.ts";
+import { hashFields } from "../../../../crypto/primitives/hash.ts";
+import type { Wait } from "../../../../protocols/wait.ts";
+import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
+import type { SiteWork } from "../../localWork.ts";
+import { endsJobHere, isOwnFailure } from "../failures.ts";
+import { RoundMeter } from "../roundMeter.ts";
+import {
+	channelOf,
+	paymentOf,
+	type Recovered,
+	type RoundModel,
+	type Run,
+	type RunKind,
+	type RunSurroundings,
+	type RunView,
+	type StartedJob,
+} from "../run.ts";
+import { decodeReleased, type Released } from "./centralRounds.ts";
+import { TrainingWork } from "./trainingWork.ts";
+
+const NAME = "alone";
+
+export function aloneRuns(site: SiteWork): RunKind {
+	const work = new TrainingWork(site);
+	return {
+		name: NAME,
+		open: (job, node) => AloneRun.open(job as StartedJob<SumPlan>, node, work, site),
+		recover: (jobId, records) => recover(jobId, records, site),
+		forget: (jobId) => work.forget(jobId),
+	};
+}
+
+/** A crash may have come between a round's record and what follows from it. */
+async function recover(jobId: string, records: readonly Uint8Array[], site: SiteWork): Promise<Recovered> {
+	const rounds = records.map(decodeReleased).map(({ round, attempt, metrics }) => {
+		return { round, attempt, metrics, survivors: [site.self] };
+	});
+	for (const round of rounds) await site.settle(jobId, { ...round, outcome: "released" });
+	const last = rounds.at(-1);
+	return { rounds, charges: last === undefined ? [] : site.finalCharges(jobId, last.round) };
+}
+
+class AloneRun implements Run {
+	readonly #job: StartedJob<SumPlan>;
+	readonly #node: RunSurroundings;
+	readonly #work: TrainingWork;
+	readonly #site: SiteWork;
+	readonly #meter: RoundMeter;
+	#last: Released | undefined;
+	/** The model and its optimizer, after the last round. */
+	#state: Uint8Array;
+	#stopping = false;
+	#training: Promise<void> = Promise.resolve();
+
+	/** @throws AlthingError `training.lost_state` when the disk has lost the model: nobody else has it */
+	static async open(
+		job: StartedJob<SumPlan>,
+		node: RunSurroundings,
+		work: TrainingWork,
+		site: SiteWork,
+	): Promise<AloneRun> {
+		const last = job.records.map(decodeReleased).at(-1);
+		if (last === undefined) {
+			const first = job.plan.initialState(job.jobId, job.seed, job.startingParameters);
+			return new AloneRun(job, node, work, site, undefined, first);
+		}
+		const state = await node.blobs.get(last.state);
+		if (state !== undefined) return new AloneRun(job, node, work, site, last, state);
+		throw new AlthingError(
+			"training.lost_state",
+			`the model after round ${last.round + 1} is gone from this node's disk, and no other node has it: restore a backup, or submit the job again`,
+			{ round: last.round },
+		);
+	}
+
+	private constructor(
+		job: StartedJob<SumPlan>,
+		node: RunSurroundings,
+		work: TrainingWork,
+		site: SiteWork,
+		last: Released | undefined,
+		state: Uint8Array,
+	) {
+		this.#job = job;
+		this.#node = node;
+		this.#work = work;
+		this.#site = site;
+		this.#meter = new RoundMeter(node.nowMs);
+		this.#last = last;
+		this.#state = state;
+	}
+
+	get round(): number {
+		return this.#last === undefined ? 0 : this.#last.round + 1;
+	}
+
+	async start(): Promise<void> {
+		if (this.#last !== undefined)
+			await this.#node.onEvent({ kind: "restored", model: modelAfter(this.#last) });
+		this.#training = this.#train().catch((error: unknown) => this.#failed(error));
+	}
+
+	/** Nobody else speaks in this job. */
+	receive(): boolean {
+		return true;
+	}
+
+	connectivity(): void {}
+
+	wait(): Wait {
+		return { step: "training", awaited: [this.#node.self.peer] };
+	}
+
+	view(): RunView {
+		return {};
+	}
+
+	async stop(): Promise<void> {
+		this.#stopping = true;
+		await this.#training;
+	}
+
+	async #train(): Promise<void> {
+		const { plan } = this.#job;
+		while (this.round < plan.rounds) {
+			if (this.#stopping) return;
+			await this.#oneRound(this.round);
+		}
+		await this.#node.onEvent({ kind: "done" });
+	}
+
+	async #oneRound(round: number): Promise<void> {
+		const { jobId, plan } = this.#job;
+		const { self, blobs, journal, onEvent } = this.#node;
+		const progress = { lastRound: undefined };
+		const state = this.#state;
+		const task = { kind: "contribute", generation: 0, round, state } as const;
+		const contribution = await this.#work.execute(this.#job, progress, task);
+		// One that a crash ended released nothing: the round that is settled takes its charge back.
+		const attempt = this.#site.attempts(jobId, round);
+		await this.#site.charge(this.#job, round, attempt);
+		const { vector } = contribution as Extract<typeof contribution, { kind: "contribution" }>;
+		const sum = { kind: "apply", generation: 0, round, state, sum: vector, survivors: 1 } as const;
+		const next = await this.#work.execute(this.#job, progress, sum);
+		const { state: after, metrics } = next as Extract<typeof next, { kind: "applied" }>;
+		const released = { round, attempt, state: await blobs.put(after), metrics: { ...metrics } };
+		await journal.append(channelOf({ name: NAME }, jobId), encodeCanonical(released));
+		this.#last = released;
+		this.#state = after;
+		const survivors = [self.peer];
+		const charges = await this.#site.settle(jobId, { round, attempt, outcome: "released", survivors });
+		await onEvent({ kind: "continues" });
+		await onEvent({
+			kind: "round",
+			finished: {
+				...modelAfter(released),
+				attempt,
+				outcome: "released",
+				invited: survivors,
+				survivors,
+				metrics,
+				usage: this.#meter.take(),
+				payment: paymentOf(plan, round, charges),
+			},
+		});
+	}
+
+	/** What a budget or a data set stands in the way of can be taken up again; what the job does by itself cannot. */
+	async #failed(error: unknown): Promise<void> {
+		const { onEvent, onFailed, onFatal } = this.#node;
+		if (!(error instanceof AlthingError)) return onFatal(error);
+		const { code, message: reason } = error;
+		if (isOwnFailure(error, this.#job.spec) || endsJobHere(code)) return onFailed(error);
+		if (code.startsWith("store.")) return onFatal(error);
+		await onEvent({ kind: "withdrawn", code, reason });
+	}
+}
+
+function modelAfter({ round, state, metrics }: Released): RoundModel {
+	const stateHash = fromHex(state);
+	return {
+		round,
+		commonMetrics: metrics,
+		stateHash,
+		resultHash: hashFields("althing/alone-round/1", round, stateHash),
+	};
+}

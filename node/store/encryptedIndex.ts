@@ -1,0 +1,248 @@
+/** The level database: sealed values by collection and key, behind the journal. */
+import { Level } from "level";
+import { AlthingError } from "../../crypto/error.ts";
+import { openValue, sealValue, type Versioned } from "./encryptedValue.ts";
+import { levelFailure } from "./levelFailure.ts";
+
+type Bytes = Uint8Array;
+type Operation = { type: "put"; key: Bytes; value: Bytes } | { type: "del"; key: Bytes };
+/** Separates collection and key; refused in both. */
+const SEPARATOR = "\u0000";
+/**
+ * Where the index notes the last journal record it has seen; no collection has these names. The plain one is
+ * what releases before the sealed one read: a flipped bit in it would accuse a whole journal of being cut.
+ */
+const HEAD = `${SEPARATOR}journal-head`;
+const SEALED_HEAD = "sealed-head";
+
+/** Changes that level keeps as they came before it sorts them into tables, where a value is there once: by default 4 MiB, most of it outdated. */
+const LOG_BYTES = 2 ** 17;
+
+/** Entries that a scan asks level for at once. */
+const READ_TOGETHER = 256;
+
+/** What `level` has in Node, beside what it has everywhere. */
+interface Compacting {
+	compactRange(from: string, to: string): Promise<void>;
+}
+
+export interface IndexEntry {
+	readonly key: Bytes;
+	readonly collection: string;
+	readonly name: string;
+	/** Throws `store.corrupt_record`. */
+	readonly open: () => Versioned;
+}
+
+export interface NewValue {
+	readonly collection: string;
+	readonly name: string;
+	readonly stored: Versioned;
+}
+
+export class SealedIndex {
+	readonly #directory: string;
+	readonly #database: Level<string, Bytes>;
+	readonly #key: Uint8Array;
+	#head = 0;
+	/** Changes that have not been handed to level yet: they go together, after those before them. */
+	#next: { readonly operations: Operation[]; readonly written: Promise<void> } | undefined;
+	#written: Promise<void> = Promise.resolve();
+	#writtenHead: number | undefined;
+
+	private constructor(directory: string, database: Level<string, Bytes>, key: Uint8Array) {
+		this.#directory = directory;
+		this.#database = database;
+		this.#key = key;
+	}
+
+	/**
+	 * Opens or creates the index.
+	 * Throws `store.locked` while another process has it open, `store.unreadable` when the disk refuses,
+	 * `store.damaged_index` when its files are not what they were: the journal then fills a new one.
+	 */
+	static async open(directory: string, key: Uint8Array): Promise<SealedIndex> {
+		const database = new Level<string, Bytes>(directory, {
+			keyEncoding: "utf8",
+			valueEncoding: "view",
+			writeBufferSize: LOG_BYTES,
+		});
+		const index = new SealedIndex(directory, database, key);
+		try {
+			await database.open();
+			index.#head = await index.#readHead();
+			return index;
+		} catch (cause) {
+			await database.close();
+			throw index.#failure(cause);
+		}
+	}
+
+	async #readHead(): Promise<number> {
+		const sealed = await this.#database.get(SEPARATOR + SEALED_HEAD);
+		if (sealed !== undefined) {
+			try {
+				return openValue(this.#key, "", SEALED_HEAD, sealed).sequence;
+			} catch {
+				return 0;
+			}
+		}
+		const head = Number(new TextDecoder().decode(await this.#database.get(HEAD)));
+		return Number.isSafeInteger(head) ? head : 0;
+	}
+
+	/** Throws `store.corrupt_record` when the value does not open. */
+	async get(collection: string, name: string): Promise<Versioned | undefined> {
+		const key = levelKey(collection, name);
+		// The hand-over to a thread takes many times as long as level does to find a value.
+		const sealed = await this.#read(async () => this.#database.getSync(key));
+		return sealed && openValue(this.#key, collection, name, sealed);
+	}
+
+	put(collection: string, name: string, stored: Versioned): Promise<void> {
+		return this.putAll([{ collection, name, stored }]);
+	}
+
+	async putAll(values: readonly NewValue[]): Promise<void> {
+		const puts = values.map(({ collection, name, stored }) => ({
+			type: "put" as const,
+			key: utf8(levelKey(collection, name)),
+			value: sealValue(this.#key, collection, name, stored),
+		}));
+		await this.#write(puts, Math.max(0, ...values.map(({ stored }) => stored.sequence)));
+	}
+
+	async delete(collection: string, name: string, sequence: number): Promise<void> {
+		await this.#write([{ type: "del", key: utf8(levelKey(collection, name)) }], sequence);
+	}
+
+	/** A collection's entries in key order; of names that begin so, if asked. */
+	async *entries(collection: string, prefix = ""): AsyncGenerator<IndexEntry, void> {
+		for await (const entry of this.#scan(collection + SEPARATOR + prefix, `${collection}\u0001`)) {
+			if (!entry.name.startsWith(prefix)) return;
+			yield entry;
+		}
+	}
+
+	/** The entries of all collections. */
+	everything(): AsyncGenerator<IndexEntry, void> {
+		return this.#scan("\u0001");
+	}
+
+	/** Removes an entry whose names may be damaged as well. */
+	async remove({ key }: IndexEntry): Promise<void> {
+		await this.#write([{ type: "del", key }], 0);
+	}
+
+	/**
+	 * Moves what lies in level's log to its tables, durably: from there nothing is lost without a sign. Compacting
+	 * any range does it first; this one is empty.
+	 * @param sequence of the journal record up to which it has every change, even if the last one was long before
+	 */
+	async flush(sequence: number): Promise<void> {
+		await this.#write([], sequence);
+		await (this.#database as Level<string, Bytes> & Compacting).compactRange(SEPARATOR, SEPARATOR);
+	}
+
+	/** The highest journal sequence written into the index; 0 for a new one. */
+	get journalHead(): number {
+		return this.#head;
+	}
+
+	async close(): Promise<void> {
+		await this.#written;
+		await this.#database.close();
+	}
+
+	async *#scan(from: string, to?: string): AsyncGenerator<IndexEntry, void> {
+		const range = { gte: utf8(from), ...(to === undefined ? {} : { lt: utf8(to) }) };
+		const iterator = this.#database.iterator<Bytes, Bytes>({ ...range, keyEncoding: "view" });
+		try {
+			for (;;) {
+				const entries = await this.#read(() => iterator.nextv(READ_TOGETHER));
+				if (entries.length === 0) return;
+				for (const [key, sealed] of entries) {
+					const [collection = "", name = ""] = new TextDecoder().decode(key).split(SEPARATOR);
+					yield { key, collection, name, open: () => openValue(this.#key, collection, name, sealed) };
+				}
+			}
+		} finally {
+			await iterator.close();
+		}
+	}
+
+	async #read<T>(read: () => Promise<T>): Promise<T> {
+		try {
+			return await read();
+		} catch (cause) {
+			throw this.#failure(cause);
+		}
+	}
+
+	#failure(cause: unknown): AlthingError {
+		const directory = this.#directory;
+		const { kind, reason } = levelFailure(cause);
+		const [code, message] = {
+			locked: ["store.locked", `Another process has the store ${directory} open. Stop it first.`] as const,
+			disk: [
+				"store.unreadable",
+				`Cannot use the store's index ${directory}: ${reason}. Mend the disk, its free space or its permissions, then start the node again.`,
+			] as const,
+			damaged: [
+				"store.damaged_index",
+				`The store's index ${directory} is damaged: ${reason}. Start the node again: it makes a new one from the journal.`,
+			] as const,
+		}[kind];
+		return new AlthingError(code, message, { directory }, { cause });
+	}
+
+	#write(operations: readonly Operation[], sequence: number): Promise<void> {
+		this.#head = Math.max(this.#head, sequence);
+		if (this.#next === undefined) {
+			const batch: Operation[] = [];
+			const written = this.#written.then(() => this.#writeBatch(batch));
+			this.#next = { operations: batch, written };
+			this.#written = written.catch(() => undefined);
+		}
+		for (const operation of operations) this.#next.operations.push(operation);
+		return this.#next.written;
+	}
+
+	async #writeBatch(operations: Operation[]): Promise<void> {
+		// After all promises that are settled now: their changes join this batch.
+		await new Promise((resolve) => process.nextTick(resolve));
+		this.#next = undefined;
+		const head = this.#head;
+		if (head !== this.#writtenHead) {
+			const sealedHead = sealValue(this.#key, "", SEALED_HEAD, { sequence: head, value: null });
+			operations.push(
+				{ type: "put", key: utf8(HEAD), value: utf8(String(head)) },
+				{ type: "put", key: utf8(SEPARATOR + SEALED_HEAD), value: sealedHead },
+			);
+		}
+		try {
+			await this.#database.batch<Bytes, Bytes>(operations, { keyEncoding: "view" });
+			this.#writtenHead = head;
+		} catch (cause) {
+			throw new AlthingError(
+				"store.index_failed",
+				`Writing the store's index failed: ${cause instanceof Error ? cause.message : cause}. The node must stop and start again; what was acknowledged is safe in the journal.`,
+				{},
+				{ cause },
+			);
+		}
+	}
+}
+
+function utf8(text: string): Bytes {
+	return Buffer.from(text);
+}
+
+function levelKey(collection: string, name: string): string {
+	if (name.length === 0 || name.length > 512 || name.includes(SEPARATOR)) {
+		throw new AlthingError("store.bad_record", `A key in ${collection} has 1 to 512 characters and no NUL.`, {
+			collection,
+		});
+	}
+	return collection + SEPARATOR + name;
+}

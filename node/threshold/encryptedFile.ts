@@ -1,0 +1,144 @@
+/**
+ * Files sealed to a federation: anybody who knows its public key writes one, t of its members together open it.
+ *
+ *     "althing sealed 1\n"    so that people and programs recognize it
+ *     4 bytes                 length of the heading, big-endian
+ *     heading                 canonical CBOR: a description that everybody can read, and the capsule of the key
+ *     chunks                  the files one after another, encrypted (crypto/primitives/streamEncryption.ts)
+ */
+import { z } from "zod";
+import { decodeCanonical, encodeCanonical, equalBytes } from "../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../crypto/error.ts";
+import { openStream, sealStream } from "../../crypto/primitives/streamEncryption.ts";
+import { type Capsule, isCapsule, sealKey } from "../../crypto/threshold/encryption.ts";
+import { capsuleSchema } from "../../protocols/threshold/requests/index.ts";
+
+const MAGIC = new TextEncoder().encode("althing sealed 1\n");
+const LARGEST_HEADING_BYTES = 64 * 1024;
+
+/** Fit for any file system, and leading nowhere. */
+export const fileName = z
+	.string()
+	.regex(/^[\p{L}\p{N}_][\p{L}\p{N}._ ()+-]{0,127}$/u, "must be a plain file name of at most 128 characters");
+
+const descriptionSchema = z.strictObject({
+	format: z.literal("althing/sealed-files/1"),
+	/** Id and public key that it was sealed to, hex. */
+	federationId: z.string().regex(/^[0-9a-f]{64}$/),
+	key: z.string().regex(/^[0-9a-f]{64}$/),
+	files: z
+		.array(z.strictObject({ name: fileName, sizeBytes: z.int().min(0) }))
+		.min(1)
+		.max(64),
+	sealedAt: z.iso.datetime(),
+	/** For those who decide whether it is opened. */
+	note: z.string().max(500).optional(),
+});
+
+const headingSchema = z.strictObject({
+	description: z.instanceof(Uint8Array),
+	capsule: capsuleSchema,
+});
+
+/** What everybody can read of a sealed file; nobody can change it without making the file useless. */
+export type SealedDescription = z.infer<typeof descriptionSchema>;
+
+export interface SealedHeading {
+	readonly description: SealedDescription;
+	/** As it was sealed. */
+	readonly described: Uint8Array;
+	readonly capsule: Capsule;
+	/** Where the encrypted chunks begin. */
+	readonly lengthBytes: number;
+}
+
+/** @throws AlthingError `seal.unreadable` for bytes that describe nothing sealed */
+export function readDescription(described: Uint8Array): SealedDescription {
+	try {
+		return descriptionSchema.parse(decodeCanonical(described, LARGEST_HEADING_BYTES));
+	} catch (cause) {
+		throw unreadable("its description is damaged, or of a newer release", cause);
+	}
+}
+
+/** The bytes of a sealed file. @param content of all files, in the description's order */
+export async function* sealFiles(
+	description: SealedDescription,
+	publicKey: Uint8Array,
+	content: AsyncIterable<Uint8Array>,
+): AsyncGenerator<Uint8Array, void, void> {
+	const described = encodeCanonical(descriptionSchema.parse(description) as never);
+	const { key, capsule } = sealKey(publicKey, described);
+	const heading = encodeCanonical({ description: described, capsule: { ...capsule } });
+	const length = new Uint8Array(4);
+	new DataView(length.buffer).setUint32(0, heading.length);
+	yield Buffer.concat([MAGIC, length, heading]);
+	yield* sealStream(key, content);
+	key.fill(0);
+}
+
+/**
+ * Reads what is in clear.
+ * @param beginning of the file: {@link HEADING_BYTES} of it, or all if it has fewer
+ * @throws AlthingError `seal.not_sealed` for other files, `seal.unreadable` for damaged ones
+ */
+export function readHeading(beginning: Uint8Array): SealedHeading {
+	if (!equalBytes(beginning.subarray(0, MAGIC.length), MAGIC)) {
+		throw new AlthingError(
+			"seal.not_sealed",
+			"This file was not sealed to a federation: `althing model seal` writes those that can be opened.",
+		);
+	}
+	const at = MAGIC.length + 4;
+	const length =
+		beginning.length < at
+			? Number.POSITIVE_INFINITY
+			: new DataView(beginning.buffer, beginning.byteOffset + MAGIC.length, 4).getUint32(0);
+	if (beginning.length < at + length) throw unreadable("it ends in its heading");
+	let heading: z.infer<typeof headingSchema>;
+	try {
+		heading = headingSchema.parse(
+			decodeCanonical(beginning.subarray(at, at + length), LARGEST_HEADING_BYTES),
+		);
+	} catch (cause) {
+		throw unreadable("its heading is damaged", cause);
+	}
+	const description = readDescription(heading.description);
+	const publicKey = Uint8Array.from(Buffer.from(description.key, "hex"));
+	if (!isCapsule(publicKey, heading.description, heading.capsule))
+		throw unreadable("its heading was changed after it was sealed");
+	return { description, described: heading.description, capsule: heading.capsule, lengthBytes: at + length };
+}
+
+/** No heading is longer. */
+export const HEADING_BYTES = MAGIC.length + 4 + LARGEST_HEADING_BYTES;
+
+/**
+ * The files of a sealed one, piece by piece.
+ * @param chunks the file's bytes behind its heading
+ * @throws AlthingError `crypto.not_authentic` when it was changed or cut off: discard what came before
+ */
+export async function* openFiles(
+	{ files }: Pick<SealedDescription, "files">,
+	key: Uint8Array,
+	chunks: AsyncIterable<Uint8Array>,
+): AsyncGenerator<{ readonly file: number; readonly bytes: Uint8Array }, void, void> {
+	let file = 0;
+	let left = files[0]?.sizeBytes ?? 0;
+	for await (const chunk of openStream(key, chunks)) {
+		for (let at = 0; at < chunk.length; ) {
+			while (left === 0 && file < files.length - 1) left = files[++file]?.sizeBytes ?? 0;
+			if (left === 0) throw unreadable("it holds more than its description says");
+			const bytes = chunk.subarray(at, at + left);
+			yield { file, bytes };
+			at += bytes.length;
+			left -= bytes.length;
+		}
+	}
+	if (left > 0 || files.slice(file + 1).some(({ sizeBytes }) => sizeBytes > 0))
+		throw unreadable("it holds less than its description says");
+}
+
+function unreadable(why: string, cause?: unknown): AlthingError {
+	return new AlthingError("seal.unreadable", `This sealed file cannot be read: ${why}.`, {}, { cause });
+}

@@ -1,0 +1,85 @@
+/** What an organization writes durably when many compare their keys. */
+import { z } from "zod";
+import { decodeCanonical, encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../../crypto/error.ts";
+import { bytesUpTo, hashBytes } from "../../wire.ts";
+import { type Learned, learnedSchema } from "../writeAhead.ts";
+
+const promiseSchema = z.discriminatedUnion("kind", [
+	/** One more session in which the hub is answered. `attempt`: its number; absent before sessions were numbered. */
+	z.strictObject({ kind: z.literal("answered"), attempt: z.int().min(1).optional() }),
+	/** At the hub: a session begins. `restarted`: place of the party whose restart caused it; absent for the first. */
+	z.strictObject({ kind: z.literal("began"), restarted: z.int().min(0).optional() }),
+	/** At the hub: the common keys, stored under this hash. All are told the same, whenever they ask. */
+	z.strictObject({ kind: z.literal("found"), common: hashBytes }),
+	z.strictObject({ kind: z.literal("learned"), learned: learnedSchema }),
+	/** All is over for an organization that learns nothing, or in several comparisons at a time. */
+	z.strictObject({ kind: z.literal("over") }),
+	/** Of one comparison among several at a time, the one of this place. */
+	z.strictObject({ kind: z.literal("part"), hub: z.int().min(0), record: bytesUpTo(1000) }),
+]);
+type ManyPromise = z.infer<typeof promiseSchema>;
+
+export function encodePromise(promise: ManyPromise): Uint8Array {
+	return encodeCanonical(promise as never);
+}
+
+export interface Standing {
+	/** Sessions in which the hub was answered. */
+	readonly answered: number;
+	/** Whether some of these had no number, so that the hub has not counted them. */
+	readonly hasUnnumberedAnswers: boolean;
+	/** At the hub, for each session so far: the place of the party whose restart caused it, if any. */
+	readonly sessions: readonly (number | undefined)[];
+	/** Hash of the common keys, at the hub. */
+	readonly common: Uint8Array | undefined;
+	readonly learned: Learned | undefined;
+	/** Nothing is left to be done here. */
+	readonly isOver: boolean;
+}
+
+/** @throws AlthingError `psi.bad_record` when a journal record is not one of this protocol's */
+export function standingIn(records: readonly Uint8Array[]): Standing {
+	const answers: (number | undefined)[] = [];
+	const sessions: (number | undefined)[] = [];
+	let common: Uint8Array | undefined;
+	let learned: Learned | undefined;
+	let isOver = false;
+	for (const promise of records.map(promiseIn)) {
+		if (promise.kind === "answered") answers.push(promise.attempt);
+		else if (promise.kind === "began") sessions.push(promise.restarted);
+		else if (promise.kind === "found") common = promise.common;
+		else if (promise.kind === "learned") learned = promise.learned;
+		else if (promise.kind === "over") isOver = true;
+	}
+	return {
+		answered: answers.length,
+		hasUnnumberedAnswers: answers.includes(undefined),
+		sessions,
+		common,
+		learned,
+		isOver: isOver || learned !== undefined,
+	};
+}
+
+/** Records of one comparison among several. @throws AlthingError `psi.bad_record` */
+export function recordsOfPart(records: readonly Uint8Array[], hub: number): readonly Uint8Array[] {
+	return records
+		.map(promiseIn)
+		.flatMap((promise) => (promise.kind === "part" && promise.hub === hub ? [promise.record] : []));
+}
+
+/** Hashes (hex) of what the journal's records name. @throws AlthingError `psi.bad_record` */
+export function blobsNeeded(records: readonly Uint8Array[]): readonly string[] {
+	return records.flatMap((record) => {
+		const promise = promiseIn(record);
+		if (promise.kind === "part") return blobsNeeded([promise.record]);
+		return promise.kind === "found" ? [toHex(promise.common)] : [];
+	});
+}
+
+function promiseIn(record: Uint8Array): ManyPromise {
+	const parsed = promiseSchema.safeParse(decodeCanonical(record));
+	if (parsed.success) return parsed.data;
+	throw new AlthingError("psi.bad_record", "a journal record of a set intersection cannot be read");
+}

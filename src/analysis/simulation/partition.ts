@@ -1,0 +1,63 @@
+/** Which of a public set's records each simulated site gets. */
+import { AlthingError } from "../../../crypto/error.ts";
+import { seededRandomForTests } from "../../data/testnetPartition.ts";
+import { HELD_OUT_FRACTION } from "../../techniques/training/local/localData.ts";
+
+/** Rows of a data set. */
+export interface Deal {
+	readonly sites: readonly { readonly train: Int32Array; readonly heldOut: Int32Array }[];
+	/** Those that the model is judged on: nobody trains on them. */
+	readonly test: Int32Array;
+}
+
+/** Beyond it an accuracy's standard error is below half a point. */
+const MOST_TEST_RECORDS = 10_000;
+const LEAST_RECORDS_PER_SITE = 4;
+
+/** How many of a set's records can be trained on, when as many are held out as at a node. */
+export function mostTrainingRecords(rows: number): number {
+	return Math.floor(rows * (1 - HELD_OUT_FRACTION));
+}
+
+/** A permutation of 0 to `rows` - 1, the same for the same seed (Fisher and Yates). */
+export function shuffledRows(rows: number, seed: number): Int32Array {
+	const random = seededRandomForTests(seed);
+	const order = Int32Array.from({ length: rows }, (_, row) => row);
+	for (let i = rows - 1; i > 0; i--) {
+		const j = Math.floor(random() * (i + 1));
+		[order[i], order[j]] = [order[j]!, order[i]!];
+	}
+	return order;
+}
+
+/** @throws AlthingError `analysis.too_few_records` */
+export function requireDealable(rows: number, trainingRecords: number, sites: number): void {
+	const [least, most] = [LEAST_RECORDS_PER_SITE * sites, mostTrainingRecords(rows)];
+	if (trainingRecords >= least && trainingRecords <= most) return;
+	throw new AlthingError(
+		"analysis.too_few_records",
+		`Cannot train on ${trainingRecords} records: ${sites} sites need ${least}, and a set of ${rows} has ${most} beside those held out. Change the number of records or sites, or take a larger set.`,
+		{ rows, trainingRecords, sites },
+	);
+}
+
+/**
+ * At random, and in equal parts.
+ * @param trainingRecords of all sites together
+ * @throws AlthingError `analysis.too_few_records`
+ */
+export function deal(rows: number, trainingRecords: number, sites: number, seed: number): Deal {
+	requireDealable(rows, trainingRecords, sites);
+	const order = shuffledRows(rows, seed);
+	const train = order.subarray(0, trainingRecords);
+	const heldOut = order.subarray(trainingRecords, Math.ceil(trainingRecords / (1 - HELD_OUT_FRACTION)));
+	const partOf = (all: Int32Array, site: number) =>
+		all.subarray(Math.floor((site * all.length) / sites), Math.floor(((site + 1) * all.length) / sites));
+	return {
+		sites: Array.from({ length: sites }, (_, site) => ({
+			train: partOf(train, site),
+			heldOut: partOf(heldOut, site),
+		})),
+		test: order.subarray(trainingRecords, trainingRecords + MOST_TEST_RECORDS),
+	};
+}

@@ -1,0 +1,348 @@
+/**
+ * One site's contribution to a round: sampled, clipped, summed, evaluated, encoded, noised.
+ * What leaves the site is the integer vector that this module returns, masked; the un-noised sum
+ * exists nowhere else, but with correlated noise in the history that the site keeps in memory.
+ */
+import { AlthingError } from "../../../../crypto/error.ts";
+import type { Dataset } from "../../../data/dataset.ts";
+import { participationSlots } from "../../../data/split/participation.ts";
+import type { Evaluation, Trainer } from "../../../learning/trainer.ts";
+import { type CorrelationHistory, combine } from "../../../privacy/correlatedNoise/encoder.ts";
+import { cycleOf } from "../../../privacy/correlatedNoise/strategy.ts";
+import { encodeWithGaussian, type GaussianNoise } from "../../../privacy/mechanisms/gaussian.ts";
+import { type FillWords, systemWords } from "../../../privacy/samplers/randomWords.ts";
+import { type GaussianSampler, tableGaussian } from "../../../privacy/samplers/tableGaussian.ts";
+import { roundAtRandom } from "../../../privacy/stochasticRounding.ts";
+import { forEachBlock, valuesOf, whole } from "../../../privacy/values.ts";
+import type { ResolvedJobSpec } from "../job/jobSpec.ts";
+import { localStepNoise } from "../plan/localNoisePlan.ts";
+import { evaluatesCurve, METRICS, noiseLevelOf, type RoundNoise, type TrainingPlan } from "../plan/plan.ts";
+import { clearChoiceOf, encodePublicPart } from "../release/clearUpdate.ts";
+import type { CommonState } from "../release/globalState.ts";
+import { errorOf } from "../release/labelUnit.ts";
+import { robustUpdate } from "../release/robustUpdate.ts";
+import { roundCompression } from "../release/roundCompression.ts";
+import type { OwnLoop } from "./attachedTrainer.ts";
+import { putFigures, withinRoom } from "./figures.ts";
+import type { SiteData } from "./localData.ts";
+import { NEW_SITE, type SiteState } from "./localState.ts";
+import { modelHere, plainSteps, type Site, siteSteps } from "./localSteps.ts";
+import { finishedPersonal, personalRound } from "./personalModel.ts";
+import { rootDataOf } from "./rootData.ts";
+import type { StreamedRound } from "./streamedRound.ts";
+import {
+	clientUpdate,
+	type LocalNoise,
+	privateLocalUpdate,
+	type RoundSite,
+	recordUpdate,
+	type SiteUpdate,
+	unprotectedUpdate,
+} from "./updates.ts";
+
+export interface Contribution {
+	/** Mod 2^modulusBits, with this site's share of the noise. */
+	readonly vector: Uint32Array;
+	/** Robustness in the clear: the site's update, which everybody sees. */
+	readonly publicPart?: Uint8Array;
+	/** Of noise, an index of the plan's: what is charged depends on it. */
+	readonly level: number;
+	/** Correlated noise: the participations in the vector (see CombinedSum). Otherwise empty. */
+	readonly participations: readonly string[];
+	/** Correlated noise: for the next round. It holds un-noised sums and never leaves the process. */
+	readonly history?: CorrelationHistory;
+	/** Error feedback: what was not sent, for the next round once this one is in a sum. It never leaves the process. */
+	readonly unsent?: Float32Array;
+	/** Momentum of the site's own updates, with this one. */
+	readonly momentum?: Float32Array;
+	/** What the site keeps for itself if the round is certified with this vector in its sum. */
+	readonly own: SiteState;
+}
+
+/** What a site keeps from its earlier contributions to the job. */
+export interface Memory {
+	readonly history?: CorrelationHistory | undefined;
+	/** See {@link Contribution.unsent}: of the last round whose sum this site is in. */
+	readonly unsent?: Float32Array | undefined;
+	/** Of the last round whose sum this site is in. */
+	readonly momentum?: Float32Array | undefined;
+	/** See {@link Contribution.own}: of the last round whose sum this site is in. */
+	readonly own?: SiteState | undefined;
+}
+
+/** Computes the contributions of one site to one job; keeps the noise tables between rounds. */
+export class SiteTrainer {
+	readonly #spec: ResolvedJobSpec;
+	readonly #plan: TrainingPlan;
+	readonly #data: SiteData;
+	readonly #site: Site;
+	readonly #roundingWords: FillWords;
+	readonly #samplers = new Map<number, GaussianSampler>();
+	readonly #localNoise: LocalNoise | undefined;
+	/** Correlated noise: place of each training record in the cycle. */
+	readonly #slots: Uint32Array | undefined;
+	#root: Dataset | undefined;
+
+	constructor(input: {
+		readonly spec: ResolvedJobSpec;
+		readonly plan: TrainingPlan;
+		readonly data: SiteData;
+		readonly trainer: Trainer;
+		readonly ownLoop?: OwnLoop | undefined;
+		/** The site's secret 32-byte key for the data set; needed with correlated noise alone. */
+		readonly participationKey?: Uint8Array;
+		/** Correlated noise: place of each training record in the cycle, where it does not follow from `data`. */
+		readonly slots?: Uint32Array | undefined;
+		/** Of rounding at random; the system's unless a test compares contributions. */
+		readonly roundingWords?: FillWords;
+		/** See {@link Site}. */
+		readonly random?: Site["random"];
+	}) {
+		const { spec, plan, data } = input;
+		this.#spec = spec;
+		this.#plan = plan;
+		this.#data = data;
+		const { trainer, ownLoop, random } = input;
+		this.#site = { spec, plan, train: data.train, trainer, ownLoop, random };
+		this.#roundingWords = input.roundingWords ?? systemWords;
+		if (spec.privacy.mechanism === "site_gaussian") {
+			const { grid, sigma } = localStepNoise(plan, spec.privacy.clippingNorm, spec.training.localBatch);
+			this.#localNoise = { grid, sampler: this.#sampler(sigma) };
+		}
+		this.#slots = input.slots ?? slotsOf(plan, data, input.participationKey);
+		// Tables are built now, not in the first round.
+		for (const { parameterSigma, metricSigma } of plan.noise) {
+			if (parameterSigma > 0) this.#sampler(parameterSigma);
+			if (metricSigma > 0) this.#sampler(metricSigma);
+		}
+	}
+
+	/** Upper bound on the total-variation distance per value of the noise to its exact law; charged to delta. */
+	get samplerDistance(): number {
+		return Math.max(0, ...[...this.#samplers.values()].map((sampler) => sampler.totalVariationDistance));
+	}
+
+	/**
+	 * The vector for one round.
+	 * @param streamed in place of the records, where they do not fit in memory
+	 * @throws AlthingError `job.batch_too_small` when this site samples more records than the
+	 *   job's public expected batch allows for, `learning.*`
+	 */
+	async contribute(
+		round: number,
+		state: CommonState,
+		memory: Memory = {},
+		streamed?: StreamedRound,
+	): Promise<Contribution> {
+		const { layout, length, encoding, compression } = this.#plan;
+		const { evaluateEveryRounds, rounds } = this.#spec.training;
+		const level = noiseLevelOf(this.#plan, round, rounds, state);
+		const noise = this.#plan.noise[level]!;
+		const { publicValues } = this.#plan;
+		const compressed =
+			compression === undefined ? undefined : roundCompression(compression, state.compression, round);
+		const own = memory.own ?? NEW_SITE;
+		const site = { ...this.#site, compression: compressed, unsent: memory.unsent, own, streamed };
+		const { update, weights, ...rest } = await this.#update(site, round, state, memory);
+		const evaluates = round % evaluateEveryRounds === 0;
+		const metrics = evaluatesCurve(this.#spec, this.#plan, round)
+			? this.#metrics(await this.evaluate(round, state, own, streamed), noise)
+			: new Float64Array(METRICS);
+		const vector = new Uint32Array(length);
+		const encoded = vector.subarray(0, layout.update);
+		// With this site's share of the noise, before anything is masked.
+		const share = this.#updateNoise(noise);
+		const shown = new Float64Array(publicValues ?? 0);
+		if (publicValues !== undefined) {
+			update.read(0, shown.subarray(0, update.length));
+			await this.#addRootUpdate(shown, round, state);
+		} else if (compressed === undefined) encodeWithGaussian(update, encoding, share, encoded);
+		else {
+			const values = whole(update);
+			compressed.spread(values);
+			roundAtRandom(values, encoding.scale, this.#roundingWords);
+			encodeWithGaussian(values, { ...encoding, scale: 1 }, share, encoded);
+		}
+		putFigures(this.#plan, metrics, weights, this.#evaluationNoise(noise), vector);
+		const { heldOut } = this.#data;
+		return {
+			vector,
+			level,
+			...rest,
+			...(publicValues === undefined ? {} : { publicPart: encodePublicPart(shown) }),
+			own: await personalRound(this.#site, heldOut, { round, evaluates }, state, rest.own),
+		};
+	}
+
+	/**
+	 * The exact sums over the held-out records, for the model that this site starts a round from. They never leave it.
+	 * @throws AlthingError `learning.*`
+	 */
+	async evaluate(
+		round: number,
+		state: CommonState,
+		own: SiteState = NEW_SITE,
+		streamed?: StreamedRound,
+	): Promise<Evaluation> {
+		if (streamed?.evaluation !== undefined) return streamed.evaluation;
+		const { parameters } = await modelHere(this.#site, round, state, own);
+		return await this.#site.trainer.evaluate(parameters, this.#data.heldOut, this.#plan.lossBound);
+	}
+
+	/**
+	 * What is left to be done for the site's own model when the job's rounds are over.
+	 * @throws AlthingError `learning.*`
+	 */
+	async finish(rounds: number, state: CommonState, own: SiteState): Promise<SiteState> {
+		return await finishedPersonal(this.#site, this.#data.heldOut, rounds, state, own);
+	}
+
+	/**
+	 * Gossip: this site's own model after the round's local training, bounded, and private as the job
+	 * says; and what its held-out records say of the state the round starts from, which stays at the site.
+	 * @throws AlthingError as {@link contribute}
+	 */
+	async ownModel(
+		round: number,
+		state: CommonState,
+		streamed?: StreamedRound,
+	): Promise<{ readonly parameters: Float32Array; readonly metrics: Readonly<Record<string, number>> }> {
+		const { training, aggregation } = this.#spec;
+		const site = { ...this.#site, compression: undefined, unsent: undefined, own: NEW_SITE, streamed };
+		const { update, weights } = await this.#siteUpdate(site, round, state);
+		// Without privacy the update comes times the site's weight, which an average of equals leaves out.
+		const share = (weights[0] ?? 0) / aggregation.updateNormBound;
+		const step = training.serverLearningRate / (share === 0 ? 1 : share);
+		const parameters = new Float32Array(state.parameters.length);
+		forEachBlock(update, (block, from) => {
+			for (let i = 0; i < block.length; i++)
+				parameters[from + i] = state.parameters[from + i]! - step * block[i]!;
+		});
+		if (round % training.evaluateEveryRounds !== 0) return { parameters, metrics: {} };
+		const { model } = this.#plan;
+		const { lossSum, correct, examples } = await this.evaluate(round, state, NEW_SITE, streamed);
+		if (examples === 0) return { parameters, metrics: {} };
+		const loss = lossSum / examples;
+		const score = correct / examples;
+		return {
+			parameters,
+			metrics:
+				model.task === "regression"
+					? { loss, error: errorOf(this.#spec.data.description, score) }
+					: { loss, accuracy: score },
+		};
+	}
+
+	/** Trust score: what the root data give, behind this site's own update. */
+	async #addRootUpdate(values: Float64Array, round: number, state: CommonState): Promise<void> {
+		const choice = clearChoiceOf(this.#spec);
+		if (choice?.rule !== "trust_score") return;
+		this.#root ??= rootDataOf(choice, this.#spec.data.description);
+		const site = { ...this.#site, train: this.#root };
+		const { direction } = await siteSteps(site, round, state, NEW_SITE, plainSteps(site));
+		const { length } = this.#plan.whole;
+		direction.read(0, values.subarray(length, length + direction.length));
+	}
+
+	/** What is sent of the round, in real units. */
+	async #update(
+		site: RoundSite,
+		round: number,
+		state: CommonState,
+		{ history, momentum }: Memory,
+	): Promise<Omit<Contribution, "vector" | "level"> & Pick<SiteUpdate, "update" | "weights">> {
+		const { correlation, whole: layout } = this.#plan;
+		const { privacy } = this.#spec;
+		const { own } = site;
+		if (privacy.mechanism === "distributed_gaussian" && privacy.unit === "record") {
+			const rest = { own, weights: new Float64Array(layout.weights) };
+			const update = await recordUpdate(site, privacy, state, round, this.#slots);
+			if (correlation === undefined) return { ...INDEPENDENT, ...rest, update };
+			const { values, participations, history: next } = combine(correlation, history, round, whole(update));
+			return { participations, history: next, ...rest, update: valuesOf(values) };
+		}
+		const { unsent, weights, own: after, ...sent } = await this.#siteUpdate(site, round, state);
+		const { update, weight, ...rest } = robustUpdate(
+			this.#spec,
+			state,
+			{ ...sent, weight: weights[0]! },
+			momentum,
+		);
+		weights[0] = weight;
+		return {
+			...INDEPENDENT,
+			...rest,
+			update,
+			weights,
+			own: after,
+			...(unsent === undefined ? {} : { unsent }),
+		};
+	}
+
+	#siteUpdate(site: RoundSite, round: number, state: CommonState): Promise<SiteUpdate> {
+		const { privacy } = this.#spec;
+		switch (privacy.mechanism) {
+			case "none":
+				return unprotectedUpdate(site, round, state);
+			case "site_gaussian":
+				return privateLocalUpdate(site, privacy, round, state, this.#localNoise!);
+			case "distributed_gaussian":
+				return clientUpdate(site, privacy, round, state);
+		}
+	}
+
+	/** Bounded loss, correct answers and number of the held-out records; with unit client their means, and one. */
+	#metrics({ lossSum, correct, examples }: Evaluation, { metricUnit }: RoundNoise): Float64Array {
+		const { lossBound } = this.#plan;
+		const { privacy } = this.#spec;
+		const perSite = "unit" in privacy && privacy.unit === "client";
+		const unit = perSite ? metricUnit / Math.max(1, examples) : metricUnit;
+		const figures = Float64Array.of((lossSum / lossBound) * unit, correct * unit, examples * unit);
+		return withinRoom(this.#plan, figures);
+	}
+
+	#updateNoise({ parameterSigma }: RoundNoise): GaussianNoise | "none" {
+		if (parameterSigma === 0) return "none";
+		const { correlation, encoding } = this.#plan;
+		const share = { name: "update", isShare: true, sampler: this.#sampler(parameterSigma) };
+		if (correlation === undefined) return { ...share, sensitivity: encoding.sensitivity };
+		// A record takes part once a cycle, and each participation is spread over several rounds.
+		const cycles = cycleOf(correlation, this.#spec.training.rounds - 1) + 1;
+		return { ...share, pool: "job", sensitivity: encoding.sensitivity * Math.sqrt(cycles) };
+	}
+
+	#evaluationNoise({
+		metricSigma,
+		noiseMultiplier,
+		evaluationMultiplier,
+	}: RoundNoise): GaussianNoise | "none" {
+		if (metricSigma === 0) return "none";
+		const isShare = this.#spec.privacy.mechanism === "distributed_gaussian";
+		// Shares are those of the update, sized for its sensitivity at its multiplier.
+		const sigmaCharged = isShare ? noiseMultiplier * this.#plan.encoding.sensitivity : metricSigma;
+		const sensitivity = sigmaCharged / evaluationMultiplier;
+		return { name: "evaluation", isShare, sensitivity, sampler: this.#sampler(metricSigma) };
+	}
+
+	#sampler(sigma: number): GaussianSampler {
+		const sampler = this.#samplers.get(sigma) ?? tableGaussian(sigma);
+		this.#samplers.set(sigma, sampler);
+		return sampler;
+	}
+}
+
+const INDEPENDENT = { participations: [] };
+
+function slotsOf(
+	{ correlation }: TrainingPlan,
+	{ train }: SiteData,
+	key: Uint8Array | undefined,
+): Uint32Array | undefined {
+	if (correlation === undefined) return undefined;
+	if (key === undefined)
+		throw new AlthingError(
+			"privacy.misuse",
+			"a job with correlated noise needs the site's participation key",
+		);
+	return participationSlots(train, key, correlation.minimumSeparation);
+}

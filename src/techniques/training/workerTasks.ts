@@ -1,0 +1,240 @@
+/** What a worker thread does for a training job: this site's part of each round, and the public step after a sum. */
+
+import { releaseMemory } from "../../../crypto/encoding/releaseMemory.ts";
+import type { WarmSite, WarmSites } from "../../jobs/jobCache.ts";
+import {
+	type AppliedSum,
+	type ApplyTask,
+	type ContributeTask,
+	type OpenedSum,
+	type PersonalizeTask,
+	passedFor,
+	type SiteContribution,
+	type SumTasks,
+	type WeighedContribution,
+	type WeighTask,
+} from "../../jobs/sumRounds.ts";
+import type { SiteJob, SiteOutcome } from "../../jobs/technique.ts";
+import { float32ToBytes } from "../../learning/littleEndian.ts";
+import { createTrainer, type Trainer } from "../../learning/trainer.ts";
+import { historyBuffers } from "../../privacy/correlatedNoise/encoder.ts";
+import { readResult } from "../mpc/result.ts";
+import { isFinalEvaluation } from "./evaluation/evaluationBudget.ts";
+import { finalContribution, finalMetrics } from "./evaluation/finalEvaluation.ts";
+import { type Exchange, type Exchanged, exchange } from "./gossip/exchange.ts";
+import type { GossipTasks, OwnModel, TrainOwnTask } from "./gossip/gossipPlan.ts";
+import type { ResolvedJobSpec } from "./job/jobSpec.ts";
+import { usesAllRecords } from "./job/statisticsChoice.ts";
+import type { AttachedTrainer } from "./local/attachedTrainer.ts";
+import { SiteTrainer } from "./local/contribution.ts";
+import { requireAnswers } from "./local/divergedModel.ts";
+import type { SiteData } from "./local/localData.ts";
+import { decodeSiteState, encodeSiteState, NEW_SITE, type SiteState } from "./local/localState.ts";
+import { reportLoss } from "./plan/lossReports.ts";
+import { commonParameterCount, type TrainingPlan } from "./plan/plan.ts";
+import { finishContribution, withoutShares } from "./release/bufferedRounds.ts";
+import { encodePublicPart } from "./release/clearUpdate.ts";
+import { decodeCommonState, encodeCommonState, encodeCommonStateInto } from "./release/globalState.ts";
+import { largestErrorOf } from "./release/labelUnit.ts";
+import { applyRelease } from "./release/release.ts";
+import { isScreened, siteNormBound } from "./release/robustUpdate.ts";
+import type { SiteVectors } from "./robustness/shares/sharedRule.ts";
+import type { ApplySharedTask, SharedTasks, ShareUpdateTask } from "./shares/sharedRounds.ts";
+import { sharedInputs, sharedResult } from "./shares/sharedUpdate.ts";
+
+type Job = SiteJob<ResolvedJobSpec, TrainingPlan>;
+
+/** Data in memory, graphs compiled, noise tables built. */
+interface OpenSite extends WarmSite {
+	readonly data: SiteData;
+	readonly trainer: Trainer;
+	readonly siteTrainer: SiteTrainer;
+}
+
+const NONE = {
+	features: new Float32Array(0),
+	labels: new Float32Array(0),
+	rows: 0,
+	columns: [],
+	labelNames: [],
+};
+/** Of a data set that is read in passes elsewhere. */
+const NO_RECORDS: SiteData = { train: NONE, heldOut: NONE };
+
+/** @param attached computes the model of all jobs, where a process of the organization's own does */
+export function trainingSiteTasks(
+	sites: WarmSites,
+	attached?: AttachedTrainer,
+): Required<SumTasks> & GossipTasks & SharedTasks {
+	const open = (job: Job) => () => openSite(job, attached);
+	return {
+		contribute: (job: Job, task: ContributeTask) =>
+			sites.use(job, open(job), async (site) => {
+				const contribution = await contribute(site, job, task);
+				attached?.releaseAnswers();
+				if (task.ownsState === true) releaseMemory(task.state);
+				return contribution;
+			}),
+
+		personalize: (job: Job, { rounds, state, own }: PersonalizeTask): Promise<SiteOutcome<Uint8Array>> =>
+			sites.use(job, open(job), async ({ siteTrainer }) => {
+				const { plan } = job;
+				const common = decodeCommonState(state, commonParameterCount(plan));
+				return { result: encodeSiteState(await siteTrainer.finish(rounds, common, ownState(plan, own))) };
+			}),
+
+		async weigh(
+			{ spec, plan }: Job,
+			{ prepared, staleness, state }: WeighTask,
+		): Promise<SiteOutcome<WeighedContribution>> {
+			const common = decodeCommonState(state, commonParameterCount(plan));
+			const normBound = isScreened(spec) ? siteNormBound(spec, common) : undefined;
+			const result = finishContribution(plan, prepared, staleness, normBound);
+			return { result, transfer: [result.vector.buffer as ArrayBuffer] };
+		},
+
+		async apply(
+			job: Job,
+			{ state: before, ownsState: inPlace = false, ...released }: ApplyTask,
+		): Promise<SiteOutcome<AppliedSum>> {
+			const { spec, plan } = job;
+			if (isFinalEvaluation(spec.training, released.round)) return evaluated(job, before, released);
+			const state = decodeCommonState(before, commonParameterCount(plan));
+			const { metrics, leftOut, ...applied } = applyRelease({ spec, plan, state, ...released, inPlace });
+			if (inPlace) releaseMemory(released.sum);
+			const after = inPlace ? encodeCommonStateInto(before, applied.state) : encodeCommonState(applied.state);
+			return {
+				result: {
+					state: after,
+					metrics: { ...metrics },
+					...(leftOut === undefined ? {} : { leftOut }),
+				},
+				transfer: [after.buffer as ArrayBuffer],
+			};
+		},
+
+		async shareUpdate(
+			{ spec, plan }: Job,
+			{ state, opened, ...sent }: ShareUpdateTask,
+		): Promise<SiteOutcome<SiteVectors>> {
+			const common = decodeCommonState(state, commonParameterCount(plan));
+			return { result: sharedInputs(spec, plan.onShares!, common, sent, opened.map(readResult)) };
+		},
+
+		async applyShared(
+			job: Job,
+			{ round, state: before, opened }: ApplySharedTask,
+		): Promise<SiteOutcome<AppliedSum>> {
+			const { spec, plan } = job;
+			const state = decodeCommonState(before, commonParameterCount(plan));
+			const result = sharedResult(spec, plan.onShares!, state, opened.map(readResult));
+			const survivors = plan.participants;
+			if (isFinalEvaluation(spec.training, round)) return evaluated(job, before, { ...result, survivors });
+			const applied = applyRelease({ spec, plan, state, round, survivors, ...result });
+			return { result: { state: encodeCommonState(applied.state), metrics: { ...applied.metrics } } };
+		},
+
+		trainOwn: (job: Job, { round, state, streamed }: TrainOwnTask): Promise<SiteOutcome<OwnModel>> =>
+			sites.use(job, open(job), async ({ siteTrainer }) => {
+				const common = decodeCommonState(state, job.plan.parameterCount);
+				const { parameters, metrics } = await siteTrainer.ownModel(
+					round,
+					common,
+					passedFor(job, streamed, "round")?.round,
+				);
+				const model = float32ToBytes(parameters);
+				const { samplerDistance } = siteTrainer;
+				return { result: { model, samplerDistance, metrics }, transfer: [model.buffer as ArrayBuffer] };
+			}),
+
+		exchange: async ({ spec, plan }: Job, task: Exchange): Promise<SiteOutcome<Exchanged>> => ({
+			result: exchange(spec, plan, task),
+		}),
+	};
+}
+
+async function openSite(job: Job, attached: AttachedTrainer | undefined): Promise<OpenSite> {
+	const { spec, plan, splitKey } = job;
+	const parts = job.records?.kind === "parts" ? job.records : NO_RECORDS;
+	const data = usesAllRecords(spec) ? unsplit(parts) : parts;
+	const { backend, threads } = job;
+	const trainer = attached ?? (await createTrainer({ model: plan.model, backend, threads }));
+	return {
+		data,
+		trainer,
+		siteTrainer: new SiteTrainer({
+			spec,
+			plan: spec.training.schedule === "buffered" ? withoutShares(plan) : plan,
+			data,
+			trainer,
+			ownLoop: attached,
+			participationKey: splitKey,
+			slots: job.records?.kind === "parts" ? job.records.slots : undefined,
+		}),
+		// Counted for each job that uses them, although they are shared: an upper bound.
+		bytes: 4 * (plan.model.inputs + 1) * (data.train.rows + data.heldOut.rows) + 8 * plan.length,
+		close: () => trainer.dispose(),
+	};
+}
+
+/** Both parts of a trainer's records, which are only numbers here, as the training part. */
+function unsplit({ train, heldOut }: SiteData): SiteData {
+	const rows = train.rows + heldOut.rows;
+	const features = new Float32Array(rows);
+	features.set(train.features);
+	features.set(heldOut.features, train.rows);
+	// In the trainer's order, so that the rounding of its sums does not depend on the secret split.
+	features.sort();
+	return { train: { ...train, rows, features, labels: new Float32Array(rows) }, heldOut: NONE };
+}
+
+async function contribute(
+	{ siteTrainer, trainer, data }: OpenSite,
+	job: Job,
+	task: ContributeTask,
+): Promise<SiteOutcome<SiteContribution>> {
+	const { spec, plan } = job;
+	const { round, history, unsent, momentum } = task;
+	const state = decodeCommonState(task.state, commonParameterCount(plan));
+	if (plan.model.tensors === undefined) await requireAnswers(trainer, state.parameters, spec);
+	const before = ownState(plan, task.own);
+	const streamed = passedFor(job, task.streamed, "round")?.round;
+	if (isFinalEvaluation(spec.training, round)) {
+		const evaluation = await siteTrainer.evaluate(round, state, before, streamed);
+		// Under MPC every round runs the same circuits, here on an update of zeros.
+		const update = plan.onShares && { publicPart: encodePublicPart(new Float64Array(plan.whole.length)) };
+		return { result: { ...finalContribution(spec.privacy, plan.final!, evaluation), ...update } };
+	}
+	const memory = { history, unsent, momentum, own: before };
+	const { own, ...contribution } = await siteTrainer.contribute(round, state, memory, streamed);
+	const reported =
+		plan.report && (await reportLoss(trainer, state.parameters, data.heldOut, plan.report, plan.lossBound));
+	const samplerDistance = Math.max(siteTrainer.samplerDistance, reported?.samplerDistance ?? 0);
+	const moved = [contribution.vector, contribution.momentum, contribution.unsent];
+	return {
+		result: {
+			...contribution,
+			samplerDistance,
+			...(reported === undefined ? {} : { publicPart: reported.report }),
+			...(own === before ? {} : { own: encodeSiteState(own) }),
+		},
+		transfer: [
+			...historyBuffers(contribution.history),
+			...moved.flatMap((values) => (values === undefined ? [] : [values.buffer as ArrayBuffer])),
+		],
+	};
+}
+
+/** The outcome of the final evaluation, which leaves the state as it is. */
+function evaluated(
+	{ spec, plan }: Job,
+	state: Uint8Array,
+	opened: Pick<OpenedSum, "sum" | "survivors">,
+): SiteOutcome<AppliedSum> {
+	const largestError = largestErrorOf(plan.model.task, spec.data.description);
+	return { result: { state, metrics: finalMetrics(plan.final!, opened, largestError) } };
+}
+
+function ownState({ parameterCount, shared }: TrainingPlan, own: Uint8Array | undefined): SiteState {
+	return own === undefined ? NEW_SITE : decodeSiteState(own, { parameterCount, sharedCount: shared.count });
+}

@@ -1,0 +1,37 @@
+/** What a worker thread does for a job that trains a model for tables. */
+
+import type { WarmSites } from "../../jobs/jobCache.ts";
+import { passedFor, type SumTasks } from "../../jobs/sumRounds.ts";
+import type { SiteJob } from "../../jobs/technique.ts";
+import { tableOf } from "./job/table.ts";
+import type { ResolvedTreeJob } from "./job/treeJob.ts";
+import type { TreePlan } from "./job/treePlan.ts";
+import { applySum, Contributor } from "./rounds/treeRound.ts";
+import { TreeSite } from "./rounds/treeSite.ts";
+import { decodeTreeState } from "./rounds/treeState.ts";
+
+type Job = SiteJob<ResolvedTreeJob, TreePlan>;
+
+async function open({ spec, plan, records }: Job) {
+	const table = tableOf(spec);
+	const site = records?.kind === "parts" ? new TreeSite(table, records) : undefined;
+	return { site, contributor: new Contributor(table, plan), bytes: site?.bytes ?? 0, close: async () => {} };
+}
+
+export function treeSiteTasks(sites: WarmSites): SumTasks {
+	return {
+		contribute: (job: Job, { round, state, streamed }) =>
+			sites.use(
+				job,
+				() => open(job),
+				async ({ site, contributor }) => {
+					const sums = passedFor(job, streamed, "sums")?.sums ?? site!.sums(round, decodeTreeState(state));
+					const result = contributor.contribute(round, sums);
+					return { result, transfer: [result.vector.buffer as ArrayBuffer] };
+				},
+			),
+		apply: async ({ spec, plan }: Job, task) => ({
+			result: applySum(tableOf(spec), plan, decodeTreeState(task.state), task),
+		}),
+	};
+}

@@ -1,0 +1,96 @@
+/**
+ * One organization's side of vertical trees. Noise is drawn and charged in one round, and what comes of it is shown in
+ * a later one, from the sealed site state. A crash or a lost round thus repeats the same bytes and never shows a
+ * second draw.
+ */
+import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../../../crypto/error.ts";
+import type { Dataset, Floats } from "../../../data/dataset.ts";
+import type { ContributeTask, SiteContribution, SumTasks } from "../../../jobs/sumRounds.ts";
+import type { SiteJob } from "../../../jobs/technique.ts";
+import { type FillWords, RandomWords, systemWords } from "../../../privacy/samplers/randomWords.ts";
+import { alignmentVector } from "../alignment.ts";
+import { boost } from "./boosting.ts";
+import { nextState, publicationsIn } from "./globalState.ts";
+import { noiseSizes, treeNoise } from "./noise.ts";
+import { DRAWN, type VerticalTreesPlan } from "./plan.ts";
+import { decodePublication, encodePublication, framed } from "./publication.ts";
+import { interceptOf, randomizedLabels } from "./randomizedLabels.ts";
+import { ROUNDS_TO_PUBLISH, type VerticalTreesJob } from "./specification.ts";
+import { unfitForTrees } from "./unfit.ts";
+
+type Job = SiteJob<VerticalTreesJob, VerticalTreesPlan>;
+export type Organization = Pick<Job, "spec" | "plan" | "description" | "records" | "submitted">;
+
+export const verticalTreesTasks: SumTasks = {
+	contribute: async (job: Job, task) => ({ result: contribution(job, task, systemWords) }),
+	apply: async ({ spec, plan }: Job, task) => ({
+		result: { state: nextState(spec, plan, task), metrics: {} },
+	}),
+};
+
+/**
+ * The summed vector only confirms the order of the records; publications go beside it.
+ * @throws AlthingError `vertical.*` where the data set no longer fits the job
+ */
+export function contribution(
+	organization: Organization,
+	{ round, state, own }: ContributeTask,
+	words: FillWords,
+): SiteContribution {
+	const { spec, records, submitted: holdsLabels } = organization;
+	if (records?.kind !== "whole" || records.digest === undefined)
+		throw new AlthingError("workers.protocol", "a vertical job needs its records in the common order");
+	const publications = publicationsIn(state);
+	const isShown = own !== undefined && publications.some((known) => equalBytes(known, own));
+	const free = {
+		vector: alignmentVector(records.digest),
+		publicPart: framed(spec, isShown ? undefined : own),
+		level: DRAWN.nothing,
+		samplerDistance: 0,
+		participations: [],
+	};
+	const [first] = publications;
+	const isOwnTurn = holdsLabels === (first === undefined);
+	if (own !== undefined || !isOwnTurn || !mayDraw(organization, round)) return free;
+	const labels = first && decodePublication(spec, first).labels;
+	return { ...free, ...drawn(organization, records.dataset, labels, words) };
+}
+
+/**
+ * Never in two rounds running: what a site keeps of a round is back only once the next has certified it, so it would
+ * draw a second time. Nor when the result would come too late for the model.
+ */
+function mayDraw({ spec, submitted: holdsLabels }: Organization, round: number): boolean {
+	const delay = holdsLabels ? round : round - ROUNDS_TO_PUBLISH;
+	return delay % 2 === 0 && delay <= spec.training.spareRounds;
+}
+
+/** @param received the randomized labels; undefined at the label holder, whose trees learn from the true ones */
+function drawn(
+	{ spec, plan, description, submitted }: Organization,
+	dataset: Dataset<Floats>,
+	received: Uint8Array | undefined,
+	words: FillWords,
+): Pick<SiteContribution, "own" | "level" | "samplerDistance"> {
+	// The data set may have been registered anew since the job was accepted.
+	const unfit = unfitForTrees(spec, { description, submitted, trainingRows: dataset.rows, heldOutRows: 0 });
+	if (unfit !== undefined) throw new AlthingError(unfit.code, unfit.reason);
+	const { records: rows, classes } = spec.data;
+	const labels = received ?? new Uint8Array(dataset.labels.subarray(0, rows));
+	const shown =
+		received ?? randomizedLabels(labels, classes.length, plan.noiseProbability, new RandomWords(words));
+	const targets = {
+		labels,
+		noiseProbability: submitted ? 0 : plan.noiseProbability,
+		intercept: interceptOf(shown, classes.length, plan.noiseProbability),
+	};
+	const multiplier = submitted ? plan.labelHolderMultiplier : plan.noiseMultiplier;
+	const noise = treeNoise(noiseSizes(multiplier, spec.model), words);
+	const part = boost({ spec, description, codes: { features: dataset.features, rows }, targets, noise });
+	return {
+		own: encodePublication(submitted ? { ...part, labels: shown } : part),
+		level: submitted ? DRAWN.labelsAndTrees : DRAWN.trees,
+		samplerDistance: noise.samplerDistance,
+	};
+}

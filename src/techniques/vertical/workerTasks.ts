@@ -1,0 +1,75 @@
+/** What a worker thread does for a vertical job: this organization's side of it, and the public step after a sum. */
+import { AlthingError } from "../../../crypto/error.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { prepare } from "../../data/schema.ts";
+import type { WarmSite, WarmSites } from "../../jobs/jobCache.ts";
+import type {
+	AppliedSum,
+	ApplyTask,
+	ContributeTask,
+	SiteContribution,
+	SumTasks,
+} from "../../jobs/sumRounds.ts";
+import type { SiteJob, SiteOutcome } from "../../jobs/technique.ts";
+import { decodeOwnPart, encodeOwnPart } from "./ownPart.ts";
+import { hasClasses, VerticalParty } from "./party.ts";
+import type { VerticalPlan } from "./verticalPlan.ts";
+import { applyVerticalRelease } from "./verticalRelease.ts";
+import type { VerticalJob } from "./verticalSpec.ts";
+import { decodeVerticalState, encodeVerticalState } from "./verticalState.ts";
+
+type Job = SiteJob<VerticalJob, VerticalPlan>;
+
+/** Records in memory and in the common order, noise tables built. */
+interface OpenParty extends WarmSite {
+	readonly party: VerticalParty;
+}
+
+export function verticalSiteTasks(sites: WarmSites): SumTasks {
+	return {
+		contribute: (job: Job, { round, state, own }: ContributeTask): Promise<SiteOutcome<SiteContribution>> =>
+			sites.use(
+				job,
+				async () => openParty(job),
+				async ({ party }) => {
+					const before = own === undefined ? undefined : decodeOwnPart(own);
+					const { vector, part, participations } = party.contribute(
+						round,
+						decodeVerticalState(state),
+						before,
+					);
+					const { samplerDistance } = party;
+					return {
+						result: { vector, own: encodeOwnPart(part), participations, samplerDistance, level: 0 },
+						transfer: [vector.buffer as ArrayBuffer],
+					};
+				},
+			),
+		async apply(
+			{ spec, plan }: Job,
+			{ round, state, sum, survivors }: ApplyTask,
+		): Promise<SiteOutcome<AppliedSum>> {
+			const before = decodeVerticalState(state);
+			const released = applyVerticalRelease({ spec, plan, round, state: before, sum, survivors });
+			return { result: { state: encodeVerticalState(released.state), metrics: { ...released.metrics } } };
+		},
+	};
+}
+
+function openParty({ spec, plan, description, records, submitted: holdsLabels }: Job): OpenParty {
+	if (holdsLabels && !hasClasses(description, spec.data.classes)) {
+		throw new AlthingError(
+			"vertical.other_classes",
+			"This organization submitted the job, so its data set must have the labels, with the job's classes in their order. Register the data under a description with these classes, and submit again.",
+		);
+	}
+	if (records?.kind !== "whole" || records.digest === undefined)
+		throw new AlthingError("workers.protocol", "a vertical job needs its records in the common order");
+	const { digest } = records;
+	const dataset = prepare(records.dataset, description);
+	return {
+		party: new VerticalParty({ spec, plan, dataset, digest, holdsLabels, random: randomBytes }),
+		bytes: dataset.features.byteLength + dataset.labels.byteLength,
+		close: async () => {},
+	};
+}

@@ -1,0 +1,132 @@
+/** What the role `data_scientist` does not see of this organization's own records, and the others do. */
+import { afterAll, beforeAll, expect, it } from "vitest";
+import type { Dataset, JobDetail, RoundView, Services } from "../../../node/api/services.ts";
+import { createRpcClient, type RpcClient } from "../../../node/rpc/client.ts";
+import { withPublicRecords, withRoundedCounts } from "../../../node/rpc/exactValues.ts";
+import { type Harness, startHarness } from "./harness.ts";
+
+let one: Harness;
+let scientist: RpcClient;
+let auditor: RpcClient;
+
+const round = {
+	round: 0,
+	attempt: 0,
+	cohort: [],
+	survivors: [],
+	evaluationLoss: 0.123,
+	accuracy: 0.75,
+	meanError: 4.56,
+	epsilonSpent: 1,
+	bytesSent: 0,
+	bytesReceived: 0,
+	seconds: 1,
+	finishedAt: "2026-01-02T03:04:05.000Z",
+} satisfies RoundView;
+
+/** As a node has them, exact. */
+function exact({ services }: Harness["fakes"]): Services {
+	const { data, jobs, models, trainers } = services;
+	const sized = <T extends Dataset>(set: T): T => ({ ...set, rows: 1437, heldOutRows: 287 });
+	return {
+		...services,
+		data: {
+			...data,
+			list: async (context) => (await data.list(context)).map(sized),
+			show: async (params, context) => sized(await data.show(params, context)),
+		},
+		jobs: {
+			...jobs,
+			rounds: async ({ job }) => ({ history: [round], ownFigures: job === "gossip" }),
+			show: async (params, context): Promise<JobDetail> => {
+				const spec = { training: { schedule: params.job === "gossip" ? "gossip" : "synchronous" } };
+				return { ...(await jobs.show({ job: "job-0001" }, context)), spec, history: [round] };
+			},
+		},
+		trainers: {
+			...trainers,
+			list: async () => (await trainers.list()).map((trainer) => ({ ...trainer, records: 1437 })),
+			show: async (params) => ({ ...(await trainers.show(params)), records: 1437 }),
+			check: async () => ({ norm: 1, largest: 0.123 }),
+		},
+		models: {
+			...models,
+			show: async (params, context) => ({
+				...(await models.show(params, context)),
+				personal: { id: "m-personal", rounds: 3, records: 287, personal: { loss: 0.1, accuracy: 0.9 } },
+			}),
+		},
+	};
+}
+
+beforeAll(async () => {
+	one = await startHarness({ services: exact });
+	const endpoint = { socketPath: one.socketPath };
+	scientist = createRpcClient({ endpoint, token: await one.token("data_scientist") });
+	auditor = createRpcClient({ endpoint, token: await one.token("auditor") });
+});
+afterAll(() => one?.stop());
+
+it("sees counts of records rounded", async () => {
+	const [set] = (await scientist.call("data.list", {})).datasets;
+	expect(set).toMatchObject({ rows: 1500, heldOutRows: 290 });
+	const { name } = set as Dataset;
+	expect(await scientist.call("data.show", { name })).toMatchObject({ rows: 1500, heldOutRows: 290 });
+	expect(await auditor.call("data.show", { name })).toMatchObject({ rows: 1437, heldOutRows: 287 });
+});
+
+it("sees nothing but the public size, also of a trainer's records", () => {
+	const set = {
+		name: "held",
+		path: "trainer://ward",
+		description: "inline",
+		features: 0,
+		addedAt: round.finishedAt,
+	};
+	const trainer = { name: "ward", folder: "/", code: "", addedAt: round.finishedAt, attached: true };
+	for (const rows of [100, 101]) {
+		const declared = { ...set, rows, heldOutRows: 15, capacity: 200 };
+		expect(withRoundedCounts(declared)).toMatchObject({ rows: 200, heldOutRows: 40 });
+		expect(withPublicRecords({ ...trainer, records: rows }, [declared]).records).toBe(200);
+		expect(withRoundedCounts({ ...set, rows, heldOutRows: 15 })).toMatchObject({
+			rows: 110,
+			heldOutRows: 20,
+		});
+	}
+});
+
+it("sees of trainers how many records they have, rounded, and nothing of single ones", async () => {
+	const [trainer] = (await scientist.call("trainer.list", {})).trainers;
+	const name = trainer?.name as string;
+	expect(trainer).toMatchObject({ records: 1500 });
+	expect(await scientist.call("trainer.show", { name })).toMatchObject({ records: 1500 });
+	expect(await scientist.call("trainer.check", { name })).toEqual({ norm: 1, largest: 1 });
+	expect(await auditor.call("trainer.show", { name })).toMatchObject({ records: 1437 });
+});
+
+it("sees the losses of sums, which carry noise, and not those of its own records alone", async () => {
+	const lossOf = async (client: RpcClient, job: string) =>
+		(await client.call("job.show", { job })).history[0]?.evaluationLoss;
+	expect(await lossOf(scientist, "gossip")).toBeUndefined();
+	expect(await lossOf(auditor, "gossip")).toBe(0.123);
+	expect(await lossOf(scientist, "synchronous")).toBe(0.123);
+	const roundOf = async (job: string) => (await scientist.call("job.rounds", { job })).history[0];
+	expect(await roundOf("gossip")).not.toHaveProperty("evaluationLoss");
+	expect(await roundOf("synchronous")).toHaveProperty("evaluationLoss");
+	const { personal } = await scientist.call("model.show", { job: "job-0001" });
+	expect(personal).toEqual({ id: "m-personal", rounds: 3 });
+});
+
+it("is told of rounds without them", async () => {
+	const stop = new AbortController();
+	const connected = Promise.withResolvers<void>();
+	const events = scientist.events({ connected: connected.resolve, signal: stop.signal });
+	const first = events.next();
+	await connected.promise;
+	one.events.publish({ type: "job.round", job: "gossip", data: round });
+	one.events.publish({ type: "job.round", job: "other", data: { ...round, coordinator: "12D3KooWOther" } });
+	expect((await first).value?.data).not.toHaveProperty("meanError");
+	expect((await first).value?.data).not.toHaveProperty("accuracy");
+	expect((await events.next()).value?.data).toMatchObject({ accuracy: 0.75 });
+	stop.abort();
+});

@@ -1,0 +1,33 @@
+import fc from "fast-check";
+import { expect, it } from "vitest";
+import { withinRoom } from "../../../../../src/techniques/training/local/figures.ts";
+
+const UNIT = 0.25;
+const plan = {
+	figures: { kind: "copies", copies: 1 },
+	encoding: { coordinateBound: 1000, scale: 100 },
+} as never;
+/** Records whose answers are right or wrong. */
+const figuresOf = (answers: readonly boolean[]) => {
+	const right = answers.filter(Boolean).length;
+	return withinRoom(plan, Float64Array.of(0.5 * right * UNIT, right * UNIT, answers.length * UNIT));
+};
+
+it("says of any number of records which share was right", () => {
+	for (const records of [20, 40, 400, 40_000]) {
+		const [, correct, examples] = figuresOf(Array.from({ length: records }, (_, i) => i % 4 === 0));
+		expect(correct! / examples!).toBeCloseTo(0.25, 12);
+		expect(examples).toBe(Math.min(10, records * UNIT));
+	}
+});
+
+it("moves by a unit at most when one record comes, however many there are", () => {
+	fc.assert(
+		fc.property(fc.array(fc.boolean(), { minLength: 30, maxLength: 60 }), fc.boolean(), (answers, one) => {
+			const [before, after] = [figuresOf(answers), figuresOf([...answers, one])];
+			for (const [i, figure] of after.entries())
+				expect(Math.abs(figure - before[i]!)).toBeLessThanOrEqual(UNIT * (1 + 1e-12));
+		}),
+		{ seed: 7, numRuns: 300 },
+	);
+});
