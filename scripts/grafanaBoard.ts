@@ -71,7 +71,7 @@ function series(title: string, unit: string, queries: Queries): grafana.Panel {
 }
 
 /** Chosen at the end of the range, so that lines do not come and go. */
-const MOST_USED = `topk(5, ${of("althing_budget_used_ratio")} @ end())`;
+const MAX_USED = `topk(5, ${of("althing_budget_used_ratio")} @ end())`;
 
 const ROWS: Record<string, grafana.Panel[]> = {
 	Now: [
@@ -102,8 +102,8 @@ const ROWS: Record<string, grafana.Panel[]> = {
 			"{{account}}": `sort_desc(topk(10, ${of("althing_budget_used_ratio")}))`,
 		}),
 		series("Epsilon of the five most used", "none", {
-			"{{account}} spent": `${of("althing_budget_spent_epsilon")} and ${MOST_USED}`,
-			"{{account}} limit": `${of("althing_budget_limit_epsilon")} and ${MOST_USED}`,
+			"{{account}} spent": `${of("althing_budget_spent_epsilon")} and ${MAX_USED}`,
+			"{{account}} limit": `${of("althing_budget_limit_epsilon")} and ${MAX_USED}`,
 		}),
 		series("Accounts", "none", { "{{state}}": of("althing_budget_accounts") }),
 	],

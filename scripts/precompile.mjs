@@ -5,7 +5,7 @@ import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { useCompileCache } from "../bin/compileCache.mjs";
 
-const AT_EVERY_START = /\.start-|^(stream|testnet)\.fileSource-|^training\.siteTasks-/;
+const AT_EVERY_START = /\.start-|^(stream|testnet)\.fileSource-|^training\.workerTasks-/;
 
 const root = resolve(process.argv[2]);
 useCompileCache(root);

@@ -11,17 +11,17 @@ import { basename, join } from "node:path";
 import { parseArgs } from "node:util";
 import { AlthingError } from "../crypto/error.ts";
 import { testnetJob } from "../testnet/job.ts";
-import { LEAST_NODES, MOST_NODES } from "../testnet/options.ts";
-import { LEAST_ROUNDS_FOR_SCRIPT } from "../testnet/scenario.ts";
+import { MAX_NODES, MIN_NODES } from "../testnet/options.ts";
+import { MIN_ROUNDS_FOR_SCRIPT } from "../testnet/scenario.ts";
 import buildPackage, { BUILT } from "./builtPackage.ts";
 
 const JOBS = join(import.meta.dirname, "../configs/jobs");
-const ALL_SIZES = Array.from({ length: MOST_NODES - LEAST_NODES + 1 }, (_, i) => LEAST_NODES + i);
+const ALL_SIZES = Array.from({ length: MAX_NODES - MIN_NODES + 1 }, (_, i) => MIN_NODES + i);
 
 const { values, positionals } = parseArgs({
 	options: {
 		sizes: { type: "string", default: "smallest" },
-		rounds: { type: "string", default: String(LEAST_ROUNDS_FOR_SCRIPT) },
+		rounds: { type: "string", default: String(MIN_ROUNDS_FOR_SCRIPT) },
 		minutes: { type: "string", default: "15" },
 	},
 	allowPositionals: true,

@@ -8,7 +8,7 @@ import { until } from "./deadline.ts";
 import type { TestnetJob } from "./job.ts";
 import type { Reporter } from "./reporter.ts";
 
-const LEAST_TIMEOUT_MS = 300_000;
+const MIN_TIMEOUT_MS = 300_000;
 /** The nodes share one machine, and under MPC each one's work grows with their number. */
 const TIMEOUT_PER_NODE_MS = 90_000;
 
@@ -26,7 +26,7 @@ export async function answered(
 		job,
 		name: spec.name,
 	});
-	const timeoutMs = Math.max(LEAST_TIMEOUT_MS, daemons.length * TIMEOUT_PER_NODE_MS);
+	const timeoutMs = Math.max(MIN_TIMEOUT_MS, daemons.length * TIMEOUT_PER_NODE_MS);
 	const ends = await Promise.all(daemons.map((daemon) => ended(daemon, job, timeoutMs, signal)));
 	const out = createOutput(reporter.json, process);
 	const problems = ends.flatMap(({ state, reason }, place) =>

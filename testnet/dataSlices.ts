@@ -9,7 +9,7 @@ import { cellOf } from "../node/models/rows.ts";
 import { catalog } from "../src/data/catalog.ts";
 import { type Dataset, gather } from "../src/data/dataset.ts";
 import { columnsOf } from "../src/data/features/featureColumns.ts";
-import { type DataDescription, prepare } from "../src/data/schema.ts";
+import { type DatasetSchema, prepare } from "../src/data/schema.ts";
 import { dirichletPartitionForTestnets, seededRandomForTests } from "../src/data/testnetPartition.ts";
 
 export const DATA_FOLDER = fileURLToPath(new URL("../data", import.meta.url));
@@ -18,11 +18,11 @@ const KEPT_BACK_FRACTION = 0.2;
 /** Clearly uneven: most sites lack most of some class. */
 const CONCENTRATION = 0.5;
 /** Every site can hold out some records and train on the others. */
-const LEAST_ROWS = 30;
+const MIN_ROWS = 30;
 const SEED = 2024;
 
 export interface DataSlices {
-	readonly description: DataDescription;
+	readonly description: DatasetSchema;
 	/** Kept back from all sites, in the shape that models take. */
 	readonly test: Dataset;
 	/** The same records unscaled, [rows, columns]. */
@@ -75,7 +75,7 @@ function dealt(labels: Float32Array, sites: number): Int32Array[] {
 		labels,
 		sites,
 		concentration: CONCENTRATION,
-		leastRows: Math.min(LEAST_ROWS, Math.floor(labels.length / sites / 2)),
+		leastRows: Math.min(MIN_ROWS, Math.floor(labels.length / sites / 2)),
 		seed: SEED,
 	});
 }
@@ -91,7 +91,7 @@ export function recordFiles({ description, sites }: DataSlices): RecordFile[] {
 }
 
 /** A site's records as the CSV text that `althing data add` reads: categories by name, not by code. */
-function csvText(slice: Dataset, description: DataDescription): string {
+function csvText(slice: Dataset, description: DatasetSchema): string {
 	const labelColumn = description.label.kind === "none" ? undefined : description.label.column;
 	const columns = columnsOf(description.features);
 	const width = slice.columns.length;

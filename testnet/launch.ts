@@ -357,7 +357,7 @@ class Testnet {
 			slices,
 			secondsToFirstRound: secondsToFirstRound ?? 0,
 			incidents,
-			hasCommonModel: !isGossip(spec),
+			hasGlobalModel: !isGossip(spec),
 			isPersonal: !isTreeJob(spec) && spec.personalization !== undefined,
 			trees: isTreeJob(spec) ? spec : undefined,
 		});

@@ -5,8 +5,8 @@ import { AlthingError } from "../crypto/error.ts";
 import { catalog } from "../src/data/catalog.ts";
 import { isNodeAttack, type NodeAttack, nodeAttacks } from "./attacks/nodeAttacks.ts";
 
-export const LEAST_NODES = 2;
-export const MOST_NODES = 20;
+export const MIN_NODES = 2;
+export const MAX_NODES = 20;
 export const DEFAULT_DATA = "digits-8x8";
 
 export interface TrainerOptions {
@@ -50,7 +50,7 @@ export const USAGE = `Usage: althing testnet [options] [-- command]
 Starts several organizations as processes on this machine, founds a federation, trains a
 model in private on a real data set, kills nodes on the way, and says how it went.
 
-  --nodes N          organizations, ${LEAST_NODES} to ${MOST_NODES} (default 5); a job may allow fewer sizes
+  --nodes N          organizations, ${MIN_NODES} to ${MAX_NODES} (default 5); a job may allow fewer sizes
   --rounds N         rounds of training (default: as the job file says)
   --data NAME        ${[...catalog.keys()].join(", ")}
                      (default ${DEFAULT_DATA})
@@ -84,10 +84,10 @@ export function parseOptions(args: readonly string[]): TestnetOptions {
 	if (trainer === undefined) requireShipped(values, data, command);
 	else if ((values.attack ?? values.attackers) !== undefined)
 		throw invalid("--attack is for models that the nodes train themselves: leave --trainer out");
-	const nodes = number("--nodes", values.nodes, { least: LEAST_NODES, most: MOST_NODES, whole: true });
+	const nodes = number("--nodes", values.nodes, { least: MIN_NODES, most: MAX_NODES, whole: true });
 	const rounds = number("--rounds", values.rounds, { least: 1, most: 10_000, whole: true });
 	const epsilon = number("--epsilon", values.epsilon, { least: 0.01, most: 100, whole: false });
-	const attackers = number("--attackers", values.attackers, { least: 1, most: MOST_NODES, whole: true });
+	const attackers = number("--attackers", values.attackers, { least: 1, most: MAX_NODES, whole: true });
 	const { attack } = values;
 	if (attack !== undefined && !isNodeAttack(attack))
 		throw invalid(`--attack must be one of ${Object.keys(nodeAttacks).join(", ")}, not "${attack}"`);

@@ -14,7 +14,7 @@ import { organizationName } from "./names.ts";
 const SPARE_EPSILON = 1.25;
 /** With correlated noise a node pays for the present cycle again after each restart, and it may be killed twice. */
 const SPARE_EPSILON_CORRELATED = 2.5;
-const LEAST_EPSILON = 10;
+const MIN_EPSILON = 10;
 const DELTA = 1e-5;
 /** Stretching protects passphrases that can be guessed. These are 128 random bits; a changed one is stretched as usual. */
 const RANDOM_PASSPHRASE_COST = { memoryKiB: 256, passes: 1, lanes: 1 };
@@ -103,7 +103,7 @@ export async function writeConfiguration(
 	const epsilon = traits.promise?.epsilon ?? 0;
 	const { correlation = "none" } = traits.recorded.privacy as { readonly correlation?: string };
 	const spare = correlation === "none" ? SPARE_EPSILON : SPARE_EPSILON_CORRELATED;
-	const allowed = Math.min(100, Math.max(LEAST_EPSILON, epsilon * spare));
+	const allowed = Math.min(100, Math.max(MIN_EPSILON, epsilon * spare));
 	const configuration = {
 		organization: { name },
 		network: { listen: [network.listen], bootstrap: network.bootstrap },

@@ -9,11 +9,11 @@ const BATCH_SIZE = 64;
 /** Step sizes tried; the one that fits the training records best is kept, so no test record decides. */
 const LEARNING_RATES = [0.1, 0.5, 2] as const;
 const EPOCHS_BETWEEN_LOOKS = 10;
-const MOST_EPOCHS = 60;
+const MAX_EPOCHS = 60;
 /** A large model is good enough for a comparison after this long, for each step size. */
-const MOST_MS = 60_000;
+const MAX_MS = 60_000;
 /** Converged when this many epochs lower the training loss by less than this share. */
-const LEAST_IMPROVEMENT = 0.02;
+const MIN_IMPROVEMENT = 0.02;
 /** Bound of one example's loss in evaluations; far above what a trained model shows. */
 export const LOSS_BOUND = 8;
 
@@ -57,8 +57,8 @@ async function converged(
 	let { loss } = await evaluated(trainer, parameters, data);
 	const random = bufferedRandom();
 	const startedMs = performance.now();
-	for (let epochs = 0; epochs < MOST_EPOCHS; epochs += EPOCHS_BETWEEN_LOOKS) {
-		if (performance.now() - startedMs > MOST_MS) break;
+	for (let epochs = 0; epochs < MAX_EPOCHS; epochs += EPOCHS_BETWEEN_LOOKS) {
+		if (performance.now() - startedMs > MAX_MS) break;
 		const plan = { epochs: EPOCHS_BETWEEN_LOOKS, batchSize: BATCH_SIZE, learningRate };
 		const { delta } = await trainLocally(trainer, parameters, data, plan, random);
 		const next = parameters.map((value, i) => value + delta[i]!);
@@ -67,7 +67,7 @@ async function converged(
 		const improvement = 1 - nextLoss / loss;
 		parameters = next;
 		loss = nextLoss;
-		if (improvement < LEAST_IMPROVEMENT) break;
+		if (improvement < MIN_IMPROVEMENT) break;
 	}
 	return { parameters, loss };
 }

@@ -8,7 +8,7 @@ import { roundReport } from "./eventFeed.ts";
 import type { TrainingJob } from "./job.ts";
 
 /** A round may be tried several times around a kill: phases run into their timeouts, terms change. */
-const LEAST_ROUND_TIMEOUT_MS = 90_000;
+const MIN_ROUND_TIMEOUT_MS = 90_000;
 const PHASES_OF_A_ROUND = 10;
 
 export class Rounds {
@@ -34,7 +34,7 @@ export class Rounds {
 	) {
 		this.#plannedRounds = training.rounds;
 		const phases = (PHASES_OF_A_ROUND - 1) * aggregation.phaseTimeoutMs + contributionMsOf(aggregation);
-		this.#timeoutMs = Math.max(LEAST_ROUND_TIMEOUT_MS, phases);
+		this.#timeoutMs = Math.max(MIN_ROUND_TIMEOUT_MS, phases);
 		this.#signal = signal;
 		this.#onReport = onReport;
 		feed.listen((daemon, event) => {

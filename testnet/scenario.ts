@@ -20,8 +20,8 @@ const LONGEST_AWAY_MS = 15_000;
 const BRIEFLY_AWAY_MS = 3000;
 const CATCH_UP_TIMEOUT_MS = 60_000;
 /** Fewer rounds leave no room for two kills and two returns. */
-export const LEAST_ROUNDS_FOR_SCRIPT = 20;
-const LEAST_ROUNDS_FOR_DROP = 5;
+export const MIN_ROUNDS_FOR_SCRIPT = 20;
+const MIN_ROUNDS_FOR_DROP = 5;
 const PHASE_TIMEOUT_MS = 60_000;
 
 export interface Stage {
@@ -59,7 +59,7 @@ function isTooShort({ plannedRounds, reporter }: Stage, leastRounds: number): bo
 /** A participant is killed and returns; then the coordinator. The next in line takes over if the job can spare a node. */
 export async function scriptedScenario(stage: Stage): Promise<Incidents> {
 	const incidents: Incidents = { killed: [], returned: [], takeovers: [] };
-	if (isTooShort(stage, LEAST_ROUNDS_FOR_SCRIPT)) return incidents;
+	if (isTooShort(stage, MIN_ROUNDS_FOR_SCRIPT)) return incidents;
 	const { rounds, plannedRounds } = stage;
 	const start = await rounds.reached(Math.max(2, Math.floor(plannedRounds * 0.15)));
 	const participant = survivorOtherThan(stage, coordinatorOf(stage, start));
@@ -81,7 +81,7 @@ export async function scriptedScenario(stage: Stage): Promise<Incidents> {
 /** Without a coordinator: a node is killed and returns. */
 export async function leaderlessScenario(stage: Stage): Promise<Incidents> {
 	const incidents: Incidents = { killed: [], returned: [], takeovers: [] };
-	if (isTooShort(stage, LEAST_ROUNDS_FOR_SCRIPT)) return incidents;
+	if (isTooShort(stage, MIN_ROUNDS_FOR_SCRIPT)) return incidents;
 	const { rounds, plannedRounds, daemons } = stage;
 	await rounds.reached(Math.max(2, Math.floor(plannedRounds * 0.3)));
 	const participant = daemons.at(-1)!;
@@ -93,7 +93,7 @@ export async function leaderlessScenario(stage: Stage): Promise<Incidents> {
 /** A share of the participants is killed while one round collects their updates; they return together. */
 export async function dropScenario(stage: Stage, share: number): Promise<Incidents> {
 	const incidents: Incidents = { killed: [], returned: [], takeovers: [] };
-	if (isTooShort(stage, LEAST_ROUNDS_FOR_DROP)) return incidents;
+	if (isTooShort(stage, MIN_ROUNDS_FOR_DROP)) return incidents;
 	const { rounds, plannedRounds, reporter, daemons, signal } = stage;
 	const start = await rounds.reached(Math.max(2, Math.floor(plannedRounds * 0.3)));
 	const count = Math.max(1, Math.round(share * daemons.length));

@@ -5,7 +5,7 @@ import { cohortTreeOf } from "../node/jobs/cohortTree.ts";
 import { participationOf } from "../node/jobs/selection.ts";
 import { cohortShapes } from "../protocols/aggregation/hierarchy/index.ts";
 import { smallestRoster } from "../protocols/aggregation/index.ts";
-import { LEAST_SELECTION_HOLDERS } from "../protocols/aggregation/inputValidation/outcome.ts";
+import { MIN_SELECTION_HOLDERS } from "../protocols/aggregation/inputValidation/outcome.ts";
 import { quorum } from "../protocols/decision/index.ts";
 import { rulesSchema } from "../protocols/federation/charter/rules.ts";
 import { type Charter, corruptionOf } from "../protocols/federation/index.ts";
@@ -15,7 +15,7 @@ import type { JobTraits } from "../src/jobs/technique.ts";
 import type { RobustnessChoice } from "../src/techniques/training/robustness/robustnessChoice.ts";
 import { selectionLeavesOut } from "../src/techniques/training/robustness/spectralSelection.ts";
 import { planJob } from "../test/src/catalog/jobPlan.ts";
-import { LEAST_NODES, MOST_NODES } from "./options.ts";
+import { MAX_NODES, MIN_NODES } from "./options.ts";
 
 /** What the charter has to allow. */
 export interface FoundedFor {
@@ -86,7 +86,7 @@ export function requireSize(
 
 /** The numbers of nodes at which the testnet runs the job, ascending. */
 export function allowedSizes(spec: ResolvedSpecification, job: FoundedFor): number[] {
-	const sizes = Array.from({ length: MOST_NODES - LEAST_NODES + 1 }, (_, i) => LEAST_NODES + i);
+	const sizes = Array.from({ length: MAX_NODES - MIN_NODES + 1 }, (_, i) => MIN_NODES + i);
 	return sizes.filter((members) => !(fitted(spec, job, members) instanceof AlthingError));
 }
 
@@ -143,7 +143,7 @@ export function mayBeDown(spec: ResolvedSpecification, job: FoundedFor, members:
 			quorum({ members: new Array<string>(sum.members).fill(""), corruption: sum.corruption }),
 			smallestRoster(sum.minimumSurvivors),
 			sum.minimumSurvivors + leftOutBy(robustness),
-			robustness?.mode === "strict" ? Math.max(LEAST_SELECTION_HOLDERS, 4 * robustness.attackers + 1) : 0,
+			robustness?.mode === "strict" ? Math.max(MIN_SELECTION_HOLDERS, 4 * robustness.attackers + 1) : 0,
 			buffer?.(members)?.capacity ?? 0,
 		);
 		return sum.members - needed;

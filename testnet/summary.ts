@@ -74,7 +74,7 @@ export async function concluded(facts: {
 	readonly secondsToFirstRound: number;
 	readonly incidents: Incidents;
 	/** False for gossip, where nodes end with models of their own. */
-	readonly hasCommonModel: boolean;
+	readonly hasGlobalModel: boolean;
 	/** Whether the job makes a model of each organization's own beside the common one. */
 	readonly isPersonal: boolean;
 	/** The job, where its model is one for tables. */
@@ -93,7 +93,7 @@ export async function concluded(facts: {
 		}),
 	);
 	const hashes = new Set(models.map(({ hash }) => hash));
-	if (facts.hasCommonModel && hashes.size !== 1) {
+	if (facts.hasGlobalModel && hashes.size !== 1) {
 		problems.push(
 			`the nodes ended with ${hashes.size} different models: ${models.map(({ organization, hash }) => `${organization} ${hash.slice(0, 12)}`).join(", ")}`,
 		);
@@ -165,12 +165,12 @@ async function testedQuality(
 	running: readonly Daemon[],
 	job: string,
 	slices: DataSlices,
-	{ hasCommonModel, isPersonal, trees }: Parameters<typeof concluded>[0],
+	{ hasGlobalModel, isPersonal, trees }: Parameters<typeof concluded>[0],
 ): Promise<JudgedModels> {
 	if (trees !== undefined) return await treeQuality(running[0]!, job, trees, slices);
 	const { model, parameters } = await downloadedModel(running[0]!, job, isPersonal);
 	const ownModels =
-		hasCommonModel && !isPersonal ? undefined : await ownModelsOf(running, job, isPersonal, slices);
+		hasGlobalModel && !isPersonal ? undefined : await ownModelsOf(running, job, isPersonal, slices);
 	return {
 		parameters: parameters.length,
 		privateModel: await qualityOf(model, parameters, slices.test),

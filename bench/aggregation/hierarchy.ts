@@ -3,7 +3,7 @@ import { availableParallelism } from "node:os";
 import { Worker } from "node:worker_threads";
 import { signingKeyFromSeed, verification } from "../../crypto/primitives/identity.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
-import { dealCohorts } from "../../protocols/aggregation/hierarchy/index.ts";
+import { assignCohorts } from "../../protocols/aggregation/hierarchy/index.ts";
 import { graphSeedOf } from "../../protocols/aggregation/index.ts";
 import { quorum } from "../../protocols/decision/index.ts";
 import { rulesSchema } from "../../protocols/federation/charter/rules.ts";
@@ -106,7 +106,7 @@ function settingOf(of: {
 	return {
 		seeds: keys.map(({ secret }) => secret),
 		peers,
-		cohorts: dealCohorts({
+		cohorts: assignCohorts({
 			members: peers,
 			corruption: Math.floor(RULES.assumedCorruptFraction * members + 1e-9),
 			cohortSize: size,

@@ -1,7 +1,7 @@
 /** One measured hierarchy: what every thread of it agrees on. */
 import { type SigningKey, signingKeyFromSeed } from "../../crypto/primitives/identity.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
-import { type DealtCohort, type OwnSum, RootSum } from "../../protocols/aggregation/hierarchy/index.ts";
+import { type AssignedCohort, type OwnSum, RootSum } from "../../protocols/aggregation/hierarchy/index.ts";
 import { type PublicComputations, SecureSum } from "../../protocols/aggregation/index.ts";
 import type { PeerId } from "../../protocols/contract.ts";
 import type { Electorate } from "../../protocols/decision/index.ts";
@@ -13,7 +13,7 @@ export interface HierarchySetting {
 	/** Identity seeds, in the order of their peer ids. */
 	readonly seeds: readonly Uint8Array[];
 	readonly peers: readonly PeerId[];
-	readonly cohorts: readonly DealtCohort[];
+	readonly cohorts: readonly AssignedCohort[];
 	readonly length: number;
 	readonly modulusBits: number;
 	/** Share of each cohort that is lost once it is masked against. */
@@ -46,13 +46,13 @@ export interface CohortReport {
 const FEDERATION = "be".repeat(32);
 
 /** Who leads a cohort's sum, and speaks for it. */
-export function speakerOf({ electorate }: DealtCohort): PeerId {
+export function speakerOf({ electorate }: AssignedCohort): PeerId {
 	return electorate.members[0] as PeerId;
 }
 
 /** The cohorts' speakers combine in turn. */
 export function combinerOf({ cohorts }: HierarchySetting, iteration = 0): PeerId {
-	return speakerOf(cohorts[iteration % cohorts.length] as DealtCohort);
+	return speakerOf(cohorts[iteration % cohorts.length] as AssignedCohort);
 }
 
 function keyOf(setting: HierarchySetting, index: number): SigningKey {
@@ -63,7 +63,7 @@ function keyOf(setting: HierarchySetting, index: number): SigningKey {
 export function cohortSumOf(
 	setting: HierarchySetting,
 	index: number,
-	{ electorate, minimumSurvivors, parameters, graphSeed, index: cohort }: DealtCohort,
+	{ electorate, minimumSurvivors, parameters, graphSeed, index: cohort }: AssignedCohort,
 	computations: PublicComputations,
 ): SecureSum {
 	return new SecureSum({

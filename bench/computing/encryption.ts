@@ -7,7 +7,7 @@ import { randomBytes } from "../../crypto/primitives/random.ts";
 import { loadCatalogDataset } from "../../node/data/catalogRecords.ts";
 import { catalog } from "../../src/data/catalog.ts";
 import type { Dataset } from "../../src/data/dataset.ts";
-import { type DataDescription, prepare } from "../../src/data/schema.ts";
+import { type DatasetSchema, prepare } from "../../src/data/schema.ts";
 import type { Part } from "../../src/techniques/homomorphic/regression/messages.ts";
 import { planEncrypted, recordsOf } from "../../src/techniques/homomorphic/regression/plan.ts";
 import {
@@ -58,7 +58,7 @@ export const encryption: Bench<Options> = {
 };
 
 async function trainingOf(set: string, steps: number): Promise<Readonly<Record<string, Cell>>> {
-	const { description } = catalog.get(set) as { readonly description: DataDescription };
+	const { description } = catalog.get(set) as { readonly description: DatasetSchema };
 	const dataset = prepare(
 		await loadCatalogDataset(set, join(import.meta.dirname, "../../data")),
 		description,

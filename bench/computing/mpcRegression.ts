@@ -1,5 +1,5 @@
 /** A logistic regression on shares, with the parties as far apart as on different continents. */
-import type { DataDescription } from "../../src/data/schema.ts";
+import type { DatasetSchema } from "../../src/data/schema.ts";
 import { logisticRegression } from "../../src/techniques/mpc/programs/training/logisticRegression.ts";
 import { StageCircuit } from "../../src/techniques/mpc/stageCircuit.ts";
 import type { Cell } from "../bench.ts";
@@ -30,7 +30,7 @@ export async function trainRegression(delayMs: number): Promise<Readonly<Record<
 	});
 	const stage = new StageCircuit("p127", { parties: PARTIES, contributors: SITES, isPrivate: false });
 	// Its features are all named in the choice.
-	for (const write of logisticRegression.stages(choice, {} as DataDescription)) write(stage);
+	for (const write of logisticRegression.stages(choice, {} as DatasetSchema)) write(stage);
 	const inputs = Array.from({ length: PARTIES }, (_, party) => (party < SITES ? records(party) : {}));
 	const { prepared, cost } = await computeInOneProcess(stage.build(), inputs, delayMs);
 	return {

@@ -8,7 +8,7 @@ import { checkAnyJob, resolveSpecification } from "../../src/catalog/specificati
 import { gather } from "../../src/data/dataset.ts";
 import { columnsOf } from "../../src/data/features/featureColumns.ts";
 import { cpuSecondsOf, type Effort, type Link, secondsOf } from "../../src/jobs/effort.ts";
-import type { SiteJob } from "../../src/jobs/technique.ts";
+import type { LocalJob } from "../../src/jobs/technique.ts";
 import { garbledProgramOf } from "../../src/techniques/mpc/garbled/plan.ts";
 import { partyHost, planMpc } from "../../src/techniques/mpc/plan.ts";
 import { rehearse } from "../../src/techniques/mpc/rehearsal.ts";
@@ -16,7 +16,7 @@ import { programOf, type ResolvedMpcJob } from "../../src/techniques/mpc/specifi
 import type { PsiJob } from "../../src/techniques/psi/specification.ts";
 import type { PsiPlan } from "../../src/techniques/psi/technique.ts";
 import { exchangeByTransfer } from "../../src/techniques/psi/transfer/rehearsal.ts";
-import { psiSiteTasks } from "../../src/techniques/psi/workerTasks.ts";
+import { psiWorkerTasks } from "../../src/techniques/psi/workerTasks.ts";
 import type { Bench, Cell } from "../bench.ts";
 
 interface Options {
@@ -116,7 +116,7 @@ function comparedKeys(records: number): Case {
 					rounds: 7,
 				};
 			}
-			const job = { spec: { protocol } } as SiteJob<PsiJob, PsiPlan>;
+			const job = { spec: { protocol } } as LocalJob<PsiJob, PsiPlan>;
 			return protocol === "x25519" ? blinded(job, hashes) : proven(job, hashes);
 		},
 	};
@@ -127,34 +127,34 @@ function* chunksOf(hashes: Uint8Array): Generator<Uint8Array> {
 }
 
 /** One organization's part: the other does the same at the same time. */
-async function blinded(job: SiteJob<PsiJob, PsiPlan>, hashes: Uint8Array): Promise<Effort> {
+async function blinded(job: LocalJob<PsiJob, PsiPlan>, hashes: Uint8Array): Promise<Effort> {
 	const blind = randomBytes(32);
 	let bytes = 0;
 	const { cpuSeconds } = await cpuSecondsOf(async () => {
 		for (const chunk of chunksOf(hashes)) {
-			const { result: points } = await psiSiteTasks.blind(job, { blind, hashes: chunk });
-			const { result: tags } = await psiSiteTasks.blindAgain(job, { blind, points });
+			const { result: points } = await psiWorkerTasks.blind(job, { blind, hashes: chunk });
+			const { result: tags } = await psiWorkerTasks.blindAgain(job, { blind, points });
 			bytes += points.length + tags.length;
 		}
 	});
 	return { cpuSeconds, bytes, rounds: 4 };
 }
 
-async function proven(job: SiteJob<PsiJob, PsiPlan>, hashes: Uint8Array): Promise<Effort> {
+async function proven(job: LocalJob<PsiJob, PsiPlan>, hashes: Uint8Array): Promise<Effort> {
 	const blind = randomBytes(32);
 	let bytes = 0;
 	const { cpuSeconds } = await cpuSecondsOf(async () => {
-		const { result: key } = await psiSiteTasks.keyOf(job, { blind });
+		const { result: key } = await psiWorkerTasks.keyOf(job, { blind });
 		const chunks: Uint8Array[] = [];
 		for (const chunk of chunksOf(hashes))
-			chunks.push((await psiSiteTasks.blind(job, { blind, hashes: chunk })).result);
+			chunks.push((await psiWorkerTasks.blind(job, { blind, hashes: chunk })).result);
 		const tree = merkleTree(chunks);
 		const theirs = { root: tree.root, chunks: chunks.length };
 		for (const [chunk, points] of chunks.entries()) {
 			const about = { exchange: new Uint8Array(32), prover: "other", chunk };
 			const task = { blind, points, path: tree.proof(chunk), theirs, about };
-			const { elements, proof } = (await psiSiteTasks.answer(job, task)).result;
-			await psiSiteTasks.confirm(job, { points, elements, proof, key, about });
+			const { elements, proof } = (await psiWorkerTasks.answer(job, task)).result;
+			await psiWorkerTasks.confirm(job, { points, elements, proof, key, about });
 			bytes += points.length + elements.length + proof.length;
 		}
 	});

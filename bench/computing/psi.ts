@@ -8,14 +8,14 @@ import { randomBytes } from "../../crypto/primitives/random.ts";
 import { TAG_BYTES, tagsOf } from "../../crypto/psi/commonTags.ts";
 import { POINT_BYTES } from "../../crypto/psi/x25519Points.ts";
 import { CHUNK_KEYS } from "../../protocols/psi/index.ts";
-import type { SiteJob } from "../../src/jobs/technique.ts";
+import type { LocalJob } from "../../src/jobs/technique.ts";
 import { ChunkFile } from "../../src/techniques/psi/lists/chunkFile.ts";
 import { type CommonRecords, writeCommonRecords } from "../../src/techniques/psi/lists/commonRecords.ts";
 import { hashesFrom, type KeyHashing, listKeys } from "../../src/techniques/psi/lists/keyList.ts";
 import { type PsiJob, psiJobSchema } from "../../src/techniques/psi/specification.ts";
 import type { PsiPlan } from "../../src/techniques/psi/technique.ts";
 import { exchangeByTransfer } from "../../src/techniques/psi/transfer/rehearsal.ts";
-import { psiSiteTasks, type TagFiles } from "../../src/techniques/psi/workerTasks.ts";
+import { psiWorkerTasks, type TagFiles } from "../../src/techniques/psi/workerTasks.ts";
 import type { Bench, Table } from "../bench.ts";
 import { compareMany } from "./multiPartyPsi.ts";
 
@@ -37,7 +37,7 @@ interface Answer {
 
 /** As a node has them on the disk. */
 class Organization {
-	readonly job: SiteJob<PsiJob, PsiPlan>;
+	readonly job: LocalJob<PsiJob, PsiPlan>;
 	readonly files: TagFiles;
 	readonly #keys: readonly string[];
 	readonly #hashing: KeyHashing;
@@ -56,7 +56,7 @@ class Organization {
 		const data = { set: "keys", maximumRecords: count };
 		const privacy = { mechanism: "none" };
 		const spec = psiJobSchema.parse({ name, technique: "psi", protocol, data, privacy });
-		this.job = { spec, plan: null } as SiteJob<PsiJob, PsiPlan>;
+		this.job = { spec, plan: null } as LocalJob<PsiJob, PsiPlan>;
 		this.#keys = keysOf(name, count);
 		this.#hashing = { context, forms: spec.keys };
 		this.#directory = mkdtempSync(join(tmpdir(), "althing-psi-"));
@@ -77,7 +77,7 @@ class Organization {
 		const points: Uint8Array[] = [];
 		for (let chunk = 0; chunk < this.#chunks; chunk++) {
 			const hashes = await hashesFrom(this.#directory, chunk * CHUNK_KEYS, CHUNK_KEYS);
-			points.push((await psiSiteTasks.blind(this.job, { blind: this.#blind, hashes })).result);
+			points.push((await psiWorkerTasks.blind(this.job, { blind: this.#blind, hashes })).result);
 		}
 		return points;
 	}
@@ -85,7 +85,7 @@ class Organization {
 	async blindAgain(others: readonly Uint8Array[]): Promise<Uint8Array[]> {
 		const tags: Uint8Array[] = [];
 		for (const points of others)
-			tags.push((await psiSiteTasks.blindAgain(this.job, { blind: this.#blind, points })).result);
+			tags.push((await psiWorkerTasks.blindAgain(this.job, { blind: this.#blind, points })).result);
 		return tags;
 	}
 
@@ -97,7 +97,7 @@ class Organization {
 		for (const [chunk, points] of others.entries()) {
 			const about = { exchange: this.#hashing.context, prover: "", chunk };
 			const task = { blind: this.#blind, points, path: tree.proof(chunk), theirs, about };
-			answers.push((await psiSiteTasks.answer(this.job, task)).result);
+			answers.push((await psiWorkerTasks.answer(this.job, task)).result);
 		}
 		return answers;
 	}
@@ -108,12 +108,12 @@ class Organization {
 		answers: readonly Answer[],
 		by: Organization,
 	): Promise<Uint8Array[]> {
-		const key = (await psiSiteTasks.keyOf(by.job, { blind: by.#blind })).result;
+		const key = (await psiWorkerTasks.keyOf(by.job, { blind: by.#blind })).result;
 		const tags: Uint8Array[] = [];
 		for (const [chunk, answer] of answers.entries()) {
 			const about = { exchange: this.#hashing.context, prover: "", chunk };
 			const task = { points: shown[chunk] as Uint8Array, ...answer, key, about };
-			tags.push((await psiSiteTasks.confirm(this.job, task)).result);
+			tags.push((await psiWorkerTasks.confirm(this.job, task)).result);
 		}
 		return tags;
 	}
@@ -127,7 +127,7 @@ class Organization {
 			for (const [chunk, tags] of chunks.entries()) await file.write(chunk, tags);
 			await file.close();
 		}
-		return this.write((await psiSiteTasks.match(this.job, this.files)).result);
+		return this.write((await psiWorkerTasks.match(this.job, this.files)).result);
 	}
 
 	/** Hashes of all keys. */

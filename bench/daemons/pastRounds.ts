@@ -5,7 +5,7 @@ import type { RoundView } from "../../node/api/services.ts";
 import type { Store } from "../../node/store/index.ts";
 import { type SumValue, valueHash } from "../../protocols/aggregation/index.ts";
 import { type RoundResult, resultHash } from "../../protocols/training/index.ts";
-import { decodePromise, type TrainingPromise } from "../../protocols/training/writeAhead.ts";
+import { decodeWriteAhead, type TrainingWriteAhead } from "../../protocols/training/writeAhead.ts";
 import type { Daemon } from "../../testnet/daemon.ts";
 import { until } from "../../testnet/deadline.ts";
 import type { Organization } from "../../testnet/organizations.ts";
@@ -16,7 +16,7 @@ import { fleetJob, startFleet } from "./fleetOfJobs.ts";
 const ROUNDS = 2;
 const TIMEOUT_MS = 600_000;
 
-type Sum = Extract<TrainingPromise, { kind: "sum" }>;
+type Sum = Extract<TrainingWriteAhead, { kind: "sum" }>;
 
 const TRAINING = "training/";
 
@@ -84,11 +84,11 @@ async function lastRounds(store: Store): Promise<LastRound[]> {
 	const views = store.collection("job-rounds", roundView, "index").entries();
 	const viewOf = new Map<string, RoundView>();
 	for await (const [key, view] of views) viewOf.set(key.split("/")[0] as string, view);
-	const promises = new Map<string, TrainingPromise[]>();
+	const promises = new Map<string, TrainingWriteAhead[]>();
 	for await (const { kind, body } of store.journal.replay()) {
 		if (!kind.startsWith(TRAINING)) continue;
 		const jobId = kind.slice(TRAINING.length);
-		promises.set(jobId, [...(promises.get(jobId) ?? []), decodePromise(body)]);
+		promises.set(jobId, [...(promises.get(jobId) ?? []), decodeWriteAhead(body)]);
 	}
 	const completed = (await store.jobs.list()).filter(({ status }) => status === "completed");
 	return completed.map(({ id: jobId }) => {

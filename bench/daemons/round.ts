@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { AlthingError } from "../../crypto/error.ts";
-import { LEAST_ROUNDS_FOR_SCRIPT } from "../../testnet/scenario.ts";
+import { MIN_ROUNDS_FOR_SCRIPT } from "../../testnet/scenario.ts";
 import { type Bench, median, type Table } from "../bench.ts";
 
 interface Options {
@@ -23,7 +23,7 @@ export const round: Bench<Options> = {
 	options: {
 		nodes: { description: "organizations, 3 to 20", default: [5] },
 		rounds: {
-			description: `rounds of the job, below ${LEAST_ROUNDS_FOR_SCRIPT}: from there on the testnet plays out failures of its own`,
+			description: `rounds of the job, below ${MIN_ROUNDS_FOR_SCRIPT}: from there on the testnet plays out failures of its own`,
 			default: [10],
 		},
 		dropout: {
@@ -42,10 +42,10 @@ export const round: Bench<Options> = {
 		const rows: Row[] = [];
 		for (const count of nodes) {
 			for (const planned of rounds) {
-				if (planned >= LEAST_ROUNDS_FOR_SCRIPT) {
+				if (planned >= MIN_ROUNDS_FOR_SCRIPT) {
 					throw new AlthingError(
 						"bench.bad_option",
-						`--rounds is below ${LEAST_ROUNDS_FOR_SCRIPT}, not ${planned}.`,
+						`--rounds is below ${MIN_ROUNDS_FOR_SCRIPT}, not ${planned}.`,
 					);
 				}
 				for (const share of dropout) rows.push(await measure(count, planned, share, data));

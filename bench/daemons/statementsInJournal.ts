@@ -7,7 +7,7 @@ import { openStore } from "../../node/store/index.ts";
 import type { Kept } from "../../protocols/decision/index.ts";
 import type { Organization } from "../../testnet/organizations.ts";
 
-const MOST_BYTES = 64 * 1024 * 1024;
+const MAX_BYTES = 64 * 1024 * 1024;
 
 /** The part that the records of all protocols with decisions have in common. */
 interface DecisionRecord {
@@ -51,7 +51,7 @@ export async function signedStatementsOf(organization: Organization): Promise<Si
 function ownStatements(body: Uint8Array) {
 	let decoded: unknown;
 	try {
-		decoded = decodeCanonical(body, MOST_BYTES);
+		decoded = decodeCanonical(body, MAX_BYTES);
 	} catch {
 		// Other records of the journal are no decisions, and not all of them are in this encoding.
 		return [];

@@ -6,7 +6,7 @@ import { openLocation, type StreamedLocation } from "../../node/data/sources/loc
 import { surveySet } from "../../node/data/streaming/surveySet.ts";
 import { ShuffleWindow } from "../../src/data/batches/shuffleWindow.ts";
 import { passOver, type StepSampling } from "../../src/data/batches/streamedPass.ts";
-import type { DataDescription } from "../../src/data/schema.ts";
+import type { DatasetSchema } from "../../src/data/schema.ts";
 import { trainOverEpochs } from "../../src/learning/localTraining.ts";
 import { initialParameters, softmaxRegression } from "../../src/learning/model.ts";
 import { createTrainer } from "../../src/learning/trainer.ts";
@@ -39,7 +39,7 @@ export interface PassFigures {
 }
 
 /** The records that streamingFile.ts writes. */
-function describedAs(features: number): DataDescription {
+function describedAs(features: number): DatasetSchema {
 	return {
 		name: "streaming-bench",
 		label: { kind: "class", column: "label", classes: Array.from({ length: 10 }, (_, i) => String(i)) },

@@ -25,7 +25,7 @@ type Options = {
 };
 
 const WHO = { participants: 3, corruption: 0, minimumSurvivors: 3 };
-const MOST_ROWS = 2500;
+const MAX_ROWS = 2500;
 
 export const forecastBench: Bench<Options> = {
 	name: "forecast",
@@ -41,7 +41,7 @@ export const forecastBench: Bench<Options> = {
 	},
 	libraries: [],
 	notes: [
-		`Each shipped set gives two disjoint halves of at most ${MOST_ROWS} records: a public stand-in, and the private records of three sites.`,
+		`Each shipped set gives two disjoint halves of at most ${MAX_ROWS} records: a public stand-in, and the private records of three sites.`,
 		"Runs are simulations on the private half, judged exactly on a fifth of it.",
 		`The earlier job is one run at the file's epsilon, measured without noise. The ceiling is one run at epsilon ${CEILING_EPSILON}.`,
 	],
@@ -67,7 +67,7 @@ async function checked(name: string, { epsilons, runs: [runs = 1], seed: [seed =
 	const spec = simulatedJob(resolveSpecification(parseAnyJob(await readFile(file, "utf8"), file)));
 	const all = await loadCatalogDataset(spec.data.set, "data");
 	const order = shuffledRows(all.rows, seed);
-	const half = Math.min(MOST_ROWS, Math.floor(all.rows / 2));
+	const half = Math.min(MAX_ROWS, Math.floor(all.rows / 2));
 	const [standIn, own] = [gather(all, order.subarray(0, half)), gather(all, order.subarray(-half))];
 	const earlier: SizedJob = { spec, who: WHO, trainingRecords: mostTrainingRecords(half) };
 	const precision = { heldOutRecords: half - earlier.trainingRecords, relativeNoise: 0 };

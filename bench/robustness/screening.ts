@@ -2,7 +2,7 @@
 import { signingKeyFromSeed } from "../../crypto/primitives/identity.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import {
-	LEAST_SELECTION_HOLDERS,
+	MIN_SELECTION_HOLDERS,
 	type ScreeningRules,
 } from "../../protocols/aggregation/inputValidation/outcome.ts";
 import type { PeerId } from "../../protocols/contract.ts";
@@ -41,7 +41,7 @@ export const screening: Bench<Options> = {
 				const modes: readonly (readonly [string, ScreeningRules | undefined])[] = [
 					["plain", undefined],
 					["norm_bound", bound],
-					...(members < LEAST_SELECTION_HOLDERS
+					...(members < MIN_SELECTION_HOLDERS
 						? []
 						: [["strict", { ...bound, selection: { attackers: attackersOf(members) } }] as const]),
 				];

@@ -5,9 +5,9 @@ import { CircuitBuilder } from "../../src/techniques/mpc/circuitBuilder.ts";
 import { PartyHost, type Turn } from "../../src/techniques/mpc/execution/host.ts";
 import { readResult } from "../../src/techniques/mpc/result.ts";
 import {
+	type LocalVectors,
 	type Opened,
 	SHARED_RULES,
-	type SiteVectors,
 } from "../../src/techniques/training/robustness/shares/sharedRule.ts";
 import { mean } from "../../src/techniques/training/robustness/vectors.ts";
 import { planSharedRounds } from "../../src/techniques/training/shares/sharedRounds.ts";
@@ -108,7 +108,7 @@ function distance(a: Float64Array, b: Float64Array): number {
 /** All parties' part of one computation, and that of those who only share inputs. */
 function computed(
 	circuit: Circuit,
-	inputs: readonly SiteVectors[],
+	inputs: readonly LocalVectors[],
 	threshold: number,
 ): Cost & { readonly opened: Opened } {
 	const context = randomBytes(32);
@@ -117,7 +117,7 @@ function computed(
 	const [parties, others] = [hosts.slice(0, circuit.parties), hosts.slice(circuit.parties)];
 	const spoken = (turn: Turn | Promise<Turn>) => (turn as Extract<Turn, { kind: "speak" }>).messages;
 	const shared = (place: number, turn: Turn): Turn =>
-		turn.kind === "inputs" ? (hosts[place] as PartyHost).share(inputs[place] as SiteVectors) : turn;
+		turn.kind === "inputs" ? (hosts[place] as PartyHost).share(inputs[place] as LocalVectors) : turn;
 	for (const host of others) host.begin(0, context);
 	let next = parties.map((host, place) => shared(place, host.begin(0, context)));
 	let answers: (readonly Uint8Array[])[] = [];

@@ -88,7 +88,7 @@ const DATA_FOLDER = fileURLToPath(new URL("../../data", import.meta.url));
 const SETS = new Map<string, Dataset>();
 for (const set of ["digits-8x8", "mnist10k"]) SETS.set(set, await loadCatalogDataset(set, DATA_FOLDER));
 const TEST_FRACTION = 0.2;
-const LEAST_ROWS = 8;
+const MIN_ROWS = 8;
 const ROOT_ROWS = 100;
 const CLASSES = 10;
 
@@ -107,7 +107,7 @@ export function deal(task: Task, seed: number): Dealt {
 					labels: training.labels,
 					sites: task.sites,
 					concentration: task.split,
-					leastRows: LEAST_ROWS,
+					leastRows: MIN_ROWS,
 					seed,
 				});
 	return {

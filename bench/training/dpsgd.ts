@@ -34,7 +34,7 @@ const MEMORY_PROCESS = fileURLToPath(new URL("./dpsgdMemory.ts", import.meta.url
 const PYTHON_SCRIPT = fileURLToPath(new URL("./dpsgd.py", import.meta.url));
 /** Rounds before measuring: graphs are compiled and code is hot. */
 const WARM_UP = { onnx: 10, tfjs: 2 } as const;
-const LEAST_ROUNDS = 3;
+const MIN_ROUNDS = 3;
 const MEMORY_STEPS = { onnx: 20, tfjs: 4 } as const;
 const run = promisify(execFile);
 
@@ -100,7 +100,7 @@ async function measureSteps(model: ModelName, backend: BackendName, batch: numbe
 		{ wall: number[]; cpu: number[] }
 	>;
 	let end = Number.POSITIVE_INFINITY;
-	for (let round = 0; round < WARM_UP[backend] + LEAST_ROUNDS || performance.now() < end; round++) {
+	for (let round = 0; round < WARM_UP[backend] + MIN_ROUNDS || performance.now() < end; round++) {
 		if (round === WARM_UP[backend]) end = performance.now() + seconds * 1000;
 		for (const kind of KINDS) {
 			const { wall, cpu } = await timed(() => step(kind));

@@ -6,7 +6,7 @@ import { trainTrees } from "../../src/analysis/simulation/trees.ts";
 import { checkAnyJob, resolveSpecification } from "../../src/catalog/specification.ts";
 import { asProposed } from "../../src/catalog/techniques.ts";
 import { type Dataset, gather } from "../../src/data/dataset.ts";
-import { dataDescriptionSchema, prepare } from "../../src/data/schema.ts";
+import { datasetSchemaShape, prepare } from "../../src/data/schema.ts";
 import type { SplitDataset } from "../../src/data/split/partition.ts";
 import type { Participation } from "../../src/jobs/participation.ts";
 import { createTrainer, type Trainer } from "../../src/learning/trainer.ts";
@@ -23,7 +23,7 @@ import type { Bench } from "../bench.ts";
 
 type Options = { runs: readonly number[]; records: readonly number[]; epsilon: readonly number[] };
 
-const DESCRIPTION = dataDescriptionSchema.parse({
+const DESCRIPTION = datasetSchemaShape.parse({
 	name: "synthetic",
 	label: { kind: "class", column: "outcome", classes: ["no", "yes"] },
 	features: { scale: "symmetric", count: 6, bounds: [-1, 1] },

@@ -10,13 +10,13 @@ import { dirichletPartitionForTestnets } from "../../src/data/testnetPartition.t
 import type { Participation } from "../../src/jobs/participation.ts";
 import { createTrainer, type Trainer } from "../../src/learning/trainer.ts";
 import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
-import { HELD_OUT_FRACTION, type SiteData } from "../../src/techniques/training/local/localData.ts";
+import { HELD_OUT_FRACTION, type LocalData } from "../../src/techniques/training/local/localData.ts";
 import { NEW_SITE } from "../../src/techniques/training/local/localState.ts";
 import { commonModels } from "../../src/techniques/training/local/localSteps.ts";
 import { planTraining } from "../../src/techniques/training/plan/plan.ts";
 
 /** Deals a shipped data set to sites at random; `seed` also decides which records each holds out. */
-export async function dealToSites(spec: ResolvedJobSpec, sites: number, seed: number): Promise<SiteData[]> {
+export async function dealToSites(spec: ResolvedJobSpec, sites: number, seed: number): Promise<LocalData[]> {
 	const all = prepare(await loadCatalogDataset(spec.data.set, "data"), spec.data.description);
 	const order = shuffledRows(all.rows, seed);
 	return Array.from({ length: sites }, (_, site) =>
@@ -39,7 +39,7 @@ export async function dealToSites(spec: ResolvedJobSpec, sites: number, seed: nu
 export async function dealUnevenly(
 	spec: ResolvedJobSpec,
 	{ sites, alpha, records, seed }: { sites: number; alpha: number; records: number; seed: number },
-): Promise<SiteData[]> {
+): Promise<LocalData[]> {
 	const all = prepare(await loadCatalogDataset(spec.data.set, "data"), spec.data.description);
 	const kept = Math.min(records, all.rows);
 	// Every so-many-th record, so that no order of the file decides which classes there are.
@@ -51,7 +51,7 @@ export async function dealUnevenly(
 		labels: chosen.labels,
 		sites,
 		concentration: alpha,
-		leastRows: LEAST_ROWS,
+		leastRows: MIN_ROWS,
 		seed,
 	});
 	return parts.map((rows, site) =>
@@ -60,7 +60,7 @@ export async function dealUnevenly(
 }
 
 /** A site with fewer would have next to no held-out records. */
-const LEAST_ROWS = 40;
+const MIN_ROWS = 40;
 
 export interface Trained {
 	/** On all sites' held-out records, without noise: in [0, 1]. */
@@ -76,7 +76,7 @@ export interface Trained {
 export async function trainTogether(
 	spec: ResolvedJobSpec,
 	who: Participation,
-	sites: readonly SiteData[],
+	sites: readonly LocalData[],
 	seed: number,
 ): Promise<Trained> {
 	const plan = planTraining(spec, who);
@@ -115,7 +115,7 @@ export async function trainTogether(
 async function accuracyOf(
 	trainer: Trainer,
 	parameters: Float32Array,
-	sites: readonly SiteData[],
+	sites: readonly LocalData[],
 ): Promise<number> {
 	let correct = 0;
 	let examples = 0;

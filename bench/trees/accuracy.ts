@@ -6,7 +6,7 @@ import { trainTrees } from "../../src/analysis/simulation/trees.ts";
 import { catalog } from "../../src/data/catalog.ts";
 import type { Dataset } from "../../src/data/dataset.ts";
 import { FeatureEncoder } from "../../src/data/features/featureEncoder.ts";
-import type { DataDescription } from "../../src/data/schema.ts";
+import type { DatasetSchema } from "../../src/data/schema.ts";
 import { checkJobSpec, resolveJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import { tableOf } from "../../src/techniques/trees/job/table.ts";
 import { TREE_KINDS } from "../../src/techniques/trees/job/treeJob.ts";
@@ -29,7 +29,7 @@ type Row = Record<string, Cell>;
 const WHO = { participants: 5, corruption: 1, minimumSurvivors: 4 };
 const DELTA = 1e-6;
 const GENERATED_ROWS = 20_000;
-const MOST_RUNS = 8;
+const MAX_RUNS = 8;
 const LEARNING_RATES = [0.25, 1, 4, 16];
 const SAMPLING_RATE = 0.25;
 
@@ -47,7 +47,7 @@ export const treeAccuracy: Bench<Options> = {
 			default: "none",
 		},
 		records: {
-			description: `a table is dealt anew until its runs have had so many, ${MOST_RUNS} times at most`,
+			description: `a table is dealt anew until its runs have had so many, ${MAX_RUNS} times at most`,
 			default: [15_000],
 		},
 	},
@@ -64,7 +64,7 @@ export const treeAccuracy: Bench<Options> = {
 			const table = await tableNamed(name);
 			const { description } = table;
 			const runs = Array.from(
-				{ length: Math.min(MOST_RUNS, Math.ceil(records / table.records.rows)) },
+				{ length: Math.min(MAX_RUNS, Math.ceil(records / table.records.rows)) },
 				(_, run) => dealt(table, WHO.participants, 100 + run),
 			);
 			const peers = python === "none" ? [] : runs.map((run) => byPeers(python, description, run, epsilons));
@@ -96,13 +96,13 @@ function percent(shares: readonly number[]): number {
 	return (100 * shares.reduce((sum, share) => sum + share)) / shares.length;
 }
 
-function jobOn(description: DataDescription, epsilon: number) {
+function jobOn(description: DatasetSchema, epsilon: number) {
 	const privacy =
 		epsilon > 0 ? { mechanism: "distributed_gaussian", epsilon, delta: DELTA } : { mechanism: "none" };
 	return { name: "bench", technique: "federated_learning", data: { set: "bench", description }, privacy };
 }
 
-function byTrees(kind: string, description: DataDescription, runs: readonly Dealt[], epsilon: number) {
+function byTrees(kind: string, description: DatasetSchema, runs: readonly Dealt[], epsilon: number) {
 	const spec = trees.resolved(
 		trees.schema.parse({ ...jobOn(description, epsilon), model: { kind } }),
 		undefined,
@@ -115,11 +115,7 @@ function byTrees(kind: string, description: DataDescription, runs: readonly Deal
 	};
 }
 
-async function byNetworks(
-	description: DataDescription,
-	runs: readonly Dealt[],
-	epsilon: number,
-): Promise<Row> {
+async function byNetworks(description: DatasetSchema, runs: readonly Dealt[], epsilon: number): Promise<Row> {
 	const job = jobOn(description, epsilon);
 	const { rows, labelNames } = runs[0]!.pooled.train;
 	const best = async (model: object) => {
@@ -153,7 +149,7 @@ async function byNetworks(
 /** @returns for each epsilon, accuracies by the name and version of the package */
 function byPeers(
 	python: string,
-	{ features }: DataDescription,
+	{ features }: DatasetSchema,
 	{ pooled }: Dealt,
 	epsilons: readonly number[],
 ): Record<string, number>[] {

@@ -7,7 +7,7 @@ import { openLocation } from "../../node/data/sources/location.ts";
 import { HistogramStream } from "../../node/data/streaming/histogramStream.ts";
 import type { JobRecords } from "../../node/data/streaming/jobRecords.ts";
 import { surveySet } from "../../node/data/streaming/surveySet.ts";
-import type { DataDescription } from "../../src/data/schema.ts";
+import type { DatasetSchema } from "../../src/data/schema.ts";
 import { tableOf } from "../../src/techniques/trees/job/table.ts";
 import { TREE_KINDS } from "../../src/techniques/trees/job/treeJob.ts";
 import { initialTreeState } from "../../src/techniques/trees/rounds/schedule.ts";
@@ -18,7 +18,7 @@ import type { Bench } from "../bench.ts";
 
 const COLUMNS = 10;
 const SETTINGS = { batchMemoryMiB: 256, engineMemoryMiB: 256, engineThreads: 1 };
-const DESCRIPTION: DataDescription = {
+const DESCRIPTION: DatasetSchema = {
 	name: "passes",
 	label: { kind: "class", column: "label", classes: ["0", "1"] },
 	features: { count: COLUMNS, bounds: [0, 16], scale: "unit" },

@@ -1,8 +1,8 @@
 /** The rounds of vertical trees among organizations in one process, without network or masks. */
 import { hashFields } from "../../crypto/primitives/hash.ts";
 import type { Dataset } from "../../src/data/dataset.ts";
-import type { DataDescription } from "../../src/data/schema.ts";
-import type { SiteContribution } from "../../src/jobs/sumRounds.ts";
+import type { DatasetSchema } from "../../src/data/schema.ts";
+import type { LocalContribution } from "../../src/jobs/sumRounds.ts";
 import type { FillWords } from "../../src/privacy/samplers/randomWords.ts";
 import { initialState, modelIn, nextState } from "../../src/techniques/vertical/trees/globalState.ts";
 import {
@@ -16,7 +16,7 @@ import { contribution } from "../../src/techniques/vertical/trees/workerTasks.ts
 
 /** One organization's columns of the common records. The first of a list has the labels. */
 export interface Columns {
-	readonly description: DataDescription;
+	readonly description: DatasetSchema;
 	readonly dataset: Dataset;
 }
 
@@ -35,14 +35,14 @@ export function trainTrees(
 	organizations: readonly Columns[],
 	words: FillWords,
 	isLost: (round: number, organization: number) => boolean = () => false,
-): { model: VerticalTreesModel; rounds: SiteContribution[][] } {
+): { model: VerticalTreesModel; rounds: LocalContribution[][] } {
 	const plan = planVerticalTrees(spec, {
 		participants: organizations.length,
 		corruption: 0,
 		minimumSurvivors: 2,
 	});
 	const kept = new Map<number, { own: Uint8Array }>();
-	let uncertified: SiteContribution[] = [];
+	let uncertified: LocalContribution[] = [];
 	let state = initialState();
 	const rounds = Array.from({ length: roundsOf(spec) }, (_, round) => {
 		const made = organizations.map(({ description, dataset }, i) => {

@@ -17,8 +17,8 @@ import { randomBytes } from "../primitives/random.ts";
 import { bytesOf, type CoefficientRing, type Polynomial } from "./coefficientRing.ts";
 
 /** Largest coefficients of honest secrets. */
-export const LARGEST_ERROR = 21;
-const LARGEST_MASK = 2 ** 26;
+export const MAX_ERROR = 21;
+const MAX_MASK = 2 ** 26;
 /** Work of guessing all challenges, as a power of two. */
 const SOUNDNESS_BITS = 128;
 const HASH_BYTES = 32;
@@ -88,7 +88,7 @@ export class CommonFactor {
 				return [added(factor, secrets.factor, shift), added(errors, secrets.errors, shift)];
 			});
 			// What lies further out would come of one secret more often than of another.
-			if (!answers.every((answer) => isWithin(answer, LARGEST_MASK - LARGEST_ERROR - 1))) continue;
+			if (!answers.every((answer) => isWithin(answer, MAX_MASK - MAX_ERROR - 1))) continue;
 			const proof = new Uint8Array(proofBytes(this.#ring.degree));
 			proof.set(challenge);
 			for (const [i, answer] of answers.entries())
@@ -112,7 +112,7 @@ export class CommonFactor {
 					return commitment;
 				});
 			if (
-				isWithin(answers, LARGEST_MASK) &&
+				isWithin(answers, MAX_MASK) &&
 				equalBytes(this.#challenge(sample, commitments(), context), challenge)
 			)
 				return;
@@ -143,7 +143,7 @@ export class CommonFactor {
 	/** Uniform from -2^26 to 2^26 - 1. */
 	#mask(): Int32Array {
 		const words = new Int32Array(randomBytes(4 * this.#ring.degree).buffer as ArrayBuffer);
-		const unused = 31 - Math.log2(LARGEST_MASK);
+		const unused = 31 - Math.log2(MAX_MASK);
 		for (let i = 0; i < words.length; i++) words[i] = (words[i] as number) >> unused;
 		return words;
 	}

@@ -19,11 +19,11 @@ import type { SecurityBits } from "./parameters.ts";
 import { loadReceived } from "./seal.ts";
 
 /** Largest entries of the matrix: the noise of a product grows with them. */
-const MOST_FACTOR = 2 ** 17;
+const MAX_FACTOR = 2 ** 17;
 /** Of the noise in a reply: see above. */
 const FLOOD_BITS = 96;
 /** Products that may be added up in one reply. */
-const MOST_SUMMED = 16;
+const MAX_SUMMED = 16;
 
 /** Who has the vector. Its key lives in this object alone. */
 export class VectorOwner {
@@ -149,12 +149,12 @@ export class MatrixOwner {
 		matrices: readonly Float64Array[],
 		layout: ProductLayout,
 	): { readonly replies: readonly Uint8Array[]; readonly masks: BigUint64Array } {
-		if (vectors.length !== matrices.length || vectors.length > MOST_SUMMED)
+		if (vectors.length !== matrices.length || vectors.length > MAX_SUMMED)
 			throw new AlthingError(
 				"encryption.malformed",
 				`There are ${vectors.length} encrypted vectors for ${matrices.length} matrices.`,
 			);
-		if (matrices.some((matrix) => matrix.some((value) => !(Math.abs(value) <= MOST_FACTOR))))
+		if (matrices.some((matrix) => matrix.some((value) => !(Math.abs(value) <= MAX_FACTOR))))
 			throw new AlthingError("encryption.too_large", "A factor is not below 2^17, so its noise would show.");
 		const encrypted: Ciphertext[] = [];
 		try {

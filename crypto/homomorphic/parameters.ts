@@ -18,7 +18,7 @@ export interface Parameters {
  * Most bits of the coefficient modulus by degree: Albrecht et al., Homomorphic Encryption Security Standard, 2018,
  * table 1, for ternary secrets.
  */
-const MOST_MODULUS_BITS: Readonly<Record<SecurityBits, Readonly<Record<number, number>>>> = {
+const MAX_MODULUS_BITS: Readonly<Record<SecurityBits, Readonly<Record<number, number>>>> = {
 	128: { 1024: 27, 2048: 54, 4096: 109, 8192: 218, 16384: 438, 32768: 881 },
 	192: { 1024: 19, 2048: 37, 4096: 75, 8192: 152, 16384: 305, 32768: 611 },
 	256: { 1024: 14, 2048: 29, 4096: 58, 8192: 118, 16384: 237, 32768: 476 },
@@ -27,7 +27,7 @@ const MOST_MODULUS_BITS: Readonly<Record<SecurityBits, Readonly<Record<number, n
 /** The smallest degree for which such a modulus is secure. @throws AlthingError `encryption.insecure_parameters` */
 export function degreeFor(securityBits: SecurityBits, primeBits: readonly number[]): number {
 	const bits = sum(primeBits);
-	const found = Object.entries(MOST_MODULUS_BITS[securityBits]).find(([, most]) => bits <= most);
+	const found = Object.entries(MAX_MODULUS_BITS[securityBits]).find(([, most]) => bits <= most);
 	if (found !== undefined) return Number(found[0]);
 	throw new AlthingError(
 		"encryption.insecure_parameters",
@@ -38,7 +38,7 @@ export function degreeFor(securityBits: SecurityBits, primeBits: readonly number
 
 /** @throws AlthingError `encryption.insecure_parameters` */
 export function requireSecure({ securityBits, degree, primeBits }: Parameters): void {
-	const most = MOST_MODULUS_BITS[securityBits]?.[degree];
+	const most = MAX_MODULUS_BITS[securityBits]?.[degree];
 	const bits = sum(primeBits);
 	if (most !== undefined && bits <= most) return;
 	throw new AlthingError(

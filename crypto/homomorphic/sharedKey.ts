@@ -30,15 +30,15 @@ import {
 	coefficientCount,
 	type Polynomial,
 } from "./coefficientRing.ts";
-import { CommonFactor, LARGEST_ERROR, proofBytes, type SampleSecrets } from "./commonFactor.ts";
+import { CommonFactor, MAX_ERROR, proofBytes, type SampleSecrets } from "./commonFactor.ts";
 import type { SecurityBits } from "./parameters.ts";
 import { decodeResidues, encodeResidues, modulusAt } from "./residues.ts";
 
 /** Organizations that may have a part of one key. */
-export const MOST_KEY_PARTS = 128;
+export const MAX_KEY_PARTS = 128;
 const FLOOD_BITS = 121;
 /** Bounds the noise of an opened sum: every party's flooding, and one bit for the rest. */
-const NOISE_BITS = FLOOD_BITS + Math.log2(MOST_KEY_PARTS) + 1;
+const NOISE_BITS = FLOOD_BITS + Math.log2(MAX_KEY_PARTS) + 1;
 
 /** What all organizations have alike before they make a key: new for each. */
 export interface KeyContext {
@@ -129,8 +129,8 @@ export class PublicKeyOfAll {
 	}
 
 	private constructor(ring: CoefficientRing, common: Uint8Array, parts: readonly Proven[], own: number) {
-		if (parts.length > MOST_KEY_PARTS)
-			throw new AlthingError("encryption.malformed", `A key has ${MOST_KEY_PARTS} parts at most.`);
+		if (parts.length > MAX_KEY_PARTS)
+			throw new AlthingError("encryption.malformed", `A key has ${MAX_KEY_PARTS} parts at most.`);
 		this.#ring = ring;
 		this.#place = own;
 		this.#a = new CommonFactor(ring, common);
@@ -289,7 +289,7 @@ function ternaryOf({ degree }: CoefficientRing): Int32Array {
 /** As the library has them in its own encryptions: differences of sums of 21 bits, with a standard deviation of 3.24. */
 function errorsOf({ degree }: CoefficientRing): Int32Array {
 	const bits = new Uint32Array(randomBytes(8 * degree).buffer as ArrayBuffer);
-	const unused = 32 - LARGEST_ERROR;
+	const unused = 32 - MAX_ERROR;
 	return Int32Array.from(
 		{ length: degree },
 		(_, i) => ones((bits[2 * i] as number) >>> unused) - ones((bits[2 * i + 1] as number) >>> unused),

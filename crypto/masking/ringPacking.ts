@@ -7,14 +7,14 @@ import { AlthingError } from "../error.ts";
 import { RING_PACKING_BITS_KERNEL } from "../kernels/ringPackingBitsBytes.ts";
 import { type WasmGlobal, wasmInstance } from "../kernels/wasmModule.ts";
 
-/** m: an integer from {@link LEAST_MODULUS_BITS} to {@link LARGEST_MODULUS_BITS}. */
+/** m: an integer from {@link MIN_MODULUS_BITS} to {@link MAX_MODULUS_BITS}. */
 export type ModulusBits = number;
 
-export const LEAST_MODULUS_BITS = 8;
-export const LARGEST_MODULUS_BITS = 32;
+export const MIN_MODULUS_BITS = 8;
+export const MAX_MODULUS_BITS = 32;
 
 export function isModulusBits(bits: number): bits is ModulusBits {
-	return Number.isInteger(bits) && bits >= LEAST_MODULUS_BITS && bits <= LARGEST_MODULUS_BITS;
+	return Number.isInteger(bits) && bits >= MIN_MODULUS_BITS && bits <= MAX_MODULUS_BITS;
 }
 
 /** Bytes of a packed vector. */

@@ -57,9 +57,9 @@ export interface Statement {
 const ELEMENTS = 4;
 const OPENED = 3;
 /** Positions of the smallest proof. */
-const LEAST_POSITIONS = REMAINING_VALUES;
+const MIN_POSITIONS = REMAINING_VALUES;
 
-/** @param positions a power of two from {@link LEAST_POSITIONS} on */
+/** @param positions a power of two from {@link MIN_POSITIONS} on */
 export function quadraticProofBytes(positions: number): number {
 	const halvings = Math.log2(positions / REMAINING_VALUES);
 	return (OPENED + 2 * REMAINING_VALUES) * SCALAR_BYTES + (ELEMENTS + 2 * halvings) * ELEMENT_BYTES;
@@ -67,7 +67,7 @@ export function quadraticProofBytes(positions: number): number {
 
 /** Positions of a proof that has to have so many. */
 export function positionsFor(values: number): number {
-	return 2 ** Math.ceil(Math.log2(Math.max(LEAST_POSITIONS, values)));
+	return 2 ** Math.ceil(Math.log2(Math.max(MIN_POSITIONS, values)));
 }
 
 /**

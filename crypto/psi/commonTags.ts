@@ -3,7 +3,7 @@
 /** Among 20 million keys on each side, a false match has probability below 2^-46: a ristretto255 tag has 95 free bits. */
 export const TAG_BYTES = 12;
 /** Of the table's places. */
-const MOST_FILLED = 0.5;
+const MAX_FILLED = 0.5;
 const EMPTY = 0xffffffff;
 
 /** The first {@link TAG_BYTES} of each point. */
@@ -22,7 +22,7 @@ export function tagsOf(points: Uint8Array, pointBytes: number): Uint8Array {
  */
 export function commonTags(own: Uint8Array, others: Uint8Array): Int32Array {
 	const count = own.length / TAG_BYTES;
-	const size = 2 ** Math.ceil(Math.log2(Math.max(2, count / MOST_FILLED)));
+	const size = 2 ** Math.ceil(Math.log2(Math.max(2, count / MAX_FILLED)));
 	const places = new Uint32Array(size).fill(EMPTY);
 	const view = new DataView(own.buffer, own.byteOffset, own.length);
 	for (let i = 0; i < count; i++) {

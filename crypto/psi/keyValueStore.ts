@@ -19,7 +19,7 @@ const SPARE = 0.25;
 const WORDS = 4;
 /** Names whose places are drawn at a time. */
 const BLOCK = 2 ** 16;
-const MOST_SEEDS = 4;
+const MAX_SEEDS = 4;
 
 /** Bytes of the table for so many names. */
 export function tableBytes(names: number): number {
@@ -38,7 +38,7 @@ export function namesIn(sizeBytes: number): number {
  */
 export function encodeTable(names: Uint8Array, values: Uint8Array): Uint8Array {
 	const count = names.length / VALUE_BYTES;
-	for (let attempt = 0; attempt < MOST_SEEDS; attempt++) {
+	for (let attempt = 0; attempt < MAX_SEEDS; attempt++) {
 		// Places that no name decides stay random.
 		const table = randomBytes(tableBytes(count));
 		const rows = placesOf(table, names);

@@ -12,9 +12,9 @@ import { encrypted, VALUE_BYTES, wordsOf } from "./keyedValues.ts";
 
 const VALUE_WORDS = VALUE_BYTES / 4;
 /** Most combinations of the fewest holders that are tried for every name. */
-const MOST_TRIED = 2000;
+const MAX_TRIED = 2000;
 /** Keys, all holders' together. */
-const MOST_SETS = 1000;
+const MAX_SETS = 1000;
 
 export interface Threshold {
 	/** At places from 1. */
@@ -28,8 +28,8 @@ export function isBearable({ holders, fewest }: Threshold): boolean {
 	return (
 		fewest >= 1 &&
 		fewest <= holders &&
-		waysToTake(fewest, holders) <= MOST_TRIED &&
-		(fewest < 3 || waysToTake(fewest - 2, holders) <= MOST_SETS)
+		waysToTake(fewest, holders) <= MAX_TRIED &&
+		(fewest < 3 || waysToTake(fewest - 2, holders) <= MAX_SETS)
 	);
 }
 

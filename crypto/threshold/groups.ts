@@ -47,7 +47,7 @@ export interface Group {
 }
 
 /** Of the commitments of a hundred dealers: some megabytes. */
-const MOST_REMEMBERED = 16_384;
+const MAX_REMEMBERED = 16_384;
 
 /** Commitments arrive again and again, from one holder after another, and to decode one takes as long as a signature. */
 function rememberedDecoder(decode: (bytes: Uint8Array) => Point): (bytes: Uint8Array) => Point {
@@ -55,7 +55,7 @@ function rememberedDecoder(decode: (bytes: Uint8Array) => Point): (bytes: Uint8A
 	return (bytes) => {
 		const name = toHex(bytes);
 		const point = known.get(name) ?? decode(bytes);
-		if (known.size >= MOST_REMEMBERED) known.clear();
+		if (known.size >= MAX_REMEMBERED) known.clear();
 		known.set(name, point);
 		return point;
 	};

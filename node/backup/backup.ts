@@ -22,7 +22,7 @@ import { leaveBackupNote } from "./backupNotes.ts";
 export const SEALED = "sealed";
 const CONFIGURATION = "node.yaml";
 /** The journal's newest records move to its archive every few hundred KiB: one more look is nearly always enough. */
-const MOST_TRIES = 20;
+const MAX_TRIES = 20;
 
 export interface BackupMade {
 	readonly directory: string;
@@ -92,7 +92,7 @@ export async function backUp(dataDirectory: string, to: string, nowMs = Date.now
  */
 async function copyJournal(store: string, to: string): Promise<void> {
 	const journal = join(store, "journal");
-	for (let tries = 0; tries < MOST_TRIES; tries += 1) {
+	for (let tries = 0; tries < MAX_TRIES; tries += 1) {
 		const { ino } = await stat(journal);
 		await copyWhole(journal, join(to, "journal"));
 		await copyIfThere(`${journal}.archive`, join(to, "journal.archive"));

@@ -46,7 +46,7 @@ export function accountView(ledger: BudgetLedger, id: string): BudgetAccount {
 	};
 }
 
-const MOST_CHARGES = 1000;
+const MAX_CHARGES = 1000;
 
 /**
  * @param id of an account that exists
@@ -58,7 +58,7 @@ export function budgetView(ledger: BudgetLedger, id: string, charges: readonly C
 		dataset: id,
 		epsilonPlanned: finite(ledger.epsilonIfPlanned(id)),
 		chargeCount: charges.length,
-		charges: charges.slice(-MOST_CHARGES).map((charge) => ({
+		charges: charges.slice(-MAX_CHARGES).map((charge) => ({
 			at: charge.at,
 			job: charge.jobId,
 			round: charge.round,

@@ -4,7 +4,7 @@
  */
 
 /** Further ahead of what this node has seen, the wall clock counts for no renewal before somebody confirms it. */
-export const LARGEST_JUMP_MS = 7 * 86_400_000;
+export const MAX_JUMP_MS = 7 * 86_400_000;
 /** Clocks are corrected by so much now and then. */
 const CORRECTION_MS = 3_600_000;
 
@@ -38,7 +38,7 @@ export class BudgetClock {
 		const monotonicMs = this.#monotonicMs();
 		const { atMs } = this.#seen;
 		const expectedMs = atMs + monotonicMs - this.#seen.monotonicMs;
-		const hasJumped = wallMs > expectedMs + LARGEST_JUMP_MS;
+		const hasJumped = wallMs > expectedMs + MAX_JUMP_MS;
 		// Set back, or not to be followed: time goes on as the process runs.
 		const trustedMs = hasJumped || wallMs < expectedMs - CORRECTION_MS ? expectedMs : Math.max(atMs, wallMs);
 		this.#seen = { atMs: trustedMs, monotonicMs };

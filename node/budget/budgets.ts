@@ -36,7 +36,7 @@ export interface BudgetsOptions {
 	/** Answers a tight accountant's question away from the event loop, in turns by who asks; default: here. */
 	readonly tight?: (question: TightQuestion, asking: string) => Promise<Stated>;
 	/** All dealings of data sets, by name, that there have been before budgets told them apart; asked where it matters. */
-	readonly earlierDealings?: () => Promise<ReadonlyMap<string, ReadonlySet<string>>>;
+	readonly earlierSplits?: () => Promise<ReadonlyMap<string, ReadonlySet<string>>>;
 	/** Wall clock; default the system's. */
 	readonly nowMs?: () => number;
 	/** Runs with the process; default the system's. */
@@ -66,7 +66,7 @@ export class Budgets {
 	readonly ledger: BudgetLedger;
 	readonly #options: BudgetsOptions;
 	readonly #clock: BudgetClock;
-	#earlier: ReturnType<NonNullable<BudgetsOptions["earlierDealings"]>> | undefined;
+	#earlier: ReturnType<NonNullable<BudgetsOptions["earlierSplits"]>> | undefined;
 	/** Decisions about accounts, in order. */
 	readonly #changes: LedgerEntry[];
 
@@ -147,8 +147,8 @@ export class Budgets {
 		await this.#carryOut({ type: "limits", account: ORGANIZATION, ...limits, provisional: true }, NODE);
 	}
 
-	async #earlierDealings(dataset: string): Promise<ReadonlySet<string> | undefined> {
-		this.#earlier ??= this.#options.earlierDealings?.();
+	async #earlierSplits(dataset: string): Promise<ReadonlySet<string> | undefined> {
+		this.#earlier ??= this.#options.earlierSplits?.();
 		return (await this.#earlier)?.get(dataset);
 	}
 
@@ -157,7 +157,7 @@ export class Budgets {
 		if (before?.account === account && before.dealing === dealing) return;
 		const isFirst = this.ledger.datasetsOf(account).length === 0;
 		const dealings =
-			isFirst && this.ledger.isCharged(account) ? await this.#earlierDealings(account) : undefined;
+			isFirst && this.ledger.isCharged(account) ? await this.#earlierSplits(account) : undefined;
 		const several = dealings !== undefined && dealings.size > 1 && ("several" as const);
 		const same = dealings?.has(dealing) === true && ("same" as const);
 		const found = several || same;

@@ -10,7 +10,7 @@ import type { Budgets } from "./budgets.ts";
 const DATASETS = "datasets";
 
 /** @returns by the names of data sets all their dealings */
-export async function earlierDealings(
+export async function earlierSplits(
 	journal: Pick<Journal, "replay">,
 ): Promise<ReadonlyMap<string, ReadonlySet<string>>> {
 	const dealings = new Map<string, Set<string>>();

@@ -5,7 +5,7 @@ import { roundsReleased } from "../../protocols/gossip/index.ts";
 import { appliedIn, CompleteStages } from "../../protocols/mpc/index.ts";
 import { paidAnswerIn } from "../../protocols/psi/index.ts";
 import { CertifiedRounds } from "../../protocols/training/certifiedRounds.ts";
-import { decodePromise } from "../../protocols/training/writeAhead.ts";
+import { decodeWriteAhead } from "../../protocols/training/writeAhead.ts";
 import { privacyEventSchema } from "../../src/privacy/accounting/events.ts";
 import type {
 	CertifiedRound,
@@ -140,7 +140,7 @@ export async function readExecuted(
 		const jobId = kind.slice(TRAINING.length);
 		const certified = readers.get(jobId) ?? new CertifiedRounds(withCohorts.has(jobId));
 		readers.set(jobId, certified);
-		for (const { content, opened, unopened } of certified.take(decodePromise(body))) {
+		for (const { content, opened, unopened } of certified.take(decodeWriteAhead(body))) {
 			const { round, outcome, survivors, metrics } = content;
 			for (const attempt of unopened) dead.push({ jobId, round, attempt });
 			rounds.push({

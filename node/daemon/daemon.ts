@@ -19,7 +19,7 @@ import { Reconciliation } from "../audit/messages/reconciliation.ts";
 import { AuditProofs } from "../audit/proofs/auditProofs.ts";
 import { BudgetOffice } from "../budget/budgetService.ts";
 import { Budgets } from "../budget/budgets.ts";
-import { earlierDealings, tellDealings } from "../budget/earlierSplits.ts";
+import { earlierSplits, tellDealings } from "../budget/earlierSplits.ts";
 import { BUDGET_KIND } from "../budget/ledgerRecords.ts";
 import { summariseInThread } from "../budget/summaries.ts";
 import { TightAccountant } from "../budget/tightAccounting.ts";
@@ -34,7 +34,7 @@ import { tellTime } from "../federation/memberClocks.ts";
 import { type Integrations, startIntegrations } from "../integrations/integrations.ts";
 import { AllJobs } from "../jobs/allJobs.ts";
 import { Jobs, type JobsOptions } from "../jobs/jobs.ts";
-import { SiteStates } from "../jobs/localStates.ts";
+import { LocalStates } from "../jobs/localStates.ts";
 import { nobodyElse, ownCharter, ownFederationId } from "../jobs/singleOrganization.ts";
 import { answerOf, type WorkerResult, type WorkerTask } from "../jobs/trainingTasks.ts";
 import { openKeystore } from "../keystore/keystore.ts";
@@ -179,7 +179,7 @@ class Daemon {
 	#datasets: Datasets | undefined;
 	#models: Models | undefined;
 	#trainers: Trainers | undefined;
-	#siteStates: SiteStates | undefined;
+	#siteStates: LocalStates | undefined;
 	#privacy: Privacy | undefined;
 	#controls: Controls | undefined;
 	#integrations: Integrations | undefined;
@@ -352,7 +352,7 @@ class Daemon {
 			records: state.records.get(BUDGET_KIND) ?? [],
 			defaults: config.budgets,
 			tight: (question, asking) => this.#tightAccountant.answer(question, asking),
-			earlierDealings: () => earlierDealings(store.journal),
+			earlierSplits: () => earlierSplits(store.journal),
 		});
 		this.#budgets = budgets;
 		this.#keptTime = budgets.keepTime(this.#parts.fail);
@@ -384,7 +384,7 @@ class Daemon {
 			backend: config.training.backend,
 			log: this.#parts.log.child({ component: "tuning" }),
 		});
-		this.#siteStates = new SiteStates(store, this.#self.peer);
+		this.#siteStates = new LocalStates(store, this.#self.peer);
 		this.#models = new Models({
 			store,
 			own: (jobId) => this.#openedSiteStates().latest(jobId),
@@ -730,7 +730,7 @@ class Daemon {
 		return this.#pool;
 	}
 
-	#openedSiteStates(): SiteStates {
+	#openedSiteStates(): LocalStates {
 		if (this.#siteStates === undefined) throw new Error("the store is not open");
 		return this.#siteStates;
 	}

@@ -2,12 +2,12 @@
 
 import type { FactsOf, NewEntry } from "../../src/audit/entry.ts";
 import { keyColumnsOf } from "../../src/data/features/keyColumns.ts";
-import type { DataDescription } from "../../src/data/schema.ts";
+import type { DatasetSchema } from "../../src/data/schema.ts";
 import { publicSizes } from "./publicSize.ts";
 import type { RegisteredDataset } from "./registered.ts";
 
 /** Of wider data, such as images or genes, the rest is counted. */
-const MOST_COLUMNS = 256;
+const MAX_COLUMNS = 256;
 
 /** @param since when it was added, for one that is older than the log */
 export function dataAdded(
@@ -28,7 +28,7 @@ export function dataUsed(
 	dataset: RegisteredDataset,
 	use: FactsOf<"data.used">["use"],
 	by: Pick<NewEntry, "actor" | "job">,
-	description?: DataDescription,
+	description?: DatasetSchema,
 ): NewEntry {
 	return {
 		type: "data.used",
@@ -46,7 +46,7 @@ function extentOf(dataset: RegisteredDataset, { key, label, features } = dataset
 		...(label.kind === "none" ? [] : [label.column]),
 		...("columns" in features ? features.columns.map(({ name }) => name) : []),
 	];
-	const columns = named.slice(0, MOST_COLUMNS);
+	const columns = named.slice(0, MAX_COLUMNS);
 	const furtherColumns = named.length - columns.length + ("count" in features ? features.count : 0);
 	return {
 		columns,

@@ -4,7 +4,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import { catalog } from "../../src/data/catalog.ts";
 import { collectRecords } from "../../src/data/collect.ts";
 import type { Dataset } from "../../src/data/dataset.ts";
-import type { DataDescription } from "../../src/data/schema.ts";
+import type { DatasetSchema } from "../../src/data/schema.ts";
 import { openLocation } from "./sources/location.ts";
 
 /** The package's data/, seen from this file, or in a build from dist/. */
@@ -35,7 +35,7 @@ export async function loadCatalogDataset(name: string, folder: string): Promise<
 }
 
 /** All records of a file, as float32 codes for simulated training. @throws AlthingError `data.*` */
-export async function loadRecords(path: string, description: DataDescription): Promise<Dataset> {
+export async function loadRecords(path: string, description: DatasetSchema): Promise<Dataset> {
 	const source = await openLocation({ kind: "file", path }, description, LIMITS);
 	try {
 		const records = await collectRecords(source, description);

@@ -6,7 +6,7 @@ import { catalog } from "../../src/data/catalog.ts";
 import type { CodedRecords } from "../../src/data/dataset.ts";
 import type { StatedFormats } from "../../src/data/features/columnFormat.ts";
 import { formatsIn, overriding, sharedSchema } from "../../src/data/formats/statedFormats.ts";
-import { type DataDescription, dataDescriptionSchema } from "../../src/data/schema.ts";
+import { type DatasetSchema, datasetSchemaShape } from "../../src/data/schema.ts";
 import type { SplitDataset } from "../../src/data/split/partition.ts";
 import { isLegacySplit } from "../../src/data/split/split.ts";
 import { type DataSummary, doubtful } from "../../src/data/survey/recordSurvey.ts";
@@ -336,7 +336,7 @@ export class Datasets implements DataService {
 	 */
 	async parts(
 		name: string,
-		description?: DataDescription,
+		description?: DatasetSchema,
 		{ float32Codes = false } = {},
 	): Promise<SplitDataset> {
 		const dataset = this.require(name);
@@ -350,11 +350,7 @@ export class Datasets implements DataService {
 	 * All records of a data set that fits in memory, in the codes that `prepare` and queries take.
 	 * @throws AlthingError as {@link parts}; `data.duplicate_key` only `withKeys`
 	 */
-	async records(
-		name: string,
-		description?: DataDescription,
-		{ withKeys = false } = {},
-	): Promise<CodedRecords> {
+	async records(name: string, description?: DatasetSchema, { withKeys = false } = {}): Promise<CodedRecords> {
 		return this.streams.records(this.#set(this.require(name), description), withKeys);
 	}
 
@@ -445,7 +441,7 @@ function beingRead(unread: UnreadDataset): RegisteredDataset {
 }
 
 /** @throws AlthingError `data.unlikely_values` where a description that names its columns hardly means these */
-function requireLikely(description: DataDescription, summary: DataSummary): void {
+function requireLikely(description: DatasetSchema, summary: DataSummary): void {
 	if ("count" in description.features) return;
 	const doubts = doubtful(summary);
 	if (doubts.length === 0) return;
@@ -461,7 +457,7 @@ function keyName(name: string): string {
 	return `removed/${name}`;
 }
 
-function describe(given: string | Record<string, unknown>): DataDescription {
+function describe(given: string | Record<string, unknown>): DatasetSchema {
 	if (typeof given === "string") {
 		const entry = catalog.get(given);
 		if (entry !== undefined) return entry.description;
@@ -470,7 +466,7 @@ function describe(given: string | Record<string, unknown>): DataDescription {
 			`there is no built-in description "${given}"; choose one of ${[...catalog.keys()].join(", ")} or give the description itself`,
 		);
 	}
-	const parsed = dataDescriptionSchema.safeParse(given);
+	const parsed = datasetSchemaShape.safeParse(given);
 	if (parsed.success) return parsed.data;
 	const issue = parsed.error.issues[0];
 	throw new AlthingError(

@@ -4,7 +4,7 @@ import { z } from "zod";
 import { encodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../crypto/primitives/hash.ts";
 import { statedFormatsSchema } from "../../src/data/features/columnFormat.ts";
-import { type DataDescription, dataDescriptionSchema } from "../../src/data/schema.ts";
+import { type DatasetSchema, datasetSchemaShape } from "../../src/data/schema.ts";
 import type { SplitKind } from "../../src/data/split/split.ts";
 import { locationSchema, type StreamedLocation } from "./sources/location.ts";
 
@@ -13,7 +13,7 @@ export const registeredSchema = z.strictObject({
 	path: z.string(),
 	/** Catalog name, or `inline`. */
 	source: z.string(),
-	description: dataDescriptionSchema,
+	description: datasetSchemaShape,
 	/** What the operator stated about the file's formats, in the schema or beside it. */
 	stated: statedFormatsSchema.optional(),
 	/** Key of the split into training and held-out records: secret, kept as long as the budget. */
@@ -88,7 +88,7 @@ export function splitForPasses(dataset: RegisteredDataset): SplitKind {
 	return kind === "occurrences" && dataset.repeatedRows === 0 ? "cells" : kind;
 }
 
-export function scaledSplit(description: DataDescription): string {
+export function scaledSplit(description: DatasetSchema): string {
 	const hash = hashFields("althing/description/1", encodeCanonical(description as never));
 	return `scaled/${toHex(hash).slice(0, 16)}`;
 }

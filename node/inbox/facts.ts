@@ -21,7 +21,7 @@ export function namesText(names: readonly string[]): string {
 	return runs.flatMap((run) => (run.length < 4 ? run : `${run[0]} to ${run.at(-1)}`)).join(", ");
 }
 
-const MOST_LISTED = 12;
+const MAX_LISTED = 12;
 
 /** Keys of a job file on one line; long lists are cut, and say so. */
 export function settingsText(settings: object): string {
@@ -38,6 +38,6 @@ export function settingsText(settings: object): string {
 function valueText(value: unknown): string {
 	if (!Array.isArray(value))
 		return typeof value === "object" && value !== null ? `(${settingsText(value)})` : String(value);
-	const more = value.length > MOST_LISTED ? ` and ${value.length - MOST_LISTED} more` : "";
-	return `[${value.slice(0, MOST_LISTED).map(valueText).join(", ")}${more}]`;
+	const more = value.length > MAX_LISTED ? ` and ${value.length - MAX_LISTED} more` : "";
+	return `[${value.slice(0, MAX_LISTED).map(valueText).join(", ")}${more}]`;
 }

@@ -11,7 +11,7 @@ import { queryEpsilonOf } from "../../src/catalog/queryEpsilon.ts";
 import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
 import { disclosureOf, techniqueOf, traitsOf } from "../../src/catalog/techniques.ts";
 import { inputCount } from "../../src/data/features/featureEncoder.ts";
-import type { DataDescription } from "../../src/data/schema.ts";
+import type { DatasetSchema } from "../../src/data/schema.ts";
 import { exactItems } from "../../src/jobs/disclosure.ts";
 import type { Participation } from "../../src/jobs/participation.ts";
 import type { JobPlan, Passes } from "../../src/jobs/technique.ts";
@@ -131,7 +131,7 @@ interface Judgement {
 		| {
 				readonly trainingRows: number;
 				readonly heldOutRows: number;
-				readonly description: DataDescription;
+				readonly description: DatasetSchema;
 				readonly columns?: readonly string[];
 				/** Of a set whose records are read in passes. */
 				readonly stream?: {

@@ -6,13 +6,13 @@
 
 /** How often the clock is looked at, and the most that one look counts. */
 const LOOK_MS = 100;
-const MOST_PER_LOOK_MS = 3 * LOOK_MS;
+const MAX_PER_LOOK_MS = 3 * LOOK_MS;
 
 export class AttendedClock {
 	readonly #wallMs: () => number;
 	#attendedMs = 0;
 	#lookedMs: number;
-	#mostPerLookMs = MOST_PER_LOOK_MS;
+	#mostPerLookMs = MAX_PER_LOOK_MS;
 	#timer: NodeJS.Timeout | undefined;
 
 	/** @param wallMs a monotonic clock; default `performance.now` */
@@ -24,7 +24,7 @@ export class AttendedClock {
 	start(): void {
 		if (this.#timer !== undefined) return;
 		this.look();
-		this.#mostPerLookMs = MOST_PER_LOOK_MS;
+		this.#mostPerLookMs = MAX_PER_LOOK_MS;
 		this.#timer = setInterval(() => this.look(), LOOK_MS).unref();
 	}
 

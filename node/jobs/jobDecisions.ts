@@ -27,7 +27,7 @@ import type { JobProgress } from "./jobProgress.ts";
 import type { JobRuntime } from "./jobRuntime.ts";
 import type { KeyChecks } from "./keyChecks.ts";
 import { keysPerYearOf } from "./keyQuota.ts";
-import type { SiteWork } from "./localWork.ts";
+import type { LocalWork } from "./localWork.ts";
 import type { StartingParameters } from "./startingParameters.ts";
 
 interface JobDecisionsOptions {
@@ -42,7 +42,7 @@ interface JobDecisionsOptions {
 }
 
 interface DecisionParts {
-	readonly work: SiteWork;
+	readonly work: LocalWork;
 	readonly starting: StartingParameters;
 	readonly keyChecks: KeyChecks;
 	readonly progress: JobProgress;

@@ -19,7 +19,7 @@ import type { JobEvent, JobRuntime } from "./jobRuntime.ts";
 import type { JobSlots } from "./jobSlots.ts";
 import { isEnd, type JobStates } from "./jobStates.ts";
 import { roundViewOf } from "./jobViews.ts";
-import type { SiteWork } from "./localWork.ts";
+import type { LocalWork } from "./localWork.ts";
 import type { MemberAnswers } from "./memberAnswers.ts";
 import type { RecordKeeping } from "./recordKeeping.ts";
 import type { RoundHistory } from "./roundHistory.ts";
@@ -49,7 +49,7 @@ export interface JobParts {
 	readonly slots: JobSlots;
 	readonly keeping: RecordKeeping;
 	readonly entries: JobEntries;
-	readonly work: SiteWork;
+	readonly work: LocalWork;
 	readonly runs: Runs;
 	/** A member proposes this job: somebody has to decide. */
 	readonly onProposed: (job: JobRuntime) => Promise<void>;

@@ -55,8 +55,8 @@ import { JobStates } from "./jobStates.ts";
 import type { JobUse } from "./jobUse.ts";
 import { detailOf, noticesOf, splitRounds, summaryOf } from "./jobViews.ts";
 import { KeyChecks } from "./keyChecks.ts";
-import type { SiteStates } from "./localStates.ts";
-import { SiteWork } from "./localWork.ts";
+import type { LocalStates } from "./localStates.ts";
+import { LocalWork } from "./localWork.ts";
 import { MemberAnswers } from "./memberAnswers.ts";
 import { hasRoom, outdated, type UnstartedJob } from "./proposalLimits.ts";
 import { type ProposedTraining, Protocols } from "./protocols.ts";
@@ -79,7 +79,7 @@ export interface JobsOptions extends JobProgressOptions {
 	readonly pool: WorkerPool<WorkerTask, WorkerResult>;
 	readonly datasets: Datasets;
 	readonly evaluatedModels: EvaluatedModels;
-	readonly siteStates: SiteStates;
+	readonly siteStates: LocalStates;
 	readonly startingModels: StartingModels;
 	readonly policy: JobPolicy;
 	/** What this organization declares about itself, for jobs that select by it. */
@@ -123,7 +123,7 @@ export class Jobs implements Omit<JobService, "check"> {
 	readonly #states: JobStates;
 	readonly #history: RoundHistory;
 	readonly #answers: MemberAnswers;
-	readonly #work: SiteWork;
+	readonly #work: LocalWork;
 	readonly #keyChecks: KeyChecks;
 	readonly #protocols: Protocols;
 	readonly #runs: Runs;
@@ -146,7 +146,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		this.#history = history;
 		this.#answers = new MemberAnswers(options.store);
 		const { running, taskSeconds } = options.limits;
-		this.#work = new SiteWork({ ...options, taskTimeoutMs: taskSeconds * 1000 });
+		this.#work = new LocalWork({ ...options, taskTimeoutMs: taskSeconds * 1000 });
 		this.#keyChecks = new KeyChecks(options.datasets, options.self.peer);
 		this.#protocols = new Protocols(options, this.#work);
 		this.#runs = new Runs(this.#work, options.of);

@@ -42,7 +42,7 @@ export interface SettledRound extends Pick<RoundResult, "round" | "outcome" | "s
 	readonly attempt: number | undefined;
 }
 
-export class SiteStates {
+export class LocalStates {
 	readonly #blobs: Store["blobs"];
 	readonly #records: Collection<Kept>;
 	readonly #self: PeerId;

@@ -14,10 +14,10 @@ import type { Circumstances, OpenJob, ProtocolEstimate } from "../../src/catalog
 import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
 import { techniqueOf, traitsOf } from "../../src/catalog/techniques.ts";
 import { gather } from "../../src/data/dataset.ts";
-import type { DataDescription } from "../../src/data/schema.ts";
+import type { DatasetSchema } from "../../src/data/schema.ts";
 import type { Participation } from "../../src/jobs/participation.ts";
 import type { StreamedPart, SumPlan } from "../../src/jobs/sumRounds.ts";
-import type { JobPlan, SiteJob, SiteOutcome, SiteRecords } from "../../src/jobs/technique.ts";
+import type { JobPlan, LocalJob, LocalOutcome, LocalRecords } from "../../src/jobs/technique.ts";
 import type { BackendName } from "../../src/learning/trainer.ts";
 import type { ChargeRequest, ChargeView } from "../../src/privacy/budget/charges.ts";
 import { chargesBuried, chargesReleased, STANDING } from "../../src/privacy/budget/settlement.ts";
@@ -34,20 +34,20 @@ import { requireCurrentFit } from "./currentFit.ts";
 import { JobUses } from "./jobUse.ts";
 import { KeyQuota, type KeyQuotaOptions } from "./keyQuota.ts";
 import type { KeyTasks } from "./keyTasks.ts";
-import type { SettledRound, SiteStates } from "./localStates.ts";
+import type { LocalStates, SettledRound } from "./localStates.ts";
 import type { StartedJob } from "./runs/run.ts";
 import { answerOf, type WorkerResult, type WorkerTask } from "./trainingTasks.ts";
 
 /** Longer than any plan takes: what does not end by then is no job to take part in. */
 const PLAN_TIMEOUT_MS = 60_000;
 
-export interface SiteWorkOptions extends KeyQuotaOptions {
+export interface LocalWorkOptions extends KeyQuotaOptions {
 	readonly self: { readonly peer: PeerId };
 	readonly pool: WorkerPool<WorkerTask, WorkerResult>;
 	readonly datasets: Datasets;
 	readonly evaluatedModels: EvaluatedModels;
 	readonly budgets: Budgets;
-	readonly siteStates: SiteStates;
+	readonly siteStates: LocalStates;
 	/** Of files with what this organization alone has learned, and of those that jobs under way need. */
 	readonly resultsDirectory: string;
 	readonly log: Pick<Logger, "error">;
@@ -78,21 +78,21 @@ export interface ChargedJob extends Pick<StartedJob, "jobId" | "spec" | "submitt
 	readonly plan: JobPlan & Pick<SumPlan, "paidParticipations">;
 }
 
-type Task = (job: never, task: never) => Promise<SiteOutcome<unknown>>;
+type Task = (job: never, task: never) => Promise<LocalOutcome<unknown>>;
 
 /** What techniques do with a site's records; everything else goes by what is public. */
 const WITH_RECORDS = new Set(["contribute", "personalize", "trainOwn", "listCommon"]);
 
 /** Carries out by name what a technique does at a site, each function on a worker thread. */
-export type SiteTasks<Tasks extends Record<keyof Tasks, Task>> = <Name extends keyof Tasks & string>(
+export type WorkerTasks<Tasks extends Record<keyof Tasks, Task>> = <Name extends keyof Tasks & string>(
 	job: ChargedJob,
 	name: Name,
 	task: Parameters<Tasks[Name]>[1],
 	transfer?: readonly ArrayBuffer[],
 ) => Promise<Awaited<ReturnType<Tasks[Name]>>["result"]>;
 
-export class SiteWork {
-	readonly #options: SiteWorkOptions;
+export class LocalWork {
+	readonly #options: LocalWorkOptions;
 	readonly uses = new JobUses();
 	readonly keyQuota: KeyQuota;
 	/** By job and round. */
@@ -100,9 +100,9 @@ export class SiteWork {
 	/** By job: names of participations that are charged already. */
 	readonly #paid = new Map<string, Set<string>>();
 	/** By job: kept as long as it runs, so that jobs on one data set share them. */
-	readonly #records = new Map<string, Promise<SiteRecords>>();
+	readonly #records = new Map<string, Promise<LocalRecords>>();
 
-	constructor(options: SiteWorkOptions) {
+	constructor(options: LocalWorkOptions) {
 		this.#options = options;
 		this.keyQuota = new KeyQuota(options);
 	}
@@ -111,7 +111,7 @@ export class SiteWork {
 		return this.#options.self.peer;
 	}
 
-	get siteStates(): SiteStates {
+	get siteStates(): LocalStates {
 		return this.#options.siteStates;
 	}
 
@@ -144,8 +144,8 @@ export class SiteWork {
 		return this.#options.pool.run(task, { group: `plans of ${submitter}`, timeoutMs: PLAN_TIMEOUT_MS });
 	}
 
-	/** @typeParam Tasks - what techniques do for one kind of run, as their `siteTasks` have it */
-	tasks<Tasks extends Record<keyof Tasks, Task>>(): SiteTasks<Tasks> {
+	/** @typeParam Tasks - what techniques do for one kind of run, as their `workerTasks` have it */
+	tasks<Tasks extends Record<keyof Tasks, Task>>(): WorkerTasks<Tasks> {
 		return async (job, name, task, transfer) => {
 			const held = WITH_RECORDS.has(name) ? this.#held(job) : undefined;
 			if (held !== undefined) {
@@ -176,7 +176,7 @@ export class SiteWork {
 	 * Records in memory; undefined where passes over them are all that the job takes.
 	 * @throws AlthingError `job.no_data`, `data.changed` when the file is another than was registered
 	 */
-	async #recordsOf(job: ChargedJob): Promise<SiteRecords | undefined> {
+	async #recordsOf(job: ChargedJob): Promise<LocalRecords | undefined> {
 		const { jobId, spec, plan } = job;
 		const { datasets } = this.#options;
 		const dataset = this.#dataset(job);
@@ -199,7 +199,7 @@ export class SiteWork {
 	}
 
 	/** All of them, in the order of the other organizations where the job has them in one. */
-	async #whole({ jobId, spec }: ChargedJob): Promise<Extract<SiteRecords, { kind: "whole" }>> {
+	async #whole({ jobId, spec }: ChargedJob): Promise<Extract<LocalRecords, { kind: "whole" }>> {
 		const { datasets, siteStates } = this.#options;
 		const dataset = await datasets.records(spec.data.set, spec.data.description);
 		if (traitsOf(spec).alignment === undefined) return { kind: "whole", dataset };
@@ -473,7 +473,7 @@ export class SiteWork {
 		);
 	}
 
-	#siteJob({ jobId, spec, plan, submitter }: ChargedJob): SiteJob {
+	#siteJob({ jobId, spec, plan, submitter }: ChargedJob): LocalJob {
 		// Who only computes has no data set of that name, or none that is asked for.
 		const brings = traitsOf(spec).bringsRecords?.(this.self) ?? true;
 		const dataset = brings ? this.#dataset({ spec }) : undefined;
@@ -482,7 +482,7 @@ export class SiteWork {
 			spec,
 			plan: plan.planned,
 			planHash: toHex(plan.hash),
-			description: (spec.data.description ?? dataset?.description) as DataDescription,
+			description: (spec.data.description ?? dataset?.description) as DatasetSchema,
 			submitted: submitter === this.self,
 			splitKey: dataset?.splitKey ?? new Uint8Array(),
 			backend: this.#options.backend,

@@ -11,10 +11,10 @@ export interface UnstartedJob {
 }
 
 /** Of one member: those that are undecided, and those that ended within {@link WINDOW_MS}. */
-const MOST_AT_ONCE = 32;
+const MAX_AT_ONCE = 32;
 const WINDOW_MS = 3_600_000;
 /** Of one member: ended jobs that are kept, the newest. */
-const MOST_ENDED = 32;
+const MAX_ENDED = 32;
 
 /**
  * Whether there is room for another proposal of a member. One that finds none is repeated, and taken later.
@@ -24,11 +24,11 @@ export function hasRoom(unstarted: readonly UnstartedJob[], nowMs: number): bool
 	const counted = unstarted.filter(
 		({ ended }) => ended === undefined || (ended.atMs !== undefined && nowMs - ended.atMs < WINDOW_MS),
 	);
-	return counted.length < MOST_AT_ONCE;
+	return counted.length < MAX_AT_ONCE;
 }
 
 /** @param unstarted the member's jobs, from the oldest to the newest; @returns ids of those that are not kept */
 export function outdated(unstarted: readonly UnstartedJob[]): readonly string[] {
 	const ended = unstarted.filter((job) => job.ended !== undefined);
-	return ended.slice(0, Math.max(0, ended.length - MOST_ENDED)).map(({ jobId }) => jobId);
+	return ended.slice(0, Math.max(0, ended.length - MAX_ENDED)).map(({ jobId }) => jobId);
 }

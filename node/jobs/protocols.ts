@@ -17,7 +17,7 @@ import type { Participation } from "../../src/jobs/participation.ts";
 import type { JobPlan, JobPlanRequest } from "../api/services.ts";
 import { requireCharter } from "./acceptance.ts";
 import type { JobsOptions } from "./jobs.ts";
-import type { SiteWork } from "./localWork.ts";
+import type { LocalWork } from "./localWork.ts";
 
 /** Where no member is connected, and of what nobody measures. */
 const UNKNOWN_LINK = { roundTripMs: 40, megabitsPerSecond: 100 } as const;
@@ -36,9 +36,9 @@ export interface ProposedTraining {
 
 export class Protocols {
 	readonly #options: Pick<JobsOptions, "charter" | "datasets" | "network" | "log">;
-	readonly #work: SiteWork;
+	readonly #work: LocalWork;
 
-	constructor(options: Pick<JobsOptions, "charter" | "datasets" | "network" | "log">, work: SiteWork) {
+	constructor(options: Pick<JobsOptions, "charter" | "datasets" | "network" | "log">, work: LocalWork) {
 		this.#options = options;
 		this.#work = work;
 	}

@@ -228,7 +228,7 @@ interface Execution {
 	readonly mechanism: string;
 	/** At which its epsilon is stated. */
 	readonly delta: number;
-	/** See PrivacyPromise. */
+	/** See PrivacyGuarantee. */
 	readonly filterEpsilon: number | undefined;
 	readonly parameters: Facts;
 	readonly metrics: FinishedRound["metrics"];

@@ -2,7 +2,7 @@
 
 import { AlthingError } from "../../crypto/error.ts";
 import type { LeaderTiming } from "../../protocols/aggregation/index.ts";
-import { cohortParameters, LARGEST_COMPLETE_COHORT } from "../../protocols/aggregation/index.ts";
+import { cohortParameters, MAX_COMPLETE_COHORT } from "../../protocols/aggregation/index.ts";
 import type { JobStart } from "../../protocols/agreement/index.ts";
 import { type Charter, corruptionOf, minimumSurvivorsOf } from "../../protocols/federation/index.ts";
 import type { TrainingJobOptions } from "../../protocols/training/index.ts";
@@ -15,8 +15,8 @@ import { REPORT_BYTES } from "../../src/techniques/training/plan/lossReports.ts"
 import {
 	contributorsOf,
 	invitedOf,
-	LEAST_ADDING,
 	leastSurvivors,
+	MIN_ADDING,
 	requireSafeCohort,
 } from "../../src/techniques/training/selection/cohort.ts";
 import {
@@ -48,7 +48,7 @@ export function charterMinimumOf(
 
 /** Fewest that a job starts with: what the charter says, and what its sums take. */
 export function leastParticipants(spec: ResolvedSpecification, charter: Charter): number {
-	return Math.max(charter.rules.minimumCohort, traitsOf(spec).sums === "none" ? 0 : LEAST_ADDING);
+	return Math.max(charter.rules.minimumCohort, traitsOf(spec).sums === "none" ? 0 : MIN_ADDING);
 }
 
 /**
@@ -59,10 +59,10 @@ export function leastParticipants(spec: ResolvedSpecification, charter: Charter)
 export function requireSafeChoice(spec: ResolvedSpecification, charter: Charter): void {
 	const { sums, selection, contributors } = traitsOf(spec);
 	if (sums === "none") return;
-	if (charter.members.length < LEAST_ADDING)
+	if (charter.members.length < MIN_ADDING)
 		throw new AlthingError(
 			"job.too_few_parties",
-			`This job adds up what ${LEAST_ADDING} organizations or more send, and the federation has ${charter.members.length}: of two, each would see the other's part. Two can take technique secure_mpc or homomorphic_encryption.`,
+			`This job adds up what ${MIN_ADDING} organizations or more send, and the federation has ${charter.members.length}: of two, each would see the other's part. Two can take technique secure_mpc or homomorphic_encryption.`,
 			{ members: charter.members.length },
 		);
 	const corruption = corruptionOf(charter);
@@ -101,10 +101,10 @@ export function participationOf(
 	const { selection: choice, sums } = traits;
 	const contributors = Math.min(participants, Math.max(least, traits.contributors(participants)));
 	if (sums !== "none") requireSafeCohort({ contributors, corruption, minimumSurvivors });
-	if (participants > LARGEST_COMPLETE_COHORT && needsCompleteGraph(traits)) {
+	if (participants > MAX_COMPLETE_COHORT && needsCompleteGraph(traits)) {
 		throw new AlthingError(
 			"job.cohort_too_large",
-			`buffered rounds, Poisson selections and reported losses are offered for up to ${LARGEST_COMPLETE_COHORT} participants, not ${participants}; select a fixed number instead`,
+			`buffered rounds, Poisson selections and reported losses are offered for up to ${MAX_COMPLETE_COHORT} participants, not ${participants}; select a fixed number instead`,
 			{ participants },
 		);
 	}

@@ -4,7 +4,7 @@ import type { PieceResult, VectorPiece } from "../../protocols/aggregation/index
 import type { Circumstances, OpenJob, ProtocolEstimate } from "../../src/catalog/protocolChoice.ts";
 import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
 import type { Participation } from "../../src/jobs/participation.ts";
-import type { SiteJob } from "../../src/jobs/technique.ts";
+import type { LocalJob } from "../../src/jobs/technique.ts";
 import type { Stated, TightQuestion } from "../../src/privacy/budget/statement.ts";
 import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import type {
@@ -24,7 +24,7 @@ export type WorkerTask =
 	| { readonly kind: "compareProtocols"; readonly job: OpenJob; readonly circumstances: Circumstances }
 	| { readonly kind: "quickestProtocol"; readonly job: OpenJob; readonly circumstances: Circumstances }
 	/** What the job's technique does at a site, by name (src/jobs/technique.ts). */
-	| { readonly kind: "site"; readonly job: SiteJob; readonly name: string; readonly task: unknown }
+	| { readonly kind: "site"; readonly job: LocalJob; readonly name: string; readonly task: unknown }
 	| { readonly kind: "aggregate"; readonly piece: VectorPiece }
 	| { readonly kind: "account"; readonly question: TightQuestion }
 	/** One of keyTasks.ts, with what it is given. */

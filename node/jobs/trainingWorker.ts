@@ -4,8 +4,8 @@
  */
 
 import { AlthingError } from "../../crypto/error.ts";
-import { WARM_BYTES, WarmSites } from "../../src/jobs/jobCache.ts";
-import type { SiteJob, SiteOutcome, Specification, Technique } from "../../src/jobs/technique.ts";
+import { JobCache, WARM_BYTES } from "../../src/jobs/jobCache.ts";
+import type { LocalJob, LocalOutcome, Specification, Technique } from "../../src/jobs/technique.ts";
 import { createTrainer } from "../../src/learning/trainer.ts";
 import { tightAnswer } from "../../src/privacy/budget/statement.ts";
 import { modelOf } from "../../src/techniques/training/plan/plan.ts";
@@ -16,10 +16,10 @@ import { serveTasks, type TaskOutcome } from "../workers/serveTasks.ts";
 import type { WorkerResult, WorkerTask } from "./trainingTasks.ts";
 
 /** Jobs this worker has taken up. */
-const sites = new WarmSites(WARM_BYTES);
-const siteTasks = new Map<Technique, Promise<SiteTasks>>();
-type SiteTasks = Readonly<
-	Record<string, ((job: SiteJob, task: unknown) => Promise<SiteOutcome<unknown>>) | undefined>
+const sites = new JobCache(WARM_BYTES);
+const workerTasks = new Map<Technique, Promise<WorkerTasks>>();
+type WorkerTasks = Readonly<
+	Record<string, ((job: LocalJob, task: unknown) => Promise<LocalOutcome<unknown>>) | undefined>
 >;
 
 async function techniqueOf(spec: Specification): Promise<Technique> {
@@ -33,8 +33,8 @@ async function atSite({
 	task,
 }: Extract<WorkerTask, { kind: "site" }>): Promise<TaskOutcome<WorkerResult>> {
 	const technique = await techniqueOf(job.spec);
-	const tasks = siteTasks.get(technique) ?? (technique.siteTasks(sites) as Promise<SiteTasks>);
-	siteTasks.set(technique, tasks);
+	const tasks = workerTasks.get(technique) ?? (technique.workerTasks(sites) as Promise<WorkerTasks>);
+	workerTasks.set(technique, tasks);
 	const perform = (await tasks)[name];
 	if (perform === undefined)
 		throw new AlthingError("workers.protocol", `a ${technique.name} job has no ${name}`);
@@ -97,7 +97,7 @@ async function run(task: WorkerTask): Promise<TaskOutcome<WorkerResult>> {
 		}
 		case "forget": {
 			await sites.forget(task.jobId);
-			if (siteTasks.size > 0) keepCompiledCode();
+			if (workerTasks.size > 0) keepCompiledCode();
 			return { result: { kind: "done" } };
 		}
 	}

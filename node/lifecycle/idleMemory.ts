@@ -9,7 +9,7 @@ const LOOK_MS = 15_000;
 /** Of one core, between two looks: above it the node is at work. */
 const IDLE_CPU_SHARE = 0.03;
 /** Less is not worth the collection, which holds the event loop for about 0.2 s. */
-const LEAST_GROWTH_BYTES = 12 * 2 ** 20;
+const MIN_GROWTH_BYTES = 12 * 2 ** 20;
 
 export interface Heap {
 	sizeBytes(): number;
@@ -48,7 +48,7 @@ export function idleMemory(isIdle: () => boolean, heap = ownHeap, cpuMs = ownCpu
 		const sizeBytes = heap.sizeBytes();
 		leastBytes = Math.min(leastBytes, sizeBytes);
 		if (spentMs - before > IDLE_CPU_SHARE * LOOK_MS || !isIdle()) return;
-		if (sizeBytes - leastBytes < LEAST_GROWTH_BYTES) return;
+		if (sizeBytes - leastBytes < MIN_GROWTH_BYTES) return;
 		leastBytes = sizeBytes;
 		heap.shrink();
 	};

@@ -8,7 +8,7 @@ const LEVELS: Readonly<Record<string, string>> = {
 	warn: colors.yellow("warning: "),
 };
 /** Longer texts, such as several addresses, would hide the line's message. */
-const MOST_CHARACTERS = 120;
+const MAX_CHARACTERS = 120;
 
 /** One line of JSON as `11:30:02 message (fact value, ...)`, in the terminal's own time. */
 export function readable(line: string): string {
@@ -32,7 +32,7 @@ function wordsOf(name: string): string {
 
 function shortened(value: unknown): string {
 	const text = safe(typeof value === "string" ? value : JSON.stringify(value));
-	return text.length > MOST_CHARACTERS ? `${text.slice(0, MOST_CHARACTERS)}…` : text;
+	return text.length > MAX_CHARACTERS ? `${text.slice(0, MAX_CHARACTERS)}…` : text;
 }
 
 /** Peers choose some of these texts: none may act on the terminal. */

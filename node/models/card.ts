@@ -3,7 +3,7 @@
 import { stateDisclosure } from "../../src/catalog/disclosureText.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import { columnsOf } from "../../src/data/features/featureColumns.ts";
-import type { DataDescription } from "../../src/data/schema.ts";
+import type { DatasetSchema } from "../../src/data/schema.ts";
 import { outputNames } from "../../src/learning/formats/describedRecords.ts";
 import type { ModelCardFacts } from "../../src/learning/formats/modelCard.ts";
 import type { Model } from "../../src/learning/model.ts";
@@ -108,7 +108,7 @@ function trainerLimits({ model, privacy }: ModelSpec): string[] {
 }
 
 /** @param isBinned whether the model takes bins of values, not scaled ones */
-function featureLines({ features }: DataDescription, isBinned: boolean): string[] {
+function featureLines({ features }: DatasetSchema, isBinned: boolean): string[] {
 	const range = { unit: ", scaled to [0, 1]", symmetric: ", scaled to [-1, 1]", none: "" }[features.scale];
 	const clamped = (least: number | string, largest: number | string) =>
 		`clamped to [${least}, ${largest}]${isBinned ? ", in bins" : range}`;
@@ -138,7 +138,7 @@ function featureLines({ features }: DataDescription, isBinned: boolean): string[
 }
 
 /** As the exported files have it, output by output. */
-function labelLine({ label }: DataDescription, model: Pick<Model, "task">): string {
+function labelLine({ label }: DatasetSchema, model: Pick<Model, "task">): string {
 	if (label.kind === "none") return "none";
 	const outputs = outputNames(model, { label });
 	if (label.kind === "class") {

@@ -1,6 +1,6 @@
 /** The models that evaluations name. */
 import { AlthingError } from "../../crypto/error.ts";
-import type { DataDescription } from "../../src/data/schema.ts";
+import type { DatasetSchema } from "../../src/data/schema.ts";
 import { isSameShape } from "../../src/jobs/describedRecords.ts";
 import type { PortableModel } from "../../src/techniques/evaluation/predictor.ts";
 import type { ModelName } from "../../src/techniques/evaluation/request.ts";
@@ -23,7 +23,7 @@ export class EvaluatedModels {
 	 * For other members: finished common models alone. Of any other they do not even learn whether it is here.
 	 * @throws AlthingError `evaluation.not_released`, `evaluation.other_records`, `model.clustered`, `model.missing_state`
 	 */
-	released(names: readonly ModelName[], description: DataDescription): Promise<PortableModel[]> {
+	released(names: readonly ModelName[], description: DatasetSchema): Promise<PortableModel[]> {
 		return Promise.all(
 			names.map(async ({ job, hash }) => {
 				const loaded = await this.#recorded.ofJob(job);
@@ -46,7 +46,7 @@ export function modelName({ record }: LoadedModel): ModelName {
 }
 
 /** @throws AlthingError `evaluation.other_records` */
-export function requireSameRecords({ record, spec }: LoadedModel, description: DataDescription): void {
+export function requireSameRecords({ record, spec }: LoadedModel, description: DatasetSchema): void {
 	if (isSameShape(spec.data.description, description)) return;
 	throw new AlthingError(
 		"evaluation.other_records",

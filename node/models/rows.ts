@@ -3,7 +3,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import { codeOf } from "../../src/data/features/cellCodes.ts";
 import type { FeatureColumn } from "../../src/data/features/featureColumns.ts";
 import { FeatureEncoder } from "../../src/data/features/featureEncoder.ts";
-import type { DataDescription } from "../../src/data/schema.ts";
+import type { DatasetSchema } from "../../src/data/schema.ts";
 import { unitOf } from "../../src/learning/formats/describedRecords.ts";
 import type { PredictedRow, Predictions } from "../api/services.ts";
 
@@ -12,7 +12,7 @@ export type Cell = string | number | boolean | null;
 /** Rows x inputs, row-major, as the training records were brought into shape. Takes and throws as {@link codesOf}. */
 export function featuresOf(
 	rows: readonly PredictedRow[],
-	description: DataDescription,
+	description: DatasetSchema,
 ): Float32Array<ArrayBuffer> {
 	const encoder = new FeatureEncoder(description.features);
 	const count = encoder.columns.length;
@@ -30,7 +30,7 @@ export function featuresOf(
  */
 export function codesOf(
 	rows: readonly PredictedRow[],
-	description: DataDescription,
+	description: DatasetSchema,
 	rowsBefore = 0,
 ): Float64Array {
 	if (rows.length === 0) {
@@ -133,11 +133,7 @@ function badCell(
 }
 
 /** As {@link namedPredictions}, of a network: its regression answers on the scale that labels were trained in. */
-export function predictionsOf(
-	outputs: Float32Array,
-	rows: number,
-	description: DataDescription,
-): Predictions {
+export function predictionsOf(outputs: Float32Array, rows: number, description: DatasetSchema): Predictions {
 	const { factor, offset } = unitOf(description) ?? { factor: 1, offset: 0 };
 	const inUnit = Float64Array.from(outputs, (value) => factor * value + offset);
 	return namedPredictions(inUnit, rows, description);
@@ -152,7 +148,7 @@ export function predictionsOf(
 export function namedPredictions(
 	outputs: Float64Array,
 	rows: number,
-	description: DataDescription,
+	description: DatasetSchema,
 ): Predictions {
 	if (!outputs.every(Number.isFinite)) {
 		throw new AlthingError(

@@ -11,7 +11,7 @@ import type { WorkerPool } from "../workers/workerPool.ts";
 
 const GiB = 1024 ** 3;
 /** Below the first the node will soon fail, below the second somebody should look. */
-const LEAST_DISK_BYTES = 0.5 * GiB;
+const MIN_DISK_BYTES = 0.5 * GiB;
 const COMFORTABLE_DISK_BYTES = 5 * GiB;
 /** Clocks this far apart still agree on whether a ticket has expired. */
 export const CLOCK_DRIFT_MS = 120_000;
@@ -34,7 +34,7 @@ export interface ResourceParts {
 export async function diskOf(directory: string): Promise<NodeResources["disk"]> {
 	const { bavail, blocks, bsize } = await statfs(directory);
 	const freeBytes = bavail * bsize;
-	const low = freeBytes < LEAST_DISK_BYTES ? "failed" : "warning";
+	const low = freeBytes < MIN_DISK_BYTES ? "failed" : "warning";
 	return { state: freeBytes < COMFORTABLE_DISK_BYTES ? low : "ok", freeBytes, sizeBytes: blocks * bsize };
 }
 

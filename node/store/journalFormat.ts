@@ -24,7 +24,7 @@ import { corruptStore } from "./corruption.ts";
 export const FILE_HEADER_BYTES = 64;
 const FILE_HEADER_BYTES_1 = 40;
 /** Of any version: a shorter file was torn while it was created. */
-export const LEAST_JOURNAL_BYTES = FILE_HEADER_BYTES_1;
+export const MIN_JOURNAL_BYTES = FILE_HEADER_BYTES_1;
 export const RECORD_HEADER_BYTES = 20;
 export const LINK_BYTES = 16;
 /** Largest body of one record: promises are small, and a reader allocates what a length says. */

@@ -26,7 +26,7 @@ import { corruptStore } from "./corruption.ts";
 import { SealedIndex } from "./encryptedIndex.ts";
 import { type Journal, type JournalLocation, openJournal } from "./journal.ts";
 import type { ArchivePosition } from "./journalArchive.ts";
-import { LEAST_JOURNAL_BYTES } from "./journalFormat.ts";
+import { MIN_JOURNAL_BYTES } from "./journalFormat.ts";
 import { finishMigration, MIGRATIONS, type Migration, migrate, type StoreParts } from "./migration.ts";
 import { CHANGE_KIND, latestValue, reconcileIndex } from "./reconcile.ts";
 import {
@@ -184,7 +184,7 @@ export async function rewriteStore(
 async function requireJournal(directory: string, mustExist: boolean): Promise<boolean> {
 	const names = await readdir(directory);
 	const path = join(directory, "journal");
-	if (names.includes("journal") && (await stat(path)).size >= LEAST_JOURNAL_BYTES) return false;
+	if (names.includes("journal") && (await stat(path)).size >= MIN_JOURNAL_BYTES) return false;
 	// The index is made when the journal's header is on the disk: a crash before that leaves neither.
 	if (!mustExist && !names.includes("index")) return true;
 	throw corruptStore(`${path} is missing or empty, though this node has run before.`, { file: path });

@@ -14,7 +14,7 @@ import { type Capsule, isCapsule, sealKey } from "../../crypto/threshold/encrypt
 import { capsuleSchema } from "../../protocols/threshold/requests/index.ts";
 
 const MAGIC = new TextEncoder().encode("althing sealed 1\n");
-const LARGEST_HEADING_BYTES = 64 * 1024;
+const MAX_HEADING_BYTES = 64 * 1024;
 
 /** Fit for any file system, and leading nowhere. */
 export const fileName = z
@@ -55,7 +55,7 @@ export interface SealedHeading {
 /** @throws AlthingError `seal.unreadable` for bytes that describe nothing sealed */
 export function readDescription(described: Uint8Array): SealedDescription {
 	try {
-		return descriptionSchema.parse(decodeCanonical(described, LARGEST_HEADING_BYTES));
+		return descriptionSchema.parse(decodeCanonical(described, MAX_HEADING_BYTES));
 	} catch (cause) {
 		throw unreadable("its description is damaged, or of a newer release", cause);
 	}
@@ -97,9 +97,7 @@ export function readHeading(beginning: Uint8Array): SealedHeading {
 	if (beginning.length < at + length) throw unreadable("it ends in its heading");
 	let heading: z.infer<typeof headingSchema>;
 	try {
-		heading = headingSchema.parse(
-			decodeCanonical(beginning.subarray(at, at + length), LARGEST_HEADING_BYTES),
-		);
+		heading = headingSchema.parse(decodeCanonical(beginning.subarray(at, at + length), MAX_HEADING_BYTES));
 	} catch (cause) {
 		throw unreadable("its heading is damaged", cause);
 	}
@@ -111,7 +109,7 @@ export function readHeading(beginning: Uint8Array): SealedHeading {
 }
 
 /** No heading is longer. */
-export const HEADING_BYTES = MAGIC.length + 4 + LARGEST_HEADING_BYTES;
+export const HEADING_BYTES = MAGIC.length + 4 + MAX_HEADING_BYTES;
 
 /**
  * The files of a sealed one, piece by piece.

@@ -10,7 +10,7 @@ import type { CharterChain } from "../../protocols/federation/index.ts";
 import {
 	type CurrentKey,
 	decodeKeyMessage,
-	decodeKeyPromise,
+	decodeKeyWriteAhead,
 	encodeKeyMessage,
 	type KeyMessage,
 	type KeyOutput,
@@ -195,7 +195,7 @@ export class Keyring {
 	}
 
 	#persist(record: Uint8Array): Promise<void> {
-		const isSecret = decodeKeyPromise(record).kind === "secrets";
+		const isSecret = decodeKeyWriteAhead(record).kind === "secrets";
 		return this.#write(async () => {
 			await this.#enterChange();
 			if (!isSecret) {

@@ -4,7 +4,7 @@
  */
 import { AlthingError } from "../../crypto/error.ts";
 import type { OpenJob } from "../../src/catalog/protocolChoice.ts";
-import type { SiteJob } from "../../src/jobs/technique.ts";
+import type { LocalJob } from "../../src/jobs/technique.ts";
 import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import { type ModelChoice, namedTrainerSchema } from "../../src/techniques/training/job/modelChoice.ts";
 import {
@@ -22,7 +22,7 @@ import type { Answering } from "./jobQuestions.ts";
 import { JobThread } from "./jobThread.ts";
 
 /** Rounds in a row in which the process fails, before a person has to look. */
-const MOST_FAILURES = 3;
+const MAX_FAILURES = 3;
 /** For a process that has failed to print why. */
 const LAST_WORDS_MS = 10_000;
 
@@ -156,7 +156,7 @@ export class AttachedJobs {
 	 * @throws AlthingError `trainer.away`, `trainer.cannot_start`, `trainer.not_found`; `trainer.keeps_failing`
 	 */
 	async untilAttached(name: string, job: RoundOfJob, onAway?: () => void): Promise<void> {
-		if ((this.#failures.get(job.jobId) ?? 0) >= MOST_FAILURES) throw keepsFailing(name);
+		if ((this.#failures.get(job.jobId) ?? 0) >= MAX_FAILURES) throw keepsFailing(name);
 		this.#attachments.of(name).beginRound(job.jobId, job.round);
 		await this.#attachments.forRound(name, job, onAway);
 	}
@@ -172,11 +172,11 @@ export class AttachedJobs {
 	async perform(
 		name: string,
 		dataset: HeldDataset,
-		siteJob: SiteJob,
+		siteJob: LocalJob,
 		task: { readonly name: string; readonly task: { readonly round: number } | { readonly rounds: number } },
 		transfer: readonly ArrayBuffer[] = [],
 	): Promise<unknown> {
-		const job = siteJob as SiteJob<ResolvedJobSpec, TrainingPlan>;
+		const job = siteJob as LocalJob<ResolvedJobSpec, TrainingPlan>;
 		const { jobId, spec, plan } = job;
 		const split = heldSplitOf(dataset);
 		const round = "round" in task.task ? task.task.round : task.task.rounds;
@@ -300,7 +300,7 @@ export class AttachedJobs {
 }
 
 function keepsFailing(name: string): AlthingError {
-	const message = `trainer ${name} has failed in ${MOST_FAILURES} rounds in a row: look at what its process has printed, and at the node's log; then \`althing job resume\``;
+	const message = `trainer ${name} has failed in ${MAX_FAILURES} rounds in a row: look at what its process has printed, and at the node's log; then \`althing job resume\``;
 	return new AlthingError("trainer.keeps_failing", message, { trainer: name });
 }
 

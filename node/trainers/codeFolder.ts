@@ -8,7 +8,7 @@ import { AlthingError } from "../../crypto/error.ts";
 const COMPILED = "__pycache__";
 /** Made anew by tools, and no code that anybody reads. */
 const IGNORED = new Set([COMPILED, ".git", ".venv", "venv", ".ipynb_checkpoints"]);
-const MOST_FILES = 10_000;
+const MAX_FILES = 10_000;
 
 /**
  * SHA-256, in hex, over the folder's relative paths in order, each with the SHA-256 of its file.
@@ -52,7 +52,7 @@ async function filesIn(folder: string, below: string): Promise<string[]> {
 			if (!IGNORED.has(entry.name)) files.push(...(await filesIn(folder, path)));
 		} else if (entry.isFile()) files.push(path);
 		else throw unreadable(folder, `${path} is a link, or no file`);
-		if (files.length > MOST_FILES) throw unreadable(folder, `it has more than ${MOST_FILES} files`);
+		if (files.length > MAX_FILES) throw unreadable(folder, `it has more than ${MAX_FILES} files`);
 	}
 	return files;
 }

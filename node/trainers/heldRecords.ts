@@ -15,7 +15,7 @@ import { HELD_OUT_FRACTION } from "../../src/techniques/training/local/localData
 
 const DIGEST_WORDS = 8;
 /** A record's number is a feature, and whole up to here in float32. */
-const MOST_RECORDS = 2 ** 24;
+const MAX_RECORDS = 2 ** 24;
 
 /**
  * The digest that the Python client gives every record it fails to read. Such records may differ, so they must not share
@@ -62,7 +62,7 @@ export class HeldRecords {
 		// A copy, without the rest of the message that they came in.
 		this.#digests = digests.slice();
 		this.count = digests.length / DIGEST_WORDS;
-		if (this.count > MOST_RECORDS) throw badAttachment(`it has more than ${MOST_RECORDS} records`);
+		if (this.count > MAX_RECORDS) throw badAttachment(`it has more than ${MAX_RECORDS} records`);
 		if (shapes !== undefined && !(shapes instanceof Uint32Array && shapes.length === this.count))
 			throw badAttachment("it must send one shape for each record");
 		this.#shapes = shapes?.slice();

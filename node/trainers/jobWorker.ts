@@ -1,17 +1,17 @@
 /** The thread of a job whose model the organization's own process trains: it may wait for that process for hours. */
 import type { MessagePort } from "node:worker_threads";
-import { WARM_BYTES, WarmSites } from "../../src/jobs/jobCache.ts";
-import type { SiteJob, SiteOutcome } from "../../src/jobs/technique.ts";
+import { JobCache, WARM_BYTES } from "../../src/jobs/jobCache.ts";
+import type { LocalJob, LocalOutcome } from "../../src/jobs/technique.ts";
 import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import { AttachedTrainer } from "../../src/techniques/training/local/attachedTrainer.ts";
 import type { TrainingPlan } from "../../src/techniques/training/plan/plan.ts";
-import { trainingSiteTasks } from "../../src/techniques/training/workerTasks.ts";
+import { trainingWorkerTasks } from "../../src/techniques/training/workerTasks.ts";
 import { serveTasks } from "../workers/serveTasks.ts";
 import { questionsOver } from "./jobQuestions.ts";
 
 /** One of what trainings do at a site, by name. */
 export interface AttachedTask {
-	readonly job: SiteJob<ResolvedJobSpec, TrainingPlan>;
+	readonly job: LocalJob<ResolvedJobSpec, TrainingPlan>;
 	readonly name: string;
 	readonly task: unknown;
 	/** For questions to the trainer. */
@@ -20,7 +20,7 @@ export interface AttachedTask {
 	readonly isChecked: boolean;
 }
 
-type Perform = (job: AttachedTask["job"], task: unknown) => Promise<SiteOutcome<unknown>>;
+type Perform = (job: AttachedTask["job"], task: unknown) => Promise<LocalOutcome<unknown>>;
 
 /** The job's, whose model and records stay the same. */
 let site: { readonly trainer: AttachedTrainer; readonly tasks: object } | undefined;
@@ -28,7 +28,7 @@ let site: { readonly trainer: AttachedTrainer; readonly tasks: object } | undefi
 function openSite({ spec, plan, records }: AttachedTask["job"]) {
 	if (records?.kind !== "parts") throw new TypeError("a trainer's records are numbers, in two parts");
 	const trainer = new AttachedTrainer(spec, plan, records.train);
-	return { trainer, tasks: trainingSiteTasks(new WarmSites(WARM_BYTES), trainer) };
+	return { trainer, tasks: trainingWorkerTasks(new JobCache(WARM_BYTES), trainer) };
 }
 
 /** @param asked undefined for a thread that is only to be there when a job needs one */

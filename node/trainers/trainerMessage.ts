@@ -7,7 +7,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import { sizeOf } from "../../src/learning/shapes.ts";
 import type { TrainerMessage } from "../../src/techniques/training/local/attachedTrainer.ts";
 
-const LARGEST_HEADER_BYTES = 2 ** 22;
+const MAX_HEADER_BYTES = 2 ** 22;
 const headerSchema = z.object({ __metadata__: z.record(z.string(), z.string()).default({}) }).catchall(
 	z.strictObject({
 		dtype: z.enum(["F32", "U32"]),
@@ -48,7 +48,7 @@ export function unpackMessage(body: Uint8Array): TrainerMessage {
 	if (body.length < 8) throw badMessage("it is shorter than its header");
 	const view = Buffer.from(body.buffer, body.byteOffset, body.length);
 	const dataAt = 8 + Number(view.readBigUInt64LE());
-	if (dataAt > Math.min(body.length, LARGEST_HEADER_BYTES)) throw badMessage("its header is too long");
+	if (dataAt > Math.min(body.length, MAX_HEADER_BYTES)) throw badMessage("its header is too long");
 	const header = headerSchema.safeParse(jsonOf(view.toString("utf8", 8, dataAt)));
 	if (!header.success) throw badMessage(`its header is not valid (${header.error.issues[0]?.message})`);
 	const { __metadata__: texts, ...tensors } = header.data;

@@ -10,7 +10,7 @@
  */
 
 /** Before anything is known of a group, and the least an item counts as: equal groups take turns. */
-const LEAST_COST = 1;
+const MIN_COST = 1;
 /** Weight of the latest cost in the expectation of the next. */
 const SMOOTHING = 0.25;
 
@@ -48,7 +48,7 @@ export class FairQueue<T> {
 
 	push(name: string, item: T): void {
 		const known = this.#groups.get(name);
-		const group = known ?? { waiting: [], used: this.#clock, expected: LEAST_COST, inService: 0 };
+		const group = known ?? { waiting: [], used: this.#clock, expected: MIN_COST, inService: 0 };
 		if (group.waiting.length === 0) {
 			group.used = Math.max(group.used, this.#clock);
 			this.#toTheBack(name, group);
@@ -93,7 +93,7 @@ export class FairQueue<T> {
 		return (cost) => {
 			if (settled) return;
 			settled = true;
-			const known = Math.max(LEAST_COST, cost);
+			const known = Math.max(MIN_COST, cost);
 			group.inService -= 1;
 			group.expected += SMOOTHING * (known - group.expected);
 			// Not before the queue's own clock: with several servers the group could save up otherwise.

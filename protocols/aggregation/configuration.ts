@@ -6,15 +6,15 @@ import { isModulusBits, type ModulusBits } from "../../crypto/masking/ringPackin
 import { largestProjectedNorm } from "../../crypto/masking/signProjection.ts";
 import { isPeerId, type SigningKey } from "../../crypto/primitives/identity.ts";
 import { leastScreenedCoordinates } from "../../src/techniques/training/robustness/leakageBound.ts";
-import { LEAST_HONEST, leastSurvivors } from "../../src/techniques/training/selection/cohort.ts";
+import { leastSurvivors, MIN_HONEST } from "../../src/techniques/training/selection/cohort.ts";
 import type { PeerId, RandomBytes } from "../contract.ts";
 import { type Electorate, quorum } from "../decision/index.ts";
 import type { BufferRules, IdleSeats } from "./cohort/admission.ts";
 import type { CohortParameters } from "./cohort/cohortParameters.ts";
 import type { PublicComputations } from "./computations.ts";
 import {
-	LEAST_SELECTION_HOLDERS,
 	MAX_SELECTION_HOLDERS,
+	MIN_SELECTION_HOLDERS,
 	type ScreeningOutcome,
 	type ScreeningRules,
 } from "./inputValidation/outcome.ts";
@@ -160,7 +160,7 @@ export function checkConfig(config: AggregationConfig): void {
 	// reconstruct secrets nor take their own inputs off a sum with a single other one. On a ring the graph's
 	// parameters see to the former.
 	const { corruption } = electorate;
-	const least = cohort.graph === "complete" ? leastSurvivors(corruption) : corruption + LEAST_HONEST;
+	const least = cohort.graph === "complete" ? leastSurvivors(corruption) : corruption + MIN_HONEST;
 	if (!Number.isInteger(minimumSurvivors) || minimumSurvivors < least || minimumSurvivors > n) {
 		refuse(
 			`minimumSurvivors must be ${least} to ${n} where ${corruption} may be corrupt, not ${minimumSurvivors}`,
@@ -192,7 +192,7 @@ export function checkConfig(config: AggregationConfig): void {
 			const { attackers, proven = 0 } = selection;
 			const corrupt = Math.max(1, electorate.corruption - proven);
 			const candidates = (config.selected ?? electorate.members).length;
-			const least = Math.max(LEAST_SELECTION_HOLDERS, leastHolders(attackers));
+			const least = Math.max(MIN_SELECTION_HOLDERS, leastHolders(attackers));
 			if (!Number.isInteger(attackers) || attackers < corrupt)
 				refuse(`screening.selection.attackers must be ${corrupt} or more, not ${attackers}`);
 			if (candidates < least || candidates > MAX_SELECTION_HOLDERS)

@@ -30,7 +30,7 @@ export {
 	type PublicComputations,
 } from "./computations.ts";
 export type { AggregationConfig } from "./configuration.ts";
-export { LARGEST_COMPLETE_COHORT } from "./limits.ts";
+export { MAX_COMPLETE_COHORT } from "./limits.ts";
 export {
 	type AggregationTask,
 	type AggregationTaskResult,
@@ -54,7 +54,7 @@ export {
 	type LeaderTiming,
 	SumDecision,
 	type SumDecisionOptions,
-	type SumPromise,
+	type SumWriteAhead,
 } from "./sum/sumDecision.ts";
 export {
 	type RoundMessage,

@@ -18,7 +18,7 @@ import { decodeMessageOf } from "../wire.ts";
 import { OWN_COMPUTATIONS, type PublicComputations } from "./computations.ts";
 import { LENGTH_CLASSES } from "./inputValidation/normProof.ts";
 import { MAX_SELECTION_HOLDERS } from "./inputValidation/outcome.ts";
-import { LARGEST_COMPLETE_COHORT, MAX_COHORT, MAX_NEIGHBOURS } from "./limits.ts";
+import { MAX_COHORT, MAX_COMPLETE_COHORT, MAX_NEIGHBOURS } from "./limits.ts";
 import { canonical, carried } from "./statements.ts";
 
 /** The largest encoded message; vectors travel beside it as blobs. */
@@ -97,11 +97,11 @@ export const EDGE_BYTES = 4;
 /** Enough for every edge of a complete graph. On a ring, dozens of dealers with false tags can exceed it and fail the session. */
 const MAX_APART = 16_384;
 
-const perMember = <T extends z.ZodType>(of: T) => z.array(of).max(LARGEST_COMPLETE_COHORT);
+const perMember = <T extends z.ZodType>(of: T) => z.array(of).max(MAX_COMPLETE_COHORT);
 /** Between 2 and 3, where inputs are screened: the inputs that the public projections were drawn after. */
 const screenHeader = signed("screen", { sid: hash, commitment: hash });
 /** Of a vector in a statement: one more with a reputation. */
-const MOST_PROJECTIONS = SIGN_PROJECTIONS + 1;
+const MAX_PROJECTIONS = SIGN_PROJECTIONS + 1;
 /**
  * What the author says the projections of its masked input and of its masks are, packed like a vector; or commitments to
  * those of its masks, with a proof that the input is short.
@@ -109,10 +109,10 @@ const MOST_PROJECTIONS = SIGN_PROJECTIONS + 1;
 const screenStatement = signed("statement", {
 	sid: hash,
 	commitment: hash,
-	input: bytesUpTo(4 * MOST_PROJECTIONS),
-	self: bytesUpTo(4 * MOST_PROJECTIONS),
+	input: bytesUpTo(4 * MAX_PROJECTIONS),
+	self: bytesUpTo(4 * MAX_PROJECTIONS),
 	/** Of the masks with its mates, in their order. */
-	mates: perMember(bytesUpTo(4 * MOST_PROJECTIONS)),
+	mates: perMember(bytesUpTo(4 * MAX_PROJECTIONS)),
 	/** Which bound the proof is for (screening/normProof.ts). */
 	lengthClass: z
 		.int()

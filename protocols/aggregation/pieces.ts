@@ -21,12 +21,12 @@ import { maskCommitment, type NormStatement, proveNorm, verifyNorms } from "./in
 
 /** Values in a piece at most, of all its vectors together: some megabytes, which take milliseconds to copy. */
 const PIECE_VALUES = 2 ** 21;
-const LARGEST_PIECE = 2 ** 20;
+const MAX_PIECE = 2 ** 20;
 
 /** Coordinates that a piece of so many vectors has: whole blocks of keystream, and whole bytes. */
 export function coordinatesOfPiece(vectors: number): number {
 	const blocks = Math.max(1, Math.floor(PIECE_VALUES / vectors / ALIGNMENT));
-	return Math.min(LARGEST_PIECE, blocks * ALIGNMENT);
+	return Math.min(MAX_PIECE, blocks * ALIGNMENT);
 }
 
 /** Which coordinates of their vectors a piece has. */

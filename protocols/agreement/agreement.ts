@@ -29,7 +29,7 @@ import {
 	opensCommitment,
 	type StartRules,
 } from "./validity.ts";
-import { type AgreementPromise, decodePromise, encodePromise } from "./writeAhead.ts";
+import { type AgreementWriteAhead, decodeWriteAhead, encodeWriteAhead } from "./writeAhead.ts";
 
 export type AgreementOutput =
 	/** Answer with {@link JobAgreement.respond}, also when the job has started: who accepts then joins it later. */
@@ -102,7 +102,7 @@ export class JobAgreement {
 		this.jobId = jobIdOf(options.proposal);
 		this.#others = options.electorate.members.filter((peer) => peer !== options.self.peer);
 		this.#alive.add(options.self.peer);
-		const promises = options.promises.map(decodePromise);
+		const promises = options.promises.map(decodeWriteAhead);
 		for (const promise of promises) {
 			if (promise.kind === "response") {
 				this.#nonce = promise.nonce;
@@ -168,7 +168,7 @@ export class JobAgreement {
 			return out.effects();
 		}
 		if (this.#options.promises.length === 0)
-			out.persist(encodePromise({ kind: "proposal", proposal: this.proposal }));
+			out.persist(encodeWriteAhead({ kind: "proposal", proposal: this.proposal }));
 		this.#lastResendMs = nowMs;
 		for (const started of this.#starts) out.output({ kind: "started", ...started });
 		if (this.#abort !== undefined)
@@ -198,7 +198,7 @@ export class JobAgreement {
 			...(accept && characteristics !== undefined ? { characteristics } : {}),
 			...(accept && publicSize !== undefined ? { publicSize } : {}),
 		});
-		out.persist(encodePromise({ kind: "response", response, nonce }));
+		out.persist(encodeWriteAhead({ kind: "response", response, nonce }));
 		this.#addResponse(out, response);
 		out.sendAll(this.#others, { kind: "response", response });
 		this.#advance(out, nowMs);
@@ -352,7 +352,7 @@ export class JobAgreement {
 		return this.ownResponse?.accept === true && !this.#participants.has(this.#options.self.peer);
 	}
 
-	#nextDecision(promises: readonly AgreementPromise[] = []): StartDecision {
+	#nextDecision(promises: readonly AgreementWriteAhead[] = []): StartDecision {
 		const { self, electorate, gatherMs, leaderTimeoutMs } = this.#options;
 		const generation = this.#generation;
 		this.#participants = new Set(this.started?.start.participants.map(({ response }) => response.peer));
@@ -529,7 +529,7 @@ export class JobAgreement {
 		this.#enoughSinceMs = undefined;
 		this.#resendMs = RESEND_MS;
 		this.#decision = this.#nextDecision();
-		out.persist(encodePromise({ kind: "start", ...started }));
+		out.persist(encodeWriteAhead({ kind: "start", ...started }));
 		out.output({ kind: "started", ...started });
 	}
 
@@ -543,7 +543,7 @@ export class JobAgreement {
 	#acceptAbort(out: Collector, abort: JobAbort): void {
 		if (this.#abort !== undefined) return;
 		this.#abort = abort;
-		out.persist(encodePromise({ kind: "abort", abort }));
+		out.persist(encodeWriteAhead({ kind: "abort", abort }));
 		out.output({ kind: "aborted", by: abort.by, reason: abort.reason });
 	}
 

@@ -5,9 +5,9 @@ import { Decision, type DecisionMessage, type DecisionSink, Pace, restoredState 
 import type { EffectCollector } from "../effects.ts";
 import { type AgreementMessage, type CertifiedStart, type JobStart, startHash } from "./messages.ts";
 import { isValidStart, leadersOf, type StartRules, startSlot } from "./validity.ts";
-import { type AgreementPromise, encodePromise } from "./writeAhead.ts";
+import { type AgreementWriteAhead, encodeWriteAhead } from "./writeAhead.ts";
 
-type DecisionPromise = Extract<AgreementPromise, { kind: "decision" }>;
+type DecisionWriteAhead = Extract<AgreementWriteAhead, { kind: "decision" }>;
 type Collector = Pick<
 	EffectCollector<AgreementMessage, never, never, Uint8Array>,
 	"persist" | "sendAll" | "fault"
@@ -26,7 +26,7 @@ export interface StartDecisionOptions {
 	/** Nobody loses patience in a partition, where no leader could do better. */
 	readonly reachesQuorum: () => boolean;
 	/** What the journal holds of this decision, in order. */
-	readonly promises: readonly DecisionPromise[];
+	readonly promises: readonly DecisionWriteAhead[];
 	/** What this member voted for in format 1, where a vote bound for ever. */
 	readonly oldVote?: JobStart | undefined;
 }
@@ -183,7 +183,7 @@ export class StartDecision {
 					"statement" in kept && kept.statement.kind === "vote" ? toHex(kept.statement.value) : undefined;
 				const start = value === undefined || this.#written.has(value) ? undefined : this.#contents.get(value);
 				if (value !== undefined && start !== undefined) this.#written.add(value);
-				out.persist(encodePromise({ kind: "decision", generation, kept, start }));
+				out.persist(encodeWriteAhead({ kind: "decision", generation, kept, start }));
 			},
 			send: (to, message, proposed) => {
 				const start = proposed && this.#contents.get(toHex(proposed));

@@ -36,14 +36,14 @@ const promiseSchema = z.discriminatedUnion("kind", [
 	}),
 	z.strictObject({ kind: z.literal("abort"), abort: abortSchema }),
 ]);
-export type AgreementPromise = z.infer<typeof promiseSchema>;
+export type AgreementWriteAhead = z.infer<typeof promiseSchema>;
 
-export function encodePromise(promise: AgreementPromise): Uint8Array {
+export function encodeWriteAhead(promise: AgreementWriteAhead): Uint8Array {
 	return encodeCanonical(promise as never);
 }
 
 /** @throws AlthingError `agreement.bad_record`: going on without a record could contradict it. */
-export function decodePromise(record: Uint8Array): AgreementPromise {
+export function decodeWriteAhead(record: Uint8Array): AgreementWriteAhead {
 	const parsed = promiseSchema.safeParse(decodeCanonical(record));
 	if (parsed.success) return parsed.data;
 	throw new AlthingError("agreement.bad_record", "a journal record of a proposed job cannot be read", {
@@ -57,7 +57,7 @@ export function decodePromise(record: Uint8Array): AgreementPromise {
  */
 export function proposalAmong(promises: readonly Uint8Array[]): JobProposal | undefined {
 	for (const record of promises) {
-		const promise = decodePromise(record);
+		const promise = decodeWriteAhead(record);
 		if (promise.kind === "proposal") return promise.proposal;
 	}
 	return undefined;

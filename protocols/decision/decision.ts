@@ -28,11 +28,11 @@ import {
  * Loose statements further ahead than this are ignored: nobody can make a member remember without bound. Who is
  * that far ahead was led there by certificates, and hands them on when asked.
  */
-const MOST_ITERATIONS_AHEAD = 16;
+const MAX_ITERATIONS_AHEAD = 16;
 /** Certificates in one message, at most. */
 const CERTIFICATE_BYTES = 256 * 1024;
 /** Of some 200 bytes each; more travel in further messages. */
-const MOST_STATEMENTS_AT_ONCE = 1024;
+const MAX_STATEMENTS_AT_ONCE = 1024;
 
 /**
  * Written down before any message of the same step leaves. Who finalized an iteration does not skip it any more, so
@@ -333,7 +333,7 @@ export class Decision {
 	/** @returns false for a statement that nobody of the electorate signed */
 	#hear(signed: SignedStatement, from: PeerId, out: DecisionSink): boolean {
 		const { by, statement } = signed;
-		if (statement.iteration > this.iteration + MOST_ITERATIONS_AHEAD) return true;
+		if (statement.iteration > this.iteration + MAX_ITERATIONS_AHEAD) return true;
 		const here = this.state.heard.get(statement.iteration);
 		if (here?.get(keyOf(statement))?.signatures.has(by) === true) return true;
 		const earlier = [...(here?.values() ?? [])].filter(({ signatures }) => signatures.has(by));
@@ -511,15 +511,15 @@ export class Decision {
 		if (receivers.length === 0) return;
 		const { members } = this.#options.electorate;
 		const atOnce = Math.max(1, Math.floor(CERTIFICATE_BYTES / (64 * members.length)));
-		while (certificates.length > atOnce || statements.length > MOST_STATEMENTS_AT_ONCE) {
+		while (certificates.length > atOnce || statements.length > MAX_STATEMENTS_AT_ONCE) {
 			// Says nothing of where this member stands: who is behind would ask once for each part.
 			out.send(receivers, {
 				iteration: 0,
 				asks: false,
-				statements: statements.slice(0, MOST_STATEMENTS_AT_ONCE),
+				statements: statements.slice(0, MAX_STATEMENTS_AT_ONCE),
 				certificates: certificates.slice(0, atOnce),
 			});
-			statements = statements.slice(MOST_STATEMENTS_AT_ONCE);
+			statements = statements.slice(MAX_STATEMENTS_AT_ONCE);
 			certificates = certificates.slice(atOnce);
 		}
 		out.send(receivers, { iteration: this.iteration, asks, statements, certificates }, proposed);

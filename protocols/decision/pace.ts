@@ -20,7 +20,7 @@ export interface PaceOptions {
 const FIRST_REPETITION_MS = 1000;
 const SLOWEST_REPETITION_MS = 30_000;
 /** 2^20 times the first patience is longer than any absence. */
-const MOST_DOUBLINGS = 20;
+const MAX_DOUBLINGS = 20;
 
 export class Pace {
 	readonly #options: PaceOptions;
@@ -32,7 +32,7 @@ export class Pace {
 
 	constructor(options: PaceOptions) {
 		this.#options = options;
-		this.#doublings = Math.min(MOST_DOUBLINGS, options.lostBefore ?? 0);
+		this.#doublings = Math.min(MAX_DOUBLINGS, options.lostBefore ?? 0);
 	}
 
 	/** There is something to decide, or progress was made: patience counts from here. */
@@ -48,7 +48,7 @@ export class Pace {
 		if (elapsedMs >= this.#options.pauseMs && !decision.state.paused) decision.endPause(out);
 		if (decision.iteration === this.#iteration && this.#options.isOver(elapsedMs, 2 ** this.#doublings)) {
 			// The leader gave up by itself, or the time was too short: only the second calls for more of it.
-			if (!decision.hasSkipped) this.#doublings = Math.min(MOST_DOUBLINGS, this.#doublings + 1);
+			if (!decision.hasSkipped) this.#doublings = Math.min(MAX_DOUBLINGS, this.#doublings + 1);
 			decision.skip(out);
 		}
 		if (decision.iteration !== this.#iteration) this.#enter(decision.iteration, nowMs);

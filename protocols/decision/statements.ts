@@ -24,7 +24,7 @@ export interface Slot {
 
 const SIGNATURE_BYTES = 64;
 /** Of the cohorts of a tree together: what fits into one message. */
-const MOST_SIGNERS = 16_384;
+const MAX_SIGNERS = 16_384;
 const iteration = z.int().min(0).max(1_000_000);
 
 const statementSchema = z.discriminatedUnion("kind", [
@@ -46,9 +46,9 @@ export const signedStatementSchema = z.strictObject({
 export const certificateSchema = z.strictObject({
 	statement: statementSchema,
 	/** One bit for each member of the electorate, in its order. */
-	signers: bytesUpTo(MOST_SIGNERS / 8),
+	signers: bytesUpTo(MAX_SIGNERS / 8),
 	/** Theirs, in the same order, 64 bytes each. */
-	signatures: bytesUpTo(SIGNATURE_BYTES * MOST_SIGNERS),
+	signatures: bytesUpTo(SIGNATURE_BYTES * MAX_SIGNERS),
 });
 
 /** What a member writes down before it speaks: its own statements, and what was proven to it. */

@@ -11,13 +11,13 @@ export const MAX_CHAIN_LINKS = 256;
 /** Requests to join that are kept open, shared equally among the members that may invite. */
 export const JOIN_PLACES = 512;
 /** Share of each member in a large federation. */
-export const LEAST_JOIN_PLACES = 16;
+export const MIN_JOIN_PLACES = 16;
 /** Open requests by one ticket; a candidate may try again with corrected data. */
 export const MAX_JOINS_PER_TICKET = 4;
 /** Expulsions and changes of the rules that one member has open; a newer one takes the place of its oldest. */
 export const MAX_MOTIONS = 8;
 /** Most that can be open when every member of the largest federation fills its places; a status names all. */
-export const MAX_OPEN_REQUESTS = (LEAST_JOIN_PLACES + MAX_MOTIONS + 1) * MAX_MEMBERS;
+export const MAX_OPEN_REQUESTS = (MIN_JOIN_PLACES + MAX_MOTIONS + 1) * MAX_MEMBERS;
 /** New requests of one member, or by its invitations, in an hour: each is written to everybody's disk. */
 export const HOURLY_REQUESTS = 256;
 /** Members asked for news in one gossip period. */

@@ -28,7 +28,7 @@ import type { FederationMessage, StatusMessage } from "./messages.ts";
 import type { FederationOutput, MembershipPolicy } from "./outputs.ts";
 import { chainPiece, lastMembershipOf, statusGap, statusOf } from "./sync.ts";
 import { CharterDecision, type Out } from "./version/charterDecision.ts";
-import { decodePromise, encodePromise, type FederationPromise, versionOf } from "./writeAhead.ts";
+import { decodeWriteAhead, encodeWriteAhead, type FederationWriteAhead, versionOf } from "./writeAhead.ts";
 
 type Step = Effects<FederationMessage, never, FederationOutput, Uint8Array>;
 
@@ -54,7 +54,7 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 	readonly #unixMs: () => number;
 	readonly #approvals: Approvals;
 	/** What was written down, of decided versions no longer. */
-	#journal: FederationPromise[];
+	#journal: FederationWriteAhead[];
 	readonly #pace = new GossipPace();
 	readonly #linked = new Set<PeerId>();
 	/** Undefined until this node is a member. */
@@ -69,7 +69,7 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 		this.#random = init.random;
 		this.#unixMs = init.unixMs;
 		this.#chain = init.chain;
-		this.#journal = init.promises.map(decodePromise);
+		this.#journal = init.promises.map(decodeWriteAhead);
 		this.#approvals = new Approvals({ ...init, isQuorumLinked: () => this.#isQuorumLinked() });
 	}
 
@@ -207,7 +207,7 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 			const change = { kind: "join", ticket, declaration } as const;
 			const request = signChangeRequest(this.#self, ticket.federationId, requestedAt, change);
 			this.#candidate = new Candidate(request, this.#self.peer);
-			out.persist(encodePromise({ kind: "joining", request }));
+			out.persist(encodeWriteAhead({ kind: "joining", request }));
 			this.#gossip(out);
 		});
 	}

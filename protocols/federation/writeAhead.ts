@@ -32,20 +32,20 @@ const promiseSchema = z.discriminatedUnion("kind", [
 	z.looseObject({ kind: z.literal("dead") }),
 ]);
 
-export type FederationPromise = z.infer<typeof promiseSchema>;
+export type FederationWriteAhead = z.infer<typeof promiseSchema>;
 
 /** The version that a promise is about; undefined for those that are not about one. */
-export function versionOf(promise: FederationPromise): number | undefined {
+export function versionOf(promise: FederationWriteAhead): number | undefined {
 	if (promise.kind === "vote") return promise.proposal.charter.version;
 	return "version" in promise ? (promise.version as number) : undefined;
 }
 
-export function encodePromise(promise: FederationPromise): Uint8Array {
+export function encodeWriteAhead(promise: FederationWriteAhead): Uint8Array {
 	return encodeCanonical(promise as never);
 }
 
 /** @throws AlthingError `federation.corrupt_promise`: a node that lost its promises must not vote. */
-export function decodePromise(bytes: Uint8Array): FederationPromise {
+export function decodeWriteAhead(bytes: Uint8Array): FederationWriteAhead {
 	try {
 		return promiseSchema.parse(decodeCanonical(bytes, 4 * 1024 * 1024));
 	} catch (cause) {

@@ -13,7 +13,7 @@ const promiseSchema = z.discriminatedUnion("kind", [
 	z.strictObject({ kind: z.literal("released"), round: z.int().min(0), model: hashBytes }),
 ]);
 
-export type GossipPromise = z.infer<typeof promiseSchema>;
+export type GossipWriteAhead = z.infer<typeof promiseSchema>;
 
 export function standsAt(round: number, state: Uint8Array): PersistedStep {
 	return { record: encodeCanonical({ kind: "at", round, state: sha256(state) }), blob: state };
@@ -24,7 +24,7 @@ export function releases(round: number, model: Uint8Array): PersistedStep {
 }
 
 /** @throws AlthingError `gossip.bad_record` when a journal record is not one of this protocol's. */
-export function decodePromise(record: Uint8Array): GossipPromise {
+export function decodeWriteAhead(record: Uint8Array): GossipWriteAhead {
 	const parsed = promiseSchema.safeParse(decodeCanonical(record));
 	if (parsed.success) return parsed.data;
 	throw new AlthingError("gossip.bad_record", "a journal record of a gossip job cannot be read", {
@@ -42,7 +42,7 @@ export interface Standing {
 
 export function standingIn(records: readonly Uint8Array[]): Standing {
 	let standing: Standing = { round: 0 };
-	for (const promise of records.map(decodePromise)) {
+	for (const promise of records.map(decodeWriteAhead)) {
 		if (promise.kind === "at") standing = { round: promise.round, state: promise.state };
 		else if (promise.round === standing.round) standing = { ...standing, model: promise.model };
 	}
@@ -57,5 +57,5 @@ export function bytesNeeded(records: readonly Uint8Array[]): string[] {
 
 /** Rounds in which this node has promised a model, in order. */
 export function roundsReleased(records: readonly Uint8Array[]): number[] {
-	return records.map(decodePromise).flatMap(({ kind, round }) => (kind === "released" ? [round] : []));
+	return records.map(decodeWriteAhead).flatMap(({ kind, round }) => (kind === "released" ? [round] : []));
 }

@@ -15,7 +15,7 @@ import { completes, opens, type StoredStage, standingIn, stores } from "./writeA
 /** How often what is missing is asked for again. */
 const TICK_MS = 1000;
 /** Attempts at a stage that this party may lose to its own node, say for memory, before it gives up. */
-const MOST_OWN_FAILURES = 3;
+const MAX_OWN_FAILURES = 3;
 
 export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOutput, PersistedStep> {
 	readonly #options: MpcOptions;
@@ -312,7 +312,7 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 	/** A thread that was ended took its shares with it: this party begins again, and so do all. */
 	#onFailure(out: Collector, error: Error): void {
 		const isOwn = error instanceof AlthingError && /^workers\.|^mpc\.interrupted$/.test(error.code);
-		if (!isOwn || ++this.#ownFailures > MOST_OWN_FAILURES) {
+		if (!isOwn || ++this.#ownFailures > MAX_OWN_FAILURES) {
 			this.#giveUp(out, error);
 			return;
 		}

@@ -62,7 +62,7 @@ function encode(promise: MpcPromise): Uint8Array {
 	return encodeCanonical(promise as never);
 }
 
-function decodePromise(record: Uint8Array): MpcPromise {
+function decodeWriteAhead(record: Uint8Array): MpcPromise {
 	const parsed = promiseSchema.safeParse(decodeCanonical(record));
 	if (parsed.success) return parsed.data;
 	throw badRecord();
@@ -95,7 +95,7 @@ export function standingIn(records: readonly Uint8Array[]): Standing {
 	let attempts: StoredStage[] = [];
 	let givenUp: Restart[] = [];
 	let hasShared = false;
-	for (const promise of inOrder(records.map(decodePromise))) {
+	for (const promise of inOrder(records.map(decodeWriteAhead))) {
 		const stored = attempts.at(-1);
 		if (promise.kind === "opened") opened.set(promise.stage, promise.result);
 		else if (promise.stage !== complete.length) throw badRecord();
@@ -131,7 +131,7 @@ export class CompleteStages {
 
 	/** @throws AlthingError `mpc.bad_record` */
 	take(record: Uint8Array): StoredStage | undefined {
-		const promise = decodePromise(record);
+		const promise = decodeWriteAhead(record);
 		if (promise.kind === "stored") this.#stored = promise;
 		const isComplete = promise.kind === "complete" || isOvertaken(promise, this.#last);
 		this.#last = promise;

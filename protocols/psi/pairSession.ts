@@ -20,12 +20,12 @@ import type {
 } from "./contract.ts";
 import { isOfProtocol } from "./failures.ts";
 import type { MessageOf, PsiMessage } from "./messages.ts";
-import { encodePromise, type Learned, standingIn } from "./writeAhead.ts";
+import { encodeWriteAhead, type Learned, standingIn } from "./writeAhead.ts";
 
 /** How often what is missing is asked for again. */
 const TICK_MS = 1000;
 /** Tasks that this node may lose, say for memory, before it gives up. */
-const MOST_OWN_FAILURES = 3;
+const MAX_OWN_FAILURES = 3;
 
 /** @typeParam Task - work for whoever holds the records, by kind */
 export abstract class PairSession<Task extends Kind, Result extends Kind>
@@ -218,7 +218,7 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 		this.#paidAnswer = this.#attempt;
 		const attempt = this.#attempt === undefined ? {} : { attempt: this.#attempt };
 		const about = { exchange: exchange.id, ...attempt, ...(chunks === undefined ? {} : { chunks }) };
-		out.persist(encodePromise({ kind: "answered", ...about }));
+		out.persist(encodeWriteAhead({ kind: "answered", ...about }));
 		return true;
 	}
 
@@ -336,7 +336,7 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 
 	#learn(out: PairCollector<Task>, learned: Learned): void {
 		this.#learned = learned;
-		out.persist(encodePromise({ kind: "learned", learned }));
+		out.persist(encodeWriteAhead({ kind: "learned", learned }));
 		this.#sayReady(out, false);
 		this.#completeWhenDone(out);
 	}
@@ -344,7 +344,7 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 	#completeWhenDone(out: PairCollector<Task>): void {
 		if (this.needs || this.#other?.needs !== false) return;
 		this.#isComplete = true;
-		out.persist(encodePromise({ kind: "complete" }));
+		out.persist(encodeWriteAhead({ kind: "complete" }));
 		this.#stop(out);
 		out.output({ kind: "done" });
 	}
@@ -362,7 +362,7 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 
 	#onFailure(out: PairCollector<Task>, id: string, task: Task | HashTask, error: Error): void {
 		const isOwn = error instanceof AlthingError && error.code.startsWith("workers.");
-		if (isOwn && ++this.#ownFailures <= MOST_OWN_FAILURES) out.work(id, task);
+		if (isOwn && ++this.#ownFailures <= MAX_OWN_FAILURES) out.work(id, task);
 		else this.giveUp(out, error, this.isOnTheirs(task) && isOfProtocol(error));
 	}
 

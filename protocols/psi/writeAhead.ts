@@ -30,9 +30,9 @@ const promiseSchema = z.discriminatedUnion("kind", [
 	/** Neither needs anything more, and nothing is answered any more. */
 	z.strictObject({ kind: z.literal("complete") }),
 ]);
-export type PsiPromise = z.infer<typeof promiseSchema>;
+export type PsiWriteAhead = z.infer<typeof promiseSchema>;
 
-export function encodePromise(promise: PsiPromise): Uint8Array {
+export function encodeWriteAhead(promise: PsiWriteAhead): Uint8Array {
 	return encodeCanonical(promise as never);
 }
 
@@ -58,7 +58,7 @@ export function standingIn(records: readonly Uint8Array[]): Standing {
 	let learned: Learned | undefined;
 	let isComplete = false;
 	for (const record of records) {
-		const promise = decodePromise(record);
+		const promise = decodeWriteAhead(record);
 		if (promise.kind === "answered") {
 			answered++;
 			exchange = promise.exchange;
@@ -72,11 +72,11 @@ export function standingIn(records: readonly Uint8Array[]): Standing {
 
 /** The charge that paid for an answer, from the journal record of one. @throws AlthingError `psi.bad_record` */
 export function paidAnswerIn(record: Uint8Array): number | undefined {
-	const promise = decodePromise(record);
+	const promise = decodeWriteAhead(record);
 	return promise.kind === "answered" ? promise.attempt : undefined;
 }
 
-function decodePromise(record: Uint8Array): PsiPromise {
+function decodeWriteAhead(record: Uint8Array): PsiWriteAhead {
 	const parsed = promiseSchema.safeParse(decodeCanonical(record));
 	if (parsed.success) return parsed.data;
 	throw new AlthingError("psi.bad_record", "a journal record of a set intersection cannot be read");

@@ -5,4 +5,4 @@ export type { CurrentKey, KeyOutput } from "./outputs.ts";
 export { refreshMs } from "./plan.ts";
 export { newKeyOrder } from "./succession.ts";
 export { type KeyView, ThresholdKeys } from "./thresholdKeys.ts";
-export { decodeKeyPromise } from "./writeAhead.ts";
+export { decodeKeyWriteAhead } from "./writeAhead.ts";

@@ -13,11 +13,11 @@ import { type KeyPlan, planHash } from "./plan.ts";
 import { type Conviction, faultOf, type Proof } from "./proofs.ts";
 import { RefreshRequest } from "./refreshRequest.ts";
 import {
-	type DecisionPromise,
-	decodeKeyPromise,
-	encodeKeyPromise,
-	type KeyPromise,
+	type DecisionWriteAhead,
+	decodeKeyWriteAhead,
+	encodeKeyWriteAhead,
 	type KeySecrets,
+	type KeyWriteAhead,
 } from "./writeAhead.ts";
 
 /** A member that broke the protocol, with its own signatures on it. */
@@ -55,7 +55,7 @@ export class KeyRecords {
 	#evidence: Evidence = { previous: undefined, dealings: [] };
 	/** By the hex of their hashes. */
 	readonly #epochs = new Map<string, KnownEpoch>();
-	#decisions: DecisionPromise[];
+	#decisions: DecisionWriteAhead[];
 	/** Hashes of this member's dealings by plan, in hex. */
 	readonly #dealings = new Map<string, string>();
 	readonly #convicted: Convicted[] = [];
@@ -70,7 +70,7 @@ export class KeyRecords {
 	constructor(
 		self: PeerId,
 		random: RandomBytes,
-		known: readonly KeyPromise[],
+		known: readonly KeyWriteAhead[],
 		secrets: Uint8Array | undefined,
 		verify: (certified: CertifiedEpoch, sinceMs: number) => KnownEpoch | undefined,
 	) {
@@ -89,7 +89,7 @@ export class KeyRecords {
 			if (promise.kind === "proof") this.#convicted.push(promise);
 			if (promise.kind === "dealt") this.#dealings.set(toHex(promise.plan), toHex(promise.dealing));
 		}
-		const kept = secrets && decodeKeyPromise(secrets);
+		const kept = secrets && decodeKeyWriteAhead(secrets);
 		this.#secrets = kept?.kind === "secrets" ? kept : this.#freshSecrets();
 	}
 
@@ -147,7 +147,7 @@ export class KeyRecords {
 		return [...this.#epochs.values()].filter(({ sinceMs }) => sinceMs > unixMs).length;
 	}
 
-	decisionsOn({ charterVersion, epoch }: KeyPlan): DecisionPromise[] {
+	decisionsOn({ charterVersion, epoch }: KeyPlan): DecisionWriteAhead[] {
 		return this.#decisions.filter(
 			(promise) => promise.charterVersion === charterVersion && promise.epoch === epoch,
 		);
@@ -155,15 +155,15 @@ export class KeyRecords {
 
 	/** The dealings of a record that this member voted for, by the record's hash. */
 	votedDealings(hash: Uint8Array): readonly Dealing[] | undefined {
-		const isIt = ({ record, dealings }: DecisionPromise) =>
+		const isIt = ({ record, dealings }: DecisionWriteAhead) =>
 			record !== undefined && dealings !== undefined && equalBytes(recordHash(record), hash);
 		return this.#decisions.find(isIt)?.dealings;
 	}
 
 	/** Kept here, too: the same slot may be taken up once more, for another plan. */
-	keepDecision(promise: DecisionPromise, out: Sink): void {
+	keepDecision(promise: DecisionWriteAhead, out: Sink): void {
 		this.#decisions.push(promise);
-		out.persist(encodeKeyPromise(promise));
+		out.persist(encodeKeyWriteAhead(promise));
 	}
 
 	/** @returns false when this member made another dealing for the plan, whose seed was lost with the disk */
@@ -180,7 +180,7 @@ export class KeyRecords {
 		out.fault(faultOf(proof, { peer, what }));
 		if (this.#convicted.some((one) => one.peer === peer && one.proof.kind === proof.kind)) return;
 		this.#convicted.push({ peer, what, proof });
-		out.persist(encodeKeyPromise({ kind: "proof", proof, peer, what }));
+		out.persist(encodeKeyWriteAhead({ kind: "proof", proof, peer, what }));
 	}
 
 	/** Another epoch counts from now on. */
@@ -237,9 +237,9 @@ export class KeyRecords {
 		this.#evidence = evidence;
 	}
 
-	#write(promise: KeyPromise, out: Sink): void {
+	#write(promise: KeyWriteAhead, out: Sink): void {
 		this.request.follow(promise);
-		out.persist(encodeKeyPromise(promise));
+		out.persist(encodeKeyWriteAhead(promise));
 	}
 
 	#freshSecrets(): KeySecrets {
@@ -248,6 +248,6 @@ export class KeyRecords {
 
 	#keepSecrets(secrets: KeySecrets, out: Sink): void {
 		this.#secrets = secrets;
-		out.persist(encodeKeyPromise(secrets));
+		out.persist(encodeKeyWriteAhead(secrets));
 	}
 }

@@ -4,7 +4,7 @@
  */
 import { toHex } from "../../crypto/encoding/cbor.ts";
 import type { Out } from "./outputs.ts";
-import { encodeKeyPromise, type KeyPromise } from "./writeAhead.ts";
+import { encodeKeyWriteAhead, type KeyWriteAhead } from "./writeAhead.ts";
 
 export class RefreshRequest {
 	#sinceMs: number | undefined;
@@ -12,7 +12,7 @@ export class RefreshRequest {
 	readonly #dealings = new Set<string>();
 
 	/** @param promises every public record, in order */
-	constructor(promises: readonly KeyPromise[]) {
+	constructor(promises: readonly KeyWriteAhead[]) {
 		for (const promise of promises) this.follow(promise);
 	}
 
@@ -24,11 +24,11 @@ export class RefreshRequest {
 	make(unixMs: number, out: Pick<Out, "persist">): void {
 		const promise = { kind: "refresh", requestedMs: unixMs } as const;
 		this.follow(promise);
-		out.persist(encodeKeyPromise(promise));
+		out.persist(encodeKeyWriteAhead(promise));
 	}
 
 	/** Takes note of a record that is being written, or was read at the start. */
-	follow(promise: KeyPromise): void {
+	follow(promise: KeyWriteAhead): void {
 		if (promise.kind === "refresh") {
 			this.#sinceMs ??= promise.requestedMs;
 			this.#dealings.clear();

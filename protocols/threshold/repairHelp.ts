@@ -21,7 +21,7 @@ const PIECES_MS = 4000;
 /** A holder gets help with another attempt this often: each costs every helper some milliseconds. */
 const HELP_AGAIN_MS = 2000;
 /** Repairs that a helper remembers at a time. */
-const MOST_OPEN = 64;
+const MAX_OPEN = 64;
 
 interface Help {
 	readonly repair: Repair;
@@ -124,7 +124,7 @@ export class RepairHelp {
 		const id = toHex(repairId(repair));
 		const known = this.#open.get(id);
 		if (known !== undefined) return known;
-		if (this.#open.size >= MOST_OPEN) {
+		if (this.#open.size >= MAX_OPEN) {
 			// Nobody keeps holders from help with pieces that none of them has asked for.
 			const unasked = [...this.#open].find(([, { split }]) => split === undefined);
 			if (unasked === undefined) return undefined;

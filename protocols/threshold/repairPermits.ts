@@ -7,7 +7,7 @@ import { equalBytes } from "../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { KnownEpoch } from "./epoch.ts";
 import type { Out } from "./outputs.ts";
-import { encodeKeyPromise, type KeyPromise } from "./writeAhead.ts";
+import { encodeKeyWriteAhead, type KeyWriteAhead } from "./writeAhead.ts";
 
 /** How long an approval lasts: t organizations must give theirs within this time. */
 export const APPROVAL_MS = 86_400_000;
@@ -23,7 +23,7 @@ export interface EpochStart {
 	readonly inherited: readonly PeerId[] | undefined;
 }
 
-type Permits = Extract<KeyPromise, { kind: "permits" }>;
+type Permits = Extract<KeyWriteAhead, { kind: "permits" }>;
 type Sink = Pick<Out, "persist">;
 
 export class RepairPermits {
@@ -36,7 +36,7 @@ export class RepairPermits {
 	#approved = new Map<PeerId, number>();
 
 	/** @param promises every public record, in order */
-	constructor(latest: KnownEpoch | undefined, promises: readonly KeyPromise[]) {
+	constructor(latest: KnownEpoch | undefined, promises: readonly KeyWriteAhead[]) {
 		this.#epoch = latest;
 		const stored = promises.findLast((promise) => promise.kind === "permits");
 		if (latest === undefined || stored === undefined || !equalBytes(stored.epoch, latest.hash)) return;
@@ -85,6 +85,6 @@ export class RepairPermits {
 			withheld: [...this.#withheld].map(indexOf),
 			approved: [...this.#approved].map(([holder, untilMs]) => ({ index: indexOf(holder), untilMs })),
 		};
-		out.persist(encodeKeyPromise(permits));
+		out.persist(encodeKeyWriteAhead(permits));
 	}
 }

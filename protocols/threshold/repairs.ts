@@ -11,7 +11,7 @@ import type { KeyRecords } from "./records.ts";
 import { RepairHelp } from "./repairHelp.ts";
 import { type EpochStart, RepairPermits } from "./repairPermits.ts";
 import { ShareRepair } from "./shareRepair.ts";
-import type { KeyPromise } from "./writeAhead.ts";
+import type { KeyWriteAhead } from "./writeAhead.ts";
 
 type RepairMessage = Extract<KeyMessage, { kind: "permit" | "repair" | "piece" | "pieces" | "missing" }>;
 
@@ -19,7 +19,7 @@ export interface RepairsOptions {
 	readonly self: PeerId;
 	readonly records: Pick<KeyRecords, "latest" | "current">;
 	/** Every public record, in order. */
-	readonly promises: readonly KeyPromise[];
+	readonly promises: readonly KeyWriteAhead[];
 	readonly random: RandomBytes;
 	readonly unixMs: () => number;
 }

@@ -23,7 +23,7 @@ import { convictionOf, type Proof } from "./proofs.ts";
 import { type Convicted, type EvidencedEpoch, KeyRecords } from "./records.ts";
 import { Repairs, type WaitingRepair } from "./repairs.ts";
 import { hasMissedNoKey } from "./succession.ts";
-import { decodeKeyPromise } from "./writeAhead.ts";
+import { decodeKeyWriteAhead } from "./writeAhead.ts";
 
 type Step = Effects<KeyMessage, KeyTask, KeyOutput>;
 
@@ -93,7 +93,7 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, KeyTaskResult
 		this.#unixMs = init.unixMs;
 		this.#chain = init.chain;
 		const { self, random, secrets, unixMs } = init;
-		const promises = init.promises.map(decodeKeyPromise);
+		const promises = init.promises.map(decodeKeyWriteAhead);
 		const records = new KeyRecords(self.peer, random, promises, secrets, (certified, sinceMs) =>
 			verifyEpoch(this.#chain, certified, sinceMs),
 		);

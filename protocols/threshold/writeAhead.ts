@@ -65,16 +65,16 @@ const keyPromiseSchema = z.discriminatedUnion("kind", [
 	z.strictObject({ kind: z.literal("proof"), proof: proofSchema, peer: peerId, what: z.string() }),
 ]);
 
-export type KeyPromise = z.infer<typeof keyPromiseSchema>;
+export type KeyWriteAhead = z.infer<typeof keyPromiseSchema>;
 export type KeySecrets = z.infer<typeof secretsSchema>;
-export type DecisionPromise = Extract<KeyPromise, { kind: "decision" }>;
+export type DecisionWriteAhead = Extract<KeyWriteAhead, { kind: "decision" }>;
 
-export function encodeKeyPromise(promise: KeyPromise): Uint8Array {
+export function encodeKeyWriteAhead(promise: KeyWriteAhead): Uint8Array {
 	return encodeCanonical(promise as never);
 }
 
 /** @throws AlthingError `keys.corrupt_promise`: a node that lost its promises must not vote */
-export function decodeKeyPromise(encoded: Uint8Array): KeyPromise {
+export function decodeKeyWriteAhead(encoded: Uint8Array): KeyWriteAhead {
 	try {
 		return keyPromiseSchema.parse(decodeCanonical(encoded, MAX_PROMISE_BYTES));
 	} catch {

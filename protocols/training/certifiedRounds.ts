@@ -3,7 +3,7 @@ import { toHex } from "../../crypto/encoding/cbor.ts";
 import type { SumRecord } from "../aggregation/index.ts";
 import { decisionIn } from "./checkpoint.ts";
 import { type RoundResult, resultHash } from "./result.ts";
-import type { TrainingPromise } from "./writeAhead.ts";
+import type { TrainingWriteAhead } from "./writeAhead.ts";
 
 export interface CertifiedRound {
 	readonly content: RoundResult;
@@ -35,7 +35,7 @@ export class CertifiedRounds {
 	}
 
 	/** @returns the rounds that the record certifies */
-	take(promise: TrainingPromise): CertifiedRound[] {
+	take(promise: TrainingWriteAhead): CertifiedRound[] {
 		switch (promise.kind) {
 			case "dead": {
 				const { round, certificate } = promise;

@@ -16,7 +16,7 @@ import { type CertifiedResult, proofOf } from "./certified.ts";
 import type { TrainingJobOptions } from "./contract.ts";
 import { hashOfState, type JobState } from "./jobState.ts";
 import { type RoundResult, resultHash } from "./result.ts";
-import { decodePromise, type TrainingPromise } from "./writeAhead.ts";
+import { decodeWriteAhead, type TrainingWriteAhead } from "./writeAhead.ts";
 
 export interface Checkpoint {
 	/** The round to work on next; equals the job's `rounds` when there is none. */
@@ -189,7 +189,7 @@ export interface Restored {
 
 /** @throws AlthingError `training.bad_record`: going on without a record could contradict it. */
 export function restore(options: TrainingJobOptions): Restored {
-	const promises = options.promises.map(decodePromise);
+	const promises = options.promises.map(decodeWriteAhead);
 	const sums = sumsIn(promises, options.blobs);
 	let certified = firstCheckpoint(options);
 	let proof: CertifiedResult["proof"] | undefined;
@@ -227,12 +227,12 @@ export function restore(options: TrainingJobOptions): Restored {
 	};
 }
 
-function contentsOf(promises: readonly TrainingPromise[]): RoundResult[] {
+function contentsOf(promises: readonly TrainingWriteAhead[]): RoundResult[] {
 	return promises.flatMap((promise) => (promise.kind === "computed" ? [promise.content] : []));
 }
 
 function sumsIn(
-	promises: readonly TrainingPromise[],
+	promises: readonly TrainingWriteAhead[],
 	blobs: ReadonlyMap<string, Uint8Array>,
 ): Map<number, SumRecords> {
 	const sums = new Map<number, SumRecords>();
@@ -266,7 +266,7 @@ export function decisionIn(
 
 /** Results that are proven by the journal, in the order of their rounds. */
 function certifiedIn(
-	promises: readonly TrainingPromise[],
+	promises: readonly TrainingWriteAhead[],
 	computed: readonly RoundResult[],
 	sums: ReadonlyMap<number, SumRecords>,
 ): CertifiedResult[] {
@@ -286,7 +286,7 @@ function certifiedIn(
 }
 
 /** The last round that the journal proves to be certified, whether the state after it is here or not. */
-export function lastCertifiedRound(promises: readonly TrainingPromise[]): number | undefined {
+export function lastCertifiedRound(promises: readonly TrainingWriteAhead[]): number | undefined {
 	const sums = sumsIn(promises, new Map());
 	return certifiedIn(promises, contentsOf(promises), sums).at(-1)?.content.round;
 }
@@ -296,7 +296,7 @@ export function blobsNeeded(promises: readonly Uint8Array[]): string[] {
 	const needed = new Map<number, string[]>();
 	const need = (round: number, hash: Uint8Array) =>
 		needed.set(round, [...(needed.get(round) ?? []), toHex(hash)]);
-	for (const promise of promises.map(decodePromise)) {
+	for (const promise of promises.map(decodeWriteAhead)) {
 		if (promise.kind === "result" || promise.kind === "computed")
 			need(promise.content.round + 1, promise.content.stateHash);
 		else if (promise.kind === "certified")

@@ -46,14 +46,14 @@ import type { TrainingMessage } from "./messages.ts";
 import { Preparation } from "./preparation.ts";
 import type { RoundResult } from "./result.ts";
 import { quorumOf, RoundRules } from "./roundRules.ts";
-import { encodePromise, type TrainingPromise } from "./writeAhead.ts";
+import { encodeWriteAhead, type TrainingWriteAhead } from "./writeAhead.ts";
 
 const TICK_MS = 250;
 /** A decided sum that nobody opened for so many phases is held to be lost, unless the job says otherwise. */
 const VOID_AFTER_PHASES = 20;
-const LEAST_VOID_AFTER_MS = 600_000;
+const MIN_VOID_AFTER_MS = 600_000;
 /** Messages of the round after this one that are kept for each participant. */
-const MOST_EARLY = 8;
+const MAX_EARLY = 8;
 
 type Released = Extract<SumOutput, { kind: "released" }>;
 
@@ -308,7 +308,7 @@ export class TrainingJob
 		const { round } = this.#head;
 		if (this.#agreed.has(round)) return {};
 		this.#agreed.add(round);
-		out.persist(encodePromise({ kind: "agreed", round }));
+		out.persist(encodeWriteAhead({ kind: "agreed", round }));
 		if (this.#waits) this.#enter(out, nowMs);
 		return out.effects();
 	}
@@ -504,7 +504,7 @@ export class TrainingJob
 		}
 		if (number === this.#head.round + 1 && blob === undefined) {
 			const known = this.#early.get(from) ?? [];
-			this.#early.set(from, [...known.slice(1 - MOST_EARLY), message]);
+			this.#early.set(from, [...known.slice(1 - MAX_EARLY), message]);
 		} else this.#catchUp.tell(out, from, number > this.#head.round);
 	}
 
@@ -512,7 +512,7 @@ export class TrainingJob
 		for (const { record, held } of effects.persist ?? []) {
 			const secrets = held && hashOf(held);
 			const promise = { kind: "sum" as const, round: number, record };
-			out.persist(encodePromise(secrets === undefined ? promise : { ...promise, secrets }, held));
+			out.persist(encodeWriteAhead(secrets === undefined ? promise : { ...promise, secrets }, held));
 		}
 		for (const { to, message, blob } of effects.send ?? [])
 			out.send(to, { kind: "sum", round: number, message }, blob);
@@ -765,10 +765,10 @@ export class TrainingJob
 	}
 
 	/** @param next with the bytes of its state, unless the disk has them */
-	#persistAndGoOn(out: Collector, promise: TrainingPromise, next: Checkpoint, nowMs: number): void {
+	#persistAndGoOn(out: Collector, promise: TrainingWriteAhead, next: Checkpoint, nowMs: number): void {
 		const { state } = next;
 		const kept = this.#lightened(next);
-		const step = encodePromise(promise, state instanceof Uint8Array ? state : undefined);
+		const step = encodeWriteAhead(promise, state instanceof Uint8Array ? state : undefined);
 		out.persist({ ...step, isBlobSpent: kept !== next });
 		this.#goOnFrom(out, kept, nowMs);
 	}
@@ -897,7 +897,7 @@ export class TrainingJob
 
 	get #voidAfterMs(): number {
 		const { voidAfterMs, phaseTimeoutMs } = this.#options;
-		return voidAfterMs ?? Math.max(LEAST_VOID_AFTER_MS, VOID_AFTER_PHASES * phaseTimeoutMs);
+		return voidAfterMs ?? Math.max(MIN_VOID_AFTER_MS, VOID_AFTER_PHASES * phaseTimeoutMs);
 	}
 
 	/** The sites of a lost sum without noise are to make it again, and some stay away: people may go on without them. */
@@ -917,7 +917,7 @@ export class TrainingJob
 		const round = this.#rounds.get(this.#head.round);
 		if (round?.decidedMs === undefined || round.released !== undefined || this.done) return;
 		if (this.#head.round >= this.#options.rounds || nowMs - round.decidedMs < this.#voidAfterMs) return;
-		out.persist(encodePromise({ kind: "closed", round: this.#head.round }));
+		out.persist(encodeWriteAhead({ kind: "closed", round: this.#head.round }));
 		round.sum.close();
 		const iteration = round.sum.value?.sum?.iteration ?? 0;
 		const why = round.voided ?? { iteration, lost: this.#survivorsOf(round) };

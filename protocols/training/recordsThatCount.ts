@@ -1,6 +1,6 @@
 /** What of a job's journal still matters when the node starts again. */
 import { lastCertifiedRound } from "./checkpoint.ts";
-import { decodePromise, type TrainingPromise } from "./writeAhead.ts";
+import { decodeWriteAhead, type TrainingWriteAhead } from "./writeAhead.ts";
 
 /**
  * Leaves out what is older than the last certified round and the one before it. A node takes a job up behind the last
@@ -11,13 +11,13 @@ import { decodePromise, type TrainingPromise } from "./writeAhead.ts";
  * @throws AlthingError `training.bad_record`
  */
 export function recordsThatCount(records: readonly Uint8Array[]): readonly Uint8Array[] {
-	const promises = records.map(decodePromise);
+	const promises = records.map(decodeWriteAhead);
 	const last = lastCertifiedRound(promises);
 	if (last === undefined) return records;
-	return records.filter((_, index) => roundOf(promises[index] as TrainingPromise) >= last - 1);
+	return records.filter((_, index) => roundOf(promises[index] as TrainingWriteAhead) >= last - 1);
 }
 
-function roundOf(promise: TrainingPromise): number {
+function roundOf(promise: TrainingWriteAhead): number {
 	switch (promise.kind) {
 		case "computed":
 		case "result":

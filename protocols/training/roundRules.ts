@@ -1,12 +1,12 @@
 /** What the sum of one round runs under: the same at everybody that starts from the same result. */
 import type { PeerId } from "../../crypto/primitives/identity.ts";
-import { MOST_SCREENINGS } from "../../src/techniques/training/robustness/leakageBound.ts";
+import { MAX_SCREENINGS } from "../../src/techniques/training/robustness/leakageBound.ts";
 import {
 	historyWithJoined,
 	type ParticipantRecord,
 } from "../../src/techniques/training/selection/history.ts";
 import { selectParticipants } from "../../src/techniques/training/selection/select.ts";
-import { type DealtCohort, dealCohorts, type TreeSumOptions } from "../aggregation/hierarchy/index.ts";
+import { type AssignedCohort, assignCohorts, type TreeSumOptions } from "../aggregation/hierarchy/index.ts";
 import type { RoundName } from "../aggregation/hierarchy/statements.ts";
 import {
 	type AggregationConfig,
@@ -68,7 +68,7 @@ export class RoundRules {
 	/** Where screenings tell numbers of every contribution, each one tells others (src/techniques/training/robustness/leakageBound.ts). */
 	get mostSessions(): number | undefined {
 		const rules = this.#screening;
-		return rules !== undefined && tellsProjections(rules) ? MOST_SCREENINGS : undefined;
+		return rules !== undefined && tellsProjections(rules) ? MAX_SCREENINGS : undefined;
 	}
 
 	/** Who is asked to contribute in an iteration, sorted. */
@@ -191,12 +191,12 @@ function evaluationOptions(options: TrainingJobOptions): TrainingJobOptions {
 }
 
 /** Cohorts are dealt once, from the beacon of the job's start: sums of other groups of the same sites would tell more. */
-const dealt = new WeakMap<Uint8Array, DealtCohort[]>();
+const dealt = new WeakMap<Uint8Array, AssignedCohort[]>();
 
 /** @throws AlthingError `hierarchy.bad_size`, `aggregation.no_parameters` */
-function cohortsOf({ tree, electorate, seed }: TrainingJobOptions): DealtCohort[] | undefined {
+function cohortsOf({ tree, electorate, seed }: TrainingJobOptions): AssignedCohort[] | undefined {
 	if (tree === undefined) return undefined;
-	const cohorts = dealt.get(seed) ?? dealCohorts({ ...tree, ...electorate, seed: graphSeedOf(seed) });
+	const cohorts = dealt.get(seed) ?? assignCohorts({ ...tree, ...electorate, seed: graphSeedOf(seed) });
 	dealt.set(seed, cohorts);
 	return cohorts;
 }

@@ -50,15 +50,15 @@ const promiseSchema = z.discriminatedUnion("kind", [
 	}),
 ]);
 
-export type TrainingPromise = z.infer<typeof promiseSchema>;
+export type TrainingWriteAhead = z.infer<typeof promiseSchema>;
 
-export function encodePromise(promise: TrainingPromise, blob?: ByteParts): PersistedStep<ByteParts> {
+export function encodeWriteAhead(promise: TrainingWriteAhead, blob?: ByteParts): PersistedStep<ByteParts> {
 	const record = encodeCanonical(promise as never);
 	return blob === undefined ? { record } : { record, blob };
 }
 
 /** @throws AlthingError `training.bad_record` when a journal record is not one of this protocol's. */
-export function decodePromise(record: Uint8Array): TrainingPromise {
+export function decodeWriteAhead(record: Uint8Array): TrainingWriteAhead {
 	const parsed = promiseSchema.safeParse(decodeCanonical(record, record.length));
 	if (!parsed.success) {
 		throw new AlthingError("training.bad_record", "a journal record of a training job cannot be read", {

@@ -12,7 +12,7 @@
 import { logNormalTail } from "../../src/privacy/accounting/pld/normal.ts";
 import { logAdd } from "../../src/privacy/accounting/rdp/mechanisms.ts";
 
-const LARGEST_TERM_COUNT = 1000;
+const MAX_TERM_COUNT = 1000;
 
 /** The library's figure at one order that is no integer; Infinity where its sum does not settle. */
 export function libraryFractionalRdp(q: number, sigma: number, order: number): number {
@@ -21,7 +21,7 @@ export function libraryFractionalRdp(q: number, sigma: number, order: number): n
 	let total = Number.NEGATIVE_INFINITY;
 	let last: readonly [number, number] = [Number.NEGATIVE_INFINITY, Number.NEGATIVE_INFINITY];
 	let logChoose = 0;
-	for (let i = 0; i < LARGEST_TERM_COUNT; i++) {
+	for (let i = 0; i < MAX_TERM_COUNT; i++) {
 		if (i > 0) logChoose += Math.log(Math.abs(order - i + 1) / i);
 		const j = order - i;
 		const below =

@@ -1,7 +1,7 @@
 /** Which protocol a job takes where several could carry it out: all are estimated, and the quickest one is chosen. */
 import { z } from "zod";
 import { AlthingError } from "../../crypto/error.ts";
-import type { DataDescription } from "../data/schema.ts";
+import type { DatasetSchema } from "../data/schema.ts";
 import { type Effort, type Link, secondsOf } from "../jobs/effort.ts";
 import type { Participation } from "../jobs/participation.ts";
 import { readSpecification } from "../jobs/specificationText.ts";
@@ -30,7 +30,7 @@ export interface Circumstances {
 	/** Of the largest organization, as far as it is known. */
 	readonly records: number;
 	/** This organization's description of the data set. */
-	readonly description: DataDescription | undefined;
+	readonly description: DatasetSchema | undefined;
 }
 
 export type ProtocolEstimate = { readonly protocol: string } & (
@@ -65,7 +65,7 @@ function* candidates(job: OpenJob, { who, description }: Circumstances): Generat
 		}
 }
 
-function underProtocol(job: OpenJob, protocol: string, description: DataDescription | undefined) {
+function underProtocol(job: OpenJob, protocol: string, description: DatasetSchema | undefined) {
 	return resolveSpecification(checkSignedJob({ ...job, protocol }), description);
 }
 
@@ -75,7 +75,7 @@ function underProtocol(job: OpenJob, protocol: string, description: DataDescript
  */
 export function anyReading(
 	job: OpenJob,
-	description: DataDescription | undefined,
+	description: DatasetSchema | undefined,
 	participants: number,
 ): ResolvedSpecification {
 	return underAny(protocolsOf(job), "job.invalid", (protocol) => {

@@ -3,7 +3,7 @@
  * specification is what every organization signs.
  */
 import { z } from "zod";
-import type { DataDescription } from "../data/schema.ts";
+import type { DatasetSchema } from "../data/schema.ts";
 import { checkSpecification, readSpecification } from "../jobs/specificationText.ts";
 import type { Specification } from "../jobs/technique.ts";
 import { ALL_TECHNIQUES } from "./allTechniques.ts";
@@ -73,7 +73,7 @@ function inThisVersion(spec: Specification, where: string, onNote?: (note: strin
  * @param own this organization's description of the set, for a submitter who left it out
  * @throws AlthingError `job.unknown_data`, `job.model_mismatch`
  */
-export function resolveSpecification(spec: Specification, own?: DataDescription): ResolvedSpecification {
+export function resolveSpecification(spec: Specification, own?: DatasetSchema): ResolvedSpecification {
 	return techniqueOf(spec).resolved(spec, own);
 }
 

@@ -5,13 +5,13 @@
  * numbers for the physical quantity, chosen once and published here. A federation over its
  * own data must choose its bounds the same way: from what is publicly known of the quantity.
  */
-import type { DataDescription } from "./schema.ts";
+import type { DatasetSchema } from "./schema.ts";
 
 export interface CatalogEntry {
 	/** Names in the data folder: one CSV, or IDX images and labels. */
 	readonly files: readonly [csv: string] | readonly [images: string, labels: string];
 	readonly rows: number;
-	readonly description: DataDescription;
+	readonly description: DatasetSchema;
 }
 
 const digits = Array.from({ length: 10 }, (_, i) => String(i));
@@ -109,6 +109,6 @@ export const catalog: ReadonlyMap<string, CatalogEntry> = new Map(
 	].map((item) => [item.description.name, item]),
 );
 
-function entry(files: CatalogEntry["files"], rows: number, description: DataDescription): CatalogEntry {
+function entry(files: CatalogEntry["files"], rows: number, description: DatasetSchema): CatalogEntry {
 	return { files, rows, description };
 }

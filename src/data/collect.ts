@@ -7,7 +7,7 @@ import type { CodedRecords } from "./dataset.ts";
 import { FeatureEncoder } from "./features/featureEncoder.ts";
 import { keyColumnsOf } from "./features/keyColumns.ts";
 import { matchesNobody } from "./keys/fields.ts";
-import type { DataDescription } from "./schema.ts";
+import type { DatasetSchema } from "./schema.ts";
 import type { SplitDataset } from "./split/partition.ts";
 import { changed, isLegacySplit, type Split } from "./split/split.ts";
 
@@ -20,7 +20,7 @@ const BLOCK_ROWS = 2048;
  */
 export async function collectParts(request: {
 	readonly source: RecordSource;
-	readonly description: DataDescription;
+	readonly description: DatasetSchema;
 	readonly split: Split;
 	readonly trainingRows: number;
 	readonly heldOutRows: number;
@@ -81,7 +81,7 @@ export function sharedFloats(length: number): Float32Array {
  */
 export async function collectRecords(
 	source: RecordSource,
-	{ label, key }: Pick<DataDescription, "label" | "key">,
+	{ label, key }: Pick<DatasetSchema, "label" | "key">,
 	signal?: AbortSignal,
 ): Promise<CodedRecords> {
 	const width = source.columns.length;
@@ -124,7 +124,7 @@ function joined(parts: readonly Float64Array[], length: number): Float64Array {
 	return whole;
 }
 
-function duplicateKey(source: string, key: DataDescription["key"]): AlthingError {
+function duplicateKey(source: string, key: DatasetSchema["key"]): AlthingError {
 	const column = keyColumnsOf({ key }).join(", ");
 	return new AlthingError(
 		"data.duplicate_key",

@@ -2,7 +2,7 @@
 
 import { keyColumnsOf } from "./features/keyColumns.ts";
 import { normalText } from "./features/text.ts";
-import type { DataDescription } from "./schema.ts";
+import type { DatasetSchema } from "./schema.ts";
 
 /** The name of a column of a headerless file, as in R. @param place from 0 */
 export function positionalName(place: number): string {
@@ -10,7 +10,7 @@ export function positionalName(place: number): string {
 }
 
 /** The columns that a schema reads by name: its features, its label and its key. */
-export function columnsNamed({ features, label, key }: DataDescription): string[] {
+export function columnsNamed({ features, label, key }: DatasetSchema): string[] {
 	return [
 		...("columns" in features ? features.columns.map(({ name }) => name) : []),
 		...(label.kind === "none" ? [] : [label.column]),
@@ -18,13 +18,13 @@ export function columnsNamed({ features, label, key }: DataDescription): string[
 	].map(normalText);
 }
 
-function isPositional(description: DataDescription): boolean {
+function isPositional(description: DatasetSchema): boolean {
 	const names = columnsNamed(description);
 	return names.length > 0 && names.every((name) => /^V\d+$/.test(name));
 }
 
 /** Whether a schema was written for files without a header: it has `columnOrder`, or names such as `V3`. */
-export function statesOrder(description: DataDescription): boolean {
+export function statesOrder(description: DatasetSchema): boolean {
 	return description.columnOrder !== undefined || isPositional(description);
 }
 
@@ -32,7 +32,7 @@ export function statesOrder(description: DataDescription): boolean {
  * The order of a headerless file: `columnOrder`, or else the features as the schema lists them, then the label.
  * Undefined for a schema that counts its features or has a key: labels and keys come first as often as last.
  */
-export function columnOrderOf(description: DataDescription): readonly string[] | undefined {
+export function columnOrderOf(description: DatasetSchema): readonly string[] | undefined {
 	const { columnOrder, features, key } = description;
 	if (columnOrder !== undefined) return columnOrder;
 	const isImplied = "columns" in features && key === undefined && !isPositional(description);
@@ -40,7 +40,7 @@ export function columnOrderOf(description: DataDescription): readonly string[] |
 }
 
 /** Names for a headerless file of `count` columns, with or without the ignored ones; undefined if none fit. */
-export function headerlessNames(description: DataDescription, count: number): readonly string[] | undefined {
+export function headerlessNames(description: DatasetSchema, count: number): readonly string[] | undefined {
 	const order = columnOrderOf(description);
 	const read = new Set(columnsNamed(description));
 	if (order !== undefined)

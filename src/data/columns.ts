@@ -7,7 +7,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import { FeatureEncoder, scaledLabel } from "./features/featureEncoder.ts";
 import { requireFeatureCount } from "./features/sourceColumns.ts";
 import type { LineFinder } from "./recordTally.ts";
-import { type DataDescription, unknownLabel } from "./schema.ts";
+import { type DatasetSchema, unknownLabel } from "./schema.ts";
 
 export interface ColumnChunk {
 	readonly rows: number;
@@ -98,10 +98,10 @@ export interface RecordSource {
 }
 
 /** What streamed records are labelled with. */
-export type StreamedLabel = Exclude<DataDescription["label"], { kind: "none" }>;
+export type StreamedLabel = Exclude<DatasetSchema["label"], { kind: "none" }>;
 
 /** @throws AlthingError `data.cannot_stream` for records of vertical learning, which are looked up by their keys */
-export function streamedLabel({ name, label, key }: DataDescription): StreamedLabel {
+export function streamedLabel({ name, label, key }: DatasetSchema): StreamedLabel {
 	if (label.kind !== "none" && key === undefined) return label;
 	throw new AlthingError(
 		"data.cannot_stream",
@@ -114,7 +114,7 @@ export function streamedLabel({ name, label, key }: DataDescription): StreamedLa
 export class RecordShaper {
 	readonly width: number;
 	readonly #source: Pick<RecordSource, "name" | "columns">;
-	readonly #description: Pick<DataDescription, "name" | "features">;
+	readonly #description: Pick<DatasetSchema, "name" | "features">;
 	readonly #label: StreamedLabel;
 	readonly #encoder: FeatureEncoder;
 	readonly #float32Codes: boolean;
@@ -125,7 +125,7 @@ export class RecordShaper {
 	 */
 	constructor(
 		source: Pick<RecordSource, "name" | "columns">,
-		description: DataDescription,
+		description: DatasetSchema,
 		{ float32Codes = false } = {},
 	) {
 		this.#float32Codes = float32Codes;

@@ -4,7 +4,7 @@ import { gunzipSync } from "node:zlib";
 import { AlthingError } from "../../crypto/error.ts";
 
 /** Refuses a small file that would unpack to fill the memory. */
-const LARGEST_UNPACKED_BYTES = 2 ** 31;
+const MAX_UNPACKED_BYTES = 2 ** 31;
 
 /**
  * The bytes of a file, unpacked when they start with gzip's magic number.
@@ -24,7 +24,7 @@ export function readDataFile(path: string): Uint8Array {
 	}
 	if (bytes[0] === 0x1f && bytes[1] === 0x8b) {
 		try {
-			bytes = gunzipSync(bytes, { maxOutputLength: LARGEST_UNPACKED_BYTES });
+			bytes = gunzipSync(bytes, { maxOutputLength: MAX_UNPACKED_BYTES });
 		} catch (error) {
 			throw new AlthingError(
 				"data.unreadable",

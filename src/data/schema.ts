@@ -44,7 +44,7 @@ export const labelSchema = z.discriminatedUnion("kind", [
 	}),
 ]);
 
-export const dataDescriptionSchema = z
+export const datasetSchemaShape = z
 	.strictObject({
 		name: z
 			.string()
@@ -96,10 +96,10 @@ export const dataDescriptionSchema = z
 		}
 	});
 
-export type DataDescription = z.infer<typeof dataDescriptionSchema>;
+export type DatasetSchema = z.infer<typeof datasetSchemaShape>;
 
 /** The same records where nobody asks for labels and keys: to be predicted. Columns that have them may be there. */
-export function unlabelled(description: DataDescription): DataDescription {
+export function unlabelled(description: DatasetSchema): DatasetSchema {
 	const { label, key, ignore = [], ...described } = description;
 	const others = [...(label.kind === "none" ? [] : [label.column]), ...keyColumnsOf({ key })];
 	const columnOrder = columnOrderOf(description)?.slice();
@@ -115,7 +115,7 @@ export function unlabelled(description: DataDescription): DataDescription {
  * What to tell whoever uses a description that takes columns by their place: a file that has them in another
  * order is read without a word. Undefined where columns are named.
  */
-export function placeWarning({ name, features }: DataDescription): string | undefined {
+export function placeWarning({ name, features }: DatasetSchema): string | undefined {
 	if (!("count" in features)) return undefined;
 	return `The description "${name}" takes columns by their place in the file: a site that has them in another order trains on the wrong ones, unnoticed. Name them instead of counting: features: { scale: ${features.scale}, columns: { NAME: { kind: number, bounds: [0, 100] }, ... } }. \`althing data describe FILE\` writes one.`;
 }
@@ -145,7 +145,7 @@ export function unknownLabel(row: number, description: string, classes: readonly
  * @throws AlthingError `data.wrong_feature_count`, `data.not_numeric` for a missing value that the description
  *   has nothing for, `data.unknown_label` for a class outside the public list
  */
-export function prepare(dataset: Dataset<Floats>, description: DataDescription): Dataset {
+export function prepare(dataset: Dataset<Floats>, description: DatasetSchema): Dataset {
 	return prepareAs(Float32Array, dataset, description);
 }
 
@@ -153,7 +153,7 @@ export function prepare(dataset: Dataset<Floats>, description: DataDescription):
 export function prepareAs<Values extends Floats>(
 	Numbers: new (length: number) => Values,
 	dataset: Dataset<Floats>,
-	description: DataDescription,
+	description: DatasetSchema,
 ): Dataset<Values> {
 	requireFeatureCount(dataset.columns.length, description);
 	const encoder = new FeatureEncoder(description.features);
@@ -178,7 +178,7 @@ export function prepareAs<Values extends Floats>(
 
 function labelReader(
 	{ labelNames }: Dataset<Floats>,
-	{ name, label, features }: DataDescription,
+	{ name, label, features }: DatasetSchema,
 ): { readonly labelOf: (code: number, row: number) => number; readonly labelNames: readonly string[] } {
 	if (label.kind === "none") return { labelOf: (code) => code, labelNames };
 	if (label.kind === "number")

@@ -4,14 +4,14 @@ import { encodeCanonical, equalBytes } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { catalog } from "../data/catalog.ts";
 import { sharedSchema } from "../data/formats/statedFormats.ts";
-import { type DataDescription, dataDescriptionSchema } from "../data/schema.ts";
+import { type DatasetSchema, datasetSchemaShape } from "../data/schema.ts";
 import { jobName } from "./commonKeys.ts";
 import type { OwnRecords, Specification, Unfit } from "./technique.ts";
 
 /** The key `data` of such a job's file. */
 export const describedData = z.strictObject({
 	set: jobName.describe("name under which every organization registered its own records"),
-	description: dataDescriptionSchema
+	description: datasetSchemaShape
 		.optional()
 		.describe("public description of the records; may be left out for a built-in data set"),
 });
@@ -23,8 +23,8 @@ export const describedData = z.strictObject({
  */
 export function described<Spec extends Pick<Specification, "data">>(
 	spec: Spec,
-	own?: DataDescription,
-): Spec & { data: { description: DataDescription } } {
+	own?: DatasetSchema,
+): Spec & { data: { description: DatasetSchema } } {
 	const { set } = spec.data;
 	const description = spec.data.description ?? own ?? catalog.get(set)?.description;
 	if (description === undefined) {
@@ -43,7 +43,7 @@ function comparable(description: unknown): Uint8Array {
 }
 
 /** Whether a model of the one kind of records is a model of the other. */
-export function isSameShape(one: DataDescription, other: DataDescription): boolean {
+export function isSameShape(one: DatasetSchema, other: DatasetSchema): boolean {
 	return equalBytes(comparable([one.features, one.label]), comparable([other.features, other.label]));
 }
 

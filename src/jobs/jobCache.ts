@@ -7,7 +7,7 @@
 /** In one worker, for jobs of all techniques. */
 export const WARM_BYTES = 256 * 2 ** 20;
 
-export interface WarmSite {
+export interface CachedJob {
 	/** What it holds in memory, roughly. */
 	readonly bytes: number;
 	/** Gives everything back; called once, and never while the site is in use. */
@@ -20,13 +20,13 @@ export interface PlannedSite {
 	readonly planHash: string;
 }
 
-export class WarmSites {
+export class JobCache {
 	readonly #maximumBytes: number;
 	/** From the least to the most recently used. */
-	readonly #sites = new Map<string, Promise<WarmSite>>();
+	readonly #sites = new Map<string, Promise<CachedJob>>();
 	readonly #inUse = new Map<string, number>();
 	/** To be closed when their use ends. */
-	readonly #forgotten = new Map<string, Promise<WarmSite>>();
+	readonly #forgotten = new Map<string, Promise<CachedJob>>();
 
 	constructor(maximumBytes: number) {
 		this.#maximumBytes = maximumBytes;
@@ -41,7 +41,7 @@ export class WarmSites {
 	 * and encoding are made for a plan, and another one follows when organizations join. A site that failed to open is
 	 * not remembered.
 	 */
-	async use<Site extends WarmSite, R>(
+	async use<Site extends CachedJob, R>(
 		{ jobId, planHash }: PlannedSite,
 		open: () => Promise<Site>,
 		work: (site: Site) => Promise<R>,
@@ -87,7 +87,7 @@ export class WarmSites {
 	}
 
 	async #makeRoom(): Promise<void> {
-		const idle: { readonly name: string; readonly site: WarmSite }[] = [];
+		const idle: { readonly name: string; readonly site: CachedJob }[] = [];
 		let held = 0;
 		for (const [name, promised] of [...this.#sites]) {
 			const site = await promised.catch(() => undefined);

@@ -9,7 +9,7 @@ import type { CorrelationHistory } from "../privacy/correlatedNoise/encoder.ts";
 import { roundBuffers, type StreamedRound } from "../techniques/training/local/streamedRound.ts";
 import type { screeningRules } from "../techniques/training/release/robustUpdate.ts";
 import { KEPT_INPUT_BYTES } from "../techniques/training/robustness/keptInputs.ts";
-import type { JobPlan, SiteJob, SiteOutcome } from "./technique.ts";
+import type { JobPlan, LocalJob, LocalOutcome } from "./technique.ts";
 
 export interface SumPlan extends JobPlan {
 	/** Coordinates of the aggregated vector, and bits of the ring. */
@@ -41,12 +41,12 @@ export interface SumPlan extends JobPlan {
 
 /** What a worker thread does for such a job. */
 export interface SumTasks {
-	contribute(job: SiteJob, task: ContributeTask): Promise<SiteOutcome<SiteContribution>>;
-	apply(job: SiteJob, task: ApplyTask): Promise<SiteOutcome<AppliedSum>>;
+	contribute(job: LocalJob, task: ContributeTask): Promise<LocalOutcome<LocalContribution>>;
+	apply(job: LocalJob, task: ApplyTask): Promise<LocalOutcome<AppliedSum>>;
 	/** Buffered rounds: what a `contribute` of an earlier version made, for the round that takes it. */
-	weigh?(job: SiteJob, task: WeighTask): Promise<SiteOutcome<WeighedContribution>>;
+	weigh?(job: LocalJob, task: WeighTask): Promise<LocalOutcome<WeighedContribution>>;
 	/** What is left to be done for the site's own state after the last round. @returns that state */
-	personalize?(job: SiteJob, task: PersonalizeTask): Promise<SiteOutcome<Uint8Array>>;
+	personalize?(job: LocalJob, task: PersonalizeTask): Promise<LocalOutcome<Uint8Array>>;
 }
 
 /** What a pass found: for a round of a training, or for a query. */
@@ -59,7 +59,7 @@ export type StreamedPart =
  * @throws AlthingError `workers.protocol` where neither is: a defect
  */
 export function passedFor<Kind extends StreamedPart["kind"]>(
-	{ records }: Pick<SiteJob, "records">,
+	{ records }: Pick<LocalJob, "records">,
 	part: StreamedPart | undefined,
 	kind: Kind,
 ): Extract<StreamedPart, { kind: Kind }> | undefined {
@@ -91,7 +91,7 @@ export interface ContributeTask {
 	readonly own?: Uint8Array;
 }
 
-export interface SiteContribution {
+export interface LocalContribution {
 	/** Mod 2^modulusBits. */
 	readonly vector: Uint32Array;
 	/** Of noise; 0 where there is one. */
@@ -117,7 +117,7 @@ export interface WeighTask {
 	readonly state: Uint8Array;
 }
 
-export type WeighedContribution = Pick<SiteContribution, "vector" | "samplerDistance">;
+export type WeighedContribution = Pick<LocalContribution, "vector" | "samplerDistance">;
 
 export interface PersonalizeTask {
 	readonly rounds: number;

@@ -7,7 +7,7 @@
 import type { z } from "zod";
 import type { Dataset, Floats } from "../data/dataset.ts";
 import type { KeyForms, SingleKeyForms } from "../data/keys/keyForms.ts";
-import type { DataDescription } from "../data/schema.ts";
+import type { DatasetSchema } from "../data/schema.ts";
 import type { SplitDataset } from "../data/split/partition.ts";
 import type { TallyShape } from "../learning/measures/tally.ts";
 import type { BackendName } from "../learning/trainer.ts";
@@ -22,7 +22,7 @@ import type { ResolvedTreeJob } from "../techniques/trees/job/treeJob.ts";
 import type { ContributionFacts, RoundCharge } from "./charges.ts";
 import type { Disclosure } from "./disclosure.ts";
 import type { Effort } from "./effort.ts";
-import type { WarmSites } from "./jobCache.ts";
+import type { JobCache } from "./jobCache.ts";
 import type { Participation } from "./participation.ts";
 
 /** Of a job, whatever its technique: the keys that every job file has. */
@@ -34,7 +34,7 @@ export interface Specification {
 		/** Name under which every organization registered its own records. */
 		readonly set: string;
 		/** Of all participants' records; absent where each has columns of its own. */
-		readonly description?: DataDescription | undefined;
+		readonly description?: DatasetSchema | undefined;
 	};
 	readonly aggregation: {
 		readonly minimumSurvivors?: number | undefined;
@@ -82,7 +82,7 @@ export interface Technique<
 	 * @param own this organization's description of the set, for a submitter who left it out
 	 * @throws AlthingError `job.unknown_data`, `job.model_mismatch`
 	 */
-	resolved(spec: Submitted, own: DataDescription | undefined): Resolved;
+	resolved(spec: Submitted, own: DatasetSchema | undefined): Resolved;
 	/** SHA-256 of the canonical encoding, in a domain of the technique's own. */
 	hash(spec: Resolved): Uint8Array;
 	/** What can be told at once. */
@@ -106,7 +106,7 @@ export interface Technique<
 	 * What a worker thread does for the technique's jobs, function by function; loaded there alone.
 	 * @param sites for what a job is to find again at its next task
 	 */
-	siteTasks(sites: WarmSites): Promise<object>;
+	workerTasks(sites: JobCache): Promise<object>;
 }
 
 export interface Protocols<Resolved> {
@@ -134,7 +134,7 @@ export interface JobTraits {
 	/** If all goes well. */
 	readonly rounds: number;
 	/** What the job promises each record; none for a job without privacy. */
-	readonly promise: PrivacyPromise | undefined;
+	readonly promise: PrivacyGuarantee | undefined;
 	/** Which of the runs in node/jobs/runs carries it out. */
 	readonly run: string;
 	/** What a round adds up: the vectors of all that are asked, or of whoever is ready; none where no sum is opened. */
@@ -224,7 +224,7 @@ export const PLAIN_ROUNDS = {
 	personalizes: false,
 } as const;
 
-export interface PrivacyPromise {
+export interface PrivacyGuarantee {
 	readonly mechanism: string;
 	readonly epsilon: number;
 	readonly delta: number;
@@ -238,7 +238,7 @@ export interface JobPlan {
 	readonly rounds: number;
 	/** All that participants must agree on beyond the common state: part of every session id. */
 	readonly hash: Uint8Array;
-	/** What the technique planned: plain data, for {@link SiteJob}. */
+	/** What the technique planned: plain data, for {@link LocalJob}. */
 	readonly planned: unknown;
 	/** What a site charges its own ledger before its contribution to a round leaves. */
 	charges(facts: ContributionFacts): readonly RoundCharge[];
@@ -277,7 +277,7 @@ export type Passes =
 export interface OwnRecords {
 	readonly trainingRows: number;
 	readonly heldOutRows: number;
-	readonly description: DataDescription;
+	readonly description: DatasetSchema;
 	/** Names of the feature columns in its file. */
 	readonly columns?: readonly string[];
 	/** Whether this organization submitted the job. */
@@ -292,16 +292,16 @@ export interface Unfit {
 }
 
 /** All a worker needs to take up a job, so that a fresh worker can replace a crashed one: plain data. */
-export interface SiteJob<Spec extends Specification = Specification, Plan = unknown> {
+export interface LocalJob<Spec extends Specification = Specification, Plan = unknown> {
 	readonly jobId: string;
 	readonly spec: Spec;
 	/** Planned once, by whichever worker was asked to. */
 	readonly plan: Plan;
 	/** Hex; names the plan among those that the job has when organizations join it. */
 	readonly planHash: string;
-	readonly description: DataDescription;
+	readonly description: DatasetSchema;
 	/** The organization's records; absent where they are read in passes, and for tasks that need none. */
-	readonly records?: SiteRecords | undefined;
+	readonly records?: LocalRecords | undefined;
 	/** Whether this organization submitted the job. */
 	readonly submitted: boolean;
 	/** 32-byte key of the split between training and held-out records; this site's secret. */
@@ -311,7 +311,7 @@ export interface SiteJob<Spec extends Specification = Specification, Plan = unkn
 }
 
 /** Records in memory: both parts as a model takes them, or all as they were read, for a job that is no training. */
-export type SiteRecords =
+export type LocalRecords =
 	| ({
 			readonly kind: "parts";
 			/** Correlated noise: place of each training record in the cycle, where it does not follow from its features. */
@@ -325,7 +325,7 @@ export type SiteRecords =
 	  };
 
 /** What a task comes to, plain data, and the buffers to be moved with it. */
-export interface SiteOutcome<Result> {
+export interface LocalOutcome<Result> {
 	readonly result: Result;
 	readonly transfer?: readonly ArrayBuffer[];
 }

@@ -16,7 +16,7 @@ export interface AdaptiveClippingSettings {
 }
 
 /** The norm stays within this factor of the initial one. */
-const LARGEST_CHANGE = 2 ** 20;
+const MAX_CHANGE = 2 ** 20;
 
 /**
  * C exp(-eta (b - gamma)), b clamped to [0, 1].
@@ -31,7 +31,7 @@ export function nextClippingNorm(
 	const { targetQuantile, rate, initialNorm } = settings;
 	const share = Math.min(1, Math.max(0, withinShare));
 	const next = norm * exponential(-rate * (share - targetQuantile));
-	return Math.min(initialNorm * LARGEST_CHANGE, Math.max(initialNorm / LARGEST_CHANGE, next));
+	return Math.min(initialNorm * MAX_CHANGE, Math.max(initialNorm / MAX_CHANGE, next));
 }
 
 /** exp on [-1, 1] to 1e-15 by its series: Math.exp is not exactly rounded, and engines differ in its last bits. */

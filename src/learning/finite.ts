@@ -2,7 +2,7 @@ import type { Vector } from "../privacy/values.ts";
 import { passes } from "./vectors/passes.ts";
 
 /** Values that one instruction reads. */
-const MOST_LANES = 4;
+const MAX_LANES = 4;
 
 /** True when no value is NaN or infinite. */
 export function allFinite(values: Vector): boolean {
@@ -12,7 +12,7 @@ export function allFinite(values: Vector): boolean {
 	for (let from = 0; from < values.length; from += room.length) {
 		const block = values.subarray(from, from + room.length);
 		room.set(block);
-		room.fill(0, block.length, block.length + MOST_LANES);
+		room.fill(0, block.length, block.length + MAX_LANES);
 		if (check(block.byteLength) === 0) return false;
 	}
 	return true;

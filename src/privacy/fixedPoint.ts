@@ -5,8 +5,8 @@
 import { AlthingError } from "../../crypto/error.ts";
 import {
 	isModulusBits,
-	LARGEST_MODULUS_BITS,
-	LEAST_MODULUS_BITS,
+	MAX_MODULUS_BITS,
+	MIN_MODULUS_BITS,
 	type ModulusBits,
 } from "../../crypto/masking/ringPacking.ts";
 import { roundedReach } from "./stochasticRounding.ts";
@@ -64,7 +64,7 @@ export interface EncodingPlan {
  */
 const WANTED_ROUNDING_RATIO = { nearest: 16, random: 2 };
 /** Scale needed at the very least: below s C = sqrt(d), rounding to the nearest would double the sensitivity. */
-const LEAST_ROUNDING_RATIO = 1;
+const MIN_ROUNDING_RATIO = 1;
 /** log2 of the probability, at most, that any coordinate of a sum wraps around. */
 const WRAP_EXPONENT = -40;
 /** Relative margin over all floating-point rounding in the computation of the sensitivity. */
@@ -101,10 +101,10 @@ export function planEncoding(request: EncodingRequest): EncodingPlan {
 	const wanted = Math.ceil(Math.log2((WANTED_ROUNDING_RATIO[rounding] * root) / clippingNorm));
 	// Where all the room is asked for, no record's part is what roundings have to be small against, but a site's vector.
 	const bounded = request.finest === true ? clippingNorm * perSiteBound : clippingNorm;
-	const least = Math.ceil(Math.log2((LEAST_ROUNDING_RATIO * root) / bounded));
-	const largest = modulusBits ?? LARGEST_MODULUS_BITS;
+	const least = Math.ceil(Math.log2((MIN_ROUNDING_RATIO * root) / bounded));
+	const largest = modulusBits ?? MAX_MODULUS_BITS;
 	if (request.finest !== true) {
-		for (let bits = modulusBits ?? LEAST_MODULUS_BITS; bits <= largest; bits++) {
+		for (let bits = modulusBits ?? MIN_MODULUS_BITS; bits <= largest; bits++) {
 			const plan = planAt(request, wanted, bits);
 			if (plan !== undefined) return plan;
 		}
@@ -124,7 +124,7 @@ export function planEncoding(request: EncodingRequest): EncodingPlan {
 
 /** What the sensitivity of any plan for vectors of this length is at least, in integer units. */
 export function leastSensitivity(length: number): number {
-	return LEAST_ROUNDING_RATIO * Math.sqrt(length);
+	return MIN_ROUNDING_RATIO * Math.sqrt(length);
 }
 
 function planAt(
@@ -182,7 +182,7 @@ function requireValid(request: EncodingRequest): void {
 	}
 	if (request.modulusBits !== undefined && !isModulusBits(request.modulusBits)) {
 		refuse(
-			`modulusBits must be an integer from ${LEAST_MODULUS_BITS} to ${LARGEST_MODULUS_BITS}, not ${request.modulusBits}`,
+			`modulusBits must be an integer from ${MIN_MODULUS_BITS} to ${MAX_MODULUS_BITS}, not ${request.modulusBits}`,
 		);
 	}
 }

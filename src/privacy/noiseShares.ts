@@ -25,7 +25,7 @@ export interface NoiseSharePlan {
 }
 
 /** Below this the sum of discrete Gaussians is not close enough to a discrete Gaussian to argue by. */
-const LEAST_SIGMA_LOCAL = 4;
+const MIN_SIGMA_LOCAL = 4;
 
 /**
  * Upper bound on sigma of the sum of all shares over the sensitivity, whatever the encoding turns
@@ -90,10 +90,10 @@ export function planNoiseShares(request: NoiseShareRequest): NoiseSharePlan {
 	const sigmaTarget = sigmaFor({ noiseMultiplier, sensitivity });
 	// The last factor covers floating-point rounding, upwards.
 	const sigmaLocal = (sigmaTarget / Math.sqrt(minimumHonestSurvivors)) * (1 + 2 ** -50);
-	if (sigmaLocal < LEAST_SIGMA_LOCAL) {
+	if (sigmaLocal < MIN_SIGMA_LOCAL) {
 		throw new AlthingError(
 			"privacy.noise_too_fine",
-			`Each site's noise would have a standard deviation of ${sigmaLocal.toFixed(3)} integer units; sums of shares are proven close to a discrete Gaussian from ${LEAST_SIGMA_LOCAL} upwards. Use a finer encoding (larger modulus) or more noise.`,
+			`Each site's noise would have a standard deviation of ${sigmaLocal.toFixed(3)} integer units; sums of shares are proven close to a discrete Gaussian from ${MIN_SIGMA_LOCAL} upwards. Use a finer encoding (larger modulus) or more noise.`,
 			{ sigmaLocal },
 		);
 	}

@@ -26,7 +26,7 @@ export function inDoubles(vector: Vector): Float64Array {
 }
 
 /** Shorter vectors cost the garbage collector less than giving them back does. */
-const LEAST_RELEASED_BYTES = 2 ** 13;
+const MIN_RELEASED_BYTES = 2 ** 13;
 
 /**
  * Gives back at once the memory of a vector that nothing reads any more, unless it is part of a longer one. The
@@ -34,7 +34,7 @@ const LEAST_RELEASED_BYTES = 2 ** 13;
  */
 export function discard(vector: Vector): void {
 	const { byteLength } = vector;
-	if (byteLength >= LEAST_RELEASED_BYTES && byteLength === vector.buffer.byteLength) releaseBuffer(vector);
+	if (byteLength >= MIN_RELEASED_BYTES && byteLength === vector.buffer.byteLength) releaseBuffer(vector);
 }
 
 /** All of them at once. */

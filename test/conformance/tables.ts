@@ -5,14 +5,14 @@ import { publicSizes } from "../../node/data/publicSize.ts";
 import { openLocation } from "../../node/data/sources/location.ts";
 import { collectRecords } from "../../src/data/collect.ts";
 import { type CodedRecords, gather } from "../../src/data/dataset.ts";
-import { type DataDescription, dataDescriptionSchema } from "../../src/data/schema.ts";
+import { type DatasetSchema, datasetSchemaShape } from "../../src/data/schema.ts";
 import type { OwnRecords } from "../../src/jobs/technique.ts";
 import { HELD_OUT_FRACTION } from "../../src/techniques/training/local/localData.ts";
 
 const ENGINE = { engineThreads: 1, engineMemoryMiB: 256, batchMemoryMiB: 0 };
 
 export interface Table {
-	readonly description: DataDescription;
+	readonly description: DatasetSchema;
 	/** The records of each organization. */
 	readonly parts: readonly CodedRecords[];
 }
@@ -55,7 +55,7 @@ export function tableOf(name: string, schema?: object): Promise<Table> {
 }
 
 async function load(table: Definition, schema: object = table.schema): Promise<Table> {
-	const description = dataDescriptionSchema.parse(schema);
+	const description = datasetSchemaShape.parse(schema);
 	const parts = table.files.map(async (file, index) => {
 		const path = join(import.meta.dirname, "tables", file);
 		const source = await openLocation({ kind: "file", path }, description, ENGINE);
@@ -92,7 +92,7 @@ export function heldBy(count: number, { description, parts }: Table): Table {
 /** A dataset as a node judges proposals by it: with its public sizes. */
 export function offered(
 	{ rows, columns }: CodedRecords,
-	description: DataDescription,
+	description: DatasetSchema,
 	submitted = false,
 ): OwnRecords {
 	const heldOutRows = Math.floor(HELD_OUT_FRACTION * rows);

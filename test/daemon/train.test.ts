@@ -4,14 +4,14 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { allowanceOf } from "../../node/cli/train/ledgerFit.ts";
 import { publicSize, trainingJob } from "../../node/cli/train/trainingJob.ts";
-import { dataDescriptionSchema } from "../../src/data/schema.ts";
+import { datasetSchemaShape } from "../../src/data/schema.ts";
 import { runCli } from "../node/cli/cli.ts";
 import { HAS_RUNTIMES, python } from "../node/models/trees/python.ts";
 import { Fleet, type FleetNode } from "./fleet.ts";
 
 const TEST_MS = 240_000;
 
-const SCHEMA = dataDescriptionSchema.parse({
+const SCHEMA = datasetSchemaShape.parse({
 	name: "killed",
 	label: { kind: "class", column: "y", classes: ["no", "yes"] },
 	features: { scale: "symmetric", columns: { age: { kind: "number", bounds: [0, 110] } } },

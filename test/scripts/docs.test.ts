@@ -12,7 +12,7 @@ import { PYTHON_METHODS, pythonMethods } from "../../scripts/pythonMethods.ts";
 import { references, withReferences } from "../../scripts/reference.ts";
 import { R_MANUAL, R_METHODS, rManual, rMethods } from "../../scripts/rMethods.ts";
 import { parseAnyJob } from "../../src/catalog/specification.ts";
-import { dataDescriptionSchema } from "../../src/data/schema.ts";
+import { datasetSchemaShape } from "../../src/data/schema.ts";
 import { parseJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 
 const root = join(import.meta.dirname, "../..");
@@ -181,7 +181,7 @@ describe("examples", () => {
 		const [description = ""] = blocks(read(join(root, "docs/jobs.md")), "yaml").filter((block) =>
 			/^features:/m.test(block),
 		);
-		expect(dataDescriptionSchema.safeParse(parse(description)).error).toBeUndefined();
+		expect(datasetSchemaShape.safeParse(parse(description)).error).toBeUndefined();
 	});
 });
 

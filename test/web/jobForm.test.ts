@@ -4,11 +4,11 @@ import { parseAnyJob, resolveSpecification } from "../../src/catalog/specificati
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import { catalog } from "../../src/data/catalog.ts";
 import { columnsOf } from "../../src/data/features/featureColumns.ts";
-import { type DataDescription, dataDescriptionSchema } from "../../src/data/schema.ts";
+import { type DatasetSchema, datasetSchemaShape } from "../../src/data/schema.ts";
 import { formOf, type Typed, withTyped } from "../../web/pages/newJob/form.ts";
 import { fieldAt } from "../../web/pages/newJob/jobFile.ts";
 
-const STAYS = dataDescriptionSchema.parse({
+const STAYS = datasetSchemaShape.parse({
 	name: "stays",
 	label: { kind: "number", column: "days", bounds: [0, 60] },
 	features: {
@@ -21,7 +21,7 @@ const STAYS = dataDescriptionSchema.parse({
 	},
 });
 
-function formFor(typed: Typed, records: DataDescription = STAYS, rows = 1234) {
+function formFor(typed: Typed, records: DatasetSchema = STAYS, rows = 1234) {
 	const columns = columnsOf(records.features).map(({ name }) => ({ name, kind: "feature" }));
 	return formOf(
 		{ dataset: { name: records.name, rows, columns, records }, datasets: [records.name], members: 3 },
@@ -30,7 +30,7 @@ function formFor(typed: Typed, records: DataDescription = STAYS, rows = 1234) {
 }
 
 /** Of every way through the form's choices, up to six at each. */
-function filesFor(records: DataDescription, typed: Typed = {}): string[] {
+function filesFor(records: DatasetSchema, typed: Typed = {}): string[] {
 	const { fields, file } = formFor(typed, records);
 	const open = fields.find(({ key, options }) => options !== undefined && !(key in typed));
 	if (open === undefined) return [file];
@@ -87,7 +87,7 @@ it("suggests the bounds of the column that is chosen", () => {
 
 it("suggests distinct edges for a column of timestamps", () => {
 	const label = { kind: "number", column: "seen", bounds: [1_700_000_050, 1_700_000_650] };
-	const records = dataDescriptionSchema.parse({ ...STAYS, label });
+	const records = datasetSchemaShape.parse({ ...STAYS, label });
 	const { edges } = parse(formFor({ technique: "query", "query.kind": "histogram" }, records).file).query.by;
 	expect(new Set(edges).size).toBe(edges.length);
 	expect([edges[0], edges.at(-1)]).toEqual(label.bounds);

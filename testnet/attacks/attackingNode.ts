@@ -9,7 +9,7 @@
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import { float32FromBytes, float32ToBytes } from "../../src/learning/littleEndian.ts";
 import { fromRing, toRing } from "../../src/privacy/fixedPoint.ts";
-import { type Contribution, SiteTrainer } from "../../src/techniques/training/local/contribution.ts";
+import { type Contribution, LocalTrainer } from "../../src/techniques/training/local/contribution.ts";
 import { norm, type Vectors } from "../../src/techniques/training/robustness/vectors.ts";
 import { pooledUpdates } from "./collusion.ts";
 import { attackOf, isNodeAttack, nodeAttacks, type Ring } from "./nodeAttacks.ts";
@@ -28,8 +28,8 @@ const memory = {};
 /** What the round before started from: a free rider's idea of an update is how the model moved since. */
 let earlier: Float32Array | undefined;
 
-const honestly = SiteTrainer.prototype.contribute;
-SiteTrainer.prototype.contribute = async function attacking(...args): Promise<Contribution> {
+const honestly = LocalTrainer.prototype.contribute;
+LocalTrainer.prototype.contribute = async function attacking(...args): Promise<Contribution> {
 	const contribution = await honestly.apply(this, args);
 	if (attack === undefined) return contribution;
 	if (attack === "noise") return noise(contribution);

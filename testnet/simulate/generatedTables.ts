@@ -1,13 +1,13 @@
 /** Tables of people who never were, with what trees are for: categories, missing values, skew and interactions. */
 import { type Dataset, gather } from "../../src/data/dataset.ts";
 import { columnsOf } from "../../src/data/features/featureColumns.ts";
-import { type DataDescription, prepare } from "../../src/data/schema.ts";
+import { type DatasetSchema, prepare } from "../../src/data/schema.ts";
 import type { SplitDataset } from "../../src/data/split/partition.ts";
 import { predict, type TreeModel } from "../../src/techniques/trees/model/treeModel.ts";
 import { seededRandomForTests } from "./seededRandom.ts";
 
 export interface DescribedTable {
-	readonly description: DataDescription;
+	readonly description: DatasetSchema;
 	/** In codes, as `prepare` takes them. */
 	readonly records: Dataset;
 }
@@ -18,7 +18,7 @@ interface Chance {
 }
 
 interface Generator {
-	readonly description: DataDescription;
+	readonly description: DatasetSchema;
 	/** The codes of one record, then its label. */
 	record(chance: Chance): number[];
 }
@@ -27,7 +27,7 @@ const number = (name: string, least: number, largest: number) =>
 	({ name, kind: "number", bounds: [least, largest] as [number, number] }) as const;
 const happens = ({ uniform }: Chance, logOdds: number) => Number(uniform() < 1 / (1 + Math.exp(-logOdds)));
 
-const PATIENTS: DataDescription["features"] = {
+const PATIENTS: DatasetSchema["features"] = {
 	scale: "symmetric",
 	columns: [
 		number("age", 18, 100),

@@ -11,10 +11,10 @@ import { type ColumnLook, lookInto } from "../../node/data/describing/fileLook.t
 import { likelyLabel } from "../../node/data/describing/proposal.ts";
 import { rowsOf } from "../../node/data/files/separator.ts";
 import { type TextFormat, textFormat } from "../../node/data/files/textFormat.ts";
-import type { DataDescription } from "../../src/data/schema.ts";
+import type { DatasetSchema } from "../../src/data/schema.ts";
 import { dealtByLabel, type RecordFile, valueCounts } from "../dataSlices.ts";
 
-type Label = DataDescription["label"];
+type Label = DatasetSchema["label"];
 
 /** For records without classes, such as texts for a language model. */
 const UNLABELLED: Label = { kind: "number", column: "none", bounds: [0, 1] };

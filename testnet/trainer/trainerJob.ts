@@ -3,7 +3,7 @@ import { readFile } from "node:fs/promises";
 import { parse } from "yaml";
 import { AlthingError } from "../../crypto/error.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
-import type { DataDescription } from "../../src/data/schema.ts";
+import type { DatasetSchema } from "../../src/data/schema.ts";
 import { checkJobSpec, type JobSpec, resolveJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import { HELD_OUT_FRACTION } from "../../src/techniques/training/local/localData.ts";
 import type { TestnetJob } from "../job.ts";
@@ -32,7 +32,7 @@ export interface TrainerJobRequest {
 	readonly trainer: string;
 	/** In all organizations together. */
 	readonly records: number;
-	readonly description: DataDescription;
+	readonly description: DatasetSchema;
 	readonly file?: string | undefined;
 	readonly options: Pick<TestnetOptions, "rounds" | "epsilon">;
 }

@@ -1,4 +1,4 @@
-const LEAST_PAUSE_MS = 300;
+const MIN_PAUSE_MS = 300;
 const LONGEST_PAUSE_MS = 5_000;
 /** An open page keeps the node busy with one query for a fifth of the time at most. */
 const PAUSE_PER_RUN_TIME = 4;
@@ -18,7 +18,7 @@ export function coalesce(work: () => Promise<void>, stop: AbortSignal): () => vo
 			isWanted = false;
 			const startedMs = performance.now();
 			await work();
-			const pauseMs = Math.max(LEAST_PAUSE_MS, PAUSE_PER_RUN_TIME * (performance.now() - startedMs));
+			const pauseMs = Math.max(MIN_PAUSE_MS, PAUSE_PER_RUN_TIME * (performance.now() - startedMs));
 			await new Promise((resolve) => setTimeout(resolve, Math.min(pauseMs, LONGEST_PAUSE_MS)));
 		}
 		isBusy = false;

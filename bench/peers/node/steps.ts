@@ -10,7 +10,7 @@ import { readSetting, say } from "./measurement.ts";
 
 /** As in python/torch_steps.py. */
 const WARM_UP_STEPS = 2;
-const LEAST_STEPS = 5;
+const MIN_STEPS = 5;
 
 const { batch: rows, seconds, folder } = readSetting<{ batch: number; seconds: number; folder: string }>();
 
@@ -38,7 +38,7 @@ for (const name of ["dense", "convolutional"] as const) {
 		await step(kind);
 		const times: number[] = [];
 		const endMs = performance.now() + seconds * 1000;
-		while (times.length < WARM_UP_STEPS + LEAST_STEPS || performance.now() < endMs) {
+		while (times.length < WARM_UP_STEPS + MIN_STEPS || performance.now() < endMs) {
 			const beforeMs = performance.now();
 			await step(kind);
 			times.push(performance.now() - beforeMs);

@@ -14,7 +14,7 @@ import { qualityOf } from "../../../testnet/pooledBaseline.ts";
 import { SITES } from "../limits.ts";
 
 /** Four times chance, which even a short run reaches. */
-const LEAST_ACCURACY = 0.4;
+const MIN_ACCURACY = 0.4;
 
 /** With the keys of the job file's `training` and `privacy`, for python/federated_task.py. */
 export interface FederatedJob {
@@ -66,6 +66,6 @@ export async function checkTestnet(home: string, job: string, test: Dataset): Pr
 	const { files } = await clients[0]!.call("model.export", { job, format: "safetensors", personal: false });
 	const { model, parameters } = importSafetensors(await clients[0]!.download(files[0]!.path));
 	const { accuracy } = await qualityOf(model, parameters, test);
-	if (!(accuracy >= LEAST_ACCURACY))
+	if (!(accuracy >= MIN_ACCURACY))
 		throw new AlthingError("bench.wrong_result", `accuracy ${accuracy.toFixed(2)}`);
 }

@@ -1,7 +1,7 @@
 /** Five organizations train together. One clock and one look at /proc, both outside, measure every system. */
 import { AlthingError } from "../../../crypto/error.ts";
 import { builtProgram } from "../../../scripts/builtPackage.ts";
-import { LEAST_ROUNDS_FOR_SCRIPT } from "../../../testnet/scenario.ts";
+import { MIN_ROUNDS_FOR_SCRIPT } from "../../../testnet/scenario.ts";
 import { median } from "../../bench.ts";
 import { CORES, roundLimit, SITES } from "../limits.ts";
 import { cpuSecondsOf, launchedIn, type Memory, memoryOf } from "../processes.ts";
@@ -13,7 +13,7 @@ import { checkTestnet, type FederatedJob, type SharedJob, shareJob } from "./fed
 
 const [SMALL, LARGE] = ["digits-8x8", "mnist10k"];
 /** With more, the testnet kills nodes. */
-const ROUNDS = LEAST_ROUNDS_FOR_SCRIPT - 1;
+const ROUNDS = MIN_ROUNDS_FOR_SCRIPT - 1;
 const MEMORY_SAMPLE_MS = 1000;
 /** How often FLARE's clients ask for a task; its default is 2 s. */
 const FLARE_POLL_SECONDS = { deployed: 0.05, simulated: 0.1 };

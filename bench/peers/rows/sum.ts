@@ -9,7 +9,7 @@ const BITS = 16;
 /** Flower leaves the number to its user; this is a client and 20 neighbours. */
 const FLOWER_SHARES = 21;
 /** A larger cohort takes Flower minutes. */
-const MOST_FLOWER_PARTICIPANTS = 100;
+const MAX_FLOWER_PARTICIPANTS = 100;
 
 export const sum: Comparison = {
 	needs: ["flower"],
@@ -20,7 +20,7 @@ export const sum: Comparison = {
 			const althing = () => runner.measure(work, ALTHING, runner.node("sum", setting));
 			const flower = () => runner.measure(work, "Flower", runner.python("flower", "flower_sum", setting));
 			const [ours, ...peers] =
-				participants > MOST_FLOWER_PARTICIPANTS ? [await althing()] : await inTurns(althing, flower);
+				participants > MAX_FLOWER_PARTICIPANTS ? [await althing()] : await inTurns(althing, flower);
 			const vectorBytes = (parameters * BITS) / 8;
 			const participant = maskingSeconds(machine, ours.figures.neighbours ?? Number.NaN, vectorBytes);
 			const coordinator = unmaskingSeconds(machine, participants, vectorBytes);

@@ -34,7 +34,7 @@ export type Bit = Row | boolean;
 export type Bits = readonly Bit[];
 
 /** Tweaks of the hash are 32 bits long. */
-const MOST_ANDS = 2 ** 32 - 1;
+const MAX_ANDS = 2 ** 32 - 1;
 
 /** Writes a circuit gate by gate; known bits cost no gates. */
 export class BooleanCircuitBuilder {
@@ -59,7 +59,7 @@ export class BooleanCircuitBuilder {
 		if (typeof b === "boolean") return b && a;
 		const lanes = this.#commonLanes(a, b);
 		this.#ands += lanes;
-		if (this.#ands > MOST_ANDS)
+		if (this.#ands > MAX_ANDS)
 			throw new AlthingError("circuits.too_large", "A circuit has 2^32 AND gates at most; divide the work.");
 		return this.#add({ op: "and", a, b, lanes });
 	}

@@ -42,7 +42,7 @@ import {
 import { hashFields } from "../../primitives/hash.ts";
 import type { Field } from "../fields/field.ts";
 import { PlaintextScaling } from "./plaintexts.ts";
-import { MOST_ELEMENTS } from "./residueKernel.ts";
+import { MAX_ELEMENTS } from "./residueKernel.ts";
 import { Residues } from "./residues.ts";
 
 /** The largest primes below 2^52 that are 1 modulo 2^14, so that plaintexts are vectors. */
@@ -54,7 +54,7 @@ const PRIME_BITS = [60, 60, 60, 38];
 /** Of a ciphertext that is sent to be multiplied; a reply has one less, and the last one is for keys alone. */
 const PRIMES = PRIME_BITS.length - 1;
 /** Products in a reply. */
-const MOST_TERMS = 2 ** 16;
+const MAX_TERMS = 2 ** 16;
 /** Bits that their sum has more than two elements, and that the primes have more than that. */
 const SPARE_BITS = 16 + 41;
 
@@ -66,7 +66,7 @@ const KEY_BYTES = 16;
 const PREFIX_BYTES = KEY_BYTES + 4;
 
 /** Of a vector. */
-export const SLOTS = MOST_ELEMENTS;
+export const SLOTS = MAX_ELEMENTS;
 
 /** What both sides need of the library for one prime. */
 interface Part {
@@ -361,11 +361,8 @@ export class ProductSum {
 
 	/** @param elements up to {@link SLOTS} @throws AlthingError `encryption.too_long` for more than 65,536 */
 	add({ ciphertexts }: EncryptedFactor, elements: BigUint64Array): void {
-		if (++this.#terms > MOST_TERMS)
-			throw new AlthingError(
-				"encryption.too_long",
-				`Up to ${MOST_TERMS} products are added up in one reply.`,
-			);
+		if (++this.#terms > MAX_TERMS)
+			throw new AlthingError("encryption.too_long", `Up to ${MAX_TERMS} products are added up in one reply.`);
 		// The library refuses a product with nothing but zeros, which is no encryption.
 		if (elements.every((word) => word === 0n)) return;
 		const { parts, residues } = this.#ring;

@@ -7,9 +7,9 @@ import type { Plaintext } from "node-seal";
 import { bytesOf, PLAINTEXT_HEADER } from "../../homomorphic/coefficientRing.ts";
 import { CIPHERTEXT_HEADER, type Opened, primesOf } from "../../homomorphic/seal.ts";
 import { randomBytes } from "../../primitives/random.ts";
-import { MOST_ELEMENTS, residueKernel } from "./residueKernel.ts";
+import { MAX_ELEMENTS, residueKernel } from "./residueKernel.ts";
 
-const POLYNOMIAL_BYTES = 8 * MOST_ELEMENTS;
+const POLYNOMIAL_BYTES = 8 * MAX_ELEMENTS;
 
 /** A prime of the ciphertexts' modulus q. */
 interface Level {
@@ -47,7 +47,7 @@ export class PlaintextScaling {
 		const saved = plain.saveToArray(this.#opened.seal.ComprModeType.none) as Uint8Array;
 		bytesOf(residues).set(saved.subarray(PLAINTEXT_HEADER));
 		this.#each(ciphertext, ({ prime, inverse, scale }) =>
-			kernel.accumulate(MOST_ELEMENTS, scale, Number(scale) * inverse, this.#rest, prime, inverse),
+			kernel.accumulate(MAX_ELEMENTS, scale, Number(scale) * inverse, this.#rest, prime, inverse),
 		);
 	}
 
@@ -58,8 +58,8 @@ export class PlaintextScaling {
 		for (let i = 15; i < noise.length; i += 16) (noise[i] as number) &= 0x1f;
 		bytesOf(elements).set(noise);
 		this.#each(ciphertext, ({ prime, inverse }) => {
-			kernel.reduce(MOST_ELEMENTS, 16, prime, inverse, 2 ** 32 * inverse);
-			kernel.accumulate(MOST_ELEMENTS, 1n, inverse, 0, prime, inverse);
+			kernel.reduce(MAX_ELEMENTS, 16, prime, inverse, 2 ** 32 * inverse);
+			kernel.accumulate(MAX_ELEMENTS, 1n, inverse, 0, prime, inverse);
 		});
 	}
 

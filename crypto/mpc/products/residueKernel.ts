@@ -23,7 +23,7 @@ interface Exports {
 }
 
 /** Elements that are worked on at once. */
-export const MOST_ELEMENTS = 8192;
+export const MAX_ELEMENTS = 8192;
 
 export interface ResidueKernel {
 	readonly kernel: Exports;
@@ -43,10 +43,10 @@ export function residueKernel(): ResidueKernel {
 	const { buffer } = kernel.memory;
 	started = {
 		kernel,
-		elements: new BigUint64Array(buffer, kernel.elementsAt.value, 2 * MOST_ELEMENTS),
-		residues: new BigUint64Array(buffer, kernel.residuesAt.value, MOST_ELEMENTS),
-		sums: new Float64Array(buffer, kernel.sumsAt.value, MOST_ELEMENTS),
-		polynomial: new BigUint64Array(buffer, kernel.polynomialAt.value, MOST_ELEMENTS),
+		elements: new BigUint64Array(buffer, kernel.elementsAt.value, 2 * MAX_ELEMENTS),
+		residues: new BigUint64Array(buffer, kernel.residuesAt.value, MAX_ELEMENTS),
+		sums: new Float64Array(buffer, kernel.sumsAt.value, MAX_ELEMENTS),
+		polynomial: new BigUint64Array(buffer, kernel.polynomialAt.value, MAX_ELEMENTS),
 	};
 	return started;
 }

@@ -6,7 +6,7 @@
 
 import { randomBytes } from "../../primitives/random.ts";
 import type { Field } from "../fields/field.ts";
-import { MOST_ELEMENTS, residueKernel } from "./residueKernel.ts";
+import { MAX_ELEMENTS, residueKernel } from "./residueKernel.ts";
 
 /** A prime, with what it takes to find the integer again. */
 interface Part {
@@ -34,7 +34,7 @@ export class Residues {
 		this.#weights = [...primes.map((prime) => product / prime), -product];
 	}
 
-	/** By prime. @param elements up to {@link MOST_ELEMENTS} */
+	/** By prime. @param elements up to {@link MAX_ELEMENTS} */
 	of(elements: BigUint64Array): BigUint64Array<ArrayBuffer>[] {
 		const { kernel, elements: memory, residues } = residueKernel();
 		const count = this.#field.lengthOf(elements);

@@ -20,7 +20,7 @@ import {
 const BITS = 9;
 const PLACES = placesOf(253, BITS);
 /** More elements have no table. */
-const MOST_ELEMENTS = 1100;
+const MAX_ELEMENTS = 1100;
 
 /** Places in the module's memory: what addends are made with, a point, the sum, buckets, the table, and digits behind it. */
 const at = { twiceD: 0, point: 1152, sum: 1344, buckets: 8192, table: 8192 + POINT_BYTES * 2 ** (BITS - 1) };
@@ -31,7 +31,7 @@ export class FixedBases {
 
 	constructor(addends: readonly Addend[]) {
 		this.#addends = addends;
-		if (addends.length > 0 && addends.length <= MOST_ELEMENTS) this.#wasm = tableOf(addends);
+		if (addends.length > 0 && addends.length <= MAX_ELEMENTS) this.#wasm = tableOf(addends);
 	}
 
 	/**

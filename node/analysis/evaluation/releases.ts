@@ -20,7 +20,7 @@ export interface Release {
 /** Jobs of older versions have no final evaluation. Their curve stands in for it from this share of the rounds on. */
 const NEARLY_TRAINED = 0.75;
 /** Of each kind of job, the newest ones that are looked at. */
-const MOST_JOBS = 8;
+const MAX_JOBS = 8;
 
 export type ReleasingJobs = Pick<AllJobs, "completed" | "show">;
 
@@ -32,7 +32,7 @@ export function completedJobs(
 	return Promise.all(
 		jobs
 			.completed(isWanted)
-			.slice(0, MOST_JOBS)
+			.slice(0, MAX_JOBS)
 			.map((job) => jobs.show({ job })),
 	);
 }

@@ -12,7 +12,7 @@ import { PARTITIONS } from "../../../src/privacy/budget/records.ts";
 import type { Strategy } from "../../../src/privacy/planning/allocation.ts";
 import type { BudgetState } from "../../../src/privacy/planning/forecast.ts";
 import { type ResolvedJobSpec, resolveJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
-import type { SiteData } from "../../../src/techniques/training/local/localData.ts";
+import type { LocalData } from "../../../src/techniques/training/local/localData.ts";
 import type { CallContext, PrivacyService } from "../../api/services.ts";
 import type { AuditLog } from "../../audit/auditLog.ts";
 import { dataUsed } from "../../data/auditEntries.ts";
@@ -29,7 +29,7 @@ export interface PrivacyParts {
 	readonly datasets: {
 		get(name: string): RegisteredDataset | undefined;
 		/** Its records, where they fit in memory. */
-		parts(name: string): Promise<SiteData>;
+		parts(name: string): Promise<LocalData>;
 	};
 	readonly engine: { readonly backend: "onnx" | "tfjs"; readonly threads: number };
 	readonly nowMs: () => number;
@@ -38,7 +38,7 @@ export interface PrivacyParts {
 const FORECAST_KEPT_MS = 3_600_000;
 const DAY_MS = 86_400_000;
 const LONGEST_TASK_MS = 3_600_000;
-const MOST_AUDITED_ROUNDS = 200;
+const MAX_AUDITED_ROUNDS = 200;
 /** Passes over the records that an optimization may spend unless told otherwise. */
 const DEFAULT_PASSES = 100;
 
@@ -190,7 +190,7 @@ export class Privacy implements PrivacyService {
 				engine: this.#parts.engine,
 				attacker,
 				canaries,
-				rounds: Math.min(params.rounds ?? MOST_AUDITED_ROUNDS, spec.training.rounds),
+				rounds: Math.min(params.rounds ?? MAX_AUDITED_ROUNDS, spec.training.rounds),
 				significance,
 			},
 			context,

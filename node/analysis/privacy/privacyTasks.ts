@@ -13,7 +13,7 @@ import type {
 	TrainingSetting,
 } from "../../../src/privacy/planning/optimizeNoise.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
-import type { SiteData } from "../../../src/techniques/training/local/localData.ts";
+import type { LocalData } from "../../../src/techniques/training/local/localData.ts";
 
 export type PrivacyTask =
 	| { readonly kind: "plan"; readonly request: Omit<AllocationRequest, "loss"> }
@@ -40,7 +40,7 @@ export type PrivacyTask =
 			readonly kind: "audit";
 			readonly spec: ResolvedJobSpec;
 			readonly who: Participation;
-			readonly records: SiteData;
+			readonly records: LocalData;
 			readonly engine: Omit<TrainerOptions, "model">;
 			readonly attacker: "sums" | "model";
 			readonly canaries: number;

@@ -3,7 +3,7 @@ import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
 import { withNames } from "../../../src/data/features/featureColumns.ts";
-import type { DataDescription } from "../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { publicSizeOf } from "../../../src/jobs/recordCap.ts";
 import { epsilonBounds } from "../../../src/privacy/accounting/accountant.ts";
 import { PARTITIONS } from "../../../src/privacy/budget/records.ts";
@@ -153,7 +153,7 @@ export class Queries implements QueryService {
 }
 
 /** A dataset's schema, with the file's column names where the schema only counts its columns. */
-function schemaOf({ description, columns }: QueriedData): DataDescription {
+function schemaOf({ description, columns }: QueriedData): DatasetSchema {
 	return { ...description, features: withNames(description.features, columns) };
 }
 

@@ -2,7 +2,7 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import type { CodedRecords } from "../../../src/data/dataset.ts";
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
-import type { DataDescription } from "../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { PrivacyEvent } from "../../../src/privacy/accounting/events.ts";
 import type { QueryAnswer } from "../../../src/techniques/queries/answer.ts";
 import { planLocally } from "../../../src/techniques/queries/local.ts";
@@ -16,7 +16,7 @@ import type { QuerySpec } from "../../../src/techniques/queries/spec.ts";
 
 /** The data set asked, as far as the work needs it. */
 export interface QueriedData {
-	readonly description: DataDescription;
+	readonly description: DatasetSchema;
 	readonly columns: readonly string[];
 }
 

@@ -1,7 +1,7 @@
 /** Tuning for a worker thread, and what comes back: plain data only. */
 import type { BackendName } from "../../../src/learning/trainer.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
-import type { SiteData } from "../../../src/techniques/training/local/localData.ts";
+import type { LocalData } from "../../../src/techniques/training/local/localData.ts";
 import type { Tuned, Tuning, TuningPlan } from "../../../src/techniques/training/tuning.ts";
 
 export type TuningTask =
@@ -11,7 +11,7 @@ export type TuningTask =
 			readonly kind: "rehearse" | "run";
 			readonly plan: TuningPlan;
 			/** That trials run on. */
-			readonly records: SiteData;
+			readonly records: LocalData;
 			readonly backend: BackendName;
 	  };
 

@@ -16,7 +16,7 @@ export const TILE_ENTRIES = 2 ** TILE_HEIGHT;
 
 /** Enough of an id to tell most jobs apart, also after `tuning-`. */
 const JOB_CHARACTERS = 10;
-const MOST_JOBS = 32;
+const MAX_JOBS = 32;
 
 /** What a tile's entries are about, so that a search can pass it by. */
 export interface Topics {
@@ -44,7 +44,7 @@ export function addTopics(topics: Topics, { type, job, time }: Entry): void {
 	if (!topics.types.includes(type)) topics.types.push(type);
 	const beginning = job?.slice(0, JOB_CHARACTERS);
 	if (beginning !== undefined && topics.jobs?.includes(beginning) === false)
-		topics.jobs = topics.jobs.length < MOST_JOBS ? [...topics.jobs, beginning] : null;
+		topics.jobs = topics.jobs.length < MAX_JOBS ? [...topics.jobs, beginning] : null;
 	const timeMs = Date.parse(time);
 	topics.earliestMs = Math.min(topics.earliestMs, timeMs);
 	topics.latestMs = Math.max(topics.latestMs, timeMs);

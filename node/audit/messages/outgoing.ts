@@ -5,7 +5,7 @@ import { randomBytes } from "../../../crypto/primitives/random.ts";
 import {
 	type Answer,
 	digestOf,
-	MOST_UNDER_WAY,
+	MAX_UNDER_WAY,
 	messageHash,
 	messagesIn,
 	type Question,
@@ -95,7 +95,7 @@ export class Outgoing {
 	/** Rejects where proofs are asked for that this log cannot have. */
 	async answer({ cursor, prove }: Question): Promise<Answer> {
 		this.#sender.acknowledged(cursor);
-		const underWay = [...this.#underWay].slice(0, MOST_UNDER_WAY).flatMap(({ hash }) => hash() ?? []);
+		const underWay = [...this.#underWay].slice(0, MAX_UNDER_WAY).flatMap(({ hash }) => hash() ?? []);
 		await this.enter();
 		const proofs = await Array.fromAsync(prove.indices, async (index) =>
 			Buffer.concat(await inclusionProof(this.#log, index, prove.size)),

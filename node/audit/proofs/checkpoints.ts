@@ -31,7 +31,7 @@ import { alarmView } from "./alarms.ts";
 
 const CHANNEL = "witnessing";
 const storedRecord = z.custom<Uint8Array>((value) => value instanceof Uint8Array);
-const LEAST_INTERVAL_MS = 10_000;
+const MIN_INTERVAL_MS = 10_000;
 /** However large the federation, a witness writes about one head a second. */
 const INTERVAL_PER_MEMBER_MS = 1000;
 /** How long a caller waits for witnesses that are connected and silent. */
@@ -177,7 +177,7 @@ export class Checkpoints {
 	}
 
 	#signLater(): void {
-		const intervalMs = Math.max(LEAST_INTERVAL_MS, INTERVAL_PER_MEMBER_MS * this.electorate.members.length);
+		const intervalMs = Math.max(MIN_INTERVAL_MS, INTERVAL_PER_MEMBER_MS * this.electorate.members.length);
 		const signedSize = this.state.signed?.size ?? 0;
 		this.#timer = setTimeout(() => {
 			this.#overdueSize = signedSize;

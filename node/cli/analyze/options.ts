@@ -31,7 +31,7 @@ export type SearchOptions = LevelOptions & Effort;
 export type SensitivityOptions = LevelOptions & { readonly samples: number };
 export type TargetOptions = StudyOptions & Effort & { readonly epsilon?: number; readonly accuracy?: number };
 
-const MOST_VALUES = 32;
+const MAX_VALUES = 32;
 
 export function withSearchOptions(
 	command: Command,
@@ -106,10 +106,10 @@ export function parseDomain(text: string): Domain {
 	const [from = 0, to = 0] = numbers;
 	const hasShape = isRange
 		? numbers.length === 2 && from < to && !text.includes("...")
-		: numbers.length <= MOST_VALUES;
+		: numbers.length <= MAX_VALUES;
 	if (!hasShape || !numbers.every((value) => value > 0 && Number.isFinite(value)))
 		throw new InvalidArgumentError(
-			`It must be up to ${MOST_VALUES} positive numbers, as 0.5,1,2, or a rising range, as 0.5..8.`,
+			`It must be up to ${MAX_VALUES} positive numbers, as 0.5,1,2, or a rising range, as 0.5..8.`,
 		);
 	return isRange ? { from, to } : [...new Set(numbers)].sort((a, b) => a - b);
 }

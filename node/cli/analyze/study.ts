@@ -24,7 +24,7 @@ import type { Dataset } from "../../../src/data/dataset.ts";
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import { normalText } from "../../../src/data/features/text.ts";
 import { sharedSchema } from "../../../src/data/formats/statedFormats.ts";
-import { type DataDescription, dataDescriptionSchema } from "../../../src/data/schema.ts";
+import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
 import { readSpecification } from "../../../src/jobs/specificationText.ts";
 import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
@@ -42,7 +42,7 @@ export interface Study {
 }
 
 /** The records are held in memory. */
-const LARGEST_FILE_MIB = 256;
+const MAX_FILE_MIB = 256;
 /** Made beyond the held-out fifth: they cost no training, and steady the figures. */
 const SYNTHETIC_TEST_RECORDS = 2000;
 
@@ -89,7 +89,7 @@ async function readJobs(
 		descriptionPath === undefined
 			? undefined
 			: sharedSchema(
-					readSpecification(await readInput(descriptionPath), descriptionPath, dataDescriptionSchema),
+					readSpecification(await readInput(descriptionPath), descriptionPath, datasetSchemaShape),
 				);
 	const files: Study["files"][number][] = [];
 	for (const path of paths) {
@@ -126,13 +126,13 @@ function participationOf(job: SimulatedJob, { sites, corrupt }: StudyOptions): P
 	);
 }
 
-function scoreFor({ label }: DataDescription, asked: Score | undefined): Score {
+function scoreFor({ label }: DatasetSchema, asked: Score | undefined): Score {
 	const fitting: Score[] = label.kind === "number" ? ["r2"] : ["accuracy", "auc", "f1"];
 	if (asked === undefined || fitting.includes(asked)) return asked ?? fitting[0]!;
 	throw misuse(`--score ${asked} does not fit the job's label; choose from ${fitting.join(", ")}.`);
 }
 
-function groupColumnOf({ features }: DataDescription, group: string): number {
+function groupColumnOf({ features }: DatasetSchema, group: string): number {
 	const place = columnsOf(features).findIndex(
 		({ name, kind }) => name === normalText(group) && (kind === "category" || kind === "yes-no"),
 	);
@@ -159,8 +159,8 @@ async function recordsFor(
 	}
 	if (path !== undefined) {
 		const { size } = await stat(path).catch((cause) => Promise.reject(unreadableFile(path, cause)));
-		if (size > LARGEST_FILE_MIB * 2 ** 20)
-			throw misuse(`${path} is larger than ${LARGEST_FILE_MIB} MiB: sweep a sample of it.`);
+		if (size > MAX_FILE_MIB * 2 ** 20)
+			throw misuse(`${path} is larger than ${MAX_FILE_MIB} MiB: sweep a sample of it.`);
 		return {
 			records: await loadRecords(resolve(path), description),
 			source: { kind: "public", name: basename(path) },

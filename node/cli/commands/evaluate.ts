@@ -2,7 +2,7 @@
 
 import { type Command, Option } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
-import type { DataDescription } from "../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { LocalEvaluationRequest } from "../../api/schemas/evaluation.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { parseInteger, parsePositive } from "../common/arguments.ts";
@@ -106,7 +106,7 @@ async function questionOf(client: RpcClient, job: string, { data, by, against }:
 	const question = { job, dataset: data, against };
 	if (by === undefined || !/[=:]/.test(by)) return { ...question, by };
 	const { records } = await client.call("model.show", { job });
-	const { label, features } = records as unknown as DataDescription;
+	const { label, features } = records as unknown as DatasetSchema;
 	const holdsClasses = (column: string) =>
 		(label.kind === "class" && label.column === column) ||
 		("columns" in features &&

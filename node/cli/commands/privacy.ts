@@ -9,7 +9,7 @@ import type { Bind, Session } from "../common/session.ts";
 import { fields, figure, table } from "../common/text.ts";
 
 /** A plan by rounds is made of so many phases at most. */
-const MOST_PHASES = 20;
+const MAX_PHASES = 20;
 
 interface PlanOptions {
 	readonly epsilon: number;
@@ -187,7 +187,7 @@ async function phasesOf({ rounds, sampling = 1, phases }: PlanOptions): Promise<
 		return (await readObjectFile(phases)).phases;
 	}
 	const total = rounds ?? 1;
-	const count = Math.min(MOST_PHASES, total);
+	const count = Math.min(MAX_PHASES, total);
 	let done = 0;
 	return Array.from({ length: count }, (_, i) => {
 		const end = Math.round((total * (i + 1)) / count);

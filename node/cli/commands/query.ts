@@ -2,7 +2,7 @@
 
 import { Argument, type Command } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
-import type { DataDescription } from "../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { QueryAnswer } from "../../../src/techniques/queries/answer.ts";
 import { roundedExact, roundedSpread } from "../../../src/techniques/queries/digits.ts";
 import type { JobDetail } from "../../api/services.ts";
@@ -168,7 +168,7 @@ export async function answeredJob(
 async function classColumnsOf(client: RpcClient, dataset: string): Promise<HoldsClasses> {
 	try {
 		const { records } = await client.call("data.show", { name: dataset });
-		const { label, features } = records as unknown as DataDescription;
+		const { label, features } = records as unknown as DatasetSchema;
 		const named = "columns" in features ? features.columns : [];
 		const listed = named
 			.filter(({ kind }) => kind === "category" || kind === "yes-no")

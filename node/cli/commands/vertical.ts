@@ -1,6 +1,6 @@
 /** `althing vertical` */
 import type { Command } from "commander";
-import type { DataDescription } from "../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { parseInteger, sheetOption } from "../common/arguments.ts";
 import type { Bind } from "../common/session.ts";
 import { figure, table } from "../common/text.ts";
@@ -33,7 +33,7 @@ export function registerVertical(program: Command, bind: Bind): void {
 			const { scoreFile } = await import("../models/verticalScores.ts");
 			const node = await client();
 			const detail = await node.call("job.show", { job });
-			const formatsOf = (schema: DataDescription) => predictionFormats(node, { job, schema }, file, flags);
+			const formatsOf = (schema: DatasetSchema) => predictionFormats(node, { job, schema }, file, flags);
 			const warn = (warning: string) => out.note(`warning: ${warning}`);
 			out.line(await scoreFile(detail, part, file, { sheet, formatsOf, warn }), JSON.stringify);
 		},

@@ -1,7 +1,7 @@
 /** Opens a file of records that is not registered. */
 import type { RecordSource } from "../../../src/data/columns.ts";
 import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
-import type { DataDescription } from "../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { examined, openLocation } from "../../data/sources/location.ts";
 
 const READING = { engineThreads: 1, engineMemoryMiB: 256, batchMemoryMiB: 8 };
@@ -22,7 +22,7 @@ export interface RowsOptions {
 export async function tableOpener(
 	path: string,
 	folder: string,
-	description: DataDescription,
+	description: DatasetSchema,
 	{ sheet, stated, warn }: RowsOptions,
 ): Promise<() => Promise<RecordSource>> {
 	const settings = { ...READING, copiesFolder: folder };

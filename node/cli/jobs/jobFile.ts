@@ -3,7 +3,7 @@
 import { parseOpenJob } from "../../../src/catalog/protocolChoice.ts";
 import { parseAnyJob } from "../../../src/catalog/specification.ts";
 import { catalog } from "../../../src/data/catalog.ts";
-import { type DataDescription, placeWarning } from "../../../src/data/schema.ts";
+import { type DatasetSchema, placeWarning } from "../../../src/data/schema.ts";
 import { readSpecification } from "../../../src/jobs/specificationText.ts";
 import { queryReleaseSchema } from "../../../src/techniques/queries/release.ts";
 import { tuningSchema } from "../../../src/techniques/training/tuning.ts";
@@ -33,7 +33,7 @@ export async function readJobFile(
 
 /** What to tell whoever submits a job whose file describes its records by their places; nothing of built-in sets. */
 export function jobFileWarning({ data }: Record<string, unknown>): string | undefined {
-	const { description } = data as { readonly description?: DataDescription };
+	const { description } = data as { readonly description?: DatasetSchema };
 	const isBuiltIn = [...catalog.values()].some((known) => known.description.name === description?.name);
 	return description === undefined || isBuiltIn ? undefined : placeWarning(description);
 }

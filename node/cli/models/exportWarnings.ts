@@ -1,7 +1,7 @@
 /** Where exported files would answer differently from `althing model predict`, or differ from the signed ones. */
 import { basename } from "node:path";
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
-import { type DataDescription, dataDescriptionSchema } from "../../../src/data/schema.ts";
+import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
 import { offsetsOf } from "../../../src/learning/formats/describedRecords.ts";
 import type { ModelFormat } from "../../api/services.ts";
 import type { RpcClient } from "../../rpc/client.ts";
@@ -19,7 +19,7 @@ export async function exportWarnings(
 	const shown = await node.call("model.show", { job });
 	return [
 		...(await localFormatWarnings(node, shown.job)),
-		...(format === "tfjs" ? float32Warnings(dataDescriptionSchema.parse(shown.records)) : []),
+		...(format === "tfjs" ? float32Warnings(datasetSchemaShape.parse(shown.records)) : []),
 		...signedFiles.flatMap((file) => signatureWarnings(file, shown.signature?.statement ?? "")),
 	].map(printable);
 }
@@ -35,7 +35,7 @@ async function localFormatWarnings(node: RpcClient, job: string): Promise<string
 	];
 }
 
-function float32Warnings(schema: DataDescription): string[] {
+function float32Warnings(schema: DatasetSchema): string[] {
 	const offsets = offsetsOf(schema);
 	const names = columnsOf(schema.features).flatMap(({ name }, i) => (offsets[i] === 0 ? [] : [name]));
 	if (names.length === 0) return [];

@@ -4,7 +4,7 @@ import { hasCode } from "../../../crypto/error.ts";
 import type { ColumnFormat, StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import { caseless } from "../../../src/data/features/text.ts";
 import { overriding } from "../../../src/data/formats/statedFormats.ts";
-import { type DataDescription, dataDescriptionSchema } from "../../../src/data/schema.ts";
+import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
 import { isSameShape } from "../../../src/jobs/describedRecords.ts";
 import type { DatasetDetail } from "../../api/services.ts";
 import type { RpcClient } from "../../rpc/client.ts";
@@ -17,14 +17,13 @@ import { type FormatFlags, statedByFlags } from "../data/formatOptions.ts";
  */
 export async function predictionFormats(
 	node: RpcClient,
-	{ job, schema }: { readonly job: string; readonly schema: DataDescription },
+	{ job, schema }: { readonly job: string; readonly schema: DatasetSchema },
 	path: string,
 	flags: FormatFlags,
 ): Promise<StatedFormats> {
 	const given = await statedByFlags(flags);
 	const dataset = await datasetOf(node, job);
-	if (dataset === undefined || !isSameShape(dataDescriptionSchema.parse(dataset.records), schema))
-		return given;
+	if (dataset === undefined || !isSameShape(datasetSchemaShape.parse(dataset.records), schema)) return given;
 	const { formats: stated = {}, ...common } = dataset.stated ?? {};
 	const found = dataset.path === resolve(path) ? dataset.formats : undefined;
 	const columns: [string, ColumnFormat][] =

@@ -1,7 +1,7 @@
 /** Prints a model's answers to a file of records, or its inputs, block by block. */
 
 import { columnsOf, type FeatureColumn, wordsOf } from "../../../src/data/features/featureColumns.ts";
-import { type DataDescription, dataDescriptionSchema } from "../../../src/data/schema.ts";
+import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
 import type { PredictedRow, Predictions } from "../../api/services.ts";
 import { cellOf, codesOf } from "../../models/rows.ts";
 import type { RpcClient } from "../../rpc/client.ts";
@@ -29,7 +29,7 @@ interface Request {
 
 interface OpenedRows extends CheckedRows {
 	readonly modelId: string;
-	readonly schema: DataDescription;
+	readonly schema: DatasetSchema;
 }
 
 /** @throws AlthingError as `withRows` and the RPC method `model.predict` */
@@ -75,7 +75,7 @@ async function withModelRows(
 	use: (rows: OpenedRows) => Promise<void>,
 ): Promise<void> {
 	const shown = await node.call("model.show", { job });
-	const schema = dataDescriptionSchema.parse(shown.records);
+	const schema = datasetSchemaShape.parse(shown.records);
 	const stated = await predictionFormats(node, { job: shown.job, schema }, file, flags);
 	const warn = (warning: string) => out.note(`warning: ${warning}`);
 	await withRows(file, schema, { sheet, stated, warn }, (rows) =>

@@ -7,7 +7,7 @@ import { codeOf } from "../../../src/data/features/cellCodes.ts";
 import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import { formatsByColumn } from "../../../src/data/formats/statedFormats.ts";
-import { type DataDescription, unlabelled } from "../../../src/data/schema.ts";
+import { type DatasetSchema, unlabelled } from "../../../src/data/schema.ts";
 import type { PredictedRow } from "../../api/services.ts";
 import { decodedText, encodingOf } from "../../data/files/encoding.ts";
 import { type Cell, cellOf, codesOf } from "../../models/rows.ts";
@@ -38,7 +38,7 @@ export interface CheckedRows {
  */
 export function withRows<T>(
 	path: string,
-	description: DataDescription,
+	description: DatasetSchema,
 	options: RowsOptions,
 	use: (rows: CheckedRows) => Promise<T>,
 ): Promise<T> {
@@ -69,7 +69,7 @@ async function streamAt(path: string): Promise<AsyncIterable<Buffer> | undefined
 	return found?.isFIFO() ? createReadStream(path) : undefined;
 }
 
-async function checkedCount(blocks: Pass, description: DataDescription, path: string): Promise<number> {
+async function checkedCount(blocks: Pass, description: DatasetSchema, path: string): Promise<number> {
 	let count = 0;
 	for await (const rows of blocks()) {
 		try {
@@ -87,7 +87,7 @@ async function checkedCount(blocks: Pass, description: DataDescription, path: st
 async function passOf(
 	path: string,
 	folder: string,
-	description: DataDescription,
+	description: DatasetSchema,
 	options: RowsOptions,
 ): Promise<Pass> {
 	const start = await startOf(path);
@@ -124,7 +124,7 @@ async function* textBelow(header: string, path: string, start: Buffer): AsyncIte
 async function tablePass(
 	path: string,
 	folder: string,
-	description: DataDescription,
+	description: DatasetSchema,
 	options: RowsOptions,
 ): Promise<Pass> {
 	const openTable = await tableOpener(path, folder, description, options);
@@ -142,7 +142,7 @@ async function tablePass(
 	};
 }
 
-async function jsonPass(path: string, description: DataDescription, options: RowsOptions): Promise<Pass> {
+async function jsonPass(path: string, description: DatasetSchema, options: RowsOptions): Promise<Pass> {
 	if ((await stat(path)).size > MAX_JSON_MIB * 2 ** 20)
 		throw new AlthingError(
 			"usage.file_too_large",
@@ -197,11 +197,7 @@ function parseJson(text: string, path: string): PredictedRow[] {
 }
 
 /** JSON rows as the RPC takes them, which knows no formats: its texts and missing-value codes are read here. */
-function asStated(
-	rows: PredictedRow[],
-	{ features }: DataDescription,
-	stated: StatedFormats,
-): PredictedRow[] {
+function asStated(rows: PredictedRow[], { features }: DatasetSchema, stated: StatedFormats): PredictedRow[] {
 	const columns = columnsOf(features);
 	const formats = formatsByColumn(
 		stated,

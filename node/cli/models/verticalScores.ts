@@ -5,7 +5,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { collectRecords } from "../../../src/data/collect.ts";
 import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import { normalizedKey } from "../../../src/data/keys/keyForms.ts";
-import { type DataDescription, prepare, unlabelled } from "../../../src/data/schema.ts";
+import { type DatasetSchema, prepare, unlabelled } from "../../../src/data/schema.ts";
 import { alignmentOf } from "../../../src/techniques/psi/alignment.ts";
 import {
 	addPartScores,
@@ -21,7 +21,7 @@ import { isVerticalTrees } from "../jobs/verticalText.ts";
 
 interface ScoreOptions extends Omit<RowsOptions, "stated"> {
 	/** What is stated about the formats of a file with the part's schema. */
-	readonly formatsOf?: (schema: DataDescription) => Promise<StatedFormats>;
+	readonly formatsOf?: (schema: DatasetSchema) => Promise<StatedFormats>;
 }
 
 interface PartScores {

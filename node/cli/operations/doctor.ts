@@ -15,7 +15,7 @@ type Check = DoctorReport["checks"][number];
 /** Below this, checkpoints of a larger model soon fill the disk. */
 const LOW_DISK_BYTES = 1024 ** 3;
 /** Below this, the next start may fail. */
-const LEAST_DISK_BYTES = LOW_DISK_BYTES / 16;
+const MIN_DISK_BYTES = LOW_DISK_BYTES / 16;
 
 export async function examine(session: Session): Promise<DoctorReport> {
 	const { dataDirectory } = session;
@@ -61,7 +61,7 @@ async function disk(directory: string): Promise<Check> {
 		const freeBytes = bavail * bsize;
 		const detail = `${(freeBytes / 1024 ** 3).toFixed(1)} GiB free`;
 		if (freeBytes >= LOW_DISK_BYTES) return { name: "disk", state: "ok", detail };
-		const state = freeBytes < LEAST_DISK_BYTES ? "failed" : "warning";
+		const state = freeBytes < MIN_DISK_BYTES ? "failed" : "warning";
 		return { name: "disk", state, detail, remedy: "Make room: checkpoints and the journal grow." };
 	} catch {
 		return { name: "disk", state: "warning", detail: `${directory} cannot be measured.` };

@@ -1,7 +1,7 @@
 /** Whether a classifier is of any use, from figures that were noised and charged and from the model itself. */
 import { randomInt } from "node:crypto";
 import { columnsOf, type FeatureColumn, wordsOf } from "../../../src/data/features/featureColumns.ts";
-import type { DataDescription } from "../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { Z_95 } from "../../../src/learning/measures/shares.ts";
 import type { Interval } from "../../../src/techniques/queries/digits.ts";
 import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
@@ -54,7 +54,7 @@ export function againstMajority(
 export async function constantWarning(
 	client: RpcClient,
 	job: string,
-	{ features }: DataDescription,
+	{ features }: DatasetSchema,
 ): Promise<string | undefined> {
 	const columns = columnsOf(features);
 	const probes = Math.min(MAX_PROBES, Math.floor(MAX_PROBE_CELLS / columns.length));

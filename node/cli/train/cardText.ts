@@ -1,12 +1,12 @@
 /** What the model card says about the privacy of the whole command. */
-import type { DataDescription } from "../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { TrainOptions } from "./options.ts";
 import type { Shares } from "./trainingJob.ts";
 
 /** The job's description. The card continues the last sentence with the schema's name. */
 export function cardText(
 	dataset: string,
-	{ label }: DataDescription,
+	{ label }: DatasetSchema,
 	{ epsilon, delta }: TrainOptions,
 	shares: Shares,
 ): string {

@@ -1,10 +1,10 @@
 /** The query by which `althing train` counts the records: of each class, or of all for a numeric label. */
-import type { DataDescription } from "../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { parseQuerySpec } from "../../../src/techniques/queries/spec.ts";
 import type { JsonObject } from "../../api/services.ts";
 
 /** @throws AlthingError `query.invalid` where the node would refuse it */
-export function countQuery({ label }: DataDescription, epsilon: number): JsonObject {
+export function countQuery({ label }: DatasetSchema, epsilon: number): JsonObject {
 	const asked: JsonObject =
 		label.kind === "class"
 			? { kind: "histogram", by: { column: label.column, categories: label.classes } }

@@ -2,7 +2,7 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import type { ColumnFormat } from "../../../src/data/features/columnFormat.ts";
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
-import type { DataDescription } from "../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { JsonObject } from "../../api/services.ts";
 import { isIdentifierName } from "../../data/describing/identifiers.ts";
 import {
@@ -122,7 +122,7 @@ export async function addMeasured(run: Run, name: string): Promise<Prepared> {
 
 /** The formats with which the schema's columns were measured, so that registration reads them the same way. */
 function formatsFor(
-	{ label, features }: DataDescription,
+	{ label, features }: DatasetSchema,
 	{ formats }: FileTallies,
 ): Record<string, ColumnFormat> {
 	const kinds = new Map<string, string>(columnsOf(features).map(({ name, kind }) => [name, kind]));
@@ -248,7 +248,7 @@ function requireUsable(plan: MeasuringPlan, tallies: FileTallies): void {
 function omissions(
 	plan: MeasuringPlan,
 	tallies: FileTallies,
-	{ label, features, ignore = [] }: DataDescription,
+	{ label, features, ignore = [] }: DatasetSchema,
 ): string[] {
 	const left = ignore.filter((name) => !plan.declared.has(name));
 	const warnings =

@@ -1,6 +1,6 @@
 /** What the steps of one `althing train` share, and the node's check of a job before it is paid for. */
 import { AlthingError } from "../../../crypto/error.ts";
-import type { DataDescription } from "../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import type { ParamsOf } from "../../rpc/methods/index.ts";
 import type { Output } from "../common/output.ts";
@@ -22,7 +22,7 @@ export interface Run {
 /** A registered dataset to train on. The node has checked the job for its public size, and the count before it. */
 export interface Prepared {
 	readonly dataset: string;
-	readonly schema: DataDescription;
+	readonly schema: DatasetSchema;
 	/** The node's public figure. */
 	readonly publicTrainingRows: number;
 	readonly allowance: Allowance;

@@ -10,7 +10,7 @@ import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import { keyColumnsOf } from "../../../src/data/features/keyColumns.ts";
 import { normalText } from "../../../src/data/features/text.ts";
 import { overriding, sharedSchema } from "../../../src/data/formats/statedFormats.ts";
-import { type DataDescription, dataDescriptionSchema } from "../../../src/data/schema.ts";
+import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
 import type { ShownMetrics } from "../../../src/techniques/training/evaluation/metricText.ts";
 import { isIdentifierName } from "../../data/describing/identifiers.ts";
 import { findSheet } from "../../data/files/workbook/sheetText.ts";
@@ -155,7 +155,7 @@ async function prepare(run: Run): Promise<Prepared> {
 	const { client, path, options } = run;
 	const given = options.description === undefined ? undefined : await namedDescription(options.description);
 	const wanted =
-		typeof given === "string" ? catalog.get(given)?.description : dataDescriptionSchema.safeParse(given).data;
+		typeof given === "string" ? catalog.get(given)?.description : datasetSchemaShape.safeParse(given).data;
 	if (wanted !== undefined && !hasLabel(wanted, options.label))
 		throw new AlthingError(
 			"train.no_column",
@@ -170,7 +170,7 @@ async function prepare(run: Run): Promise<Prepared> {
 		.filter((set) => set.path === path && set.sheet === sheet)
 		.sort((a, b) => (a.addedAt < b.addedAt ? 1 : -1));
 	for (const { name } of newestFirst) {
-		const schema = dataDescriptionSchema.parse((await client.call("data.show", { name })).records);
+		const schema = datasetSchemaShape.parse((await client.call("data.show", { name })).records);
 		if (
 			!(given === undefined
 				? fitsFlags(schema, options)
@@ -193,7 +193,7 @@ async function prepare(run: Run): Promise<Prepared> {
 			...(options.sheet === undefined ? {} : { sheet: options.sheet }),
 		});
 		run.warnings.push(...(added.warnings ?? []));
-		return opened(run, name, dataDescriptionSchema.parse(added.records));
+		return opened(run, name, datasetSchemaShape.parse(added.records));
 	};
 	return add(false).catch(async (refusal: unknown) => {
 		if (!hasCode(refusal, "policy.memory")) throw refusal;
@@ -205,7 +205,7 @@ async function prepare(run: Run): Promise<Prepared> {
 }
 
 /** A registered dataset, once the node has checked the count and the job. */
-async function opened(run: Run, dataset: string, schema: DataDescription): Promise<Prepared> {
+async function opened(run: Run, dataset: string, schema: DatasetSchema): Promise<Prepared> {
 	const { publicTrainingRows, filter } = await run.client.call("train.open", { dataset });
 	const { sizeEpsilon } = sharesOf(run.options, false);
 	countQuery(schema, sizeEpsilon);
@@ -217,7 +217,7 @@ async function opened(run: Run, dataset: string, schema: DataDescription): Promi
 }
 
 /** What an earlier registration decides in place of this command's flags. */
-function reuseWarnings(dataset: string, { ignore = [] }: DataDescription, options: TrainOptions): string[] {
+function reuseWarnings(dataset: string, { ignore = [] }: DatasetSchema, options: TrainOptions): string[] {
 	const isAsked = (name: string): boolean =>
 		options.description !== undefined || options.ignore?.map(normalText).includes(name) === true;
 	const left = ignore.filter((name) => !isAsked(name) && !isIdentifierName(name));
@@ -238,12 +238,12 @@ function formatsAlone(options: TrainOptions): StatedFormats {
 	return overriding({}, options);
 }
 
-function hasLabel({ label }: DataDescription, column: string): boolean {
+function hasLabel({ label }: DatasetSchema, column: string): boolean {
 	return label.kind !== "none" && label.column === column;
 }
 
 /** Whether a registered schema has the label, and everything that the flags declare. */
-function fitsFlags(schema: DataDescription, options: TrainOptions): boolean {
+function fitsFlags(schema: DatasetSchema, options: TrainOptions): boolean {
 	if (!hasLabel(schema, options.label)) return false;
 	const columns = columnsOf(schema.features);
 	const header = [
@@ -281,7 +281,7 @@ function freeName(path: string, taken: ReadonlySet<string>): string {
 async function countRecords(
 	run: Run,
 	dataset: string,
-	schema: DataDescription,
+	schema: DatasetSchema,
 	epsilon: number,
 ): Promise<number[]> {
 	const query = countQuery(schema, epsilon);

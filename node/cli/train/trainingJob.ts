@@ -1,5 +1,5 @@
 /** How `althing train` divides its budget, and the job that it submits. Pure functions of public or noised values. */
-import type { DataDescription } from "../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { gaussianNoiseMultiplier } from "../../../src/privacy/accounting/pld/gaussian.ts";
 import { decimal } from "../../../src/privacy/budget/account.ts";
 import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
@@ -98,7 +98,7 @@ interface Terms {
 /** @throws AlthingError `train.epsilon_too_small` */
 export function trainingJob(
 	dataset: string,
-	schema: DataDescription,
+	schema: DatasetSchema,
 	{ model, hidden }: Pick<TrainOptions, "model" | "hidden">,
 	{ privacy: share, size, allowance, about }: Terms,
 ): JsonObject & { readonly privacy: JsonObject & Privacy } {

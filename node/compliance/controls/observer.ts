@@ -15,7 +15,7 @@ const MINUTE_MS = 60_000;
 const THOROUGH_EVERY_MS = 10 * MINUTE_MS;
 const SOUGHT_TEXTS = 8;
 /** A replay holds the event loop: a longer journal waits for `althing budget audit`. */
-const MOST_REPLAYED_RECORDS = 20_000;
+const MAX_REPLAYED_RECORDS = 20_000;
 /** Of the node's time, for replays that nobody asked for. */
 const REPLAY_SHARE = 0.01;
 
@@ -122,7 +122,7 @@ export class Observer {
 	async #ledger(isAsked: boolean): Promise<void> {
 		const { budgets, store, runningJobs } = this.#parts;
 		const startMs = performance.now();
-		if (runningJobs() > 0 || store.journal.lastSequence > MOST_REPLAYED_RECORDS) return;
+		if (runningJobs() > 0 || store.journal.lastSequence > MAX_REPLAYED_RECORDS) return;
 		if (!isAsked && startMs < this.#nextReplayMs) return;
 		if (!this.#isReplayDue()) return;
 		await budgets.audit();

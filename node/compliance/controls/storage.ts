@@ -12,7 +12,7 @@ const GUARDED = [".", KEYSTORE_FILE, ADMIN_TOKEN_FILE, TOKENS_FILE, "store", "ke
 const SEARCHED_BYTES = 2 ** 20;
 const SEARCHED_INDEX_FILES = 8;
 /** Shorter texts occur in ciphertext by chance. */
-const LEAST_TEXT_BYTES = 8;
+const MIN_TEXT_BYTES = 8;
 
 /** @param stored texts that the store is known to hold @throws where the keystore cannot be read */
 export async function observeStorage(
@@ -26,7 +26,7 @@ export async function observeStorage(
 		openToOthers: guarded.filter(({ stats }) => (stats.mode & 0o077) !== 0).map(({ name }) => name),
 		inClear: await filesWith(
 			join(directory, "store"),
-			stored.filter(({ length }) => length >= LEAST_TEXT_BYTES),
+			stored.filter(({ length }) => length >= MIN_TEXT_BYTES),
 		),
 	};
 }

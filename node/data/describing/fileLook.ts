@@ -42,7 +42,7 @@ export interface FileLook {
 /** Records that are looked at: the first ones. */
 const SAMPLE_ROWS = 20_000;
 /** Above this many different values numbers are no classes. */
-const MOST_CLASSES = 20;
+const MAX_CLASSES = 20;
 /** Fewest records that tell names from categories. */
 const FEWEST_NAMED = 20;
 const LIMITS = { threads: 1, memoryMiB: 256 };
@@ -135,7 +135,7 @@ export function lookOf(
 	const marks = decimal === undefined ? DECIMAL_MARKS : [decimal];
 	const value = marks.map((mark) => codeOf(ANY_NUMBER, { decimal: mark })).find(readsAll);
 	if (value !== undefined) {
-		const isMeasured = texts.length > MOST_CLASSES || texts.some((text) => !Number.isInteger(value(text)));
+		const isMeasured = texts.length > MAX_CLASSES || texts.some((text) => !Number.isInteger(value(text)));
 		return { ...look, kind: "number", isMeasured };
 	}
 	if (DATE_ORDERS.some((order) => texts.every((text) => dateParts(normalText(text), order))))

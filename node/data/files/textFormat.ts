@@ -5,7 +5,7 @@
  */
 import { z } from "zod";
 import { normalText } from "../../../src/data/features/text.ts";
-import type { DataDescription } from "../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { encodingOf } from "./encoding.ts";
 import { empty } from "./fileKind.ts";
 import { isBlank, lastFilled, looksLikeRecord } from "./header.ts";
@@ -53,7 +53,7 @@ export type TextFormat = z.infer<typeof textFormatSchema>;
 
 export interface TextExpectation {
 	/** Its names are the surest sign of the header, and name the columns of a file without one. */
-	readonly description?: DataDescription | undefined;
+	readonly description?: DatasetSchema | undefined;
 	/** As the operator says it, where the cells do not tell. */
 	readonly decimal?: "." | "," | undefined;
 }

@@ -2,7 +2,7 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import { columnsNamed, headerlessNames, positionalName, statesOrder } from "../../../src/data/columnOrder.ts";
 import { caseless } from "../../../src/data/features/text.ts";
-import type { DataDescription } from "../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { empty } from "./fileKind.ts";
 import {
 	columnName,
@@ -29,7 +29,7 @@ export interface TextLayout extends ScannedLayout {
 }
 
 /** @throws AlthingError `data.empty`, `data.no_header`, `data.past_limit` */
-export function layoutOf(sample: TextSample, description: DataDescription | undefined): TextLayout {
+export function layoutOf(sample: TextSample, description: DatasetSchema | undefined): TextLayout {
 	const { path, text, isWhole } = sample;
 	const names = new Set(description === undefined ? [] : columnsNamed(description).map(caseless));
 	requireFirstLineEnd(sample);
@@ -72,7 +72,7 @@ function requireFirstLineEnd({ path, text, isWhole }: TextSample): void {
 /** The header of a file with none of the schema's names. If the schema orders the columns, only clear signs count. */
 function unnamedHeader(
 	rows: SeparatedSample["rows"],
-	description: DataDescription | undefined,
+	description: DatasetSchema | undefined,
 ): number | undefined {
 	const { width } = commonWidth(rows.filter((row) => !isComment(row)));
 	const mayBeHeader = (row: readonly string[]) =>
@@ -90,7 +90,7 @@ function isNumpyHeader(row: readonly string[], width: number): boolean {
 function withoutHeader(
 	path: string,
 	rows: SeparatedSample["rows"],
-	description: DataDescription | undefined,
+	description: DatasetSchema | undefined,
 ): Omit<TextLayout, "separator"> {
 	const { width } = commonWidth(rows);
 	// An identifier or a colour may begin with # too.

@@ -1,11 +1,11 @@
 /** A schema that says nothing about records: what the node keeps of a file that has a budget account but no dataset. */
-import type { DataDescription } from "../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
 
 /**
  * Reads every file with this header, and learns nothing from it.
  * @param only the one column to read; default all
  */
-export function headerSchema(name: string, header: readonly string[], only?: string): DataDescription {
+export function headerSchema(name: string, header: readonly string[], only?: string): DatasetSchema {
 	const names = [...new Set(header)];
 	const read = only === undefined ? names : [only];
 	const ignore = names.filter((column) => !read.includes(column));

@@ -1,7 +1,7 @@
 /** A dataset's schema from the operator's declarations and the findings of a measurement. It reads no record. */
 
 import type { FeatureColumn } from "../../../src/data/features/featureColumns.ts";
-import type { DataDescription } from "../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { middleOf } from "../describing/proposal.ts";
 import type { Findings } from "./findings.ts";
 import type { Declaration, MeasuringPlan } from "./measuringPlan.ts";
@@ -21,7 +21,7 @@ export function schemaOf(
 	{ header, label: labelName, declared }: MeasuringPlan,
 	findings: Findings,
 	maxCategories = MAX_CATEGORIES,
-): DataDescription | undefined {
+): DatasetSchema | undefined {
 	const label = labelOf(labelName, declared.get(labelName), findings.get(labelName));
 	const others = header.filter((column) => column !== labelName);
 	const columns = others.flatMap((column) => {
@@ -46,7 +46,7 @@ export function labelOf(
 	column: string,
 	declared: Declaration | undefined,
 	found?: Declaration,
-): DataDescription["label"] | undefined {
+): DatasetSchema["label"] | undefined {
 	const known = declared ?? found;
 	if (known?.kind === "number") return { kind: "number", column, bounds: known.bounds };
 	if (known?.kind !== "category" || known.values.length < 2) return undefined;

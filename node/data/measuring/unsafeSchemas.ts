@@ -9,7 +9,7 @@ import { z } from "zod";
 import { isMissingWord } from "../../../src/data/features/cellCodes.ts";
 import { columnsOf, type FeatureColumn } from "../../../src/data/features/featureColumns.ts";
 import { normalText } from "../../../src/data/features/text.ts";
-import type { DataDescription } from "../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { NUMBER_EDGES } from "../../../src/techniques/queries/measuredBounds.ts";
 import type { Store } from "../../store/index.ts";
 import { isIdentifierName } from "../describing/identifiers.ts";
@@ -110,7 +110,7 @@ async function histogramTimesOf({ mechanismExecutions }: Stores): Promise<Map<st
 }
 
 /** Whether a schema has bounds that only a provisional one has; undefined where it has no bounds. */
-function hasProvisionalBounds({ label, features }: DataDescription): boolean | undefined {
+function hasProvisionalBounds({ label, features }: DatasetSchema): boolean | undefined {
 	const lower = [label, ...columnsOf(features)].flatMap((column) =>
 		"bounds" in column ? [column.bounds[0]] : [],
 	);
@@ -202,14 +202,14 @@ function isMeasuredFrom(
 }
 
 /** Whether a measured schema has values of the records: categories, or classes other than a public pair such as yes and no. */
-function listsValues(description: DataDescription): boolean {
+function listsValues(description: DatasetSchema): boolean {
 	const classes = description.label.kind === "class" ? description.label.classes : [];
 	const isPair = classes.length === 2 && classes.some((one, i) => counterpartOf(one) === classes[1 - i]);
 	return categoriesOf(description).length > 0 || (classes.length > 0 && !isPair);
 }
 
 /** The earlier command took row numbers for features, and the next run would use its schema again. */
-function hasIdentifier({ features }: DataDescription): boolean {
+function hasIdentifier({ features }: DatasetSchema): boolean {
 	return columnsOf(features).some(({ name }) => isIdentifierName(name));
 }
 
@@ -220,7 +220,7 @@ function withoutValues(dataset: RegisteredDataset): RegisteredDataset {
 	return { ...dataset, description: headerSchema(dataset.name, header) };
 }
 
-function categoriesOf({ features }: DataDescription): CategoryColumn[] {
+function categoriesOf({ features }: DatasetSchema): CategoryColumn[] {
 	return columnsOf(features).filter((column) => column.kind === "category");
 }
 

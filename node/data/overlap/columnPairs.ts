@@ -9,7 +9,7 @@ const MIN_COMMON_VALUES = 0.1;
 /** Paired columns are left out in this many groups, one at a time, in case some were edited. */
 const GROUPS = 8;
 /** Numbers of the most changed columns that are left out together. */
-const MOST_CHANGED = [1, 2, 3, 4];
+const MAX_CHANGED = [1, 2, 3, 4];
 
 /** Sets of column pairs to compare rows on, the most likely first, each in the earlier table's column order. */
 export function columnPairings(earlier: Sketch, added: Sketch): (readonly Pair[])[] {
@@ -57,7 +57,7 @@ function leastChanged(pairs: readonly Pair[], likeness: (pair: Pair) => Likeness
 	const counts = Array.from({ length: Math.floor(pairs.length / 2) }, (_, i) => i + 1);
 	const gap = (count: number) => ranked[count - 1]!.distance - ranked[count]!.distance;
 	const widest = counts.toSorted((x, y) => gap(y) - gap(x)).slice(0, 1);
-	return [...widest, ...MOST_CHANGED.filter((count) => count <= counts.length)].map((count) =>
+	return [...widest, ...MAX_CHANGED.filter((count) => count <= counts.length)].map((count) =>
 		withMore(
 			[],
 			ranked.slice(count).map(({ pair }) => pair),

@@ -1,6 +1,6 @@
 /** Passes over a file of this machine. */
 import type { RecordSource } from "../../../src/data/columns.ts";
-import type { DataDescription } from "../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { fileKind } from "../files/fileKind.ts";
 import { needsCopy, utf8Copy } from "../files/textBytes.ts";
 import { formerFormat, type TextFormat } from "../files/textFormat.ts";
@@ -24,7 +24,7 @@ type PlainPlaces = (columns: ReturnType<typeof textColumns>) => ReadonlySet<numb
 /** @throws AlthingError `data.*`: see openTable, and sourceColumns */
 export async function openFile(
 	file: OpenedFile,
-	description: DataDescription,
+	description: DatasetSchema,
 	options: FileOptions,
 ): Promise<RecordSource> {
 	if (file.kind === "idx") return openIdx(file.path, description);

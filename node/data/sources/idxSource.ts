@@ -3,7 +3,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import type { ColumnChunk, RecordSource } from "../../../src/data/columns.ts";
 import { requireFeatureCount } from "../../../src/data/features/sourceColumns.ts";
 import { readIdx } from "../../../src/data/idx.ts";
-import type { DataDescription } from "../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
 
 const CHUNK_ROWS = 2048;
 
@@ -13,7 +13,7 @@ function labelsBeside(images: string): string {
 }
 
 /** @throws AlthingError `data.*` of either file, `data.wrong_feature_count` */
-export function openIdx(path: string, description: DataDescription): RecordSource {
+export function openIdx(path: string, description: DatasetSchema): RecordSource {
 	const labelsPath = labelsBeside(path);
 	if (labelsPath === path)
 		throw new AlthingError(

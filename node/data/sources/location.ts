@@ -4,7 +4,7 @@ import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { RecordSource } from "../../../src/data/columns.ts";
 import { decidedFormatsSchema, type StatedFormats } from "../../../src/data/features/columnFormat.ts";
-import type { DataDescription } from "../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { changed } from "../../../src/data/split/split.ts";
 import { fileKind } from "../files/fileKind.ts";
 import { countJsonRecords } from "../files/jsonScan.ts";
@@ -84,7 +84,7 @@ export interface StreamSettings {
  */
 export async function openLocation(
 	location: StreamedLocation | UnreadFile,
-	description: DataDescription,
+	description: DatasetSchema,
 	settings: StreamSettings,
 	options: TableSourceOptions = { raw: false },
 ): Promise<RecordSource> {
@@ -124,7 +124,7 @@ export async function openLocation(
  */
 export async function examined(
 	unread: StreamedLocation | UnreadFile,
-	description: DataDescription,
+	description: DatasetSchema,
 	settings: StreamSettings,
 	{ stated = statedOf(unread), signal }: { stated?: StatedFormats | undefined; signal?: AbortSignal } = {},
 ): ReturnType<typeof withFormats> {
@@ -146,7 +146,7 @@ function statedOf(unread: StreamedLocation | UnreadFile): StatedFormats {
  */
 export async function recognized(
 	{ path, decimal, sheet: name }: Omit<UnreadFile, "kind">,
-	description?: DataDescription,
+	description?: DatasetSchema,
 ): Promise<FileLocation> {
 	const { kind, gzip } = await fileKind(path);
 	if (name !== undefined && kind !== "zip")

@@ -5,7 +5,7 @@
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { RecordSource } from "../../../src/data/columns.ts";
-import type { DataDescription } from "../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { bucketCredentialsSchema, readCredentials } from "./credentials.ts";
 import { type EngineLimits, openLockedEngine, sqlText } from "./engine/lockedEngine.ts";
 import { TableSource, type TableSourceOptions } from "./tableSource.ts";
@@ -35,7 +35,7 @@ const EXTENSION = "httpfs";
  */
 export async function openRemote(
 	{ url, credentialsFile }: RemoteFile,
-	description: DataDescription,
+	description: DatasetSchema,
 	{ limits, remote, raw, formats }: RemoteOptions,
 ): Promise<RecordSource> {
 	if (remote === undefined)

@@ -6,7 +6,7 @@ import type { DecidedFormats, StatedFormats } from "../../../src/data/features/c
 import { decideFormats } from "../../../src/data/formats/decideFormats.ts";
 import type { Convention } from "../../../src/data/formats/formatChoice.ts";
 import { formatsIn, overriding } from "../../../src/data/formats/statedFormats.ts";
-import type { DataDescription } from "../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { TextFormat } from "../files/textFormat.ts";
 import { describedColumns, rowNamesWarning } from "./engine/rowNames.ts";
 import { labelColumn } from "./engine/table.ts";
@@ -32,7 +32,7 @@ export function pointConventionOf({
 export async function withFormats(
 	location: StreamedLocation,
 	source: RecordSource,
-	description: DataDescription,
+	description: DatasetSchema,
 	stated: StatedFormats,
 	signal: AbortSignal | undefined,
 ): Promise<{ readonly location: StreamedLocation; readonly warnings: readonly string[] }> {

@@ -6,7 +6,7 @@ import type { Floats } from "../../../src/data/dataset.ts";
 import type { DecidedFormats } from "../../../src/data/features/columnFormat.ts";
 import { BETWEEN_KEY_COLUMNS } from "../../../src/data/features/keyColumns.ts";
 import { normalText } from "../../../src/data/features/text.ts";
-import type { DataDescription } from "../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { type Asked, ColumnPlan } from "./columnPlan.ts";
 import { columnCodes } from "./columns/columnCodes.ts";
 import { NumberColumn } from "./columns/numberColumn.ts";
@@ -53,7 +53,7 @@ export class TableSource implements RecordSource {
 	constructor(
 		engine: LockedEngine,
 		table: Table,
-		description: DataDescription,
+		description: DatasetSchema,
 		{ raw, cells = false, keysOnly = false, formats }: TableSourceOptions,
 	) {
 		const names = table.columns.map(({ name }) => name);

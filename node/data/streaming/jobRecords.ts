@@ -2,12 +2,12 @@
 
 import { type PassRequest, type PassResult, passOver } from "../../../src/data/batches/streamedPass.ts";
 import type { RecordSource } from "../../../src/data/columns.ts";
-import type { DataDescription } from "../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { SplitKind } from "../../../src/data/split/split.ts";
 import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
 
 export interface StreamedRecords {
-	readonly description: DataDescription;
+	readonly description: DatasetSchema;
 	readonly splitKey: Uint8Array;
 	readonly split: SplitKind;
 	readonly trainingRows: number;

@@ -19,7 +19,7 @@ import {
 import { RandomWords } from "../../../src/privacy/samplers/randomWords.ts";
 import { isFinalEvaluation } from "../../../src/techniques/training/evaluation/evaluationBudget.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
-import { NEW_SITE, type SiteState } from "../../../src/techniques/training/local/localState.ts";
+import { type LocalState, NEW_SITE } from "../../../src/techniques/training/local/localState.ts";
 import { epochsStart } from "../../../src/techniques/training/local/localSteps.ts";
 import {
 	roundsAPass,
@@ -29,7 +29,7 @@ import {
 	streamedWork,
 } from "../../../src/techniques/training/local/streamedRound.ts";
 import { evaluatesCurve, type TrainingPlan } from "../../../src/techniques/training/plan/plan.ts";
-import type { CommonState } from "../../../src/techniques/training/release/globalState.ts";
+import type { GlobalState } from "../../../src/techniques/training/release/globalState.ts";
 import { type JobRecords, passOfJob } from "./jobRecords.ts";
 import { PlannedRounds } from "./plannedRounds.ts";
 
@@ -89,13 +89,13 @@ export class JobStream {
 	 * @param own what the site keeps for itself, for local epochs that go by it
 	 * @throws AlthingError `data.*`, `learning.*`
 	 */
-	round(round: number, state: CommonState, own: SiteState = NEW_SITE): Promise<StreamedRound> {
+	round(round: number, state: GlobalState, own: LocalState = NEW_SITE): Promise<StreamedRound> {
 		const answer = this.#turn.then(() => this.#round(round, state, own));
 		this.#turn = answer.catch(() => {});
 		return answer;
 	}
 
-	async #round(round: number, state: CommonState, own: SiteState): Promise<StreamedRound> {
+	async #round(round: number, state: GlobalState, own: LocalState): Promise<StreamedRound> {
 		const { spec, plan, records } = this.#options;
 		const { trainingRows } = records;
 		const isFinal = isFinalEvaluation(spec.training, round);
@@ -135,7 +135,7 @@ export class JobStream {
 
 	/** The sum of all training records' gradients at the common parameters, in a pass that serves others as well. */
 	async #gradient(
-		{ parameters }: CommonState,
+		{ parameters }: GlobalState,
 		others: readonly EveryRecord[],
 	): Promise<NonNullable<StreamedRound["gradient"]>> {
 		const trainer = await this.#training();
@@ -159,8 +159,8 @@ export class JobStream {
 	 */
 	async #epochs(
 		round: number,
-		state: CommonState,
-		own: SiteState,
+		state: GlobalState,
+		own: LocalState,
 		others: readonly EveryRecord[],
 	): Promise<NonNullable<StreamedRound["trained"]>> {
 		const { spec, plan, records, words = new RandomWords() } = this.#options;
@@ -203,7 +203,7 @@ export class JobStream {
 	}
 
 	/** Evaluates the common parameters: what a pass has to show for it, and the result when the pass has ended. */
-	async #evaluating({ parameters }: CommonState): Promise<{
+	async #evaluating({ parameters }: GlobalState): Promise<{
 		readonly every: readonly EveryRecord[];
 		result(): Promise<Evaluation>;
 	}> {

@@ -2,14 +2,14 @@
 
 import type { CodedRecords } from "../../../src/data/dataset.ts";
 import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
-import type { DataDescription } from "../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { SplitDataset } from "../../../src/data/split/partition.ts";
 import type { SplitKind } from "../../../src/data/split/split.ts";
 import type { DataSummary } from "../../../src/data/survey/recordSurvey.ts";
 import type { Figures } from "../../../src/learning/measures/figures.ts";
 import type { BackendName } from "../../../src/learning/trainer.ts";
 import type { SiteQuestion } from "../../../src/techniques/evaluation/heldOutPass.ts";
-import type { EvaluationQuestion } from "../../../src/techniques/evaluation/request.ts";
+import type { EvaluationRequest } from "../../../src/techniques/evaluation/request.ts";
 import type { KeyPass, KeyPassResult } from "../../../src/techniques/psi/lists/keyPasses.ts";
 import type { QuerySpec } from "../../../src/techniques/queries/spec.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
@@ -24,7 +24,7 @@ import type { StreamedRecords } from "./jobRecords.ts";
 export interface StreamedSet {
 	/** A file that nobody has looked into is one that is to be registered, or that release 0.1 registered. */
 	readonly location: StreamedLocation | UnreadFile;
-	readonly description: DataDescription;
+	readonly description: DatasetSchema;
 	readonly splitKey: Uint8Array;
 	readonly split: SplitKind;
 	readonly settings: StreamSettings;
@@ -77,7 +77,7 @@ export type StreamTask =
 	  }
 	| { readonly kind: "sums"; readonly set: RegisteredStream; readonly query: QuerySpec }
 	/** Show the held-out records to a model. */
-	| { readonly kind: "figures"; readonly set: RegisteredStream; readonly question: EvaluationQuestion }
+	| { readonly kind: "figures"; readonly set: RegisteredStream; readonly question: EvaluationRequest }
 	| { readonly kind: "tally"; readonly set: RegisteredStream; readonly question: SiteQuestion }
 	| { readonly kind: "keys"; readonly set: RegisteredStream; readonly pass: KeyPass }
 	/** Gives back what a job holds, before its thread ends. */

@@ -7,9 +7,9 @@ import { neededFor } from "../../../src/data/split/split.ts";
 import { columnIn, passOver } from "../../../src/techniques/psi/lists/keyPasses.ts";
 import { streamedSums } from "../../../src/techniques/queries/streamedSums.ts";
 import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
-import { decodeSiteState, NEW_SITE } from "../../../src/techniques/training/local/localState.ts";
+import { decodeLocalState, NEW_SITE } from "../../../src/techniques/training/local/localState.ts";
 import { roundBuffers } from "../../../src/techniques/training/local/streamedRound.ts";
-import { decodeCommonState } from "../../../src/techniques/training/release/globalState.ts";
+import { decodeGlobalState } from "../../../src/techniques/training/release/globalState.ts";
 import { serveTasks, type TaskOutcome } from "../../workers/serveTasks.ts";
 import { openLocation } from "../sources/location.ts";
 import type { HistogramStream } from "./histogramStream.ts";
@@ -110,10 +110,10 @@ async function run(task: Exclude<StreamTask, { kind: "close" }>): Promise<TaskOu
 			return { result: { kind: "records", records }, transfer: buffers };
 		}
 		case "round": {
-			const state = decodeCommonState(task.state, task.plan.parameterCount);
+			const state = decodeGlobalState(task.state, task.plan.parameterCount);
 			const { parameterCount, shared } = task.plan;
 			const counts = { parameterCount, sharedCount: shared.count };
-			const own = task.own === undefined ? NEW_SITE : decodeSiteState(task.own, counts);
+			const own = task.own === undefined ? NEW_SITE : decodeLocalState(task.own, counts);
 			const round = await (await streamOf(task)).round(task.round, state, own);
 			return { result: { kind: "round", round }, transfer: roundBuffers(round) };
 		}

@@ -9,7 +9,7 @@ import type { SplitDataset } from "../../../src/data/split/partition.ts";
 import type { Figures } from "../../../src/learning/measures/figures.ts";
 import type { BackendName } from "../../../src/learning/trainer.ts";
 import type { SiteQuestion } from "../../../src/techniques/evaluation/heldOutPass.ts";
-import type { EvaluationQuestion } from "../../../src/techniques/evaluation/request.ts";
+import type { EvaluationRequest } from "../../../src/techniques/evaluation/request.ts";
 import type { KeyPass, KeyPassResult } from "../../../src/techniques/psi/lists/keyPasses.ts";
 import type { QuerySpec } from "../../../src/techniques/queries/spec.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
@@ -112,7 +112,7 @@ export class DataStreams {
 	}
 
 	/** How a model does on the held-out records, exactly. @throws AlthingError `data.*`, `learning.*` */
-	async figures(set: RegisteredStream, question: EvaluationQuestion): Promise<Figures> {
+	async figures(set: RegisteredStream, question: EvaluationRequest): Promise<Figures> {
 		return answer(await this.#once({ kind: "figures", set, question }), "figures").figures;
 	}
 

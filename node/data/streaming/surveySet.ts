@@ -5,7 +5,7 @@ import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { passOver } from "../../../src/data/batches/streamedPass.ts";
 import type { RecordSource } from "../../../src/data/columns.ts";
 import { keyColumnsOf } from "../../../src/data/features/keyColumns.ts";
-import type { DataDescription } from "../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { isLegacySplit, splitterOf } from "../../../src/data/split/split.ts";
 import { SplitSurvey } from "../../../src/data/split/splitSurvey.ts";
 import { type DataSummary, surveyRecords, withWarnings } from "../../../src/data/survey/recordSurvey.ts";
@@ -104,7 +104,7 @@ function requireRecords(
 	{ name }: RecordSource,
 	location: StreamedLocation,
 	summary: DataSummary,
-	description: DataDescription,
+	description: DatasetSchema,
 ): void {
 	if (summary.rows === 0)
 		throw new AlthingError("data.empty", `${name} has no records. Point the data set at one that has.`, {
@@ -121,7 +121,7 @@ function requireRecords(
 /** Of a set that keeps the split which release 0.1 gave it. */
 async function heldOutOfScaled(
 	source: RecordSource,
-	description: DataDescription,
+	description: DatasetSchema,
 	splitKey: Uint8Array,
 	signal: AbortSignal,
 ): Promise<number> {

@@ -7,7 +7,7 @@ import { type Alert, alertSchema, type Cause, type Delivery } from "./alert.ts";
 import { type Route, takes } from "./config.ts";
 
 const KEPT_MS = 30 * DAY_MS;
-const MOST_KEPT = 1000;
+const MAX_KEPT = 1000;
 
 /** Random: an id that followed from its cause would give away the subject's name. */
 export function newAlertId(): string {
@@ -93,7 +93,7 @@ export class AlertStore {
 			.filter(({ deliveries }) => !deliveries.some(isOwed))
 			.flatMap(({ id, resolvedAt }) => (resolvedAt ? { id, ageMs: Date.now() - Date.parse(resolvedAt) } : []))
 			.sort((a, b) => a.ageMs - b.ageMs);
-		for (const { id } of settled.filter(({ ageMs }, rank) => rank >= MOST_KEPT || ageMs > KEPT_MS)) {
+		for (const { id } of settled.filter(({ ageMs }, rank) => rank >= MAX_KEPT || ageMs > KEPT_MS)) {
 			await this.#collection.delete(id);
 			this.#alerts.delete(id);
 		}

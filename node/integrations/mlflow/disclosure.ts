@@ -75,7 +75,7 @@ export async function whyWithheld(
 }
 
 /** Whether a model that everybody has is of use by itself. */
-export function hasCommonModel({ spec }: Pick<JobDetail, "spec">): boolean {
+export function hasGlobalModel({ spec }: Pick<JobDetail, "spec">): boolean {
 	const personalization = spec.personalization as Personalization;
 	return personalization?.method !== "clustered" && !keepsOwnLayers(personalization);
 }

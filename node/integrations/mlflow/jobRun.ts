@@ -11,7 +11,7 @@ import type { LocalRpc } from "../integration.ts";
 import type { EgressLog } from "../outbound/egressLog.ts";
 import { artifactFolder, batches, type MlflowApi, type Run, type RunStatus } from "./api.ts";
 import type { MlflowConfig } from "./config.ts";
-import { finalMetricsOf, hasCommonModel, metricsOf, parametersOf } from "./disclosure.ts";
+import { finalMetricsOf, hasGlobalModel, metricsOf, parametersOf } from "./disclosure.ts";
 import { MODEL_FOLDER, packageFiles, versionDescription } from "./modelPackage.ts";
 
 export interface RunParts {
@@ -97,7 +97,7 @@ async function sendModel(
 	parts: RunParts,
 ): Promise<Omit<Outcome, "run">> {
 	const { api, config } = parts;
-	if (!hasCommonModel(job)) return { reason: "Its models are personal and stay at the node." };
+	if (!hasGlobalModel(job)) return { reason: "Its models are personal and stay at the node." };
 	const folder = `${artifactFolder(run)}/${MODEL_FOLDER}`;
 	// The federation signs a little after the job's end, so often after the version was registered.
 	for (const file of model.signature === undefined ? [] : signatureFiles(model.signature))

@@ -2,7 +2,7 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { type DataDescription, dataDescriptionSchema } from "../../../src/data/schema.ts";
+import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
 import type { ModelDetail } from "../../api/services.ts";
 
 /** Among a run's artifacts. */
@@ -35,7 +35,7 @@ export async function packageFiles(
 				python_version: PYTHON_VERSION,
 			},
 		},
-		signature: signatureOf(dataDescriptionSchema.parse(model.records)),
+		signature: signatureOf(datasetSchemaShape.parse(model.records)),
 	};
 	// Python reads YAML 1.1, where more words need quotation marks.
 	const yaml = (value: object) => stringify(value, { version: "1.1", lineWidth: 0 });
@@ -58,7 +58,7 @@ export async function packageFiles(
 }
 
 /** Inputs are of type `any`: for `double` MLflow would refuse a column of whole numbers. The loader checks the cells. */
-function signatureOf({ features, label }: DataDescription): { inputs: string | null; outputs: string } {
+function signatureOf({ features, label }: DatasetSchema): { inputs: string | null; outputs: string } {
 	const column = (type: string, name: string) => ({ type, name, required: true });
 	const outputs =
 		label.kind === "class"

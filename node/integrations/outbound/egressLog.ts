@@ -2,7 +2,7 @@
 import type { NewEntry } from "../../../src/audit/entry.ts";
 import type { AuditLog } from "../../audit/auditLog.ts";
 
-const MOST_REMEMBERED = 1024;
+const MAX_REMEMBERED = 1024;
 
 export class EgressLog {
 	readonly #audit: Pick<AuditLog, "append">;
@@ -17,7 +17,7 @@ export class EgressLog {
 		const key = JSON.stringify([entry, path]);
 		if (this.#entered.has(key)) return;
 		await this.#audit.append(entry);
-		if (this.#entered.size >= MOST_REMEMBERED) this.#entered.clear();
+		if (this.#entered.size >= MAX_REMEMBERED) this.#entered.clear();
 		this.#entered.add(key);
 	}
 }

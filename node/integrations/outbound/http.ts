@@ -5,7 +5,7 @@ import { type Outbound, withConnection } from "./connection.ts";
 import type { HttpDestination } from "./destination.ts";
 import { readSecret } from "./secrets.ts";
 
-const MOST_ANSWER_BYTES = 4 * 2 ** 20;
+const MAX_ANSWER_BYTES = 4 * 2 ** 20;
 
 export interface HttpRequest {
 	readonly method: "GET" | "POST" | "PUT" | "PATCH";
@@ -46,7 +46,7 @@ export async function sendHttp(
 		let sizeBytes = 0;
 		for await (const chunk of answer as AsyncIterable<Buffer>) {
 			sizeBytes += chunk.length;
-			if (sizeBytes > MOST_ANSWER_BYTES)
+			if (sizeBytes > MAX_ANSWER_BYTES)
 				throw new AlthingError("egress.bad_answer", `${host} answered with more than 4 MiB.`);
 			chunks.push(chunk);
 		}

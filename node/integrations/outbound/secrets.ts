@@ -3,7 +3,7 @@ import { readFile, stat } from "node:fs/promises";
 import { resolve } from "node:path";
 import { AlthingError } from "../../../crypto/error.ts";
 
-const MOST_BYTES = 2 ** 20;
+const MAX_BYTES = 2 ** 20;
 /** The group may read: that is how Kubernetes hands a secret to a user other than root. */
 const FORBIDDEN_SECRET_MODE = 0o027;
 
@@ -26,7 +26,7 @@ async function read(path: string, forbiddenMode: number): Promise<string> {
 		throw badFile(path, `cannot be read (${code})`);
 	};
 	const found = await stat(path).catch(unreadable);
-	if (!found.isFile() || found.size > MOST_BYTES) throw badFile(path, "is no plain file of at most 1 MiB");
+	if (!found.isFile() || found.size > MAX_BYTES) throw badFile(path, "is no plain file of at most 1 MiB");
 	if ((found.mode & forbiddenMode) !== 0) throw badFile(path, "is open to other users: chmod 600 it");
 	const text = (await readFile(path, "utf8").catch(unreadable)).replace(/\r?\n$/, "");
 	if (text === "") throw badFile(path, "is empty");

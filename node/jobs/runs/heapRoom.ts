@@ -11,7 +11,7 @@ import type { RoundUsage } from "./roundMeter.ts";
 /** Read anew after each full collection; 0 leaves the growth to V8. */
 const FLAG = "--heap-growing-percent";
 const GROWTH_PERCENT = 150;
-const LEAST_ROUND_BYTES = 2 ** 17;
+const MIN_ROUND_BYTES = 2 ** 17;
 /** Beside a longer round a collection costs little. */
 export const LONGEST_ROUND_MS = 3000;
 
@@ -27,7 +27,7 @@ export class HeapRoom {
 	}
 
 	roundEnded({ seconds, bytesReceived }: Pick<RoundUsage, "seconds" | "bytesReceived">): void {
-		if (this.#isGiven || bytesReceived < LEAST_ROUND_BYTES || seconds * 1000 > LONGEST_ROUND_MS) return;
+		if (this.#isGiven || bytesReceived < MIN_ROUND_BYTES || seconds * 1000 > LONGEST_ROUND_MS) return;
 		if (this.#timer === undefined) this.#setFlag(`${FLAG}=${GROWTH_PERCENT}`);
 		clearTimeout(this.#timer);
 		this.#timer = setTimeout(() => {

@@ -2,20 +2,20 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
-import type { SiteWork } from "../localWork.ts";
+import type { LocalWork } from "../localWork.ts";
 import { encryptedRuns } from "./mpc/encryptedRun.ts";
 import { programRuns } from "./mpc/programRun.ts";
 import { ALIGNMENT, aligned } from "./psi/alignedRun.ts";
-import { psiOfManyRuns } from "./psi/multiPartyPsiRun.ts";
+import { multiPartyPsiRuns } from "./psi/multiPartyPsiRun.ts";
 import { psiRuns } from "./psi/psiRun.ts";
 import type { RunKind } from "./run.ts";
-import { aloneRuns } from "./training/centralRun.ts";
+import { centralRuns } from "./training/centralRun.ts";
 import { gossipRuns } from "./training/gossipRun.ts";
 import { sharedTrainingRuns } from "./training/sharedTrainingRun.ts";
 import { trainingRuns } from "./training/trainingRun.ts";
 
 /** By who takes part: the members of a federation, or this organization alone. */
-const KINDS: Readonly<Record<JobsOf, readonly ((site: SiteWork) => RunKind)[]>> = {
+const KINDS: Readonly<Record<JobsOf, readonly ((site: LocalWork) => RunKind)[]>> = {
 	federation: [
 		(site) => aligned(trainingRuns(site), site),
 		sharedTrainingRuns,
@@ -23,9 +23,9 @@ const KINDS: Readonly<Record<JobsOf, readonly ((site: SiteWork) => RunKind)[]>> 
 		(site) => aligned(programRuns(site), site),
 		(site) => aligned(encryptedRuns(site), site),
 		psiRuns,
-		psiOfManyRuns,
+		multiPartyPsiRuns,
 	],
-	organization: [aloneRuns],
+	organization: [centralRuns],
 };
 export type JobsOf = "federation" | "organization";
 
@@ -33,7 +33,7 @@ export type JobsOf = "federation" | "organization";
 export class Runs {
 	readonly #kinds: readonly RunKind[];
 
-	constructor(site: SiteWork, of: JobsOf) {
+	constructor(site: LocalWork, of: JobsOf) {
 		this.#kinds = KINDS[of].map((kind) => kind(site));
 	}
 

@@ -13,11 +13,11 @@ const METHOD = "round-wait";
 /** Of a younger round nobody is asked, and of one job no more often. */
 const SLOW_MS = 2000;
 const TIMEOUT_MS = 1500;
-const MOST_TOLD = 256;
+const MAX_TOLD = 256;
 const MAX_BODY_BYTES = 32 * 1024;
 
 const answerSchema = z
-	.strictObject({ round: z.int(), step: z.enum(STEPS), awaited: z.array(z.string()).max(MOST_TOLD) })
+	.strictObject({ round: z.int(), step: z.enum(STEPS), awaited: z.array(z.string()).max(MAX_TOLD) })
 	.nullable();
 type Answer = z.infer<typeof answerSchema>;
 type Job = Pick<JobRuntime, "jobId" | "participants" | "run">;
@@ -39,7 +39,7 @@ export class CoordinatorWaits {
 			const wait = job?.participants?.includes(from) ? job.run?.wait?.() : undefined;
 			if (wait?.coordinator !== network.self) return { body: encodeCanonical(null) };
 			const { round = 0, step, awaited } = wait;
-			return { body: encodeCanonical({ round, step, awaited: awaited.slice(0, MOST_TOLD) }) };
+			return { body: encodeCanonical({ round, step, awaited: awaited.slice(0, MAX_TOLD) }) };
 		});
 	}
 

@@ -22,7 +22,7 @@ interface Known {
 
 type Finding = Pick<JobNow, "step" | "message"> & Pick<Wait, "awaited">;
 
-const MOST_NAMES = 5;
+const MAX_NAMES = 5;
 
 /** Ends the sentence "Waiting for somebody to". */
 const OWED: Readonly<Record<Step, string>> = {
@@ -120,9 +120,9 @@ function waiting(
 	{ connected }: Known,
 ): Finding {
 	const names = awaited
-		.slice(0, MOST_NAMES)
+		.slice(0, MAX_NAMES)
 		.map((peer) => `${organizationOf(charter, peer)}${connected.has(peer) ? "" : " (not connected)"}`);
-	const more = awaited.length > MOST_NAMES ? ` and ${awaited.length - MOST_NAMES} more` : "";
+	const more = awaited.length > MAX_NAMES ? ` and ${awaited.length - MAX_NAMES} more` : "";
 	return { step, awaited, message: `Waiting for ${names.join(", ") || "the others"}${more} to ${owed}.` };
 }
 

@@ -15,12 +15,12 @@ import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSp
 import { clustersOf } from "../../../src/techniques/training/job/personalizationChoice.ts";
 import { modelOf } from "../../../src/techniques/training/plan/plan.ts";
 import { trainedPart } from "../../../src/techniques/training/release/appendedSums.ts";
-import { decodeCommonState } from "../../../src/techniques/training/release/globalState.ts";
+import { decodeGlobalState } from "../../../src/techniques/training/release/globalState.ts";
 import { fittingFormat, networkFormats } from "../../api/modelFormats.ts";
 import type { ModelArtifact, ModelFormat, PredictedRow, Predictions } from "../../api/services.ts";
 import { type JobModel, type ModelIdentity, type ModelSource, noPersonalModel } from "../jobModel.ts";
 import { featuresOf, predictionsOf } from "../rows.ts";
-import { commonModelLimits, type PersonalModel, personalCardFacts, personalModelOf } from "./personal.ts";
+import { globalModelLimits, type PersonalModel, personalCardFacts, personalModelOf } from "./personal.ts";
 
 export interface NetworkOptions {
 	/** Outputs of the job's model with these parameters for scaled features; the worker pool computes it. */
@@ -134,7 +134,7 @@ export class JobNetwork implements JobModel {
 		const model = modelOf(spec);
 		const clusters = clustersOf(spec.personalization);
 		const count = parameterCount(model);
-		const { parameters } = decodeCommonState(await this.#source.state(), clusters * count);
+		const { parameters } = decodeGlobalState(await this.#source.state(), clusters * count);
 		return Array.from({ length: clusters }, (_, cluster) => ({
 			model,
 			parameters: parameters.subarray(cluster * count, (cluster + 1) * count),
@@ -164,6 +164,6 @@ export class JobNetwork implements JobModel {
 	#facts(facts: ModelCardFacts, personal: PersonalModel | undefined): ModelCardFacts {
 		const { spec } = this.#source;
 		if (personal !== undefined) return personalCardFacts(spec, facts, personal.evaluation);
-		return { ...facts, limits: [...facts.limits, ...commonModelLimits(spec)] };
+		return { ...facts, limits: [...facts.limits, ...globalModelLimits(spec)] };
 	}
 }

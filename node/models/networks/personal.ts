@@ -6,7 +6,7 @@ import { parameterCount } from "../../../src/learning/model.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
 import { clustersOf, keepsOwnLayers } from "../../../src/techniques/training/job/personalizationChoice.ts";
 import {
-	decodeSiteState,
+	decodeLocalState,
 	type PersonalEvaluation,
 } from "../../../src/techniques/training/local/localState.ts";
 import { personalParameters } from "../../../src/techniques/training/local/personalModel.ts";
@@ -38,7 +38,7 @@ export function personalModelOf(
 		parameterCount: parameterCount(model),
 		whole: { clusters: clustersOf(personalization) },
 	};
-	const state = decodeSiteState(own, { parameterCount: plan.parameterCount, sharedCount: shared.count });
+	const state = decodeLocalState(own, { parameterCount: plan.parameterCount, sharedCount: shared.count });
 	const parameters = personalParameters(personalization, plan, { parameters: common }, state);
 	return parameters && { trained: { model, parameters: parameters.slice() }, evaluation: state.evaluation };
 }
@@ -95,7 +95,7 @@ function personalItem(isCommon: boolean): Parameters<typeof withExactItem>[1] {
 }
 
 /** What the common model's card says beside the usual. */
-export function commonModelLimits({ personalization }: ResolvedJobSpec): string[] {
+export function globalModelLimits({ personalization }: ResolvedJobSpec): string[] {
 	if (personalization?.method === "clustered")
 		return [
 			`One of ${personalization.clusters} common models, of which every organization uses the one that fits its records; \`--personal\` exports the one chosen here.`,

@@ -19,7 +19,7 @@ const MINUTE_MS = 60_000;
 /** Long enough to set up a tunnel. */
 const LINK_MINUTES = 5;
 /** Of links, and of sessions. One more displaces the token's oldest, so nobody can lock another out. */
-const MOST_PER_TOKEN = 16;
+const MAX_PER_TOKEN = 16;
 
 type EndReason = FactsOf<"session.ended">["reason"];
 
@@ -135,7 +135,7 @@ export class Sessions {
 /** Keys of the oldest ones that a token has too many. */
 function surplus(held: ReadonlyMap<string, Link>, { tokenId }: Caller): string[] {
 	const own = [...held].filter(([, { caller }]) => caller.tokenId === tokenId);
-	return own.slice(0, -MOST_PER_TOKEN).map(([hash]) => hash);
+	return own.slice(0, -MAX_PER_TOKEN).map(([hash]) => hash);
 }
 
 function newSecret(): string {

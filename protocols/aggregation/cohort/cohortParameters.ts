@@ -15,7 +15,7 @@
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import { MAX_HOLDERS } from "../../../crypto/sharing/verifiableSharing.ts";
-import { LARGEST_COMPLETE_COHORT, MAX_NEIGHBOURS } from "../limits.ts";
+import { MAX_COMPLETE_COHORT, MAX_NEIGHBOURS } from "../limits.ts";
 
 /** Everybody holds a share of everybody and is masked against everybody; t is a majority of the roster. */
 interface CompleteCohort {
@@ -62,7 +62,7 @@ export function cohortParameters(assumed: CohortAssumptions): CohortParameters {
 	if (![members, corruption, dropped].every((count) => Number.isInteger(count) && count >= 0)) {
 		throw unmet(assumed, "the numbers of members must be non-negative integers");
 	}
-	if (members <= LARGEST_COMPLETE_COHORT) return { graph: "complete" };
+	if (members <= MAX_COMPLETE_COHORT) return { graph: "complete" };
 	const key = `${members}/${corruption}/${dropped}`;
 	const known = found.get(key);
 	if (known !== undefined) return known;

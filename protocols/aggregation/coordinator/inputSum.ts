@@ -8,8 +8,8 @@ import { type AggregationTaskResult, runAggregationTask } from "../masking.ts";
 import type { Outbox } from "../outbox.ts";
 
 /** What may wait for a worker; more is added up at once, which holds up everything that would bring further inputs. */
-const MOST_WAITING = 16;
-const MOST_WAITING_BYTES = 256 * 2 ** 20;
+const MAX_WAITING = 16;
+const MAX_WAITING_BYTES = 256 * 2 ** 20;
 
 /** A sum is a packed vector that nobody else has: it is changed in place. */
 export class InputSum {
@@ -31,7 +31,7 @@ export class InputSum {
 		this.#config = config;
 		this.#workId = workId;
 		const inputBytes = packedSize(config.length, config.modulusBits);
-		this.#mostWaiting = Math.max(1, Math.min(MOST_WAITING, Math.floor(MOST_WAITING_BYTES / inputBytes)));
+		this.#mostWaiting = Math.max(1, Math.min(MAX_WAITING, Math.floor(MAX_WAITING_BYTES / inputBytes)));
 	}
 
 	/**

@@ -11,13 +11,13 @@ import {
 	type CohortParameters,
 	cohortParameters,
 	corruptionAmong,
-	LARGEST_COMPLETE_COHORT,
+	MAX_COMPLETE_COHORT,
 	smallestRoster,
 } from "../index.ts";
 
 const DOMAIN = "althing/hierarchy/1";
 
-export interface DealtCohort {
+export interface AssignedCohort {
 	readonly index: number;
 	/** Its members, sorted, who alone vote on what it does, and how many of them may be corrupt. */
 	readonly electorate: Electorate;
@@ -28,7 +28,7 @@ export interface DealtCohort {
 }
 
 /** @throws AlthingError `hierarchy.not_dealt` when the peer is in none of them */
-export function cohortIn(cohorts: readonly DealtCohort[], peer: PeerId): DealtCohort {
+export function cohortIn(cohorts: readonly AssignedCohort[], peer: PeerId): AssignedCohort {
 	const cohort = cohorts.find(({ electorate }) => electorate.members.includes(peer));
 	if (cohort !== undefined) return cohort;
 	throw new AlthingError("hierarchy.not_dealt", `This node (${peer}) is in no cohort of the hierarchy.`);
@@ -93,7 +93,7 @@ function shapeOf(members: number, corruption: number, toleratedDropout: number):
 			`of a cohort of ${members}, which may have ${corruption} corrupt members, ${votes} must vote, and only ${minimumSurvivors} are sure to be there; make cohorts larger or tolerate less dropout`,
 		);
 	// Of any roster, fewer than a majority may be corrupt.
-	if (members <= LARGEST_COMPLETE_COHORT && 2 * corruption > minimumSurvivors)
+	if (members <= MAX_COMPLETE_COHORT && 2 * corruption > minimumSurvivors)
 		throw badSize(
 			`a cohort of ${members} may have ${corruption} corrupt members, and its ${minimumSurvivors} least survivors must be at least twice as many; make cohorts larger or tolerate less dropout`,
 		);
@@ -113,7 +113,7 @@ function shapeOf(members: number, corruption: number, toleratedDropout: number):
  * Deals the members into cohorts of {@link cohortShapes}.
  * @throws AlthingError as `cohortShapes`
  */
-export function dealCohorts(rules: HierarchyRules): DealtCohort[] {
+export function assignCohorts(rules: HierarchyRules): AssignedCohort[] {
 	const { members, seed } = rules;
 	const shapes = cohortShapes({ ...rules, members: members.length });
 	const order = inOrderOf(members, "deal", seed);
@@ -133,7 +133,7 @@ function inOrderOf(members: readonly PeerId[], purpose: string, seed: Uint8Array
 }
 
 /** 32 bytes over the whole dealing: part of every cohort's configuration, so that all agree on all of it. */
-export function dealingHash(cohorts: readonly DealtCohort[]): Uint8Array {
+export function dealingHash(cohorts: readonly AssignedCohort[]): Uint8Array {
 	const known = hashes.get(cohorts);
 	if (known !== undefined) return known;
 	const hash = hashFields(
@@ -152,7 +152,7 @@ export function dealingHash(cohorts: readonly DealtCohort[]): Uint8Array {
 	return hash;
 }
 
-const hashes = new WeakMap<readonly DealtCohort[], Uint8Array>();
+const hashes = new WeakMap<readonly AssignedCohort[], Uint8Array>();
 
 function badSize(why: string): AlthingError {
 	return new AlthingError("hierarchy.bad_size", `The members cannot be dealt into cohorts: ${why}.`);

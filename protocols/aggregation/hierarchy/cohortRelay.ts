@@ -6,7 +6,7 @@ import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Certificate, SignedStatement } from "../../decision/index.ts";
 import { Attestations, attestedValue } from "./attestations.ts";
-import type { DealtCohort } from "./cohortAssignment.ts";
+import type { AssignedCohort } from "./cohortAssignment.ts";
 import type { TreeMessageOf } from "./messages.ts";
 import { cohortSlot, type RoundName, rootSlot } from "./statements.ts";
 import type { TreeCollector } from "./tree.ts";
@@ -14,9 +14,9 @@ import type { TreeCollector } from "./tree.ts";
 /** Roots that one member can make this node collect votes for. A common limit would let one member use it up. */
 const MAX_BOXES_PER_MEMBER = 16;
 
-export class CohortDesk {
+export class CohortRelay {
 	readonly #name: RoundName;
-	readonly #cohort: DealtCohort;
+	readonly #cohort: AssignedCohort;
 	readonly #self: PeerId;
 	readonly #sumVotes: Attestations;
 	readonly #rootVotes = new Map<string, Attestations>();
@@ -28,7 +28,7 @@ export class CohortDesk {
 	#path: { readonly message: TreeMessageOf<"path">; readonly totals: Uint8Array } | undefined;
 	#attested: TreeMessageOf<"attested"> | undefined;
 
-	constructor(name: RoundName, cohort: DealtCohort, self: PeerId) {
+	constructor(name: RoundName, cohort: AssignedCohort, self: PeerId) {
 		this.#name = name;
 		this.#cohort = cohort;
 		this.#self = self;

@@ -7,7 +7,7 @@ import type { PeerId } from "../../contract.ts";
 import type { Certificate } from "../../decision/index.ts";
 import { OWN_COMPUTATIONS } from "../index.ts";
 import { Attestations, attest } from "./attestations.ts";
-import { type DealtCohort, dealingHash } from "./cohortAssignment.ts";
+import { type AssignedCohort, dealingHash } from "./cohortAssignment.ts";
 import type { TreeMessageOf } from "./messages.ts";
 import { certifiedBy, convictionSlot, convictionValue } from "./statements.ts";
 import type { TreeCollector, TreeConfig } from "./tree.ts";
@@ -75,7 +75,7 @@ export class Convictions {
 		}
 	}
 
-	#count({ electorate }: DealtCohort, { offender, signed }: TreeMessageOf<"convictionVote">) {
+	#count({ electorate }: AssignedCohort, { offender, signed }: TreeMessageOf<"convictionVote">) {
 		const votes =
 			this.#votes.get(offender) ?? new Attestations(electorate, convictionSlot(this.#config, offender));
 		this.#votes.set(offender, votes);

@@ -4,9 +4,9 @@
  */
 
 export {
+	type AssignedCohort,
+	assignCohorts,
 	cohortShapes,
-	type DealtCohort,
-	dealCohorts,
 } from "./cohortAssignment.ts";
 export { decodeTreeMessage, encodeTreeMessage, MAX_COHORTS, type TreeMessage } from "./messages.ts";
 export { type OwnSum, RootSum } from "./rootSum.ts";

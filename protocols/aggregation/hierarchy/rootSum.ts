@@ -15,11 +15,11 @@ import {
 	SumDecision,
 	type SumDecisionOptions,
 	type SumOutput,
-	type SumPromise,
 	type SumRecord,
 	type SumValue,
+	type SumWriteAhead,
 } from "../index.ts";
-import { cohortIn, type DealtCohort } from "./cohortAssignment.ts";
+import { type AssignedCohort, cohortIn } from "./cohortAssignment.ts";
 import { decodeTreeMessage, encodeTreeMessage } from "./messages.ts";
 import type { RoundName } from "./statements.ts";
 import { type TreeEffects, TreeMember } from "./tree.ts";
@@ -34,8 +34,8 @@ const COMBINE_PHASES = 2;
 const SPEAKER_TIMEOUTS = 3;
 
 export interface RootSumOptions extends Omit<SumDecisionOptions, "isLast" | "isQuorum">, RoundName {
-	/** From {@link dealCohorts}; the same at everybody. */
-	readonly cohorts: readonly DealtCohort[];
+	/** From {@link assignCohorts}; the same at everybody. */
+	readonly cohorts: readonly AssignedCohort[];
 	/** Who leads an iteration within a cohort. */
 	readonly cohortLeaderOf: (cohort: Electorate, iteration: number) => PeerId;
 	readonly length: number;
@@ -54,12 +54,12 @@ export interface OwnSum {
 }
 
 type RootMessage = Exclude<RoundMessage, { kind: "cohort" }>;
-export type RootEffects = Effects<RootMessage, AggregationTask, SumOutput, SumPromise>;
-type Collector = EffectCollector<RootMessage, AggregationTask, SumOutput, SumPromise>;
+export type RootEffects = Effects<RootMessage, AggregationTask, SumOutput, SumWriteAhead>;
+type Collector = EffectCollector<RootMessage, AggregationTask, SumOutput, SumWriteAhead>;
 
 export class RootSum {
 	readonly #options: RootSumOptions;
-	readonly #cohort: DealtCohort;
+	readonly #cohort: AssignedCohort;
 	readonly #decision: SumDecision;
 	readonly #member: TreeMember;
 	/** The first root that all it includes have checked: what this member proposes, combining. */

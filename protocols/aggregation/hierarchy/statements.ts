@@ -6,7 +6,7 @@ import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../contract.ts";
 import { type Certificate, isCertified, quorumOfAll, type Slot } from "../../decision/index.ts";
 import { decodeMembers, type PublicComputations } from "../index.ts";
-import type { DealtCohort } from "./cohortAssignment.ts";
+import type { AssignedCohort } from "./cohortAssignment.ts";
 
 const DOMAIN = "althing/hierarchy/2";
 
@@ -86,7 +86,7 @@ function slotOf({ federationId, jobId, round }: RoundName, subject: string, whic
 
 /** Survivors that a statement names; undefined where it is none of its cohort, or of too few. */
 export function survivorsOf(
-	cohorts: readonly DealtCohort[],
+	cohorts: readonly AssignedCohort[],
 	{ cohort, survivors }: Pick<CohortStatement, "cohort" | "survivors">,
 ): PeerId[] | undefined {
 	const dealt = cohorts[cohort];
@@ -105,7 +105,7 @@ export function isMajority(included: number, cohorts: number): boolean {
  * @param computations what a simulation of many members shares among them; a node shares nothing
  */
 export function certifiedBy(
-	cohorts: readonly DealtCohort[],
+	cohorts: readonly AssignedCohort[],
 	certificates: readonly CertificateOfCohort[],
 	slotOfCohort: (cohort: number) => Slot,
 	value: Uint8Array,

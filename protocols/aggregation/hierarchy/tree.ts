@@ -11,8 +11,8 @@ import type { SignedStatement, Slot } from "../../decision/index.ts";
 import { EffectCollector } from "../../effects.ts";
 import { encodeMembers, OWN_COMPUTATIONS, type PublicComputations } from "../index.ts";
 import { attest } from "./attestations.ts";
-import { cohortIn, type DealtCohort, dealingHash } from "./cohortAssignment.ts";
-import { CohortDesk } from "./cohortRelay.ts";
+import { type AssignedCohort, cohortIn, dealingHash } from "./cohortAssignment.ts";
+import { CohortRelay } from "./cohortRelay.ts";
 import { additionsHashOf, sumHashOf, treeFlaw } from "./combination.ts";
 import { Combiner } from "./combiner.ts";
 import { Convictions } from "./convictions.ts";
@@ -30,8 +30,8 @@ import {
 } from "./statements.ts";
 
 export interface TreeConfig extends RoundName {
-	/** From {@link dealCohorts}; the same at everybody. */
-	readonly cohorts: readonly DealtCohort[];
+	/** From {@link assignCohorts}; the same at everybody. */
+	readonly cohorts: readonly AssignedCohort[];
 	readonly self: SigningKey;
 	readonly length: number;
 	readonly modulusBits: number;
@@ -70,16 +70,16 @@ type Vote = TreeMessageOf<"cohortVote" | "rootVote">;
 const REPEAT_TIMER = "repeat";
 /** What was said and led to nothing is sent again after this long, then after twice as long each time. */
 const REPEAT_MS = 3000;
-const MOST_REPEAT_MS = 24_000;
+const MAX_REPEAT_MS = 24_000;
 /** Different roots that one peer can have this node check. */
 const MAX_ROOTS_OF_ONE = 8;
 
 export class TreeMember {
 	readonly convictions: Convictions;
 	readonly #config: TreeConfig;
-	readonly #cohort: DealtCohort;
+	readonly #cohort: AssignedCohort;
 	readonly #dealing: Uint8Array;
-	readonly #desk: CohortDesk;
+	readonly #desk: CohortRelay;
 	readonly #combination: Combiner;
 	#coordinator: PeerId;
 	#combiner: PeerId;
@@ -98,7 +98,7 @@ export class TreeMember {
 		this.#config = config;
 		this.#cohort = cohortIn(config.cohorts, config.self.peer);
 		this.#dealing = dealingHash(config.cohorts);
-		this.#desk = new CohortDesk(config, this.#cohort, config.self.peer);
+		this.#desk = new CohortRelay(config, this.#cohort, config.self.peer);
 		this.#combination = new Combiner(config, this.#dealing);
 		this.convictions = new Convictions(config);
 		this.#coordinator = coordinator;
@@ -188,7 +188,7 @@ export class TreeMember {
 			}
 			if (this.#vote === undefined) return;
 			this.#repeat(out);
-			this.#repeatMs = Math.min(2 * this.#repeatMs, MOST_REPEAT_MS);
+			this.#repeatMs = Math.min(2 * this.#repeatMs, MAX_REPEAT_MS);
 			out.timer(REPEAT_TIMER, this.#repeatMs);
 		});
 	}

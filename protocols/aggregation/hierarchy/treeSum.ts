@@ -15,11 +15,11 @@ import {
 	type SessionRules,
 	type SumEffects,
 	type SumOutput,
-	type SumPromise,
 	type SumRecord,
 	type SumValue,
+	type SumWriteAhead,
 } from "../index.ts";
-import { cohortIn, type DealtCohort, dealingHash } from "./cohortAssignment.ts";
+import { type AssignedCohort, cohortIn, dealingHash } from "./cohortAssignment.ts";
 import { type RootEffects, RootSum, type RootSumOptions } from "./rootSum.ts";
 
 const COHORT = "cohort/";
@@ -34,10 +34,10 @@ export interface TreeSumOptions
 	readonly excluded?: readonly PeerId[] | undefined;
 }
 
-type Collector = EffectCollector<RoundMessage, AggregationTask, SumOutput, SumPromise>;
+type Collector = EffectCollector<RoundMessage, AggregationTask, SumOutput, SumWriteAhead>;
 
 export class TreeSum implements RoundSum {
-	readonly #cohort: DealtCohort;
+	readonly #cohort: AssignedCohort;
 	readonly #sum: SecureSum;
 	readonly #root: RootSum;
 	#nowMs = 0;
@@ -240,11 +240,11 @@ function cohortSlotOf({ scope, instance }: Slot, cohort: number): Slot {
 }
 
 /** A session of its own: no signature or key of one cohort means anything in another. */
-function cohortJobId(jobId: string, { index }: DealtCohort): string {
+function cohortJobId(jobId: string, { index }: AssignedCohort): string {
 	return `${jobId}/cohort/${index}`;
 }
 
 /** What the members of a cohort have to agree on: the whole dealing, beside everything else. */
-function cohortConfigHash(configHash: Uint8Array, cohorts: readonly DealtCohort[]): Uint8Array {
+function cohortConfigHash(configHash: Uint8Array, cohorts: readonly AssignedCohort[]): Uint8Array {
 	return hashFields("althing/hierarchy/3/configuration", dealingHash(cohorts), configHash);
 }

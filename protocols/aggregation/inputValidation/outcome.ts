@@ -91,7 +91,7 @@ export const DIRECTION_LENGTH = 32;
 /** Most participants of a session with a selection: what they state of it has to fit into one message. */
 export const MAX_SELECTION_HOLDERS = 101;
 /** Fewer than so many sketches tell too much of each other by their distances. */
-export const LEAST_SELECTION_HOLDERS = 10;
+export const MIN_SELECTION_HOLDERS = 10;
 
 export type Offence = "too_long" | "wrong_mask" | "wrong_self_mask" | "wrong_input" | "wrong_sketch";
 

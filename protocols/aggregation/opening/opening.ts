@@ -68,7 +68,7 @@ const openingSchema = z.strictObject({
 });
 
 /** Bounds what is read at all; a thousand members' secrets are some 200 kB. */
-const MOST_BYTES = 2 ** 20 + 512 * MAX_COHORT;
+const MAX_BYTES = 2 ** 20 + 512 * MAX_COHORT;
 
 export function encodeOpening(graph: CohortGraph, opening: Opening): Uint8Array {
 	const { roster, dropped } = opening;
@@ -93,7 +93,7 @@ export function encodeOpening(graph: CohortGraph, opening: Opening): Uint8Array 
 export function decodeOpening(graph: CohortGraph, encoded: Uint8Array): Opening {
 	const malformed = (why: string): AlthingError =>
 		new AlthingError("aggregation.malformed", `The opening is malformed: ${why}.`);
-	const parsed = openingSchema.safeParse(decodeCanonical(encoded, MOST_BYTES));
+	const parsed = openingSchema.safeParse(decodeCanonical(encoded, MAX_BYTES));
 	if (!parsed.success) throw malformed(parsed.error.issues[0]?.message ?? "unknown");
 	const raw = parsed.data;
 	const pieces = (joined: Uint8Array, count = joined.length / 32): Uint8Array[] => {

@@ -25,7 +25,7 @@ import {
 	type NamedSum,
 	SumDecision,
 	type SumDecisionOptions,
-	type SumPromise,
+	type SumWriteAhead,
 } from "./sumDecision.ts";
 import type { RoundMessage, SumMessage } from "./sumMessages.ts";
 import type { SumValue } from "./sumValue.ts";
@@ -64,13 +64,13 @@ export type SumOutput =
 	  })
 	| Extract<AggregationOutput, { kind: "spoiled" | "failed" }>;
 
-export type SumEffects = Effects<SumMessage, AggregationTask, SumOutput, SumPromise>;
-export type RoundEffects = Effects<RoundMessage, AggregationTask, SumOutput, SumPromise>;
-type Collector = EffectCollector<SumMessage, AggregationTask, SumOutput, SumPromise>;
+export type SumEffects = Effects<SumMessage, AggregationTask, SumOutput, SumWriteAhead>;
+export type RoundEffects = Effects<RoundMessage, AggregationTask, SumOutput, SumWriteAhead>;
+type Collector = EffectCollector<SumMessage, AggregationTask, SumOutput, SumWriteAhead>;
 
 /** What a round needs of its sum, whether it is one session's or a tree's. */
 export interface RoundSum
-	extends Machine<RoundMessage, AggregationTask, AggregationTaskResult, SumOutput, SumPromise> {
+	extends Machine<RoundMessage, AggregationTask, AggregationTaskResult, SumOutput, SumWriteAhead> {
 	readonly iteration: number;
 	/** Who leads now; once the step is decided, who led the decision. */
 	readonly leader: PeerId;

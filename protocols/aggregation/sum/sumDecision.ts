@@ -85,13 +85,13 @@ export interface SumDecisionOptions extends BeaconKeyOptions {
 }
 
 /** A record to write; `held` must be stored, sealed, before it. */
-export interface SumPromise {
+export interface SumWriteAhead {
 	readonly record: SumRecord;
 	readonly held?: readonly Uint8Array[] | undefined;
 }
 
 type Collector = Pick<
-	EffectCollector<SumMessage, never, never, SumPromise>,
+	EffectCollector<SumMessage, never, never, SumWriteAhead>,
 	"send" | "sendAll" | "persist" | "fault"
 >;
 
@@ -368,7 +368,7 @@ export class SumDecision {
 		this.#newValues = [];
 	}
 
-	write(record: SumRecord, held: SumPromise["held"], out: Collector): void {
+	write(record: SumRecord, held: SumWriteAhead["held"], out: Collector): void {
 		this.#records.push(record);
 		out.persist({ record, held });
 	}

@@ -1,7 +1,7 @@
 /** Entries that a sender has shown, until it has proven that they are in the log that witnesses see. */
 import { verifyLeafHash } from "../../../crypto/primitives/merkle.ts";
 import type { TreeHead } from "../../../src/audit/tree/frontier.ts";
-import { MOST_PROOFS, type Question } from "./messages.ts";
+import { MAX_PROOFS, type Question } from "./messages.ts";
 
 interface Claim {
 	readonly index: number;
@@ -11,7 +11,7 @@ interface Claim {
 	readonly due: number;
 }
 
-export const MOST_CLAIMS = 1024;
+export const MAX_CLAIMS = 1024;
 
 export class Claims {
 	#open: Claim[] = [];
@@ -23,7 +23,7 @@ export class Claims {
 
 	/** @returns false when there is no room for the claim */
 	add(claim: Claim): boolean {
-		if (this.#open.length >= MOST_CLAIMS) return false;
+		if (this.#open.length >= MAX_CLAIMS) return false;
 		this.#open.push(claim);
 		return true;
 	}
@@ -35,7 +35,7 @@ export class Claims {
 	 */
 	ask(head: TreeHead | undefined): Question["prove"] {
 		const size = head?.size ?? 0;
-		const claims = this.#open.filter(({ index }) => index < size).slice(0, MOST_PROOFS);
+		const claims = this.#open.filter(({ index }) => index < size).slice(0, MAX_PROOFS);
 		this.#asked = head && { head, claims };
 		return { size, indices: claims.map(({ index }) => index) };
 	}

@@ -5,10 +5,10 @@ import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { bytes, bytesUpTo, decodeMessageOf } from "../../wire.ts";
 
 /** These keep an answer below the size of one message of the network. */
-export const MOST_STATEMENTS = 512;
-export const MOST_HASHES = 2 ** 14;
-export const MOST_UNDER_WAY = 1024;
-export const MOST_PROOFS = 32;
+export const MAX_STATEMENTS = 512;
+export const MAX_HASHES = 2 ** 14;
+export const MAX_UNDER_WAY = 1024;
+export const MAX_PROOFS = 32;
 const MAX_BYTES = 2 ** 20;
 
 export const NONCE_BYTES = 16;
@@ -26,26 +26,26 @@ const statementSchema = z.strictObject({
 	leaf: bytesUpTo(1024),
 	salt: bytes(NONCE_BYTES),
 	/** The receiver has acknowledged them. */
-	delivered: z.array(hash).max(MOST_HASHES),
+	delivered: z.array(hash).max(MAX_HASHES),
 	/** They may have arrived, may still, or never. */
-	uncertain: z.array(hash).max(MOST_HASHES),
+	uncertain: z.array(hash).max(MAX_HASHES),
 });
 
 export const questionSchema = z.strictObject({
 	/** Of the last answer that the receiver got. */
 	cursor: cursorSchema.optional(),
 	/** Entries to be proven in the sender's tree of this size. */
-	prove: z.strictObject({ size: count, indices: z.array(count).max(MOST_PROOFS) }),
+	prove: z.strictObject({ size: count, indices: z.array(count).max(MAX_PROOFS) }),
 });
 
 export const answerSchema = z.strictObject({
 	/** After the last of the statements. */
 	cursor: cursorSchema,
-	statements: z.array(statementSchema).max(MOST_STATEMENTS),
+	statements: z.array(statementSchema).max(MAX_STATEMENTS),
 	/** For a receiver that has lost the statements that named them. */
-	underWay: z.array(hash).max(MOST_UNDER_WAY),
+	underWay: z.array(hash).max(MAX_UNDER_WAY),
 	/** RFC 6962 inclusion proofs in the order asked for, the hashes of each joined. */
-	proofs: z.array(bytesUpTo(64 * 32)).max(MOST_PROOFS),
+	proofs: z.array(bytesUpTo(64 * 32)).max(MAX_PROOFS),
 });
 
 export type Cursor = z.infer<typeof cursorSchema>;

@@ -10,7 +10,7 @@ import {
 	type Answer,
 	type Cursor,
 	digestOf,
-	MOST_HASHES,
+	MAX_HASHES,
 	messagesIn,
 	type Question,
 	type Statement,
@@ -21,7 +21,7 @@ export type Finding = NewEntry<"messages.received" | "messages.unconfirmed" | "m
 
 /** Questions after which an answer, or the proof of an entry that was shown, is no longer waited for. */
 export const PATIENCE_QUESTIONS = 20;
-const MOST_REMEMBERED = 2 * MOST_HASHES;
+const MAX_REMEMBERED = 2 * MAX_HASHES;
 
 /** One question at a time: each is followed by {@link answered} or {@link unanswered}. */
 export class Receiver {
@@ -53,7 +53,7 @@ export class Receiver {
 	}
 
 	received(hash: string): void {
-		if (this.#arrived.length < MOST_REMEMBERED) this.#arrived.push(hash);
+		if (this.#arrived.length < MAX_REMEMBERED) this.#arrived.push(hash);
 		else this.#forgotten += 1;
 	}
 
@@ -76,8 +76,8 @@ export class Receiver {
 		const unexcused = isUnbroken ? unstated.filter((hash) => !this.#excused.take(hash)).length : 0;
 		// Excused is not stated: a sender that feigns a restart must not hide a message by calling it under way.
 		if (!isUnbroken) for (const hash of [...underWay, ...this.#arrived]) this.#excused.add(hash);
-		this.#expected.trim(MOST_REMEMBERED);
-		this.#excused.trim(MOST_REMEMBERED);
+		this.#expected.trim(MAX_REMEMBERED);
+		this.#excused.trim(MAX_REMEMBERED);
 		const omitted = unproven + unexcused;
 		const invented = isUnbroken ? missing : 0;
 		const dispute: Finding = { type: "messages.disputed", facts: { peer: this.#peer, omitted, invented } };

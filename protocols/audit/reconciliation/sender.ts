@@ -3,8 +3,8 @@ import { toHex } from "../../../crypto/encoding/cbor.ts";
 import {
 	type Answer,
 	type Cursor,
-	MOST_HASHES,
-	MOST_STATEMENTS,
+	MAX_HASHES,
+	MAX_STATEMENTS,
 	messagesIn,
 	NONCE_BYTES,
 	type Statement,
@@ -55,7 +55,7 @@ export class Sender {
 		this.#kept.push({ leaf, salt, delivered, uncertain });
 		this.#next += 1;
 		let hashes = this.#kept.reduce((sum, statement) => sum + messagesIn(statement), 0);
-		while (hashes > MOST_HASHES || this.#kept.length > MOST_STATEMENTS)
+		while (hashes > MAX_HASHES || this.#kept.length > MAX_STATEMENTS)
 			hashes -= messagesIn(this.#kept.shift() as Statement);
 	}
 

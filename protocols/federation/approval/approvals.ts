@@ -18,7 +18,7 @@ import { blame } from "../faults.ts";
 import type { MembershipPolicy } from "../outputs.ts";
 import type { Out } from "../version/charterDecision.ts";
 import type { Proposal } from "../version/proposal.ts";
-import { encodePromise, type FederationPromise } from "../writeAhead.ts";
+import { encodeWriteAhead, type FederationWriteAhead } from "../writeAhead.ts";
 import { Gathering } from "./gathering.ts";
 import { PendingRequests } from "./pendingRequests.ts";
 
@@ -41,7 +41,7 @@ export class Approvals {
 	}
 
 	/** Takes up what was written down before a restart, and what the policy would have approved since. */
-	restore(out: Out, chain: CharterChain, promises: readonly FederationPromise[], nowMs: number): void {
+	restore(out: Out, chain: CharterChain, promises: readonly FederationWriteAhead[], nowMs: number): void {
 		for (const promise of promises) {
 			if (promise.kind === "request") this.#restoreRequest(chain, promise.request);
 			if (promise.kind === "verdict") this.pending.judge(chain, promise.verdict);
@@ -106,7 +106,7 @@ export class Approvals {
 		const verdict = signVerdict(this.#options.self, chain.federationId, requestId, approve);
 		if (this.pending.judge(chain, verdict) !== true) return;
 		this.#gathering.news(nowMs);
-		out.persist(encodePromise({ kind: "verdict", verdict }));
+		out.persist(encodeWriteAhead({ kind: "verdict", verdict }));
 		out.sendAll(this.#others(chain), { kind: "verdict", verdict });
 		out.output({ kind: "pending", requests: this.pending.list(chain) });
 	}
@@ -118,7 +118,7 @@ export class Approvals {
 		}
 		if (outcome !== true) return;
 		// It may be long until this member is met again, and this node may restart before.
-		if (!this.#options.isQuorumLinked()) out.persist(encodePromise({ kind: "verdict", verdict }));
+		if (!this.#options.isQuorumLinked()) out.persist(encodeWriteAhead({ kind: "verdict", verdict }));
 		this.#gathering.news(nowMs);
 		out.output({ kind: "pending", requests: this.pending.list(chain) });
 	}
@@ -153,7 +153,7 @@ export class Approvals {
 	#announce(out: Out, chain: CharterChain, from: PeerId, request: ChangeRequest, nowMs: number): void {
 		this.#gathering.news(nowMs);
 		if (request.change.kind === "join") this.#gathering.arrived(request.change.ticket);
-		out.persist(encodePromise({ kind: "request", request }));
+		out.persist(encodeWriteAhead({ kind: "request", request }));
 		// The first to hear of it tells everybody; whom it misses, gossip reaches.
 		if (from === request.author) out.sendAll(this.#others(chain), { kind: "request", request });
 		if (this.#options.policy.autoApprove(request)) this.judge(out, chain, requestIdOf(request), true, nowMs);

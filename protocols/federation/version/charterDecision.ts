@@ -19,7 +19,7 @@ import { type Charter, charterHash } from "../charter/charter.ts";
 import { CLOCK_TOLERANCE_MS, EARLIER_VOTES_ITERATIONS, EXCHANGE_MS, PAUSE_MS } from "../constants.ts";
 import type { FederationMessage } from "../messages.ts";
 import type { FederationOutput } from "../outputs.ts";
-import { encodePromise, type FederationPromise, versionOf } from "../writeAhead.ts";
+import { encodeWriteAhead, type FederationWriteAhead, versionOf } from "../writeAhead.ts";
 import { type EarlierVote, EarlierVotes } from "./earlierVotes.ts";
 import { Patience } from "./patience.ts";
 import { checkProposal, leadersOf, type Proposal, restoredProposal, type Verified } from "./proposal.ts";
@@ -31,7 +31,7 @@ export interface CharterDecisionOptions {
 	/** The members of its newest version decide. */
 	readonly chain: CharterChain;
 	/** What this member wrote down about this version and later ones; what it writes down is added. */
-	readonly journal: FederationPromise[];
+	readonly journal: FederationWriteAhead[];
 	readonly verified: Verified;
 	/** This machine's wall clock, Unix time in ms. */
 	readonly unixMs: () => number;
@@ -232,9 +232,9 @@ export class CharterDecision {
 		return tallies?.get(keyOf(statement))?.signatures.has(by) === true;
 	}
 
-	#write(out: Out, promise: FederationPromise): void {
+	#write(out: Out, promise: FederationWriteAhead): void {
 		this.#options.journal.push(promise);
-		out.persist(encodePromise(promise));
+		out.persist(encodeWriteAhead(promise));
 	}
 
 	#hold(proposal: Proposal): void {

@@ -7,7 +7,7 @@
 import { ABSENCE_MS, AWAY_LEADER_MS, CHARTER_PATIENCE_MS, DECISION_TICK_MS } from "../constants.ts";
 
 /** What counts of the time between two looks: a member that was asleep has not heard anybody be silent. */
-const MOST_PER_LOOK_MS = 3 * DECISION_TICK_MS;
+const MAX_PER_LOOK_MS = 3 * DECISION_TICK_MS;
 
 export interface IterationStart {
 	readonly iteration: number;
@@ -36,7 +36,7 @@ export class Patience {
 		now: { readonly monotonicMs: number; readonly unixMs: number },
 		links: { readonly toQuorum: boolean; readonly toLeader: boolean },
 	): IterationStart | undefined {
-		const elapsedMs = Math.min(MOST_PER_LOOK_MS, now.monotonicMs - (this.#lookedMs ?? now.monotonicMs));
+		const elapsedMs = Math.min(MAX_PER_LOOK_MS, now.monotonicMs - (this.#lookedMs ?? now.monotonicMs));
 		this.#lookedMs = now.monotonicMs;
 		this.#unixMs = now.unixMs;
 		this.#isLeaderLinked = links.toLeader;

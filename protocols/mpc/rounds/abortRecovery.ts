@@ -33,7 +33,7 @@ export type Outcome =
 
 const END: Outcome = { kind: "end" };
 
-export interface AftermathOptions {
+export interface AbortRecoveryOptions {
 	readonly self: SigningKey;
 	readonly federationId: string;
 	readonly jobId: string;
@@ -70,8 +70,8 @@ const PATIENCE_MS = 3000;
 const PAUSE_MS = 1000;
 const UNDECIDED_MS = 3_600_000;
 
-export class Aftermath {
-	readonly #options: AftermathOptions;
+export class AbortRecovery {
+	readonly #options: AbortRecoveryOptions;
 	readonly #decision: Decision;
 	readonly #pace = new Pace({
 		pauseMs: PAUSE_MS,
@@ -86,7 +86,7 @@ export class Aftermath {
 	/** The computing parties that say that they stopped before they stored any shares of the round. */
 	readonly #stoppedInTime = new Set<PeerId>();
 
-	constructor(options: AftermathOptions) {
+	constructor(options: AbortRecoveryOptions) {
 		this.#options = options;
 		const { self, federationId, jobId, trial, members, corruption, kept } = options;
 		const possible: Outcome[] = [{ kind: "again" }, END];

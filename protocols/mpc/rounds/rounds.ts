@@ -17,7 +17,7 @@ import type { End, MpcOutput, MpcTaskResult, Step } from "../contract.ts";
 import { MpcJob } from "../job.ts";
 import { endMessage } from "../messages.ts";
 import { standingIn } from "../writeAhead.ts";
-import { Aftermath, type Gone, MAY_BE_OPENED, type Outcome } from "./abortRecovery.ts";
+import { AbortRecovery, type Gone, MAY_BE_OPENED, type Outcome } from "./abortRecovery.ts";
 import type {
 	AppliedRound,
 	MpcRoundsOptions,
@@ -65,7 +65,7 @@ const LACKS_RESULT = {
 	reason: "the others went on from a result of which this organization did not get everybody's shares",
 };
 /** Of a round that fails without anybody to blame. */
-const MOST_REPEATS = 3;
+const MAX_REPEATS = 3;
 
 export class MpcRounds
 	implements Machine<RoundMessage, RoundTask, RoundTaskResult, RoundOutput, PersistedStep>
@@ -78,7 +78,7 @@ export class MpcRounds
 	/** Of the round before. */
 	#previous: Computation | undefined;
 	/** By trial: of the present one, once somebody has stopped, and of earlier ones, for who has not heard of them. */
-	readonly #aftermaths = new Map<number, Aftermath>();
+	readonly #aftermaths = new Map<number, AbortRecovery>();
 	/** By trial: what is on the disk of the decision on it. */
 	readonly #decisions = new Map<number, Kept[]>();
 	/** This party has waited for somebody since. */
@@ -452,13 +452,13 @@ export class MpcRounds
 		return out.effects();
 	}
 
-	#aftermathOf(out: RoundCollector, of: Computation, nowMs: number): Aftermath {
+	#aftermathOf(out: RoundCollector, of: Computation, nowMs: number): AbortRecovery {
 		const known = this.#aftermaths.get(of.trial);
 		if (known !== undefined) return known;
 		const { self, federationId, jobId, corruption } = this.#options;
 		const { round, trial, repeats, gone, parties } = of;
 		const { computing, threshold } = this.#settingWithout(gone);
-		const aftermath = new Aftermath({
+		const aftermath = new AbortRecovery({
 			self,
 			federationId,
 			jobId,
@@ -468,7 +468,7 @@ export class MpcRounds
 			corruption,
 			computing: parties.slice(0, computing),
 			threshold,
-			mayRepeat: repeats < MOST_REPEATS,
+			mayRepeat: repeats < MAX_REPEATS,
 			mayBeOpened: () => of.job.mayBeOpened,
 			isEnoughWithout: (one) => this.#options.settingWithout([...gone, one]) !== undefined,
 			kept: this.#decisions.get(trial) ?? [],
@@ -479,7 +479,7 @@ export class MpcRounds
 		return aftermath;
 	}
 
-	#settle(out: RoundCollector, of: Computation, aftermath: Aftermath, nowMs: number): void {
+	#settle(out: RoundCollector, of: Computation, aftermath: AbortRecovery, nowMs: number): void {
 		const { outcome } = aftermath;
 		if (!this.#isUnderWay || outcome === undefined || of !== this.#latest) return;
 		// The others have gone on from what this party may still learn.

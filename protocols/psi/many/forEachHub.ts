@@ -10,7 +10,7 @@ import type { Learned } from "../writeAhead.ts";
 import type { ManyOptions, ManyOutput, ManyTask, ManyTaskResult, Step } from "./contract.ts";
 import type { ManyMessage } from "./messages.ts";
 import type { Side } from "./side.ts";
-import { encodePromise, recordsOfPart, standingIn } from "./writeAhead.ts";
+import { encodeWriteAhead, recordsOfPart, standingIn } from "./writeAhead.ts";
 
 type Collector = EffectCollector<ManyMessage, ManyTask, ManyOutput, PersistedStep>;
 type AllSteps = Effects<ManyMessage, ManyTask, ManyOutput, PersistedStep>;
@@ -100,7 +100,7 @@ export class ForEachHub implements Machine<ManyMessage, ManyTask, ManyTaskResult
 
 	#take(out: Collector, hub: number, step: Step): void {
 		for (const { record, blob } of step.persist ?? [])
-			out.persist({ record: encodePromise({ kind: "part", hub, record }), blob });
+			out.persist({ record: encodeWriteAhead({ kind: "part", hub, record }), blob });
 		for (const { to, message } of step.send ?? []) out.send(to, { kind: "part", hub, message });
 		for (const { id, afterMs } of step.setTimer ?? []) out.timer(`${hub}/${id}`, afterMs);
 		for (const { id, task } of step.work ?? []) out.work(`${hub}/${id}`, task);
@@ -132,7 +132,7 @@ export class ForEachHub implements Machine<ManyMessage, ManyTask, ManyTaskResult
 				if (wasWaiting && this.#missing.size === 0) out.output({ kind: "continues" });
 				if (this.#isDone || [...this.#sides.values()].some(({ done }) => !done)) return;
 				this.#isDone = true;
-				out.persist({ record: encodePromise({ kind: "over" }) });
+				out.persist({ record: encodeWriteAhead({ kind: "over" }) });
 				out.output(output);
 		}
 	}

@@ -18,10 +18,10 @@ import { tooManyRestarts } from "./restarts.ts";
 import { cardOf, isCardOf, isSameCard, sessionOf, sharedSecrets } from "./session.ts";
 import { thresholdOf } from "./setKeys.ts";
 import { Side } from "./side.ts";
-import { encodePromise } from "./writeAhead.ts";
+import { encodeWriteAhead } from "./writeAhead.ts";
 
 /** Organizations whose answers are in memory at a time. */
-const MOST_OPEN = 4;
+const MAX_OPEN = 4;
 
 /** What one of the others has to say of the hub's keys. */
 interface Exchange {
@@ -159,7 +159,7 @@ export class Hub extends Side {
 		const restarted = this.#sessions.length === 0 ? undefined : parties.indexOf(cause);
 		this.#sessions.push(restarted);
 		if (this.#sessions.length <= MAX_EXCHANGES) {
-			const record = encodePromise({ kind: "began", ...(restarted === undefined ? {} : { restarted }) });
+			const record = encodeWriteAhead({ kind: "began", ...(restarted === undefined ? {} : { restarted }) });
 			out.persist({ record });
 			return true;
 		}
@@ -242,7 +242,7 @@ export class Hub extends Side {
 
 	#openNext(out: Collector): void {
 		const { waiting, open } = this.#session as Session;
-		while (open.size < MOST_OPEN) {
+		while (open.size < MAX_OPEN) {
 			const peer = waiting.shift();
 			if (peer === undefined) return;
 			const mostPieces = Math.ceil(tableBytes(this.options.maximumKeys) / PIECE_BYTES);
@@ -364,7 +364,7 @@ export class Hub extends Side {
 		this.#session = undefined;
 		if (!this.requireEnough(out, countIn(common))) return;
 		this.#common = common;
-		out.persist({ record: encodePromise({ kind: "found", common: sha256(common) }), blob: common });
+		out.persist({ record: encodeWriteAhead({ kind: "found", common: sha256(common) }), blob: common });
 		for (const peer of this.peers) this.#tell(out, peer, 0);
 		this.list(out, common);
 	}

@@ -3,7 +3,7 @@
  * the others; not which two have one in common either. This is one organization's side of it.
  *
  * ```ts
- * const intersection = intersectionOfMany({ self, parties, planHash, recipients, ... });
+ * const intersection = multiPartyPsi({ self, parties, planHash, recipients, ... });
  * perform(intersection.start(now));
  * perform(intersection.receive(from, decodeManyMessage(bytes), now));
  * // on output { kind: "done" }: what this organization is to learn is on its disk
@@ -25,7 +25,7 @@ export { decodeManyMessage, encodeManyMessage, type ManyMessage } from "./messag
 export { blobsNeeded, standingIn } from "./writeAhead.ts";
 
 /** Of one organization. */
-export interface IntersectionOfMany
+export interface MultiPartyPsi
 	extends Machine<ManyMessage, ManyTask, ManyTaskResult, ManyOutput, PersistedStep> {
 	/** This organization has what it is to learn. */
 	readonly done: boolean;
@@ -41,7 +41,7 @@ export interface IntersectionOfMany
  * With `atLeast` each recipient learns which of its own keys so many organizations have, itself among them.
  * @throws AlthingError `psi.bad_record`, `psi.lost_result`
  */
-export function intersectionOfMany(options: ManyOptions): IntersectionOfMany {
+export function multiPartyPsi(options: ManyOptions): MultiPartyPsi {
 	return options.atLeast === undefined ? sideOf(options) : new ForEachHub(options, sideOf);
 }
 

@@ -1,7 +1,7 @@
 /** Wire messages between the hub and each of the other organizations that compare their keys. */
 import { z } from "zod";
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { MOST_COMPARED } from "../../../src/techniques/psi/organizations.ts";
+import { MAX_COMPARED } from "../../../src/techniques/psi/organizations.ts";
 import { MAX_EXCHANGES } from "../../../src/techniques/psi/restarts.ts";
 import { bytes, bytesUpTo, decodeMessageOf, hashBytes, signatureBytes } from "../../wire.ts";
 import { CHUNK_KEYS } from "../messages.ts";
@@ -20,7 +20,7 @@ const content = bytesUpTo(PIECE_BYTES);
 const cardSchema = z.strictObject({ nonce: bytes(16), publicKey: bytes(32), signature: signatureBytes });
 export type Card = z.infer<typeof cardSchema>;
 
-const sealedKeys = z.array(bytesUpTo(PIECE_BYTES)).min(2).max(MOST_COMPARED);
+const sealedKeys = z.array(bytesUpTo(PIECE_BYTES)).min(2).max(MAX_COMPARED);
 
 /** Which session something belongs to: 32 bytes that follow from its attempt and the cards of all. */
 const session = hashBytes;
@@ -43,12 +43,12 @@ const sideMessageSchema = z.discriminatedUnion("kind", [
 
 	// From the hub.
 	/** Places of those who are missing. */
-	z.strictObject({ kind: z.literal("gathering"), missing: z.array(z.int().min(0)).max(MOST_COMPARED) }),
+	z.strictObject({ kind: z.literal("gathering"), missing: z.array(z.int().min(0)).max(MAX_COMPARED) }),
 	/** `attempt`: counts the job's sessions from 1. `cards`: by place. */
 	z.strictObject({
 		kind: z.literal("begin"),
 		attempt: z.int().min(1).max(MAX_EXCHANGES),
-		cards: z.array(cardSchema).min(2).max(MOST_COMPARED),
+		cards: z.array(cardSchema).min(2).max(MAX_COMPARED),
 	}),
 	z.strictObject({ kind: z.literal("ask"), session, chunk, content }),
 	z.strictObject({ kind: z.literal("want_table"), session, chunk }),
@@ -78,7 +78,7 @@ export const manyMessageSchema = z.discriminatedUnion("kind", [
 	/** Of one comparison among several at a time. `hub`: the place of who finds something by it. */
 	z.strictObject({
 		kind: z.literal("part"),
-		hub: z.int().min(0).max(MOST_COMPARED),
+		hub: z.int().min(0).max(MAX_COMPARED),
 		message: sideMessageSchema,
 	}),
 ]);

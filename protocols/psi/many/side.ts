@@ -18,12 +18,12 @@ import type {
 } from "./contract.ts";
 import type { KeyWork } from "./keyWork.ts";
 import { MAX_REASON_LENGTH, type SideMessage } from "./messages.ts";
-import { encodePromise, type Standing, standingIn } from "./writeAhead.ts";
+import { encodeWriteAhead, type Standing, standingIn } from "./writeAhead.ts";
 
 /** How often what is missing is asked for again. */
 const TICK_MS = 1000;
 /** Tasks that this node may lose, say for memory, before it gives up. */
-const MOST_OWN_FAILURES = 3;
+const MAX_OWN_FAILURES = 3;
 /** Endings whose reasons are sent to the others although nobody is blamed. */
 const PUBLIC_CODES: ReadonlySet<string> = new Set([
 	"psi.too_few_common",
@@ -135,7 +135,7 @@ export abstract class Side
 		const { task, use, from } = underWay;
 		if (result instanceof Error) {
 			const isOwn = result instanceof AlthingError && result.code.startsWith("workers.");
-			if (isOwn && ++this.#ownFailures <= MOST_OWN_FAILURES) out.work(workId, task);
+			if (isOwn && ++this.#ownFailures <= MAX_OWN_FAILURES) out.work(workId, task);
 			else this.giveUp(out, result, isOfProtocol(result) ? from : undefined);
 			return out.effects();
 		}
@@ -216,7 +216,7 @@ export abstract class Side
 				// Each party checks the minimum itself, since the hub can put anything on its list.
 				if (result.kind !== "listed" || !this.requireEnough(next, result.learned.matches)) return;
 				this.#learned = result.learned;
-				next.persist({ record: encodePromise({ kind: "learned", learned: result.learned }) });
+				next.persist({ record: encodeWriteAhead({ kind: "learned", learned: result.learned }) });
 				this.finish(next);
 			},
 			from: undefined,

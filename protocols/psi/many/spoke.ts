@@ -18,7 +18,7 @@ import { Pieces } from "./pieces.ts";
 import { cardOf, isCardOf, isSameCard, sessionOf, sharedSecrets } from "./session.ts";
 import { type Dealer, openedKeys, sealedKeys, thresholdOf } from "./setKeys.ts";
 import { Side } from "./side.ts";
-import { encodePromise } from "./writeAhead.ts";
+import { encodeWriteAhead } from "./writeAhead.ts";
 
 interface Session {
 	readonly id: Uint8Array;
@@ -89,7 +89,7 @@ export class Spoke extends Side {
 				return;
 			case "over":
 				if (this.#isRecipient) return;
-				out.persist({ record: encodePromise({ kind: "over" }) });
+				out.persist({ record: encodeWriteAhead({ kind: "over" }) });
 				this.finish(out);
 		}
 	}
@@ -242,7 +242,7 @@ export class Spoke extends Side {
 			return false;
 		}
 		this.#answered++;
-		out.persist({ record: encodePromise({ kind: "answered", attempt }) });
+		out.persist({ record: encodeWriteAhead({ kind: "answered", attempt }) });
 		return true;
 	}
 

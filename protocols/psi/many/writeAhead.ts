@@ -20,7 +20,7 @@ const promiseSchema = z.discriminatedUnion("kind", [
 ]);
 type ManyPromise = z.infer<typeof promiseSchema>;
 
-export function encodePromise(promise: ManyPromise): Uint8Array {
+export function encodeWriteAhead(promise: ManyPromise): Uint8Array {
 	return encodeCanonical(promise as never);
 }
 

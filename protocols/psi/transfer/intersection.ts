@@ -42,7 +42,7 @@ type Role = "receiver" | "sender";
 type Collector = PairCollector<TransferTask>;
 
 /** Asked for too early, by list and chunk; more than an honest organization asks for are forgotten. */
-const MOST_ASKED_EARLY = 16;
+const MAX_ASKED_EARLY = 16;
 
 export class TransferIntersection extends PairSession<TransferTask, TransferResult> {
 	/** The other's lists, as far as they were asked for. */
@@ -159,7 +159,7 @@ export class TransferIntersection extends PairSession<TransferTask, TransferResu
 	#onWant(out: Collector, list: TransferList, chunk: number): void {
 		const chunks = this.#ready.get(list);
 		if (chunks === undefined) {
-			if (this.#askedEarly.size < MOST_ASKED_EARLY) this.#askedEarly.add(`${list}/${chunk}`);
+			if (this.#askedEarly.size < MAX_ASKED_EARLY) this.#askedEarly.add(`${list}/${chunk}`);
 		} else if (chunk < chunks && (!TELLS_OF_KEYS.has(list) || this.answer(out)))
 			this.work(out, `${list}/${chunk}`, { kind: "give", list, chunk });
 	}

@@ -11,7 +11,7 @@ import { log1pExp, logAdd, logExpm1 } from "../../../src/privacy/accounting/rdp/
 import { interpolated, logFactorialsTo } from "../../../src/privacy/accounting/rdp/poissonSampling.ts";
 
 /** Above it only the first bound of each term: the second costs a quadrature a term. */
-const LARGEST_CENTRED_ORDER = 256;
+const MAX_CENTRED_ORDER = 256;
 
 /** One release of a sum over a fixed-size batch. */
 export interface FixedBatch {
@@ -64,7 +64,7 @@ export function withoutReplacementRdp(
 	};
 	const ofTerm = (l: number, order: number): number => {
 		const plain = Math.LN2 + logMoment(l);
-		if (l > 2 && order > LARGEST_CENTRED_ORDER) return plain;
+		if (l > 2 && order > MAX_CENTRED_ORDER) return plain;
 		return Math.min(
 			plain,
 			Math.log(4) + (centred(2 * Math.floor(l / 2)) + centred(2 * Math.ceil(l / 2))) / 2,

@@ -1,7 +1,7 @@
 /** Synthetic records whose classes are as easy to tell apart as one wishes. */
 import type { Dataset } from "../../data/dataset.ts";
 import { columnsOf } from "../../data/features/featureColumns.ts";
-import type { DataDescription } from "../../data/schema.ts";
+import type { DatasetSchema } from "../../data/schema.ts";
 import { seededRandomForTests } from "../../data/testnetPartition.ts";
 import { syntheticRecords } from "../simulation/syntheticRecords.ts";
 
@@ -12,7 +12,7 @@ import { syntheticRecords } from "../simulation/syntheticRecords.ts";
  * @returns the records for a separation in [0, 1], from classes that are alike to classes that are their prototypes
  * @throws AlthingError `analysis.no_synthetic_records`
  */
-export function clusters(description: DataDescription, rows: number): (separation: number) => Dataset {
+export function clusters(description: DatasetSchema, rows: number): (separation: number) => Dataset {
 	const scattered = syntheticRecords(description, rows, 1);
 	const classes = scattered.labelNames.length;
 	const isNumber = columnsOf(description.features).map(({ kind }) => kind === "number");

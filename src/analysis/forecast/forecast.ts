@@ -24,8 +24,8 @@ export interface Forecast extends Estimated {
 type HasTime = () => boolean;
 
 const FEWEST_TRIALS = 3;
-const MOST_TRIALS = 8;
-const MOST_SYNTHETIC_RECORDS = 60_000;
+const MAX_TRIALS = 8;
+const MAX_SYNTHETIC_RECORDS = 60_000;
 /** Beside those held out, so that a small job is not judged on a few. */
 const SYNTHETIC_TEST_RECORDS = 2000;
 const FITTING_STEPS = 6;
@@ -96,7 +96,7 @@ export function atEpsilon(job: SizedJob, epsilon: number): SizedJob {
  */
 async function asHard(job: SizedJob, accuracy: Estimated, trainingRecords: number): Promise<Dataset> {
 	const rows = Math.ceil(trainingRecords + heldOutBeside(trainingRecords)) + SYNTHETIC_TEST_RECORDS;
-	const separated = clusters(job.spec.data.description, Math.min(MOST_SYNTHETIC_RECORDS, rows));
+	const separated = clusters(job.spec.data.description, Math.min(MAX_SYNTHETIC_RECORDS, rows));
 	let separation = 1 / 2;
 	let best = 0;
 	for (let step = 1; step <= FITTING_STEPS; step++) {
@@ -114,7 +114,7 @@ async function asHard(job: SizedJob, accuracy: Estimated, trainingRecords: numbe
 /** @returns with how far one more result is from the mean, at 95 % */
 async function overTrials(trial: (seed: number) => Promise<number>, hasTime: HasTime) {
 	const results: number[] = [];
-	while (results.length < FEWEST_TRIALS || (results.length < MOST_TRIALS && hasTime()))
+	while (results.length < FEWEST_TRIALS || (results.length < MAX_TRIALS && hasTime()))
 		results.push(await trial(results.length + 1));
 	const { mean, standardDeviation, seeds } = overSeeds(results);
 	return { mean, reach: student95(seeds - 1) * standardDeviation * Math.sqrt(1 + 1 / seeds), trials: seeds };

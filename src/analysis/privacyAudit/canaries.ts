@@ -9,7 +9,7 @@ import { takeRows } from "../../learning/batch.ts";
 import { type Clipping, contributionBound } from "../../learning/clipping.ts";
 import type { Batch, ClippedGradientSum, Evaluation, GradientSum, Trainer } from "../../learning/trainer.ts";
 import { inDoubles } from "../../privacy/values.ts";
-import type { SiteData } from "../../techniques/training/local/localData.ts";
+import type { LocalData } from "../../techniques/training/local/localData.ts";
 
 export type Canary = GradientCanary | ExampleCanary;
 
@@ -68,10 +68,10 @@ export function tossCoins(count: number): boolean[] {
  * are marked by negative labels, which only a {@link CanaryTrainer} understands.
  */
 export function plantCanaries(
-	data: SiteData,
+	data: LocalData,
 	canaries: readonly Canary[],
 	included: readonly boolean[],
-): SiteData {
+): LocalData {
 	const { train } = data;
 	const planted = canaries.flatMap((_, i) => (included[i] ? [i] : []));
 	const width = train.columns.length;

@@ -10,7 +10,7 @@ import type { LeastFalsePositiveRate } from "./oneRunTradeoff.ts";
 /** The curve is made of so many claims (epsilon, delta): more of them make it tighter, none makes it wrong. */
 const CLAIMS = 33;
 /** Claims reach up to the epsilon at this delta: beyond it lie rates no audit can measure. */
-const LEAST_DELTA = 1e-7;
+const MIN_DELTA = 1e-7;
 
 /** One (epsilon, delta) that a mechanism satisfies. */
 export interface PrivacyClaim {
@@ -49,7 +49,7 @@ export function curveOfClaims(claims: readonly PrivacyClaim[]): LeastFalsePositi
  * @throws AlthingError `privacy.unsupported_event`
  */
 export function claimsOf(event: PrivacyEvent): PrivacyClaim[] {
-	const largest = epsilonBounds(event, LEAST_DELTA).upper;
+	const largest = epsilonBounds(event, MIN_DELTA).upper;
 	return Array.from({ length: CLAIMS }, (_, i) => {
 		// Quadratic spacing: the middle of the curve, where rates are measured, is made of small epsilons.
 		const epsilon = largest * (i / (CLAIMS - 1)) ** 2;

@@ -13,8 +13,8 @@ import { epsilonBounds } from "../../privacy/accounting/accountant.ts";
 import { composed, type PrivacyEvent, selfComposed } from "../../privacy/accounting/events.ts";
 import { decode, fromRing } from "../../privacy/fixedPoint.ts";
 import type { ResolvedJobSpec } from "../../techniques/training/job/jobSpec.ts";
-import { SiteTrainer } from "../../techniques/training/local/contribution.ts";
-import type { SiteData } from "../../techniques/training/local/localData.ts";
+import { LocalTrainer } from "../../techniques/training/local/contribution.ts";
+import type { LocalData } from "../../techniques/training/local/localData.ts";
 import { trainingEvent } from "../../techniques/training/plan/charges.ts";
 import { noiseLevelOf, type TrainingPlan } from "../../techniques/training/plan/plan.ts";
 import { initialState } from "../../techniques/training/release/globalState.ts";
@@ -34,7 +34,7 @@ export interface TrainingRun {
 	/** Rounds to run, at most the job's. */
 	readonly rounds: number;
 	/** Records of the audited site; the others have none and add their noise, as in the worst case. */
-	readonly data: SiteData;
+	readonly data: LocalData;
 	readonly trainer: Trainer;
 	readonly canaries: readonly Canary[];
 	/**
@@ -141,7 +141,7 @@ async function playCanaries(run: TrainingRun): Promise<CanaryScores> {
 	const sites = Array.from(
 		{ length: unknown },
 		(_, site) =>
-			new SiteTrainer({
+			new LocalTrainer({
 				spec,
 				plan,
 				data: site === 0 ? planted : withoutRecords(run.data),
@@ -258,7 +258,7 @@ function likelihoodRatio(round: PrivacyEvent): (signal: number, amplitude: numbe
 	};
 }
 
-function withoutRecords(data: SiteData): SiteData {
+function withoutRecords(data: LocalData): LocalData {
 	const empty = {
 		rows: 0,
 		features: new Float32Array(0),

@@ -10,14 +10,18 @@ import { decodedValues } from "../../privacy/fixedPoint.ts";
 import { normOf } from "../../privacy/values.ts";
 import type { RoundMetrics } from "../../techniques/training/evaluation/metrics.ts";
 import type { ResolvedJobSpec } from "../../techniques/training/job/jobSpec.ts";
-import { type Contribution, type Memory, SiteTrainer } from "../../techniques/training/local/contribution.ts";
-import type { SiteData } from "../../techniques/training/local/localData.ts";
+import {
+	type Contribution,
+	LocalTrainer,
+	type Memory,
+} from "../../techniques/training/local/contribution.ts";
+import type { LocalData } from "../../techniques/training/local/localData.ts";
 import type { TrainingPlan } from "../../techniques/training/plan/plan.ts";
-import { type CommonState, initialState } from "../../techniques/training/release/globalState.ts";
+import { type GlobalState, initialState } from "../../techniques/training/release/globalState.ts";
 import { applyRelease } from "../../techniques/training/release/release.ts";
 
 interface Member {
-	readonly siteTrainer: SiteTrainer;
+	readonly siteTrainer: LocalTrainer;
 	memory: Memory;
 }
 
@@ -29,17 +33,17 @@ interface Member {
  */
 export async function trainNetwork(
 	job: { readonly spec: ResolvedJobSpec; readonly plan: TrainingPlan; readonly trainer: Trainer },
-	sites: readonly SiteData[],
+	sites: readonly LocalData[],
 	beacon: Uint8Array,
 ): Promise<{
-	readonly state: CommonState;
+	readonly state: GlobalState;
 	readonly members: readonly Member[];
 	readonly metrics: RoundMetrics;
 }> {
 	const { spec, plan } = job;
 	const derived = (use: string) => hashFields("althing/simulation/1", beacon, use);
 	const members: Member[] = sites.map((data, site) => ({
-		siteTrainer: new SiteTrainer({ ...job, data, participationKey: derived(`site ${site}`) }),
+		siteTrainer: new LocalTrainer({ ...job, data, participationKey: derived(`site ${site}`) }),
 		memory: {},
 	}));
 	let state = initialState(spec, plan, "simulation", beacon);
@@ -60,7 +64,7 @@ export async function trainNetwork(
 /** What secure aggregation tells of a round. The norms are exact, where screening estimates them. */
 function opened(
 	{ length, layout, encoding: { modulusBits } }: TrainingPlan,
-	{ normBound }: CommonState,
+	{ normBound }: GlobalState,
 	contributions: readonly Contribution[],
 	beacon: Uint8Array,
 ): Omit<OpenedSum, "round"> {

@@ -11,8 +11,8 @@ export interface Deal {
 }
 
 /** Beyond it an accuracy's standard error is below half a point. */
-const MOST_TEST_RECORDS = 10_000;
-const LEAST_RECORDS_PER_SITE = 4;
+const MAX_TEST_RECORDS = 10_000;
+const MIN_RECORDS_PER_SITE = 4;
 
 /** How many of a set's records can be trained on, when as many are held out as at a node. */
 export function mostTrainingRecords(rows: number): number {
@@ -32,7 +32,7 @@ export function shuffledRows(rows: number, seed: number): Int32Array {
 
 /** @throws AlthingError `analysis.too_few_records` */
 export function requireDealable(rows: number, trainingRecords: number, sites: number): void {
-	const [least, most] = [LEAST_RECORDS_PER_SITE * sites, mostTrainingRecords(rows)];
+	const [least, most] = [MIN_RECORDS_PER_SITE * sites, mostTrainingRecords(rows)];
 	if (trainingRecords >= least && trainingRecords <= most) return;
 	throw new AlthingError(
 		"analysis.too_few_records",
@@ -58,6 +58,6 @@ export function deal(rows: number, trainingRecords: number, sites: number, seed:
 			train: partOf(train, site),
 			heldOut: partOf(heldOut, site),
 		})),
-		test: order.subarray(trainingRecords, trainingRecords + MOST_TEST_RECORDS),
+		test: order.subarray(trainingRecords, trainingRecords + MAX_TEST_RECORDS),
 	};
 }

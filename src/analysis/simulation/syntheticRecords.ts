@@ -6,18 +6,18 @@ import { AlthingError } from "../../../crypto/error.ts";
 import type { Dataset } from "../../data/dataset.ts";
 import type { Bounds } from "../../data/features/featureColumns.ts";
 import { FeatureEncoder } from "../../data/features/featureEncoder.ts";
-import type { DataDescription } from "../../data/schema.ts";
+import type { DatasetSchema } from "../../data/schema.ts";
 import { seededRandomForTests } from "../../data/testnetPartition.ts";
 
 /** Hidden causes, which make columns correlated, and the share of a column's variance that they explain. */
-const LEAST_CAUSES = 4;
-const MOST_CAUSES = 32;
+const MIN_CAUSES = 4;
+const MAX_CAUSES = 32;
 const COMMON_VARIANCE = 0.7;
 /** From the middle of a column's bounds to either one. */
 const DEVIATIONS = 2;
 const MISSING_RATE = 0.1;
 /** Of inputs and class scores: 256 MiB. */
-const MOST_VALUES = 2 ** 26;
+const MAX_VALUES = 2 ** 26;
 /** Enough to find the labels' noise to a point of accuracy. */
 const CALIBRATION_ROWS = 4000;
 
@@ -28,7 +28,7 @@ const CALIBRATION_ROWS = 4000;
  * @throws AlthingError `analysis.no_synthetic_records`
  */
 export function syntheticRecords(
-	description: DataDescription,
+	description: DatasetSchema,
 	rows: number,
 	ceiling: number,
 	seed = 1,
@@ -44,11 +44,11 @@ export function syntheticRecords(
 		throw refusal(
 			`the best score must lie above ${chance.toPrecision(2)}, that of guessing, and at most at 1`,
 		);
-	const mostRows = Math.floor(MOST_VALUES / (encoder.width + outputs));
+	const mostRows = Math.floor(MAX_VALUES / (encoder.width + outputs));
 	if (rows > mostRows) throw refusal(`at most ${mostRows} of this shape are made; ask for fewer`);
 
 	const random = seededRandomForTests(seed);
-	const features = drawColumns(encoder, rows, Math.min(MOST_CAUSES, Math.max(LEAST_CAUSES, outputs)), random);
+	const features = drawColumns(encoder, rows, Math.min(MAX_CAUSES, Math.max(MIN_CAUSES, outputs)), random);
 	const scores = Array.from({ length: outputs }, () => drawScores(encoder, features, random));
 	const labels =
 		label.kind === "class"

@@ -16,7 +16,7 @@ export interface Pareto extends Curve {
 }
 
 /** A curve that stays closer to its chord, as a share of its rise, is straight. */
-const LEAST_BEND = 0.05;
+const MIN_BEND = 0.05;
 
 /** @throws AlthingError as {@link curveOf} */
 export async function paretoOf(sweep: Sweep, effort: Effort): Promise<Pareto> {
@@ -65,5 +65,5 @@ export function kneeOf(frontier: readonly Point[]): number | undefined {
 			(score - worst) / (best - worst) - Math.log(epsilon / least) / Math.log(largest / least),
 	);
 	const highest = Math.max(...heights);
-	return highest < LEAST_BEND ? undefined : frontier[heights.indexOf(highest)]![0];
+	return highest < MIN_BEND ? undefined : frontier[heights.indexOf(highest)]![0];
 }

@@ -13,8 +13,8 @@ export interface Term {
 
 /** Terms up to this degree are always fitted, so that a small effect gets an interval too. */
 const KEPT_DEGREE = 2;
-const LARGEST_DEGREE = 8;
-const MOST_TERMS = 48;
+const MAX_DEGREE = 8;
+const MAX_TERMS = 48;
 const POINTS_PER_TERM = 5;
 /** Of the values' sum of squares: what is left below it changes no share. */
 const NEGLIGIBLE = 1e-9;
@@ -44,10 +44,10 @@ export function selectTerms(
 			degrees.reduce((product, k, factor) => product * tables[i]![factor]![k]!, 1),
 		),
 	});
-	const candidates = degreesUpTo(LARGEST_DEGREE, levels).map(termOf);
+	const candidates = degreesUpTo(MAX_DEGREE, levels).map(termOf);
 	const terms = degreesUpTo(KEPT_DEGREE, levels).map(termOf);
 	const penalty = Math.log(length) + 2 * Math.log(candidates.length);
-	while (terms.length + 1 <= Math.min(MOST_TERMS, length / POINTS_PER_TERM)) {
+	while (terms.length + 1 <= Math.min(MAX_TERMS, length / POINTS_PER_TERM)) {
 		const { residuals } = leastSquares(terms, values);
 		const left = dot(residuals, residuals);
 		const gains = candidates.map(({ column }) => dot(column, residuals) ** 2 / dot(column, column));
@@ -100,7 +100,7 @@ function polynomials(place: number, levels: number): number[] {
 	const x = 2 * (Number.isFinite(levels) ? (Math.floor(place * levels) + 0.5) / levels : place) - 1;
 	const link = (k: number) => Math.sqrt((k * k * (1 - (k / levels) ** 2)) / (4 * k * k - 1));
 	const values = [1, x / link(1)];
-	for (let k = 2; k <= LARGEST_DEGREE && k < levels; k++)
+	for (let k = 2; k <= MAX_DEGREE && k < levels; k++)
 		values.push((x * values[k - 1]! - link(k - 1) * values[k - 2]!) / link(k));
 	return values;
 }

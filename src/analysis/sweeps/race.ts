@@ -6,7 +6,7 @@ import { PARAMETERS, type Setting } from "./setting.ts";
 import { FIRST_SEED, meanOf, onSeeds, refusedSetting, type Sweep, scoreOf } from "./sweep.ts";
 
 const REDUCTION = 3;
-const MOST_SEEDS = 9;
+const MAX_SEEDS = 9;
 
 interface Tried {
 	readonly setting: Setting;
@@ -35,7 +35,7 @@ export async function race(
 	const tried = new Map<Setting, Tried>();
 	const refused: Race["refused"][number][] = [];
 	let running = fields.map(distinct);
-	for (let seeds = 1; seeds <= MOST_SEEDS; seeds *= REDUCTION) {
+	for (let seeds = 1; seeds <= MAX_SEEDS; seeds *= REDUCTION) {
 		const settings = running.filter(({ length }) => seeds === 1 || length > 1).flat();
 		const heat = `${stage}, ${seeds === 1 ? "1 seed" : `${seeds} seeds`}`;
 		const results = await onSeeds(sweep, heat, settings, { first: FIRST_SEED.search, count: seeds });

@@ -16,7 +16,7 @@ export type Domain = readonly number[] | { readonly from: number; readonly to: n
 export type Space = { readonly [P in Parameter]?: Domain };
 
 /** Of a grid, or drawn, at one level of privacy. */
-const MOST_CANDIDATES = 1000;
+const MAX_CANDIDATES = 1000;
 /** A range of privacy levels stands for so many. */
 const LEVELS_OF_RANGE = 6;
 
@@ -118,10 +118,10 @@ function gridOf(space: Space): Setting[] {
 	let grid: Setting[] = [{}];
 	for (const parameter of parametersOf(space)) {
 		const values = namedValues(space[parameter]!);
-		if (grid.length * values.length > MOST_CANDIDATES)
+		if (grid.length * values.length > MAX_CANDIDATES)
 			throw new AlthingError(
 				"analysis.bad_sweep",
-				`The lists make a grid of more than ${MOST_CANDIDATES} settings. Shorten them, or give ranges such as 0.1..10.`,
+				`The lists make a grid of more than ${MAX_CANDIDATES} settings. Shorten them, or give ranges such as 0.1..10.`,
 			);
 		grid = grid.flatMap((setting) => values.map((value) => ({ ...setting, [parameter]: value })));
 	}

@@ -84,7 +84,7 @@ export interface Estimate {
 }
 
 /** R² has no lower end: one wild model would otherwise decide every mean and variance. */
-const LEAST_SCORE = -1;
+const MIN_SCORE = -1;
 
 export function refusedSetting(refusal: string): AlthingError {
 	return new AlthingError(
@@ -101,7 +101,7 @@ function measured(result: TrialResult): MeasuredTrial {
 /** @throws AlthingError `analysis.bad_sweep` for a refusal, `analysis.too_few_records` */
 export function scoreOf(result: TrialResult, score: Score): number {
 	const value = measured(result).measures[score];
-	if (value !== undefined) return Math.max(LEAST_SCORE, value);
+	if (value !== undefined) return Math.max(MIN_SCORE, value);
 	throw new AlthingError(
 		"analysis.too_few_records",
 		`A trial has no ${score}: its test records all have the same label. Take more records, or another score.`,

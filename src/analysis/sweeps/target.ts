@@ -32,11 +32,11 @@ export interface Tuned {
 }
 
 /** The least that a job file may have. */
-const LEAST_EPSILON = 0.01;
+const MIN_EPSILON = 0.01;
 /** The search ends when an epsilon that is enough is within this factor of one that is not. */
 const EPSILON_TOLERANCE = 1.15;
 /** No epsilon is tried that is further below one that is enough: its best setting would be far away too. */
-const LARGEST_STEP = 3;
+const MAX_STEP = 3;
 
 /** @throws AlthingError `analysis.unreachable_target`, `analysis.bad_sweep`, and what trials throw */
 export async function tuneFor(sweep: Sweep, target: Target, effort: Effort): Promise<Tuned> {
@@ -97,10 +97,10 @@ async function cheapest(sweep: Sweep, start: Setting, wanted: number, effort: Ef
 			`No setting was shown to reach ${sweep.score} ${wanted} at epsilon ${start.epsilon}: the best has ${mean.toFixed(3)}, and its interval goes down to ${low.toFixed(3)}. Lower the target, or allow more epsilon, seeds or candidates.`,
 			{ mean, low },
 		);
-	let [enough, tooLittle] = [start, LEAST_EPSILON];
+	let [enough, tooLittle] = [start, MIN_EPSILON];
 	while (enough.epsilon! > EPSILON_TOLERANCE * tooLittle) {
 		const to = enough.epsilon!;
-		const epsilon = valueAt("epsilon", { from: Math.max(tooLittle, to / LARGEST_STEP ** 2), to }, 0.5);
+		const epsilon = valueAt("epsilon", { from: Math.max(tooLittle, to / MAX_STEP ** 2), to }, 0.5);
 		const setting = await refined(sweep, epsilon, enough, effort);
 		if ((await checked(setting)).low >= wanted) enough = setting;
 		else tooLittle = epsilon;

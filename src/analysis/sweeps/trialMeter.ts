@@ -30,7 +30,7 @@ interface Judged extends Predictions {
 /** Every level of privacy is compared with the same reference, one for each seed. */
 const KEPT_REFERENCES = 32;
 /** The figure of a smaller group is mostly chance. */
-const LEAST_GROUP_RECORDS = 20;
+const MIN_GROUP_RECORDS = 20;
 
 export class TrialMeter {
 	readonly #records: Dataset;
@@ -93,7 +93,7 @@ export class TrialMeter {
 		const width = widthOf({ classes });
 		const groups = Map.groupBy(testRows.keys(), (i) => features[testRows[i]! * columns.length + column]);
 		const figures = [...groups.values()]
-			.filter(({ length }) => length >= LEAST_GROUP_RECORDS)
+			.filter(({ length }) => length >= MIN_GROUP_RECORDS)
 			.map((members) => {
 				const own = members.flatMap((i) => Array.from({ length: width }, (_, k) => outputs[i * width + k]!));
 				const found = measure({ classes, outputs: own, labels: members.map((i) => labels[i]!) });

@@ -8,7 +8,7 @@ const DORMANT_DAYS = 90;
 const LONGEST_LIFETIME_DAYS = 90;
 const LONGEST_IDLE_MINUTES = 30;
 const LONGEST_SESSION_HOURS = 12;
-const MOST_FAILURES_PER_HOUR = 100;
+const MAX_FAILURES_PER_HOUR = 100;
 
 type Token = FactsOf<"observed.tokens">["live"][number];
 
@@ -98,11 +98,11 @@ export const accessChecks = {
 	},
 	"access.failures": {
 		evidence: "log.auth",
-		text: `Each hour with more than ${MOST_FAILURES_PER_HOUR} logged requests without a valid token was reviewed by a person.`,
+		text: `Each hour with more than ${MAX_FAILURES_PER_HOUR} logged requests without a valid token was reviewed by a person.`,
 		none: "The period has no entries.",
 		cases: ({ log }) => {
 			if (log.period === undefined) return [];
-			const bursts = [...log.failedCalls].filter(([, { calls }]) => calls > MOST_FAILURES_PER_HOUR);
+			const bursts = [...log.failedCalls].filter(([, { calls }]) => calls > MAX_FAILURES_PER_HOUR);
 			if (bursts.length === 0) return [judged("the period, which has no such hour", false, log.period)];
 			return bursts.map(([hour, { calls, range }]) => {
 				const review = log.all("compliance.reviewed").find(({ facts }) => facts.through >= range[1]);

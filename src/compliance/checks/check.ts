@@ -4,8 +4,8 @@ import type { CheckResult, EntryRange, Law } from "../assessment.ts";
 import type { Evidence, KeptType } from "../evidence/evidence.ts";
 import type { Subjects } from "../evidence/subjects.ts";
 
-const MOST_NAMED_CASES = 3;
-const MOST_CITED_RANGES = 8;
+const MAX_NAMED_CASES = 3;
+const MAX_CITED_RANGES = 8;
 /** A running node observes itself daily. */
 const OBSERVATION_VALID_DAYS = 2;
 
@@ -101,8 +101,8 @@ export function verdictOf(
 }
 
 function firstFew(texts: readonly string[], separator: string): string {
-	const more = texts.length - MOST_NAMED_CASES;
-	return [...texts.slice(0, MOST_NAMED_CASES), ...(more > 0 ? [`and ${more} more`] : [])].join(separator);
+	const more = texts.length - MAX_NAMED_CASES;
+	return [...texts.slice(0, MAX_NAMED_CASES), ...(more > 0 ? [`and ${more} more`] : [])].join(separator);
 }
 
 /** Ascending and disjoint; the last one takes in all for which there is no room. */
@@ -114,7 +114,7 @@ function rangesOf(citations: readonly Citation[]): EntryRange[] {
 	const ranges: [number, number][] = [];
 	for (const [first, last] of cited) {
 		const before = ranges.at(-1);
-		if (before !== undefined && (first <= before[1] + 1 || ranges.length === MOST_CITED_RANGES))
+		if (before !== undefined && (first <= before[1] + 1 || ranges.length === MAX_CITED_RANGES))
 			before[1] = Math.max(before[1], last);
 		else ranges.push([first, last]);
 	}

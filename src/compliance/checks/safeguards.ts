@@ -6,8 +6,8 @@ import { anyOf, type Check, judged, latestState, type Problem, unknown } from ".
 const NOT_OBSERVED = "The node has not observed it yet.";
 const NOT_STARTED = "The log has no start of the node.";
 const NO_MEMBER = "No other member was in reach when the node looked.";
-const LARGEST_EPSILON = 10;
-const LARGEST_DELTA = 1e-6;
+const MAX_EPSILON = 10;
+const MAX_DELTA = 1e-6;
 const CLOCK_OFFSET_MINUTES = 2;
 const KEY_VALID_DAYS = 366;
 const AUTOMATIC_APPROVALS = ["autoApproveJobs", "autoApproveMembers", "autoApproveOpenings"] as const;
@@ -38,13 +38,13 @@ function configured(
 export const safeguardChecks = {
 	"policy.defaults": {
 		evidence: "cfg.defaults",
-		text: `The policy approves no jobs, members or openings by itself, and allows a job at most epsilon ${LARGEST_EPSILON} and delta ${LARGEST_DELTA}.`,
+		text: `The policy approves no jobs, members or openings by itself, and allows a job at most epsilon ${MAX_EPSILON} and delta ${MAX_DELTA}.`,
 		none: NOT_STARTED,
 		cases: configured(({ policy }) =>
 			anyOf("its policy loosens", [
 				...AUTOMATIC_APPROVALS.filter((key) => policy[key]),
-				...(policy.maximumEpsilon > LARGEST_EPSILON ? ["maximumEpsilon"] : []),
-				...(policy.maximumDelta > LARGEST_DELTA ? ["maximumDelta"] : []),
+				...(policy.maximumEpsilon > MAX_EPSILON ? ["maximumEpsilon"] : []),
+				...(policy.maximumDelta > MAX_DELTA ? ["maximumDelta"] : []),
 			]),
 		),
 	},

@@ -30,7 +30,7 @@ export type Recipe = z.infer<typeof recipeSchema>;
 
 const PREFIX = "urn:althing:report:1:";
 /** Of any recipe, and of no organization's name: in a table, that may come first and begin like an identifier. */
-const LEAST_CHARACTERS = 160;
+const MIN_CHARACTERS = 160;
 
 /** With keys and laws in one order, however they were given. */
 export function canonicalRecipe(recipe: Recipe): Recipe {
@@ -44,7 +44,7 @@ export function identifierOf(recipe: Recipe): string {
 
 /** @throws AlthingError `compliance.no_report` */
 export function recipeIn(file: Uint8Array): Recipe {
-	const found = new RegExp(`${PREFIX}([\\w-]{${LEAST_CHARACTERS},8192})`).exec(
+	const found = new RegExp(`${PREFIX}([\\w-]{${MIN_CHARACTERS},8192})`).exec(
 		Buffer.from(file).toString("latin1"),
 	);
 	try {

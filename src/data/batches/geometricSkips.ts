@@ -12,7 +12,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { RandomWords } from "../../privacy/samplers/randomWords.ts";
 
 const UNIT = 2n ** 53n;
-const LARGEST_SPAN = 4096;
+const MAX_SPAN = 4096;
 
 export class GeometricSkips {
 	readonly #words: RandomWords;
@@ -37,7 +37,7 @@ export class GeometricSkips {
 		}
 		this.#words = words;
 		this.#failure = UNIT - BigInt(Math.floor(probability * 2 ** 53));
-		this.#span = Math.max(1, Math.min(LARGEST_SPAN, Math.ceil(3 / probability)));
+		this.#span = Math.max(1, Math.min(MAX_SPAN, Math.ceil(3 / probability)));
 		this.#thresholds = new Float64Array(this.#span);
 		let power = this.#failure;
 		for (let j = 1; j <= this.#span; j++) {

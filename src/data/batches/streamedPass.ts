@@ -9,7 +9,7 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import type { RandomWords } from "../../privacy/samplers/randomWords.ts";
 import { RecordShaper, type RecordSource } from "../columns.ts";
-import type { DataDescription } from "../schema.ts";
+import type { DatasetSchema } from "../schema.ts";
 import { participationPlace } from "../split/participation.ts";
 import { changed, type SplitKind, type Splitter, splitterOf } from "../split/split.ts";
 import { GeometricSkips } from "./geometricSkips.ts";
@@ -40,7 +40,7 @@ export interface EveryRecord {
 
 export interface PassRequest {
 	readonly source: RecordSource;
-	readonly description: DataDescription;
+	readonly description: DatasetSchema;
 	/** The site's secret 32-byte key for the data set. */
 	readonly splitKey: Uint8Array;
 	readonly heldOutFraction: number;

@@ -1,7 +1,7 @@
 /** Which columns of a file or table a description wants, and as what. */
 
 import { AlthingError } from "../../../crypto/error.ts";
-import type { DataDescription } from "../schema.ts";
+import type { DatasetSchema } from "../schema.ts";
 import { columnsOf, type FeatureColumn } from "./featureColumns.ts";
 import { keyColumnsOf } from "./keyColumns.ts";
 import { caseless, normalText } from "./text.ts";
@@ -33,7 +33,7 @@ export interface SourceColumns {
  *   `data.duplicate_column`
  */
 export function sourceColumns(
-	description: DataDescription,
+	description: DatasetSchema,
 	header: readonly string[],
 	source = "The file",
 ): SourceColumns {
@@ -84,7 +84,7 @@ export function sourceColumns(
 }
 
 /** @throws AlthingError `data.wrong_feature_count` */
-export function requireFeatureCount(actual: number, { name, features }: DataDescription): void {
+export function requireFeatureCount(actual: number, { name, features }: DatasetSchema): void {
 	const expected = columnsOf(features).length;
 	if (actual === expected) return;
 	throw new AlthingError(

@@ -7,12 +7,12 @@ import { valueReader } from "../features/cellCodes.ts";
 import type { ColumnFormat, StatedFormats } from "../features/columnFormat.ts";
 import type { FeatureColumn } from "../features/featureColumns.ts";
 import { caseless } from "../features/text.ts";
-import type { DataDescription } from "../schema.ts";
+import type { DatasetSchema } from "../schema.ts";
 
 type Notation = Pick<ColumnFormat, "decimal" | "dateFormat">;
 
 /** A schema without the keys that describe one organization's file. A schema that has none stays equal to itself. */
-export function sharedSchema(schema: DataDescription): DataDescription {
+export function sharedSchema(schema: DatasetSchema): DatasetSchema {
 	const { label, features } = schema;
 	return {
 		...schema,
@@ -28,7 +28,7 @@ function withoutNotation<Column extends object>(column: Column): Column {
 }
 
 /** The formats that a schema states for its columns. */
-export function formatsIn({ label, features }: DataDescription): StatedFormats {
+export function formatsIn({ label, features }: DatasetSchema): StatedFormats {
 	const columns: readonly (Notation & { readonly name: string; readonly kind: string })[] = [
 		...("columns" in features ? features.columns : []),
 		...(label.kind === "number" ? [{ ...label, name: label.column }] : []),

@@ -12,7 +12,7 @@ import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { SipHash } from "../../../crypto/primitives/sipHash.ts";
 import { type ColumnChunk, RecordShaper, type RecordSource } from "../columns.ts";
 import { MAX_DISTINCT, OccurrenceCounter } from "../occurrenceCounter.ts";
-import type { DataDescription } from "../schema.ts";
+import type { DatasetSchema } from "../schema.ts";
 import { heldOutTest, heldOutThreshold } from "./partition.ts";
 import { onePattern, RowHashes } from "./rowHashes.ts";
 
@@ -56,7 +56,7 @@ export interface Splitter {
 export function splitterOf(
 	split: Split,
 	source: Pick<RecordSource, "name" | "columns">,
-	description: DataDescription,
+	description: DatasetSchema,
 ): Splitter {
 	if (split.kind === "raw") return rawSplitter(split);
 	return split.kind === "scaled"
@@ -114,7 +114,7 @@ function rawSplitter({ key, heldOutFraction }: Split): Splitter {
 function scaledSplitter(
 	{ key, heldOutFraction }: Split,
 	source: Pick<RecordSource, "name" | "columns">,
-	description: DataDescription,
+	description: DatasetSchema,
 ): Splitter {
 	const shaper = new RecordShaper(source, description, { float32Codes: true });
 	const isHeldOut = heldOutTest(key, heldOutFraction, shaper.width);

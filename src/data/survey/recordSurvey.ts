@@ -7,7 +7,7 @@ import { chunksUntil } from "../batches/streamedPass.ts";
 import type { ColumnChunk, RecordSource } from "../columns.ts";
 import { columnsOf, dayBounds, type FeatureColumn } from "../features/featureColumns.ts";
 import { type LineFinder, placeNamer, RecordTally } from "../recordTally.ts";
-import type { DataDescription } from "../schema.ts";
+import type { DatasetSchema } from "../schema.ts";
 
 const FINDINGS = ["missing", "unreadable", "outside"] as const;
 
@@ -96,14 +96,14 @@ function contentOf(raw: readonly Float32Array[], rows: number): number {
 }
 
 class RecordSurvey {
-	readonly #description: DataDescription;
+	readonly #description: DatasetSchema;
 	readonly #features: readonly { readonly column: FeatureColumn; readonly tally: Tally }[];
 	readonly #label: Tally | undefined;
 	readonly #seen: readonly { readonly name: string; count: number }[];
 	#rows = 0;
 	#content = 0;
 
-	constructor(description: DataDescription) {
+	constructor(description: DatasetSchema) {
 		const { features, label } = description;
 		this.#description = description;
 		this.#features = columnsOf(features).map((column) => ({ column, tally: new Tally(boundsOf(column)) }));
@@ -153,7 +153,7 @@ class RecordSurvey {
  */
 export async function surveyRecords(
 	source: RecordSource,
-	description: DataDescription,
+	description: DatasetSchema,
 	signal?: AbortSignal,
 	visit?: (chunk: ColumnChunk) => void,
 ): Promise<{ readonly summary: DataSummary; readonly content: number }> {

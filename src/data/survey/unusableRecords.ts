@@ -1,7 +1,7 @@
 /** Why a surveyed source cannot be used, for the local operator: counts and line numbers, never a cell. */
 import { AlthingError } from "../../../crypto/error.ts";
 import { columnsOf, type FeatureColumn } from "../features/featureColumns.ts";
-import type { DataDescription } from "../schema.ts";
+import type { DatasetSchema } from "../schema.ts";
 import type { ColumnSummary, DataSummary } from "./recordSurvey.ts";
 
 /**
@@ -11,7 +11,7 @@ import type { ColumnSummary, DataSummary } from "./recordSurvey.ts";
 export function unusable(
 	source: string,
 	{ rows, columns }: DataSummary,
-	{ name, features, label }: DataDescription,
+	{ name, features, label }: DatasetSchema,
 ): AlthingError | undefined {
 	const described = columnsOf(features);
 	const problems = columns.flatMap((column, place) => {
@@ -50,7 +50,7 @@ function problemOf(
 	column: ColumnSummary,
 	described: FeatureColumn | undefined,
 	rows: number,
-	label: DataDescription["label"],
+	label: DatasetSchema["label"],
 ): Problem | undefined {
 	const { name, kind, missing, unreadable, where = {} } = column;
 	if (kind === "label") return labelProblemOf(column, rows, label);
@@ -77,7 +77,7 @@ function problemOf(
 function labelProblemOf(
 	{ name, missing, unreadable, outside, where = {} }: ColumnSummary,
 	rows: number,
-	label: DataDescription["label"],
+	label: DatasetSchema["label"],
 ): Problem | undefined {
 	if (label.kind === "class" && outside > 0)
 		return {

@@ -8,7 +8,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 /** Probabilities are in units of 2^-11 and move by 2^-5 of the way to each bit seen. */
 const PROBABILITY_BITS = 11;
 const ADAPTATION_SHIFT = 5;
-const LEAST_RANGE = 2 ** 24;
+const MIN_RANGE = 2 ** 24;
 
 /** What is expected of a kind of bit: the probability of 0, for each context. */
 export function freshContexts(count: number): Uint16Array {
@@ -46,7 +46,7 @@ export class BinaryRangeEncoder {
 			this.#range -= bound;
 		}
 		adapt(contexts, context, bit);
-		while (this.#range < LEAST_RANGE) {
+		while (this.#range < MIN_RANGE) {
 			this.#range = (this.#range * 256) >>> 0;
 			this.#shift();
 		}
@@ -100,7 +100,7 @@ export class BinaryRangeDecoder {
 			this.#range -= bound;
 		}
 		adapt(contexts, context, bit);
-		while (this.#range < LEAST_RANGE) {
+		while (this.#range < MIN_RANGE) {
 			this.#range = (this.#range * 256) >>> 0;
 			this.#code = (this.#code * 256 + this.#next()) >>> 0;
 		}

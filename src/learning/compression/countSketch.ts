@@ -23,9 +23,9 @@ export interface SketchShape {
 	readonly columns: number;
 }
 
-export const MOST_ROWS = 9;
+export const MAX_ROWS = 9;
 /** So that a cell is found exactly in 53 bits. */
-export const MOST_COLUMNS = 2 ** 22;
+export const MAX_COLUMNS = 2 ** 22;
 
 export class CountSketch {
 	readonly length: number;
@@ -41,10 +41,10 @@ export class CountSketch {
 	constructor(length: number, shape: SketchShape, seed32: Uint8Array) {
 		const { rows, columns } = shape;
 		const sound = Number.isInteger(rows) && rows % 2 === 1 && Number.isInteger(columns) && columns >= 1;
-		if (!sound || rows < 1 || rows > MOST_ROWS || columns > MOST_COLUMNS) {
+		if (!sound || rows < 1 || rows > MAX_ROWS || columns > MAX_COLUMNS) {
 			throw new AlthingError(
 				"compression.bad_sketch",
-				`A sketch has an odd number of rows up to ${MOST_ROWS} and up to ${MOST_COLUMNS} columns, not ${rows} and ${columns}.`,
+				`A sketch has an odd number of rows up to ${MAX_ROWS} and up to ${MAX_COLUMNS} columns, not ${rows} and ${columns}.`,
 				{ rows, columns },
 			);
 		}

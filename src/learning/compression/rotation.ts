@@ -16,7 +16,7 @@
 import { forEachChunk } from "../../../crypto/masking/maskStream.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 
-const LARGEST_BLOCK = 2 ** 14;
+const MAX_BLOCK = 2 ** 14;
 
 /**
  * Relative L2 distance, at most, of what {@link rotate} or {@link rotateBack} computes to the exact
@@ -56,7 +56,7 @@ export function rotateBack(values: Float64Array, seed32: Uint8Array): void {
 
 function blocksOf(length: number): { readonly size: number; readonly count: number } {
 	let size = 1;
-	while (size < LARGEST_BLOCK && 2 * size <= length) size *= 2;
+	while (size < MAX_BLOCK && 2 * size <= length) size *= 2;
 	return { size, count: Math.floor(length / size) };
 }
 

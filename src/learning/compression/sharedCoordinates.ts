@@ -10,7 +10,7 @@ import { hashFields } from "../../../crypto/primitives/hash.ts";
 /** Of a word, so that the products below are exact for fewer than 2^27 coordinates. */
 const WORD_SHIFT = 6;
 const WORD_RANGE = 2 ** (32 - WORD_SHIFT);
-export const MOST_COORDINATES = 2 ** 27;
+export const MAX_COORDINATES = 2 ** 27;
 
 /**
  * `count` of the coordinates below `length`, in order: all of `always`, and of the others each set
@@ -27,10 +27,10 @@ export function sharedCoordinates(selection: {
 }): Uint32Array {
 	const { seed32, length, count, always = new Uint32Array() } = selection;
 	const sound = Number.isInteger(length) && Number.isInteger(count) && always.length <= count;
-	if (!sound || count < 1 || count > length || length >= MOST_COORDINATES) {
+	if (!sound || count < 1 || count > length || length >= MAX_COORDINATES) {
 		throw new AlthingError(
 			"compression.bad_selection",
-			`Cannot choose ${count} of ${length} coordinates, ${always.length} of them fixed: there are 1 to ${MOST_COORDINATES - 1} coordinates, and no more are chosen than there are.`,
+			`Cannot choose ${count} of ${length} coordinates, ${always.length} of them fixed: there are 1 to ${MAX_COORDINATES - 1} coordinates, and no more are chosen than there are.`,
 			{ length, count },
 		);
 	}

@@ -8,15 +8,15 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { BinaryRangeDecoder, BinaryRangeEncoder, freshContexts } from "./binaryRangeCoder.ts";
 
 /** Bits of the largest |value|. */
-const MOST_BITS = 31;
+const MAX_BITS = 31;
 
 /** What is expected of a value: whether it is zero, by how many of the two before it were; its sign; its size. */
 class ValueModel {
 	readonly zero = freshContexts(3);
 	readonly sign = freshContexts(1);
-	readonly sizeBits = freshContexts(MOST_BITS + 1);
+	readonly sizeBits = freshContexts(MAX_BITS + 1);
 	/** The bits below the leading one, by how many bits there are and which of them. */
-	readonly rest = freshContexts((MOST_BITS + 1) * (MOST_BITS + 1));
+	readonly rest = freshContexts((MAX_BITS + 1) * (MAX_BITS + 1));
 	#before = 0;
 	#last = 0;
 
@@ -45,8 +45,8 @@ export function encodeSparse(values: Int32Array): Uint8Array {
 		const size = Math.abs(value);
 		const bits = 32 - Math.clz32(size);
 		for (let i = 1; i < bits; i++) encoder.bit(model.sizeBits, i, 1);
-		if (bits < MOST_BITS) encoder.bit(model.sizeBits, bits, 0);
-		for (let i = bits - 2; i >= 0; i--) encoder.bit(model.rest, bits * (MOST_BITS + 1) + i, (size >>> i) & 1);
+		if (bits < MAX_BITS) encoder.bit(model.sizeBits, bits, 0);
+		for (let i = bits - 2; i >= 0; i--) encoder.bit(model.rest, bits * (MAX_BITS + 1) + i, (size >>> i) & 1);
 	}
 	return encoder.finish();
 }
@@ -70,9 +70,9 @@ export function decodeSparse(
 		}
 		const negative = decoder.bit(model.sign, 0) === 1;
 		let bits = 1;
-		while (bits < MOST_BITS && decoder.bit(model.sizeBits, bits) === 1) bits++;
+		while (bits < MAX_BITS && decoder.bit(model.sizeBits, bits) === 1) bits++;
 		let size = 1;
-		for (let i = bits - 2; i >= 0; i--) size = 2 * size + decoder.bit(model.rest, bits * (MOST_BITS + 1) + i);
+		for (let i = bits - 2; i >= 0; i--) size = 2 * size + decoder.bit(model.rest, bits * (MAX_BITS + 1) + i);
 		if (size > expected.largest) {
 			throw new AlthingError(
 				"compression.malformed",

@@ -4,7 +4,7 @@ import type { ActivationFunction } from "../layers.ts";
 import { averageShares, type Windows } from "../shapes.ts";
 import type { ImageSize, TensorOperations } from "./operations.ts";
 
-const LARGEST_FLOAT32 = 3.4028234663852886e38;
+const MAX_FLOAT32 = 3.4028234663852886e38;
 const ACTIVATIONS: Readonly<Record<ActivationFunction, (a: tf.Tensor) => tf.Tensor>> = {
 	relu: tf.relu,
 	tanh: tf.tanh,
@@ -38,7 +38,7 @@ export const eagerOperations: TensorOperations<tf.Tensor> = {
 	keepFiniteRows: (test, value) => {
 		// Every comparison with NaN is false. Broadcasting the condition by a product costs a tenth of what
 		// tf.where takes to do it (and the WebAssembly kernel for one condition a row gives wrong answers).
-		const finite = toFloat(tf.lessEqual(test, LARGEST_FLOAT32));
+		const finite = toFloat(tf.lessEqual(test, MAX_FLOAT32));
 		return tf.where(tf.cast(tf.mul(tf.onesLike(value), finite), "bool"), value, tf.zerosLike(value));
 	},
 
@@ -181,7 +181,7 @@ function maxPool(
 	shape: ImageSize,
 ): { output: tf.Tensor; backward: (error: tf.Tensor) => tf.Tensor } {
 	const { size, strides, padding } = windows;
-	const padded = padImage(x, padding, -LARGEST_FLOAT32);
+	const padded = padImage(x, padding, -MAX_FLOAT32);
 	const output = channelsFirst(tf.maxPool(channelsLast(padded), [...size], [...strides], "valid"));
 	return {
 		output,

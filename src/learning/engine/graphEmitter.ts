@@ -20,7 +20,7 @@ import {
 } from "./onnxProtobuf.ts";
 import type { Convolution, ImageSize, Pooled } from "./operations.ts";
 
-const LARGEST_FLOAT32 = 3.4028234663852886e38;
+const MAX_FLOAT32 = 3.4028234663852886e38;
 const ACTIVATIONS: Readonly<Record<ActivationFunction, string>> = {
 	relu: "Relu",
 	tanh: "Tanh",
@@ -129,7 +129,7 @@ export class GraphEmitter implements RowOperations<string> {
 
 	keepFiniteRows(test: string, value: string): string {
 		// Every comparison with NaN is false.
-		const finite = this.emit("LessOrEqual", [test, this.constant(LARGEST_FLOAT32)]);
+		const finite = this.emit("LessOrEqual", [test, this.constant(MAX_FLOAT32)]);
 		return this.emit("Where", [finite, value, this.constant(0)]);
 	}
 

@@ -4,11 +4,11 @@
  */
 import { z } from "zod";
 import { columnsOf, featuresSchema } from "../../data/features/featureColumns.ts";
-import { type DataDescription, labelSchema } from "../../data/schema.ts";
+import { type DatasetSchema, labelSchema } from "../../data/schema.ts";
 import type { Model } from "../model.ts";
 
 /** The part of a public data description that a model depends on. */
-export type DescribedRecords = Pick<DataDescription, "features" | "label">;
+export type DescribedRecords = Pick<DatasetSchema, "features" | "label">;
 
 /** As files carry it. */
 export const describedRecordsSchema = z.strictObject({ features: featuresSchema, label: labelSchema });

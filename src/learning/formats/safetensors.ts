@@ -9,7 +9,7 @@ import { float32AsBytes, float32FromBytes } from "../littleEndian.ts";
 import { parameterCount, parameterLayout, parseModel } from "../model.ts";
 import { requireTrainedModel, type TrainedModel } from "./trainedModel.ts";
 
-const LARGEST_HEADER_BYTES = 1 << 20;
+const MAX_HEADER_BYTES = 1 << 20;
 
 const headerSchema = z.object({ __metadata__: z.object({ model: z.string() }) }).catchall(
 	z.strictObject({
@@ -46,7 +46,7 @@ export function exportSafetensors(trained: TrainedModel): Uint8Array {
 export function importSafetensors(file: Uint8Array): TrainedModel {
 	if (file.length < 8) throw invalid("it is shorter than its header");
 	const headerBytes = Number(new DataView(file.buffer, file.byteOffset, 8).getBigUint64(0, true));
-	if (headerBytes > LARGEST_HEADER_BYTES || 8 + headerBytes > file.length) {
+	if (headerBytes > MAX_HEADER_BYTES || 8 + headerBytes > file.length) {
 		throw invalid(`its header claims ${headerBytes} bytes`);
 	}
 	const json = parseJson(new TextDecoder().decode(file.subarray(8, 8 + headerBytes)));

@@ -35,7 +35,7 @@ const NEGLIGIBLE_DELTA = 1e-30;
 
 /** Covers the rounding of the optimal composition theorem, and the most mechanisms it is summed over. */
 const OPTIMAL_ROUNDING = 1e-9;
-const MOST_OPTIMAL = 1e5;
+const MAX_OPTIMAL = 1e5;
 
 /** Shares of the allowance tried for the part that has Renyi bounds only. */
 const DELTA_SHARES = [0.01, 0.1, 0.5];
@@ -194,7 +194,7 @@ function asRepeatedPure(parts: readonly Leaf[], adjacency: Adjacency): RepeatedG
 		epsilon = event.epsilon;
 		count += times;
 	}
-	if (epsilon === undefined || count > MOST_OPTIMAL) return undefined;
+	if (epsilon === undefined || count > MAX_OPTIMAL) return undefined;
 	return { epsilon: adjacency === "replaceOne" ? 2 * epsilon : epsilon, delta: 0, count };
 }
 

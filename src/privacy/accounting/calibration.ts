@@ -28,8 +28,8 @@ export interface CalibrationTarget {
 	readonly guess?: number;
 }
 
-const LEAST_MULTIPLIER = 0.05;
-const LARGEST_MULTIPLIER = 1e6;
+const MIN_MULTIPLIER = 0.05;
+const MAX_MULTIPLIER = 1e6;
 /** How close the bounds on epsilon are brought while the root is looked for, and in the end. */
 const COARSE_BOUNDS = 1e-2;
 const FINE_BOUNDS = 4e-4;
@@ -97,7 +97,7 @@ export function calibrate({ epsilon, delta, eventOf, guess = 1 }: CalibrationTar
 	if (bracket === undefined) {
 		throw new AlthingError(
 			"privacy.unreachable_target",
-			`No noise multiplier up to ${LARGEST_MULTIPLIER} gives epsilon ${epsilon} at delta ${delta}. Allow a larger epsilon or delta, or fewer rounds.`,
+			`No noise multiplier up to ${MAX_MULTIPLIER} gives epsilon ${epsilon} at delta ${delta}. Allow a larger epsilon or delta, or fewer rounds.`,
 			{ epsilon, delta },
 		);
 	}
@@ -111,8 +111,8 @@ export function calibrate({ epsilon, delta, eventOf, guess = 1 }: CalibrationTar
 	}
 }
 
-const LEAST = Math.log(LEAST_MULTIPLIER);
-const LARGEST = Math.log(LARGEST_MULTIPLIER);
+const LEAST = Math.log(MIN_MULTIPLIER);
+const LARGEST = Math.log(MAX_MULTIPLIER);
 
 /** Where a decreasing function changes sign, in steps that widen from `guess`; undefined if it is positive up to the largest. */
 function bracketNear(

@@ -130,10 +130,10 @@ function sharesOf(strategy: Exclude<Strategy, { kind: "optimal" }>, phases: read
 }
 
 /** Noise multipliers looked at, as logarithms. */
-const LEAST_LOG = Math.log(0.05);
-const LARGEST_LOG = Math.log(1e5);
+const MIN_LOG = Math.log(0.05);
+const MAX_LOG = Math.log(1e5);
 const SETTLED = 1e-4;
-const MOST_REPETITIONS = 6;
+const MAX_REPETITIONS = 6;
 
 /**
  * Least sum of n_i L_i(z_i^2 S_i^2) under sum of n_i rdp_a(q_i, z_i) = budget, by Lagrange's
@@ -161,8 +161,8 @@ function optimalMultipliers(request: {
 						const cost = costOf(phase, multiplier, order);
 						return loss((multiplier * phase.sensitivity) ** 2, phase) + Math.exp(logLambda) * cost;
 					},
-					LEAST_LOG,
-					LARGEST_LOG,
+					MIN_LOG,
+					MAX_LOG,
 					1e-7,
 				).x,
 			),
@@ -184,7 +184,7 @@ function optimalMultipliers(request: {
 		const spent = epsilonBounds(eventOfPhases(phases, multipliers), delta).upper;
 		const found = Math.max(2, Math.round(renyi(multipliers).order));
 		const settled = found === order && Math.abs(spent / epsilon - 1) < SETTLED;
-		if (settled || repetition === MOST_REPETITIONS) return multipliers;
+		if (settled || repetition === MAX_REPETITIONS) return multipliers;
 		order = found;
 		// The tight accountant allows more than the Renyi one: aim where it meets the target.
 		target *= epsilon / spent;

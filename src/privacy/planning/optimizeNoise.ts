@@ -54,7 +54,7 @@ export interface Optimization {
 	readonly wouldMeet: { readonly records: number; readonly epsilon?: number } | undefined;
 }
 
-const LARGEST_EPSILON = 100;
+const MAX_EPSILON = 100;
 
 /** @throws AlthingError `privacy.bad_plan` for a request out of range or without a setting within the work */
 export function optimizeNoise(request: OptimizationRequest): Optimization {
@@ -147,9 +147,9 @@ function settingAt(
 function epsilonMeeting(request: OptimizationRequest, best: TrainingSetting): number | undefined {
 	const meets = (epsilon: number) =>
 		settingAt(request, best.samplingProbability, best.steps, epsilon).noiseToSignal <= request.utilityLimit;
-	if (!meets(LARGEST_EPSILON)) return undefined;
+	if (!meets(MAX_EPSILON)) return undefined;
 	let low = request.epsilon;
-	let high = LARGEST_EPSILON;
+	let high = MAX_EPSILON;
 	while (high > low * 1.01) {
 		const middle = Math.sqrt(low * high);
 		if (meets(middle)) high = middle;

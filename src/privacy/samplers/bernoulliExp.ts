@@ -7,7 +7,7 @@
 import type { RandomWords } from "./randomWords.ts";
 
 /** Up to it uniform numbers below a denominator are drawn without big integers. */
-const LARGEST_IN_DOUBLES = 2n ** 53n;
+const MAX_IN_DOUBLES = 2n ** 53n;
 
 /** True with probability exp(-numerator / denominator); numerator >= 0, denominator > 0. */
 export function bernoulliExp(numerator: bigint, denominator: bigint, words: RandomWords): boolean {
@@ -16,7 +16,7 @@ export function bernoulliExp(numerator: bigint, denominator: bigint, words: Rand
 		if (!bernoulliExpSmall(1, 1, words)) return false;
 		rest -= denominator;
 	}
-	if (denominator <= LARGEST_IN_DOUBLES) return bernoulliExpSmall(Number(rest), Number(denominator), words);
+	if (denominator <= MAX_IN_DOUBLES) return bernoulliExpSmall(Number(rest), Number(denominator), words);
 	let k = 1n;
 	while (words.below(denominator * k) < rest) k++;
 	return k % 2n === 1n;

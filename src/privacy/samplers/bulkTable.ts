@@ -178,11 +178,11 @@ function distance(sigma: number, lowBits: number): number {
 	const proposal = 2 * CELLS * 2 ** -(Number(THRESHOLD_BITS) + COLUMN_BITS) + 2 ** -199;
 	const covered = ZERO_CELL * 2 ** lowBits;
 	const tail = 2 * Math.exp(-(covered * covered) / (2 * sigma * sigma));
-	return proposal / LEAST_ACCEPTANCE + tail;
+	return proposal / MIN_ACCEPTANCE + tail;
 }
 
 /**
  * Cells are the least power of two that covers 12.25 deviations, so one of several integers is less
  * than sigma / 83 wide and within 25 deviations: the survival in it is at least exp(-25 / 83) > 0.7.
  */
-const LEAST_ACCEPTANCE = 0.7;
+const MIN_ACCEPTANCE = 0.7;

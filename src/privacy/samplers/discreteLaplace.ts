@@ -11,7 +11,7 @@ import { RandomWords } from "./randomWords.ts";
 import { exactFraction, type Rational } from "./rational.ts";
 
 /** Beyond 2^53 no sample could be a double; at this scale that has probability exp(-8192). */
-const LARGEST_SCALE = 2 ** 40;
+const MAX_SCALE = 2 ** 40;
 
 /**
  * A sampler of one scale.
@@ -19,7 +19,7 @@ const LARGEST_SCALE = 2 ** 40;
  * @throws AlthingError `privacy.bad_scale` unless 0 < scale <= 2^40
  */
 export function discreteLaplace(scale: number): (words: RandomWords) => number {
-	if (!(scale > 0 && scale <= LARGEST_SCALE)) {
+	if (!(scale > 0 && scale <= MAX_SCALE)) {
 		throw new AlthingError(
 			"privacy.bad_scale",
 			`The scale of Laplace noise must be above 0 and at most 2^40 integer units, not ${scale}.`,

@@ -21,7 +21,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import type { RandomWords } from "./randomWords.ts";
 import { exactFraction } from "./rational.ts";
 
-const LARGEST_MEAN = 2 ** 40;
+const MAX_MEAN = 2 ** 40;
 
 /**
  * A sampler of one mean.
@@ -29,7 +29,7 @@ const LARGEST_MEAN = 2 ** 40;
  * @throws AlthingError `privacy.bad_mean` unless 0 < mean <= 2^40
  */
 export function poisson(mean: number): (words: RandomWords) => number {
-	if (!(mean > 0 && mean <= LARGEST_MEAN)) {
+	if (!(mean > 0 && mean <= MAX_MEAN)) {
 		throw new AlthingError(
 			"privacy.bad_mean",
 			`The mean of a Poisson law must be above 0 and at most 2^40, not ${mean}.`,

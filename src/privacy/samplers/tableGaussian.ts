@@ -53,19 +53,19 @@ export interface GaussianSampler {
 export type VisitBlock = (wasm: WasmNoise, start: number, count: number) => void;
 
 /** Below it nearly every sample is zero: no use as noise. */
-const LEAST_SIGMA = 0.1;
+const MIN_SIGMA = 0.1;
 /** Keeps noise far inside the 32-bit ring: beyond it no modulus would have headroom. */
-export const LARGEST_SIGMA = 2 ** 22;
+export const MAX_SIGMA = 2 ** 22;
 
 /**
  * Build a sampler of N_Z(0, sigma^2).
  * @throws AlthingError `privacy.bad_sigma` unless 0.1 <= sigma <= 2^22
  */
 export function tableGaussian(sigma: number): GaussianSampler {
-	if (!(sigma >= LEAST_SIGMA && sigma <= LARGEST_SIGMA)) {
+	if (!(sigma >= MIN_SIGMA && sigma <= MAX_SIGMA)) {
 		throw new AlthingError(
 			"privacy.bad_sigma",
-			`The table sampler covers standard deviations from ${LEAST_SIGMA} to ${LARGEST_SIGMA} integer units, not ${sigma}.`,
+			`The table sampler covers standard deviations from ${MIN_SIGMA} to ${MAX_SIGMA} integer units, not ${sigma}.`,
 			{ sigma },
 		);
 	}

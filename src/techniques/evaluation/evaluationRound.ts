@@ -3,7 +3,7 @@ import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { passedFor, type SumTasks } from "../../jobs/sumRounds.ts";
-import type { SiteJob, Specification } from "../../jobs/technique.ts";
+import type { LocalJob, Specification } from "../../jobs/technique.ts";
 import { type Figures, figuresOf } from "../../learning/measures/figures.ts";
 import { Tally, type TallyShape } from "../../learning/measures/tally.ts";
 import { fromRing } from "../../privacy/fixedPoint.ts";
@@ -11,12 +11,12 @@ import { inUnits } from "../queries/localVector.ts";
 import type { QueryPlan } from "../queries/plan.ts";
 import { withNoiseShare } from "../queries/queryRound.ts";
 
-type Job = SiteJob<Specification, QueryPlan>;
+type Job = LocalJob<Specification, QueryPlan>;
 
 /** The common state before the round. */
 export const NOT_EVALUATED = encodeCanonical(null);
 
-export const evaluationSiteTasks: SumTasks = {
+export const evaluationWorkerTasks: SumTasks = {
 	async contribute(job: Job, { streamed }) {
 		const contribution = withNoiseShare(inUnits(passedFor(job, streamed, "sums")!.sums, job.plan), job.plan);
 		return {

@@ -2,20 +2,20 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Dataset, Floats } from "../../data/dataset.ts";
 import { columnsOf } from "../../data/features/featureColumns.ts";
-import type { DataDescription } from "../../data/schema.ts";
+import type { DatasetSchema } from "../../data/schema.ts";
 import { cellOf, listedValues, type QueryRecords } from "../queries/records.ts";
 import { cellCount, type Dimension, dimensionSchema } from "../queries/spec.ts";
 
-const MOST_GROUPS = 64;
+const MAX_GROUPS = 64;
 
 export const groupsSchema = dimensionSchema.refine(
-	(by) => cellCount(by) <= MOST_GROUPS,
-	`at most ${MOST_GROUPS} groups are compared`,
+	(by) => cellCount(by) <= MAX_GROUPS,
+	`at most ${MAX_GROUPS} groups are compared`,
 );
 
 /** Of a data set: its public description, and the names of its feature columns. */
 export interface DescribedColumns {
-	readonly description: DataDescription;
+	readonly description: DatasetSchema;
 	readonly columns: readonly string[];
 }
 
@@ -53,7 +53,7 @@ export function checkedGroups(by: Dimension | string, set: DescribedColumns): Di
 	if (listed.success) return listed.data;
 	throw new AlthingError(
 		"evaluation.bad_groups",
-		`Column "${by}" has no public list of 2 to ${MOST_GROUPS} values. Name the groups: --by ${by}:edge,edge,... or --by ${by}=value,value,...`,
+		`Column "${by}" has no public list of 2 to ${MAX_GROUPS} values. Name the groups: --by ${by}:edge,edge,... or --by ${by}=value,value,...`,
 		{ column: by },
 	);
 }

@@ -2,7 +2,7 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import { chunksUntil } from "../../data/batches/streamedPass.ts";
 import { RecordShaper, type RecordSource } from "../../data/columns.ts";
-import type { DataDescription } from "../../data/schema.ts";
+import type { DatasetSchema } from "../../data/schema.ts";
 import { changed, type Split, splitterOf } from "../../data/split/split.ts";
 import { type Figures, figuresOf } from "../../learning/measures/figures.ts";
 import { type Predictions, widthOf } from "../../learning/measures/predictions.ts";
@@ -11,11 +11,11 @@ import { type TalliedRecords, Tally, type TallyShape } from "../../learning/meas
 import { clamp, VALUE_STEPS } from "../queries/localVector.ts";
 import { groupNames, groupsOf } from "./groups.ts";
 import { type Predictor, predictorOf } from "./predictor.ts";
-import { type EvaluationQuestion, shapeOf } from "./request.ts";
+import { type EvaluationRequest, shapeOf } from "./request.ts";
 
 export interface HeldOutRecords {
 	readonly source: RecordSource;
-	readonly description: DataDescription;
+	readonly description: DatasetSchema;
 	readonly split: Split;
 	/** As registered: another number is an error. */
 	readonly heldOutRows: number;
@@ -24,14 +24,14 @@ export interface HeldOutRecords {
 
 const BLOCK_ROWS = 256;
 /** Outputs that are kept to be sorted: 64 MiB. With more, the AUC is that of a fine histogram. */
-const MOST_SORTED = 2 ** 23;
+const MAX_SORTED = 2 ** 23;
 const FINE_SCORE_BINS = 2048;
 
 /**
  * Figures without noise: a secret of the site.
  * @throws AlthingError `data.*`, `learning.*`, `model.not_finite`, `evaluation.no_records`
  */
-export async function exactFigures(records: HeldOutRecords, question: EvaluationQuestion): Promise<Figures> {
+export async function exactFigures(records: HeldOutRecords, question: EvaluationRequest): Promise<Figures> {
 	const { description, heldOutRows } = records;
 	if (heldOutRows === 0) {
 		throw new AlthingError(
@@ -48,7 +48,7 @@ export async function exactFigures(records: HeldOutRecords, question: Evaluation
 	});
 	const width = widthOf(shape);
 	const kept =
-		shape.classes > 0 && heldOutRows * width <= MOST_SORTED
+		shape.classes > 0 && heldOutRows * width <= MAX_SORTED
 			? { ...shape, outputs: new Float64Array(heldOutRows * width), labels: new Float32Array(heldOutRows) }
 			: undefined;
 	let row = 0;
@@ -72,7 +72,7 @@ export async function exactFigures(records: HeldOutRecords, question: Evaluation
 }
 
 /** The site's part in an evaluation across the federation. */
-export interface SiteQuestion extends EvaluationQuestion {
+export interface SiteQuestion extends EvaluationRequest {
 	readonly shape: TallyShape;
 	/** Its place among the sites that are compared; -1 for none. */
 	readonly site: number;
@@ -90,7 +90,7 @@ export async function exactTally(records: HeldOutRecords, question: SiteQuestion
 
 async function* predicted(
 	records: HeldOutRecords,
-	{ models, by }: EvaluationQuestion,
+	{ models, by }: EvaluationRequest,
 ): AsyncIterable<TalliedRecords> {
 	const { description, source } = records;
 	const { classes, bounds } = shapeOf(description, by);

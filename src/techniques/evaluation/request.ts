@@ -1,10 +1,10 @@
 /** What an evaluation asks of held-out records, here or across a federation. */
-import type { DataDescription } from "../../data/schema.ts";
+import type { DatasetSchema } from "../../data/schema.ts";
 import type { TallyShape } from "../../learning/measures/tally.ts";
 import { cellCount, type Dimension } from "../queries/spec.ts";
 import type { PortableModel } from "./predictor.ts";
 
-export interface EvaluationQuestion {
+export interface EvaluationRequest {
 	/** The one that is measured, and perhaps one to compare it with. */
 	readonly models: readonly PortableModel[];
 	readonly by: Dimension | undefined;
@@ -18,7 +18,7 @@ export interface ModelName {
 
 /** What follows from the label and the groups. */
 export function shapeOf(
-	{ label }: DataDescription,
+	{ label }: DatasetSchema,
 	by: Dimension | undefined,
 ): Pick<TallyShape, "classes" | "bounds" | "groups"> {
 	return {

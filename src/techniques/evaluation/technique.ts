@@ -7,7 +7,7 @@ import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { isPeerId } from "../../../crypto/primitives/identity.ts";
-import type { DataDescription } from "../../data/schema.ts";
+import type { DatasetSchema } from "../../data/schema.ts";
 import {
 	aggregated,
 	DECLARED_SIZE,
@@ -24,12 +24,12 @@ import { Tally, type TallyShape } from "../../learning/measures/tally.ts";
 import { planSums, type QueryPlan } from "../queries/plan.ts";
 import { federatedPrivacySchema } from "../queries/spec.ts";
 import { oneSumPlan, queryJobSchema } from "../queries/technique.ts";
-import { evaluationSiteTasks, figuresIn, NOT_EVALUATED } from "./evaluationRound.ts";
+import { evaluationWorkerTasks, figuresIn, NOT_EVALUATED } from "./evaluationRound.ts";
 import { checkedGroups, groupNames, groupsSchema } from "./groups.ts";
 import { type ModelName, shapeOf } from "./request.ts";
 
-const MOST_SITES = 256;
-const MOST_CLASSES = 1000;
+const MAX_SITES = 256;
+const MAX_CLASSES = 1000;
 /** Fewer hide more of the scores' order, more gather more noise. */
 const SCORE_BINS = 16;
 
@@ -51,7 +51,7 @@ export const evaluationJobSchema = queryJobSchema.omit({ query: true }).extend({
 		by: groupsSchema.optional(),
 		sites: z
 			.array(z.string().max(128).refine(isPeerId, "must be a peer id"))
-			.max(MOST_SITES)
+			.max(MAX_SITES)
 			.refine((sites) => new Set(sites).size === sites.length, "sites must differ")
 			.default([])
 			.describe("members whose noised accuracy and number of records every participant learns"),
@@ -61,7 +61,7 @@ export const evaluationJobSchema = queryJobSchema.omit({ query: true }).extend({
 });
 
 type EvaluationJob = z.infer<typeof evaluationJobSchema>;
-export type ResolvedEvaluationJob = EvaluationJob & { data: { description: DataDescription } };
+export type ResolvedEvaluationJob = EvaluationJob & { data: { description: DatasetSchema } };
 
 export const evaluations: Technique<EvaluationJob, ResolvedEvaluationJob, QueryPlan> = {
 	name: "query",
@@ -70,11 +70,11 @@ export const evaluations: Technique<EvaluationJob, ResolvedEvaluationJob, QueryP
 	validated: (spec) => spec,
 	resolved: (spec, own) => {
 		const resolved = described(spec, own);
-		if (resolved.data.description.label.kind !== "none" && tallyShape(resolved).classes <= MOST_CLASSES)
+		if (resolved.data.description.label.kind !== "none" && tallyShape(resolved).classes <= MAX_CLASSES)
 			return resolved;
 		throw new AlthingError(
 			"job.model_mismatch",
-			`An evaluation needs records with a label: a number, or one of at most ${MOST_CLASSES} classes.`,
+			`An evaluation needs records with a label: a number, or one of at most ${MAX_CLASSES} classes.`,
 		);
 	},
 	hash: (spec) => hashFields("althing/evaluation-job/1", encodeCanonical(spec as never)),
@@ -123,7 +123,7 @@ export const evaluations: Technique<EvaluationJob, ResolvedEvaluationJob, QueryP
 		};
 	},
 	unfit: (spec, own) => otherDescription(spec, own) ?? unfitRecords(spec, own),
-	siteTasks: async () => evaluationSiteTasks,
+	workerTasks: async () => evaluationWorkerTasks,
 };
 
 function modelsOf({ model, evaluation: { against } }: EvaluationJob): ModelName[] {

@@ -29,5 +29,5 @@ export const homomorphicEncryption: Technique = {
 	jobPlan: (spec, who, plan) => formOf(spec).jobPlan(spec, who, plan),
 	unfit: (spec, own) => formOf(spec).unfit(spec, own),
 	endedBy: [...(encryptedRegressions.endedBy ?? []), ...(encryptedSums.endedBy ?? [])],
-	siteTasks: async () => (await import("./workerTasks.ts")).homomorphicSiteTasks,
+	workerTasks: async () => (await import("./workerTasks.ts")).homomorphicWorkerTasks,
 };

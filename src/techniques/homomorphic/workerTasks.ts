@@ -1,15 +1,15 @@
 /** What a worker thread does at a site under homomorphic encryption, whatever the job computes. */
-import type { SiteJob } from "../../jobs/technique.ts";
-import { mpcSiteTasks } from "../mpc/workerTasks.ts";
-import { encryptedSiteTasks } from "./regression/workerTasks.ts";
+import type { LocalJob } from "../../jobs/technique.ts";
+import { mpcWorkerTasks } from "../mpc/workerTasks.ts";
+import { encryptedWorkerTasks } from "./regression/workerTasks.ts";
 
-type Tasks = Readonly<Record<"contribute" | "drawNoise", (job: SiteJob, task: never) => unknown>>;
+type Tasks = Readonly<Record<"contribute" | "drawNoise", (job: LocalJob, task: never) => unknown>>;
 
-function tasksFor({ spec }: SiteJob): Tasks {
-	return ("program" in spec ? mpcSiteTasks : encryptedSiteTasks) as never;
+function tasksFor({ spec }: LocalJob): Tasks {
+	return ("program" in spec ? mpcWorkerTasks : encryptedWorkerTasks) as never;
 }
 
-export const homomorphicSiteTasks: Tasks = {
+export const homomorphicWorkerTasks: Tasks = {
 	contribute: (job, task) => tasksFor(job).contribute(job, task),
 	drawNoise: (job, task) => tasksFor(job).drawNoise(job, task),
 };

@@ -3,7 +3,7 @@ import type { Program } from "./program.ts";
 import { correlation } from "./programs/regression/correlation.ts";
 import { linearRegression } from "./programs/regression/linearRegression.ts";
 import { groupBy, histogram } from "./programs/statistics/groupBy.ts";
-import { largestGroupsOnShares, largestSiteOnShares } from "./programs/statistics/largest.ts";
+import { largestGroupsUnderMpc, largestSiteUnderMpc } from "./programs/statistics/largest.ts";
 import { mean, variance } from "./programs/statistics/mean.ts";
 import { quantiles } from "./programs/statistics/quantiles.ts";
 import { sum } from "./programs/statistics/sum.ts";
@@ -19,8 +19,8 @@ export const ALL_PROGRAMS: readonly Program[] = [
 	histogram,
 	groupBy,
 	quantiles,
-	largestSiteOnShares,
-	largestGroupsOnShares,
+	largestSiteUnderMpc,
+	largestGroupsUnderMpc,
 	correlation,
 	survival,
 	linearRegression,

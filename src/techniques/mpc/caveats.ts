@@ -1,5 +1,5 @@
 /** What the result of any program says about its own limits. All of it follows from the job and the schema. */
-import type { DataDescription } from "../../data/schema.ts";
+import type { DatasetSchema } from "../../data/schema.ts";
 import { withWarnings } from "../../jobs/answerWarnings.ts";
 import { narrowBounds } from "../queries/caveats.ts";
 import type { Measure } from "./programs/common/localMoments.ts";
@@ -13,7 +13,7 @@ import type { MpcJob } from "./specification.ts";
 export function withCaveats(
 	result: object,
 	{ program, data }: MpcJob,
-	schema: DataDescription | undefined,
+	schema: DatasetSchema | undefined,
 ): object {
 	const measures = measuresIn(program);
 	if (measures.length === 0) return result;

@@ -95,7 +95,7 @@ export type Instruction =
 /** Of integers that are truncated or compared: the rest of the field hides them. */
 export const SIGNED_BITS = 64;
 /** That have `masks` and `truncate`, from keys of sets of them, which double with every party; others make do with bits. */
-export const MOST_PARTIES_WITH_INTEGERS = 16;
+export const MAX_PARTIES_WITH_INTEGERS = 16;
 
 export interface Output {
 	readonly from: Register;

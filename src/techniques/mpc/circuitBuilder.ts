@@ -17,7 +17,7 @@ import {
 	checksInputs,
 	type FieldName,
 	type Instruction,
-	MOST_PARTIES_WITH_INTEGERS,
+	MAX_PARTIES_WITH_INTEGERS,
 	type Output,
 	type Range,
 	type Register,
@@ -272,7 +272,7 @@ export class CircuitBuilder {
 	}
 
 	get #makesIntegersOfBits(): boolean {
-		return this.parties > MOST_PARTIES_WITH_INTEGERS;
+		return this.parties > MAX_PARTIES_WITH_INTEGERS;
 	}
 
 	/** Of each integer, `count` bits side by side, the lowest first; without the `shift` lowest. */

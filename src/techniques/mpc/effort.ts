@@ -24,7 +24,7 @@ import type { ResolvedMpcJob } from "./specification.ts";
 import { StageCircuit } from "./stageCircuit.ts";
 
 /** Times the number of parties: some tenths of a second for all of them. */
-const MOST_REHEARSED = { elements: 200_000, gates: 200_000 } as const;
+const MAX_REHEARSED = { elements: 200_000, gates: 200_000 } as const;
 
 /** @throws AlthingError as {@link planMpc} does */
 export async function mpcEffort(agreed: ResolvedMpcJob, who: Participation): Promise<Effort> {
@@ -42,7 +42,7 @@ async function sharedEffort(circuits: readonly Circuit[], threshold: number): Pr
 	const works = circuits.map(workOf);
 	const elements = works.reduce((sum, work) => sum + work.elements, 0);
 	// Those that only share inputs compute next to nothing.
-	const isSmall = elements * parties <= MOST_REHEARSED.elements && parties >= contributorsOf(circuits);
+	const isSmall = elements * parties <= MAX_REHEARSED.elements && parties >= contributorsOf(circuits);
 	if (isSmall) return onShares(circuits, threshold);
 	const { each, ...once } = await measured(sharedSample(parties, threshold));
 	return {
@@ -114,7 +114,7 @@ function sharedSample(parties: number, threshold: number): Sample<Linear> {
 async function garbledEffort(written: WrittenCircuit): Promise<Effort> {
 	const { circuit, inputs, parties } = written;
 	const work = circuit.ands + inputs.reduce((sum, { bits, lanes }) => sum + bits * lanes, 0);
-	if (work * parties <= MOST_REHEARSED.gates) return asCircuit(written);
+	if (work * parties <= MAX_REHEARSED.gates) return asCircuit(written);
 	const { each, ...once } = await measured(garbledSample(parties));
 	const turns = bytesByTurn(written);
 	return {

@@ -13,9 +13,9 @@ import { knownShares, type Participation } from "../../jobs/participation.ts";
 import { calibrateNoiseMultiplier } from "../../privacy/accounting/calibration.ts";
 import { gaussian, type PrivacyEvent } from "../../privacy/accounting/events.ts";
 import { planNoiseShares, slackDelta } from "../../privacy/noiseShares.ts";
-import { accountedDelta, LARGEST_SAMPLER_DISTANCE, slackEpsilon } from "../../privacy/slack.ts";
+import { accountedDelta, MAX_SAMPLER_DISTANCE, slackEpsilon } from "../../privacy/slack.ts";
 import { withCaveats } from "./caveats.ts";
-import { type Circuit, circuitHash, MOST_PARTIES_WITH_INTEGERS } from "./circuit.ts";
+import { type Circuit, circuitHash, MAX_PARTIES_WITH_INTEGERS } from "./circuit.ts";
 import { committeeSize, drawCommittee } from "./committee.ts";
 import { expandsKeys } from "./execution/demand.ts";
 import { type ComputingHost, PartyHost } from "./execution/host.ts";
@@ -88,13 +88,13 @@ function planShared(spec: ResolvedMpcJob, who: Participation): MpcPlan {
 	const contributors = spec.data.from?.length ?? participants;
 	const all = circuitsOf(spec, { parties: participants, contributors });
 	const committee =
-		participants > MOST_PARTIES_WITH_INTEGERS && all.some(({ circuit }) => takesBits(circuit))
+		participants > MAX_PARTIES_WITH_INTEGERS && all.some(({ circuit }) => takesBits(circuit))
 			? committeeSize(participants, corruption)
 			: undefined;
 	if (committee !== undefined && spec.data.from !== undefined)
 		throw new AlthingError(
 			"job.invalid",
-			`Among ${participants} participants a committee is drawn to compute with fractions, and all of them bring records: leave out data.from, or propose the job to ${MOST_PARTIES_WITH_INTEGERS} at most.`,
+			`Among ${participants} participants a committee is drawn to compute with fractions, and all of them bring records: leave out data.from, or propose the job to ${MAX_PARTIES_WITH_INTEGERS} at most.`,
 		);
 	const parties = committee ?? participants;
 	const threshold = thresholdAmong(parties);
@@ -107,7 +107,7 @@ function planShared(spec: ResolvedMpcJob, who: Participation): MpcPlan {
 			{ corruption, threshold: withstood },
 		);
 	const stages = committee === undefined ? all : circuitsOf(spec, { parties, contributors });
-	if (parties > MOST_PARTIES_WITH_INTEGERS) requireMemory(stages, who, parties);
+	if (parties > MAX_PARTIES_WITH_INTEGERS) requireMemory(stages, who, parties);
 	for (const { circuit } of stages) requireSafeOpenings(circuit);
 	if (spec.privacy.mechanism !== "none") requireNoised(stages);
 	// Noise is drawn by those who compute, whose honest majority is all that is counted on.
@@ -154,7 +154,7 @@ export function placesOf<Peer extends string>(
 }
 
 /** Elements of a stage that a party can hold: some 2 GB. */
-const MOST_ELEMENTS = 2 ** 24;
+const MAX_ELEMENTS = 2 ** 24;
 
 /**
  * Above 16 parties every number that is rounded takes a hundred random bits: few have memory for those of a regression.
@@ -166,7 +166,7 @@ function requireMemory(
 	parties: number,
 ): void {
 	const elements = Math.max(...stages.map(({ circuit }) => elementsOf(circuit)));
-	if (elements <= MOST_ELEMENTS) return;
+	if (elements <= MAX_ELEMENTS) return;
 	throw new AlthingError(
 		"job.too_many_parties",
 		`Of ${participants} participants with ${corruption} corrupt it takes ${parties} to compute on shares with an honest majority, and this program rounds too many numbers for so many: propose it to fewer organizations, or take a training with robustness.mode norm_bound.`,
@@ -282,7 +282,7 @@ export function withNoise(
 				sigmaLocal: Math.min(...noise.map(({ sigmaLocal }) => sigmaLocal)),
 				length: noise.reduce((sum, { length }) => sum + length, 0),
 				maximumContributors: who.participants,
-				samplerDistance: LARGEST_SAMPLER_DISTANCE,
+				samplerDistance: MAX_SAMPLER_DISTANCE,
 				epsilon: slackEpsilon(epsilon),
 			}),
 		};

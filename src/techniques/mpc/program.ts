@@ -5,7 +5,7 @@
  * @example programs/sum.ts
  */
 import type { z } from "zod";
-import type { DataDescription } from "../../data/schema.ts";
+import type { DatasetSchema } from "../../data/schema.ts";
 import type { QueryRecords } from "../queries/records.ts";
 import type { FieldName } from "./circuit.ts";
 import type { Revealed } from "./revealed.ts";
@@ -29,7 +29,7 @@ export interface Program<Choice extends ProgramChoice = ProgramChoice> {
 	 * next; a crash repeats one stage.
 	 * @throws AlthingError `job.invalid` for a choice that such records, or so many parties, cannot carry out
 	 */
-	stages(choice: Choice, description: DataDescription): readonly ((circuit: StageCircuit) => void)[];
+	stages(choice: Choice, description: DatasetSchema): readonly ((circuit: StageCircuit) => void)[];
 	/**
 	 * What this site shares, by the names that the circuits ask for: integers below 2^53 in absolute value, as many as
 	 * the circuit says whatever the records are.
@@ -40,7 +40,7 @@ export interface Program<Choice extends ProgramChoice = ProgramChoice> {
 		choice: Choice,
 		records: QueryRecords,
 		inputs: readonly string[],
-		description: DataDescription,
+		description: DatasetSchema,
 	): Readonly<Record<string, Float64Array>>;
 	/**
 	 * Everything that the circuits open about records, for the job's disclosure statement.
@@ -48,7 +48,7 @@ export interface Program<Choice extends ProgramChoice = ProgramChoice> {
 	 */
 	revealed(choice: Choice, isPrivate: boolean): readonly Revealed[];
 	/** What people read: plain data. */
-	result(choice: Choice, opened: Opened, description: DataDescription): object;
+	result(choice: Choice, opened: Opened, description: DatasetSchema): object;
 }
 
 /** What the stages opened. */

@@ -14,9 +14,9 @@ export interface RecordCap {
 }
 
 /** The most rows that one organization can share for a training. */
-export const MOST_SHARED_ROWS = 100_000;
+export const MAX_SHARED_ROWS = 100_000;
 /** The most values that one organization can bring to a garbled median. */
-export const MOST_MEDIAN_VALUES = 2 ** 16;
+export const MAX_MEDIAN_VALUES = 2 ** 16;
 /** Stands in for the participants' sizes where a program that shares rows is planned without any. */
 const ASSUMED_ROWS = 1000;
 
@@ -38,13 +38,13 @@ interface CapKey {
 }
 
 const SUMS: readonly CapKey[] = [{ key: "maximumRecordsPerSite", limit: 1e9 }];
-const ROWS: CapKey = { key: "recordsPerSite", limit: MOST_SHARED_ROWS };
+const ROWS: CapKey = { key: "recordsPerSite", limit: MAX_SHARED_ROWS };
 /** By name, the programs that do not only share sums. */
 const OTHER_KEYS: Readonly<Record<string, readonly CapKey[]>> = {
 	logistic_regression: [ROWS],
 	perceptron: [ROWS],
 	scoring: [ROWS],
-	median: [{ ...ROWS, limit: MOST_MEDIAN_VALUES }],
+	median: [{ ...ROWS, limit: MAX_MEDIAN_VALUES }],
 	extremes: [],
 };
 

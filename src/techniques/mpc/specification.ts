@@ -5,7 +5,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { isPeerId } from "../../../crypto/primitives/identity.ts";
 import { keysSchema } from "../../data/keys/keyForms.ts";
-import type { DataDescription } from "../../data/schema.ts";
+import type { DatasetSchema } from "../../data/schema.ts";
 import { jobDescription, jobName, phaseTimeoutMs } from "../../jobs/commonKeys.ts";
 import { describedData } from "../../jobs/describedRecords.ts";
 import { ALL_PROGRAMS } from "./allPrograms.ts";
@@ -118,7 +118,7 @@ export type MpcJob = Omit<z.infer<typeof sharedJobSchema>, "program" | "protocol
 	readonly program: ProgramChoice;
 };
 /** The description is absent where each organization has columns of its own. */
-export type ResolvedMpcJob = MpcJob & { data: { description: DataDescription } };
+export type ResolvedMpcJob = MpcJob & { data: { description: DatasetSchema } };
 
 export function mpcJobHash(spec: ResolvedMpcJob): Uint8Array {
 	return hashFields("althing/mpc-job/1", encodeCanonical(spec as never));

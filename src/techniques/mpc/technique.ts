@@ -63,7 +63,7 @@ export const secureMpc: Technique<MpcJob, ResolvedMpcJob, MpcPlan> = {
 		spec.data.records === undefined
 			? (otherDescription(spec, own) ?? aboveCaps(spec, own))
 			: otherRecords(spec, own),
-	siteTasks: async () => (await import("./workerTasks.ts")).mpcSiteTasks,
+	workerTasks: async () => (await import("./workerTasks.ts")).mpcWorkerTasks,
 };
 
 /** A program that learns takes all features unless its job names some. */

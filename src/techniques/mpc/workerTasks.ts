@@ -2,7 +2,7 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import { gather } from "../../data/dataset.ts";
 import { columnsOf } from "../../data/features/featureColumns.ts";
-import type { SiteJob, SiteOutcome } from "../../jobs/technique.ts";
+import type { LocalJob, LocalOutcome } from "../../jobs/technique.ts";
 import { sampleExactGaussian } from "../../privacy/samplers/exactGaussian.ts";
 import { RandomWords } from "../../privacy/samplers/randomWords.ts";
 import { tableGaussian } from "../../privacy/samplers/tableGaussian.ts";
@@ -12,7 +12,7 @@ import { requireWithinCaps, sizedJob } from "./recordCaps.ts";
 import { programOf, type ResolvedMpcJob } from "./specification.ts";
 import { NOISE } from "./stageCircuit.ts";
 
-type Job = SiteJob<ResolvedMpcJob, MpcPlan>;
+type Job = LocalJob<ResolvedMpcJob, MpcPlan>;
 
 export interface ContributeTask {
 	readonly stage: number;
@@ -23,16 +23,16 @@ export interface ContributeTask {
 /** By name: whole numbers below 2^53. */
 export type SiteInputs = Readonly<Record<string, Float64Array>>;
 
-export interface MpcSiteTasks {
-	contribute(job: Job, task: ContributeTask): Promise<SiteOutcome<SiteInputs>>;
+export interface MpcWorkerTasks {
+	contribute(job: Job, task: ContributeTask): Promise<LocalOutcome<SiteInputs>>;
 	/** Of an organization that brings no records. */
-	drawNoise(job: Job, task: Pick<ContributeTask, "stage">): Promise<SiteOutcome<SiteInputs>>;
+	drawNoise(job: Job, task: Pick<ContributeTask, "stage">): Promise<LocalOutcome<SiteInputs>>;
 }
 
 /** Above it the table's sampler ends; the exact one takes some microseconds a value. */
-const LARGEST_TABLE_SIGMA = 2 ** 22;
+const MAX_TABLE_SIGMA = 2 ** 22;
 
-export const mpcSiteTasks: MpcSiteTasks = {
+export const mpcWorkerTasks: MpcWorkerTasks = {
 	async contribute({ spec: agreed, plan, records, description }, { stage, inputs }) {
 		const spec = sizedJob(agreed, plan);
 		const wanted = inputs.filter((name) => !name.startsWith(NOISE));
@@ -60,7 +60,7 @@ export const mpcSiteTasks: MpcSiteTasks = {
 	drawNoise: async ({ plan }, { stage }) => outcome(noiseOf(plan, stage)),
 };
 
-function outcome(result: SiteInputs): SiteOutcome<SiteInputs> {
+function outcome(result: SiteInputs): LocalOutcome<SiteInputs> {
 	return { result, transfer: Object.values(result).map(({ buffer }) => buffer as ArrayBuffer) };
 }
 
@@ -70,7 +70,7 @@ function noiseOf({ stages }: MpcPlan, stage: number): SiteInputs {
 }
 
 function drawn({ length, sigmaLocal }: NoiseShare): Float64Array {
-	if (sigmaLocal > LARGEST_TABLE_SIGMA) {
+	if (sigmaLocal > MAX_TABLE_SIGMA) {
 		const words = new RandomWords();
 		return Float64Array.from({ length }, () => sampleExactGaussian(sigmaLocal, words));
 	}

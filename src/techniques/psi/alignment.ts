@@ -4,7 +4,7 @@ import { keysSchema, type SingleKeyForms } from "../../data/keys/keyForms.ts";
 import type { Alignment } from "../../jobs/technique.ts";
 import { KEYS_AS_WRITTEN } from "./keyRecords.ts";
 
-const MOST_RECORDS = 1_000_000;
+const MAX_RECORDS = 1_000_000;
 
 /** Of `data`. */
 export const maximumRecords = z
@@ -25,7 +25,7 @@ export function alignmentOf({
 	readonly data: { readonly records: number; readonly maximumRecords?: number | undefined };
 	readonly keys?: SingleKeyForms | undefined;
 }): Alignment {
-	return { keys, fewest: data.records, maximumRecords: data.maximumRecords ?? MOST_RECORDS };
+	return { keys, fewest: data.records, maximumRecords: data.maximumRecords ?? MAX_RECORDS };
 }
 
 /** Why a site with so many records cannot take part; undefined where it can. @param set its name */

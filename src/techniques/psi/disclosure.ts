@@ -1,7 +1,7 @@
 /** What a private set intersection (PSI) job reveals, for each kind of result and each protocol. */
 import { EXACT, NO_MODIFIED_TABLE, NO_RESTART, PUBLIC_SIZE } from "../../jobs/commonDisclosures.ts";
 import { ASSUMPTIONS, type Audience, type DisclosedItem, type Disclosure } from "../../jobs/disclosure.ts";
-import { MOST_COMPARED } from "./organizations.ts";
+import { MAX_COMPARED } from "./organizations.ts";
 import { answersOnce } from "./restarts.ts";
 import { maximumKeysQueried, type PsiJob } from "./specification.ts";
 
@@ -62,7 +62,7 @@ export function keysQueried(spec: PsiJob, peer: string): number {
 	const { data, results } = spec;
 	if (data.from?.includes(peer) === false) return 0;
 	if (data.publishedBy !== undefined && data.publishedBy !== peer) return 0;
-	const askers = (results.to ?? data.from)?.filter((other) => other !== peer).length ?? MOST_COMPARED - 1;
+	const askers = (results.to ?? data.from)?.filter((other) => other !== peer).length ?? MAX_COMPARED - 1;
 	// With `atLeast` every recipient queries its own list. Otherwise a key has to be on all lists at once.
 	return maximumKeysQueried(spec) * (results.atLeast === undefined ? Math.min(askers, 1) : askers);
 }

@@ -8,11 +8,11 @@ import { randomBytes } from "../../../crypto/primitives/random.ts";
 import { TAG_BYTES } from "../../../crypto/psi/commonTags.ts";
 import { HASH_BYTES } from "../../../crypto/psi/keyHash.ts";
 import { cpuSecondsOf, type Effort, measured, type Sample } from "../../jobs/effort.ts";
-import type { SiteJob } from "../../jobs/technique.ts";
+import type { LocalJob } from "../../jobs/technique.ts";
 import type { PsiJob } from "./specification.ts";
 import type { PsiPlan } from "./technique.ts";
 import { exchangeByTransfer } from "./transfer/rehearsal.ts";
-import { psiSiteTasks } from "./workerTasks.ts";
+import { psiWorkerTasks } from "./workerTasks.ts";
 
 const POINT_BYTES = 32;
 /** Of a share in a table, with the table's room to spare. */
@@ -67,18 +67,18 @@ type PerKey = Omit<Effort, "rounds">;
 /** By each organization, own keys are blinded and then the other's: both do so at the same time. */
 const BLINDED = {
 	x25519: sampleOf("x25519", 512, async (job, blind, hashes) => {
-		const { result: points } = await psiSiteTasks.blind(job, { blind, hashes });
-		await psiSiteTasks.blindAgain(job, { blind, points });
+		const { result: points } = await psiWorkerTasks.blind(job, { blind, hashes });
+		await psiWorkerTasks.blindAgain(job, { blind, points });
 		return POINT_BYTES + TAG_BYTES;
 	}),
 	ristretto255: sampleOf("ristretto255", 256, async (job, blind, hashes) => {
-		const { result: points } = await psiSiteTasks.blind(job, { blind, hashes });
-		const { result: key } = await psiSiteTasks.keyOf(job, { blind });
+		const { result: points } = await psiWorkerTasks.blind(job, { blind, hashes });
+		const { result: key } = await psiWorkerTasks.keyOf(job, { blind });
 		const about = { exchange: new Uint8Array(HASH_BYTES), prover: "self", chunk: 0 };
 		const theirs = { root: merkleRoot([points]), chunks: 1 };
 		const task = { blind, points, path: new Uint8Array(), theirs, about };
-		const { elements, proof } = (await psiSiteTasks.answer(job, task)).result;
-		await psiSiteTasks.confirm(job, { points, elements, proof, key, about });
+		const { elements, proof } = (await psiWorkerTasks.answer(job, task)).result;
+		await psiWorkerTasks.confirm(job, { points, elements, proof, key, about });
 		return 2 * POINT_BYTES;
 	}),
 } as const;
@@ -87,12 +87,12 @@ const BLINDED = {
 function sampleOf(
 	protocol: PsiJob["protocol"],
 	keys: number,
-	exchange: (job: SiteJob<PsiJob, PsiPlan>, blind: Uint8Array, hashes: Uint8Array) => Promise<number>,
+	exchange: (job: LocalJob<PsiJob, PsiPlan>, blind: Uint8Array, hashes: Uint8Array) => Promise<number>,
 ): Sample<PerKey> {
 	return {
 		name: `keys by ${protocol}`,
 		take: async () => {
-			const job = { spec: { protocol } } as SiteJob<PsiJob, PsiPlan>;
+			const job = { spec: { protocol } } as LocalJob<PsiJob, PsiPlan>;
 			const { value: bytes, cpuSeconds } = await cpuSecondsOf(() =>
 				exchange(job, randomBytes(32), randomBytes(HASH_BYTES * keys)),
 			);

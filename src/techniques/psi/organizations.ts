@@ -2,7 +2,7 @@
 import { isBearable } from "../../../crypto/psi/thresholdShares.ts";
 
 /** Organizations whose keys can be compared at once. */
-export const MOST_COMPARED = 100;
+export const MAX_COMPARED = 100;
 
 /** Whether keys can be told apart that so many of the organizations have, or more. */
 export function canBeEnough(atLeast: number, organizations: number): boolean {

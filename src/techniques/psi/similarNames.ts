@@ -18,7 +18,7 @@ const HALF_BITS = 25;
 const SAMPLED = Array.from({ length: SAMPLES }, (_, sample) => positions(`sample ${sample}`, SAMPLE_BITS));
 /** There are few pairs of letters, and many names. */
 const bitsOfPairs = new Map<string, Uint16Array>();
-const MOST_PAIRS = 10_000;
+const MAX_PAIRS = 10_000;
 
 /**
  * The keys of a name. Similar names are likely to share one; docs/psi.md has the measured rates.
@@ -46,7 +46,7 @@ export function sampledKeys(name: string): readonly string[] {
 function bitsOf(pair: string): Uint16Array {
 	const known = bitsOfPairs.get(pair);
 	if (known !== undefined) return known;
-	if (bitsOfPairs.size >= MOST_PAIRS) bitsOfPairs.clear();
+	if (bitsOfPairs.size >= MAX_PAIRS) bitsOfPairs.clear();
 	const bits = positions(`pair ${pair}`, PAIR_BITS);
 	bitsOfPairs.set(pair, bits);
 	return bits;

@@ -7,14 +7,14 @@ import { comparedKeysSchema, type KeyForms, keysARecord } from "../../data/keys/
 import { jobDescription, jobName, phaseTimeoutMs } from "../../jobs/commonKeys.ts";
 import { defaultPasses } from "./matchKeys/defaultPasses.ts";
 import { MAX_PASSES } from "./matchKeys/passes.ts";
-import { canBeEnough, ENOUGH, MOST_COMPARED } from "./organizations.ts";
+import { canBeEnough, ENOUGH, MAX_COMPARED } from "./organizations.ts";
 import { shownCount } from "./shownCount.ts";
 
 const organization = z.string().max(64).refine(isPeerId, "must be a peer id, as `althing peers` shows them");
 const different = (peers: readonly string[]) => new Set(peers).size === peers.length;
 
 /** Of one organization. */
-const MOST_KEYS = 20_000_000;
+const MAX_KEYS = 20_000_000;
 
 export const psiJobSchema = z
 	.strictObject({
@@ -34,7 +34,7 @@ export const psiJobSchema = z
 			from: z
 				.array(organization)
 				.min(2)
-				.max(MOST_COMPARED)
+				.max(MAX_COMPARED)
 				.refine(different, "name each organization once")
 				.optional()
 				.describe(
@@ -48,13 +48,13 @@ export const psiJobSchema = z
 			maximumRecords: z
 				.int()
 				.min(1)
-				.max(MOST_KEYS)
+				.max(MAX_KEYS)
 				.default(1_000_000)
 				.describe("public: no organization has more; what memory is planned for"),
 			maximumKeysQueried: z
 				.int()
 				.min(1)
-				.max(MOST_KEYS)
+				.max(MAX_KEYS)
 				.optional()
 				.describe(
 					"public: most keys on the list of an organization that learns the result, padding included; the other organizations refuse a longer list. By default only `maximumRecords` limits it",
@@ -72,7 +72,7 @@ export const psiJobSchema = z
 				atLeast: z
 					.int()
 					.min(2)
-					.max(MOST_COMPARED)
+					.max(MAX_COMPARED)
 					.optional()
 					.describe(
 						"with protocol shares_of_zero: each organization learns which of its own records at least so many have, counting itself; by default, all must have them",
@@ -145,9 +145,9 @@ export const psiJobSchema = z
 		path: ["results", "value", "of"],
 		message: "only a column of an organization whose records are compared can be added up",
 	})
-	.refine((spec) => mostKeys(spec) <= MOST_KEYS, {
+	.refine((spec) => mostKeys(spec) <= MAX_KEYS, {
 		path: ["data", "maximumRecords"],
-		message: `the steps of a sum, passes or similar names make several keys of each record, and ${MOST_KEYS} at most are compared: say fewer steps or passes, or how many records there really are`,
+		message: `the steps of a sum, passes or similar names make several keys of each record, and ${MAX_KEYS} at most are compared: say fewer steps or passes, or how many records there really are`,
 	})
 	.refine((spec) => spec.keys.passes === undefined || linksTwo(spec), {
 		path: ["keys", "passes"],
@@ -191,7 +191,7 @@ function linksTwo({ results, protocol }: { results: { kind: string }; protocol: 
 export function withDerivedPasses(spec: PsiJob): PsiJob {
 	const { keys, data } = spec;
 	if (keys.passes !== "auto") return spec;
-	const maxPasses = Math.min(MAX_PASSES, Math.floor(MOST_KEYS / data.maximumRecords));
+	const maxPasses = Math.min(MAX_PASSES, Math.floor(MAX_KEYS / data.maximumRecords));
 	return { ...spec, keys: { ...keys, passes: defaultPasses(keys.fields, data.maximumRecords, maxPasses) } };
 }
 
@@ -213,12 +213,12 @@ export function mostKeys(spec: Compared): number {
 
 /** Most keys that one recipient of the result can test. The steps of a sum count as one key. */
 export function maximumKeysQueried({ data, keys }: PsiJob): number {
-	return Math.min(data.maximumKeysQueried ?? MOST_KEYS, data.maximumRecords * keysARecord(keys));
+	return Math.min(data.maximumKeysQueried ?? MAX_KEYS, data.maximumRecords * keysARecord(keys));
 }
 
 /** The longest list that is taken from an organization, without the keys that noise adds. */
 export function longestList(spec: PsiJob, { isRecipient }: { readonly isRecipient: boolean }): number {
-	const { maximumKeysQueried = MOST_KEYS } = spec.data;
+	const { maximumKeysQueried = MAX_KEYS } = spec.data;
 	const longest = shownCount(mostKeys(spec));
 	return isRecipient ? Math.min(longest, maximumKeysQueried * stepsOf(spec)) : longest;
 }

@@ -19,7 +19,7 @@ import { namedColumns } from "../queries/namedColumns.ts";
 import { type CountNoise, eventOf, planCountNoise } from "./countNoise.ts";
 import { keysQueried, psiDisclosure } from "./disclosure.ts";
 import { comparisonBytes } from "./keyRecords.ts";
-import { canBeEnough, ENOUGH, MOST_COMPARED } from "./organizations.ts";
+import { canBeEnough, ENOUGH, MAX_COMPARED } from "./organizations.ts";
 import {
 	isRecipient,
 	maximumKeysQueried,
@@ -60,9 +60,9 @@ export const setIntersection: Technique<PsiJob, PsiJob, PsiPlan> = {
 			(await import("./effort.ts")).psiEffort(spec, spec.data.from?.length ?? participants, records),
 	},
 	unfit,
-	siteTasks: async () => ({
-		...(await import("./workerTasks.ts")).psiSiteTasks,
-		...(await import("./transfer/workerTasks.ts")).transferSiteTasks,
+	workerTasks: async () => ({
+		...(await import("./workerTasks.ts")).psiWorkerTasks,
+		...(await import("./transfer/workerTasks.ts")).transferWorkerTasks,
 	}),
 };
 
@@ -76,7 +76,7 @@ function traits(spec: PsiJob): JobTraits {
 		contributors: (participants) => data.from?.length ?? participants,
 		bringsRecords: (peer) => data.from?.includes(peer) ?? true,
 		requireSafe: (participants) => {
-			const most = protocol === "shares_of_zero" ? MOST_COMPARED : 2;
+			const most = protocol === "shares_of_zero" ? MAX_COMPARED : 2;
 			if (data.from !== undefined) return;
 			if (results.atLeast !== undefined && !canBeEnough(results.atLeast, participants))
 				throw new AlthingError("job.invalid", `results.atLeast must be ${ENOUGH}.`);

@@ -3,7 +3,7 @@ import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { TAG_BYTES, tagsOf } from "../../../crypto/psi/commonTags.ts";
 import { elementsOfHashes, multiplyElements, secretOf } from "../../../crypto/psi/ristrettoPoints.ts";
 import { multiplyPoints, POINT_BYTES, pointsOfHashes } from "../../../crypto/psi/x25519Points.ts";
-import type { SiteJob, SiteOutcome } from "../../jobs/technique.ts";
+import type { LocalJob, LocalOutcome } from "../../jobs/technique.ts";
 import { ChunkFile, chunksOf } from "./lists/chunkFile.ts";
 import { matchedPlaces, sortedTags } from "./lists/matching.ts";
 import {
@@ -16,7 +16,7 @@ import {
 import { mostKeys, type PsiJob } from "./specification.ts";
 import type { PsiPlan } from "./technique.ts";
 
-type Job = SiteJob<PsiJob, PsiPlan>;
+type Job = LocalJob<PsiJob, PsiPlan>;
 
 /** Tags of an exchange on the disk, in chunks of so many. */
 export interface TagFiles {
@@ -30,35 +30,35 @@ export interface TagFiles {
 	readonly directory: string;
 }
 
-export interface PsiSiteTasks {
+export interface PsiWorkerTasks {
 	/** Points of own keys, to be shown. */
 	blind(
 		job: Job,
 		task: { readonly blind: Uint8Array; readonly hashes: Uint8Array },
-	): Promise<SiteOutcome<Uint8Array>>;
+	): Promise<LocalOutcome<Uint8Array>>;
 	/** Tags of what the other organization has blinded. */
 	blindAgain(
 		job: Job,
 		task: { readonly blind: Uint8Array; readonly points: Uint8Array },
-	): Promise<SiteOutcome<Uint8Array>>;
+	): Promise<LocalOutcome<Uint8Array>>;
 	/** Points, each so many times. */
 	multiply(
 		job: Job,
 		task: { readonly blind: Uint8Array; readonly points: Uint8Array },
-	): Promise<SiteOutcome<Uint8Array>>;
+	): Promise<LocalOutcome<Uint8Array>>;
 	/** What the secret makes of the generator, for both to know. */
-	keyOf(job: Job, task: { readonly blind: Uint8Array }): Promise<SiteOutcome<Uint8Array>>;
+	keyOf(job: Job, task: { readonly blind: Uint8Array }): Promise<LocalOutcome<Uint8Array>>;
 	/** See {@link provenAnswer}. */
-	answer(job: Job, task: Question): Promise<SiteOutcome<Answer>>;
+	answer(job: Job, task: Question): Promise<LocalOutcome<Answer>>;
 	/** See {@link confirmedTags}. */
-	confirm(job: Job, task: ReceivedAnswer): Promise<SiteOutcome<Uint8Array>>;
+	confirm(job: Job, task: ReceivedAnswer): Promise<LocalOutcome<Uint8Array>>;
 	/** Writes the other organization's tags in an order that tells nothing. */
-	sort(job: Job, files: TagFiles): Promise<SiteOutcome<null>>;
+	sort(job: Job, files: TagFiles): Promise<LocalOutcome<null>>;
 	/** Places of own keys that both have, as bits: see lists/placeBits.ts. */
-	match(job: Job, files: TagFiles): Promise<SiteOutcome<Uint8Array>>;
+	match(job: Job, files: TagFiles): Promise<LocalOutcome<Uint8Array>>;
 }
 
-export const psiSiteTasks: PsiSiteTasks = {
+export const psiWorkerTasks: PsiWorkerTasks = {
 	async blind({ spec }, { blind, hashes }) {
 		return moved(
 			spec.protocol === "ristretto255"
@@ -130,6 +130,6 @@ async function* inChunks(blocks: AsyncIterable<Uint8Array>, bytes: number): Asyn
 	if (left.length > 0) yield left;
 }
 
-function moved(result: Uint8Array): SiteOutcome<Uint8Array> {
+function moved(result: Uint8Array): LocalOutcome<Uint8Array> {
 	return { result, transfer: [result.buffer as ArrayBuffer] };
 }

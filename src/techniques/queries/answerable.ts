@@ -1,7 +1,7 @@
 /** Whether a question can be asked of described records, found out without any. */
 
 import { columnsOf } from "../../data/features/featureColumns.ts";
-import type { DataDescription } from "../../data/schema.ts";
+import type { DatasetSchema } from "../../data/schema.ts";
 import { exactSums } from "./localVector.ts";
 import { namedColumns } from "./namedColumns.ts";
 import { layoutOf } from "./plan.ts";
@@ -12,7 +12,7 @@ import type { QuerySpec } from "./spec.ts";
  * @throws AlthingError `query.unknown_column` where the description names its columns, `query.unknown_category`,
  *   `query.not_numeric`, `query.not_categorical`
  */
-export function requireAnswerable(spec: QuerySpec, { features, label }: DataDescription): void {
+export function requireAnswerable(spec: QuerySpec, { features, label }: DatasetSchema): void {
 	const isNamed = "columns" in features;
 	const dataset = {
 		features: new Float64Array(0),

@@ -1,7 +1,7 @@
 /** What an answer says about its own limits. All of it follows from the query, the schema and the noised answer. */
 
 import { type Bounds, columnsOf, dayOf } from "../../data/features/featureColumns.ts";
-import type { DataDescription } from "../../data/schema.ts";
+import type { DatasetSchema } from "../../data/schema.ts";
 import { type AnswerWarning, warningsField, warningsIn } from "../../jobs/answerWarnings.ts";
 import { recordCap } from "../../jobs/recordCap.ts";
 import type { QueryAnswer } from "./answer.ts";
@@ -17,7 +17,7 @@ export interface Caveats {
 }
 
 /** An answer with the bounds that its values were clamped to, and a warning if the schema expects values outside them. */
-export function withCaveats(answer: QueryAnswer, query: QuerySpec, schema: DataDescription): QueryAnswer {
+export function withCaveats(answer: QueryAnswer, query: QuerySpec, schema: DatasetSchema): QueryAnswer {
 	if (!("bounds" in query)) return answer;
 	const warnings = warningsField([...warningsIn(answer), narrowBounds(query, schema)]);
 	return { ...answer, clampedTo: query.bounds, ...warnings };
@@ -61,7 +61,7 @@ function largestTotal(answer: QueryAnswer): Omit<Estimate, "interval"> | undefin
 export function releaseCaveats(
 	answers: readonly ReleasedAnswer[],
 	{ queries }: QueryRelease,
-	schema: DataDescription,
+	schema: DatasetSchema,
 ): Caveats {
 	return warningsField(
 		queries.flatMap((query, index) => [
@@ -74,7 +74,7 @@ export function releaseCaveats(
 /** The warning for bounds that are narrower than the column's bounds in the schema. */
 export function narrowBounds(
 	{ column, bounds: [low, high] }: { readonly column: string; readonly bounds: Bounds },
-	schema: DataDescription,
+	schema: DatasetSchema,
 ): AnswerWarning | false {
 	const [least, largest] = schemaBounds(schema, column) ?? [low, high];
 	return (
@@ -85,7 +85,7 @@ export function narrowBounds(
 	);
 }
 
-function schemaBounds({ label, features }: DataDescription, name: string): Bounds | undefined {
+function schemaBounds({ label, features }: DatasetSchema, name: string): Bounds | undefined {
 	if (label.kind === "number" && label.column === name) return label.bounds;
 	const column = columnsOf(features).find((one) => one.name === name);
 	// A schema that only counts its columns has no names, so the column can be any of them.

@@ -9,7 +9,7 @@ import { sampleExactGaussian } from "../../privacy/samplers/exactGaussian.ts";
 import { RandomWords } from "../../privacy/samplers/randomWords.ts";
 import { answerFrom, type QueryAnswer, releaseQuery } from "./answer.ts";
 import { laplaceLaw } from "./estimate.ts";
-import { type Queried, querySiteVector } from "./localVector.ts";
+import { type Queried, queryLocalVector } from "./localVector.ts";
 import { layoutOf, planQuery } from "./plan.ts";
 import type { QuerySpec } from "./spec.ts";
 
@@ -72,7 +72,7 @@ function gaussianPlan(spec: QuerySpec): LocalPlan {
 		event: plan.event,
 		totalVariationDistance: latticeSlack({ length: plan.length }),
 		answer: (records, words = new RandomWords()) => {
-			const sum = querySiteVector(records, spec, plan);
+			const sum = queryLocalVector(records, spec, plan);
 			const noised = runMechanism(
 				{ name: "query", sensitivity: plan.encoding.sensitivity, norm: "l2", parameter: plan.sigmaLocal },
 				() => sum,
@@ -98,7 +98,7 @@ function laplacePlan(spec: QuerySpec, epsilon: number): LocalPlan {
 		totalVariationDistance: 0,
 		answer: (records, words = new RandomWords()) => {
 			const encoding = { coordinateBound: units * cap };
-			const vector = querySiteVector(records, spec, { length, unitsPerRecord: units, encoding });
+			const vector = queryLocalVector(records, spec, { length, unitsPerRecord: units, encoding });
 			const noised = runMechanism(
 				{ name: "query", sensitivity: units * touched, norm: "l1", parameter: scale },
 				() => vector,

@@ -23,7 +23,7 @@ export const VALUE_ROUNDING = 0.5 / VALUE_STEPS;
 export type Queried = QueryRecords | { readonly sums: Float64Array };
 
 /** What of a plan a site's vector needs. */
-export interface SiteVectorPlan {
+export interface LocalVectorPlan {
 	readonly length: number;
 	readonly unitsPerRecord: number;
 	/** Its bound on a site's |coordinates|, integer units, is below 2^31. */
@@ -34,12 +34,12 @@ export interface SiteVectorPlan {
  * @returns `plan.length` integers, to which the site's share of noise must be added before they leave
  * @throws AlthingError `query.unknown_column`, `query.not_numeric`, `query.not_categorical`
  */
-export function querySiteVector(records: Queried, spec: QuerySpec, plan: SiteVectorPlan): Int32Array {
+export function queryLocalVector(records: Queried, spec: QuerySpec, plan: LocalVectorPlan): Int32Array {
 	return inUnits(exactSums(records, spec, plan.length), plan);
 }
 
 /** Sums in steps, rounded to the plan's units and held to its bound. */
-export function inUnits(sums: Float64Array, plan: SiteVectorPlan): Int32Array {
+export function inUnits(sums: Float64Array, plan: LocalVectorPlan): Int32Array {
 	const bound = plan.encoding.coordinateBound;
 	const coarse = VALUE_STEPS / plan.unitsPerRecord;
 	return Int32Array.from(sums, (sum) =>

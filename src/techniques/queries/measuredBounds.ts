@@ -4,12 +4,9 @@
  * Wilson et al. 2020, "Differentially Private SQL with Bounded User Contribution", section 5.1.)
  */
 
-const LEAST_EXPONENT = -20;
-const LARGEST_EXPONENT = 40;
-const powers = Array.from(
-	{ length: LARGEST_EXPONENT - LEAST_EXPONENT + 1 },
-	(_, i) => 2 ** (LEAST_EXPONENT + i),
-);
+const MIN_EXPONENT = -20;
+const MAX_EXPONENT = 40;
+const powers = Array.from({ length: MAX_EXPONENT - MIN_EXPONENT + 1 }, (_, i) => 2 ** (MIN_EXPONENT + i));
 
 /** Of the cells of numbers, increasing. */
 export const NUMBER_EDGES: readonly number[] = [...powers.map((power) => -power).reverse(), 0, ...powers];

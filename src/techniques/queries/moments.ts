@@ -11,7 +11,7 @@ export interface MomentAnswer<Kind extends "mean" | "variance"> {
 }
 
 /** Noisy counts below so many of their own standard deviations carry no ratio. */
-const LEAST_DEVIATIONS = { mean: 5, variance: 10 };
+const MIN_DEVIATIONS = { mean: 5, variance: 10 };
 
 /**
  * Mean = centre + half-width x S / N. The interval is Fieller's: the values theta for which
@@ -82,7 +82,7 @@ export function varianceAnswer(
 
 function enough(kind: "mean" | "variance", law: NoiseLaw, count: number): boolean {
 	// Half a record, for noise so small that five standard deviations are no record at all.
-	return count >= Math.max(0.5, LEAST_DEVIATIONS[kind] * law.standardDeviation);
+	return count >= Math.max(0.5, MIN_DEVIATIONS[kind] * law.standardDeviation);
 }
 
 function clampUnit(value: number): number {

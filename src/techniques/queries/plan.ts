@@ -19,7 +19,7 @@ import { calibrateNoiseMultiplier } from "../../privacy/accounting/calibration.t
 import { gaussian, type PrivacyEvent } from "../../privacy/accounting/events.ts";
 import type { EncodingPlan } from "../../privacy/fixedPoint.ts";
 import { type NoiseSharePlan, planNoiseShares, slackDelta } from "../../privacy/noiseShares.ts";
-import { accountedDelta, DELTA_RESERVE, LARGEST_SAMPLER_DISTANCE } from "../../privacy/slack.ts";
+import { accountedDelta, DELTA_RESERVE, MAX_SAMPLER_DISTANCE } from "../../privacy/slack.ts";
 import { treeLength } from "./quantileTree.ts";
 import { cellCount, type QuerySpec } from "./spec.ts";
 
@@ -45,7 +45,7 @@ const WANTED_SIGMA = 64;
 const WANTED_SIGMA_LOCAL = 8;
 /** With so many, rounding fractions adds about 1 % to the sensitivity. */
 const FRACTION_UNITS = 128;
-const LARGEST_UNITS = 2 ** 20;
+const MAX_UNITS = 2 ** 20;
 /** Multipliers are rounded up to one of so many in 1: participants' plans must agree to the last bit. */
 const MULTIPLIER_STEPS = 2 ** 20;
 const MODULUS_BITS = 32;
@@ -131,7 +131,7 @@ function requireNegligibleSlack({ privacy }: Asked, plan: QueryPlan, who: Partic
 		sigmaLocal: plan.sigmaLocal,
 		length: plan.length,
 		maximumContributors: who.participants,
-		samplerDistance: LARGEST_SAMPLER_DISTANCE,
+		samplerDistance: MAX_SAMPLER_DISTANCE,
 		epsilon: privacy.epsilon,
 	});
 	if (slack <= DELTA_RESERVE * privacy.delta) return;
@@ -184,7 +184,7 @@ function wantedUnits(noiseMultiplier: number, touched: number, who: Participatio
 	const perUnit = noiseMultiplier * Math.sqrt(touched);
 	const local = perUnit / Math.sqrt(Math.max(1, who.minimumSurvivors - knownShares(who)));
 	const wanted = Math.max(1, WANTED_SIGMA / perUnit, WANTED_SIGMA_LOCAL / local);
-	return Math.min(LARGEST_UNITS, 2 ** Math.ceil(Math.log2(wanted)));
+	return Math.min(MAX_UNITS, 2 ** Math.ceil(Math.log2(wanted)));
 }
 
 /** Undefined where the units are too coarse for the proof about shares. */

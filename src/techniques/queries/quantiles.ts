@@ -19,7 +19,7 @@ interface QuantileEstimate {
 }
 
 /** Below so many standard deviations of its own noise the number of records gives no ranks. */
-const LEAST_DEVIATIONS = 5;
+const MIN_DEVIATIONS = 5;
 
 /**
  * The quantile of a fraction p is where G(x) = #{records <= x} - p N changes sign. G is linear in
@@ -39,7 +39,7 @@ export function quantilesAnswer(
 		0,
 		Number.POSITIVE_INFINITY,
 	]);
-	if (total < LEAST_DEVIATIONS * totalDeviation) return { kind: "quantiles", quantiles: null, records };
+	if (total < MIN_DEVIATIONS * totalDeviation) return { kind: "quantiles", quantiles: null, records };
 	const cumulative = monotone(prefixSums(cells));
 	const quantiles = fractions.map((fraction): QuantileEstimate => {
 		const wanted = fraction * total;

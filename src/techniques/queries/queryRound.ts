@@ -7,7 +7,7 @@ import { addGaussian } from "../../privacy/mechanisms/gaussian.ts";
 import { tableGaussian } from "../../privacy/samplers/tableGaussian.ts";
 import { type QueryAnswer, releaseQuery } from "./answer.ts";
 import { withTruncationWarning } from "./caveats.ts";
-import { type Queried, querySiteVector } from "./localVector.ts";
+import { type Queried, queryLocalVector } from "./localVector.ts";
 import type { QueryPlan } from "./plan.ts";
 import type { QuerySpec } from "./spec.ts";
 
@@ -30,7 +30,7 @@ export function contributeToQuery(
 	spec: QuerySpec,
 	plan: QueryPlan,
 ): ReturnType<typeof withNoiseShare> {
-	return withNoiseShare(querySiteVector(records, spec, plan), plan);
+	return withNoiseShare(queryLocalVector(records, spec, plan), plan);
 }
 
 /** @param values a site's exact integers, which are overwritten */

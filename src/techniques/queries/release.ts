@@ -18,7 +18,7 @@ import { numberOf, type QueryRecords, rowFilter } from "./records.ts";
 import { boundsSchema, categoricalSchema, columnName, parsedQuestion, whereSchema } from "./spec.ts";
 
 /** Most answers that all queries of one release may choose among: each costs an exponential to some hundred bits. */
-const MOST_ANSWERS = 262_144;
+const MAX_ANSWERS = 262_144;
 
 const answersSchema = z
 	.strictObject({ least: z.number(), largest: z.number(), step: z.number().positive() })
@@ -65,8 +65,8 @@ export const queryReleaseSchema = z.strictObject({
 		.min(1)
 		.max(1000)
 		.refine(
-			(queries) => queries.reduce((total, query) => total + answerCount(query), 0) <= MOST_ANSWERS,
-			`all queries together have at most ${MOST_ANSWERS} answers to choose among`,
+			(queries) => queries.reduce((total, query) => total + answerCount(query), 0) <= MAX_ANSWERS,
+			`all queries together have at most ${MAX_ANSWERS} answers to choose among`,
 		),
 });
 

@@ -8,11 +8,11 @@ import { statedRecordCap } from "../../jobs/recordCap.ts";
 
 export const columnName = z.string().min(1).max(200).describe("name of a column in every site's file");
 /** The range of a 32-bit float, which keeps sums and squares of values finite. */
-const LARGEST_VALUE = 3.5e38;
+const MAX_VALUE = 3.5e38;
 export const boundsSchema = z
 	.tuple([z.number(), z.number()])
 	.refine(([least, largest]) => least < largest, "the lower bound must be below the upper one")
-	.refine((bounds) => bounds.every((bound) => Math.abs(bound) <= LARGEST_VALUE), "the bounds lie too far out")
+	.refine((bounds) => bounds.every((bound) => Math.abs(bound) <= MAX_VALUE), "the bounds lie too far out")
 	.refine(([least, largest]) => (largest - least) / 2 > 0, "the bounds lie too close together")
 	.describe("public bounds [least, largest]; values beyond are clamped to them");
 /** A class by its name, or the number itself for a numeric column. */
@@ -101,7 +101,7 @@ export const whereSchema = z
 	.describe("conditions that must all hold for a record");
 
 /** Most cells that one query may have. */
-const LARGEST_DOMAIN = 65_536;
+const MAX_DOMAIN = 65_536;
 
 /** The kinds of queries, with the privacy parameters that they are asked under. */
 function queriesUnder<Privacy extends z.ZodType>(privacy: Privacy) {
@@ -142,8 +142,8 @@ function queriesUnder<Privacy extends z.ZodType>(privacy: Privacy) {
 				...common,
 			})
 			.refine(
-				({ by }) => by.reduce((cells, one) => cells * cellCount(one), 1) <= LARGEST_DOMAIN,
-				`a table has at most ${LARGEST_DOMAIN} cells`,
+				({ by }) => by.reduce((cells, one) => cells * cellCount(one), 1) <= MAX_DOMAIN,
+				`a table has at most ${MAX_DOMAIN} cells`,
 			),
 	]);
 }

@@ -3,7 +3,7 @@
 import { chunksUntil } from "../../data/batches/streamedPass.ts";
 import type { ColumnChunk, RecordSource } from "../../data/columns.ts";
 import { columnsOf } from "../../data/features/featureColumns.ts";
-import type { DataDescription } from "../../data/schema.ts";
+import type { DatasetSchema } from "../../data/schema.ts";
 import { exactSums } from "./localVector.ts";
 import { layoutOf } from "./plan.ts";
 import type { QueryRecords } from "./records.ts";
@@ -15,7 +15,7 @@ import type { QuerySpec } from "./spec.ts";
  */
 export async function streamedSums(
 	source: RecordSource,
-	description: DataDescription,
+	description: DatasetSchema,
 	spec: QuerySpec,
 	signal?: AbortSignal,
 ): Promise<Float64Array> {
@@ -28,7 +28,7 @@ export async function streamedSums(
 	return sums;
 }
 
-function recordsOf(chunk: ColumnChunk, source: RecordSource, description: DataDescription): QueryRecords {
+function recordsOf(chunk: ColumnChunk, source: RecordSource, description: DatasetSchema): QueryRecords {
 	const { label } = description;
 	const width = chunk.columns.length;
 	const features = new Float64Array(chunk.rows * width);

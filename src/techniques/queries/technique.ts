@@ -4,7 +4,7 @@ import { z } from "zod";
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { packedSize } from "../../../crypto/masking/ringPacking.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
-import type { DataDescription } from "../../data/schema.ts";
+import type { DatasetSchema } from "../../data/schema.ts";
 import {
 	aggregated,
 	DECLARED_SIZE,
@@ -45,7 +45,7 @@ export const queryJobSchema = z.strictObject({
 });
 
 type QueryJob = z.infer<typeof queryJobSchema>;
-export type ResolvedQueryJob = QueryJob & { data: { description: DataDescription } };
+export type ResolvedQueryJob = QueryJob & { data: { description: DatasetSchema } };
 
 function queryJobHash(spec: ResolvedQueryJob): Uint8Array {
 	return hashFields("althing/query-job/1", encodeCanonical(spec as never));
@@ -99,7 +99,7 @@ export const queries: Technique<QueryJob, ResolvedQueryJob, QueryPlan> = {
 			spec.query.maximumRecordsPerSite,
 			publicSizeOf(own),
 		),
-	siteTasks: async () => (await import("./workerTasks.ts")).querySiteTasks,
+	workerTasks: async () => (await import("./workerTasks.ts")).queryWorkerTasks,
 };
 
 function queryJobPlan(spec: ResolvedQueryJob, who: Participation, plan: QueryPlan): SumPlan {

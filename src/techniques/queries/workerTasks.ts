@@ -3,19 +3,19 @@ import {
 	type AppliedSum,
 	type ApplyTask,
 	type ContributeTask,
+	type LocalContribution,
 	passedFor,
-	type SiteContribution,
 	type SumTasks,
 } from "../../jobs/sumRounds.ts";
-import type { SiteJob, SiteOutcome } from "../../jobs/technique.ts";
+import type { LocalJob, LocalOutcome } from "../../jobs/technique.ts";
 import type { QueryPlan } from "./plan.ts";
 import { answerState, contributeToQuery } from "./queryRound.ts";
 import type { ResolvedQueryJob } from "./technique.ts";
 
-type Job = SiteJob<ResolvedQueryJob, QueryPlan>;
+type Job = LocalJob<ResolvedQueryJob, QueryPlan>;
 
-export const querySiteTasks: SumTasks = {
-	async contribute(job: Job, { streamed }: ContributeTask): Promise<SiteOutcome<SiteContribution>> {
+export const queryWorkerTasks: SumTasks = {
+	async contribute(job: Job, { streamed }: ContributeTask): Promise<LocalOutcome<LocalContribution>> {
 		const { spec, plan } = job;
 		const contribution = contributeToQuery(passedFor(job, streamed, "sums")!, spec.query, plan);
 		return {
@@ -23,7 +23,7 @@ export const querySiteTasks: SumTasks = {
 			transfer: [contribution.vector.buffer as ArrayBuffer],
 		};
 	},
-	async apply({ spec, plan }: Job, { sum, survivors }: ApplyTask): Promise<SiteOutcome<AppliedSum>> {
+	async apply({ spec, plan }: Job, { sum, survivors }: ApplyTask): Promise<LocalOutcome<AppliedSum>> {
 		return { result: { state: answerState(spec.query, plan, sum, survivors), metrics: {} } };
 	},
 };

@@ -8,7 +8,7 @@ import type {
 	JobPlan,
 	JobTraits,
 	OwnRecords,
-	PrivacyPromise,
+	PrivacyGuarantee,
 	Technique,
 	Unfit,
 } from "../../jobs/technique.ts";
@@ -28,7 +28,7 @@ import {
 	validated,
 } from "./job/jobSpec.ts";
 import { requireTokens } from "./job/modelChoice.ts";
-import { keepsSiteState } from "./job/personalizationChoice.ts";
+import { keepsLocalState } from "./job/personalizationChoice.ts";
 import { requireNoBuckets, withoutBuckets } from "./job/replacedRobustness.ts";
 import { startingModelOf } from "./job/startingModel.ts";
 import { usesAllRecords } from "./job/statisticsChoice.ts";
@@ -46,7 +46,7 @@ import { fitsPublicBatch } from "./plan/recordReach.ts";
 import { requireScreeningRoom } from "./plan/screeningRoom.ts";
 import { bufferOf } from "./release/bufferedRounds.ts";
 import { publicBytesOf } from "./release/clearUpdate.ts";
-import { decodeCommonState, encodeCommonState, initialState } from "./release/globalState.ts";
+import { decodeGlobalState, encodeGlobalState, initialState } from "./release/globalState.ts";
 import { isScreened, screeningRules } from "./release/robustUpdate.ts";
 import { contributorsOf } from "./selection/cohort.ts";
 import { type SharedPlan, type SharedRounds, sharedChoiceOf } from "./shares/sharedRounds.ts";
@@ -67,7 +67,7 @@ export const training: Technique<JobSpec, ResolvedJobSpec, TrainingPlan> = {
 		return spec.training.schedule === "gossip" ? gossipPlan(spec, who, plan) : sumPlan(spec, who, plan);
 	},
 	unfit,
-	siteTasks: async (sites) => (await import("./workerTasks.ts")).trainingSiteTasks(sites),
+	workerTasks: async (sites) => (await import("./workerTasks.ts")).trainingWorkerTasks(sites),
 };
 
 function traits(spec: ResolvedJobSpec): JobTraits {
@@ -92,7 +92,7 @@ function traits(spec: ResolvedJobSpec): JobTraits {
 			requireScreeningRoom(spec, participants);
 		},
 		joinable: isJoinable(spec),
-		siteState: keepsSiteState(spec) ? "if_summed" : "none",
+		siteState: keepsLocalState(spec) ? "if_summed" : "none",
 		personalizes: spec.personalization !== undefined,
 		recorded: { privacy, mechanism: privacy.mechanism, model },
 	};
@@ -117,7 +117,7 @@ function isJoinable({ training, aggregation, privacy, robustness }: ResolvedJobS
 	);
 }
 
-function promiseOf({ privacy }: ResolvedJobSpec): PrivacyPromise | undefined {
+function promiseOf({ privacy }: ResolvedJobSpec): PrivacyGuarantee | undefined {
 	if (privacy.mechanism === "none") return undefined;
 	const { mechanism, epsilon, delta } = privacy;
 	const adaptive = mechanism === "distributed_gaussian" && privacy.noiseSchedule === "adaptive";
@@ -132,7 +132,7 @@ function commonPlan(spec: ResolvedJobSpec, who: Participation, plan: TrainingPla
 		hash: planHash(jobSpecHash(spec), plan, who),
 		planned: plan,
 		initialState: (jobId: string, seed: Uint8Array, start?: Float32Array) =>
-			encodeCommonState(initialState(spec, plan, jobId, seed, start)),
+			encodeGlobalState(initialState(spec, plan, jobId, seed, start)),
 		charges: (facts) => trainingCharges(spec, plan, who, facts),
 		total: totalCharges(spec, plan),
 		footprintBytes: (facts) => trainingFootprint(spec, plan, facts),
@@ -164,7 +164,7 @@ function sharedPlan(
 }
 
 function sumPlan(spec: ResolvedJobSpec, who: Participation, plan: TrainingPlan): SumPlan {
-	const stateOf = (state: Uint8Array) => decodeCommonState(state, plan.parameterCount);
+	const stateOf = (state: Uint8Array) => decodeGlobalState(state, plan.parameterCount);
 	return {
 		...commonPlan(spec, who, plan),
 		length: plan.length,

@@ -19,12 +19,12 @@ import { normalQuantile } from "../../privacy/gaussianTradeoff.ts";
 import { latticeSlack, sigmaFor } from "../../privacy/integerNoise.ts";
 import { addGaussian } from "../../privacy/mechanisms/gaussian.ts";
 import { type GaussianSampler, tableGaussian } from "../../privacy/samplers/tableGaussian.ts";
-import { accountedDelta, LARGEST_SAMPLER_DISTANCE, slackEpsilon } from "../../privacy/slack.ts";
+import { accountedDelta, MAX_SAMPLER_DISTANCE, slackEpsilon } from "../../privacy/slack.ts";
 import { mostTrials, type TrialLaw } from "../../privacy/tuning/trialCount.ts";
 import { type Trial, tunePrivately } from "../../privacy/tuning/tuning.ts";
 import { checkJobSpec, type JobSpec, type ResolvedJobSpec, resolveJobSpec } from "./job/jobSpec.ts";
-import { SiteTrainer } from "./local/contribution.ts";
-import type { SiteData } from "./local/localData.ts";
+import { LocalTrainer } from "./local/contribution.ts";
+import type { LocalData } from "./local/localData.ts";
 import { totalCharges, trainingCharges } from "./plan/charges.ts";
 import { noiseLevelOf, planTraining, type TrainingPlan } from "./plan/plan.ts";
 import { fitsPublicBatch } from "./plan/recordReach.ts";
@@ -119,11 +119,11 @@ export function planTuning(spec: JobSpec, tuning: Tuning, trainingRows: number):
 			round,
 			level: noiseLevelOf(plan, round, first.training.rounds, {}),
 			// For every sampler of every candidate, whatever its sigma; runTuning holds them to it.
-			samplerDistance: LARGEST_SAMPLER_DISTANCE,
+			samplerDistance: MAX_SAMPLER_DISTANCE,
 			newCycles: 0,
 		})[0]!.extraDelta;
 	const scoreSlack =
-		(1 + Math.exp(slackEpsilon(epsilon))) * (latticeSlack({ length: 1 }) + LARGEST_SAMPLER_DISTANCE);
+		(1 + Math.exp(slackEpsilon(epsilon))) * (latticeSlack({ length: 1 }) + MAX_SAMPLER_DISTANCE);
 	const tail = TRIALS_SHARE * tuning.delta;
 	const charge = (partition: RoundCharge["partition"], event: PrivacyEvent, each: number): RoundCharge => ({
 		partition,
@@ -164,7 +164,7 @@ const WARMING_UP_MS = 2000;
  */
 export async function rehearse(
 	{ jobs }: TuningPlan,
-	data: SiteData,
+	data: LocalData,
 	options: Omit<TrainerOptions, "model">,
 ): Promise<number> {
 	const [job] = jobs as readonly [ResolvedJobSpec];
@@ -187,7 +187,7 @@ export async function rehearse(
 /** Charged before this is called. How long it takes tells how many trials there were: keep that to the site. */
 export async function runTuning(
 	plan: TuningPlan,
-	data: SiteData,
+	data: LocalData,
 	options: Omit<TrainerOptions, "model">,
 ): Promise<Tuned> {
 	const { jobs, law, scoreSigma } = plan;
@@ -217,7 +217,7 @@ function intervalOfBest(score: number, { scoreSigma, law }: TuningPlan): [number
 
 async function trialOf(
 	spec: ResolvedJobSpec,
-	data: SiteData,
+	data: LocalData,
 	trainer: Trainer,
 	noise: GaussianSampler,
 ): Promise<Trial<undefined>> {
@@ -225,7 +225,7 @@ async function trialOf(
 	// Without held-out records: the rounds' own evaluations then tell nothing about them.
 	const { heldOut } = data;
 	const none = { ...heldOut, rows: 0, features: new Float32Array(0), labels: new Float32Array(0) };
-	const siteTrainer = new SiteTrainer({ spec, plan, data: { train: data.train, heldOut: none }, trainer });
+	const siteTrainer = new LocalTrainer({ spec, plan, data: { train: data.train, heldOut: none }, trainer });
 	requireExact(siteTrainer.samplerDistance);
 	let state = initialState(spec, plan, "tuning", randomBytes(32));
 	try {
@@ -248,7 +248,7 @@ async function trialOf(
 }
 
 function requireExact(samplerDistance: number): void {
-	if (samplerDistance <= LARGEST_SAMPLER_DISTANCE) return;
+	if (samplerDistance <= MAX_SAMPLER_DISTANCE) return;
 	throw new AlthingError("privacy.misuse", "a sampler is further from its law than tuning was charged for");
 }
 

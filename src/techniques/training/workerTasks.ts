@@ -1,20 +1,20 @@
 /** What a worker thread does for a training job: this site's part of each round, and the public step after a sum. */
 
 import { releaseMemory } from "../../../crypto/encoding/releaseMemory.ts";
-import type { WarmSite, WarmSites } from "../../jobs/jobCache.ts";
+import type { CachedJob, JobCache } from "../../jobs/jobCache.ts";
 import {
 	type AppliedSum,
 	type ApplyTask,
 	type ContributeTask,
+	type LocalContribution,
 	type OpenedSum,
 	type PersonalizeTask,
 	passedFor,
-	type SiteContribution,
 	type SumTasks,
 	type WeighedContribution,
 	type WeighTask,
 } from "../../jobs/sumRounds.ts";
-import type { SiteJob, SiteOutcome } from "../../jobs/technique.ts";
+import type { LocalJob, LocalOutcome } from "../../jobs/technique.ts";
 import { float32ToBytes } from "../../learning/littleEndian.ts";
 import { createTrainer, type Trainer } from "../../learning/trainer.ts";
 import { historyBuffers } from "../../privacy/correlatedNoise/encoder.ts";
@@ -26,29 +26,29 @@ import type { GossipTasks, OwnModel, TrainOwnTask } from "./gossip/gossipPlan.ts
 import type { ResolvedJobSpec } from "./job/jobSpec.ts";
 import { usesAllRecords } from "./job/statisticsChoice.ts";
 import type { AttachedTrainer } from "./local/attachedTrainer.ts";
-import { SiteTrainer } from "./local/contribution.ts";
+import { LocalTrainer } from "./local/contribution.ts";
 import { requireAnswers } from "./local/divergedModel.ts";
-import type { SiteData } from "./local/localData.ts";
-import { decodeSiteState, encodeSiteState, NEW_SITE, type SiteState } from "./local/localState.ts";
+import type { LocalData } from "./local/localData.ts";
+import { decodeLocalState, encodeLocalState, type LocalState, NEW_SITE } from "./local/localState.ts";
 import { reportLoss } from "./plan/lossReports.ts";
 import { commonParameterCount, type TrainingPlan } from "./plan/plan.ts";
 import { finishContribution, withoutShares } from "./release/bufferedRounds.ts";
 import { encodePublicPart } from "./release/clearUpdate.ts";
-import { decodeCommonState, encodeCommonState, encodeCommonStateInto } from "./release/globalState.ts";
+import { decodeGlobalState, encodeGlobalState, encodeGlobalStateInto } from "./release/globalState.ts";
 import { largestErrorOf } from "./release/labelUnit.ts";
 import { applyRelease } from "./release/release.ts";
 import { isScreened, siteNormBound } from "./release/robustUpdate.ts";
-import type { SiteVectors } from "./robustness/shares/sharedRule.ts";
+import type { LocalVectors } from "./robustness/shares/sharedRule.ts";
 import type { ApplySharedTask, SharedTasks, ShareUpdateTask } from "./shares/sharedRounds.ts";
 import { sharedInputs, sharedResult } from "./shares/sharedUpdate.ts";
 
-type Job = SiteJob<ResolvedJobSpec, TrainingPlan>;
+type Job = LocalJob<ResolvedJobSpec, TrainingPlan>;
 
 /** Data in memory, graphs compiled, noise tables built. */
-interface OpenSite extends WarmSite {
-	readonly data: SiteData;
+interface OpenSite extends CachedJob {
+	readonly data: LocalData;
 	readonly trainer: Trainer;
-	readonly siteTrainer: SiteTrainer;
+	readonly siteTrainer: LocalTrainer;
 }
 
 const NONE = {
@@ -59,11 +59,11 @@ const NONE = {
 	labelNames: [],
 };
 /** Of a data set that is read in passes elsewhere. */
-const NO_RECORDS: SiteData = { train: NONE, heldOut: NONE };
+const NO_RECORDS: LocalData = { train: NONE, heldOut: NONE };
 
 /** @param attached computes the model of all jobs, where a process of the organization's own does */
-export function trainingSiteTasks(
-	sites: WarmSites,
+export function trainingWorkerTasks(
+	sites: JobCache,
 	attached?: AttachedTrainer,
 ): Required<SumTasks> & GossipTasks & SharedTasks {
 	const open = (job: Job) => () => openSite(job, attached);
@@ -76,18 +76,18 @@ export function trainingSiteTasks(
 				return contribution;
 			}),
 
-		personalize: (job: Job, { rounds, state, own }: PersonalizeTask): Promise<SiteOutcome<Uint8Array>> =>
+		personalize: (job: Job, { rounds, state, own }: PersonalizeTask): Promise<LocalOutcome<Uint8Array>> =>
 			sites.use(job, open(job), async ({ siteTrainer }) => {
 				const { plan } = job;
-				const common = decodeCommonState(state, commonParameterCount(plan));
-				return { result: encodeSiteState(await siteTrainer.finish(rounds, common, ownState(plan, own))) };
+				const common = decodeGlobalState(state, commonParameterCount(plan));
+				return { result: encodeLocalState(await siteTrainer.finish(rounds, common, ownState(plan, own))) };
 			}),
 
 		async weigh(
 			{ spec, plan }: Job,
 			{ prepared, staleness, state }: WeighTask,
-		): Promise<SiteOutcome<WeighedContribution>> {
-			const common = decodeCommonState(state, commonParameterCount(plan));
+		): Promise<LocalOutcome<WeighedContribution>> {
+			const common = decodeGlobalState(state, commonParameterCount(plan));
 			const normBound = isScreened(spec) ? siteNormBound(spec, common) : undefined;
 			const result = finishContribution(plan, prepared, staleness, normBound);
 			return { result, transfer: [result.vector.buffer as ArrayBuffer] };
@@ -96,13 +96,13 @@ export function trainingSiteTasks(
 		async apply(
 			job: Job,
 			{ state: before, ownsState: inPlace = false, ...released }: ApplyTask,
-		): Promise<SiteOutcome<AppliedSum>> {
+		): Promise<LocalOutcome<AppliedSum>> {
 			const { spec, plan } = job;
 			if (isFinalEvaluation(spec.training, released.round)) return evaluated(job, before, released);
-			const state = decodeCommonState(before, commonParameterCount(plan));
+			const state = decodeGlobalState(before, commonParameterCount(plan));
 			const { metrics, leftOut, ...applied } = applyRelease({ spec, plan, state, ...released, inPlace });
 			if (inPlace) releaseMemory(released.sum);
-			const after = inPlace ? encodeCommonStateInto(before, applied.state) : encodeCommonState(applied.state);
+			const after = inPlace ? encodeGlobalStateInto(before, applied.state) : encodeGlobalState(applied.state);
 			return {
 				result: {
 					state: after,
@@ -116,27 +116,27 @@ export function trainingSiteTasks(
 		async shareUpdate(
 			{ spec, plan }: Job,
 			{ state, opened, ...sent }: ShareUpdateTask,
-		): Promise<SiteOutcome<SiteVectors>> {
-			const common = decodeCommonState(state, commonParameterCount(plan));
+		): Promise<LocalOutcome<LocalVectors>> {
+			const common = decodeGlobalState(state, commonParameterCount(plan));
 			return { result: sharedInputs(spec, plan.onShares!, common, sent, opened.map(readResult)) };
 		},
 
 		async applyShared(
 			job: Job,
 			{ round, state: before, opened }: ApplySharedTask,
-		): Promise<SiteOutcome<AppliedSum>> {
+		): Promise<LocalOutcome<AppliedSum>> {
 			const { spec, plan } = job;
-			const state = decodeCommonState(before, commonParameterCount(plan));
+			const state = decodeGlobalState(before, commonParameterCount(plan));
 			const result = sharedResult(spec, plan.onShares!, state, opened.map(readResult));
 			const survivors = plan.participants;
 			if (isFinalEvaluation(spec.training, round)) return evaluated(job, before, { ...result, survivors });
 			const applied = applyRelease({ spec, plan, state, round, survivors, ...result });
-			return { result: { state: encodeCommonState(applied.state), metrics: { ...applied.metrics } } };
+			return { result: { state: encodeGlobalState(applied.state), metrics: { ...applied.metrics } } };
 		},
 
-		trainOwn: (job: Job, { round, state, streamed }: TrainOwnTask): Promise<SiteOutcome<OwnModel>> =>
+		trainOwn: (job: Job, { round, state, streamed }: TrainOwnTask): Promise<LocalOutcome<OwnModel>> =>
 			sites.use(job, open(job), async ({ siteTrainer }) => {
-				const common = decodeCommonState(state, job.plan.parameterCount);
+				const common = decodeGlobalState(state, job.plan.parameterCount);
 				const { parameters, metrics } = await siteTrainer.ownModel(
 					round,
 					common,
@@ -147,7 +147,7 @@ export function trainingSiteTasks(
 				return { result: { model, samplerDistance, metrics }, transfer: [model.buffer as ArrayBuffer] };
 			}),
 
-		exchange: async ({ spec, plan }: Job, task: Exchange): Promise<SiteOutcome<Exchanged>> => ({
+		exchange: async ({ spec, plan }: Job, task: Exchange): Promise<LocalOutcome<Exchanged>> => ({
 			result: exchange(spec, plan, task),
 		}),
 	};
@@ -162,7 +162,7 @@ async function openSite(job: Job, attached: AttachedTrainer | undefined): Promis
 	return {
 		data,
 		trainer,
-		siteTrainer: new SiteTrainer({
+		siteTrainer: new LocalTrainer({
 			spec,
 			plan: spec.training.schedule === "buffered" ? withoutShares(plan) : plan,
 			data,
@@ -178,7 +178,7 @@ async function openSite(job: Job, attached: AttachedTrainer | undefined): Promis
 }
 
 /** Both parts of a trainer's records, which are only numbers here, as the training part. */
-function unsplit({ train, heldOut }: SiteData): SiteData {
+function unsplit({ train, heldOut }: LocalData): LocalData {
 	const rows = train.rows + heldOut.rows;
 	const features = new Float32Array(rows);
 	features.set(train.features);
@@ -192,10 +192,10 @@ async function contribute(
 	{ siteTrainer, trainer, data }: OpenSite,
 	job: Job,
 	task: ContributeTask,
-): Promise<SiteOutcome<SiteContribution>> {
+): Promise<LocalOutcome<LocalContribution>> {
 	const { spec, plan } = job;
 	const { round, history, unsent, momentum } = task;
-	const state = decodeCommonState(task.state, commonParameterCount(plan));
+	const state = decodeGlobalState(task.state, commonParameterCount(plan));
 	if (plan.model.tensors === undefined) await requireAnswers(trainer, state.parameters, spec);
 	const before = ownState(plan, task.own);
 	const streamed = passedFor(job, task.streamed, "round")?.round;
@@ -216,7 +216,7 @@ async function contribute(
 			...contribution,
 			samplerDistance,
 			...(reported === undefined ? {} : { publicPart: reported.report }),
-			...(own === before ? {} : { own: encodeSiteState(own) }),
+			...(own === before ? {} : { own: encodeLocalState(own) }),
 		},
 		transfer: [
 			...historyBuffers(contribution.history),
@@ -230,11 +230,11 @@ function evaluated(
 	{ spec, plan }: Job,
 	state: Uint8Array,
 	opened: Pick<OpenedSum, "sum" | "survivors">,
-): SiteOutcome<AppliedSum> {
+): LocalOutcome<AppliedSum> {
 	const largestError = largestErrorOf(plan.model.task, spec.data.description);
 	return { result: { state, metrics: finalMetrics(plan.final!, opened, largestError) } };
 }
 
-function ownState({ parameterCount, shared }: TrainingPlan, own: Uint8Array | undefined): SiteState {
-	return own === undefined ? NEW_SITE : decodeSiteState(own, { parameterCount, sharedCount: shared.count });
+function ownState({ parameterCount, shared }: TrainingPlan, own: Uint8Array | undefined): LocalState {
+	return own === undefined ? NEW_SITE : decodeLocalState(own, { parameterCount, sharedCount: shared.count });
 }

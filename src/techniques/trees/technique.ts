@@ -45,7 +45,7 @@ import { initialTreeState, largestModel, largestStep } from "./rounds/schedule.t
 import { encodeTreeState } from "./rounds/treeState.ts";
 
 /** Of a round's vector: 32 MiB. */
-const MOST_COORDINATES = 2 ** 23;
+const MAX_COORDINATES = 2 ** 23;
 
 export const trees: Technique<TreeJob, ResolvedTreeJob, TreePlan> = {
 	name: "federated_learning",
@@ -56,10 +56,10 @@ export const trees: Technique<TreeJob, ResolvedTreeJob, TreePlan> = {
 	resolved(spec, own) {
 		const resolved = described(spec, own);
 		const { length } = largestStep(tableOf(resolved));
-		if (length <= MOST_COORDINATES) return resolved;
+		if (length <= MAX_COORDINATES) return resolved;
 		throw new AlthingError(
 			"job.model_mismatch",
-			`model: a round's histograms would have ${length} values, and may have ${MOST_COORDINATES}; ask for less depth, or for fewer leaves, columnsPerSplit, bins or pairs`,
+			`model: a round's histograms would have ${length} values, and may have ${MAX_COORDINATES}; ask for less depth, or for fewer leaves, columnsPerSplit, bins or pairs`,
 			{ length },
 		);
 	},
@@ -69,10 +69,10 @@ export const trees: Technique<TreeJob, ResolvedTreeJob, TreePlan> = {
 	plan: planTrees,
 	jobPlan,
 	unfit,
-	siteTasks: async (sites) => (await import("./workerTasks.ts")).treeSiteTasks(sites),
+	workerTasks: async (sites) => (await import("./workerTasks.ts")).treeWorkerTasks(sites),
 };
 
-export const aloneTrees = aloneForm(
+export const centralTrees = aloneForm(
 	trees,
 	treeJobSchema.extend({ technique: z.literal("differential_privacy") }),
 );

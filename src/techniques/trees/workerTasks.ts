@@ -1,8 +1,8 @@
 /** What a worker thread does for a job that trains a model for tables. */
 
-import type { WarmSites } from "../../jobs/jobCache.ts";
+import type { JobCache } from "../../jobs/jobCache.ts";
 import { passedFor, type SumTasks } from "../../jobs/sumRounds.ts";
-import type { SiteJob } from "../../jobs/technique.ts";
+import type { LocalJob } from "../../jobs/technique.ts";
 import { tableOf } from "./job/table.ts";
 import type { ResolvedTreeJob } from "./job/treeJob.ts";
 import type { TreePlan } from "./job/treePlan.ts";
@@ -10,7 +10,7 @@ import { applySum, Contributor } from "./rounds/treeRound.ts";
 import { TreeSite } from "./rounds/treeSite.ts";
 import { decodeTreeState } from "./rounds/treeState.ts";
 
-type Job = SiteJob<ResolvedTreeJob, TreePlan>;
+type Job = LocalJob<ResolvedTreeJob, TreePlan>;
 
 async function open({ spec, plan, records }: Job) {
 	const table = tableOf(spec);
@@ -18,7 +18,7 @@ async function open({ spec, plan, records }: Job) {
 	return { site, contributor: new Contributor(table, plan), bytes: site?.bytes ?? 0, close: async () => {} };
 }
 
-export function treeSiteTasks(sites: WarmSites): SumTasks {
+export function treeWorkerTasks(sites: JobCache): SumTasks {
 	return {
 		contribute: (job: Job, { round, state, streamed }) =>
 			sites.use(

@@ -12,7 +12,7 @@ const WORD_BITS = 12;
 export const ALIGNMENT_LENGTH = 2 * WORDS;
 
 /** Most organizations whose squares fit. */
-export const LARGEST_FEDERATION = 127;
+export const MAX_FEDERATION = 127;
 
 /** What an organization adds to the sum: words of its digest and their squares. */
 export function alignmentVector(digest: Uint8Array): Uint32Array {

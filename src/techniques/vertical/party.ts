@@ -4,7 +4,7 @@
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Dataset } from "../../data/dataset.ts";
-import type { DataDescription } from "../../data/schema.ts";
+import type { DatasetSchema } from "../../data/schema.ts";
 import { encodeWithGaussian, type GaussianNoise } from "../../privacy/mechanisms/gaussian.ts";
 import { type GaussianSampler, tableGaussian } from "../../privacy/samplers/tableGaussian.ts";
 import { alignmentVector } from "./alignment.ts";
@@ -17,9 +17,9 @@ import {
 	EVENTS_OF_FEATURES,
 	EVENTS_OF_LABELS,
 	GRADIENT,
-	LARGEST_INTEGER,
-	LARGEST_PART,
 	LOSS_BOUND,
+	MAX_INTEGER,
+	MAX_PART,
 	type VerticalPlan,
 } from "./verticalPlan.ts";
 import type { VerticalJob } from "./verticalSpec.ts";
@@ -48,7 +48,7 @@ export interface PartyOptions {
 }
 
 /** Whether a data set has the labels of a job: its classes, in their order. */
-export function hasClasses({ label }: Pick<DataDescription, "label">, classes: readonly string[]): boolean {
+export function hasClasses({ label }: Pick<DatasetSchema, "label">, classes: readonly string[]): boolean {
 	return (
 		label.kind === "class" &&
 		label.classes.length === classes.length &&
@@ -76,10 +76,10 @@ export class VerticalParty {
 		this.#bottom = model.kind === "split_network" ? [inputs, ...model.bottom, plan.cut] : [inputs, plan.cut];
 		this.#top = model.kind === "split_network" && holdsLabels ? [plan.cut, ...model.top, outputs] : undefined;
 		const parameters = parameterCountOf(this.#bottom);
-		if (parameters > LARGEST_PART) {
+		if (parameters > MAX_PART) {
 			throw new AlthingError(
 				"vertical.too_large",
-				`This organization's part would have ${parameters} parameters, more than ${LARGEST_PART}: ask for fewer hidden units.`,
+				`This organization's part would have ${parameters} parameters, more than ${MAX_PART}: ask for fewer hidden units.`,
 			);
 		}
 		if (privacy.mechanism === "none") {
@@ -274,7 +274,7 @@ export class VerticalParty {
 		all.set(score, plan.score);
 		const vector = new Uint32Array(plan.length);
 		// The score is bounded by the records it counts, not by a record's norm.
-		const wide = { ...plan.encoding, coordinateBound: LARGEST_INTEGER };
+		const wide = { ...plan.encoding, coordinateBound: MAX_INTEGER };
 		const sampler = this.#share;
 		const { sensitivity } = plan.encoding;
 		const share = (name: string): GaussianNoise | "none" =>

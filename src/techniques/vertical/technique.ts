@@ -53,7 +53,7 @@ export const verticalLearning: Technique<VerticalJob, VerticalJob, VerticalPlan>
 	jobPlan: verticalJobPlan,
 	unfit,
 	endedBy: ["vertical.misaligned"],
-	siteTasks: async (sites) => (await import("./workerTasks.ts")).verticalSiteTasks(sites),
+	workerTasks: async (sites) => (await import("./workerTasks.ts")).verticalWorkerTasks(sites),
 };
 
 function verticalJobPlan(spec: VerticalJob, who: Participation, plan: VerticalPlan): SumPlan {

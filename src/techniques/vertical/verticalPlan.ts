@@ -15,7 +15,7 @@ import { gaussian, type PrivacyEvent, selfComposed } from "../../privacy/account
 import type { EncodingPlan } from "../../privacy/fixedPoint.ts";
 import { planNoiseShares, slackDelta } from "../../privacy/noiseShares.ts";
 import { accountedDelta, slackEpsilon } from "../../privacy/slack.ts";
-import { ALIGNMENT_LENGTH, LARGEST_FEDERATION } from "./alignment.ts";
+import { ALIGNMENT_LENGTH, MAX_FEDERATION } from "./alignment.ts";
 import { type Schedule, scheduleOf } from "./schedule.ts";
 import { cutWidth, type VerticalJob, verticalJobHash } from "./verticalSpec.ts";
 
@@ -42,9 +42,9 @@ export const SCORE = 3;
 export const LOSS_BOUND = 8;
 const MODULUS_BITS = 32;
 /** Of a norm's integer units: rounding is then far below any noise. */
-const LARGEST_SCALE_EXPONENT = 16;
+const MAX_SCALE_EXPONENT = 16;
 /** The sums' integers, without wrapping. */
-export const LARGEST_INTEGER = 2 ** (MODULUS_BITS - 1) - 1;
+export const MAX_INTEGER = 2 ** (MODULUS_BITS - 1) - 1;
 /** Standard deviations of noise kept free beside a score. */
 const NOISE_TAIL = 12;
 
@@ -55,20 +55,20 @@ const NOISE_TAIL = 12;
 export const GRADIENT = "gradient";
 export const EVENTS_OF_FEATURES = ["activation", GRADIENT] as const;
 export const EVENTS_OF_LABELS = ["error", "topGradient"] as const;
-const MOST_EVENTS = EVENTS_OF_FEATURES.length + EVENTS_OF_LABELS.length;
+const MAX_EVENTS = EVENTS_OF_FEATURES.length + EVENTS_OF_LABELS.length;
 
 /** Parameters of an own part, at most: for what is charged to delta beside the events. */
-export const LARGEST_PART = 2 ** 22;
+export const MAX_PART = 2 ** 22;
 
 /**
  * @throws AlthingError `job.invalid`, `privacy.no_headroom`, `privacy.no_honest_noise`,
  *   `privacy.unreachable_target`
  */
 export function planVertical(spec: VerticalJob, who: Participation): VerticalPlan {
-	if (who.participants > LARGEST_FEDERATION) {
+	if (who.participants > MAX_FEDERATION) {
 		throw new AlthingError(
 			"job.invalid",
-			`vertical learning is for at most ${LARGEST_FEDERATION} organizations, not ${who.participants}`,
+			`vertical learning is for at most ${MAX_FEDERATION} organizations, not ${who.participants}`,
 		);
 	}
 	const schedule = scheduleOf(spec);
@@ -77,7 +77,7 @@ export function planVertical(spec: VerticalJob, who: Participation): VerticalPla
 	const outline = { schedule, cut, length: score + SCORE, score };
 	const { privacy, training } = spec;
 	if (privacy.mechanism === "none") {
-		const encoding = encodingAt(LARGEST_SCALE_EXPONENT, cut);
+		const encoding = encodingAt(MAX_SCALE_EXPONENT, cut);
 		const scoreUnit = Math.min(1, scoreRoom(schedule, encoding, 0));
 		return { ...outline, encoding, noiseMultiplier: 0, sigmaLocal: 0, scoreUnit };
 	}
@@ -85,7 +85,7 @@ export function planVertical(spec: VerticalJob, who: Participation): VerticalPla
 		epsilon: privacy.epsilon,
 		delta: accountedDelta(privacy.delta),
 		samplingProbability: 1,
-		steps: MOST_EVENTS * training.epochs,
+		steps: MAX_EVENTS * training.epochs,
 	});
 	const { encoding, sigmaLocal } = noisyEncoding(cut, noiseMultiplier, who);
 	// A held-out record moves the three coordinates by at most s u sqrt(3) + sqrt(3) integer units.
@@ -119,7 +119,7 @@ function noisyEncoding(
 	noiseMultiplier: number,
 	who: Participation,
 ): { readonly encoding: EncodingPlan; readonly sigmaLocal: number } {
-	for (let exponent = LARGEST_SCALE_EXPONENT; exponent >= 0; exponent--) {
+	for (let exponent = MAX_SCALE_EXPONENT; exponent >= 0; exponent--) {
 		const encoding = encodingAt(exponent, cut);
 		const { sigmaLocal } = planNoiseShares({
 			noiseMultiplier,
@@ -129,7 +129,7 @@ function noisyEncoding(
 			maximumContributors: who.participants,
 		});
 		const sigma = sigmaLocal * Math.sqrt(who.participants);
-		const room = LARGEST_INTEGER - who.participants * encoding.coordinateBound;
+		const room = MAX_INTEGER - who.participants * encoding.coordinateBound;
 		if (room < NOISE_TAIL * sigma) continue;
 		const deviations = room / sigma;
 		const wraps = 2 * cut * Math.exp(-(deviations * deviations) / 2);
@@ -143,7 +143,7 @@ function noisyEncoding(
 
 /** The largest unit with which the score of all held-out records, and noise, fit the ring. */
 function scoreRoom({ heldOutRecords }: Schedule, { scale }: EncodingPlan, sigma: number): number {
-	return (LARGEST_INTEGER - NOISE_TAIL * sigma) / (Math.max(1, heldOutRecords) * scale);
+	return (MAX_INTEGER - NOISE_TAIL * sigma) / (Math.max(1, heldOutRecords) * scale);
 }
 
 /** All that participants must agree on beyond the common state. */
@@ -183,7 +183,7 @@ export function verticalCharges(
 	if (privacy.mechanism === "none") return [];
 	const extraDelta = slackDelta({
 		sigmaLocal: plan.sigmaLocal,
-		length: plan.length + LARGEST_PART,
+		length: plan.length + MAX_PART,
 		maximumContributors: who.participants,
 		samplerDistance,
 		epsilon: slackEpsilon(privacy.epsilon),
@@ -198,7 +198,7 @@ export function totalVerticalCharges(
 	plan: VerticalPlan,
 ): Omit<RoundCharge, "extraDelta">[] {
 	if (spec.privacy.mechanism === "none") return [];
-	return bothParts(selfComposed(gaussian(plan.noiseMultiplier), MOST_EVENTS * spec.training.epochs));
+	return bothParts(selfComposed(gaussian(plan.noiseMultiplier), MAX_EVENTS * spec.training.epochs));
 }
 
 function bothParts(event: PrivacyEvent) {

@@ -2,15 +2,15 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
 import { prepare } from "../../data/schema.ts";
-import type { WarmSite, WarmSites } from "../../jobs/jobCache.ts";
+import type { CachedJob, JobCache } from "../../jobs/jobCache.ts";
 import type {
 	AppliedSum,
 	ApplyTask,
 	ContributeTask,
-	SiteContribution,
+	LocalContribution,
 	SumTasks,
 } from "../../jobs/sumRounds.ts";
-import type { SiteJob, SiteOutcome } from "../../jobs/technique.ts";
+import type { LocalJob, LocalOutcome } from "../../jobs/technique.ts";
 import { decodeOwnPart, encodeOwnPart } from "./ownPart.ts";
 import { hasClasses, VerticalParty } from "./party.ts";
 import type { VerticalPlan } from "./verticalPlan.ts";
@@ -18,16 +18,16 @@ import { applyVerticalRelease } from "./verticalRelease.ts";
 import type { VerticalJob } from "./verticalSpec.ts";
 import { decodeVerticalState, encodeVerticalState } from "./verticalState.ts";
 
-type Job = SiteJob<VerticalJob, VerticalPlan>;
+type Job = LocalJob<VerticalJob, VerticalPlan>;
 
 /** Records in memory and in the common order, noise tables built. */
-interface OpenParty extends WarmSite {
+interface OpenParty extends CachedJob {
 	readonly party: VerticalParty;
 }
 
-export function verticalSiteTasks(sites: WarmSites): SumTasks {
+export function verticalWorkerTasks(sites: JobCache): SumTasks {
 	return {
-		contribute: (job: Job, { round, state, own }: ContributeTask): Promise<SiteOutcome<SiteContribution>> =>
+		contribute: (job: Job, { round, state, own }: ContributeTask): Promise<LocalOutcome<LocalContribution>> =>
 			sites.use(
 				job,
 				async () => openParty(job),
@@ -48,7 +48,7 @@ export function verticalSiteTasks(sites: WarmSites): SumTasks {
 		async apply(
 			{ spec, plan }: Job,
 			{ round, state, sum, survivors }: ApplyTask,
-		): Promise<SiteOutcome<AppliedSum>> {
+		): Promise<LocalOutcome<AppliedSum>> {
 			const before = decodeVerticalState(state);
 			const released = applyVerticalRelease({ spec, plan, round, state: before, sum, survivors });
 			return { result: { state: encodeVerticalState(released.state), metrics: { ...released.metrics } } };

@@ -11,7 +11,7 @@ import type { Run, Target } from "./target.ts";
 /** Covers the latency of a question and of its answer. */
 const DEADLINE_MARGIN_MS = 100;
 /** More than any protocol should allow, and enough to read a 64-bit value one bit at a time. */
-const MOST_RESTARTS = 70;
+const MAX_RESTARTS = 70;
 
 /** A message that a cheater's machine sent. */
 export interface Sent<Message> {
@@ -167,7 +167,7 @@ export class Adversary<Message> {
 		const { from } = envelope;
 		const isAlways = deviation.action === "restart-always";
 		if (!restarting.has(from)) {
-			if (progress.restarts >= (isAlways ? MOST_RESTARTS : this.forger.cheaters.length)) return undefined;
+			if (progress.restarts >= (isAlways ? MAX_RESTARTS : this.forger.cheaters.length)) return undefined;
 			progress.restarts++;
 			restarting.add(from);
 			simulation.at(simulation.nowMs + (isAlways ? DEADLINE_MARGIN_MS : 0), () => {

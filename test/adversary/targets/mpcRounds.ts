@@ -7,7 +7,7 @@ import {
 	FEDERATION,
 	inputOf,
 	JOB,
-	LARGEST_INPUT,
+	MAX_INPUT,
 	PHASE_TIMEOUT_MS,
 	type RoundsSettings,
 	RoundsSimulation,
@@ -64,7 +64,7 @@ function start(settings: RoundsSettings, cheaters: readonly number[]): Run<Round
 		isTrue(_, { round, sum, gone }: Applied) {
 			const rest = honest.reduce((left, index) => left - inputOf(index, round), sum);
 			const cheating = cheaters.filter((index) => !gone.includes(rounds.peer(index)));
-			return rest >= 0 && rest <= LARGEST_INPUT * cheating.length;
+			return rest >= 0 && rest <= MAX_INPUT * cheating.length;
 		},
 		opened: (traffic) => [
 			...rounds.shared

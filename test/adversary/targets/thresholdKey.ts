@@ -11,7 +11,7 @@ import {
 	signValues,
 } from "../../../protocols/threshold/dealing.ts";
 import { type EpochRecord, epochSlot, unpackCommitments } from "../../../protocols/threshold/epoch.ts";
-import { decodeKeyPromise, type KeyMessage } from "../../../protocols/threshold/index.ts";
+import { decodeKeyWriteAhead, type KeyMessage } from "../../../protocols/threshold/index.ts";
 import { keyMessageSchema } from "../../../protocols/threshold/messages.ts";
 import type { Envelope } from "../../../testnet/simulate/machines.ts";
 import { cheatAsLeader, leaders, shifted } from "../../protocols/threshold/forgery.ts";
@@ -48,7 +48,7 @@ function runOf(
 	const epochsOf = (index: number) =>
 		federation
 			.disk(index)
-			.map(decodeKeyPromise)
+			.map(decodeKeyWriteAhead)
 			.filter((promise) => promise.kind === "epoch");
 	return {
 		simulation,

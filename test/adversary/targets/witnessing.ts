@@ -26,7 +26,7 @@ const auditKeysOf = (peer: PeerId) => AUDIT_KEYS[MEMBERS.indexOf(peer)] as Audit
 
 const ROUND_MS = 10_000;
 /** A cheater that follows the protocol sends a quarter of this. */
-const MOST_MESSAGES = 120;
+const MAX_MESSAGES = 120;
 const UNIX_SECONDS = 1.8e9;
 /** Every log signs these sizes, one in each round. */
 const SIZES = [3, 7];
@@ -93,7 +93,7 @@ function start(cheaters: readonly number[], forks: boolean): Run<WitnessMessage>
 	// A cheater whose answer is refused is asked again at once. That exchange ends only when the cheater stops.
 	let cheatersMessages = 0;
 	simulation.intercept(({ from }) =>
-		honest.includes(from) || ++cheatersMessages <= MOST_MESSAGES ? undefined : [],
+		honest.includes(from) || ++cheatersMessages <= MAX_MESSAGES ? undefined : [],
 	);
 	return {
 		simulation,

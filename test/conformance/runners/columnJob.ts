@@ -1,17 +1,17 @@
 /** Runs a regression over columns at two organizations. Their records are already in a common order, as after the PSI. */
 import { hashFields } from "../../../crypto/primitives/hash.ts";
-import { WarmSites } from "../../../src/jobs/jobCache.ts";
+import { JobCache } from "../../../src/jobs/jobCache.ts";
 import type { SumPlan } from "../../../src/jobs/sumRounds.ts";
 import type { Specification } from "../../../src/jobs/technique.ts";
 import { EncryptedParty } from "../../../src/techniques/homomorphic/regression/party.ts";
 import type { EncryptedPlan } from "../../../src/techniques/homomorphic/regression/plan.ts";
 import { resultOf } from "../../../src/techniques/homomorphic/regression/result.ts";
 import type { EncryptedJob } from "../../../src/techniques/homomorphic/regression/specification.ts";
-import { encryptedSiteTasks } from "../../../src/techniques/homomorphic/regression/workerTasks.ts";
+import { encryptedWorkerTasks } from "../../../src/techniques/homomorphic/regression/workerTasks.ts";
 import { splitModelAnswer } from "../../../src/techniques/vertical/convergence.ts";
 import type { VerticalPlan } from "../../../src/techniques/vertical/verticalPlan.ts";
 import type { VerticalJob } from "../../../src/techniques/vertical/verticalSpec.ts";
-import { verticalSiteTasks } from "../../../src/techniques/vertical/workerTasks.ts";
+import { verticalWorkerTasks } from "../../../src/techniques/vertical/workerTasks.ts";
 import { offered, pooled, schemaOf, tableOf } from "../tables.ts";
 import { agreedJob, EXACT } from "./agreedJob.ts";
 import { compute } from "./computation.ts";
@@ -60,7 +60,7 @@ export async function runEncrypted(split: ColumnSplit, kind: string, training: o
 	const learned = await compute(
 		hosts,
 		plan.stages,
-		async (place, stage) => (await encryptedSiteTasks.contribute(sites[place] as never, { stage })).result,
+		async (place, stage) => (await encryptedWorkerTasks.contribute(sites[place] as never, { stage })).result,
 	);
 	return resultOf(spec, learned.at(-1)!);
 }
@@ -70,7 +70,7 @@ export async function runSplitModel(split: ColumnSplit, training: object): Promi
 	const model = { kind: "split_logistic_regression" };
 	const file = { technique: "vertical_learning", data: { classes: ["no", "yes"] }, model, training };
 	const { spec, jobPlan, sites } = await agreed<VerticalJob, VerticalPlan>(split, file);
-	const tasks = sites.map(() => verticalSiteTasks(new WarmSites(2 ** 30)));
+	const tasks = sites.map(() => verticalWorkerTasks(new JobCache(2 ** 30)));
 	const jobs = sites.map((site) => ({ ...site, jobId: "job", planHash: "plan" }) as never);
 	let state = (jobPlan as SumPlan).initialState("job", hashFields("beacon"));
 	let own: (Uint8Array | undefined)[] = [];

@@ -3,7 +3,7 @@ import { encryptingHost } from "../../../src/techniques/homomorphic/host.ts";
 import { type MpcPlan, partyHost, resultOf } from "../../../src/techniques/mpc/plan.ts";
 import { sizedJob } from "../../../src/techniques/mpc/recordCaps.ts";
 import type { ResolvedMpcJob } from "../../../src/techniques/mpc/specification.ts";
-import { mpcSiteTasks } from "../../../src/techniques/mpc/workerTasks.ts";
+import { mpcWorkerTasks } from "../../../src/techniques/mpc/workerTasks.ts";
 import { heldBy, offered, type Table } from "../tables.ts";
 import { agreedJob, EXACT } from "./agreedJob.ts";
 import { compute } from "./computation.ts";
@@ -50,7 +50,7 @@ export async function runProgram<Answer extends object>(
 		plan.stages.length,
 		async (place, stage, inputs) => {
 			const job = { spec, plan, description, records: { kind: "whole", dataset: parts[place] } };
-			return (await mpcSiteTasks.contribute(job as never, { stage, inputs })).result;
+			return (await mpcWorkerTasks.contribute(job as never, { stage, inputs })).result;
 		},
 	);
 	return resultOf(spec, plan, [...parts.keys()].map(String), learned, parts[0]!.columns) as Answer;

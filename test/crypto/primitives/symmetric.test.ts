@@ -5,8 +5,8 @@ import { fromHex, toHex } from "../../../crypto/encoding/cbor.ts";
 import { addMask, applyMasks } from "../../../crypto/masking/maskStream.ts";
 import {
 	isPacked,
-	LARGEST_MODULUS_BITS,
-	LEAST_MODULUS_BITS,
+	MAX_MODULUS_BITS,
+	MIN_MODULUS_BITS,
 	packRing,
 	unpackRing,
 } from "../../../crypto/masking/ringPacking.ts";
@@ -18,7 +18,7 @@ import { randomBytes } from "../../../crypto/primitives/random.ts";
 const none = new Uint8Array();
 const words = fc.array(fc.nat(0xffffffff), { maxLength: 200 }).map((list) => Uint32Array.from(list));
 const key = fc.uint8Array({ minLength: 32, maxLength: 32 });
-const modulus = fc.integer({ min: LEAST_MODULUS_BITS, max: LARGEST_MODULUS_BITS });
+const modulus = fc.integer({ min: MIN_MODULUS_BITS, max: MAX_MODULUS_BITS });
 
 test("SHA-256 of FIPS 180-4", () => {
 	const abc = "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad";

@@ -9,12 +9,8 @@ import type { AuditLog } from "../../../node/audit/auditLog.ts";
 import { Reconciliation } from "../../../node/audit/messages/reconciliation.ts";
 import { Handlers } from "../../../node/network/channels.ts";
 import type { Network, Packet } from "../../../node/network/port.ts";
-import { MOST_CLAIMS } from "../../../protocols/audit/reconciliation/claims.ts";
-import {
-	MOST_HASHES,
-	MOST_PROOFS,
-	MOST_STATEMENTS,
-} from "../../../protocols/audit/reconciliation/messages.ts";
+import { MAX_CLAIMS } from "../../../protocols/audit/reconciliation/claims.ts";
+import { MAX_HASHES, MAX_PROOFS, MAX_STATEMENTS } from "../../../protocols/audit/reconciliation/messages.ts";
 import { PATIENCE_QUESTIONS } from "../../../protocols/audit/reconciliation/receiver.ts";
 import { type Entry, type EntryType, encodeEntry, type NewEntry } from "../../../src/audit/entry.ts";
 
@@ -197,14 +193,14 @@ describe("comparing what was sent with what was received", () => {
 	it("shows every entry that the witnessed log lacks, also of more than one answer proves", async () => {
 		const pair = await Pair.acquainted();
 		await pair.compare();
-		const entries = MOST_PROOFS + 1;
+		const entries = MAX_PROOFS + 1;
 		for (let job = 1; job <= entries; job++) pair.send(1, undefined, `training/${job}`);
 		await pair.compare();
 		pair.a.entries.length -= entries;
 		for (let i = 0; i < entries; i++) await pair.a.audit.append({ type: "node.stopped", facts: {} });
 		await pair.compare();
 		await pair.compare();
-		expect(pair.b.alarms).toMatchObject([{ omitted: MOST_PROOFS }, { omitted: 1 }]);
+		expect(pair.b.alarms).toMatchObject([{ omitted: MAX_PROOFS }, { omitted: 1 }]);
 	});
 
 	it.each(["was killed", "stays silent", "signs no checkpoint"])(
@@ -236,22 +232,22 @@ describe("comparing what was sent with what was received", () => {
 	});
 
 	it.each([
-		[MOST_CLAIMS, []],
-		[MOST_CLAIMS + 1, [{ peer: "a", messages: 1 }]],
+		[MAX_CLAIMS, []],
+		[MAX_CLAIMS + 1, [{ peer: "a", messages: 1 }]],
 	])("says what is unconfirmed when %i entries wait for a checkpoint", async (entries, unconfirmed) => {
 		const pair = await Pair.acquainted();
 		await pair.compare();
 		pair.a.forge = (entry) => ({ ...entry, index: 1e9 });
 		for (let job = 1; job <= entries; job++) {
 			pair.send(1, undefined, `training/${job}`);
-			if (job % MOST_STATEMENTS === 0 || job === entries) await pair.compare();
+			if (job % MAX_STATEMENTS === 0 || job === entries) await pair.compare();
 		}
 		expect(pair.b.found("messages.unconfirmed")).toEqual(unconfirmed);
 	});
 
 	it("raises no alarm for more messages than an answer holds", async () => {
 		const pair = await Pair.acquainted();
-		for (let i = 0; i <= MOST_HASHES; i++) pair.send(i);
+		for (let i = 0; i <= MAX_HASHES; i++) pair.send(i);
 		await pair.compare();
 		expect(pair.b.found("messages.unconfirmed")).toHaveLength(1);
 		expect(pair.b.alarms).toEqual([]);

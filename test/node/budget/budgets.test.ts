@@ -238,10 +238,10 @@ describe("the records of a data set that is added", () => {
 			await old.openAccount("patients");
 			for (const partition of ["train", "heldOut"] as const)
 				await old.charge([request("patients", partition, { partition, event: gaussian(2) })]);
-			const earlierDealings = vi.fn(async () => new Map([["patients", new Set(dealings)]]));
-			const budgets = new Budgets({ journal: memory, records: [...kept], defaults, earlierDealings });
+			const earlierSplits = vi.fn(async () => new Map([["patients", new Set(dealings)]]));
+			const budgets = new Budgets({ journal: memory, records: [...kept], defaults, earlierSplits });
 			for (let i = 0; i < 2; i++) await budgets.openAccount("patients", { dealing: "now" });
-			expect(earlierDealings).toHaveBeenCalledOnce();
+			expect(earlierSplits).toHaveBeenCalledOnce();
 			return budgets.ledger.spent("patients").epsilon / old.ledger.spent("patients").epsilon;
 		};
 		expect(await spentAfter("now")).toBe(1);

@@ -2,7 +2,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { earlierDealings } from "../../../node/budget/earlierSplits.ts";
+import { earlierSplits } from "../../../node/budget/earlierSplits.ts";
 import { dealingOf, type RegisteredDataset, registeredSchema } from "../../../node/data/registered.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
 import { catalog } from "../../../src/data/catalog.ts";
@@ -44,7 +44,7 @@ it("tells every way in which a data set was described, also of those that were r
 	await datasets.delete("digits");
 	await datasets.put("digits", second);
 	await datasets.put("others", registered("others"));
-	const found = await earlierDealings(store.journal);
+	const found = await earlierSplits(store.journal);
 	expect(found.get("digits")).toEqual(new Set([dealingOf(first), dealingOf(second)]));
 	expect(found.get("others")).toEqual(new Set([dealingOf(first)]));
 });

@@ -5,9 +5,9 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { parseAddress } from "../../../node/data/sources/address.ts";
 import { locate } from "../../../node/data/sources/locate.ts";
 import { openRemote } from "../../../node/data/sources/remoteSource.ts";
-import type { DataDescription } from "../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
 
-const description: DataDescription = {
+const description: DatasetSchema = {
 	name: "remote",
 	label: { kind: "class", column: "kind", classes: ["a", "b"] },
 	features: { count: 1, bounds: [0, 1], scale: "unit" },

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
 import { type FileLocation, locationSchema, recognized } from "../../../node/data/sources/location.ts";
 import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
-import { dataDescriptionSchema } from "../../../src/data/schema.ts";
+import { datasetSchemaShape } from "../../../src/data/schema.ts";
 import { recordsIn, surveyed } from "./reading.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "althing-formats-"));
@@ -19,7 +19,7 @@ function file(content: string, stated?: StatedFormats) {
 
 function schemaOf(columns: object) {
 	const features = { scale: "symmetric", columns };
-	return dataDescriptionSchema.parse({
+	return datasetSchemaShape.parse({
 		name: "example",
 		label: { kind: "none" },
 		features,

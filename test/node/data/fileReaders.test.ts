@@ -12,7 +12,7 @@ import { passOver } from "../../../src/data/batches/streamedPass.ts";
 import { catalog } from "../../../src/data/catalog.ts";
 import { codeOf } from "../../../src/data/features/cellCodes.ts";
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
-import { type DataDescription, dataDescriptionSchema } from "../../../src/data/schema.ts";
+import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
 import type { SplitDataset } from "../../../src/data/split/partition.ts";
 import { doubtful } from "../../../src/data/survey/recordSurvey.ts";
 import { seededWords } from "../../src/data/seededWords.ts";
@@ -49,7 +49,7 @@ async function failure(run: () => Promise<unknown>): Promise<{ code: string; mes
 	throw new Error("nothing was thrown");
 }
 
-const patients = dataDescriptionSchema.parse({
+const patients = datasetSchemaShape.parse({
 	name: "patients",
 	label: { kind: "class", column: "diagnosis", classes: ["healthy", "Grippe ähnlich"] },
 	features: {
@@ -195,7 +195,7 @@ describe("one table", () => {
 					lineEnd,
 				)}`,
 			);
-			const description: DataDescription = {
+			const description: DatasetSchema = {
 				name: "ages",
 				label: { kind: "class", column: "y", classes: ["a", "b"] },
 				features: { count: 1, bounds: [0, 120], scale: "unit" },
@@ -221,10 +221,10 @@ describe("one table", () => {
 			),
 		);
 		const one = { scale: "unit", columns: { x: { kind: "number", bounds: [0, 9] } } };
-		const ignored = dataDescriptionSchema.parse({ ...small, features: one, ignore: ["note"] });
+		const ignored = datasetSchemaShape.parse({ ...small, features: one, ignore: ["note"] });
 		const columns = { ...one.columns, note: { kind: "category", values: [texts[2]] } };
-		const described = dataDescriptionSchema.parse({ ...small, features: { ...one, columns } });
-		const rawOf = async (description: DataDescription) => {
+		const described = datasetSchemaShape.parse({ ...small, features: { ...one, columns } });
+		const rawOf = async (description: DatasetSchema) => {
 			const source = await openLocation(path, description, SETTINGS, { raw: true });
 			for await (const { raw, rows } of source.chunks()) {
 				await source.close();
@@ -241,7 +241,7 @@ describe("one table", () => {
 
 	it("deals no record anew when it is described anew", async () => {
 		const path = unread(file("plain.csv", text()));
-		const narrow = dataDescriptionSchema.parse({
+		const narrow = datasetSchemaShape.parse({
 			name: "narrow",
 			label: { kind: "number", column: "age", bounds: [0, 99] },
 			features: { scale: "symmetric", columns: { größe: { kind: "number", bounds: [100, 200] } } },
@@ -262,7 +262,7 @@ describe("one table", () => {
 	});
 });
 
-const small: DataDescription = {
+const small: DatasetSchema = {
 	name: "small",
 	label: { kind: "class", column: "kind", classes: ["a", "b", "it's"] },
 	features: { count: 2, bounds: [-10, 10], scale: "symmetric" },
@@ -404,7 +404,7 @@ describe("cells", () => {
 	});
 
 	it("name records, each by another key", async () => {
-		const keyed: DataDescription = {
+		const keyed: DatasetSchema = {
 			name: "keyed",
 			label: { kind: "none" },
 			key: "patient",
@@ -466,7 +466,7 @@ describe("a large file", () => {
 			(_, i) => `${i % 9},"${i % 13 === 0 ? "\n" : ""}a","${note}${i}"\r\n`,
 		);
 		const path = file("long.csv", `x,kind,note\r\n${lines.join("")}`);
-		const description = dataDescriptionSchema.parse({
+		const description = datasetSchemaShape.parse({
 			...small,
 			features: { scale: "unit", columns: { x: { kind: "number", bounds: [0, 9] } } },
 			ignore: ["note"],

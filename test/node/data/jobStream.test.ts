@@ -20,8 +20,8 @@ import {
 } from "../../../src/techniques/training/local/streamedRound.ts";
 import { planTraining } from "../../../src/techniques/training/plan/plan.ts";
 import {
-	type CommonState,
-	encodeCommonState,
+	encodeGlobalState,
+	type GlobalState,
 	initialState,
 } from "../../../src/techniques/training/release/globalState.ts";
 import { seededWords } from "../../src/data/seededWords.ts";
@@ -64,7 +64,7 @@ function counts() {
 interface Opened {
 	readonly stream: JobStream;
 	readonly spec: ResolvedJobSpec;
-	readonly state: CommonState;
+	readonly state: GlobalState;
 	readonly lossBound: number;
 	passes(): number;
 }
@@ -331,7 +331,7 @@ describe("streams of a node", () => {
 		expect(sums[0]! / 2 ** 22).toBe(sevens);
 		const spec = digitsJob(everyRecord);
 		const plan = planTraining(spec, WHO);
-		const state = encodeCommonState(initialState(spec, plan, "job", new Uint8Array(32)));
+		const state = encodeGlobalState(initialState(spec, plan, "job", new Uint8Array(32)));
 		const task = { set: registered, spec, plan, backend: "onnx", round: 1, state } as const;
 		const { batches } = await streams.round("job", task);
 		expect(batches[0]!.features).toEqual(train.features);

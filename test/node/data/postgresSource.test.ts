@@ -6,11 +6,11 @@ import { examined } from "../../../node/data/sources/location.ts";
 import { openPostgres, type PostgresTable } from "../../../node/data/sources/postgres/postgresSource.ts";
 import { passOver } from "../../../src/data/batches/streamedPass.ts";
 import type { ColumnChunk } from "../../../src/data/columns.ts";
-import { type DataDescription, dataDescriptionSchema } from "../../../src/data/schema.ts";
+import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
 import { SETTINGS } from "./reading.ts";
 import { type Script, type ScriptedPostgres, scriptedPostgres } from "./scriptedPostgres.ts";
 
-const description: DataDescription = {
+const description: DatasetSchema = {
 	name: "visits",
 	label: { kind: "class", column: "kind", classes: ["a", "b"] },
 	features: { count: 2, bounds: [0, 10_000], scale: "unit" },
@@ -253,7 +253,7 @@ describe("a table's types", () => {
 		],
 	} as const;
 	const schemaWith = (classes: readonly string[]) =>
-		dataDescriptionSchema.parse({
+		datasetSchemaShape.parse({
 			name: "typed",
 			label: { kind: "class", column: "c_ill", classes },
 			key: "f_host",

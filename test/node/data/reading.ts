@@ -9,7 +9,7 @@ import type { Surveyed } from "../../../node/data/streaming/streamTasks.ts";
 import { surveySet } from "../../../node/data/streaming/surveySet.ts";
 import { collectParts, collectRecords } from "../../../src/data/collect.ts";
 import type { CodedRecords } from "../../../src/data/dataset.ts";
-import type { DataDescription } from "../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { SplitDataset } from "../../../src/data/split/partition.ts";
 import { neededFor, type SplitKind } from "../../../src/data/split/split.ts";
 import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
@@ -23,7 +23,7 @@ export function unread(path: string, decimal?: "." | ","): UnreadFile {
 
 export function surveyed(
 	location: UnreadFile | StreamedLocation,
-	description: DataDescription,
+	description: DatasetSchema,
 	splitKey: Uint8Array = new Uint8Array(32),
 	split: SplitKind = "occurrences",
 ): Promise<Surveyed> {
@@ -34,7 +34,7 @@ export function surveyed(
 /** All records, in the codes of their columns. */
 export async function recordsIn(
 	location: UnreadFile | FileLocation,
-	description: DataDescription,
+	description: DatasetSchema,
 ): Promise<CodedRecords> {
 	const source = await openLocation(location, description, SETTINGS);
 	try {
@@ -47,7 +47,7 @@ export async function recordsIn(
 /** Both parts, as a model takes them. */
 export async function partsIn(
 	location: UnreadFile | FileLocation,
-	description: DataDescription,
+	description: DatasetSchema,
 	splitKey: Uint8Array,
 	kind: SplitKind = "occurrences",
 ): Promise<SplitDataset> {
@@ -56,7 +56,7 @@ export async function partsIn(
 
 export async function partsOf(
 	{ location, trainingRows, heldOutRows }: Surveyed,
-	description: DataDescription,
+	description: DatasetSchema,
 	splitKey: Uint8Array,
 	kind: SplitKind = "occurrences",
 ): Promise<SplitDataset> {

@@ -13,7 +13,7 @@ import { surveySet } from "../../../node/data/streaming/surveySet.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
 import { passOver } from "../../../src/data/batches/streamedPass.ts";
 import type { Dataset } from "../../../src/data/dataset.ts";
-import { dataDescriptionSchema } from "../../../src/data/schema.ts";
+import { datasetSchemaShape } from "../../../src/data/schema.ts";
 import { neededFor } from "../../../src/data/split/split.ts";
 import { partsOf, SETTINGS, surveyed, unread } from "./reading.ts";
 import { scriptedPostgres } from "./scriptedPostgres.ts";
@@ -35,7 +35,7 @@ const stays = {
 	ignore: ["score", "seen", "remark"],
 	features: { scale: "unit", columns },
 };
-const schema = dataDescriptionSchema.parse(stays);
+const schema = datasetSchemaShape.parse(stays);
 
 let folder: string;
 beforeAll(async () => {
@@ -123,7 +123,7 @@ describe("a table has the same records on each side", () => {
 	it("under a schema that ignores most of its columns", async () => {
 		const { age, ...others } = columns;
 		const ignore = [...stays.ignore, ...Object.keys(others)];
-		const narrow = dataDescriptionSchema.parse({
+		const narrow = datasetSchemaShape.parse({
 			...stays,
 			ignore,
 			features: { scale: "unit", columns: { age } },
@@ -180,7 +180,7 @@ describe("registering", () => {
 
 	/** As earlier releases registered a file: without formats or a sketch, and with numbers parsed by the engine. */
 	async function storeLegacy(name: string, path: string, given: object) {
-		const description = dataDescriptionSchema.parse(given);
+		const description = datasetSchemaShape.parse(given);
 		const set = { location: unread(path), description, splitKey: KEY, settings: SETTINGS };
 		const { dealtBy, content, trainingRows, heldOutRows, location, columns } = await surveySet(
 			{ ...set, split: "raw", known: { texts: [] } },

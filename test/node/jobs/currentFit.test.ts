@@ -1,6 +1,6 @@
 /** A dataset can be removed and added again after a job was accepted. */
 import { expect, it } from "vitest";
-import { type ChargedJob, SiteWork } from "../../../node/jobs/localWork.ts";
+import { type ChargedJob, LocalWork } from "../../../node/jobs/localWork.ts";
 import { digitsJob } from "../../src/techniques/training/federation.ts";
 
 const digits = digitsJob();
@@ -14,7 +14,7 @@ const spec = {
 function beginRound(registered: object, job: object = {}): Promise<unknown> {
 	const dataset = { path: "/digits.csv", description: spec.data.description, heldOutRows: 0, ...registered };
 	const datasets = { get: () => dataset, streamed: () => undefined };
-	const site = new SiteWork({ self: { peer: "a" }, datasets, store: { collection() {} } } as never);
+	const site = new LocalWork({ self: { peer: "a" }, datasets, store: { collection() {} } } as never);
 	const charged = { jobId: "job", spec, submitter: "b", plan: { passes: { kind: "rounds" } }, ...job };
 	return site.streamed(charged as unknown as ChargedJob, 0, new Uint8Array());
 }

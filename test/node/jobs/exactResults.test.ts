@@ -6,7 +6,7 @@ import { JobDecisions } from "../../../node/jobs/jobDecisions.ts";
 import type { JobRuntime } from "../../../node/jobs/jobRuntime.ts";
 import { noticesOf } from "../../../node/jobs/jobViews.ts";
 import { checkAnyJob } from "../../../src/catalog/specification.ts";
-import { dataDescriptionSchema } from "../../../src/data/schema.ts";
+import { datasetSchemaShape } from "../../../src/data/schema.ts";
 import { planJob } from "../../src/catalog/jobPlan.ts";
 import { charterOf } from "./oneNode.ts";
 
@@ -76,7 +76,7 @@ it("accepts no more than allowed of the jobs that are judged at the same time", 
 		} as unknown as JobRuntime;
 	});
 	const accepted = () => jobs.filter(({ agreement }) => agreement.ownResponse?.accept).length;
-	const description = dataDescriptionSchema.parse({
+	const description = datasetSchemaShape.parse({
 		name: "patients",
 		key: "name",
 		label: { kind: "none" },

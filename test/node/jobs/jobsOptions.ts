@@ -4,14 +4,14 @@ import type { SigningKey } from "../../../crypto/primitives/identity.ts";
 import type { Budgets } from "../../../node/budget/budgets.ts";
 import type { JobsOptions } from "../../../node/jobs/jobs.ts";
 import { performOnKeys } from "../../../node/jobs/keyTasks.ts";
-import { SiteStates } from "../../../node/jobs/localStates.ts";
+import { LocalStates } from "../../../node/jobs/localStates.ts";
 import type { WorkerTask } from "../../../node/jobs/trainingTasks.ts";
 import type { Store } from "../../../node/store/index.ts";
 import { runPiece } from "../../../protocols/aggregation/index.ts";
 import type { Charter } from "../../../protocols/federation/index.ts";
 import { compareProtocols, quickestProtocol } from "../../../src/catalog/protocolChoice.ts";
 import { techniqueOf } from "../../../src/catalog/techniques.ts";
-import { WarmSites } from "../../../src/jobs/jobCache.ts";
+import { JobCache } from "../../../src/jobs/jobCache.ts";
 
 export const FEDERATION = "ab".repeat(32);
 const ignored = { inc() {}, set() {}, observe() {} };
@@ -36,7 +36,7 @@ export function jobsOptions({
 	return {
 		of: "federation",
 		pool: { tell() {}, run: onThisThread } as never,
-		siteStates: new SiteStates(own.store, own.self.peer),
+		siteStates: new LocalStates(own.store, own.self.peer),
 		startingModels: {} as never,
 		evaluatedModels: {} as never,
 		policy: {
@@ -71,7 +71,7 @@ export function jobsOptions({
 }
 
 /** What a worker thread does. @param sites that it keeps from task to task */
-export async function onThisThread(task: WorkerTask, sites = new WarmSites(0)): Promise<unknown> {
+export async function onThisThread(task: WorkerTask, sites = new JobCache(0)): Promise<unknown> {
 	switch (task.kind) {
 		case "plan":
 			return { kind: "planned", plan: techniqueOf(task.spec).plan(task.spec, task.participation) };
@@ -83,7 +83,7 @@ export async function onThisThread(task: WorkerTask, sites = new WarmSites(0)): 
 			return { kind: "aggregated", result: runPiece(task.piece) };
 		case "site": {
 			type Task = (job: unknown, task: unknown) => Promise<{ readonly result: unknown }>;
-			const tasks = await techniqueOf(task.job.spec).siteTasks(sites);
+			const tasks = await techniqueOf(task.job.spec).workerTasks(sites);
 			const { result } = await (tasks as Record<string, Task>)[task.name]!(task.job, task.task);
 			return { kind: "site", result };
 		}

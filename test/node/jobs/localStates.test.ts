@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { SiteStates } from "../../../node/jobs/localStates.ts";
+import { LocalStates } from "../../../node/jobs/localStates.ts";
 import { openStore, type Store } from "../../../node/store/store.ts";
 import type { RoundResult } from "../../../protocols/training/index.ts";
 
@@ -14,12 +14,12 @@ const key = new Uint8Array(32).fill(9);
 
 let directory: string;
 let store: Store;
-let states: SiteStates;
+let states: LocalStates;
 
 beforeEach(async () => {
 	directory = await mkdtemp(join(tmpdir(), "althing-site-states-"));
 	store = await openStore({ directory, key });
-	states = new SiteStates(store, SELF);
+	states = new LocalStates(store, SELF);
 });
 afterEach(async () => {
 	await store.close();
@@ -49,7 +49,7 @@ describe("a proposal", () => {
 		await states.propose("job", 0, 0, bytes(1), true);
 		await states.settle("job", certified(0, 0));
 		await states.propose("job", 1, 0, bytes(2), true);
-		expect(await new SiteStates(store, SELF).latest("job", certified(0, 0))).toEqual(bytes(2));
+		expect(await new LocalStates(store, SELF).latest("job", certified(0, 0))).toEqual(bytes(2));
 	});
 
 	it("is the latest of its round where the opened attempt is unknown", async () => {
@@ -127,7 +127,7 @@ describe("a proposal", () => {
 		await states.propose("job", 0, 0, bytes(1));
 		await store.close();
 		store = await openStore({ directory, key });
-		states = new SiteStates(store, SELF);
+		states = new LocalStates(store, SELF);
 		await states.settle("job", certified(0, 0));
 		await states.settle("job", certified(0, 0));
 		expect(await states.latest("job")).toEqual(bytes(1));

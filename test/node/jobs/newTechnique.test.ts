@@ -18,7 +18,7 @@ import { RoundHistory } from "../../../node/jobs/roundHistory.ts";
 import { StartBeacons } from "../../../node/jobs/startBeacons.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
 import { KeyUses } from "../../../node/threshold/requests/keyUses.ts";
-import { decodePromise } from "../../../protocols/training/writeAhead.ts";
+import { decodeWriteAhead } from "../../../protocols/training/writeAhead.ts";
 import { parseAnyJob } from "../../../src/catalog/specification.ts";
 import { realClock, SimulatedWorld } from "../../../testnet/simulate/network.ts";
 import { dealKey } from "../../crypto/threshold/dealtKey.ts";
@@ -139,7 +139,7 @@ it("is refused by its own keys, read, agreed on, summed, recorded and answered",
 	for (const { store } of nodes) {
 		const beacons: string[] = [];
 		for await (const { body } of store.journal.replay(`training/${id}`)) {
-			const promise = decodePromise(body);
+			const promise = decodeWriteAhead(body);
 			if (promise.kind !== "computed") continue;
 			expect(promise.content.beaconKey).toEqual(key);
 			beacons.push(toHex(promise.content.beacon));

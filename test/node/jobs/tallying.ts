@@ -15,7 +15,7 @@ const schema = z.strictObject({
 });
 type TallyJob = z.infer<typeof schema>;
 
-const siteTasks: SumTasks = {
+const workerTasks: SumTasks = {
 	contribute: async ({ records }) => {
 		const vector = Uint32Array.of(records?.kind === "whole" ? records.dataset.rows : 0, 0);
 		return { result: { vector, level: 0, samplerDistance: 0, participations: [] } };
@@ -62,5 +62,5 @@ export const tallying: Technique<TallyJob> = {
 		mechanism: () => ({}),
 	}),
 	unfit: () => undefined,
-	siteTasks: async () => siteTasks,
+	workerTasks: async () => workerTasks,
 };

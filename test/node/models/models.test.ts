@@ -20,9 +20,9 @@ import {
 	type ResolvedJobSpec,
 	resolveJobSpec,
 } from "../../../src/techniques/training/job/jobSpec.ts";
-import { encodeSiteState } from "../../../src/techniques/training/local/localState.ts";
+import { encodeLocalState } from "../../../src/techniques/training/local/localState.ts";
 import { modelOf } from "../../../src/techniques/training/plan/plan.ts";
-import { encodeCommonState } from "../../../src/techniques/training/release/globalState.ts";
+import { encodeGlobalState } from "../../../src/techniques/training/release/globalState.ts";
 
 const key = new Uint8Array(32).fill(5);
 const jobId = "5b".repeat(32);
@@ -82,7 +82,7 @@ function parametersOf(spec: ResolvedJobSpec, fill: number): Float32Array {
 function stateOf(spec: ResolvedJobSpec, fill: number): Uint8Array {
 	const parameters = parametersOf(spec, fill);
 	const optimizer = initialOptimizerState({ learningRate: 1, momentum: 0 }, parameters.length);
-	return encodeCommonState({ parameters, optimizer });
+	return encodeGlobalState({ parameters, optimizer });
 }
 
 /** What the worker pool does in the node. */
@@ -329,7 +329,7 @@ describe("files", () => {
 		const model = modelOf(classes);
 		const parameters = new Float32Array(parameterCount(model)).fill(Number.NaN);
 		const optimizer = initialOptimizerState({ learningRate: 1, momentum: 0 }, parameters.length);
-		const broken = await store.blobs.put(encodeCommonState({ parameters, optimizer }));
+		const broken = await store.blobs.put(encodeGlobalState({ parameters, optimizer }));
 		await finish(1, { stateHash: broken });
 		expect((await refusal(models.artifacts({ model: jobId, format: "onnx" }))).code).toBe(
 			"learning.not_finite",
@@ -406,7 +406,7 @@ describe("the organization's own model", () => {
 
 	test("is exported and predicts by itself, and its card says that epsilon does not cover it", async () => {
 		const parameters = parametersOf(classes, 9);
-		kept = encodeSiteState({ parameters, evaluation });
+		kept = encodeLocalState({ parameters, evaluation });
 		await finish(0, { spec: ditto });
 		const { id, personal, card } = await models.show({ job: jobId });
 		expect(personal).toEqual({ id: `${id}-personal`, ...evaluation });
@@ -422,7 +422,7 @@ describe("the organization's own model", () => {
 	});
 
 	test("is exact on its card, whose figures of held-out records a data scientist does not get", async () => {
-		kept = encodeSiteState({ parameters: parametersOf(classes, 9), evaluation });
+		kept = encodeLocalState({ parameters: parametersOf(classes, 9), evaluation });
 		await finish(0, { spec: ditto });
 		const { id } = await models.show({ job: jobId });
 		const cardFor = async (role: "admin" | "data_scientist") => {
@@ -447,7 +447,7 @@ describe("the organization's own model", () => {
 		};
 		const spec: ResolvedJobSpec = { ...hidden, personalization: { method: "fedper", ownLayers: 1 } };
 		const own = parametersOf(hidden, 9);
-		kept = encodeSiteState({ parameters: own });
+		kept = encodeLocalState({ parameters: own });
 		await finish(0, { spec });
 		const [file] = await models.artifacts({ model: `${jobId}-personal`, format: "safetensors" });
 		const merged = importSafetensors(file!.bytes).parameters;
@@ -461,8 +461,8 @@ describe("the organization's own model", () => {
 		};
 		const both = Float32Array.of(...parametersOf(classes, 1), ...parametersOf(classes, 2));
 		const optimizer = initialOptimizerState({ learningRate: 1, momentum: 0 }, both.length);
-		const stateHash = await store.blobs.put(encodeCommonState({ parameters: both, optimizer }));
-		kept = encodeSiteState({ cluster: 1 });
+		const stateHash = await store.blobs.put(encodeGlobalState({ parameters: both, optimizer }));
+		kept = encodeLocalState({ cluster: 1 });
 		await finish(0, { spec: clustered, jobId: otherJobId, stateHash });
 		const [second] = await models.artifacts({ model: `${otherJobId}-personal`, format: "safetensors" });
 		expect(importSafetensors(second!.bytes).parameters).toEqual(parametersOf(classes, 2));

@@ -7,7 +7,7 @@ import { withRows } from "../../../node/cli/models/rowsFile.ts";
 import { artifactsOf } from "../../../node/models/networks/artifacts.ts";
 import { featuresOf, predictionsOf } from "../../../node/models/rows.ts";
 import { inputCount } from "../../../src/data/features/featureEncoder.ts";
-import { dataDescriptionSchema } from "../../../src/data/schema.ts";
+import { datasetSchemaShape } from "../../../src/data/schema.ts";
 import { initialParameters, logisticRegression } from "../../../src/learning/model.ts";
 import { createTrainer } from "../../../src/learning/trainer.ts";
 import { HAS_RUNTIMES, python } from "./trees/python.ts";
@@ -15,7 +15,7 @@ import { HAS_RUNTIMES, python } from "./trees/python.ts";
 /** The docs' own example is what runs. */
 const EXAMPLE = /```python\n(.*?)```/s.exec(readFileSync("docs/models.md", "utf8"))![1]!;
 
-const description = dataDescriptionSchema.parse({
+const description = datasetSchemaShape.parse({
 	name: "stays",
 	label: { kind: "class", column: "readmitted", classes: ["no", "yes"] },
 	ignore: ["name"],

@@ -12,11 +12,11 @@ import { hashCode, removeCompiled } from "../../../node/trainers/codeFolder.ts";
 import { HeldRecords } from "../../../node/trainers/heldRecords.ts";
 import { packMessage, unpackMessage } from "../../../node/trainers/trainerMessage.ts";
 import { TrainerProcess } from "../../../node/trainers/trainerProcess.ts";
-import type { SiteContribution } from "../../../src/jobs/sumRounds.ts";
-import type { SiteJob } from "../../../src/jobs/technique.ts";
+import type { LocalContribution } from "../../../src/jobs/sumRounds.ts";
+import type { LocalJob } from "../../../src/jobs/technique.ts";
 import { checkJobSpec, resolveJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
 import { planTraining } from "../../../src/techniques/training/plan/plan.ts";
-import { encodeCommonState, initialState } from "../../../src/techniques/training/release/globalState.ts";
+import { encodeGlobalState, initialState } from "../../../src/techniques/training/release/globalState.ts";
 
 const HASH = "ab".repeat(32);
 const PROMISE = { epsilon: 8, delta: 1e-6, samplingRate: 0.5, clippingNorm: 2 };
@@ -42,11 +42,11 @@ function jobOf(changes: { privacy?: object; training?: object; robustness?: obje
 	);
 	const plan = planTraining(spec, { participants: 3, corruption: 0, minimumSurvivors: 3 });
 	const state = initialState(spec, plan, "job", new Uint8Array(32), new Float32Array(3));
-	return { spec, plan, state: encodeCommonState(state) };
+	return { spec, plan, state: encodeGlobalState(state) };
 }
 
 /** As a node hands it to whoever trains. */
-function siteJobOf({ spec, plan }: ReturnType<typeof jobOf>, jobId = "job"): SiteJob {
+function siteJobOf({ spec, plan }: ReturnType<typeof jobOf>, jobId = "job"): LocalJob {
 	return {
 		jobId,
 		spec,
@@ -126,7 +126,7 @@ describe("an organization's trainers", () => {
 
 	function contribute(job: ReturnType<typeof jobOf>, data = dataset(), jobId = "job") {
 		const task = { name: "contribute", task: { round: 0, state: job.state } };
-		return jobs.perform("ward", data, siteJobOf(job, jobId), task, []) as Promise<SiteContribution>;
+		return jobs.perform("ward", data, siteJobOf(job, jobId), task, []) as Promise<LocalContribution>;
 	}
 
 	it("are there after a restart, also where a token is lost: there is a new one", async () => {

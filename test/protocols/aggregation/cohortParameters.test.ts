@@ -5,7 +5,7 @@ import {
 	custodyParameters,
 	mateCountAgainstChance,
 } from "../../../protocols/aggregation/cohort/cohortParameters.ts";
-import { LARGEST_COMPLETE_COHORT } from "../../../protocols/aggregation/limits.ts";
+import { MAX_COMPLETE_COHORT } from "../../../protocols/aggregation/limits.ts";
 
 interface Reference {
 	readonly members: number;
@@ -53,7 +53,7 @@ describe("the parameters of a cohort", () => {
 	});
 
 	test("are a complete graph up to 128 members", () => {
-		expect(cohortParameters({ members: LARGEST_COMPLETE_COHORT, corruption: 25, dropped: 60 })).toEqual({
+		expect(cohortParameters({ members: MAX_COMPLETE_COHORT, corruption: 25, dropped: 60 })).toEqual({
 			graph: "complete",
 		});
 	});

@@ -11,7 +11,7 @@ import {
 	signReveal,
 } from "../../../protocols/agreement/messages.ts";
 import { startSlot } from "../../../protocols/agreement/validity.ts";
-import { decodePromise } from "../../../protocols/agreement/writeAhead.ts";
+import { decodeWriteAhead } from "../../../protocols/agreement/writeAhead.ts";
 import {
 	type DecisionMessage,
 	type SignedStatement,
@@ -276,7 +276,7 @@ describe("forgeries", () => {
 		again.run(1200, () => false);
 		const votes = again.simulation
 			.durable(victim)
-			.map(decodePromise)
+			.map(decodeWriteAhead)
 			.filter(({ kind }) => kind === "decision");
 		expect(votes).toEqual([]);
 		expect(again.simulation.faults(victim)).toMatchObject([

@@ -15,7 +15,7 @@ import {
 } from "../../../protocols/agreement/index.ts";
 import type { CertifiedStart } from "../../../protocols/agreement/messages.ts";
 import { leadersOf } from "../../../protocols/agreement/validity.ts";
-import { decodePromise } from "../../../protocols/agreement/writeAhead.ts";
+import { decodeWriteAhead } from "../../../protocols/agreement/writeAhead.ts";
 import type { Machine, PeerId } from "../../../protocols/contract.ts";
 import { contradicts } from "../../../protocols/decision/statements.ts";
 import { MachineSimulation } from "../../../testnet/simulate/machines.ts";
@@ -143,7 +143,7 @@ export class AgreementSimulation {
 		for (const peer of this.peers) {
 			const statements = this.simulation
 				.durable(peer)
-				.map(decodePromise)
+				.map(decodeWriteAhead)
 				.flatMap((promise) =>
 					promise.kind === "decision" && "statement" in promise.kept
 						? [{ generation: promise.generation, statement: promise.kept.statement }]

@@ -5,7 +5,7 @@ import type { SigningKey } from "../../../crypto/primitives/identity.ts";
 import { type JobStart, startHash } from "../../../protocols/agreement/index.ts";
 import type { CertifiedStart } from "../../../protocols/agreement/messages.ts";
 import { isCertifiedStart } from "../../../protocols/agreement/validity.ts";
-import { encodePromise } from "../../../protocols/agreement/writeAhead.ts";
+import { encodeWriteAhead } from "../../../protocols/agreement/writeAhead.ts";
 import { castBallot } from "../decision/castBallots.ts";
 import { AgreementSimulation } from "./agreementSimulation.ts";
 
@@ -32,7 +32,7 @@ function restarted(
 	for (const index of job.peers.keys()) {
 		job.simulation.crash(job.peer(index));
 		const promises = [
-			encodePromise(proposal),
+			encodeWriteAhead(proposal),
 			...records(job, index).map((one) => encodeCanonical(one as never)),
 		];
 		job.simulation.perform(job.peer(index), { persist: promises });

@@ -9,7 +9,7 @@ import {
 	requestIdOf,
 } from "../../../protocols/federation/index.ts";
 import { checkProposal, leadersOf } from "../../../protocols/federation/version/proposal.ts";
-import { decodePromise } from "../../../protocols/federation/writeAhead.ts";
+import { decodeWriteAhead } from "../../../protocols/federation/writeAhead.ts";
 import {
 	expectNoContradiction,
 	expectOneChain,
@@ -227,7 +227,7 @@ describe("absence", () => {
 describe("restarts", () => {
 	const phases = ["request", "verdict", "vote", "notarization", "final", "decision"] as const;
 	const phaseOf = (record: Uint8Array): (typeof phases)[number] | undefined => {
-		const promise = decodePromise(record);
+		const promise = decodeWriteAhead(record);
 		if (promise.kind === "request" || promise.kind === "verdict") return promise.kind;
 		if (promise.kind !== "decision") return undefined;
 		const { kept } = promise;

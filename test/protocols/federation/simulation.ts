@@ -19,7 +19,7 @@ import {
 	rulesSchema,
 } from "../../../protocols/federation/index.ts";
 import type { Proposal } from "../../../protocols/federation/version/proposal.ts";
-import { decodePromise } from "../../../protocols/federation/writeAhead.ts";
+import { decodeWriteAhead } from "../../../protocols/federation/writeAhead.ts";
 
 export const START = Date.parse("2030-01-01T00:00:00Z");
 
@@ -79,7 +79,7 @@ export function expectOneChain(nodes: readonly Node[]): void {
 /** In no iteration of any version two votes, nor a skip beside a final statement. */
 export function expectNoContradiction({ promises }: Node): void {
 	const signed = new Set<string>();
-	for (const record of promises.map(decodePromise)) {
+	for (const record of promises.map(decodeWriteAhead)) {
 		if (record.kind !== "decision" || !("statement" in record.kept)) continue;
 		const { kind, iteration } = record.kept.statement;
 		const place = `${record.version}/${iteration}`;

@@ -13,7 +13,7 @@ import {
 	rulesSchema,
 } from "../../../protocols/federation/index.ts";
 import { leadersOf } from "../../../protocols/federation/version/proposal.ts";
-import { decodePromise } from "../../../protocols/federation/writeAhead.ts";
+import { decodeWriteAhead } from "../../../protocols/federation/writeAhead.ts";
 import { playCase } from "../../adversary/harness/sweep.ts";
 import { target } from "../../adversary/targets/membership.ts";
 import { voted } from "./links.ts";
@@ -177,7 +177,7 @@ test("nobody votes against what most had voted for, whoever leads, as long as ot
 	net.run(20_000);
 	expect(honest.map(versionOf)).toEqual([2, 2, 2]);
 	const votes = honest.flatMap(({ promises }) =>
-		promises.map(decodePromise).filter((promise) => promise.kind === "decision"),
+		promises.map(decodeWriteAhead).filter((promise) => promise.kind === "decision"),
 	);
 	expect(votes).toEqual([]);
 	net.start(away);

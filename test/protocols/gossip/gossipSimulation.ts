@@ -15,7 +15,7 @@ import {
 	type GossipTask,
 	type GossipTaskResult,
 } from "../../../protocols/gossip/index.ts";
-import { decodePromise } from "../../../protocols/gossip/writeAhead.ts";
+import { decodeWriteAhead } from "../../../protocols/gossip/writeAhead.ts";
 import { float32FromBytes, float32ToBytes } from "../../../src/learning/littleEndian.ts";
 import { mix } from "../../../src/techniques/training/gossip/mixing.ts";
 import {
@@ -179,7 +179,7 @@ export class GossipSimulation {
 		for (const peer of this.peers) {
 			const released = this.simulation
 				.durable(peer)
-				.map(decodePromise)
+				.map(decodeWriteAhead)
 				.filter(({ kind }) => kind === "released")
 				.map(({ round }) => round);
 			expect(new Set(released).size).toBe(released.length);

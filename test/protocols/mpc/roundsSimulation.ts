@@ -30,7 +30,7 @@ export const JOB = "job";
 export const ROUNDS = 2;
 export const PHASE_TIMEOUT_MS = 5000;
 const BITS = 4;
-export const LARGEST_INPUT = 2 ** BITS - 1;
+export const MAX_INPUT = 2 ** BITS - 1;
 /** Enough for every repetition of every round to wait for its hour. */
 const LONGEST_RUN_MS = 12 * 3_600_000;
 
@@ -43,7 +43,7 @@ export interface RoundsSettings {
 }
 
 /** What an honest participant adds in a round. */
-export const inputOf = (index: number, round: number) => (3 * index + 5 * round + 1) % (LARGEST_INPUT + 1);
+export const inputOf = (index: number, round: number) => (3 * index + 5 * round + 1) % (MAX_INPUT + 1);
 
 function circuitOf(participants: number, computing: number): Circuit {
 	const builder = new CircuitBuilder("p61", computing);

@@ -17,7 +17,7 @@ import {
 	type PsiTaskResult,
 	SetIntersection,
 } from "../../../protocols/psi/index.ts";
-import { psiSiteTasks } from "../../../src/techniques/psi/workerTasks.ts";
+import { psiWorkerTasks } from "../../../src/techniques/psi/workerTasks.ts";
 import { PointsParty } from "../../adversary/targets/psi/pointsParty.ts";
 import { keysForTests } from "../aggregation/cohortSimulation.ts";
 import { PairSimulation, parties } from "./pairSimulation.ts";
@@ -56,8 +56,8 @@ class Site {
 				return { kind: "opened" };
 			case "commit": {
 				const hashes = Uint8Array.from(keys.flatMap((key) => [...hashKey(context, key)]));
-				this.#shown = this.shown((await psiSiteTasks.blind(job, { blind: task.blind, hashes })).result);
-				const { result: key } = await psiSiteTasks.keyOf(job, task);
+				this.#shown = this.shown((await psiWorkerTasks.blind(job, { blind: task.blind, hashes })).result);
+				const { result: key } = await psiWorkerTasks.keyOf(job, task);
 				return { kind: "committed", key, root: merkleTree([leafHash(this.#shown)], "hashed").root };
 			}
 			case "trust":
@@ -69,7 +69,7 @@ class Site {
 				const { points, theirs, proof: path } = task;
 				const blind = this.answersWith(task.blind);
 				const given = { blind, points, path: path!, theirs: theirs!, about };
-				const { elements, proof } = (await psiSiteTasks.answer(job, given)).result;
+				const { elements, proof } = (await psiWorkerTasks.answer(job, given)).result;
 				this.#others = tagsOf(elements, ELEMENT_BYTES);
 				this.#answer = { tags: elements, proof };
 				return { kind: "tags", ...this.#answer };
@@ -80,7 +80,7 @@ class Site {
 				const about = { exchange: this.#exchange, prover: peers[1 - this.#place]!, chunk: 0 };
 				const { tags: elements, proof = new Uint8Array(), theirs } = task;
 				const given = { points: this.#shown, elements, proof, key: theirs!.key, about };
-				this.#own = (await psiSiteTasks.confirm(job, given)).result;
+				this.#own = (await psiWorkerTasks.confirm(job, given)).result;
 				return { kind: "kept" };
 			}
 			case "list": {

@@ -9,12 +9,12 @@ import { namesOf } from "../../../crypto/psi/keyedValues.ts";
 import {
 	decodeManyMessage,
 	encodeManyMessage,
-	intersectionOfMany,
 	type ManyMessage,
 	type ManyOptions,
 	type ManyOutput,
 	type ManyTask,
 	type ManyTaskResult,
+	multiPartyPsi,
 	runKeyWork,
 } from "../../../protocols/psi/many/index.ts";
 import { MachineSimulation } from "../../../testnet/simulate/machines.ts";
@@ -31,7 +31,7 @@ export class Comparison {
 	readonly simulation: MachineSimulation<ManyMessage, OwnedTask<ManyTask>, ManyTaskResult, ManyOutput>;
 	/** By place: common keys, in the order in which the organization lists them. */
 	readonly lists: (number[] | undefined)[] = [];
-	readonly machines: ReturnType<typeof intersectionOfMany>[] = [];
+	readonly machines: ReturnType<typeof multiPartyPsi>[] = [];
 	readonly disks = keys.map(() => new Map<string, Uint8Array>());
 	readonly parties: readonly PeerId[];
 	/** Kinds of the tasks that fail, by place. */
@@ -62,7 +62,7 @@ export class Comparison {
 	/** Adds an organization, or starts it again. */
 	add(place: number, change: Partial<ManyOptions> = {}): void {
 		const self = keys[place] as (typeof keys)[0];
-		const machine = intersectionOfMany({
+		const machine = multiPartyPsi({
 			self,
 			jobId: "job",
 			parties: this.parties,

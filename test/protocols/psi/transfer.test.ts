@@ -9,7 +9,7 @@ import {
 	type TransferResult,
 	type TransferTask,
 } from "../../../protocols/psi/index.ts";
-import { encodePromise } from "../../../protocols/psi/writeAhead.ts";
+import { encodeWriteAhead } from "../../../protocols/psi/writeAhead.ts";
 import { outsider, PairSimulation, PLAN, parties } from "./pairSimulation.ts";
 import { TransferParty } from "./transferParty.ts";
 
@@ -115,8 +115,8 @@ it("ends without throwing where the answer that it refuses was asked for early",
 	const comparison = new Comparison();
 	const learned = { matches: 0, unreadable: 0 };
 	for (const peer of parties) comparison.simulation.crash(peer);
-	comparison.add(0, [encodePromise({ kind: "learned", learned })]);
-	comparison.add(1, new Array(8).fill(encodePromise({ kind: "answered" })));
+	comparison.add(0, [encodeWriteAhead({ kind: "learned", learned })]);
+	comparison.add(1, new Array(8).fill(encodeWriteAhead({ kind: "answered" })));
 	comparison.finish(10_000);
 	expect(comparison.ended(1)?.code).toBe("psi.too_many_questions");
 });

@@ -10,7 +10,7 @@ import { CharterChain, issueTicket, rulesSchema } from "../../../protocols/feder
 import {
 	type CurrentKey,
 	decodeKeyMessage,
-	decodeKeyPromise,
+	decodeKeyWriteAhead,
 	encodeKeyMessage,
 	type KeyMessage,
 	type KeyOutput,
@@ -99,7 +99,7 @@ export class KeySimulation {
 	add(index: number, durable?: readonly Uint8Array[]): void {
 		const peer = this.peer(index);
 		const build = (records: readonly Uint8Array[]) => {
-			const isSecret = (record: Uint8Array) => decodeKeyPromise(record).kind === "secrets";
+			const isSecret = (record: Uint8Array) => decodeKeyWriteAhead(record).kind === "secrets";
 			const machine = new ThresholdKeys({
 				self: this.keys[index] as SigningKey,
 				chain: this.chain,
@@ -172,7 +172,7 @@ export class KeySimulation {
 		this.crash(index);
 		this.add(
 			index,
-			records.filter((record) => decodeKeyPromise(record).kind !== "secrets"),
+			records.filter((record) => decodeKeyWriteAhead(record).kind !== "secrets"),
 		);
 	}
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { decodeKeyPromise } from "../../../protocols/threshold/index.ts";
+import { decodeKeyWriteAhead } from "../../../protocols/threshold/index.ts";
 import { leaders } from "./forgery.ts";
 import { type KeySimulation, withKey } from "./keySimulation.ts";
 
@@ -13,7 +13,7 @@ describe("a requested refresh", () => {
 		federation.crash(2);
 		const written = federation.disk(0).length;
 		federation.refresh(0);
-		expect(decodeKeyPromise(federation.disk(0)[written] as Uint8Array).kind).toBe("refresh");
+		expect(decodeKeyWriteAhead(federation.disk(0)[written] as Uint8Array).kind).toBe("refresh");
 		federation.restart(0, written + 1);
 		expect(isRequested(federation, 0)).toBe(true);
 		federation.wait(60_000);

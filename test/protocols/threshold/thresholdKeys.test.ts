@@ -7,7 +7,7 @@ import { publicKey, type SecretValues } from "../../../crypto/threshold/keyset.t
 import { dealingHash, signDealing, signValues } from "../../../protocols/threshold/dealing.ts";
 import {
 	decodeKeyMessage,
-	decodeKeyPromise,
+	decodeKeyWriteAhead,
 	encodeKeyMessage,
 	type KeyMessage,
 } from "../../../protocols/threshold/index.ts";
@@ -350,7 +350,7 @@ describe("a crash", () => {
 			const writes =
 				whole.simulation
 					.durable(whole.peer(3))
-					.findLastIndex((record) => decodeKeyPromise(record).kind !== "permits") + 1;
+					.findLastIndex((record) => decodeKeyWriteAhead(record).kind !== "permits") + 1;
 			// A refresh takes one more epoch where the member that crashed lacks the dealing of the one that asked.
 			for (let records = 1; records <= writes; records++)
 				expect(interrupted(2, 3, records, epoch).common.epoch).toBeOneOf(epoch === 1 ? [1] : [2, 3]);
@@ -362,7 +362,7 @@ describe("a crash", () => {
 		const hasVoted = (index: number) =>
 			simulation
 				.durable(federation.peer(index))
-				.some((record) => decodeKeyPromise(record).kind === "decision");
+				.some((record) => decodeKeyWriteAhead(record).kind === "decision");
 		simulation.run({ untilMs: 60_000, until: () => federation.running.every(hasVoted) });
 		for (const index of federation.running) federation.crash(index);
 		for (const index of federation.keys.keys()) federation.restart(index);
@@ -388,7 +388,7 @@ describe("a lost share", () => {
 		const federation = new KeySimulation();
 		const { simulation } = federation;
 		const hasDealt = () =>
-			simulation.durable(federation.peer(2)).some((record) => decodeKeyPromise(record).kind === "dealt");
+			simulation.durable(federation.peer(2)).some((record) => decodeKeyWriteAhead(record).kind === "dealt");
 		simulation.run({ untilMs: 60_000, until: hasDealt });
 		simulation.run({ untilMs: simulation.nowMs + 20 });
 		federation.loseShare(2);

@@ -1,6 +1,6 @@
 /** Whole jobs whose rounds are summed over a tree of cohorts: 12 participants in three cohorts of four. */
 import { describe, expect, test } from "vitest";
-import { dealCohorts } from "../../../protocols/aggregation/hierarchy/index.ts";
+import { assignCohorts } from "../../../protocols/aggregation/hierarchy/index.ts";
 import { graphSeedOf } from "../../../protocols/aggregation/index.ts";
 import { contributionOf, inMemory, JobSimulation, type JobSimulationOptions } from "./jobSimulation.ts";
 
@@ -14,7 +14,7 @@ function treeJob(settings: JobSimulationOptions = {}) {
 		configure: (options) => ({ ...options, tree: TREE }),
 		...settings,
 	});
-	const cohorts = dealCohorts({
+	const cohorts = assignCohorts({
 		...TREE,
 		members: job.peers,
 		corruption: 1,

@@ -26,7 +26,7 @@ import {
 	type TrainingTaskResult,
 } from "../../../protocols/training/index.ts";
 import { hashOfState, type JobState } from "../../../protocols/training/jobState.ts";
-import { decodePromise } from "../../../protocols/training/writeAhead.ts";
+import { decodeWriteAhead } from "../../../protocols/training/writeAhead.ts";
 import { MachineSimulation } from "../../../testnet/simulate/machines.ts";
 import { keysForTests } from "../aggregation/cohortSimulation.ts";
 import { runSharedTask } from "../aggregation/sharedWork.ts";
@@ -384,7 +384,7 @@ export class JobSimulation {
 	#checkJournal(peer: PeerId): void {
 		const statements = this.simulation
 			.durable(peer)
-			.map(decodePromise)
+			.map(decodeWriteAhead)
 			.flatMap((promise) =>
 				promise.kind === "sum"
 					? promise.record.kept.flatMap((kept) =>

@@ -1,7 +1,7 @@
 /** A sum that was decided on and that nobody opens: the job goes on, and never tells a difference of two sums without noise. */
 import { expect, test } from "vitest";
 import { TrainingJob } from "../../../protocols/training/index.ts";
-import { encodePromise } from "../../../protocols/training/writeAhead.ts";
+import { encodeWriteAhead } from "../../../protocols/training/writeAhead.ts";
 import { JobSimulation } from "./jobSimulation.ts";
 
 /** What carries a part of a decided sum, or the sum. */
@@ -59,7 +59,7 @@ test.each([
 ])("after a round that format 1 left unfinished a job %s", (_what, hasNoise) => {
 	const [options] = new JobSimulation().options;
 	const unfinished = { kind: "session", round: 0, attempt: 0, record: new Uint8Array(1) } as const;
-	const promises = [encodePromise(unfinished).record];
+	const promises = [encodeWriteAhead(unfinished).record];
 	const job = new TrainingJob({ ...options!, hasNoise, promises });
 	const said = job.start(0).output ?? [];
 	expect(said.some(({ kind }) => kind === "waits")).toBe(!hasNoise);

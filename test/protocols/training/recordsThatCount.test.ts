@@ -8,7 +8,7 @@ import {
 	recordsThatCount,
 	type TrainingJobOptions,
 } from "../../../protocols/training/index.ts";
-import { decodePromise } from "../../../protocols/training/writeAhead.ts";
+import { decodeWriteAhead } from "../../../protocols/training/writeAhead.ts";
 import { JobSimulation } from "./jobSimulation.ts";
 
 type Records = readonly Uint8Array[];
@@ -48,7 +48,7 @@ function binding(options: TrainingJobOptions, stored: ReadonlyMap<string, Uint8A
 
 function certifiedBy(records: Records) {
 	const rounds = new CertifiedRounds();
-	return records.map(decodePromise).flatMap((promise) => rounds.take(promise));
+	return records.map(decodeWriteAhead).flatMap((promise) => rounds.take(promise));
 }
 
 test("bind a node and tell it as much as all records do, whenever it stops and summaries are written", () => {

@@ -1,6 +1,6 @@
 /** Jobs over a tree of cohorts of four, in which one member shares a wrong self seed whenever it is asked. */
 import { expect, test, vi } from "vitest";
-import { dealCohorts } from "../../../protocols/aggregation/hierarchy/index.ts";
+import { assignCohorts } from "../../../protocols/aggregation/hierarchy/index.ts";
 import { decodeTreeMessage } from "../../../protocols/aggregation/hierarchy/messages.ts";
 import { graphSeedOf } from "../../../protocols/aggregation/index.ts";
 import type { TrainingJobOptions } from "../../../protocols/training/index.ts";
@@ -37,7 +37,7 @@ function spoiledJob(
 	});
 	const seed = graphSeedOf(job.options[0]!.seed);
 	const coordinator = job.peer(job.coordinator);
-	const other = dealCohorts({ ...TREE, members: job.peers, corruption: 1, seed }).find(
+	const other = assignCohorts({ ...TREE, members: job.peers, corruption: 1, seed }).find(
 		({ electorate }) => !electorate.members.includes(coordinator),
 	)!;
 	const cheater = role === "coordinator" ? coordinator : other.electorate.members[0]!;

@@ -8,7 +8,7 @@ import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { sha256 } from "../../../crypto/primitives/hash.ts";
 import { CertifiedRounds } from "../../../protocols/training/certifiedRounds.ts";
 import { TrainingJob } from "../../../protocols/training/index.ts";
-import { decodePromise } from "../../../protocols/training/writeAhead.ts";
+import { decodeWriteAhead } from "../../../protocols/training/writeAhead.ts";
 import { JobSimulation } from "./jobSimulation.ts";
 
 const stored: { journal: string[]; state: string } = JSON.parse(
@@ -20,7 +20,7 @@ const state = bytesOf(stored.state);
 
 test("the audit finds the round certified", () => {
 	const rounds = new CertifiedRounds(true);
-	const certified = promises.flatMap((record) => rounds.take(decodePromise(record)));
+	const certified = promises.flatMap((record) => rounds.take(decodeWriteAhead(record)));
 	expect(certified).toMatchObject([{ content: { round: 0, stateHash: sha256(state) }, opened: 0 }]);
 });
 

@@ -1,7 +1,7 @@
 /** Faults planted in the product for the length of a case. The audit must find each, or it proves nothing. */
 import { Datasets } from "../../../node/data/datasets.ts";
 import { gather } from "../../../src/data/dataset.ts";
-import { mpcSiteTasks } from "../../../src/techniques/mpc/workerTasks.ts";
+import { mpcWorkerTasks } from "../../../src/techniques/mpc/workerTasks.ts";
 import { RECORD_CAP } from "../harness/neighbours.ts";
 import { type Case, caseOf, jobCase } from "./case.ts";
 import { clinic } from "./tables.ts";
@@ -39,7 +39,7 @@ const histogram = {
 export const CONTROLS: readonly Case[] = [
 	planted(
 		jobCase("a cap lets one record displace another", tables, histogram, { only: /cap/ }),
-		mpcSiteTasks,
+		mpcWorkerTasks,
 		"contribute",
 		(real) => (job, task) => {
 			if (job.records?.kind !== "whole") return real(job, task);

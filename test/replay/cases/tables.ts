@@ -2,13 +2,13 @@
 import { fileURLToPath } from "node:url";
 import { loadCatalogDataset } from "../../../node/data/catalogRecords.ts";
 import { catalog } from "../../../src/data/catalog.ts";
-import { type DataDescription, dataDescriptionSchema } from "../../../src/data/schema.ts";
+import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
 import { seededRandomForTests } from "../../../src/data/testnetPartition.ts";
 
 export type Row = readonly string[];
 
 export interface Table {
-	readonly description: DataDescription;
+	readonly description: DatasetSchema;
 	readonly header: Row;
 	readonly rows: readonly Row[];
 	/** Further parameters of `data.add`. */
@@ -57,7 +57,7 @@ export function clinic(
 	label: "class" | "number" = "class",
 	registration: Table["registration"] = {},
 ): Tables {
-	const description = dataDescriptionSchema.parse({
+	const description = datasetSchemaShape.parse({
 		name: "clinic",
 		label:
 			label === "class"
@@ -103,7 +103,7 @@ const OWN_COLUMNS = [
 export const patients: Tables = async (node) => {
 	const [first, second] = OWN_COLUMNS[node] as [string, string];
 	const number = { kind: "number", bounds: [0, 220], missing: 0 };
-	const description = dataDescriptionSchema.parse({
+	const description = datasetSchemaShape.parse({
 		name: "patients",
 		key: "patient",
 		label:

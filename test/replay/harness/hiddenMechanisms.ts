@@ -7,11 +7,11 @@ import { runMechanism } from "../../../src/privacy/mechanisms/recording.ts";
 import type { Circuit, Register } from "../../../src/techniques/mpc/circuit.ts";
 import { circuitsOf } from "../../../src/techniques/mpc/plan.ts";
 import { NOISE } from "../../../src/techniques/mpc/stageCircuit.ts";
-import { mpcSiteTasks } from "../../../src/techniques/mpc/workerTasks.ts";
+import { mpcWorkerTasks } from "../../../src/techniques/mpc/workerTasks.ts";
 import type { CountNoise } from "../../../src/techniques/psi/countNoise.ts";
 import { PlaceBits } from "../../../src/techniques/psi/lists/placeBits.ts";
 import { stepsOf } from "../../../src/techniques/psi/specification.ts";
-import { psiSiteTasks } from "../../../src/techniques/psi/workerTasks.ts";
+import { psiWorkerTasks } from "../../../src/techniques/psi/workerTasks.ts";
 
 /** The one mechanism whose input depends on another node's records. */
 export const INTERSECTION_SIZE = "intersection size";
@@ -20,8 +20,8 @@ type Inputs = Readonly<Record<string, Float64Array>>;
 
 /** MPC and homomorphic sums: a party's share of the noise is added to its own part of a linear function of all inputs. */
 function declareCircuitNoise(): void {
-	const { contribute } = mpcSiteTasks;
-	mpcSiteTasks.contribute = async (job, task) => {
+	const { contribute } = mpcWorkerTasks;
+	mpcWorkerTasks.contribute = async (job, task) => {
 		const inputs = { ...(await contribute(job, task)).result };
 		const shares = job.plan.stages[task.stage]?.noise ?? [];
 		if (shares.length === 0) return { result: inputs };
@@ -74,8 +74,8 @@ function ownPart(circuit: Circuit, register: Register, inputs: Inputs): Float64A
 
 /** PSI: the recipient counts the matches, dummies included. Both runs draw the same dummies, so the count is the input. */
 function declareCountNoise(): void {
-	const { match } = psiSiteTasks;
-	psiSiteTasks.match = async (job, task) => {
+	const { match } = psiWorkerTasks;
+	psiWorkerTasks.match = async (job, task) => {
 		const { result: matches } = await match(job, task);
 		if (job.spec.privacy.mechanism === "none") return { result: matches };
 		const { sigma } = job.plan as CountNoise;

@@ -10,7 +10,7 @@ import type { Convention } from "../../../src/data/formats/formatChoice.ts";
 import { NumberEvidence } from "../../../src/data/formats/formatEvidence.ts";
 import { standInFor } from "../../../src/data/formats/standIns.ts";
 import { formatsIn, overriding, sharedSchema } from "../../../src/data/formats/statedFormats.ts";
-import { dataDescriptionSchema } from "../../../src/data/schema.ts";
+import { datasetSchemaShape } from "../../../src/data/schema.ts";
 
 const NUMBER = ANY_NUMBER;
 const LENIENT: FeatureColumn = {
@@ -278,7 +278,7 @@ describe("a file with one record more", () => {
 
 describe("a schema", () => {
 	const schema = (number: object, date: object) =>
-		dataDescriptionSchema.parse({
+		datasetSchemaShape.parse({
 			name: "visits",
 			label: { kind: "number", column: "cost", bounds: [0, 9], ...number },
 			features: {

@@ -4,7 +4,7 @@ import { loadCatalogDataset } from "../../../node/data/catalogRecords.ts";
 import { catalog } from "../../../src/data/catalog.ts";
 import type { Dataset } from "../../../src/data/dataset.ts";
 import { inputCount } from "../../../src/data/features/featureEncoder.ts";
-import { type DataDescription, dataDescriptionSchema, prepare } from "../../../src/data/schema.ts";
+import { type DatasetSchema, datasetSchemaShape, prepare } from "../../../src/data/schema.ts";
 
 const dataFolder = join(import.meta.dirname, "../../../data");
 
@@ -15,7 +15,7 @@ const dataset: Dataset = {
 	columns: ["a", "b"],
 	labelNames: ["yes", "no"],
 };
-const description: DataDescription = {
+const description: DatasetSchema = {
 	name: "small",
 	label: { kind: "class", column: "kind", classes: ["no", "yes", "never seen"] },
 	features: {
@@ -71,7 +71,7 @@ describe("prepare", () => {
 	});
 
 	it("validates descriptions: names, bounds in order and number, distinct classes, no unknown keys", () => {
-		expect(dataDescriptionSchema.safeParse(description).success).toBe(true);
+		expect(datasetSchemaShape.safeParse(description).success).toBe(true);
 		for (const bad of [
 			{ ...description, name: "two\nlines" },
 			{ ...description, features: { ...description.features, bounds: [1, 1] } },
@@ -79,7 +79,7 @@ describe("prepare", () => {
 			{ ...description, label: { kind: "class", column: "kind", classes: ["a", "a"] } },
 			{ ...description, extra: 1 },
 		]) {
-			expect(dataDescriptionSchema.safeParse(bad).success).toBe(false);
+			expect(datasetSchemaShape.safeParse(bad).success).toBe(false);
 		}
 	});
 });
@@ -87,7 +87,7 @@ describe("prepare", () => {
 describe("the catalog", () => {
 	for (const [name, { rows, description: entry }] of catalog) {
 		it(`loads ${name} and brings it into shape`, async () => {
-			expect(dataDescriptionSchema.safeParse(entry).success).toBe(true);
+			expect(datasetSchemaShape.safeParse(entry).success).toBe(true);
 			const prepared = prepare(await loadCatalogDataset(name, dataFolder), entry);
 			expect(prepared.rows).toBe(rows);
 			expect(prepared.features.length).toBe(rows * inputCount(entry));

@@ -1,12 +1,12 @@
 import { describe, expect, it } from "vitest";
-import { WarmSites } from "../../../src/jobs/jobCache.ts";
+import { JobCache } from "../../../src/jobs/jobCache.ts";
 
 const planned = (jobId: string, planHash = "first") => ({ jobId, planHash });
 
 class Sites {
 	readonly opened: string[] = [];
 	readonly closed: string[] = [];
-	readonly warm = new WarmSites(100);
+	readonly warm = new JobCache(100);
 
 	open = (name: string, bytes: number) => async () => {
 		this.opened.push(name);

@@ -4,7 +4,7 @@ import { checkAnyJob, resolveSpecification } from "../../../src/catalog/specific
 import { warningsIn } from "../../../src/jobs/answerWarnings.ts";
 import type { SumPlan } from "../../../src/jobs/sumRounds.ts";
 import { slackDelta } from "../../../src/privacy/noiseShares.ts";
-import { querySiteVector } from "../../../src/techniques/queries/localVector.ts";
+import { queryLocalVector } from "../../../src/techniques/queries/localVector.ts";
 import { planQuery } from "../../../src/techniques/queries/plan.ts";
 import {
 	answerIn,
@@ -113,7 +113,7 @@ describe("a query's round", () => {
 	});
 
 	it("contributes noise of this site's share, never the exact numbers, and less than the stated distance off", () => {
-		const exact = querySiteVector(records, query, plan);
+		const exact = queryLocalVector(records, query, plan);
 		let squares = 0;
 		const draws = 200;
 		for (let i = 0; i < draws; i++) {

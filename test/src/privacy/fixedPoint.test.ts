@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { LEAST_MODULUS_BITS, type ModulusBits } from "../../../crypto/masking/ringPacking.ts";
+import { MIN_MODULUS_BITS, type ModulusBits } from "../../../crypto/masking/ringPacking.ts";
 import {
 	decode,
 	type EncodingPlan,
@@ -45,7 +45,7 @@ describe("planEncoding", () => {
 				expect(plan.scale * asked.clippingNorm).toBeGreaterThanOrEqual(
 					16 * Math.sqrt(asked.length) * (1 - 1e-12),
 				);
-				if (plan.modulusBits !== LEAST_MODULUS_BITS) {
+				if (plan.modulusBits !== MIN_MODULUS_BITS) {
 					const tight = (): EncodingPlan => planEncoding({ ...asked, modulusBits: plan.modulusBits - 1 });
 					let scale = 0;
 					try {

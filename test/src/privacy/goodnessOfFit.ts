@@ -12,7 +12,7 @@ export interface TestResult {
 }
 
 /** Least expected number of samples in a cell of the chi-square test; rarer values are pooled. */
-const LEAST_EXPECTED = 25;
+const MIN_EXPECTED = 25;
 
 /** All tests: chi-square of the frequencies, first and second moment, sign, far tails. */
 export function testSamples(samples: ArrayLike<number>, law: SymmetricLaw): TestResult[] {
@@ -38,7 +38,7 @@ function chiSquare(samples: ArrayLike<number>, { pmf }: SymmetricLaw): TestResul
 	let restObserved = samples.length;
 	for (let x = 0; x < pmf.length; x++) {
 		const expected = pmf[x]! * samples.length;
-		if (expected < LEAST_EXPECTED) continue;
+		if (expected < MIN_EXPECTED) continue;
 		for (const value of x === 0 ? [0] : [x, -x]) {
 			const seen = observed.get(value) ?? 0;
 			statistic += (seen - expected) ** 2 / expected;

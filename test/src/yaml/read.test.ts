@@ -6,7 +6,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { parseOpenJob } from "../../../src/catalog/protocolChoice.ts";
 import { checkAnyJob, parseAnyJob } from "../../../src/catalog/specification.ts";
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
-import { dataDescriptionSchema } from "../../../src/data/schema.ts";
+import { datasetSchemaShape } from "../../../src/data/schema.ts";
 import { MAX_ALIASES, MAX_DEPTH } from "../../../src/yaml/parse.ts";
 import { ANY_MAPPING, readYaml } from "../../../src/yaml/read.ts";
 
@@ -40,7 +40,7 @@ features:
 `;
 
 const job = (text: string) => parseAnyJob(text, "f.yaml");
-const schema = (text: string) => readYaml(text, dataDescriptionSchema, ORIGIN).data;
+const schema = (text: string) => readYaml(text, datasetSchemaShape, ORIGIN).data;
 const mapping = (text: string) => readYaml(text, ANY_MAPPING, ORIGIN).data;
 
 describe("YAML as people type it", () => {

@@ -12,10 +12,10 @@ import { differences } from "../jobs/settings.ts";
 import { useJobs } from "../jobs/useJobs.ts";
 
 /** As many as a chart has colours. */
-const MOST_JOBS = 6;
+const MAX_JOBS = 6;
 
 export function Compare({ query }: Route) {
-	const ids = [...new Set(query.get("jobs")?.split(",").filter(Boolean))].slice(0, MOST_JOBS);
+	const ids = [...new Set(query.get("jobs")?.split(",").filter(Boolean))].slice(0, MAX_JOBS);
 	const list = useJobList();
 	const columns = useJobColumns().filter(({ title }) => title !== "Proposed by");
 	const chosen = useJobs(ids);
@@ -27,7 +27,7 @@ export function Compare({ query }: Route) {
 				type="checkbox"
 				aria-label={`Compare ${name}`}
 				checked={isChosen}
-				disabled={next.length > MOST_JOBS}
+				disabled={next.length > MAX_JOBS}
 				onChange={() => navigate(href(["compare"], { jobs: next.join() }))}
 			/>
 		);
@@ -35,7 +35,7 @@ export function Compare({ query }: Route) {
 	return (
 		<Page
 			title="Compare jobs"
-			description={`Choose up to ${MOST_JOBS} jobs. The figures of private jobs carry noise: a small difference may be chance.`}
+			description={`Choose up to ${MAX_JOBS} jobs. The figures of private jobs carry noise: a small difference may be chance.`}
 			actions={
 				ids.length > 0 && (
 					<a class="button" href={href(["compare"])}>
@@ -52,7 +52,7 @@ export function Compare({ query }: Route) {
 							rows={jobs.filter(({ round }) => round > 0)}
 							rowKey={({ id }) => id}
 							columns={[{ title: "Show", cell: choice }, ...columns]}
-							pageSize={MOST_JOBS}
+							pageSize={MAX_JOBS}
 							empty="No job has finished a round yet."
 						/>
 					)}

@@ -22,7 +22,7 @@ interface AnswerTable {
 	readonly rows: readonly (readonly Cell[])[];
 }
 
-const MOST_LISTED = 64;
+const MAX_LISTED = 64;
 const digits = new Intl.NumberFormat("en", { maximumSignificantDigits: 17 });
 
 /** The numbers of an {@link AnswerTable} are already rounded, so this keeps all their digits. */
@@ -109,7 +109,7 @@ function fieldOf(key: string, value: unknown): Cell {
 
 function cellOf(value: unknown): Cell {
 	if (!Array.isArray(value)) return typeof value === "number" ? value : value?.toString();
-	if (value.flat().length > MOST_LISTED || value.some(isObject))
+	if (value.flat().length > MAX_LISTED || value.some(isObject))
 		return `${value.length} entries, in the download`;
 	return `[${value.map((one) => cellText(cellOf(one))).join("; ")}]`;
 }

@@ -12,7 +12,7 @@ import { Files } from "./Files.tsx";
 import { lossOf, scoreOf } from "./metrics.ts";
 
 /** Longer inner lists, of features, are folded. */
-const MOST_UNFOLDED = 8;
+const MAX_UNFOLDED = 8;
 
 export function ModelPage({ job }: { readonly job: string }) {
 	const query = useQuery("model.show", { job }, { on: ["job.state", "job.round", "job.personal"], job });
@@ -91,7 +91,7 @@ function CardBlock({ block, label }: { readonly block: Block; readonly label: st
 						{inner.length === 0 ? (
 							text
 						) : (
-							<details open={inner.length <= MOST_UNFOLDED}>
+							<details open={inner.length <= MAX_UNFOLDED}>
 								<summary>{text}</summary>
 								<ul>
 									{inner.map((one) => (

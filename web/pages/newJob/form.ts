@@ -1,5 +1,5 @@
 /** What the form asks about a data set, given what has been typed so far. Suggestions come from its public description. */
-import type { DataDescription } from "../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { roundedExact } from "../../../src/techniques/queries/digits.ts";
 import { formatWords } from "../../format.ts";
 import type { ResultOf } from "../../rpc/types.ts";
@@ -93,7 +93,7 @@ export function withTyped(typed: Typed, key: string, text: string): Typed {
 }
 
 function askTraining(form: Form, { records, rows }: Surroundings["dataset"], sites: number): void {
-	const { label, features } = records as DataDescription;
+	const { label, features } = records as DatasetSchema;
 	const classes = label.kind === "class" ? label.classes.length : 0;
 	const linear = `${classes === 0 ? "linear" : classes === 2 ? "logistic" : "softmax"}_regression`;
 	form.group("Training");
@@ -184,7 +184,7 @@ function askQuery(form: Form, dataset: Surroundings["dataset"]): void {
 
 /** The label first; dates are left to the file. */
 function columnsOf({ records, columns }: Surroundings["dataset"]): QueriedColumn[] {
-	const { label, features } = records as DataDescription;
+	const { label, features } = records as DatasetSchema;
 	const found: QueriedColumn[] = [];
 	if (label.kind === "class") found.push({ name: label.column, categories: label.classes });
 	if (label.kind === "number") found.push({ name: label.column, bounds: label.bounds });

@@ -3,7 +3,7 @@ import type { ResultOf } from "../../rpc/types.ts";
 
 const KEPT_SAMPLES = 300;
 /** Over less, the processor's use is mostly that of answering. */
-const LEAST_STEP_MS = 500;
+const MIN_STEP_MS = 500;
 
 export interface LoadSample {
 	readonly atMs: number;
@@ -23,7 +23,7 @@ export function withSample(
 	const last = samples.at(-1);
 	if (last === undefined || cpuSeconds < last.cpuSeconds || sample.atMs < last.atMs) return [sample];
 	const stepMs = sample.atMs - last.atMs;
-	if (stepMs < LEAST_STEP_MS) return samples;
+	if (stepMs < MIN_STEP_MS) return samples;
 	const cores = (1000 * (cpuSeconds - last.cpuSeconds)) / stepMs;
 	return [...samples, { ...sample, cores }].slice(-KEPT_SAMPLES);
 }

@@ -12,14 +12,14 @@ const wasm = wasmInstance<{
 }>(TRANSPOSITION_KERNEL);
 /** Of each column, that go at a time. */
 const PIECE_WORDS = wasm.columnBytes.value / 4;
-const MOST_COLUMNS = 512;
+const MAX_COLUMNS = 512;
 const [columnsAt, rowsAt] = [wasm.columnsAt, wasm.rowsAt].map(
-	({ value }) => new Int32Array(wasm.memory.buffer, value, MOST_COLUMNS * PIECE_WORDS),
+	({ value }) => new Int32Array(wasm.memory.buffer, value, MAX_COLUMNS * PIECE_WORDS),
 ) as [Int32Array, Int32Array];
 
 /**
  * @param columns one after the other, each of `words` 32-bit words
- * @param count of columns, a multiple of 32 up to {@link MOST_COLUMNS}
+ * @param count of columns, a multiple of 32 up to {@link MAX_COLUMNS}
  * @returns 32 rows for each word of a column, of a bit for each column
  */
 export function rowsFromColumns(columns: Int32Array, words: number, count: number): Int32Array {

@@ -5,7 +5,7 @@
 import { columnsNamed } from "../../../../src/data/columnOrder.ts";
 import { columnsOf } from "../../../../src/data/features/featureColumns.ts";
 import { caseless } from "../../../../src/data/features/text.ts";
-import type { DataDescription } from "../../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../../src/data/schema.ts";
 import { isNumberLike, knownNames, MAX_ROWS_ABOVE } from "../header.ts";
 import type { SheetRow } from "./sheetRows.ts";
 
@@ -18,7 +18,7 @@ export class CommaColumns {
 	readonly #withTextName = new Set<number>();
 	readonly #withComma = new Set<number>();
 
-	constructor(description: DataDescription | undefined) {
+	constructor(description: DatasetSchema | undefined) {
 		this.#textNames = description === undefined ? new Set() : textNamesOf(description);
 	}
 
@@ -36,7 +36,7 @@ export class CommaColumns {
 	}
 }
 
-function textNamesOf(description: DataDescription): Set<string> {
+function textNamesOf(description: DatasetSchema): Set<string> {
 	const { features, label } = description;
 	const names = new Set(columnsNamed(description).map(caseless));
 	for (const { name, kind } of columnsOf(features)) if (kind === "number") names.delete(caseless(name));

@@ -2,7 +2,7 @@
 import { AlthingError } from "../../../../crypto/error.ts";
 import { columnsNamed } from "../../../../src/data/columnOrder.ts";
 import { caseless } from "../../../../src/data/features/text.ts";
-import type { DataDescription } from "../../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../../src/data/schema.ts";
 import { empty } from "../fileKind.ts";
 import { knownNames, MAX_ROWS_ABOVE } from "../header.ts";
 import { pastLimit } from "../limits.ts";
@@ -22,7 +22,7 @@ const MAX_TEXT_LENGTH = 2 ** 31;
 export async function findSheet(
 	path: string,
 	name: string | undefined,
-	description?: DataDescription,
+	description?: DatasetSchema,
 ): Promise<Sheet> {
 	const workbook = await openWorkbook(path);
 	try {
@@ -37,7 +37,7 @@ export async function findSheet(
 	}
 }
 
-async function onlySheet(workbook: Workbook, description: DataDescription | undefined): Promise<Sheet> {
+async function onlySheet(workbook: Workbook, description: DatasetSchema | undefined): Promise<Sheet> {
 	const { path } = workbook.archive;
 	const names = new Set(description === undefined ? [] : columnsNamed(description).map(caseless));
 	const filled: string[] = [];
@@ -76,7 +76,7 @@ async function mostKnownNames(
 async function extentOf(
 	workbook: Workbook,
 	name: string,
-	description: DataDescription | undefined,
+	description: DatasetSchema | undefined,
 ): Promise<Sheet> {
 	const { path } = workbook.archive;
 	let firstColumn = Number.POSITIVE_INFINITY;

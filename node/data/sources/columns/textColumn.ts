@@ -15,7 +15,7 @@ export const SHORT_BYTES = 12;
 export const POINTER_AT = 8;
 /** Texts remembered, each in the one place that its bytes give it. */
 const REMEMBERED = 1024;
-const MOST_LONG = 4096;
+const MAX_LONG = 4096;
 
 export class TextColumn {
 	readonly #codes: readonly CellCode[];
@@ -84,7 +84,7 @@ export class TextColumn {
 		if (known !== undefined) return known;
 		const meaning = Float64Array.from(this.#codes, (code) => code(text));
 		// Free text does not come again.
-		if (this.#long.size >= MOST_LONG) this.#long.clear();
+		if (this.#long.size >= MAX_LONG) this.#long.clear();
 		this.#long.set(text, meaning);
 		return meaning;
 	}

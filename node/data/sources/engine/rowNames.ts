@@ -2,7 +2,7 @@
 import { columnsNamed } from "../../../../src/data/columnOrder.ts";
 import { type SourceColumns, sourceColumns } from "../../../../src/data/features/sourceColumns.ts";
 import { caseless } from "../../../../src/data/features/text.ts";
-import type { DataDescription } from "../../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../../src/data/schema.ts";
 import type { TableColumn } from "./table.ts";
 
 /** What pandas and readr call an unnamed first column, and Arrow an unnamed index. */
@@ -22,7 +22,7 @@ type NamedColumn = Pick<TableColumn, "name" | "isRowNames">;
  * @throws AlthingError as sourceColumns
  */
 export function describedColumns(
-	description: DataDescription,
+	description: DatasetSchema,
 	columns: readonly NamedColumn[],
 	source: string,
 ): SourceColumns & { readonly ignoredRowNames: readonly string[] } {

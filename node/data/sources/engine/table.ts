@@ -4,7 +4,7 @@ import type { SourceTexts } from "../../../../src/data/columns.ts";
 import { ANY_NUMBER, type ReadColumn } from "../../../../src/data/features/cellCodes.ts";
 import { caseless, normalText } from "../../../../src/data/features/text.ts";
 import type { LineFinder } from "../../../../src/data/recordTally.ts";
-import type { DataDescription } from "../../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../../src/data/schema.ts";
 import type { Notation } from "../../files/notation.ts";
 import { describedColumns } from "./rowNames.ts";
 
@@ -51,7 +51,7 @@ export interface Table {
 }
 
 /** A label is read as a feature of its kind is. */
-export function labelColumn({ label }: DataDescription): ReadColumn {
+export function labelColumn({ label }: DatasetSchema): ReadColumn {
 	if (label.kind === "none") return ANY_NUMBER;
 	if (label.kind === "number") return { ...ANY_NUMBER, missingValues: label.missingValues };
 	const { classes, otherwise } = label;
@@ -73,7 +73,7 @@ export function inOrderOfNames(
  * @param texts places that are known to hold more than that; undefined for all
  */
 export function plainPlaces(
-	description: DataDescription,
+	description: DatasetSchema,
 	columns: readonly Pick<TableColumn, "name" | "isRowNames">[],
 	source: string,
 	texts: readonly number[] | undefined,

@@ -8,7 +8,7 @@ import type { DecidedFormats } from "../../../../src/data/features/columnFormat.
 import { BETWEEN_KEY_COLUMNS } from "../../../../src/data/features/keyColumns.ts";
 import type { SourceColumns } from "../../../../src/data/features/sourceColumns.ts";
 import { normalText } from "../../../../src/data/features/text.ts";
-import type { DataDescription } from "../../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../../src/data/schema.ts";
 import { canonicalText } from "../../files/canonicalCell.ts";
 import { columnCodes } from "../columns/columnCodes.ts";
 import { sqlName } from "../engine/lockedEngine.ts";
@@ -56,10 +56,7 @@ AND has_column_privilege(c.oid, a.attnum, 'SELECT') ORDER BY a.attnum`;
  * @throws AlthingError `data.credentials`, `data.untrusted_server`, `data.access_refused`, `data.unreachable`,
  *   `data.unreadable`, `data.wrong_columns` and the like
  */
-export async function openPostgres(
-	table: PostgresTable,
-	description: DataDescription,
-): Promise<RecordSource> {
+export async function openPostgres(table: PostgresTable, description: DatasetSchema): Promise<RecordSource> {
 	const name = nameOf(table);
 	const { client, socket } = await connect(table, name);
 	try {
@@ -109,7 +106,7 @@ interface Opened {
 	/** Of the table, in its order. */
 	readonly columns: readonly PostgresColumn[];
 	readonly wanted: SourceColumns;
-	readonly description: DataDescription;
+	readonly description: DatasetSchema;
 	readonly formats: DecidedFormats | undefined;
 	readonly zone: string | undefined;
 }

@@ -15,7 +15,7 @@ import { RULES, type Rule } from "../rules.ts";
 
 const SOURCE = "log";
 /** Entries without an alert that a start may have to read again. */
-const MOST_READ_AGAIN = 4096;
+const MAX_READ_AGAIN = 4096;
 const positionSchema = z.object({ next: z.int() });
 
 const about = (rule: Rule, peer: string): Cause => ({ rule, key: peer, labels: { peer } });
@@ -65,7 +65,7 @@ export class EventWatch {
 				hasCause ||= Boolean(cause);
 			}
 			position.next = to;
-			if (hasCause || (position.hasBegun && to - position.stored >= MOST_READ_AGAIN)) {
+			if (hasCause || (position.hasBegun && to - position.stored >= MAX_READ_AGAIN)) {
 				await this.#positions.put(SOURCE, { next: to });
 				position.stored = to;
 			}

@@ -2,11 +2,11 @@
 import { AlthingError } from "../../../../crypto/error.ts";
 import { resultOf } from "../../../../src/techniques/homomorphic/regression/result.ts";
 import type { EncryptedJob } from "../../../../src/techniques/homomorphic/regression/specification.ts";
-import type { SiteWork } from "../../localWork.ts";
+import type { LocalWork } from "../../localWork.ts";
 import type { RunKind } from "../run.ts";
 import { computationRuns } from "./mpcRun.ts";
 
-export function encryptedRuns(site: SiteWork): RunKind {
+export function encryptedRuns(site: LocalWork): RunKind {
 	return computationRuns("encryption", site, ({ spec: agreed, participants, submitter }, self) => {
 		const spec = agreed as EncryptedJob;
 		const from: readonly string[] = spec.data.from ?? participants;

@@ -18,7 +18,7 @@ import {
 import type { Wait } from "../../../../protocols/wait.ts";
 import type { JsonObject } from "../../../api/services.ts";
 import type { Packet } from "../../../network/port.ts";
-import type { SiteWork } from "../../localWork.ts";
+import type { LocalWork } from "../../localWork.ts";
 import { released, tellOf } from "../computationEvents.ts";
 import { JobChannel } from "../jobChannel.ts";
 import {
@@ -53,7 +53,7 @@ export interface Computation {
  */
 export function computationRuns(
 	name: string,
-	site: SiteWork,
+	site: LocalWork,
 	computationOf: (job: StartedJob, self: PeerId) => Computation,
 ): RunKind {
 	const work = new MpcWork(site);

@@ -10,10 +10,10 @@ import {
 } from "../../../../protocols/mpc/index.ts";
 import { traitsOf } from "../../../../src/catalog/techniques.ts";
 import type { ChargeView } from "../../../../src/privacy/budget/charges.ts";
-import { LARGEST_SAMPLER_DISTANCE } from "../../../../src/privacy/slack.ts";
-import type { MpcSiteTasks, SiteInputs } from "../../../../src/techniques/mpc/workerTasks.ts";
+import { MAX_SAMPLER_DISTANCE } from "../../../../src/privacy/slack.ts";
+import type { MpcWorkerTasks, SiteInputs } from "../../../../src/techniques/mpc/workerTasks.ts";
 import { createWorkerPool, type WorkerPool } from "../../../workers/workerPool.ts";
-import type { ChargedJob, SiteTasks, SiteWork } from "../../localWork.ts";
+import type { ChargedJob, LocalWork, WorkerTasks } from "../../localWork.ts";
 import type { ProvenRound, Recovered, RunSurroundings } from "../run.ts";
 import type { ComputingSetting, PartyAnswer, PartyTask } from "./partyWorker.ts";
 
@@ -50,13 +50,13 @@ export async function ownShares(
 }
 
 export class MpcWork {
-	readonly #site: SiteWork;
-	readonly #atSite: SiteTasks<MpcSiteTasks>;
+	readonly #site: LocalWork;
+	readonly #atSite: WorkerTasks<MpcWorkerTasks>;
 	readonly #computations = new Map<string, Computation>();
 
-	constructor(site: SiteWork) {
+	constructor(site: LocalWork) {
 		this.#site = site;
-		this.#atSite = site.tasks<MpcSiteTasks>();
+		this.#atSite = site.tasks<MpcWorkerTasks>();
 	}
 
 	/** @param load bytes that the protocol has stored, by hash */
@@ -129,7 +129,7 @@ export class MpcWork {
 		const brings = traitsOf(spec).bringsRecords?.(this.#site.self) ?? true;
 		if (!brings) return { inputs: await this.#atSite(job, "drawNoise", { stage }), attempt: undefined };
 		const read = await this.#atSite(job, "contribute", { stage, inputs });
-		const facts = { round: stage, level: 0, samplerDistance: LARGEST_SAMPLER_DISTANCE, newCycles: 0 };
+		const facts = { round: stage, level: 0, samplerDistance: MAX_SAMPLER_DISTANCE, newCycles: 0 };
 		if (plan.charges(facts).length === 0) return { inputs: read, attempt: undefined };
 		const attempt = this.#site.attempts(jobId, stage);
 		this.#site.hold(job, stage, facts);

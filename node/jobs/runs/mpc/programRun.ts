@@ -3,11 +3,11 @@ import { toHex } from "../../../../crypto/encoding/cbor.ts";
 import { type MpcPlan, placesOf, resultOf } from "../../../../src/techniques/mpc/plan.ts";
 import { sizedJob } from "../../../../src/techniques/mpc/recordCaps.ts";
 import type { ResolvedMpcJob } from "../../../../src/techniques/mpc/specification.ts";
-import type { SiteWork } from "../../localWork.ts";
+import type { LocalWork } from "../../localWork.ts";
 import type { RunKind } from "../run.ts";
 import { computationRuns } from "./mpcRun.ts";
 
-export function programRuns(site: SiteWork): RunKind {
+export function programRuns(site: LocalWork): RunKind {
 	return computationRuns("mpc", site, (job, self) => {
 		const spec = job.spec as ResolvedMpcJob;
 		const plan = job.plan.planned as MpcPlan;

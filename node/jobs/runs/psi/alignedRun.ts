@@ -12,9 +12,9 @@ import { traitsOf } from "../../../../src/catalog/techniques.ts";
 import { type AnswerWarning, withWarnings } from "../../../../src/jobs/answerWarnings.ts";
 import type { Alignment } from "../../../../src/jobs/technique.ts";
 import type { KeyRecords } from "../../../../src/techniques/psi/keyRecords.ts";
-import { MOST_COMPARED } from "../../../../src/techniques/psi/organizations.ts";
+import { MAX_COMPARED } from "../../../../src/techniques/psi/organizations.ts";
 import type { Packet } from "../../../network/port.ts";
-import type { SiteWork } from "../../localWork.ts";
+import type { LocalWork } from "../../localWork.ts";
 import { tellOf } from "../computationEvents.ts";
 import {
 	channelOf,
@@ -31,7 +31,7 @@ import { CommonKeys, type Comparison } from "./commonKeys.ts";
 export const ALIGNMENT = { name: "alignment" };
 
 /** The same runs, of jobs whose technique asks for it on aligned records. */
-export function aligned(kind: RunKind, site: SiteWork): RunKind {
+export function aligned(kind: RunKind, site: LocalWork): RunKind {
 	return {
 		...kind,
 		async open(job, node) {
@@ -58,12 +58,12 @@ function sampled({ spec }: StartedJob, matches = 0): AnswerWarning | false {
 /** This organization's records by their keys, until their order is on the disk. */
 class AlignedRecords {
 	readonly #job: StartedJob;
-	readonly #site: SiteWork;
+	readonly #site: LocalWork;
 	readonly #alignment: Alignment;
 	/** Once: the order of the hashes is drawn, and records are found by it. */
 	#records: Promise<KeyRecords> | undefined;
 
-	constructor(job: StartedJob, site: SiteWork, alignment: Alignment) {
+	constructor(job: StartedJob, site: LocalWork, alignment: Alignment) {
 		this.#job = job;
 		this.#site = site;
 		this.#alignment = alignment;
@@ -108,7 +108,7 @@ class AlignedRecords {
 class AlignedRun implements Run {
 	readonly #job: StartedJob;
 	readonly #node: RunSurroundings;
-	readonly #site: SiteWork;
+	readonly #site: LocalWork;
 	readonly #kind: RunKind;
 	/** None where release 0.1 began the job: all had the same keys, and took the order of these. */
 	#comparison: CommonKeys | undefined;
@@ -118,7 +118,7 @@ class AlignedRun implements Run {
 	static async open(
 		job: StartedJob,
 		node: RunSurroundings,
-		site: SiteWork,
+		site: LocalWork,
 		kind: RunKind,
 		alignment: Alignment,
 	): Promise<AlignedRun> {
@@ -127,7 +127,7 @@ class AlignedRun implements Run {
 		return run;
 	}
 
-	private constructor(job: StartedJob, node: RunSurroundings, site: SiteWork, kind: RunKind) {
+	private constructor(job: StartedJob, node: RunSurroundings, site: LocalWork, kind: RunKind) {
 		this.#job = job;
 		this.#node = node;
 		this.#site = site;
@@ -155,10 +155,10 @@ class AlignedRun implements Run {
 	async #compare(alignment: Alignment): Promise<CommonKeys> {
 		const { jobId, participants, spec, submitter } = this.#job;
 		const brings = participants.filter((peer) => traitsOf(spec).bringsRecords?.(peer) ?? true);
-		if (brings.length < 2 || brings.length > MOST_COMPARED)
+		if (brings.length < 2 || brings.length > MAX_COMPARED)
 			throw new AlthingError(
 				"job.invalid",
-				`Records of 2 to ${MOST_COMPARED} organizations can be put in one order, not of ${brings.length}.`,
+				`Records of 2 to ${MAX_COMPARED} organizations can be put in one order, not of ${brings.length}.`,
 			);
 		// Whoever asks has most of the work.
 		const parties = [...brings].sort((a, b) => Number(b === submitter) - Number(a === submitter));

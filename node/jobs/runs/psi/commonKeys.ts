@@ -8,17 +8,17 @@ import {
 	blobsNeeded,
 	decodeManyMessage,
 	encodeManyMessage,
-	intersectionOfMany,
 	type Learned,
 	type ManyMessage,
 	type ManyOutput,
 	type ManyTask,
 	type ManyTaskResult,
+	multiPartyPsi,
 } from "../../../../protocols/psi/many/index.ts";
 import { shownCount } from "../../../../src/techniques/psi/shownCount.ts";
 import type { Packet } from "../../../network/port.ts";
 import { type KeyMeter, listIdOf } from "../../keyQuota.ts";
-import type { SiteWork } from "../../localWork.ts";
+import type { LocalWork } from "../../localWork.ts";
 import { JobChannel } from "../jobChannel.ts";
 import type { RoundUsage } from "../roundMeter.ts";
 import { type RunSurroundings, type StartedJob, storedFor } from "../run.ts";
@@ -48,9 +48,9 @@ export class CommonKeys {
 	/** Counts the others' keys, and halts the comparison at the yearly quota. */
 	readonly meter: KeyMeter;
 	readonly #job: StartedJob;
-	readonly #site: SiteWork;
+	readonly #site: LocalWork;
 	readonly #comparison: Comparison;
-	readonly #machine: ReturnType<typeof intersectionOfMany>;
+	readonly #machine: ReturnType<typeof multiPartyPsi>;
 	readonly #channel: JobChannel<ManyMessage, ManyTask, ManyTaskResult, ManyOutput, PersistedStep>;
 
 	/**
@@ -60,7 +60,7 @@ export class CommonKeys {
 	static async open(
 		job: StartedJob,
 		node: RunSurroundings,
-		site: SiteWork,
+		site: LocalWork,
 		comparison: Comparison,
 		promises: readonly Uint8Array[],
 	): Promise<CommonKeys> {
@@ -72,7 +72,7 @@ export class CommonKeys {
 	private constructor(
 		job: StartedJob,
 		node: RunSurroundings,
-		site: SiteWork,
+		site: LocalWork,
 		comparison: Comparison,
 		promises: readonly Uint8Array[],
 		stored: ReadonlyMap<string, Uint8Array>,
@@ -85,7 +85,7 @@ export class CommonKeys {
 		this.#job = job;
 		this.#site = site;
 		this.#comparison = comparison;
-		this.#machine = intersectionOfMany({
+		this.#machine = multiPartyPsi({
 			self: node.self,
 			jobId,
 			parties,

@@ -6,10 +6,10 @@ import { type Learned, type ManyOutput, standingIn } from "../../../../protocols
 import { requireAllFound } from "../../../../src/techniques/psi/keyRecords.ts";
 import { hashesFrom } from "../../../../src/techniques/psi/lists/keyList.ts";
 import { PlaceBits } from "../../../../src/techniques/psi/lists/placeBits.ts";
-import { canBeEnough, ENOUGH, MOST_COMPARED } from "../../../../src/techniques/psi/organizations.ts";
+import { canBeEnough, ENOUGH, MAX_COMPARED } from "../../../../src/techniques/psi/organizations.ts";
 import type { PsiJob } from "../../../../src/techniques/psi/specification.ts";
 import type { Packet } from "../../../network/port.ts";
-import type { SiteWork } from "../../localWork.ts";
+import type { LocalWork } from "../../localWork.ts";
 import { comparedBy, tellOf } from "../computationEvents.ts";
 import {
 	channelOf,
@@ -27,7 +27,7 @@ import { onlooker, requireParticipants } from "./psiRun.ts";
 
 const NAME = "psi_of_many";
 
-export function psiOfManyRuns(site: SiteWork): RunKind {
+export function multiPartyPsiRuns(site: LocalWork): RunKind {
 	const keys = new PsiKeys(site);
 	return {
 		name: NAME,
@@ -57,10 +57,10 @@ function comparedIn({ spec, participants, submitter }: StartedJob): {
 	requireParticipants([...(data.from ?? []), ...(results.to ?? [])], participants);
 	const compared = participants.filter((peer) => data.from?.includes(peer) ?? true);
 	const recipients = compared.filter((peer) => results.to?.includes(peer) ?? true);
-	if (compared.length < 2 || compared.length > MOST_COMPARED || recipients.length === 0)
+	if (compared.length < 2 || compared.length > MAX_COMPARED || recipients.length === 0)
 		throw new AlthingError(
 			"job.invalid",
-			`Records of 2 to ${MOST_COMPARED} organizations can be compared, not of ${compared.length}.`,
+			`Records of 2 to ${MAX_COMPARED} organizations can be compared, not of ${compared.length}.`,
 		);
 	if (results.atLeast !== undefined && !canBeEnough(results.atLeast, compared.length))
 		throw new AlthingError(
@@ -89,7 +89,7 @@ class PsiOfManyRun implements Run {
 	static async open(
 		job: StartedJob,
 		node: RunSurroundings,
-		site: SiteWork,
+		site: LocalWork,
 		keys: PsiKeys,
 		parties: readonly PeerId[],
 		recipients: readonly PeerId[],
@@ -120,7 +120,7 @@ class PsiOfManyRun implements Run {
 		};
 	}
 
-	async #open(site: SiteWork, recipients: readonly PeerId[]): Promise<void> {
+	async #open(site: LocalWork, recipients: readonly PeerId[]): Promise<void> {
 		const { records, spec } = this.#job;
 		this.#isOutdated = await this.#keys.filesOf(this.#job.jobId).isOutdated();
 		const comparison = {
@@ -196,7 +196,7 @@ class PsiOfManyRun implements Run {
 		return this.#hashes;
 	}
 
-	async #list(common: Uint8Array, site: SiteWork): Promise<Learned> {
+	async #list(common: Uint8Array, site: LocalWork): Promise<Learned> {
 		const places = await site.onKeys(this.#job, "commonPlaces", common, await this.#hash());
 		// Only then: otherwise a failure would answer a modified submitter that lists keys it has guessed.
 		if (this.#isOutdated && this.#atLeast === undefined) requireAllFound(common, new PlaceBits(places).count);

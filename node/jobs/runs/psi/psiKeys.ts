@@ -5,15 +5,15 @@ import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import { CHUNK_KEYS, type InterruptedExchange, type PsiTaskResult } from "../../../../protocols/psi/index.ts";
 import type { ChargeView } from "../../../../src/privacy/budget/charges.ts";
-import { LARGEST_SAMPLER_DISTANCE } from "../../../../src/privacy/slack.ts";
+import { MAX_SAMPLER_DISTANCE } from "../../../../src/privacy/slack.ts";
 import type { ChunkFile } from "../../../../src/techniques/psi/lists/chunkFile.ts";
 import { hashesFrom, type KeyHashing } from "../../../../src/techniques/psi/lists/keyList.ts";
 import { PlaceBits } from "../../../../src/techniques/psi/lists/placeBits.ts";
 import { type PsiJob, publishedContext } from "../../../../src/techniques/psi/specification.ts";
 import type { PsiPlan } from "../../../../src/techniques/psi/technique.ts";
-import type { PsiSiteTasks } from "../../../../src/techniques/psi/workerTasks.ts";
+import type { PsiWorkerTasks } from "../../../../src/techniques/psi/workerTasks.ts";
 import type { QueriedList } from "../../keyQuota.ts";
-import type { ChargedJob, SiteTasks, SiteWork } from "../../localWork.ts";
+import type { ChargedJob, LocalWork, WorkerTasks } from "../../localWork.ts";
 import { type ListedHere, PsiFiles, putInPlace } from "./psiFiles.ts";
 
 /** Chunks, for all worker threads. */
@@ -47,14 +47,14 @@ interface UnderWay {
 }
 
 export class PsiKeys {
-	readonly #site: SiteWork;
-	readonly #atSite: SiteTasks<PsiSiteTasks>;
+	readonly #site: LocalWork;
+	readonly #atSite: WorkerTasks<PsiWorkerTasks>;
 	/** By job. */
 	readonly #underWay = new Map<string, UnderWay>();
 
-	constructor(site: SiteWork) {
+	constructor(site: LocalWork) {
 		this.#site = site;
-		this.#atSite = site.tasks<PsiSiteTasks>();
+		this.#atSite = site.tasks<PsiWorkerTasks>();
 	}
 
 	filesOf(jobId: string): PsiFiles {
@@ -165,7 +165,7 @@ export class PsiKeys {
 		const sum = results.value && { steps: results.value.steps, value };
 		const request = { directory, maximumRecords, noise, place, told, sum, ...hashingOf(job) };
 		const listed = await this.#site.overKeys(job, { kind: "list", request });
-		const facts = { round: 0, level: 0, samplerDistance: LARGEST_SAMPLER_DISTANCE, newCycles: 0 };
+		const facts = { round: 0, level: 0, samplerDistance: MAX_SAMPLER_DISTANCE, newCycles: 0 };
 		if (!told.other || plan.charges(facts).length === 0) return listed;
 		const attempt = this.#site.attempts(jobId, 0);
 		this.#site.hold(job, 0, facts);

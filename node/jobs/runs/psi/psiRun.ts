@@ -29,7 +29,7 @@ import {
 import type { PsiPlan } from "../../../../src/techniques/psi/technique.ts";
 import type { Packet } from "../../../network/port.ts";
 import type { KeyMeter } from "../../keyQuota.ts";
-import type { SiteWork } from "../../localWork.ts";
+import type { LocalWork } from "../../localWork.ts";
 import { comparedBy, tellOf } from "../computationEvents.ts";
 import { JobChannel } from "../jobChannel.ts";
 import {
@@ -48,7 +48,7 @@ import { PublishedWork } from "./publishedWork.ts";
 
 const NAME = "psi";
 
-export function psiRuns(site: SiteWork): RunKind {
+export function psiRuns(site: LocalWork): RunKind {
 	const keys = new PsiKeys(site);
 	const suites: Suites = {
 		points: new PsiWork(site, keys),

@@ -13,9 +13,9 @@ import {
 	type TransferExchange,
 } from "../../../../src/techniques/psi/transfer/exchange.ts";
 import { TRANSFER_LISTS } from "../../../../src/techniques/psi/transfer/lists.ts";
-import type { TransferSiteTasks } from "../../../../src/techniques/psi/transfer/workerTasks.ts";
+import type { TransferWorkerTasks } from "../../../../src/techniques/psi/transfer/workerTasks.ts";
 import { listIdOf } from "../../keyQuota.ts";
-import type { ChargedJob, SiteTasks, SiteWork } from "../../localWork.ts";
+import type { ChargedJob, LocalWork, WorkerTasks } from "../../localWork.ts";
 import type { PsiFiles } from "./psiFiles.ts";
 import type { PsiKeys, PsiSetting } from "./psiKeys.ts";
 
@@ -24,14 +24,14 @@ const READ_AT_ONCE = 65_536;
 
 export class PsiTransferWork {
 	readonly #keys: PsiKeys;
-	readonly #atSite: SiteTasks<TransferSiteTasks>;
+	readonly #atSite: WorkerTasks<TransferWorkerTasks>;
 	/** By what the job has on the disk: it goes with that. */
 	readonly #exchanges = new WeakMap<PsiFiles, Promise<TransferExchange>>();
 	readonly #listIds = new WeakMap<TransferExchange, string>();
 
-	constructor(site: SiteWork, keys: PsiKeys) {
+	constructor(site: LocalWork, keys: PsiKeys) {
 		this.#keys = keys;
-		this.#atSite = site.tasks<TransferSiteTasks>();
+		this.#atSite = site.tasks<TransferWorkerTasks>();
 	}
 
 	async execute(job: ChargedJob, setting: PsiSetting, task: TransferTask): Promise<TransferResult> {

@@ -6,9 +6,9 @@ import { tagsOf } from "../../../../crypto/psi/commonTags.ts";
 import { POINT_BYTES } from "../../../../crypto/psi/x25519Points.ts";
 import type { Commitment, PsiTask, PsiTaskResult } from "../../../../protocols/psi/index.ts";
 import type { ChunkFile } from "../../../../src/techniques/psi/lists/chunkFile.ts";
-import type { PsiSiteTasks } from "../../../../src/techniques/psi/workerTasks.ts";
+import type { PsiWorkerTasks } from "../../../../src/techniques/psi/workerTasks.ts";
 import { listIdOf } from "../../keyQuota.ts";
-import type { ChargedJob, SiteTasks, SiteWork } from "../../localWork.ts";
+import type { ChargedJob, LocalWork, WorkerTasks } from "../../localWork.ts";
 import { type PsiFiles, present } from "./psiFiles.ts";
 import type { PsiKeys, PsiSetting } from "./psiKeys.ts";
 
@@ -20,12 +20,12 @@ type Committed<Kind extends PsiTask["kind"]> = Extract<PsiTask, { kind: Kind }> 
 export class PsiWork {
 	readonly #self: PeerId;
 	readonly #keys: PsiKeys;
-	readonly #atSite: SiteTasks<PsiSiteTasks>;
+	readonly #atSite: WorkerTasks<PsiWorkerTasks>;
 
-	constructor(site: SiteWork, keys: PsiKeys) {
+	constructor(site: LocalWork, keys: PsiKeys) {
 		this.#self = site.self;
 		this.#keys = keys;
-		this.#atSite = site.tasks<PsiSiteTasks>();
+		this.#atSite = site.tasks<PsiWorkerTasks>();
 	}
 
 	async execute(job: ChargedJob, setting: PsiSetting, task: PsiTask): Promise<PsiTaskResult> {

@@ -15,10 +15,10 @@ import { NORMALIZATION_VERSION } from "../../../../src/data/keys/fields.ts";
 import { ChunkFile, chunkOf, putChunk } from "../../../../src/techniques/psi/lists/chunkFile.ts";
 import { paddedKeys } from "../../../../src/techniques/psi/lists/keyList.ts";
 import { type PsiJob, publishedContext } from "../../../../src/techniques/psi/specification.ts";
-import type { PsiSiteTasks } from "../../../../src/techniques/psi/workerTasks.ts";
+import type { PsiWorkerTasks } from "../../../../src/techniques/psi/workerTasks.ts";
 import type { Collection } from "../../../store/index.ts";
 import { listIdOf } from "../../keyQuota.ts";
-import type { ChargedJob, SiteTasks, SiteWork } from "../../localWork.ts";
+import type { ChargedJob, LocalWork, WorkerTasks } from "../../localWork.ts";
 import { type PsiFiles, present } from "./psiFiles.ts";
 import type { PsiKeys, PsiSetting } from "./psiKeys.ts";
 
@@ -41,19 +41,19 @@ const editionSchema = z.strictObject({
 type Edition = z.infer<typeof editionSchema>;
 
 export class PublishedWork {
-	readonly #site: SiteWork;
+	readonly #site: LocalWork;
 	readonly #keys: PsiKeys;
-	readonly #atSite: SiteTasks<PsiSiteTasks>;
+	readonly #atSite: WorkerTasks<PsiWorkerTasks>;
 	readonly #editions: Collection<Edition>;
 	/** That a job has begun with, by what it has on the disk: another job may have to do with a newer one. */
 	readonly #inUse = new WeakMap<PsiFiles, Edition>();
 	/** By list: jobs look one after another for the edition that there is, so that two do not make one each. */
 	readonly #found = new Map<string, Promise<Edition>>();
 
-	constructor(site: SiteWork, keys: PsiKeys) {
+	constructor(site: LocalWork, keys: PsiKeys) {
 		this.#site = site;
 		this.#keys = keys;
-		this.#atSite = site.tasks<PsiSiteTasks>();
+		this.#atSite = site.tasks<PsiWorkerTasks>();
 		this.#editions = site.collection("published-sets", editionSchema);
 	}
 

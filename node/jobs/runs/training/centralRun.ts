@@ -7,7 +7,7 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import type { Wait } from "../../../../protocols/wait.ts";
 import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
-import type { SiteWork } from "../../localWork.ts";
+import type { LocalWork } from "../../localWork.ts";
 import { endsJobHere, isOwnFailure } from "../failures.ts";
 import { RoundMeter } from "../roundMeter.ts";
 import {
@@ -26,7 +26,7 @@ import { TrainingWork } from "./trainingWork.ts";
 
 const NAME = "alone";
 
-export function aloneRuns(site: SiteWork): RunKind {
+export function centralRuns(site: LocalWork): RunKind {
 	const work = new TrainingWork(site);
 	return {
 		name: NAME,
@@ -37,7 +37,7 @@ export function aloneRuns(site: SiteWork): RunKind {
 }
 
 /** A crash may have come between a round's record and what follows from it. */
-async function recover(jobId: string, records: readonly Uint8Array[], site: SiteWork): Promise<Recovered> {
+async function recover(jobId: string, records: readonly Uint8Array[], site: LocalWork): Promise<Recovered> {
 	const rounds = records.map(decodeReleased).map(({ round, attempt, metrics }) => {
 		return { round, attempt, metrics, survivors: [site.self] };
 	});
@@ -50,7 +50,7 @@ class AloneRun implements Run {
 	readonly #job: StartedJob<SumPlan>;
 	readonly #node: RunSurroundings;
 	readonly #work: TrainingWork;
-	readonly #site: SiteWork;
+	readonly #site: LocalWork;
 	readonly #meter: RoundMeter;
 	#last: Released | undefined;
 	/** The model and its optimizer, after the last round. */
@@ -63,7 +63,7 @@ class AloneRun implements Run {
 		job: StartedJob<SumPlan>,
 		node: RunSurroundings,
 		work: TrainingWork,
-		site: SiteWork,
+		site: LocalWork,
 	): Promise<AloneRun> {
 		const last = job.records.map(decodeReleased).at(-1);
 		if (last === undefined) {
@@ -83,7 +83,7 @@ class AloneRun implements Run {
 		job: StartedJob<SumPlan>,
 		node: RunSurroundings,
 		work: TrainingWork,
-		site: SiteWork,
+		site: LocalWork,
 		last: Released | undefined,
 		state: Uint8Array,
 	) {

@@ -23,7 +23,7 @@ import {
 } from "../../../../src/techniques/training/gossip/topology.ts";
 import type { Packet } from "../../../network/port.ts";
 import type { JobEventData } from "../../jobEvents.ts";
-import type { SiteWork } from "../../localWork.ts";
+import type { LocalWork } from "../../localWork.ts";
 import { JobChannel } from "../jobChannel.ts";
 import {
 	channelOf,
@@ -39,7 +39,7 @@ import { GossipWork } from "./gossipWork.ts";
 
 const NAME = "gossip";
 
-export function gossipRuns(site: SiteWork): RunKind {
+export function gossipRuns(site: LocalWork): RunKind {
 	const work = new GossipWork(site);
 	return {
 		name: NAME,

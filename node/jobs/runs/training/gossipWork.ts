@@ -7,14 +7,14 @@ import {
 import { streamedBuffers } from "../../../../src/jobs/sumRounds.ts";
 import type { ChargeView } from "../../../../src/privacy/budget/charges.ts";
 import type { GossipTasks } from "../../../../src/techniques/training/gossip/gossipPlan.ts";
-import type { ChargedJob, SiteTasks, SiteWork } from "../../localWork.ts";
+import type { ChargedJob, LocalWork, WorkerTasks } from "../../localWork.ts";
 import type { Recovered } from "../run.ts";
 
 export class GossipWork {
-	readonly #site: SiteWork;
-	readonly #atSite: SiteTasks<GossipTasks>;
+	readonly #site: LocalWork;
+	readonly #atSite: WorkerTasks<GossipTasks>;
 
-	constructor(site: SiteWork) {
+	constructor(site: LocalWork) {
 		this.#site = site;
 		this.#atSite = site.tasks<GossipTasks>();
 	}

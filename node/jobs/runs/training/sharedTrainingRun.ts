@@ -28,7 +28,7 @@ import {
 import type { Packet } from "../../../network/port.ts";
 import { type JobEventData, organizationOf } from "../../jobEvents.ts";
 import type { SettledRound } from "../../localStates.ts";
-import type { SiteWork } from "../../localWork.ts";
+import type { LocalWork } from "../../localWork.ts";
 import { released, tellOf } from "../computationEvents.ts";
 import { JobChannel } from "../jobChannel.ts";
 import { ownShares } from "../mpc/mpcWork.ts";
@@ -51,7 +51,7 @@ const WHY_GONE: Readonly<Record<Gone["why"], string>> = {
 	left: "cannot go on",
 };
 
-export function sharedTrainingRuns(site: SiteWork): RunKind {
+export function sharedTrainingRuns(site: LocalWork): RunKind {
 	const work = new SharedTrainingWork(site);
 	return {
 		name: NAME,

@@ -10,7 +10,7 @@ import type { ChargeView } from "../../../../src/privacy/budget/charges.ts";
 import type { SharedPlan, SharedTasks } from "../../../../src/techniques/training/shares/sharedRounds.ts";
 import type { WorkerPool } from "../../../workers/workerPool.ts";
 import type { SettledRound } from "../../localStates.ts";
-import type { ChargedJob, SiteTasks, SiteWork } from "../../localWork.ts";
+import type { ChargedJob, LocalWork, WorkerTasks } from "../../localWork.ts";
 import { partyThread } from "../mpc/mpcWork.ts";
 import type { PartyAnswer, PartyTask } from "../mpc/partyWorker.ts";
 import type { ProvenRound, Recovered } from "../run.ts";
@@ -48,12 +48,12 @@ type SharedJob = ChargedJob & {
 };
 
 export class SharedTrainingWork {
-	readonly #site: SiteWork;
+	readonly #site: LocalWork;
 	readonly #training: TrainingWork;
-	readonly #atSite: SiteTasks<SharedTasks>;
+	readonly #atSite: WorkerTasks<SharedTasks>;
 	readonly #trainings = new Map<string, Training>();
 
-	constructor(site: SiteWork) {
+	constructor(site: LocalWork) {
 		this.#site = site;
 		this.#training = new TrainingWork(site);
 		this.#atSite = site.tasks<SharedTasks>();

@@ -36,7 +36,7 @@ import type { JsonObject } from "../../../api/services.ts";
 import type { Packet } from "../../../network/port.ts";
 import { cohortSecurityOf } from "../../cohortSecurity.ts";
 import { cohortTreeOf } from "../../cohortTree.ts";
-import type { ChargedJob, SiteWork } from "../../localWork.ts";
+import type { ChargedJob, LocalWork } from "../../localWork.ts";
 import { patientTiming, selectionFor } from "../../selection.ts";
 import { ownFailureIn } from "../failures.ts";
 import { JobChannel } from "../jobChannel.ts";
@@ -59,14 +59,14 @@ import { TrainingWork } from "./trainingWork.ts";
 const NAME = "training";
 
 /** A common state from this size on is on the disk alone, and read for each use. */
-const LEAST_STORED_BYTES = 4 * 2 ** 20;
+const MIN_STORED_BYTES = 4 * 2 ** 20;
 
 /** Rounds after which the coordinator's role moves on. */
 const ROUNDS_PER_EPOCH = 10;
 /** In buffered rounds a coordinator can prefer some of those that are ready: it moves on after each. */
 const BUFFERED_ROUNDS_PER_EPOCH = 1;
 
-export function trainingRuns(site: SiteWork): RunKind {
+export function trainingRuns(site: LocalWork): RunKind {
 	const work = new TrainingWork(site);
 	return {
 		name: NAME,
@@ -454,7 +454,7 @@ function participantsOf(
 }
 
 function isStored(state: Uint8Array, { answer }: SumPlan): boolean {
-	return answer === undefined && state.length >= LEAST_STORED_BYTES;
+	return answer === undefined && state.length >= MIN_STORED_BYTES;
 }
 
 function machineOf(
@@ -481,7 +481,7 @@ function machineOf(
 		seed,
 		initialState: isStored(initialState, plan) ? storedState(initialState, plan) : initialState,
 		// What a job found out is asked for at any time.
-		...(plan.answer === undefined ? { leastStoredBytes: LEAST_STORED_BYTES } : {}),
+		...(plan.answer === undefined ? { leastStoredBytes: MIN_STORED_BYTES } : {}),
 		hasNoise: traitsOf(spec).promise !== undefined,
 		promises: records,
 		blobs,

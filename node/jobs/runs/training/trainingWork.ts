@@ -10,13 +10,13 @@ import {
 	type TrainingTask,
 	type TrainingTaskResult,
 } from "../../../../protocols/training/index.ts";
-import { decodePromise } from "../../../../protocols/training/writeAhead.ts";
+import { decodeWriteAhead } from "../../../../protocols/training/writeAhead.ts";
 import { traitsOf } from "../../../../src/catalog/techniques.ts";
 import { type SumTasks, streamedBuffers } from "../../../../src/jobs/sumRounds.ts";
 import type { ChargeView } from "../../../../src/privacy/budget/charges.ts";
 import { type CorrelationHistory, historyBuffers } from "../../../../src/privacy/correlatedNoise/encoder.ts";
 import type { SettledRound } from "../../localStates.ts";
-import type { ChargedJob, SiteTasks, SiteWork } from "../../localWork.ts";
+import type { ChargedJob, LocalWork, WorkerTasks } from "../../localWork.ts";
 import { answerOf } from "../../trainingTasks.ts";
 import type { Recovered } from "../run.ts";
 import { UnsentUpdates } from "./unsentUpdates.ts";
@@ -50,8 +50,8 @@ export interface Progress {
 }
 
 export class TrainingWork {
-	readonly #site: SiteWork;
-	readonly #atSite: SiteTasks<Required<SumTasks>>;
+	readonly #site: LocalWork;
+	readonly #atSite: WorkerTasks<Required<SumTasks>>;
 	/** By job with buffered rounds: what is ready for a round to take, without its noise. */
 	readonly #prepared = new Map<string, PreparedContribution>();
 	/** By job with correlated noise. */
@@ -60,7 +60,7 @@ export class TrainingWork {
 	/** Momentum of this site's updates, kept from round to round as what it did not send is. */
 	readonly #momenta: UnsentUpdates;
 
-	constructor(site: SiteWork) {
+	constructor(site: LocalWork) {
 		this.#site = site;
 		this.#atSite = site.tasks<Required<SumTasks>>();
 		this.#unsent = new UnsentUpdates(site.self);
@@ -242,7 +242,7 @@ export class TrainingWork {
 	async recover(jobId: string, records: readonly Uint8Array[], hasCohorts: boolean): Promise<Recovered> {
 		const rounds: RoundResult[] = [];
 		const certified = new CertifiedRounds(hasCohorts);
-		for (const promise of records.map(decodePromise))
+		for (const promise of records.map(decodeWriteAhead))
 			for (const round of certified.take(promise)) {
 				const { content, opened } = round;
 				await this.#site.settle(jobId, { ...content, attempt: opened });

@@ -26,7 +26,7 @@ import type { Report } from "../report.ts";
 import { jobText } from "./activities.ts";
 import { failed, gap, muted, NOT_STATED, passed } from "./marks.ts";
 
-const MOST_COLUMNS = 24;
+const MAX_COLUMNS = 24;
 
 export function processingSection({ recipe, registers, organization, assessment }: Report): Section {
 	const contact = assessment.organization?.contact;
@@ -67,7 +67,7 @@ function statedFields({
 
 function observedFields(record: ProcessingRecord): Field[] {
 	const { registeredAt, removedAt, recordsAtMost, columnCount, jobs, jobsWithoutPurpose } = record;
-	const named = record.columns.slice(0, MOST_COLUMNS);
+	const named = record.columns.slice(0, MAX_COLUMNS);
 	const held = [
 		recordsAtMost !== null && `at most ${recordsAtMost}`,
 		registeredAt && `registered on ${dayOf(registeredAt)}`,

@@ -23,7 +23,7 @@ import {
 import type { Report } from "../report.ts";
 import { failed, gap, muted, NOT_STATED, STATE_TONES } from "./marks.ts";
 
-const MOST_BARS = 12;
+const MAX_BARS = 12;
 
 export function summarySection(report: Report): Section {
 	const { organization, period, federation, assessment, registers } = report;
@@ -117,12 +117,12 @@ function budgetChart(records: readonly ProcessingRecord[]): Block[] {
 		return [{ label: dataset, share: Math.min(1, epsilonSpent / epsilonLimit), text, color: SERIES[0] }];
 	});
 	if (bars.length === 0) return [];
-	const which = bars.length > MOST_BARS ? `the ${MOST_BARS} most used data sets` : "each data set";
+	const which = bars.length > MAX_BARS ? `the ${MAX_BARS} most used data sets` : "each data set";
 	return [
 		{
 			kind: "bars",
 			title: `Privacy budget of ${which}, at the last charge`,
-			bars: bars.sort((a, b) => b.share - a.share).slice(0, MOST_BARS),
+			bars: bars.sort((a, b) => b.share - a.share).slice(0, MAX_BARS),
 		},
 		paragraph(
 			muted(

@@ -20,13 +20,13 @@ export interface RowOperations<T> extends TensorOperations<T> {
 }
 
 /** Each pixel of a window takes six nodes and two matrices. */
-const MOST_WINDOW_PIXELS = 9;
+const MAX_WINDOW_PIXELS = 9;
 /** Larger images come few to a chunk: their rows are too short to gain, and their tables long. */
-const MOST_IMAGE_PIXELS = 2 ** 14;
+const MAX_IMAGE_PIXELS = 2 ** 14;
 
 /** By the layer alone, never by the batch: an example is computed alike in batches of every size. */
 export function poolsByRows({ size }: Windows, [height, width]: ImageSize): boolean {
-	return sizeOf(size) <= MOST_WINDOW_PIXELS && height * width <= MOST_IMAGE_PIXELS;
+	return sizeOf(size) <= MAX_WINDOW_PIXELS && height * width <= MAX_IMAGE_PIXELS;
 }
 
 /** Images to [groups, pixels, columns] and back. */

@@ -20,7 +20,7 @@ const ROUNDING_PER_COPY = 1e-15;
 /** Of a delta, what the allowance for rounding may come to before the transform is tilted. */
 const NOISE_SHARE = 1e-4;
 const TILTS = [0.125, 0.25, 0.375, 0.5, 0.625, 0.75, 0.875];
-const MOST_ATTEMPTS = 4;
+const MAX_ATTEMPTS = 4;
 /** log of a delta that nobody asks for. */
 const NEVER = -300;
 /** For the rounding of the sums over a window and of atoms put on nodes. */
@@ -99,7 +99,7 @@ export function boundsOnGrid(
 	// A first answer shows where it really lies: with few, rare, large losses far below the Chernoff bound.
 	for (let attempt = 1; ; attempt++) {
 		const answer = ask(epsilonGuess, logDelta, saddle);
-		if ("tooLarge" in answer || attempt === MOST_ATTEMPTS || !(answer.noise > NOISE_SHARE)) return answer;
+		if ("tooLarge" in answer || attempt === MAX_ATTEMPTS || !(answer.noise > NOISE_SHARE)) return answer;
 		if ("delta" in question) {
 			if (!(answer.upper < epsilonGuess)) return answer;
 			epsilonGuess = answer.upper;

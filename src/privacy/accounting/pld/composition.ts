@@ -36,8 +36,8 @@ const TOLERANCE = 4e-4;
 const NORMAL_SPAN = 30;
 /** Where a few rare losses decide, a standard deviation says little: the first grid is one of so many points. */
 const FIRST_POINTS = 1 << 13;
-const MOST_POINTS = 1 << 20;
-const MOST_REFINEMENTS = 6;
+const MAX_POINTS = 1 << 20;
+const MAX_REFINEMENTS = 6;
 /** From this grid on a lower bound of 0 is left as it is, if the upper one moves no more than this, relatively. */
 const HOPELESS_ROUND = 3;
 const SETTLED = 1e-6;
@@ -52,7 +52,7 @@ export const TAIL_SHARE = 1e-6;
  */
 const MANY_STEPS = 10_000;
 const TAIL_SHARE_OF_MANY = 1e-4;
-const MOST_POINTS_OF_MANY = 1 << 22;
+const MAX_POINTS_OF_MANY = 1 << 22;
 
 export interface Precision {
 	/** How close the bounds are brought, relatively: default 4e-4. Larger is faster and as safe. */
@@ -110,16 +110,16 @@ function directionBounds(
 	const isLong = copies > MANY_STEPS;
 	const tailShare = isLong ? TAIL_SHARE_OF_MANY : TAIL_SHARE;
 	// Whoever wants upper bounds alone asks for many, one after the other.
-	const mostPoints = isLong && !upperOnly ? MOST_POINTS_OF_MANY : MOST_POINTS;
+	const mostPoints = isLong && !upperOnly ? MAX_POINTS_OF_MANY : MAX_POINTS;
 	const scale = firstSpacing(pairs, direction);
 	// The gap grows with the square of the spacing.
 	let spacing = scale.spacing * Math.sqrt(firstTolerance / TOLERANCE);
 	const normalPoints = Math.min(
-		MOST_POINTS,
+		MAX_POINTS,
 		(NORMAL_SPAN * scale.spacing * Math.sqrt(copies)) / FIRST_SPACING / spacing,
 	);
 	let best: PldBounds = { lower: 0, upper: "delta" in question ? Number.POSITIVE_INFINITY : 1 };
-	for (let round = 0; round < MOST_REFINEMENTS; round++) {
+	for (let round = 0; round < MAX_REFINEMENTS; round++) {
 		const density = NODE_DENSITY * Math.max(1, scale.spacing / spacing);
 		const points = round === 0 ? Math.max(FIRST_POINTS, normalPoints) : mostPoints;
 		const grid = { spacing, density, centres: scale.centres };

@@ -43,9 +43,9 @@ export interface DiscretisedPair {
 }
 
 /** e^650 and its inverse are doubles with room to multiply: losses beyond go to infinity. */
-const LARGEST_LOSS = 650;
+const MAX_LOSS = 650;
 /** Below it tails lose digits to underflow; a lower bound does without. */
-const LEAST_TAIL = 1e-285;
+const MIN_TAIL = 1e-285;
 /** An atom this close to a node, in units of the spacing, is on it. */
 const ON_NODE = 1e-9;
 
@@ -198,7 +198,7 @@ class Spread {
 		const q = this.#samplingProbability;
 		const low = this.loss[k]!;
 		const high = this.loss[k + 1]!;
-		this.uncertain[k] = p < LEAST_TAIL || r < LEAST_TAIL ? 1 : 0;
+		this.uncertain[k] = p < MIN_TAIL || r < MIN_TAIL ? 1 : 0;
 		// Both masses stay when p = yLow qLow + yHigh qHigh, r = qLow + qHigh, y = e^(unsampled loss).
 		if (baseLow > Number.NEGATIVE_INFINITY) {
 			const split = (p - Math.exp(baseLow) * r) / -Math.expm1(baseLow - baseHigh);
@@ -225,7 +225,7 @@ class Spread {
 		for (let i = 0; i < atomLoss.length; i++) {
 			const q0 = atomQ[i]!;
 			const p0 = q === 1 ? atomP[i]! : (1 - q) * q0 + q * atomP[i]!;
-			if (p0 < LEAST_TAIL && q0 < LEAST_TAIL) continue;
+			if (p0 < MIN_TAIL && q0 < MIN_TAIL) continue;
 			const l = sampledLoss(q, atomLoss[i]!);
 			const position = (l - offset) / h;
 			if (position < index[0]! - ON_NODE) {
@@ -306,8 +306,8 @@ function lossRange(
 		highest = Math.max(highest, loss[last]!);
 	}
 	return {
-		lowest: sampledLoss(q, Math.max(lowest, -LARGEST_LOSS)),
-		highest: sampledLoss(q, Math.min(highest, LARGEST_LOSS)),
+		lowest: sampledLoss(q, Math.max(lowest, -MAX_LOSS)),
+		highest: sampledLoss(q, Math.min(highest, MAX_LOSS)),
 	};
 }
 

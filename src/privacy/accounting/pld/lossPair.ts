@@ -161,7 +161,7 @@ function randomizedResponsePair(categories: number, noiseProbability: number): L
 }
 
 /** Beyond so many outcomes a discrete pair is refused; Renyi accounting knows those mechanisms, too. */
-const MOST_ATOMS = 4_000_000;
+const MAX_ATOMS = 4_000_000;
 
 /**
  * N_Z(0, sigma^2) against N_Z(sensitivity, sigma^2): loss sensitivity (sensitivity - 2x) / (2 sigma^2).
@@ -217,10 +217,10 @@ function discreteLaplacePair(scale: number, sensitivity: number): LossPair {
 }
 
 function requireAtoms(count: number, kind: string): void {
-	if (count <= MOST_ATOMS) return;
+	if (count <= MAX_ATOMS) return;
 	throw new AlthingError(
 		"privacy.unsupported_event",
-		`The privacy-loss distribution of "${kind}" with these parameters has ${count} outcomes, more than ${MOST_ATOMS}. Use Renyi accounting.`,
+		`The privacy-loss distribution of "${kind}" with these parameters has ${count} outcomes, more than ${MAX_ATOMS}. Use Renyi accounting.`,
 		{ kind },
 	);
 }

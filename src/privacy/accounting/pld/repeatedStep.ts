@@ -18,10 +18,10 @@ const RANGE_GROWTH = 4;
 /** A grid is fine enough if its bound exceeds the true epsilon by about this, relatively. */
 const TOLERANCE = 2e-4;
 /** Of delta. The allowance for rounding is the same on every grid, so comparing grids does not show what it costs. */
-const MOST_ROUNDING_SHARE = 5e-3;
+const MAX_ROUNDING_SHARE = 5e-3;
 const SPACING_FACTORS = [8, 4, 2, 1, 0.5, 0.25];
 /** Each takes up to 460 KB. */
-const MOST_RANGES = 64;
+const MAX_RANGES = 64;
 
 type EpsilonOfCount = (count: number, delta: number) => number | undefined;
 
@@ -38,7 +38,7 @@ export function repeatedStepEpsilon(event: PrivacyEvent, delta: number): number 
 	if (only?.event.kind !== "poissonSampled" || others.length > 0) return undefined;
 	const { event: noise, samplingProbability } = only.event;
 	if (noise.kind !== "gaussian" || !(delta > 0 && delta < 1)) return undefined;
-	if (roundingOf(only.count) > MOST_ROUNDING_SHARE * delta) return undefined;
+	if (roundingOf(only.count) > MAX_ROUNDING_SHARE * delta) return undefined;
 	const counted = countedPairs(only, "addRemove");
 	if (counted.kind !== "pairs") return undefined;
 
@@ -50,7 +50,7 @@ export function repeatedStepEpsilon(event: PrivacyEvent, delta: number): number 
 	let range = ranges.get(key);
 	if (range === undefined) {
 		range = rangeOf({ ...counted.pairs[0]!, count }, leastDelta);
-		if (ranges.size >= MOST_RANGES) ranges.delete(ranges.keys().next().value ?? "");
+		if (ranges.size >= MAX_RANGES) ranges.delete(ranges.keys().next().value ?? "");
 		ranges.set(key, range);
 	}
 	return range(only.count, delta);

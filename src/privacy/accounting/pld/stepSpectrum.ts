@@ -8,11 +8,11 @@ import type { GridDistribution } from "./discretise.ts";
 import { inverses, reversed } from "./fewFrequencies.ts";
 import { type Complexes, fftOf, folded } from "./fft.ts";
 
-const MOST_POINTS = 1 << 18;
+const MAX_POINTS = 1 << 18;
 /** With more frequencies a whole composition is as fast. */
-const MOST_FREQUENCIES = 4096;
+const MAX_FREQUENCIES = 4096;
 /** Newton's method takes about five. Beyond these it is lost in rounding, and halving takes over. */
-const MOST_NEWTON_STEPS = 10;
+const MAX_NEWTON_STEPS = 10;
 
 /** `size` losses from firstIndex * spacing on. */
 interface Window {
@@ -56,12 +56,12 @@ export function stepSpectrum(
 		leastOverScale((t) => (Math.max(0, cumulants.at(sign * t)) - logTail) / t, 1).value / spacing;
 	const firstIndex = -Math.ceil(reach(-1));
 	const size = 2 ** Math.ceil(Math.log2(reach(1) - firstIndex + 2));
-	if (!(size <= MOST_POINTS)) return undefined;
+	if (!(size <= MAX_POINTS)) return undefined;
 
 	const re = folded(step.index, step.mass, size);
 	const im = new Float64Array(size);
 	fftOf(size).forward(re, im);
-	const kept = Math.min(MOST_FREQUENCIES, size / 2) + 1;
+	const kept = Math.min(MAX_FREQUENCIES, size / 2) + 1;
 	return {
 		...lowestInPolar(re, im, kept),
 		level: inverses(kept, size, 0),
@@ -127,7 +127,7 @@ export function composedEpsilon(
 		else high = node - 1;
 		// Newton's method on the logarithm of delta, which is nearly straight.
 		const next = Math.ceil(node + (Math.log(excess / allowed) * excess) / (discounted * spacing));
-		node = next >= low && next <= high && tries < MOST_NEWTON_STEPS ? next : Math.ceil((low + high) / 2);
+		node = next >= low && next <= high && tries < MAX_NEWTON_STEPS ? next : Math.ceil((low + high) / 2);
 	}
 	// Delta holds at `high`, or nothing lies above it.
 	return Math.max(least, high * spacing);

@@ -9,7 +9,7 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import type { DiscreteLaplaceEvent, MechanismEvent, PrivacyEvent, SkellamEvent } from "../events.ts";
 
 /** Largest sensitivity for which the discrete Laplace moment is summed loss by loss. */
-const LARGEST_SUMMED_SENSITIVITY = 256;
+const MAX_SUMMED_SENSITIVITY = 256;
 
 /**
  * RDP of order `order` of one mechanism, both directions.
@@ -141,7 +141,7 @@ function skellamRdp(event: SkellamEvent, order: number): number {
 function discreteLaplaceRdp(event: DiscreteLaplaceEvent, order: number): number {
 	const { scale, sensitivity } = event;
 	const pure = sensitivity / scale;
-	if (sensitivity > LARGEST_SUMMED_SENSITIVITY) return twoPointRdp(pure, 2, order);
+	if (sensitivity > MAX_SUMMED_SENSITIVITY) return twoPointRdp(pure, 2, order);
 	const p = Math.exp(-1 / scale);
 	const logEnd = -Math.log1p(p);
 	const logInside = Math.log(-Math.expm1(-1 / scale)) + logEnd;

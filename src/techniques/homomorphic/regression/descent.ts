@@ -1,6 +1,6 @@
 /** What one organization does with its gradients, in the clear: its steps, and the part of the model that they end in. */
 
-import { LARGEST_SCORE } from "./gradient.ts";
+import { MAX_SCORE } from "./gradient.ts";
 import { averagingWeight, squaredNorm, times } from "./leastSquares.ts";
 import type { Part } from "./messages.ts";
 import { decayOf, type EncryptedJob, learningRateOf } from "./specification.ts";
@@ -48,7 +48,7 @@ export function averaged(
 		...part,
 		meanWeights: meanWeights.map((mean, j) => mean + share * weights[j]!),
 		meanGradient: meanGradient.map((mean, j) => mean + share * full[j]!),
-		wasClipped: wasClipped || scores.some((score) => Math.abs(score) === LARGEST_SCORE),
+		wasClipped: wasClipped || scores.some((score) => Math.abs(score) === MAX_SCORE),
 	};
 }
 

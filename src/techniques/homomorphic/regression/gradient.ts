@@ -15,7 +15,7 @@ type Kind = EncryptedJob["model"]["kind"];
 const LINEAR = 0.15012;
 const CUBIC = -0.001593;
 /** Of each part of a score: both together stay where the polynomial is close to the sigmoid. */
-export const LARGEST_SCORE = 4;
+export const MAX_SCORE = 4;
 /** Whole numbers stand for fractions of these. Sums over 1,024 records stay below 2^47. */
 export const VECTOR_SCALE = 2 ** 14;
 export const MATRIX_SCALE = 2 ** 15;
@@ -36,7 +36,7 @@ export function scoresOf({ features, weights }: Pick<Side, "features" | "weights
 		let score = 0;
 		for (let j = 0; j < columns; j++)
 			score += (features[record * columns + j] as number) * (weights[j] as number);
-		return Math.min(LARGEST_SCORE, Math.max(-LARGEST_SCORE, score));
+		return Math.min(MAX_SCORE, Math.max(-MAX_SCORE, score));
 	});
 }
 

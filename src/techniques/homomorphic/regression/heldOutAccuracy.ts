@@ -16,14 +16,14 @@ import { lanesToOrder } from "../../mpc/garbled/order.ts";
 import { ProgramCircuit, type WrittenCircuit } from "../../mpc/garbled/programCircuit.ts";
 import { bytesByTurn } from "../../mpc/garbled/traffic.ts";
 import { type Exchange, exchanged, wrongLength } from "./exchange.ts";
-import { LARGEST_SCORE } from "./gradient.ts";
+import { MAX_SCORE } from "./gradient.ts";
 
 const [SUBMITTER, OTHER] = [0, 1];
 /** Records per circuit, which bounds memory and message sizes. */
 const CHUNK_RECORDS = 4096;
 /** Fixed-point units per 1 of a score. */
 const SCALE = 2 ** 16;
-/** Shifted scores are at most 2 LARGEST_SCORE SCALE = 2^19. */
+/** Shifted scores are at most 2 MAX_SCORE SCALE = 2^19. */
 const SCORE_BITS = 20;
 /** Counts and masks are modulo 2^24, well above the 500,000 records that can be held out. */
 const COUNT_BITS = 24;
@@ -102,7 +102,7 @@ function lanesFor(records: number): number {
 }
 
 function shifted(score: number): number {
-	return Math.round((score + LARGEST_SCORE) * SCALE);
+	return Math.round((score + MAX_SCORE) * SCALE);
 }
 
 /** Counts the lanes in which a + v > 0, that is -a < v, agrees with the label. @param lanes a power of two */

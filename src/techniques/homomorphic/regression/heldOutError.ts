@@ -14,14 +14,14 @@ import {
 } from "../../../../crypto/homomorphic/maskedProducts.ts";
 import type { SecurityBits } from "../../../../crypto/homomorphic/parameters.ts";
 import { type Exchange, exchanged, wrongLength } from "./exchange.ts";
-import { LARGEST_SCORE } from "./gradient.ts";
+import { MAX_SCORE } from "./gradient.ts";
 
 /** Records per ciphertext: the smallest ring has this many coefficients. */
 const CHUNK_RECORDS = 8192;
 /** Two parts of a score and a label in [-1, 1]. */
-const LARGEST_ERROR = 2 * LARGEST_SCORE + 1;
+const MAX_ERROR = 2 * MAX_SCORE + 1;
 /** Keeps 2 r below the 2^17 that a masked product allows. */
-const LARGEST_SCALE = 2 ** 13;
+const MAX_SCALE = 2 ** 13;
 
 /**
  * The submitter's side.
@@ -71,7 +71,7 @@ export async function* contributeToError(
 
 /** Fixed-point units per 1, such that the sum of squared errors stays below a quarter of the plaintext modulus. */
 function scaleFor(records: number): number {
-	return Math.min(LARGEST_SCALE, Math.floor(Math.sqrt(2 ** (PLAIN_BITS - 2) / records) / LARGEST_ERROR));
+	return Math.min(MAX_SCALE, Math.floor(Math.sqrt(2 ** (PLAIN_BITS - 2) / records) / MAX_ERROR));
 }
 
 function quantized(values: Float64Array): Float64Array {

@@ -4,7 +4,7 @@ import { type EncryptedJob, trainedRecords } from "./specification.ts";
 
 const STEPS_PER_STAGE = 10;
 /** Of one organization, the constant one included. */
-export const MOST_COLUMNS = 256;
+export const MAX_COLUMNS = 256;
 
 export interface EncryptedPlan {
 	readonly stages: number;

@@ -11,7 +11,7 @@ import { alignmentOf, otherCount } from "../../psi/alignment.ts";
 import { comparisonBytes } from "../../psi/keyRecords.ts";
 import { regressionDisclosure } from "./disclosure.ts";
 import { accuracyMessageBytes } from "./heldOutAccuracy.ts";
-import { type EncryptedPlan, MOST_COLUMNS, planEncrypted } from "./plan.ts";
+import { type EncryptedPlan, MAX_COLUMNS, planEncrypted } from "./plan.ts";
 import {
 	type EncryptedJob,
 	encryptedJobHash,
@@ -49,7 +49,7 @@ export const encryptedRegressions: Technique<EncryptedJob, EncryptedJob, Encrypt
 	},
 	jobPlan: (spec, who, plan) => {
 		const { securityBits } = spec.encryption;
-		const { replies } = productLayout(securityBits, MOST_COLUMNS, spec.training.batch);
+		const { replies } = productLayout(securityBits, MAX_COLUMNS, spec.training.batch);
 		const messageBytes = Math.max(
 			ciphertextBytes(securityBits) * (1 + replies),
 			spec.model.kind === "logistic_regression" ? accuracyMessageBytes(heldOutRecords(spec)) : 0,
@@ -81,7 +81,7 @@ export const encryptedRegressions: Technique<EncryptedJob, EncryptedJob, Encrypt
 	},
 	unfit,
 	endedBy: ["encryption.misaligned", "encryption.small_batch"],
-	siteTasks: async () => (await import("./workerTasks.ts")).encryptedSiteTasks,
+	workerTasks: async () => (await import("./workerTasks.ts")).encryptedWorkerTasks,
 };
 
 /** @throws AlthingError `job.too_many_corrupt` */

@@ -2,7 +2,7 @@
 
 import type { Bounds } from "../../../data/features/featureColumns.ts";
 import { FeatureEncoder, rangeOf } from "../../../data/features/featureEncoder.ts";
-import type { DataDescription } from "../../../data/schema.ts";
+import type { DatasetSchema } from "../../../data/schema.ts";
 import type { Part } from "./messages.ts";
 
 /** The line that takes one range to another. */
@@ -13,7 +13,7 @@ function mapping([fromLow, fromHigh]: Bounds, [toLow, toHigh]: Bounds): { slope:
 
 /** The slope and offset of each input, and of a numeric label. Indicators are 0 or 1 and are not scaled. */
 export function unitsOf(
-	{ features, label }: DataDescription,
+	{ features, label }: DatasetSchema,
 	hasConstant: boolean,
 	holdsLabels: boolean,
 ): Pick<Part, "slopes" | "offsets" | "labelScale"> {

@@ -1,16 +1,16 @@
 /** What a worker thread does at a site for an encrypted regression: its columns in the common order of the records. */
 import { AlthingError } from "../../../../crypto/error.ts";
 import { type Dataset, type Floats, gather } from "../../../data/dataset.ts";
-import { type DataDescription, prepareAs } from "../../../data/schema.ts";
-import type { SiteJob, SiteOutcome } from "../../../jobs/technique.ts";
+import { type DatasetSchema, prepareAs } from "../../../data/schema.ts";
+import type { LocalJob, LocalOutcome } from "../../../jobs/technique.ts";
 import { MATRIX_SCALE } from "./gradient.ts";
 import { preconditionerOf } from "./leastSquares.ts";
 import type { Part } from "./messages.ts";
-import { type EncryptedPlan, isLast, MOST_COLUMNS, recordsOf } from "./plan.ts";
+import { type EncryptedPlan, isLast, MAX_COLUMNS, recordsOf } from "./plan.ts";
 import { decayOf, type EncryptedJob, heldOutRecords, isLeastSquares } from "./specification.ts";
 import { unitsOf } from "./units.ts";
 
-type Job = SiteJob<EncryptedJob, EncryptedPlan>;
+type Job = LocalJob<EncryptedJob, EncryptedPlan>;
 
 /** Of the records of one stage, and in the last one of those held out: features row after row, the submitter's labels. */
 export interface StageRecords {
@@ -29,13 +29,13 @@ export interface StageRecords {
 	readonly preconditioner?: ReturnType<typeof preconditionerOf>;
 }
 
-export interface EncryptedSiteTasks {
-	contribute(job: Job, task: { readonly stage: number }): Promise<SiteOutcome<StageRecords>>;
+export interface EncryptedWorkerTasks {
+	contribute(job: Job, task: { readonly stage: number }): Promise<LocalOutcome<StageRecords>>;
 	/** Of an organization that does not compute. */
-	drawNoise(): Promise<SiteOutcome<Record<string, never>>>;
+	drawNoise(): Promise<LocalOutcome<Record<string, never>>>;
 }
 
-export const encryptedSiteTasks: EncryptedSiteTasks = {
+export const encryptedWorkerTasks: EncryptedWorkerTasks = {
 	async contribute({ spec, records, description, submitted: holdsLabels }, { stage }) {
 		if (records?.kind !== "whole" || records.digest === undefined)
 			throw new AlthingError(
@@ -79,7 +79,7 @@ export const encryptedSiteTasks: EncryptedSiteTasks = {
  * person, so it names no record.
  * @throws AlthingError `data.*`
  */
-function prepared(dataset: Dataset<Floats>, description: DataDescription): Dataset<Float64Array> {
+function prepared(dataset: Dataset<Floats>, description: DatasetSchema): Dataset<Float64Array> {
 	try {
 		return prepareAs(Float64Array, dataset, description);
 	} catch (error) {
@@ -103,10 +103,10 @@ function featuresOf(
 	width: number,
 	isRounded: boolean,
 ): Float64Array {
-	if (width > MOST_COLUMNS)
+	if (width > MAX_COLUMNS)
 		throw new AlthingError(
 			"encryption.too_many_columns",
-			`An organization trains on ${MOST_COLUMNS} columns at most under encryption.`,
+			`An organization trains on ${MAX_COLUMNS} columns at most under encryption.`,
 		);
 	const values = new Float64Array(rows * width).fill(1);
 	for (let row = 0; row < rows; row++)

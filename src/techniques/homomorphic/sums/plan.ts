@@ -1,7 +1,7 @@
 /** What follows from a sum under encryption and its participants, all of whom have a part of the key. */
 import { AlthingError } from "../../../../crypto/error.ts";
 import { coefficientCount } from "../../../../crypto/homomorphic/coefficientRing.ts";
-import { MOST_KEY_PARTS, provenBytes } from "../../../../crypto/homomorphic/sharedKey.ts";
+import { MAX_KEY_PARTS, provenBytes } from "../../../../crypto/homomorphic/sharedKey.ts";
 import type { Participation } from "../../../jobs/participation.ts";
 import type { Circuit } from "../../mpc/circuit.ts";
 import { requireNoised } from "../../mpc/noiseCheck.ts";
@@ -17,10 +17,10 @@ export interface SumsPlan extends MpcPlan {
 /** @throws AlthingError `job.too_few_parties`, `job.invalid`, `privacy.*` */
 export function planSums(spec: ResolvedSumsJob, who: Participation): SumsPlan {
 	const { participants } = who;
-	if (participants < 2 || participants > MOST_KEY_PARTS)
+	if (participants < 2 || participants > MAX_KEY_PARTS)
 		throw new AlthingError(
 			"job.too_few_parties",
-			`From 2 to ${MOST_KEY_PARTS} organizations share a key, not ${participants}.`,
+			`From 2 to ${MAX_KEY_PARTS} organizations share a key, not ${participants}.`,
 			{ participants },
 		);
 	const contributors = spec.data.from?.length ?? participants;

@@ -1,7 +1,7 @@
 /** Sums of many organizations' records under a key that none of them holds. */
 import { z } from "zod";
 import { AlthingError } from "../../../../crypto/error.ts";
-import type { DataDescription } from "../../../data/schema.ts";
+import type { DatasetSchema } from "../../../data/schema.ts";
 import type { Program } from "../../mpc/program.ts";
 import { correlation } from "../../mpc/programs/regression/correlation.ts";
 import { linearRegression } from "../../mpc/programs/regression/linearRegression.ts";
@@ -33,7 +33,7 @@ export const sumsJobSchema = z.strictObject({
 });
 
 export type SumsJob = MpcJob & Pick<z.infer<typeof sumsJobSchema>, "encryption">;
-export type ResolvedSumsJob = SumsJob & { data: { description: DataDescription } };
+export type ResolvedSumsJob = SumsJob & { data: { description: DatasetSchema } };
 
 /** @throws AlthingError `job.invalid` for exact sums that would tell more than people expect */
 export function requireOpenable(spec: SumsJob, where: string): SumsJob {

@@ -11,8 +11,8 @@ import type { Numbers } from "./numbers.ts";
 export const MATRIX_BITS = 40;
 /** 2^-24 is added to the diagonal. That bounds the inverse, and only matters for eigenvalues about as small. */
 export const DAMPING_BITS = 24;
-const LEAST_EIGENVALUE = 0.9 * 2 ** -DAMPING_BITS;
-const LARGEST_INVERSE = 1.25 / LEAST_EIGENVALUE;
+const MIN_EIGENVALUE = 0.9 * 2 ** -DAMPING_BITS;
+const MAX_INVERSE = 1.25 / MIN_EIGENVALUE;
 /** With the 25 bits before the point of the inverse, these fill a product. */
 const INVERSE_BITS = { inverse: 21, product: 17 };
 /** Each pass shrinks the residual by a factor of 100 or more. */
@@ -31,7 +31,7 @@ export class LinearSystem {
 	constructor(matrix: Numbers, size: number, largestEigenvalue: number) {
 		this.#size = size;
 		this.#damped = matrix.plus(identity(matrix.circuit, size, 2 ** -DAMPING_BITS, MATRIX_BITS));
-		const eigenvalues = { least: LEAST_EIGENVALUE, largest: largestEigenvalue };
+		const eigenvalues = { least: MIN_EIGENVALUE, largest: largestEigenvalue };
 		this.#inverse = inverse(this.#damped, size, eigenvalues, INVERSE_BITS);
 	}
 
@@ -49,7 +49,7 @@ export class LinearSystem {
 		const largestElement = Math.max(-Number(range.least), Number(range.largest)) / 2 ** rightSide.fraction;
 		// No residual is longer than the right side, apart from rounding.
 		const largestResidual = 2 * Math.sqrt(this.#size) * largestElement + 2 ** -10;
-		const largestChange = LARGEST_INVERSE * largestResidual;
+		const largestChange = MAX_INVERSE * largestResidual;
 		const room = WIDE_BITS - 2 - INVERSE_BITS.inverse - Math.ceil(Math.log2(largestChange));
 		const residualBits = Math.min(MATRIX_BITS, room);
 		const product = (matrix: Numbers, vector: Numbers, magnitude: number) =>

@@ -15,7 +15,7 @@ import type { StageCircuit } from "../stageCircuit.ts";
 import { boundedInputs } from "./bounds.ts";
 
 /** Entries of L and E are at most this in absolute value, so they can be inputs. */
-const LARGEST_ENTRY = 2n ** 51n;
+const MAX_ENTRY = 2n ** 51n;
 
 /** The public bounds of a matrix. */
 export interface MatrixBounds {
@@ -27,7 +27,7 @@ export interface MatrixBounds {
 /** No eigenvalue of a matrix that passes the check is below the negative of this. */
 export function eigenvalueTolerance(bounds: MatrixBounds): number {
 	const { shift, margin } = scalingOf(bounds);
-	return Number(margin + BigInt(bounds.size) * LARGEST_ENTRY) / 4 ** shift;
+	return Number(margin + BigInt(bounds.size) * MAX_ENTRY) / 4 ** shift;
 }
 
 /**
@@ -42,7 +42,7 @@ export function factorErrors(
 	const { size } = bounds;
 	const { shift, margin } = scalingOf(bounds);
 	const pairs = upperPairs(size);
-	const range = { least: -LARGEST_ENTRY, largest: LARGEST_ENTRY };
+	const range = { least: -MAX_ENTRY, largest: MAX_ENTRY };
 	const factors = boundedInputs(circuit, "factor", pairs.length, range);
 	const remainders = boundedInputs(circuit, "remainder", pairs.length, range);
 	const margins = circuit.constant(pairs.map(([i, j]) => (i === j ? margin : 0n)));
@@ -102,8 +102,8 @@ function scalingOf({ size, largestDiagonal }: MatrixBounds): {
 	readonly shift: number;
 	readonly margin: bigint;
 } {
-	const remainderNorm = BigInt(size) * LARGEST_ENTRY + 1n;
-	const room = ((LARGEST_ENTRY / 2n) ** 2n - 2n * remainderNorm) / (largestDiagonal + BigInt(size));
+	const remainderNorm = BigInt(size) * MAX_ENTRY + 1n;
+	const room = ((MAX_ENTRY / 2n) ** 2n - 2n * remainderNorm) / (largestDiagonal + BigInt(size));
 	const shift = Math.floor((room.toString(2).length - 1) / 2);
 	return { shift, margin: remainderNorm + (BigInt(size) << BigInt(2 * shift)) };
 }

@@ -1,19 +1,19 @@
 /** What randomness a circuit takes, and whether keys or dealing supply it. Plans need this, and none of the protocol. */
-import { type Circuit, MOST_PARTIES_WITH_INTEGERS } from "../circuit.ts";
+import { type Circuit, MAX_PARTIES_WITH_INTEGERS } from "../circuit.ts";
 import { allInputs, BITS_PER_CHECK, checkedBits, clientsOf, sharedElements } from "./inputs.ts";
 import { type Schedule, scheduleOf } from "./schedule.ts";
 
 /** Beyond it dealing costs less than expanding so many keys for each element. */
-const MOST_PARTIES_WITH_KEYS = 10;
+const MAX_PARTIES_WITH_KEYS = 10;
 /** Elements that one check of products takes, however many there are, and those that coins do. */
 const CHECK = 1024;
 const COINS = 32;
 
 export function expandsKeys(circuit: Circuit, schedule?: Schedule): boolean {
 	const { parties } = circuit;
-	if (parties <= MOST_PARTIES_WITH_KEYS || needsIntegers(circuit, schedule)) return true;
+	if (parties <= MAX_PARTIES_WITH_KEYS || needsIntegers(circuit, schedule)) return true;
 	// Inputs of others are many, and what hides them costs a committee nothing that way.
-	return parties <= MOST_PARTIES_WITH_INTEGERS && clientsOf(circuit) > 0;
+	return parties <= MAX_PARTIES_WITH_INTEGERS && clientsOf(circuit) > 0;
 }
 
 /** Whether a circuit takes random integers of bounded size. */

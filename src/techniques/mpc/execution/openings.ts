@@ -33,13 +33,13 @@ export function cheating(code: string, what: string, places: readonly number[]):
 }
 
 /** Among more parties each adds up a part of the products for all: two elements are sent in place of one to each party. */
-const MOST_ADDING_ALL = 16;
+const MAX_ADDING_ALL = 16;
 /** Of the products that are opened at once: fewer are not worth the second message. */
-const LEAST_PARTED = 1024;
+const MIN_PARTED = 1024;
 
 /** Elements that a party sends to open one product among many. */
 export function sentForProduct(parties: number): number {
-	return parties > MOST_ADDING_ALL ? 2 : parties - 1;
+	return parties > MAX_ADDING_ALL ? 2 : parties - 1;
 }
 
 /** Shares of random numbers, and what opens products. */
@@ -76,7 +76,7 @@ export class Openings {
 		const length = field.lengthOf(shares);
 		const { parties, party } = this.#own;
 		const own = party < openersOf(this.#own) ? this.#sharing.summands(shares) : undefined;
-		const isParted = parties > MOST_ADDING_ALL && length >= LEAST_PARTED;
+		const isParted = parties > MAX_ADDING_ALL && length >= MIN_PARTED;
 		const opened = isParted
 			? yield* this.#addedInParts(own, length)
 			: this.#added(yield this.#toAll(own === undefined ? new Uint8Array() : field.encode(own)), length);

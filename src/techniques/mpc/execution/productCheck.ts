@@ -13,7 +13,7 @@ import { cheating, type Exchange, type Openings, type Sharing } from "./openings
 
 /** Of the first fold, and of the last ones: each block costs two products for every element that is left. */
 const FEWEST_BLOCKS = 8;
-const MOST_BLOCKS = 64;
+const MAX_BLOCKS = 64;
 
 export interface MatrixShape {
 	readonly rows: number;
@@ -46,7 +46,7 @@ export function* checkProducts(
 	if (products.length === 0) return;
 	let claim = asOne(products, field, yield* openings.agree());
 	let length = field.lengthOf(claim.left);
-	for (let blocks = FEWEST_BLOCKS; length > MOST_BLOCKS; blocks = Math.min(2 * blocks, MOST_BLOCKS)) {
+	for (let blocks = FEWEST_BLOCKS; length > MAX_BLOCKS; blocks = Math.min(2 * blocks, MAX_BLOCKS)) {
 		claim = yield* folded(claim, blocks, false);
 		length = field.lengthOf(claim.left);
 	}

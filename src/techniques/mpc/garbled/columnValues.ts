@@ -6,7 +6,7 @@ import type { boundsSchema, whereSchema } from "../../queries/spec.ts";
 
 export const VALUE_BITS = 24;
 /** Of a value at its upper bound; 0 is one at the lower bound. */
-export const LARGEST_STEP = 2 ** VALUE_BITS - 1;
+export const MAX_STEP = 2 ** VALUE_BITS - 1;
 
 interface Column {
 	readonly column: string;
@@ -21,10 +21,10 @@ export function sortedSteps(records: QueryRecords, { column, bounds, where }: Co
 	const [least, largest] = bounds;
 	const rows = Array.from({ length: records.dataset.rows }, (_, row) => row).filter(meets);
 	const values = rows.map(value);
-	const steps = values.map((one) => ((clamp(one, bounds) - least) / (largest - least)) * LARGEST_STEP);
+	const steps = values.map((one) => ((clamp(one, bounds) - least) / (largest - least)) * MAX_STEP);
 	return Float64Array.from(steps, Math.round).sort();
 }
 
 export function valueAt(step: number, { bounds: [least, largest] }: Pick<Column, "bounds">): number {
-	return least + (step / LARGEST_STEP) * (largest - least);
+	return least + (step / MAX_STEP) * (largest - least);
 }

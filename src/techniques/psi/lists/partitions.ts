@@ -8,7 +8,7 @@ import { AlthingError } from "../../../../crypto/error.ts";
 /** Of a part, if the first bits of the entries are random: some MiB. */
 const PART_ENTRIES = 2 ** 17;
 /** The same first bits in so many more entries are no accident. */
-const LARGEST_PART_ENTRIES = 2 ** 21;
+const MAX_PART_ENTRIES = 2 ** 21;
 /** Of a part, before they are written to its file. */
 const BUFFER_BYTES = 2 ** 16;
 const WORD_BYTES = 4;
@@ -98,7 +98,7 @@ export class Partitions {
 
 function sortedPlaces(entries: Uint32Array, words: number, sortedWords: number): Uint32Array {
 	const count = entries.length / words;
-	if (count > LARGEST_PART_ENTRIES)
+	if (count > MAX_PART_ENTRIES)
 		throw new AlthingError(
 			"psi.same_keys",
 			"Millions of records have the same key, so that it does not tell them apart: register the data set with another key column.",
@@ -106,9 +106,9 @@ function sortedPlaces(entries: Uint32Array, words: number, sortedWords: number):
 	// Numbers are sorted many times as fast as by a comparison: the first word and the place fill the 53 bits of one.
 	const numbers = new Float64Array(count);
 	for (let i = 0; i < count; i++)
-		numbers[i] = (entries[i * words] as number) * LARGEST_PART_ENTRIES + (i % LARGEST_PART_ENTRIES);
+		numbers[i] = (entries[i * words] as number) * MAX_PART_ENTRIES + (i % MAX_PART_ENTRIES);
 	numbers.sort();
-	const order = Uint32Array.from(numbers, (number) => number % LARGEST_PART_ENTRIES);
+	const order = Uint32Array.from(numbers, (number) => number % MAX_PART_ENTRIES);
 	const firstOf = (i: number) => entries[(order[i] as number) * words];
 	// Few have the same first word, unless somebody has chosen them. Those that are equal stay in the order they came in.
 	for (let from = 0, to = 1; from < count; from = to++) {

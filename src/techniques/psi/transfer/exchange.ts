@@ -1,6 +1,6 @@
 /**
  * What an organization knows in one exchange of a set intersection by oblivious transfer. It gives and takes lists, chunk by
- * chunk and in their order (lists.ts); heavy work goes to whoever carries out {@link TransferSiteTasks}.
+ * chunk and in their order (lists.ts); heavy work goes to whoever carries out {@link TransferWorkerTasks}.
  */
 import { KeyOffer } from "../../../../crypto/mpc/circuits/transfer/baseTransfer.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
@@ -18,13 +18,13 @@ import {
 import { VALUE_WORDS } from "../../../../crypto/psi/transfer/rowHash.ts";
 import { PlaceBits } from "../lists/placeBits.ts";
 import { TRANSFER_LISTS, type TransferList } from "./lists.ts";
-import type { TransferSiteTasks } from "./workerTasks.ts";
+import type { TransferWorkerTasks } from "./workerTasks.ts";
 
 /** Carries out a task, on whatever thread. */
-export type TransferWorkers = <Name extends keyof TransferSiteTasks>(
+export type TransferWorkers = <Name extends keyof TransferWorkerTasks>(
 	name: Name,
-	task: Parameters<TransferSiteTasks[Name]>[1],
-) => Promise<Awaited<ReturnType<TransferSiteTasks[Name]>>["result"]>;
+	task: Parameters<TransferWorkerTasks[Name]>[1],
+) => Promise<Awaited<ReturnType<TransferWorkerTasks[Name]>>["result"]>;
 
 export interface TransferExchange {
 	/** A chunk of an own list: the same each time. */

@@ -8,7 +8,7 @@ import { wordsOf } from "../lists/partitions.ts";
 import type { PlaceBits } from "../lists/placeBits.ts";
 import { ReceiverExchange, SenderExchange, type TransferExchange, type TransferWorkers } from "./exchange.ts";
 import { TRANSFER_LISTS, type TransferList } from "./lists.ts";
-import { shared, transferSiteTasks } from "./workerTasks.ts";
+import { shared, transferWorkerTasks } from "./workerTasks.ts";
 
 export interface Side {
 	readonly common: PlaceBits;
@@ -29,8 +29,8 @@ export async function exchangeByTransfer(
 		cpu[side] += cpuSeconds;
 		return value;
 	};
-	const workers = (async (name: keyof typeof transferSiteTasks, task: never) =>
-		(await transferSiteTasks[name](undefined, task)).result) as TransferWorkers;
+	const workers = (async (name: keyof typeof transferWorkerTasks, task: never) =>
+		(await transferWorkerTasks[name](undefined, task)).result) as TransferWorkers;
 	const id = randomBytes(32);
 	const [receiversHashes, sendersHashes] = [shared(wordsOf(hashes[0])), shared(wordsOf(hashes[1]))];
 	const receiver = await by(0, () => ReceiverExchange.open(id, receiversHashes, workers));

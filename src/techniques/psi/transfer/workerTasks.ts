@@ -14,14 +14,14 @@ import {
 	type SenderSide,
 	valuesInBins,
 } from "../../../../crypto/psi/transfer/obliviousFunction.ts";
-import type { SiteOutcome } from "../../../jobs/technique.ts";
+import type { LocalOutcome } from "../../../jobs/technique.ts";
 
-export interface TransferSiteTasks {
+export interface TransferWorkerTasks {
 	/** See {@link placedKeys}. */
 	placeKeys(
 		job: unknown,
 		task: { readonly hashes: Uint32Array },
-	): Promise<SiteOutcome<ReceiverSide["table"]>>;
+	): Promise<LocalOutcome<ReceiverSide["table"]>>;
 	/**
 	 * The receiver's pairs of keys.
 	 * @property context of the exchange: the same on both sides
@@ -30,7 +30,7 @@ export interface TransferSiteTasks {
 	pairKeys(
 		job: unknown,
 		task: { readonly context: Uint8Array; readonly secret: Scalar; readonly answer: Uint8Array },
-	): Promise<SiteOutcome<Pick<ReceiverSide, "zeros" | "ones">>>;
+	): Promise<LocalOutcome<Pick<ReceiverSide, "zeros" | "ones">>>;
 	/**
 	 * The sender's keys, one of each pair, and where its own keys are to be looked for.
 	 * @property receiversKeys as many as the receiver has
@@ -45,7 +45,7 @@ export interface TransferSiteTasks {
 			readonly receiversKeys: number;
 		},
 	): Promise<
-		SiteOutcome<
+		LocalOutcome<
 			Pick<SenderSide, "keys" | "bins"> & ReturnType<typeof entriesByChunk> & { readonly answer: Uint8Array }
 		>
 	>;
@@ -53,7 +53,7 @@ export interface TransferSiteTasks {
 	chooseInBins(
 		job: unknown,
 		task: { readonly side: ReceiverSide; readonly chunk: number; readonly values: Int32Array },
-	): Promise<SiteOutcome<Uint8Array>>;
+	): Promise<LocalOutcome<Uint8Array>>;
 	/** See {@link valuesInBins}. @property values in shared memory */
 	valuesInBins(
 		job: unknown,
@@ -64,15 +64,15 @@ export interface TransferSiteTasks {
 			readonly entries: Uint32Array;
 			readonly values: Int32Array;
 		},
-	): Promise<SiteOutcome<undefined>>;
+	): Promise<LocalOutcome<undefined>>;
 	/** See {@link commonKeys}. */
 	commonKeys(
 		job: unknown,
 		task: { readonly side: ClaimSide; readonly values: Int32Array; readonly tags: Int32Array },
-	): Promise<SiteOutcome<ReturnType<typeof commonKeys>>>;
+	): Promise<LocalOutcome<ReturnType<typeof commonKeys>>>;
 }
 
-export const transferSiteTasks: TransferSiteTasks = {
+export const transferWorkerTasks: TransferWorkerTasks = {
 	async placeKeys(_, { hashes }) {
 		return { result: shared(placedKeys(hashes)) };
 	},

@@ -26,7 +26,7 @@ export interface Federated extends Specification, Partial<Record<(typeof OF_OTHE
 }
 
 /** Its robustness is not filled in: there is nobody to be robust against. */
-export const aloneTraining = aloneForm(
+export const centralTraining = aloneForm(
 	{ ...training, resolved: described },
 	jobSpecSchema.extend({ technique: z.literal(NAME) }),
 );
@@ -85,6 +85,6 @@ export function aloneForm<Submitted extends Federated, Resolved extends Submitte
 		jobPlan: (spec, who, plan) => together.jobPlan(federated(spec), who, plan),
 		unfit: (spec, own) => together.unfit(federated(spec), own),
 		// A site's part is the same, whatever the technique is called.
-		siteTasks: together.siteTasks,
+		workerTasks: together.workerTasks,
 	};
 }

@@ -12,7 +12,7 @@
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { RoundCharge } from "../../../jobs/charges.ts";
 import { knownShares, type Participation } from "../../../jobs/participation.ts";
-import type { SiteContribution } from "../../../jobs/sumRounds.ts";
+import type { LocalContribution } from "../../../jobs/sumRounds.ts";
 import type { Evaluation } from "../../../learning/trainer.ts";
 import { gaussian } from "../../../privacy/accounting/events.ts";
 import { PARTITIONS } from "../../../privacy/budget/records.ts";
@@ -112,7 +112,7 @@ export function finalContribution(
 	{ scale, sensitivity, sigmaLocal }: FinalEvaluationPlan,
 	{ lossSum, correct, examples }: Evaluation,
 	words?: FillWords,
-): SiteContribution {
+): LocalContribution {
 	const unit = protectsOrganizations(privacy) ? scale / Math.max(1, examples) : scale;
 	const sums = [lossSum / LOSS_BOUND, correct, examples - correct].map((sum) => sum * unit);
 	const integers = Float64Array.from([...sums, ...sums.map((sum) => sum / COARSE_STEP)], Math.round);

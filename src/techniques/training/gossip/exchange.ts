@@ -4,7 +4,7 @@ import { allFinite } from "../../../learning/finite.ts";
 import { float32FromBytes } from "../../../learning/littleEndian.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import type { TrainingPlan } from "../plan/plan.ts";
-import { decodeCommonState, encodeCommonState } from "../release/globalState.ts";
+import { decodeGlobalState, encodeGlobalState } from "../release/globalState.ts";
 import { mixingRadius } from "./gossipChoice.ts";
 import { mix } from "./mixing.ts";
 
@@ -34,7 +34,7 @@ export function exchange(
 	plan: Pick<TrainingPlan, "parameterCount">,
 	{ state, model, received }: Exchange,
 ): Exchanged {
-	const before = decodeCommonState(state, plan.parameterCount);
+	const before = decodeGlobalState(state, plan.parameterCount);
 	const own = model === undefined ? before.parameters : float32FromBytes(model);
 	const models = received.map(({ peer, weight, model: bytes }) => ({
 		peer,
@@ -44,7 +44,7 @@ export function exchange(
 	const sound = models.filter(({ parameters }) => allFinite(parameters));
 	const { parameters, distances } = mix(own, sound, mixingRadius(spec));
 	return {
-		state: encodeCommonState({ ...before, parameters }),
+		state: encodeGlobalState({ ...before, parameters }),
 		rejected: models.filter((one) => !sound.includes(one)).map(({ peer }) => peer),
 		farthest: Math.max(0, ...distances),
 	};

@@ -1,6 +1,6 @@
 /** Jobs without a coordinator: every site releases its own model to its neighbours, and takes the average with theirs. */
 import type { StreamedPart } from "../../../jobs/sumRounds.ts";
-import type { JobPlan, SiteJob, SiteOutcome } from "../../../jobs/technique.ts";
+import type { JobPlan, LocalJob, LocalOutcome } from "../../../jobs/technique.ts";
 import type { Exchange, Exchanged } from "./exchange.ts";
 
 export interface GossipPlan extends JobPlan {
@@ -19,9 +19,9 @@ export interface GossipPlan extends JobPlan {
 /** What a worker thread does for such a job. */
 export interface GossipTasks {
 	/** This site's own model after a round's local training, to be released to its neighbours. */
-	trainOwn(job: SiteJob, task: TrainOwnTask): Promise<SiteOutcome<OwnModel>>;
+	trainOwn(job: LocalJob, task: TrainOwnTask): Promise<LocalOutcome<OwnModel>>;
 	/** The average with the neighbours' models. */
-	exchange(job: SiteJob, task: Exchange): Promise<SiteOutcome<Exchanged>>;
+	exchange(job: LocalJob, task: Exchange): Promise<LocalOutcome<Exchanged>>;
 }
 
 export interface TrainOwnTask {

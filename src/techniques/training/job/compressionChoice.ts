@@ -1,20 +1,20 @@
 /** How a job file says that updates are made smaller before they are masked, and which keys go together. */
 import { z } from "zod";
-import { MOST_COLUMNS, MOST_ROWS } from "../../../learning/compression/countSketch.ts";
+import { MAX_COLUMNS, MAX_ROWS } from "../../../learning/compression/countSketch.ts";
 import type { Personalization } from "./personalizationChoice.ts";
 import type { PrivacyChoice } from "./privacyChoice.ts";
 import type { TrainingChoice } from "./trainingChoice.ts";
 
 /** Columns for each coordinate that is recovered; with 2 trainings diverged, with 5 and more they did not. */
-const LEAST_COLUMNS_EACH = 5;
+const MIN_COLUMNS_EACH = 5;
 
 const sketchSchema = z.strictObject({
-	rows: z.int().min(1).max(MOST_ROWS).default(5).describe("an odd number: estimates are medians over rows"),
-	columns: z.int().min(16).max(MOST_COLUMNS).describe("cells of a row; rows x columns values are sent"),
+	rows: z.int().min(1).max(MAX_ROWS).default(5).describe("an odd number: estimates are medians over rows"),
+	columns: z.int().min(16).max(MAX_COLUMNS).describe("cells of a row; rows x columns values are sent"),
 	recovered: z
 		.int()
 		.min(1)
-		.max(MOST_COLUMNS)
+		.max(MAX_COLUMNS)
 		.describe("coordinates that a round changes in the model: the largest that the sketch shows"),
 	momentum: z.number().min(0).lt(1).default(0).describe("kept in the sketch, in place of training.momentum"),
 });
@@ -132,8 +132,8 @@ function privacyContradiction(
 function sketchContradiction({ sketch }: CompressionChoice, training: TrainingChoice): string | undefined {
 	if (sketch === undefined) return undefined;
 	if (sketch.rows % 2 === 0) return "compression.sketch.rows must be odd: estimates are medians over rows";
-	if (LEAST_COLUMNS_EACH * sketch.recovered > sketch.columns)
-		return `compression.sketch.columns must be at least ${LEAST_COLUMNS_EACH} x recovered: with fewer, errors of the estimates grow from round to round instead of being made up for`;
+	if (MIN_COLUMNS_EACH * sketch.recovered > sketch.columns)
+		return `compression.sketch.columns must be at least ${MIN_COLUMNS_EACH} x recovered: with fewer, errors of the estimates grow from round to round instead of being made up for`;
 	if (training.momentum > 0)
 		return "training.momentum contradicts compression.sketch: use compression.sketch.momentum, which is kept in the sketch";
 	if (training.optimizer !== "sgd")

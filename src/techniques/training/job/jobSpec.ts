@@ -7,7 +7,7 @@ import { z } from "zod";
 import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import type { DataDescription } from "../../../data/schema.ts";
+import type { DatasetSchema } from "../../../data/schema.ts";
 import {
 	cohortSize,
 	jobDescription,
@@ -75,7 +75,7 @@ export const jobSpecSchema = z.strictObject({
 /** A job as submitted. */
 export type JobSpec = z.infer<typeof jobSpecSchema>;
 /** A job with its data description filled in: the thing that is hashed, signed and run. */
-export type ResolvedJobSpec = JobSpec & { data: { description: DataDescription } };
+export type ResolvedJobSpec = JobSpec & { data: { description: DatasetSchema } };
 
 /**
  * Parses a training job's file.
@@ -135,7 +135,7 @@ export function validated(spec: JobSpec, where: string): JobSpec {
  * @param own this organization's description of the set, for a submitter who left it out
  * @throws AlthingError `job.unknown_data`
  */
-export function resolveJobSpec(spec: JobSpec, own?: DataDescription): ResolvedJobSpec {
+export function resolveJobSpec(spec: JobSpec, own?: DatasetSchema): ResolvedJobSpec {
 	return withRobustness(described(spec, own));
 }
 

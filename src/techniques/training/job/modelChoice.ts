@@ -2,7 +2,7 @@
 import { z } from "zod";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { FeatureEncoder, inputCount, rangeOf } from "../../../data/features/featureEncoder.ts";
-import type { DataDescription } from "../../../data/schema.ts";
+import type { DatasetSchema } from "../../../data/schema.ts";
 import {
 	compactTanhNetwork,
 	convolutionalNetwork,
@@ -122,7 +122,7 @@ export function requireTokens({
 	data,
 }: {
 	readonly model: ModelChoice;
-	readonly data: { readonly description: DataDescription };
+	readonly data: { readonly description: DatasetSchema };
 }): void {
 	if (model.kind !== "layers" || model.layers[0]?.kind !== "embedding") return;
 	const { layout, scale } = new FeatureEncoder(data.description.features);
@@ -140,7 +140,7 @@ export function requireTokens({
  * The network of a choice for records of a data description.
  * @throws AlthingError `job.model_mismatch` naming what does not fit
  */
-export function modelFor(choice: ModelChoice, description: DataDescription, dataSet: string): Model {
+export function modelFor(choice: ModelChoice, description: DatasetSchema, dataSet: string): Model {
 	const inputs = inputCount(description);
 	const classes = description.label.kind === "class" ? description.label.classes.length : 0;
 	const outputs = Math.max(1, classes);

@@ -3,7 +3,7 @@
  * part of the rounds, so that the account stays a composition of few different events.
  */
 
-const LARGEST_LEVELS = 8;
+const MAX_LEVELS = 8;
 
 export interface NoiseSchedule {
 	readonly kind: "constant" | "linear" | "geometric";
@@ -24,7 +24,7 @@ export interface ScheduledLevel {
 export function scheduledLevels(
 	{ kind, ratio }: NoiseSchedule,
 	rounds: number,
-	most = LARGEST_LEVELS,
+	most = MAX_LEVELS,
 ): ScheduledLevel[] {
 	const count = kind === "constant" ? 1 : Math.min(most, rounds);
 	const weightAt = (part: number): number =>

@@ -7,7 +7,7 @@ import type { PrivacyChoice } from "./privacyChoice.ts";
 import type { TrainingChoice } from "./trainingChoice.ts";
 
 /** Clusters are aggregated side by side, so each costs a whole vector. */
-const MOST_CLUSTERS = 4;
+const MAX_CLUSTERS = 4;
 
 const epochs = z
 	.int()
@@ -101,7 +101,7 @@ export const personalizationSchema = z.discriminatedUnion("method", [
 		clusters: z
 			.int()
 			.min(2)
-			.max(MOST_CLUSTERS)
+			.max(MAX_CLUSTERS)
 			.default(2)
 			.describe("common models; each costs a whole vector"),
 		jointRounds: z
@@ -169,7 +169,7 @@ export function keepsOwnLayers(personalization: Personalization): boolean {
 }
 
 /** Whether a site keeps anything of the job for itself: a model or layers, a choice, a control variate. */
-export function keepsSiteState(job: {
+export function keepsLocalState(job: {
 	readonly training: Pick<TrainingChoice, "algorithm">;
 	readonly personalization?: Personalization;
 }): boolean {

@@ -106,8 +106,8 @@ export type PrivacyChoice = z.infer<typeof privacySchema>;
 export type SharedNoise = z.infer<typeof distributedGaussianSchema>;
 
 /** Below it there is something to choose between. */
-const LARGEST_ADAPTIVE_RATIO = 0.9;
-const LEAST_ADAPTIVE_EVALUATIONS = 4;
+const MAX_ADAPTIVE_RATIO = 0.9;
+const MIN_ADAPTIVE_EVALUATIONS = 4;
 
 /** What the rules below look at of the training part. */
 interface TrainingKeys {
@@ -189,12 +189,12 @@ function recordContradiction(privacy: SharedNoise, training: TrainingKeys): stri
 
 function adaptiveContradiction(privacy: SharedNoise, training: TrainingKeys): string | undefined {
 	if (privacy.noiseSchedule !== "adaptive") return undefined;
-	if ((privacy.noiseRatio ?? 1) > LARGEST_ADAPTIVE_RATIO)
-		return `privacy.noiseRatio must be at most ${LARGEST_ADAPTIVE_RATIO} with privacy.noiseSchedule adaptive, which lowers the noise when the loss stalls`;
+	if ((privacy.noiseRatio ?? 1) > MAX_ADAPTIVE_RATIO)
+		return `privacy.noiseRatio must be at most ${MAX_ADAPTIVE_RATIO} with privacy.noiseSchedule adaptive, which lowers the noise when the loss stalls`;
 	if (training.finalEvaluationShare === 1)
 		return "privacy.noiseSchedule adaptive decides by the learning curve: set training.finalEvaluationShare below 1";
-	if (training.rounds < LEAST_ADAPTIVE_EVALUATIONS * training.evaluateEveryRounds)
-		return `privacy.noiseSchedule adaptive decides by evaluations and needs at least ${LEAST_ADAPTIVE_EVALUATIONS} of them: more training.rounds, or a smaller training.evaluateEveryRounds`;
+	if (training.rounds < MIN_ADAPTIVE_EVALUATIONS * training.evaluateEveryRounds)
+		return `privacy.noiseSchedule adaptive decides by evaluations and needs at least ${MIN_ADAPTIVE_EVALUATIONS} of them: more training.rounds, or a smaller training.evaluateEveryRounds`;
 	return undefined;
 }
 

@@ -18,14 +18,14 @@ import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { localStepNoise } from "../plan/localNoisePlan.ts";
 import { evaluatesCurve, METRICS, noiseLevelOf, type RoundNoise, type TrainingPlan } from "../plan/plan.ts";
 import { clearChoiceOf, encodePublicPart } from "../release/clearUpdate.ts";
-import type { CommonState } from "../release/globalState.ts";
+import type { GlobalState } from "../release/globalState.ts";
 import { errorOf } from "../release/labelUnit.ts";
 import { robustUpdate } from "../release/robustUpdate.ts";
 import { roundCompression } from "../release/roundCompression.ts";
 import type { OwnLoop } from "./attachedTrainer.ts";
 import { putFigures, withinRoom } from "./figures.ts";
-import type { SiteData } from "./localData.ts";
-import { NEW_SITE, type SiteState } from "./localState.ts";
+import type { LocalData } from "./localData.ts";
+import { type LocalState, NEW_SITE } from "./localState.ts";
 import { modelHere, plainSteps, type Site, siteSteps } from "./localSteps.ts";
 import { finishedPersonal, personalRound } from "./personalModel.ts";
 import { rootDataOf } from "./rootData.ts";
@@ -33,10 +33,10 @@ import type { StreamedRound } from "./streamedRound.ts";
 import {
 	clientUpdate,
 	type LocalNoise,
+	type LocalUpdate,
 	privateLocalUpdate,
 	type RoundSite,
 	recordUpdate,
-	type SiteUpdate,
 	unprotectedUpdate,
 } from "./updates.ts";
 
@@ -56,7 +56,7 @@ export interface Contribution {
 	/** Momentum of the site's own updates, with this one. */
 	readonly momentum?: Float32Array;
 	/** What the site keeps for itself if the round is certified with this vector in its sum. */
-	readonly own: SiteState;
+	readonly own: LocalState;
 }
 
 /** What a site keeps from its earlier contributions to the job. */
@@ -67,14 +67,14 @@ export interface Memory {
 	/** Of the last round whose sum this site is in. */
 	readonly momentum?: Float32Array | undefined;
 	/** See {@link Contribution.own}: of the last round whose sum this site is in. */
-	readonly own?: SiteState | undefined;
+	readonly own?: LocalState | undefined;
 }
 
 /** Computes the contributions of one site to one job; keeps the noise tables between rounds. */
-export class SiteTrainer {
+export class LocalTrainer {
 	readonly #spec: ResolvedJobSpec;
 	readonly #plan: TrainingPlan;
-	readonly #data: SiteData;
+	readonly #data: LocalData;
 	readonly #site: Site;
 	readonly #roundingWords: FillWords;
 	readonly #samplers = new Map<number, GaussianSampler>();
@@ -86,7 +86,7 @@ export class SiteTrainer {
 	constructor(input: {
 		readonly spec: ResolvedJobSpec;
 		readonly plan: TrainingPlan;
-		readonly data: SiteData;
+		readonly data: LocalData;
 		readonly trainer: Trainer;
 		readonly ownLoop?: OwnLoop | undefined;
 		/** The site's secret 32-byte key for the data set; needed with correlated noise alone. */
@@ -130,7 +130,7 @@ export class SiteTrainer {
 	 */
 	async contribute(
 		round: number,
-		state: CommonState,
+		state: GlobalState,
 		memory: Memory = {},
 		streamed?: StreamedRound,
 	): Promise<Contribution> {
@@ -180,8 +180,8 @@ export class SiteTrainer {
 	 */
 	async evaluate(
 		round: number,
-		state: CommonState,
-		own: SiteState = NEW_SITE,
+		state: GlobalState,
+		own: LocalState = NEW_SITE,
 		streamed?: StreamedRound,
 	): Promise<Evaluation> {
 		if (streamed?.evaluation !== undefined) return streamed.evaluation;
@@ -193,7 +193,7 @@ export class SiteTrainer {
 	 * What is left to be done for the site's own model when the job's rounds are over.
 	 * @throws AlthingError `learning.*`
 	 */
-	async finish(rounds: number, state: CommonState, own: SiteState): Promise<SiteState> {
+	async finish(rounds: number, state: GlobalState, own: LocalState): Promise<LocalState> {
 		return await finishedPersonal(this.#site, this.#data.heldOut, rounds, state, own);
 	}
 
@@ -204,7 +204,7 @@ export class SiteTrainer {
 	 */
 	async ownModel(
 		round: number,
-		state: CommonState,
+		state: GlobalState,
 		streamed?: StreamedRound,
 	): Promise<{ readonly parameters: Float32Array; readonly metrics: Readonly<Record<string, number>> }> {
 		const { training, aggregation } = this.#spec;
@@ -234,7 +234,7 @@ export class SiteTrainer {
 	}
 
 	/** Trust score: what the root data give, behind this site's own update. */
-	async #addRootUpdate(values: Float64Array, round: number, state: CommonState): Promise<void> {
+	async #addRootUpdate(values: Float64Array, round: number, state: GlobalState): Promise<void> {
 		const choice = clearChoiceOf(this.#spec);
 		if (choice?.rule !== "trust_score") return;
 		this.#root ??= rootDataOf(choice, this.#spec.data.description);
@@ -248,9 +248,9 @@ export class SiteTrainer {
 	async #update(
 		site: RoundSite,
 		round: number,
-		state: CommonState,
+		state: GlobalState,
 		{ history, momentum }: Memory,
-	): Promise<Omit<Contribution, "vector" | "level"> & Pick<SiteUpdate, "update" | "weights">> {
+	): Promise<Omit<Contribution, "vector" | "level"> & Pick<LocalUpdate, "update" | "weights">> {
 		const { correlation, whole: layout } = this.#plan;
 		const { privacy } = this.#spec;
 		const { own } = site;
@@ -279,7 +279,7 @@ export class SiteTrainer {
 		};
 	}
 
-	#siteUpdate(site: RoundSite, round: number, state: CommonState): Promise<SiteUpdate> {
+	#siteUpdate(site: RoundSite, round: number, state: GlobalState): Promise<LocalUpdate> {
 		const { privacy } = this.#spec;
 		switch (privacy.mechanism) {
 			case "none":
@@ -335,7 +335,7 @@ const INDEPENDENT = { participations: [] };
 
 function slotsOf(
 	{ correlation }: TrainingPlan,
-	{ train }: SiteData,
+	{ train }: LocalData,
 	key: Uint8Array | undefined,
 ): Uint32Array | undefined {
 	if (correlation === undefined) return undefined;

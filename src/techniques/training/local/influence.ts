@@ -7,7 +7,7 @@ import { releaseBuffer } from "../../../../crypto/encoding/releaseMemory.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { Ask, TrainerMessage } from "./attachedTrainer.ts";
 
-const MOST_RECORDS = 32;
+const MAX_RECORDS = 32;
 /** Left out one after the other. */
 const LEFT_OUT = 3;
 /** For sums in float32. */
@@ -46,7 +46,7 @@ export async function measureInfluence(
 	const { norm } = clipping;
 	const sumOf = (chosen: Uint32Array) =>
 		askSum(ask, { kind: "clippedSum", ...clipping }, { parameters, records: chosen });
-	const chosen = records.slice(0, MOST_RECORDS);
+	const chosen = records.slice(0, MAX_RECORDS);
 	// The message that an answer came in is as large as the model, and nobody else's.
 	const all = await sumOf(chosen);
 	let largest = 0;
@@ -73,7 +73,7 @@ export async function requireSameSums(
 	parameters: Float32Array,
 	records: Uint32Array,
 ): Promise<void> {
-	const arrays = { parameters, records: records.slice(0, MOST_RECORDS) };
+	const arrays = { parameters, records: records.slice(0, MAX_RECORDS) };
 	const clipped = await askSum(ask, { kind: "clippedSum", norm: UNREACHED }, arrays);
 	const plain = await askSum(ask, { kind: "gradientSum" }, arrays);
 	const [length, other] = [distance(clipped), distance(plain)];
@@ -97,7 +97,7 @@ export async function requireBoundedFigures(
 	records: Uint32Array,
 	lossBound: number,
 ): Promise<void> {
-	const chosen = records.slice(0, MOST_RECORDS);
+	const chosen = records.slice(0, MAX_RECORDS);
 	const figuresOf = async (some: Uint32Array) => {
 		const facts = { kind: "evaluate", bound: lossBound, steady: true };
 		const { lossSum, correct, failed } = (await ask({ facts, arrays: { parameters, records: some } })).facts;

@@ -36,7 +36,7 @@ export interface PersonalEvaluation {
 	readonly common?: EvaluationFigures | undefined;
 }
 
-export interface SiteState {
+export interface LocalState {
 	/** Personal model, or the site's own layers in their places of a full vector. */
 	readonly parameters?: Float32Array | undefined;
 	/** c_i of SCAFFOLD, over the shared parameters. */
@@ -49,9 +49,9 @@ export interface SiteState {
 }
 
 /** Of a site that has not taken part yet. */
-export const NEW_SITE: SiteState = {};
+export const NEW_SITE: LocalState = {};
 
-export function encodeSiteState({ parameters, controlVariate, ...rest }: SiteState): Uint8Array {
+export function encodeLocalState({ parameters, controlVariate, ...rest }: LocalState): Uint8Array {
 	return encodeCanonical({
 		...rest,
 		evaluation: rest.evaluation && {
@@ -89,10 +89,10 @@ const stateSchema = z.strictObject({
  * @param counts of the job's plan: parameters of a model, and of them those that are shared
  * @throws AlthingError `training.bad_site_state` for bytes that are no such state of the job
  */
-export function decodeSiteState(
+export function decodeLocalState(
 	bytes: Uint8Array,
 	counts: { readonly parameterCount: number; readonly sharedCount: number },
-): SiteState {
+): LocalState {
 	const parsed = stateSchema.safeParse(decodeCanonical(bytes, bytes.length));
 	if (parsed.success) {
 		const { parameters: ownBytes, controlVariate: variateBytes, ...rest } = parsed.data;

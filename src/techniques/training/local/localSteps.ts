@@ -21,9 +21,9 @@ import { clusterPhase } from "../job/personalizationChoice.ts";
 import { localStepsOf, type TrainingChoice } from "../job/trainingChoice.ts";
 import type { TrainingPlan } from "../plan/plan.ts";
 import { movingMask, placeShared, takeShared, withOwn } from "../plan/sharedParameters.ts";
-import type { CommonState } from "../release/globalState.ts";
+import type { GlobalState } from "../release/globalState.ts";
 import type { OwnLoop } from "./attachedTrainer.ts";
-import type { SiteState } from "./localState.ts";
+import type { LocalState } from "./localState.ts";
 import type { StreamedRound } from "./streamedRound.ts";
 
 /** What the updates of a job are computed from. */
@@ -41,9 +41,9 @@ export interface Site {
 }
 
 /** Steps of FedNova that a site takes at most in a round: beyond, its epochs end early. */
-export const MOST_STEPS = 4096;
+export const MAX_STEPS = 4096;
 
-export interface SiteSteps {
+export interface LocalSteps {
 	/** The update's coordinates, without the count of adaptive clipping. */
 	readonly direction: Values;
 	/** Which common model was trained. */
@@ -51,7 +51,7 @@ export interface SiteSteps {
 	/** FedNova: how many steps the direction was divided by; otherwise 0. */
 	readonly steps: number;
 	/** @param factor in [0, 1] that the direction is scaled by before it is summed */
-	keep(factor: number): SiteState;
+	keep(factor: number): LocalState;
 }
 
 /** A common model as this site works with it. */
@@ -70,8 +70,8 @@ export interface ModelHere {
 export async function modelHere(
 	site: Site,
 	round: number,
-	state: CommonState,
-	own: SiteState,
+	state: GlobalState,
+	own: LocalState,
 ): Promise<ModelHere> {
 	const { spec, plan } = site;
 	const models = commonModels(plan, state);
@@ -107,7 +107,7 @@ async function meanLosses(
 /** The common models of a state, views of its parameters. */
 export function commonModels(
 	{ whole, parameterCount }: ModelCounts,
-	{ parameters }: Pick<CommonState, "parameters">,
+	{ parameters }: Pick<GlobalState, "parameters">,
 ): Float32Array[] {
 	return Array.from({ length: whole.clusters }, (_, cluster) =>
 		parameters.subarray(cluster * parameterCount, (cluster + 1) * parameterCount),
@@ -125,10 +125,10 @@ export type LocalTraining = (start: Float32Array, rule: DescentRule) => Promise<
 export async function siteSteps(
 	site: Site,
 	round: number,
-	state: CommonState,
-	own: SiteState,
+	state: GlobalState,
+	own: LocalState,
 	train: LocalTraining,
-): Promise<SiteSteps> {
+): Promise<LocalSteps> {
 	const { spec, trainer } = site;
 	const { training, personalization } = spec;
 	if (clusterPhase(personalization, training, round) === "measured")
@@ -171,7 +171,7 @@ export async function siteSteps(
 export const LOSS_UNIT = 2 ** 10;
 
 /** The models' losses instead of an update, in its first coordinates: what the sum tells is their mean over the sites. */
-async function measuredLosses(site: Site, state: CommonState, own: SiteState): Promise<SiteSteps> {
+async function measuredLosses(site: Site, state: GlobalState, own: LocalState): Promise<LocalSteps> {
 	const losses = await meanLosses(site, commonModels(site.plan, state));
 	const mean = losses.reduce((sum, loss) => sum + loss, 0) / losses.length;
 	const direction = new Float64Array(site.plan.whole.clusters * site.plan.shared.count);
@@ -190,7 +190,7 @@ export function plainSteps(site: Site): LocalTraining {
 		};
 	}
 	const { localEpochs: epochs, localBatch: batchSize, algorithm } = spec.training;
-	const most = algorithm === "fednova" ? { mostSteps: MOST_STEPS } : {};
+	const most = algorithm === "fednova" ? { mostSteps: MAX_STEPS } : {};
 	return (start, rule) => epochsFrom(site, start, { ...rule, epochs, batchSize, ...most });
 }
 
@@ -213,8 +213,8 @@ export function epochsFrom(
 export function epochsStart(
 	{ spec, plan }: Pick<Site, "spec" | "plan">,
 	round: number,
-	state: CommonState,
-	own: SiteState,
+	state: GlobalState,
+	own: LocalState,
 ): { readonly start: Float32Array; readonly rule: ReturnType<typeof localStepsOf> & DescentRule } {
 	const start = commonModels(plan, state)[0]!;
 	const rule = localStepsOf(spec.training, round, start);
@@ -255,12 +255,12 @@ async function localUpdate(
  */
 async function controlledSteps(
 	site: Site,
-	state: CommonState,
-	own: SiteState,
+	state: GlobalState,
+	own: LocalState,
 	here: ModelHere,
 	rule: DescentRule,
 	train: LocalTraining,
-): Promise<SiteSteps> {
+): Promise<LocalSteps> {
 	const { spec, plan } = site;
 	const { shared } = plan;
 	const { common, variate, correction } = controls(plan, state, own);
@@ -288,7 +288,7 @@ async function controlledSteps(
 }
 
 /** c and c_i, over the shared parameters, and c - c_i over all. */
-function controls({ shared }: Pick<TrainingPlan, "shared">, state: CommonState, own: SiteState) {
+function controls({ shared }: Pick<TrainingPlan, "shared">, state: GlobalState, own: LocalState) {
 	const common = state.controlVariate ?? new Float64Array(shared.count);
 	const variate = own.controlVariate ?? new Float64Array(shared.count);
 	const correction = placeShared(
@@ -304,12 +304,12 @@ export function variateUnit({ localLearningRate, localEpochs }: TrainingChoice):
 }
 
 /** The site's own layers after its steps, for a job that keeps any. */
-function keptLayers({ plan }: Site, own: SiteState, { start, update }: LocallyTrained): SiteState {
+function keptLayers({ plan }: Site, own: LocalState, { start, update }: LocallyTrained): LocalState {
 	return plan.shared.count < plan.parameterCount ? { ...own, parameters: moved(start, update.delta) } : own;
 }
 
 /** Steps whose site state does not depend on what becomes of the vector. */
-function ofOneModel({ plan }: Site, { cluster }: ModelHere, own: SiteState, direction: Values): SiteSteps {
+function ofOneModel({ plan }: Site, { cluster }: ModelHere, own: LocalState, direction: Values): LocalSteps {
 	const { shared, whole } = plan;
 	const after = whole.clusters > 1 ? { ...own, cluster } : own;
 	const values = shared.count === shared.of ? direction : valuesOf(takeShared(shared, allOf(direction)));

@@ -8,9 +8,9 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import type { Dataset } from "../../../data/dataset.ts";
 import { keepsOwnLayers, type Personalization } from "../job/personalizationChoice.ts";
 import { type SharedParameters, withOwn } from "../plan/sharedParameters.ts";
-import type { CommonState } from "../release/globalState.ts";
+import type { GlobalState } from "../release/globalState.ts";
 import { errorOf } from "../release/labelUnit.ts";
-import type { PersonalEvaluation, SiteState } from "./localState.ts";
+import type { LocalState, PersonalEvaluation } from "./localState.ts";
 import { commonModels, epochsFrom, type ModelCounts, modelHere, type Site } from "./localSteps.ts";
 
 /** A personal model's own steps. */
@@ -29,9 +29,9 @@ export async function personalRound(
 	site: Site,
 	heldOut: Dataset,
 	{ round, evaluates }: { readonly round: number; readonly evaluates: boolean },
-	state: CommonState,
-	own: SiteState,
-): Promise<SiteState> {
+	state: GlobalState,
+	own: LocalState,
+): Promise<LocalState> {
 	const { personalization } = site.spec;
 	if (personalization === undefined || personalization.method === "fine_tuning") return own;
 	const after =
@@ -49,9 +49,9 @@ export async function finishedPersonal(
 	site: Site,
 	heldOut: Dataset,
 	rounds: number,
-	state: CommonState,
-	own: SiteState,
-): Promise<SiteState> {
+	state: GlobalState,
+	own: LocalState,
+): Promise<LocalState> {
 	const { personalization } = site.spec;
 	if (personalization === undefined) return own;
 	const after = await lastSteps(site, personalization, rounds, state, own);
@@ -62,9 +62,9 @@ async function lastSteps(
 	site: Site,
 	personalization: NonNullable<Personalization>,
 	rounds: number,
-	state: CommonState,
-	own: SiteState,
-): Promise<SiteState> {
+	state: GlobalState,
+	own: LocalState,
+): Promise<LocalState> {
 	const common = state.parameters;
 	switch (personalization.method) {
 		case "fine_tuning":
@@ -95,8 +95,8 @@ async function trained(
 	common: Float32Array,
 	start: Float32Array,
 	{ epochs, learningRate = site.spec.training.localLearningRate, weight }: PersonalSteps,
-	own: SiteState,
-): Promise<SiteState> {
+	own: LocalState,
+): Promise<LocalState> {
 	const { spec, train } = site;
 	if (train.rows === 0) return { ...own, parameters: start };
 	try {
@@ -122,8 +122,8 @@ async function trained(
 export function personalParameters(
 	personalization: Personalization,
 	plan: ModelCounts & { readonly shared: SharedParameters },
-	state: Pick<CommonState, "parameters">,
-	own: SiteState,
+	state: Pick<GlobalState, "parameters">,
+	own: LocalState,
 ): Float32Array | undefined {
 	if (personalization?.method === "clustered")
 		return own.cluster === undefined ? undefined : commonModels(plan, state)[own.cluster];
@@ -135,9 +135,9 @@ async function evaluated(
 	site: Site,
 	heldOut: Dataset,
 	rounds: number,
-	state: CommonState,
-	own: SiteState,
-): Promise<SiteState> {
+	state: GlobalState,
+	own: LocalState,
+): Promise<LocalState> {
 	const { spec, plan, trainer } = site;
 	const personal = personalParameters(spec.personalization, plan, state, own);
 	if (personal === undefined || heldOut.rows === 0) return own;

@@ -2,7 +2,7 @@
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { Dataset } from "../../../data/dataset.ts";
 import { columnsOf } from "../../../data/features/featureColumns.ts";
-import { type DataDescription, prepare } from "../../../data/schema.ts";
+import { type DatasetSchema, prepare } from "../../../data/schema.ts";
 import type { ClearChoice } from "../robustness/robustnessChoice.ts";
 
 /**
@@ -10,7 +10,7 @@ import type { ClearChoice } from "../robustness/robustnessChoice.ts";
  * @throws AlthingError `data.wrong_feature_count`, `data.unknown_label` for records that do not fit the
  *   job's description, `job.invalid` without any
  */
-export function rootDataOf({ rootRecords = [] }: ClearChoice, description: DataDescription): Dataset {
+export function rootDataOf({ rootRecords = [] }: ClearChoice, description: DatasetSchema): Dataset {
 	const width = columnsOf(description.features).length;
 	const ragged = rootRecords.find(({ features }) => features.length !== width);
 	if (rootRecords.length === 0 || ragged !== undefined) {

@@ -9,7 +9,7 @@ import type { LocalUpdate } from "../../../learning/localTraining.ts";
 import type { Evaluation } from "../../../learning/trainer.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { largestSample } from "../plan/recordReach.ts";
-import { MOST_STEPS } from "./localSteps.ts";
+import { MAX_STEPS } from "./localSteps.ts";
 
 const MiB = 2 ** 20;
 /** Of the memory for batches, what one pass collects. */
@@ -138,10 +138,10 @@ export function shuffleRows(
 		memoryMiB,
 	}: { readonly features: number; readonly trainingRows: number; readonly memoryMiB: number },
 ): number {
-	if (algorithm === "fednova" && localEpochs * Math.ceil(trainingRows / localBatch) > MOST_STEPS)
+	if (algorithm === "fednova" && localEpochs * Math.ceil(trainingRows / localBatch) > MAX_STEPS)
 		throw new AlthingError(
 			"data.cannot_stream",
-			`fednova counts ${MOST_STEPS} steps a round at most, which is less than the epochs of this job have here; use fedavg, or a larger localBatch`,
+			`fednova counts ${MAX_STEPS} steps a round at most, which is less than the epochs of this job have here; use fedavg, or a larger localBatch`,
 		);
 	const rows = Math.floor((memoryMiB * MiB * WINDOW_SHARE) / (4 * (features + 1)));
 	const all = Math.max(1, trainingRows);

@@ -15,11 +15,11 @@ import { appendsSums } from "../job/statisticsChoice.ts";
 import { boundedWeightOf } from "../plan/boundedWeight.ts";
 import type { TrainingPlan } from "../plan/plan.ts";
 import { fitsPublicBatch, largestSample } from "../plan/recordReach.ts";
-import type { CommonState } from "../release/globalState.ts";
+import type { GlobalState } from "../release/globalState.ts";
 import { clientMomentumOf, siteNormBound, weighsAlike } from "../release/robustUpdate.ts";
 import type { RoundCompression } from "../release/roundCompression.ts";
-import type { SiteState } from "./localState.ts";
-import { MOST_STEPS, plainSteps, type Site, siteSteps } from "./localSteps.ts";
+import type { LocalState } from "./localState.ts";
+import { MAX_STEPS, plainSteps, type Site, siteSteps } from "./localSteps.ts";
 import { oneAfterAnother } from "./streamedRound.ts";
 
 /** Weights are records up to this many, so that no site outweighs the others without bound. */
@@ -31,7 +31,7 @@ export interface RoundSite extends Site {
 	/** Error feedback: what the site did not send so far. */
 	readonly unsent: Float32Array | undefined;
 	/** What the site keeps for itself, as it was before. */
-	readonly own: SiteState;
+	readonly own: LocalState;
 }
 
 function trainingRows({ train, streamed }: Site): number {
@@ -39,12 +39,12 @@ function trainingRows({ train, streamed }: Site): number {
 }
 
 /** What a site sends of its own whole update, bounded, and times its weight. */
-export interface SiteUpdate {
+export interface LocalUpdate {
 	readonly update: Values;
 	/** As the plan's update layout has them; zeros where sites weigh alike. */
 	readonly weights: Float64Array;
 	/** What the site keeps for itself if it is summed. */
-	readonly own: SiteState;
+	readonly own: LocalState;
 	/** Error feedback: what it does not send. */
 	readonly unsent?: Float32Array;
 }
@@ -63,7 +63,7 @@ export interface LocalNoise {
 export async function recordUpdate(
 	site: RoundSite,
 	privacy: SharedNoise,
-	state: CommonState,
+	state: GlobalState,
 	round: number,
 	slots: Uint32Array | undefined,
 ): Promise<Values> {
@@ -109,8 +109,8 @@ export async function clientUpdate(
 	site: RoundSite,
 	privacy: SharedNoise,
 	round: number,
-	state: CommonState,
-): Promise<SiteUpdate> {
+	state: GlobalState,
+): Promise<LocalUpdate> {
 	const { plan, own } = site;
 	const norm = state.clippingNorm ?? privacy.clippingNorm;
 	const steps =
@@ -151,9 +151,9 @@ export async function privateLocalUpdate(
 	site: RoundSite,
 	privacy: Extract<PrivacyChoice, { mechanism: "site_gaussian" }>,
 	round: number,
-	state: CommonState,
+	state: GlobalState,
 	{ grid, sampler }: LocalNoise,
-): Promise<SiteUpdate> {
+): Promise<LocalUpdate> {
 	const { spec, plan, train, trainer, own, streamed } = site;
 	requireRoom(fitsPublicBatch(spec, trainingRows(site)));
 	const planned = streamed === undefined ? undefined : oneAfterAnother(streamed.batches);
@@ -186,8 +186,8 @@ export async function privateLocalUpdate(
 export async function unprotectedUpdate(
 	site: RoundSite,
 	round: number,
-	state: CommonState,
-): Promise<SiteUpdate> {
+	state: GlobalState,
+): Promise<LocalUpdate> {
 	const { spec, plan, unsent, own } = site;
 	const rows = trainingRows(site);
 	const { whole: layout, compression } = plan;
@@ -214,7 +214,7 @@ export async function unprotectedUpdate(
 	const update = mapped(sent, (value, i) => value * factor * (i < weighted ? share : 1));
 	const weight = (bounded === undefined ? share : claimed) * spec.aggregation.updateNormBound;
 	weights[cluster] = weight;
-	if (layout.steps !== undefined) weights[layout.steps] = (weight * steps) / MOST_STEPS;
+	if (layout.steps !== undefined) weights[layout.steps] = (weight * steps) / MAX_STEPS;
 	return { update, weights, own: keep(factor), ...rest };
 }
 
@@ -222,7 +222,7 @@ export async function unprotectedUpdate(
  * What an update is clipped to: the job's bound where momentum, or a weight beside it, is held to the round's
  * afterwards.
  */
-function boundOf(spec: RoundSite["spec"], state: CommonState): number {
+function boundOf(spec: RoundSite["spec"], state: GlobalState): number {
 	const later = clientMomentumOf(spec) > 0 || boundedWeightOf(spec) !== undefined;
 	return later ? spec.aggregation.updateNormBound : siteNormBound(spec, state);
 }

@@ -14,7 +14,7 @@ import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 /** Part of the bound that the whole weight takes up in the vector. */
 const WEIGHT_PART = 0.5;
 /** Share of the survivors that the divisor is at least. */
-const LEAST_SHARE = 0.125;
+const MIN_SHARE = 0.125;
 
 /** Records from which on a site weighs no more; undefined where sites weigh alike or without a bound. */
 export function boundedWeightOf({ robustness }: Pick<ResolvedJobSpec, "robustness">): number | undefined {
@@ -36,5 +36,5 @@ export function weightedWithin(update: Values, share: number, bound: number): Va
  * @param weight the sum of the last coordinates
  */
 export function weightedDivisor(weight: number, bound: number, survivors: number): number {
-	return Math.max(weight / (bound * WEIGHT_PART), LEAST_SHARE * survivors);
+	return Math.max(weight / (bound * WEIGHT_PART), MIN_SHARE * survivors);
 }

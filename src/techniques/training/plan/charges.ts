@@ -11,7 +11,7 @@ import { roundEvent } from "../../../privacy/accounting/calibration.ts";
 import { composed, gaussian, type PrivacyEvent, selfComposed } from "../../../privacy/accounting/events.ts";
 import { eventKey } from "../../../privacy/budget/spending.ts";
 import { slackDelta } from "../../../privacy/noiseShares.ts";
-import { DELTA_RESERVE, LARGEST_SAMPLER_DISTANCE, slackEpsilon } from "../../../privacy/slack.ts";
+import { DELTA_RESERVE, MAX_SAMPLER_DISTANCE, slackEpsilon } from "../../../privacy/slack.ts";
 import { ROUNDING_TAIL } from "../../../privacy/stochasticRounding.ts";
 import { isFinalEvaluation } from "../evaluation/evaluationBudget.ts";
 import { finalCharges } from "../evaluation/finalEvaluation.ts";
@@ -93,7 +93,7 @@ export function requireNegligibleSlack(
 	if (privacy.mechanism === "none") return;
 	const values = training.rounds * Math.max(1, plan.localSteps) * plan.length;
 	const samplers = privacy.mechanism === "distributed_gaussian" ? who.participants : 1;
-	const slack = (1 + Math.exp(privacy.epsilon)) * values * samplers * LARGEST_SAMPLER_DISTANCE;
+	const slack = (1 + Math.exp(privacy.epsilon)) * values * samplers * MAX_SAMPLER_DISTANCE;
 	if (slack <= DELTA_RESERVE * privacy.delta) return;
 	throw new AlthingError(
 		"job.invalid",

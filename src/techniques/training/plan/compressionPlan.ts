@@ -4,10 +4,10 @@
  */
 
 import { AlthingError } from "../../../../crypto/error.ts";
-import { LARGEST_MODULUS_BITS, LEAST_MODULUS_BITS } from "../../../../crypto/masking/ringPacking.ts";
+import { MAX_MODULUS_BITS, MIN_MODULUS_BITS } from "../../../../crypto/masking/ringPacking.ts";
 import { largestProjectedNorm } from "../../../../crypto/masking/signProjection.ts";
 import type { SketchShape } from "../../../learning/compression/countSketch.ts";
-import { MOST_COORDINATES } from "../../../learning/compression/sharedCoordinates.ts";
+import { MAX_COORDINATES } from "../../../learning/compression/sharedCoordinates.ts";
 import type { EncodingPlan } from "../../../privacy/fixedPoint.ts";
 import type { CompressionChoice } from "../job/compressionChoice.ts";
 
@@ -48,10 +48,10 @@ const ROTATED_DEVIATIONS = 7;
 /** @throws AlthingError `job.invalid` for a sketch that is not smaller than the model */
 export function planCompression(choice: CompressionChoice, parameters: number): CompressionPlan {
 	const { coordinates, share = 1, rotation, errorFeedback, sketch, largestWeight } = choice;
-	if (parameters >= MOST_COORDINATES)
+	if (parameters >= MAX_COORDINATES)
 		throw new AlthingError(
 			"job.invalid",
-			`compression is for models of fewer than ${MOST_COORDINATES} parameters`,
+			`compression is for models of fewer than ${MAX_COORDINATES} parameters`,
 		);
 	const common = {
 		parameters,
@@ -103,13 +103,13 @@ export function planQuantization(
 		const norm = largestProjectedNorm(modulusBits) * (1 - 2 ** -10) - Math.sqrt(values);
 		return Math.min(summed, Math.floor(norm * range));
 	};
-	let modulusBits = LEAST_MODULUS_BITS;
-	while (modulusBits < LARGEST_MODULUS_BITS && roomIn(modulusBits) < 2 ** (bits - 1) - 1) modulusBits++;
+	let modulusBits = MIN_MODULUS_BITS;
+	while (modulusBits < MAX_MODULUS_BITS && roomIn(modulusBits) < 2 ** (bits - 1) - 1) modulusBits++;
 	const coordinateBound = roomIn(modulusBits);
 	if (coordinateBound < 2 ** (bits - 1) - 1)
 		throw new AlthingError(
 			"job.invalid",
-			`compression.bits ${bits} of ${values} values and ${participants} participants do not fit a ring of ${LARGEST_MODULUS_BITS} bits: use fewer`,
+			`compression.bits ${bits} of ${values} values and ${participants} participants do not fit a ring of ${MAX_MODULUS_BITS} bits: use fewer`,
 			{ bits, values, participants },
 		);
 	const scale = coordinateBound / (normBound * range);
@@ -127,7 +127,7 @@ export function planQuantization(
 export function planLimbs(encoding: EncodingPlan, modulusBits: number, participants: number): FigurePlan {
 	let limbBits = modulusBits;
 	while (participants * (2 ** limbBits - 1) >= 2 ** modulusBits) limbBits--;
-	return { kind: "limbs", encoding, limbBits, limbs: Math.ceil(LARGEST_MODULUS_BITS / limbBits) };
+	return { kind: "limbs", encoding, limbBits, limbs: Math.ceil(MAX_MODULUS_BITS / limbBits) };
 }
 
 /** What participants must agree on of it, as plain data. */

@@ -5,7 +5,7 @@ import { chunkSizes } from "../../../learning/engine/chunkSizes.ts";
 import { exampleValues } from "../../../learning/gradientCost.ts";
 import { participationReach } from "../../../privacy/correlatedNoise/strategy.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
-import { keepsSiteState } from "../job/personalizationChoice.ts";
+import { keepsLocalState } from "../job/personalizationChoice.ts";
 import { optimizerOf } from "../job/trainingChoice.ts";
 import { clientMomentumOf, isScreened } from "../release/robustUpdate.ts";
 import type { CompressionPlan } from "./compressionPlan.ts";
@@ -49,7 +49,7 @@ export function trainingFootprint(
 	// Inputs are screened, or wait for their senders' public parts.
 	const keepsInputs = isScreened(spec) || publicValues !== undefined || report !== undefined;
 	const shown = participants * FLOAT64 * (publicValues ?? 0);
-	const own = keepsSiteState(spec) ? OWN_STATES * parameterCount * FLOAT64 : 0;
+	const own = keepsLocalState(spec) ? OWN_STATES * parameterCount * FLOAT64 : 0;
 	const past = correlation === undefined ? 0 : 2 * participationReach(correlation).releases;
 	// Of the last round that counted, and of the one that is under way.
 	const momenta = clientMomentumOf(spec) > 0 ? 2 * length * FLOAT32 : 0;

@@ -6,7 +6,7 @@ import { calibrateNoiseMultiplier } from "../../../privacy/accounting/calibratio
 import { type EncodingPlan, planEncoding } from "../../../privacy/fixedPoint.ts";
 import { sigmaFor } from "../../../privacy/integerNoise.ts";
 import { largestNoiseMultiplier } from "../../../privacy/noiseShares.ts";
-import { LARGEST_SIGMA } from "../../../privacy/samplers/tableGaussian.ts";
+import { MAX_SIGMA } from "../../../privacy/samplers/tableGaussian.ts";
 import { accountedDelta } from "../../../privacy/slack.ts";
 import { divideEvaluationBudget } from "../evaluation/evaluationBudget.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
@@ -16,7 +16,7 @@ import { reachOfRecord } from "./recordReach.ts";
 import { FINE_GRID, withSiteEncoding } from "./unprotectedPlan.ts";
 
 /** A round that takes longer than this is none. */
-const LARGEST_LOCAL_STEPS = 100_000;
+const MAX_LOCAL_STEPS = 100_000;
 
 type SiteNoise = Extract<PrivacyChoice, { mechanism: "site_gaussian" }>;
 
@@ -26,7 +26,7 @@ export function privateLocalSteps(localEpochs: number, samplingRate: number): nu
 }
 
 /** Updates are private when they leave the local steps; the evaluation's noise is each site's own, too. */
-export function planSiteNoise(
+export function planLocalNoise(
 	outline: PlanOutline,
 	privacy: SiteNoise,
 	spec: ResolvedJobSpec,
@@ -36,10 +36,10 @@ export function planSiteNoise(
 	const delta = accountedDelta(privacy.delta);
 	const { epsilon, samplingRate } = privacy;
 	const localSteps = privateLocalSteps(training.localEpochs, samplingRate);
-	if (localSteps > LARGEST_LOCAL_STEPS) {
+	if (localSteps > MAX_LOCAL_STEPS) {
 		throw new AlthingError(
 			"job.invalid",
-			`training.localEpochs / privacy.samplingRate is ${localSteps} steps in each round, more than ${LARGEST_LOCAL_STEPS}`,
+			`training.localEpochs / privacy.samplingRate is ${localSteps} steps in each round, more than ${MAX_LOCAL_STEPS}`,
 			{ localSteps },
 		);
 	}
@@ -78,7 +78,7 @@ export function planSiteNoise(
 			sensitivity: unit * grid.scale * Math.sqrt(METRICS) + Math.sqrt(METRICS),
 		});
 	let metricUnit = aggregation.updateNormBound / FINE_GRID;
-	while (sigmaAt(metricUnit) > LARGEST_SIGMA && metricUnit * grid.scale > 1) metricUnit /= 2;
+	while (sigmaAt(metricUnit) > MAX_SIGMA && metricUnit * grid.scale > 1) metricUnit /= 2;
 	const noise = {
 		noiseMultiplier,
 		evaluationMultiplier,

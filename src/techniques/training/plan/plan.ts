@@ -37,7 +37,7 @@ import {
 	hashedCompression,
 	planCompression,
 } from "./compressionPlan.ts";
-import { planSiteNoise } from "./localNoisePlan.ts";
+import { planLocalNoise } from "./localNoisePlan.ts";
 import { planReports, type ReportPlan } from "./lossReports.ts";
 import { withRoomForBound } from "./sharedNoiseBound.ts";
 import { planSharedNoise } from "./sharedNoisePlan.ts";
@@ -222,7 +222,7 @@ function planNoise(outline: PlanOutline, spec: ResolvedJobSpec, who: Participati
 		case "none":
 			return planWithoutNoise(outline, spec, room);
 		case "site_gaussian":
-			return planSiteNoise(outline, privacy, spec, room);
+			return planLocalNoise(outline, privacy, spec, room);
 		case "distributed_gaussian": {
 			const plan = planSharedNoise(outline, privacy, spec, who);
 			return isScreened(spec) ? withRoomForBound(spec, plan) : plan;
@@ -231,17 +231,17 @@ function planNoise(outline: PlanOutline, spec: ResolvedJobSpec, who: Participati
 }
 
 /** What the past vectors of correlated noise may take, in the certified state and once more at each site. */
-const LARGEST_PAST_BYTES = 2 ** 28;
+const MAX_PAST_BYTES = 2 ** 28;
 
 function correlationOf(privacy: SharedNoise, length: number): CorrelationStrategy | undefined {
 	const { correlation: kind, minimumSeparation, bands } = privacy;
 	if (kind === "none" || minimumSeparation === undefined) return undefined;
 	const strategy = correlationStrategy({ kind, minimumSeparation, bands });
 	const bytes = Float64Array.BYTES_PER_ELEMENT * length * participationReach(strategy).releases;
-	if (bytes > LARGEST_PAST_BYTES) {
+	if (bytes > MAX_PAST_BYTES) {
 		throw new AlthingError(
 			"job.invalid",
-			`correlated noise keeps ${Math.ceil(bytes / 2 ** 20)} MiB of past sums for this model, more than ${LARGEST_PAST_BYTES / 2 ** 20}: ask for fewer privacy.bands, for correlation tree, or for a smaller model`,
+			`correlated noise keeps ${Math.ceil(bytes / 2 ** 20)} MiB of past sums for this model, more than ${MAX_PAST_BYTES / 2 ** 20}: ask for fewer privacy.bands, for correlation tree, or for a smaller model`,
 			{ bytes },
 		);
 	}

@@ -2,7 +2,7 @@
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { modelFor } from "../job/modelChoice.ts";
-import { leastScreenedCoordinates, numbersTold } from "../robustness/leakageBound.ts";
+import { leakageBound, leastScreenedCoordinates } from "../robustness/leakageBound.ts";
 import { planCompression } from "./compressionPlan.ts";
 import { sharedParametersOf } from "./sharedParameters.ts";
 import { updateLayoutOf } from "./updateLayout.ts";
@@ -34,7 +34,7 @@ export function requireScreeningRoom(spec: ResolvedJobSpec, participants: number
 	if (unknowns >= least) return;
 	throw new AlthingError(
 		"job.invalid",
-		`robustness.mode ${mode} is not for so small a model: an update of this job has ${unknowns} values, and everybody would be told ${numbersTold(screened)} numbers of it in each attempt of a round, which could give it away; it needs ${least} values. Use robustness.mode norm_bound, which tells none, take a larger model, or have each site protect its own update (privacy.mechanism site_gaussian)`,
+		`robustness.mode ${mode} is not for so small a model: an update of this job has ${unknowns} values, and everybody would be told ${leakageBound(screened)} numbers of it in each attempt of a round, which could give it away; it needs ${least} values. Use robustness.mode norm_bound, which tells none, take a larger model, or have each site protect its own update (privacy.mechanism site_gaussian)`,
 		{ mode, participants },
 	);
 }

@@ -23,7 +23,7 @@ import { reachOfRecord, SAMPLE_TAIL } from "./recordReach.ts";
 const CLIENT_EVALUATION_RATIO = 2;
 
 /** Records whose gradients a site's encoded sum has room for, however small the batch. */
-const LEAST_SITE_BATCH = 16;
+const MIN_SITE_BATCH = 16;
 
 /** A level of the schedule, with what the accountant asks for it. */
 type Level = Pick<RoundNoise, "noiseMultiplier" | "evaluationMultiplier">;
@@ -135,7 +135,7 @@ function requireRoomInDelta(delta: number, rounds: number): void {
 }
 
 /** Most copies of a figure that are tried. */
-const MOST_COPIES = 4096;
+const MAX_COPIES = 4096;
 
 /**
  * The layout and encoding of the fewest bits. Without compression one coordinate a figure. A rotated
@@ -148,7 +148,7 @@ function smallestVector(
 	encodingFor: (length: number, perSiteBound: number) => EncodingPlan,
 ): ReturnType<typeof laidOut> & Pick<TrainingPlan, "encoding"> {
 	let best: (ReturnType<typeof laidOut> & Pick<TrainingPlan, "encoding">) | undefined;
-	for (let copies = 1; copies <= MOST_COPIES; copies *= 4) {
+	for (let copies = 1; copies <= MAX_COPIES; copies *= 4) {
 		const plan = laidOut(outline, { kind: "copies", copies });
 		const figures = bounds.figures / Math.sqrt(copies);
 		const bound = Math.max(bounds.update, figures);
@@ -168,7 +168,7 @@ function smallestVector(
  */
 function updateBound({ compression }: PlanOutline, perSiteBound: number, share: number): number {
 	if (compression === undefined || !compression.rotated) return perSiteBound;
-	const norm = Math.min(perSiteBound, Math.max(LEAST_SITE_BATCH, 2 * share));
+	const norm = Math.min(perSiteBound, Math.max(MIN_SITE_BATCH, 2 * share));
 	return norm * rangeOfCoordinates(compression);
 }
 
@@ -269,7 +269,7 @@ function reachOf(
 		privacy.clipping === "adaptive" ? Math.sqrt(1 + (withinUnit * withinUnit) / 4) : privacy.clippingNorm;
 	// A whole update is clipped in double precision: its norm is off by less than a float32's rounding.
 	if (privacy.unit === "client") return { clippingNorm: norm * (1 + 2 ** -24), perSiteBound: 1 };
-	const perSiteBound = Math.max(LEAST_SITE_BATCH, batch / 2);
+	const perSiteBound = Math.max(MIN_SITE_BATCH, batch / 2);
 	const clippingNorm = reachOfRecord(norm, batch, compression?.rotated === true);
 	if (correlation === undefined) return { clippingNorm, perSiteBound };
 	const { columnNorm, rowSum, releases } = participationReach(correlation);

@@ -11,7 +11,7 @@ import type { TrainingPlan } from "../plan/plan.ts";
 import { coordinateMedian } from "../robustness/coordinates.ts";
 import { requireChoiceFits, robustAggregate } from "../robustness/robustAggregate.ts";
 import type { ClearChoice } from "../robustness/robustnessChoice.ts";
-import type { CommonState } from "./globalState.ts";
+import type { GlobalState } from "./globalState.ts";
 
 const BYTES_PER_VALUE = 4;
 
@@ -48,7 +48,7 @@ export function publicBytesOf({ publicValues }: Pick<TrainingPlan, "publicValues
 export interface RobustMean {
 	readonly mean: Float64Array;
 	/** For the next common state. */
-	readonly kept: Pick<CommonState, "lastAggregate">;
+	readonly kept: Pick<GlobalState, "lastAggregate">;
 	/** Places of the survivors whose vectors count for nothing. */
 	readonly leftOut: readonly number[];
 }
@@ -61,7 +61,7 @@ export interface RobustMean {
 export function robustMean(
 	spec: ResolvedJobSpec,
 	plan: TrainingPlan,
-	state: CommonState,
+	state: GlobalState,
 	parts: readonly Uint8Array[],
 	seed: Uint8Array,
 ): RobustMean {

@@ -42,7 +42,7 @@ import {
 } from "./compressionState.ts";
 import { initialNormBound } from "./robustUpdate.ts";
 
-export interface CommonState {
+export interface GlobalState {
 	/** Robustness reputation: a score of each participant of the job, in their order. */
 	readonly reputations?: Float64Array;
 	/** Robustness reputation: how far each score has been out, in the same order. */
@@ -84,7 +84,7 @@ export function initialState(
 	jobId: string,
 	seed: Uint8Array,
 	start?: Float32Array,
-): CommonState {
+): GlobalState {
 	const { privacy, training, model } = spec;
 	if (model.start !== undefined && start === undefined)
 		throw new AlthingError(
@@ -133,7 +133,7 @@ function apart(
  * Layout, little-endian: magic u32, parameter count u32, float32 parameters, optimizer state; in the
  * extended form the optimizer state's length u32 before it and canonical CBOR of the rest behind it.
  */
-export function encodeCommonState(state: CommonState): Uint8Array {
+export function encodeGlobalState(state: GlobalState): Uint8Array {
 	return joined(partsOf(state));
 }
 
@@ -141,12 +141,12 @@ export function encodeCommonState(state: CommonState): Uint8Array {
  * The same, written over the encoding that the state was decoded from and has changed in place, where it has that
  * length: then nothing large is copied.
  */
-export function encodeCommonStateInto(bytes: Uint8Array, state: CommonState): Uint8Array {
+export function encodeGlobalStateInto(bytes: Uint8Array, state: GlobalState): Uint8Array {
 	const parts = partsOf(state);
 	return writtenInto(bytes.length === sizeOf(parts) ? bytes : new Uint8Array(sizeOf(parts)), parts);
 }
 
-function partsOf(state: CommonState): Uint8Array[] {
+function partsOf(state: GlobalState): Uint8Array[] {
 	const { parameters, optimizer, clippingNorm, decoder, allocation, compression } = state;
 	const { controlVariate, clusterLosses, normBound, lastAggregate, reputations, standings } = state;
 	const byMode =
@@ -190,7 +190,7 @@ const restSchema = z.strictObject({
  * The parameters stay in the memory of the bytes.
  * @throws AlthingError `training.bad_state` when the bytes are no state of `parameterCount` parameters.
  */
-export function decodeCommonState(bytes: Uint8Array, parameterCount: number): CommonState {
+export function decodeGlobalState(bytes: Uint8Array, parameterCount: number): GlobalState {
 	const damaged = (): never => {
 		throw new AlthingError(
 			"training.bad_state",

@@ -1,6 +1,6 @@
 /** What a regression's figures are in the unit of its label, which people know. */
 
-import type { DataDescription } from "../../../data/schema.ts";
+import type { DatasetSchema } from "../../../data/schema.ts";
 import { unitOf } from "../../../learning/formats/describedRecords.ts";
 import type { Task } from "../../../learning/model.ts";
 
@@ -8,14 +8,14 @@ import type { Task } from "../../../learning/model.ts";
  * Mean distance between predictions and labels.
  * @param score mean of exampleScore: 1 minus half the distance, on the scale of the features
  */
-export function errorOf(description: Pick<DataDescription, "features" | "label">, score: number): number {
+export function errorOf(description: Pick<DatasetSchema, "features" | "label">, score: number): number {
 	return 2 * (1 - score) * (unitOf(description)?.factor ?? 1);
 }
 
 /** The error of a record that scores 0; undefined for a model that is no regression. */
 export function largestErrorOf(
 	task: Task,
-	description: Pick<DataDescription, "features" | "label">,
+	description: Pick<DatasetSchema, "features" | "label">,
 ): number | undefined {
 	return task === "regression" ? errorOf(description, 0) : undefined;
 }

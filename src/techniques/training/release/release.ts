@@ -13,7 +13,7 @@ import { type ClusterPhase, clusterPhase } from "../job/personalizationChoice.ts
 import { appendsSums } from "../job/statisticsChoice.ts";
 import { optimizerOf } from "../job/trainingChoice.ts";
 import { takeFigures } from "../local/figures.ts";
-import { LOSS_UNIT, MOST_STEPS, variateUnit } from "../local/localSteps.ts";
+import { LOSS_UNIT, MAX_STEPS, variateUnit } from "../local/localSteps.ts";
 import { allocationAfter } from "../plan/adaptiveNoise.ts";
 import { boundedWeightOf, weightedDivisor } from "../plan/boundedWeight.ts";
 import { noiseLevelOf, type TrainingPlan } from "../plan/plan.ts";
@@ -21,7 +21,7 @@ import { placeShared } from "../plan/sharedParameters.ts";
 import { keptOfShared } from "../shares/sharedUpdate.ts";
 import { withAppendedSum } from "./appendedSums.ts";
 import { clearChoiceOf, robustMean } from "./clearUpdate.ts";
-import type { CommonState } from "./globalState.ts";
+import type { GlobalState } from "./globalState.ts";
 import { reputationAfter } from "./reputationUpdate.ts";
 import { isScreened, normBoundAfter, siteNormBound } from "./robustUpdate.ts";
 import { type RoundCompression, roundCompression } from "./roundCompression.ts";
@@ -30,11 +30,11 @@ export function applyRelease(
 	input: OpenedSum & {
 		readonly spec: ResolvedJobSpec;
 		readonly plan: TrainingPlan;
-		readonly state: CommonState;
+		readonly state: GlobalState;
 		/** The next state is written over the state's own vectors where it can be. */
 		readonly inPlace?: boolean;
 	},
-): { state: CommonState; metrics: RoundMetrics; leftOut?: readonly number[] } {
+): { state: GlobalState; metrics: RoundMetrics; leftOut?: readonly number[] } {
 	const { spec, plan, state, round, sum, survivors, inPlace } = input;
 	const { metrics: figures, weights } = takeFigures(plan, sum);
 	const compression =
@@ -90,11 +90,11 @@ export function applyRelease(
 /** What the sum says in real units; of compressed updates, and with correlated noise, all of it is needed at once. */
 function releasedValues(
 	{ layout, encoding, correlation }: TrainingPlan,
-	state: CommonState,
+	state: GlobalState,
 	round: number,
 	sum: Uint32Array,
 	compression: RoundCompression | undefined,
-): { readonly estimate: Values } & Pick<CommonState, "decoder"> {
+): { readonly estimate: Values } & Pick<GlobalState, "decoder"> {
 	const released = decodedValues(sum.subarray(0, layout.update), encoding);
 	if (compression === undefined && correlation === undefined) return { estimate: released };
 	const values = whole(released);
@@ -115,7 +115,7 @@ function unitsOf(
 	spec: ResolvedJobSpec,
 	{ whole }: TrainingPlan,
 	phase: ClusterPhase,
-	state: CommonState,
+	state: GlobalState,
 	sums: { readonly weights: Float64Array; readonly survivors: number; readonly bounded: number },
 ): number[] {
 	const { privacy, aggregation } = spec;
@@ -135,7 +135,7 @@ function unitsOf(
 		if (weight <= 0) return 1;
 		const mean = aggregation.updateNormBound / weight;
 		// FedNova: updates by step are moved along by the sites' mean number of steps.
-		return whole.steps === undefined ? mean : mean * ((weights[whole.steps]! / weight) * MOST_STEPS);
+		return whole.steps === undefined ? mean : mean * ((weights[whole.steps]! / weight) * MAX_STEPS);
 	});
 }
 
@@ -158,10 +158,10 @@ function stateAfter(
 	spec: ResolvedJobSpec,
 	plan: TrainingPlan,
 	phase: ClusterPhase,
-	state: CommonState,
+	state: GlobalState,
 	means: Values,
 	inPlace: boolean | undefined,
-): Pick<CommonState, "parameters" | "optimizer" | "clusterLosses"> {
+): Pick<GlobalState, "parameters" | "optimizer" | "clusterLosses"> {
 	if (phase === "measured") {
 		const losses = whole(part(means, 0, plan.whole.clusters));
 		return { ...state, clusterLosses: Array.from(losses, (value) => value / LOSS_UNIT) };
@@ -195,7 +195,7 @@ function gradientOf(
 function controlVariateAfter(
 	{ training }: ResolvedJobSpec,
 	{ whole: layout, participants }: TrainingPlan,
-	{ controlVariate, clippingNorm = 1 }: CommonState,
+	{ controlVariate, clippingNorm = 1 }: GlobalState,
 	estimate: Values,
 ): Float64Array | undefined {
 	if (controlVariate === undefined || layout.variates === undefined) return undefined;
@@ -208,7 +208,7 @@ function controlVariateAfter(
 function clippingNormAfter(
 	{ privacy }: ResolvedJobSpec,
 	plan: TrainingPlan,
-	state: CommonState,
+	state: GlobalState,
 	estimate: Values,
 	divisor: number,
 ): number | undefined {

@@ -10,10 +10,10 @@ import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { nextReputations, nextStandings } from "../robustness/directionReputation.ts";
 import type { RobustnessChoice } from "../robustness/robustnessChoice.ts";
 import { norm } from "../robustness/vectors.ts";
-import type { CommonState } from "./globalState.ts";
+import type { GlobalState } from "./globalState.ts";
 
 type Reputation = Extract<RobustnessChoice, { mode: "reputation" }>;
-type Kept = Pick<CommonState, "reputations" | "standings" | "lastAggregate">;
+type Kept = Pick<GlobalState, "reputations" | "standings" | "lastAggregate">;
 
 /** Length of the public direction that inputs are projected on, as the screening has it. */
 const DIRECTION_LENGTH = 32;

@@ -14,7 +14,7 @@ import { sharedNoiseBound } from "../plan/sharedNoiseBound.ts";
 import { SCREENED_MODES } from "../robustness/robustnessChoice.ts";
 import { nextNormBound } from "../robustness/runningBound.ts";
 import { selectionLeavesOut } from "../robustness/spectralSelection.ts";
-import type { CommonState } from "./globalState.ts";
+import type { GlobalState } from "./globalState.ts";
 import { reputationRules } from "./reputationUpdate.ts";
 
 /** Encodings leave room for so many sites, so that no length that the screening has to tell apart wraps. */
@@ -40,13 +40,13 @@ export function clientMomentumOf({ robustness }: Pick<ResolvedJobSpec, "robustne
 /** L2 norm that a site's vector has at most in the round that starts from a state, before it is encoded. */
 export function siteNormBound(
 	{ aggregation }: Pick<Choice, "aggregation">,
-	{ normBound = aggregation.updateNormBound }: Pick<CommonState, "normBound">,
+	{ normBound = aggregation.updateNormBound }: Pick<GlobalState, "normBound">,
 ): number {
 	return Math.min(normBound, aggregation.updateNormBound);
 }
 
 /** Everybody judges everybody's statements, and the coordinator keeps every input until then. */
-const MOST_SCREENED = 128;
+const MAX_SCREENED = 128;
 
 /**
  * Refuses a job whose inputs would be screened among more participants than they can be, or whose buffer the
@@ -66,17 +66,17 @@ export function requireScreenable(
 			{ participants, corruption, minimumSurvivors },
 		);
 	}
-	if (participants <= MOST_SCREENED) return;
+	if (participants <= MAX_SCREENED) return;
 	throw new AlthingError(
 		"job.invalid",
-		`robustness.mode ${spec.robustness?.mode}, the default, is for ${MOST_SCREENED} contributors to a round at most, not ${participants}: ask fewer of them with selection.size, or say robustness.mode none, whose mean one participant can ruin`,
+		`robustness.mode ${spec.robustness?.mode}, the default, is for ${MAX_SCREENED} contributors to a round at most, not ${participants}: ask fewer of them with selection.size, or say robustness.mode none, whose mean one participant can ruin`,
 		{ participants },
 	);
 }
 
 /** A selection is made among so many; distances between fewer tell too much, and more do not fit into a message. */
-const LEAST_SELECTED_FROM = 10;
-const MOST_SELECTED_FROM = 101;
+const MIN_SELECTED_FROM = 10;
+const MAX_SELECTED_FROM = 101;
 
 /**
  * Refuses a job whose participants are too few, or too many, for its selection.
@@ -99,11 +99,11 @@ export function requireSelectable(
 		refuse(
 			`shares sketches that the ${corruption} participants who may be corrupt, by the federation's charter, could read together; set robustness.attackers to ${corruption} or more`,
 		);
-	const least = Math.max(LEAST_SELECTED_FROM, 4 * attackers + 1);
+	const least = Math.max(MIN_SELECTED_FROM, 4 * attackers + 1);
 	if (participants < least)
 		refuse(`needs ${least} participants, not ${participants}; use norm_bound, or fewer robustness.attackers`);
-	if (participants > MOST_SELECTED_FROM)
-		refuse(`is for ${MOST_SELECTED_FROM} participants at most, not ${participants}; use norm_bound`);
+	if (participants > MAX_SELECTED_FROM)
+		refuse(`is for ${MAX_SELECTED_FROM} participants at most, not ${participants}; use norm_bound`);
 	const selected = participants - selectionLeavesOut(attackers);
 	if (selected < minimumSurvivors)
 		refuse(
@@ -112,7 +112,7 @@ export function requireSelectable(
 }
 
 /** Bound of the first round, for the common state; nothing where there is no bound that moves. */
-export function initialNormBound(spec: Choice): Pick<CommonState, "normBound"> {
+export function initialNormBound(spec: Choice): Pick<GlobalState, "normBound"> {
 	const isFixed = spec.robustness?.mode === "strict" || spec.privacy.mechanism === "distributed_gaussian";
 	return isScreened(spec) && !isFixed ? { normBound: spec.aggregation.updateNormBound } : {};
 }
@@ -124,9 +124,9 @@ export function initialNormBound(spec: Choice): Pick<CommonState, "normBound"> {
 export function normBoundAfter(
 	spec: Choice,
 	plan: TrainingPlan,
-	state: CommonState,
+	state: GlobalState,
 	norms: readonly number[] | undefined,
-): Pick<CommonState, "normBound"> {
+): Pick<GlobalState, "normBound"> {
 	const { normBound } = state;
 	if (normBound === undefined || norms === undefined || norms.length === 0)
 		return { ...(normBound === undefined ? {} : { normBound }) };
@@ -138,7 +138,7 @@ export function normBoundAfter(
 export function screeningRules(
 	spec: Choice & Pick<ResolvedJobSpec, "training">,
 	plan: TrainingPlan,
-	state: CommonState,
+	state: GlobalState,
 ): {
 	readonly coordinates: number;
 	readonly normBound: number;
@@ -197,7 +197,7 @@ export interface RobustUpdate {
  */
 export function robustUpdate(
 	spec: Choice,
-	state: CommonState,
+	state: GlobalState,
 	sent: { readonly update: Values; readonly weight: number },
 	momentum: Float32Array | undefined,
 ): RobustUpdate {

@@ -2,7 +2,7 @@
 import { AlthingError } from "../../../../crypto/error.ts";
 
 /** Least number of vectors for f attackers, with its source. */
-const LEAST_VECTORS = {
+const MIN_VECTORS = {
 	/** Yin et al. 2018: a majority of every coordinate is honest. */
 	coordinate_median: (f: number) => 2 * f + 1,
 	/** Yin et al. 2018: f are cut at each end, and something is left. */
@@ -25,11 +25,11 @@ const LEAST_VECTORS = {
 	nearest_neighbours: (f: number) => 2 * f + 1,
 } as const;
 
-export type BoundedRule = keyof typeof LEAST_VECTORS;
+export type BoundedRule = keyof typeof MIN_VECTORS;
 
 /** Fewest vectors that `rule` may be applied to when `attackers` of them are wrong. */
 export function leastVectors(rule: BoundedRule, attackers: number): number {
-	return LEAST_VECTORS[rule](attackers);
+	return MIN_VECTORS[rule](attackers);
 }
 
 /** @throws AlthingError `robustness.too_many_attackers`, or `robustness.bad_argument` for attackers that are no count */

@@ -26,7 +26,7 @@ const SETTLED_AFTER_ROUNDS = 20;
 /** Weight of the past in a standing: an average over about fifty rounds. */
 const STANDING_DECAY = 0.98;
 /** No round counts for more deviations than that. */
-const MOST_DEVIATIONS = 10;
+const MAX_DEVIATIONS = 10;
 /** A standing above so many times the median one is an outlier's. */
 const STANDINGS = 3;
 
@@ -120,7 +120,7 @@ export function nextStandings(
 	const deviation = medianOf(distances);
 	for (const [k, place] of places.entries()) {
 		const distance = distances[k]!;
-		const deviations = distance > 0 ? Math.min(MOST_DEVIATIONS, distance / deviation) : 0;
+		const deviations = distance > 0 ? Math.min(MAX_DEVIATIONS, distance / deviation) : 0;
 		next[place] = STANDING_DECAY * next[place]! + (1 - STANDING_DECAY) * deviations;
 	}
 	return next;

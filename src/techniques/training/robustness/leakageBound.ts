@@ -6,7 +6,7 @@
 import { SIGN_PROJECTIONS } from "../../../../crypto/masking/signProjection.ts";
 
 /** Sessions of a round that may tell numbers of contributions; when none of them leads to a sum, the round is given up. */
-export const MOST_SCREENINGS = 3;
+export const MAX_SCREENINGS = 3;
 /**
  * Coordinates for each number that a round may tell. So a round tells an eighth of an update's directions. Fewer
  * could tell all of a coarse one: a combination of 400 values of one bit has about six bits.
@@ -22,11 +22,11 @@ export interface Screened {
 }
 
 /** Numbers that one screening tells of each update. */
-export function numbersTold({ reputation, compared }: Screened): number {
+export function leakageBound({ reputation, compared }: Screened): number {
 	return reputation || compared > 0 ? SIGN_PROJECTIONS + Number(reputation) + compared : 0;
 }
 
 /** Fewest coordinates of an update that nothing else protects, for it to be screened. */
 export function leastScreenedCoordinates(screened: Screened): number {
-	return COORDINATES_A_NUMBER * MOST_SCREENINGS * numbersTold(screened);
+	return COORDINATES_A_NUMBER * MAX_SCREENINGS * leakageBound(screened);
 }

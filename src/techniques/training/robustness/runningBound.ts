@@ -14,9 +14,9 @@ const QUANTILE = 0.4;
 /** The bound is this much above the quantile. */
 const ROOM = 1.25;
 /** From round to round the bound changes by this factor at most. */
-const LARGEST_CHANGE = 1.5;
+const MAX_CHANGE = 1.5;
 /** It does not sink below this part of the largest: the grid is made for the latter. */
-const LEAST_PART = 2 ** -10;
+const MIN_PART = 2 ** -10;
 
 /**
  * @param norms of the updates in the last sum, at least one
@@ -26,6 +26,6 @@ const LEAST_PART = 2 ** -10;
 export function nextNormBound(norms: readonly number[], bound: number, largest: number): number {
 	const order = ascending(Float64Array.from(norms));
 	const below = norms[order[Math.floor(QUANTILE * (norms.length - 1))]!]!;
-	const least = Math.max(bound / LARGEST_CHANGE, largest * LEAST_PART);
-	return Math.min(Math.max(below * ROOM, least), bound * LARGEST_CHANGE, largest);
+	const least = Math.max(bound / MAX_CHANGE, largest * MIN_PART);
+	return Math.min(Math.max(below * ROOM, least), bound * MAX_CHANGE, largest);
 }

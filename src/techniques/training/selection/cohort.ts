@@ -29,10 +29,10 @@ export function invitedOf(choice: Sized): number {
 }
 
 /** Participants of a job that adds up under masks: of two, each would have the other's part. */
-export const LEAST_ADDING = 3;
+export const MIN_ADDING = 3;
 
 /** Honest vectors in a sum that is opened, whoever is corrupt, at least: the others would be told a single one. */
-export const LEAST_HONEST = 2;
+export const MIN_HONEST = 2;
 
 /**
  * Fewest survivors whose sum may be opened where f participants may be corrupt. All of those are assumed to be
@@ -42,7 +42,7 @@ export const LEAST_HONEST = 2;
  * - 2 f: with fewer, the corrupt would hold enough shares to reconstruct everybody's secrets.
  */
 export function leastSurvivors(corruption: number): number {
-	return Math.max(2 * corruption, corruption + LEAST_HONEST);
+	return Math.max(2 * corruption, corruption + MIN_HONEST);
 }
 
 /**

@@ -13,14 +13,14 @@ import { drawn, type PublicDraw, shuffled, uniformIntegers } from "./publicDraw.
 import type { Characteristics, SelectionChoice } from "./selectionChoice.ts";
 
 /** Of a participant that has reported none: it is tried. */
-const LARGEST_LOSS = 254;
+const MAX_LOSS = 254;
 /** What a round without a report adds to a participant's utility, and all of them at most. */
 const BONUS_A_ROUND = 4;
-const LARGEST_BONUS = 128;
+const MAX_BONUS = 128;
 /** A secure sum has at least three share holders. */
-const LEAST_ASKED = 3;
+const MIN_ASKED = 3;
 /** Least chance of a participant under `availability`, in 1/1024 of the best one's: who was away can come back. */
-const LEAST_RELIABILITY = 64;
+const MIN_RELIABILITY = 64;
 
 export interface SelectionRule {
 	readonly choice: SelectionChoice;
@@ -45,7 +45,7 @@ export function selectParticipants(rule: SelectionRule, round: SelectionRound): 
 		choice.strategy === "poisson"
 			? members.filter((peer) => drawn(round, peer, choice.probability)).length
 			: invitedOf(choice);
-	const wanted = Math.min(members.length, Math.max(asked, minimumSurvivors, LEAST_ASKED) * (attempt + 1));
+	const wanted = Math.min(members.length, Math.max(asked, minimumSurvivors, MIN_ASKED) * (attempt + 1));
 	return firstOf(rule, round, wanted).sort();
 }
 
@@ -67,12 +67,12 @@ function firstOf(rule: SelectionRule, round: SelectionRound, wanted: number): Pe
 			return weightedDraw(round, round.members, weight, wanted);
 		}
 		case "availability": {
-			const weight = byPeer(round, ({ reliability }) => Math.max(LEAST_RELIABILITY, reliability));
+			const weight = byPeer(round, ({ reliability }) => Math.max(MIN_RELIABILITY, reliability));
 			return weightedDraw(round, round.members, weight, wanted);
 		}
 		case "power_of_choice": {
 			const candidates = order.slice(0, Math.max(choice.candidates, wanted));
-			const loss = byPeer(round, ({ loss }) => loss ?? LARGEST_LOSS);
+			const loss = byPeer(round, ({ loss }) => loss ?? MAX_LOSS);
 			const rest = order.slice(candidates.length);
 			return [...candidates.sort((a, b) => loss(b) - loss(a)), ...rest].slice(0, wanted);
 		}
@@ -109,8 +109,8 @@ function byUtility(
 	const utility = byPeer(
 		round,
 		({ loss, lastSurvived }) =>
-			(loss ?? LARGEST_LOSS) +
-			Math.min(LARGEST_BONUS, BONUS_A_ROUND * (lastSurvived < 0 ? round.round : round.round - lastSurvived)),
+			(loss ?? MAX_LOSS) +
+			Math.min(MAX_BONUS, BONUS_A_ROUND * (lastSurvived < 0 ? round.round : round.round - lastSurvived)),
 	);
 	const ranked = [...order].sort((a, b) => utility(b) - utility(a));
 	// One after the other, so that a longer beginning contains the shorter ones.

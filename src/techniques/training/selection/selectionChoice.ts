@@ -13,7 +13,7 @@ export const characteristicsSchema = z
 
 export type Characteristics = z.infer<typeof characteristicsSchema>;
 
-const MOST_VALUES = 32;
+const MAX_VALUES = 32;
 const size = z
 	.int()
 	.min(2)
@@ -31,8 +31,8 @@ const characteristic = characteristicName.describe(
 const perValue = <T extends z.ZodType>(of: T) =>
 	z
 		.record(characteristicName, of)
-		.refine((values) => Object.keys(values).length >= 1 && Object.keys(values).length <= MOST_VALUES, {
-			message: `name 1 to ${MOST_VALUES} values`,
+		.refine((values) => Object.keys(values).length >= 1 && Object.keys(values).length <= MAX_VALUES, {
+			message: `name 1 to ${MAX_VALUES} values`,
 		});
 
 export const selectionSchema = z.discriminatedUnion("strategy", [

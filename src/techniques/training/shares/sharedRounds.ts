@@ -7,7 +7,7 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import type { Participation } from "../../../jobs/participation.ts";
 import type { AppliedSum, SumPlan } from "../../../jobs/sumRounds.ts";
-import type { JobPlan, SiteJob, SiteOutcome } from "../../../jobs/technique.ts";
+import type { JobPlan, LocalJob, LocalOutcome } from "../../../jobs/technique.ts";
 import { type Circuit, circuitHash } from "../../mpc/circuit.ts";
 import { committeeSize } from "../../mpc/committee.ts";
 import { scheduleOf } from "../../mpc/execution/schedule.ts";
@@ -15,12 +15,12 @@ import { bytesSent } from "../../mpc/execution/traffic.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { requireBreakdown } from "../robustness/breakdown.ts";
 import type { SharedChoice } from "../robustness/robustnessChoice.ts";
-import { MOST_APART, MOST_ATTACKERS_OF_MANY } from "../robustness/shares/multiKrum.ts";
+import { MAX_APART, MAX_ATTACKERS_OF_MANY } from "../robustness/shares/multiKrum.ts";
 import {
-	MOST_SITES,
+	type LocalVectors,
+	MAX_SITES,
 	SHARED_RULES,
 	type SharedShape,
-	type SiteVectors,
 } from "../robustness/shares/sharedRule.ts";
 
 /** Of a job whose rounds are computed on shares. */
@@ -30,8 +30,8 @@ export interface SharedPlan extends JobPlan, Pick<SumPlan, "initialState"> {
 
 /** What a worker thread does for it, beside `contribute`. @property opened results of the round's computations so far */
 export interface SharedTasks {
-	shareUpdate(job: SiteJob, task: ShareUpdateTask): Promise<SiteOutcome<SiteVectors>>;
-	applyShared(job: SiteJob, task: ApplySharedTask): Promise<SiteOutcome<AppliedSum>>;
+	shareUpdate(job: LocalJob, task: ShareUpdateTask): Promise<LocalOutcome<LocalVectors>>;
+	applyShared(job: LocalJob, task: ApplySharedTask): Promise<LocalOutcome<AppliedSum>>;
 }
 
 export interface ShareUpdateTask {
@@ -51,7 +51,7 @@ export interface ApplySharedTask {
 }
 
 /** Of what one site sends in a round: more would take minutes on ordinary links. */
-const MOST_BYTES_A_ROUND = 50_000_000;
+const MAX_BYTES_A_ROUND = 50_000_000;
 /** Multi-Krum may send this much more for each participant: the check of its update takes that whatever the model. */
 const BYTES_A_LENGTH_CHECK = 1_000_000;
 
@@ -156,20 +156,20 @@ export function planSharedRounds(
 		refuse(
 			`hides updates from ${Math.ceil(sites / 2) - 1} of ${sites} participants, and ${corrupt} may be corrupt, by the federation's charter: let more take part`,
 		);
-	if (sites > MOST_SITES[rule])
+	if (sites > MAX_SITES[rule])
 		refuse(
-			`computes ${rule} of ${MOST_SITES[rule]} participants at most, not ${sites}: use ${rule === "multi_krum" ? "" : "robustness.rule multi_krum, which is for 101, or "}robustness.mode reputation or norm_bound, which are for 128`,
+			`computes ${rule} of ${MAX_SITES[rule]} participants at most, not ${sites}: use ${rule === "multi_krum" ? "" : "robustness.rule multi_krum, which is for 101, or "}robustness.mode reputation or norm_bound, which are for 128`,
 		);
-	if (rule === "multi_krum" && sites > MOST_APART && attackers > MOST_ATTACKERS_OF_MANY)
+	if (rule === "multi_krum" && sites > MAX_APART && attackers > MAX_ATTACKERS_OF_MANY)
 		refuse(
-			`stands ${MOST_ATTACKERS_OF_MANY} attackers among more than ${MOST_APART} participants, not ${attackers}: use robustness.mode reputation`,
+			`stands ${MAX_ATTACKERS_OF_MANY} attackers among more than ${MAX_APART} participants, not ${attackers}: use robustness.mode reputation`,
 		);
-	const parties = sites > MOST_APART ? committeeSize(sites, corrupt) : sites;
-	const threshold = sites > MOST_APART ? Math.floor((parties - 1) / 2) : corrupt;
+	const parties = sites > MAX_APART ? committeeSize(sites, corrupt) : sites;
+	const threshold = sites > MAX_APART ? Math.floor((parties - 1) / 2) : corrupt;
 	const shape = { sites, parties, attackers, length, figures };
 	const circuits = SHARED_RULES[rule].circuits(shape);
 	const sent = circuits.reduce((sum, circuit) => sum + bytesSent(circuit), 0);
-	const allowed = MOST_BYTES_A_ROUND + (rule === "multi_krum" ? sites * BYTES_A_LENGTH_CHECK : 0);
+	const allowed = MAX_BYTES_A_ROUND + (rule === "multi_krum" ? sites * BYTES_A_LENGTH_CHECK : 0);
 	if (sent > allowed)
 		refuse(
 			`would have each site send ${Math.ceil(sent / 1e6)} MB in a round for ${rule} over updates of ${length} numbers of ${sites} participants, and ${allowed / 1e6} are allowed: ${rule === "multi_krum" ? "" : "use robustness.rule multi_krum, which takes least for large models, or "}use robustness.mode reputation or norm_bound`,

@@ -1,13 +1,13 @@
 /** What a site shares of its update, and the public step from what was opened to the round's mean. */
 import { float32FromBytes } from "../../../learning/littleEndian.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
-import type { CommonState } from "../release/globalState.ts";
+import type { GlobalState } from "../release/globalState.ts";
 import { FIGURES } from "../robustness/shares/figures.ts";
 import {
+	type LocalVectors,
 	type Opened,
 	SHARED_RULES,
 	type SharedShape,
-	type SiteVectors,
 } from "../robustness/shares/sharedRule.ts";
 import { type SharedRounds, sharedChoiceOf } from "./sharedRounds.ts";
 
@@ -15,10 +15,10 @@ import { type SharedRounds, sharedChoiceOf } from "./sharedRounds.ts";
 export function sharedInputs(
 	spec: ResolvedJobSpec,
 	{ rule, shape }: SharedRounds,
-	state: CommonState,
+	state: GlobalState,
 	sent: { readonly vector: Uint32Array; readonly publicPart: Uint8Array },
 	opened: readonly Opened[],
-): SiteVectors {
+): LocalVectors {
 	const largest = largestShared(spec, shape, state);
 	const vector = Float64Array.from(float32FromBytes(sent.publicPart), (value) => value / largest);
 	const inputs = SHARED_RULES[rule].inputs(shape, vector, opened);
@@ -38,7 +38,7 @@ export interface SharedResult {
 export function sharedResult(
 	spec: ResolvedJobSpec,
 	{ rule, shape }: SharedRounds,
-	state: CommonState,
+	state: GlobalState,
 	opened: readonly Opened[],
 ): SharedResult {
 	const largest = largestShared(spec, shape, state);
@@ -53,7 +53,7 @@ export function sharedResult(
 export function keptOfShared(
 	spec: ResolvedJobSpec,
 	aggregate: Float64Array | undefined,
-): Pick<CommonState, "lastAggregate"> {
+): Pick<GlobalState, "lastAggregate"> {
 	return aggregate !== undefined && sharedChoiceOf(spec)?.rule === "trimmed_mean"
 		? { lastAggregate: aggregate }
 		: {};
@@ -69,7 +69,7 @@ const SPREAD = 8;
 function largestShared(
 	{ aggregation, robustness }: Pick<ResolvedJobSpec, "aggregation" | "robustness">,
 	{ length }: SharedShape,
-	{ lastAggregate }: Pick<CommonState, "lastAggregate">,
+	{ lastAggregate }: Pick<GlobalState, "lastAggregate">,
 ): number {
 	const { updateNormBound } = aggregation;
 	if (sharedChoiceOf({ robustness })?.rule !== "trimmed_mean") return updateNormBound;

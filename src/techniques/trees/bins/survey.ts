@@ -22,17 +22,17 @@ import {
 const FEWEST_PROBES = 3;
 /** Of the rounds of a job with noise, and so of its budget. */
 const SURVEY_SHARE = 0.1;
-const MOST_ROUNDS = 30;
+const MAX_ROUNDS = 30;
 const ROUNDS_WITHOUT_NOISE = 3;
 /** Its multiples are spread most evenly over [0, 1): no two rounds probe the same quantiles. */
 const GOLDEN_RATIO = 0.6180339887;
 /** Standard deviations of one bin's noise that a measured tail may be off by. */
 const TAIL_DOUBT = 8;
-const LEAST_SPREAD = 1e-6;
+const MIN_SPREAD = 1e-6;
 
 export function surveyRounds({ spec, hasNoise }: Table): number {
 	const { rounds } = spec.training;
-	return Math.min(Math.ceil(SURVEY_SHARE * rounds), hasNoise ? MOST_ROUNDS : ROUNDS_WITHOUT_NOISE);
+	return Math.min(Math.ceil(SURVEY_SHARE * rounds), hasNoise ? MAX_ROUNDS : ROUNDS_WITHOUT_NOISE);
 }
 
 export function surveySize(table: Table): StepSize {
@@ -165,7 +165,7 @@ function findings(
 	if (label?.kind !== "ordered") return { bins, output: { centre: 0, spread: 1 } };
 	const distribution = fitDistribution(label.bounds, survey[bins.length]!.probes);
 	const spread = spreadOf(distribution, TAIL_DOUBT * binNoise);
-	return { bins, output: { centre: quantileOf(distribution, 0.5), spread: Math.max(LEAST_SPREAD, spread) } };
+	return { bins, output: { centre: quantileOf(distribution, 0.5), spread: Math.max(MIN_SPREAD, spread) } };
 }
 
 function binsOf(table: Table, column: Column, { probes, counts }: Surveyed, binNoise: number): ColumnBins {

@@ -28,7 +28,7 @@ export interface ColumnAxis {
 	readonly note?: string;
 }
 
-const MOST_CATEGORIES = 10;
+const MAX_CATEGORIES = 10;
 /** An axis is stretched where so many of the records lie in this first part of it. */
 const CROWDED = { records: 0.7, part: 0.15 };
 /** Parts of the axis at which values end and missing ones begin. */
@@ -46,9 +46,9 @@ export function columnAxis(axis: EffectAxis, captions: Captions, pixels: Interva
 
 function listedAxis({ column, cells }: EffectAxis, captions: Captions, pixels: Interval): ColumnAxis {
 	const possible = [...cells.keys()].filter((cell) => captions.isPossible(column, cells[cell]!));
-	const isCut = possible.length > MOST_CATEGORIES;
+	const isCut = possible.length > MAX_CATEGORIES;
 	const shown = isCut
-		? possible.toSorted((a, b) => cells[b]!.share - cells[a]!.share).slice(0, MOST_CATEGORIES)
+		? possible.toSorted((a, b) => cells[b]!.share - cells[a]!.share).slice(0, MAX_CATEGORIES)
 		: possible;
 	const scale = linearScale([0, shown.length], pixels);
 	return {

@@ -8,7 +8,7 @@ import type { Effect } from "./effects.ts";
 import { PANEL, panelOf } from "./panels.ts";
 
 export const IMPORTANCES_FILE = "importances.svg";
-const MOST_BARS = 30;
+const MAX_BARS = 30;
 const PAGE = { columns: 3, panels: 12, most: 10 };
 const MARGIN_PX = 24;
 
@@ -39,7 +39,7 @@ export function readingNotes({ model }: Captions): string[] {
 
 function importancesSvg(effects: readonly Effect[], captions: Captions): string {
 	const [width, rowPx] = [760, 22];
-	const shown = effects.slice(0, MOST_BARS);
+	const shown = effects.slice(0, MAX_BARS);
 	const title = "What the model depends on";
 	const head = heading(title, width, [
 		`How far each column moves ${captions.score}, up or down, on average.`,

@@ -6,7 +6,7 @@ import { type Effect, type Explanation, gridOf } from "./effects.ts";
 import { curveFiles, IMPORTANCES_FILE, readingNotes } from "./pictures.ts";
 
 export const EFFECTS_FILE = "effects.json";
-const MOST_ROWS = 20;
+const MAX_ROWS = 20;
 
 /** Lines of Markdown. @param isExported whether the pictures lie beside the card */
 export function cardSection(
@@ -18,7 +18,7 @@ export function cardSection(
 	if (effects.length === 0) return [title, "", "No column yet: every record gets the same answer."];
 	const gain = captions.model.kind === "boosted_trees" ? ["Share of gain"] : [];
 	const rows = effects
-		.slice(0, MOST_ROWS)
+		.slice(0, MAX_ROWS)
 		.map((effect) => [
 			captions.effect(effect),
 			numberText(effect.importance),

@@ -16,7 +16,7 @@ export interface LeafRules {
 }
 
 /** Where the curvature is near zero, as for a rare class, Newton's step would overshoot by far. */
-const LARGEST_RATIO = 2;
+const MAX_RATIO = 2;
 
 /**
  * Newton's step in each leaf. A side with too few records gets no value of its own: it is merged with the other side
@@ -45,7 +45,7 @@ function leafFor(tree: Tree<LeafSums>, { stepSize, regularization }: LeafRules):
 				total(({ curvature }) => curvature[k]!),
 			) +
 				regularization);
-		return Math.fround(stepSize * Math.max(-LARGEST_RATIO, Math.min(LARGEST_RATIO, ratio)));
+		return Math.fround(stepSize * Math.max(-MAX_RATIO, Math.min(MAX_RATIO, ratio)));
 	});
 	return { values, records: Math.max(0, Math.round(total(({ records }) => records))) };
 }

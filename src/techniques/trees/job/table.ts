@@ -31,8 +31,8 @@ export interface Table {
 }
 
 /** A category's term has a contrast for each value, over all values: its cost grows with the square. */
-const MOST_VALUES = 1000;
-const MOST_COLUMNS = 10_000;
+const MAX_VALUES = 1000;
+const MAX_COLUMNS = 10_000;
 
 /** @throws AlthingError `job.model_mismatch` */
 export function tableOf(spec: ResolvedTreeJob): Table {
@@ -41,8 +41,8 @@ export function tableOf(spec: ResolvedTreeJob): Table {
 	if (label.kind === "none") throw mismatch("the data description has no label to learn");
 	if ("heldBy" in features)
 		throw mismatch("the node has to read the columns itself, and a trainer holds them");
-	if (("count" in features ? features.count : features.columns.length) > MOST_COLUMNS)
-		throw mismatch(`it takes at most ${MOST_COLUMNS} columns; describe fewer`);
+	if (("count" in features ? features.count : features.columns.length) > MAX_COLUMNS)
+		throw mismatch(`it takes at most ${MAX_COLUMNS} columns; describe fewer`);
 	const encoder = new FeatureEncoder(features);
 	const places = new Map(encoder.columns.map(({ name }, place) => [name, place]));
 	const placeOf = (name: string, key: string): number => {
@@ -80,8 +80,8 @@ function columnAt(
 	if (given?.some((edge) => kind !== (typeof edge === "string" ? "date" : "number")))
 		throw mismatch(`bins.edges are numbers for a number and dates for a date; column "${name}" is a ${kind}`);
 	if (inputs.kind === "oneHot") {
-		if (inputs.values <= MOST_VALUES) return { kind: "category", bins: inputs.values + 1 };
-		throw mismatch(`column "${name}" lists more than ${MOST_VALUES} values; leave out the rare ones`);
+		if (inputs.values <= MAX_VALUES) return { kind: "category", bins: inputs.values + 1 };
+		throw mismatch(`column "${name}" lists more than ${MAX_VALUES} values; leave out the rare ones`);
 	}
 	const { bounds } = inputs;
 	const wanted =

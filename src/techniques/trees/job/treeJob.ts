@@ -3,7 +3,7 @@
 import { z } from "zod";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { normalizedText } from "../../../data/features/text.ts";
-import type { DataDescription } from "../../../data/schema.ts";
+import type { DatasetSchema } from "../../../data/schema.ts";
 import {
 	cohortSize,
 	jobDescription,
@@ -19,8 +19,8 @@ import { selectionContradiction, selectionSchema } from "../../training/selectio
 
 export { isTreeJob, TREE_KINDS } from "./treeKinds.ts";
 
-const MOST_BINS = 256;
-const MOST_PAIRS = 64;
+const MAX_BINS = 256;
+const MAX_PAIRS = 64;
 
 const bins = z
 	.strictObject({
@@ -30,14 +30,14 @@ const bins = z
 			.describe(
 				"quantiles: bought in the first rounds; bounds: public, of equal width between a column's bounds",
 			),
-		count: z.int().min(2).max(MOST_BINS).default(32).describe("most bins of a number or a date"),
+		count: z.int().min(2).max(MAX_BINS).default(32).describe("most bins of a number or a date"),
 		edges: z
 			.record(
 				z.string(),
 				z
 					.array(z.union([z.number(), z.iso.date()]))
 					.min(1)
-					.max(MOST_BINS - 1),
+					.max(MAX_BINS - 1),
 			)
 			.optional()
 			.describe("public edges for some columns, by name: `{ age: [18, 40, 65] }`"),
@@ -51,8 +51,8 @@ const modelSchema = z.discriminatedUnion("kind", [
 			.describe("one curve for each column, and one table for each pair"),
 		pairs: z
 			.union([
-				z.int().min(0).max(MOST_PAIRS),
-				z.array(z.tuple([normalizedText, normalizedText])).max(MOST_PAIRS),
+				z.int().min(0).max(MAX_PAIRS),
+				z.array(z.tuple([normalizedText, normalizedText])).max(MAX_PAIRS),
 			])
 			.default(10)
 			.describe("most pairs of columns to find, or the pairs by name: `[[age, weight]]`"),
@@ -163,7 +163,7 @@ export const treeJobSchema = z.strictObject({
 });
 
 export type TreeJob = z.infer<typeof treeJobSchema>;
-export type ResolvedTreeJob = TreeJob & { data: { description: DataDescription } };
+export type ResolvedTreeJob = TreeJob & { data: { description: DatasetSchema } };
 
 /**
  * Rules between keys.

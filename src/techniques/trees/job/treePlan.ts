@@ -14,12 +14,7 @@ import { calibrateNoiseMultiplier, roundEvent } from "../../../privacy/accountin
 import { composed, gaussian, type PrivacyEvent, selfComposed } from "../../../privacy/accounting/events.ts";
 import { PARTITIONS } from "../../../privacy/budget/records.ts";
 import { planNoiseShares, slackDelta } from "../../../privacy/noiseShares.ts";
-import {
-	accountedDelta,
-	DELTA_RESERVE,
-	LARGEST_SAMPLER_DISTANCE,
-	slackEpsilon,
-} from "../../../privacy/slack.ts";
+import { accountedDelta, DELTA_RESERVE, MAX_SAMPLER_DISTANCE, slackEpsilon } from "../../../privacy/slack.ts";
 import { divideEvaluationBudget, isFinalEvaluation } from "../../training/evaluation/evaluationBudget.ts";
 import {
 	type FinalEvaluationPlan,
@@ -62,10 +57,10 @@ export const FIGURES = 3;
 /** Of the ring's positive half, one half is for the sums and one for their noise. */
 const ROOM = 2 ** (MODULUS_BITS - 2);
 export const NOISE_TAIL = 12;
-const LARGEST_SCALE = 2 ** 16;
+const MAX_SCALE = 2 ** 16;
 /** What the proof about shares needs, and what the sampler covers. */
-const LEAST_SIGMA = 4;
-const LARGEST_SIGMA = 2 ** 22;
+const MIN_SIGMA = 4;
+const MAX_SIGMA = 2 ** 22;
 /** Far more than floating point adds to a record's length, and to the rounding of a coordinate. */
 const LENGTH_MARGIN = 1 + 2 ** -20;
 const ROUNDING_MARGIN = 1 + 2 ** -4;
@@ -132,16 +127,12 @@ function planPart(
 		spec.privacy.mechanism === "site_gaussian"
 			? { minimumSurvivors: 1, knownShares: 0, maximumContributors: 1 }
 			: { minimumSurvivors, knownShares: knownShares(who), maximumContributors: participants };
-	for (
-		let scale = Math.min(LARGEST_SCALE, Math.floor(ROOM / (participants * units)));
-		scale >= 1;
-		scale >>= 1
-	) {
+	for (let scale = Math.min(MAX_SCALE, Math.floor(ROOM / (participants * units))); scale >= 1; scale >>= 1) {
 		const reach = scale * LENGTH_MARGIN + Math.sqrt(changed) * ROUNDING_MARGIN;
 		if (noiseMultiplier === 0) return { length, scale, sensitivity: reach, noiseMultiplier, sigmaLocal: 0 };
-		const sensitivity = Math.max(reach, (LEAST_SIGMA * Math.sqrt(counts.minimumSurvivors)) / noiseMultiplier);
+		const sensitivity = Math.max(reach, (MIN_SIGMA * Math.sqrt(counts.minimumSurvivors)) / noiseMultiplier);
 		const { sigmaLocal } = planNoiseShares({ ...counts, noiseMultiplier, sensitivity });
-		if (sigmaLocal <= LARGEST_SIGMA && NOISE_TAIL * sigmaLocal * Math.sqrt(participants) < ROOM)
+		if (sigmaLocal <= MAX_SIGMA && NOISE_TAIL * sigmaLocal * Math.sqrt(participants) < ROOM)
 			return { length, scale, sensitivity, noiseMultiplier, sigmaLocal };
 	}
 	throw new AlthingError(
@@ -155,7 +146,7 @@ function planPart(
 function requireRoomInDelta(spec: ResolvedTreeJob, plan: TreePlan, who: Participation): void {
 	const { privacy, training } = spec;
 	if (privacy.mechanism === "none") return;
-	const slack = training.rounds * slackOfRound(plan, who, LARGEST_SAMPLER_DISTANCE, privacy.epsilon);
+	const slack = training.rounds * slackOfRound(plan, who, MAX_SAMPLER_DISTANCE, privacy.epsilon);
 	if (slack <= DELTA_RESERVE * privacy.delta) return;
 	throw new AlthingError(
 		"job.invalid",

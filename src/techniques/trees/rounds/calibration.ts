@@ -12,9 +12,9 @@ export const CALIBRATION_SIZE: StepSize = { length: 5, touched: 5 };
 /** Of the job's rounds. */
 const SHARE = 0.05;
 /** With fewer records for each standard deviation of a round's noise, the fit would be mostly noise. */
-const LEAST_SIGNAL_TO_NOISE = 100;
+const MIN_SIGNAL_TO_NOISE = 100;
 /** Log-odds count up to so much. */
-const LARGEST_SCORE = 4;
+const MAX_SCORE = 4;
 /** Of the two sums of residuals and of the three of curvatures: their squares add up to 1. */
 const RESIDUAL_UNIT = Math.sqrt(0.41);
 const CURVATURE_UNIT = Math.sqrt(0.06);
@@ -24,9 +24,7 @@ const DAMPING = 3;
 export function isCalibrating({ task, spec }: Table, { steps, signalToNoise }: TreeState): boolean {
 	const { rounds } = spec.training;
 	return (
-		task === "binary" &&
-		signalToNoise >= LEAST_SIGNAL_TO_NOISE &&
-		steps >= rounds - Math.floor(SHARE * rounds)
+		task === "binary" && signalToNoise >= MIN_SIGNAL_TO_NOISE && steps >= rounds - Math.floor(SHARE * rounds)
 	);
 }
 
@@ -35,7 +33,7 @@ export function calibrationStep(state: TreeState): Step {
 		edges: state.bins.map(({ edges }) => edges),
 		histogramLength: CALIBRATION_SIZE.length,
 		add(sums, { score, residual, curvature }) {
-			const x = within(1, score / LARGEST_SCORE);
+			const x = within(1, score / MAX_SCORE);
 			const [r, h] = [RESIDUAL_UNIT * residual[0]!, CURVATURE_UNIT * curvature[0]!];
 			sums[0]! += onGrid(r);
 			sums[1]! += onGrid(r * x);
@@ -52,7 +50,7 @@ export function calibrationStep(state: TreeState): Step {
 			];
 			const step = (NEWTON_FACTOR * CURVATURE_UNIT) / RESIDUAL_UNIT / (first * second - cross * cross);
 			const offset = within(1, step * (second * r - cross * rx));
-			const factor = 1 + within(0.5, (step * (first * rx - cross * r)) / LARGEST_SCORE);
+			const factor = 1 + within(0.5, (step * (first * rx - cross * r)) / MAX_SCORE);
 			return {
 				...state,
 				output: { centre: offset + factor * state.output.centre, spread: factor * state.output.spread },

@@ -1,6 +1,6 @@
 /** Both ends of a round: a site's noised integers, and the next state that their sum gives. */
 
-import type { AppliedSum, OpenedSum, SiteContribution } from "../../../jobs/sumRounds.ts";
+import type { AppliedSum, LocalContribution, OpenedSum } from "../../../jobs/sumRounds.ts";
 import { fromRing, toRing } from "../../../privacy/fixedPoint.ts";
 import { addGaussian, type GaussianNoise } from "../../../privacy/mechanisms/gaussian.ts";
 import type { FillWords } from "../../../privacy/samplers/randomWords.ts";
@@ -61,7 +61,7 @@ export class Contributor {
 	 * @param sums of `RoundSums`
 	 * @param words of the system CSPRNG, unless a test passes a named seeded source
 	 */
-	contribute(round: number, sums: Float64Array, words?: FillWords): SiteContribution {
+	contribute(round: number, sums: Float64Array, words?: FillWords): LocalContribution {
 		const { training, privacy } = this.#table.spec;
 		if (isFinalEvaluation(training, round)) {
 			const evaluation = { lossSum: sums[0]! * LOSS_BOUND, correct: sums[1]!, examples: sums[2]! };

@@ -11,7 +11,7 @@ export interface ContrastSums extends Omit<Step, "next"> {
 }
 
 /** Keeps what a record adds to a histogram small enough for exact sums, even where no contrast reaches it. */
-const LEAST_SQUARED_REACH = 1 / 64;
+const MIN_SQUARED_REACH = 1 / 64;
 
 /**
  * A record adds the outer product of its residual and of its values in all contrasts. The length of that is the product
@@ -40,7 +40,7 @@ export function contrastSums(
 				places[term] = histogramStarts[term]! + cell * outputs;
 				reach += reaches[term]![cell]!;
 			}
-			const length = Math.sqrt(Math.max(LEAST_SQUARED_REACH, reach) * sumOfSquares(residual));
+			const length = Math.sqrt(Math.max(MIN_SQUARED_REACH, reach) * sumOfSquares(residual));
 			const factor = clippingNorm === undefined ? 1 : 1 / Math.max(clippingNorm, length);
 			for (let k = 0; k < outputs; k++) {
 				const value = onGrid(residual[k]! * factor);

@@ -18,7 +18,7 @@ const BEFORE = 0.35;
 const SEARCH_SHARE = 0.08;
 const FEWEST_JOB_ROUNDS = 10;
 /** With fewer records for each standard deviation of a round's noise, no pair would stand out: the rounds go to cycles. */
-const LEAST_SIGNAL_TO_NOISE = 100;
+const MIN_SIGNAL_TO_NOISE = 100;
 /** Noise alone lets a pair through with a probability of exp(-5) at most. */
 const SIGNIFICANCE = 5;
 
@@ -35,7 +35,7 @@ function searchSteps({ spec: { training }, hasNoise }: Table): { first: number; 
 }
 
 export function isSearching(table: Table, { steps, signalToNoise }: TreeState): boolean {
-	if (pairsSought(table) === 0 || (table.hasNoise && signalToNoise < LEAST_SIGNAL_TO_NOISE)) return false;
+	if (pairsSought(table) === 0 || (table.hasNoise && signalToNoise < MIN_SIGNAL_TO_NOISE)) return false;
 	const { first, count } = searchSteps(table);
 	return steps >= first && steps < first + count;
 }

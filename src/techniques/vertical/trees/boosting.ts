@@ -2,7 +2,7 @@
  * Gradient boosting (Friedman 2001) on one organization's columns. Records reach the trees through `TreeNoise` alone:
  * every tree is grown to its full depth whatever they are, and pruned by noised counts.
  */
-import type { DataDescription } from "../../../data/schema.ts";
+import type { DatasetSchema } from "../../../data/schema.ts";
 import { gradientsOf, leafFrom, recordsIn, sumsPerLeaf, type Targets } from "./gradients.ts";
 import { addPartScores, type Codes, type ModelPart, type PartTree } from "./model.ts";
 import type { TreeNoise } from "./noise.ts";
@@ -11,7 +11,7 @@ import { CandidateSplits } from "./splits.ts";
 
 export interface Boosting {
 	readonly spec: Pick<VerticalTreesJob, "model" | "training">;
-	readonly description: DataDescription;
+	readonly description: DatasetSchema;
 	readonly codes: Codes;
 	/** With a label for each row of the codes. */
 	readonly targets: Targets;

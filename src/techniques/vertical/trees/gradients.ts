@@ -12,7 +12,7 @@ export const LEAF_SENSITIVITY = Math.ceil(Math.hypot(RESIDUAL_UNITS, CURVATURE_U
 export const GAIN_SENSITIVITY = RESIDUAL_UNITS + 2;
 
 /** Largest Newton step, in logits. */
-export const LARGEST_STEP = 3;
+export const MAX_STEP = 3;
 
 export interface Targets {
 	/** By record: places in the list of classes. */
@@ -97,7 +97,7 @@ export function leafFrom(sums: Float64Array, sigma: number, targets: Targets, le
 	const values = intercept.map((_, k) => {
 		const curvature = Math.max(0, sums[intercept.length + k]! / scales.curvature);
 		const step = sums[k]! / scales.residual / kept / (curvature + damping);
-		return learningRate * Math.max(-LARGEST_STEP, Math.min(LARGEST_STEP, step));
+		return learningRate * Math.max(-MAX_STEP, Math.min(MAX_STEP, step));
 	});
 	return { values, records };
 }

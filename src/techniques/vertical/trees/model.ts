@@ -4,7 +4,7 @@
  */
 import type { Dataset, Floats } from "../../../data/dataset.ts";
 import { columnsOf } from "../../../data/features/featureColumns.ts";
-import type { DataDescription } from "../../../data/schema.ts";
+import type { DatasetSchema } from "../../../data/schema.ts";
 import { applyLink, type Leaf } from "../../trees/model/treeModel.ts";
 
 /** Over the codes of src/data/features/featureEncoder.ts. Without `below` and `equals` all values go right. */
@@ -25,7 +25,7 @@ export type PartTree<End = Leaf> =
 
 /** One organization's trees. */
 export interface ModelPart {
-	readonly description: DataDescription;
+	readonly description: DatasetSchema;
 	readonly trees: readonly PartTree[];
 }
 

@@ -26,24 +26,24 @@ export interface VerticalTreesPlan {
 export const DRAWN = { nothing: 0, trees: 1, labelsAndTrees: 2 } as const;
 
 /** Everybody holds everybody's trees, in every round's state. */
-const MOST_ORGANIZATIONS = 16;
+const MAX_ORGANIZATIONS = 16;
 const LABEL_SHARE = 0.7;
 /** By default a shown label is right at no better odds, whatever epsilon is: 12% are wrong. */
-const LARGEST_LABEL_LOG_ODDS = 2;
+const MAX_LABEL_LOG_ODDS = 2;
 
 /** @throws AlthingError `job.invalid`, `privacy.unreachable_target` */
 export function planVerticalTrees(
 	spec: VerticalTreesJob,
 	{ participants }: Participation,
 ): VerticalTreesPlan {
-	if (participants > MOST_ORGANIZATIONS)
+	if (participants > MAX_ORGANIZATIONS)
 		throw new AlthingError(
 			"job.invalid",
-			`vertical trees are for at most ${MOST_ORGANIZATIONS} organizations, not ${participants}`,
+			`vertical trees are for at most ${MAX_ORGANIZATIONS} organizations, not ${participants}`,
 		);
 	const classes = spec.data.classes.length;
 	const { epsilon, delta, labelEpsilon } = spec.privacy;
-	const usual = Math.min(LABEL_SHARE * epsilon, LARGEST_LABEL_LOG_ODDS + Math.log(classes - 1));
+	const usual = Math.min(LABEL_SHARE * epsilon, MAX_LABEL_LOG_ODDS + Math.log(classes - 1));
 	const noiseProbability = noiseProbabilityFor(labelEpsilon ?? usual, classes);
 	const target = { epsilon, delta: accountedDelta(delta) };
 	return {

@@ -3,8 +3,8 @@ import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { columnsOf, type Features } from "../../../data/features/featureColumns.ts";
-import { dataDescriptionSchema } from "../../../data/schema.ts";
-import { LARGEST_STEP } from "./gradients.ts";
+import { datasetSchemaShape } from "../../../data/schema.ts";
+import { MAX_STEP } from "./gradients.ts";
 import type { ModelPart, PartTree } from "./model.ts";
 import { outputsOf, type VerticalTreesJob } from "./specification.ts";
 
@@ -14,8 +14,8 @@ export interface Publication extends ModelPart {
 }
 
 /** Of an organization's description, in the canonical encoding. */
-export const LARGEST_DESCRIPTION_BYTES = 2 ** 16;
-export const MOST_COLUMNS = 1000;
+export const MAX_DESCRIPTION_BYTES = 2 ** 16;
+export const MAX_COLUMNS = 1000;
 /** Bounds on encoded sizes: of a leaf and a branch together without the leaf's values, and of a number. */
 const NODE_BYTES = 96;
 const NUMBER_BYTES = 9;
@@ -25,7 +25,7 @@ const LENGTH_BYTES = 4;
 export function frameBytes({ data, model }: VerticalTreesJob): number {
 	const nodes = model.trees * 2 ** model.depth + 1;
 	const treeBytes = nodes * (NODE_BYTES + NUMBER_BYTES * outputsOf(data.classes));
-	return LENGTH_BYTES + LARGEST_DESCRIPTION_BYTES + treeBytes + data.records;
+	return LENGTH_BYTES + MAX_DESCRIPTION_BYTES + treeBytes + data.records;
 }
 
 export function framed(spec: VerticalTreesJob, publication: Uint8Array = new Uint8Array()): Uint8Array {
@@ -56,15 +56,15 @@ export function decodePublication({ data, model }: VerticalTreesJob, bytes: Uint
 	const isLabels = (labels: Uint8Array) =>
 		labels.length === data.records && labels.every((label) => label < data.classes.length);
 	const schema = z.strictObject({
-		description: dataDescriptionSchema.refine(
-			(one) => encodeCanonical(one as never).length <= LARGEST_DESCRIPTION_BYTES,
+		description: datasetSchemaShape.refine(
+			(one) => encodeCanonical(one as never).length <= MAX_DESCRIPTION_BYTES,
 		),
 		trees: z.array(z.unknown()).length(model.trees),
 		labels: z.instanceof(Uint8Array).refine(isLabels).optional(),
 	});
 	try {
 		const { trees, ...rest } = schema.parse(decodeCanonical(bytes, bytes.length));
-		const columns = z.int().min(1).max(MOST_COLUMNS).parse(columnCount(rest.description.features));
+		const columns = z.int().min(1).max(MAX_COLUMNS).parse(columnCount(rest.description.features));
 		return {
 			...rest,
 			trees: z.array(treeSchema(model.depth, columns, outputsOf(data.classes))).parse(trees),
@@ -81,7 +81,7 @@ export function columnCount(features: Features): number {
 
 function treeSchema(depth: number, columns: number, outputs: number): z.ZodType<PartTree> {
 	const leaf = z.strictObject({
-		values: z.array(z.number().min(-LARGEST_STEP).max(LARGEST_STEP)).length(outputs),
+		values: z.array(z.number().min(-MAX_STEP).max(MAX_STEP)).length(outputs),
 		records: z.int().min(0),
 	});
 	if (depth === 0) return leaf;

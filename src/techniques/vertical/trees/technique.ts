@@ -49,7 +49,7 @@ export const verticalTrees: Technique<VerticalTreesJob, VerticalTreesJob, Vertic
 	jobPlan,
 	unfit: unfitForTrees,
 	endedBy: ["vertical.misaligned", "vertical.bad_publication", "vertical.too_few_parts"],
-	siteTasks: async () => (await import("./workerTasks.ts")).verticalTreesTasks,
+	workerTasks: async () => (await import("./workerTasks.ts")).verticalTreesTasks,
 };
 
 /** A code as it was read, again in the common order, and its bin. */

@@ -2,17 +2,16 @@
 import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import type { OwnRecords, Unfit } from "../../../jobs/technique.ts";
 import { unfit } from "../technique.ts";
-import { columnCount, LARGEST_DESCRIPTION_BYTES, MOST_COLUMNS } from "./publication.ts";
+import { columnCount, MAX_COLUMNS, MAX_DESCRIPTION_BYTES } from "./publication.ts";
 import type { VerticalTreesJob } from "./specification.ts";
 
 /** Why this one is none; undefined where it is. Its description is shown with its trees, so it has to be small. */
 export function unfitForTrees(spec: VerticalTreesJob, own: OwnRecords): Unfit | undefined {
 	const columns = columnCount(own.description.features);
 	const sizeBytes = encodeCanonical(own.description as never).length;
-	if (columns >= 1 && columns <= MOST_COLUMNS && sizeBytes <= LARGEST_DESCRIPTION_BYTES)
-		return unfit(spec, own);
+	if (columns >= 1 && columns <= MAX_COLUMNS && sizeBytes <= MAX_DESCRIPTION_BYTES) return unfit(spec, own);
 	return {
 		code: "vertical.description_size",
-		reason: `vertical trees take 1 to ${MOST_COLUMNS} columns, described in at most ${LARGEST_DESCRIPTION_BYTES} bytes; data set ${spec.data.set} has ${columns} in ${sizeBytes} bytes here`,
+		reason: `vertical trees take 1 to ${MAX_COLUMNS} columns, described in at most ${MAX_DESCRIPTION_BYTES} bytes; data set ${spec.data.set} has ${columns} in ${sizeBytes} bytes here`,
 	};
 }

@@ -6,8 +6,8 @@
 import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { Dataset, Floats } from "../../../data/dataset.ts";
-import type { ContributeTask, SiteContribution, SumTasks } from "../../../jobs/sumRounds.ts";
-import type { SiteJob } from "../../../jobs/technique.ts";
+import type { ContributeTask, LocalContribution, SumTasks } from "../../../jobs/sumRounds.ts";
+import type { LocalJob } from "../../../jobs/technique.ts";
 import { type FillWords, RandomWords, systemWords } from "../../../privacy/samplers/randomWords.ts";
 import { alignmentVector } from "../alignment.ts";
 import { boost } from "./boosting.ts";
@@ -19,7 +19,7 @@ import { interceptOf, randomizedLabels } from "./randomizedLabels.ts";
 import { ROUNDS_TO_PUBLISH, type VerticalTreesJob } from "./specification.ts";
 import { unfitForTrees } from "./unfit.ts";
 
-type Job = SiteJob<VerticalTreesJob, VerticalTreesPlan>;
+type Job = LocalJob<VerticalTreesJob, VerticalTreesPlan>;
 export type Organization = Pick<Job, "spec" | "plan" | "description" | "records" | "submitted">;
 
 export const verticalTreesTasks: SumTasks = {
@@ -37,7 +37,7 @@ export function contribution(
 	organization: Organization,
 	{ round, state, own }: ContributeTask,
 	words: FillWords,
-): SiteContribution {
+): LocalContribution {
 	const { spec, records, submitted: holdsLabels } = organization;
 	if (records?.kind !== "whole" || records.digest === undefined)
 		throw new AlthingError("workers.protocol", "a vertical job needs its records in the common order");
@@ -72,7 +72,7 @@ function drawn(
 	dataset: Dataset<Floats>,
 	received: Uint8Array | undefined,
 	words: FillWords,
-): Pick<SiteContribution, "own" | "level" | "samplerDistance"> {
+): Pick<LocalContribution, "own" | "level" | "samplerDistance"> {
 	// The data set may have been registered anew since the job was accepted.
 	const unfit = unfitForTrees(spec, { description, submitted, trainingRows: dataset.rows, heldOutRows: 0 });
 	if (unfit !== undefined) throw new AlthingError(unfit.code, unfit.reason);

@@ -11,7 +11,7 @@ import { roundedCount } from "../../../../node/data/publicSize.ts";
 import type { RpcClient } from "../../../../node/rpc/client.ts";
 import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
 import { techniqueOf } from "../../../../src/catalog/techniques.ts";
-import { dataDescriptionSchema } from "../../../../src/data/schema.ts";
+import { datasetSchemaShape } from "../../../../src/data/schema.ts";
 import { composed, gaussian } from "../../../../src/privacy/accounting/events.ts";
 import { gaussianNoiseMultiplier } from "../../../../src/privacy/accounting/pld/gaussian.ts";
 import { rdpOf } from "../../../../src/privacy/accounting/rdp.ts";
@@ -20,7 +20,7 @@ import { planLocally } from "../../../../src/techniques/queries/local.ts";
 import { parseQuerySpec } from "../../../../src/techniques/queries/spec.ts";
 import type { TrainingPlan } from "../../../../src/techniques/training/plan/plan.ts";
 
-const description = dataDescriptionSchema.parse({
+const description = datasetSchemaShape.parse({
 	name: "table",
 	label: { kind: "class", column: "y", classes: ["no", "yes"] },
 	features: { scale: "symmetric", columns: { age: { kind: "number", bounds: [0, 110] } } },

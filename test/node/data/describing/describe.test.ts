@@ -9,7 +9,7 @@ import { askDescription } from "../../../../node/cli/data/describeWizard.ts";
 import { readSchemaFile } from "../../../../node/cli/data/schemaFile.ts";
 import { type ColumnLook, lookInto, lookOf } from "../../../../node/data/describing/fileLook.ts";
 import { openIn, proposalText, unitIn } from "../../../../node/data/describing/proposal.ts";
-import { dataDescriptionSchema } from "../../../../src/data/schema.ts";
+import { datasetSchemaShape } from "../../../../src/data/schema.ts";
 
 let folder: string;
 beforeAll(() => {
@@ -109,7 +109,7 @@ describe("althing data describe", () => {
 			"features.columns.Aufnahme.bounds",
 			"features.columns.Kinder.bounds",
 		]);
-		expect(dataDescriptionSchema.safeParse(proposed).success).toBe(false);
+		expect(datasetSchemaShape.safeParse(proposed).success).toBe(false);
 		await expect(describeFile(patients(), { output }, quiet)).rejects.toMatchObject({
 			code: "usage.file_exists",
 		});

@@ -4,7 +4,7 @@ import { lookInto } from "../../../../node/data/describing/fileLook.ts";
 import { BlanksToTabs, withTabs } from "../../../../node/data/files/blankSeparated.ts";
 import { textFormat } from "../../../../node/data/files/textFormat.ts";
 import { linesOfRecords } from "../../../../node/data/files/textStructure.ts";
-import { dataDescriptionSchema, unlabelled } from "../../../../src/data/schema.ts";
+import { datasetSchemaShape, unlabelled } from "../../../../src/data/schema.ts";
 import { recordsIn, surveyed, unread } from "../reading.ts";
 import { NUMBER, refusal, schemaOf, scratch, tableIn } from "./tables.ts";
 
@@ -125,7 +125,7 @@ describe("a file without a header", () => {
 		[
 			"counted features",
 			"20,1.5,no\n31,2.5,no\n",
-			dataDescriptionSchema.parse({ ...patients, features: { count: 2, bounds: [0, 99], scale: "unit" } }),
+			datasetSchemaShape.parse({ ...patients, features: { count: 2, bounds: [0, 99], scale: "unit" } }),
 		],
 	])("is refused with %s", async (_, content, description) => {
 		await expect(tableIn(saved(content), { description })).rejects.toMatchObject(
@@ -173,7 +173,7 @@ describe("row names", () => {
 	it("stay a column for a schema that names or counts them", async () => {
 		const path = unread(saved(",age\n7,20\n8,31\n"));
 		const counted = (count: number) =>
-			dataDescriptionSchema.parse({
+			datasetSchemaShape.parse({
 				name: "n",
 				label: { kind: "none" },
 				features: { count, bounds: [0, 99], scale: "unit" },

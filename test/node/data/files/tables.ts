@@ -6,7 +6,7 @@ import { afterAll, expect } from "vitest";
 import { textSql } from "../../../../node/data/sources/engine/tableTexts.ts";
 import { openTable } from "../../../../node/data/sources/fileSource.ts";
 import { recognized } from "../../../../node/data/sources/location.ts";
-import { type DataDescription, dataDescriptionSchema } from "../../../../src/data/schema.ts";
+import { type DatasetSchema, datasetSchemaShape } from "../../../../src/data/schema.ts";
 
 /** Written by fixtures/make.py. */
 export function fixture(name: string): string {
@@ -31,9 +31,9 @@ export function scratch(): { folder: string; saved(content: string | Uint8Array)
 export const NUMBER = { kind: "number", bounds: [0, 200], missing: 0 };
 export const DATE = { kind: "date", bounds: ["1900-01-01", "2030-12-31"] };
 
-export function schemaOf(columns: Record<string, object>, others: object = {}): DataDescription {
+export function schemaOf(columns: Record<string, object>, others: object = {}): DatasetSchema {
 	const features = { scale: "unit", columns };
-	return dataDescriptionSchema.parse({ name: "example", label: { kind: "none" }, features, ...others });
+	return datasetSchemaShape.parse({ name: "example", label: { kind: "none" }, features, ...others });
 }
 
 export async function tableIn(
@@ -42,7 +42,7 @@ export async function tableIn(
 		description,
 		sheet,
 		copiesFolder,
-	}: { description?: DataDescription; sheet?: string; copiesFolder?: string } = {},
+	}: { description?: DatasetSchema; sheet?: string; copiesFolder?: string } = {},
 ): Promise<{ names: string[]; rows: unknown[][]; warnings: readonly string[] }> {
 	const location = await recognized({ path, sheet }, description);
 	const { table, engine } = await openTable(location, {

@@ -7,14 +7,14 @@ import {
 	type MeasuringRequest,
 	planMeasuring,
 } from "../../../../node/data/measuring/measuringPlan.ts";
-import type { DataDescription } from "../../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../../src/data/schema.ts";
 
 /** @returns the plan, which has the charge, and a function that draws fresh noise and gives the schema */
 export function measureFile(
 	path: string,
 	request: Pick<MeasuringRequest, "label" | "epsilon" | "delta"> &
 		Partial<Pick<MeasuringRequest, "declared" | "publicRows">>,
-): Promise<{ readonly plan: MeasuringPlan; readonly measure: () => DataDescription | undefined }> {
+): Promise<{ readonly plan: MeasuringPlan; readonly measure: () => DatasetSchema | undefined }> {
 	return withUndescribedFile({ path }, {}, async ({ header, publicRows, tally }) => {
 		const plan = planMeasuring({ header, publicRows, declared: new Map(), ...request });
 		const tallies = await tally(plan);

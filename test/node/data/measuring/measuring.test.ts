@@ -7,7 +7,7 @@ import { loadRecords } from "../../../../node/data/catalogRecords.ts";
 import { ColumnTally } from "../../../../node/data/measuring/columnTally.ts";
 import { COUNTED_VALUES } from "../../../../node/data/measuring/frequentValues.ts";
 import { planMeasuring } from "../../../../node/data/measuring/measuringPlan.ts";
-import { dataDescriptionSchema, prepare } from "../../../../src/data/schema.ts";
+import { datasetSchemaShape, prepare } from "../../../../src/data/schema.ts";
 import { gaussianLogDelta } from "../../../../src/privacy/accounting/pld/gaussian.ts";
 import { effectiveNoiseMultiplier } from "../../../../src/privacy/integerNoise.ts";
 import { measureFile } from "./measureFile.ts";
@@ -27,7 +27,7 @@ async function measure(header: string, rows: readonly string[]) {
 	const measured = await measureFile(path, { label: "y", ...PRIVACY });
 	const schemas = [1, 2, 3, 4, 5].map(() => JSON.stringify(measured.measure()));
 	const schema = schemas.find((one) => schemas.filter((other) => other === one).length >= 3);
-	return { path, schema: dataDescriptionSchema.parse(JSON.parse(schema!)) };
+	return { path, schema: datasetSchemaShape.parse(JSON.parse(schema!)) };
 }
 
 describe("the measured schema", () => {

@@ -5,12 +5,12 @@ import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import { Budgets } from "../../../../node/budget/budgets.ts";
 import { readExecuted } from "../../../../node/budget/executed.ts";
 import { BUDGET_KIND } from "../../../../node/budget/ledgerRecords.ts";
-import { SiteWork } from "../../../../node/jobs/localWork.ts";
+import { LocalWork } from "../../../../node/jobs/localWork.ts";
 import { TrainingWork } from "../../../../node/jobs/runs/training/trainingWork.ts";
-import { dealCohorts } from "../../../../protocols/aggregation/hierarchy/index.ts";
+import { assignCohorts } from "../../../../protocols/aggregation/hierarchy/index.ts";
 import { graphSeedOf } from "../../../../protocols/aggregation/index.ts";
-import { encodePromise as encodeAgreed } from "../../../../protocols/agreement/writeAhead.ts";
-import { decodePromise, encodePromise } from "../../../../protocols/training/writeAhead.ts";
+import { encodeWriteAhead as encodeAgreed } from "../../../../protocols/agreement/writeAhead.ts";
+import { decodeWriteAhead, encodeWriteAhead } from "../../../../protocols/training/writeAhead.ts";
 import { gaussian } from "../../../../src/privacy/accounting/events.ts";
 import { auditLedger } from "../../../../src/privacy/budget/audit.ts";
 import { parseEntry } from "../../../../src/privacy/budget/records.ts";
@@ -30,7 +30,7 @@ function simulated(mishap: Mishap) {
 		configure: (options) => ({ ...options, tree: TREE }),
 	});
 	const seed = graphSeedOf(new Uint8Array(32).fill(5));
-	const cohort = dealCohorts({ ...TREE, members: job.peers, corruption: 1, seed })
+	const cohort = assignCohorts({ ...TREE, members: job.peers, corruption: 1, seed })
 		.map(({ electorate }) => electorate.members)
 		.find((members) => !members.includes(job.peer(job.coordinator)))!;
 	let site = -1;
@@ -84,7 +84,7 @@ async function chargedSite({ peer, records }: ReturnType<typeof simulated>) {
 	await budgets.charge([
 		{ ...cost, partition: "heldOut", jobId: "job", round: 0, attempt: 1, chargeId: "score" },
 	]);
-	const site = new SiteWork({ self: { peer }, budgets, siteStates: { settle: async () => {} } } as never);
+	const site = new LocalWork({ self: { peer }, budgets, siteStates: { settle: async () => {} } } as never);
 	const differences = async () => {
 		const executed = await readExecuted({ journal, jobs: { get: async () => undefined } } as never, peer);
 		const entries = written.filter(({ kind }) => kind === BUDGET_KIND);
@@ -140,10 +140,10 @@ it("refunds nothing at a start for a void round of which the site has no record 
 	const restarted = simulated("restarts");
 	// The site crashed after its input. Its cohort opened attempt 0, and the root lost its sum of iteration 1.
 	const { proof } = restarted.records
-		.map(decodePromise)
+		.map(decodeWriteAhead)
 		.find((promise) => promise.kind === "certified")!.result;
 	const content = { ...restarted.output.content, outcome: "void" as const, attempt: 1, survivors: [] };
-	const records = [encodePromise({ kind: "certified", result: { content, proof } }).record];
+	const records = [encodeWriteAhead({ kind: "certified", result: { content, proof } }).record];
 	const { budgets, work, states, differences } = await chargedSite({ ...restarted, records });
 	await work.recover("job", records, true);
 	expect(states()).toEqual(["held", "held"]);

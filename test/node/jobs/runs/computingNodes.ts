@@ -16,7 +16,7 @@ import { openStore, type Store } from "../../../../node/store/index.ts";
 import type { Charter } from "../../../../protocols/federation/index.ts";
 import { parseAnyJob } from "../../../../src/catalog/specification.ts";
 import type { Dataset } from "../../../../src/data/dataset.ts";
-import type { DataDescription } from "../../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../../src/data/schema.ts";
 import { columnIn, type KeyPass, passOverKeys } from "../../../../src/techniques/psi/lists/keyPasses.ts";
 import { realClock, SimulatedWorld } from "../../../../testnet/simulate/network.ts";
 import { jobsOptions } from "../jobsOptions.ts";
@@ -24,7 +24,7 @@ import { charterOf } from "../oneNode.ts";
 
 /** What an organization has registered under one name. */
 export interface Registered {
-	readonly description: DataDescription;
+	readonly description: DatasetSchema;
 	readonly dataset: Dataset;
 }
 

@@ -1,6 +1,6 @@
 /** Nodes that compute under encryption: from a job's file to what people read. */
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { type DataDescription, dataDescriptionSchema } from "../../../../src/data/schema.ts";
+import { type DatasetSchema, datasetSchemaShape } from "../../../../src/data/schema.ts";
 import { ComputingNodes, type Registered } from "./computingNodes.ts";
 
 /** So many that the fifth which is held out tells the accuracy, whichever records a job holds out. */
@@ -10,7 +10,7 @@ let all: ComputingNodes;
 
 /** Each organization has its rows in an order of its own. */
 function columnOf(place: number, label: object): Registered {
-	const description: DataDescription = dataDescriptionSchema.parse({
+	const description: DatasetSchema = datasetSchemaShape.parse({
 		name: "patients",
 		key: "patient",
 		label,
@@ -31,7 +31,7 @@ function columnOf(place: number, label: object): Registered {
 
 /** Two records of an organization: 1, 10 or 100 days, and one. */
 function staysOf(place: number): Registered {
-	const description: DataDescription = dataDescriptionSchema.parse({
+	const description: DatasetSchema = datasetSchemaShape.parse({
 		name: "stays",
 		label: { kind: "none" },
 		features: { scale: "none", columns: { days: { kind: "number", bounds: [0, 100] } } },

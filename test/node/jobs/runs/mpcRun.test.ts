@@ -7,7 +7,7 @@ import { readExecuted } from "../../../../node/budget/executed.ts";
 import { MpcWork } from "../../../../node/jobs/runs/mpc/mpcWork.ts";
 import { decodeMpcMessage, encodeMpcMessage } from "../../../../protocols/mpc/index.ts";
 import { parseAnyJob } from "../../../../src/catalog/specification.ts";
-import { dataDescriptionSchema } from "../../../../src/data/schema.ts";
+import { datasetSchemaShape } from "../../../../src/data/schema.ts";
 import { ComputingNodes, type Registered } from "./computingNodes.ts";
 
 const FILE = `
@@ -34,7 +34,7 @@ function measuredBy(place: number): Registered {
 	const column = `measure${place}`;
 	const patients = Array.from({ length: 40 }, (_, i) => 5 * place + ((i * 7) % 40));
 	return {
-		description: dataDescriptionSchema.parse({
+		description: datasetSchemaShape.parse({
 			name: column,
 			key: "patient",
 			label: { kind: "none" },

@@ -3,7 +3,7 @@ import { readFile } from "node:fs/promises";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import { parseAnyJob } from "../../../../src/catalog/specification.ts";
-import { dataDescriptionSchema } from "../../../../src/data/schema.ts";
+import { datasetSchemaShape } from "../../../../src/data/schema.ts";
 import { ComputingNodes, type Registered } from "./computingNodes.ts";
 
 const PATIENTS = [
@@ -14,7 +14,7 @@ const PATIENTS = [
 
 function registered(names: readonly string[], place: number): Registered {
 	const column = `column-${place}`;
-	const description = dataDescriptionSchema.parse({
+	const description = datasetSchemaShape.parse({
 		name: `patients-${place}`,
 		key: "name",
 		label: { kind: "none" },

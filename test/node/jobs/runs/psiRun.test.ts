@@ -6,7 +6,7 @@ import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import { readExecuted } from "../../../../node/budget/executed.ts";
 import { psiRuns } from "../../../../node/jobs/runs/psi/psiRun.ts";
 import { parseAnyJob } from "../../../../src/catalog/specification.ts";
-import { dataDescriptionSchema } from "../../../../src/data/schema.ts";
+import { datasetSchemaShape } from "../../../../src/data/schema.ts";
 import { ChunkFile } from "../../../../src/techniques/psi/lists/chunkFile.ts";
 import type { PsiJob } from "../../../../src/techniques/psi/specification.ts";
 import { ComputingNodes, type Registered } from "./computingNodes.ts";
@@ -26,7 +26,7 @@ const PATIENTS = [
 
 function registered(names: readonly string[], place: number): Registered {
 	const column = `column-${place}`;
-	const description = dataDescriptionSchema.parse({
+	const description = datasetSchemaShape.parse({
 		name: `patients-${place}`,
 		key: "name",
 		label: { kind: "none" },

@@ -1,11 +1,11 @@
 /** An organization with many keys queries a small registry: the job's bound, the yearly quota, and approval by a person. */
 import { expect, it, onTestFinished, vi } from "vitest";
 import type { JobPolicy } from "../../../../node/jobs/acceptance.ts";
-import { dataDescriptionSchema } from "../../../../src/data/schema.ts";
+import { datasetSchemaShape } from "../../../../src/data/schema.ts";
 import { ComputingNodes, type Registered } from "./computingNodes.ts";
 
 function numbers(rows: number, column: string): Registered {
-	const description = dataDescriptionSchema.parse({
+	const description = datasetSchemaShape.parse({
 		name: column,
 		key: "number",
 		label: { kind: "none" },

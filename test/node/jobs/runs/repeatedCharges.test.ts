@@ -1,10 +1,10 @@
 /** Attempts that may have been answered stay charged, and a job that they take above its epsilon says so. */
 import { expect, it, onTestFinished, vi } from "vitest";
 import { Budgets } from "../../../../node/budget/budgets.ts";
-import { SiteWork } from "../../../../node/jobs/localWork.ts";
+import { LocalWork } from "../../../../node/jobs/localWork.ts";
 import { PsiKeys } from "../../../../node/jobs/runs/psi/psiKeys.ts";
 import { SharedTrainingWork } from "../../../../node/jobs/runs/training/sharedTrainingWork.ts";
-import { dataDescriptionSchema } from "../../../../src/data/schema.ts";
+import { datasetSchemaShape } from "../../../../src/data/schema.ts";
 import { gaussian } from "../../../../src/privacy/accounting/events.ts";
 import { ComputingNodes } from "./computingNodes.ts";
 
@@ -25,10 +25,10 @@ const cost = {
 } as const;
 
 it.each([
-	["PSI", (site: SiteWork) => new PsiKeys(site).settle("job", 1)],
+	["PSI", (site: LocalWork) => new PsiKeys(site).settle("job", 1)],
 	[
 		"training under secret sharing",
-		(site: SiteWork) =>
+		(site: LocalWork) =>
 			new SharedTrainingWork(site).settle("job", {
 				round: 0,
 				attempt: 1,
@@ -44,12 +44,12 @@ it.each([
 		await budgets.charge([{ ...cost, jobId: "job", attempt, chargeId: `charge-${attempt}` }]);
 	const store = { collection: () => undefined };
 	const siteStates = { settle: async () => {} };
-	await settle(new SiteWork({ self: { peer: "self" }, budgets, store, siteStates } as never));
+	await settle(new LocalWork({ self: { peer: "self" }, budgets, store, siteStates } as never));
 	expect(budgets.ledger.chargesOf("job", 0).map(({ state }) => state)).toEqual(["held", "released"]);
 });
 
 it("reports the excess of a PSI job that ends without a result", { timeout: 60_000 }, async () => {
-	const description = dataDescriptionSchema.parse({
+	const description = datasetSchemaShape.parse({
 		name: "patients",
 		key: "name",
 		label: { kind: "none" },

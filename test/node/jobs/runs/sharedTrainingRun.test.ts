@@ -14,7 +14,7 @@ import { Jobs } from "../../../../node/jobs/jobs.ts";
 import type { WorkerTask } from "../../../../node/jobs/trainingTasks.ts";
 import { openStore, type Store } from "../../../../node/store/index.ts";
 import { parseAnyJob } from "../../../../src/catalog/specification.ts";
-import { WarmSites } from "../../../../src/jobs/jobCache.ts";
+import { JobCache } from "../../../../src/jobs/jobCache.ts";
 import { float32FromBytes, float32ToBytes } from "../../../../src/learning/littleEndian.ts";
 import { realClock, SimulatedWorld } from "../../../../testnet/simulate/network.ts";
 import { digitsJob, digitsSites } from "../../../src/techniques/training/federation.ts";
@@ -45,7 +45,7 @@ let isCheating = false;
 
 /** What a worker thread does, on this one. */
 function working(attacks: boolean) {
-	const warm = new WarmSites(2 ** 30);
+	const warm = new JobCache(2 ** 30);
 	return async (task: WorkerTask): Promise<unknown> => {
 		const done = (await onThisThread(task, warm)) as { readonly result: Record<string, unknown> };
 		if (task.kind !== "site") return done;

@@ -5,11 +5,11 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { sha256 } from "../../../../crypto/primitives/hash.ts";
 import { generateIdentitySeed, signingKeyFromSeed } from "../../../../crypto/primitives/identity.ts";
-import type { SiteWork } from "../../../../node/jobs/localWork.ts";
+import type { LocalWork } from "../../../../node/jobs/localWork.ts";
 import type { RunSurroundings, StartedJob } from "../../../../node/jobs/runs/run.ts";
 import { trainingRuns } from "../../../../node/jobs/runs/training/trainingRun.ts";
 import { type Blobs, openBlobs } from "../../../../node/store/blobs.ts";
-import { encodePromise } from "../../../../protocols/training/writeAhead.ts";
+import { encodeWriteAhead } from "../../../../protocols/training/writeAhead.ts";
 import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
 import { parameterCount } from "../../../../src/learning/model.ts";
 import type { TrainingPlan } from "../../../../src/techniques/training/plan/plan.ts";
@@ -24,7 +24,7 @@ const spec = digitsJob({ model: { kind: "multilayer_perceptron", hidden: [1024, 
 const plan = planJob(spec, WHO) as SumPlan;
 const SEED = new Uint8Array(32);
 const parameters = () => new Float32Array(parameterCount((plan.planned as TrainingPlan).model)).fill(0.5);
-const kind = trainingRuns({ self: participants[0], tasks: () => undefined } as unknown as SiteWork);
+const kind = trainingRuns({ self: participants[0], tasks: () => undefined } as unknown as LocalWork);
 
 let directory: string;
 let blobs: Blobs;
@@ -78,7 +78,7 @@ it("leaves the first model where a round that came to nothing has it as its resu
 	};
 	const slot = { scope: "demo", subject: "result", instance: "one/0", attempt: 0 };
 	const votes = { slot, value: SEED, votes: [] };
-	const records = [encodePromise({ kind: "certified", result: { content, proof: { votes } } }).record];
+	const records = [encodeWriteAhead({ kind: "certified", result: { content, proof: { votes } } }).record];
 	const run = await open("one", records);
 	expect(run.round).toBe(1);
 	await run.stop();

@@ -1,6 +1,6 @@
 /** What a round's work charges with correlated noise, through retries, refusals and lost workers. */
 import { describe, expect, it } from "vitest";
-import { type ChargedJob, SiteWork, type SiteWorkOptions } from "../../../../node/jobs/localWork.ts";
+import { type ChargedJob, LocalWork, type LocalWorkOptions } from "../../../../node/jobs/localWork.ts";
 import { TrainingWork } from "../../../../node/jobs/runs/training/trainingWork.ts";
 import type { WorkerTask } from "../../../../node/jobs/trainingTasks.ts";
 import type { ContributeTask } from "../../../../src/jobs/sumRounds.ts";
@@ -83,7 +83,7 @@ function openSite() {
 		siteStates: { settle: async (_: string, content: { round: number }) => void settled.push(content.round) },
 		backend: "onnx",
 	};
-	const site = new SiteWork({ resultsDirectory: "", ...options } as unknown as SiteWorkOptions);
+	const site = new LocalWork({ resultsDirectory: "", ...options } as unknown as LocalWorkOptions);
 	return {
 		site,
 		work: new TrainingWork(site),

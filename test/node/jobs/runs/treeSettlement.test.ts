@@ -6,11 +6,11 @@ import { expect, it } from "vitest";
 import { generateIdentitySeed, signingKeyFromSeed } from "../../../../crypto/primitives/identity.ts";
 import { BudgetOffice } from "../../../../node/budget/budgetService.ts";
 import { Budgets } from "../../../../node/budget/budgets.ts";
-import { SiteStates } from "../../../../node/jobs/localStates.ts";
-import { SiteWork, type SiteWorkOptions } from "../../../../node/jobs/localWork.ts";
+import { LocalStates } from "../../../../node/jobs/localStates.ts";
+import { LocalWork, type LocalWorkOptions } from "../../../../node/jobs/localWork.ts";
 import { TrainingWork } from "../../../../node/jobs/runs/training/trainingWork.ts";
 import { openStore } from "../../../../node/store/index.ts";
-import { encodePromise } from "../../../../protocols/training/writeAhead.ts";
+import { encodeWriteAhead } from "../../../../protocols/training/writeAhead.ts";
 import { gaussian, poissonSampled } from "../../../../src/privacy/accounting/events.ts";
 
 const peer = signingKeyFromSeed(generateIdentitySeed()).peer;
@@ -20,12 +20,12 @@ function slot(subject: string, attempt: number) {
 	return { scope: "federation", subject, instance: "job/0", attempt };
 }
 
-const dead = encodePromise({
+const dead = encodeWriteAhead({
 	kind: "dead",
 	round: 0,
 	certificate: { slot: slot("survivors", 0), ballots: [] },
 });
-const result = encodePromise({
+const result = encodeWriteAhead({
 	kind: "result",
 	certificate: { slot: slot("result", 0), value: hash, votes: [] },
 	content: {
@@ -51,9 +51,9 @@ it("makes the cohort's second attempt final, keeps what went with it, and the au
 		defaults: { epsilon: 8, delta: 1e-5 },
 	});
 	await budgets.openAccount("patients");
-	const siteStates = new SiteStates(store, peer);
+	const siteStates = new LocalStates(store, peer);
 	const work = new TrainingWork(
-		new SiteWork({ self: { peer }, budgets, siteStates } as unknown as SiteWorkOptions),
+		new LocalWork({ self: { peer }, budgets, siteStates } as unknown as LocalWorkOptions),
 	);
 	for (const attempt of [0, 1]) {
 		await budgets.charge([

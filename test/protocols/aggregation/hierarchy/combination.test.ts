@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { packRing, unpackRing } from "../../../../crypto/masking/ringPacking.ts";
-import { dealCohorts, dealingHash } from "../../../../protocols/aggregation/hierarchy/cohortAssignment.ts";
+import { assignCohorts, dealingHash } from "../../../../protocols/aggregation/hierarchy/cohortAssignment.ts";
 import {
 	add,
 	additionFlaw,
@@ -161,17 +161,17 @@ describe("dealing", () => {
 	};
 
 	test("puts everybody into one cohort, by the beacon alone", () => {
-		const cohorts = dealCohorts(rules);
+		const cohorts = assignCohorts(rules);
 		expect(cohorts.map(({ electorate }) => electorate.members.length)).toEqual([500, 500, 500, 500]);
 		expect(cohorts.flatMap(({ electorate }) => electorate.members).toSorted()).toEqual(members);
-		expect(dealingHash(dealCohorts(rules))).toEqual(dealingHash(cohorts));
-		const other = dealCohorts({ ...rules, seed: new Uint8Array(32) });
+		expect(dealingHash(assignCohorts(rules))).toEqual(dealingHash(cohorts));
+		const other = assignCohorts({ ...rules, seed: new Uint8Array(32) });
 		expect(dealingHash(other)).not.toEqual(dealingHash(cohorts));
 		expect(other[0]?.electorate.members).not.toEqual(cohorts[0]?.electorate.members);
 	});
 
 	test("assumes more corruption in a cohort than its share, as chance may have it", () => {
-		const [cohort] = dealCohorts(rules);
+		const [cohort] = assignCohorts(rules);
 		expect(cohort?.electorate.corruption).toBeGreaterThan(50);
 		expect(cohort?.electorate.corruption).toBeLessThan(150);
 		expect(cohort?.parameters.graph).toBe("ring");
@@ -182,6 +182,6 @@ describe("dealing", () => {
 		["of two", { cohortSize: 2 }, /cohorts of 2/],
 		["of fractions", { cohortSize: 10.5 }, /cohorts of 10.5/],
 	])("into cohorts %s is refused", (_, change, message) => {
-		expect(() => dealCohorts({ ...rules, corruption: 600, ...change })).toThrow(message);
+		expect(() => assignCohorts({ ...rules, corruption: 600, ...change })).toThrow(message);
 	});
 });

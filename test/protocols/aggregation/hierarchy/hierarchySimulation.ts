@@ -4,8 +4,8 @@ import { joined } from "../../../../crypto/encoding/byteParts.ts";
 import { decodeCanonical, encodeCanonical, toHex } from "../../../../crypto/encoding/cbor.ts";
 import type { SigningKey } from "../../../../crypto/primitives/identity.ts";
 import {
-	type DealtCohort,
-	dealCohorts,
+	type AssignedCohort,
+	assignCohorts,
 	decodeTreeMessage,
 	encodeTreeMessage,
 	type TreeMessage,
@@ -41,7 +41,7 @@ export class HierarchySimulation {
 	readonly #random = seededRandomForTests("hierarchy");
 	readonly keys: readonly SigningKey[];
 	readonly peers: readonly PeerId[];
-	readonly cohorts: readonly DealtCohort[];
+	readonly cohorts: readonly AssignedCohort[];
 	readonly simulation: MachineSimulation<RoundMessage, AggregationTask, AggregationTaskResult, SumOutput>;
 	readonly #corruption: number;
 	readonly #sums = new Map<PeerId, TreeSum>();
@@ -61,7 +61,7 @@ export class HierarchySimulation {
 		this.#corruption = corruption;
 		this.keys = keysForTests(members, 8);
 		this.peers = this.keys.map(({ peer }) => peer);
-		this.cohorts = dealCohorts({
+		this.cohorts = assignCohorts({
 			members: this.peers,
 			corruption,
 			cohortSize,

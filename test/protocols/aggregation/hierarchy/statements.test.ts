@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { attest } from "../../../../protocols/aggregation/hierarchy/attestations.ts";
-import type { DealtCohort } from "../../../../protocols/aggregation/hierarchy/index.ts";
+import type { AssignedCohort } from "../../../../protocols/aggregation/hierarchy/index.ts";
 import {
 	certifiedBy,
 	cohortSlot,
@@ -23,10 +23,10 @@ const cohorts = [peers.slice(0, 4), peers.slice(4)].map((members, index) => ({
 	parameters: { graph: "complete" },
 	graphSeed: new Uint8Array(32).fill(index),
 	coordinator: members[0],
-})) as unknown as readonly DealtCohort[];
+})) as unknown as readonly AssignedCohort[];
 
 function certificateOf(cohort: number, slot: ReturnType<typeof cohortSlot>, value: Uint8Array, voters = 3) {
-	const { members } = (cohorts[cohort] as DealtCohort).electorate;
+	const { members } = (cohorts[cohort] as AssignedCohort).electorate;
 	const said = keys
 		.filter(({ peer }) => members.includes(peer))
 		.slice(0, voters)

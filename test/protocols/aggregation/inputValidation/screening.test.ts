@@ -12,7 +12,7 @@ import {
 } from "../../../../protocols/aggregation/index.ts";
 import { proveNorm } from "../../../../protocols/aggregation/inputValidation/normProof.ts";
 import type { ScreeningRules } from "../../../../protocols/aggregation/inputValidation/outcome.ts";
-import { LARGEST_COMPLETE_COHORT } from "../../../../protocols/aggregation/limits.ts";
+import { MAX_COMPLETE_COHORT } from "../../../../protocols/aggregation/limits.ts";
 import {
 	type InputMeta,
 	MAX_DISPUTES,
@@ -446,7 +446,7 @@ test("inputs that would be told by what is shown of them are not screened, unles
 });
 
 test("a proposal with the proofs of as many as may be screened fits into a message, disputes included", () => {
-	const peers = keysForTests(LARGEST_COMPLETE_COHORT).map(({ peer }) => peer);
+	const peers = keysForTests(MAX_COMPLETE_COHORT).map(({ peer }) => peer);
 	const [hash, signature] = [new Uint8Array(32).fill(7), new Uint8Array(64)];
 	const metas = peers.map((author): InputMeta => {
 		return { kind: "input", author, sid: hash, shareSetHash: hash, inputHash: hash, signature };

@@ -27,7 +27,7 @@ import {
 	type ResolvedJobSpec,
 	resolveJobSpec,
 } from "../../../../src/techniques/training/job/jobSpec.ts";
-import type { SiteData } from "../../../../src/techniques/training/local/localData.ts";
+import type { LocalData } from "../../../../src/techniques/training/local/localData.ts";
 import { planTraining, type TrainingPlan } from "../../../../src/techniques/training/plan/plan.ts";
 import { seededRandomForTests } from "../../../../testnet/simulate/seededRandom.ts";
 import { CohortSimulation } from "../../../protocols/aggregation/cohortSimulation.ts";
@@ -69,7 +69,7 @@ const records = {
 	columns: Array.from({ length: FEATURES }, (_, i) => `x${i}`),
 	labelNames: ["a", "b"],
 };
-const data: SiteData = { train: records, heldOut: records };
+const data: LocalData = { train: records, heldOut: records };
 const trainers: Trainer[] = [];
 afterAll(() => Promise.all(trainers.map((trainer) => trainer.dispose())));
 

@@ -3,13 +3,13 @@ import { describe, expect, it } from "vitest";
 import { PlannedBatches } from "../../../../src/data/batches/plannedBatches.ts";
 import { type PassRequest, passOver } from "../../../../src/data/batches/streamedPass.ts";
 import type { ColumnChunk, RecordSource } from "../../../../src/data/columns.ts";
-import type { DataDescription } from "../../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../../src/data/schema.ts";
 import { participationSlots, rowsOfRound } from "../../../../src/data/split/participation.ts";
 import { splitHeldOut } from "../../../../src/data/split/partition.ts";
 import { seededWords } from "../seededWords.ts";
 
 const splitKey = new Uint8Array(32).fill(3);
-const description: DataDescription = {
+const description: DatasetSchema = {
 	name: "numbers",
 	label: { kind: "number", column: "y", bounds: [0, 1] },
 	features: { count: 1, bounds: [0, 1_048_576], scale: "unit" },

@@ -4,7 +4,7 @@ import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import type { Dataset } from "../../../../src/data/dataset.ts";
 import { type Features, withNames } from "../../../../src/data/features/featureColumns.ts";
 import { FeatureEncoder, inputCount } from "../../../../src/data/features/featureEncoder.ts";
-import { type DataDescription, dataDescriptionSchema, prepare } from "../../../../src/data/schema.ts";
+import { type DatasetSchema, datasetSchemaShape, prepare } from "../../../../src/data/schema.ts";
 
 const written = {
 	name: "patients",
@@ -19,7 +19,7 @@ const written = {
 		},
 	},
 };
-const description = dataDescriptionSchema.parse(written);
+const description = datasetSchemaShape.parse(written);
 const encoder = new FeatureEncoder(description.features);
 
 function inputsOf(...codes: number[]): number[] {
@@ -98,10 +98,10 @@ describe("FeatureEncoder", () => {
 
 describe("a description that names its columns", () => {
 	it("keeps their order through a canonical encoding, and reads its own form again", () => {
-		expect(dataDescriptionSchema.parse(JSON.parse(JSON.stringify(description)))).toEqual(description);
+		expect(datasetSchemaShape.parse(JSON.parse(JSON.stringify(description)))).toEqual(description);
 		const { columns } = written.features;
 		const { ward, ...others } = columns;
-		const turned = dataDescriptionSchema.parse({
+		const turned = datasetSchemaShape.parse({
 			...written,
 			features: { scale: "unit", columns: { ward, ...others } },
 		});
@@ -110,7 +110,7 @@ describe("a description that names its columns", () => {
 
 	it("takes numbers and truth values in lists of texts for texts", () => {
 		const classesOf = (classes: unknown) => {
-			const { label } = dataDescriptionSchema.parse({ ...written, label: { ...written.label, classes } });
+			const { label } = datasetSchemaShape.parse({ ...written, label: { ...written.label, classes } });
 			return label.kind === "class" ? label.classes : [];
 		};
 		expect(classesOf([0, 1])).toEqual(["0", "1"]);
@@ -132,14 +132,14 @@ describe("a description that names its columns", () => {
 		["the label among them", { readmitted: { kind: "yes-no" } }, /"readmitted" has another use/],
 	];
 	it.each(wrong)("is refused with %s", (_, columns, message) => {
-		const parsed = dataDescriptionSchema.safeParse({ ...written, features: { scale: "unit", columns } });
+		const parsed = datasetSchemaShape.safeParse({ ...written, features: { scale: "unit", columns } });
 		const told = parsed.error?.issues.map((issue) => [...issue.path, issue.message].join(": "));
 		expect(told?.join("\n")).toMatch(message);
 	});
 
 	it("is one with names in either of Unicode's forms", () => {
-		const named = (name: string): DataDescription =>
-			dataDescriptionSchema.parse({
+		const named = (name: string): DatasetSchema =>
+			datasetSchemaShape.parse({
 				...written,
 				features: { scale: "unit", columns: { [name]: { kind: "yes-no" } } },
 			});

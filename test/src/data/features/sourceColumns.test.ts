@@ -1,16 +1,16 @@
 import { describe, expect, it } from "vitest";
 import { sourceColumns } from "../../../../src/data/features/sourceColumns.ts";
-import { dataDescriptionSchema, placeWarning } from "../../../../src/data/schema.ts";
+import { datasetSchemaShape, placeWarning } from "../../../../src/data/schema.ts";
 
 const label = { kind: "class", column: "outcome", classes: [0, 1] };
 const number = { kind: "number", bounds: [0, 1] };
-const named = dataDescriptionSchema.parse({
+const named = datasetSchemaShape.parse({
 	name: "ab",
 	label,
 	ignore: ["comment"],
 	features: { scale: "unit", columns: { "weight kg": number, Größe: number } },
 });
-const counted = dataDescriptionSchema.parse({
+const counted = datasetSchemaShape.parse({
 	name: "ab",
 	label,
 	ignore: ["comment"],

@@ -5,7 +5,7 @@ import { type PassRequest, passOver } from "../../../../src/data/batches/streame
 import { collectParts } from "../../../../src/data/collect.ts";
 import type { ColumnChunk, RecordSource } from "../../../../src/data/columns.ts";
 import { OccurrenceCounter } from "../../../../src/data/occurrenceCounter.ts";
-import type { DataDescription } from "../../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../../src/data/schema.ts";
 import { participationSlots } from "../../../../src/data/split/participation.ts";
 import { type Split, splitterOf } from "../../../../src/data/split/split.ts";
 import { SplitSurvey } from "../../../../src/data/split/splitSurvey.ts";
@@ -14,7 +14,7 @@ import { KeyTally } from "../../../../src/data/survey/repeatedKeys.ts";
 /** `01` and `1` have one canonical cell, and two codes if the schema lists both. */
 type Row = readonly [cell: number, code: number, label: number];
 
-const description: DataDescription = {
+const description: DatasetSchema = {
 	name: "rows",
 	label: { kind: "class", column: "y", classes: ["no", "yes"] },
 	features: { count: 1, bounds: [0, 1000], scale: "none" },

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { CountSketch, MOST_COLUMNS, MOST_ROWS } from "../../../../src/learning/compression/countSketch.ts";
+import { CountSketch, MAX_COLUMNS, MAX_ROWS } from "../../../../src/learning/compression/countSketch.ts";
 import { largestCoordinates } from "../../../../src/learning/compression/sharedCoordinates.ts";
 import { difference, normOf, seed, vector } from "./vectorsForTests.ts";
 
@@ -45,9 +45,9 @@ test("shapes that are none are refused", () => {
 	for (const shape of [
 		{ rows: 2, columns: 8 },
 		{ rows: 0, columns: 8 },
-		{ rows: MOST_ROWS + 2, columns: 8 },
+		{ rows: MAX_ROWS + 2, columns: 8 },
 		{ rows: 3, columns: 0 },
-		{ rows: 3, columns: MOST_COLUMNS + 1 },
+		{ rows: 3, columns: MAX_COLUMNS + 1 },
 	]) {
 		expect(() => new CountSketch(10, shape, new Uint8Array(32))).toThrow(
 			expect.objectContaining({ code: "compression.bad_sketch" }),

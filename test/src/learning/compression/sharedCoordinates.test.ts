@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import {
 	gatherCoordinates,
 	largestCoordinates,
-	MOST_COORDINATES,
+	MAX_COORDINATES,
 	sharedCoordinates,
 } from "../../../../src/learning/compression/sharedCoordinates.ts";
 import { seed, vector } from "./vectorsForTests.ts";
@@ -48,7 +48,7 @@ test("impossible selections are refused", () => {
 		{ length: 5, count: 0 },
 		{ length: 5, count: 2, always },
 		{ length: 5.5, count: 2 },
-		{ length: MOST_COORDINATES, count: 2 },
+		{ length: MAX_COORDINATES, count: 2 },
 	]) {
 		expect(() => sharedCoordinates({ seed32, ...bad })).toThrow(
 			expect.objectContaining({ code: "compression.bad_selection" }),

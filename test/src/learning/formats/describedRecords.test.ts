@@ -5,7 +5,7 @@ import { InferenceSession, Tensor } from "onnxruntime-node";
 import { describe, expect, test } from "vitest";
 import { codeOf } from "../../../../src/data/features/cellCodes.ts";
 import { FeatureEncoder, inputCount } from "../../../../src/data/features/featureEncoder.ts";
-import { type DataDescription, dataDescriptionSchema } from "../../../../src/data/schema.ts";
+import { type DatasetSchema, datasetSchemaShape } from "../../../../src/data/schema.ts";
 import { loadTfjs } from "../../../../src/learning/engine/tfjsBackend.ts";
 import { exportLayersModel } from "../../../../src/learning/formats/layersModel.ts";
 import { importLayersModel } from "../../../../src/learning/formats/layersModelImport.ts";
@@ -33,8 +33,8 @@ const columns = {
 	admitted: { kind: "date", bounds: ["1890-01-01", "2030-12-31"], missing: "2020-02-29" },
 };
 const classes = { kind: "class", column: "outcome", classes: ["died", "home", "moved"] };
-const described = (features: object, label: object = classes): DataDescription =>
-	dataDescriptionSchema.parse({ name: "patients", label, features });
+const described = (features: object, label: object = classes): DatasetSchema =>
+	datasetSchemaShape.parse({ name: "patients", label, features });
 
 /** Cells as a file has them. */
 const CELLS = [
@@ -46,7 +46,7 @@ const CELLS = [
 	["1999", "0", "", "f", "verheiratet", "1969-12-31"],
 ];
 
-function featuresOf({ features }: DataDescription, cells: readonly (readonly string[])[]): Float32Array {
+function featuresOf({ features }: DatasetSchema, cells: readonly (readonly string[])[]): Float32Array {
 	const encoder = new FeatureEncoder(features);
 	const read = encoder.columns.map((column) => codeOf(column));
 	const result = new Float32Array(cells.length * encoder.width);
@@ -56,7 +56,7 @@ function featuresOf({ features }: DataDescription, cells: readonly (readonly str
 	return result;
 }
 
-function inUnit(output: number, { features, label }: DataDescription): number {
+function inUnit(output: number, { features, label }: DatasetSchema): number {
 	const [least, largest] = label.kind === "number" ? label.bounds : [0, 1];
 	return least + (features.scale === "unit" ? output : (output + 1) / 2) * (largest - least);
 }
@@ -77,7 +77,7 @@ async function answeredBy(file: Uint8Array, feeds: Record<string, Tensor>) {
 }
 
 function inputsOf(
-	{ features }: DataDescription,
+	{ features }: DatasetSchema,
 	cells: readonly (readonly string[])[],
 ): Record<string, Tensor> {
 	if ("count" in features) {

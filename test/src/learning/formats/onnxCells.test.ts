@@ -5,7 +5,7 @@ import { describe, expect, test } from "vitest";
 import { codeOf } from "../../../../src/data/features/cellCodes.ts";
 import { columnsOf } from "../../../../src/data/features/featureColumns.ts";
 import { FeatureEncoder } from "../../../../src/data/features/featureEncoder.ts";
-import { dataDescriptionSchema } from "../../../../src/data/schema.ts";
+import { datasetSchemaShape } from "../../../../src/data/schema.ts";
 import { exportOnnx, importOnnx } from "../../../../src/learning/formats/onnx.ts";
 import { linearRegression } from "../../../../src/learning/model.ts";
 import { HAS_RUNTIMES, python } from "../../../node/models/trees/python.ts";
@@ -83,7 +83,7 @@ const TEXT_CASES: [string, object, string[]][] = [
 /** A regression on one column, in which every input has its own weight. */
 function modelOf(column: object) {
 	const label = { kind: "number", column: "y", bounds: [0, 1] };
-	const schema = dataDescriptionSchema.parse({
+	const schema = datasetSchemaShape.parse({
 		name: "a",
 		label,
 		features: { scale: "unit", columns: { x: column } },

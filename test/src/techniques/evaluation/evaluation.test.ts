@@ -4,14 +4,14 @@ import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { signingKeyFromSeed } from "../../../../crypto/primitives/identity.ts";
 import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
 import { passOver } from "../../../../src/data/batches/streamedPass.ts";
-import type { DataDescription } from "../../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../../src/data/schema.ts";
 import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
-import type { Passes, SiteJob } from "../../../../src/jobs/technique.ts";
+import type { LocalJob, Passes } from "../../../../src/jobs/technique.ts";
 import { widthOf } from "../../../../src/learning/measures/predictions.ts";
 import { overSeeds } from "../../../../src/learning/measures/seeds.ts";
 import { Tally } from "../../../../src/learning/measures/tally.ts";
 import {
-	evaluationSiteTasks,
+	evaluationWorkerTasks,
 	type NoisedFigures,
 } from "../../../../src/techniques/evaluation/evaluationRound.ts";
 import { checkedGroups } from "../../../../src/techniques/evaluation/groups.ts";
@@ -29,7 +29,7 @@ const sites = [1, 2, 3].map((seed) => signingKeyFromSeed(new Uint8Array(32).fill
 const named = { job: "ab", hash: "0".repeat(64) };
 const by = { column: "dose", edges: [0, 50, 100] };
 
-function described(classes: number): DataDescription {
+function described(classes: number): DatasetSchema {
 	return {
 		name: "doses",
 		features: { scale: "unit", columns: [{ name: "dose", kind: "number", bounds: [0, 100] }] },
@@ -180,13 +180,13 @@ describe("across sites", () => {
 	it("finds the site that a model fails, under the noise that is charged to held-out records", async () => {
 		const { plan, jobPlan, shape } = planned(2);
 		expect(jobPlan.total).toEqual([{ partition: "heldOut", event: plan.event }]);
-		const site = { plan } as SiteJob;
+		const site = { plan } as LocalJob;
 		const sum = new Uint32Array(plan.length);
 		const noise: number[] = [];
 		for (const [place, cut] of [50, 55, 80].entries()) {
 			const records = await recordsOf(2, (dose) => Number(dose > cut));
 			const sums = await exactTally(records, { models: [threshold], by, shape, site: place });
-			const { result } = await evaluationSiteTasks.contribute(site, {
+			const { result } = await evaluationWorkerTasks.contribute(site, {
 				round: 0,
 				state: new Uint8Array(),
 				streamed: { kind: "sums", sums },
@@ -200,7 +200,7 @@ describe("across sites", () => {
 		).toBeGreaterThan(0.75);
 		const state = jobPlan.initialState("job", new Uint8Array());
 		expect(jobPlan.answer!(state)).toBeUndefined();
-		const { result } = await evaluationSiteTasks.apply(site, { round: 0, sum, survivors: 3, state });
+		const { result } = await evaluationWorkerTasks.apply(site, { round: 0, sum, survivors: 3, state });
 		const figures = jobPlan.answer!(result.state) as NoisedFigures;
 		expect(figures.measures.accuracy?.value).toBeCloseTo(0.883, 1);
 		expect(figures.sites?.each[2]).toMatchObject({

@@ -16,7 +16,7 @@ import {
 	SenderExchange,
 	type TransferWorkers,
 } from "../../../../src/techniques/psi/transfer/exchange.ts";
-import { transferSiteTasks } from "../../../../src/techniques/psi/transfer/workerTasks.ts";
+import { transferWorkerTasks } from "../../../../src/techniques/psi/transfer/workerTasks.ts";
 import { keysForTests } from "../../../protocols/aggregation/cohortSimulation.ts";
 
 function assumed(job: object): string | undefined {
@@ -64,8 +64,8 @@ it.each([
 });
 
 it("tests 10,000 keys by oblivious transfer after declaring one", async () => {
-	const workers = (async (name: keyof typeof transferSiteTasks, task: never) =>
-		(await transferSiteTasks[name](undefined, task)).result) as TransferWorkers;
+	const workers = (async (name: keyof typeof transferWorkerTasks, task: never) =>
+		(await transferWorkerTasks[name](undefined, task)).result) as TransferWorkers;
 	const [id, hashes] = [randomBytes(32), new Uint32Array(randomBytes(4 * HASH_WORDS * 10_000).buffer)];
 	const receiver = await ReceiverExchange.open(id, hashes, workers);
 	const sender = await SenderExchange.open(id, hashes.slice(0, 50 * HASH_WORDS), workers);

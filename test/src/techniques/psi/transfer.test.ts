@@ -9,10 +9,10 @@ import {
 	SenderExchange,
 	type TransferWorkers,
 } from "../../../../src/techniques/psi/transfer/exchange.ts";
-import { transferSiteTasks } from "../../../../src/techniques/psi/transfer/workerTasks.ts";
+import { transferWorkerTasks } from "../../../../src/techniques/psi/transfer/workerTasks.ts";
 
-const workers = (async (name: keyof typeof transferSiteTasks, task: never) =>
-	(await transferSiteTasks[name](undefined, task)).result) as TransferWorkers;
+const workers = (async (name: keyof typeof transferWorkerTasks, task: never) =>
+	(await transferWorkerTasks[name](undefined, task)).result) as TransferWorkers;
 
 function hashesOf(keys: number): Uint32Array {
 	const hashes = new Uint32Array(new SharedArrayBuffer(4 * HASH_WORDS * keys));

@@ -5,7 +5,7 @@ import { RandomWords } from "../../../../src/privacy/samplers/randomWords.ts";
 import { type QueryAnswer, releaseQuery } from "../../../../src/techniques/queries/answer.ts";
 import { laplaceLaw } from "../../../../src/techniques/queries/estimate.ts";
 import { planLocally } from "../../../../src/techniques/queries/local.ts";
-import { querySiteVector } from "../../../../src/techniques/queries/localVector.ts";
+import { queryLocalVector } from "../../../../src/techniques/queries/localVector.ts";
 import { planQuery } from "../../../../src/techniques/queries/plan.ts";
 import { parseQuerySpec, type QuerySpec } from "../../../../src/techniques/queries/spec.ts";
 import { seededWordsForTests } from "../../privacy/seededWordsForTests.ts";
@@ -14,7 +14,7 @@ import { type Person, peopleRecords, population } from "./recordsForTests.ts";
 const who = { participants: 5, corruption: 1, minimumSurvivors: 4 };
 const TRIALS = 1000;
 /** 95 % intervals may miss this often in so many trials; a correct one exceeds it with a chance below 1e-6. */
-const MOST_MISSES = 0.05 * TRIALS + 4.9 * Math.sqrt(0.05 * 0.95 * TRIALS);
+const MAX_MISSES = 0.05 * TRIALS + 4.9 * Math.sqrt(0.05 * 0.95 * TRIALS);
 
 function seeded(seed: number): RandomWords {
 	return new RandomWords(seededWordsForTests(seed));
@@ -32,7 +32,7 @@ function federated(
 	const sum = new Int32Array(plan.length);
 	for (let site = 0; site < survivors; site++) {
 		const records = peopleRecords(people.filter((_, i) => i % survivors === site));
-		for (const [i, value] of querySiteVector(records, spec, plan).entries()) sum[i]! += value;
+		for (const [i, value] of queryLocalVector(records, spec, plan).entries()) sum[i]! += value;
 	}
 	return () => {
 		const noised = sum.slice();
@@ -64,7 +64,7 @@ describe("answers of a federation", () => {
 			return answer.count.interval;
 		};
 		const missed = misses(TRIALS, counted, 400);
-		expect(missed).toBeLessThan(MOST_MISSES);
+		expect(missed).toBeLessThan(MAX_MISSES);
 		expect(missed).toBeGreaterThan(0.05 * TRIALS - 4.9 * Math.sqrt(0.05 * 0.95 * TRIALS));
 		const spec = parseQuerySpec({ kind: "sum", column: "age", bounds: [0, 100], privacy });
 		const sum = federated(people, spec, 5, 2);
@@ -74,7 +74,7 @@ describe("answers of a federation", () => {
 			return answer.sum.interval;
 		};
 		const truth = people.reduce((total, { age }) => total + age, 0);
-		expect(misses(TRIALS, summed, truth)).toBeLessThan(MOST_MISSES);
+		expect(misses(TRIALS, summed, truth)).toBeLessThan(MAX_MISSES);
 	});
 
 	it("mean and variance: the interval holds, down to the fewest records that are answered for", () => {
@@ -179,7 +179,7 @@ describe("answers of a federation", () => {
 			const truth = people.filter(({ group }) => group === "c").length;
 			if (Math.abs(groups!.counts[2]! - truth) > groups!.halfWidth95) missed++;
 		}
-		expect(missed).toBeLessThan(MOST_MISSES);
+		expect(missed).toBeLessThan(MAX_MISSES);
 	});
 
 	it("top k: in order, with intervals that hold for all of them at once", () => {
@@ -197,7 +197,7 @@ describe("answers of a federation", () => {
 			);
 			if (outside) missed++;
 		}
-		expect(missed).toBeLessThan(MOST_MISSES);
+		expect(missed).toBeLessThan(MAX_MISSES);
 	});
 
 	it("refuse a sum of another length", () => {

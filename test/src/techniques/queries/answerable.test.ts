@@ -1,12 +1,12 @@
 import { expect, it } from "vitest";
-import { dataDescriptionSchema } from "../../../../src/data/schema.ts";
+import { datasetSchemaShape } from "../../../../src/data/schema.ts";
 import { requireAnswerable } from "../../../../src/techniques/queries/answerable.ts";
 import { parseQuerySpec } from "../../../../src/techniques/queries/spec.ts";
 import { queries } from "../../../../src/techniques/queries/technique.ts";
 
 const privacy = { epsilon: 1, delta: 1e-6 };
 const label = { kind: "class", column: "ill", classes: ["no", "yes"] };
-const named = dataDescriptionSchema.parse({
+const named = datasetSchemaShape.parse({
 	name: "patients",
 	label,
 	features: {
@@ -18,7 +18,7 @@ const named = dataDescriptionSchema.parse({
 		},
 	},
 });
-const counted = dataDescriptionSchema.parse({
+const counted = datasetSchemaShape.parse({
 	name: "patients",
 	label,
 	features: { count: 3, bounds: [0, 120], scale: "unit" },

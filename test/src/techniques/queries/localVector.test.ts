@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { querySiteVector } from "../../../../src/techniques/queries/localVector.ts";
+import { queryLocalVector } from "../../../../src/techniques/queries/localVector.ts";
 import { planQuery } from "../../../../src/techniques/queries/plan.ts";
 import { levelStart, treeLength } from "../../../../src/techniques/queries/quantileTree.ts";
 import { parseQuerySpec, type QuerySpec } from "../../../../src/techniques/queries/spec.ts";
@@ -26,7 +26,7 @@ const specs: readonly QuerySpec[] = [
 function inRecords(people: readonly Person[], spec: QuerySpec): number[] {
 	const plan = planQuery(spec, who);
 	return Array.from(
-		querySiteVector(peopleRecords(people), spec, plan),
+		queryLocalVector(peopleRecords(people), spec, plan),
 		(value) => value / plan.unitsPerRecord,
 	);
 }
@@ -105,7 +105,7 @@ describe("a site's vector", () => {
 					const without = all.filter((_, i) => i !== index % all.length);
 					// A class that only the record that leaves had would rename the others' codes, not move them.
 					const [one, other] = [all, without].map((list) =>
-						querySiteVector(peopleRecords(list), spec, plan),
+						queryLocalVector(peopleRecords(list), spec, plan),
 					) as [Int32Array, Int32Array];
 					const differences = Array.from(one, (value, i) => value - other[i]!);
 					expect(Math.max(...differences.map(Math.abs))).toBeLessThanOrEqual(plan.unitsPerRecord);
@@ -124,8 +124,8 @@ describe("a site's vector", () => {
 		}));
 		for (const spec of specs) {
 			const plan = planQuery(spec, who);
-			const forwards = querySiteVector(peopleRecords(mixed), spec, plan);
-			expect(querySiteVector(peopleRecords(mixed.toReversed()), spec, plan)).toEqual(forwards);
+			const forwards = queryLocalVector(peopleRecords(mixed), spec, plan);
+			expect(queryLocalVector(peopleRecords(mixed.toReversed()), spec, plan)).toEqual(forwards);
 		}
 	});
 

@@ -5,14 +5,14 @@ import { loadCatalogDataset } from "../../../../node/data/catalogRecords.ts";
 import { float32FromBytes, float32ToBytes } from "../../../../src/learning/littleEndian.ts";
 import { createTrainer, type Trainer } from "../../../../src/learning/trainer.ts";
 import type { ResolvedJobSpec } from "../../../../src/techniques/training/job/jobSpec.ts";
-import { type Memory, SiteTrainer } from "../../../../src/techniques/training/local/contribution.ts";
+import { LocalTrainer, type Memory } from "../../../../src/techniques/training/local/contribution.ts";
 import { trainingCharges } from "../../../../src/techniques/training/plan/charges.ts";
 import { planTraining } from "../../../../src/techniques/training/plan/plan.ts";
 import { publicBytesOf } from "../../../../src/techniques/training/release/clearUpdate.ts";
 import {
-	type CommonState,
-	decodeCommonState,
-	encodeCommonState,
+	decodeGlobalState,
+	encodeGlobalState,
+	type GlobalState,
 	initialState,
 } from "../../../../src/techniques/training/release/globalState.ts";
 import { applyRelease } from "../../../../src/techniques/training/release/release.ts";
@@ -57,9 +57,9 @@ function rootRecords(count: number) {
 /** Rounds in which the first site sends what `attack` makes of its update. */
 async function train(spec: ResolvedJobSpec, attack: (update: Float32Array) => Float32Array) {
 	const plan = planTraining(spec, ALL);
-	const siteTrainers = sites.map((data) => new SiteTrainer({ spec, plan, data, trainer }));
+	const siteTrainers = sites.map((data) => new LocalTrainer({ spec, plan, data, trainer }));
 	const memories: Memory[] = sites.map(() => ({}));
-	let state: CommonState = initialState(spec, plan, "job", SEED);
+	let state: GlobalState = initialState(spec, plan, "job", SEED);
 	const leftOut: number[] = [];
 	let accuracy = 0;
 	for (let round = 0; round < spec.training.rounds; round++) {
@@ -76,7 +76,7 @@ async function train(spec: ResolvedJobSpec, attack: (update: Float32Array) => Fl
 		const shown = { parts, beacon: SEED };
 		const applied = applyRelease({ spec, plan, round, state, sum, survivors: 5, shown });
 		// As nodes keep it from round to round.
-		state = decodeCommonState(encodeCommonState(applied.state), plan.parameterCount);
+		state = decodeGlobalState(encodeGlobalState(applied.state), plan.parameterCount);
 		leftOut.push(...applied.leftOut!);
 		accuracy = applied.metrics.accuracy ?? accuracy;
 	}
@@ -91,7 +91,7 @@ describe("a job in the clear", () => {
 		const plan = planTraining(spec, WHO);
 		expect(plan.layout.update).toBe(0);
 		expect(publicBytesOf(plan)).toBe(4 * plan.parameterCount);
-		const siteTrainer = new SiteTrainer({ spec, plan, data: sites[0]!, trainer });
+		const siteTrainer = new LocalTrainer({ spec, plan, data: sites[0]!, trainer });
 		const contribution = await siteTrainer.contribute(0, initialState(spec, plan, "job", SEED));
 		expect(contribution.vector).toHaveLength(4);
 		expect(contribution.publicPart).toHaveLength(4 * plan.parameterCount);

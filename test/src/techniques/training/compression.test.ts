@@ -5,14 +5,14 @@ import { gather } from "../../../../src/data/dataset.ts";
 import { createTrainer, type Trainer } from "../../../../src/learning/trainer.ts";
 import { fromRing } from "../../../../src/privacy/fixedPoint.ts";
 import { checkJobSpec, type ResolvedJobSpec } from "../../../../src/techniques/training/job/jobSpec.ts";
-import { SiteTrainer } from "../../../../src/techniques/training/local/contribution.ts";
-import type { SiteData } from "../../../../src/techniques/training/local/localData.ts";
+import { LocalTrainer } from "../../../../src/techniques/training/local/contribution.ts";
+import type { LocalData } from "../../../../src/techniques/training/local/localData.ts";
 import { trainingCharges } from "../../../../src/techniques/training/plan/charges.ts";
 import { planHash, planTraining, type TrainingPlan } from "../../../../src/techniques/training/plan/plan.ts";
 import {
-	type CommonState,
-	decodeCommonState,
-	encodeCommonState,
+	decodeGlobalState,
+	encodeGlobalState,
+	type GlobalState,
 	initialState,
 } from "../../../../src/techniques/training/release/globalState.ts";
 import { applyRelease } from "../../../../src/techniques/training/release/release.ts";
@@ -49,8 +49,8 @@ function recordJob(compression: object, privacy: object = records): ResolvedJobS
 /** As a site sends it, but for noise and masks; rounded with the same words each time. */
 async function update(
 	job: ResolvedJobSpec,
-	data: SiteData,
-	changed: (state: CommonState) => CommonState = (state) => state,
+	data: LocalData,
+	changed: (state: GlobalState) => GlobalState = (state) => state,
 	unsent?: Float32Array,
 ): Promise<Int32Array> {
 	const plan = planTraining(job, WHO);
@@ -59,7 +59,7 @@ async function update(
 		noise: plan.noise.map((level) => ({ ...level, parameterSigma: 0, metricSigma: 0 })),
 	};
 	const roundingWords = seededWordsForTests(5);
-	const siteTrainer = new SiteTrainer({ spec: job, plan: quiet, data, trainer, roundingWords });
+	const siteTrainer = new LocalTrainer({ spec: job, plan: quiet, data, trainer, roundingWords });
 	const state = changed(initialState(job, plan, "job", new Uint8Array(32).fill(1)));
 	const { vector } = await siteTrainer.contribute(0, state, { unsent });
 	return fromRing(vector, plan.encoding.modulusBits).subarray(0, plan.layout.update);
@@ -70,8 +70,8 @@ function distance(a: Int32Array, b: Int32Array): number {
 }
 
 /** All of a site's training records, and without one that is as far out as the description allows. */
-function neighbours(row: number): [SiteData, SiteData] {
-	const [site] = digitsSites(8) as [SiteData];
+function neighbours(row: number): [LocalData, LocalData] {
+	const [site] = digitsSites(8) as [LocalData];
 	const train = { ...site.train, features: site.train.features.slice() };
 	train.features.fill(1, row * train.columns.length, (row + 1) * train.columns.length);
 	const rest = Int32Array.from({ length: train.rows }, (_, i) => i).filter((i) => i !== row);
@@ -82,7 +82,7 @@ function neighbours(row: number): [SiteData, SiteData] {
 }
 
 describe("one record", () => {
-	const halfKnown = (state: CommonState): CommonState => ({
+	const halfKnown = (state: GlobalState): GlobalState => ({
 		...state,
 		compression: { ...state.compression!, largest: Uint32Array.from({ length: 100 }, (_, i) => 3 * i) },
 	});
@@ -192,7 +192,7 @@ describe("a compressed job", () => {
 		const { rounds } = job.training;
 		for (let round = 0; round < rounds; round++) {
 			// The encoded state is what the next round starts from, at every node.
-			federation.state = decodeCommonState(encodeCommonState(federation.state), 650);
+			federation.state = decodeGlobalState(encodeGlobalState(federation.state), 650);
 			await federation.round(round % 5 === 4 ? [0, 1, 3, 4] : undefined);
 		}
 		expect(await federation.accuracyOn(digitsSites(5))).toBeGreaterThan(least);
@@ -255,16 +255,16 @@ describe("a compressed job", () => {
 				seededWordsForTests(round)(words);
 				const sum = words.map((word) => word & 0xfffff);
 				const released = { spec: job, plan, round, sum, survivors: 5 };
-				const next = encodeCommonState(applyRelease({ ...released, state }).state);
-				const restored = decodeCommonState(encodeCommonState(state), plan.parameterCount);
-				expect(encodeCommonState(applyRelease({ ...released, state: restored }).state)).toEqual(next);
-				state = decodeCommonState(next, plan.parameterCount);
+				const next = encodeGlobalState(applyRelease({ ...released, state }).state);
+				const restored = decodeGlobalState(encodeGlobalState(state), plan.parameterCount);
+				expect(encodeGlobalState(applyRelease({ ...released, state: restored }).state)).toEqual(next);
+				state = decodeGlobalState(next, plan.parameterCount);
 			}
 			const { compression: kept } = state;
 			expect(kept?.largest?.length ?? kept?.tables?.error.length).toBe(plan.compression!.sketch ? 500 : 136);
-			const bytes = encodeCommonState(state);
-			expect(() => decodeCommonState(bytes.subarray(0, bytes.length - 40), plan.parameterCount)).toThrow();
-			const without = { ...state, compression: undefined } as unknown as CommonState;
+			const bytes = encodeGlobalState(state);
+			expect(() => decodeGlobalState(bytes.subarray(0, bytes.length - 40), plan.parameterCount)).toThrow();
+			const without = { ...state, compression: undefined } as unknown as GlobalState;
 			expect(() =>
 				applyRelease({ spec: job, plan, round: 2, sum: words, survivors: 5, state: without }),
 			).toThrow(expect.objectContaining({ code: "training.bad_state" }));

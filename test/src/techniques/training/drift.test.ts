@@ -7,13 +7,13 @@ import {
 	type ResolvedJobSpec,
 	resolveJobSpec,
 } from "../../../../src/techniques/training/job/jobSpec.ts";
-import { SiteTrainer } from "../../../../src/techniques/training/local/contribution.ts";
-import type { SiteData } from "../../../../src/techniques/training/local/localData.ts";
-import { decodeSiteState, encodeSiteState } from "../../../../src/techniques/training/local/localState.ts";
+import { LocalTrainer } from "../../../../src/techniques/training/local/contribution.ts";
+import type { LocalData } from "../../../../src/techniques/training/local/localData.ts";
+import { decodeLocalState, encodeLocalState } from "../../../../src/techniques/training/local/localState.ts";
 import { commonParameterCount, planTraining } from "../../../../src/techniques/training/plan/plan.ts";
 import {
-	decodeCommonState,
-	encodeCommonState,
+	decodeGlobalState,
+	encodeGlobalState,
 	initialState,
 } from "../../../../src/techniques/training/release/globalState.ts";
 import { applyRelease } from "../../../../src/techniques/training/release/release.ts";
@@ -49,7 +49,7 @@ function lineJob(training: object, more: object = PLAIN): ResolvedJobSpec {
 }
 
 /** Sites whose records lie differently and follow different lines: what is best for one is wrong for all. */
-function lineSites(rows: readonly number[] = [64, 64, 64], spread = 1): SiteData[] {
+function lineSites(rows: readonly number[] = [64, 64, 64], spread = 1): LocalData[] {
 	const random = seededRandomForTests(7);
 	return rows.map((count, site) => {
 		const features = new Float32Array(2 * count);
@@ -68,7 +68,7 @@ function lineSites(rows: readonly number[] = [64, 64, 64], spread = 1): SiteData
 }
 
 /** The least mean squared error over all records: normal equations in three unknowns. */
-function leastSquares(sites: readonly SiteData[]): number[] {
+function leastSquares(sites: readonly LocalData[]): number[] {
 	const a = Array.from({ length: 3 }, () => new Array<number>(4).fill(0));
 	for (const { train } of sites) {
 		for (let row = 0; row < train.rows; row++) {
@@ -169,18 +169,18 @@ describe("the common state", () => {
 			const count = commonParameterCount(federation.plan);
 			let other = federation.state;
 			for (let round = 0; round < 6; round++) {
-				const before = encodeCommonState(other);
+				const before = encodeGlobalState(other);
 				await federation.round();
 				const { state } = applyRelease({
 					spec,
 					plan: federation.plan,
 					round,
-					state: decodeCommonState(before, count),
+					state: decodeGlobalState(before, count),
 					sum: federation.lastSum,
 					survivors: 3,
 				});
 				other = state;
-				expect(encodeCommonState(other)).toEqual(encodeCommonState(federation.state));
+				expect(encodeGlobalState(other)).toEqual(encodeGlobalState(federation.state));
 			}
 		},
 	);
@@ -208,17 +208,17 @@ describe("control variates", () => {
 		federation = await TestFederation.create(lineJob({ algorithm: "scaffold" }), lineSites(), WHO);
 		await federation.round();
 		const count = commonParameterCount(federation.plan);
-		const bytes = encodeCommonState(federation.state);
-		expect(decodeCommonState(bytes, count)).toEqual(federation.state);
+		const bytes = encodeGlobalState(federation.state);
+		expect(decodeGlobalState(bytes, count)).toEqual(federation.state);
 		const own = federation.own(0);
 		const counts = { parameterCount: 3, sharedCount: 3 };
-		expect(decodeSiteState(encodeSiteState(own), counts).controlVariate).toEqual(own.controlVariate);
+		expect(decodeLocalState(encodeLocalState(own), counts).controlVariate).toEqual(own.controlVariate);
 		for (const damaged of [
 			{ ...own, controlVariate: Float64Array.of(1, Number.NaN, 2) },
 			{ ...own, controlVariate: Float64Array.of(1) },
 			{ ...own, parameters: new Float32Array(4) },
 		])
-			expect(() => decodeSiteState(encodeSiteState(damaged), counts)).toThrow(
+			expect(() => decodeLocalState(encodeLocalState(damaged), counts)).toThrow(
 				expect.objectContaining({ code: "training.bad_site_state" }),
 			);
 	});
@@ -245,7 +245,7 @@ describe("control variates", () => {
 		const { digitsSites } = await import("./federation.ts");
 		const { createTrainer } = await import("../../../../src/learning/trainer.ts");
 		const trainer = await createTrainer({ model: plan.model });
-		const site = new SiteTrainer({ spec: job, plan: quiet, data: digitsSites(5)[0]!, trainer });
+		const site = new LocalTrainer({ spec: job, plan: quiet, data: digitsSites(5)[0]!, trainer });
 		const { vector } = await site.contribute(1, initialState(job, plan, "job", new Uint8Array(32)));
 		await trainer.dispose();
 		const values = Int32Array.from(vector.subarray(0, plan.layout.update), (value) => {

@@ -15,13 +15,13 @@ import {
 } from "../../../../src/techniques/training/job/jobSpec.ts";
 import {
 	type Contribution,
+	LocalTrainer,
 	type Memory,
-	SiteTrainer,
 } from "../../../../src/techniques/training/local/contribution.ts";
-import type { SiteData } from "../../../../src/techniques/training/local/localData.ts";
-import { NEW_SITE, type SiteState } from "../../../../src/techniques/training/local/localState.ts";
+import type { LocalData } from "../../../../src/techniques/training/local/localData.ts";
+import { type LocalState, NEW_SITE } from "../../../../src/techniques/training/local/localState.ts";
 import { planTraining, type TrainingPlan } from "../../../../src/techniques/training/plan/plan.ts";
-import { type CommonState, initialState } from "../../../../src/techniques/training/release/globalState.ts";
+import { type GlobalState, initialState } from "../../../../src/techniques/training/release/globalState.ts";
 import { applyRelease } from "../../../../src/techniques/training/release/release.ts";
 import { seededWordsForTests } from "../../privacy/seededWordsForTests.ts";
 
@@ -64,7 +64,7 @@ export function digitsJob(overrides: Overrides = {}): ResolvedJobSpec {
 const digits = await loadCatalogDataset("digits-8x8", "data");
 
 /** The digits' records, dealt out in turn. */
-export function digitsSites(count: number): SiteData[] {
+export function digitsSites(count: number): LocalData[] {
 	const { description } = digitsJob().data;
 	const all = prepare(digits, description);
 	return Array.from({ length: count }, (_, site) => {
@@ -76,14 +76,14 @@ export function digitsSites(count: number): SiteData[] {
 }
 
 /** A site without records. */
-export function emptySite(): SiteData {
+export function emptySite(): LocalData {
 	const { train } = digitsSites(1)[0]!;
 	const empty = { ...train, rows: 0, features: new Float32Array(0), labels: new Float32Array(0) };
 	return { train: empty, heldOut: empty };
 }
 
 interface Site {
-	readonly siteTrainer: SiteTrainer;
+	readonly siteTrainer: LocalTrainer;
 	memory: Memory;
 }
 
@@ -96,7 +96,7 @@ export function seededBytesForTests(seed: number): (length: number) => Uint8Arra
 /** Sites of one job in one process. `dispose` it. */
 export class TestFederation {
 	readonly plan: TrainingPlan;
-	state: CommonState;
+	state: GlobalState;
 	/** Of the last round. */
 	lastSum = new Uint32Array(0);
 	readonly #spec: ResolvedJobSpec;
@@ -108,7 +108,7 @@ export class TestFederation {
 		spec: ResolvedJobSpec,
 		plan: TrainingPlan,
 		trainer: Trainer,
-		data: readonly SiteData[],
+		data: readonly LocalData[],
 	) {
 		this.#spec = spec;
 		this.plan = plan;
@@ -118,7 +118,7 @@ export class TestFederation {
 			const random = seededBytesForTests(site);
 			// What is rounded is drawn from a seed, too: a job without noise learns the same in every run.
 			const roundingWords = seededWordsForTests(100 + site);
-			const siteTrainer = new SiteTrainer({
+			const siteTrainer = new LocalTrainer({
 				spec,
 				plan,
 				data: records,
@@ -146,12 +146,12 @@ export class TestFederation {
 	}
 
 	/** What a site keeps for itself. */
-	own(site: number): SiteState {
+	own(site: number): LocalState {
 		return this.#sites[site]!.memory.own ?? NEW_SITE;
 	}
 
 	/** What a site keeps when the job is over. */
-	async finished(site: number): Promise<SiteState> {
+	async finished(site: number): Promise<LocalState> {
 		return await this.#sites[site]!.siteTrainer.finish(this.#round, this.state, this.own(site));
 	}
 
@@ -187,7 +187,7 @@ export class TestFederation {
 	}
 
 	/** Share of the data's held-out records that the present model gets right. */
-	async accuracyOn(data: readonly SiteData[]): Promise<number> {
+	async accuracyOn(data: readonly LocalData[]): Promise<number> {
 		let correct = 0;
 		let examples = 0;
 		for (const { heldOut } of data) {

@@ -7,7 +7,7 @@ import { participationReach } from "../../../../src/privacy/correlatedNoise/stra
 import { fromRing } from "../../../../src/privacy/fixedPoint.ts";
 import { effectiveNoiseMultiplier } from "../../../../src/privacy/integerNoise.ts";
 import type { ResolvedJobSpec } from "../../../../src/techniques/training/job/jobSpec.ts";
-import { SiteTrainer } from "../../../../src/techniques/training/local/contribution.ts";
+import { LocalTrainer } from "../../../../src/techniques/training/local/contribution.ts";
 import { totalCharges, trainingCharges } from "../../../../src/techniques/training/plan/charges.ts";
 import {
 	noiseLevelOf,
@@ -15,8 +15,8 @@ import {
 	type TrainingPlan,
 } from "../../../../src/techniques/training/plan/plan.ts";
 import {
-	decodeCommonState,
-	encodeCommonState,
+	decodeGlobalState,
+	encodeGlobalState,
 	initialState,
 } from "../../../../src/techniques/training/release/globalState.ts";
 import { digitsJob, digitsSites, emptySite, TestFederation, WHO } from "./federation.ts";
@@ -125,7 +125,7 @@ describe.each(Object.entries(jobs))("%s", (_, job) => {
 	it("learns, and its state goes through bytes and back", async () => {
 		const federation = await federationOf(job);
 		for (let round = 0; round < job.training.rounds; round++) await federation.round();
-		const decoded = decodeCommonState(encodeCommonState(federation.state), plan.parameterCount);
+		const decoded = decodeGlobalState(encodeGlobalState(federation.state), plan.parameterCount);
 		expect(decoded).toEqual(federation.state);
 		// With five organizations as the unit at epsilon 8 nothing but noise can be expected.
 		if (job.privacy.mechanism === "distributed_gaussian" && job.privacy.unit === "client") return;
@@ -252,7 +252,7 @@ describe("organizations as the unit", () => {
 		const trainer = await createTrainer({ model: plan.model });
 		const state = initialState(job, plan, "job", new Uint8Array(32));
 		for (const data of [...digitsSites(2), emptySite()]) {
-			const { vector } = await new SiteTrainer({ spec: job, plan, data, trainer }).contribute(0, state);
+			const { vector } = await new LocalTrainer({ spec: job, plan, data, trainer }).contribute(0, state);
 			const values = fromRing(vector, plan.encoding.modulusBits);
 			const norm = (part: Int32Array) => Math.sqrt(part.reduce((sum, value) => sum + value ** 2, 0));
 			expect(norm(values.subarray(0, plan.layout.update))).toBeLessThanOrEqual(plan.encoding.sensitivity);

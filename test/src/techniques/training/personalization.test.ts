@@ -1,17 +1,17 @@
 /** Models of the organizations' own, where the organizations call things by different names. */
 import { afterEach, describe, expect, it } from "vitest";
 import { createTrainer } from "../../../../src/learning/trainer.ts";
-import type { SiteData } from "../../../../src/techniques/training/local/localData.ts";
+import type { LocalData } from "../../../../src/techniques/training/local/localData.ts";
 import {
-	decodeSiteState,
-	encodeSiteState,
-	type SiteState,
+	decodeLocalState,
+	encodeLocalState,
+	type LocalState,
 } from "../../../../src/techniques/training/local/localState.ts";
 import { personalParameters } from "../../../../src/techniques/training/local/personalModel.ts";
 import { commonParameterCount, planTraining } from "../../../../src/techniques/training/plan/plan.ts";
 import {
-	decodeCommonState,
-	encodeCommonState,
+	decodeGlobalState,
+	encodeGlobalState,
 	initialState,
 } from "../../../../src/techniques/training/release/globalState.ts";
 import { digitsJob, digitsSites, TestFederation } from "./federation.ts";
@@ -47,7 +47,7 @@ function job(personalization: object | undefined, overrides: { training?: object
 }
 
 /** Every other site calls digit y by the name 9 - y: no common model can please all. */
-function disagreeingSites(): SiteData[] {
+function disagreeingSites(): LocalData[] {
 	return digitsSites(4).map((site, index) => {
 		if (index % 2 === 0) return site;
 		const renamed = <T extends { labels: Float32Array }>(data: T): T => ({
@@ -58,15 +58,15 @@ function disagreeingSites(): SiteData[] {
 	});
 }
 
-async function run(spec: ReturnType<typeof job>): Promise<SiteState[]> {
+async function run(spec: ReturnType<typeof job>): Promise<LocalState[]> {
 	federation = await TestFederation.create(spec, disagreeingSites(), WHO);
 	for (let round = 0; round < ROUNDS; round++) await federation.round();
-	const own: SiteState[] = [];
+	const own: LocalState[] = [];
 	for (let site = 0; site < 4; site++) own.push(await federation.finished(site));
 	return own;
 }
 
-const worst = (own: readonly SiteState[]) =>
+const worst = (own: readonly LocalState[]) =>
 	Math.min(...own.map(({ evaluation }) => evaluation!.personal.accuracy));
 
 describe("organizations that disagree", () => {
@@ -149,10 +149,10 @@ describe("layers of a site's own", () => {
 		const own = await run(job({ method: "fedrep" }));
 		const { plan, state } = federation!;
 		const counts = { parameterCount: plan.parameterCount, sharedCount: plan.shared.count };
-		const decoded = decodeSiteState(encodeSiteState(own[1]!), counts);
+		const decoded = decodeLocalState(encodeLocalState(own[1]!), counts);
 		expect(decoded.parameters).toEqual(own[1]!.parameters);
 		expect(decoded.evaluation).toEqual(own[1]!.evaluation);
-		expect(decodeCommonState(encodeCommonState(state), commonParameterCount(plan))).toEqual(state);
+		expect(decodeGlobalState(encodeGlobalState(state), commonParameterCount(plan))).toEqual(state);
 	});
 
 	it.each([

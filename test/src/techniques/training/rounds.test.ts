@@ -8,14 +8,14 @@ import { epsilonBounds } from "../../../../src/privacy/accounting/accountant.ts"
 import { fromRing } from "../../../../src/privacy/fixedPoint.ts";
 import { effectiveNoiseMultiplier } from "../../../../src/privacy/integerNoise.ts";
 import { jobSpecHash, type ResolvedJobSpec } from "../../../../src/techniques/training/job/jobSpec.ts";
-import { SiteTrainer } from "../../../../src/techniques/training/local/contribution.ts";
-import type { SiteData } from "../../../../src/techniques/training/local/localData.ts";
+import { LocalTrainer } from "../../../../src/techniques/training/local/contribution.ts";
+import type { LocalData } from "../../../../src/techniques/training/local/localData.ts";
 import { totalCharges } from "../../../../src/techniques/training/plan/charges.ts";
 import { planHash, planTraining, type TrainingPlan } from "../../../../src/techniques/training/plan/plan.ts";
 import {
-	type CommonState,
-	decodeCommonState,
-	encodeCommonState,
+	decodeGlobalState,
+	encodeGlobalState,
+	type GlobalState,
 	initialState,
 } from "../../../../src/techniques/training/release/globalState.ts";
 import { applyRelease } from "../../../../src/techniques/training/release/release.ts";
@@ -26,12 +26,12 @@ afterAll(() => Promise.all(trainers.map((trainer) => trainer.dispose())));
 
 async function federation(job: ResolvedJobSpec, count = 5) {
 	const plan = planTraining(job, WHO);
-	const siteTrainers: SiteTrainer[] = [];
+	const siteTrainers: LocalTrainer[] = [];
 	for (const data of digitsSites(count)) {
 		const trainer = await createTrainer({ model: plan.model });
 		trainers.push(trainer);
 		siteTrainers.push(
-			new SiteTrainer({ spec: job, plan, data, trainer, participationKey: new Uint8Array(32).fill(5) }),
+			new LocalTrainer({ spec: job, plan, data, trainer, participationKey: new Uint8Array(32).fill(5) }),
 		);
 	}
 	return { plan, siteTrainers, state: initialState(job, plan, "job", new Uint8Array(32)) };
@@ -39,9 +39,9 @@ async function federation(job: ResolvedJobSpec, count = 5) {
 
 async function sumOf(
 	plan: TrainingPlan,
-	siteTrainers: readonly SiteTrainer[],
+	siteTrainers: readonly LocalTrainer[],
 	round: number,
-	state: CommonState,
+	state: GlobalState,
 ) {
 	const mask = plan.encoding.modulusBits === 32 ? 0xffffffff : 2 ** plan.encoding.modulusBits - 1;
 	const sum = new Uint32Array(plan.length);
@@ -141,9 +141,9 @@ describe("rounds with noise in shares", () => {
 			accuracy = released.metrics.accuracy ?? 0;
 		}
 		expect(accuracy).toBeGreaterThan(0.5);
-		const bytes = encodeCommonState(current);
-		expect(decodeCommonState(bytes, plan.parameterCount).parameters).toEqual(current.parameters);
-		expect(() => decodeCommonState(bytes, plan.parameterCount + 1)).toThrowError(/not one of/);
+		const bytes = encodeGlobalState(current);
+		expect(decodeGlobalState(bytes, plan.parameterCount).parameters).toEqual(current.parameters);
+		expect(() => decodeGlobalState(bytes, plan.parameterCount + 1)).toThrowError(/not one of/);
 	});
 
 	it("carry noise of the planned variance (chi-square, false alarm below 1e-6)", async () => {
@@ -151,7 +151,7 @@ describe("rounds with noise in shares", () => {
 		const { plan, state } = await federation(job, 1);
 		const trainer = await createTrainer({ model: plan.model });
 		trainers.push(trainer);
-		const silent = new SiteTrainer({ spec: job, plan, data: emptySite(), trainer });
+		const silent = new LocalTrainer({ spec: job, plan, data: emptySite(), trainer });
 		let squares = 0;
 		let count = 0;
 		for (let repeat = 0; repeat < 20; repeat++) {
@@ -200,7 +200,7 @@ describe("rounds without noise", () => {
 		const job = digitsJob({ privacy: none, training: { algorithm: "fedsgd" } });
 		const { plan, state } = await federation(job, 1);
 		const [trainer] = trainers as [Trainer];
-		const siteTrainers = [new SiteTrainer({ spec: job, plan, data: emptySite(), trainer })];
+		const siteTrainers = [new LocalTrainer({ spec: job, plan, data: emptySite(), trainer })];
 		const sum = await sumOf(plan, siteTrainers, 0, state);
 		const released = applyRelease({ spec: job, plan, round: 0, state, sum, survivors: 1 });
 		expect(released.state.parameters).toEqual(state.parameters);
@@ -263,8 +263,8 @@ describe("rounds with all noise at the site", () => {
 			clippedGradientSum: () => Promise.reject(new AlthingError(failure, "a stand-in for a trainer")),
 			evaluate: async () => ({ lossSum: 0, correct: 0, examples: 0 }),
 		});
-		const [data] = digitsSites(5) as [SiteData];
-		const site = (failure: string) => new SiteTrainer({ spec: job, plan, data, trainer: trainer(failure) });
+		const [data] = digitsSites(5) as [LocalData];
+		const site = (failure: string) => new LocalTrainer({ spec: job, plan, data, trainer: trainer(failure) });
 		const { vector } = await site("learning.not_finite").contribute(1, state);
 		expect(vector.subarray(0, plan.layout.update).every((value) => value === 0)).toBe(true);
 		await expect(site("learning.backend_unavailable").contribute(1, state)).rejects.toMatchObject({

@@ -5,8 +5,8 @@ import { createTrainer, type Trainer } from "../../../../src/learning/trainer.ts
 import type { CorrelationHistory } from "../../../../src/privacy/correlatedNoise/encoder.ts";
 import { fromRing } from "../../../../src/privacy/fixedPoint.ts";
 import type { ResolvedJobSpec } from "../../../../src/techniques/training/job/jobSpec.ts";
-import { SiteTrainer } from "../../../../src/techniques/training/local/contribution.ts";
-import type { SiteData } from "../../../../src/techniques/training/local/localData.ts";
+import { LocalTrainer } from "../../../../src/techniques/training/local/contribution.ts";
+import type { LocalData } from "../../../../src/techniques/training/local/localData.ts";
 import { planTraining, type TrainingPlan } from "../../../../src/techniques/training/plan/plan.ts";
 import { initialState } from "../../../../src/techniques/training/release/globalState.ts";
 import { digitsJob, digitsSites, WHO } from "./federation.ts";
@@ -24,13 +24,13 @@ beforeAll(async () => {
 afterAll(() => trainer.dispose());
 
 /** The updates of all rounds of a site over `data`, from one state: any will do, for every record's gradient is bounded anew. */
-async function updates(job: ResolvedJobSpec, plan: TrainingPlan, data: SiteData): Promise<Int32Array[]> {
+async function updates(job: ResolvedJobSpec, plan: TrainingPlan, data: LocalData): Promise<Int32Array[]> {
 	const quiet = {
 		...plan,
 		noise: plan.noise.map((level) => ({ ...level, parameterSigma: 0, metricSigma: 0 })),
 	};
 	const key = new Uint8Array(32).fill(3);
-	const siteTrainer = new SiteTrainer({ spec: job, plan: quiet, data, trainer, participationKey: key });
+	const siteTrainer = new LocalTrainer({ spec: job, plan: quiet, data, trainer, participationKey: key });
 	const state = initialState(job, plan, "job", new Uint8Array(32).fill(1));
 	const vectors: Int32Array[] = [];
 	let history: CorrelationHistory | undefined;
@@ -50,8 +50,8 @@ function squaredDistance(a: readonly Int32Array[], b: readonly Int32Array[]): nu
 }
 
 /** All of a site's training records, and without the one at `row`. */
-function neighbours(row: number): [SiteData, SiteData] {
-	const [site] = digitsSites(8) as [SiteData];
+function neighbours(row: number): [LocalData, LocalData] {
+	const [site] = digitsSites(8) as [LocalData];
 	const train = { ...site.train, features: site.train.features.slice() };
 	// About as far out as the description allows, and in another place of the cycle for each row.
 	train.features.fill(1 - row * 1e-3, row * train.columns.length, (row + 1) * train.columns.length);

@@ -3,7 +3,7 @@ import type { TableIndex } from "../../../../../crypto/mpc/products/selections.t
 import type { Circuit, Register } from "../../circuit.ts";
 
 /** Tables double with each bit. */
-const MOST_FACTORS = 4;
+const MAX_FACTORS = 4;
 
 export class BitPlaces {
 	readonly #circuit: Circuit;
@@ -47,9 +47,7 @@ export class BitPlaces {
 		}
 		if (instruction?.op !== "multiply" || instruction.shift > 0) return undefined;
 		const [a, b] = [this.of(instruction.a), this.of(instruction.b)];
-		return a === undefined || b === undefined || a.length + b.length > MOST_FACTORS
-			? undefined
-			: [...a, ...b];
+		return a === undefined || b === undefined || a.length + b.length > MAX_FACTORS ? undefined : [...a, ...b];
 	}
 }
 

@@ -9,7 +9,7 @@ import { costOf, layoutOf, type ProductGroup } from "./slotLayout.ts";
  * Products of elements that a round has from tables; more are made under encryption, which takes seconds to start. For 8,192
  * products tables take 146 us of CPU and 4.1 KB each, encryption 19 us and 0.3 KB.
  */
-const MOST_FROM_TABLES = 2000;
+const MAX_FROM_TABLES = 2000;
 /** As many of a kind are worth vectors of their own. */
 const FEWEST_ENCRYPTED = 500;
 
@@ -50,7 +50,7 @@ export function encryptedGroups(
 		});
 		products += inner * length;
 	}
-	if (products <= MOST_FROM_TABLES) return [];
+	if (products <= MAX_FROM_TABLES) return [];
 	return [...groups.values()]
 		.filter(({ count, rows, inner, columns }) => count * rows * inner * columns >= FEWEST_ENCRYPTED)
 		.map((group) => joinedWhereCheaper(circuit, group));

@@ -39,7 +39,7 @@ export interface Pass {
 }
 
 /** Under way with the same vectors, each of which takes memory until it is sent. */
-const MOST_REPLIES = 32;
+const MAX_REPLIES = 32;
 
 /** What a vector, a reply and the product of a vector for a reply take of time and bytes, one beside the other. */
 const [VECTOR_COST, REPLY_COST, TERM_COST] = [3, 5, 1];
@@ -109,7 +109,7 @@ function resultsWithOne(group: ProductGroup, side: Side, slots: number): Pass | 
 	const blocks = Math.ceil(lines / atOnce);
 	const { copies, neighbours } = dividedSlots(Math.floor(slots / atOnce), inner, otherLines);
 	const [parts, steps] = [Math.ceil(otherLines / copies), Math.ceil(inner / neighbours)];
-	if (parts > MOST_REPLIES) return undefined;
+	if (parts > MAX_REPLIES) return undefined;
 	const linesIn = (block: number) => Math.min(atOnce, lines - block * atOnce);
 	/** @param line among those of one product; the one behind the last stands for zeros, as an element behind the last does */
 	const placeOf = (of: Side, product: number, line: number, k: number) => {

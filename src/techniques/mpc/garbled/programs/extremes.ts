@@ -4,7 +4,7 @@ import type { Bits, Row } from "../../../../../crypto/mpc/circuits/circuit.ts";
 import { add, constant, isLess } from "../../../../../crypto/mpc/circuits/integers.ts";
 import { boundsSchema, columnName, whereSchema } from "../../../queries/spec.ts";
 import { thresholdBit } from "../../revealed.ts";
-import { LARGEST_STEP, sortedSteps, VALUE_BITS, valueAt } from "../columnValues.ts";
+import { MAX_STEP, sortedSteps, VALUE_BITS, valueAt } from "../columnValues.ts";
 import { lanesToOrder, largestOfBoth } from "../order.ts";
 import type { GarbledProgram } from "../program.ts";
 
@@ -49,7 +49,7 @@ export const extremes: GarbledProgram<Choice> = {
 	},
 	inputs: (choice, records) => {
 		const steps = sortedSteps(records, choice);
-		const ascending = choice.end === "largest" ? steps : steps.map((step) => LARGEST_STEP - step).reverse();
+		const ascending = choice.end === "largest" ? steps : steps.map((step) => MAX_STEP - step).reverse();
 		const descending = new Float64Array(lanesToOrder(choice.top));
 		for (let i = 0; i < Math.min(descending.length, steps.length); i++)
 			descending[i] = 1 + (ascending.at(-1 - i) as number);
@@ -69,7 +69,7 @@ export const extremes: GarbledProgram<Choice> = {
 	],
 	result: (choice, { outputs }) => {
 		const found = (outputs.values ?? []).filter((value) => value > 0n).map((value) => Number(value) - 1);
-		const steps = choice.end === "largest" ? found : found.map((step) => LARGEST_STEP - step);
+		const steps = choice.end === "largest" ? found : found.map((step) => MAX_STEP - step);
 		return steps.length === 0
 			? { [choice.end]: null, fewerRecordsThan: choice.minimumRecords }
 			: { [choice.end]: steps.map((step) => valueAt(step, choice)) };

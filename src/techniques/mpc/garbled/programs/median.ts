@@ -8,9 +8,9 @@ import { AlthingError } from "../../../../../crypto/error.ts";
 import type { Bits, Row } from "../../../../../crypto/mpc/circuits/circuit.ts";
 import { add, constant, isLess, select } from "../../../../../crypto/mpc/circuits/integers.ts";
 import { boundsSchema, columnName, whereSchema } from "../../../queries/spec.ts";
-import { MOST_MEDIAN_VALUES, requireRoom, sharedRowCap } from "../../recordCaps.ts";
+import { MAX_MEDIAN_VALUES, requireRoom, sharedRowCap } from "../../recordCaps.ts";
 import { thresholdBit } from "../../revealed.ts";
-import { LARGEST_STEP, sortedSteps, VALUE_BITS, valueAt } from "../columnValues.ts";
+import { MAX_STEP, sortedSteps, VALUE_BITS, valueAt } from "../columnValues.ts";
 import { lanesToOrder, largestOf } from "../order.ts";
 import type { GarbledProgram } from "../program.ts";
 
@@ -22,7 +22,7 @@ const schema = z.strictObject({
 	recordsPerSite: z
 		.int()
 		.min(2)
-		.max(MOST_MEDIAN_VALUES)
+		.max(MAX_MEDIAN_VALUES)
 		.optional()
 		.describe(
 			"values that each organization shares, with padding; an organization whose dataset has a larger public size refuses the job. By default, the largest public size among the participants",
@@ -71,7 +71,7 @@ export const median: GarbledProgram<Choice> = {
 		requireRoom(sorted.length, { key: "program.recordsPerSite", records: cap });
 		// As many values below all as above them leave the median where it is.
 		const below = Math.floor((lanes - sorted.length) / 2);
-		const ascending = new Float64Array(lanes).fill(LARGEST_STEP, below);
+		const ascending = new Float64Array(lanes).fill(MAX_STEP, below);
 		ascending.set(sorted, below);
 		return { ascending, descending: ascending.toReversed(), records: Float64Array.of(sorted.length) };
 	},

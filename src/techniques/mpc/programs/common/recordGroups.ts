@@ -29,12 +29,12 @@ export const groupKeys = {
 };
 
 /** A comparison each takes some kilobytes of messages. */
-const MOST_GROUPS = 4096;
+const MAX_GROUPS = 4096;
 export const groupsSchema = z
 	.array(dimensionSchema)
 	.min(1)
 	.max(4)
-	.refine((dimensions) => groupCount(dimensions) <= MOST_GROUPS, `at most ${MOST_GROUPS} groups`)
+	.refine((dimensions) => groupCount(dimensions) <= MAX_GROUPS, `at most ${MAX_GROUPS} groups`)
 	.describe("one column or several; their groups are all combinations");
 
 export interface GroupLimits {

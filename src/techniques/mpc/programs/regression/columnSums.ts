@@ -13,7 +13,7 @@ const MEAN_BITS = 22;
 /** A mean is off by 8 units at most, and a variance around it by the square of that. */
 const VARIANCE_ERROR_BITS = 2 * (MEAN_BITS - 3);
 /** A column counts as constant unless its sum of squares is this many times its error. */
-export const LEAST_RESOLVED = 4;
+export const MIN_RESOLVED = 4;
 
 export interface ColumnSums {
 	readonly records: Numbers;

@@ -15,7 +15,7 @@ import { withSpread } from "../common/noiseSpread.ts";
 import { groupKeys } from "../common/recordGroups.ts";
 import { COARSE_VALUES, constantColumns, tooMuchNoise, wideBounds } from "../common/resultWarnings.ts";
 import { diagonalOf } from "../common/validatedMoments.ts";
-import { LEAST_RESOLVED, pairsOf, sumColumns } from "./columnSums.ts";
+import { MIN_RESOLVED, pairsOf, sumColumns } from "./columnSums.ts";
 import { gapsWarning, unfitColumns } from "./joinedColumns.ts";
 import { noisedMoment, openNoised, revealedMoments } from "./noisedMoments.ts";
 
@@ -25,9 +25,9 @@ type Choice = z.infer<typeof schema>;
 const WORKING_BITS = 24;
 const OPENED_BITS = 14;
 /** A sum of squares of this many times its error leaves three decimals of a correlation. */
-const LEAST_PRECISE = 2048;
+const MIN_PRECISE = 2048;
 /** Standard deviations of its noise that a variance needs for the delta method to hold. */
-const LEAST_DEVIATIONS = 5;
+const MIN_DEVIATIONS = 5;
 
 export const correlation: Program<Choice> = {
 	name: "correlation",
@@ -71,13 +71,13 @@ function openCorrelations(circuit: StageCircuit, choice: Choice): void {
 	const squares = scatter.at(diagonalOf(count)).within(0, Number(scatter.range.largest));
 	const exceeds = (times: number) =>
 		not(isLess(squares, error.scaled(BigInt(times)).shortened(squares.fraction))).times(enough);
-	const varies = exceeds(LEAST_RESOLVED);
+	const varies = exceeds(MIN_RESOLVED);
 	const sides = [0, 1].map((side) => pairs.map((pair) => pair[side]!));
 	const products = scatter.at(pairs.map(([i, j]) => upperIndex(count, i, j)));
 	const isDefined = varies.at(sides[0]!).times(varies.at(sides[1]!));
 	const correlations = overRoots(products, squares, sides, WORKING_BITS).times(isDefined);
 	circuit.output("enough", enough.vector);
-	circuit.output("variation", varies.plus(exceeds(LEAST_PRECISE)).vector);
+	circuit.output("variation", varies.plus(exceeds(MIN_PRECISE)).vector);
 	circuit.output("correlations", nearest(correlations, OPENED_BITS).vector);
 }
 
@@ -111,7 +111,7 @@ function noisedResult(choice: Choice, opened: Opened): object {
 	const isDrowned = (i: number) => {
 		const mean = moment(i) / moment();
 		const noise = deviation * Math.sqrt(1 + 4 * mean ** 2 + mean ** 4);
-		return !(moment(i, i) - mean * moment(i) > LEAST_DEVIATIONS * noise);
+		return !(moment(i, i) - mean * moment(i) > MIN_DEVIATIONS * noise);
 	};
 	const isUnreliable = choice.columns.some((_, i) => isDrowned(i));
 	return { correlations, ...warningsField([isUnreliable && tooMuchNoise("the correlations")]) };

@@ -44,7 +44,7 @@ type Choice = z.infer<typeof schema>;
 
 const WORKING_BITS = 30;
 /** A damped solution of a positive semidefinite system with entries in [-1, 1] is at most 1 / (2 sqrt(damping)). */
-const LARGEST_SLOPE = 2 ** (DAMPING_BITS / 2 + 1);
+const MAX_SLOPE = 2 ** (DAMPING_BITS / 2 + 1);
 
 export const linearRegression: Program<Choice> = {
 	name: "linear_regression",
@@ -103,7 +103,7 @@ function openSolution(circuit: StageCircuit, choice: Choice): void {
 		.timesPublic(choice.ridge, MATRIX_BITS)
 		.shortened(MATRIX_BITS);
 	const system = new LinearSystem(amongFeatures.plus(diagonalMatrix(ridge)), count, count + 1);
-	const solve = (side: Numbers) => system.solve(side, WORKING_BITS).within(-LARGEST_SLOPE, LARGEST_SLOPE);
+	const solve = (side: Numbers) => system.solve(side, WORKING_BITS).within(-MAX_SLOPE, MAX_SLOPE);
 	const damped = solve(withTarget);
 	// One step of iterated Tikhonov regularization leaves the square of the damping's relative bias.
 	const slopes = damped.plus(solve(damped.asFraction(WORKING_BITS + DAMPING_BITS)));

@@ -10,7 +10,7 @@ import { noisedMoment } from "./noisedMoments.ts";
 import { type Regression, ridgeWarning } from "./regressionTable.ts";
 
 /** The least eigenvalue of the features' scatter matrix must be this many times the noise for the delta method to hold. */
-const LEAST_DEVIATIONS = 4;
+const MIN_DEVIATIONS = 4;
 /** A ridge matters if it moves a coefficient by this share of its standard error. */
 const NOTABLE_SHIFT = 0.1;
 
@@ -42,7 +42,7 @@ export function noisedTable({ features, target, ridge }: Regression, opened: Ope
 	// Centering adds the noise of the sums, times the means, to that of the products.
 	const offset = Math.max(...features.map((_, i) => Math.abs(moment(i) / moment())));
 	const noise = deviation * Math.sqrt(count * (1 + 4 * offset ** 2 + offset ** 4));
-	const lowered = equations(moments, count, (square) => square * (1 + ridge) - LEAST_DEVIATIONS * noise);
+	const lowered = equations(moments, count, (square) => square * (1 + ridge) - MIN_DEVIATIONS * noise);
 	return {
 		coefficients: features.map(({ column }, i) => ({
 			column,

@@ -4,7 +4,7 @@ import { rangeOf } from "../../../queries/localVector.ts";
 import type { Opened } from "../../program.ts";
 import type { Measure } from "../common/localMoments.ts";
 import { collinearColumns, constantColumns, wideBounds } from "../common/resultWarnings.ts";
-import { LEAST_RESOLVED } from "./columnSums.ts";
+import { MIN_RESOLVED } from "./columnSums.ts";
 import { gapsWarning } from "./joinedColumns.ts";
 
 export interface Regression {
@@ -18,7 +18,7 @@ export const SOLUTION_BITS = 28;
 /** Bits behind the point of the opened sums. The number is even, as that of the moments is. */
 export const SUM_BITS = 50;
 /** Above this variance inflation factor, the solver's damping changes a standard error by 1 % or more. */
-const LARGEST_INFLATION = 100_000;
+const MAX_INFLATION = 100_000;
 
 /** A solution in terms of correlations. Lists by column have the target last. */
 interface Solution {
@@ -43,7 +43,7 @@ export function exactTable(regression: Regression, opened: Opened): object {
 	const all = [...features, target];
 	const solution = opened.outputs.solution === undefined ? earlierSolution(opened) : solutionOf(opened);
 	const { records, sums, squares, padding, error, slopes, inflations } = solution;
-	const varies = squares.map((square) => square > 0 && square >= LEAST_RESOLVED * error);
+	const varies = squares.map((square) => square > 0 && square >= MIN_RESOLVED * error);
 	const columns = all.map((column, i) => {
 		const { centre, halfWidth } = rangeOf(column);
 		const variance = varies[i] ? (squares[i]! - padding) / records : 0;
@@ -83,7 +83,7 @@ export function exactTable(regression: Regression, opened: Opened): object {
 		records,
 		...warningsField([
 			constantColumns(namesOf((i) => !varies[i])),
-			collinearColumns(namesOf((i) => varies[i]! && inflations[i]! > LARGEST_INFLATION)),
+			collinearColumns(namesOf((i) => varies[i]! && inflations[i]! > MAX_INFLATION)),
 			wideBounds(namesOf((i) => matters(i, error / squares[i]!))),
 			features.some((_, i) => matters(i, ridge)) && ridgeWarning(ridge),
 			freedom <= 0 && FEW_RECORDS,

@@ -16,7 +16,7 @@ import {
 } from "../common/recordGroups.ts";
 
 /** A variance of this many times its rounding error has three correct digits. */
-const LEAST_PRECISE = 1000;
+const MIN_PRECISE = 1000;
 
 /**
  * Adds the sites' groups up and opens them: with noise where the job has a promise, else those with enough records.
@@ -112,7 +112,7 @@ export function openedGroups(opened: Opened, names: readonly GroupSum[]): Opened
 		const squares = value("squares", group) - value("deviations", group) ** 2 / records;
 		const isFine = fineName("squares") in outputs;
 		const error = isFine ? (2 * contributors) / STEPS / FINE_STEPS + records * 2 ** -51 : records / STEPS / 4;
-		return isOpen(group) && records > 1 && squares < LEAST_PRECISE * error;
+		return isOpen(group) && records > 1 && squares < MIN_PRECISE * error;
 	};
 	return {
 		// Intervals are those of the noise alone. They are computed anew for stored results, which must not change.

@@ -15,10 +15,10 @@ import type { Program, ProgramChoice } from "../../program.ts";
 import { capOf, groupCount } from "../common/recordGroups.ts";
 
 /** All pairs of them are compared. */
-const MOST_COMPARED_GROUPS = 100;
+const MAX_COMPARED_GROUPS = 100;
 const TOTALS = { least: 0n, largest: 2n ** BigInt(TOTAL_BITS) - 1n };
 
-export const largestSiteOnShares = onShares(largestSite, () => [
+export const largestSiteUnderMpc = onShares(largestSite, () => [
 	(circuit) => {
 		const sites = circuit.contributors;
 		if (sites < 2)
@@ -38,15 +38,15 @@ export const largestSiteOnShares = onShares(largestSite, () => [
 	},
 ]);
 
-export const largestGroupsOnShares = onShares(
+export const largestGroupsUnderMpc = onShares(
 	largestGroups,
 	({ by, compared, top, minimumRecords, maximumRecordsPerSite }) => [
 		(circuit) => {
 			const groups = groupCount(by);
-			if (groups > MOST_COMPARED_GROUPS)
+			if (groups > MAX_COMPARED_GROUPS)
 				throw new AlthingError(
 					"job.invalid",
-					`On shares at most ${MOST_COMPARED_GROUPS} groups are compared, not ${groups}; protocol garbled_circuits takes more.`,
+					`On shares at most ${MAX_COMPARED_GROUPS} groups are compared, not ${groups}; protocol garbled_circuits takes more.`,
 					{ groups },
 				);
 			const summed = (name: string, range: Range) =>

@@ -40,7 +40,7 @@ type Choice = z.infer<typeof schema>;
 const PART = 64;
 const CELLS = PART * PART;
 /** Cells between the outermost quantiles, below which the result warns. */
-const LEAST_SPAN = 16;
+const MIN_SPAN = 16;
 /** A fraction of so many bits, rounded down so that a rank that it hits exactly is reached. */
 const FRACTION_BITS = 20;
 /** Of the tree that is opened with noise: 4^5 cells. */
@@ -109,7 +109,7 @@ export const quantiles: Program<Choice> = {
 /** Whether the opened quantiles span so few cells that the grid blurs their differences. 0 stands for a withheld one. */
 function areCrowded(cells: readonly bigint[]): boolean {
 	const shown = cells.map(Number).filter((cell) => cell > 0);
-	return shown.length > 1 && Math.max(...shown) - Math.min(...shown) < LEAST_SPAN;
+	return shown.length > 1 && Math.max(...shown) - Math.min(...shown) < MIN_SPAN;
 }
 
 function coarseGrid(width: number): AnswerWarning {

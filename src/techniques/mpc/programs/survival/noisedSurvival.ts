@@ -2,9 +2,9 @@
 import type { Spread } from "../common/noiseSpread.ts";
 
 /** Below so many standard deviations of its noise a number at risk has no share of events. */
-const LEAST_DEVIATIONS = 5;
+const MIN_DEVIATIONS = 5;
 /** The result warns if censoring inside intervals could change a curve by this much, and by its standard error. */
-const LARGEST_AMBIGUITY = 0.02;
+const MAX_AMBIGUITY = 0.02;
 
 export interface NoisedCurves {
 	/** By group and interval; null from where too few records are left against the noise. */
@@ -46,7 +46,7 @@ function curveOf(ends: Float64Array, intervals: number, deviation: number): Nois
 		const [n, events] = [atRisk[interval]!, ends[interval]!];
 		const noise = deviation * Math.sqrt(2 * (intervals - interval));
 		const left = n - events;
-		if (slopes.length < interval || n < LEAST_DEVIATIONS * noise) return null;
+		if (slopes.length < interval || n < MIN_DEVIATIONS * noise) return null;
 		if (left <= 0) return { value: 0, standardError: (curve * noise) / n };
 		// Censorings inside this interval were moved to one of its ends. The order of about half of them is wrong at worst.
 		const censored = interval === 0 ? 0 : ends[intervals + interval - 1]! + ends[intervals + interval]!;
@@ -60,7 +60,7 @@ function curveOf(ends: Float64Array, intervals: number, deviation: number): Nois
 			2 * (intervals - interval - 1) * all ** 2,
 		);
 		const standardError = curve * deviation * Math.sqrt(variance);
-		isAmbiguous ||= ambiguity > Math.max(LARGEST_AMBIGUITY, standardError);
+		isAmbiguous ||= ambiguity > Math.max(MAX_AMBIGUITY, standardError);
 		return { value: Math.min(1, curve), standardError };
 	});
 	return { values, isAmbiguous };

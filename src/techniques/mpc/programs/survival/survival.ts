@@ -16,7 +16,7 @@ import { type Revealed, ROUNDING_TRACE } from "../../revealed.ts";
 import type { Spread } from "../common/noiseSpread.ts";
 import { capOf, groupKeys } from "../common/recordGroups.ts";
 import { noisedCurves } from "./noisedSurvival.ts";
-import { CURVE_BITS, LARGEST_AMBIGUITY, openCurves, surplusBits, TEST_BITS } from "./survivalCircuit.ts";
+import { CURVE_BITS, MAX_AMBIGUITY, openCurves, surplusBits, TEST_BITS } from "./survivalCircuit.ts";
 import { gridOf, groupsOf, siteEnds } from "./survivalGrid.ts";
 import {
 	ambiguousOrder,
@@ -28,7 +28,7 @@ import {
 	unknownMedians,
 } from "./survivalWarnings.ts";
 
-const MOST_INTERVALS = 512;
+const MAX_INTERVALS = 512;
 
 const schema = z
 	.strictObject({
@@ -47,13 +47,13 @@ const schema = z
 		by: categoricalSchema.optional().describe("a curve for each; two are compared by the log-rank test"),
 		...groupKeys,
 	})
-	.refine(({ until, step }) => until / step < MOST_INTERVALS, `at most ${MOST_INTERVALS} intervals`);
+	.refine(({ until, step }) => until / step < MAX_INTERVALS, `at most ${MAX_INTERVALS} intervals`);
 export type SurvivalChoice = z.infer<typeof schema>;
 
 /** Noise is added to whole numbers: so many stand for one record. */
 const UNITS = 1024;
 /** With fewer, the log-rank test of a small subset loses its second digit. */
-const LEAST_SURPLUS_BITS = 5;
+const MIN_SURPLUS_BITS = 5;
 
 export const survival: Program<SurvivalChoice> = {
 	name: "survival",
@@ -111,7 +111,7 @@ function exactResult(
 			...warnings,
 			isAmbiguous?.[0] === 1n && ambiguousOrder(width),
 			isTested && fallsSteeply(values, values.length / 2, parts) && tiedTest(width),
-			isTested && surplusBits(contributors * capOf(choice)) < LEAST_SURPLUS_BITS && COARSE_TEST,
+			isTested && surplusBits(contributors * capOf(choice)) < MIN_SURPLUS_BITS && COARSE_TEST,
 		],
 	};
 }
@@ -168,7 +168,7 @@ function revealed(choice: SurvivalChoice, isPrivate: boolean): Revealed[] {
 		},
 		{
 			id: "coarse_steps",
-			what: `whether the order of events and censorings at nearby times could change a curve by ${LARGEST_AMBIGUITY}`,
+			what: `whether the order of events and censorings at nearby times could change a curve by ${MAX_AMBIGUITY}`,
 			minimumRecords,
 		},
 		...(groupsOf(choice).length === 2 ? [logRank] : []),

@@ -16,9 +16,9 @@ export const TEST_BITS = 24;
 /** Squares of sums that a root is taken of. */
 const SQUARE_BITS = 61;
 /** The result warns if the order of events and censorings within cells could change a curve by this much. */
-export const LARGEST_AMBIGUITY = 0.005;
+export const MAX_AMBIGUITY = 0.005;
 /** Below 2^-6, the variance of the log-rank statistic counts as 0. */
-const LEAST_VARIANCE_BITS = 6;
+const MIN_VARIANCE_BITS = 6;
 
 /** Rounds: four comparisons, one after another, and about 25. */
 export function openCurves(circuit: StageCircuit, choice: SurvivalChoice): void {
@@ -46,7 +46,7 @@ export function openCurves(circuit: StageCircuit, choice: SurvivalChoice): void 
 	const shown = isAtLeast(entering, [BigInt(choice.minimumRecords)]);
 	// One more than the curve: 0 says that it is hidden.
 	circuit.output("survival", nearest(upper.plus(1).times(shown), CURVE_BITS).vector);
-	const threshold = BigInt(Math.round(LARGEST_AMBIGUITY * 2 ** WORKING_BITS));
+	const threshold = BigInt(Math.round(MAX_AMBIGUITY * 2 ** WORKING_BITS));
 	const ambiguous = isAtLeast(upper.minus(lower), [threshold]).times(shown).sum();
 	circuit.output("isAmbiguous", isAtLeast(ambiguous, [1n]).vector);
 	if (groups === 2) openLogRank(circuit, events, atRisk, choice.minimumRecords);
@@ -85,7 +85,7 @@ function openLogRank(circuit: StageCircuit, events: Numbers, atRisk: Numbers, mi
 	const rounded = surplus.shortened(bits);
 	const variance = spread.shortened(2 * bits);
 	// Rounding can leave a variance of 0 below 0, and a root of a negative number overflows its masks.
-	const varies = isAtLeast(spread, [2n ** BigInt(WORKING_BITS - LEAST_VARIANCE_BITS)]);
+	const varies = isAtLeast(spread, [2n ** BigInt(WORKING_BITS - MIN_VARIANCE_BITS)]);
 	const squares = rounded
 		.times(rounded, 2 * bits)
 		.plus(variance.times(varies, 2 * bits))

@@ -1,12 +1,12 @@
 /** The warnings of survival curves and the log-rank test. */
 import type { AnswerWarning } from "../../../../jobs/answerWarnings.ts";
 import { aboutColumns } from "../common/resultWarnings.ts";
-import { LARGEST_AMBIGUITY } from "./survivalCircuit.ts";
+import { MAX_AMBIGUITY } from "./survivalCircuit.ts";
 
 /** The share of those at risk whose events may fall into one cell. Tying that many moves z by about 0.06. */
-const LARGEST_TIED_SHARE = 0.2;
+const MAX_TIED_SHARE = 0.2;
 /** The least fall of a curve that counts, so that the last few records of a curve do not. */
-const LEAST_FALL = 0.1;
+const MIN_FALL = 0.1;
 
 /**
  * Whether a curve falls so much within one step that many events must share a cell.
@@ -14,10 +14,10 @@ const LEAST_FALL = 0.1;
  * @param parts cells in one step
  */
 export function fallsSteeply(values: readonly (number | null)[], points: number, parts: number): boolean {
-	const leastLeft = (1 - LARGEST_TIED_SHARE) ** parts;
+	const leastLeft = (1 - MAX_TIED_SHARE) ** parts;
 	return values.some((value, index) => {
 		const before = index % points === 0 ? 0 : (values[index - 1] ?? 0);
-		return value !== null && before - value > LEAST_FALL && value <= before * leastLeft;
+		return value !== null && before - value > MIN_FALL && value <= before * leastLeft;
 	});
 }
 
@@ -41,7 +41,7 @@ export function unknownMedians(groups: readonly string[]): AnswerWarning | false
 export function ambiguousOrder(width: number): AnswerWarning {
 	return {
 		code: "survival.coarse_steps",
-		message: `Times were rounded up to multiples of ${width}, and many records were censored in the same interval as events. The curve may be too high by ${LARGEST_AMBIGUITY} or more. Use a smaller step.`,
+		message: `Times were rounded up to multiples of ${width}, and many records were censored in the same interval as events. The curve may be too high by ${MAX_AMBIGUITY} or more. Use a smaller step.`,
 	};
 }
 

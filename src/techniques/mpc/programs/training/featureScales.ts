@@ -1,7 +1,7 @@
 /** How the numbers that a model learns from relate to the columns' own units. */
 
 import { FeatureEncoder } from "../../../../data/features/featureEncoder.ts";
-import type { DataDescription } from "../../../../data/schema.ts";
+import type { DatasetSchema } from "../../../../data/schema.ts";
 import { rangeOf } from "../../../queries/localVector.ts";
 import type { TrainingChoice } from "./trainingRecords.ts";
 
@@ -16,7 +16,7 @@ const INDICATOR: FeatureScale = { centre: 0, halfWidth: 1 };
 /** In the order of `featureNames`. Yes-no columns have the values 0 and 1, and dates are days since 1970. */
 export function featureScales(
 	{ features }: Pick<TrainingChoice, "features">,
-	description: DataDescription,
+	description: DatasetSchema,
 ): readonly FeatureScale[] {
 	if (features !== undefined) return features.map(rangeOf);
 	const { layout, width } = new FeatureEncoder(description.features);

@@ -5,7 +5,7 @@
  */
 import { type Bits, isAtLeast, isZero, not } from "../../arithmetic/comparison.ts";
 import { Numbers, signedBits } from "../../arithmetic/numbers.ts";
-import { MOST_PARTIES_WITH_INTEGERS, SIGNED_BITS } from "../../circuit.ts";
+import { MAX_PARTIES_WITH_INTEGERS, SIGNED_BITS } from "../../circuit.ts";
 
 const CHECKED_BITS = 4;
 /** A length far above every bound, and far above the rounding errors of any number of parties. */
@@ -43,7 +43,7 @@ function compareLengths(x: Numbers, n: number, bound: number, elementBits: numbe
  * more, to 31 units among 16. Above that, roundings use shared bits and are off by one unit at most.
  */
 export function guardBits(parties: number): number {
-	return parties > MOST_PARTIES_WITH_INTEGERS ? 0 : Math.max(0, Math.floor((parties - 5) / 2));
+	return parties > MAX_PARTIES_WITH_INTEGERS ? 0 : Math.max(0, Math.floor((parties - 5) / 2));
 }
 
 /**

@@ -10,9 +10,9 @@ import { scaled } from "../../arithmetic/scale.ts";
 import { FINE_BITS, type FineRows } from "./logisticRows.ts";
 
 /** Every column counts as having a root mean square of 2^2 steps at least, which bounds its factor. */
-const LEAST_SPREAD_BITS = 2;
+const MIN_SPREAD_BITS = 2;
 /** The most that a factor, times the root of the number of rows, can be. */
-export const LARGEST_FACTOR = 2 ** (FINE_BITS - LEAST_SPREAD_BITS);
+export const MAX_FACTOR = 2 ** (FINE_BITS - MIN_SPREAD_BITS);
 
 export interface Design {
 	/** width x rows. Column j is (feature j - means[j]) factors[j], and no longer than 1. */
@@ -45,14 +45,14 @@ export function standardized({ features, exists }: FineRows, l2: number): Design
 	const penalty = records.timesPublic(l2, 2 * FINE_BITS);
 	const squares = sumsOfSquares(centered, width)
 		.plus(penalty.scaled(4n))
-		.plus(4 ** (rootBits + LEAST_SPREAD_BITS - FINE_BITS));
+		.plus(4 ** (rootBits + MIN_SPREAD_BITS - FINE_BITS));
 	const positive = squares.within(0, Number(squares.range.largest));
 	const { largestExponent, powerOfTwo } = scaled(positive.asFraction(0), 0);
 	const powers = powerOfTwo((exponent) => largestExponent - exponent);
 	return {
 		byColumns: centered.asFraction(largestExponent).times(powers.repeated(rows), largestExponent, 1),
 		means,
-		factors: powers.asFraction(largestExponent - FINE_BITS).within(0, LARGEST_FACTOR / 2 ** rootBits),
+		factors: powers.asFraction(largestExponent - FINE_BITS).within(0, MAX_FACTOR / 2 ** rootBits),
 		penalty: penalty.asFraction(2 * largestExponent).times(powers.times(powers), MATRIX_BITS, 0.25),
 		rootBits,
 	};

@@ -1,11 +1,11 @@
 /** The keys of the programs that train a logistic regression, the choice of their solver, and what they share. */
 import { z } from "zod";
 import { AlthingError } from "../../../../../crypto/error.ts";
-import type { DataDescription } from "../../../../data/schema.ts";
+import type { DatasetSchema } from "../../../../data/schema.ts";
 import type { AnswerWarning } from "../../../../jobs/answerWarnings.ts";
 import { type QueryRecords, rowFilter } from "../../../queries/records.ts";
 import { columnName } from "../../../queries/spec.ts";
-import { MOST_PARTIES_WITH_INTEGERS } from "../../circuit.ts";
+import { MAX_PARTIES_WITH_INTEGERS } from "../../circuit.ts";
 import type { StageCircuit } from "../../stageCircuit.ts";
 import { guardBits } from "./lengthChecks.ts";
 import { FINE_BITS, fineInputs } from "./logisticRows.ts";
@@ -17,7 +17,7 @@ export const CLASSIFIER_L2 = 0.001;
 export const IRLS_STEPS = 12;
 export const APPROXIMATE_STEPS = 10;
 /** Elements of vectors up to which `irls` is the default: its largest message then fits the default limit of 128 MiB. */
-const MOST_IRLS_ELEMENTS = 15e6;
+const MAX_IRLS_ELEMENTS = 15e6;
 /** A product between two parties takes about this many times the work of one among three. */
 const TWO_PARTY_COST = 5.5;
 
@@ -94,19 +94,19 @@ export function takesIrls(
 		);
 	if (asksApproximate || needsIrls) return needsIrls;
 	const { parties, contributors } = circuit;
-	if (parties > MOST_PARTIES_WITH_INTEGERS) return false;
+	if (parties > MAX_PARTIES_WITH_INTEGERS) return false;
 	const perRow = 75 + 2 * width + (parties === 2 ? width ** 2 / 4 : 0);
 	const perStep = rowsOf(choice).all * contributors * perRow + 100 * width * (width + 40);
 	// Fewer steps do not make room for more rows, since sharing and standardizing them costs the same.
 	const elements = fits * Math.max(steps, IRLS_STEPS) * perStep;
-	return elements * (parties === 2 ? TWO_PARTY_COST : 2 ** guardBits(parties)) <= MOST_IRLS_ELEMENTS;
+	return elements * (parties === 2 ? TWO_PARTY_COST : 2 ** guardBits(parties)) <= MAX_IRLS_ELEMENTS;
 }
 
 /** What an organization shares. The circuit asks for the rows in the form of its solver. */
 export function trainingInputs(
 	choice: LogisticChoice,
 	records: QueryRecords,
-	description: DataDescription,
+	description: DatasetSchema,
 ): Readonly<Record<string, Float64Array>> {
 	const isPositive = rowFilter(records, [choice.positive]);
 	const targets = (row: number, into: Float64Array) => {

@@ -9,7 +9,7 @@ import { LinearSystem, MATRIX_BITS } from "../../arithmetic/linearSystem.ts";
 import { diagonalMatrix, indices, sumsOfSquares, transposed } from "../../arithmetic/matrices.ts";
 import { Numbers } from "../../arithmetic/numbers.ts";
 import { PROBABILITY_BITS, preciseSigmoid, sigmoidRange } from "../../arithmetic/preciseSigmoid.ts";
-import { type Design, LARGEST_FACTOR, standardized } from "./logisticDesign.ts";
+import { type Design, MAX_FACTOR, standardized } from "./logisticDesign.ts";
 import type { LabeledRows } from "./logisticRows.ts";
 
 /** Bits behind the point of the fitted coefficients. */
@@ -17,13 +17,13 @@ export const COEFFICIENT_BITS = 16;
 const SCORE_BITS = 16;
 const WEIGHTED_BITS = 34;
 /** Bound on a coefficient of the standardized columns, roughly in log-odds per standard deviation. */
-const LARGEST_COEFFICIENT = 256;
+const MAX_COEFFICIENT = 256;
 /** Scores may be about this large throughout, and single ones larger. */
-const LARGEST_TYPICAL_SCORE = 24;
+const MAX_TYPICAL_SCORE = 24;
 /** A fit has converged if its last step moved no score by more than this. The error left is about its square. */
-const LARGEST_LAST_CHANGE = 1 / 16;
+const MAX_LAST_CHANGE = 1 / 16;
 /** Keeps weights positive despite rounding, among 16 parties too. */
-const LEAST_WEIGHT = 2 ** -19;
+const MIN_WEIGHT = 2 ** -19;
 
 export interface NewtonFit {
 	/** Of the features in [-1, 1], and then the intercept. */
@@ -36,7 +36,7 @@ export interface NewtonFit {
 
 /** The most that a fitted model can give a row of features in [-1, 1]. */
 export function largestFittedScore(width: number): number {
-	return 2.5 * width * LARGEST_COEFFICIENT * LARGEST_FACTOR;
+	return 2.5 * width * MAX_COEFFICIENT * MAX_FACTOR;
 }
 
 /**
@@ -55,7 +55,7 @@ export function newtonFit(rows: LabeledRows, l2: number, steps: number): NewtonF
 	const change = step.scores.minus(state.scores);
 	return {
 		coefficients: unstandardized(step.model, design),
-		isConverged: areWithin(change, LARGEST_LAST_CHANGE, 2 * newton.longestScores).times(step.wasTaken),
+		isConverged: areWithin(change, MAX_LAST_CHANGE, 2 * newton.longestScores).times(step.wasTaken),
 		spreads: step.system.inverseDiagonal,
 		factors: design.factors,
 	};
@@ -86,10 +86,10 @@ class NewtonSteps {
 		this.#byRows = transposed(byColumns, rows);
 		this.#targets = targets;
 		this.#width = byColumns.length / rows;
-		const longestModel = this.#width * LARGEST_COEFFICIENT;
+		const longestModel = this.#width * MAX_COEFFICIENT;
 		this.longestScores = 1.01 * longestModel * 2 ** rootBits;
 		this.#modelBits = Math.min(24, 62 - byColumns.fraction - Math.ceil(Math.log2(longestModel)));
-		this.#scoreRange = sigmoidRange(LARGEST_TYPICAL_SCORE * rows ** 0.25);
+		this.#scoreRange = sigmoidRange(MAX_TYPICAL_SCORE * rows ** 0.25);
 		this.#rowOf = indices(byColumns.length).map((index) => index % rows);
 	}
 
@@ -111,7 +111,7 @@ class NewtonSteps {
 		const system = this.#curvature(probabilities);
 		const proposed = system.solve(this.#descent(model, probabilities), this.#modelBits);
 		const isModerate = areModerate(model.plus(proposed));
-		const change = proposed.times(isModerate).within(-2 * LARGEST_COEFFICIENT, 2 * LARGEST_COEFFICIENT);
+		const change = proposed.times(isModerate).within(-2 * MAX_COEFFICIENT, 2 * MAX_COEFFICIENT);
 		const moved = boundedModel(model.plus(change))
 			.asFraction(this.#modelBits - rootBits)
 			.matrixTimes(
@@ -136,7 +136,7 @@ class NewtonSteps {
 		const width = this.#width;
 		const weights = probabilities
 			.times(probabilities.negated().plus(1), PROBABILITY_BITS, 0.26)
-			.plus(LEAST_WEIGHT);
+			.plus(MIN_WEIGHT);
 		const hessian = byColumns
 			.times(weights.at(this.#rowOf), WEIGHTED_BITS, 0.26)
 			.matrixTimes(this.#byRows, { rows: width, inner: weights.length, columns: width }, MATRIX_BITS, 0.26);
@@ -157,12 +157,12 @@ class NewtonSteps {
 }
 
 function boundedModel(model: Numbers): Numbers {
-	return model.within(-LARGEST_COEFFICIENT, LARGEST_COEFFICIENT);
+	return model.within(-MAX_COEFFICIENT, MAX_COEFFICIENT);
 }
 
 /** Whether all coefficients are within their bound, with room for rounding. */
 function areModerate(model: Numbers): Bits {
-	const limit = BigInt(LARGEST_COEFFICIENT - 2);
+	const limit = BigInt(MAX_COEFFICIENT - 2);
 	// A number between the two thresholds passes exactly one.
 	const passed = isAtLeast(model.shortened(0), [-limit, limit]).sum(2);
 	return isEqual(isEqual(passed, 1).sum(), model.length);

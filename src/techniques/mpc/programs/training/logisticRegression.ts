@@ -3,7 +3,7 @@
  * its accuracy on held-out records and, unless the job states a penalty, maximum likelihood estimates from all records.
  */
 import { z } from "zod";
-import type { DataDescription } from "../../../../data/schema.ts";
+import type { DatasetSchema } from "../../../../data/schema.ts";
 import { type Bits, isAtLeast, nearest } from "../../arithmetic/comparison.ts";
 import { indices } from "../../arithmetic/matrices.ts";
 import type { Numbers } from "../../arithmetic/numbers.ts";
@@ -100,7 +100,7 @@ function openEstimates(
 	open("factors", factors.slice(0, features));
 }
 
-function openApproximate(circuit: StageCircuit, choice: Choice, description: DataDescription): void {
+function openApproximate(circuit: StageCircuit, choice: Choice, description: DatasetSchema): void {
 	const { coefficients, isBounded } = trained(circuit, choice, description);
 	circuit.output("isBounded", isBounded.vector);
 	circuit.output("coefficients", nearest(coefficients.times(isBounded), COEFFICIENT_BITS).vector);

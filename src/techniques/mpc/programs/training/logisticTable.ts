@@ -1,5 +1,5 @@
 /** The result of a logistic regression, computed in the clear from what was opened. */
-import type { DataDescription } from "../../../../data/schema.ts";
+import type { DatasetSchema } from "../../../../data/schema.ts";
 import { type AnswerWarning, warningsField } from "../../../../jobs/answerWarnings.ts";
 import type { Opened } from "../../program.ts";
 import { aboutColumns, collinearColumns } from "../common/resultWarnings.ts";
@@ -10,9 +10,9 @@ import { FINE_BITS } from "./logisticRows.ts";
 import { FEATURE_BITS, featureNames, rowsOf } from "./trainingRecords.ts";
 
 /** Above this spread, the solver's damping and least weight may change a standard error by more than a few percent. */
-const LARGEST_SPREAD = 2 ** 18;
+const MAX_SPREAD = 2 ** 18;
 /** The share by which rounding a feature may shrink its coefficient without a warning. */
-const LARGEST_ATTENUATION = 0.01;
+const MAX_ATTENUATION = 0.01;
 
 /** The model that is reported in the columns' own units. */
 interface Estimates {
@@ -30,7 +30,7 @@ interface Row {
 	readonly coefficient: number;
 }
 
-export function logisticTable(choice: LogisticChoice, opened: Opened, description: DataDescription): object {
+export function logisticTable(choice: LogisticChoice, opened: Opened, description: DatasetSchema): object {
 	const { outputs } = opened;
 	const names = featureNames(choice, description);
 	const scales = featureScales(choice, description);
@@ -96,7 +96,7 @@ function maximumLikelihood(opened: Opened, names: readonly string[], rows: numbe
 	const standardErrors = spreads.map((spread, i) => Math.sqrt(spread) * factors[i]!);
 	// Rounding adds a twelfth of a squared step to each row's square, whose weight is 1/4 at most.
 	const isUnresolved = (i: number) =>
-		(standardErrors[i]! ** 2 * rows) / 48 / 4 ** FINE_BITS > LARGEST_ATTENUATION;
+		(standardErrors[i]! ** 2 * rows) / 48 / 4 ** FINE_BITS > MAX_ATTENUATION;
 	return {
 		values: values.map((value, i) => (isUnresolved(i) ? null : value)),
 		standardErrors,
@@ -107,7 +107,7 @@ function maximumLikelihood(opened: Opened, names: readonly string[], rows: numbe
 				(unresolved) =>
 					`There is no odds ratio for ${unresolved}: the values are constant, or vary too little for bounds so wide, and the other estimates may not be fully adjusted for them. Narrow the bounds, or leave these features out.`,
 			),
-			collinearColumns(names.filter((_, i) => !isUnresolved(i) && spreads[i]! > LARGEST_SPREAD)),
+			collinearColumns(names.filter((_, i) => !isUnresolved(i) && spreads[i]! > MAX_SPREAD)),
 		],
 	};
 }

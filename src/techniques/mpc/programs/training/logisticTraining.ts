@@ -11,7 +11,7 @@
  * with zeros otherwise (lengthChecks.ts). Whoever opens what follows from a model multiplies it with
  * {@link TrainedModel.isBounded}.
  */
-import type { DataDescription } from "../../../../data/schema.ts";
+import type { DatasetSchema } from "../../../../data/schema.ts";
 import { inverse } from "../../arithmetic/inverse.ts";
 import { identity } from "../../arithmetic/matrices.ts";
 import { Numbers } from "../../arithmetic/numbers.ts";
@@ -25,11 +25,11 @@ import { batchRows, featureNames, rowsOf, sharedRows } from "./trainingRecords.t
 export const DIVERGED = "the training diverged: take sigmoid: wide, a smaller rate or a larger l2";
 
 /** Of any record, while all numbers fit: the narrow polynomial makes some hundreds of it. */
-const LARGEST_NARROW_SCORE = 64;
+const MAX_NARROW_SCORE = 64;
 
 /** Of any record, while all numbers fit. */
 export function largestScore({ sigmoid }: Pick<LogisticChoice, "sigmoid">): number {
-	return sigmoid === "narrow" ? LARGEST_NARROW_SCORE : WIDE_RANGE;
+	return sigmoid === "narrow" ? MAX_NARROW_SCORE : WIDE_RANGE;
 }
 
 const SCORE_BITS = 18;
@@ -50,7 +50,7 @@ export interface TrainedModel {
 export function trained(
 	circuit: StageCircuit,
 	choice: LogisticChoice,
-	description: DataDescription,
+	description: DatasetSchema,
 ): TrainedModel {
 	const { steps = APPROXIMATE_STEPS, batches, l2 = CLASSIFIER_L2, solver = "newton" } = choice;
 	const width = featureNames(choice, description).length + 1;

@@ -5,7 +5,7 @@
  */
 import { z } from "zod";
 import { sha256 } from "../../../../../crypto/primitives/hash.ts";
-import type { DataDescription } from "../../../../data/schema.ts";
+import type { DatasetSchema } from "../../../../data/schema.ts";
 import type { AnswerWarning } from "../../../../jobs/answerWarnings.ts";
 import { cellOf } from "../../../queries/records.ts";
 import { categoricalSchema } from "../../../queries/spec.ts";
@@ -55,9 +55,9 @@ const schema = z
 type Choice = z.infer<typeof schema>;
 
 /** Of hidden units, for any record: what decides how large all later numbers may be. */
-const LARGEST_SCORE = 30;
+const MAX_SCORE = 30;
 /** Of an output's weights. */
-const LARGEST_LENGTH = 7;
+const MAX_LENGTH = 7;
 const SCORE_BITS = 14;
 const WEIGHT_BITS = 18;
 const FACTOR_BITS = 2;
@@ -153,7 +153,7 @@ interface Network {
 function trained(
 	circuit: StageCircuit,
 	choice: Choice,
-	description: DataDescription,
+	description: DatasetSchema,
 ): Network & { readonly isBounded: Numbers } {
 	const { steps, batches, rate, l2, hidden: units } = choice;
 	const width = featureNames(choice, description).length + 1;
@@ -173,13 +173,13 @@ function trained(
 			.timesPublic((rate * 2 ** doublings) / count, FACTOR_BITS)
 			.asFraction(errors.fraction + FACTOR_BITS + doublings);
 	};
-	const longest = LARGEST_SCORE / Math.sqrt(width);
-	const unit = sigmoidBounds(LARGEST_SCORE);
-	const largestOutput = LARGEST_LENGTH * unit.value * Math.sqrt(units + 1);
+	const longest = MAX_SCORE / Math.sqrt(width);
+	const unit = sigmoidBounds(MAX_SCORE);
+	const largestOutput = MAX_LENGTH * unit.value * Math.sqrt(units + 1);
 	// The cube of an output of many units has room for one bit less.
 	const outputBits = units <= 5 ? SCORE_BITS : SCORE_BITS - 1;
 	const error = sigmoidBounds(largestOutput).value + 1;
-	const back = error * LARGEST_LENGTH * Math.sqrt(categories);
+	const back = error * MAX_LENGTH * Math.sqrt(categories);
 
 	let { hidden, outputs } = firstNetwork(circuit, width, units, categories);
 	const checks: Numbers[] = [];
@@ -189,7 +189,7 @@ function trained(
 			hidden,
 			{ rows: count, inner: width, columns: units },
 			SCORE_BITS,
-			LARGEST_SCORE,
+			MAX_SCORE,
 		);
 		const { value, slope } = sigmoidWithSlope(scores);
 		const activations = withConstant(value, units).minus(padding).within(-unit.value, unit.value);
@@ -224,10 +224,10 @@ function trained(
 		const nextOutputs = decayed(outputs).minus(perRow(outputGradient, count).withFraction(WEIGHT_BITS));
 		const byUnits = transposed(nextHidden, units);
 		const shortUnits = areShorter(byUnits, width, longest);
-		const shortOutputs = areShorter(nextOutputs, units + 1, LARGEST_LENGTH);
+		const shortOutputs = areShorter(nextOutputs, units + 1, MAX_LENGTH);
 		checks.push(shortUnits, shortOutputs);
 		hidden = transposed(shortRows(byUnits, shortUnits, longest), width);
-		outputs = shortRows(nextOutputs, shortOutputs, LARGEST_LENGTH);
+		outputs = shortRows(nextOutputs, shortOutputs, MAX_LENGTH);
 	}
 	return { hidden, outputs, isBounded: holdsAlways(checks) };
 }
@@ -282,13 +282,13 @@ function tested(circuit: StageCircuit, choice: Choice, hidden: Numbers, outputs:
 		hidden,
 		{ rows: count, inner: width, columns: units },
 		SCORE_BITS,
-		LARGEST_SCORE,
+		MAX_SCORE,
 	);
 	const found = withConstant(sigmoid(scores), units).matrixTimes(
 		transposed(outputs, units + 1),
 		{ rows: count, inner: units + 1, columns: categories },
 		FEATURE_BITS,
-		LARGEST_LENGTH * sigmoidBounds(LARGEST_SCORE).value * Math.sqrt(units + 1),
+		MAX_LENGTH * sigmoidBounds(MAX_SCORE).value * Math.sqrt(units + 1),
 	);
 	const own = found.times(targets).sum(categories);
 	const higher = isLess(own.repeated(categories), found).sum(categories);

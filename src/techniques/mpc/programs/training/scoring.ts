@@ -4,7 +4,7 @@
  * with as many scores as there are coefficients can solve for it.
  */
 import { z } from "zod";
-import type { DataDescription } from "../../../../data/schema.ts";
+import type { DatasetSchema } from "../../../../data/schema.ts";
 import { type AnswerWarning, warningsField } from "../../../../jobs/answerWarnings.ts";
 import { type QueryRecords, rowFilter } from "../../../queries/records.ts";
 import { whereSchema } from "../../../queries/spec.ts";
@@ -12,7 +12,7 @@ import { nearest } from "../../arithmetic/comparison.ts";
 import { indices } from "../../arithmetic/matrices.ts";
 import type { Numbers } from "../../arithmetic/numbers.ts";
 import type { Program } from "../../program.ts";
-import { MOST_SHARED_ROWS, requireRoom, sharedRowCap } from "../../recordCaps.ts";
+import { MAX_SHARED_ROWS, requireRoom, sharedRowCap } from "../../recordCaps.ts";
 import type { StageCircuit } from "../../stageCircuit.ts";
 import { diverged } from "../common/resultWarnings.ts";
 import {
@@ -52,7 +52,7 @@ const schema = z
 			recordsPerSite: z
 				.int()
 				.min(1)
-				.max(MOST_SHARED_ROWS)
+				.max(MAX_SHARED_ROWS)
 				.optional()
 				.describe("has no effect: all matching records are scored"),
 		}),
@@ -155,7 +155,7 @@ function accurateScores(circuit: StageCircuit, choice: Choice, width: number): S
 	return { rows, scores: scoresOf(rows, coefficients, largestFittedScore(width)) };
 }
 
-function approximateScores(circuit: StageCircuit, choice: Choice, description: DataDescription): Scored {
+function approximateScores(circuit: StageCircuit, choice: Choice, description: DatasetSchema): Scored {
 	const { coefficients, isBounded } = trained(circuit, { ...choice, heldOut: 0 }, description);
 	circuit.output("isBounded", isBounded.vector);
 	const rows = sharedFeatures(circuit, "scored", sharedRowCap(choice.recordsPerSite) * coefficients.length);
@@ -168,7 +168,7 @@ function scoresOf(rows: Numbers, coefficients: Numbers, largest: number): Number
 }
 
 /** An organization's records to score, with features in [-1, 1] and a 1 at the end, and then rows of zeros. */
-function scoredRows(choice: Choice, records: QueryRecords, description: DataDescription): Float64Array {
+function scoredRows(choice: Choice, records: QueryRecords, description: DatasetSchema): Float64Array {
 	const cap = sharedRowCap(choice.recordsPerSite);
 	const read = featureReader(records, choice, description);
 	const width = featureNames(choice, description).length + 1;

@@ -3,14 +3,14 @@ import { z } from "zod";
 import { AlthingError } from "../../../../../crypto/error.ts";
 import { sha256 } from "../../../../../crypto/primitives/hash.ts";
 import { FeatureEncoder } from "../../../../data/features/featureEncoder.ts";
-import type { DataDescription } from "../../../../data/schema.ts";
+import type { DatasetSchema } from "../../../../data/schema.ts";
 import { rangeOf } from "../../../queries/localVector.ts";
 import { numberOf, type QueryRecords, rowFilter } from "../../../queries/records.ts";
 import { type Condition, whereSchema } from "../../../queries/spec.ts";
 import { publicPermutation } from "../../../training/robustness/mixing.ts";
 import { boundedInputs } from "../../arithmetic/bounds.ts";
 import { Numbers } from "../../arithmetic/numbers.ts";
-import { MOST_SHARED_ROWS, requireRoom, sharedRowCap } from "../../recordCaps.ts";
+import { MAX_SHARED_ROWS, requireRoom, sharedRowCap } from "../../recordCaps.ts";
 import { type Revealed, ROUNDING_TRACE } from "../../revealed.ts";
 import type { StageCircuit } from "../../stageCircuit.ts";
 import { type Measure, measures } from "../common/localMoments.ts";
@@ -25,7 +25,7 @@ export const trainingKeys = {
 	recordsPerSite: z
 		.int()
 		.min(10)
-		.max(MOST_SHARED_ROWS)
+		.max(MAX_SHARED_ROWS)
 		.optional()
 		.describe(
 			"rows that each organization shares, padded with empty ones; an organization whose dataset has a larger public size refuses the job. By default, the largest public size among the participants",
@@ -49,13 +49,13 @@ export interface TrainingChoice {
 /** Bits of a feature. */
 export const FEATURE_BITS = 12;
 /** The fewest rows of each organization in a batch. */
-const LEAST_BATCH_ROWS = 4;
+const MIN_BATCH_ROWS = 4;
 
 export function hasFullBatches({
 	batches = 1,
 	recordsPerSite,
 }: Pick<TrainingChoice, "batches" | "recordsPerSite">): boolean {
-	return recordsPerSite === undefined || batches * LEAST_BATCH_ROWS <= recordsPerSite;
+	return recordsPerSite === undefined || batches * MIN_BATCH_ROWS <= recordsPerSite;
 }
 
 /** Rows of one site, by what they are for. */
@@ -64,7 +64,7 @@ export function rowsOf({ recordsPerSite, heldOut, batches = 1 }: TrainingChoice)
 	readonly training: number;
 	readonly testing: number;
 } {
-	const all = Math.max(sharedRowCap(recordsPerSite), batches * LEAST_BATCH_ROWS);
+	const all = Math.max(sharedRowCap(recordsPerSite), batches * MIN_BATCH_ROWS);
 	const testing = Math.floor(all * heldOut);
 	return { all, training: all - testing, testing };
 }
@@ -75,7 +75,7 @@ export function rowsOf({ recordsPerSite, heldOut, batches = 1 }: TrainingChoice)
  */
 export function featureNames(
 	{ features }: Pick<TrainingChoice, "features">,
-	description: DataDescription,
+	description: DatasetSchema,
 ): readonly string[] {
 	if (features !== undefined) return features.map(({ column }) => column);
 	if (description.features.scale === "none")
@@ -98,7 +98,7 @@ type FeatureReader = (row: number, into: Float64Array) => void;
 export function featureReader(
 	records: QueryRecords,
 	{ features }: Pick<TrainingChoice, "features">,
-	description: DataDescription,
+	description: DatasetSchema,
 ): FeatureReader {
 	if (features !== undefined) {
 		const values = features.map(({ column }) => numberOf(records, column));
@@ -138,7 +138,7 @@ export type TrainingInputs = Readonly<
 export function siteRows(
 	records: QueryRecords,
 	choice: TrainingChoice,
-	description: DataDescription,
+	description: DatasetSchema,
 	outputs: number,
 	targets: (row: number, into: Float64Array) => void,
 	hasTarget: (row: number) => boolean,

@@ -24,7 +24,7 @@ import { CODE_BITS, decodeSmallFloat, encodeSmallFloat } from "./smallFloat.ts";
 export const CENTRE = 291_102_698n;
 export const REACH = 15;
 /** Sums of votes are at most REACH below their threshold, and less than that above it. */
-export const MOST_VOTERS = 2 * REACH - 1;
+export const MAX_VOTERS = 2 * REACH - 1;
 
 /** Bits of a code that one computation finds. */
 const DIGIT_BITS = 2;

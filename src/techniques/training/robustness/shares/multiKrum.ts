@@ -1,6 +1,6 @@
 /**
  * Multi-Krum (Blanchard et al. 2017): the mean of the n - f vectors that are nearest to their neighbours. Distances,
- * scores and who is chosen stay on shares; the sum of the chosen is opened. Of more sites than {@link MOST_APART} the
+ * scores and who is chosen stay on shares; the sum of the chosen is opened. Of more sites than {@link MAX_APART} the
  * means of groups take the vectors' place (as in Karimireddy, He, Jaggi 2022), which are on shares as well.
  *
  * Field elements can wrap around the modulus, so that a huge vector would look close to all others. Each party's vector
@@ -16,11 +16,11 @@ import { sumFigures } from "./figures.ts";
 import type { SharedRule, SharedShape } from "./sharedRule.ts";
 
 /** Sites whose vectors are compared one by one. */
-export const MOST_APART = 9;
-const LEAST_GROUPS = 9;
-const MOST_GROUPS = 13;
+export const MAX_APART = 9;
+const MIN_GROUPS = 9;
+const MAX_GROUPS = 13;
 /** Each attacker may be in a group of its own, and 2 f + 3 groups stand f. */
-export const MOST_ATTACKERS_OF_MANY = (MOST_GROUPS - 3) / 2;
+export const MAX_ATTACKERS_OF_MANY = (MAX_GROUPS - 3) / 2;
 
 /** Bits of distances that are compared: they resolve 2^-22 of a squared length of 1, or less. */
 const COMPARED_BITS = 28;
@@ -56,7 +56,7 @@ export const sharedMultiKrum: SharedRule = {
 
 /** The integer that stands for 1. Among many it is smaller, since every participant's check grows with its bits. */
 function unitsOf({ sites }: SharedShape): number {
-	return 2 ** (sites > MOST_APART ? 14 : 20);
+	return 2 ** (sites > MAX_APART ? 14 : 20);
 }
 
 /** The longest vector that passes the check, in those units: rounding moves each coordinate by less than 1. */
@@ -66,8 +66,8 @@ function longestOf(shape: SharedShape): number {
 
 /** @property factor that the groups' means are multiplied by, so that they are whole numbers */
 function groupsOf({ sites, attackers }: SharedShape): { readonly count: number; readonly factor: number } {
-	if (sites <= MOST_APART) return { count: sites, factor: 1 };
-	const count = Math.max(LEAST_GROUPS, 2 * attackers + 3);
+	if (sites <= MAX_APART) return { count: sites, factor: 1 };
+	const count = Math.max(MIN_GROUPS, 2 * attackers + 3);
 	const least = Math.floor(sites / count);
 	return { count, factor: sites % count === 0 ? least : least * (least + 1) };
 }

@@ -5,7 +5,7 @@
  */
 import type { Circuit } from "../../../mpc/circuit.ts";
 import type { SharedRuleName } from "../robustnessChoice.ts";
-import { coordinateMedianSearch, MOST_VOTERS } from "./coordinateMedian.ts";
+import { coordinateMedianSearch, MAX_VOTERS } from "./coordinateMedian.ts";
 import { sharedMultiKrum } from "./multiKrum.ts";
 import { sharedTrimmedMean } from "./trimmedMean.ts";
 
@@ -26,7 +26,7 @@ export interface SharedShape {
 /** What a computation opened, by name. */
 export type Opened = Readonly<Record<string, readonly bigint[]>>;
 /** What a site shares, by name: whole numbers. */
-export type SiteVectors = Readonly<Record<string, Float64Array>>;
+export type LocalVectors = Readonly<Record<string, Float64Array>>;
 
 /** Plain functions of their arguments: every party works out the same circuits and the same aggregate. */
 export interface SharedRule {
@@ -37,13 +37,13 @@ export interface SharedRule {
 	 * @param vector its numbers over the largest that there may be, so from -1 to 1; others are cut
 	 * @param opened by the earlier ones of the round
 	 */
-	inputs(shape: SharedShape, vector: Float64Array, opened: readonly Opened[]): SiteVectors;
+	inputs(shape: SharedShape, vector: Float64Array, opened: readonly Opened[]): LocalVectors;
 	/** The aggregate, in the same unit. @param opened by all of the round */
 	aggregate(shape: SharedShape, opened: readonly Opened[]): Float64Array;
 }
 
-export const MOST_SITES: Readonly<Record<SharedRuleName, number>> = {
-	coordinate_median: MOST_VOTERS,
+export const MAX_SITES: Readonly<Record<SharedRuleName, number>> = {
+	coordinate_median: MAX_VOTERS,
 	trimmed_mean: 16,
 	multi_krum: 101,
 };

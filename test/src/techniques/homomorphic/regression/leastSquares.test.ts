@@ -1,6 +1,6 @@
 /** The descent to least squares and its convergence check, with the encrypted products replaced by plain ones. */
 import { expect, it } from "vitest";
-import { dataDescriptionSchema } from "../../../../../src/data/schema.ts";
+import { datasetSchemaShape } from "../../../../../src/data/schema.ts";
 import { seededRandomForTests } from "../../../../../src/data/testnetPartition.ts";
 import { warningsIn } from "../../../../../src/jobs/answerWarnings.ts";
 import {
@@ -19,7 +19,7 @@ import { type Part, read, say } from "../../../../../src/techniques/homomorphic/
 import { firstStepOf, isLast, stepsOf } from "../../../../../src/techniques/homomorphic/regression/plan.ts";
 import { resultOf } from "../../../../../src/techniques/homomorphic/regression/result.ts";
 import { encryptedJobSchema } from "../../../../../src/techniques/homomorphic/regression/specification.ts";
-import { encryptedSiteTasks } from "../../../../../src/techniques/homomorphic/regression/workerTasks.ts";
+import { encryptedWorkerTasks } from "../../../../../src/techniques/homomorphic/regression/workerTasks.ts";
 
 const BATCH = 512;
 const NOISE = 2;
@@ -61,13 +61,13 @@ async function fitted(records: number, correlation: number, steps: number, other
 		const column = name === "a" ? name : otherName;
 		const features = { scale: "unit", columns: { [column]: { kind: "number", bounds: [-6, 12] } } };
 		const dataset = { features: columns[name], labels: columns.y, rows: records, columns: [column] };
-		const description = dataDescriptionSchema.parse({ name, label, features });
+		const description = datasetSchemaShape.parse({ name, label, features });
 		return { spec, description, records: { kind: "whole", dataset, digest: [] }, submitted: name === "a" };
 	});
 	let parts: Part[] = [];
 	for (let stage = 0; stepsOf(spec, stage) > 0; stage++) {
 		const outcomes = await Promise.all(
-			sites.map((site) => encryptedSiteTasks.contribute(site as never, { stage })),
+			sites.map((site) => encryptedWorkerTasks.contribute(site as never, { stage })),
 		);
 		const own = outcomes.map(({ result }) => result);
 		parts = own.map((one, side) => (stage === 0 ? untrained(one) : read("part", say("part", parts[side]!))));

@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import { randomBytes } from "../../../../../crypto/primitives/random.ts";
 import { disclosureOf } from "../../../../../src/catalog/techniques.ts";
-import { dataDescriptionSchema } from "../../../../../src/data/schema.ts";
+import { datasetSchemaShape } from "../../../../../src/data/schema.ts";
 import { type Part, read, say } from "../../../../../src/techniques/homomorphic/regression/messages.ts";
 import { EncryptedParty } from "../../../../../src/techniques/homomorphic/regression/party.ts";
 import { recordsOf } from "../../../../../src/techniques/homomorphic/regression/plan.ts";
@@ -13,7 +13,7 @@ import {
 	trainedRecords,
 } from "../../../../../src/techniques/homomorphic/regression/specification.ts";
 import {
-	encryptedSiteTasks,
+	encryptedWorkerTasks,
 	type StageRecords,
 } from "../../../../../src/techniques/homomorphic/regression/workerTasks.ts";
 import type { Turn } from "../../../../../src/techniques/mpc/execution/host.ts";
@@ -166,7 +166,7 @@ it.each([
 });
 
 it("names no record in the error that the other organization receives", async () => {
-	const description = dataDescriptionSchema.parse({
+	const description = datasetSchemaShape.parse({
 		name: "trial",
 		label: { kind: "none" },
 		features: { scale: "symmetric", columns: { c: { kind: "number", bounds: [-1, 1] } } },
@@ -185,7 +185,7 @@ it("names no record in the error that the other organization receives", async ()
 			description,
 			records: { kind: "whole", dataset, digest },
 		};
-		return encryptedSiteTasks.contribute(job as never, { stage: 0 }).then(
+		return encryptedWorkerTasks.contribute(job as never, { stage: 0 }).then(
 			() => undefined,
 			({ code, message, facts }) => ({ code, message, facts }),
 		);

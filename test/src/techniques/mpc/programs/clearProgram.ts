@@ -1,5 +1,5 @@
 /** A program carried out in the clear, stage by stage, with the inputs that it takes of each site's records. */
-import type { DataDescription } from "../../../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../../../src/data/schema.ts";
 import { seededRandomForTests } from "../../../../../src/data/testnetPartition.ts";
 import { scheduleOf } from "../../../../../src/techniques/mpc/execution/schedule.ts";
 import type { Program, ProgramChoice } from "../../../../../src/techniques/mpc/program.ts";
@@ -28,7 +28,7 @@ export function runProgram<Choice extends ProgramChoice>(
 	program: Program<Choice>,
 	written: object,
 	sites: readonly QueryRecords[],
-	description = {} as DataDescription,
+	description = {} as DatasetSchema,
 	noise?: number,
 	roundingSets = 1,
 ): ProgramRun {

@@ -1,5 +1,5 @@
 /** A program of one stage carried out on shares, by parties in one process: what clearProgram.ts is too slow for. */
-import type { DataDescription } from "../../../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../../../src/data/schema.ts";
 import type { Program, ProgramChoice } from "../../../../../src/techniques/mpc/program.ts";
 import { StageCircuit } from "../../../../../src/techniques/mpc/stageCircuit.ts";
 import type { QueryRecords } from "../../../../../src/techniques/queries/records.ts";
@@ -15,7 +15,7 @@ export function runOnShares<Choice extends ProgramChoice>(
 	program: Program<Choice>,
 	written: object,
 	sites: readonly QueryRecords[],
-	description: DataDescription,
+	description: DatasetSchema,
 	onRound?: NonNullable<Together["onRound"]>,
 ): SharedRun {
 	const choice = program.schema.parse({ name: program.name, ...written });

@@ -4,7 +4,7 @@ import { loadCatalogDataset } from "../../../../../node/data/catalogRecords.ts";
 import { catalog } from "../../../../../src/data/catalog.ts";
 import { gather } from "../../../../../src/data/dataset.ts";
 import { columnsOf } from "../../../../../src/data/features/featureColumns.ts";
-import type { DataDescription } from "../../../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../../../src/data/schema.ts";
 import type { QueryRecords } from "../../../../../src/techniques/queries/records.ts";
 
 const FOLDER = join(import.meta.dirname, "../../../../../data");
@@ -14,7 +14,7 @@ export async function shippedRecords(
 	name: string,
 	sites: number,
 	rowsPerSite?: number,
-): Promise<{ readonly description: DataDescription; readonly sites: readonly QueryRecords[] }> {
+): Promise<{ readonly description: DatasetSchema; readonly sites: readonly QueryRecords[] }> {
 	const { description } = catalog.get(name)!;
 	const dataset = await loadCatalogDataset(name, FOLDER);
 	const stride = rowsPerSite === undefined ? sites : Math.floor(dataset.rows / rowsPerSite);

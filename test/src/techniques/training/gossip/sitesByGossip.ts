@@ -20,17 +20,17 @@ import {
 	type ResolvedJobSpec,
 	resolveJobSpec,
 } from "../../../../../src/techniques/training/job/jobSpec.ts";
-import { SiteTrainer } from "../../../../../src/techniques/training/local/contribution.ts";
-import { HELD_OUT_FRACTION, type SiteData } from "../../../../../src/techniques/training/local/localData.ts";
+import { LocalTrainer } from "../../../../../src/techniques/training/local/contribution.ts";
+import { HELD_OUT_FRACTION, type LocalData } from "../../../../../src/techniques/training/local/localData.ts";
 import type { TrainingPlan } from "../../../../../src/techniques/training/plan/plan.ts";
-import { decodeCommonState } from "../../../../../src/techniques/training/release/globalState.ts";
+import { decodeGlobalState } from "../../../../../src/techniques/training/release/globalState.ts";
 import { planJob } from "../../../catalog/jobPlan.ts";
 
 const DATA = "digits-8x8";
 const digits = await loadCatalogDataset(DATA, "data");
 
 /** The digits dealt by a Dirichlet draw of labels, each site's a fifth held out. */
-export function dealUnevenly(sites: number, concentration: number, seed: number): SiteData[] {
+export function dealUnevenly(sites: number, concentration: number, seed: number): LocalData[] {
 	const { description } = digitsSpec(1, {}).data;
 	const all = prepare(digits, description);
 	const leastRows = Math.min(20, Math.floor(all.rows / sites / 2));
@@ -80,7 +80,7 @@ export type Sender = (site: number, round: number, model: Float32Array) => Float
  */
 export async function trainByGossip(
 	spec: ResolvedJobSpec,
-	sites: readonly SiteData[],
+	sites: readonly LocalData[],
 	seed: number,
 	exchanging = true,
 	send: Sender = (_, __, model) => model,
@@ -96,12 +96,12 @@ export async function trainByGossip(
 	try {
 		const next = seededRandomForTests(seed);
 		const random = (length: number) => Uint8Array.from({ length }, () => Math.floor(256 * next()));
-		const siteTrainers = sites.map((data) => new SiteTrainer({ spec, plan, data, trainer, random }));
+		const siteTrainers = sites.map((data) => new LocalTrainer({ spec, plan, data, trainer, random }));
 		let states = sites.map(() => job.initialState("bench", beacon));
 		for (let round = 0; round < job.rounds; round++) {
 			const models: Float32Array[] = [];
 			for (const [site, siteTrainer] of siteTrainers.entries()) {
-				const state = decodeCommonState(states[site]!, plan.parameterCount);
+				const state = decodeGlobalState(states[site]!, plan.parameterCount);
 				models.push((await siteTrainer.ownModel(round, state)).parameters);
 			}
 			states = states.map((state, site) => {
@@ -113,7 +113,7 @@ export async function trainByGossip(
 				return exchange(spec, plan, { state, model: float32ToBytes(models[site]!), received }).state;
 			});
 		}
-		const own = states.map((state) => decodeCommonState(state, plan.parameterCount).parameters);
+		const own = states.map((state) => decodeGlobalState(state, plan.parameterCount).parameters);
 		const accuracies: number[] = [];
 		for (const site of judged) {
 			let [correct, examples] = [0, 0];

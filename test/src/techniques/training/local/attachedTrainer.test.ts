@@ -9,7 +9,7 @@ import {
 	type Questioning,
 	type TrainerMessage,
 } from "../../../../../src/techniques/training/local/attachedTrainer.ts";
-import { SiteTrainer } from "../../../../../src/techniques/training/local/contribution.ts";
+import { LocalTrainer } from "../../../../../src/techniques/training/local/contribution.ts";
 import {
 	measureInfluence,
 	requireBoundedFigures,
@@ -17,7 +17,7 @@ import {
 } from "../../../../../src/techniques/training/local/influence.ts";
 import { planTraining, type TrainingPlan } from "../../../../../src/techniques/training/plan/plan.ts";
 import {
-	type CommonState,
+	type GlobalState,
 	initialState,
 } from "../../../../../src/techniques/training/release/globalState.ts";
 import { digitsJob, digitsSites, type Overrides, seededBytesForTests, WHO } from "../federation.ts";
@@ -45,7 +45,7 @@ async function contribution(
 	data: ReturnType<typeof numbered>,
 	trainer: Trainer,
 	plan: TrainingPlan,
-	state: CommonState,
+	state: GlobalState,
 ) {
 	const quiet = {
 		...plan,
@@ -54,7 +54,7 @@ async function contribution(
 	};
 	const key = new Uint8Array(32);
 	const slots = Uint32Array.from({ length: data.train.rows }, (_, row) => row % 4);
-	const site = new SiteTrainer({
+	const site = new LocalTrainer({
 		spec: job,
 		plan: quiet,
 		data,

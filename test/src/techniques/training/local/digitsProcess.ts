@@ -12,7 +12,7 @@ import type {
 	Questioning,
 	TrainerMessage,
 } from "../../../../../src/techniques/training/local/attachedTrainer.ts";
-import type { SiteData } from "../../../../../src/techniques/training/local/localData.ts";
+import type { LocalData } from "../../../../../src/techniques/training/local/localData.ts";
 import { modelOf } from "../../../../../src/techniques/training/plan/plan.ts";
 
 const HASH = "ab".repeat(32);
@@ -27,7 +27,7 @@ export function withTrainer(job: ResolvedJobSpec): ResolvedJobSpec {
 }
 
 /** Records as their numbers: the training records first. */
-export function numbered({ train, heldOut }: SplitDataset): SiteData {
+export function numbered({ train, heldOut }: SplitDataset): LocalData {
 	const part = (rows: number, first: number) => ({
 		features: Float32Array.from({ length: rows }, (_, row) => first + row),
 		labels: new Float32Array(rows),

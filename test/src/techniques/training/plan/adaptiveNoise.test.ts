@@ -18,8 +18,8 @@ import {
 } from "../../../../../src/techniques/training/plan/charges.ts";
 import { noiseLevelOf, planTraining } from "../../../../../src/techniques/training/plan/plan.ts";
 import {
-	decodeCommonState,
-	encodeCommonState,
+	decodeGlobalState,
+	encodeGlobalState,
 	initialState,
 } from "../../../../../src/techniques/training/release/globalState.ts";
 import { planTuning } from "../../../../../src/techniques/training/tuning.ts";
@@ -86,7 +86,7 @@ describe("levels of adaptive noise", () => {
 
 	it("are part of what participants agree on, and of the state's bytes, for such jobs alone", () => {
 		const state = initialState(job, plan, "job", new Uint8Array(32));
-		expect(decodeCommonState(encodeCommonState(state), plan.parameterCount)).toEqual(state);
+		expect(decodeGlobalState(encodeGlobalState(state), plan.parameterCount)).toEqual(state);
 		const other = digitsJob();
 		expect(initialState(other, planTraining(other, WHO), "job", new Uint8Array(32))).not.toHaveProperty(
 			"allocation",
@@ -95,7 +95,7 @@ describe("levels of adaptive noise", () => {
 		expect(() => noiseLevelOf(plan, 0, ROUNDS, without as object)).toThrowError(/which noise is next/);
 		for (const damage of [{ level: ADAPTIVE_LEVELS }, { counts: [] }, { stalled: -1 }]) {
 			const damaged = { ...state, allocation: { ...state.allocation!, ...damage } };
-			expect(() => decodeCommonState(encodeCommonState(damaged), plan.parameterCount)).toThrowError(
+			expect(() => decodeGlobalState(encodeGlobalState(damaged), plan.parameterCount)).toThrowError(
 				/not one of/,
 			);
 		}
@@ -185,7 +185,7 @@ describe("a federation with adaptive noise", () => {
 		for (let round = 0; round < ROUNDS; round++) {
 			const levels = [await federation.contribution(0), await federation.contribution(1)].map((c) => c.level);
 			// Through bytes, as a node that restarts or catches up gets it.
-			federation.state = decodeCommonState(encodeCommonState(federation.state), plan.parameterCount);
+			federation.state = decodeGlobalState(encodeGlobalState(federation.state), plan.parameterCount);
 			expect(new Set([...levels, noiseLevelOf(plan, round, ROUNDS, federation.state)]).size).toBe(1);
 			const { loss } = await federation.round();
 			ran.push({ level: levels[0]!, loss });

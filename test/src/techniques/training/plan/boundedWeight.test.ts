@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { gather } from "../../../../../src/data/dataset.ts";
 import { valuesOf, whole } from "../../../../../src/privacy/values.ts";
-import type { SiteData } from "../../../../../src/techniques/training/local/localData.ts";
+import type { LocalData } from "../../../../../src/techniques/training/local/localData.ts";
 import {
 	weightedDivisor,
 	weightedWithin,
@@ -28,7 +28,7 @@ const job = (robustness: object, more: Parameters<typeof digitsJob>[0] = {}) =>
 	});
 
 /** Of 200, 50 and 10 training records. */
-function unevenSites(): SiteData[] {
+function unevenSites(): LocalData[] {
 	return digitsSites(3).map((site, index) => {
 		const rows = Int32Array.from({ length: [200, 50, 10][index]! }, (_, row) => row);
 		return { ...site, train: gather(site.train, rows) };

@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import type { AlthingError } from "../../../../../crypto/error.ts";
 import { metricNotes } from "../../../../../node/models/cardMetrics.ts";
-import { WarmSites } from "../../../../../src/jobs/jobCache.ts";
+import { JobCache } from "../../../../../src/jobs/jobCache.ts";
 import type { SumPlan } from "../../../../../src/jobs/sumRounds.ts";
 import {
 	checkJobSpec,
@@ -16,12 +16,12 @@ import {
 import { planTraining } from "../../../../../src/techniques/training/plan/plan.ts";
 import { trainedPart } from "../../../../../src/techniques/training/release/appendedSums.ts";
 import {
-	encodeCommonState,
+	encodeGlobalState,
 	initialState,
 } from "../../../../../src/techniques/training/release/globalState.ts";
 import { applyRelease } from "../../../../../src/techniques/training/release/release.ts";
 import { training } from "../../../../../src/techniques/training/technique.ts";
-import { trainingSiteTasks } from "../../../../../src/techniques/training/workerTasks.ts";
+import { trainingWorkerTasks } from "../../../../../src/techniques/training/workerTasks.ts";
 import { questioning } from "../local/digitsProcess.ts";
 
 const WHO = { participants: 3, corruption: 0, minimumSurvivors: 3 };
@@ -72,12 +72,12 @@ async function run(spec: ResolvedJobSpec, values: readonly number[], trainingRow
 		return { facts: { within: 0, lossSum: 0, correct: 0 }, arrays: { values: Float32Array.from(values) } };
 	};
 	trainer.begin(questioning(ask, { onFailure: (error) => void failures.push(error) }));
-	const tasks = trainingSiteTasks(new WarmSites(2 ** 30), trainer);
+	const tasks = trainingWorkerTasks(new JobCache(2 ** 30), trainer);
 	let state = initialState(spec, plan, "job", new Uint8Array(32), new Float32Array(5));
 	const metrics: object[] = [];
 	for (let round = 0; round < spec.training.rounds; round++) {
 		const job = { jobId: "job", spec, plan, records } as never;
-		const { result } = await tasks.contribute(job, { round, state: encodeCommonState(state) } as never);
+		const { result } = await tasks.contribute(job, { round, state: encodeGlobalState(state) } as never);
 		const released = applyRelease({ spec, plan, state, round, sum: result.vector, survivors: 1 });
 		state = released.state;
 		metrics.push(released.metrics);

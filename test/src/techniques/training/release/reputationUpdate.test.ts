@@ -2,8 +2,8 @@
 import { describe, expect, test } from "vitest";
 import { planTraining } from "../../../../../src/techniques/training/plan/plan.ts";
 import {
-	decodeCommonState,
-	encodeCommonState,
+	decodeGlobalState,
+	encodeGlobalState,
 	initialState,
 } from "../../../../../src/techniques/training/release/globalState.ts";
 import { applyRelease } from "../../../../../src/techniques/training/release/release.ts";
@@ -50,10 +50,10 @@ describe("the common state of a job with reputation", () => {
 		expect(settled.standings![2]).toBe(0);
 		expect(settled.standings![3]).toBeGreaterThan(0);
 		expect(screeningRules(spec, plan, settled).reputation!.standings).toBe(settled.standings);
-		expect(decodeCommonState(encodeCommonState(settled), plan.parameterCount)).toEqual(settled);
-		const bytes = encodeCommonState(third);
-		expect(decodeCommonState(bytes, plan.parameterCount)).toEqual(third);
-		expect(() => decodeCommonState(bytes.subarray(0, bytes.length - 9), plan.parameterCount)).toThrow();
+		expect(decodeGlobalState(encodeGlobalState(settled), plan.parameterCount)).toEqual(settled);
+		const bytes = encodeGlobalState(third);
+		expect(decodeGlobalState(bytes, plan.parameterCount)).toEqual(third);
+		expect(() => decodeGlobalState(bytes.subarray(0, bytes.length - 9), plan.parameterCount)).toThrow();
 	});
 
 	test("has no direction where the last aggregate was nothing", () => {

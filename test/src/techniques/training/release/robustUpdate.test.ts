@@ -11,8 +11,8 @@ import { valuesOf, whole } from "../../../../../src/privacy/values.ts";
 import { trainingCharges } from "../../../../../src/techniques/training/plan/charges.ts";
 import { planTraining } from "../../../../../src/techniques/training/plan/plan.ts";
 import {
-	decodeCommonState,
-	encodeCommonState,
+	decodeGlobalState,
+	encodeGlobalState,
 	initialState,
 } from "../../../../../src/techniques/training/release/globalState.ts";
 import {
@@ -64,7 +64,7 @@ describe("an update under a norm bound", () => {
 		} finally {
 			await federation.dispose();
 		}
-		const decoded = decodeCommonState(encodeCommonState({ ...start, normBound: 0.5 }), plan.parameterCount);
+		const decoded = decodeGlobalState(encodeGlobalState({ ...start, normBound: 0.5 }), plan.parameterCount);
 		expect(decoded.normBound).toBe(0.5);
 	});
 

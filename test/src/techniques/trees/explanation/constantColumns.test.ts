@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { trainTrees } from "../../../../../src/analysis/simulation/trees.ts";
-import { dataDescriptionSchema, prepare } from "../../../../../src/data/schema.ts";
+import { datasetSchemaShape, prepare } from "../../../../../src/data/schema.ts";
 import { orderedShares } from "../../../../../src/techniques/trees/bins/constantColumn.ts";
 import {
 	fitDistribution,
@@ -15,7 +15,7 @@ import { seededRandomForTests } from "../../../../../testnet/simulate/seededRand
 import { seededWordsForTests } from "../../../privacy/seededWordsForTests.ts";
 import { BEACON, PRIVATE, treeJob, WHO } from "../training/treeJobs.ts";
 
-const description = dataDescriptionSchema.parse({
+const description = datasetSchemaShape.parse({
 	name: "flat",
 	label: { kind: "class", column: "y", classes: ["no", "yes"] },
 	features: {

@@ -1,7 +1,7 @@
 /** Models for tables with every kind of column and split, drawn from a seed instead of trained. */
 
 import { columnsOf } from "../../../../../src/data/features/featureColumns.ts";
-import { type DataDescription, dataDescriptionSchema } from "../../../../../src/data/schema.ts";
+import { type DatasetSchema, datasetSchemaShape } from "../../../../../src/data/schema.ts";
 import { seededRandomForTests } from "../../../../../src/data/testnetPartition.ts";
 import type {
 	Axis,
@@ -22,7 +22,7 @@ const EDGES = [[18.1, 40, 65.3, 100], [1e-7, 0.1, 0.3, 7], [], [], [1], [-400, 0
 export function describedFor(
 	task: TreeModel["task"],
 	wards = ["surgery", "cardiology", "other"],
-): DataDescription {
+): DatasetSchema {
 	const columns = {
 		age: { kind: "number", bounds: [0, 100], unit: "years" },
 		'Größe [<b>&"]': { kind: "number", bounds: [0, 300], missing: 1 },
@@ -32,7 +32,7 @@ export function describedFor(
 		born: { kind: "date", bounds: ["1920-01-01", "2020-12-31"], missing: "1970-01-01" },
 		constant: { kind: "number", bounds: [-1, 1], missing: 0 },
 	};
-	return dataDescriptionSchema.parse({
+	return datasetSchemaShape.parse({
 		name: "ward",
 		label: LABELS[task],
 		features: { scale: "unit", columns },
@@ -87,7 +87,7 @@ export function drawnModel(kind: TreeModel["kind"], task: TreeModel["task"]): Tr
 }
 
 /** Cells on edges and next to them, out of bounds, missing and unlisted. */
-export function awkwardRows(description: DataDescription, count: number): string[][] {
+export function awkwardRows(description: DatasetSchema, count: number): string[][] {
 	const random = seededRandomForTests(11);
 	const choices = columnsOf(description.features).map((column, i) => {
 		if (column.kind === "category")

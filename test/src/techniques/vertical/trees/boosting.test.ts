@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { dataDescriptionSchema } from "../../../../../src/data/schema.ts";
+import { datasetSchemaShape } from "../../../../../src/data/schema.ts";
 import { boost } from "../../../../../src/techniques/vertical/trees/boosting.ts";
 import { addPartScores, type PartTree } from "../../../../../src/techniques/vertical/trees/model.ts";
 import { noiseSizes, treeNoise } from "../../../../../src/techniques/vertical/trees/noise.ts";
@@ -12,7 +12,7 @@ const ROWS = 1200;
 function learned(column: object, values: readonly number[], model: object = {}) {
 	const spec = treesJob({ model });
 	const features = { scale: "unit", columns: { x: column } };
-	const description = dataDescriptionSchema.parse({ name: "one", label: { kind: "none" }, features });
+	const description = datasetSchemaShape.parse({ name: "one", label: { kind: "none" }, features });
 	const labels = new Uint8Array(ROWS).map((_, row) => row % 3);
 	return boost({
 		spec,

@@ -15,7 +15,7 @@ import {
 	encodePublication,
 	frameBytes,
 	framed,
-	LARGEST_DESCRIPTION_BYTES,
+	MAX_DESCRIPTION_BYTES,
 	unframed,
 } from "../../../../../src/techniques/vertical/trees/publication.ts";
 import { unfitForTrees } from "../../../../../src/techniques/vertical/trees/unfit.ts";
@@ -108,7 +108,7 @@ describe("what a peer shows", () => {
 			"too long a description",
 			[
 				frame({
-					description: { ...first.description, key: "k".repeat(LARGEST_DESCRIPTION_BYTES) },
+					description: { ...first.description, key: "k".repeat(MAX_DESCRIPTION_BYTES) },
 					...of(full(0)),
 				}),
 			],
@@ -126,7 +126,7 @@ describe("what a peer shows", () => {
 	it("has room for the largest trees, and too wide a data set is refused beforehand", () => {
 		const largest = treesJob({ data: { classes: [..."abcdefghijklmnop"] }, model: { depth: 4 } });
 		const bytes = encodePublication({ ...first, ...of(full(4, 999, Array(16).fill(0.1))) });
-		expect(bytes.length).toBeLessThan(frameBytes(largest) - LARGEST_DESCRIPTION_BYTES);
+		expect(bytes.length).toBeLessThan(frameBytes(largest) - MAX_DESCRIPTION_BYTES);
 		const own = { description: wide, submitted: true, trainingRows: 2000, heldOutRows: 0 };
 		expect(unfitForTrees(spec, own)?.code).toBe("vertical.description_size");
 	});

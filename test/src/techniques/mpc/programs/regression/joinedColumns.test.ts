@@ -1,7 +1,7 @@
 /** Programs over columns that different organizations have of the same people, beside the same over one table. */
 import { expect, it } from "vitest";
 import { parseAnyJob } from "../../../../../../src/catalog/specification.ts";
-import type { DataDescription } from "../../../../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../../../../src/data/schema.ts";
 import type { Program, ProgramChoice } from "../../../../../../src/techniques/mpc/program.ts";
 import { correlation } from "../../../../../../src/techniques/mpc/programs/regression/correlation.ts";
 import { linearRegression } from "../../../../../../src/techniques/mpc/programs/regression/linearRegression.ts";
@@ -39,7 +39,7 @@ function run<Choice extends ProgramChoice>(
 		joinedRecords: PEOPLE,
 	};
 	const stage = new StageCircuit(program.field, of);
-	const description = {} as DataDescription;
+	const description = {} as DatasetSchema;
 	program.stages(choice, description)[0]!(stage);
 	const inputs = sites.map((records, site) => {
 		const own = program.inputs(choice, records, ["has", "table"], description);

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import {
-	largestGroupsOnShares,
-	largestSiteOnShares,
+	largestGroupsUnderMpc,
+	largestSiteUnderMpc,
 } from "../../../../../../src/techniques/mpc/programs/statistics/largest.ts";
 import { peopleRecords, population } from "../../../queries/recordsForTests.ts";
 import { runProgram } from "../clearProgram.ts";
@@ -13,7 +13,7 @@ const sites = [people.slice(0, 100), people.slice(100, 140), people.slice(140, 2
 const ofAges = { column: "age", bounds: [0, 100] };
 
 describe("the largest organizations on shares", () => {
-	const largest = (written: object) => runProgram(largestSiteOnShares, written, sites).result;
+	const largest = (written: object) => runProgram(largestSiteUnderMpc, written, sites).result;
 
 	it("are all that have the same, and are none where all have too few records", () => {
 		expect(largest({})).toEqual({ largest: ["site 0", "site 2"] });
@@ -32,7 +32,7 @@ describe("the largest organizations on shares", () => {
 	});
 
 	it("need two to be compared", () => {
-		expect(() => runProgram(largestSiteOnShares, {}, sites.slice(0, 1))).toThrow(/Only one organization/);
+		expect(() => runProgram(largestSiteUnderMpc, {}, sites.slice(0, 1))).toThrow(/Only one organization/);
 	});
 });
 
@@ -45,7 +45,7 @@ describe("the largest groups on shares", () => {
 		.sort((a, b) => b.count - a.count);
 
 	it("are told in order, and nothing else of them", () => {
-		const { result, outputs } = runProgram(largestGroupsOnShares, { by, top: 2 }, sites);
+		const { result, outputs } = runProgram(largestGroupsUnderMpc, { by, top: 2 }, sites);
 		expect(result).toEqual({
 			largest: counts.slice(0, 2).map(({ group }) => ({ group })),
 			fewerRecordsThan: 10,
@@ -55,12 +55,12 @@ describe("the largest groups on shares", () => {
 
 	it("leave out groups with too few records", () => {
 		const minimumRecords = (counts[0]?.count ?? 0) + 1;
-		const { result } = runProgram(largestGroupsOnShares, { by, top: 3, minimumRecords }, sites);
+		const { result } = runProgram(largestGroupsUnderMpc, { by, top: 3, minimumRecords }, sites);
 		expect(result).toEqual({ largest: [], fewerRecordsThan: minimumRecords });
 	});
 
 	it("are no more than can be compared in pairs", () => {
 		const many = [{ column: "age", edges: Array.from({ length: 102 }, (_, i) => i) }];
-		expect(() => runProgram(largestGroupsOnShares, { by: many }, sites)).toThrow(/at most 100 groups/);
+		expect(() => runProgram(largestGroupsUnderMpc, { by: many }, sites)).toThrow(/at most 100 groups/);
 	});
 });

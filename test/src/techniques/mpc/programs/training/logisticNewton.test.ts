@@ -1,11 +1,11 @@
 import { describe, expect, it } from "vitest";
-import type { DataDescription } from "../../../../../../src/data/schema.ts";
+import type { DatasetSchema } from "../../../../../../src/data/schema.ts";
 import { logisticRegression } from "../../../../../../src/techniques/mpc/programs/training/logisticRegression.ts";
 import { StageCircuit } from "../../../../../../src/techniques/mpc/stageCircuit.ts";
 import { recordsOf } from "../../programJobs.ts";
 import { runProgram, SETS_OF_SIXTEEN } from "../clearProgram.ts";
 
-const NO_SCHEMA = {} as DataDescription;
+const NO_SCHEMA = {} as DatasetSchema;
 const MODEL = { positive: { column: "b", equals: 1 }, features: [{ column: "a", bounds: [0, 1] }] };
 
 /** @param cells how many records have each pair of exposure and outcome; they are dealt out to three organizations */

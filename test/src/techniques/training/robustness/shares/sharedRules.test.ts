@@ -11,15 +11,15 @@ import {
 import { krum } from "../../../../../../src/techniques/training/robustness/krum.ts";
 import {
 	CENTRE,
-	MOST_VOTERS,
+	MAX_VOTERS,
 	REACH,
 } from "../../../../../../src/techniques/training/robustness/shares/coordinateMedian.ts";
 import {
+	type LocalVectors,
 	type Opened,
 	SHARED_RULES,
 	type SharedRule,
 	type SharedShape,
-	type SiteVectors,
 } from "../../../../../../src/techniques/training/robustness/shares/sharedRule.ts";
 import {
 	decodeSmallFloat,
@@ -29,7 +29,7 @@ import { mean } from "../../../../../../src/techniques/training/robustness/vecto
 import { runInTheClear } from "../../../mpc/inTheClear.ts";
 import { opened, openedByCommittee } from "../../../mpc/parties.ts";
 
-type Sharing = (site: number, inputs: SiteVectors) => SiteVectors;
+type Sharing = (site: number, inputs: LocalVectors) => LocalVectors;
 
 /** One round of all sites, some of which may share something else than their rule says. */
 function aggregated(
@@ -108,7 +108,7 @@ describe("the median on shares", () => {
 		const sums = Array.from({ length: 2 * REACH }, (_, i) => CENTRE + BigInt(i - REACH));
 		const reached = Array.from(sums, (_, i) => (i < REACH ? 0n : 1n));
 		expect(field.toIntegers(areSquares(field, field.fromIntegers(sums)))).toEqual(reached);
-		expect(MOST_VOTERS).toBe(2 * REACH - 1);
+		expect(MAX_VOTERS).toBe(2 * REACH - 1);
 	});
 });
 
