@@ -10,9 +10,9 @@ import {
 	parameterCount,
 } from "../../src/learning/model.ts";
 import { type BackendName, createTrainer } from "../../src/learning/trainer.ts";
+import { addNoiseOnGrid } from "../../src/privacy/bulkEncoding.ts";
 import { type EncodingPlan, planEncoding } from "../../src/privacy/fixedPoint.ts";
 import { sigmaFor } from "../../src/privacy/integerNoise.ts";
-import { addNoiseOnGrid } from "../../src/privacy/samplers/bulkEncoding.ts";
 import { type GaussianSampler, tableGaussian } from "../../src/privacy/samplers/tableGaussian.ts";
 import { discard, inDoubles } from "../../src/privacy/values.ts";
 

@@ -10,7 +10,7 @@ import {
 	poissonSampled,
 	selfComposed,
 } from "../../src/privacy/accounting/events.ts";
-import { gaussianLogDelta, gaussianNoiseMultiplier } from "../../src/privacy/accounting/pld/gaussian.ts";
+import { gaussianLogDelta, gaussianNoiseMultiplier } from "../../src/privacy/accounting/gaussian.ts";
 import { amplifiedBandedEvent } from "./accounting/bandedMatrix.ts";
 import { tradeoffFromPld } from "./accounting/tradeoff.ts";
 import { truncatedPoissonEpsilon } from "./accounting/truncatedPoisson.ts";

@@ -9,7 +9,7 @@
  * disagreement; nothing is ever charged with it.
  */
 
-import { logNormalTail } from "../../src/privacy/accounting/pld/normal.ts";
+import { logNormalTail } from "../../src/privacy/accounting/numerics/normal.ts";
 import { logAdd } from "../../src/privacy/accounting/rdp/mechanisms.ts";
 
 const MAX_TERM_COUNT = 1000;

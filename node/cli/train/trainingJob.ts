@@ -1,6 +1,6 @@
 /** How `althing train` divides its budget, and the job that it submits. Pure functions of public or noised values. */
 import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { gaussianNoiseMultiplier } from "../../../src/privacy/accounting/pld/gaussian.ts";
+import { gaussianNoiseMultiplier } from "../../../src/privacy/accounting/gaussian.ts";
 import { decimal } from "../../../src/privacy/budget/account.ts";
 import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
 import type { JsonObject } from "../../api/services.ts";

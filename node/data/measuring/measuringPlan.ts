@@ -2,7 +2,7 @@
  * Which histograms are released to find a file's schema, and with how much noise. A function of public inputs alone:
  * the header, the operator's declarations, the privacy parameters and the file's rounded size.
  */
-import { gaussianNoiseMultiplier } from "../../../src/privacy/accounting/pld/gaussian.ts";
+import { gaussianNoiseMultiplier } from "../../../src/privacy/accounting/gaussian.ts";
 import { sigmaFor } from "../../../src/privacy/integerNoise.ts";
 import type { Selection } from "../../../src/privacy/mechanisms/partitionSelection.ts";
 import { accountedDelta } from "../../../src/privacy/slack.ts";

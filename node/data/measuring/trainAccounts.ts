@@ -8,7 +8,7 @@ import { MAX_SPEC_BYTES } from "../../../protocols/agreement/messages.ts";
 import { checkAnyJob, resolveSpecification } from "../../../src/catalog/specification.ts";
 import { asProposed, techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import { gaussian, type PrivacyEvent } from "../../../src/privacy/accounting/events.ts";
-import { gaussianEpsilon } from "../../../src/privacy/accounting/pld/gaussian.ts";
+import { gaussianEpsilon } from "../../../src/privacy/accounting/gaussian.ts";
 import { PARTITIONS } from "../../../src/privacy/budget/records.ts";
 import { latticeSlack } from "../../../src/privacy/integerNoise.ts";
 import { slackEpsilon } from "../../../src/privacy/slack.ts";

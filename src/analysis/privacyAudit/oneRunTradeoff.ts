@@ -4,7 +4,7 @@
  * truth than the bound for (epsilon, delta) alone, because a curve says more than one point of it.
  */
 
-import { gaussianMu, normalCdf, normalQuantile } from "../../privacy/gaussianTradeoff.ts";
+import { gaussianMu, normalCdf, normalQuantile } from "../../privacy/accounting/gaussianTradeoff.ts";
 import { requireSignificance } from "./clopperPearson.ts";
 import { type Guesses, largestRefuted, requireGuesses } from "./oneRun.ts";
 

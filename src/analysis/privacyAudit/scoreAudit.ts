@@ -9,7 +9,7 @@
  *   mechanism it claims to be.
  */
 
-import { epsilonOfMu, normalQuantile } from "../../privacy/gaussianTradeoff.ts";
+import { epsilonOfMu, normalQuantile } from "../../privacy/accounting/gaussianTradeoff.ts";
 import { clopperPearsonUpper, requireSignificance } from "./clopperPearson.ts";
 import { type Guesses, oneRunEpsilonLower } from "./oneRun.ts";
 import { type LeastFalsePositiveRate, refutesTradeoff } from "./oneRunTradeoff.ts";

@@ -1,5 +1,5 @@
 /** Shares and means with intervals that cover both the sampling of records and the noise in their sums. */
-import { normalQuantile } from "../../privacy/gaussianTradeoff.ts";
+import { normalQuantile } from "../../privacy/accounting/gaussianTradeoff.ts";
 
 /** The interval is at 95 %, for the population that the records were drawn from. */
 export interface Estimated {

@@ -14,8 +14,8 @@ import {
 } from "./optimalComposition.ts";
 import { pldDelta, pldEpsilon } from "./pld/index.ts";
 import { countedPairs } from "./pld/mechanisms.ts";
-import { replacingOne } from "./rdp/replaceOne.ts";
 import { deltaFromRdp, epsilonFromRdp, rdpOf, requireDelta, requireEpsilon } from "./rdp.ts";
+import { replacingOne } from "./replaceOne.ts";
 import { zcdpDelta, zcdpEpsilon } from "./zcdp.ts";
 
 /** What is proven of one figure: it lies in [lower, upper]; `upper` is the guarantee. */

@@ -1,9 +1,9 @@
 /** How much noise a plan needs, or how many rounds: inverses of the accountant, always ending on the safe side. */
 import { AlthingError } from "../../../crypto/error.ts";
 import { gaussian, type PrivacyEvent, poissonSampled, selfComposed } from "./events.ts";
-import { gaussianNoiseMultiplier } from "./pld/gaussian.ts";
+import { gaussianNoiseMultiplier } from "./gaussian.ts";
+import { decreasingRoot } from "./numerics/root.ts";
 import { pldEpsilon } from "./pld/index.ts";
-import { decreasingRoot } from "./pld/root.ts";
 
 /** A run of equal rounds. */
 export interface RoundsPlan {

@@ -11,7 +11,7 @@ import { epsilonAtOrders, logDeltaAtOrders } from "./rdp/conversion.ts";
 import { mechanismRdp } from "./rdp/mechanisms.ts";
 import { poissonSampledRdp } from "./rdp/poissonSampling.ts";
 import { repeatAndSelectRdp } from "./rdp/repeatAndSelect.ts";
-import { replacingOne } from "./rdp/replaceOne.ts";
+import { replacingOne } from "./replaceOne.ts";
 
 /** Consecutive multiples of `unit`. */
 function range(first: number, last: number, unit: number): number[] {

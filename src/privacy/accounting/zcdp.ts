@@ -3,7 +3,7 @@
  * Composition adds rho. Conversion at the best real order (Canonne, Kamath, Steinke 2020, Prop. 7 and 12);
  * any order gives a valid bound, so an inexact minimum is only less tight.
  */
-import { lowestPoint } from "./goldenSection.ts";
+import { lowestPoint } from "./numerics/goldenSection.ts";
 import { requireDelta, requireEpsilon } from "./rdp.ts";
 
 /** Of log(a - 1). A value near the least one differs from it by the square of this. */

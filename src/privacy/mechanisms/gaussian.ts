@@ -1,7 +1,7 @@
 /** The discrete Gaussian mechanism (Canonne, Kamath, Steinke 2020) on integers, and on real vectors by way of a grid. */
 
+import { addNoiseOnGrid, encodeToRing } from "../bulkEncoding.ts";
 import type { EncodingPlan } from "../fixedPoint.ts";
-import { addNoiseOnGrid, encodeToRing } from "../samplers/bulkEncoding.ts";
 import type { FillWords } from "../samplers/randomWords.ts";
 import type { GaussianSampler } from "../samplers/tableGaussian.ts";
 import { type Values, type Vector, valuesOf, whole } from "../values.ts";

@@ -7,7 +7,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { epsilonBounds } from "../accounting/accountant.ts";
 import { calibrate } from "../accounting/calibration.ts";
 import { gaussian, poissonSampled } from "../accounting/events.ts";
-import { lowestPoint } from "../accounting/goldenSection.ts";
+import { lowestPoint } from "../accounting/numerics/goldenSection.ts";
 import { curveOf, epsilonFromRdp, rdpOf } from "../accounting/rdp.ts";
 import { eventOfPhases, type Phase, requirePhases } from "./phases.ts";
 

@@ -13,7 +13,7 @@
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import { calibrateNoiseMultiplier } from "../accounting/calibration.ts";
-import { gaussianNoiseMultiplier } from "../accounting/pld/gaussian.ts";
+import { gaussianNoiseMultiplier } from "../accounting/gaussian.ts";
 
 export interface TrainingSetting {
 	readonly samplingProbability: number;

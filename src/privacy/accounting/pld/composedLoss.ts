@@ -2,10 +2,11 @@
  * The composed privacy loss of one direction on one grid: bounds on delta at an epsilon and on epsilon at
  * a delta, from above and below.
  */
+
+import { decreasingRoot } from "../numerics/root.ts";
 import { convolved, type Tilted } from "./convolution.ts";
 import { type ComposedPart, Cumulants, leastOverScale } from "./cumulants.ts";
 import { lowTails, SpectralTail } from "./fewFrequencies.ts";
-import { decreasingRoot } from "./root.ts";
 
 /** How far the bounds go. */
 export interface Effort {

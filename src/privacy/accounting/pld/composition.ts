@@ -2,6 +2,8 @@
  * Privacy-loss distributions of compositions: which pairs an event is made of, the choice of the grid, and
  * bounds that are refined until they are close.
  */
+
+import { sampledLoss } from "../gaussian.ts";
 import { type Answer, type BoundedPart, boundsOnGrid, type Effort, type Question } from "./composedLoss.ts";
 import {
 	type Direction,
@@ -9,8 +11,7 @@ import {
 	type Grid,
 	type GridDistribution,
 	type SampledPair,
-} from "./discretise.ts";
-import { sampledLoss } from "./gaussian.ts";
+} from "./discretize.ts";
 import { noTails } from "./lossPair.ts";
 
 export interface PldBounds {

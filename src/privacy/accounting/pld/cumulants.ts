@@ -1,5 +1,5 @@
 /** Cumulant generating functions of composed grid distributions, and the Chernoff bounds they give. */
-import type { GridDistribution } from "./discretise.ts";
+import type { GridDistribution } from "./discretize.ts";
 
 /** `count` independent copies, with losses offset + index * spacing. */
 export interface ComposedPart {

@@ -7,13 +7,13 @@
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { Adjacency } from "../adjacency.ts";
 import type { PrivacyEvent } from "../events.ts";
-import { composedBounds, type PldBounds, type Precision } from "./composition.ts";
 import {
 	gaussianEpsilon,
 	gaussianLogDelta,
 	sampledGaussianEpsilon,
 	sampledGaussianLogDelta,
-} from "./gaussian.ts";
+} from "../gaussian.ts";
+import { composedBounds, type PldBounds, type Precision } from "./composition.ts";
 import { countedPairs } from "./mechanisms.ts";
 
 export type { PldBounds } from "./composition.ts";

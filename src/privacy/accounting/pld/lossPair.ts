@@ -5,7 +5,7 @@
  */
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { MechanismEvent } from "../events.ts";
-import { normalQuantileOfLogTail, normalTail, normalTails } from "./normal.ts";
+import { normalQuantileOfLogTail, normalTail, normalTails } from "../numerics/normal.ts";
 
 /** Masses of the continuous part on both sides of a loss, each accurate relative to itself. */
 export interface Tails {

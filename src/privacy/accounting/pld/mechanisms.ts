@@ -2,7 +2,7 @@
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { Adjacency } from "../adjacency.ts";
 import type { MechanismEvent, PrivacyEvent } from "../events.ts";
-import { replacingOne } from "../rdp/replaceOne.ts";
+import { replacingOne } from "../replaceOne.ts";
 import type { RepeatedStep } from "./composition.ts";
 import { lossPairOf, replacedSampledGaussianPair } from "./lossPair.ts";
 

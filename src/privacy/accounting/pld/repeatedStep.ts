@@ -8,7 +8,7 @@ import { leavesOf } from "../accountant.ts";
 import type { PrivacyEvent } from "../events.ts";
 import { OUTWARD, roundingOf } from "./composedLoss.ts";
 import { firstSpacing, mostAddedLoss, NODE_DENSITY, type RepeatedStep, TAIL_SHARE } from "./composition.ts";
-import { type Direction, upperDistribution } from "./discretise.ts";
+import { type Direction, upperDistribution } from "./discretize.ts";
 import { countedPairs } from "./mechanisms.ts";
 import { composedEpsilon, type StepSpectrum, stepSpectrum } from "./stepSpectrum.ts";
 

@@ -4,7 +4,7 @@
  */
 import { roundingOf } from "./composedLoss.ts";
 import { Cumulants, leastOverScale } from "./cumulants.ts";
-import type { GridDistribution } from "./discretise.ts";
+import type { GridDistribution } from "./discretize.ts";
 import { inverses, reversed } from "./fewFrequencies.ts";
 import { type Complexes, fftOf, folded } from "./fft.ts";
 

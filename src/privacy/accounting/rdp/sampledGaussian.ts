@@ -6,7 +6,7 @@
  * E_Q[(1 + u)^a - 1 - a u], whose integrand is never negative and is analytic in a strip
  * |Im x| < pi s^2. The trapezoidal rule converges there like e^(-2 pi (strip) / step).
  */
-import { sampledLoss } from "../pld/gaussian.ts";
+import { sampledLoss } from "../gaussian.ts";
 import { log1pExp, logBregman } from "./mechanisms.ts";
 
 /** Standard deviations of Q, and of Q shifted to where the integrand peaks, that are left out: under e^-72. */

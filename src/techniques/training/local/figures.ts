@@ -1,7 +1,8 @@
 /** The figures beside an update, three of an evaluation and the site's weights, into the vector and out of its sum. */
+
+import { encodeToRing } from "../../../privacy/bulkEncoding.ts";
 import { decode, fromRing } from "../../../privacy/fixedPoint.ts";
 import { encodeWithGaussian, type GaussianNoise } from "../../../privacy/mechanisms/gaussian.ts";
-import { encodeToRing } from "../../../privacy/samplers/bulkEncoding.ts";
 import { METRICS, type TrainingPlan } from "../plan/plan.ts";
 
 type FigureLayout = Pick<TrainingPlan, "encoding" | "figures" | "layout" | "whole">;

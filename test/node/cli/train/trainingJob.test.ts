@@ -13,7 +13,7 @@ import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/speci
 import { techniqueOf } from "../../../../src/catalog/techniques.ts";
 import { datasetSchemaShape } from "../../../../src/data/schema.ts";
 import { composed, gaussian } from "../../../../src/privacy/accounting/events.ts";
-import { gaussianNoiseMultiplier } from "../../../../src/privacy/accounting/pld/gaussian.ts";
+import { gaussianNoiseMultiplier } from "../../../../src/privacy/accounting/gaussian.ts";
 import { rdpOf } from "../../../../src/privacy/accounting/rdp.ts";
 import { adaptiveEpsilon } from "../../../../src/privacy/budget/statement.ts";
 import { planLocally } from "../../../../src/techniques/queries/local.ts";

@@ -8,7 +8,7 @@ import { ColumnTally } from "../../../../node/data/measuring/columnTally.ts";
 import { COUNTED_VALUES } from "../../../../node/data/measuring/frequentValues.ts";
 import { planMeasuring } from "../../../../node/data/measuring/measuringPlan.ts";
 import { datasetSchemaShape, prepare } from "../../../../src/data/schema.ts";
-import { gaussianLogDelta } from "../../../../src/privacy/accounting/pld/gaussian.ts";
+import { gaussianLogDelta } from "../../../../src/privacy/accounting/gaussian.ts";
 import { effectiveNoiseMultiplier } from "../../../../src/privacy/integerNoise.ts";
 import { measureFile } from "./measureFile.ts";
 

@@ -17,7 +17,7 @@ import {
 	gaussianMu,
 	normalCdf,
 	normalQuantile,
-} from "../../../../src/privacy/gaussianTradeoff.ts";
+} from "../../../../src/privacy/accounting/gaussianTradeoff.ts";
 import { seededRandomForTests } from "../../../../testnet/simulate/seededRandom.ts";
 import { vectors } from "../../privacy/vectors.ts";
 

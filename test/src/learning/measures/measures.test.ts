@@ -9,7 +9,7 @@ import { exactAuc } from "../../../../src/learning/measures/ranking.ts";
 import { overSeeds, student95 } from "../../../../src/learning/measures/seeds.ts";
 import { type Estimated, estimated, gap } from "../../../../src/learning/measures/shares.ts";
 import { Tally } from "../../../../src/learning/measures/tally.ts";
-import { normalQuantile } from "../../../../src/privacy/gaussianTradeoff.ts";
+import { normalQuantile } from "../../../../src/privacy/accounting/gaussianTradeoff.ts";
 
 const reference: {
 	cases: (Predictions & { measures: Record<keyof Measures, number> })[];

@@ -5,7 +5,7 @@ import {
 	roundEvent,
 } from "../../../../src/privacy/accounting/calibration.ts";
 import { composed, gaussian, selfComposed } from "../../../../src/privacy/accounting/events.ts";
-import { gaussianNoiseMultiplier } from "../../../../src/privacy/accounting/pld/gaussian.ts";
+import { gaussianNoiseMultiplier } from "../../../../src/privacy/accounting/gaussian.ts";
 import { pldEpsilon } from "../../../../src/privacy/accounting/pld/index.ts";
 import { vectors } from "../vectors.ts";
 

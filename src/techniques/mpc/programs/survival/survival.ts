@@ -7,7 +7,7 @@
  */
 import { z } from "zod";
 import { type AnswerWarning, warningsField } from "../../../../jobs/answerWarnings.ts";
-import { normalTail } from "../../../../privacy/accounting/pld/normal.ts";
+import { normalTail } from "../../../../privacy/accounting/numerics/normal.ts";
 import { categoricalSchema, columnName } from "../../../queries/spec.ts";
 import { countInputs } from "../../arithmetic/bounds.ts";
 import { indices } from "../../arithmetic/matrices.ts";

@@ -8,11 +8,8 @@ import {
 	poissonSampled,
 	selfComposed,
 } from "../../../../../src/privacy/accounting/events.ts";
+import { gaussianEpsilon, sampledGaussianEpsilon } from "../../../../../src/privacy/accounting/gaussian.ts";
 import { composedBounds } from "../../../../../src/privacy/accounting/pld/composition.ts";
-import {
-	gaussianEpsilon,
-	sampledGaussianEpsilon,
-} from "../../../../../src/privacy/accounting/pld/gaussian.ts";
 import { pldDelta, pldEpsilon } from "../../../../../src/privacy/accounting/pld/index.ts";
 import { gaussianPair } from "../../../../../src/privacy/accounting/pld/lossPair.ts";
 

@@ -13,7 +13,7 @@ import {
 	gaussianEpsilon,
 	gaussianLogDelta,
 	gaussianNoiseMultiplier,
-} from "../../../../../src/privacy/accounting/pld/gaussian.ts";
+} from "../../../../../src/privacy/accounting/gaussian.ts";
 import { pldEpsilon } from "../../../../../src/privacy/accounting/pld/index.ts";
 import { vectors } from "../../vectors.ts";
 

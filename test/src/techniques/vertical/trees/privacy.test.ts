@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { normalTail } from "../../../../../src/privacy/accounting/numerics/normal.ts";
 import { pldEpsilon } from "../../../../../src/privacy/accounting/pld/index.ts";
-import { normalTail } from "../../../../../src/privacy/accounting/pld/normal.ts";
 import { effectiveNoiseMultiplier } from "../../../../../src/privacy/integerNoise.ts";
 import { RandomWords } from "../../../../../src/privacy/samplers/randomWords.ts";
 import {

@@ -1,4 +1,4 @@
-import type { MechanismEvent } from "../events.ts";
+import type { MechanismEvent } from "./events.ts";
 
 /**
  * The mechanism as it looks to neighbours that differ by one record replaced: that is one

@@ -2,8 +2,8 @@
  * Closed forms of the Gaussian mechanism and of one Poisson-subsampled Gaussian step: exact, so no
  * discretisation is ever spent on them. Noise multiplier: standard deviation over L2 sensitivity.
  */
-import { logNormalTail } from "./normal.ts";
-import { decreasingRoot } from "./root.ts";
+import { logNormalTail } from "./numerics/normal.ts";
+import { decreasingRoot } from "./numerics/root.ts";
 
 /**
  * log of the least delta of Gaussian noise at `epsilon` >= 0 (Balle, Wang 2018, Thm. 8):

@@ -1,7 +1,7 @@
 /** Gaussian differential privacy as audits need it: rates and quantiles of the normal law, mu and epsilon (Dong, Roth, Su 2022). */
-import { AlthingError } from "../../crypto/error.ts";
-import { gaussianEpsilon, gaussianNoiseMultiplier } from "../privacy/accounting/pld/gaussian.ts";
-import { logNormalTail, normalTail } from "../privacy/accounting/pld/normal.ts";
+import { AlthingError } from "../../../crypto/error.ts";
+import { gaussianEpsilon, gaussianNoiseMultiplier } from "./gaussian.ts";
+import { logNormalTail, normalTail } from "./numerics/normal.ts";
 
 export function normalCdf(x: number): number {
 	return normalTail(-x);

@@ -3,12 +3,12 @@
  * fixedPoint.ts does it, noise added, reduced to the ring or scaled back. Blocks are small enough
  * for the processor's cache, and with noise no un-noised integer is ever stored.
  */
-import { AlthingError } from "../../../crypto/error.ts";
-import type { EncodingPlan } from "../fixedPoint.ts";
-import { type Values, type Vector, valuesOf } from "../values.ts";
-import type { FillWords } from "./randomWords.ts";
-import type { GaussianSampler, VisitBlock } from "./tableGaussian.ts";
-import { wasmNoise } from "./wasmNoise.ts";
+import { AlthingError } from "../../crypto/error.ts";
+import type { EncodingPlan } from "./fixedPoint.ts";
+import type { FillWords } from "./samplers/randomWords.ts";
+import type { GaussianSampler, VisitBlock } from "./samplers/tableGaussian.ts";
+import { wasmNoise } from "./samplers/wasmNoise.ts";
+import { type Values, type Vector, valuesOf } from "./values.ts";
 
 /**
  * target[i] = encode(values)[i] + a sample, mod 2^modulusBits.

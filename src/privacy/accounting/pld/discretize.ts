@@ -5,8 +5,9 @@
  * what they are ("connect the dots", Doroshenko et al. 2022). Below: see `contraction.ts`. Both are
  * orders of the function x -> E_Q (P/Q - x)+, which composition keeps.
  */
+
+import { sampledLoss, unsampledLoss } from "../gaussian.ts";
 import { contracted, onNodes } from "./contraction.ts";
-import { sampledLoss, unsampledLoss } from "./gaussian.ts";
 import { type Atoms, type LossPair, noTails, type Tails } from "./lossPair.ts";
 
 /** `remove`: P has the record, Q lacks it. `add`: the two exchanged, every loss negated. */

@@ -1,10 +1,10 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { decode, encode, planEncoding, toRing } from "../../../../src/privacy/fixedPoint.ts";
-import { addNoiseOnGrid, encodeToRing } from "../../../../src/privacy/samplers/bulkEncoding.ts";
-import { tableGaussian } from "../../../../src/privacy/samplers/tableGaussian.ts";
-import { wasmNoise } from "../../../../src/privacy/samplers/wasmNoise.ts";
-import { seededWordsForTests } from "../seededWordsForTests.ts";
+import { addNoiseOnGrid, encodeToRing } from "../../../src/privacy/bulkEncoding.ts";
+import { decode, encode, planEncoding, toRing } from "../../../src/privacy/fixedPoint.ts";
+import { tableGaussian } from "../../../src/privacy/samplers/tableGaussian.ts";
+import { wasmNoise } from "../../../src/privacy/samplers/wasmNoise.ts";
+import { seededWordsForTests } from "./seededWordsForTests.ts";
 
 /** Values that the kernel makes at once. */
 const BLOCK = wasmNoise().noise.length;
