@@ -20,7 +20,7 @@
  * independent of the data, except for words of probability beta: by joint convexity of the hockey-stick
  * divergence beta is charged to delta as it is. No rounding is repeated, and the words need no secrecy.
  */
-import { type FillWords, systemWords } from "../privacy/samplers/randomWords.ts";
+import { type FillWords, systemWords } from "./samplers/randomWords.ts";
 
 /** beta of the theorem: charged to delta for every rounded vector that is released. */
 export const ROUNDING_TAIL = 1e-13;

@@ -6,7 +6,7 @@
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Adjacency } from "./adjacency.ts";
-import { type ComposedEvent, composed, type PrivacyEvent, type SelfComposedEvent } from "./events.ts";
+import { composed, type Leaf, leavesOf, type PrivacyEvent } from "./events.ts";
 import {
 	optimalCompositionDelta,
 	optimalCompositionEpsilon,
@@ -171,18 +171,6 @@ function ifSupported<Answer>(ask: () => Answer): Answer | undefined {
 function isOnlyDominated(event: PrivacyEvent): boolean {
 	if (event.kind === "selfComposed" || event.kind === "poissonSampled") return isOnlyDominated(event.event);
 	return event.kind === "boundedRange" || event.kind === "permuteAndFlip";
-}
-
-/** What is not a composition, with its count. */
-interface Leaf extends SelfComposedEvent {
-	readonly event: Exclude<PrivacyEvent, SelfComposedEvent | ComposedEvent>;
-}
-
-/** The event as a list of leaves. */
-export function leavesOf(event: PrivacyEvent, count: number): Leaf[] {
-	if (event.kind === "composed") return event.events.flatMap((part) => leavesOf(part, count));
-	if (event.kind === "selfComposed") return leavesOf(event.event, count * event.count);
-	return [{ kind: "selfComposed", event, count }];
 }
 
 /** Whether all there is are mechanisms of one and the same pure epsilon: what the optimal composition theorem is about. */

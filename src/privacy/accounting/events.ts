@@ -251,3 +251,15 @@ export function selfComposed(event: PrivacyEvent, count: number): SelfComposedEv
 export function composed(...events: readonly PrivacyEvent[]): ComposedEvent {
 	return { kind: "composed", events };
 }
+
+/** What is not a composition, with its count. */
+export interface Leaf extends SelfComposedEvent {
+	readonly event: Exclude<PrivacyEvent, SelfComposedEvent | ComposedEvent>;
+}
+
+/** The event as a list of leaves. */
+export function leavesOf(event: PrivacyEvent, count: number): Leaf[] {
+	if (event.kind === "composed") return event.events.flatMap((part) => leavesOf(part, count));
+	if (event.kind === "selfComposed") return leavesOf(event.event, count * event.count);
+	return [{ kind: "selfComposed", event, count }];
+}

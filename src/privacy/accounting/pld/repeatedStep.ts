@@ -4,8 +4,7 @@
  *
  * Upper bounds alone. An answer depends on its question, never on what was asked before.
  */
-import { leavesOf } from "../accountant.ts";
-import type { PrivacyEvent } from "../events.ts";
+import { leavesOf, type PrivacyEvent } from "../events.ts";
 import { OUTWARD, roundingOf } from "./composedLoss.ts";
 import { firstSpacing, mostAddedLoss, NODE_DENSITY, type RepeatedStep, TAIL_SHARE } from "./composition.ts";
 import { type Direction, upperDistribution } from "./discretize.ts";
