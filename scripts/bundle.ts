@@ -31,7 +31,7 @@ const BUNDLES: Readonly<Record<string, Record<string, string>>> = {
 	cli: { althing: "node/cli/main.ts" },
 	testnet: { testnet: "testnet/launch.ts" },
 	// The attacker replaces a method of the worker's trainer.
-	training: named("node/jobs/trainingWorker.ts", "testnet/attacks/attackingNode.ts"),
+	training: named("node/jobs/tasks/trainingWorker.ts", "testnet/attacks/attackingNode.ts"),
 	stream: named("node/data/streaming/streamWorker.ts"),
 	accounting: named("node/budget/tightAccountingWorker.ts"),
 	library: { index: "node/index.ts", ...named(...WORKERS) },

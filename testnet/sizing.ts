@@ -1,8 +1,8 @@
 /** Which federation sizes a job allows, the charter's rules at each, and how many nodes a round can do without. */
 import { AlthingError } from "../crypto/error.ts";
 import { requireCharter } from "../node/jobs/acceptance.ts";
-import { cohortTreeOf } from "../node/jobs/cohortTree.ts";
-import { participationOf } from "../node/jobs/selection.ts";
+import { cohortTreeOf } from "../node/jobs/admission/cohortTree.ts";
+import { participationOf } from "../node/jobs/admission/selection.ts";
 import { cohortShapes } from "../protocols/aggregation/hierarchy/index.ts";
 import { smallestRoster } from "../protocols/aggregation/index.ts";
 import { MIN_SELECTION_HOLDERS } from "../protocols/aggregation/inputValidation/outcome.ts";

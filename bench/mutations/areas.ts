@@ -25,9 +25,9 @@ export const AREAS: Readonly<Record<string, Area>> = {
 		otherTests: ["test/src/privacy/budget/accounts.test.ts", "test/src/privacy/budget/ledger.test.ts"],
 	},
 	policy: {
-		files: { "node/jobs/acceptance.ts": ALL, "node/jobs/proposalLimits.ts": ALL },
+		files: { "node/jobs/acceptance.ts": ALL, "node/jobs/admission/proposalLimits.ts": ALL },
 		edgeTests: ["test/limits/policy.test.ts"],
-		otherTests: ["test/node/jobs/proposalLimits.test.ts", "test/node/jobs/acceptance.test.ts"],
+		otherTests: ["test/node/jobs/admission/proposalLimits.test.ts", "test/node/jobs/acceptance.test.ts"],
 	},
 	thresholds: {
 		files: {

@@ -18,7 +18,7 @@ import { Budgets } from "../budget/budgets.ts";
 import { readExecuted } from "../budget/executed.ts";
 import { BUDGET_KIND } from "../budget/ledgerRecords.ts";
 import { keepProofs } from "../budget/restoredProofs.ts";
-import { RecordKeeping } from "../jobs/recordKeeping.ts";
+import { RecordKeeping } from "../jobs/state/recordKeeping.ts";
 import { createKeystore, openKeystore } from "../keystore/keystore.ts";
 import { BACKUP_FILE } from "../lifecycle/dataDirectory.ts";
 import { openStore, rewriteStore, type Store } from "../store/index.ts";

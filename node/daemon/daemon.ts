@@ -34,8 +34,8 @@ import { tellTime } from "../federation/memberClocks.ts";
 import { type Integrations, startIntegrations } from "../integrations/integrations.ts";
 import { AllJobs } from "../jobs/allJobs.ts";
 import { Jobs, type JobsOptions } from "../jobs/jobs.ts";
-import { LocalStates } from "../jobs/localStates.ts";
 import { nobodyElse, ownCharter, ownFederationId } from "../jobs/singleOrganization.ts";
+import { LocalStates } from "../jobs/tasks/localStates.ts";
 import { answerOf, type WorkerResult, type WorkerTask } from "../jobs/trainingTasks.ts";
 import { openKeystore } from "../keystore/keystore.ts";
 import { keepCompiledCode } from "../lifecycle/compiledCode.ts";
@@ -327,7 +327,7 @@ class Daemon {
 
 	#startWorkers(): void {
 		this.#pool = createWorkerPool<WorkerTask, WorkerResult>({
-			script: new URL("../jobs/trainingWorker.ts", import.meta.url),
+			script: new URL("../jobs/tasks/trainingWorker.ts", import.meta.url),
 			threads: this.#parts.config.training.threads,
 			youngGenerationMiB: 6,
 			mayEndIdle: this.#runsNoJob,

@@ -16,10 +16,10 @@ import { exactItems } from "../../src/jobs/disclosure.ts";
 import type { Participation } from "../../src/jobs/participation.ts";
 import type { JobPlan, Passes } from "../../src/jobs/technique.ts";
 import type { BudgetLedger } from "../../src/privacy/budget/ledger.ts";
+import { cohortSecurityOf } from "./admission/cohortSecurity.ts";
+import { declaredSize, sizedFor } from "./admission/declaredSize.ts";
+import { charterMinimumOf, participationOf, requireSafeChoice } from "./admission/selection.ts";
 import { costsOf, refusalByBudget } from "./budgetOutlook.ts";
-import { cohortSecurityOf } from "./cohortSecurity.ts";
-import { declaredSize, sizedFor } from "./declaredSize.ts";
-import { charterMinimumOf, participationOf, requireSafeChoice } from "./selection.ts";
 
 /** The organization's limits, from its configuration. */
 export interface JobPolicy {

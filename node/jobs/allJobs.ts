@@ -14,8 +14,8 @@ import type {
 	JsonObject,
 } from "../api/services.ts";
 import type { Jobs } from "./jobs.ts";
-import type { JobUse } from "./jobUse.ts";
 import { checkJobFile } from "./status/jobCheck.ts";
+import type { JobUse } from "./tasks/jobUse.ts";
 
 export class AllJobs implements JobService {
 	readonly #own: Jobs;

@@ -20,15 +20,15 @@ import {
 	requireCharter,
 	requireMessageRoom,
 } from "./acceptance.ts";
-import type { Decision, JobEntries } from "./auditEntries.ts";
+import { declaredSize, sizedFor } from "./admission/declaredSize.ts";
+import type { KeyChecks } from "./admission/keyChecks.ts";
+import { keysPerYearOf } from "./admission/keyQuota.ts";
+import type { StartingParameters } from "./admission/startingParameters.ts";
 import { costsOf, outlookOf } from "./budgetOutlook.ts";
-import { declaredSize, sizedFor } from "./declaredSize.ts";
 import type { JobProgress } from "./jobProgress.ts";
-import type { JobRuntime } from "./jobRuntime.ts";
-import type { KeyChecks } from "./keyChecks.ts";
-import { keysPerYearOf } from "./keyQuota.ts";
-import type { LocalWork } from "./localWork.ts";
-import type { StartingParameters } from "./startingParameters.ts";
+import type { JobRuntime } from "./runtime/jobRuntime.ts";
+import type { Decision, JobEntries } from "./state/auditEntries.ts";
+import type { LocalWork } from "./tasks/localWork.ts";
 
 interface JobDecisionsOptions {
 	readonly self: { readonly peer: PeerId };

@@ -17,7 +17,7 @@ import type { Participation } from "../../src/jobs/participation.ts";
 import type { JobPlan, JobPlanRequest } from "../api/services.ts";
 import { requireCharter } from "./acceptance.ts";
 import type { JobsOptions } from "./jobs.ts";
-import type { LocalWork } from "./localWork.ts";
+import type { LocalWork } from "./tasks/localWork.ts";
 
 /** Where no member is connected, and of what nobody measures. */
 const UNKNOWN_LINK = { roundTripMs: 40, megabitsPerSecond: 100 } as const;

@@ -1,8 +1,8 @@
 /** Lets each job end the round that it is in before the node stops, and keeps it out of the next one. */
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import type { Logger } from "../logging/logger.ts";
-import type { JobRuntime } from "./jobRuntime.ts";
-import type { JobStates } from "./jobStates.ts";
+import type { JobRuntime } from "./runtime/jobRuntime.ts";
+import type { JobStates } from "./state/jobStates.ts";
 
 /** For what no event of a job tells, such as an abort or a lost link. */
 const CHECK_MS = 100;

@@ -7,15 +7,9 @@ import type { Participation } from "../../src/jobs/participation.ts";
 import type { LocalJob } from "../../src/jobs/technique.ts";
 import type { Stated, TightQuestion } from "../../src/privacy/budget/statement.ts";
 import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
-import type {
-	Asked,
-	QueriedData,
-	Question,
-	QuestionAnswer,
-	QuestionCost,
-} from "../analysis/queries/queryWork.ts";
 import type { TreeAnswers, TreeTask } from "../models/trees/treeTasks.ts";
-import type { KeyTasks } from "./keyTasks.ts";
+import type { KeyTasks } from "./tasks/keyTasks.ts";
+import type { Asked, QueriedData, Question, QuestionAnswer, QuestionCost } from "./tasks/queryWork.ts";
 
 export type WorkerTask =
 	/** Sizes a job's noise, which can take seconds. */

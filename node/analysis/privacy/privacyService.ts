@@ -18,8 +18,8 @@ import type { AuditLog } from "../../audit/auditLog.ts";
 import { dataUsed } from "../../data/auditEntries.ts";
 import type { RegisteredDataset } from "../../data/datasets.ts";
 import { trainerOf } from "../../data/registered.ts";
-import { checkNetworkJob } from "../../jobs/networkJob.ts";
 import { createWorkerPool, type WorkerPool } from "../../workers/workerPool.ts";
+import { checkNetworkJob } from "../networkJob.ts";
 import { groupStates } from "./groupStates.ts";
 import type { PrivacyResult, PrivacyResults, PrivacyTask } from "./privacyTasks.ts";
 

@@ -19,10 +19,16 @@ import type { Budgets } from "../../budget/budgets.ts";
 import { dataUsed } from "../../data/auditEntries.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import { minPublicSize, publicSizes } from "../../data/publicSize.ts";
+import type {
+	Asked,
+	QueriedData,
+	Question,
+	QuestionAnswer,
+	QuestionCost,
+} from "../../jobs/tasks/queryWork.ts";
 import { answerOf, type WorkerResult, type WorkerTask } from "../../jobs/trainingTasks.ts";
 import type { Store } from "../../store/index.ts";
 import type { WorkerPool } from "../../workers/workerPool.ts";
-import type { Asked, QueriedData, Question, QuestionAnswer, QuestionCost } from "./queryWork.ts";
 
 export interface QueriesOptions {
 	readonly store: Pick<Store, "mechanismExecutions" | "audit">;

@@ -23,10 +23,10 @@ import type { Budgets } from "../../budget/budgets.ts";
 import { dataUsed } from "../../data/auditEntries.ts";
 import type { Datasets, RegisteredDataset } from "../../data/datasets.ts";
 import { publicSizes } from "../../data/publicSize.ts";
-import { checkNetworkJob } from "../../jobs/networkJob.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { Store } from "../../store/index.ts";
 import { createWorkerPool, type WorkerPool } from "../../workers/workerPool.ts";
+import { checkNetworkJob } from "../networkJob.ts";
 import type { TuningResult, TuningTask } from "./tuningTasks.ts";
 
 export interface TuningsOptions {

@@ -13,7 +13,7 @@ import {
 import { nextDeadlineMs } from "../../../src/compliance/evidence/deadlines.ts";
 import { Evidence } from "../../../src/compliance/evidence/evidence.ts";
 import type { JobState } from "../../api/services.ts";
-import { isEnd } from "../../jobs/jobStates.ts";
+import { isEnd } from "../../jobs/state/jobStates.ts";
 import type { ControlParts } from "./controls.ts";
 import { complianceRecordsIn, recordsOf } from "./jobRecords.ts";
 import { LogReader } from "./logReader.ts";

@@ -18,7 +18,7 @@ import type { JobDetail } from "../../api/services.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { Network, Packet } from "../../network/port.ts";
 import type { JobBeacons } from "../jobBeacons.ts";
-import type { JobEventData } from "../jobEvents.ts";
+import type { JobEventData } from "./jobEvents.ts";
 import type { RoundUsage } from "./roundMeter.ts";
 
 /**

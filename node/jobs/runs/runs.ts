@@ -2,7 +2,7 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
-import type { LocalWork } from "../localWork.ts";
+import type { LocalWork } from "../tasks/localWork.ts";
 import { encryptedRuns } from "./mpc/encryptedRun.ts";
 import { programRuns } from "./mpc/programRun.ts";
 import { ALIGNMENT, aligned } from "./psi/alignedRun.ts";

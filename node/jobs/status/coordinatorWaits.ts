@@ -6,8 +6,8 @@ import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { STEPS, type Wait } from "../../../protocols/wait.ts";
-import type { JobRuntime } from "../jobRuntime.ts";
 import type { JobsOptions } from "../jobs.ts";
+import type { JobRuntime } from "../runtime/jobRuntime.ts";
 
 const METHOD = "round-wait";
 /** Of a younger round nobody is asked, and of one job no more often. */

@@ -11,7 +11,7 @@ import type { JobPlan } from "../../../src/jobs/technique.ts";
 import type { JobCheck } from "../../api/schemas/jobStatus.ts";
 import type { JsonObject } from "../../api/services.ts";
 import type { JobDecisions } from "../jobDecisions.ts";
-import { jobDisclosure } from "../jobDisclosure.ts";
+import { jobDisclosure } from "../runtime/jobDisclosure.ts";
 
 /** A job as it would be signed, planned for all members. */
 export interface Draft {

@@ -3,9 +3,9 @@ import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { Step, Wait } from "../../../protocols/wait.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
 import type { JobNow } from "../../api/schemas/jobStatus.ts";
-import { organizationOf } from "../jobEvents.ts";
-import type { JobRuntime } from "../jobRuntime.ts";
-import type { MemberAnswer } from "../memberAnswers.ts";
+import { organizationOf } from "../runs/jobEvents.ts";
+import type { JobRuntime } from "../runtime/jobRuntime.ts";
+import type { MemberAnswer } from "../state/memberAnswers.ts";
 
 interface Known {
 	readonly self: PeerId;

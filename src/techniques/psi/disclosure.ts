@@ -31,7 +31,7 @@ const NO_COLLUSION =
 /** Jobs that a node holds because of its keys before it holds all, until a person decides on one. */
 export const MAX_KEY_HOLDS = 3;
 
-/** See node/jobs/keyChecks.ts. */
+/** See node/jobs/admission/keyChecks.ts. */
 const UNUSABLE_KEYS: DisclosedItem = {
 	id: "unusable_keys",
 	what: `whether nearly all of your keys are unreadable by the job's rules, because the job then waits for a person (for at most ${MAX_KEY_HOLDS} jobs between two decisions by a person or restarts)`,

@@ -1,6 +1,6 @@
 /** A job file taken through the steps of a node: parsing, each organization's acceptance, and planning. */
 import { AlthingError } from "../../../crypto/error.ts";
-import { declaresSize } from "../../../node/jobs/declaredSize.ts";
+import { declaresSize } from "../../../node/jobs/admission/declaredSize.ts";
 import { parseAnyJob, resolveSpecification } from "../../../src/catalog/specification.ts";
 import { techniqueOf } from "../../../src/catalog/techniques.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";

@@ -7,7 +7,7 @@ import { leaveBackupNote } from "../../../node/backup/backupNotes.ts";
 import { Budgets } from "../../../node/budget/budgets.ts";
 import { nodeConfigSchema } from "../../../node/config/schema.ts";
 import { NodeEntries } from "../../../node/daemon/auditEntries.ts";
-import { JobEntries } from "../../../node/jobs/auditEntries.ts";
+import { JobEntries } from "../../../node/jobs/state/auditEntries.ts";
 import { createRpcClient } from "../../../node/rpc/client.ts";
 import { openTokenStore } from "../../../node/rpc/tokens.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";

@@ -8,7 +8,7 @@ import { backUp } from "../../../node/backup/backup.ts";
 import { restore } from "../../../node/backup/restore.ts";
 import { Budgets } from "../../../node/budget/budgets.ts";
 import { BUDGET_KIND } from "../../../node/budget/ledgerRecords.ts";
-import { KeyQuota } from "../../../node/jobs/keyQuota.ts";
+import { KeyQuota } from "../../../node/jobs/admission/keyQuota.ts";
 import { createKeystore, openKeystore } from "../../../node/keystore/keystore.ts";
 import { prepareDataDirectory } from "../../../node/lifecycle/dataDirectory.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";

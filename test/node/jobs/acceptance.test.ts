@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { requireCharter } from "../../../node/jobs/acceptance.ts";
+import { cohortSecurityOf } from "../../../node/jobs/admission/cohortSecurity.ts";
+import { leastParticipants, participationOf } from "../../../node/jobs/admission/selection.ts";
 import { outlookOf, refusalByBudget } from "../../../node/jobs/budgetOutlook.ts";
-import { cohortSecurityOf } from "../../../node/jobs/cohortSecurity.ts";
-import { leastParticipants, participationOf } from "../../../node/jobs/selection.ts";
 import { rulesSchema } from "../../../protocols/federation/index.ts";
 import { queryEpsilonOf } from "../../../src/catalog/queryEpsilon.ts";
 import { checkAnyJob } from "../../../src/catalog/specification.ts";

@@ -14,8 +14,8 @@ import { uniqueValue, valueShare } from "../../../crypto/threshold/uniqueValue.t
 import { Budgets } from "../../../node/budget/budgets.ts";
 import { type BeaconOccasion, beaconName } from "../../../node/jobs/jobBeacons.ts";
 import { Jobs } from "../../../node/jobs/jobs.ts";
-import { RoundHistory } from "../../../node/jobs/roundHistory.ts";
-import { StartBeacons } from "../../../node/jobs/startBeacons.ts";
+import { StartBeacons } from "../../../node/jobs/runtime/startBeacons.ts";
+import { RoundHistory } from "../../../node/jobs/state/roundHistory.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
 import { KeyUses } from "../../../node/threshold/requests/keyUses.ts";
 import { decodeWriteAhead } from "../../../protocols/training/writeAhead.ts";

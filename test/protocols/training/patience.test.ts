@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import type { TrainingJobOptions } from "../../../protocols/training/index.ts";
 import { JobSimulation } from "./jobSimulation.ts";
 
-/** As a node runs a job with long phases (node/jobs/selection.ts). */
+/** As a node runs a job with long phases (node/jobs/admission/selection.ts). */
 const longPhases =
 	(phaseTimeoutMs: number) =>
 	({ voidAfterMs: _, ...options }: TrainingJobOptions): TrainingJobOptions => ({

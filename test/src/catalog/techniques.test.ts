@@ -3,7 +3,7 @@ import { ALL_TECHNIQUES } from "../../../src/catalog/allTechniques.ts";
 import { training } from "../../../src/techniques/training/technique.ts";
 import { TREE_KINDS } from "../../../src/techniques/trees/job/treeKinds.ts";
 
-// node/jobs/trainingWorker.ts gives all other jobs of that name to `training`, without loading the list.
+// node/jobs/tasks/trainingWorker.ts gives all other jobs of that name to `training`, without loading the list.
 it("only trees take models over from the training of networks", () => {
 	const others = ALL_TECHNIQUES.filter((one) => one.name === training.name && one !== training);
 	expect(others.map(({ modelKinds }) => modelKinds)).toEqual([TREE_KINDS]);

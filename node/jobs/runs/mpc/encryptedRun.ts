@@ -2,7 +2,7 @@
 import { AlthingError } from "../../../../crypto/error.ts";
 import { resultOf } from "../../../../src/techniques/homomorphic/regression/result.ts";
 import type { EncryptedJob } from "../../../../src/techniques/homomorphic/regression/specification.ts";
-import type { LocalWork } from "../../localWork.ts";
+import type { LocalWork } from "../../tasks/localWork.ts";
 import type { RunKind } from "../run.ts";
 import { computationRuns } from "./mpcRun.ts";
 

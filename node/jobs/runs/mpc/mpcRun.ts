@@ -18,7 +18,7 @@ import {
 import type { Wait } from "../../../../protocols/wait.ts";
 import type { JsonObject } from "../../../api/services.ts";
 import type { Packet } from "../../../network/port.ts";
-import type { LocalWork } from "../../localWork.ts";
+import type { LocalWork } from "../../tasks/localWork.ts";
 import { released, tellOf } from "../computationEvents.ts";
 import { JobChannel } from "../jobChannel.ts";
 import {

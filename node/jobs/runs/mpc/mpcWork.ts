@@ -13,7 +13,7 @@ import type { ChargeView } from "../../../../src/privacy/budget/charges.ts";
 import { MAX_SAMPLER_DISTANCE } from "../../../../src/privacy/slack.ts";
 import type { MpcWorkerTasks, SiteInputs } from "../../../../src/techniques/mpc/workerTasks.ts";
 import { createWorkerPool, type WorkerPool } from "../../../workers/workerPool.ts";
-import type { ChargedJob, LocalWork, WorkerTasks } from "../../localWork.ts";
+import type { ChargedJob, LocalWork, WorkerTasks } from "../../tasks/localWork.ts";
 import type { ProvenRound, Recovered, RunSurroundings } from "../run.ts";
 import type { ComputingSetting, PartyAnswer, PartyTask } from "./partyWorker.ts";
 

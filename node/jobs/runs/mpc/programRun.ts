@@ -3,7 +3,7 @@ import { toHex } from "../../../../crypto/encoding/cbor.ts";
 import { type MpcPlan, placesOf, resultOf } from "../../../../src/techniques/mpc/plan.ts";
 import { sizedJob } from "../../../../src/techniques/mpc/recordCaps.ts";
 import type { ResolvedMpcJob } from "../../../../src/techniques/mpc/specification.ts";
-import type { LocalWork } from "../../localWork.ts";
+import type { LocalWork } from "../../tasks/localWork.ts";
 import type { RunKind } from "../run.ts";
 import { computationRuns } from "./mpcRun.ts";
 

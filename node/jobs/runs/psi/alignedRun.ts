@@ -14,7 +14,7 @@ import type { Alignment } from "../../../../src/jobs/technique.ts";
 import type { KeyRecords } from "../../../../src/techniques/psi/keyRecords.ts";
 import { MAX_COMPARED } from "../../../../src/techniques/psi/organizations.ts";
 import type { Packet } from "../../../network/port.ts";
-import type { LocalWork } from "../../localWork.ts";
+import type { LocalWork } from "../../tasks/localWork.ts";
 import { tellOf } from "../computationEvents.ts";
 import {
 	channelOf,

@@ -17,8 +17,8 @@ import {
 } from "../../../../protocols/psi/many/index.ts";
 import { shownCount } from "../../../../src/techniques/psi/shownCount.ts";
 import type { Packet } from "../../../network/port.ts";
-import { type KeyMeter, listIdOf } from "../../keyQuota.ts";
-import type { LocalWork } from "../../localWork.ts";
+import { type KeyMeter, listIdOf } from "../../admission/keyQuota.ts";
+import type { LocalWork } from "../../tasks/localWork.ts";
 import { JobChannel } from "../jobChannel.ts";
 import type { RoundUsage } from "../roundMeter.ts";
 import { type RunSurroundings, type StartedJob, storedFor } from "../run.ts";

@@ -9,7 +9,7 @@ import { PlaceBits } from "../../../../src/techniques/psi/lists/placeBits.ts";
 import { canBeEnough, ENOUGH, MAX_COMPARED } from "../../../../src/techniques/psi/organizations.ts";
 import type { PsiJob } from "../../../../src/techniques/psi/specification.ts";
 import type { Packet } from "../../../network/port.ts";
-import type { LocalWork } from "../../localWork.ts";
+import type { LocalWork } from "../../tasks/localWork.ts";
 import { comparedBy, tellOf } from "../computationEvents.ts";
 import {
 	channelOf,

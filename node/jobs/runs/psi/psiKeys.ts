@@ -12,8 +12,8 @@ import { PlaceBits } from "../../../../src/techniques/psi/lists/placeBits.ts";
 import { type PsiJob, publishedContext } from "../../../../src/techniques/psi/specification.ts";
 import type { PsiPlan } from "../../../../src/techniques/psi/technique.ts";
 import type { PsiWorkerTasks } from "../../../../src/techniques/psi/workerTasks.ts";
-import type { QueriedList } from "../../keyQuota.ts";
-import type { ChargedJob, LocalWork, WorkerTasks } from "../../localWork.ts";
+import type { QueriedList } from "../../admission/keyQuota.ts";
+import type { ChargedJob, LocalWork, WorkerTasks } from "../../tasks/localWork.ts";
 import { type ListedHere, PsiFiles, putInPlace } from "./psiFiles.ts";
 
 /** Chunks, for all worker threads. */

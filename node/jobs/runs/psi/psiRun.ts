@@ -28,8 +28,8 @@ import {
 } from "../../../../src/techniques/psi/specification.ts";
 import type { PsiPlan } from "../../../../src/techniques/psi/technique.ts";
 import type { Packet } from "../../../network/port.ts";
-import type { KeyMeter } from "../../keyQuota.ts";
-import type { LocalWork } from "../../localWork.ts";
+import type { KeyMeter } from "../../admission/keyQuota.ts";
+import type { LocalWork } from "../../tasks/localWork.ts";
 import { comparedBy, tellOf } from "../computationEvents.ts";
 import { JobChannel } from "../jobChannel.ts";
 import {

@@ -14,8 +14,8 @@ import {
 } from "../../../../src/techniques/psi/transfer/exchange.ts";
 import { TRANSFER_LISTS } from "../../../../src/techniques/psi/transfer/lists.ts";
 import type { TransferWorkerTasks } from "../../../../src/techniques/psi/transfer/workerTasks.ts";
-import { listIdOf } from "../../keyQuota.ts";
-import type { ChargedJob, LocalWork, WorkerTasks } from "../../localWork.ts";
+import { listIdOf } from "../../admission/keyQuota.ts";
+import type { ChargedJob, LocalWork, WorkerTasks } from "../../tasks/localWork.ts";
 import type { PsiFiles } from "./psiFiles.ts";
 import type { PsiKeys, PsiSetting } from "./psiKeys.ts";
 

@@ -7,8 +7,8 @@ import { POINT_BYTES } from "../../../../crypto/psi/x25519Points.ts";
 import type { Commitment, PsiTask, PsiTaskResult } from "../../../../protocols/psi/index.ts";
 import type { ChunkFile } from "../../../../src/techniques/psi/lists/chunkFile.ts";
 import type { PsiWorkerTasks } from "../../../../src/techniques/psi/workerTasks.ts";
-import { listIdOf } from "../../keyQuota.ts";
-import type { ChargedJob, LocalWork, WorkerTasks } from "../../localWork.ts";
+import { listIdOf } from "../../admission/keyQuota.ts";
+import type { ChargedJob, LocalWork, WorkerTasks } from "../../tasks/localWork.ts";
 import { type PsiFiles, present } from "./psiFiles.ts";
 import type { PsiKeys, PsiSetting } from "./psiKeys.ts";
 

@@ -17,8 +17,8 @@ import { paddedKeys } from "../../../../src/techniques/psi/lists/keyList.ts";
 import { type PsiJob, publishedContext } from "../../../../src/techniques/psi/specification.ts";
 import type { PsiWorkerTasks } from "../../../../src/techniques/psi/workerTasks.ts";
 import type { Collection } from "../../../store/index.ts";
-import { listIdOf } from "../../keyQuota.ts";
-import type { ChargedJob, LocalWork, WorkerTasks } from "../../localWork.ts";
+import { listIdOf } from "../../admission/keyQuota.ts";
+import type { ChargedJob, LocalWork, WorkerTasks } from "../../tasks/localWork.ts";
 import { type PsiFiles, present } from "./psiFiles.ts";
 import type { PsiKeys, PsiSetting } from "./psiKeys.ts";
 

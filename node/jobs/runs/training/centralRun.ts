@@ -7,7 +7,7 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import type { Wait } from "../../../../protocols/wait.ts";
 import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
-import type { LocalWork } from "../../localWork.ts";
+import type { LocalWork } from "../../tasks/localWork.ts";
 import { endsJobHere, isOwnFailure } from "../failures.ts";
 import { RoundMeter } from "../roundMeter.ts";
 import {

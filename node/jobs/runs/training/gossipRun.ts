@@ -22,9 +22,9 @@ import {
 	neighboursOf,
 } from "../../../../src/techniques/training/gossip/topology.ts";
 import type { Packet } from "../../../network/port.ts";
-import type { JobEventData } from "../../jobEvents.ts";
-import type { LocalWork } from "../../localWork.ts";
+import type { LocalWork } from "../../tasks/localWork.ts";
 import { JobChannel } from "../jobChannel.ts";
+import type { JobEventData } from "../jobEvents.ts";
 import {
 	channelOf,
 	paymentOf,

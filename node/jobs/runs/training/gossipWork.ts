@@ -7,7 +7,7 @@ import {
 import { streamedBuffers } from "../../../../src/jobs/sumRounds.ts";
 import type { ChargeView } from "../../../../src/privacy/budget/charges.ts";
 import type { GossipTasks } from "../../../../src/techniques/training/gossip/gossipPlan.ts";
-import type { ChargedJob, LocalWork, WorkerTasks } from "../../localWork.ts";
+import type { ChargedJob, LocalWork, WorkerTasks } from "../../tasks/localWork.ts";
 import type { Recovered } from "../run.ts";
 
 export class GossipWork {

@@ -26,11 +26,11 @@ import {
 	withoutSites,
 } from "../../../../src/techniques/training/shares/sharedRounds.ts";
 import type { Packet } from "../../../network/port.ts";
-import { type JobEventData, organizationOf } from "../../jobEvents.ts";
-import type { SettledRound } from "../../localStates.ts";
-import type { LocalWork } from "../../localWork.ts";
+import type { SettledRound } from "../../tasks/localStates.ts";
+import type { LocalWork } from "../../tasks/localWork.ts";
 import { released, tellOf } from "../computationEvents.ts";
 import { JobChannel } from "../jobChannel.ts";
+import { type JobEventData, organizationOf } from "../jobEvents.ts";
 import { ownShares } from "../mpc/mpcWork.ts";
 import {
 	channelOf,

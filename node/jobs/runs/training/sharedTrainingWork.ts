@@ -9,8 +9,8 @@ import {
 import type { ChargeView } from "../../../../src/privacy/budget/charges.ts";
 import type { SharedPlan, SharedTasks } from "../../../../src/techniques/training/shares/sharedRounds.ts";
 import type { WorkerPool } from "../../../workers/workerPool.ts";
-import type { SettledRound } from "../../localStates.ts";
-import type { ChargedJob, LocalWork, WorkerTasks } from "../../localWork.ts";
+import type { SettledRound } from "../../tasks/localStates.ts";
+import type { ChargedJob, LocalWork, WorkerTasks } from "../../tasks/localWork.ts";
 import { partyThread } from "../mpc/mpcWork.ts";
 import type { PartyAnswer, PartyTask } from "../mpc/partyWorker.ts";
 import type { ProvenRound, Recovered } from "../run.ts";

@@ -1,7 +1,7 @@
 /** What rounds of certified sums tell whoever follows the job: for people they count from 1. */
 import type { Charter } from "../../../../protocols/federation/index.ts";
 import type { TrainingOutput } from "../../../../protocols/training/index.ts";
-import { type JobEventData, organizationOf } from "../../jobEvents.ts";
+import { type JobEventData, organizationOf } from "../jobEvents.ts";
 
 /**
  * @param rounds of training; the one after them is the final evaluation

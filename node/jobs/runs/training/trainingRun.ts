@@ -34,10 +34,10 @@ import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
 import { float32AsBytes } from "../../../../src/learning/littleEndian.ts";
 import type { JsonObject } from "../../../api/services.ts";
 import type { Packet } from "../../../network/port.ts";
-import { cohortSecurityOf } from "../../cohortSecurity.ts";
-import { cohortTreeOf } from "../../cohortTree.ts";
-import type { ChargedJob, LocalWork } from "../../localWork.ts";
-import { patientTiming, selectionFor } from "../../selection.ts";
+import { cohortSecurityOf } from "../../admission/cohortSecurity.ts";
+import { cohortTreeOf } from "../../admission/cohortTree.ts";
+import { patientTiming, selectionFor } from "../../admission/selection.ts";
+import type { ChargedJob, LocalWork } from "../../tasks/localWork.ts";
 import { ownFailureIn } from "../failures.ts";
 import { JobChannel } from "../jobChannel.ts";
 import {

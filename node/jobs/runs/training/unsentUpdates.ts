@@ -4,7 +4,7 @@
  * that others certified without this node, nothing is added, which costs some compensation and is safe.
  */
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
-import type { SettledRound } from "../../localStates.ts";
+import type { SettledRound } from "../../tasks/localStates.ts";
 
 interface Unsent {
 	/** Of the last round whose sum this site is in. */

@@ -5,11 +5,11 @@ import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vit
 import { decodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { Queries } from "../../../../node/analysis/queries/queries.ts";
-import { answerQuestion, costOfQuestion } from "../../../../node/analysis/queries/queryWork.ts";
 import { localAnswer, localRelease } from "../../../../node/api/schemas/schemas.ts";
 import type { CallContext } from "../../../../node/api/services.ts";
 import { Budgets } from "../../../../node/budget/budgets.ts";
 import type { Datasets, RegisteredDataset } from "../../../../node/data/datasets.ts";
+import { answerQuestion, costOfQuestion } from "../../../../node/jobs/tasks/queryWork.ts";
 import type { WorkerResult, WorkerTask } from "../../../../node/jobs/trainingTasks.ts";
 import { openStore, type Store } from "../../../../node/store/index.ts";
 import { auditLedger } from "../../../../src/privacy/budget/audit.ts";

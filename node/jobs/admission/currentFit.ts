@@ -1,0 +1,30 @@
+/** Whether a dataset still fits a job that was accepted earlier. It may have been removed and added again since. */
+import { AlthingError } from "../../../crypto/error.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { techniqueOf } from "../../../src/catalog/techniques.ts";
+import { publicSizes } from "../../data/publicSize.ts";
+import type { RegisteredDataset } from "../../data/registered.ts";
+import type { StartedJob } from "../runs/run.ts";
+import { outgrown } from "./declaredSize.ts";
+
+/**
+ * Repeats the technique's acceptance check on the public size and schema. Without it, the exact size or a single record
+ * would decide whether this organization contributes, and all participants would see that.
+ * @throws AlthingError with the code of the technique's refusal
+ */
+export function requireCurrentFit(
+	job: Pick<StartedJob, "spec" | "submitter"> & Partial<Pick<StartedJob, "isOfOldRelease" | "participation">>,
+	dataset: RegisteredDataset,
+	self: PeerId,
+): void {
+	// Release 0.1 accepted jobs by the exact size, which rounding can take across their limit.
+	if (job.isOfOldRelease === true) return;
+	const { spec, submitter } = job;
+	const own = { ...dataset, ...publicSizes(dataset), submitted: submitter === self, peer: self };
+	const unfit = techniqueOf(spec).unfit(spec, own) ?? outgrown(own, job.participation);
+	if (unfit === undefined) return;
+	throw new AlthingError(
+		unfit.code,
+		`Dataset ${spec.data.set} no longer fits this job: ${unfit.reason}. Add it as it was and resume the job, or submit a new job.`,
+	);
+}

@@ -1,0 +1,53 @@
+/** The public sizes that participants declare when they accept a job without a stated record cap (src/jobs/recordCap.ts). */
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import type { JobStart } from "../../../protocols/agreement/index.ts";
+import { disclosureOf, traitsOf } from "../../../src/catalog/techniques.ts";
+import { DECLARED_SIZE } from "../../../src/jobs/commonDisclosures.ts";
+import type { Participation } from "../../../src/jobs/participation.ts";
+import { publicSizeOf } from "../../../src/jobs/recordCap.ts";
+import type { OwnRecords, Specification, Unfit } from "../../../src/jobs/technique.ts";
+
+type PublicSizes = Pick<OwnRecords, "trainingRows" | "heldOutRows">;
+
+/** Whether participants declare a size. The disclosure statement decides, so that no job can ask for one unannounced. */
+export function declaresSize(spec: Specification): boolean {
+	return disclosureOf(spec).items.includes(DECLARED_SIZE);
+}
+
+/**
+ * What this organization declares; undefined if the job does not ask, or uses none of its records.
+ * @param dataset with its public sizes, never the exact ones
+ */
+export function declaredSize(
+	spec: Specification,
+	dataset: PublicSizes | undefined,
+	self: PeerId,
+): number | undefined {
+	const { bringsRecords } = traitsOf(spec);
+	if (!declaresSize(spec) || dataset === undefined || bringsRecords?.(self) === false) return undefined;
+	return publicSizeOf(dataset);
+}
+
+/** Participants before the start, when only this organization's own size is known. */
+export function sizedFor(who: Participation, ownSize: number | undefined): Participation {
+	return ownSize === undefined ? who : { ...who, largestSize: ownSize };
+}
+
+/** The largest size that the participants of a start declared. It is the same at every node, and part of the plan's hash. */
+export function largestDeclared(spec: Specification, start: JobStart): Pick<Participation, "largestSize"> {
+	if (!declaresSize(spec)) return {};
+	const { bringsRecords } = traitsOf(spec);
+	const sizes = start.participants.map(({ response: { peer, publicSize = 0 } }) =>
+		bringsRecords?.(peer) === false ? 0 : publicSize,
+	);
+	return { largestSize: Math.max(1, ...sizes) };
+}
+
+/** The refusal of a dataset that was replaced by a larger one after its size was declared. */
+export function outgrown(dataset: PublicSizes, who: Participation | undefined): Unfit | undefined {
+	if (who?.largestSize === undefined || publicSizeOf(dataset) <= who.largestSize) return undefined;
+	return {
+		code: "policy.many_records",
+		reason: `its public size is above the ${who.largestSize} records that the job was planned for`,
+	};
+}

@@ -1,0 +1,81 @@
+/** Reads this organization's own keys before a job compares them. */
+import { AlthingError } from "../../../crypto/error.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
+import { traitsOf } from "../../../src/catalog/techniques.ts";
+import type { KeyForms } from "../../../src/data/keys/keyForms.ts";
+import { MAX_KEY_HOLDS } from "../../../src/techniques/psi/disclosure.ts";
+import type { KeyReport } from "../../../src/techniques/psi/report/schema.ts";
+import type { Role } from "../../api/services.ts";
+import type { Datasets } from "../../data/datasets.ts";
+
+export class KeyChecks {
+	readonly #datasets: Datasets;
+	readonly #self: PeerId;
+	/** By registration of a dataset: jobs that were held since a person last decided on one. */
+	readonly #holds = new Map<string, number>();
+
+	constructor(datasets: Datasets, self: PeerId) {
+		this.#datasets = datasets;
+		this.#self = self;
+	}
+
+	/**
+	 * How a job reads the keys. An admin has the files anyway, and sees examples. A privacy officer sees counts and shapes,
+	 * and only for a proposed job: with rules of one's own choice, exact counts answer queries about single records.
+	 * @returns undefined for other roles, for which nothing is read, and if the job compares no keys of this organization
+	 * @throws AlthingError `data.*`
+	 */
+	async report(spec: ResolvedSpecification, role: Role, isProposed: boolean): Promise<KeyReport | undefined> {
+		const forms = this.#formsOf(spec);
+		if (forms === undefined || !(role === "admin" || (role === "privacy_officer" && isProposed)))
+			return undefined;
+		const request = { forms, withExamples: role === "admin" };
+		return this.#datasets.streams.overKeys(this.#datasets.source(spec.data.set), { kind: "report", request });
+	}
+
+	/**
+	 * Whether a person must look at the keys before the job uses up an exact result. The submitter sees that the job waits,
+	 * and pays nothing for that bit. So a job with differential privacy is never held, and after {@link MAX_KEY_HOLDS}
+	 * holds every job is, whatever the keys are, until a person decides.
+	 */
+	async holds(spec: ResolvedSpecification): Promise<boolean> {
+		const forms = this.#formsOf(spec);
+		if (forms === undefined || traitsOf(spec).waitsForUsableKeys !== true) return false;
+		const registration = this.#registrationOf(spec);
+		const held = () => this.#holds.get(registration) ?? 0;
+		// Counted again after reading, because other jobs are checked at the same time.
+		if (held() < MAX_KEY_HOLDS && (await this.#areUsable(spec, forms)) && held() < MAX_KEY_HOLDS)
+			return false;
+		this.#holds.set(registration, held() + 1);
+		return true;
+	}
+
+	/** A person has approved or rejected the job. */
+	decided(spec: ResolvedSpecification): void {
+		if (traitsOf(spec).waitsForUsableKeys === true) this.#holds.delete(this.#registrationOf(spec));
+	}
+
+	async #areUsable({ data }: ResolvedSpecification, forms: KeyForms): Promise<boolean> {
+		try {
+			return await this.#datasets.streams.overKeys(this.#datasets.source(data.set), {
+				kind: "check",
+				request: forms,
+			});
+		} catch (error) {
+			// The job itself reports a source that cannot be read.
+			if (error instanceof AlthingError) return true;
+			throw error;
+		}
+	}
+
+	#formsOf(spec: ResolvedSpecification): KeyForms | undefined {
+		const { keyForms, alignment, bringsRecords } = traitsOf(spec);
+		const hasKeys = this.#datasets.get(spec.data.set)?.description.key !== undefined;
+		return hasKeys && bringsRecords?.(this.#self) !== false ? (keyForms ?? alignment?.keys) : undefined;
+	}
+
+	#registrationOf({ data }: ResolvedSpecification): string {
+		return `${data.set}/${this.#datasets.get(data.set)?.addedAt}`;
+	}
+}

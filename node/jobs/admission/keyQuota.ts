@@ -1,0 +1,254 @@
+/**
+ * The yearly quota of keys that other organizations test against a dataset (`policy.keysQueriedPerYear`). A job's file
+ * only bounds the lists, usually far too high, so keys are counted as they arrive and before they are answered. A job
+ * that would exceed the quota halts until a person lets it continue.
+ */
+import { z } from "zod";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../../crypto/error.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
+import type { Store } from "../../store/index.ts";
+
+const YEAR_MS = 365 * 24 * 3600 * 1000;
+const count = z.int().min(0);
+
+const jobKeysSchema = z.strictObject({
+	/** Id of the dataset's budget account, which outlasts the dataset's name. */
+	account: z.string(),
+	/** Unix time of the last count, by this node's clock. */
+	countedMs: count,
+	keys: count,
+	/** The job may reach this many keys whatever the quota, because a person approved them. */
+	approvedKeys: count,
+	/** Value of `keys` in the job's last audit entry. */
+	loggedKeys: count,
+	/** The list counted last: an exchange that resumes after a crash is not counted twice. */
+	last: z.strictObject({ list: z.string(), keys: count }).optional(),
+});
+type JobKeys = z.infer<typeof jobKeysSchema>;
+
+export interface KeyQuotaOptions {
+	readonly store: Pick<Store, "collection" | "audit">;
+	readonly budgets: { readonly ledger: Pick<BudgetLedger, "account"> };
+	readonly policy: KeyPolicy;
+}
+
+interface KeyPolicy {
+	readonly exactResultsPerYear: number;
+	readonly keysQueriedPerYear?: number | undefined;
+}
+
+/** With the default of 100 exact results, one list of a job's default size fits, padding included. */
+const DEFAULT_KEYS_PER_RESULT = 20_000;
+
+/** The policy's quota of keys. Where it states none, a policy that allows few exact results also allows few keys. */
+export function keysPerYearOf({ keysQueriedPerYear, exactResultsPerYear }: KeyPolicy): number {
+	return keysQueriedPerYear ?? DEFAULT_KEYS_PER_RESULT * exactResultsPerYear;
+}
+
+interface CountedJob {
+	readonly jobId: string;
+	readonly spec: { readonly data: { readonly set: string } };
+}
+
+/** What is known so far of another organization's list of keys. */
+export interface QueriedList {
+	/** Names one answer to the list. Every new answer is counted, because the list may hold other keys. */
+	readonly id: string;
+	readonly keys: number;
+	/** Upper bound on its final length. */
+	readonly maximumKeys: number;
+}
+
+/** A list's id, from a secret that this node drew for one answer. Another party could repeat an id that it chose. */
+export function listIdOf(secret: Uint8Array): string {
+	return toHex(hashFields("althing/queried-list/1", secret));
+}
+
+/** All jobs' counts on one node. */
+export class KeyQuota {
+	readonly #options: KeyQuotaOptions;
+	/** By job id. Checks and changes are synchronous, so concurrent jobs cannot both take the last keys. */
+	readonly #jobs = new Map<string, JobKeys>();
+	#loaded: Promise<void> | undefined;
+
+	constructor(options: KeyQuotaOptions) {
+		this.#options = options;
+	}
+
+	/** Keys counted against a dataset's account within 365 days. */
+	async keysThisYear(dataset: string): Promise<number> {
+		await this.#load();
+		return this.#used(this.#accountOf(dataset));
+	}
+
+	/** Records that a person approved a job that queries up to this many keys. Durable when it resolves. */
+	async approve(job: CountedJob, approvedKeys: number): Promise<void> {
+		await this.#load();
+		await this.#update(job, { approvedKeys });
+	}
+
+	/**
+	 * The counter for one run of a job.
+	 * @param onHalted is told why the job waits for a person
+	 */
+	async meter(job: CountedJob, onHalted: (reason: string) => void | Promise<void>): Promise<KeyMeter> {
+		await this.#load();
+		return new KeyMeter({
+			read: () => this.#of(job),
+			update: (changes) => this.#update(job, changes),
+			keysThisYear: () => this.#used(this.#accountOf(job.spec.data.set)),
+			keysPerYear: keysPerYearOf(this.#options.policy),
+			log: (facts) => {
+				const subject = { job: job.jobId, dataset: job.spec.data.set };
+				return this.#options.store.audit.append({ type: "job.keys_queried", ...subject, facts });
+			},
+			onHalted,
+		});
+	}
+
+	#load(): Promise<void> {
+		this.#loaded ??= (async () => {
+			for await (const [jobId, keys] of this.#stored.entries()) this.#jobs.set(jobId, keys);
+		})();
+		return this.#loaded;
+	}
+
+	get #stored() {
+		return this.#options.store.collection("queried-keys", jobKeysSchema);
+	}
+
+	#accountOf(dataset: string): string {
+		return this.#options.budgets.ledger.account(dataset)?.id ?? dataset;
+	}
+
+	#used(account: string): number {
+		const sinceMs = Date.now() - YEAR_MS;
+		let keys = 0;
+		for (const job of this.#jobs.values())
+			if (job.account === account && job.countedMs >= sinceMs) keys += job.keys;
+		return keys;
+	}
+
+	#of({ jobId, spec }: CountedJob): JobKeys {
+		const account = this.#accountOf(spec.data.set);
+		return this.#jobs.get(jobId) ?? { account, countedMs: 0, keys: 0, approvedKeys: 0, loggedKeys: 0 };
+	}
+
+	#update(job: CountedJob, changes: Partial<JobKeys>): Promise<void> {
+		// Keys count against the records that answer them, which may have been replaced since the approval.
+		const account = changes.keys === undefined ? {} : { account: this.#accountOf(job.spec.data.set) };
+		const updated = { ...this.#of(job), ...changes, ...account };
+		this.#jobs.set(job.jobId, updated);
+		return this.#stored.put(job.jobId, updated);
+	}
+}
+
+interface MeterParts {
+	read(): JobKeys;
+	/** Takes effect at once, and is durable when it resolves. */
+	update(changes: Partial<JobKeys>): Promise<void>;
+	keysThisYear(): number;
+	readonly keysPerYear: number;
+	log(facts: { readonly keys: number; readonly keysThisYear: number }): Promise<unknown>;
+	onHalted(reason: string): void | Promise<void>;
+}
+
+/** Counts the keys of one run of a job, and halts it at the quota. */
+export class KeyMeter {
+	readonly #parts: MeterParts;
+	/** Keys counted, by list id. */
+	readonly #lists = new Map<string, number>();
+	#counting: Promise<unknown> = Promise.resolve();
+	#resume: (() => void) | undefined;
+	#isStopped = false;
+
+	constructor(parts: MeterParts) {
+		this.#parts = parts;
+		const { last } = parts.read();
+		if (last !== undefined) this.#lists.set(last.list, last.keys);
+	}
+
+	/** The whole job's count so far, for `job show`; empty where no key was counted. */
+	view(): { readonly keysQueried?: number } {
+		const { keys } = this.#parts.read();
+		return keys === 0 ? {} : { keysQueried: keys };
+	}
+
+	get isHalted(): boolean {
+		return this.#resume !== undefined;
+	}
+
+	/** Whether a protocol's output is withheld, because it would replace the halt's reason in the job's state. */
+	overrides({ kind }: { readonly kind: string }): boolean {
+		return this.isHalted && (kind === "waits" || kind === "continues");
+	}
+
+	/**
+	 * Resolves once the list's keys are counted on disk and may be answered.
+	 * @throws AlthingError `job.stopped` if the run stops first
+	 */
+	count(list: QueriedList): Promise<void> {
+		const counted = this.#counting.then(() => this.#count(list));
+		this.#counting = counted.catch(() => undefined);
+		return counted;
+	}
+
+	/** A person lets the job answer the list that halted it. @returns false if it is not halted */
+	agree(): boolean {
+		const resume = this.#resume;
+		this.#resume = undefined;
+		resume?.();
+		return resume !== undefined;
+	}
+
+	/** Refuses what still waits, and enters the job's count in the audit log if it has grown since the last entry. */
+	stop(): Promise<void> {
+		this.#isStopped = true;
+		this.agree();
+		const logged = this.#counting.then(async () => {
+			const { keys, loggedKeys } = this.#parts.read();
+			if (keys === loggedKeys) return;
+			await this.#parts.log({ keys, keysThisYear: this.#parts.keysThisYear() });
+			await this.#parts.update({ loggedKeys: keys });
+		});
+		this.#counting = logged.catch(() => undefined);
+		return logged;
+	}
+
+	async #count({ id, keys: listKeys, maximumKeys }: QueriedList): Promise<void> {
+		const { read, update, keysThisYear, keysPerYear } = this.#parts;
+		this.#requireRunning();
+		const added = listKeys - (this.#lists.get(id) ?? 0);
+		if (added <= 0) return;
+		const keys = read().keys + added;
+		let { approvedKeys } = read();
+		if (keys > approvedKeys && keysThisYear() + added > keysPerYear) {
+			await this.#untilAgreed(haltReason(listKeys, maximumKeys, keysThisYear(), keysPerYear));
+			this.#requireRunning();
+			approvedKeys = keys + Math.max(0, maximumKeys - listKeys);
+		}
+		await update({ keys, approvedKeys, countedMs: Date.now(), last: { list: id, keys: listKeys } });
+		this.#lists.set(id, listKeys);
+	}
+
+	async #untilAgreed(reason: string): Promise<void> {
+		const agreed = new Promise<void>((resolve) => {
+			this.#resume = resolve;
+		});
+		// Not awaited first: stopping a run can be part of what the report of the halt waits for.
+		await Promise.race([agreed, Promise.resolve(this.#parts.onHalted(reason)).then(() => agreed)]);
+	}
+
+	#requireRunning(): void {
+		if (this.#isStopped)
+			throw new AlthingError("job.stopped", "The job stopped before its keys were answered.");
+	}
+}
+
+function haltReason(keys: number, maximumKeys: number, keysThisYear: number, keysPerYear: number): string {
+	const text = (number: number) => number.toLocaleString("en-US");
+	const length = maximumKeys > keys ? `between ${text(keys)} and ${text(maximumKeys)}` : text(keys);
+	return `another organization queries ${length} keys against this dataset, with exact answers. It has answered ${text(keysThisYear)} within a year, and policy.keysQueriedPerYear allows ${text(keysPerYear)} without approval. Run \`althing job continue\` to answer, or \`althing job abort\``;
+}

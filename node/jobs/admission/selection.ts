@@ -1,0 +1,170 @@
+/** What a job's selection of participants means for this node: how large its sums are, and by what rule it selects. */
+
+import { AlthingError } from "../../../crypto/error.ts";
+import type { LeaderTiming } from "../../../protocols/aggregation/index.ts";
+import { cohortParameters, MAX_COMPLETE_COHORT } from "../../../protocols/aggregation/index.ts";
+import type { JobStart } from "../../../protocols/agreement/index.ts";
+import { type Charter, corruptionOf, minimumSurvivorsOf } from "../../../protocols/federation/index.ts";
+import type { TrainingJobOptions } from "../../../protocols/training/index.ts";
+import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
+import { techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
+import { contributionMsOf } from "../../../src/jobs/commonKeys.ts";
+import type { Participation } from "../../../src/jobs/participation.ts";
+import type { JobTraits } from "../../../src/jobs/technique.ts";
+import { REPORT_BYTES } from "../../../src/techniques/training/plan/lossReports.ts";
+import {
+	contributorsOf,
+	invitedOf,
+	leastSurvivors,
+	MIN_ADDING,
+	requireSafeCohort,
+} from "../../../src/techniques/training/selection/cohort.ts";
+import {
+	type Characteristics,
+	characteristicOf,
+	reportsLosses,
+	type SelectionChoice,
+} from "../../../src/techniques/training/selection/selectionChoice.ts";
+import { cohortParticipation, cohortTreeOf } from "./cohortTree.ts";
+
+/** Of what this organization declares, what the job's selection goes by: nobody is told more. */
+export function declaredFor(
+	choice: SelectionChoice | undefined,
+	characteristics: Characteristics,
+): Characteristics | undefined {
+	const name = choice === undefined ? undefined : characteristicOf(choice);
+	const value = name === undefined ? undefined : characteristics[name];
+	return name === undefined || value === undefined ? undefined : { [name]: value };
+}
+
+/** Fewest survivors that the charter allows a job's sums to be opened for: a fraction of those a round is for. */
+export function charterMinimumOf(
+	spec: ResolvedSpecification,
+	charter: Charter,
+	participants: number,
+): number {
+	return minimumSurvivorsOf(charter, traitsOf(spec).contributors(participants));
+}
+
+/** Fewest that a job starts with: what the charter says, and what its sums take. */
+export function leastParticipants(spec: ResolvedSpecification, charter: Charter): number {
+	return Math.max(charter.rules.minimumCohort, traitsOf(spec).sums === "none" ? 0 : MIN_ADDING);
+}
+
+/**
+ * Refuses a new job whose file asks for fewer contributions than a safe sum has. One that began when fewer were
+ * enough goes on with as many as it takes ({@link participationOf}).
+ * @throws AlthingError `job.cohort_too_small`, `job.too_few_parties`
+ */
+export function requireSafeChoice(spec: ResolvedSpecification, charter: Charter): void {
+	const { sums, selection, contributors } = traitsOf(spec);
+	if (sums === "none") return;
+	if (charter.members.length < MIN_ADDING)
+		throw new AlthingError(
+			"job.too_few_parties",
+			`This job adds up what ${MIN_ADDING} organizations or more send, and the federation has ${charter.members.length}: of two, each would see the other's part. Two can take technique secure_mpc or homomorphic_encryption.`,
+			{ members: charter.members.length },
+		);
+	const corruption = corruptionOf(charter);
+	const asked = contributors(charter.members.length);
+	requireSafeCohort({
+		// Of a Poisson sample, whose size nobody chose, at least as many are asked as have to survive.
+		contributors: selection?.strategy === "poisson" ? Math.max(asked, leastSurvivors(corruption)) : asked,
+		corruption,
+		minimumSurvivors: charterMinimumOf(spec, charter, charter.members.length),
+	});
+}
+
+/**
+ * How large the sums of a job are, and how many participants may be corrupt. A start may leave out honest
+ * members that accepted (a quorum is enough) and no corrupt one: all of the charter's f may take part, however
+ * few others do.
+ * @param participants of the job; all of them may come to be asked when attempts fail
+ * @throws AlthingError `job.cohort_too_small`, `job.cohort_too_large`, `aggregation.no_parameters`,
+ *   `hierarchy.bad_size`
+ */
+export function participationOf(
+	spec: ResolvedSpecification,
+	charter: Charter,
+	participants: number,
+): Participation {
+	if (techniqueOf(spec).alone) return { participants: 1, corruption: 0, minimumSurvivors: 1 };
+	const tree = cohortTreeOf(spec, charter, participants);
+	if (tree !== undefined) return cohortParticipation(tree, charter, participants);
+	const corruption = Math.min(corruptionOf(charter), participants);
+	const least = leastSurvivors(corruption);
+	const asked = spec.aggregation.minimumSurvivors ?? charterMinimumOf(spec, charter, participants);
+	// A job that began when fewer were enough goes on with as many as it takes; a new one that says fewer is
+	// refused before ({@link requireSafeChoice}).
+	const minimumSurvivors = Math.max(least, asked);
+	const traits = traitsOf(spec);
+	const { selection: choice, sums } = traits;
+	const contributors = Math.min(participants, Math.max(least, traits.contributors(participants)));
+	if (sums !== "none") requireSafeCohort({ contributors, corruption, minimumSurvivors });
+	if (participants > MAX_COMPLETE_COHORT && needsCompleteGraph(traits)) {
+		throw new AlthingError(
+			"job.cohort_too_large",
+			`buffered rounds, Poisson selections and reported losses are offered for up to ${MAX_COMPLETE_COHORT} participants, not ${participants}; select a fixed number instead`,
+			{ participants },
+		);
+	}
+	if (choice !== undefined && choice.strategy !== "poisson") {
+		const selected = Math.min(participants, Math.max(minimumSurvivors, invitedOf(choice)));
+		cohortParameters({
+			members: selected,
+			corruption: Math.min(corruption, selected),
+			dropped: selected - minimumSurvivors,
+		});
+	}
+	return { participants, corruption, minimumSurvivors };
+}
+
+/** The rules by which a round's contributors are found alike by all; nothing where everybody takes part in every round. */
+export function selectionFor(
+	spec: ResolvedSpecification,
+	start: JobStart,
+	{ minimumSurvivors, participants }: Participation,
+): Pick<TrainingJobOptions, "selection" | "enoughInputs" | "buffer" | "publicBytes"> {
+	const { selection: choice, ...traits } = traitsOf(spec);
+	if (choice === undefined) {
+		const buffer = traits.buffer?.(participants);
+		return buffer === undefined ? {} : { buffer };
+	}
+	const characteristics = new Map(
+		start.participants.map(({ response }) => [response.peer, response.characteristics ?? {}]),
+	);
+	return {
+		selection: { choice, characteristics, minimumSurvivors },
+		...(reportsLosses(choice) ? { publicBytes: REPORT_BYTES } : {}),
+		// A Poisson sample has no size to be reached.
+		...(choice.strategy === "poisson"
+			? {}
+			: { enoughInputs: Math.max(minimumSurvivors, contributorsOf(choice, participants)) }),
+	};
+}
+
+/**
+ * The roster of a buffered round, and a Poisson sample, may be much smaller than the set it is taken from;
+ * and losses that everybody sees are for complete graphs.
+ */
+function needsCompleteGraph({ sums, selection }: JobTraits): boolean {
+	return sums === "buffered" || selection?.strategy === "poisson" || reportsLosses(selection);
+}
+
+/**
+ * Phases that one slow member can stretch to their time limits before a voter outside the roster sees any progress: keys,
+ * sharings, acknowledgements, complaints and inputs; sketches, confirmations, statements, disputes and repeated inputs
+ * where inputs are screened; the proposal and its comparison.
+ */
+const PHASES_BETWEEN_STEPS = 12;
+/** A buffer fills when sites are ready: its coordinator is given more time before it counts as stalling. */
+const BUFFER_PATIENCE = 10;
+
+/** A coordinator does not stall as long as it only waits for the job's phases to end. */
+export function patientTiming(spec: ResolvedSpecification, timing: LeaderTiming): LeaderTiming {
+	const { aggregation } = spec;
+	const phases = (PHASES_BETWEEN_STEPS - 1) * aggregation.phaseTimeoutMs + contributionMsOf(aggregation);
+	const stallMs = Math.max(timing.stallMs, phases);
+	const patience = traitsOf(spec).sums === "buffered" ? BUFFER_PATIENCE : 1;
+	return { ...timing, stallMs: patience * stallMs };
+}

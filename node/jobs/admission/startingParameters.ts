@@ -1,0 +1,94 @@
+/**
+ * The parameters that jobs go on from, between members: whoever accepts such a job has them before it says
+ * so, and gives them to others that ask about that job.
+ */
+import { z } from "zod";
+import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../../crypto/error.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
+import { traitsOf } from "../../../src/catalog/techniques.ts";
+import { float32AsBytes } from "../../../src/learning/littleEndian.ts";
+import type { StartingModel } from "../../../src/techniques/training/job/startingModel.ts";
+import type { Logger } from "../../logging/logger.ts";
+import type { StartingModels } from "../../models/startingModels.ts";
+import type { Network, Packet } from "../../network/port.ts";
+
+const METHOD = "starting-model";
+const questionSchema = z.strictObject({ jobId: z.string().max(64) });
+/** A payload has seconds for each MiB (node/network); what is asked is one of up to 64 MiB. */
+const ANSWER_MS = 5 * 60_000;
+
+interface StartedFrom {
+	readonly jobId: string;
+	readonly spec: ResolvedSpecification;
+	readonly proposal: { readonly submitter: PeerId };
+}
+
+export class StartingParameters {
+	readonly #network: Network;
+	readonly #models: StartingModels;
+	readonly #log: Logger;
+	/** By hash: on their way to members, most of which ask at the same time. */
+	readonly #given = new Map<string, Promise<WeakRef<Uint8Array> | undefined>>();
+
+	constructor({ network, models, log }: { network: Network; models: StartingModels; log: Logger }) {
+		this.#network = network;
+		this.#models = models;
+		this.#log = log;
+	}
+
+	/** Answers other members about jobs that are known here. @returns ends it */
+	serve(jobOf: (jobId: string) => StartedFrom | undefined): () => void {
+		return this.#network.onRequest(METHOD, async (_, { body }): Promise<Packet> => {
+			const { jobId } = questionSchema.parse(decodeCanonical(body, 1024));
+			const spec = jobOf(jobId)?.spec;
+			const start = spec && traitsOf(spec).start;
+			const blob = start && (await this.#bytesOf(start));
+			if (blob === undefined) return { body: encodeCanonical({ found: false }) };
+			return { body: encodeCanonical({ found: true }), blob };
+		});
+	}
+
+	/** Read once as long as they are in memory. */
+	async #bytesOf(start: StartingModel): Promise<Uint8Array | undefined> {
+		const given = (await this.#given.get(start.hash))?.deref();
+		if (given !== undefined) return given;
+		const reading = this.#models.find(start).then((found) => found && float32AsBytes(found));
+		this.#given.set(
+			start.hash,
+			reading.then(
+				(bytes) => bytes && new WeakRef(bytes),
+				() => undefined,
+			),
+		);
+		return await reading;
+	}
+
+	/**
+	 * @returns undefined for a job that starts from random parameters
+	 * @throws AlthingError `job.no_starting_model` when no member in reach has them
+	 */
+	async of(job: StartedFrom): Promise<Float32Array | undefined> {
+		const { start } = traitsOf(job.spec);
+		if (start === undefined) return undefined;
+		const known = await this.#models.find(start);
+		if (known !== undefined) return known;
+		const { submitter } = job.proposal;
+		const linked = this.#network.peers().flatMap(({ peer, connected }) => (connected ? [peer] : []));
+		const question = { body: encodeCanonical({ jobId: job.jobId }) };
+		for (const peer of [submitter, ...linked.filter((one) => one !== submitter)]) {
+			try {
+				const { blob } = await this.#network.request(peer, METHOD, question, { timeoutMs: ANSWER_MS });
+				if (blob !== undefined) return await this.#models.take(start, blob);
+			} catch (error) {
+				this.#log.warn({ job: job.jobId, peer, err: error }, "no starting model from this member");
+			}
+		}
+		throw new AlthingError(
+			"job.no_starting_model",
+			`no member in reach has the model ${start.hash} that this job starts from`,
+			{ job: job.jobId, model: start.hash },
+		);
+	}
+}

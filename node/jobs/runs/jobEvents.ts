@@ -1,0 +1,47 @@
+/** A job's events as the event stream carries them: facts for programs, a sentence for people. */
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import type { AgreementOutput } from "../../../protocols/agreement/index.ts";
+import { type Charter, memberOf } from "../../../protocols/federation/index.ts";
+import type { JsonObject } from "../../api/services.ts";
+
+export interface JobEventData {
+	readonly type: string;
+	readonly data: JsonObject;
+}
+
+/** The organization's name under a charter, for people; the peer id where it is no member. */
+export function organizationOf(charter: Charter, peer: PeerId): string {
+	return memberOf(charter, peer)?.organization ?? peer;
+}
+
+/** The event that names the participant whose restart ended an attempt at a computation. */
+export function restartEvent(
+	charter: Charter,
+	{ peer, round }: { readonly peer: PeerId; readonly round: number },
+): JobEventData {
+	const reason = `${organizationOf(charter, peer)} restarted`;
+	const message = `round ${round + 1} begins again: ${reason}`;
+	return { type: "job.retry", data: { message, round, reason, peer } };
+}
+
+/** What the agreement on a job says; undefined where a change of the job's state says it already. */
+export function agreementEvent(
+	charter: Charter,
+	name: string,
+	output: AgreementOutput,
+): JobEventData | undefined {
+	switch (output.kind) {
+		case "proposed": {
+			const { submitter } = output.proposal;
+			const message = `${organizationOf(charter, submitter)} proposes job ${name}`;
+			return { type: "job.proposed", data: { message, name, submitter } };
+		}
+		case "response": {
+			const { peer, accept, reason } = output.response;
+			const message = `${organizationOf(charter, peer)} ${accept ? "takes part" : `does not take part: ${reason}`}`;
+			return { type: "job.response", data: { message, peer, accept, reason } };
+		}
+		default:
+			return undefined;
+	}
+}

@@ -1,0 +1,35 @@
+/** The rule for exact disclosures, applied again whenever a job starts or resumes: it may have changed since acceptance. */
+import { AlthingError } from "../../../crypto/error.ts";
+import type { Charter } from "../../../protocols/federation/index.ts";
+import type { AuditLog } from "../../audit/auditLog.ts";
+import type { JobPolicy } from "../acceptance.ts";
+import { hasExactResult } from "./jobDisclosure.ts";
+import type { JobRuntime } from "./jobRuntime.ts";
+
+export interface ExactRuleOptions {
+	readonly policy: Pick<JobPolicy, "exactDisclosures">;
+	/** The charter in force, which may be later than the job's. */
+	readonly charter: () => Charter;
+	readonly store: { readonly audit: AuditLog };
+}
+
+/** @returns why an accepted job must not use this organization's records now; undefined if it may */
+export async function refusalByExactRule(
+	job: JobRuntime,
+	{ policy, charter, store }: ExactRuleOptions,
+): Promise<AlthingError | undefined> {
+	const rules = [charter().rules.privacyFloor.exactDisclosures, policy.exactDisclosures];
+	const isRefused = rules.includes("refuse");
+	if (!(isRefused || rules.includes("require_approval")) || !hasExactResult(job)) return undefined;
+	const refusal = (why: string) =>
+		new AlthingError(
+			"policy.exact_disclosure",
+			`The job has an exact disclosure, which the charter or our policy now ${why}`,
+			{ job: job.jobId },
+		);
+	if (isRefused)
+		return refusal("refuses (exactDisclosures). Propose a job with differential privacy instead.");
+	const [accepted] = await store.audit.latest(1, { types: ["job.accepted"], job: job.jobId });
+	if (accepted?.facts.by === "person") return undefined;
+	return refusal("leaves to a person (exactDisclosures). No person approved it here, so propose it again.");
+}

@@ -1,0 +1,45 @@
+/**
+ * The beacon of a job's start: from the federation's key where the start names one, else a hash of its participants'
+ * nonces. What the key gave is kept, since the federation may have another one when the job is taken up again.
+ */
+import { z } from "zod";
+import { fromHex, toHex } from "../../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../../crypto/error.ts";
+import { type JobStart, startBeacon } from "../../../protocols/agreement/index.ts";
+import type { Collection, Store } from "../../store/index.ts";
+import type { JobBeacons } from "../jobBeacons.ts";
+
+const drawnSchema = z.strictObject({ beacon: z.string().regex(/^[0-9a-f]{64}$/) });
+
+export class StartBeacons {
+	readonly #stored: Collection<z.infer<typeof drawnSchema>>;
+	readonly #beacons: JobBeacons | undefined;
+	readonly #stopping = new AbortController();
+
+	constructor(store: Pick<Store, "collection">, beacons: JobBeacons | undefined) {
+		this.#stored = store.collection("start-beacons", drawnSchema);
+		this.#beacons = beacons;
+	}
+
+	/**
+	 * Waits until enough holders of the key are connected.
+	 * @param start the job's first
+	 * @throws AlthingError `keys.other_key`, `keys.none`
+	 */
+	async of(start: JobStart): Promise<Uint8Array> {
+		const { jobId, beaconKey } = start;
+		if (beaconKey === undefined) return startBeacon(start);
+		const known = await this.#stored.get(jobId);
+		if (known !== undefined) return fromHex(known.beacon);
+		if (this.#beacons === undefined)
+			throw new AlthingError("keys.none", "there is no federation whose key could give the job's beacon");
+		const beacon = await this.#beacons.draw({ jobId }, beaconKey, this.#stopping.signal);
+		await this.#stored.put(jobId, { beacon: toHex(beacon) });
+		return beacon;
+	}
+
+	/** Nobody waits any more. */
+	stop(): void {
+		this.#stopping.abort(new AlthingError("lifecycle.stopping", "The node is stopping."));
+	}
+}

@@ -1,0 +1,152 @@
+/**
+ * What the audit log says of jobs, whatever their technique. Reasons and descriptions stay out of it: they are free
+ * text, and codes say as much.
+ */
+
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import type { FactsOf } from "../../../src/audit/entry.ts";
+import { specificationHash } from "../../../src/catalog/specification.ts";
+import { traitsOf } from "../../../src/catalog/techniques.ts";
+import type { Caller } from "../../api/services.ts";
+import type { AuditLog } from "../../audit/auditLog.ts";
+import { dataUsed } from "../../data/auditEntries.ts";
+import type { Datasets } from "../../data/datasets.ts";
+import { organizationOf } from "../runs/jobEvents.ts";
+import type { FinishedRound, Recovered, RunEvent } from "../runs/run.ts";
+import type { JobsOf } from "../runs/runs.ts";
+import { jobDisclosure } from "../runtime/jobDisclosure.ts";
+import type { JobRuntime } from "../runtime/jobRuntime.ts";
+
+interface JobEntriesOptions {
+	readonly self: { readonly peer: PeerId };
+	readonly store: { readonly audit: AuditLog };
+	readonly datasets: Pick<Datasets, "get">;
+	readonly of: JobsOf;
+}
+
+export interface Decision {
+	readonly by: FactsOf<"job.accepted">["by"];
+	readonly caller?: Caller | undefined;
+	/** Of the rule that refuses. */
+	readonly code?: string;
+}
+
+/** Each method resolves when its entry is on the disk. */
+export class JobEntries {
+	readonly #options: JobEntriesOptions;
+	readonly #log: AuditLog;
+
+	constructor(options: JobEntriesOptions) {
+		this.#options = options;
+		this.#log = options.store.audit;
+	}
+
+	/** @param caller who submits it here */
+	async proposed(job: JobRuntime, caller?: Caller): Promise<void> {
+		const { spec, proposal } = job;
+		const { rounds, promise, run, sums, showsContributions, comparesKeys } = traitsOf(spec);
+		await this.#log.append({
+			type: "job.proposed",
+			actor: caller?.tokenName ?? proposal.submitter,
+			...subjectOf(job),
+			facts: {
+				name: spec.name,
+				technique: spec.technique,
+				specificationHash: toHex(specificationHash(spec)),
+				submitter: named(job, proposal.submitter),
+				federationId: this.#options.of === "federation" ? proposal.federationId : undefined,
+				rounds,
+				privacy: promise,
+				protocol: run,
+				secureAggregation: sums !== "none" && !showsContributions,
+				comparesKeys,
+				disclosure: jobDisclosure(job, this.#options.self.peer),
+			},
+		});
+	}
+
+	async decided(job: JobRuntime, accepts: boolean, { by, caller, code }: Decision): Promise<void> {
+		// As the agreement does: an answer that comes too late is none.
+		if (job.agreement.ownResponse !== undefined || !job.agreement.isOpen) return;
+		const facts = { specificationHash: toHex(specificationHash(job.spec)), by, role: caller?.role, code };
+		const type = accepts ? "job.accepted" : "job.refused";
+		await this.#log.append({ type, actor: caller?.tokenName, ...subjectOf(job), facts });
+	}
+
+	/** Once for each set of participants, though every start of the node tells them again. */
+	async started(job: JobRuntime): Promise<void> {
+		const participants = (job.participants ?? []).map((peer) => named(job, peer));
+		const [last] = await this.#log.latest(1, { types: ["job.started"], job: job.jobId });
+		if (last?.facts.participants.length === participants.length) return;
+		await this.#log.append({ type: "job.started", ...subjectOf(job), facts: { participants } });
+	}
+
+	async takenUp({ jobId, spec, proposal }: JobRuntime): Promise<void> {
+		const { datasets, self } = this.#options;
+		const dataset = datasets.get(spec.data.set);
+		if (dataset === undefined || traitsOf(spec).bringsRecords?.(self.peer) === false) return;
+		await this.#log.append(
+			dataUsed(dataset, "job", { actor: proposal.submitter, job: jobId }, spec.data.description),
+		);
+	}
+
+	async released(job: JobRuntime, finished: FinishedRound, epsilonSpent: number): Promise<void> {
+		if (finished.outcome === "void") return;
+		const { recorded, promise } = traitsOf(job.spec);
+		const facts = {
+			...this.#roundFacts(finished, finished.payment.charges),
+			mechanism: recorded.mechanism,
+			epsilonSpent: promise && epsilonSpent,
+		};
+		await this.#log.append({ type: "release.made", ...subjectOf(job), facts });
+	}
+
+	/** Adds the releases that the journal proves and that a crash kept from being entered. */
+	async recover(job: string, { rounds, charges }: Recovered): Promise<void> {
+		const [last] = await this.#log.latest(1, { types: ["job.proposed", "release.made"], job });
+		// Its rounds are older than the log.
+		if (last === undefined) return;
+		const { round: entered = -1, mechanism = "none" } =
+			last.type === "release.made" ? last.facts : { mechanism: last.facts.privacy?.mechanism };
+		for (const proven of rounds) {
+			if (proven.round <= entered || proven.outcome === "void") continue;
+			const paid = charges.filter(({ round }) => round === proven.round);
+			const facts = { ...this.#roundFacts(proven, paid), mechanism };
+			await this.#log.append({ type: "release.made", job, dataset: last.dataset, facts });
+		}
+	}
+
+	async restarted(
+		job: JobRuntime,
+		{ peer, round, isAfterInputs }: Extract<RunEvent, { kind: "restarted" }>,
+	): Promise<void> {
+		const facts = { participant: named(job, peer), round, afterInputs: isAfterInputs };
+		await this.#log.append({ type: "job.restarted", ...subjectOf(job), facts });
+	}
+
+	async ended(job: JobRuntime, facts: FactsOf<"job.ended">, caller?: Caller): Promise<void> {
+		await this.#log.append({ type: "job.ended", actor: caller?.tokenName, ...subjectOf(job), facts });
+	}
+
+	#roundFacts(
+		{ round, survivors }: Pick<FinishedRound, "round" | "survivors">,
+		charges: Recovered["charges"],
+	) {
+		return {
+			kind: "round" as const,
+			round,
+			contributors: survivors.length,
+			contributed: survivors.includes(this.#options.self.peer),
+			chargeIds: charges.map(({ chargeId }) => chargeId),
+		};
+	}
+}
+
+function subjectOf({ jobId, spec }: JobRuntime) {
+	return { job: jobId, dataset: spec.data.set };
+}
+
+function named({ charter }: JobRuntime, peer: PeerId) {
+	return { peer, organization: organizationOf(charter, peer) };
+}

@@ -1,0 +1,45 @@
+/**
+ * What members answered to proposed jobs, for whoever looks at a job later. After a restart the agreement
+ * knows this node's own answer and those of who takes part; the index keeps the others'.
+ */
+import { z } from "zod";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import type { JobResponse } from "../../../protocols/agreement/index.ts";
+import type { Collection, Store } from "../../store/index.ts";
+import type { JobRuntime } from "../runtime/jobRuntime.ts";
+
+const answerSchema = z.strictObject({ accept: z.boolean(), reason: z.string() });
+export type MemberAnswer = z.infer<typeof answerSchema>;
+
+export class MemberAnswers {
+	readonly #stored: Collection<MemberAnswer>;
+
+	constructor(store: Pick<Store, "collection">) {
+		this.#stored = store.collection("job-answers", answerSchema, "index");
+	}
+
+	async note({ jobId, peer, accept, reason }: JobResponse): Promise<void> {
+		await this.#stored.put(`${jobId}/${peer}`, { accept, reason });
+	}
+
+	/** By peer. */
+	async of({
+		jobId,
+		agreement,
+	}: Pick<JobRuntime, "jobId" | "agreement">): Promise<Map<PeerId, MemberAnswer>> {
+		const answers = new Map<PeerId, MemberAnswer>();
+		for await (const [key, answer] of this.#stored.entries(`${jobId}/`))
+			answers.set(key.slice(jobId.length + 1), answer);
+		const joined = agreement.started?.start.participants.map(({ response }) => response) ?? [];
+		for (const { peer, accept, reason } of [...joined, ...agreement.responses])
+			answers.set(peer, { accept, reason });
+		return answers;
+	}
+
+	/** Of a job of which nothing else is kept either. */
+	async forget(jobId: string): Promise<void> {
+		const keys: string[] = [];
+		for await (const key of this.#stored.keys(`${jobId}/`)) keys.push(key);
+		for (const key of keys) await this.#stored.delete(key);
+	}
+}

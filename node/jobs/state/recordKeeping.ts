@@ -1,0 +1,246 @@
+/**
+ * The records an auditor reads: jobs, participants, aggregation sessions, mechanism
+ * executions and budgets. They describe; the journal decides.
+ */
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { traitsOf } from "../../../src/catalog/techniques.ts";
+import type { Specification } from "../../../src/jobs/technique.ts";
+import type { ChargeView } from "../../../src/privacy/budget/charges.ts";
+import { mechanismOf } from "../../../src/privacy/budget/report.ts";
+import type { Budgets } from "../../budget/budgets.ts";
+import type { MechanismExecution, Store } from "../../store/index.ts";
+import type { FinishedRound, Payment, Recovered } from "../runs/run.ts";
+import type { JobRuntime } from "../runtime/jobRuntime.ts";
+
+type Facts = MechanismExecution["parameters"];
+
+export class RecordKeeping {
+	readonly #store: Store;
+	readonly #budgets: Budgets;
+	/** Epsilon recorded so far, by budget and part: what a further execution adds is the rest. */
+	readonly #consumed = new Map<string, number>();
+
+	constructor(store: Store, budgets: Budgets) {
+		this.#store = store;
+		this.#budgets = budgets;
+	}
+
+	/** The job as it stands. */
+	async job(job: JobRuntime, status: string, completedAt?: string): Promise<void> {
+		const { spec, proposal } = job;
+		const { recorded } = traitsOf(spec);
+		const before = await this.#store.jobs.get(job.jobId);
+		const startedAt =
+			before?.startedAt ?? (job.agreement.started === undefined ? undefined : new Date().toISOString());
+		await this.#store.jobs.put(job.jobId, {
+			id: job.jobId,
+			name: spec.name,
+			technique: spec.technique,
+			privacyParameters: facts(recorded.privacy),
+			dataSet: facts(spec.data),
+			modelConfig: facts(recorded.model),
+			status,
+			createdBy: proposal.submitter,
+			createdAt: proposal.createdAt,
+			...(startedAt === undefined ? {} : { startedAt }),
+			...(completedAt === undefined ? {} : { completedAt: before?.completedAt ?? completedAt }),
+		});
+	}
+
+	/** A round is over: who was in it, the session among them, and what it spent here. */
+	async round(job: JobRuntime, finished: FinishedRound): Promise<void> {
+		const { session, payment, usage, ...round } = finished;
+		const at = new Date().toISOString();
+		await Promise.all([
+			...(job.participants ?? []).map((peer) => this.#participant(job, peer, finished, at)),
+			session && this.#session(job, session, finished, at),
+			this.executed(job, { ...round, seconds: usage.seconds }, payment),
+		]);
+	}
+
+	/** What a release ran and spent here. */
+	async executed(
+		job: JobRuntime,
+		{ metrics, seconds }: Pick<FinishedRound, "metrics"> & { readonly seconds: number },
+		{ charges, mechanism }: Payment,
+	): Promise<void> {
+		if (charges.length === 0) return;
+		const at = new Date().toISOString();
+		const { spec, jobId } = job;
+		await this.#settle(spec, jobId);
+		const { recorded, promise } = traitsOf(spec);
+		const ran = {
+			mechanism: recorded.mechanism,
+			delta: this.#deltaOf(spec),
+			filterEpsilon: promise?.filterEpsilon,
+			parameters: facts(mechanism),
+			metrics,
+			durationMs: seconds * 1000,
+			at,
+		};
+		await Promise.all([
+			...charges.map((charge) => this.#execution(charge, ran)),
+			this.#budget(spec, jobId, at),
+		]);
+	}
+
+	/**
+	 * Writes what a crash kept from being written after a round was certified. How long the round
+	 * took is not known any more: its duration is 0, and the parameters say that it was recovered.
+	 */
+	async recover({ charges, rounds }: Recovered): Promise<void> {
+		const metrics = rounds.at(-1)?.metrics ?? {};
+		for (const charge of charges) {
+			if ((await this.#store.mechanismExecutions.get(charge.chargeId)) !== undefined) continue;
+			await this.#execution(charge, {
+				mechanism: mechanismOf(charge.event),
+				delta: this.#budgets.ledger.account(charge.dataset)?.limits.delta ?? 0,
+				filterEpsilon: undefined,
+				parameters: { recovered: true },
+				metrics,
+				durationMs: 0,
+				at: new Date().toISOString(),
+			});
+		}
+	}
+
+	/** Has the tight accountant state what the job has spent at the delta it promises. */
+	async #settle(spec: Specification, jobId: string): Promise<void> {
+		await this.#budgets.settleJob(spec.data.set, jobId, this.#deltaOf(spec));
+	}
+
+	/** The delta that the job promises; the data set's limit where it promises none. */
+	#deltaOf(spec: Specification): number {
+		return traitsOf(spec).promise?.delta ?? this.#budgets.ledger.account(spec.data.set)?.limits.delta ?? 0;
+	}
+
+	async #participant(
+		job: JobRuntime,
+		peer: PeerId,
+		{ survivors, invited, usage }: FinishedRound,
+		at: string,
+	): Promise<void> {
+		const id = `${job.jobId}/${peer}`;
+		const before = await this.#store.participants.get(id);
+		const survived = survivors.includes(peer);
+		const member = job.charter.members.find((known) => known.peer === peer);
+		await this.#store.participants.put(id, {
+			id,
+			jobId: job.jobId,
+			peer,
+			type: peer === usage.coordinator ? "coordinator" : "client",
+			connection: { addresses: [...(member?.addresses ?? [])] },
+			dataCharacteristics: facts(member?.declared ?? {}),
+			participationRounds: (before?.participationRounds ?? 0) + (survived ? 1 : 0),
+			status: survived
+				? "active"
+				: invited.includes(peer)
+					? "missed the last round"
+					: "not selected for the last round",
+			registeredAt: before?.registeredAt ?? at,
+			lastSeenAt: survived ? at : (before?.lastSeenAt ?? at),
+		});
+	}
+
+	async #session(
+		{ jobId }: JobRuntime,
+		{ type, parameters }: NonNullable<FinishedRound["session"]>,
+		{ round, attempt, survivors, stateHash, outcome, usage }: FinishedRound,
+		at: string,
+	): Promise<void> {
+		const id = `${jobId}/${round}/${attempt}`;
+		await this.#store.sessions.put(id, {
+			id,
+			jobId,
+			type,
+			parties: [...survivors],
+			securityParameters: facts(parameters),
+			resultHash: toHex(stateHash),
+			status: outcome,
+			createdAt: new Date(Date.parse(at) - usage.seconds * 1000).toISOString(),
+			completedAt: at,
+		});
+	}
+
+	/** One mechanism that ran on one part of the data, and what it added to what its job had spent there. */
+	async #execution(charge: ChargeView, ran: Execution): Promise<void> {
+		const { chargeId, dataset, jobId, partition, round, event } = charge;
+		const id = budgetId(dataset, jobId);
+		const spent = this.#budgets.ledger.jobSpent(dataset, jobId, ran.delta, ran.filterEpsilon)[partition]
+			.epsilon;
+		const part = `${id}/${partition}`;
+		const stored = this.#consumed.has(part) ? 0 : await this.#consumedEarlier(charge);
+		// Another charge of this part may have been counted meanwhile.
+		const earlier = this.#consumed.get(part) ?? stored;
+		this.#consumed.set(part, Math.max(spent, earlier));
+		await this.#store.mechanismExecutions.put(chargeId, {
+			id: chargeId,
+			budgetId: id,
+			mechanism: ran.mechanism,
+			parameters: { ...ran.parameters, round, partition, event: facts(event) },
+			epsilonConsumed: Math.max(0, spent - earlier),
+			deltaConsumed: charge.extraDelta,
+			utilityMetrics: facts(ran.metrics),
+			durationMs: ran.durationMs,
+			executedAt: ran.at,
+		});
+	}
+
+	async #consumedEarlier({ dataset, jobId, partition }: ChargeView): Promise<number> {
+		const id = budgetId(dataset, jobId);
+		let consumed = 0;
+		for await (const [, execution] of this.#store.mechanismExecutions.entries(`${jobId}/`)) {
+			if (execution.budgetId === id && execution.parameters.partition === partition)
+				consumed += execution.epsilonConsumed;
+		}
+		return consumed;
+	}
+
+	async #budget(spec: Specification, jobId: string, at: string): Promise<void> {
+		const { promise } = traitsOf(spec);
+		if (promise === undefined) return;
+		// Its account's name, as charges have it: another name for the same records has none of its own.
+		const dataset = this.#budgets.ledger.account(spec.data.set)?.id ?? spec.data.set;
+		const id = budgetId(dataset, jobId);
+		const before = await this.#store.budgets.get(id);
+		const { epsilon, delta, filterEpsilon } = promise;
+		const { train, heldOut } = this.#budgets.ledger.jobSpent(dataset, jobId, delta, filterEpsilon);
+		const larger = heldOut.epsilon > train.epsilon ? heldOut : train;
+		await this.#store.budgets.put(id, {
+			id,
+			jobId,
+			totalEpsilon: epsilon,
+			totalDelta: delta,
+			consumedEpsilon: larger.epsilon,
+			consumedDelta: delta,
+			compositionMethod: larger.method,
+			// Disjoint records, so the phases run in parallel: each may spend all.
+			allocation: { training: { epsilon, delta }, evaluation: { epsilon, delta } },
+			createdAt: before?.createdAt ?? at,
+			updatedAt: at,
+		});
+	}
+}
+
+/** What is written down of a mechanism that ran. */
+interface Execution {
+	readonly mechanism: string;
+	/** At which its epsilon is stated. */
+	readonly delta: number;
+	/** See PrivacyGuarantee. */
+	readonly filterEpsilon: number | undefined;
+	readonly parameters: Facts;
+	readonly metrics: FinishedRound["metrics"];
+	readonly durationMs: number;
+	readonly at: string;
+}
+
+function budgetId(dataset: string, jobId: string): string {
+	return `${dataset}/${jobId}`;
+}
+
+/** A plain JSON copy without keys that have no value. */
+function facts(value: object): Facts {
+	return JSON.parse(JSON.stringify(value)) as Facts;
+}

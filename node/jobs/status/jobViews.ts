@@ -1,0 +1,125 @@
+/** What the admin RPC shows of a job and its rounds. */
+
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
+import { traitsOf } from "../../../src/catalog/techniques.ts";
+import type { JobDetail, JobSummary, JsonObject, RoundView } from "../../api/services.ts";
+import type { PeerState } from "../../network/port.ts";
+import { cohortSecurityOf } from "../admission/cohortSecurity.ts";
+import { evaluationView } from "../evaluationView.ts";
+import type { FinishedRound } from "../runs/run.ts";
+import { jobDisclosure } from "../runtime/jobDisclosure.ts";
+import type { JobRuntime } from "../runtime/jobRuntime.ts";
+import type { JobStates } from "../state/jobStates.ts";
+import type { MemberAnswer } from "../state/memberAnswers.ts";
+
+/** @param roundsOver here, for a job without a run */
+export function summaryOf(job: JobRuntime, states: JobStates, roundsOver: number): JobSummary {
+	const { jobId, spec, proposal } = job;
+	const own = job.agreement.ownResponse;
+	const reason = states.reasonOf(jobId);
+	const { rounds } = traitsOf(spec);
+	return {
+		id: jobId,
+		name: spec.name,
+		technique: spec.technique,
+		dataset: spec.data.set,
+		state: states.of(jobId),
+		decision: own === undefined ? "pending" : own.accept ? "accepted" : "rejected",
+		proposer: proposal.submitter,
+		createdAt: proposal.createdAt,
+		round: Math.min(job.run?.round ?? roundsOver, rounds),
+		rounds,
+		...(reason === undefined ? {} : { reason }),
+	};
+}
+
+/** What there is beside the summary. @param known peers as the network knows them, answers by peer */
+export function detailOf(
+	job: JobRuntime,
+	{
+		history,
+		answers,
+		peers,
+	}: {
+		readonly history: readonly RoundView[];
+		readonly answers: ReadonlyMap<PeerId, MemberAnswer>;
+		readonly peers: readonly PeerState[];
+	},
+): Omit<JobDetail, keyof JobSummary> {
+	const upgrades = new Map(peers.map(({ peer, upgrade }) => [peer, upgrade]));
+	const { promise, model, answerFrom } = traitsOf(job.spec);
+	const answer = answerFrom?.(history) as JsonObject | undefined;
+	return {
+		...(promise === undefined
+			? {}
+			: { promise: { mechanism: promise.mechanism, epsilon: promise.epsilon, delta: promise.delta } }),
+		disclosure: jobDisclosure(job, job.self),
+		...(model === undefined ? {} : { parameters: model.parameters() }),
+		spec: JSON.parse(JSON.stringify(job.spec)) as JsonObject,
+		participants: job.charter.members.map(({ peer, organization }) => {
+			const response = answers.get(peer);
+			const upgrade = upgrades.get(peer);
+			return {
+				peer,
+				organization,
+				decision: response === undefined ? "pending" : response.accept ? "accepted" : "rejected",
+				...(response === undefined || response.accept ? {} : { reason: response.reason }),
+				...(upgrade === undefined ? {} : { upgrade }),
+			};
+		}),
+		...splitRounds(job.spec, history),
+		secureSum: job.participation && cohortSecurityOf(job.spec, job.participation),
+		...(model !== undefined && history.length > 0 ? { model: job.jobId } : {}),
+		...(answer === undefined ? {} : { answer }),
+		...job.run?.view(),
+	};
+}
+
+/** Separates the training rounds from the one after them, which only evaluates the final model. */
+export function splitRounds(
+	spec: ResolvedSpecification,
+	all: readonly RoundView[],
+): Pick<JobDetail, "history" | "finalEvaluation"> {
+	const { rounds } = traitsOf(spec);
+	const finalEvaluation = all.find(({ round }) => round === rounds);
+	return { history: all.filter(({ round }) => round < rounds), ...(finalEvaluation && { finalEvaluation }) };
+}
+
+/** What an organization should know that takes part with these records. */
+export function noticesOf(
+	spec: ResolvedSpecification,
+	own: { readonly safeHarbor?: true | undefined } | undefined,
+): string[] {
+	if (traitsOf(spec).evaluates?.sites.length) {
+		return [
+			"this job compares organizations: every participant learns each one's accuracy and number of held-out records, with noise",
+		];
+	}
+	if (own?.safeHarbor !== true || traitsOf(spec).comparesKeys !== true) return [];
+	return [
+		`data set ${spec.data.set} is declared as de-identified by HIPAA's safe harbor, which forbids codes derived from identifiers (45 CFR 164.514(b)(2)(i)(R) and (c)), and this job compares such codes, though blinded: it needs keys that were assigned at random, an expert's determination, or another legal ground`,
+	];
+}
+
+/** What `job show` tells of a round, from now on and after a restart. @param epsilonSpent by the job so far */
+export function roundViewOf(finished: FinishedRound, epsilonSpent: number): RoundView {
+	const { round, attempt, invited, survivors, excluded, leftOut, metrics, usage } = finished;
+	const { term, coordinator, bytesSent, bytesReceived, seconds } = usage;
+	return {
+		round,
+		attempt,
+		...(term === undefined ? {} : { term }),
+		...(coordinator === undefined ? {} : { coordinator }),
+		cohort: [...invited],
+		survivors: [...survivors],
+		...(excluded === undefined ? {} : { excluded: [...excluded] }),
+		...(leftOut === undefined ? {} : { leftOut: [...leftOut] }),
+		...evaluationView(metrics),
+		epsilonSpent,
+		bytesSent,
+		bytesReceived,
+		seconds,
+		finishedAt: new Date().toISOString(),
+	};
+}

@@ -1,0 +1,10 @@
+/** What worker threads do to compare the keys of a job's records with those of other organizations, by name. */
+import { runKeyWork } from "../../../protocols/psi/many/index.ts";
+import { commonOrder, commonPlaces, keyRecords, orderByKey } from "../../../src/techniques/psi/keyRecords.ts";
+
+const keyTasks = { keyRecords, runKeyWork, commonOrder, commonPlaces, orderByKey } as const;
+export type KeyTasks = typeof keyTasks;
+
+export function performOnKeys(name: keyof KeyTasks, given: readonly unknown[]): unknown {
+	return (keyTasks[name] as (...all: readonly unknown[]) => unknown)(...given);
+}

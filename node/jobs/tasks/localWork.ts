@@ -1,0 +1,518 @@
+/**
+ * What a site's part in a job takes of its node, whatever the protocol: what the job's technique does, on worker
+ * threads, and what that costs. Every contribution has one charge, bound to the very bytes that were computed.
+ */
+
+import { readdir, rm } from "node:fs/promises";
+import { join } from "node:path";
+import type { z } from "zod";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../../crypto/error.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
+import type { Circumstances, OpenJob, ProtocolEstimate } from "../../../src/catalog/protocolChoice.ts";
+import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
+import { techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
+import { gather } from "../../../src/data/dataset.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
+import type { Participation } from "../../../src/jobs/participation.ts";
+import type { StreamedPart, SumPlan } from "../../../src/jobs/sumRounds.ts";
+import type { JobPlan, LocalJob, LocalOutcome, LocalRecords } from "../../../src/jobs/technique.ts";
+import type { BackendName } from "../../../src/learning/trainer.ts";
+import type { ChargeRequest, ChargeView } from "../../../src/privacy/budget/charges.ts";
+import { chargesBuried, chargesReleased, STANDING } from "../../../src/privacy/budget/settlement.ts";
+import type { KeyPass, KeyPassResult } from "../../../src/techniques/psi/lists/keyPasses.ts";
+import type { Budgets } from "../../budget/budgets.ts";
+import type { Datasets, RegisteredDataset } from "../../data/datasets.ts";
+import { publicSizes } from "../../data/publicSize.ts";
+import { trainerOf } from "../../data/registered.ts";
+import type { Logger } from "../../logging/logger.ts";
+import type { EvaluatedModels } from "../../models/evaluatedModels.ts";
+import type { Collection } from "../../store/index.ts";
+import type { WorkerPool } from "../../workers/workerPool.ts";
+import { requireCurrentFit } from "../admission/currentFit.ts";
+import { KeyQuota, type KeyQuotaOptions } from "../admission/keyQuota.ts";
+import type { StartedJob } from "../runs/run.ts";
+import { answerOf, type WorkerResult, type WorkerTask } from "../trainingTasks.ts";
+import { JobUses } from "./jobUse.ts";
+import type { KeyTasks } from "./keyTasks.ts";
+import type { LocalStates, SettledRound } from "./localStates.ts";
+
+/** Longer than any plan takes: what does not end by then is no job to take part in. */
+const PLAN_TIMEOUT_MS = 60_000;
+
+export interface LocalWorkOptions extends KeyQuotaOptions {
+	readonly self: { readonly peer: PeerId };
+	readonly pool: WorkerPool<WorkerTask, WorkerResult>;
+	readonly datasets: Datasets;
+	readonly evaluatedModels: EvaluatedModels;
+	readonly budgets: Budgets;
+	readonly siteStates: LocalStates;
+	/** Of files with what this organization alone has learned, and of those that jobs under way need. */
+	readonly resultsDirectory: string;
+	readonly log: Pick<Logger, "error">;
+	readonly backend: BackendName;
+	/** Longest that one task of a job may hold a worker thread. */
+	readonly taskTimeoutMs: number;
+}
+
+/** A contribution that was computed and may be released. */
+export interface Contribution {
+	/** How far the noise drawn is from its exact law. */
+	readonly samplerDistance: number;
+	/** Of noise that it was computed with; 0 where there is one. */
+	readonly level?: number | undefined;
+	/** Correlated noise: names of the participations that it shows. */
+	readonly participations?: readonly string[] | undefined;
+	/** What the site keeps for itself if the contribution is summed. */
+	readonly own?: Uint8Array | undefined;
+}
+
+interface HeldContribution extends Contribution {
+	readonly chargeId: string;
+	/** Of its participations, those that this contribution's own charge pays for; the same for every attempt. */
+	pays?: readonly string[];
+}
+
+export interface ChargedJob extends Pick<StartedJob, "jobId" | "spec" | "submitter"> {
+	readonly plan: JobPlan & Pick<SumPlan, "paidParticipations">;
+}
+
+type Task = (job: never, task: never) => Promise<LocalOutcome<unknown>>;
+
+/** What techniques do with a site's records; everything else goes by what is public. */
+const WITH_RECORDS = new Set(["contribute", "personalize", "trainOwn", "listCommon"]);
+
+/** Carries out by name what a technique does at a site, each function on a worker thread. */
+export type WorkerTasks<Tasks extends Record<keyof Tasks, Task>> = <Name extends keyof Tasks & string>(
+	job: ChargedJob,
+	name: Name,
+	task: Parameters<Tasks[Name]>[1],
+	transfer?: readonly ArrayBuffer[],
+) => Promise<Awaited<ReturnType<Tasks[Name]>>["result"]>;
+
+export class LocalWork {
+	readonly #options: LocalWorkOptions;
+	readonly uses = new JobUses();
+	readonly keyQuota: KeyQuota;
+	/** By job and round. */
+	readonly #contributions = new Map<string, HeldContribution>();
+	/** By job: names of participations that are charged already. */
+	readonly #paid = new Map<string, Set<string>>();
+	/** By job: kept as long as it runs, so that jobs on one data set share them. */
+	readonly #records = new Map<string, Promise<LocalRecords>>();
+
+	constructor(options: LocalWorkOptions) {
+		this.#options = options;
+		this.keyQuota = new KeyQuota(options);
+	}
+
+	get self(): PeerId {
+		return this.#options.self.peer;
+	}
+
+	get siteStates(): LocalStates {
+		return this.#options.siteStates;
+	}
+
+	/** Names of the feature columns in this organization's file; undefined where it has no such data set. */
+	headerOf(set: string): readonly string[] | undefined {
+		return this.#options.datasets.get(set)?.columns;
+	}
+
+	/**
+	 * Sizes a job's noise on the pool: a proposal is anybody's, and must not hold up the event loop.
+	 * @param submitter whose proposals share a turn, so that many of one member delay no other's
+	 */
+	async plan(spec: ResolvedSpecification, participation: Participation, submitter: PeerId): Promise<JobPlan> {
+		const answer = await this.#planned({ kind: "plan", spec, participation }, submitter);
+		return techniqueOf(spec).jobPlan(spec, participation, answerOf(answer, "planned").plan);
+	}
+
+	/** What a job takes under each protocol that it may have, the quickest one first. */
+	async compareProtocols(job: OpenJob, circumstances: Circumstances): Promise<readonly ProtocolEstimate[]> {
+		const answer = await this.#planned({ kind: "compareProtocols", job, circumstances }, this.self);
+		return answerOf(answer, "protocols").estimates;
+	}
+
+	async quickestProtocol(job: OpenJob, circumstances: Circumstances): Promise<string> {
+		const answer = await this.#planned({ kind: "quickestProtocol", job, circumstances }, this.self);
+		return answerOf(answer, "protocol").name;
+	}
+
+	#planned(task: WorkerTask, submitter: PeerId): Promise<WorkerResult> {
+		return this.#options.pool.run(task, { group: `plans of ${submitter}`, timeoutMs: PLAN_TIMEOUT_MS });
+	}
+
+	/** @typeParam Tasks - what techniques do for one kind of run, as their `workerTasks` have it */
+	tasks<Tasks extends Record<keyof Tasks, Task>>(): WorkerTasks<Tasks> {
+		return async (job, name, task, transfer) => {
+			const held = WITH_RECORDS.has(name) ? this.#held(job) : undefined;
+			if (held !== undefined) {
+				const { attachedJobs } = this.#options.datasets;
+				const asked = { name, task: task as { readonly round: number } };
+				const site = this.#siteJob(job);
+				return (await attachedJobs.perform(held.trainer, held.dataset, site, asked, transfer)) as never;
+			}
+			const records = WITH_RECORDS.has(name) ? await this.#recordsOf(job) : undefined;
+			const worked = { kind: "site", job: { ...this.#siteJob(job), records }, name, task } as const;
+			return answerOf(await this.run(job, worked, transfer), "site").result as never;
+		};
+	}
+
+	/** Jobs share the threads' time evenly, whatever the size of their tasks. */
+	run(
+		{ jobId }: Pick<StartedJob, "jobId">,
+		task: WorkerTask,
+		transfer: readonly ArrayBuffer[] = [],
+	): Promise<WorkerResult> {
+		const { pool, taskTimeoutMs: timeoutMs } = this.#options;
+		return this.uses.count(jobId, (onMeasured) =>
+			pool.run(task, { group: jobId, timeoutMs, transfer, onMeasured }),
+		);
+	}
+
+	/**
+	 * Records in memory; undefined where passes over them are all that the job takes.
+	 * @throws AlthingError `job.no_data`, `data.changed` when the file is another than was registered
+	 */
+	async #recordsOf(job: ChargedJob): Promise<LocalRecords | undefined> {
+		const { jobId, spec, plan } = job;
+		const { datasets } = this.#options;
+		const dataset = this.#dataset(job);
+		if (plan.passes.kind === "sums" || plan.passes.kind === "tally" || dataset.streamed !== undefined)
+			return undefined;
+		const { set, description } = spec.data;
+		await datasets.requireUnchanged(set);
+		const known = this.#records.get(jobId);
+		if (known !== undefined) return known;
+		const records =
+			plan.passes.kind === "rounds" || plan.passes.kind === "histograms"
+				? datasets
+						.parts(set, description, { float32Codes: plan.passes.kind === "histograms" })
+						.then((parts) => ({ kind: "parts", ...parts }) as const)
+				: this.#whole(job);
+		this.#records.set(jobId, records);
+		// The next round tries again.
+		records.catch(() => this.#records.delete(jobId));
+		return records;
+	}
+
+	/** All of them, in the order of the other organizations where the job has them in one. */
+	async #whole({ jobId, spec }: ChargedJob): Promise<Extract<LocalRecords, { kind: "whole" }>> {
+		const { datasets, siteStates } = this.#options;
+		const dataset = await datasets.records(spec.data.set, spec.data.description);
+		if (traitsOf(spec).alignment === undefined) return { kind: "whole", dataset };
+		const order = await siteStates.order(jobId);
+		if (order === undefined)
+			throw new AlthingError("workers.protocol", "the job's records are not in the common order yet");
+		return { kind: "whole", dataset: gather(dataset, order.rows, SharedArrayBuffer), digest: order.digest };
+	}
+
+	/** What comparing keys takes, on a worker thread: see keyTasks.ts. */
+	async onKeys<Name extends keyof KeyTasks>(
+		job: Pick<StartedJob, "jobId">,
+		name: Name,
+		...given: Parameters<KeyTasks[Name]>
+	): Promise<ReturnType<KeyTasks[Name]>> {
+		return answerOf(await this.run(job, { kind: "keys", name, given }), "keys").result as never;
+	}
+
+	/**
+	 * Keys of the job's records, in the order of the file.
+	 * @throws AlthingError `job.no_data`, `job.no_key`, `data.changed` when the file is another than was registered
+	 */
+	async keys({ spec }: Pick<ChargedJob, "spec">): Promise<readonly string[]> {
+		const { datasets } = this.#options;
+		const { set, description } = spec.data;
+		this.#dataset({ spec });
+		await datasets.requireUnchanged(set);
+		const { keys } = await datasets.records(set, description, { withKeys: true });
+		if (keys !== undefined) return keys;
+		throw new AlthingError("job.no_key", `data set ${set} is not registered with a key column any more`);
+	}
+
+	/**
+	 * What a round needs of a pass over the records, by the job's own thread.
+	 * @param onAway told when a trainer holds the records and is away, which is then waited for
+	 * @returns undefined where the records are in memory, or a trainer is asked about them step by step
+	 * @throws AlthingError `data.cannot_stream`, `job.no_data`, and as {@link requireCurrentFit}
+	 */
+	async streamed(
+		job: ChargedJob,
+		round: number,
+		state: Uint8Array,
+		own?: Uint8Array,
+		onAway?: () => void,
+	): Promise<StreamedPart | undefined> {
+		const { jobId, spec, plan } = job;
+		requireCurrentFit(job, this.#dataset(job), this.self);
+		const { datasets, backend } = this.#options;
+		const { streams } = datasets;
+		const { passes } = plan;
+		if (passes.kind === "sums")
+			return { kind: "sums", sums: await streams.sums(datasets.source(spec.data.set), passes.query) };
+		if (passes.kind === "tally") {
+			const source = datasets.source(spec.data.set);
+			const models = await this.#options.evaluatedModels.released(passes.models, source.description);
+			const question = { models, shape: passes.shape, by: passes.by, site: passes.sites.indexOf(this.self) };
+			return { kind: "sums", sums: await streams.tally(source, question) };
+		}
+		if (passes.kind === "rounds") {
+			const held = this.#held({ spec });
+			if (held !== undefined) {
+				const { participants } = passes.plan;
+				await datasets.attachedJobs.untilAttached(held.trainer, { jobId, round, participants }, onAway);
+				return undefined;
+			}
+		}
+		const set = datasets.streamed(spec.data.set);
+		if (set === undefined) return undefined;
+		switch (passes.kind) {
+			case "rounds": {
+				const task = { set, spec: passes.spec, plan: passes.plan, backend, round, state, own };
+				return { kind: "round", round: await streams.round(jobId, task) };
+			}
+			case "histograms":
+				return {
+					kind: "sums",
+					sums: await streams.histograms(jobId, { set, spec: passes.spec, round, state }),
+				};
+			case "keys":
+				return undefined;
+			case "none":
+				throw new AlthingError("data.cannot_stream", passes.because);
+		}
+	}
+
+	/**
+	 * A pass over the keys of the job's records, which are never in memory.
+	 * @throws AlthingError `job.no_data`, `data.*`, `psi.same_keys`
+	 */
+	overKeys<Kind extends KeyPass["kind"]>(job: ChargedJob, pass: KeyPass<Kind>): Promise<KeyPassResult<Kind>> {
+		this.#dataset(job);
+		const { datasets } = this.#options;
+		return datasets.streams.overKeys(datasets.source(job.spec.data.set), pass);
+	}
+
+	/** For files that the job needs here while it is under way: they go when it ends. */
+	directoryOf(jobId: string): string {
+		return join(this.#options.resultsDirectory, ".under-way", jobId);
+	}
+
+	/** For files that later jobs go on with. */
+	get lastingDirectory(): string {
+		return join(this.#options.resultsDirectory, ".published");
+	}
+
+	/** Sealed on the disk. */
+	collection<T>(name: string, schema: z.ZodType<T>): Collection<T> {
+		return this.#options.store.collection(name, schema as never) as Collection<T>;
+	}
+
+	/** When the job's data set was registered: it is another one afterwards. @throws AlthingError `job.no_data` */
+	registeredAt(job: Pick<ChargedJob, "spec">): string {
+		return this.#dataset(job).addedAt;
+	}
+
+	/** The public size of the job's dataset, in records. @throws AlthingError `job.no_data` */
+	publicRecords(job: Pick<ChargedJob, "spec">): number {
+		const { trainingRows, heldOutRows } = publicSizes(this.#dataset(job));
+		return trainingRows + heldOutRows;
+	}
+
+	/** The round's contribution has been computed: {@link charge} pays for it. */
+	hold({ jobId }: ChargedJob, round: number, contribution: Contribution): void {
+		const chargeId = `${jobId}/${round}/${toHex(randomBytes(8))}`;
+		const { samplerDistance, level, participations, own } = contribution;
+		const held: HeldContribution = { chargeId, samplerDistance, level, participations, own };
+		this.#contributions.set(`${jobId}/${round}`, held);
+	}
+
+	/**
+	 * Charges what the round's contribution costs, durably, before it leaves.
+	 * @throws AlthingError `budget.exceeded`, `budget.no_contribution`
+	 */
+	async charge(job: ChargedJob, round: number, attempt: number): Promise<void> {
+		const { spec, jobId } = job;
+		const contribution = this.#contributions.get(`${jobId}/${round}`);
+		if (contribution === undefined) {
+			throw new AlthingError(
+				"budget.no_contribution",
+				`there is no contribution of round ${round + 1} to charge for`,
+			);
+		}
+		const { chargeId, samplerDistance, level = 0, participations = [], own } = contribution;
+		const paid = this.#paidFor(job);
+		const pays = contribution.pays ?? participations.filter((name) => !paid.has(name));
+		const release = { round, level, samplerDistance, newCycles: pays.length };
+		const requests = chargeRequests(job, release, chargeId, attempt);
+		try {
+			await this.#options.budgets.charge(requests);
+		} catch (error) {
+			throw withPeoplesRound(error, round);
+		}
+		// A private step of an own part of a vertical job is one draw of noise, even if its round is void.
+		const standing = traitsOf(spec).siteState === "standing";
+		if (own !== undefined) await this.siteStates.propose(jobId, round, attempt, own, standing);
+		contribution.pays = pays;
+		for (const name of pays) paid.add(name);
+	}
+
+	/**
+	 * Buffered rounds: refuses a contribution that the budget could not pay for now. Charges nothing.
+	 * @throws AlthingError as {@link charge}
+	 */
+	async checkBudget(job: ChargedJob, round: number, samplerDistance: number): Promise<void> {
+		const release = { round, level: 0, samplerDistance, newCycles: 0 };
+		try {
+			await this.#options.budgets.check(chargeRequests(job, release, `${job.jobId}/${round}/check`, 0));
+		} catch (error) {
+			throw withPeoplesRound(error, round);
+		}
+	}
+
+	/** Names of the job's participations that are charged already: read from the ledger after a start. */
+	#paidFor({ jobId, plan, submitter }: ChargedJob): Set<string> {
+		const { ledger } = this.#options.budgets;
+		const paid =
+			this.#paid.get(jobId) ??
+			plan.paidParticipations?.(ledger.history(jobId), submitter === this.self) ??
+			new Set<string>();
+		this.#paid.set(jobId, paid);
+		return paid;
+	}
+
+	/**
+	 * As {@link finalise}, for protocols that open at most one attempt at a round. All other attempts are refunded;
+	 * none is while the opened one is unknown.
+	 * @returns the charges that became final now
+	 */
+	async settle(jobId: string, decided: SettledRound): Promise<readonly ChargeView[]> {
+		const { budgets } = this.#options;
+		const { round, attempt } = decided;
+		const charges = budgets.ledger.chargesOf(jobId, round);
+		const unopened = new Set(
+			charges
+				.flatMap(({ liveAttempts }) => liveAttempts)
+				.filter((one) => attempt !== undefined && one !== attempt),
+		);
+		for (const one of unopened)
+			for (const { chargeId } of chargesBuried(charges, one)) await budgets.refund(chargeId, one);
+		return await this.finalise(jobId, decided);
+	}
+
+	/**
+	 * The round is decided: the site's own state is settled, and if its part was released, the charges for it become
+	 * final. Nothing is refunded.
+	 * @returns the charges that became final now
+	 */
+	async finalise(jobId: string, decided: SettledRound): Promise<readonly ChargeView[]> {
+		const { budgets } = this.#options;
+		const { round, outcome, attempt, survivors } = decided;
+		await this.siteStates.settle(jobId, decided);
+		this.#contributions.delete(`${jobId}/${round}`);
+		if (outcome !== "released" || !survivors.includes(this.self)) return [];
+		const released = chargesReleased(budgets.ledger.chargesOf(jobId, round), attempt);
+		await Promise.all(released.map(({ chargeId }) => budgets.finalise(chargeId)));
+		return released;
+	}
+
+	/** How often a round was charged for: the number of the next attempt at it. */
+	attempts(jobId: string, round: number): number {
+		const charged = this.#options.budgets.ledger.chargesOf(jobId, round);
+		return 1 + Math.max(-1, ...charged.flatMap(({ liveAttempts }) => liveAttempts));
+	}
+
+	/** Charges of a round that are final. */
+	finalCharges(jobId: string, round: number): readonly ChargeView[] {
+		return this.#options.budgets.ledger.chargesOf(jobId, round).filter(({ state }) => state === "released");
+	}
+
+	/** The job has ended here: gives back what it holds in memory, here and in every worker. */
+	forget(jobId: string): void {
+		this.#paid.delete(jobId);
+		this.#records.delete(jobId);
+		this.uses.forget(jobId);
+		this.#options.pool.tell({ kind: "forget", jobId });
+		void this.#options.datasets.streams.forget(jobId);
+		void this.#options.datasets.attachedJobs.forget(jobId);
+		void this.#deleteFilesOf(jobId);
+	}
+
+	/** A node that was killed at the end of a job has its files left. */
+	async deleteFilesOfEnded(hasEnded: (jobId: string) => boolean): Promise<void> {
+		const left = await readdir(this.directoryOf("")).catch(() => []);
+		await Promise.all(left.filter(hasEnded).map((jobId) => this.#deleteFilesOf(jobId)));
+	}
+
+	/** Rejects never: it is not waited for where a job ends. */
+	async #deleteFilesOf(jobId: string): Promise<void> {
+		try {
+			// A pass over the keys may still be writing there, and find its folder gone.
+			await rm(this.directoryOf(jobId), { recursive: true, force: true, maxRetries: 5 });
+		} catch (error) {
+			this.#options.log.error({ job: jobId, err: error }, "files of a job that is over could not be deleted");
+		}
+	}
+
+	/** The job's data set where a trainer holds its records. @throws AlthingError `job.no_data` */
+	#held(job: Pick<ChargedJob, "spec">) {
+		const dataset = this.#dataset(job);
+		const trainer = trainerOf(dataset);
+		return trainer === undefined ? undefined : { dataset, trainer };
+	}
+
+	/** @throws AlthingError `job.no_data` */
+	#dataset({ spec }: Pick<ChargedJob, "spec">): RegisteredDataset {
+		const dataset = this.#options.datasets.get(spec.data.set);
+		if (dataset !== undefined) return dataset;
+		throw new AlthingError(
+			"job.no_data",
+			`data set ${spec.data.set} is not registered here any more; add it again and resume the job`,
+		);
+	}
+
+	#siteJob({ jobId, spec, plan, submitter }: ChargedJob): LocalJob {
+		// Who only computes has no data set of that name, or none that is asked for.
+		const brings = traitsOf(spec).bringsRecords?.(this.self) ?? true;
+		const dataset = brings ? this.#dataset({ spec }) : undefined;
+		return {
+			jobId,
+			spec,
+			plan: plan.planned,
+			planHash: toHex(plan.hash),
+			description: (spec.data.description ?? dataset?.description) as DatasetSchema,
+			submitted: submitter === this.self,
+			splitKey: dataset?.splitKey ?? new Uint8Array(),
+			backend: this.#options.backend,
+			threads: 1,
+		};
+	}
+}
+
+/** The ledger counts rounds from 0, as its records do; whoever reads why a site is left out counts from 1. */
+function withPeoplesRound(error: unknown, round: number): unknown {
+	if (!(error instanceof AlthingError)) return error;
+	const message = error.message.replace(`round ${round} of`, `round ${round + 1} of`);
+	return new AlthingError(error.code, message, error.facts, { cause: error });
+}
+
+function chargeRequests(
+	{ plan, spec, jobId, submitter }: ChargedJob,
+	release: Parameters<ChargedJob["plan"]["charges"]>[0],
+	chargeId: string,
+	attempt: number,
+): ChargeRequest[] {
+	return plan.charges(release).map(({ partition, event, extraDelta, standing = false }) => ({
+		partition,
+		event,
+		extraDelta,
+		dataset: spec.data.set,
+		jobId,
+		round: release.round,
+		attempt,
+		chargeId: `${chargeId}/${partition}${standing ? STANDING : ""}`,
+		analyst: submitter,
+	}));
+}

@@ -1,0 +1,106 @@
+/**
+ * The worker thread that trains, masks and applies: everything of a job that takes more than a few ms. It starts with
+ * what training a network takes; all else loads with its first task.
+ */
+
+import { AlthingError } from "../../../crypto/error.ts";
+import { JobCache, WARM_BYTES } from "../../../src/jobs/jobCache.ts";
+import type { LocalJob, LocalOutcome, Specification, Technique } from "../../../src/jobs/technique.ts";
+import { createTrainer } from "../../../src/learning/trainer.ts";
+import { tightAnswer } from "../../../src/privacy/budget/statement.ts";
+import { modelOf } from "../../../src/techniques/training/plan/plan.ts";
+import { training } from "../../../src/techniques/training/technique.ts";
+import { isTreeJob } from "../../../src/techniques/trees/job/treeKinds.ts";
+import { keepCompiledCode } from "../../lifecycle/compiledCode.ts";
+import { serveTasks, type TaskOutcome } from "../../workers/serveTasks.ts";
+import type { WorkerResult, WorkerTask } from "../trainingTasks.ts";
+
+/** Jobs this worker has taken up. */
+const sites = new JobCache(WARM_BYTES);
+const workerTasks = new Map<Technique, Promise<WorkerTasks>>();
+type WorkerTasks = Readonly<
+	Record<string, ((job: LocalJob, task: unknown) => Promise<LocalOutcome<unknown>>) | undefined>
+>;
+
+async function techniqueOf(spec: Specification): Promise<Technique> {
+	if (spec.technique === training.name && !isTreeJob(spec)) return training;
+	return (await import("../../../src/catalog/techniques.ts")).techniqueOf(spec);
+}
+
+async function atSite({
+	job,
+	name,
+	task,
+}: Extract<WorkerTask, { kind: "site" }>): Promise<TaskOutcome<WorkerResult>> {
+	const technique = await techniqueOf(job.spec);
+	const tasks = workerTasks.get(technique) ?? (technique.workerTasks(sites) as Promise<WorkerTasks>);
+	workerTasks.set(technique, tasks);
+	const perform = (await tasks)[name];
+	if (perform === undefined)
+		throw new AlthingError("workers.protocol", `a ${technique.name} job has no ${name}`);
+	const { result, transfer = [] } = await perform(job, task);
+	return { result: { kind: "site", result }, transfer };
+}
+
+async function run(task: WorkerTask): Promise<TaskOutcome<WorkerResult>> {
+	switch (task.kind) {
+		case "plan": {
+			const { spec, participation } = task;
+			return { result: { kind: "planned", plan: (await techniqueOf(spec)).plan(spec, participation) } };
+		}
+		case "compareProtocols": {
+			const { compareProtocols } = await import("../../../src/catalog/protocolChoice.ts");
+			return {
+				result: { kind: "protocols", estimates: await compareProtocols(task.job, task.circumstances) },
+			};
+		}
+		case "quickestProtocol": {
+			const { quickestProtocol } = await import("../../../src/catalog/protocolChoice.ts");
+			return { result: { kind: "protocol", name: await quickestProtocol(task.job, task.circumstances) } };
+		}
+		case "site":
+			return atSite(task);
+		case "aggregate": {
+			const { buffersOf, runPiece } = await import("../../../protocols/aggregation/pieces.ts");
+			const result = runPiece(task.piece);
+			return { result: { kind: "aggregated", result }, transfer: buffersOf(result) };
+		}
+		case "account":
+			return { result: { kind: "accounted", stated: tightAnswer(task.question) } };
+		case "keys": {
+			const { performOnKeys } = await import("./keyTasks.ts");
+			return { result: { kind: "keys", result: performOnKeys(task.name, task.given) } };
+		}
+		case "predict": {
+			const model = modelOf(task.spec);
+			const trainer = await createTrainer({ model });
+			try {
+				const outputs = await trainer.predict(task.parameters, task.features);
+				return { result: { kind: "predictions", outputs } };
+			} finally {
+				await trainer.dispose();
+			}
+		}
+		case "trees": {
+			const { performOnTrees } = await import("../../models/trees/treeTasks.ts");
+			return { result: { kind: "trees", answer: performOnTrees(task.task) } };
+		}
+		case "costOfQuestion": {
+			const { costOfQuestion } = await import("./queryWork.ts");
+			return { result: { kind: "questionCost", cost: costOfQuestion(task.data, task.question) } };
+		}
+		case "answerQuestion": {
+			const { answerQuestion } = await import("./queryWork.ts");
+			return {
+				result: { kind: "questionAnswer", answer: answerQuestion(task.data, task.question, task.asked) },
+			};
+		}
+		case "forget": {
+			await sites.forget(task.jobId);
+			if (workerTasks.size > 0) keepCompiledCode();
+			return { result: { kind: "done" } };
+		}
+	}
+}
+
+serveTasks<WorkerTask, WorkerResult>(run);

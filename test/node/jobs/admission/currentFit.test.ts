@@ -1,0 +1,43 @@
+/** A dataset can be removed and added again after a job was accepted. */
+import { expect, it } from "vitest";
+import { type ChargedJob, LocalWork } from "../../../../node/jobs/tasks/localWork.ts";
+import { digitsJob } from "../../../src/techniques/training/federation.ts";
+
+const digits = digitsJob();
+/** Its public batch has room for 1,000 training records. */
+const spec = {
+	...digits,
+	privacy: { ...digits.privacy, samplingRate: 0.25 },
+	training: { ...digits.training, expectedBatch: 250 },
+};
+
+function beginRound(registered: object, job: object = {}): Promise<unknown> {
+	const dataset = { path: "/digits.csv", description: spec.data.description, heldOutRows: 0, ...registered };
+	const datasets = { get: () => dataset, streamed: () => undefined };
+	const site = new LocalWork({ self: { peer: "a" }, datasets, store: { collection() {} } } as never);
+	const charged = { jobId: "job", spec, submitter: "b", plan: { passes: { kind: "rounds" } }, ...job };
+	return site.streamed(charged as unknown as ChargedJob, 0, new Uint8Array());
+}
+
+it("contributes while the public size fits the job", async () => {
+	await expect(beginRound({ trainingRows: 1000 })).resolves.toBeUndefined();
+});
+
+it.each([1000, 1001])("goes by the declared capacity, not by %i records", async (trainingRows) => {
+	await expect(beginRound({ trainingRows, capacity: 5000 })).rejects.toMatchObject({
+		code: "job.batch_too_small",
+	});
+});
+
+it("reads no record of a dataset that now has another schema", async () => {
+	const description = { ...spec.data.description, name: "other" };
+	await expect(beginRound({ trainingRows: 10, description })).rejects.toMatchObject({
+		code: "policy.other_description",
+		message: expect.stringContaining("resume the job"),
+	});
+});
+
+it("lets a job continue that release 0.1 accepted by the exact size", async () => {
+	const job = { isOfOldRelease: true };
+	await expect(beginRound({ trainingRows: 1000, capacity: 5000 }, job)).resolves.toBeUndefined();
+});
