@@ -1,6 +1,6 @@
 /** Which federation sizes a job allows, the charter's rules at each, and how many nodes a round can do without. */
 import { AlthingError } from "../crypto/error.ts";
-import { requireCharter } from "../node/jobs/acceptance.ts";
+import { requireCharter } from "../node/jobs/admission/acceptance.ts";
 import { cohortTreeOf } from "../node/jobs/admission/cohortTree.ts";
 import { participationOf } from "../node/jobs/admission/selection.ts";
 import { cohortShapes } from "../protocols/aggregation/hierarchy/index.ts";

@@ -25,9 +25,12 @@ export const AREAS: Readonly<Record<string, Area>> = {
 		otherTests: ["test/src/privacy/budget/accounts.test.ts", "test/src/privacy/budget/ledger.test.ts"],
 	},
 	policy: {
-		files: { "node/jobs/acceptance.ts": ALL, "node/jobs/admission/proposalLimits.ts": ALL },
+		files: { "node/jobs/admission/acceptance.ts": ALL, "node/jobs/admission/proposalLimits.ts": ALL },
 		edgeTests: ["test/limits/policy.test.ts"],
-		otherTests: ["test/node/jobs/admission/proposalLimits.test.ts", "test/node/jobs/acceptance.test.ts"],
+		otherTests: [
+			"test/node/jobs/admission/proposalLimits.test.ts",
+			"test/node/jobs/admission/acceptance.test.ts",
+		],
 	},
 	thresholds: {
 		files: {

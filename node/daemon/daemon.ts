@@ -36,7 +36,7 @@ import { AllJobs } from "../jobs/allJobs.ts";
 import { Jobs, type JobsOptions } from "../jobs/jobs.ts";
 import { nobodyElse, ownCharter, ownFederationId } from "../jobs/singleOrganization.ts";
 import { LocalStates } from "../jobs/tasks/localStates.ts";
-import { answerOf, type WorkerResult, type WorkerTask } from "../jobs/trainingTasks.ts";
+import { answerOf, type WorkerResult, type WorkerTask } from "../jobs/tasks/trainingTasks.ts";
 import { openKeystore } from "../keystore/keystore.ts";
 import { keepCompiledCode } from "../lifecycle/compiledCode.ts";
 import { emptyFolder, hasRunBefore, prepareDataDirectory } from "../lifecycle/dataDirectory.ts";

@@ -17,7 +17,7 @@ import type { Federation } from "../federation/federation.ts";
 import { NamedBudgets } from "../federation/namedBudgets.ts";
 import { Inbox } from "../inbox/inbox.ts";
 import type { AllJobs } from "../jobs/allJobs.ts";
-import type { WorkerResult, WorkerTask } from "../jobs/trainingTasks.ts";
+import type { WorkerResult, WorkerTask } from "../jobs/tasks/trainingTasks.ts";
 import type { Models } from "../models/models.ts";
 import { examineNode } from "../monitoring/doctor.ts";
 import { Resources } from "../monitoring/resources.ts";

@@ -19,12 +19,12 @@ import {
 	refusalByMemory,
 	requireCharter,
 	requireMessageRoom,
-} from "./acceptance.ts";
+} from "./admission/acceptance.ts";
+import { costsOf, outlookOf } from "./admission/budgetOutlook.ts";
 import { declaredSize, sizedFor } from "./admission/declaredSize.ts";
 import type { KeyChecks } from "./admission/keyChecks.ts";
 import { keysPerYearOf } from "./admission/keyQuota.ts";
 import type { StartingParameters } from "./admission/startingParameters.ts";
-import { costsOf, outlookOf } from "./budgetOutlook.ts";
 import type { JobProgress } from "./jobProgress.ts";
 import type { JobRuntime } from "./runtime/jobRuntime.ts";
 import type { Decision, JobEntries } from "./state/auditEntries.ts";

@@ -40,7 +40,7 @@ import type { StartingModels } from "../models/startingModels.ts";
 import { MAX_ANNOUNCEMENT_BYTES, type Network } from "../network/port.ts";
 import type { Store } from "../store/index.ts";
 import type { WorkerPool } from "../workers/workerPool.ts";
-import { type JobPolicy, requireMessageRoom } from "./acceptance.ts";
+import { type JobPolicy, requireMessageRoom } from "./admission/acceptance.ts";
 import { KeyChecks } from "./admission/keyChecks.ts";
 import { hasRoom, outdated, type UnstartedJob } from "./admission/proposalLimits.ts";
 import { StartingParameters } from "./admission/startingParameters.ts";
@@ -69,7 +69,7 @@ import { detailOf, noticesOf, splitRounds, summaryOf } from "./status/jobViews.t
 import type { JobUse } from "./tasks/jobUse.ts";
 import type { LocalStates } from "./tasks/localStates.ts";
 import { LocalWork } from "./tasks/localWork.ts";
-import type { WorkerResult, WorkerTask } from "./trainingTasks.ts";
+import type { WorkerResult, WorkerTask } from "./tasks/trainingTasks.ts";
 
 /** What the jobs need of the daemon. */
 export interface JobsOptions extends JobProgressOptions {

@@ -15,7 +15,7 @@ import {
 import { asProposed } from "../../src/catalog/techniques.ts";
 import type { Participation } from "../../src/jobs/participation.ts";
 import type { JobPlan, JobPlanRequest } from "../api/services.ts";
-import { requireCharter } from "./acceptance.ts";
+import { requireCharter } from "./admission/acceptance.ts";
 import type { JobsOptions } from "./jobs.ts";
 import type { LocalWork } from "./tasks/localWork.ts";
 

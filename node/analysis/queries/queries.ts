@@ -26,7 +26,7 @@ import type {
 	QuestionAnswer,
 	QuestionCost,
 } from "../../jobs/tasks/queryWork.ts";
-import { answerOf, type WorkerResult, type WorkerTask } from "../../jobs/trainingTasks.ts";
+import { answerOf, type WorkerResult, type WorkerTask } from "../../jobs/tasks/trainingTasks.ts";
 import type { Store } from "../../store/index.ts";
 import type { WorkerPool } from "../../workers/workerPool.ts";
 

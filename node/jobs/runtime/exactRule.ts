@@ -2,7 +2,7 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Charter } from "../../../protocols/federation/index.ts";
 import type { AuditLog } from "../../audit/auditLog.ts";
-import type { JobPolicy } from "../acceptance.ts";
+import type { JobPolicy } from "../admission/acceptance.ts";
 import { hasExactResult } from "./jobDisclosure.ts";
 import type { JobRuntime } from "./jobRuntime.ts";
 

@@ -25,7 +25,7 @@ import type { Participation } from "../../../src/jobs/participation.ts";
 import type { Characteristics } from "../../../src/techniques/training/selection/selectionChoice.ts";
 import { MachineDriver } from "../../machineDriver.ts";
 import type { Packet } from "../../network/port.ts";
-import type { Planner } from "../acceptance.ts";
+import type { Planner } from "../admission/acceptance.ts";
 import { largestDeclared } from "../admission/declaredSize.ts";
 import { declaredFor, leastParticipants, participationOf } from "../admission/selection.ts";
 import { channelOf, type Generation, type Run, type RunEvent, type RunSurroundings } from "../runs/run.ts";

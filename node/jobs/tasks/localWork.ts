@@ -33,10 +33,10 @@ import type { WorkerPool } from "../../workers/workerPool.ts";
 import { requireCurrentFit } from "../admission/currentFit.ts";
 import { KeyQuota, type KeyQuotaOptions } from "../admission/keyQuota.ts";
 import type { StartedJob } from "../runs/run.ts";
-import { answerOf, type WorkerResult, type WorkerTask } from "../trainingTasks.ts";
 import { JobUses } from "./jobUse.ts";
 import type { KeyTasks } from "./keyTasks.ts";
 import type { LocalStates, SettledRound } from "./localStates.ts";
+import { answerOf, type WorkerResult, type WorkerTask } from "./trainingTasks.ts";
 
 /** Longer than any plan takes: what does not end by then is no job to take part in. */
 const PLAN_TIMEOUT_MS = 60_000;

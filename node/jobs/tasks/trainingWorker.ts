@@ -13,7 +13,7 @@ import { training } from "../../../src/techniques/training/technique.ts";
 import { isTreeJob } from "../../../src/techniques/trees/job/treeKinds.ts";
 import { keepCompiledCode } from "../../lifecycle/compiledCode.ts";
 import { serveTasks, type TaskOutcome } from "../../workers/serveTasks.ts";
-import type { WorkerResult, WorkerTask } from "../trainingTasks.ts";
+import type { WorkerResult, WorkerTask } from "./trainingTasks.ts";
 
 /** Jobs this worker has taken up. */
 const sites = new JobCache(WARM_BYTES);

@@ -5,7 +5,7 @@ import type { Budgets } from "../../../node/budget/budgets.ts";
 import type { JobsOptions } from "../../../node/jobs/jobs.ts";
 import { performOnKeys } from "../../../node/jobs/tasks/keyTasks.ts";
 import { LocalStates } from "../../../node/jobs/tasks/localStates.ts";
-import type { WorkerTask } from "../../../node/jobs/trainingTasks.ts";
+import type { WorkerTask } from "../../../node/jobs/tasks/trainingTasks.ts";
 import type { Store } from "../../../node/store/index.ts";
 import { runPiece } from "../../../protocols/aggregation/index.ts";
 import type { Charter } from "../../../protocols/federation/index.ts";

@@ -12,7 +12,7 @@ import {
 } from "../../../crypto/primitives/identity.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
 import { Jobs } from "../../../node/jobs/jobs.ts";
-import type { WorkerTask } from "../../../node/jobs/trainingTasks.ts";
+import type { WorkerTask } from "../../../node/jobs/tasks/trainingTasks.ts";
 import type { Packet } from "../../../node/network/port.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
 import {

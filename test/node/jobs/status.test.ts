@@ -12,7 +12,7 @@ import {
 import { Budgets } from "../../../node/budget/budgets.ts";
 import { jobStatusText } from "../../../node/cli/jobs/jobText.ts";
 import { Jobs } from "../../../node/jobs/jobs.ts";
-import type { WorkerTask } from "../../../node/jobs/trainingTasks.ts";
+import type { WorkerTask } from "../../../node/jobs/tasks/trainingTasks.ts";
 import { openStore } from "../../../node/store/index.ts";
 import { realClock, SimulatedWorld } from "../../../testnet/simulate/network.ts";
 import { jobsOptions, onThisThread } from "./jobsOptions.ts";

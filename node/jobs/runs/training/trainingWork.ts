@@ -17,7 +17,7 @@ import type { ChargeView } from "../../../../src/privacy/budget/charges.ts";
 import { type CorrelationHistory, historyBuffers } from "../../../../src/privacy/correlatedNoise/encoder.ts";
 import type { SettledRound } from "../../tasks/localStates.ts";
 import type { ChargedJob, LocalWork, WorkerTasks } from "../../tasks/localWork.ts";
-import { answerOf } from "../../trainingTasks.ts";
+import { answerOf } from "../../tasks/trainingTasks.ts";
 import type { Recovered } from "../run.ts";
 import { UnsentUpdates } from "./unsentUpdates.ts";
 

@@ -10,7 +10,7 @@ import type { CallContext } from "../../../../node/api/services.ts";
 import { Budgets } from "../../../../node/budget/budgets.ts";
 import type { Datasets, RegisteredDataset } from "../../../../node/data/datasets.ts";
 import { answerQuestion, costOfQuestion } from "../../../../node/jobs/tasks/queryWork.ts";
-import type { WorkerResult, WorkerTask } from "../../../../node/jobs/trainingTasks.ts";
+import type { WorkerResult, WorkerTask } from "../../../../node/jobs/tasks/trainingTasks.ts";
 import { openStore, type Store } from "../../../../node/store/index.ts";
 import { auditLedger } from "../../../../src/privacy/budget/audit.ts";
 import { parseEntry } from "../../../../src/privacy/budget/records.ts";

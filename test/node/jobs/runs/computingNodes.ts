@@ -9,7 +9,7 @@ import {
 	signingKeyFromSeed,
 } from "../../../../crypto/primitives/identity.ts";
 import { Budgets } from "../../../../node/budget/budgets.ts";
-import type { JobPolicy } from "../../../../node/jobs/acceptance.ts";
+import type { JobPolicy } from "../../../../node/jobs/admission/acceptance.ts";
 import { Jobs } from "../../../../node/jobs/jobs.ts";
 import type { Network } from "../../../../node/network/port.ts";
 import { openStore, type Store } from "../../../../node/store/index.ts";

@@ -11,7 +11,7 @@ import {
 import { BudgetOffice } from "../../../../node/budget/budgetService.ts";
 import { Budgets } from "../../../../node/budget/budgets.ts";
 import { Jobs } from "../../../../node/jobs/jobs.ts";
-import type { WorkerTask } from "../../../../node/jobs/trainingTasks.ts";
+import type { WorkerTask } from "../../../../node/jobs/tasks/trainingTasks.ts";
 import { openStore, type Store } from "../../../../node/store/index.ts";
 import { parseAnyJob } from "../../../../src/catalog/specification.ts";
 import { JobCache } from "../../../../src/jobs/jobCache.ts";

@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { TrainingWork } from "../../../../node/jobs/runs/training/trainingWork.ts";
 import { type ChargedJob, LocalWork, type LocalWorkOptions } from "../../../../node/jobs/tasks/localWork.ts";
-import type { WorkerTask } from "../../../../node/jobs/trainingTasks.ts";
+import type { WorkerTask } from "../../../../node/jobs/tasks/trainingTasks.ts";
 import type { ContributeTask } from "../../../../src/jobs/sumRounds.ts";
 import type { CorrelationHistory } from "../../../../src/privacy/correlatedNoise/encoder.ts";
 import { combine } from "../../../../src/privacy/correlatedNoise/encoder.ts";

@@ -1,15 +1,15 @@
 /** Tasks that the node hands to its worker threads, and what comes back: plain data only. */
-import { AlthingError } from "../../crypto/error.ts";
-import type { PieceResult, VectorPiece } from "../../protocols/aggregation/index.ts";
-import type { Circumstances, OpenJob, ProtocolEstimate } from "../../src/catalog/protocolChoice.ts";
-import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
-import type { Participation } from "../../src/jobs/participation.ts";
-import type { LocalJob } from "../../src/jobs/technique.ts";
-import type { Stated, TightQuestion } from "../../src/privacy/budget/statement.ts";
-import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
-import type { TreeAnswers, TreeTask } from "../models/trees/treeTasks.ts";
-import type { KeyTasks } from "./tasks/keyTasks.ts";
-import type { Asked, QueriedData, Question, QuestionAnswer, QuestionCost } from "./tasks/queryWork.ts";
+import { AlthingError } from "../../../crypto/error.ts";
+import type { PieceResult, VectorPiece } from "../../../protocols/aggregation/index.ts";
+import type { Circumstances, OpenJob, ProtocolEstimate } from "../../../src/catalog/protocolChoice.ts";
+import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
+import type { Participation } from "../../../src/jobs/participation.ts";
+import type { LocalJob } from "../../../src/jobs/technique.ts";
+import type { Stated, TightQuestion } from "../../../src/privacy/budget/statement.ts";
+import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
+import type { TreeAnswers, TreeTask } from "../../models/trees/treeTasks.ts";
+import type { KeyTasks } from "./keyTasks.ts";
+import type { Asked, QueriedData, Question, QuestionAnswer, QuestionCost } from "./queryWork.ts";
 
 export type WorkerTask =
 	/** Sizes a job's noise, which can take seconds. */

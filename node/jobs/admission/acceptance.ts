@@ -3,23 +3,23 @@
  * organization's own policy, its data and its budget, in that order.
  */
 
-import { AlthingError } from "../../crypto/error.ts";
-import type { PeerId } from "../../crypto/primitives/identity.ts";
-import type { ExactDisclosureRule } from "../../protocols/federation/charter/rules.ts";
-import type { Charter } from "../../protocols/federation/index.ts";
-import { queryEpsilonOf } from "../../src/catalog/queryEpsilon.ts";
-import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
-import { disclosureOf, techniqueOf, traitsOf } from "../../src/catalog/techniques.ts";
-import { inputCount } from "../../src/data/features/featureEncoder.ts";
-import type { DatasetSchema } from "../../src/data/schema.ts";
-import { exactItems } from "../../src/jobs/disclosure.ts";
-import type { Participation } from "../../src/jobs/participation.ts";
-import type { JobPlan, Passes } from "../../src/jobs/technique.ts";
-import type { BudgetLedger } from "../../src/privacy/budget/ledger.ts";
-import { cohortSecurityOf } from "./admission/cohortSecurity.ts";
-import { declaredSize, sizedFor } from "./admission/declaredSize.ts";
-import { charterMinimumOf, participationOf, requireSafeChoice } from "./admission/selection.ts";
+import { AlthingError } from "../../../crypto/error.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import type { ExactDisclosureRule } from "../../../protocols/federation/charter/rules.ts";
+import type { Charter } from "../../../protocols/federation/index.ts";
+import { queryEpsilonOf } from "../../../src/catalog/queryEpsilon.ts";
+import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
+import { disclosureOf, techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
+import { inputCount } from "../../../src/data/features/featureEncoder.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { exactItems } from "../../../src/jobs/disclosure.ts";
+import type { Participation } from "../../../src/jobs/participation.ts";
+import type { JobPlan, Passes } from "../../../src/jobs/technique.ts";
+import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
 import { costsOf, refusalByBudget } from "./budgetOutlook.ts";
+import { cohortSecurityOf } from "./cohortSecurity.ts";
+import { declaredSize, sizedFor } from "./declaredSize.ts";
+import { charterMinimumOf, participationOf, requireSafeChoice } from "./selection.ts";
 
 /** The organization's limits, from its configuration. */
 export interface JobPolicy {

@@ -1,16 +1,16 @@
 import { describe, expect, it } from "vitest";
-import { requireCharter } from "../../../node/jobs/acceptance.ts";
-import { cohortSecurityOf } from "../../../node/jobs/admission/cohortSecurity.ts";
-import { leastParticipants, participationOf } from "../../../node/jobs/admission/selection.ts";
-import { outlookOf, refusalByBudget } from "../../../node/jobs/budgetOutlook.ts";
-import { rulesSchema } from "../../../protocols/federation/index.ts";
-import { queryEpsilonOf } from "../../../src/catalog/queryEpsilon.ts";
-import { checkAnyJob } from "../../../src/catalog/specification.ts";
-import { gaussian } from "../../../src/privacy/accounting/events.ts";
-import type { ChangeRecord } from "../../../src/privacy/budget/changes.ts";
-import { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
-import { checkJobSpec, resolveJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
-import { charter, judge, keys, organizations, spec } from "./judging.ts";
+import { requireCharter } from "../../../../node/jobs/admission/acceptance.ts";
+import { outlookOf, refusalByBudget } from "../../../../node/jobs/admission/budgetOutlook.ts";
+import { cohortSecurityOf } from "../../../../node/jobs/admission/cohortSecurity.ts";
+import { leastParticipants, participationOf } from "../../../../node/jobs/admission/selection.ts";
+import { rulesSchema } from "../../../../protocols/federation/index.ts";
+import { queryEpsilonOf } from "../../../../src/catalog/queryEpsilon.ts";
+import { checkAnyJob } from "../../../../src/catalog/specification.ts";
+import { gaussian } from "../../../../src/privacy/accounting/events.ts";
+import type { ChangeRecord } from "../../../../src/privacy/budget/changes.ts";
+import { BudgetLedger } from "../../../../src/privacy/budget/ledger.ts";
+import { checkJobSpec, resolveJobSpec } from "../../../../src/techniques/training/job/jobSpec.ts";
+import { charter, judge, keys, organizations, spec } from "../judging.ts";
 
 describe("an organization's answer to a proposed job", () => {
 	it("is no to updates larger than the messages it takes, with both sizes", async () => {
