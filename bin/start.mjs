@@ -50,9 +50,6 @@ function installedNode() {
  */
 export async function startCommand(script, args) {
 	await requireNewNode(script);
-	forgetHeapFlag();
-	// zod would generate a parser for each of hundreds of schemas, most of which check a few values only.
-	globalThis.__zod_globalConfig = { jitless: true };
 	useCompileCache(dirname(import.meta.dirname));
 	const { main } = await import(isCheckout ? "../node/cli/main.ts" : "../dist/althing.js");
 	return main(args, launchTestnet);
@@ -75,15 +72,6 @@ async function launchTestnet(args) {
 	useCompileCache(root);
 	const { launch } = await import(pathToFileURL(join(root, "dist/testnet.js")).href);
 	return launch(args);
-}
-
-/**
- * This flag has done its work once the main thread has its heap. Left set, it would overrule the limits of worker
- * threads, and V8 would refuse all code that was compiled without it, Node's own too.
- */
-function forgetHeapFlag() {
-	if (process.execArgv.some((flag) => flag.startsWith("--max-semi-space-size")))
-		process.getBuiltinModule("node:v8").setFlagsFromString("--max-semi-space-size=0");
 }
 
 /** Returns on a Node that is new enough; any other runs the script on the installed one, and ends with it. */

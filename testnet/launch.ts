@@ -8,7 +8,6 @@ import { tmpdir } from "node:os";
 import { join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { AlthingError } from "../crypto/error.ts";
-import { keepCompiledCode } from "../node/lifecycle/compiledCode.ts";
 import { resolveSpecification } from "../src/catalog/specification.ts";
 import { FeatureEncoder } from "../src/data/features/featureEncoder.ts";
 import { isTreeJob } from "../src/techniques/trees/job/treeJob.ts";
@@ -306,7 +305,6 @@ class Testnet {
 					{ seconds: secondsToFirstRound },
 					"faint",
 				);
-				keepCompiledCode();
 			}
 			progress.report(report.round, rounds.reports(report.round));
 		});

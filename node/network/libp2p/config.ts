@@ -11,7 +11,6 @@ import { prometheusMetrics } from "@libp2p/prometheus-metrics";
 import { tcp } from "@libp2p/tcp";
 import { webSockets } from "@libp2p/websockets";
 import { createLibp2p, type Libp2p, type Libp2pOptions } from "libp2p";
-import { batching } from "./batching/writes.ts";
 import type { Gate } from "./gate.ts";
 import { announcementId, MAX_GOSSIP_BYTES } from "./gossip.ts";
 import type { NetworkLimits, NetworkOptions } from "./options.ts";
@@ -58,23 +57,20 @@ export async function createNode(
 		// Noise alone: no plain-text fallback, on any transport.
 		connectionEncrypters: [noise({ prologueBytes: names.prologue })],
 		streamMuxers: [
-			() =>
-				batching(
-					yamux({
-						// The initial window stays at its default: it is never advertised, so mixed
-						// settings break links (peerbit #1100). Keep-alive feeds the window's growth.
-						enableKeepAlive: true,
-						// Links have pings of their own (link.ts).
-						keepAliveInterval: 300_000,
-						streamOptions: {
-							maxStreamWindowSize: 8 * MiB,
-							// At least twice the window, or a paused stream is reset (measured at 8 MiB).
-							maxReadBufferLength: 16 * MiB,
-							// Unlimited by default.
-							maxWriteBufferLength: 32 * MiB,
-						},
-					})(),
-				),
+			yamux({
+				// The initial window stays at its default: it is never advertised, so mixed
+				// settings break links (peerbit #1100). Keep-alive feeds the window's growth.
+				enableKeepAlive: true,
+				// Links have pings of their own (link.ts).
+				keepAliveInterval: 300_000,
+				streamOptions: {
+					maxStreamWindowSize: 8 * MiB,
+					// At least twice the window, or a paused stream is reset (measured at 8 MiB).
+					maxReadBufferLength: 16 * MiB,
+					// Unlimited by default.
+					maxWriteBufferLength: 32 * MiB,
+				},
+			}),
 		],
 		connectionGater: gate.connectionGater(),
 		peerStore: {

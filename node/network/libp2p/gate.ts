@@ -6,7 +6,6 @@ import type {
 	Topology,
 } from "@libp2p/interface";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { joinWrites } from "./batching/writes.ts";
 import type { Conduct } from "./limits/conduct.ts";
 import type { TrafficMeter } from "./limits/traffic.ts";
 import type { PeerClass } from "./options.ts";
@@ -57,14 +56,12 @@ export class Gate {
 			denyInboundEncryptedConnection: (peer, connection) => {
 				const id = peer.toString();
 				if (this.#refuses(id, true)) return true;
-				joinWrites(connection);
 				this.#traffic.track(id, connection);
 				return false;
 			},
 			denyOutboundEncryptedConnection: (peer, connection) => {
 				const id = peer.toString();
 				if (this.#refuses(id, false)) return true;
-				joinWrites(connection);
 				this.#traffic.track(id, connection);
 				return false;
 			},

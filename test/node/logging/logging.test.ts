@@ -2,7 +2,6 @@ import { stripVTControlCharacters } from "node:util";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { AlthingError } from "../../../crypto/error.ts";
-import { libp2pLogger } from "../../../node/logging/libp2pLogger.ts";
 import { createLogger, type LogLevel } from "../../../node/logging/logger.ts";
 import { readable } from "../../../node/logging/readable.ts";
 import { isSecretName, redact } from "../../../node/logging/redaction.ts";
@@ -121,31 +120,5 @@ describe("redaction", () => {
 			}),
 			{ numRuns: 100 },
 		);
-	});
-});
-
-describe("libp2p bridge", () => {
-	test("errors become debug, the rest trace, with libp2p's placeholders", () => {
-		const { log, lines } = capture();
-		const logger = libp2pLogger(log).forComponent("libp2p:tcp");
-		logger("dialing %a of %p %d%% %s", { toString: () => "/ip4/1" }, { toString: () => "12D3" }, 5, "x");
-		logger.error("failed %e", new Error("refused"));
-		logger.error(new Error("plain"));
-		logger.newScope("inner").trace("got %b", new Uint8Array(4), "extra");
-		expect(lines().map(({ level, component, msg }) => [level, component, msg])).toEqual([
-			["trace", "libp2p:tcp", "dialing /ip4/1 of 12D3 5% x"],
-			["debug", "libp2p:tcp", "failed refused"],
-			["debug", "libp2p:tcp", "plain"],
-			["trace", "libp2p:tcp:inner", "got [4 bytes] extra"],
-		]);
-	});
-
-	test("is disabled, and silent, above trace", () => {
-		const { log, text } = capture("info");
-		const logger = libp2pLogger(log).forComponent("libp2p");
-		expect(logger.enabled).toBe(false);
-		logger("x");
-		logger.error("y");
-		expect(text()).toBe("");
 	});
 });

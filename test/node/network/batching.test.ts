@@ -1,8 +1,5 @@
-import { setImmediate as nextTurn } from "node:timers/promises";
-import fc from "fast-check";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { AlthingError } from "../../../crypto/error.ts";
-import { batchFrames } from "../../../node/network/libp2p/batching/writes.ts";
 import {
 	inlinePayload,
 	MAX_INLINE_BYTES,
@@ -11,64 +8,6 @@ import {
 import type { Packet } from "../../../node/network/port.ts";
 import { codeOf, pattern } from "./contract.ts";
 import { bytes, startLinked } from "./fixtures.ts";
-
-function header(type: number, length: number, flags = 0): Buffer {
-	const frame = Buffer.of(0, type, 0, flags, 0, 0, 0, 1, 0, 0, 0, 0);
-	frame.writeUint32BE(length, 8);
-	return frame;
-}
-const data = (length: number) => Buffer.concat([header(0, length), Buffer.alloc(length, length)]);
-const credit = (length: number) => header(1, length);
-
-function batched() {
-	const send = vi.fn((_: unknown) => true);
-	const connection = { send, abort: vi.fn(), writableNeedsDrain: false };
-	batchFrames(connection);
-	return { connection, send, writes: () => send.mock.calls.map(([written]) => written as Buffer) };
-}
-
-it("writes the bytes that were sent, in their order, before it goes away", async () => {
-	const frame = fc.oneof(fc.nat(40_000).map(data), fc.nat(40_000).map(credit));
-	await fc.assert(
-		fc.asyncProperty(fc.array(fc.tuple(frame, fc.boolean())), async (steps) => {
-			const { connection, writes } = batched();
-			for (const [sent, waits] of steps) {
-				connection.send(sent);
-				if (waits) await nextTurn();
-			}
-			connection.send(header(3, 0));
-			return Buffer.concat(writes()).equals(Buffer.concat([...steps.map(([sent]) => sent), header(3, 0)]));
-		}),
-	);
-});
-
-it.each([
-	["data", data(5)],
-	["much credit", credit(32 * 1024)],
-	["the end of a stream", header(1, 0, 4)],
-])("holds a little credit back until %s follows", async (_, frame) => {
-	const { connection, writes } = batched();
-	connection.send(credit(100));
-	await nextTurn();
-	connection.send(frame);
-	connection.send(credit(1));
-	await nextTurn();
-	expect(writes()).toEqual([Buffer.concat([credit(100), frame, credit(1)])]);
-});
-
-it("passes back-pressure on, and aborts a connection that fails after a frame was taken", async () => {
-	const { connection, send } = batched();
-	connection.writableNeedsDrain = true;
-	send.mockReturnValue(false);
-	expect(connection.send(data(1))).toBe(false);
-	connection.writableNeedsDrain = false;
-	send.mockImplementation(() => {
-		throw new Error("closed");
-	});
-	connection.send(data(1));
-	await nextTurn();
-	expect(connection.abort).toHaveBeenCalledOnce();
-});
 
 it("delivers payloads alike and in order on both sides of the inline limit", async () => {
 	const [a, b] = await startLinked(["a", "b"]);
