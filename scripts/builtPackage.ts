@@ -2,7 +2,6 @@
  * The program as it is installed, for the testnet, tests and benches: a built daemon starts several times as fast as
  * one from source. Made again only after a source has changed.
  */
-import { spawnSync } from "node:child_process";
 import {
 	cpSync,
 	existsSync,
@@ -47,8 +46,4 @@ export default async function buildPackage(): Promise<void> {
 	cpSync(join(ROOT, "package.json"), manifest);
 	// A source that was saved while this ran is newer.
 	utimesSync(manifest, started, started);
-	spawnSync(process.execPath, [join(ROOT, "scripts/precompile.mjs"), BUILT], {
-		env: { ...process.env, NODE_COMPILE_CACHE: undefined },
-		stdio: "inherit",
-	});
 }

@@ -38,11 +38,9 @@ import { nobodyElse, ownCharter, ownFederationId } from "../jobs/singleOrganizat
 import { LocalStates } from "../jobs/tasks/localStates.ts";
 import { answerOf, type WorkerResult, type WorkerTask } from "../jobs/tasks/trainingTasks.ts";
 import { openKeystore } from "../keystore/keystore.ts";
-import { keepCompiledCode } from "../lifecycle/compiledCode.ts";
 import { emptyFolder, hasRunBefore, prepareDataDirectory } from "../lifecycle/dataDirectory.ts";
 import { explainDiskFailure } from "../lifecycle/diskFailure.ts";
 import { createHealthServer } from "../lifecycle/healthServer.ts";
-import { idleMemory } from "../lifecycle/idleMemory.ts";
 import { acquireInstanceLock, type InstanceLock } from "../lifecycle/instanceLock.ts";
 import { type Component, createLifecycle } from "../lifecycle/lifecycle.ts";
 import { requireSelfTests } from "../lifecycle/selfTests.ts";
@@ -249,7 +247,6 @@ class Daemon {
 			},
 			{ name: "own jobs", start: () => this.#openOwnJobs(), stop: async () => this.#ownJobs?.stop() },
 			{ name: "rounds", start: async () => {}, drain: () => this.#drain(), stop: async () => {} },
-			idleMemory(this.#runsNoJob),
 			// Started with the RPC, whose tokens they observe.
 			{ name: "controls", start: async () => {}, stop: async () => this.#controls?.stop() },
 			{ name: "integrations", start: async () => {}, stop: async () => this.#integrations?.stop() },
@@ -575,7 +572,6 @@ class Daemon {
 				if (event.type === "job.personal") this.#trainers?.jobs.finishOwn(`${event.job}`);
 			},
 			onRound: async (job, { round, commonMetrics, stateHash, resultHash }) => {
-				if (where.of === "federation") keepCompiledCode();
 				const { model, promise, personalizes } = traitsOf(job.spec);
 				if (model === undefined) return;
 				const { spec } = model;

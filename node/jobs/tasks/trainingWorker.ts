@@ -11,7 +11,6 @@ import { tightAnswer } from "../../../src/privacy/budget/statement.ts";
 import { modelOf } from "../../../src/techniques/training/plan/plan.ts";
 import { training } from "../../../src/techniques/training/technique.ts";
 import { isTreeJob } from "../../../src/techniques/trees/job/treeKinds.ts";
-import { keepCompiledCode } from "../../lifecycle/compiledCode.ts";
 import { serveTasks, type TaskOutcome } from "../../workers/serveTasks.ts";
 import type { WorkerResult, WorkerTask } from "./trainingTasks.ts";
 
@@ -97,7 +96,6 @@ async function run(task: WorkerTask): Promise<TaskOutcome<WorkerResult>> {
 		}
 		case "forget": {
 			await sites.forget(task.jobId);
-			if (workerTasks.size > 0) keepCompiledCode();
 			return { result: { kind: "done" } };
 		}
 	}
