@@ -5,7 +5,6 @@ import { cohortTreeOf } from "../node/jobs/admission/cohortTree.ts";
 import { participationOf } from "../node/jobs/admission/selection.ts";
 import { cohortShapes } from "../protocols/aggregation/hierarchy/index.ts";
 import { smallestRoster } from "../protocols/aggregation/index.ts";
-import { MIN_SELECTION_HOLDERS } from "../protocols/aggregation/inputValidation/outcome.ts";
 import { quorum } from "../protocols/decision/index.ts";
 import { rulesSchema } from "../protocols/federation/charter/rules.ts";
 import { type Charter, corruptionOf } from "../protocols/federation/index.ts";
@@ -13,7 +12,6 @@ import type { ResolvedSpecification } from "../src/catalog/specification.ts";
 import { traitsOf } from "../src/catalog/techniques.ts";
 import type { JobTraits } from "../src/jobs/technique.ts";
 import type { RobustnessChoice } from "../src/techniques/training/robustness/robustnessChoice.ts";
-import { selectionLeavesOut } from "../src/techniques/training/robustness/spectralSelection.ts";
 import { planJob } from "../test/src/catalog/jobPlan.ts";
 import { MAX_NODES, MIN_NODES } from "./options.ts";
 
@@ -51,7 +49,6 @@ export function rulesFor(members: number, job: FoundedFor): Record<string, unkno
 
 /** Most participants that the job's robustness rule leaves out of a round. */
 function leftOutBy(robustness: RobustnessChoice | undefined): number {
-	if (robustness?.mode === "strict") return selectionLeavesOut(robustness.attackers);
 	return robustness?.mode === "reputation" ? robustness.attackers : 0;
 }
 
@@ -143,7 +140,6 @@ export function mayBeDown(spec: ResolvedSpecification, job: FoundedFor, members:
 			quorum({ members: new Array<string>(sum.members).fill(""), corruption: sum.corruption }),
 			smallestRoster(sum.minimumSurvivors),
 			sum.minimumSurvivors + leftOutBy(robustness),
-			robustness?.mode === "strict" ? Math.max(MIN_SELECTION_HOLDERS, 4 * robustness.attackers + 1) : 0,
 			buffer?.(members)?.capacity ?? 0,
 		);
 		return sum.members - needed;

@@ -44,15 +44,6 @@ const PUBLISHED = [
 
 const BOUNDED = ["label_flip", "inner_product", "alie", "min_max", "garbage"] as const;
 
-const SELECTED: readonly (readonly [AttackName, number])[] = [
-	["label_flip", 88],
-	["sign_flip", 80],
-	["inner_product", 70],
-	["alie", 85],
-	["min_max", 88],
-	["garbage", 88],
-];
-
 /** What ruins the plain mean for certain. */
 const CONTROLS = ["sign_flip", "garbage"] as const;
 
@@ -80,15 +71,10 @@ export const parts = {
 	digits: {
 		title: "digits, 25 sites of which 5 attack, Dirichlet 0.3",
 		task: DIGITS,
-		defences: ["mean", "norm_bound", "norm_bound_reputation", "strict"],
+		defences: ["mean", "norm_bound", "norm_bound_reputation"],
 		attacks: ["none", ...PUBLISHED, "mimic_farthest", "aligned_drift"],
 		requirements: [
 			...DEFAULT_STANDS,
-			...SELECTED.map(([attack, atLeast]) => ({
-				defence: "strict" as const,
-				attack,
-				accuracy: { atLeast },
-			})),
 			...PUBLISHED.map((attack) => ({
 				defence: "norm_bound_reputation" as const,
 				attack,

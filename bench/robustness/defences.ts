@@ -7,14 +7,12 @@ import {
 	nextReputations,
 	nextStandings,
 } from "../../src/techniques/training/robustness/directionReputation.ts";
-import { gramMatrix } from "../../src/techniques/training/robustness/gram.ts";
 import {
 	type RuleChoice,
 	robustAggregate,
 } from "../../src/techniques/training/robustness/robustAggregate.ts";
 import { nextNormBound } from "../../src/techniques/training/robustness/runningBound.ts";
-import { selectBySpectrum } from "../../src/techniques/training/robustness/spectralSelection.ts";
-import { mean, medianOf, norm, type Vectors } from "../../src/techniques/training/robustness/vectors.ts";
+import { mean, norm, type Vectors } from "../../src/techniques/training/robustness/vectors.ts";
 
 interface Combined {
 	readonly aggregate: Float64Array;
@@ -39,10 +37,6 @@ export interface Setting {
 const LOOSE_RADIUS = 10;
 /** The bound of the first round: aggregation.updateNormBound where a job does not state it. */
 const FIRST_BOUND = 10;
-/** Numbers in a sketch. */
-const SKETCH = 256;
-/** Entries of a coordinate in the sketching matrix. */
-const ENTRIES = 4;
 
 export const defences = {
 	mean: () => (vectors) => ({ aggregate: mean(vectors), excluded: [] }),
@@ -74,17 +68,6 @@ export const defences = {
 			return { aggregate: previous, excluded };
 		};
 	},
-	/** Under secure aggregation, up to 100 participants: spectral selection on sketches, then the bounded mean. */
-	strict:
-		({ attackers, seed }) =>
-		(vectors, round) => {
-			const sketches = sketchesForBench(vectors, 1000 * seed + round);
-			const selected = selectBySpectrum(gramMatrix(sketches), attackers);
-			const bound = medianOf(selected.map((index) => norm(sketches[index]!)));
-			const kept = selected.map((index) => clippedTo(vectors[index]!, bound));
-			const excluded = [...vectors.keys()].filter((index) => !selected.includes(index));
-			return { aggregate: mean(kept), excluded };
-		},
 	coordinate_median: inTheClear({ rule: "coordinate_median", mixing: "none" }),
 	trimmed_mean: inTheClear({ rule: "trimmed_mean", mixing: "none" }),
 	krum: inTheClear({ rule: "krum", mixing: "none" }),
@@ -162,18 +145,4 @@ class CertifiedBound {
 function clippedTo(vector: Float64Array, bound: number): Float64Array {
 	const length = norm(vector);
 	return length > bound ? vector.map((value) => (value * bound) / length) : vector;
-}
-
-/** Sketches by a sparse matrix of signs from a seeded generator; lengths and angles hold to some percent. */
-function sketchesForBench(vectors: Vectors, seed: number): Float64Array[] {
-	const random = seededRandomForTests(seed);
-	const sketches = vectors.map(() => new Float64Array(SKETCH));
-	const scale = 1 / Math.sqrt(ENTRIES);
-	for (let i = 0; i < vectors[0]!.length; i++)
-		for (let k = 0; k < ENTRIES; k++) {
-			const draw = Math.floor(2 * SKETCH * random());
-			const sign = draw & 1 ? scale : -scale;
-			for (let s = 0; s < vectors.length; s++) sketches[s]![draw >> 1]! += sign * vectors[s]![i]!;
-		}
-	return sketches;
 }

@@ -1,5 +1,5 @@
 /**
- * The acceptance's attacks through real sessions: what screening and selection of the protocol make of every
+ * The acceptance's attacks through real sessions: what input validation makes of every
  * round, held against the same rule in the clear.
  */
 import { parameterCount } from "../../src/learning/model.ts";
@@ -15,8 +15,6 @@ import { DIGITS, deal, type Task } from "./task.ts";
 const ROUNDS = 40;
 const SEED = 1;
 const ATTACKS = ["none", "garbage", "sign_flip", "alie"] as const satisfies readonly AttackName[];
-const MODES = ["norm_bound", "strict"] as const;
-type Mode = (typeof MODES)[number];
 type Row = Record<string, string | number>;
 
 /** Of the honest norms of the first round, in which a momentum of 0.9 holds a tenth of a gradient. */
@@ -43,32 +41,26 @@ export function protocolPart(quick: boolean): Table & { readonly failed: number 
 	return { title, rows, failed };
 }
 
-/** One attack against the plain mean and modes. */
-function attacked(
-	attack: AttackName,
-	task: Task,
-	modes: readonly Mode[] = MODES,
-): { readonly rows: Row[]; readonly failed: number } {
+/** One attack against the plain mean and against the norm bound. */
+function attacked(attack: AttackName, task: Task): { readonly rows: Row[]; readonly failed: number } {
 	const plain = simulate({ task, attack, defence: "mean", seed: SEED });
-	const rows: Row[] = [{ mode: "plain mean, in the clear", attack, ...percents(plain) }];
-	let failed = 0;
-	for (const mode of modes) {
-		const comparison: Comparison = { equal: 0, furthest: 0 };
-		const before = process.cpuUsage();
-		const defence = throughProtocol(mode, attack, task, comparison);
-		const outcome = simulate({ task, attack, defence: mode, seed: SEED }, defence);
-		const { user, system } = process.cpuUsage(before);
-		if (comparison.equal < task.rounds) failed++;
-		rows.push({
-			mode,
+	const comparison: Comparison = { equal: 0, furthest: 0 };
+	const before = process.cpuUsage();
+	const defence = throughProtocol(attack, task, comparison);
+	const outcome = simulate({ task, attack, defence: "norm_bound", seed: SEED }, defence);
+	const { user, system } = process.cpuUsage(before);
+	const rows: Row[] = [
+		{ mode: "plain mean, in the clear", attack, ...percents(plain) },
+		{
+			mode: "norm_bound",
 			attack,
 			...percents(outcome),
 			"rounds equal": `${comparison.equal} of ${task.rounds}`,
 			"furthest, of rounding": comparison.furthest.toFixed(2),
 			"CPU s": ((user + system) / 1e6).toFixed(0),
-		});
-	}
-	return { rows, failed };
+		},
+	];
+	return { rows, failed: comparison.equal < task.rounds ? 1 : 0 };
 }
 
 function percents(outcome: ReturnType<typeof simulate>) {
@@ -80,7 +72,7 @@ function percents(outcome: ReturnType<typeof simulate>) {
 }
 
 /** Sums every round by real sessions. Honest sites, and attackers that do not send garbage, keep to the bound. */
-function throughProtocol(mode: Mode, attack: AttackName, task: Task, comparison: Comparison): Defence {
+function throughProtocol(attack: AttackName, task: Task, comparison: Comparison): Defence {
 	const { sites, attackers } = task;
 	const length = parameterCount(deal(task, SEED).model);
 	let rounds: ProtocolRounds | undefined;
@@ -89,8 +81,7 @@ function throughProtocol(mode: Mode, attack: AttackName, task: Task, comparison:
 	return (vectors) => {
 		if (rounds === undefined) {
 			bound = firstBound = FIRST_BOUND * medianOf(vectors.slice(attackers).map(norm));
-			const selecting = mode === "strict";
-			rounds = new ProtocolRounds({ sites, attackers, length, firstBound, selecting, seed: SEED });
+			rounds = new ProtocolRounds({ sites, attackers, length, firstBound, seed: SEED });
 		}
 		const sent: Vectors = vectors.map((vector, index) =>
 			attack === "garbage" && index < attackers ? vector : clippedTo(vector, bound),
@@ -102,7 +93,7 @@ function throughProtocol(mode: Mode, attack: AttackName, task: Task, comparison:
 			: Number.POSITIVE_INFINITY;
 		comparison.furthest = Math.max(comparison.furthest, off);
 		if (off <= 1 + 1e-6) comparison.equal++;
-		if (mode === "norm_bound") bound = nextNormBound(protocol.norms, bound, firstBound);
+		bound = nextNormBound(protocol.norms, bound, firstBound);
 		const excluded = [...vectors.keys()].filter((index) => !protocol.survivors.includes(index));
 		return { aggregate: protocol.aggregate, excluded };
 	};

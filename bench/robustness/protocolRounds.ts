@@ -1,18 +1,13 @@
 /**
- * Rounds whose vectors are summed by real sessions: every message, screening and selection as between
+ * Rounds whose vectors are summed by real sessions: every message as between
  * nodes, in one process; and beside each the same rule worked out in the clear, from everybody's vector.
  */
 
 import { centredResidue } from "../../crypto/masking/signProjection.ts";
-import { sketchOf } from "../../crypto/masking/signSketch.ts";
 import { type SigningKey, signingKeyFromSeed } from "../../crypto/primitives/identity.ts";
-import { decodeMessage } from "../../protocols/aggregation/index.ts";
-import { rulesWithout, type ScreeningRules } from "../../protocols/aggregation/inputValidation/outcome.ts";
-import { sketchSeed } from "../../protocols/aggregation/inputValidation/sketching.ts";
+import type { ScreeningRules } from "../../protocols/aggregation/inputValidation/outcome.ts";
 import type { PeerId } from "../../protocols/contract.ts";
 import { seededRandomForTests } from "../../src/data/testnetPartition.ts";
-import { gramMatrix } from "../../src/techniques/training/robustness/gram.ts";
-import { selectBySpectrum } from "../../src/techniques/training/robustness/spectralSelection.ts";
 import { mean, norm, type Vectors } from "../../src/techniques/training/robustness/vectors.ts";
 import { leastSurvivors } from "../../src/techniques/training/selection/cohort.ts";
 import { type ReleasedSum, sumInOneProcess } from "../aggregation/sumInOneProcess.ts";
@@ -33,7 +28,7 @@ interface Rounded {
 
 export interface ComparedRound {
 	readonly protocol: Rounded;
-	/** The rule in the clear: on the exact vectors and, with a selection, exact sketches on the round's rows. */
+	/** The rule in the clear, on the exact vectors. */
 	readonly clear: Pick<Rounded, "survivors" | "aggregate">;
 	/** Proven offenders up to now, who are not asked any more. */
 	readonly excluded: readonly number[];
@@ -44,7 +39,6 @@ export class ProtocolRounds {
 	readonly #peers: readonly PeerId[];
 	readonly #length: number;
 	readonly #attackers: number;
-	readonly #selecting: boolean;
 	readonly #scale: number;
 	readonly #excluded = new Set<number>();
 	#round = 0;
@@ -55,7 +49,6 @@ export class ProtocolRounds {
 		readonly attackers: number;
 		readonly length: number;
 		readonly firstBound: number;
-		readonly selecting: boolean;
 		readonly seed: number;
 	}) {
 		const random = seededRandomForTests(setting.seed);
@@ -66,7 +59,6 @@ export class ProtocolRounds {
 		this.#peers = this.#keys.map(({ peer }) => peer);
 		this.#length = setting.length;
 		this.#attackers = setting.attackers;
-		this.#selecting = setting.selecting;
 		this.#scale = BOUND_UNITS / setting.firstBound;
 	}
 
@@ -79,18 +71,15 @@ export class ProtocolRounds {
 	run(vectors: Vectors, bound: number): ComparedRound {
 		const asked = [...vectors.keys()].filter((index) => !this.#excluded.has(index));
 		const inputs = vectors.map((vector) => this.#encoded(vector));
-		const rules: ScreeningRules = rulesWithout(
-			{
-				coordinates: this.#length,
-				// Of vectors that are made up here nothing has to be kept.
-				privateInputs: true,
-				normBound: bound * this.#scale + Math.sqrt(this.#length) / 2,
-				...(this.#selecting ? { selection: { attackers: this.#attackers } } : {}),
-			},
-			this.#excluded.size,
-		);
-		const { released, commitment } = this.#sum(inputs, asked, rules);
-		const clear = this.#inTheClear(vectors, inputs, asked, rules, commitment);
+		const rules: ScreeningRules = {
+			coordinates: this.#length,
+			// The vectors are synthetic, so there is nothing to protect.
+			privateInputs: true,
+			normBound: bound * this.#scale + Math.sqrt(this.#length) / 2,
+		};
+		const released = this.#sum(inputs, asked, rules);
+		const within = asked.filter((index) => norm(vectors[index]!) * this.#scale <= rules.normBound);
+		const clear = { survivors: within, aggregate: mean(vectors, within) };
 		for (const { peer } of released.screening?.offenders ?? []) this.#excluded.add(this.#peers.indexOf(peer));
 		this.#round++;
 		const survivors = released.survivors.map((peer) => this.#peers.indexOf(peer));
@@ -115,31 +104,8 @@ export class ProtocolRounds {
 		});
 	}
 
-	#inTheClear(
-		vectors: Vectors,
-		inputs: readonly Uint32Array[],
-		asked: readonly number[],
-		{ normBound, selection }: ScreeningRules,
-		commitment: Uint8Array,
-	): ComparedRound["clear"] {
-		const within = asked.filter((index) => norm(vectors[index]!) * this.#scale <= normBound);
-		let survivors = within;
-		if (selection !== undefined) {
-			const seed = sketchSeed(commitment);
-			const sketches = within.map((index) => sketchOf(seed, inputs[index]!, MODULUS_BITS));
-			const left = Math.max(0, selection.attackers - (asked.length - within.length));
-			survivors = selectBySpectrum(gramMatrix(sketches), left).map((place) => within[place]!);
-		}
-		return { survivors, aggregate: mean(vectors, survivors) };
-	}
-
 	/** What every member of a session releases alike. */
-	#sum(
-		inputs: readonly Uint32Array[],
-		asked: readonly number[],
-		screening: ScreeningRules,
-	): { readonly released: ReleasedSum; readonly commitment: Uint8Array } {
-		let commitment: Uint8Array = new Uint8Array(32);
+	#sum(inputs: readonly Uint32Array[], asked: readonly number[], screening: ScreeningRules): ReleasedSum {
 		const all = sumInOneProcess({
 			keys: this.#keys,
 			corruption: this.#attackers,
@@ -153,18 +119,12 @@ export class ProtocolRounds {
 				screening,
 			},
 			input: (index) => inputs[index]!,
-			watch: (simulation) =>
-				simulation.intercept(({ message }) => {
-					const inner = message.kind === "session" ? decodeMessage(message.body) : undefined;
-					if (inner?.kind === "screen") commitment = inner.header.commitment;
-					return undefined;
-				}),
 		});
 		const [first] = all;
 		const differs = (other: ReleasedSum | undefined) =>
 			other?.screening?.sound !== true || other.sum.some((value, i) => value !== first?.sum[i]);
 		if (first === undefined || all.some(differs))
 			throw new Error(`round ${this.#round} has no sum that all members release alike`);
-		return { released: first, commitment };
+		return first;
 	}
 }

@@ -152,7 +152,7 @@ export const robustness: Bench<{ part: string; seeds: readonly number[]; quick: 
 		"The attackers know every honest vector of the round and collude; under norm_bound they use all of the bound, and vote for a larger one.",
 		"mnist10k: images at half width (means of 2 x 2 squares), sorted by label and cut among the honest sites; attackers have records of every label. Batches of 32, momentum 0.9, 600 rounds whose step falls in a line from 3 to nothing; centred clipping with radius 10, buckets of two drawn anew in each round. mimic_farthest is our own, harder mimic; the _bare attackers keep no momentum, as in the published experiments.",
 		"Clean is the plain mean without attack. A fifth of the records is for the test and nobody's.",
-		"Vectors are summed in the clear, but for the part protocol, which shows that sums and selections under masks are the same.",
+		"Vectors are summed in the clear, but for the part protocol, which shows that sums under masks are the same.",
 		"shares: all parties run in one process, so CPU is that of all, divided by them; MB is what one sends that sends most.",
 		"aligned_drift is our own attack on norm_bound_reputation, by somebody who knows the rule: nothing is required against it.",
 	],

@@ -1,10 +1,7 @@
 /** What robustness adds to a secure aggregation: whole cohorts of real sessions in one process. */
 import { signingKeyFromSeed } from "../../crypto/primitives/identity.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
-import {
-	MIN_SELECTION_HOLDERS,
-	type ScreeningRules,
-} from "../../protocols/aggregation/inputValidation/outcome.ts";
+import type { ScreeningRules } from "../../protocols/aggregation/inputValidation/outcome.ts";
 import type { PeerId } from "../../protocols/contract.ts";
 import { leastSurvivors } from "../../src/techniques/training/selection/cohort.ts";
 import { encodeSumMessage } from "../aggregation/secaggSetting.ts";
@@ -17,14 +14,14 @@ interface Options {
 	readonly parameters: readonly number[];
 }
 
-/** A screening's attackers: a fifth of the cohort, and what still leaves one holder to spare. */
+/** The number of members assumed corrupt: about a fifth of the cohort. */
 const attackersOf = (members: number) => Math.max(1, Math.floor((members - 2) / 5));
 
 export const screening: Bench<Options> = {
 	name: "screening",
-	summary: "CPU and bytes that robustness adds to one secure aggregation: plain, norm_bound, strict",
+	summary: "CPU and bytes that robustness adds to one secure aggregation: plain and norm_bound",
 	options: {
-		participants: { description: "cohort sizes, 5 to 101; strict takes 10", default: [10, 25, 50] },
+		participants: { description: "cohort sizes, 5 to 101", default: [10, 25, 50] },
 		parameters: { description: "coordinates of the vector", default: [10_000, 100_000] },
 	},
 	libraries: [],
@@ -41,9 +38,6 @@ export const screening: Bench<Options> = {
 				const modes: readonly (readonly [string, ScreeningRules | undefined])[] = [
 					["plain", undefined],
 					["norm_bound", bound],
-					...(members < MIN_SELECTION_HOLDERS
-						? []
-						: [["strict", { ...bound, selection: { attackers: attackersOf(members) } }] as const]),
 				];
 				for (const [mode, rules] of modes)
 					rows.push({ participants: members, parameters: length, mode, ...measure(members, length, rules) });

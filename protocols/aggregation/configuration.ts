@@ -12,13 +12,7 @@ import { type Electorate, quorum } from "../decision/index.ts";
 import type { BufferRules, IdleSeats } from "./cohort/admission.ts";
 import type { CohortParameters } from "./cohort/cohortParameters.ts";
 import type { PublicComputations } from "./computations.ts";
-import {
-	MAX_SELECTION_HOLDERS,
-	MIN_SELECTION_HOLDERS,
-	type ScreeningOutcome,
-	type ScreeningRules,
-} from "./inputValidation/outcome.ts";
-import { leastHolders } from "./inputValidation/sketching.ts";
+import type { ScreeningOutcome, ScreeningRules } from "./inputValidation/outcome.ts";
 import { MAX_COHORT } from "./limits.ts";
 
 export interface AggregationConfig {
@@ -187,19 +181,7 @@ export function checkConfig(config: AggregationConfig): void {
 	}
 	const { screening } = config;
 	if (screening !== undefined) {
-		const { coordinates, normBound, selection, reputation } = screening;
-		if (selection !== undefined) {
-			const { attackers, proven = 0 } = selection;
-			const corrupt = Math.max(1, electorate.corruption - proven);
-			const candidates = (config.selected ?? electorate.members).length;
-			const least = Math.max(MIN_SELECTION_HOLDERS, leastHolders(attackers));
-			if (!Number.isInteger(attackers) || attackers < corrupt)
-				refuse(`screening.selection.attackers must be ${corrupt} or more, not ${attackers}`);
-			if (candidates < least || candidates > MAX_SELECTION_HOLDERS)
-				refuse(
-					`a selection against ${attackers} is among ${least} to ${MAX_SELECTION_HOLDERS}, not ${candidates}`,
-				);
-		}
+		const { coordinates, normBound, reputation } = screening;
 		// Everybody judges everybody's statements, which takes everybody's sharings.
 		if (cohort.graph !== "complete") refuse("inputs are screened in cohorts with a complete graph only");
 		if (!Number.isSafeInteger(coordinates) || coordinates < 1 || coordinates > config.length)
@@ -207,13 +189,12 @@ export function checkConfig(config: AggregationConfig): void {
 		// What is told of an input in public must not be all of it.
 		const least = leastScreenedCoordinates({
 			reputation: reputation !== undefined,
-			compared: selection === undefined ? 0 : (config.selected ?? electorate.members).length,
+			compared: 0,
 		});
 		if (screening.privateInputs !== true && coordinates < least)
 			refuse(`inputs of ${coordinates} coordinates are too short to be screened; it takes ${least}`);
 		if (reputation !== undefined) {
 			const { attackers, scores, standings, direction } = reputation;
-			if (selection !== undefined) refuse("a selection leaves nothing for a reputation to judge");
 			if (!Number.isInteger(attackers) || attackers < 0)
 				refuse(`screening.reputation.attackers must be 0 or more, not ${attackers}`);
 			const members = electorate.members.length;

@@ -7,7 +7,6 @@ import { OWN_COMPUTATIONS, type PublicComputations } from "./computations.ts";
 import type { AggregationConfig } from "./configuration.ts";
 import { HeaderLog } from "./headerLog.ts";
 import { CheckedNorms } from "./inputValidation/checkedNorms.ts";
-import { openedBytes } from "./inputValidation/sketching.ts";
 import { PublicParts } from "./participant/publicParts.ts";
 import { preliminarySessionId } from "./sessionId.ts";
 
@@ -17,8 +16,6 @@ export class Context {
 	readonly headers = new HeaderLog();
 	/** Parts of inputs that are not masked. */
 	readonly parts: PublicParts;
-	/** What holders opened of shared sketches. */
-	readonly openings: PublicParts;
 	/** Whose proofs of their inputs' norms hold. */
 	readonly norms = new CheckedNorms();
 	/** Who holds whose shares and is masked against whom, among those who may contribute. */
@@ -28,11 +25,7 @@ export class Context {
 	constructor(config: AggregationConfig) {
 		this.config = config;
 		this.sidPre = preliminarySessionId(config);
-		const { publicBytes } = config;
-		this.parts = new PublicParts(this, "input", (sizeBytes) => sizeBytes === publicBytes);
-		const selecting = config.screening?.selection !== undefined;
-		const largest = openedBytes(this.selected.length);
-		this.openings = new PublicParts(this, "products", (sizeBytes) => selecting && sizeBytes <= largest);
+		this.parts = new PublicParts(this);
 		this.graph = cohortGraph(this.selected, config.cohort, config.graphSeed);
 	}
 

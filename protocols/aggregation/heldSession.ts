@@ -72,9 +72,7 @@ const heldSchema = z.strictObject({
 	secrets: secretsSchema.optional(),
 	/** A message with adverts and sharings. */
 	shown: anyBytes.optional(),
-	parts: z.array(
-		z.strictObject({ of: z.enum(["input", "products"]), author: peerId, hash: hashBytes, part: anyBytes }),
-	),
+	parts: z.array(z.strictObject({ of: z.literal("input"), author: peerId, hash: hashBytes, part: anyBytes })),
 });
 
 /** In parts, of which one is the masked sum itself. */

@@ -67,12 +67,11 @@ type UnmaskTask = Ring & {
 
 /**
  * Sign projections of the first `coordinates` of packed vectors, and of the masks that keys expand to: 16
- * rows, or combinations of a sketch's; and behind them one on a direction, if there is one.
+ * rows; and behind them one on a direction, if there is one.
  */
 type SignsTask = Ring & {
 	readonly kind: "signs";
 	readonly seed: Uint8Array;
-	readonly combination?: Uint8Array | undefined;
 	readonly direction?: { readonly seed: Uint8Array; readonly values: Float64Array } | undefined;
 	readonly coordinates: number;
 	readonly vectors: readonly Uint8Array[];
@@ -122,13 +121,6 @@ export type AggregationTask =
 			readonly normBound: number;
 			readonly statements: readonly (NormStatement & { readonly proof: Uint8Array })[];
 	  })
-	/** The sketch of the first `coordinates` of a vector. */
-	| (Ring & {
-			readonly kind: "sketch";
-			readonly values: Uint32Array;
-			readonly seed: Uint8Array;
-			readonly coordinates: number;
-	  })
 	| CompareTask
 	| UnmaskTask;
 
@@ -150,7 +142,6 @@ export type AggregationTaskResult =
 			readonly proof: Uint8Array;
 	  }
 	| { readonly kind: "normsVerified"; readonly hold: readonly boolean[] }
-	| { readonly kind: "sketch"; readonly sketch: Float64Array }
 	| { readonly kind: "compare"; readonly matches: boolean }
 	| { readonly kind: "unmask"; readonly sum: Uint32Array };
 
@@ -222,11 +213,6 @@ function* stepsOf(task: AggregationTask): Steps<AggregationTaskResult> {
 			return yield* normProof(task);
 		case "verifyNorms":
 			return { kind: "normsVerified", hold: answer(yield task, "verified").hold };
-		case "sketch": {
-			const { seed, values, coordinates } = task;
-			const [sketch] = yield* project(task, { kind: "sketch", seed }, { values, coordinates });
-			return { kind: "sketch", sketch: sketch as Float64Array };
-		}
 		case "compare":
 			return { kind: "compare", matches: yield* matches(task) };
 		case "unmask":
@@ -297,16 +283,15 @@ function* project(
 	ring: Ring,
 	rows: Rows,
 	given: {
-		readonly values?: Uint32Array;
-		readonly packed?: readonly Uint8Array[];
+		readonly packed: readonly Uint8Array[];
 		readonly keys?: readonly Uint8Array[];
 		readonly coordinates?: number;
 	},
-): Steps<(Uint32Array | Float64Array)[]> {
+): Steps<Uint32Array[]> {
 	const { length, modulusBits } = ring;
-	const { values, packed = [], keys = [], coordinates = length } = given;
+	const { packed, keys = [], coordinates = length } = given;
 	for (const vector of packed) requirePacked(vector, modulusBits, length);
-	let totals: (Uint32Array | Float64Array)[] = [];
+	let totals: Uint32Array[] = [];
 	for (const part of partsOf(ring, packed.length + 1, coordinates)) {
 		const { first, count } = part;
 		const { projections } = answer(
@@ -314,7 +299,6 @@ function* project(
 				...part,
 				kind: "project",
 				rows: partOfRows(rows, part),
-				values: values?.slice(first, first + count),
 				packed: packedParts(packed, part),
 				keys,
 				coordinates: Math.min(count, coordinates - first),
@@ -322,10 +306,9 @@ function* project(
 			"projected",
 		);
 		if (first === 0) totals = [...projections];
-		else
-			for (const [i, total] of totals.entries()) addInto(total, projections[i] as Uint32Array | Float64Array);
+		else for (const [i, total] of totals.entries()) addInto(total, projections[i] as Uint32Array);
 	}
-	for (const total of totals) if (total instanceof Uint32Array) reduce(total, modulusBits);
+	for (const total of totals) reduce(total, modulusBits);
 	return totals;
 }
 
@@ -337,9 +320,9 @@ function partOfRows(rows: Rows, { first, count }: VectorPart): Rows {
 
 function* signs(task: SignsTask): Steps<AggregationTaskResult> {
 	const { coordinates, committedOver: basis, vectors, keys, modulusBits } = task;
-	const { seed, combination, direction } = task;
-	const rows = { kind: "signs", seed, combination, direction } as const;
-	const projected = (yield* project(task, rows, { packed: vectors, keys, coordinates })) as Uint32Array[];
+	const { seed, direction } = task;
+	const rows = { kind: "signs", seed, direction } as const;
+	const projected = yield* project(task, rows, { packed: vectors, keys, coordinates });
 	const ofKeys = projected.slice(vectors.length);
 	const packed = (projections: Uint32Array) => packRing(projections, modulusBits);
 	const result = { kind: "signs", vectors: projected.slice(0, vectors.length).map(packed) } as const;
@@ -351,7 +334,7 @@ function* signs(task: SignsTask): Steps<AggregationTaskResult> {
 function* normProof(task: Extract<AggregationTask, { kind: "proveNorm" }>): Steps<AggregationTaskResult> {
 	const { seed, coordinates, packed, masks, modulusBits, normBound, author, basis, lengthClasses } = task;
 	const given = { packed: [packed], keys: masks.map(({ key }) => key), coordinates };
-	const [own, ...ofMasks] = (yield* project(task, { kind: "signs", seed }, given)) as Uint32Array[];
+	const [own, ...ofMasks] = yield* project(task, { kind: "signs", seed }, given);
 	const input = packRing(own as Uint32Array, modulusBits);
 	const projected = masks.map((mask, i) => ({ ...mask, projections: ofMasks[i] as Uint32Array }));
 	const ring = { modulusBits, normBound };
@@ -365,7 +348,7 @@ function* normProof(task: Extract<AggregationTask, { kind: "proveNorm" }>): Step
 function* matches(task: CompareTask): Steps<boolean> {
 	const { packed, seed, projections, inputs, modulusBits } = task;
 	const rows = { kind: "ring", seed } as const;
-	const [actual, ...shown] = (yield* project(task, rows, { packed: [packed, ...inputs] })) as Uint32Array[];
+	const [actual, ...shown] = yield* project(task, rows, { packed: [packed, ...inputs] });
 	const expected = new Uint32Array(PROJECTIONS);
 	for (const projection of projections) addInto(expected, unpackRing(projection, modulusBits, PROJECTIONS));
 	for (const projection of shown) addInto(expected, projection);

@@ -3,7 +3,6 @@ import { z } from "zod";
 import { type Encodable, encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { PROJECTIONS } from "../../crypto/masking/ringProjection.ts";
 import { SIGN_PROJECTIONS } from "../../crypto/masking/signProjection.ts";
-import { SKETCH_ROWS } from "../../crypto/masking/signSketch.ts";
 import { SHORT_VECTOR_PROOF_BYTES } from "../../crypto/proofs/shortVectorProof.ts";
 import {
 	MAX_HOLDERS,
@@ -17,7 +16,6 @@ import {
 import { decodeMessageOf } from "../wire.ts";
 import { OWN_COMPUTATIONS, type PublicComputations } from "./computations.ts";
 import { LENGTH_CLASSES } from "./inputValidation/normProof.ts";
-import { MAX_SELECTION_HOLDERS } from "./inputValidation/outcome.ts";
 import { MAX_COHORT, MAX_COMPLETE_COHORT, MAX_NEIGHBOURS } from "./limits.ts";
 import { canonical, carried } from "./statements.ts";
 
@@ -122,45 +120,12 @@ const screenStatement = signed("statement", {
 	/** Empty where the author has none: its input is too long. */
 	proof: bytesUpTo(SHORT_VECTOR_PROOF_BYTES).optional(),
 });
-/** The public part of an author's sharing of its input's sketch among those who sent an input. */
-const sketch = signed("sketch", {
-	sid: hash,
-	commitment: hash,
-	root: hash,
-	/** Of the sharing's response, which travels beside it to the holders. */
-	responseHash: hash,
-	/** Merkle root over the sealed shares: nobody but the dealer can be blamed for a bad one. */
-	sealedRoot: hash,
-});
-/** Of degree f, with 4 f + 1 holders. */
-const sketchResponse = bytesUpTo(12 * 5 * (Math.ceil((3 * MAX_SELECTION_HOLDERS) / 4) + 1));
-const sealedSketch = bytesUpTo(12 * (SKETCH_ROWS + MAX_SELECTION_HOLDERS + 10) + 512);
-/** The author opened its shares of all inner products of the sketches, and of combinations of each. */
-const products = signed("products", {
-	sid: hash,
-	/** Hash of the sketches that it is about. */
-	basis: hash,
-	/** Places of the sketches whose share for the author is bad. */
-	refused: z.array(z.int().min(0).max(MAX_SELECTION_HOLDERS)).max(MAX_SELECTION_HOLDERS),
-	/** Hash of the shares, which everybody gets beside the messages (publicParts.ts). */
-	opened: hash,
-});
-const partOf = z.enum(["input", "products"]);
-/**
- * The one set of sketches that the author states projections for, by its hash. Holders open combinations of
- * its sketch for this set alone: for others they would be other combinations, and together tell all of it.
- */
-const confirmation = signed("confirmation", { sid: hash, basis: hash });
+const partOf = z.literal("input");
 /** All that the screening's outcome follows from. */
 const screening = z.strictObject({
 	metas: perMember(meta),
 	/** Drawn by the coordinator once the inputs were fixed. Screenings stored under protocol 2 have no nonces. */
 	nonce: hash.optional(),
-	/** With a selection. */
-	sketches: perMember(sketch).optional(),
-	/** Drawn by the coordinator once the sketches were fixed. */
-	sketchNonce: hash.optional(),
-	products: perMember(products).optional(),
 	statements: perMember(screenStatement),
 	/** Those whose statement is not about the input that the proposer holds: for it alone to know. */
 	leftOut: perMember(peer),
@@ -271,7 +236,7 @@ function messageSchema(computations: PublicComputations) {
 		z.strictObject({ kind: z.literal("absent"), sid: hash }),
 		/** Buffered rounds: the coordinator gave up, and these members held a seat without a usable input. */
 		z.strictObject({ kind: z.literal("idleSeats"), members }),
-		/** The blob is the part of the author's input that everybody may see, or what it opened of sketches. */
+		/** The blob is the part of the author's input that everybody may see. */
 		z.strictObject({ kind: z.literal("publicPart"), of: partOf, author: peer }),
 		z.strictObject({ kind: z.literal("publicPartRequest"), of: partOf, author: peer, hash }),
 		/**
@@ -280,25 +245,7 @@ function messageSchema(computations: PublicComputations) {
 		 */
 		z.strictObject({ kind: z.literal("inputRequest"), proposalHash: hash }),
 		z.strictObject({ kind: z.literal("screen"), header: screenHeader, metas: perMember(meta), nonce: hash }),
-		z.strictObject({
-			kind: z.literal("sketch"),
-			sketch,
-			response: sketchResponse,
-			sealed: perMember(sealedSketch),
-		}),
-		z.strictObject({
-			kind: z.literal("sketches"),
-			dealt: perMember(z.strictObject({ sketch, response: sketchResponse, sealed: sealedSketch, path })),
-			nonce: hash,
-		}),
-		/** With what the author opened, as the blob. */
-		z.strictObject({ kind: z.literal("confirm"), confirmation }),
-		z.strictObject({ kind: z.literal("confirmed"), confirmations: perMember(confirmation) }),
-		z.strictObject({
-			kind: z.literal("statement"),
-			statement: screenStatement,
-			products: products.optional(),
-		}),
+		z.strictObject({ kind: z.literal("statement"), statement: screenStatement }),
 		/** Shows the receiver the statements of mates that contradict its own. */
 		z.strictObject({ kind: z.literal("disputed"), statements: perMember(screenStatement) }),
 		z.strictObject({ kind: z.literal("edgeSeeds"), sid: hash, edges: edgeSeeds }),
@@ -390,9 +337,6 @@ export type Proposal = z.infer<typeof proposal>;
 export type Proposed = z.infer<typeof proposed>;
 export type Evidence = z.infer<ReturnType<typeof evidenceSchema>>;
 export type ScreenHeader = z.infer<typeof screenHeader>;
-export type Sketch = z.infer<typeof sketch>;
-export type Products = z.infer<typeof products>;
-export type Confirmation = z.infer<typeof confirmation>;
 export type ScreenStatement = z.infer<typeof screenStatement>;
 export type Screening = z.infer<typeof screening>;
 export type Header = z.infer<typeof header>;

@@ -15,7 +15,6 @@ import {
 } from "../../crypto/masking/ringPacking.ts";
 import { projectPacked, projectRing } from "../../crypto/masking/ringProjection.ts";
 import { projectSigns } from "../../crypto/masking/signProjection.ts";
-import { combinedRows, projectOnRows, sketchOf } from "../../crypto/masking/signSketch.ts";
 import { sha256 } from "../../crypto/primitives/hash.ts";
 import { maskCommitment, type NormStatement, proveNorm, verifyNorms } from "./inputValidation/normProof.ts";
 
@@ -41,15 +40,12 @@ interface Part {
 export type Rows =
 	/** 128 of zeros and ones. */
 	| { readonly kind: "ring"; readonly seed: Uint8Array }
-	/** 16 of signs and zeros, or combinations of a sketch's; and behind them a direction, if there is one. */
+	/** 16 of signs and zeros; and behind them a direction, if there is one. */
 	| {
 			readonly kind: "signs";
 			readonly seed: Uint8Array;
-			readonly combination?: Uint8Array | undefined;
 			readonly direction?: { readonly seed: Uint8Array; readonly values: Float64Array } | undefined;
-	  }
-	/** 256 of a sketch, in integers. */
-	| { readonly kind: "sketch"; readonly seed: Uint8Array };
+	  };
 
 export type VectorPiece =
 	/** The sum of parts of vectors, which are used up, and of masks. */
@@ -66,7 +62,6 @@ export type VectorPiece =
 	| (Part & {
 			readonly kind: "project";
 			readonly rows: Rows;
-			readonly values?: Uint32Array | undefined;
 			readonly packed: readonly Uint8Array[];
 			readonly keys: readonly Uint8Array[];
 			/** The first of the coordinates, where not all are projected. */
@@ -91,8 +86,8 @@ export type VectorPiece =
 export type PieceResult =
 	| { readonly kind: "packed"; readonly packed: Uint8Array }
 	| { readonly kind: "values"; readonly values: Uint32Array }
-	/** Of `values`, then the packed vectors, then the keys; those of the ring mod 2^32. */
-	| { readonly kind: "projected"; readonly projections: readonly (Uint32Array | Float64Array)[] }
+	/** Of the packed vectors, then the keys; those of the ring mod 2^32. */
+	| { readonly kind: "projected"; readonly projections: readonly Uint32Array[] }
 	| { readonly kind: "digested"; readonly packed: Uint8Array; readonly hash: Uint8Array }
 	| { readonly kind: "committed"; readonly commitments: readonly Uint8Array[] }
 	| { readonly kind: "proven"; readonly proof: ReturnType<typeof proveNorm> }
@@ -147,8 +142,8 @@ function added(piece: Extract<VectorPiece, { kind: "add" }>): PieceResult {
 	return { kind: "values", values };
 }
 
-function projected(piece: Extract<VectorPiece, { kind: "project" }>): (Uint32Array | Float64Array)[] {
-	const { rows, modulusBits, first, count, coordinates, values, packed, keys } = piece;
+function projected(piece: Extract<VectorPiece, { kind: "project" }>): Uint32Array[] {
+	const { rows, modulusBits, first, count, coordinates, packed, keys } = piece;
 	const project = projectionOn(rows, piece);
 	// One after the other: a part of each at once would be many times the piece.
 	const projectOwn = (vector: Uint32Array) => {
@@ -157,7 +152,6 @@ function projected(piece: Extract<VectorPiece, { kind: "project" }>): (Uint32Arr
 		return projections;
 	};
 	const all = [
-		...(values === undefined ? [] : [project(values.subarray(0, coordinates))]),
 		...packed.map((part) =>
 			rows.kind === "ring" && coordinates === count
 				? projectPacked(rows.seed, part, modulusBits, count, first)
@@ -173,26 +167,19 @@ function projected(piece: Extract<VectorPiece, { kind: "project" }>): (Uint32Arr
 	return all;
 }
 
-function projectionOn(
-	rows: Rows,
-	{ modulusBits, first, coordinates }: Part & { readonly coordinates: number },
-): (part: Uint32Array) => Uint32Array | Float64Array {
+function projectionOn(rows: Rows, { modulusBits, first }: Part): (part: Uint32Array) => Uint32Array {
 	const { seed } = rows;
 	if (rows.kind === "ring") return (part) => projectRing(seed, part, modulusBits, first);
-	if (rows.kind === "sketch") return (part) => sketchOf(seed, part, modulusBits, first);
-	const { combination, direction } = rows;
-	const combined = combination && combinedRows(seed, combination, coordinates, first);
+	const { direction } = rows;
 	const row = direction && roundedDirection(direction.seed, direction.values, first);
 	return (part) => {
-		const signs = combined
-			? projectOnRows(combined, part, modulusBits)
-			: projectSigns(seed, part, modulusBits, first);
+		const signs = projectSigns(seed, part, modulusBits, first);
 		return row === undefined ? signs : Uint32Array.of(...signs, projectOnDirection(row, part, modulusBits));
 	};
 }
 
 /** Numbers of the same kind: those of the ring wrap around. */
-export function addInto(total: Uint32Array | Float64Array, values: Uint32Array | Float64Array): void {
+export function addInto(total: Uint32Array, values: Uint32Array): void {
 	for (let i = 0; i < total.length; i++) total[i] = (total[i] as number) + (values[i] as number);
 }
 

@@ -160,16 +160,6 @@ export function channelKeys(
 	});
 }
 
-/** Seals exactly one share of a sketch, from the dealer to the holder. @param sharedSecret as for {@link channelKeys} */
-export function sketchKey(
-	sid: Uint8Array,
-	sharedSecret: Uint8Array,
-	dealer: PeerId,
-	holder: PeerId,
-): Uint8Array {
-	return deriveKey(sharedSecret, sid, `${DOMAIN} sketch ${dealer} ${holder}`);
-}
-
 /** 16 public bytes by which both ends of an edge show that they hold the same seed. */
 export function edgeTag(sid: Uint8Array, seed: Uint8Array): Uint8Array {
 	return hashFields(`${DOMAIN}/edge`, sid, seed).slice(0, 16);

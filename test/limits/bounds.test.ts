@@ -13,7 +13,7 @@ import { otherCount } from "../../src/techniques/psi/alignment.ts";
 import { queryReleaseSchema } from "../../src/techniques/queries/release.ts";
 import { boundsSchema } from "../../src/techniques/queries/spec.ts";
 import { requireReputable } from "../../src/techniques/training/release/reputationUpdate.ts";
-import { requireScreenable, requireSelectable } from "../../src/techniques/training/release/robustUpdate.ts";
+import { requireScreenable } from "../../src/techniques/training/release/robustUpdate.ts";
 import { planJob } from "../src/catalog/jobPlan.ts";
 import { above } from "./edges.ts";
 
@@ -130,41 +130,6 @@ const EDGES: Record<string, Edge[]> = {
 					{ robustness: { mode: "norm_bound" }, training: { schedule: "buffered" } } as never,
 					among(n, 32, 8),
 				),
-		],
-		[
-			"strict mode, at least",
-			10,
-			9,
-			/needs 10/,
-			(n) => requireSelectable(job("digits-strict") as never, among(n, 5)),
-		],
-		[
-			"strict mode, at most",
-			101,
-			102,
-			/101 participants at most/,
-			(n) => requireSelectable(job("digits-strict") as never, among(n, 5)),
-		],
-		[
-			"strict mode, for each attacker",
-			41,
-			40,
-			/needs 41/,
-			(n) => requireSelectable(job("digits-strict", { robustness: { attackers: 10 } }) as never, among(n, 5)),
-		],
-		[
-			"strict mode, corrupt",
-			2,
-			3,
-			/could read together/,
-			(f) => requireSelectable(job("digits-strict") as never, among(40, 5, f)),
-		],
-		[
-			"strict mode, survivors",
-			36,
-			37,
-			/selects 36 of 40/,
-			(survivors) => requireSelectable(job("digits-strict") as never, among(40, survivors)),
 		],
 		["reputation", 5, 4, /needs 5/, (n) => requireReputable(job("digits-reputation") as never, among(n, 2))],
 		[

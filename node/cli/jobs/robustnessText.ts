@@ -7,7 +7,7 @@ const MEANINGS: Readonly<Record<string, string>> = {
 	none: "the plain mean of what is sent: one participant can ruin the model",
 	norm_bound: `updates are tested against a norm bound; ${BUT_COORDINATOR}`,
 	reputation: `updates are tested against a norm bound, and persistent outliers are left out; ${BUT_COORDINATOR}`,
-	strict: `a score over shared sketches selects the updates to sum; ${BUT_COORDINATOR}`,
+	strict: `a score over secret-shared sketches selected the updates to sum, which this version does not run; ${BUT_COORDINATOR}`,
 	secret_sharing: "a robust rule is computed on shares: nobody sees an update, or who counts",
 	bucketed: "a median of sums of a few sites each, which this version does not run any more",
 	clear: "every update is seen by all, and a rule judges them",

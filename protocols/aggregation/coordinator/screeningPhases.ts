@@ -36,7 +36,7 @@ function summing(
 	return new SumPhase(state, examination?.screening());
 }
 
-/** Collects sketches, then confirmations, then statements; statements alone without a selection. */
+/** Collects the statements. */
 class ScreenPhase implements Phase {
 	readonly step = "screening";
 	readonly worksOnVectors = true;
@@ -53,18 +53,15 @@ class ScreenPhase implements Phase {
 	}
 
 	ask(peer: PeerId, _again: boolean, out: Outbox): void {
-		out.send(peer, this.#examination.requestTo(peer));
+		out.send(peer, this.#examination.request);
 	}
 
-	receive(from: PeerId, message: AggregationMessage, blob: Uint8Array | undefined, out: Outbox): void {
-		if (message.kind === "statement") this.#examination.add(message, from, blob, out);
-		else if (message.kind === "sketch") this.#examination.addSketch(message, from, out);
-		else if (message.kind === "confirm") this.#examination.addConfirmation(message, from, out);
+	receive(from: PeerId, message: AggregationMessage, _blob: Uint8Array | undefined, out: Outbox): void {
+		if (message.kind === "statement") this.#examination.add(message, from, out);
 	}
 
 	next(waited: Waited): Next {
 		if (waited.timeouts === 0 && this.#state.context.awaited(this.missing()).length > 0) return undefined;
-		if (this.#examination.goOn()) return new ScreenPhase(this.#state, this.#examination);
 		return new StatementsPhase(this.#state, this.#examination);
 	}
 }

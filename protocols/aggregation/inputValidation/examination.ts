@@ -1,28 +1,23 @@
 /** The coordinator's part in a screening: collects statements, checks them against the inputs it holds, settles disputes. */
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { packRing, unpackRing } from "../../../crypto/masking/ringPacking.ts";
-import { type MerkleTree, merkleRoot, merkleTree } from "../../../crypto/primitives/merkle.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Context } from "../context.ts";
 import type { AggregationTask, AggregationTaskResult } from "../masking.ts";
 import {
-	type Confirmation,
 	type InputMeta,
 	MAX_DISPUTES,
 	type MessageOf,
-	type Products,
 	type ScreenHeader,
 	type Screening,
 	type ScreenStatement,
 } from "../messages.ts";
 import { isEdgeSeed } from "../opening/opening.ts";
 import type { Outbox } from "../outbox.ts";
-import type { PublicParts } from "../participant/publicParts.ts";
 import { canonical, signStatement } from "../statements.ts";
 import { tellsProjections } from "./outcome.ts";
 import { projectionsOf } from "./reputation.ts";
 import { contradicting } from "./screener.ts";
-import { confirmationFlaw, productsFlaw, responseFlaw, sharesFlaw, sketchFlaw } from "./selection.ts";
 import {
 	type Basis,
 	type Bench,
@@ -37,25 +32,11 @@ import {
 
 export class Examination {
 	readonly #bench: Bench;
-	readonly #openings: PublicParts;
 	readonly #metas: readonly InputMeta[];
 	/** Absent where there were too many to keep: the sum of all is what there is. */
 	readonly #inputs: ReadonlyMap<PeerId, Uint8Array> | undefined;
 	readonly #commitment: Uint8Array;
-	/** Stays secret until the sketches are fixed. */
-	readonly #sketchNonce: Uint8Array;
-	/** With a selection: everybody's sketches, until they are passed on. */
-	readonly #sketches = new Map<PeerId, MessageOf<"sketch">>();
-	readonly #products = new Map<PeerId, Products>();
-	/** What confirmations and statements are about; undefined as long as sketches are collected. */
-	#basis: Basis | undefined;
-	/** In what everybody is sent. */
-	#fixed: readonly MessageOf<"sketch">[] = [];
-	/** Who goes by these sketches. */
-	readonly #confirmations = new Map<PeerId, Confirmation>();
-	/** What is being collected. */
-	#collecting: "sketches" | "confirmations" | "statements";
-	readonly #paths = new Map<PeerId, MerkleTree>();
+	readonly #basis: Basis;
 	readonly #statements = new Map<PeerId, ScreenStatement>();
 	readonly #edges = new Map<string, Screening["edges"][number]>();
 	readonly #answered = new Set<PeerId>();
@@ -74,38 +55,22 @@ export class Examination {
 		inputs: ReadonlyMap<PeerId, Uint8Array> | undefined,
 	) {
 		this.#bench = bench;
-		this.#openings = context.openings;
 		this.#metas = metas;
 		this.#inputs = inputs;
 		const screened = { metas: [...metas], nonce: context.config.random(32) };
-		this.#sketchNonce = context.config.random(32);
 		this.#commitment = commitmentOf(bench.sharing, screened);
 		const header = signStatement<ScreenHeader>(context.config.self, {
 			kind: "screen",
 			sid: bench.sharing.roster.sid,
 			commitment: this.#commitment,
 		});
-		const selecting = bench.rules.selection !== undefined;
-		this.#collecting = selecting ? "sketches" : "statements";
-		if (!selecting) this.#basis = basisOf(this.#commitment, bench.rules);
+		this.#basis = basisOf(this.#commitment);
 		this.#request = { kind: "screen", header, ...screened };
 	}
 
-	/** Those whose sketch, then whose confirmation, then whose statement, is missing. */
+	/** Those whose statement is missing. */
 	silent(): PeerId[] {
-		const authors = this.#metas.map(({ author }) => author);
-		switch (this.#collecting) {
-			case "sketches":
-				return authors.filter((author) => !this.#sketches.has(author));
-			case "confirmations":
-				return authors.filter((author) => !this.#confirmations.has(author));
-			case "statements": {
-				// Who has not confirmed opens nothing and is no candidate: nobody waits for it.
-				const selecting = this.#bench.rules.selection !== undefined;
-				const asked = selecting ? [...this.#confirmations.keys()] : authors;
-				return asked.filter((author) => !this.#statements.has(author));
-			}
-		}
+		return this.#metas.map(({ author }) => author).filter((author) => !this.#statements.has(author));
 	}
 
 	/** Names the inputs that are screened. */
@@ -113,120 +78,25 @@ export class Examination {
 		return this.#commitment;
 	}
 
-	/** What a member is asked now. */
-	requestTo(member: PeerId): MessageOf<"screen"> | MessageOf<"sketches"> | MessageOf<"confirmed"> {
-		if (this.#fixed.length === 0) return this.#request;
-		if (this.#collecting === "statements")
-			return { kind: "confirmed", confirmations: sorted(this.#confirmations) };
-		const place = this.#metas.findIndex(({ author }) => author === member);
-		const dealt = this.#fixed.map(({ sketch, response, sealed }) => ({
-			sketch,
-			response,
-			sealed: sealed[place] as Uint8Array,
-			path: (this.#paths.get(sketch.author) as MerkleTree).proof(place),
-		}));
-		return { kind: "sketches", dealt, nonce: this.#sketchNonce };
+	/** The signed request for statements. */
+	get request(): MessageOf<"screen"> {
+		return this.#request;
 	}
 
-	/** Ends what is collected. @returns true when there is more to collect */
-	goOn(): boolean {
-		switch (this.#collecting) {
-			case "sketches":
-				this.#fixSketches();
-				this.#collecting = "confirmations";
-				return true;
-			case "confirmations":
-				this.#collecting = "statements";
-				return true;
-			case "statements":
-				return false;
-		}
-	}
-
-	#fixSketches(): void {
-		this.#fixed = [...this.#sketches.values()].sort((a, b) => (a.sketch.author < b.sketch.author ? -1 : 1));
-		for (const { sketch, sealed } of this.#fixed) this.#paths.set(sketch.author, merkleTree(sealed));
-		this.#basis = basisOf(this.#commitment, this.#bench.rules, this.#fixedSketches());
-	}
-
-	#fixedSketches(): Pick<Screening, "sketches" | "sketchNonce"> {
-		return { sketches: this.#fixed.map(({ sketch }) => sketch), sketchNonce: this.#sketchNonce };
-	}
-
-	addConfirmation({ confirmation }: MessageOf<"confirm">, from: PeerId, out: Outbox): void {
-		const basis = this.#basis;
-		const awaited = this.#collecting === "confirmations" && this.#metas.some(({ author }) => author === from);
-		if (basis === undefined || !awaited) return;
-		const flaw =
-			confirmation.author === from
-				? confirmationFlaw(this.#bench, basis.hash, confirmation)
-				: "it was signed by another";
-		if (flaw === undefined) this.#confirmations.set(from, confirmation);
-		else out.fault(from, "bad_statement", `The confirmation of ${from} is refused: ${flaw}.`);
-	}
-
-	addSketch(message: MessageOf<"sketch">, from: PeerId, out: Outbox): void {
-		const { sketch, response, sealed } = message;
-		if (this.#collecting !== "sketches" || !this.#metas.some(({ author }) => author === from)) return;
-		const size = this.#metas.length;
-		const flaw =
-			sketch.author !== from
-				? "it was signed by another"
-				: (sketchFlaw(this.#bench, this.#commitment, sketch) ??
-					responseFlaw(this.#bench, size, sketch, response) ??
-					(sealed.length !== size || !equalBytes(merkleRoot(sealed), sketch.sealedRoot)
-						? "its sealed shares are not the signed ones"
-						: undefined));
-		if (flaw !== undefined) out.fault(from, "bad_sketch", `The sketch of ${from} is refused: ${flaw}.`);
-		else if (!this.#sketches.has(from)) this.#sketches.set(from, message);
-	}
-
-	/** @param opened what the member opened of the sketches, if there are any */
-	add(
-		{ statement, products }: MessageOf<"statement">,
-		from: PeerId,
-		opened: Uint8Array | undefined,
-		out: Outbox,
-	): void {
-		const basis = this.#basis;
-		const awaited = this.#collecting === "statements" && this.#metas.some(({ author }) => author === from);
-		if (basis === undefined || !awaited) return;
+	add({ statement }: MessageOf<"statement">, from: PeerId, out: Outbox): void {
+		if (!this.#metas.some(({ author }) => author === from)) return;
 		const flaw =
 			statement.author === from
-				? (statementFlaw(this.#bench, basis.hash, statement) ??
-					this.#openedFlaw(products, from, opened, basis))
+				? statementFlaw(this.#bench, this.#basis.hash, statement)
 				: "it was signed by another";
 		const known = this.#statements.get(from);
 		if (flaw !== undefined) out.fault(from, "bad_statement", `The statement of ${from} is refused: ${flaw}.`);
-		else if (known === undefined) {
-			this.#statements.set(from, statement);
-			if (products !== undefined) this.#products.set(from, products);
-		} else if (!equalBytes(canonical(known), canonical(statement)))
+		else if (known === undefined) this.#statements.set(from, statement);
+		else if (!equalBytes(canonical(known), canonical(statement)))
 			out.fault(from, "equivocation", `${from} signed two different statements about one set of inputs.`, [
 				canonical(known),
 				canonical(statement),
 			]);
-	}
-
-	#openedFlaw(
-		products: Products | undefined,
-		from: PeerId,
-		opened: Uint8Array | undefined,
-		{ hash }: Basis,
-	): string | undefined {
-		if (this.#bench.rules.selection === undefined)
-			return products === undefined ? undefined : "nothing was asked to be opened";
-		if (products?.author !== from) return "it opens nothing of the sketches";
-		const dealers = this.#fixed.length;
-		const flaw = productsFlaw(this.#bench, hash, dealers, products);
-		if (flaw !== undefined) return flaw;
-		if (opened === undefined) return "it comes without the shares that it signs for";
-		const wrong = sharesFlaw(dealers, opened);
-		// One answer each is kept, whatever else a member signs.
-		if (wrong !== undefined || this.#products.has(from)) return wrong;
-		return this.#openings.take({ author: from, hash: products.opened }, opened)
-			? undefined
-			: "it comes with other shares than it signs for";
 	}
 
 	/**
@@ -250,7 +120,7 @@ export class Examination {
 	}
 
 	#projecting(vectors: readonly Uint8Array[]): AggregationTask {
-		return signsTask(this.#bench, this.#basis as Basis, vectors, []);
+		return signsTask(this.#bench, this.#basis, vectors, []);
 	}
 
 	/** The work that checks the statements' proofs; undefined where there are none. */
@@ -347,11 +217,9 @@ export class Examination {
 
 	/** What goes to the voters. */
 	screening(): Screening {
-		const selecting = this.#bench.rules.selection !== undefined;
 		return {
 			metas: [...this.#metas],
 			nonce: this.#request.nonce,
-			...(selecting ? { ...this.#fixedSketches(), products: sorted(this.#products) } : {}),
 			statements: sorted(this.#statements),
 			leftOut: [...this.#liars].sort(),
 			edges: [...this.#edges.values()],

@@ -4,13 +4,6 @@ import { centredResidue } from "../../../crypto/masking/signProjection.ts";
 import type { PeerId } from "../../contract.ts";
 import { LENGTH_CLASSES } from "./normProof.ts";
 
-interface SelectionRules {
-	/** f among those who are asked. */
-	readonly attackers: number;
-	/** Corrupt members that are not asked any more, because it was proven; none where absent. */
-	readonly proven?: number | undefined;
-}
-
 export interface ScreeningRules {
 	/** The first so many coordinates of the vector are held to the bound. */
 	readonly coordinates: number;
@@ -23,18 +16,16 @@ export interface ScreeningRules {
 	readonly privateInputs?: boolean | undefined;
 	/** Noise covers the sum alone: not even a class of lengths may be told. */
 	readonly hidesLengths?: boolean | undefined;
-	/** Of those that keep to the bound, the sum is made of whom a score over shared sketches selects. */
-	readonly selection?: SelectionRules | undefined;
 	/** Of those that keep to the bound, who has agreed too little or too much with earlier sums is left out. */
 	readonly reputation?: ReputationRules | undefined;
 }
 
 /**
- * Whether projections of every input are told to everybody: a selection and a reputation are made by them. Elsewhere
+ * Whether projections of every input are told to everybody: a reputation is made by them. Elsewhere
  * inputs are proven to be short, and nothing else of them is told.
  */
-export function tellsProjections({ selection, reputation }: ScreeningRules): boolean {
-	return selection !== undefined || reputation !== undefined;
+export function tellsProjections({ reputation }: ScreeningRules): boolean {
+	return reputation !== undefined;
 }
 
 /** L2 norm of a vector's screened coordinates, read as centred residues. */
@@ -58,17 +49,9 @@ export function lengthClassesOf({ hidesLengths }: ScreeningRules): number {
 
 /** The rules once so many attackers are proven and not asked any more: that many fewer are left. */
 export function rulesWithout(rules: ScreeningRules, excluded: number): ScreeningRules {
-	const { selection, reputation } = rules;
-	if (excluded === 0) return rules;
-	return {
-		...rules,
-		...(selection === undefined
-			? {}
-			: { selection: { attackers: Math.max(1, selection.attackers - excluded), proven: excluded } }),
-		...(reputation === undefined
-			? {}
-			: { reputation: { ...reputation, attackers: Math.max(0, reputation.attackers - excluded) } }),
-	};
+	const { reputation } = rules;
+	if (excluded === 0 || reputation === undefined) return rules;
+	return { ...rules, reputation: { ...reputation, attackers: Math.max(0, reputation.attackers - excluded) } };
 }
 
 interface ReputationRules {
@@ -88,12 +71,7 @@ interface ReputationRules {
 /** So long that rounding to integers is little of it, and that no input within the largest bound wraps the ring. */
 export const DIRECTION_LENGTH = 32;
 
-/** Most participants of a session with a selection: what they state of it has to fit into one message. */
-export const MAX_SELECTION_HOLDERS = 101;
-/** Fewer than so many sketches tell too much of each other by their distances. */
-export const MIN_SELECTION_HOLDERS = 10;
-
-export type Offence = "too_long" | "wrong_mask" | "wrong_self_mask" | "wrong_input" | "wrong_sketch";
+export type Offence = "too_long" | "wrong_mask" | "wrong_self_mask" | "wrong_input";
 
 /** A participant that is proven to have broken the rules of the screening. */
 export interface Offender {
@@ -128,7 +106,5 @@ export function accusation({ peer, offence }: Offender): string {
 			return `${peer} stated another self mask than the one it committed to.`;
 		case "wrong_input":
 			return `${peer} proposed a sum whose inputs are not the ones that were stated.`;
-		case "wrong_sketch":
-			return `${peer} shared a sketch that is not its input's.`;
 	}
 }

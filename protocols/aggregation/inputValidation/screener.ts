@@ -14,14 +14,10 @@ import {
 import type { MessageOf, Proposal, Screening, ScreenStatement } from "../messages.ts";
 import type { Outbox } from "../outbox.ts";
 import type { Contributor } from "../participant/contributor.ts";
-import type { PartClaim } from "../participant/publicParts.ts";
 import { survivorsOf } from "../proposal.ts";
 import { selfMaskKey } from "../sessionId.ts";
 import { isAuthentic, signStatement } from "../statements.ts";
 import { type ScreeningOutcome, screenedNorm, tellsProjections } from "./outcome.ts";
-import { sketchExceedsBound } from "./selection.ts";
-import { Sketcher } from "./sketcher.ts";
-import { sketchSeed } from "./sketching.ts";
 import {
 	type Basis,
 	type Bench,
@@ -43,7 +39,6 @@ import {
 } from "./verdict.ts";
 
 export const STATE_WORK = "state";
-export const SKETCH_WORK = "sketch";
 export const CHECK_WORK = "check:";
 
 /** Distinct screenings kept; an honest coordinator makes one. */
@@ -61,9 +56,7 @@ export class Screener {
 	#commitment: Uint8Array | undefined;
 	/** What its statement is about. */
 	#basis: Uint8Array | undefined;
-	#sketching: Sketcher | undefined;
 	#statement: ScreenStatement | undefined;
-	#openedSent = false;
 	/** By hash, judged or not: to pass on. */
 	readonly #known = new Map<string, Screening>();
 	/** Hashes of those whose form is sound. */
@@ -104,14 +97,14 @@ export class Screener {
 
 	/**
 	 * Answers for one set of inputs only: other sets would have other projections, each of which may tell 16 scalars
-	 * of the input. With a selection the sketch is shared first.
+	 * of the input.
 	 */
 	state({ header, metas, nonce }: MessageOf<"screen">, out: Outbox): void {
 		const { config, coordinator, self } = this.#context;
 		const { bench } = this;
 		const { packed, meta } = this.#contributor;
 		if (bench === undefined || packed === undefined || meta === undefined) return;
-		const { sharing, rules, length, modulusBits } = bench;
+		const { sharing } = bench;
 		const commitment = commitmentOf(sharing, { metas, nonce });
 		if (header.author !== coordinator || !equalBytes(header.sid, sharing.roster.sid) || !isAuthentic(header))
 			return;
@@ -134,29 +127,7 @@ export class Screener {
 			return;
 		}
 		this.#commitment = commitment;
-		if (rules.selection === undefined) {
-			this.#project(basisOf(commitment, rules), out);
-			return;
-		}
-		const { values } = this.#contributor;
-		if (values === undefined) return;
-		this.#sketching = new Sketcher(this.#context, this.#contributor, bench, commitment, metas);
-		const seed = sketchSeed(commitment);
-		const { coordinates } = rules;
-		out.work(SKETCH_WORK, { kind: "sketch", values, seed, coordinates, length, modulusBits });
-	}
-
-	/** Takes this node's shares of everybody's sketches, and says by which set it goes. */
-	takeSketches(message: MessageOf<"sketches">, out: Outbox): void {
-		this.#sketching?.take(message, out);
-		this.#sendAgain(out);
-	}
-
-	/** Opens what may be opened of the sketches whose dealers go by the same set as this node. */
-	takeConfirmed({ confirmations }: MessageOf<"confirmed">, out: Outbox): void {
-		const basis = this.#sketching?.open(confirmations);
-		if (basis !== undefined) this.#project(basis, out);
-		else this.#sendAgain(out);
+		this.#project(basisOf(commitment), out);
 	}
 
 	#project(basis: Basis, out: Outbox): void {
@@ -175,18 +146,13 @@ export class Screener {
 	}
 
 	/**
-	 * Sends the sketch or the statement that a worker made, unless the rows make an input within the bound look too long.
+	 * Sends the statement that a worker made, unless the rows make an input within the bound look too long.
 	 * That has a chance of 2^-40, but a coordinator can try many rows: this node drops out rather than convict itself.
 	 */
 	completed(result: AggregationTaskResult, out: Outbox): void {
 		const { bench } = this;
 		const { isWithinBound } = this.#contributor;
 		if (bench === undefined) return;
-		if (result.kind === "sketch") {
-			if (isWithinBound && sketchExceedsBound(result.sketch, bench.rules.normBound)) return;
-			this.#sketching?.deal(result.sketch);
-			this.#sendAgain(out);
-		}
 		const stated = statedIn(result);
 		if (stated === undefined || this.#basis === undefined) return;
 		const statement = signStatement<ScreenStatement>(this.#context.config.self, {
@@ -201,22 +167,8 @@ export class Screener {
 	}
 
 	#sendAgain(out: Outbox): void {
-		const { coordinator, members, self } = this.#context;
-		if (this.#statement !== undefined) {
-			const products = this.#sketching?.products;
-			const opened = this.#sketching?.opened;
-			out.send(coordinator, { kind: "statement", statement: this.#statement, products }, opened);
-			// To everybody once; who misses it asks for it.
-			if (opened === undefined || this.#openedSent) return;
-			this.#openedSent = true;
-			for (const peer of members)
-				if (peer !== coordinator && peer !== self)
-					out.send(peer, { kind: "publicPart", of: "products", author: self }, opened);
-			return;
-		}
-		const { confirmation, dealt } = this.#sketching ?? {};
-		if (confirmation !== undefined) out.send(coordinator, { kind: "confirm", confirmation });
-		else if (dealt !== undefined) out.send(coordinator, dealt);
+		const statement = this.#statement;
+		if (statement !== undefined) out.send(this.#context.coordinator, { kind: "statement", statement });
 	}
 
 	/**
@@ -259,7 +211,7 @@ export class Screener {
 		return flaw;
 	}
 
-	/** Judges a screening of sound form once its proofs are checked and everything that was opened for it is here. */
+	/** Judges a screening of sound form once its proofs are checked. */
 	#judge(key: string): void {
 		const { bench } = this;
 		const screening = this.#known.get(key);
@@ -270,7 +222,7 @@ export class Screener {
 	}
 
 	#isReady(screening: Screening): boolean {
-		return this.#context.openings.holds(openedClaims(screening)) && this.#uncheckedIn(screening).length === 0;
+		return this.#uncheckedIn(screening).length === 0;
 	}
 
 	/** Statements whose proofs nobody has checked here. */
@@ -295,14 +247,13 @@ export class Screener {
 	}
 
 	/**
-	 * Judges a proposal's screening, or asks somebody for what was opened for it and is not here, and has its proofs checked.
+	 * Judges a proposal's screening, or has its proofs checked.
 	 * @returns false while something is missing
 	 */
 	complete(proposal: Proposal, out: Outbox): boolean {
 		const key = proposal.screening && toHex(proposal.screening);
 		const known = key === undefined || !this.#sound.has(key) ? undefined : this.#known.get(key);
 		if (key === undefined || known === undefined || this.#judged.has(key)) return true;
-		if (!this.#context.openings.complete(openedClaims(known), out)) return false;
 		const unchecked = this.#uncheckedIn(known);
 		if (unchecked.length > 0) {
 			const { bench } = this;
@@ -354,7 +305,7 @@ export class Screener {
 		const { bench } = this;
 		const screening = this.screeningOf(proposal);
 		if (bench === undefined || screening === undefined) return undefined;
-		const basis = basisOf(commitmentOf(bench.sharing, screening), bench.rules, screening);
+		const basis = basisOf(commitmentOf(bench.sharing, screening));
 		const dropped = [...droppedMaskKeys(masks)].map(({ key }) => key);
 		return signsTask(bench, basis, [maskedSum], [...selfMaskKeys(masks), ...dropped]);
 	}
@@ -401,19 +352,13 @@ function statedIn(
 
 /** What a node judges screenings by. */
 export function benchOf(
-	{ config, openings, norms }: Context,
+	{ config, norms }: Context,
 	sharing: Bench["sharing"] | undefined,
 ): Bench | undefined {
 	const { screening: rules, length, modulusBits } = config;
 	if (rules === undefined || sharing === undefined) return undefined;
 	const { members } = config.electorate;
-	const openedBy = (claim: PartClaim) => openings.partOf(claim);
-	return { sharing, rules, members, length, modulusBits, openedBy, norms };
-}
-
-/** What holders signed for in a screening's selection. */
-export function openedClaims({ products }: Screening): PartClaim[] {
-	return (products ?? []).map(({ author, opened }) => ({ author, hash: opened }));
+	return { sharing, rules, members, length, modulusBits, norms };
 }
 
 /** The statements of mates that contradict a member's own, for it to answer. */

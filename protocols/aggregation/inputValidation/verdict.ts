@@ -11,7 +11,6 @@
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { isPacked, type ModulusBits, packRing, unpackRing } from "../../../crypto/masking/ringPacking.ts";
 import { centredResidue, SIGN_PROJECTIONS, SQUARES_LIMIT } from "../../../crypto/masking/signProjection.ts";
-import { COEFFICIENT_BITS } from "../../../crypto/masking/signSketch.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { ELEMENT_BYTES } from "../../../crypto/primitives/ristretto255.ts";
 import { SHORT_VECTOR_PROOF_BYTES } from "../../../crypto/proofs/shortVectorProof.ts";
@@ -33,8 +32,6 @@ import {
 	tellsProjections,
 } from "./outcome.ts";
 import { alignmentOf, isPossible, leftOutByReputation, projectionsOf } from "./reputation.ts";
-import { type OpenedBy, openedSketches, productsFlaw, sketchFlaw } from "./selection.ts";
-import { combinationSeed, sketchSeed } from "./sketching.ts";
 
 const DOMAIN = "althing/screening/1";
 
@@ -74,40 +71,23 @@ export interface Basis {
 	/** What they are drawn from; statements name it. */
 	readonly hash: Uint8Array;
 	readonly seed: Uint8Array;
-	/** With a selection: the rows are combinations of the sketches' rows. */
-	readonly combination?: Uint8Array | undefined;
 }
 
-/** The rows of a screening. With a selection, all sketches are fixed before the nonce of the combinations is drawn. */
-export function basisOf(
-	commitment: Uint8Array,
-	rules: ScreeningRules,
-	{ sketches = [], sketchNonce }: Pick<Screening, "sketches" | "sketchNonce"> = {},
-): Basis {
-	if (rules.selection === undefined)
-		return { hash: commitment, seed: hashFields(`${DOMAIN}/signs`, commitment) };
-	const hash = hashFields(
-		`${DOMAIN}/sketches`,
-		commitment,
-		...sketches.map((sketch) => canonical(sketch)),
-		...(sketchNonce === undefined ? [] : [sketchNonce]),
-	);
-	// Statements of a screening that was stored under protocol 2 are about coefficients of one bit.
-	const bits = sketchNonce === undefined ? 1 : COEFFICIENT_BITS;
-	return { hash, seed: sketchSeed(commitment), combination: combinationSeed(hash, bits) };
+/** The rows of a screening. */
+export function basisOf(commitment: Uint8Array): Basis {
+	return { hash: commitment, seed: hashFields(`${DOMAIN}/signs`, commitment) };
 }
 
 /** The work of projecting vectors, and the masks that keys expand to, on a basis. */
 export function signsTask(
 	{ rules, length, modulusBits }: Bench,
-	{ seed, combination, hash }: Basis,
+	{ seed, hash }: Basis,
 	vectors: readonly Uint8Array[],
 	keys: readonly Uint8Array[],
 ): Extract<AggregationTask, { kind: "signs" }> {
 	return {
 		kind: "signs",
 		seed,
-		combination,
 		direction: rules.reputation?.direction && {
 			seed: hashFields(`${DOMAIN}/direction`, hash),
 			values: rules.reputation.direction,
@@ -183,8 +163,6 @@ export interface Bench {
 	readonly members: readonly PeerId[];
 	readonly length: number;
 	readonly modulusBits: ModulusBits;
-	/** With a selection: what holders opened, by what they signed for. */
-	readonly openedBy: OpenedBy;
 	/** Whose proofs hold, where no projections are told. */
 	readonly norms: CheckedNorms;
 }
@@ -232,26 +210,11 @@ export function statementFlaw(
 
 /** Checks the form of a screening: what any coordinator can and must get right. Returns what is wrong, or undefined. */
 export function screeningFlaw(bench: Bench, screening: Screening): string | undefined {
-	const { sharing, rules } = bench;
-	const { metas, statements, edges, sketches, products } = screening;
+	const { sharing } = bench;
+	const { metas, statements, edges } = screening;
 	const flaw = metasFlaw(sharing, metas);
 	if (flaw !== undefined) return flaw;
-	const commitment = commitmentOf(sharing, screening);
-	const basis = basisOf(commitment, rules, screening);
-	const authors = metas.map(({ author }) => author);
-	const selecting = rules.selection !== undefined;
-	if ((sketches !== undefined) !== selecting || (products !== undefined) !== selecting)
-		return "it has sketches where there is no selection, or none where there is one";
-	for (const sketch of sketches ?? []) {
-		const wrong = sketchFlaw(bench, commitment, sketch);
-		if (wrong !== undefined) return `the sketch of ${sketch.author} is refused: ${wrong}`;
-	}
-	for (const one of products ?? []) {
-		const wrong = productsFlaw(bench, basis.hash, sketches?.length ?? 0, one);
-		if (wrong !== undefined) return `what ${one.author} opened is refused: ${wrong}`;
-	}
-	if (!isSubset(authors, sketches) || !isSubset(authors, products))
-		return "its sketches or what was opened of them are not sorted, or of others than the inputs";
+	const basis = basisOf(commitmentOf(sharing, screening));
 	for (const [i, statement] of statements.entries()) {
 		if (i > 0 && (statements[i - 1] as ScreenStatement).author >= statement.author)
 			return "its statements are not sorted";
@@ -282,12 +245,11 @@ export interface Verdict {
 	readonly leftOut: readonly PeerId[];
 }
 
-/** The verdict on a screening whose form was checked, whose proofs are and, with a selection, all of whose openings are here. */
+/** The verdict on a screening whose form and proofs were checked. */
 export function judge(bench: Bench, screening: Screening): Verdict {
-	const { sharing, modulusBits, rules } = bench;
+	const { sharing, rules } = bench;
 	const { statements, edges, leftOut } = screening;
-	const basis = basisOf(commitmentOf(sharing, screening), rules, screening);
-	const opened = openedSketches(bench, screening, basis);
+	const basis = basisOf(commitmentOf(sharing, screening));
 	const stated = new Map(statements.map((statement) => [statement.author, statement]));
 	const offences = new Map<PeerId, Offence>();
 	const norms = new Map<PeerId, number>();
@@ -304,12 +266,6 @@ export function judge(bench: Bench, screening: Screening): Verdict {
 		}
 		const projected = inputProjections(bench, statement);
 		projections.set(author, projected);
-		if (opened !== undefined) {
-			const offence = opened.offenceOf(author, projected, rules.normBound, modulusBits);
-			if (offence !== undefined) offences.set(author, offence);
-			norms.set(author, opened.normOf(author));
-			continue;
-		}
 		if (exceedsBound(projected, rules)) offences.set(author, "too_long");
 		norms.set(author, Math.sqrt(squaresOf(projected) / (SIGN_PROJECTIONS / 2)));
 	}
@@ -346,10 +302,7 @@ export function judge(bench: Bench, screening: Screening): Verdict {
 	}
 	const reputed = leftOutByReputation(bench.members, rules, kept, alignments, offences.size);
 	return {
-		passed:
-			opened === undefined
-				? kept.filter((peer) => !reputed.includes(peer))
-				: opened.select(kept, offences.size),
+		passed: kept.filter((peer) => !reputed.includes(peer)),
 		alignments,
 		leftOut: reputed,
 		offenders: sorted(offences),
@@ -359,11 +312,11 @@ export function judge(bench: Bench, screening: Screening): Verdict {
 	};
 }
 
-/** Whether a statement would convict its author as too long. With a selection the sketch decides that instead. */
+/** Whether a statement would convict its author as too long. */
 export function showsTooLong(bench: Bench, statement: ScreenStatement): boolean {
 	const { rules } = bench;
 	if (!tellsProjections(rules)) return statement.proof?.length === 0;
-	return rules.selection === undefined && exceedsBound(inputProjections(bench, statement), rules);
+	return exceedsBound(inputProjections(bench, statement), rules);
 }
 
 function exceedsBound(projections: Int32Array, rules: ScreeningRules): boolean {
@@ -475,12 +428,6 @@ function inputProjections({ sharing, modulusBits, rules }: Bench, statement: Scr
 	for (const [mate, place] of matesOf(sharing, author))
 		take(mates[place] as Uint8Array, author < mate ? -1 : 1);
 	return Int32Array.from(values, (value) => centredResidue(value, modulusBits));
-}
-
-function isSubset(authors: readonly PeerId[], of: readonly { readonly author: PeerId }[] = []): boolean {
-	return of.every(
-		({ author }, i) => authors.includes(author) && (i === 0 || (of[i - 1]?.author ?? "") < author),
-	);
 }
 
 function squaresOf(projections: Int32Array): number {

@@ -35,7 +35,7 @@ export class Unmasking {
 	readonly #screener: Screener;
 	readonly #judge: Judge;
 	#decided: Uint8Array | undefined;
-	/** Waits for the masked sum, or for what holders opened of sketches. */
+	/** Waits for the masked sum, or for the proofs to be checked. */
 	#waiting: Received | undefined;
 	/** Masks of the opening that is worked on, and the sum once it is unmasked. */
 	#working:

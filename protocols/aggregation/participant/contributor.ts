@@ -4,11 +4,9 @@ import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { columnOf, rowOf } from "../../../crypto/encoding/columns.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { isReduced } from "../../../crypto/masking/ringPacking.ts";
-import { open, seal } from "../../../crypto/primitives/aead.ts";
 import { openEach, sealEach } from "../../../crypto/primitives/aeadEach.ts";
 import {
 	type AgreementKey,
-	agree,
 	agreeWithEach,
 	generateAgreementKey,
 } from "../../../crypto/primitives/keyAgreement.ts";
@@ -55,7 +53,6 @@ import {
 	selfMaskKey,
 	sharingContext,
 	sharingContexts,
-	sketchKey,
 	vectorHash,
 } from "../sessionId.ts";
 import { canonical, isAuthentic, signStatement } from "../statements.ts";
@@ -99,8 +96,6 @@ export class Contributor {
 	/** y_u as it travels; set once the input is masked. */
 	packed: Uint8Array | undefined;
 	meta: InputMeta | undefined;
-	/** x_u, where its sketch will be asked for. */
-	values: Uint32Array | undefined;
 	/** Whether x_u satisfies the round's norm bound, where inputs are screened. */
 	isWithinBound = false;
 	/** What the owner gave, until it is masked. */
@@ -123,8 +118,6 @@ export class Contributor {
 	#bundle: MessageOf<"bundle"> | undefined;
 	/** Until complaints are over. */
 	#dealt: DealtSharing | undefined;
-	/** Secrets agreed with neighbours' channel keys, where sketches will be sealed under them. */
-	readonly #channels = new Map<PeerId, Uint8Array>();
 	/** By dealer, what opens the one share that it seals for this node, until that has come. */
 	readonly #openingKeys = new Map<PeerId, Uint8Array>();
 	readonly #pairSeeds = new Map<PeerId, Uint8Array>();
@@ -194,17 +187,17 @@ export class Contributor {
 	/** Nobody compares the sum with inputs any more: those of a large model take much memory. */
 	dropVectors(): void {
 		this.packed = undefined;
-		this.values = undefined;
 		this.#given = undefined;
 		this.#masks = undefined;
 	}
 
 	/** This session's input, for another one: only one of them has it. */
 	takeInput(): Uint32Array | MaskedInput | undefined {
-		const { values = this.#given, packed, isWithinBound } = this;
+		const { packed, isWithinBound } = this;
+		const given = this.#given;
 		const masks = this.#masks;
 		this.dropVectors();
-		return values ?? (packed && masks && { packed, isWithinBound, ...masks });
+		return given ?? (packed && masks && { packed, isWithinBound, ...masks });
 	}
 
 	/** Answers the call for keys. */
@@ -341,7 +334,7 @@ export class Contributor {
 
 	/** With all holders and mates on the roster at once. @returns what seals the share of each of these holders */
 	#agreeOnSecrets(roster: Roster, keys: Keys): Map<PeerId, Uint8Array> {
-		const { self, graph, config } = this.#context;
+		const { self, graph } = this.#context;
 		const holders = graph.holdersOf(self).flatMap((holder) => roster.adverts.get(holder) ?? []);
 		const publicKeys = holders.map(({ channelKey }) => channelKey);
 		const shared = agreeWithEach(keys.channel.secret, publicKeys);
@@ -351,7 +344,6 @@ export class Contributor {
 			const author = authors[i] as PeerId;
 			sealingKeys.set(author, sealing);
 			this.#openingKeys.set(author, opening);
-			if (config.screening?.selection !== undefined) this.#channels.set(author, shared[i] as Uint8Array);
 		}
 		const mates = rosterMates(roster, self).map((peer) => ({
 			peer,
@@ -360,13 +352,6 @@ export class Contributor {
 		for (const [mate, seed] of pairSeeds(roster.sid, keys.mask.secret, self, mates))
 			this.#pairSeeds.set(mate, seed);
 		return sealingKeys;
-	}
-
-	/** The secret shared with a neighbour's channel key: one agreement serves both directions. */
-	#channelTo(advert: Advert, keys: Keys): Uint8Array {
-		const known = this.#channels.get(advert.author) ?? agree(keys.channel.secret, advert.channelKey);
-		this.#channels.set(advert.author, known);
-		return known;
 	}
 
 	/** Verifies the shares dealt to this node and acknowledges them, or complains. */
@@ -622,7 +607,6 @@ export class Contributor {
 		if (input instanceof Uint32Array) {
 			this.isWithinBound =
 				screening !== undefined && screenedNorm(input, screening, modulusBits) <= screening.normBound;
-			if (screening?.selection !== undefined) this.values = input;
 			out.work(MASK_WORK, { kind: "mask", values: input, add, subtract, ...ring });
 			return;
 		}
@@ -630,27 +614,6 @@ export class Contributor {
 		// The other session's masks go, this one's come.
 		const replaced = { add: [...add, ...input.subtract], subtract: [...subtract, ...input.add] };
 		out.work(MASK_WORK, { kind: "mask", values: input.packed, ...replaced, ...ring });
-	}
-
-	/**
-	 * Seals this node's share of its sketch for a holder, once.
-	 * @param data what it is bound to
-	 */
-	sealSketch(holder: PeerId, plain: Uint8Array, data: Uint8Array): Uint8Array {
-		return seal(this.#sketchKey(this.#context.self, holder, holder), ONLY_NONCE, plain, data);
-	}
-
-	/** @throws AlthingError `crypto.*` for what the dealer did not seal for this node */
-	openSketch(dealer: PeerId, sealed: Uint8Array, data: Uint8Array): Uint8Array {
-		return open(this.#sketchKey(dealer, this.#context.self, dealer), ONLY_NONCE, sealed, data);
-	}
-
-	#sketchKey(dealer: PeerId, holder: PeerId, other: PeerId): Uint8Array {
-		const { sid, adverts } = (this.#roster as Roster) ?? {};
-		const advert = adverts?.get(other);
-		if (advert === undefined || this.#keys === undefined)
-			throw new AlthingError("aggregation.no_channel", `There is no channel to ${other} in this session.`);
-		return sketchKey(sid, this.#channelTo(advert, this.#keys), dealer, holder);
 	}
 
 	/** Signs and sends the masked input. */

@@ -4,7 +4,7 @@ import { isPacked } from "../../../crypto/masking/ringPacking.ts";
 import type { ShownSession } from "../cohort/observedSession.ts";
 import type { Context } from "../context.ts";
 import { encodeHeld, type HeldPart, type HeldSession } from "../heldSession.ts";
-import { openedClaims, type Screener } from "../inputValidation/screener.ts";
+import type { Screener } from "../inputValidation/screener.ts";
 import type { AggregationTaskResult } from "../masking.ts";
 import type { Evidence, MessageOf, Projection, Proposal, Proposed } from "../messages.ts";
 import type { Outbox } from "../outbox.ts";
@@ -12,7 +12,7 @@ import { evidenceFlaw, proposalFlaw, proposalHash } from "../proposal.ts";
 import { projectionSeed, vectorHash } from "../sessionId.ts";
 import { canonical, signStatement } from "../statements.ts";
 import type { Contributor } from "./contributor.ts";
-import { claimsOf, type PublicParts } from "./publicParts.ts";
+import { claimsOf } from "./publicParts.ts";
 
 export const PROJECT_WORK = "project:";
 
@@ -36,8 +36,8 @@ export class Judge {
 	#shown: ShownSession | undefined;
 	/** Hash of the acceptable proposal whose survivors' public parts are not all here. */
 	#waitingForParts: Uint8Array | undefined;
-	/** The proposal that cannot be judged yet: not all that holders opened is here. */
-	#waitingForOpenings:
+	/** The proposal that cannot be judged yet: its proofs are being checked. */
+	#waitingForProofs:
 		| { readonly message: MessageOf<"propose">; readonly blob: Uint8Array | undefined }
 		| undefined;
 
@@ -128,9 +128,9 @@ export class Judge {
 		const sharing = this.#screener.bench?.sharing ?? this.#contributor.sharing;
 		const early =
 			proposalFlaw(this.#context, proposed, sharing) ?? (screening && this.#screener.learn(screening));
-		this.#waitingForOpenings = undefined;
+		this.#waitingForProofs = undefined;
 		if (early === undefined && !this.#screener.complete(proposed.proposal, out)) {
-			this.#waitingForOpenings = { message, blob };
+			this.#waitingForProofs = { message, blob };
 			return;
 		}
 		const flaw =
@@ -162,7 +162,7 @@ export class Judge {
 
 	/** A public part arrived: the proposal that waited for it may be complete. */
 	partArrived(out: Outbox): void {
-		const unjudged = this.#waitingForOpenings;
+		const unjudged = this.#waitingForProofs;
 		if (unjudged !== undefined && this.#screener.holdsAll(unjudged.message.proposed.proposal))
 			this.judge(unjudged.message, unjudged.blob, out);
 		const waiting = this.#waitingForParts;
@@ -186,22 +186,16 @@ export class Judge {
 
 	#heldFor(message: MessageOf<"propose">): HeldSession {
 		const { proposal } = message.proposed;
-		const { parts, openings } = this.#context;
-		const screening = this.#screener.screeningOf(proposal);
-		const held = (of: HeldPart["of"], from: PublicParts, claims: ReturnType<typeof claimsOf>) =>
-			claims.flatMap((claim): HeldPart[] => {
-				const part = from.partOf(claim);
-				return part === undefined ? [] : [{ of, ...claim, part }];
-			});
+		const parts = claimsOf(message.evidence.metas).flatMap((claim): HeldPart[] => {
+			const part = this.#context.parts.partOf(claim);
+			return part === undefined ? [] : [{ of: "input", ...claim, part }];
+		});
 		return {
 			proposal: message,
 			sum: this.#sums.get(toHex(proposal.sumHash)) as Uint8Array,
 			secrets: this.#contributor.secrets,
 			shown: this.#contributor.sharing === undefined ? this.#shown : undefined,
-			parts: [
-				...held("input", parts, claimsOf(message.evidence.metas)),
-				...(screening === undefined ? [] : held("products", openings, openedClaims(screening))),
-			],
+			parts,
 		};
 	}
 

@@ -5,7 +5,7 @@ import type { PeerId } from "../../contract.ts";
 import { decodeMembers } from "../../memberSet.ts";
 import type { Context } from "../context.ts";
 import { decodeHeld } from "../heldSession.ts";
-import { CHECK_WORK, Screener, SKETCH_WORK, STATE_WORK } from "../inputValidation/screener.ts";
+import { CHECK_WORK, Screener, STATE_WORK } from "../inputValidation/screener.ts";
 import type { AggregationTaskResult } from "../masking.ts";
 import type { AggregationMessage, MessageOf } from "../messages.ts";
 import { Holder } from "../opening/holder.ts";
@@ -13,7 +13,6 @@ import { OUTCOME_WORK, UNMASK_WORK, Unmasking } from "../opening/unmasking.ts";
 import type { Outbox } from "../outbox.ts";
 import { Contributor } from "./contributor.ts";
 import { Judge, PROJECT_WORK } from "./judge.ts";
-import type { PublicParts } from "./publicParts.ts";
 
 export class Participant {
 	readonly #context: Context;
@@ -36,8 +35,7 @@ export class Participant {
 		if (context.config.held === undefined) return;
 		const held = decodeHeld(context, context.config.held);
 		if (held.secrets !== undefined) this.contributor.restore(held.secrets);
-		for (const { of, part, ...claim } of held.parts)
-			(of === "input" ? context.parts : context.openings).take(claim, part);
+		for (const { author, hash, part } of held.parts) context.parts.take({ author, hash }, part);
 		this.judge.restore(held);
 	}
 
@@ -60,13 +58,13 @@ export class Participant {
 		const { judge, holder } = this;
 		switch (message.kind) {
 			case "publicPart":
-				if (blob !== undefined && this.#partsOf(message).keep(message.author, from, blob, out)) {
+				if (blob !== undefined && this.#context.parts.keep(message.author, from, blob, out)) {
 					judge.partArrived(out);
 					this.#unmasking.partArrived(out);
 				}
 				return;
 			case "publicPartRequest":
-				this.#partsOf(message).serve(message, from, out);
+				this.#context.parts.serve(message, from, out);
 				return;
 			case "sumRequest": {
 				const packed = judge.sum(message.sumHash);
@@ -102,10 +100,6 @@ export class Participant {
 			default:
 				if (from === this.#context.coordinator) this.#obey(message, blob, out);
 		}
-	}
-
-	#partsOf({ of }: MessageOf<"publicPart" | "publicPartRequest">): PublicParts {
-		return of === "input" ? this.#context.parts : this.#context.openings;
 	}
 
 	#collected(from: PeerId, { proposed, evidence }: MessageOf<"collect">, out: Outbox): void {
@@ -153,12 +147,6 @@ export class Participant {
 			case "screen":
 				screener.state(message, out);
 				return;
-			case "sketches":
-				screener.takeSketches(message, out);
-				return;
-			case "confirmed":
-				screener.takeConfirmed(message, out);
-				return;
 			case "disputed":
 				screener.openDisputed(message, out);
 				return;
@@ -173,7 +161,7 @@ export class Participant {
 
 	completed(workId: string, result: AggregationTaskResult, out: Outbox): void {
 		if (workId === UNMASK_WORK || workId === OUTCOME_WORK) this.#unmasking.completed(result, out);
-		else if (workId === STATE_WORK || workId === SKETCH_WORK) this.screener.completed(result, out);
+		else if (workId === STATE_WORK) this.screener.completed(result, out);
 		else if (workId.startsWith(CHECK_WORK)) {
 			this.screener.checked(workId.slice(CHECK_WORK.length), result);
 			this.judge.partArrived(out);

@@ -1,13 +1,13 @@
 /**
  * What everybody is to hold beside the messages of a session: parts of inputs that are not masked, for rules
- * that need every single vector, and what holders opened of shared sketches. Each is signed for by its hash,
+ * that need every single vector. Each is signed for by its hash,
  * so that what was signed fixes it; nobody votes without holding all of it, so that any voter can give it to
  * who lacks some.
  */
 import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Context } from "../context.ts";
-import type { InputMeta, MessageOf } from "../messages.ts";
+import type { InputMeta } from "../messages.ts";
 import type { Outbox } from "../outbox.ts";
 import { vectorHash } from "../sessionId.ts";
 
@@ -26,8 +26,6 @@ export function claimsOf(metas: readonly InputMeta[]): PartClaim[] {
 
 export class PublicParts {
 	readonly #context: Context;
-	readonly #of: MessageOf<"publicPart">["of"];
-	readonly #fits: (sizeBytes: number) => boolean;
 	/** By author what it sent of itself: one each. */
 	readonly #sent = new Map<PeerId, { readonly hash: Uint8Array; readonly part: Uint8Array }>();
 	/** What was asked for, by hex of its hash. */
@@ -37,19 +35,13 @@ export class PublicParts {
 	/** Who was asked last. */
 	#asked: PeerId | undefined;
 
-	/**
-	 * @param of what the parts are, as messages about them say
-	 * @param fits whether a part may have a size
-	 */
-	constructor(context: Context, of: MessageOf<"publicPart">["of"], fits: (sizeBytes: number) => boolean) {
+	constructor(context: Context) {
 		this.#context = context;
-		this.#of = of;
-		this.#fits = fits;
 	}
 
 	/** Keeps an author's part, the first one, or one that was asked for. @returns true when it was of use */
 	keep(author: PeerId, from: PeerId, part: Uint8Array, out: Outbox): boolean {
-		if (!this.#fits(part.length)) {
+		if (part.length !== this.#context.config.publicBytes) {
 			out.fault(from, "bad_public_part", `${from} sent a part of ${part.length} bytes, which none has here.`);
 			return false;
 		}
@@ -68,7 +60,7 @@ export class PublicParts {
 
 	/** Keeps a part that its author signed for, whatever it sent before. @returns false when it is another */
 	take({ hash }: PartClaim, part: Uint8Array): boolean {
-		if (!this.#fits(part.length) || !equalBytes(vectorHash(part), hash)) return false;
+		if (part.length !== this.#context.config.publicBytes || !equalBytes(vectorHash(part), hash)) return false;
 		this.#fetched.set(toHex(hash), part);
 		return true;
 	}
@@ -111,12 +103,12 @@ export class PublicParts {
 		const holder = order[this.#requests++ % order.length] as PeerId;
 		this.#asked = holder;
 		for (const { author, hash } of this.#wanted.values())
-			out.send(holder, { kind: "publicPartRequest", of: this.#of, author, hash });
+			out.send(holder, { kind: "publicPartRequest", of: "input", author, hash });
 	}
 
 	/** Answers a request. */
 	serve(claim: PartClaim, to: PeerId, out: Outbox): void {
 		const part = this.partOf(claim);
-		if (part !== undefined) out.send(to, { kind: "publicPart", of: this.#of, author: claim.author }, part);
+		if (part !== undefined) out.send(to, { kind: "publicPart", of: "input", author: claim.author }, part);
 	}
 }

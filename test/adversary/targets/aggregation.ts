@@ -203,11 +203,6 @@ const scenarios = [
 			}));
 		},
 	}),
-	scenario("strict", [[0], [2, 3]], {
-		options: { members: 10, corruption: 2, minimumSurvivors: 4 },
-		rules: () => ({ screening: { ...BOUND, selection: { attackers: 2 } } }),
-		mayLack: "any",
-	}),
 	// Member 6 shares a wrong mask key and drops out; member 5 is masked against it.
 	scenario(
 		"sparse",

@@ -6,7 +6,6 @@ import { applyMasks } from "../../../crypto/masking/maskStream.ts";
 import { packRing, unpackRing } from "../../../crypto/masking/ringPacking.ts";
 import { projectRing } from "../../../crypto/masking/ringProjection.ts";
 import { projectSigns } from "../../../crypto/masking/signProjection.ts";
-import { combinedRows, sketchOf } from "../../../crypto/masking/signSketch.ts";
 import { sha256 } from "../../../crypto/primitives/hash.ts";
 import {
 	type AggregationTask,
@@ -115,21 +114,17 @@ it("rows for a part of a vector are those of the whole one there", () => {
 					[all.subarray(0, cut), 0],
 					[all.subarray(cut), cut],
 				] as const;
-				for (const project of [projectRing, projectSigns, sketchOf]) {
+				for (const project of [projectRing, projectSigns]) {
 					const [first, second] = parts.map(([part, before]) => project(seed, part, 13, before));
 					const sums = Array.from(first!, (value, k) => value + second![k]!);
 					const whole = Array.from(project(seed, all, 13));
-					expect(sums.map((sum) => (project === sketchOf ? sum : sum % 2 ** 13))).toEqual(whole);
+					expect(sums.map((sum) => sum % 2 ** 13)).toEqual(whole);
 				}
 				const direction = Float64Array.from(numbers, (number) => number / 7);
 				expect([
 					...roundedDirection(seed, direction.subarray(0, cut)),
 					...roundedDirection(seed, direction.subarray(cut), cut),
 				]).toEqual([...roundedDirection(seed, direction)]);
-				expect([
-					...combinedRows(seed, KEY, cut),
-					...combinedRows(seed, KEY, numbers.length - cut, cut),
-				]).toEqual([...combinedRows(seed, KEY, numbers.length)]);
 			},
 		),
 		{ numRuns: 20, seed: 14 },

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import type { ScreeningRules } from "../../../protocols/aggregation/inputValidation/outcome.ts";
 import type { ScreenStatement } from "../../../protocols/aggregation/messages.ts";
 import { signStatement } from "../../../protocols/aggregation/statements.ts";
-import { contributionOf, drawnBeacon, JobSimulation, type JobSimulationOptions } from "./jobSimulation.ts";
+import { drawnBeacon, JobSimulation, type JobSimulationOptions } from "./jobSimulation.ts";
 
 const LENGTH = 20;
 /** What contributionOf makes is shorter: 20 coordinates of at most 255,000. */
@@ -106,79 +106,6 @@ test.each(["screen", "statement", "propose", "notarized", "decided", "opening"])
 		expect(results.at(-1)?.excluded ?? []).toEqual([job.peer(OFFENDER)]);
 	},
 );
-
-test("a job with a selection sums those that agree, in one chain of results", () => {
-	const attackers = [2, 6];
-	const job = new JobSimulation({
-		members: 10,
-		corruption: 2,
-		minimumSurvivors: 4,
-		rounds: 2,
-		contribution: (index, round) =>
-			attackers.includes(index) ? contributionOf(job.peer(0), round).map((value) => -3 * value) : undefined,
-		configure: (options) => ({
-			...options,
-			modulusBits: 32,
-			screening: () => ({
-				coordinates: LENGTH,
-				privateInputs: true,
-				normBound: 3 * NORM_BOUND,
-				selection: { attackers: 2 },
-			}),
-		}),
-	});
-	job.run();
-	for (const { outcome, survivors, excluded } of job.check()) {
-		expect(outcome).toBe("released");
-		expect(excluded).toBeUndefined();
-		expect(survivors).toHaveLength(6);
-		for (const index of attackers) expect(survivors).not.toContain(job.peer(index));
-	}
-});
-
-test("a member that restarts finds the exclusion in its journal", () => {
-	const job = screenedJob({
-		rounds: 4,
-		contribution: (index) => (index === OFFENDER ? tooLong() : undefined),
-	});
-	job.run(300_000, () => job.results().length >= 2);
-	job.crash(1);
-	job.restart(1);
-	job.run();
-	for (const { excluded } of job.check()) expect(excluded).toEqual([job.peer(OFFENDER)]);
-});
-
-test("a selection goes on without proven attackers, as one against those that are left", () => {
-	const attackers = 3;
-	const offenders = [1, 2, 5];
-	const job = new JobSimulation({
-		// 4 f + 1: with three of them out there are fewer than that.
-		members: 13,
-		corruption: attackers,
-		minimumSurvivors: 6,
-		rounds: 2,
-		contribution: (index) => (offenders.includes(index) ? tooLong() : undefined),
-		configure: (options) => ({
-			...options,
-			modulusBits: 32,
-			screening: () => ({
-				coordinates: LENGTH,
-				privateInputs: true,
-				normBound: NORM_BOUND,
-				selection: { attackers },
-			}),
-		}),
-	});
-	job.run();
-	const [first, second] = job.check();
-	const excluded = offenders.map((index) => job.peer(index)).sort();
-	expect(first).toMatchObject({ outcome: "released", attempt: 0, excluded });
-	// All attackers are proven: nobody is to be left out for being unlike the others.
-	expect(first?.survivors).toHaveLength(10);
-	// One is assumed again in the rounds that follow, since a session has no fewer; each of two passes drops one.
-	expect(second).toMatchObject({ outcome: "released", attempt: 0, excluded });
-	expect(second?.survivors).toHaveLength(8);
-});
 
 test("those who are not asked judge the screening too: a selection may be smaller than a quorum", () => {
 	const minimumSurvivors = 3;

@@ -1,13 +1,11 @@
 /** What a cheater does beyond changing a field: it updates the hashes that depend on it, and votes for what it proposed. */
 import { toHex } from "../../../../crypto/encoding/cbor.ts";
 import type { SigningKey } from "../../../../crypto/primitives/identity.ts";
-import { merkleRoot } from "../../../../crypto/primitives/merkle.ts";
 import { sharingTree } from "../../../../crypto/sharing/verifiableSharing.ts";
 import { shareSetHashOf } from "../../../../protocols/aggregation/cohort/cohort.ts";
 import { valueHash } from "../../../../protocols/aggregation/index.ts";
 import { screeningHash } from "../../../../protocols/aggregation/inputValidation/verdict.ts";
 import { proposalHash } from "../../../../protocols/aggregation/proposal.ts";
-import { vectorHash } from "../../../../protocols/aggregation/sessionId.ts";
 import { signStatement } from "../../../../protocols/decision/index.ts";
 import {
 	type CohortMessage,
@@ -32,14 +30,6 @@ export function withFittingHashes(changed: CohortMessage, original: CohortMessag
 		const { header, cohort, root } = changed;
 		if (!isSame(header, original.header)) return changed;
 		return { ...changed, header: { ...header, shareSetHash: shareSetHashOf(header.sid, cohort, root) } };
-	}
-	if (changed.kind === "sketch" && original.kind === "sketch") {
-		const { sketch, response, sealed } = changed;
-		if (sealed.length === 0 || !isSame(sketch, original.sketch)) return changed;
-		return {
-			...changed,
-			sketch: { ...sketch, responseHash: vectorHash(response), sealedRoot: merkleRoot(sealed) },
-		};
 	}
 	if (changed.kind === "propose" && original.kind === "propose") {
 		const { proposed, screening } = changed;

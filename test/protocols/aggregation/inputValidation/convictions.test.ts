@@ -2,8 +2,6 @@
 import { describe, expect, test } from "vitest";
 import { toHex } from "../../../../crypto/encoding/cbor.ts";
 import { packRing } from "../../../../crypto/masking/ringPacking.ts";
-import { combinationsOf, MAX_COEFFICIENT } from "../../../../crypto/masking/signSketch.ts";
-import { sha256 } from "../../../../crypto/primitives/hash.ts";
 import { rosterOf, type Sharing } from "../../../../protocols/aggregation/cohort/cohort.ts";
 import { cohortGraph } from "../../../../protocols/aggregation/cohort/cohortGraph.ts";
 import type { AggregationTaskResult } from "../../../../protocols/aggregation/index.ts";
@@ -87,7 +85,6 @@ describe("a value that is missing", () => {
 			members: cohort.peers,
 			length: LENGTH,
 			modulusBits: 24,
-			openedBy: () => undefined,
 			norms: new CheckedNorms(),
 		};
 		return { bench, screening: screening!, proposal: signed.proposal };
@@ -125,12 +122,6 @@ describe("rows that make an input within the bound look too long", () => {
 			(one) =>
 				one.kind === "signs" ? { ...one, keys: one.keys.with(0, packRing(new Uint32Array(16), 24)) } : one,
 		],
-		[
-			"a selection",
-			10,
-			{ selection: { attackers: 1 } },
-			(one) => (one.kind === "sketch" ? { ...one, sketch: one.sketch.fill(NORM_BOUND) } : one),
-		],
 	];
 
 	test.each(modes)("leave it out and convict nobody, with %s", (_, members, rules, stretch) => {
@@ -162,29 +153,15 @@ describe("the rows", () => {
 		roster: { sid: new Uint8Array(32).fill(1) },
 		shareSetHash: new Uint8Array(32).fill(2),
 	} as Sharing;
-	const rules = { ...RULES, selection: { attackers: 1 } };
 
-	test("depend on nonces that no member knows when it commits, and combinations have coefficients of three bits", () => {
+	test("depend on a nonce that no member knows when it commits", () => {
 		const [one, other] = [new Uint8Array(32).fill(3), new Uint8Array(32).fill(4)];
-		const commitment = commitmentOf(sharing, { metas: [], nonce: one });
-		expect(commitmentOf(sharing, { metas: [], nonce: other })).not.toEqual(commitment);
-		const coefficients = (sketchNonce: Uint8Array) =>
-			combinationsOf(basisOf(commitment, rules, { sketches: [], sketchNonce }).combination!);
-		expect(coefficients(other)).not.toEqual(coefficients(one));
-		for (let value = 0; value <= MAX_COEFFICIENT; value++) {
-			// 512 of 4096 are expected, with a standard deviation of 21.
-			const count = coefficients(one).filter((coefficient) => coefficient === value).length;
-			expect(Math.abs(count - 512)).toBeLessThan(90);
-		}
+		const seed = (nonce: Uint8Array) => basisOf(commitmentOf(sharing, { metas: [], nonce })).seed;
+		expect(seed(other)).not.toEqual(seed(one));
 	});
 
 	test("of a screening that was stored under protocol 2 are the ones that its statements are about", () => {
 		const commitment = commitmentOf(sharing, { metas: [] });
-		const { hash, combination } = basisOf(commitment, rules, { sketches: [] });
-		expect([commitment, hash, sha256(combinationsOf(combination!))].map(toHex)).toEqual([
-			"64a3d2ea21d3074799307c18d274f83cf12871820a422c3b4a8cd4e299732658",
-			"8ce499b77c694e74a1fc3e0b8d7aeb7af2565d8c843e5b2e8dc5c77d5c5525dd",
-			"a9111566e9da987f63988737c65bae8fc55618400c76572aaca309b00b96eac8",
-		]);
+		expect(toHex(commitment)).toBe("64a3d2ea21d3074799307c18d274f83cf12871820a422c3b4a8cd4e299732658");
 	});
 });

@@ -26,10 +26,10 @@ function clipped(vector: Float64Array, bound: number): Float64Array {
 }
 
 /** Runs attacked rounds; expects each to be equal, and returns who was in the sum of each and who is out for good. */
-function attacked(attack: AttackName, selecting: boolean) {
+function attacked(attack: AttackName) {
 	const bound = medianOf(honestVectors(0).map(norm));
 	const setting = { sites: SITES, attackers: ATTACKERS, length: LENGTH, firstBound: bound, seed: 3 };
-	const rounds = new ProtocolRounds({ ...setting, selecting });
+	const rounds = new ProtocolRounds(setting);
 	const random = seededRandomForTests(9);
 	const memory = {};
 	let previous: Float64Array = new Float64Array(LENGTH);
@@ -73,26 +73,10 @@ const theHonest = everybody.slice(ATTACKERS);
 describe("the norm bound of the protocol is that of the clear", () => {
 	test("under attacks that keep to it, which are in the sum", () => {
 		for (const attack of ["sign_flip", "alie"] as const)
-			expect(attacked(attack, false)).toEqual({ survivors: [everybody, everybody], excluded: [] });
+			expect(attacked(attack)).toEqual({ survivors: [everybody, everybody], excluded: [] });
 	});
 
 	test("under garbage, whose senders are out of this sum and of all later ones", () => {
-		expect(attacked("garbage", false)).toEqual({ survivors: [theHonest, theHonest], excluded: [0, 1] });
-	});
-});
-
-describe("the selection of the protocol is that of the clear", () => {
-	test("under sign flips and min-max, whoever it leaves out", () => {
-		const { survivors, excluded } = attacked("sign_flip", true);
-		for (const kept of survivors) {
-			expect(kept).toHaveLength(SITES - 4);
-			expect(kept.filter((index) => index < ATTACKERS)).toEqual([]);
-		}
-		expect(excluded).toEqual([]);
-		attacked("min_max", true);
-	});
-
-	test("under garbage: with all attackers proven nobody honest is left out, though fewer than 4 f + 1 are there", () => {
-		expect(attacked("garbage", true).excluded).toEqual([0, 1]);
+		expect(attacked("garbage")).toEqual({ survivors: [theHonest, theHonest], excluded: [0, 1] });
 	});
 });
