@@ -4,7 +4,6 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import { checkName, checkPacket, type Handlers } from "../../channels.ts";
 import type { Packet } from "../../port.ts";
-import { DelayedAcknowledgements } from "../batching/acknowledgements.ts";
 import { type Conduct, FAULT_POINTS } from "../limits/conduct.ts";
 import type { NetworkLimits, NetworkLog, PeerClass } from "../options.ts";
 import type { PayloadReceiver } from "../payloads/payloadReceiver.ts";
@@ -18,6 +17,7 @@ import {
 	readInlinePayload,
 } from "../wire/frames.ts";
 import { Wire } from "../wire/wire.ts";
+import { DelayedAcknowledgements } from "./acknowledgements.ts";
 import {
 	encodeHello,
 	encodeRefusal,
