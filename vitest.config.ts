@@ -1,10 +1,18 @@
+/** Test projects for `npm test`, and for `npm run test:quick` (`--mode quick`), which starts no daemon. */
 import { globSync, readFileSync } from "node:fs";
 import { defineConfig } from "vitest/config";
 
-// ONNX Runtime reads this from the process, which a test's thread cannot change.
+// ONNX Runtime reads this from the process environment, which a test's thread cannot change.
 process.env.ORT_DISABLE_TELEMETRY = "1";
 
-/** Tests that start daemons, sockets or other processes; everything else computes. */
+/** Tests that start daemons. The quick run leaves them out. */
+const DAEMON_TESTS = [
+	"test/daemon/**/!(helm).test.ts",
+	"test/released/store*.test.ts",
+	"test/testnet/testnet.test.ts",
+];
+
+/** Tests that open sockets or start processes, daemons included. All others only compute. */
 const PROCESS_TESTS = [
 	"test/node/**/*.test.ts",
 	"test/daemon/**/*.test.ts",
@@ -19,63 +27,79 @@ const filesMatching = (pattern: RegExp, files: string[], exclude: string[] = [])
 		pattern.test(readFileSync(new URL(file, import.meta.url), "utf8")),
 	);
 
-/** Tests that replace modules, or measure memory: nothing that others have loaded may be there. */
-const ALONE_TESTS = [
+/** Tests that mock modules or measure memory, and so must not see modules that other files have loaded. */
+const ISOLATED_TESTS = [
 	...filesMatching(/\bvi\.(mock|doMock)\(/, ["test/**/*.test.ts"], PROCESS_TESTS),
 	"test/crypto/homomorphic/memory.test.ts",
 	"test/src/techniques/psi/lists.test.ts",
 ];
-/** Also those with fake timers, which would catch what the stopped nodes of earlier files still schedule. */
-const ALONE_PROCESS_TESTS = filesMatching(/\bvi\.(mock|doMock|useFakeTimers)\(/, PROCESS_TESTS);
+/** Includes tests with fake timers, which would capture timers left by the stopped nodes of earlier files. */
+const ISOLATED_PROCESS_TESTS = filesMatching(/\bvi\.(mock|doMock|useFakeTimers)\(/, PROCESS_TESTS);
 
-/** Computes, in two threads. */
-const COMPUTING = {
+const COMMON = {
 	setupFiles: ["test/seededProperties.ts"],
-	pool: "threads" as const,
 	maxWorkers: 2,
+	tags: [{ name: "slow", description: "Cannot run on a smaller sample, so the quick run skips it." }],
+};
+
+const COMPUTING = {
+	...COMMON,
+	pool: "threads" as const,
 	testTimeout: 60_000,
 	hookTimeout: 60_000,
 	sequence: { groupOrder: 0 },
 };
 
 const WITH_PROCESSES = {
+	...COMMON,
 	globalSetup: ["scripts/builtPackage.ts"],
-	setupFiles: ["test/seededProperties.ts"],
 	pool: "forks" as const,
-	maxWorkers: 2,
 	testTimeout: 120_000,
 	hookTimeout: 120_000,
 	sequence: { groupOrder: 1 },
 };
 
 /**
- * Tuned for two cores. What computes runs first; the files that a thread runs share what they have loaded, which saves a
- * fifth of the work. What starts processes and waits for timers of real protocols runs after it, two files at a time,
- * since half of their time is waiting. Generous limits, no retries: a test that passes at the second try has failed.
+ * Tuned for two cores. Tests that only compute run first, and the files of one thread share their loaded modules.
+ * Tests that wait for real timers run afterward, so that they do not compete with them for CPU. Timeouts are generous
+ * and there are no retries: a test that passes on the second try has failed.
  */
-export default defineConfig({
-	test: {
-		projects: [
-			{
-				test: {
-					...COMPUTING,
-					name: "unit",
-					include: ["test/**/*.test.ts"],
-					exclude: [...PROCESS_TESTS, ...ALONE_TESTS],
-					isolate: false,
+export default defineConfig(({ mode }) => {
+	const isQuick = mode === "quick";
+	// Read by test/sampleSize.ts.
+	if (isQuick) process.env.ALTHING_TEST_QUICK = "1";
+	const leftOut = isQuick ? DAEMON_TESTS : [];
+	return {
+		test: {
+			projects: [
+				{
+					test: {
+						...COMPUTING,
+						name: "unit",
+						include: ["test/**/*.test.ts"],
+						exclude: [...PROCESS_TESTS, ...ISOLATED_TESTS],
+						isolate: false,
+					},
 				},
-			},
-			{ test: { ...COMPUTING, name: "alone", include: ALONE_TESTS } },
-			{
-				test: {
-					...WITH_PROCESSES,
-					name: "process",
-					include: PROCESS_TESTS,
-					exclude: ALONE_PROCESS_TESTS,
-					isolate: false,
+				{ test: { ...COMPUTING, name: "alone", include: ISOLATED_TESTS } },
+				{
+					test: {
+						...WITH_PROCESSES,
+						name: "process",
+						include: PROCESS_TESTS,
+						exclude: [...ISOLATED_PROCESS_TESTS, ...leftOut],
+						isolate: false,
+					},
 				},
-			},
-			{ test: { ...WITH_PROCESSES, name: "process alone", include: ALONE_PROCESS_TESTS } },
-		],
-	},
+				{
+					test: {
+						...WITH_PROCESSES,
+						name: "process alone",
+						include: ISOLATED_PROCESS_TESTS,
+						exclude: leftOut,
+					},
+				},
+			],
+		},
+	};
 });

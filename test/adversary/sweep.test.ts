@@ -1,6 +1,7 @@
 /** A seeded sample of the adversary sweep for every target. `npm run bench -- adversary` runs all of it. */
 import { isDeepStrictEqual } from "node:util";
 import { expect, test, vi } from "vitest";
+import { sampleSize } from "../sampleSize.ts";
 import { formatCase } from "./harness/deviation.ts";
 import { rewindSeededBytes, seededBytes } from "./harness/seededBytes.ts";
 import { describeFinding, playCase, sweep } from "./harness/sweep.ts";
@@ -31,7 +32,7 @@ test.each(TARGET_NAMES)(
 		rewindSeededBytes();
 		const target = await loadTarget(name);
 		rewindSeededBytes();
-		const { gaps, findings } = sweep(target, { sample: target.sampledRuns });
+		const { gaps, findings } = sweep(target, { sample: sampleSize(target.sampledRuns) });
 		expect([...gaps, ...findings.map((finding) => describeFinding(name, finding))]).toEqual([]);
 		const isRepeatable = isDeepStrictEqual(firstTrafficOf(target), firstTrafficOf(target));
 		expect(

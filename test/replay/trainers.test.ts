@@ -1,6 +1,7 @@
 /**
  * The replay audit of attached trainers: on neighbouring datasets, the sums that get noise move by at most their
  * sensitivity, and nothing else differs.
+ * @module-tag slow
  */
 import { spawnSync } from "node:child_process";
 import { delimiter, join } from "node:path";

@@ -8,6 +8,7 @@ import {
 	modulusAt,
 	residuesOf,
 } from "../../../crypto/homomorphic/residues.ts";
+import { sampleSize } from "../../sampleSize.ts";
 
 const ring = await CoefficientRing.open(128);
 
@@ -36,7 +37,7 @@ it("decodes a sum of up to 128 encodings to the residues of the total, with at m
 			);
 			expect(integerOf(decoded)).toBe(total);
 		}),
-		{ numRuns: 5, seed: 1 },
+		{ numRuns: sampleSize(5), seed: 1 },
 	);
 });
 

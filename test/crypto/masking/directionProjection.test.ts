@@ -8,6 +8,7 @@ import {
 } from "../../../crypto/masking/directionProjection.ts";
 import { centredResidue } from "../../../crypto/masking/signProjection.ts";
 import { seededRandomForTests } from "../../../testnet/simulate/seededRandom.ts";
+import { sampleSize } from "../../sampleSize.ts";
 
 const seedOf = (byte: number) => new Uint8Array(32).fill(byte);
 
@@ -44,7 +45,7 @@ describe("a rounded direction", () => {
 				const both = projectOnDirection(row, a, bits) + projectOnDirection(row, b, bits);
 				expect(projectOnDirection(row, sum, bits)).toBe(both % 2 ** bits);
 			}),
-			{ seed: 1, numRuns: 200 },
+			{ seed: 1, numRuns: sampleSize(200) },
 		);
 	});
 

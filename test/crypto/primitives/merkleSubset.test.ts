@@ -2,6 +2,7 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { leafHash, merkleTree } from "../../../crypto/primitives/merkle.ts";
 import { subsetProof, verifySubset } from "../../../crypto/primitives/merkleSubset.ts";
+import { sampleSize } from "../../sampleSize.ts";
 
 function treeOf(size: number) {
 	const hashes = Array.from({ length: size }, (_, i) => Uint8Array.of(i, i >> 8));
@@ -51,7 +52,7 @@ describe("a proof of several leaves", () => {
 					}
 				},
 			),
-			{ numRuns: 200, seed: 3 },
+			{ numRuns: sampleSize(200), seed: 3 },
 		);
 	});
 

@@ -14,6 +14,7 @@ import { PROJECTIONS, projectRing } from "../../../crypto/masking/ringProjection
 import { open, seal } from "../../../crypto/primitives/aead.ts";
 import { hashFields, rememberHash, sha256 } from "../../../crypto/primitives/hash.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { sampleSize } from "../../sampleSize.ts";
 
 const none = new Uint8Array();
 const words = fc.array(fc.nat(0xffffffff), { maxLength: 200 }).map((list) => Uint32Array.from(list));
@@ -272,7 +273,7 @@ test("projections equal their definition, coordinate by coordinate", () => {
 			});
 			expect([...projectRing(seed, values, bits)]).toEqual(expected);
 		}),
-		{ numRuns: 40 },
+		{ numRuns: sampleSize(40) },
 	);
 });
 

@@ -22,6 +22,7 @@ import {
 	verifyEqualLogarithms,
 } from "../../../crypto/proofs/equalLogarithms.ts";
 import { type Field, Transcript } from "../../../crypto/proofs/transcript.ts";
+import { sampleSize } from "../../sampleSize.ts";
 
 const transcript = () => new Transcript("test").absorb("session 1", "sender 1");
 const H = hashToElement("test/base");
@@ -76,7 +77,7 @@ describe("the proof of equal logarithms", () => {
 			fc.property(fc.nat(proof.length - 1), fc.integer({ min: 1, max: 255 }), (at, by) => {
 				expect(verify({ proof: proof.with(at, (proof[at] as number) ^ by) })).toBe(false);
 			}),
-			{ numRuns: 64 },
+			{ numRuns: sampleSize(64) },
 		);
 	});
 

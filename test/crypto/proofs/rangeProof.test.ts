@@ -4,6 +4,7 @@ import { addElements, IDENTITY, randomScalar } from "../../../crypto/primitives/
 import { commit } from "../../../crypto/proofs/commitment.ts";
 import { proveRange, rangeProofBytes, verifyRange } from "../../../crypto/proofs/rangeProof.ts";
 import { Transcript } from "../../../crypto/proofs/transcript.ts";
+import { sampleSize } from "../../sampleSize.ts";
 
 const transcript = () => new Transcript("test").absorb("session", "sender");
 
@@ -21,7 +22,7 @@ describe("range proofs", () => {
 				expect(proof.length).toBe(rangeProofBytes(20, commitments.length));
 				expect(verifyRange({ transcript: transcript(), bits: 20, commitments, proof })).toBe(true);
 			}),
-			{ numRuns: 5 },
+			{ numRuns: sampleSize(5) },
 		);
 	});
 
@@ -58,7 +59,7 @@ describe("range proofs", () => {
 			fc.property(fc.nat(proof.length - 1), fc.integer({ min: 1, max: 255 }), (at, by) => {
 				expect(verify({ proof: proof.with(at, (proof[at] as number) ^ by) })).toBe(false);
 			}),
-			{ numRuns: 60 },
+			{ numRuns: sampleSize(60) },
 		);
 	});
 });

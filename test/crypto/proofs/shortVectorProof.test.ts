@@ -11,6 +11,7 @@ import {
 } from "../../../crypto/proofs/shortVectorProof.ts";
 import { Transcript } from "../../../crypto/proofs/transcript.ts";
 import { Verification } from "../../../crypto/proofs/verification.ts";
+import { sampleSize } from "../../sampleSize.ts";
 
 /** A vector whose values are hidden by two masks, one added and one taken away, as sums of masked vectors have them. */
 function masked(residues: readonly number[], modulusBits = 32, limit = 10_000n) {
@@ -98,7 +99,7 @@ describe("the proof that a masked vector is short", () => {
 			fc.property(fc.nat(proof.length - 1), fc.integer({ min: 1, max: 255 }), (at, by) => {
 				expect(verified(statement, proof.with(at, (proof[at] as number) ^ by))).toBe(false);
 			}),
-			{ numRuns: 60 },
+			{ numRuns: sampleSize(60) },
 		);
 	});
 });

@@ -20,6 +20,7 @@ import {
 	sharingTree,
 	type UnsealedShare,
 } from "../../../crypto/sharing/verifiableSharing.ts";
+import { sampleSize } from "../../sampleSize.ts";
 
 /** Calls into the field arithmetic with their public arguments, recorded beside the real work. */
 const trace = vi.hoisted(() => [] as string[]);
@@ -158,7 +159,7 @@ test("every honest share is accepted and any threshold of them reconstructs both
 			expect(toHex(reconstruct(chosen, threshold, "seed"))).toBe(toHex(secret.subarray(0, 32)));
 			expect(toHex(reconstruct(chosen, threshold, "maskKey"))).toBe(toHex(secret.subarray(32)));
 		}),
-		{ numRuns: 60 },
+		{ numRuns: sampleSize(60) },
 	);
 });
 
@@ -269,7 +270,7 @@ test("the path of a sealed share tells which share its dealer committed to", () 
 			expect(committedShare(root, holders, index + 1, sealed, path)).toBeUndefined();
 			expect(committedShare(root, holders, 0, sealed, path)).toBeUndefined();
 		}),
-		{ numRuns: 40 },
+		{ numRuns: sampleSize(40) },
 	);
 });
 

@@ -15,6 +15,7 @@ import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
 import type { SplitDataset } from "../../../src/data/split/partition.ts";
 import { doubtful } from "../../../src/data/survey/recordSurvey.ts";
+import { sampleSize } from "../../sampleSize.ts";
 import { seededWords } from "../../src/data/seededWords.ts";
 import { partsIn, partsOf, recordsIn, SETTINGS, surveyed, unread } from "./reading.ts";
 
@@ -368,7 +369,7 @@ describe("cells", () => {
 					Float64Array.from(cells, (x) => Number(String(x))),
 				);
 			}),
-			{ numRuns: 30, seed: 4711 },
+			{ numRuns: sampleSize(30), seed: 4711 },
 		);
 	});
 

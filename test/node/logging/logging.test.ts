@@ -5,6 +5,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { createLogger, type LogLevel } from "../../../node/logging/logger.ts";
 import { readable } from "../../../node/logging/readable.ts";
 import { isSecretName, redact } from "../../../node/logging/redaction.ts";
+import { sampleSize } from "../../sampleSize.ts";
 
 function capture(level: LogLevel = "trace") {
 	const written: string[] = [];
@@ -118,7 +119,7 @@ describe("redaction", () => {
 				const redacted = redact({ ...fields, nested: { list: [{ [name]: "hunter2-marker" }] } });
 				expect(JSON.stringify(redacted)).not.toContain("hunter2-marker");
 			}),
-			{ numRuns: 100 },
+			{ numRuns: sampleSize(100) },
 		);
 	});
 });

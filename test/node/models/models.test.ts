@@ -23,6 +23,7 @@ import {
 import { encodeLocalState } from "../../../src/techniques/training/local/localState.ts";
 import { modelOf } from "../../../src/techniques/training/plan/plan.ts";
 import { encodeGlobalState } from "../../../src/techniques/training/release/globalState.ts";
+import { sampleSize } from "../../sampleSize.ts";
 
 const key = new Uint8Array(32).fill(5);
 const jobId = "5b".repeat(32);
@@ -546,7 +547,7 @@ describe("predictions", () => {
 				expect(answer.outputs[0]?.[0]).toBeCloseTo(label, 3);
 				expect(answer.classes).toBeUndefined();
 			}),
-			{ numRuns: 20 },
+			{ numRuns: sampleSize(20) },
 		);
 	});
 

@@ -8,6 +8,7 @@ import { createInterface } from "node:readline";
 import fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { type Journal, type JournalRecord, openJournal } from "../../../node/store/journal.ts";
+import { sampleSize } from "../../sampleSize.ts";
 
 let directory: string;
 let path: string;
@@ -133,7 +134,7 @@ test("any sequence of records comes back as written", async () => {
 				expect(found).toEqual(entries);
 			},
 		),
-		{ numRuns: 25 },
+		{ numRuns: sampleSize(25) },
 	);
 });
 

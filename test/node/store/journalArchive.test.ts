@@ -11,6 +11,7 @@ import {
 	type JournalSummary,
 	writeSummary,
 } from "../../../node/store/journalSummary.ts";
+import { sampleSize } from "../../sampleSize.ts";
 import { untilDiskDies } from "./dyingDisk.ts";
 
 const key = new Uint8Array(32).fill(7);
@@ -132,7 +133,7 @@ test("a start learns the same from a summary as from all records", async () => {
 				await journal.close();
 			},
 		),
-		{ numRuns: 40 },
+		{ numRuns: sampleSize(40) },
 	);
 });
 

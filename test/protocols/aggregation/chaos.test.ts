@@ -4,9 +4,10 @@
  */
 import { describe, expect, test } from "vitest";
 import { seededRandomForTests } from "../../../testnet/simulate/seededRandom.ts";
+import { sampleSize } from "../../sampleSize.ts";
 import { type CohortOptions, CohortSimulation } from "./cohortSimulation.ts";
 
-const SEEDS = [1, 2, 3, 4, 5];
+const SEEDS = Array.from({ length: sampleSize(5) }, (_, index) => index + 1);
 const QUIET_FROM_MS = 20_000;
 
 /** Disturbs a cohort until a time from which on everybody is up and hears the others. */

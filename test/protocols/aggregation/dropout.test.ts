@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { sampleSize } from "../../sampleSize.ts";
 import { CohortSimulation } from "./cohortSimulation.ts";
 import { dropAt, expectAgreement, LAST_WORDS } from "./dropouts.ts";
 
@@ -73,7 +74,7 @@ test("the sum is exact for random dropouts in every phase, the coordinator's too
 				expectAgreement(cohort, alive);
 			},
 		),
-		{ numRuns: 10, seed: 7 },
+		{ numRuns: sampleSize(10), seed: 7 },
 	);
 });
 

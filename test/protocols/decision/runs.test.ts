@@ -2,25 +2,27 @@ import { describe, expect, it } from "vitest";
 import { Contest } from "../../../testnet/simulate/decisions/contest.ts";
 import { decideInPairs } from "../../../testnet/simulate/decisions/encounters.ts";
 import { Endings, randomCohorts, randomSituation } from "../../../testnet/simulate/decisions/situations.ts";
+import { sampleSize } from "../../sampleSize.ts";
 
 describe("after a time under an adversary's hand", () => {
 	it("every run comes to one decision, in time", () => {
 		const endings = new Endings();
 		let early = 0;
-		for (let seed = 1; seed <= 180; seed++) {
+		const runs = sampleSize(180);
+		for (let seed = 1; seed <= runs; seed++) {
 			const { contest } = randomSituation(seed);
 			if (contest.decided !== undefined) early++;
 			endings.add(contest, contest.calm());
 		}
 		expect(endings).toMatchObject({ undecided: 0, late: 0 });
 		// The adversary left some of them undecided, and did not spoil all.
-		expect(early).toBeGreaterThan(90);
-		expect(early).toBeLessThan(170);
+		expect(early).toBeGreaterThan(runs / 2);
+		expect(early).toBeLessThan((17 / 18) * runs);
 	});
 
 	it("so does every run of cohorts of which most decide", () => {
 		const endings = new Endings();
-		for (let seed = 1; seed <= 15; seed++) {
+		for (let seed = 1; seed <= sampleSize(15); seed++) {
 			const contest = randomCohorts(seed);
 			endings.add(contest, contest.calm());
 		}
@@ -32,7 +34,7 @@ it.each([
 	{ members: 4, corruption: 0 },
 	{ members: 7, corruption: 2 },
 ])("members that only meet in pairs decide within days: $members of them", ({ members, corruption }) => {
-	for (let seed = 1; seed <= 5; seed++) {
+	for (let seed = 1; seed <= sampleSize(5); seed++) {
 		const { decided, days } = decideInPairs(members, corruption, seed, 12);
 		expect(decided).toBe(true);
 		expect(days).toBeLessThan(7);

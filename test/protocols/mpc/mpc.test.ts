@@ -6,6 +6,7 @@ import {
 	type MpcMessage,
 	type MpcOptions,
 } from "../../../protocols/mpc/index.ts";
+import { sampleSize } from "../../sampleSize.ts";
 import { MpcSimulation } from "./mpcSimulation.ts";
 
 describe("a computation on shares", () => {
@@ -50,7 +51,7 @@ describe("a computation on shares", () => {
 	});
 
 	it.each([3, 4])("opens one draw of noise among %i, whatever is lost and whoever crashes", (parties) => {
-		for (let seed = 1; seed <= 24; seed++) {
+		for (let seed = 1; seed <= sampleSize(24); seed++) {
 			// Among four, the shares of three are enough.
 			const tamper = (options: MpcOptions) => ({ ...options, threshold: 1 });
 			const run = new MpcSimulation({ parties, seed, lossProbability: 0.1, tamper });

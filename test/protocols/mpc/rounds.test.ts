@@ -21,6 +21,7 @@ import { seededRandomForTests } from "../../../src/data/testnetPartition.ts";
 import { CircuitBuilder } from "../../../src/techniques/mpc/circuitBuilder.ts";
 import { PartyHost } from "../../../src/techniques/mpc/execution/host.ts";
 import { readResult } from "../../../src/techniques/mpc/result.ts";
+import { sampleSize } from "../../sampleSize.ts";
 import { keysForTests } from "../aggregation/cohortSimulation.ts";
 
 const ROUNDS = 3;
@@ -467,7 +468,7 @@ describe("a round on shares whose computation fails", () => {
 			{ participants: 5, threshold: 2 },
 			{ participants: 6, threshold: 2 },
 		];
-		for (let seed = 1; seed <= 24; seed++) {
+		for (let seed = 1; seed <= sampleSize(24); seed++) {
 			const random = seededRandomForTests(seed);
 			const shape = shapes[seed % shapes.length]!;
 			const cheat = shape.participants - 1;

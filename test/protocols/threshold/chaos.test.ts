@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { publicKey } from "../../../crypto/threshold/keyset.ts";
+import { sampleSize } from "../../sampleSize.ts";
 import { KeySimulation } from "./keySimulation.ts";
 
 const event = fc.record({
@@ -51,6 +52,6 @@ test("whatever happens, members end with one key and their shares of it", { time
 			expect(publicKey(federation.common, "signing")).toEqual(before);
 			for (const index of federation.running) expect(simulation.faults(federation.peer(index))).toEqual([]);
 		}),
-		{ numRuns: 5 },
+		{ numRuns: sampleSize(5) },
 	);
 });

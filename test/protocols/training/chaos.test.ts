@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { seededRandomForTests } from "../../../testnet/simulate/seededRandom.ts";
+import { sampleSize } from "../../sampleSize.ts";
 import { JobSimulation } from "./jobSimulation.ts";
 
 /** Crashes, pairs of crashes, partitions and restarts of all, at random times for random spans. */
@@ -38,7 +39,7 @@ function disturb(job: JobSimulation, seed: number, calmAtMs: number): void {
 	});
 }
 
-for (let seed = 1; seed <= 10; seed++) {
+for (let seed = 1; seed <= sampleSize(10); seed++) {
 	test(`random disturbances (seed ${seed}): one chain of results, and it is completed once all is calm`, () => {
 		const members = [4, 5, 7][seed % 3] as number;
 		const job = new JobSimulation({

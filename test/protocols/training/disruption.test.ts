@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { seededRandomForTests } from "../../../testnet/simulate/seededRandom.ts";
+import { sampleSize } from "../../sampleSize.ts";
 import { JobSimulation } from "./jobSimulation.ts";
 
 describe("a partition of 3 against 2", () => {
@@ -40,7 +41,7 @@ describe("a partition of 3 against 2", () => {
 });
 
 describe("all nodes are killed and restarted", () => {
-	for (let seed = 1; seed <= 8; seed++) {
+	for (let seed = 1; seed <= sampleSize(8); seed++) {
 		test(`at random points (seed ${seed}): training resumes from the last certified round`, () => {
 			const job = new JobSimulation({ members: 5, rounds: 3, seed });
 			const random = seededRandomForTests(seed);

@@ -4,6 +4,7 @@ import {
 	type SelectionChoice,
 	selectionSchema,
 } from "../../../src/techniques/training/selection/selectionChoice.ts";
+import { sampleSize } from "../../sampleSize.ts";
 import { JobSimulation, type JobSimulationOptions } from "./jobSimulation.ts";
 
 /** Five members, of whom the last begins later. */
@@ -114,7 +115,7 @@ describe("a generation", () => {
 	});
 
 	test("holds whatever is lost or killed on the way", () => {
-		for (let seed = 1; seed <= 8; seed++) {
+		for (let seed = 1; seed <= sampleSize(8); seed++) {
 			const job = lateJob({ rounds: 6, seed, lossProbability: 0.05 });
 			runTo(job, 1);
 			job.join([4], [seed % 4]);

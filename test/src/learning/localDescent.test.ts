@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { accumulatedSteps, Descent, type DescentRule } from "../../../src/learning/localDescent.ts";
+import { sampleSize } from "../../sampleSize.ts";
 
 /** Steps with the same gradient again and again. */
 function stepped(steps: number, rule: DescentRule, start: Float32Array, gradient: number): Float32Array {
@@ -64,7 +65,7 @@ describe("accumulated steps", () => {
 					expect(-end! / 0.125).toBeCloseTo(accumulatedSteps(steps, rule), 3);
 				},
 			),
-			{ seed: 8, numRuns: 100 },
+			{ seed: 8, numRuns: sampleSize(100) },
 		);
 	});
 });

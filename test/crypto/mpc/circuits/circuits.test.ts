@@ -4,6 +4,7 @@ import { type Bits, BooleanCircuitBuilder, type Row } from "../../../../crypto/m
 import { Evaluation, Garbling, pieceLengths } from "../../../../crypto/mpc/circuits/garbling.ts";
 import { add, isLess, select } from "../../../../crypto/mpc/circuits/integers.ts";
 import { scheduleOf } from "../../../../crypto/mpc/circuits/schedule.ts";
+import { sampleSize } from "../../../sampleSize.ts";
 import { readBristolFashion } from "./bristolFashion.ts";
 import { carryOut, carryOutGarbled, numbersIn, rowsOf } from "./inTheClear.ts";
 import { aes128, bristolText, circuitOf, sha256Block } from "./standardCircuits.ts";
@@ -83,7 +84,7 @@ describe("a garbled circuit", () => {
 				);
 				expect(carryOutGarbled(built, inputs)).toEqual(carryOut(built, inputs));
 			}),
-			{ numRuns: 40, seed: 7 },
+			{ numRuns: sampleSize(40), seed: 7 },
 		);
 	});
 
@@ -109,7 +110,7 @@ describe("a garbled circuit", () => {
 				expect(numbersIn(told.sum ?? [])).toEqual(pairs.map(([x, y]) => x + y));
 				expect(numbersIn(told.least ?? [])).toEqual(pairs.map(([x, y]) => Math.min(x, y)));
 			}),
-			{ numRuns: 10, seed: 3 },
+			{ numRuns: sampleSize(10), seed: 3 },
 		);
 	});
 

@@ -4,6 +4,7 @@ import { DealtSharing } from "../../../../crypto/mpc/fields/dealtSharing.ts";
 import { FIELDS, type Field } from "../../../../crypto/mpc/fields/field.ts";
 import { openersOf } from "../../../../crypto/mpc/fields/zeroSummands.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
+import { sampleSize } from "../../../sampleSize.ts";
 
 const CONTEXT = Uint8Array.of(1, 2, 3);
 
@@ -77,7 +78,7 @@ describe("dealt sharing", () => {
 					expect(consistent(of, coins, threshold)).toEqual(new Array(parties).fill(true));
 				},
 			),
-			{ numRuns: 40 },
+			{ numRuns: sampleSize(40) },
 		);
 	});
 

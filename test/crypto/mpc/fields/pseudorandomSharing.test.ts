@@ -10,6 +10,7 @@ import {
 } from "../../../../crypto/mpc/fields/setKeys.ts";
 import { openersOf } from "../../../../crypto/mpc/fields/zeroSummands.ts";
 import { randomBytes } from "../../../../crypto/primitives/random.ts";
+import { sampleSize } from "../../../sampleSize.ts";
 
 const CONTEXT = Uint8Array.of(1, 2, 3);
 const field = fc.constantFrom(FIELDS.p61, FIELDS.p127);
@@ -62,7 +63,7 @@ describe("the keys of sets of parties", () => {
 				}
 				expect(new Set(keyOf.values()).size).toBe(keyOf.size);
 			}),
-			{ numRuns: 30 },
+			{ numRuns: sampleSize(30) },
 		);
 	});
 
@@ -105,7 +106,7 @@ describe("pseudorandom sharing", () => {
 				const [first, second] = [draw(), draw()];
 				expect(new Set([...first, ...second]).size).toBe(first.length + second.length);
 			}),
-			{ numRuns: 30 },
+			{ numRuns: sampleSize(30) },
 		);
 	});
 
@@ -126,7 +127,7 @@ describe("pseudorandom sharing", () => {
 					expect(known.filter(({ elements }) => elements !== undefined)).toHaveLength(1);
 				}
 			}),
-			{ numRuns: 40 },
+			{ numRuns: sampleSize(40) },
 		);
 	});
 
@@ -146,7 +147,7 @@ describe("pseudorandom sharing", () => {
 				}
 				expect(known.filter((one) => one.elements !== undefined)).toHaveLength(1);
 			}),
-			{ numRuns: 20 },
+			{ numRuns: sampleSize(20) },
 		);
 	});
 
@@ -218,7 +219,7 @@ describe("pseudorandom sharing", () => {
 				for (const sharing of all.slice(summands.length))
 					expect(() => sharing.summands(a)).toThrow(/other parties than this one/);
 			}),
-			{ numRuns: 30 },
+			{ numRuns: sampleSize(30) },
 		);
 	});
 

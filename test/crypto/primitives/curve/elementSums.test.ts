@@ -17,6 +17,7 @@ import {
 	ORDER,
 	scalarOf,
 } from "../../../../crypto/primitives/ristretto255.ts";
+import { sampleSize } from "../../../sampleSize.ts";
 
 const elements = Array.from({ length: 40 }, (_, i) => hashToElement("test/sums", i));
 const addends = elements.map((element) => decodeAddend(element) as Addend);
@@ -33,7 +34,7 @@ describe("sums of multiples", () => {
 				);
 				expect(toHex(sumOfMultiples(scalars, addends.slice(0, scalars.length)))).toBe(expected.toHex());
 			}),
-			{ numRuns: 25 },
+			{ numRuns: sampleSize(25) },
 		);
 	});
 

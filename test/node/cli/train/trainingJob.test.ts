@@ -19,6 +19,7 @@ import { adaptiveEpsilon } from "../../../../src/privacy/budget/statement.ts";
 import { planLocally } from "../../../../src/techniques/queries/local.ts";
 import { parseQuerySpec } from "../../../../src/techniques/queries/spec.ts";
 import type { TrainingPlan } from "../../../../src/techniques/training/plan/plan.ts";
+import { sampleSize } from "../../../sampleSize.ts";
 
 const description = datasetSchemaShape.parse({
 	name: "table",
@@ -76,7 +77,7 @@ it("sizes a job for which the ledger states at most the command's epsilon, and n
 		),
 		{
 			seed: 1,
-			numRuns: 24,
+			numRuns: sampleSize(24),
 			endOnFailure: true,
 			examples: [
 				[1_600_000, 2, FILTER, undefined],

@@ -12,6 +12,7 @@ import {
 	type Path,
 	treeFlaw,
 } from "../../../../protocols/aggregation/hierarchy/combination.ts";
+import { sampleSize } from "../../../sampleSize.ts";
 
 const SHAPE = { length: 13, modulusBits: 12 };
 
@@ -139,7 +140,7 @@ describe("a tree of cohort sums", () => {
 					expect(flaw).toBeDefined();
 				},
 			),
-			{ numRuns: 50, seed: 4 },
+			{ numRuns: sampleSize(50), seed: 4 },
 		);
 	});
 

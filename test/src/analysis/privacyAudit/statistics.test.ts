@@ -19,6 +19,7 @@ import {
 	normalQuantile,
 } from "../../../../src/privacy/accounting/gaussianTradeoff.ts";
 import { seededRandomForTests } from "../../../../testnet/simulate/seededRandom.ts";
+import { sampleSize } from "../../../sampleSize.ts";
 import { vectors } from "../../privacy/vectors.ts";
 
 describe("binomial tails", () => {
@@ -57,7 +58,7 @@ describe("binomial tails", () => {
 					expect(Math.abs(total - 1)).toBeLessThan(1e-11);
 				},
 			),
-			{ numRuns: 200 },
+			{ numRuns: sampleSize(200) },
 		);
 	});
 });

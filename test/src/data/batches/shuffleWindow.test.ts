@@ -3,6 +3,7 @@ import { describe, expect, it } from "vitest";
 import type { Rows } from "../../../../src/data/batches/plannedBatches.ts";
 import { ShuffleWindow } from "../../../../src/data/batches/shuffleWindow.ts";
 import type { RandomWords } from "../../../../src/privacy/samplers/randomWords.ts";
+import { sampleSize } from "../../../sampleSize.ts";
 import { seededWords } from "../seededWords.ts";
 
 /** Records from `first` on, whose features and label are their number. */
@@ -55,7 +56,7 @@ describe("a shuffled epoch over records that do not fit", () => {
 				for (const [place, row] of batches.flat().entries())
 					expect(place).toBeGreaterThanOrEqual(row - size.windowRows);
 			}),
-			{ numRuns: 100 },
+			{ numRuns: sampleSize(100) },
 		);
 	});
 

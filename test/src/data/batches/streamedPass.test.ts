@@ -6,6 +6,7 @@ import type { ColumnChunk, RecordSource } from "../../../../src/data/columns.ts"
 import type { DatasetSchema } from "../../../../src/data/schema.ts";
 import { participationSlots, rowsOfRound } from "../../../../src/data/split/participation.ts";
 import { splitHeldOut } from "../../../../src/data/split/partition.ts";
+import { sampleSize } from "../../../sampleSize.ts";
 import { seededWords } from "../seededWords.ts";
 
 const splitKey = new Uint8Array(32).fill(3);
@@ -134,7 +135,7 @@ describe("Poisson batches of many steps from one pass", () => {
 						expect(batches!.take(step)!.features).toEqual(inMemory(rows).train.features);
 				},
 			),
-			{ numRuns: 30, seed: 8 },
+			{ numRuns: sampleSize(30), seed: 8 },
 		);
 	});
 

@@ -5,6 +5,7 @@ import type { Dataset } from "../../../../src/data/dataset.ts";
 import { type Features, withNames } from "../../../../src/data/features/featureColumns.ts";
 import { FeatureEncoder, inputCount } from "../../../../src/data/features/featureEncoder.ts";
 import { type DatasetSchema, datasetSchemaShape, prepare } from "../../../../src/data/schema.ts";
+import { sampleSize } from "../../../sampleSize.ts";
 
 const written = {
 	name: "patients",
@@ -91,7 +92,7 @@ describe("FeatureEncoder", () => {
 					);
 				},
 			),
-			{ seed: 7, numRuns: 200 },
+			{ seed: 7, numRuns: sampleSize(200) },
 		);
 	});
 });

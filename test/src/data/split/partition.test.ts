@@ -7,6 +7,7 @@ import {
 	dirichletPartitionForTestnets,
 	seededRandomForTests,
 } from "../../../../src/data/testnetPartition.ts";
+import { sampleSize } from "../../../sampleSize.ts";
 
 /** Rows [i, i^2] with label i mod 3. */
 function table(rows: number): Dataset {
@@ -41,7 +42,7 @@ describe("splitHeldOut", () => {
 				expect(names(split.train)).toEqual(names(train).filter((name) => name !== removed));
 				expect(names(split.heldOut)).toEqual(names(heldOut).filter((name) => name !== removed));
 			}),
-			{ numRuns: 30 },
+			{ numRuns: sampleSize(30) },
 		);
 	});
 

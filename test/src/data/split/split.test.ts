@@ -10,6 +10,7 @@ import { participationSlots } from "../../../../src/data/split/participation.ts"
 import { type Split, splitterOf } from "../../../../src/data/split/split.ts";
 import { SplitSurvey } from "../../../../src/data/split/splitSurvey.ts";
 import { KeyTally } from "../../../../src/data/survey/repeatedKeys.ts";
+import { sampleSize } from "../../../sampleSize.ts";
 
 /** `01` and `1` have one canonical cell, and two codes if the schema lists both. */
 type Row = readonly [cell: number, code: number, label: number];
@@ -70,7 +71,7 @@ describe("the split by occurrences", () => {
 				}
 				expect(left).toEqual([expect.stringContaining(`${rows[index]}:`)]);
 			}),
-			{ seed: 28, numRuns: 150 },
+			{ seed: 28, numRuns: sampleSize(150) },
 		);
 	});
 

@@ -19,6 +19,7 @@ import {
 	type RdpCurve,
 	rdpOf,
 } from "../../../../src/privacy/accounting/rdp.ts";
+import { sampleSize } from "../../../sampleSize.ts";
 import { vectors } from "../vectors.ts";
 import { MECHANISMS } from "./mechanismsForTests.ts";
 
@@ -57,7 +58,7 @@ for (const [kind, mechanismOf] of Object.entries(MECHANISMS)) {
 						rdpOf(composed(selfComposed(b, n), selfComposed(a, n))),
 					);
 				}),
-				{ numRuns: 6 },
+				{ numRuns: sampleSize(6) },
 			);
 		});
 
@@ -76,7 +77,7 @@ for (const [kind, mechanismOf] of Object.entries(MECHANISMS)) {
 					);
 					expectNowhereAbove(sampled, rdpOf(poissonSampled(probability, mechanismOf(s * factor))));
 				}),
-				{ numRuns: 6 },
+				{ numRuns: sampleSize(6) },
 			);
 		});
 

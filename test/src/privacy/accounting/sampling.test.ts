@@ -11,6 +11,7 @@ import {
 } from "../../../../src/privacy/accounting/events.ts";
 import { integerOrderBound } from "../../../../src/privacy/accounting/rdp/poissonSampling.ts";
 import { curveOf, epsilonFromRdp, rdpOf } from "../../../../src/privacy/accounting/rdp.ts";
+import { sampleSize } from "../../../sampleSize.ts";
 import { vectors } from "../vectors.ts";
 
 const rdpAt = (event: PrivacyEvent, order: number): number => curveOf(event, "addRemove", [order])[0]!;
@@ -94,7 +95,7 @@ describe("RDP of the Poisson-subsampled Gaussian", () => {
 					expect(curve[0]!).toBeLessThanOrEqual(curve[1]! * (1 + 1e-9));
 				},
 			),
-			{ numRuns: 200 },
+			{ numRuns: sampleSize(200) },
 		);
 	});
 });

@@ -3,6 +3,7 @@ import { describe, expect, it } from "vitest";
 import { epsilonBounds } from "../../../../src/privacy/accounting/accountant.ts";
 import { type PrivacyEvent, selfComposed } from "../../../../src/privacy/accounting/events.ts";
 import { RDP_ORDERS, rdpOf } from "../../../../src/privacy/accounting/rdp.ts";
+import { sampleSize } from "../../../sampleSize.ts";
 
 /** Law of the best of a Poisson number of randomized responses: nothing, the worse answer, the better one. */
 function selectedLaw(meanTrials: number, better: number): readonly number[] {
@@ -40,7 +41,7 @@ describe("selection among a Poisson number of runs, none included", () => {
 					expect(Math.min(...margins)).toBeGreaterThanOrEqual(-1e-9);
 				},
 			),
-			{ numRuns: 60 },
+			{ numRuns: sampleSize(60) },
 		);
 	});
 

@@ -13,6 +13,7 @@ import type { ChangeRecord } from "../../../../src/privacy/budget/changes.ts";
 import type { ChargeRequest } from "../../../../src/privacy/budget/charges.ts";
 import { BudgetLedger } from "../../../../src/privacy/budget/ledger.ts";
 import type { LedgerEntry } from "../../../../src/privacy/budget/records.ts";
+import { sampleSize } from "../../../sampleSize.ts";
 
 const event = poissonSampled(0.05, gaussian(1.5));
 const limits = { epsilonLimit: 3, deltaLimit: 1e-5 };
@@ -316,7 +317,7 @@ describe("rebuilding from the journal", () => {
 					BudgetLedger.fromEntries(decoded.slice(0, kept)).spent("patients").epsilon * (1 - 1e-12),
 				);
 			}),
-			{ numRuns: 60 },
+			{ numRuns: sampleSize(60) },
 		);
 	});
 });

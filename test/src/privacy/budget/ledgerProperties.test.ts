@@ -4,6 +4,7 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import { gaussian, poissonSampled } from "../../../../src/privacy/accounting/events.ts";
 import { BudgetLedger } from "../../../../src/privacy/budget/ledger.ts";
 import type { LedgerEntry } from "../../../../src/privacy/budget/records.ts";
+import { sampleSize } from "../../../sampleSize.ts";
 
 const stamp = { at: "2026-01-02T03:04:05.000Z", by: "somebody" };
 const SETS = ["a", "b", "c", "d"];
@@ -169,7 +170,7 @@ it("whatever is asked of it, a ledger stays within every limit, and its journal 
 			const replayed = BudgetLedger.fromEntries(journal.map((entry) => JSON.parse(JSON.stringify(entry))));
 			expect(figures(replayed)).toEqual(figures(ledger));
 		}),
-		{ numRuns: 40 },
+		{ numRuns: sampleSize(40) },
 	);
 });
 
@@ -233,6 +234,6 @@ it("a ledger made from summaries on the way is, to the last bit, the one that al
 				}
 			},
 		),
-		{ seed: 2026, numRuns: 60 },
+		{ seed: 2026, numRuns: sampleSize(60) },
 	);
 });

@@ -6,6 +6,7 @@ import { LossSum } from "../../../../src/privacy/budget/loss.ts";
 import type { Partition } from "../../../../src/privacy/budget/records.ts";
 import { type PricedEvent, PriceList } from "../../../../src/privacy/budget/spending.ts";
 import { type TreeShape, Window } from "../../../../src/privacy/budget/window.ts";
+import { sampleSize } from "../../../sampleSize.ts";
 
 /** Two units of which one is disjoint inside, below one account at the top; `s` is a sub-unit. */
 const PARENTS: Record<string, string> = {
@@ -103,7 +104,7 @@ describe("sums up the tree", () => {
 					}
 				},
 			),
-			{ numRuns: 200 },
+			{ numRuns: sampleSize(200) },
 		);
 	});
 

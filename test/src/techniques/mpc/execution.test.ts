@@ -5,6 +5,7 @@ import { isLess } from "../../../../src/techniques/mpc/arithmetic/comparison.ts"
 import { Numbers } from "../../../../src/techniques/mpc/arithmetic/numbers.ts";
 import type { Circuit } from "../../../../src/techniques/mpc/circuit.ts";
 import { CircuitBuilder, type Vector } from "../../../../src/techniques/mpc/circuitBuilder.ts";
+import { sampleSize } from "../../../sampleSize.ts";
 import { runInTheClear } from "./inTheClear.ts";
 import { computeTogether, opened, openedByCommittee, type Together } from "./parties.ts";
 
@@ -98,7 +99,7 @@ describe("parties that compute on shares", () => {
 					),
 				).toEqual(outputs);
 			}),
-			{ numRuns: 40 },
+			{ numRuns: sampleSize(40) },
 		);
 	});
 

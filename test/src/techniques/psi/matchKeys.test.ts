@@ -7,6 +7,7 @@ import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/speci
 import { disclosureOf } from "../../../../src/catalog/techniques.ts";
 import { comparedKeys, comparedKeysSchema, keysSchema } from "../../../../src/data/keys/keyForms.ts";
 import { maximumKeysQueried, type PsiJob } from "../../../../src/techniques/psi/specification.ts";
+import { sampleSize } from "../../../sampleSize.ts";
 
 const kinds = (...names: string[]) => names.map((kind) => ({ kind }));
 const PERSON = kinds("given_name", "family_name", "date");
@@ -129,7 +130,7 @@ describe("links", () => {
 				});
 				expect(await linksOf(a, b)).toEqual(expected.sort());
 			}),
-			{ seed: 28, numRuns: 40 },
+			{ seed: 28, numRuns: sampleSize(40) },
 		);
 	});
 });

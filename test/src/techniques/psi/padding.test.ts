@@ -9,6 +9,7 @@ import { comparedKeysSchema } from "../../../../src/data/keys/keyForms.ts";
 import { addedKeys, planCountNoise } from "../../../../src/techniques/psi/countNoise.ts";
 import { KEYS_AS_WRITTEN, keyRecords } from "../../../../src/techniques/psi/keyRecords.ts";
 import { hashesFrom, type KeyListRequest, listKeys } from "../../../../src/techniques/psi/lists/keyList.ts";
+import { sampleSize } from "../../../sampleSize.ts";
 
 const directory = await mkdtemp(join(tmpdir(), "althing-padding-"));
 afterAll(() => rm(directory, { recursive: true }));
@@ -46,7 +47,7 @@ it("pads every list to the public size, whatever the keys and values are", async
 			expect(keyRecords(keys, KEYS_AS_WRITTEN, context, 30).hashes).toHaveLength(30 * 32);
 		},
 	);
-	await fc.assert(property, { seed: 1, numRuns: 25 });
+	await fc.assert(property, { seed: 1, numRuns: sampleSize(25) });
 });
 
 it("refuses more records than the public size", async () => {

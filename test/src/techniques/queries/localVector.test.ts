@@ -4,6 +4,7 @@ import { queryLocalVector } from "../../../../src/techniques/queries/localVector
 import { planQuery } from "../../../../src/techniques/queries/plan.ts";
 import { levelStart, treeLength } from "../../../../src/techniques/queries/quantileTree.ts";
 import { parseQuerySpec, type QuerySpec } from "../../../../src/techniques/queries/spec.ts";
+import { sampleSize } from "../../../sampleSize.ts";
 import { type Person, peopleRecords, population } from "./recordsForTests.ts";
 
 const who = { participants: 5, corruption: 1, minimumSurvivors: 4 };
@@ -112,7 +113,7 @@ describe("a site's vector", () => {
 					const length = Math.sqrt(differences.reduce((sum, value) => sum + value * value, 0));
 					expect(length).toBeLessThanOrEqual(plan.encoding.sensitivity);
 				}),
-				{ seed: 1, numRuns: 150 },
+				{ seed: 1, numRuns: sampleSize(150) },
 			);
 		}
 	});

@@ -5,6 +5,7 @@ import { gaussian, selfComposed } from "../../../../src/privacy/accounting/event
 import { PARTITIONS } from "../../../../src/privacy/budget/records.ts";
 import { paidEvents } from "../../../../src/techniques/vertical/paidEvents.ts";
 import { scheduleOf } from "../../../../src/techniques/vertical/schedule.ts";
+import { sampleSize } from "../../../sampleSize.ts";
 import { federationOf, splitByColumns } from "./columns.ts";
 
 const datasets = await splitByColumns("breast-cancer", 2);
@@ -38,7 +39,7 @@ it("finds the paid events at every round, whichever rounds a participant without
 					expect(paidEvents(schedule, charges, index === 1)).toEqual(paid);
 			}
 		}),
-		{ seed: 1, numRuns: 30 },
+		{ seed: 1, numRuns: sampleSize(30) },
 	);
 });
 

@@ -7,6 +7,7 @@ import {
 	recordsOf,
 	scheduleOf,
 } from "../../../../src/techniques/vertical/schedule.ts";
+import { sampleSize } from "../../../sampleSize.ts";
 
 const SEED = hashFields("public seed");
 
@@ -55,7 +56,7 @@ describe("the rounds of a vertical job", () => {
 					expect(plan.trainRecords + plan.heldOutRecords).toBe(records);
 				},
 			),
-			{ numRuns: 40 },
+			{ numRuns: sampleSize(40) },
 		);
 	});
 

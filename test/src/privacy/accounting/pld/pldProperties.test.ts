@@ -12,6 +12,7 @@ import { gaussianEpsilon, sampledGaussianEpsilon } from "../../../../../src/priv
 import { composedBounds } from "../../../../../src/privacy/accounting/pld/composition.ts";
 import { pldDelta, pldEpsilon } from "../../../../../src/privacy/accounting/pld/index.ts";
 import { gaussianPair } from "../../../../../src/privacy/accounting/pld/lossPair.ts";
+import { sampleSize } from "../../../../sampleSize.ts";
 
 const DELTA = 1e-6;
 /** Two figures of the same truth, each within its bounds. */
@@ -146,7 +147,7 @@ describe("against closed forms", () => {
 					expect(upper).toBeGreaterThanOrEqual(exact * (1 - 1e-8) - 1e-13);
 				},
 			),
-			{ numRuns: 60 },
+			{ numRuns: sampleSize(60) },
 		);
 	});
 

@@ -2,6 +2,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { overRoots, quotient } from "../../../../../src/techniques/mpc/arithmetic/division.ts";
 import { Numbers } from "../../../../../src/techniques/mpc/arithmetic/numbers.ts";
+import { sampleSize } from "../../../../sampleSize.ts";
 import { run } from "./running.ts";
 
 /** Whole numbers from 0 to below 2^bits, of every size alike, and the edges. */
@@ -42,7 +43,7 @@ describe("division", () => {
 					}
 				},
 			),
-			{ numRuns: 8 },
+			{ numRuns: sampleSize(8) },
 		);
 	});
 
@@ -79,7 +80,7 @@ describe("division", () => {
 					}
 				},
 			),
-			{ numRuns: 8 },
+			{ numRuns: sampleSize(8) },
 		);
 	});
 });

@@ -8,6 +8,7 @@ import {
 	WIDE_RANGE,
 	wideSigmoid,
 } from "../../../../../src/techniques/mpc/arithmetic/sigmoid.ts";
+import { sampleSize } from "../../../../sampleSize.ts";
 import { run } from "./running.ts";
 
 const byValue = (a: bigint, b: bigint) => (a < b ? -1 : a > b ? 1 : 0);
@@ -46,7 +47,7 @@ describe("order", () => {
 					rows.flatMap((row) => row.toSorted(byValue)),
 				);
 			}),
-			{ numRuns: 40 },
+			{ numRuns: sampleSize(40) },
 		);
 	});
 

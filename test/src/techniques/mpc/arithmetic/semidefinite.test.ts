@@ -7,6 +7,7 @@ import {
 	upperPairs,
 } from "../../../../../src/techniques/mpc/arithmetic/semidefinite.ts";
 import { StageCircuit } from "../../../../../src/techniques/mpc/stageCircuit.ts";
+import { sampleSize } from "../../../../sampleSize.ts";
 import { runInTheClear } from "../inTheClear.ts";
 
 /** Whether a matrix passes with the factor that an honest party computes for it. */
@@ -30,7 +31,7 @@ it("passes the sums of products of any records, singular ones and those at the b
 		fc.property(records, fc.constantFrom(1n, 125_000n), (rows, copies) =>
 			passes(gramOf(rows, 5, copies), 5, BigInt(Math.max(1, rows.length)) * copies * 2n ** 20n),
 		),
-		{ seed: 1, numRuns: 200 },
+		{ seed: 1, numRuns: sampleSize(200) },
 	);
 });
 

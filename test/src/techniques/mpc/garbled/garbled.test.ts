@@ -12,6 +12,7 @@ import { largestSite } from "../../../../../src/techniques/mpc/garbled/programs/
 import { median } from "../../../../../src/techniques/mpc/garbled/programs/median.ts";
 import { bytesByTurn } from "../../../../../src/techniques/mpc/garbled/traffic.ts";
 import type { QueryRecords } from "../../../../../src/techniques/queries/records.ts";
+import { sampleSize } from "../../../../sampleSize.ts";
 import { computeGarbled, type Tamper } from "./inOneProcess.ts";
 
 const of = (...numbers: number[]) => Float64Array.from(numbers);
@@ -42,7 +43,7 @@ describe("three organizations and a garbled circuit", () => {
 				};
 				expect(told).toEqual([expected, expected, expected]);
 			}),
-			{ numRuns: 10, seed: 13 },
+			{ numRuns: sampleSize(10), seed: 13 },
 		);
 	});
 

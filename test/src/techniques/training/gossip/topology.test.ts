@@ -6,6 +6,7 @@ import {
 	neighboursOf,
 	type Topology,
 } from "../../../../../src/techniques/training/gossip/topology.ts";
+import { sampleSize } from "../../../../sampleSize.ts";
 
 const names = (count: number) =>
 	Array.from({ length: count }, (_, index) => `peer-${String(index).padStart(4, "0")}`);
@@ -81,7 +82,7 @@ describe("a drawn topology", () => {
 					}
 				},
 			),
-			{ numRuns: 25 },
+			{ numRuns: sampleSize(25) },
 		);
 	});
 

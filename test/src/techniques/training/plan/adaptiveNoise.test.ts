@@ -23,6 +23,7 @@ import {
 	initialState,
 } from "../../../../../src/techniques/training/release/globalState.ts";
 import { planTuning } from "../../../../../src/techniques/training/tuning.ts";
+import { sampleSize } from "../../../../sampleSize.ts";
 import { digitsJob, digitsSites, TestFederation, WHO } from "../federation.ts";
 
 const EPSILON = 8;
@@ -141,7 +142,7 @@ describe("whatever is measured and whatever fails", () => {
 					expect(fits).toBe(true);
 				}
 			}),
-			{ numRuns: 100 },
+			{ numRuns: sampleSize(100) },
 		);
 	});
 

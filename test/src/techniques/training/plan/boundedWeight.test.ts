@@ -8,6 +8,7 @@ import {
 	weightedDivisor,
 	weightedWithin,
 } from "../../../../../src/techniques/training/plan/boundedWeight.ts";
+import { sampleSize } from "../../../../sampleSize.ts";
 import { digitsJob, digitsSites, TestFederation } from "../federation.ts";
 
 const WHO = { participants: 3, corruption: 0, minimumSurvivors: 2 };
@@ -69,7 +70,7 @@ describe("a weight under a bound", () => {
 					expect(vector[i]).toBeCloseTo(weight * value, 9);
 				});
 			}),
-			{ seed: 1, numRuns: 200 },
+			{ seed: 1, numRuns: sampleSize(200) },
 		);
 	});
 

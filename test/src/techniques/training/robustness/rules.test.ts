@@ -30,6 +30,7 @@ import {
 import { CLEAR_RULES } from "../../../../../src/techniques/training/robustness/robustnessChoice.ts";
 import { trustScoredMean } from "../../../../../src/techniques/training/robustness/trustScore.ts";
 import { mean, norm, type Vectors } from "../../../../../src/techniques/training/robustness/vectors.ts";
+import { sampleSize } from "../../../../sampleSize.ts";
 import { distance, rows, vectorsOf } from "./vectorsForTests.ts";
 
 const SEED = sha256(new Uint8Array([1]));
@@ -123,7 +124,7 @@ describe("the geometric median", () => {
 						expect(least).toBeLessThanOrEqual(total(shifted, beside) + 1e-4);
 					}
 			}),
-			{ numRuns: 50, seed: 12 },
+			{ numRuns: sampleSize(50), seed: 12 },
 		);
 	});
 
@@ -136,7 +137,7 @@ describe("the geometric median", () => {
 				const bound = ((2 * (n - f)) / (n - 2 * f)) * radius;
 				expect(distance(geometricMedian(all, f), center)).toBeLessThanOrEqual(bound * (1 + 1e-6) + 1e-6);
 			}),
-			{ numRuns: 50 },
+			{ numRuns: sampleSize(50) },
 		);
 	});
 });

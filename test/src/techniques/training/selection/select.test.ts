@@ -14,6 +14,7 @@ import {
 	type SelectionChoice,
 	selectionSchema,
 } from "../../../../../src/techniques/training/selection/selectionChoice.ts";
+import { sampleSize } from "../../../../sampleSize.ts";
 
 const peersOf = (count: number) =>
 	Array.from({ length: count }, (_, i) => `peer-${String(i).padStart(4, "0")}`);
@@ -99,7 +100,7 @@ describe.each(Object.entries(RULES))("%s", (_, ruleFor) => {
 				}
 				expect(selectParticipants(rule, { ...at, attempt: 0 })).toEqual(first);
 			}),
-			{ numRuns: 20, seed: 1 },
+			{ numRuns: sampleSize(20), seed: 1 },
 		);
 	});
 
@@ -241,7 +242,7 @@ describe("long-run shares", () => {
 					}
 				},
 			),
-			{ numRuns: 40, seed: 2 },
+			{ numRuns: sampleSize(40), seed: 2 },
 		);
 	});
 });
