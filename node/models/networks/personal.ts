@@ -5,13 +5,13 @@ import type { TrainedModel } from "../../../src/learning/formats/trainedModel.ts
 import { parameterCount } from "../../../src/learning/model.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
 import { clustersOf, keepsOwnLayers } from "../../../src/techniques/training/job/personalizationChoice.ts";
+import { sharedParametersOf } from "../../../src/techniques/training/job/sharedParameters.ts";
 import {
 	decodeLocalState,
 	type PersonalEvaluation,
 } from "../../../src/techniques/training/local/localState.ts";
 import { personalParameters } from "../../../src/techniques/training/local/personalModel.ts";
 import { modelOf } from "../../../src/techniques/training/plan/plan.ts";
-import { sharedParametersOf } from "../../../src/techniques/training/plan/sharedParameters.ts";
 
 export interface PersonalModel {
 	readonly trained: TrainedModel;

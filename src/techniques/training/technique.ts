@@ -29,7 +29,7 @@ import {
 } from "./job/jobSpec.ts";
 import { requireTokens } from "./job/modelChoice.ts";
 import { keepsLocalState } from "./job/personalizationChoice.ts";
-import { requireNoBuckets, withoutBuckets } from "./job/replacedRobustness.ts";
+import { requireNoBuckets, withoutBuckets } from "./job/retiredOptions.ts";
 import { startingModelOf } from "./job/startingModel.ts";
 import { usesAllRecords } from "./job/statisticsChoice.ts";
 import { levelCharged, requireNegligibleSlack, totalCharges, trainingCharges } from "./plan/charges.ts";

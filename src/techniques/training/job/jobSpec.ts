@@ -30,7 +30,7 @@ import { robustnessGap, robustnessOf, withRobustness } from "./defaultRobustness
 import { modelChoiceSchema } from "./modelChoice.ts";
 import { personalizationContradiction, personalizationSchema } from "./personalizationChoice.ts";
 import { contradiction, privacySchema } from "./privacyChoice.ts";
-import { withoutBuckets } from "./replacedRobustness.ts";
+import { withoutBuckets } from "./retiredOptions.ts";
 import { statisticsContradiction } from "./statisticsChoice.ts";
 import { trainingContradiction, trainingSchema } from "./trainingChoice.ts";
 

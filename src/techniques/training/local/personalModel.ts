@@ -7,7 +7,7 @@
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { Dataset } from "../../../data/dataset.ts";
 import { keepsOwnLayers, type Personalization } from "../job/personalizationChoice.ts";
-import { type SharedParameters, withOwn } from "../plan/sharedParameters.ts";
+import { type SharedParameters, withOwn } from "../job/sharedParameters.ts";
 import type { GlobalState } from "../release/globalState.ts";
 import { errorOf } from "../release/labelUnit.ts";
 import type { LocalState, PersonalEvaluation } from "./localState.ts";

@@ -23,6 +23,7 @@ import { jobSpecHash, type ResolvedJobSpec } from "../job/jobSpec.ts";
 import { modelFor } from "../job/modelChoice.ts";
 import { levelOf } from "../job/noiseSchedule.ts";
 import type { SharedNoise } from "../job/privacyChoice.ts";
+import { type SharedParameters, sharedParametersOf } from "../job/sharedParameters.ts";
 import { usesAllRecords } from "../job/statisticsChoice.ts";
 import { publicValuesOf } from "../release/clearUpdate.ts";
 import { requireReputable } from "../release/reputationUpdate.ts";
@@ -41,7 +42,6 @@ import { planLocalNoise } from "./localNoisePlan.ts";
 import { planReports, type ReportPlan } from "./lossReports.ts";
 import { withRoomForBound } from "./sharedNoiseBound.ts";
 import { planSharedNoise } from "./sharedNoisePlan.ts";
-import { type SharedParameters, sharedParametersOf } from "./sharedParameters.ts";
 import { planWithoutNoise } from "./unprotectedPlan.ts";
 import { type UpdateLayout, updateLayoutOf } from "./updateLayout.ts";
 

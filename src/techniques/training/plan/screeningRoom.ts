@@ -2,9 +2,9 @@
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { modelFor } from "../job/modelChoice.ts";
+import { sharedParametersOf } from "../job/sharedParameters.ts";
 import { leakageBound, leastScreenedCoordinates } from "../robustness/leakageBound.ts";
 import { planCompression } from "./compressionPlan.ts";
-import { sharedParametersOf } from "./sharedParameters.ts";
 import { updateLayoutOf } from "./updateLayout.ts";
 
 /**

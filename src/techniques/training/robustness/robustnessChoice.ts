@@ -39,7 +39,7 @@ const normBoundSchema = z.strictObject({
 	clientMomentum,
 });
 
-/** Of earlier versions: see src/techniques/training/job/replacedRobustness.ts. */
+/** Of earlier versions: see src/techniques/training/job/retiredOptions.ts. */
 const bucketedSchema = z
 	.strictObject({
 		mode: z.literal("bucketed"),
