@@ -38,15 +38,6 @@ const plainSettings: readonly Setting[] = [
 		"8 bits, random quarter, feedback",
 		{ bits: 8, largestWeight, coordinates: "random", share: 0.25, errorFeedback: true },
 	],
-	[
-		"8 bits, informed quarter, feedback",
-		{ bits: 8, largestWeight, coordinates: "informed", share: 0.25, errorFeedback: true },
-	],
-	[
-		"8 bits, informed tenth, feedback",
-		{ bits: 8, largestWeight, coordinates: "informed", share: 0.1, errorFeedback: true },
-	],
-	["8 bits, sketch", { bits: 8, largestWeight, sketch: { rows: 5, columns: 50, recovered: 10 } }],
 ];
 
 const privateSettings: readonly Setting[] = [
@@ -54,8 +45,6 @@ const privateSettings: readonly Setting[] = [
 	["not rotated", { rotation: "none" }],
 	["random half", { coordinates: "random", share: 0.5 }],
 	["random quarter", { coordinates: "random", share: 0.25 }],
-	["informed half", { coordinates: "informed", share: 0.5 }],
-	["informed quarter", { coordinates: "informed", share: 0.25 }],
 ];
 
 const tasks: Readonly<Record<string, Task>> = {
@@ -100,7 +89,6 @@ const tasks: Readonly<Record<string, Task>> = {
 		settings: [
 			["rotated", {}],
 			["random quarter", { coordinates: "random", share: 0.25 }],
-			["informed quarter", { coordinates: "informed", share: 0.25 }],
 			["random twentieth", { coordinates: "random", share: 0.05 }],
 		],
 		large: true,

@@ -17,7 +17,7 @@ privacy:
 aggregation:
   updateNormBound: 4
 robustness:
-  mode: clear
+  mode: plaintext
   rule: coordinate_median
   attackers: 1
   clientMomentum: 0.5

@@ -85,6 +85,7 @@ function contributionItems({ privacy, robustness }: ResolvedJobSpec): DisclosedI
 			return [norm];
 		case "reputation":
 			return [norm, projections(17)];
+		// Only stored jobs have this mode.
 		case "strict": {
 			const what = "the length of your update and its angle to every other update, to within a few percent";
 			return [norm, projections(16), aggregated("update_distances", what, privacy)];

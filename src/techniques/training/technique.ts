@@ -29,7 +29,7 @@ import {
 } from "./job/jobSpec.ts";
 import { requireTokens } from "./job/modelChoice.ts";
 import { keepsLocalState } from "./job/personalizationChoice.ts";
-import { requireNoBuckets, withoutBuckets } from "./job/retiredOptions.ts";
+import { requireNoRetiredOptions, withoutRetiredOptions } from "./job/retiredOptions.ts";
 import { startingModelOf } from "./job/startingModel.ts";
 import { usesAllRecords } from "./job/statisticsChoice.ts";
 import { levelCharged, requireNegligibleSlack, totalCharges, trainingCharges } from "./plan/charges.ts";
@@ -55,7 +55,7 @@ export const training: Technique<JobSpec, ResolvedJobSpec, TrainingPlan> = {
 	name: "federated_learning",
 	schema: jobSpecSchema,
 	validated,
-	replaced: withoutBuckets,
+	replaced: withoutRetiredOptions,
 	proposed: withFinalEvaluation,
 	resolved: resolveJobSpec,
 	hash: jobSpecHash,
@@ -86,10 +86,10 @@ function traits(spec: ResolvedJobSpec): JobTraits {
 		cohortSize: spec.aggregation.cohortSize,
 		model: { spec, parameters: () => parameterCount(modelOf(spec)) },
 		start: startingModelOf(spec),
-		requireSafe: (participants) => {
-			requireNoBuckets(spec);
+		requireSafe: () => {
+			requireNoRetiredOptions(spec);
 			requireTokens(spec);
-			requireScreeningRoom(spec, participants);
+			requireScreeningRoom(spec);
 		},
 		joinable: isJoinable(spec),
 		siteState: keepsLocalState(spec) ? "if_summed" : "none",
@@ -107,6 +107,7 @@ function isJoinable({ training, aggregation, privacy, robustness }: ResolvedJobS
 	const isByPlace =
 		robustness?.mode === "reputation" ||
 		robustness?.mode === "bucketed" ||
+		robustness?.mode === "strict" ||
 		robustness?.mode === "secret_sharing";
 	return (
 		training.schedule === "synchronous" &&

@@ -162,17 +162,44 @@ function startedWithoutNode(proposal: JobProposal): AgreementMessage[] {
 	return [asked, ...answers.map(({ message }) => message)];
 }
 
-describe("a job of an earlier version, with robustness.mode bucketed", () => {
-	const robustness = {
-		mode: "bucketed",
-		rule: "trimmed_mean",
-		attackers: 1,
-		bucketSize: 2,
-		clientMomentum: 0,
-	} as const;
+const RETIRED = [
+	{
+		option: "robustness.mode bucketed",
+		keys: {
+			robustness: { mode: "bucketed", rule: "trimmed_mean", attackers: 1, bucketSize: 2, clientMomentum: 0 },
+		},
+		instead: "{mode: secret_sharing, rule: trimmed_mean, attackers: 1}",
+	},
+	{
+		option: "robustness.mode strict",
+		keys: { robustness: { mode: "strict", attackers: 1, clientMomentum: 0 } },
+		instead: "{mode: reputation, attackers: 1}",
+	},
+	{
+		option: "compression.sketch",
+		keys: {
+			compression: {
+				rotation: "hadamard",
+				coordinates: "all",
+				errorFeedback: false,
+				sketch: { rows: 5, columns: 50, recovered: 10, momentum: 0 },
+			},
+		},
+		instead: "{coordinates: random, count: 250, errorFeedback: true}",
+	},
+	{
+		option: "compression.coordinates informed",
+		keys: {
+			compression: { rotation: "hadamard", coordinates: "informed", share: 0.5, errorFeedback: false },
+		},
+		instead: "compression.coordinates random",
+	},
+] as const;
+
+describe.each(RETIRED)("a job of an earlier version, with $option", ({ option, keys, instead }) => {
 	const proposal = () => {
 		const job = digitsJob({ privacy: { mechanism: "none" }, training: { algorithm: "fedavg", rounds: 3 } });
-		return node.proposal(1, { ...job, robustness });
+		return node.proposal(1, { ...job, ...keys });
 	};
 
 	/** The node comes back with the job under way, after so many rounds. */
@@ -196,10 +223,10 @@ describe("a job of an earlier version, with robustness.mode bucketed", () => {
 		const job = await reopenedAfter(1);
 		await vi.waitUntil(async () => (await node.jobs.show({ job })).state === "failed", { timeout: 20_000 });
 		const { reason, history, spec } = await node.jobs.show({ job });
-		expect(reason).toMatch(/mode bucketed.*no longer there: propose the job again with robustness/);
-		expect(reason).toContain("{mode: secret_sharing, rule: trimmed_mean, attackers: 1}");
+		expect(reason).toContain(`${option} is retired and cannot run`);
+		expect(reason).toContain(instead);
 		expect(history).toHaveLength(1);
-		expect(spec).toMatchObject({ robustness });
+		expect(spec).toMatchObject(keys);
 		const next = node.proposal(2);
 		node.hear(2, next);
 		await node.untilAnswered(next);
@@ -224,7 +251,7 @@ describe("a job of an earlier version, with robustness.mode bucketed", () => {
 		const [answer] = node.said.flatMap(({ message }) =>
 			message.kind === "response" ? [message.response] : [],
 		);
-		expect(answer).toMatchObject({ accept: false, reason: expect.stringContaining("mode bucketed") });
+		expect(answer).toMatchObject({ accept: false, reason: expect.stringContaining(option) });
 	});
 });
 

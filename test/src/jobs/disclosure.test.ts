@@ -23,6 +23,7 @@ function job(name: string, changes: object = {}): Specification {
 	return resolveSpecification(checkAnyJob(changed));
 }
 
+const siteNoise = job("digits-reputation", { privacy: SITE_NOISE });
 const alone = (name: string) => job(name, { technique: "differential_privacy", robustness: undefined });
 const evaluation = job("query-example", {
 	query: undefined,
@@ -95,7 +96,6 @@ describe("every disclosure statement", () => {
 describe("a training's statement", () => {
 	it.each([
 		["digits-8x8", []],
-		["digits-strict", []],
 		["digits-norm-bound", ["update_norm", "aggregate", "held_out_metrics", "divergence"]],
 		["digits-clear", ["own_contribution", "aggregate", "held_out_metrics", "divergence"]],
 		["digits-clustered", ["aggregate", "held_out_metrics", "record_count", "divergence"]],
@@ -109,7 +109,7 @@ describe("a training's statement", () => {
 
 	it("relies on other members only where they add part of the noise", () => {
 		expect(itemOf(job("digits-8x8"), "aggregate")?.assumes).toEqual([ASSUMPTIONS.fewCorrupt]);
-		expect(itemOf(job("digits-strict"), "aggregate")?.assumes).not.toContain(ASSUMPTIONS.fewCorrupt);
+		expect(itemOf(siteNoise, "aggregate")?.assumes).not.toContain(ASSUMPTIONS.fewCorrupt);
 		expect(itemOf(job("letter-recognition-utility"), "reported_loss")?.assumes).not.toContain(
 			ASSUMPTIONS.fewCorrupt,
 		);
@@ -122,14 +122,20 @@ describe("a training's statement", () => {
 
 	it.each([
 		["digits-correlated-noise", "aggregate"],
-		["digits-strict", "update_projections"],
 		["letter-recognition-utility", "reported_loss"],
 	])("of %s says that a restart takes %s beyond epsilon", (name, id) => {
 		expect(itemOf(job(name), id)?.assumes.join()).toMatch(/no restart.*beyond this epsilon/);
 	});
 
+	it("with an organization's own noise has no exact item, and says that a restart takes projections beyond epsilon", () => {
+		expect(exactIds(siteNoise)).toEqual([]);
+		expect(itemOf(siteNoise, "update_projections")?.assumes.join()).toMatch(
+			/no restart.*beyond this epsilon/,
+		);
+	});
+
 	it("says what a corrupt coordinator can do to a sum", () => {
-		for (const name of ["digits-norm-bound", "digits-reputation", "digits-strict"])
+		for (const name of ["digits-norm-bound", "digits-reputation"])
 			expect(disclosureOf(job(name)).statusReason).toContain("corrupt coordinator");
 		expect(itemOf(job("digits-norm-bound"), "aggregate")?.assumes.join()).toContain("corrupt coordinator");
 		expect(itemOf(job("digits-clear"), "aggregate")?.assumes.join()).not.toContain("corrupt coordinator");
@@ -138,7 +144,7 @@ describe("a training's statement", () => {
 	it("names the digits that a secret-shared median opens before its result", () => {
 		const withRule = (rule: string) => {
 			const robustness = { mode: "secret_sharing", rule, attackers: 1, clientMomentum: 0 };
-			return { ...job("digits-strict"), robustness } as ReturnType<typeof job>;
+			return { ...siteNoise, robustness } as ReturnType<typeof job>;
 		};
 		expect(itemOf(withRule("coordinate_median"), "median_digits")?.what).toContain("12 thresholds");
 		expect(itemOf(withRule("multi_krum"), "median_digits")).toBeUndefined();

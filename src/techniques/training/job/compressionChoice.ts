@@ -1,22 +1,22 @@
 /** How a job file says that updates are made smaller before they are masked, and which keys go together. */
 import { z } from "zod";
-import { MAX_COLUMNS, MAX_ROWS } from "../../../learning/compression/countSketch.ts";
+import { MAX_COORDINATES } from "../../../learning/compression/sharedCoordinates.ts";
 import type { Personalization } from "./personalizationChoice.ts";
 import type { PrivacyChoice } from "./privacyChoice.ts";
 import type { TrainingChoice } from "./trainingChoice.ts";
 
-/** Columns for each coordinate that is recovered; with 2 trainings diverged, with 5 and more they did not. */
-const MIN_COLUMNS_EACH = 5;
-
+/** Retired, like `coordinates: informed`: see retiredOptions.ts. */
 const sketchSchema = z.strictObject({
-	rows: z.int().min(1).max(MAX_ROWS).default(5).describe("an odd number: estimates are medians over rows"),
-	columns: z.int().min(16).max(MAX_COLUMNS).describe("cells of a row; rows x columns values are sent"),
+	rows: z.int().min(1).max(9).default(5),
+	columns: z
+		.int()
+		.min(16)
+		.max(2 ** 22),
 	recovered: z
 		.int()
 		.min(1)
-		.max(MAX_COLUMNS)
-		.describe("coordinates that a round changes in the model: the largest that the sketch shows"),
-	momentum: z.number().min(0).lt(1).default(0).describe("kept in the sketch, in place of training.momentum"),
+		.max(2 ** 22),
+	momentum: z.number().min(0).lt(1).default(0),
 });
 
 export const compressionSchema = z.strictObject({
@@ -36,14 +36,22 @@ export const compressionSchema = z.strictObject({
 		.enum(["all", "random", "informed"])
 		.default("all")
 		.describe(
-			"which coordinates are sent: all; random ones, the same at all sites; half of them the largest of the last released sum, half random",
+			"Which coordinates are sent. `random` draws the same subset for all participants in each round, and requires `share` or `count`. `informed` is retired and means `random`.",
 		),
 	share: z
 		.number()
 		.min(0.001)
 		.max(0.95)
 		.optional()
-		.describe("random and informed coordinates: the share of all that is sent"),
+		.describe("With `coordinates: random`, the fraction of the coordinates that is sent."),
+	count: z
+		.int()
+		.min(1)
+		.max(MAX_COORDINATES)
+		.optional()
+		.describe(
+			"With `coordinates: random`, the number of coordinates that is sent. Use it instead of `share`.",
+		),
 	errorFeedback: z
 		.boolean()
 		.default(false)
@@ -56,9 +64,7 @@ export const compressionSchema = z.strictObject({
 		.describe(
 			"with bits, without privacy and robustness: records up to which a site weighs more the more it has; about those of the largest site, or 1 for equal weights",
 		),
-	sketch: sketchSchema
-		.optional()
-		.describe("send a count sketch instead of coordinates, and read the largest ones from the sum"),
+	sketch: sketchSchema.optional().meta({ deprecated: true }),
 });
 
 export type CompressionChoice = z.infer<typeof compressionSchema>;
@@ -78,26 +84,24 @@ export function compressionContradiction(
 		return "compression does not go with training.algorithm scaffold: a control variate that is sent in part is no account of what its site keeps; use fedavg or fedprox";
 	if (personalization?.method === "clustered")
 		return "compression does not go with personalization.method clustered, whose models are told apart by coordinates that must all arrive";
-	return (
-		coordinatesContradiction(choice) ??
-		privacyContradiction(choice, privacy, alike) ??
-		(choice.sketch === undefined ? undefined : sketchContradiction(choice, training))
-	);
+	return coordinatesContradiction(choice) ?? privacyContradiction(choice, privacy, alike);
 }
 
 function coordinatesContradiction(choice: CompressionChoice): string | undefined {
-	const { coordinates, share, errorFeedback, sketch } = choice;
-	if (coordinates === "all" && share !== undefined)
-		return "compression.share belongs to compression.coordinates random or informed";
-	if (coordinates !== "all" && share === undefined)
-		return `compression.coordinates ${coordinates} needs compression.share: how many of them are sent`;
+	const { coordinates, share, count, errorFeedback, sketch } = choice;
 	if (sketch !== undefined && coordinates !== "all")
-		return "compression.sketch is of all coordinates; leave out compression.coordinates, or the sketch";
-	if (sketch !== undefined && errorFeedback)
-		return "compression.errorFeedback contradicts compression.sketch, whose errors are kept in the common state";
-	if (coordinates === "all" && errorFeedback)
-		return "compression.errorFeedback needs compression.coordinates random or informed: otherwise everything is sent";
-	return undefined;
+		return "compression.sketch is retired and cannot be combined with compression.coordinates. Remove the sketch.";
+	if (share !== undefined && count !== undefined)
+		return "compression.share and compression.count both set how many coordinates are sent. Remove one of them.";
+	if (coordinates !== "all")
+		return (share ?? count) === undefined
+			? `compression.coordinates ${coordinates} requires compression.share or compression.count.`
+			: undefined;
+	if ((share ?? count) !== undefined)
+		return `compression.${share === undefined ? "count" : "share"} requires compression.coordinates random.`;
+	return errorFeedback
+		? "compression.errorFeedback requires compression.coordinates random, because otherwise everything is sent."
+		: undefined;
 }
 
 function privacyContradiction(
@@ -125,18 +129,6 @@ function privacyContradiction(
 	if (errorFeedback)
 		return "compression.errorFeedback is not private for records: what is kept of a record would be sent again in rounds that it was not sampled for, and no clipping norm bounds that; use privacy.unit client or site_gaussian, or leave it out";
 	if (sketch !== undefined)
-		return "compression.sketch is not private for records: a sketch may be much longer than the gradient it is of, since coordinates that share a cell add up, and single gradients cannot be clipped in it; use privacy.unit client, whose sketch is clipped itself, or compression.coordinates random";
-	return undefined;
-}
-
-function sketchContradiction({ sketch }: CompressionChoice, training: TrainingChoice): string | undefined {
-	if (sketch === undefined) return undefined;
-	if (sketch.rows % 2 === 0) return "compression.sketch.rows must be odd: estimates are medians over rows";
-	if (MIN_COLUMNS_EACH * sketch.recovered > sketch.columns)
-		return `compression.sketch.columns must be at least ${MIN_COLUMNS_EACH} x recovered: with fewer, errors of the estimates grow from round to round instead of being made up for`;
-	if (training.momentum > 0)
-		return "training.momentum contradicts compression.sketch: use compression.sketch.momentum, which is kept in the sketch";
-	if (training.optimizer !== "sgd")
-		return `training.optimizer ${training.optimizer} does not go with compression.sketch, which changes few coordinates in a round; use sgd`;
+		return "compression.sketch is retired and never supported record-level distributed_gaussian. Use compression.coordinates random.";
 	return undefined;
 }

@@ -30,7 +30,7 @@ import { robustnessGap, robustnessOf, withRobustness } from "./defaultRobustness
 import { modelChoiceSchema } from "./modelChoice.ts";
 import { personalizationContradiction, personalizationSchema } from "./personalizationChoice.ts";
 import { contradiction, privacySchema } from "./privacyChoice.ts";
-import { withoutBuckets } from "./retiredOptions.ts";
+import { withoutRetiredOptions } from "./retiredOptions.ts";
 import { statisticsContradiction } from "./statisticsChoice.ts";
 import { trainingContradiction, trainingSchema } from "./trainingChoice.ts";
 
@@ -89,7 +89,7 @@ export function parseJobSpec(text: string, file: string): JobSpec {
 /** Checks a training specification that arrived as an object over RPC. @throws AlthingError `job.invalid` */
 export function checkJobSpec(value: unknown): JobSpec {
 	const spec = checkSignedJobSpec(value);
-	const replaced = withoutBuckets(spec, "job");
+	const replaced = withoutRetiredOptions(spec, "job");
 	return replaced === undefined ? spec : validated(replaced.spec, "job");
 }
 

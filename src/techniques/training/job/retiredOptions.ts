@@ -1,51 +1,162 @@
 /**
- * `robustness.mode: bucketed` of earlier versions, a rule over sums of a few sites that everybody saw. Files may still
- * ask for it: they get the same rule on shares, of which nothing is seen. What was agreed on with it is not run any more.
+ * Options that earlier versions ran: `robustness.mode` `bucketed` and `strict`, `compression.sketch`, and
+ * `compression.coordinates: informed`. A new job that asks for one gets the nearest option that reveals no more, with
+ * a notice. A signed job keeps its keys and its hash, so it can be loaded and shown, but it never runs another round.
  */
 import { AlthingError } from "../../../../crypto/error.ts";
+import { catalog } from "../../../data/catalog.ts";
+import type { DatasetSchema } from "../../../data/schema.ts";
 import type { Replaced } from "../../../jobs/technique.ts";
-import type { BucketedChoice, RobustnessChoice } from "../robustness/robustnessChoice.ts";
-import type { JobSpec } from "./jobSpec.ts";
+import { MIN_PROJECTED_COORDINATES } from "../robustness/leakageBound.ts";
+import type { BucketedChoice, RobustnessChoice, StrictChoice } from "../robustness/robustnessChoice.ts";
+import type { CompressionChoice } from "./compressionChoice.ts";
+import { type ModelChoice, modelFor } from "./modelChoice.ts";
+import type { Personalization } from "./personalizationChoice.ts";
+import type { PrivacyChoice } from "./privacyChoice.ts";
+import { sharedParametersOf } from "./sharedParameters.ts";
+import type { TrainingChoice } from "./trainingChoice.ts";
 
-const GONE = "robustness.mode bucketed, a rule over sums that everybody saw, is no longer there";
-
-/** The rule of a job in buckets, on shares; undefined where none there is the same. */
-function onShares({ rule, attackers, clientMomentum }: BucketedChoice): RobustnessChoice | undefined {
-	return rule === "geometric_median"
-		? undefined
-		: { mode: "secret_sharing", rule, attackers, clientMomentum };
+/** The keys of a job that decide what replaces a retired option. */
+interface JobKeys {
+	readonly data: { readonly set: string; readonly description?: DatasetSchema | undefined };
+	readonly model: ModelChoice;
+	readonly training: TrainingChoice;
+	readonly privacy: PrivacyChoice;
+	readonly personalization?: Personalization;
+	readonly compression?: CompressionChoice | undefined;
+	readonly robustness?: RobustnessChoice | undefined;
 }
 
-function written(choice: BucketedChoice): string {
-	const { rule, attackers } = choice;
-	return onShares(choice) === undefined
-		? `{mode: secret_sharing, rule: multi_krum, attackers: ${attackers}}, or {mode: norm_bound} for large models`
-		: `{mode: secret_sharing, rule: ${rule}, attackers: ${attackers}}`;
+interface Replacement {
+	readonly retired: string;
+	/** The keys that change; undefined if no current option is equivalent. */
+	readonly keys: Partial<JobKeys> | undefined;
+	/** The replacement, as it is written in a job file. */
+	readonly written: string;
+	/** What differs for the submitter. */
+	readonly effect: string;
 }
 
 /**
- * What a file that asks for buckets is proposed as, with a word on that; undefined for all others.
+ * Returns the job with its retired option replaced, and a notice for the submitter; undefined if it has none.
+ * A valid job has at most one, because compression excludes both robustness modes.
  * @param where names the job in errors
- * @throws AlthingError `job.invalid` for a rule that shares do not have
+ * @param own this organization's schema of the dataset, for a job that states none
+ * @throws AlthingError `job.invalid` if no current option is equivalent, `job.model_mismatch`
  */
-export function withoutBuckets(spec: JobSpec, where: string): Replaced<JobSpec> | undefined {
-	const { robustness: choice } = spec;
-	if (choice?.mode !== "bucketed") return undefined;
-	const robustness = onShares(choice);
-	if (robustness !== undefined)
-		return { spec: { ...spec, robustness }, note: `${GONE}: the job is proposed with ${written(choice)}` };
+export function withoutRetiredOptions<Spec extends JobKeys>(
+	spec: Spec,
+	where: string,
+	own?: DatasetSchema,
+): Replaced<Spec> | undefined {
+	const replacement = replacementOf(spec, own);
+	if (replacement === undefined) return undefined;
+	const { retired, keys, written, effect } = replacement;
+	if (keys === undefined)
+		throw new AlthingError("job.invalid", `${where}: ${retired} is retired. ${effect} Use ${written}.`, {
+			where,
+		});
+	return {
+		spec: { ...spec, ...keys },
+		note: `${retired} is retired, so this job uses ${written}. ${effect}`,
+	};
+}
+
+/** Refuses to run a job that was signed with a retired option. @throws AlthingError `job.invalid` */
+export function requireNoRetiredOptions(spec: JobKeys): void {
+	const replacement = replacementOf(spec);
+	if (replacement === undefined) return;
 	throw new AlthingError(
 		"job.invalid",
-		`${where}: ${GONE}, and robustness.rule ${choice.rule} is not computed on shares: write robustness: ${written(choice)}`,
-		{ where },
+		`${replacement.retired} is retired and cannot run. Submit the job again with ${replacement.written}.`,
 	);
 }
 
-/** Refuses to run what was proposed, or agreed on, under an earlier version. @throws AlthingError `job.invalid` */
-export function requireNoBuckets({ robustness }: Pick<JobSpec, "robustness">): void {
-	if (robustness?.mode !== "bucketed") return;
-	throw new AlthingError(
-		"job.invalid",
-		`${GONE}: propose the job again with robustness: ${written(robustness)}`,
-	);
+function replacementOf(spec: JobKeys, own?: DatasetSchema): Replacement | undefined {
+	const { robustness, compression } = spec;
+	if (robustness?.mode === "bucketed") return forBucketed(robustness);
+	if (robustness?.mode === "strict") return forStrict(robustness, spec, own);
+	if (compression?.coordinates === "informed") return forInformed(compression);
+	return compression === undefined ? undefined : forSketch(compression, spec);
+}
+
+function forBucketed({ rule, attackers, clientMomentum }: BucketedChoice): Replacement {
+	const retired = "robustness.mode bucketed";
+	if (rule === "geometric_median")
+		return {
+			retired,
+			keys: undefined,
+			written: `robustness: {mode: secret_sharing, rule: multi_krum, attackers: ${attackers}}, or {mode: norm_bound} for large models`,
+			effect: "Its rule geometric_median is not available under MPC.",
+		};
+	return {
+		retired,
+		keys: { robustness: { mode: "secret_sharing", rule, attackers, clientMomentum } },
+		written: `robustness: {mode: secret_sharing, rule: ${rule}, attackers: ${attackers}}`,
+		effect: "The same rule is computed under MPC, and no sums of small buckets are revealed.",
+	};
+}
+
+/**
+ * `reputation` accepts every number of participants, attackers and survivors that `strict` did. Its projections could
+ * determine a short update without noise, so such a job gets `norm_bound`, which reveals none.
+ */
+function forStrict(
+	{ attackers, clientMomentum }: StrictChoice,
+	spec: JobKeys,
+	own?: DatasetSchema,
+): Replacement {
+	const retired = "robustness.mode strict";
+	const isSafe = spec.privacy.mechanism !== "none" || isLongEnough(spec, own);
+	if (isSafe)
+		return {
+			retired,
+			keys: { robustness: { mode: "reputation", attackers, clientMomentum } },
+			written: `robustness: {mode: reputation, attackers: ${attackers}}`,
+			effect:
+				"It reveals each update's projection on the last aggregate instead of its angle to every other update. It excludes outliers over several rounds, and members cannot join the running job.",
+		};
+	return {
+		retired,
+		keys: { robustness: { mode: "norm_bound", clientMomentum } },
+		written: "robustness: {mode: norm_bound}",
+		effect: `It bounds each update and excludes no outliers. Without differential privacy, mode reputation could reveal an update unless the model is known to have at least ${MIN_PROJECTED_COORDINATES} shared parameters.`,
+	};
+}
+
+/** False if the dataset's schema, and so the size of the model, is unknown. */
+function isLongEnough({ data, model, personalization }: JobKeys, own?: DatasetSchema): boolean {
+	const schema = data.description ?? own ?? catalog.get(data.set)?.description;
+	if (schema === undefined) return false;
+	const { count } = sharedParametersOf(modelFor(model, schema, data.set), personalization);
+	return count >= MIN_PROJECTED_COORDINATES;
+}
+
+function forInformed(compression: CompressionChoice): Replacement {
+	return {
+		retired: "compression.coordinates informed",
+		keys: { compression: { ...compression, coordinates: "random" } },
+		written: "compression.coordinates random",
+		effect: "It sends the same number of coordinates.",
+	};
+}
+
+/**
+ * One coordinate for each cell, so a round reveals a sum of the same length. A sketch carried its error and momentum
+ * from round to round, and the replacement does too. Error feedback would break record-level distributed differential
+ * privacy, which never allowed a sketch either; validation refuses that combination.
+ */
+function forSketch({ sketch, ...rest }: CompressionChoice, { training }: JobKeys): Replacement | undefined {
+	if (sketch === undefined) return undefined;
+	const count = sketch.rows * sketch.columns;
+	const momentum = sketch.momentum > 0 ? sketch.momentum : training.momentum;
+	return {
+		retired: "compression.sketch",
+		keys: {
+			compression: { ...rest, coordinates: "random", count, errorFeedback: true },
+			training: { ...training, momentum },
+		},
+		written: `compression: {coordinates: random, count: ${count}, errorFeedback: true}${sketch.momentum > 0 ? ` and training.momentum ${momentum}` : ""}`,
+		effect: "It sends one coordinate for each cell of the sketch.",
+	};
 }

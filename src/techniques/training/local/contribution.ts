@@ -15,6 +15,7 @@ import { type GaussianSampler, tableGaussian } from "../../../privacy/samplers/t
 import { roundAtRandom } from "../../../privacy/stochasticRounding.ts";
 import { forEachBlock, valuesOf, whole } from "../../../privacy/values.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
+import { requireNoRetiredOptions } from "../job/retiredOptions.ts";
 import { localStepNoise } from "../plan/localNoisePlan.ts";
 import { evaluatesCurve, METRICS, noiseLevelOf, type RoundNoise, type TrainingPlan } from "../plan/plan.ts";
 import { clearChoiceOf, encodePublicPart } from "../release/clearUpdate.ts";
@@ -134,6 +135,7 @@ export class LocalTrainer {
 		memory: Memory = {},
 		streamed?: StreamedRound,
 	): Promise<Contribution> {
+		requireNoRetiredOptions(this.#spec);
 		const { layout, length, encoding, compression } = this.#plan;
 		const { evaluateEveryRounds, rounds } = this.#spec.training;
 		const level = noiseLevelOf(this.#plan, round, rounds, state);

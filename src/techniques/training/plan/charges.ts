@@ -104,7 +104,7 @@ export function requireNegligibleSlack(
 
 /**
  * Whether something of the update is seen before the survivors are voted on, dead attempt or not: all of it in
- * the clear; of inputs that are screened projections, inner products of sketches, or a class of their length.
+ * the clear; of inputs that are screened projections, or a class of their length.
  */
 function isShownBeforeVote(spec: ResolvedJobSpec, plan: TrainingPlan): boolean {
 	// With noise in shares nothing is told but that the vector is short, as every honest one is.

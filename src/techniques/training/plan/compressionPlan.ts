@@ -6,7 +6,6 @@
 import { AlthingError } from "../../../../crypto/error.ts";
 import { MAX_MODULUS_BITS, MIN_MODULUS_BITS } from "../../../../crypto/masking/ringPacking.ts";
 import { largestProjectedNorm } from "../../../../crypto/masking/signProjection.ts";
-import type { SketchShape } from "../../../learning/compression/countSketch.ts";
 import { MAX_COORDINATES } from "../../../learning/compression/sharedCoordinates.ts";
 import type { EncodingPlan } from "../../../privacy/fixedPoint.ts";
 import type { CompressionChoice } from "../job/compressionChoice.ts";
@@ -14,14 +13,14 @@ import type { CompressionChoice } from "../job/compressionChoice.ts";
 export interface CompressionPlan {
 	/** Of the model: length of an update. */
 	readonly parameters: number;
-	/** Values that carry it: coordinates, or cells of a sketch. */
+	/** The number of values that are sent. */
 	readonly values: number;
-	/** Of the coordinates: those that the last released sum was largest in. */
-	readonly informed: number;
 	readonly rotated: boolean;
 	/** Sites keep what they do not send. Otherwise coordinates sent now and then are scaled up, so that the mean is right. */
 	readonly errorFeedback: boolean;
-	readonly sketch?: SketchShape & { readonly recovered: number; readonly momentum: number };
+	/** Retired options, which only enter the plan's hash, so that stored jobs keep theirs. 0 and absent in new jobs. */
+	readonly informed: number;
+	readonly sketch?: NonNullable<CompressionChoice["sketch"]>;
 	/** Records that a weight of one stands for; undefined where sites weigh as they do without compression. */
 	readonly largestWeight?: number;
 }
@@ -45,9 +44,9 @@ export type FigurePlan =
 /** Range of a rotated coordinate, in standard deviations: beyond it, 2.6e-12 of a normal law's values. */
 const ROTATED_DEVIATIONS = 7;
 
-/** @throws AlthingError `job.invalid` for a sketch that is not smaller than the model */
+/** @throws AlthingError `job.invalid` for a model that is too large */
 export function planCompression(choice: CompressionChoice, parameters: number): CompressionPlan {
-	const { coordinates, share = 1, rotation, errorFeedback, sketch, largestWeight } = choice;
+	const { coordinates, share = 1, count, rotation, errorFeedback, sketch, largestWeight } = choice;
 	if (parameters >= MAX_COORDINATES)
 		throw new AlthingError(
 			"job.invalid",
@@ -59,18 +58,8 @@ export function planCompression(choice: CompressionChoice, parameters: number): 
 		errorFeedback,
 		...(largestWeight === undefined ? {} : { largestWeight }),
 	};
-	if (sketch !== undefined) {
-		const values = sketch.rows * sketch.columns;
-		if (values >= parameters) {
-			throw new AlthingError(
-				"job.invalid",
-				`compression.sketch has ${values} cells, the model ${parameters} parameters: sending them all is smaller; use fewer rows or columns`,
-				{ values, parameters },
-			);
-		}
-		return { ...common, values, informed: 0, sketch };
-	}
-	const values = Math.max(1, Math.ceil(share * parameters));
+	if (sketch !== undefined) return { ...common, values: sketch.rows * sketch.columns, informed: 0, sketch };
+	const values = Math.min(parameters, count ?? Math.max(1, Math.ceil(share * parameters)));
 	const informed = coordinates === "informed" ? Math.floor(values / 2) : 0;
 	return { ...common, values, informed };
 }

@@ -94,17 +94,16 @@ function trainingBytes(spec: ResolvedJobSpec, plan: TrainingPlan): number {
 function besideParameters(spec: ResolvedJobSpec, plan: TrainingPlan): number {
 	const { momentum, adaptive } = optimizerOf(spec);
 	const moments = (momentum > 0 ? 1 : 0) + (adaptive === undefined ? 0 : 1);
-	const { correlation, compression, shared, layout, whole } = plan;
+	const { correlation, shared, layout, whole } = plan;
 	const values =
 		(spec.training.algorithm === "scaffold" ? shared.count : 0) +
 		(KEEPING_THE_MEAN.has(spec.robustness?.mode) ? whole.length : 0) +
-		(correlation === undefined ? 0 : participationReach(correlation).releases * layout.update) +
-		(compression?.sketch === undefined ? 0 : 2 * compression.values);
+		(correlation === undefined ? 0 : participationReach(correlation).releases * layout.update);
 	return moments * commonParameterCount(plan) * FLOAT32 + values * FLOAT64;
 }
 
-/** The update before it is reduced and after it is restored, what is not sent (three times on its way), the cells of a sketch. */
-function compressionBytes({ parameters, errorFeedback, sketch }: CompressionPlan): number {
+/** The update before it is reduced and after it is restored, what is not sent (three times on its way). */
+function compressionBytes({ parameters, errorFeedback }: CompressionPlan): number {
 	const kept = errorFeedback ? 3 * FLOAT32 : 0;
-	return parameters * (2 * FLOAT64 + kept + (sketch === undefined ? 0 : sketch.rows * FLOAT32));
+	return parameters * (2 * FLOAT64 + kept);
 }

@@ -27,7 +27,7 @@ import { type SharedParameters, sharedParametersOf } from "../job/sharedParamete
 import { usesAllRecords } from "../job/statisticsChoice.ts";
 import { publicValuesOf } from "../release/clearUpdate.ts";
 import { requireReputable } from "../release/reputationUpdate.ts";
-import { isScreened, requireScreenable, requireSelectable, SCREENED_ROOM } from "../release/robustUpdate.ts";
+import { isScreened, requireScreenable, SCREENED_ROOM } from "../release/robustUpdate.ts";
 import { planSharedRounds, type SharedRounds, sharedChoiceOf } from "../shares/sharedRounds.ts";
 import { type AllocationState, levelIn, type NoiseAllocation } from "./adaptiveNoise.ts";
 import { boundedWeightOf } from "./boundedWeight.ts";
@@ -206,7 +206,6 @@ function newPlan(spec: ResolvedJobSpec, who: Participation): TrainingPlan {
 		report: planReports(spec),
 	};
 	requireScreenable(spec, who);
-	requireSelectable(spec, who);
 	requireReputable(spec, who);
 	const plan = { ...planNoise(outline, spec, who), ...(usesAllRecords(spec) ? { evaluations: 0 } : {}) };
 	if (choice === undefined) return plan;

@@ -33,13 +33,7 @@ import {
 	initialAllocation,
 } from "../plan/adaptiveNoise.ts";
 import { commonParameterCount, type TrainingPlan } from "../plan/plan.ts";
-import {
-	type CompressionState,
-	decodeCompression,
-	encodeCompression,
-	encodedCompressionSchema,
-	initialCompression,
-} from "./compressionState.ts";
+import { type CompressionState, compressionStateSchema, initialCompression } from "./compressionState.ts";
 import { initialNormBound } from "./robustUpdate.ts";
 
 export interface GlobalState {
@@ -163,7 +157,7 @@ function partsOf(state: GlobalState): Uint8Array[] {
 		...(lastAggregate === undefined ? {} : { lastAggregate: float64ToBytes(lastAggregate) }),
 		...(reputations === undefined ? {} : { reputations: float64ToBytes(reputations) }),
 		...(standings === undefined ? {} : { standings: float64ToBytes(standings) }),
-		...(compression === undefined ? {} : { compression: encodeCompression(compression, parameters.length) }),
+		...(compression === undefined ? {} : { compression }),
 	});
 	const header = Uint32Array.of(extended ? EXTENDED_MAGIC : PLAIN_MAGIC, parameters.length);
 	const plain = [words(header), float32AsBytes(parameters)];
@@ -183,7 +177,7 @@ const restSchema = z.strictObject({
 	lastAggregate: finiteVector.optional(),
 	reputations: finiteVector.optional(),
 	standings: finiteVector.optional(),
-	compression: encodedCompressionSchema.optional(),
+	compression: compressionStateSchema.optional(),
 });
 
 /**
@@ -222,9 +216,7 @@ export function decodeGlobalState(bytes: Uint8Array, parameterCount: number): Gl
 				...(lastAggregate === undefined ? {} : { lastAggregate }),
 				...(reputations === undefined ? {} : { reputations }),
 				...(standings === undefined ? {} : { standings }),
-				...(rest.data.compression === undefined
-					? {}
-					: { compression: decodeCompression(rest.data.compression, parameterCount) }),
+				...(rest.data.compression === undefined ? {} : { compression: rest.data.compression }),
 			};
 		}
 		default:

@@ -10,6 +10,7 @@ import { curvePoint } from "../evaluation/curve.ts";
 import type { RoundMetrics } from "../evaluation/metrics.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { type ClusterPhase, clusterPhase } from "../job/personalizationChoice.ts";
+import { requireNoRetiredOptions } from "../job/retiredOptions.ts";
 import { placeShared } from "../job/sharedParameters.ts";
 import { appendsSums } from "../job/statisticsChoice.ts";
 import { optimizerOf } from "../job/trainingChoice.ts";
@@ -36,6 +37,7 @@ export function applyRelease(
 	},
 ): { state: GlobalState; metrics: RoundMetrics; leftOut?: readonly number[] } {
 	const { spec, plan, state, round, sum, survivors, inPlace } = input;
+	requireNoRetiredOptions(spec);
 	const { metrics: figures, weights } = takeFigures(plan, sum);
 	const compression =
 		plan.compression === undefined ? undefined : roundCompression(plan.compression, state.compression, round);
@@ -58,7 +60,7 @@ export function applyRelease(
 	const clippingNorm = clippingNormAfter(spec, plan, state, estimate, publicDivisor(spec, survivors));
 	const controlVariate = controlVariateAfter(spec, plan, state, estimate);
 	const reputation = reputationAfter(spec, state, () => whole(means), input.alignments, round);
-	const update = restored === undefined ? means : valuesOf(restored.update);
+	const update = restored === undefined ? means : valuesOf(restored);
 	const { parameters, optimizer, clusterLosses } = appendsSums(spec)
 		? { ...state, parameters: withAppendedSum(spec, plan, state.parameters, estimate) }
 		: stateAfter(spec, plan, phase, state, update, inPlace);
@@ -77,7 +79,7 @@ export function applyRelease(
 			...robust?.kept,
 			...keptOfShared(spec, input.aggregate),
 			...reputation,
-			...(restored === undefined ? {} : { compression: restored.state }),
+			...(state.compression === undefined ? {} : { compression: state.compression }),
 			...(plan.allocation === undefined || state.allocation === undefined
 				? {}
 				: { allocation: allocationAfter(plan.allocation, state.allocation, { round, rounds, loss }) }),

@@ -13,7 +13,6 @@ import type { TrainingPlan } from "../plan/plan.ts";
 import { sharedNoiseBound } from "../plan/sharedNoiseBound.ts";
 import { SCREENED_MODES } from "../robustness/robustnessChoice.ts";
 import { nextNormBound } from "../robustness/runningBound.ts";
-import { selectionLeavesOut } from "../robustness/spectralSelection.ts";
 import type { GlobalState } from "./globalState.ts";
 import { reputationRules } from "./reputationUpdate.ts";
 
@@ -74,45 +73,9 @@ export function requireScreenable(
 	);
 }
 
-/** A selection is made among so many; distances between fewer tell too much, and more do not fit into a message. */
-const MIN_SELECTED_FROM = 10;
-const MAX_SELECTED_FROM = 101;
-
-/**
- * Refuses a job whose participants are too few, or too many, for its selection.
- * @throws AlthingError `job.invalid`
- */
-export function requireSelectable(
-	{ robustness }: Pick<ResolvedJobSpec, "robustness">,
-	who: Participation,
-): void {
-	if (robustness?.mode !== "strict") return;
-	const { attackers } = robustness;
-	const { participants, minimumSurvivors, corruption } = who;
-	const refuse = (why: string): never => {
-		throw new AlthingError("job.invalid", `robustness.mode strict against ${attackers} attackers ${why}`, {
-			...who,
-		});
-	};
-	// Sketches are shared so that `attackers` learn nothing of them and can name nobody falsely.
-	if (attackers < corruption)
-		refuse(
-			`shares sketches that the ${corruption} participants who may be corrupt, by the federation's charter, could read together; set robustness.attackers to ${corruption} or more`,
-		);
-	const least = Math.max(MIN_SELECTED_FROM, 4 * attackers + 1);
-	if (participants < least)
-		refuse(`needs ${least} participants, not ${participants}; use norm_bound, or fewer robustness.attackers`);
-	if (participants > MAX_SELECTED_FROM)
-		refuse(`is for ${MAX_SELECTED_FROM} participants at most, not ${participants}; use norm_bound`);
-	const selected = participants - selectionLeavesOut(attackers);
-	if (selected < minimumSurvivors)
-		refuse(
-			`selects ${selected} of ${participants} participants, fewer than the ${minimumSurvivors} that a sum is opened for; aggregation.minimumSurvivors, or the charter's minimumSurvivorFraction, has to be lower`,
-		);
-}
-
 /** Bound of the first round, for the common state; nothing where there is no bound that moves. */
 export function initialNormBound(spec: Choice): Pick<GlobalState, "normBound"> {
+	// The initial state of a stored `strict` job must keep its hash.
 	const isFixed = spec.robustness?.mode === "strict" || spec.privacy.mechanism === "distributed_gaussian";
 	return isScreened(spec) && !isFixed ? { normBound: spec.aggregation.updateNormBound } : {};
 }
@@ -144,7 +107,6 @@ export function screeningRules(
 	readonly normBound: number;
 	readonly privateInputs?: true;
 	readonly hidesLengths?: true;
-	readonly selection?: { readonly attackers: number };
 	readonly reputation?: ReturnType<typeof reputationRules>;
 } {
 	const { robustness } = spec;
@@ -158,7 +120,6 @@ export function screeningRules(
 		coordinates: update,
 		...(spec.privacy.mechanism === "site_gaussian" ? { privateInputs: true } : {}),
 		...(robustness?.mode === "reputation" ? { reputation: reputationRules(robustness, state) } : {}),
-		...(robustness?.mode === "strict" ? { selection: { attackers: robustness.attackers } } : {}),
 		normBound: (bound * plan.encoding.scale + rounding) * (1 + 2 ** -20),
 	};
 }

@@ -1,18 +1,10 @@
-/**
- * One round's compression, the same at every site and node: drawn from the job's beacon, the round's
- * number, and what earlier rounds released.
- */
+/** One round's compression. Every node derives the same one from the job's beacon and the round number. */
 import { AlthingError } from "../../../../crypto/error.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import { CountSketch } from "../../../learning/compression/countSketch.ts";
 import { rotate, rotateBack } from "../../../learning/compression/rotation.ts";
-import {
-	gatherCoordinates,
-	largestCoordinates,
-	sharedCoordinates,
-} from "../../../learning/compression/sharedCoordinates.ts";
+import { gatherCoordinates, sharedCoordinates } from "../../../learning/compression/sharedCoordinates.ts";
 import type { CompressionPlan } from "../plan/compressionPlan.ts";
-import { type CompressionState, emptyTables } from "./compressionState.ts";
+import type { CompressionState } from "./compressionState.ts";
 
 /** @throws AlthingError `training.bad_state` for the state of another job */
 export function roundCompression(
@@ -29,35 +21,25 @@ export function roundCompression(
 
 export class RoundCompression {
 	readonly #plan: CompressionPlan;
-	readonly #state: CompressionState;
 	readonly #rotationSeed: Uint8Array;
-	/** Of the update; undefined when all are sent, or a sketch. */
+	/** The coordinates that are sent; undefined if all are. */
 	readonly #coordinates: Uint32Array | undefined;
-	readonly #sketch: CountSketch | undefined;
 
-	constructor(plan: CompressionPlan, state: CompressionState, round: number) {
-		const { seed, largest } = state;
-		const { parameters, values, sketch } = plan;
+	constructor(plan: CompressionPlan, { seed }: CompressionState, round: number) {
+		const { parameters, values } = plan;
 		this.#plan = plan;
-		this.#state = state;
 		this.#rotationSeed = hashFields("althing/compression-rotation/1", seed, round);
-		if (sketch !== undefined) {
-			// Tables of all rounds are added up, so all of them have the same cells.
-			const seed32 = hashFields("althing/compression-sketch/1", seed);
-			this.#sketch = new CountSketch(parameters, sketch, seed32);
-		} else if (values < parameters) {
+		if (values < parameters) {
 			this.#coordinates = sharedCoordinates({
 				seed32: hashFields("althing/compression-coordinates/1", seed, round),
 				length: parameters,
 				count: values,
-				always: largest,
 			});
 		}
 	}
 
-	/** What is sent of an update: some of its coordinates, or its sketch. At most as long as it, except for a sketch. */
+	/** Returns the coordinates of an update that are sent. Their L2 norm is at most the update's. */
 	reduce(update: Float64Array): Float64Array {
-		if (this.#sketch !== undefined) return this.#sketch.of(update);
 		return this.#coordinates === undefined ? update : gatherCoordinates(update, this.#coordinates);
 	}
 
@@ -79,51 +61,16 @@ export class RoundCompression {
 	}
 
 	/**
-	 * The update that the model is moved by, from the mean of what sites sent, and the state that the next
-	 * round starts from. Public arithmetic, the same bits at every node.
+	 * Expands the mean of the values that were sent to a full update, bit-identically at every node. Without error
+	 * feedback the values are scaled up, so that the update is unbiased.
 	 */
-	restore(mean: Float64Array): { readonly update: Float64Array; readonly state: CompressionState } {
-		if (this.#sketch !== undefined) return this.#recover(this.#sketch, mean);
-		const { parameters, values, informed, errorFeedback } = this.#plan;
-		const { seed, largest } = this.#state;
+	restore(mean: Float64Array): Float64Array {
+		const { parameters, values, errorFeedback } = this.#plan;
 		const update = new Float64Array(parameters);
 		const coordinates = this.#coordinates;
+		const factor = errorFeedback ? 1 : parameters / values;
 		if (coordinates === undefined) update.set(mean);
-		else {
-			const fixed = largest?.length ?? 0;
-			const factor = errorFeedback ? 1 : (parameters - fixed) / Math.max(1, values - fixed);
-			let nextFixed = 0;
-			for (let i = 0; i < coordinates.length; i++) {
-				const coordinate = coordinates[i]!;
-				const always = largest?.[nextFixed] === coordinate;
-				if (always) nextFixed++;
-				update[coordinate] = mean[i]! * (always ? 1 : factor);
-			}
-		}
-		return {
-			update,
-			state: informed === 0 ? { seed } : { seed, largest: this.#largestOf(mean, informed) },
-		};
-	}
-
-	/** The coordinates of the model where what was sent is largest, as it was sent: not scaled up. */
-	#largestOf(mean: Float64Array, count: number): Uint32Array {
-		const places = largestCoordinates(mean, count);
-		return this.#coordinates === undefined ? places : places.map((place) => this.#coordinates![place]!);
-	}
-
-	/** FetchSGD (Rothchild et al. 2020, algorithm 1): momentum and error are kept as sketches. */
-	#recover(sketch: CountSketch, mean: Float64Array): ReturnType<RoundCompression["restore"]> {
-		const { recovered, momentum: decay } = this.#plan.sketch!;
-		const { seed, tables } = this.#state;
-		const before = tables ?? emptyTables(mean.length);
-		const momentum = mean.map((value, cell) => decay * before.momentum[cell]! + value);
-		const pending = before.error.map((value, cell) => value + momentum[cell]!);
-		const estimates = sketch.estimates(pending);
-		const update = new Float64Array(estimates.length);
-		for (const i of largestCoordinates(estimates, recovered)) update[i] = estimates[i]!;
-		const removed = sketch.of(update);
-		const error = pending.map((value, cell) => value - removed[cell]!);
-		return { update, state: { seed, tables: { momentum, error } } };
+		else for (let i = 0; i < coordinates.length; i++) update[coordinates[i]!] = mean[i]! * factor;
+		return update;
 	}
 }

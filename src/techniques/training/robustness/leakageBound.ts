@@ -1,32 +1,29 @@
 /**
- * How long an update has to be before a screening may tell numbers of it. Each of them is a linear combination
- * of the update's coordinates, and every screening in a round tells others: as many of them as there are
- * coordinates are the update itself.
+ * The minimum length of an update whose projections may be revealed. Each projection is a linear combination of the
+ * update's coordinates, and every attempt at a round uses new ones, so enough of them would determine the update.
  */
 import { SIGN_PROJECTIONS } from "../../../../crypto/masking/signProjection.ts";
 
-/** Sessions of a round that may tell numbers of contributions; when none of them leads to a sum, the round is given up. */
+/** The number of attempts at a round that may reveal projections. If none of them yields a sum, the round is abandoned. */
 export const MAX_SCREENINGS = 3;
 /**
- * Coordinates for each number that a round may tell. So a round tells an eighth of an update's directions. Fewer
- * could tell all of a coarse one: a combination of 400 values of one bit has about six bits.
+ * A round reveals at most an eighth of an update's dimensions. A lower ratio could reveal all of a coarsely quantized
+ * update: a combination of 400 one-bit values carries about six bits.
  */
-const COORDINATES_A_NUMBER = 8;
+const COORDINATES_PER_PROJECTION = 8;
 
-/** What a screening compares; without either it only proves that inputs are short, and tells nothing. */
-export interface Screened {
-	/** Whether each input is projected on the direction of the last aggregate. */
+/** The projections of each update that `reputation` reveals per attempt: random ones, and one on the last aggregate. */
+export const REVEALED_PROJECTIONS = SIGN_PROJECTIONS + 1;
+
+/** The minimum length of an update without noise in a job with `reputation`. */
+export const MIN_PROJECTED_COORDINATES = COORDINATES_PER_PROJECTION * MAX_SCREENINGS * REVEALED_PROJECTIONS;
+
+/** The minimum length of an update without noise for input validation with these rules. */
+export function leastScreenedCoordinates(rules: {
 	readonly reputation: boolean;
-	/** Participants whose sketches are compared with each other, one number for each; 0 without. */
 	readonly compared: number;
-}
-
-/** Numbers that one screening tells of each update. */
-export function leakageBound({ reputation, compared }: Screened): number {
-	return reputation || compared > 0 ? SIGN_PROJECTIONS + Number(reputation) + compared : 0;
-}
-
-/** Fewest coordinates of an update that nothing else protects, for it to be screened. */
-export function leastScreenedCoordinates(screened: Screened): number {
-	return COORDINATES_A_NUMBER * MAX_SCREENINGS * leakageBound(screened);
+}): number {
+	const { reputation, compared } = rules;
+	if (!reputation && compared === 0) return 0;
+	return COORDINATES_PER_PROJECTION * MAX_SCREENINGS * (SIGN_PROJECTIONS + Number(reputation) + compared);
 }

@@ -1,6 +1,6 @@
 /**
- * How a training job stands up to participants that send wrong updates, as its file states it: by what secure
- * aggregation can show (`norm_bound`, `reputation`, `strict`), on shares, or with every vector seen by all (`clear`).
+ * The `robustness` section of a job: its defense against Byzantine participants. Updates are validated under secure
+ * aggregation (`norm_bound`, `reputation`), aggregated under MPC (`secret_sharing`), or revealed (`plaintext`).
  */
 import { z } from "zod";
 
@@ -39,7 +39,7 @@ const normBoundSchema = z.strictObject({
 	clientMomentum,
 });
 
-/** Of earlier versions: see src/techniques/training/job/retiredOptions.ts. */
+/** Retired, like `strict` below: see job/retiredOptions.ts. */
 const bucketedSchema = z
 	.strictObject({
 		mode: z.literal("bucketed"),
@@ -50,15 +50,9 @@ const bucketedSchema = z
 	})
 	.meta({ deprecated: true });
 
-const strictSchema = z.strictObject({
-	mode: z
-		.literal("strict")
-		.describe(
-			"secure aggregation of the participants that a score over shared sketches of their updates selects",
-		),
-	attackers,
-	clientMomentum,
-});
+const strictSchema = z
+	.strictObject({ mode: z.literal("strict"), attackers, clientMomentum })
+	.meta({ deprecated: true });
 
 const reputationSchema = z.strictObject({
 	mode: z
@@ -101,7 +95,9 @@ export const CLEAR_RULES = [
 
 const clearSchema = z.strictObject({
 	mode: z
-		.literal("clear")
+		.enum(["plaintext", "clear"])
+		// Signed jobs and their hashes have the value `clear`.
+		.transform(() => "clear" as const)
 		.describe(
 			"no secure aggregation: every participant sees every vector; for privacy.mechanism none or site_gaussian",
 		),
@@ -152,9 +148,10 @@ export const robustnessSchema = z.discriminatedUnion("mode", [
 export type RobustnessChoice = z.infer<typeof robustnessSchema>;
 export type ClearChoice = z.infer<typeof clearSchema>;
 export type BucketedChoice = z.infer<typeof bucketedSchema>;
+export type StrictChoice = z.infer<typeof strictSchema>;
 export type SharedChoice = z.infer<typeof secretSharingSchema>;
 
-/** Modes in which every site's vector is screened under secure aggregation. */
+/** Modes with input validation under secure aggregation. Stored `strict` jobs are planned and audited as such. */
 export const SCREENED_MODES: readonly RobustnessChoice["mode"][] = ["norm_bound", "reputation", "strict"];
 
 /** What a mode shows of the sites' vectors. */

@@ -23,7 +23,7 @@ export function selectionLeavesOut(attackers: number): number {
 
 /**
  * Twice: centre, find the leading principal direction, drop the 3 f / 4 largest squared projections.
- * @param gram inner products of the vectors, or of sketches of them
+ * @param gram inner products of the vectors
  * @returns sorted indices of those that stay
  * @throws AlthingError `robustness.too_many_attackers`, `robustness.bad_vectors`
  */

@@ -47,12 +47,7 @@ function recordJob(compression: object, privacy: object = records): ResolvedJobS
 }
 
 /** As a site sends it, but for noise and masks; rounded with the same words each time. */
-async function update(
-	job: ResolvedJobSpec,
-	data: LocalData,
-	changed: (state: GlobalState) => GlobalState = (state) => state,
-	unsent?: Float32Array,
-): Promise<Int32Array> {
+async function update(job: ResolvedJobSpec, data: LocalData, unsent?: Float32Array): Promise<Int32Array> {
 	const plan = planTraining(job, WHO);
 	const quiet: TrainingPlan = {
 		...plan,
@@ -60,7 +55,7 @@ async function update(
 	};
 	const roundingWords = seededWordsForTests(5);
 	const siteTrainer = new LocalTrainer({ spec: job, plan: quiet, data, trainer, roundingWords });
-	const state = changed(initialState(job, plan, "job", new Uint8Array(32).fill(1)));
+	const state = initialState(job, plan, "job", new Uint8Array(32).fill(1));
 	const { vector } = await siteTrainer.contribute(0, state, { unsent });
 	return fromRing(vector, plan.encoding.modulusBits).subarray(0, plan.layout.update);
 }
@@ -82,27 +77,21 @@ function neighbours(row: number): [LocalData, LocalData] {
 }
 
 describe("one record", () => {
-	const halfKnown = (state: GlobalState): GlobalState => ({
-		...state,
-		compression: { ...state.compression!, largest: Uint32Array.from({ length: 100 }, (_, i) => 3 * i) },
-	});
 	it.each([
 		["rotated", { coordinates: "all" }, records, 0.7],
 		["not rotated", { rotation: "none" }, records, 0.7],
 		["rotated, in adaptive clipping", {}, { ...records, clipping: "adaptive" }, 0.5],
 		["sent in part", { coordinates: "random", share: 0.4 }, records, 0.3],
 		["sent in part, and not rotated", { coordinates: "random", share: 0.4, rotation: "none" }, records, 0.3],
-		["sent in part, half of it known", { coordinates: "informed", share: 0.5 }, records, 0.3],
 	] as const)(
 		"%s, moves the vector by no more than the sensitivity",
 		async (_, compression, privacy, most) => {
 			const job = recordJob(compression, privacy);
-			const { encoding, compression: compressed } = planTraining(job, WHO);
+			const { encoding } = planTraining(job, WHO);
 			let largest = 0;
 			for (const row of [1, 3]) {
 				const [withRecord, without] = neighbours(row);
-				const changed = compressed!.informed > 0 ? halfKnown : undefined;
-				const moved = distance(await update(job, withRecord, changed), await update(job, without, changed));
+				const moved = distance(await update(job, withRecord), await update(job, without));
 				expect(moved).toBeLessThanOrEqual(encoding.sensitivity);
 				largest = Math.max(largest, moved);
 			}
@@ -136,9 +125,8 @@ describe("an organization", () => {
 		["not rotated", { rotation: "none" }, undefined],
 		["sent in part", { coordinates: "random", share: 0.3 }, undefined],
 		["with what it did not send before", { coordinates: "random", share: 0.3, errorFeedback: true }, unsent],
-		["sketched", { sketch }, undefined],
+		["with a retired sketch", { sketch }, unsent],
 		["in adaptive clipping", {}, undefined],
-		["in adaptive clipping, sketched", { sketch }, undefined],
 	] as const)("%s, moves the vector by no more than the sensitivity", async (name, compression, kept) => {
 		const privacy = name.startsWith("in adaptive") ? { ...client, clipping: "adaptive" } : client;
 		const job = digitsJob({
@@ -149,7 +137,7 @@ describe("an organization", () => {
 		});
 		const { encoding, parameterCount } = planTraining(job, WHO);
 		expect(parameterCount).toBe(unsent.length);
-		const site = await update(job, digitsSites(5)[0]!, undefined, kept);
+		const site = await update(job, digitsSites(5)[0]!, kept);
 		const nobody = await update(job, emptySite());
 		expect(distance(site, nobody)).toBeLessThanOrEqual(encoding.sensitivity);
 		expect(distance(site, nobody)).toBeGreaterThan(0.6 * encoding.sensitivity);
@@ -162,7 +150,6 @@ describe("a compressed job", () => {
 	const bounded = { aggregation: { updateNormBound: 4 }, privacy: none, robustness: plainMean };
 	const settings: [string, object, object, number, object?][] = [
 		["quantized, under a norm bound", { bits: 6 }, {}, 0.8, { robustness: undefined }],
-		["sketched, under a norm bound", { bits: 8, sketch }, { rounds: 40 }, 0.6, { robustness: undefined }],
 		["quantized", { bits: 6, largestWeight: 240 }, {}, 0.8],
 		["coarsely quantized", { bits: 3, largestWeight: 240 }, {}, 0.7],
 		[
@@ -173,13 +160,12 @@ describe("a compressed job", () => {
 		],
 		["sent in part, scaled up", { bits: 8, largestWeight: 1, coordinates: "random", share: 0.5 }, {}, 0.7],
 		[
-			"informed",
-			{ bits: 8, largestWeight: 240, coordinates: "informed", share: 0.25, errorFeedback: true },
+			"with a retired sketch",
+			{ bits: 8, sketch: { ...sketch, columns: 20, momentum: 0.5 } },
 			{},
 			0.7,
+			{ robustness: undefined },
 		],
-		["informed, without bits", { coordinates: "informed", share: 0.5 }, {}, 0.7],
-		["sketched", { bits: 8, largestWeight: 240, sketch: sketch }, { rounds: 40 }, 0.6],
 	];
 	it.each(settings)("%s, learns", async (_, compression, training, least, more) => {
 		const job = digitsJob({
@@ -246,7 +232,7 @@ describe("a compressed job", () => {
 	});
 
 	it("gives every node the same bytes, and refuses damaged ones", async () => {
-		for (const compression of [{ coordinates: "informed", share: 0.3, errorFeedback: true }, { sketch }]) {
+		for (const compression of [{ coordinates: "random", share: 0.3, errorFeedback: true }, {}]) {
 			const job = digitsJob({ ...bounded, model, training: { ...trained, rounds: 2 }, compression });
 			const plan = planTraining(job, WHO);
 			let state = initialState(job, plan, "job", new Uint8Array(32));
@@ -260,8 +246,6 @@ describe("a compressed job", () => {
 				expect(encodeGlobalState(applyRelease({ ...released, state: restored }).state)).toEqual(next);
 				state = decodeGlobalState(next, plan.parameterCount);
 			}
-			const { compression: kept } = state;
-			expect(kept?.largest?.length ?? kept?.tables?.error.length).toBe(plan.compression!.sketch ? 500 : 136);
 			const bytes = encodeGlobalState(state);
 			expect(() => decodeGlobalState(bytes.subarray(0, bytes.length - 40), plan.parameterCount)).toThrow();
 			const without = { ...state, compression: undefined } as unknown as GlobalState;
@@ -284,11 +268,15 @@ describe("compression in a job file", () => {
 	const sampled = { ...base, training: { rounds: 8, expectedBatch: 500 } };
 	const recordPrivacy = { ...shared, samplingRate: 0.5 };
 	it.each([
-		["a share of all", { ...base, compression: { share: 0.5 } }, /share belongs to/],
+		[
+			"a share of all",
+			{ ...base, compression: { share: 0.5 } },
+			/share requires compression.coordinates random/,
+		],
 		[
 			"random coordinates without a share",
 			{ ...base, compression: { coordinates: "random" } },
-			/needs compression.share/,
+			/requires compression.share/,
 		],
 		["feedback of nothing", { ...base, compression: { errorFeedback: true } }, /everything is sent/],
 		["bits without weights", { ...base, robustness: plainMean, compression: { bits: 8 } }, /largestWeight/],
@@ -305,14 +293,17 @@ describe("compression in a job file", () => {
 		[
 			"a sketch of some",
 			{ ...base, compression: { sketch, coordinates: "random", share: 0.5 } },
-			/of all coordinates/,
+			/Remove the sketch/,
 		],
-		["a sketch with feedback", { ...base, compression: { sketch, errorFeedback: true } }, /common state/],
-		["an even sketch", { ...base, compression: { sketch: { ...sketch, rows: 2 } } }, /odd/],
 		[
-			"a sketch that recovers too much",
-			{ ...base, compression: { sketch: { ...sketch, recovered: 21 } } },
-			/at least 5 x recovered/,
+			"a count of all",
+			{ ...base, compression: { count: 5 } },
+			/count requires compression.coordinates random/,
+		],
+		[
+			"a share and a count",
+			{ ...base, compression: { coordinates: "random", share: 0.5, count: 5 } },
+			/Remove one/,
 		],
 		[
 			"bits beside noise",
@@ -331,7 +322,7 @@ describe("compression in a job file", () => {
 		[
 			"a sketch of records",
 			{ ...sampled, privacy: recordPrivacy, compression: { sketch } },
-			/much longer than the gradient/,
+			/never supported record-level/,
 		],
 		[
 			"correlated noise",
@@ -344,18 +335,8 @@ describe("compression in a job file", () => {
 			/weigh alike/,
 		],
 		[
-			"momentum twice",
-			{ ...base, training: { ...base.training, momentum: 0.9 }, compression: { sketch } },
-			/sketch.momentum/,
-		],
-		[
-			"a sketch with Adam",
-			{ ...base, training: { ...base.training, optimizer: "adam" }, compression: { sketch } },
-			/use sgd/,
-		],
-		[
 			"a robust rule",
-			{ ...base, compression: {}, robustness: { mode: "strict", attackers: 2 } },
+			{ ...base, compression: {}, robustness: { mode: "reputation", attackers: 2 } },
 			/norm_bound alone/,
 		],
 		[
@@ -367,9 +348,11 @@ describe("compression in a job file", () => {
 		expect(() => checkJobSpec(spec)).toThrowError(message);
 	});
 
-	it("is refused where a sketch is no smaller than the model", () => {
-		const job = digitsJob({ privacy: none, compression: { sketch: { ...sketch, columns: 200 } } });
-		expect(() => planTraining(job, WHO)).toThrow(expect.objectContaining({ code: "job.invalid" }));
+	it("sends a count of coordinates, and at most all", () => {
+		const sent = (count: number) =>
+			planTraining(digitsJob({ privacy: none, compression: { coordinates: "random", count } }), WHO)
+				.compression?.values;
+		expect([7, 650, 1000].map(sent)).toEqual([7, 650, 650]);
 	});
 
 	it("is refused where so many roundings would not fit the delta", () => {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { checkJobSpec, resolveJobSpec } from "../../../../../src/techniques/training/job/jobSpec.ts";
 import { requireScreeningRoom } from "../../../../../src/techniques/training/plan/screeningRoom.ts";
-import { leastScreenedCoordinates } from "../../../../../src/techniques/training/robustness/leakageBound.ts";
+import { MIN_PROJECTED_COORDINATES } from "../../../../../src/techniques/training/robustness/leakageBound.ts";
 
 /** A softmax regression of so many features and two classes: 2 (features + 1) parameters. */
 function job(features: number, overrides: object = {}) {
@@ -23,9 +23,7 @@ function job(features: number, overrides: object = {}) {
 const screened = (mode: string, more: object = {}) => ({ robustness: { mode, ...more } });
 
 test("what three attempts tell is an eighth of the shortest update of which anything is told", () => {
-	expect(leastScreenedCoordinates({ reputation: true, compared: 0 })).toBe(8 * 3 * 17);
-	expect(leastScreenedCoordinates({ reputation: false, compared: 10 })).toBe(8 * 3 * 26);
-	expect(leastScreenedCoordinates({ reputation: false, compared: 0 })).toBe(0);
+	expect(MIN_PROJECTED_COORDINATES).toBe(8 * 3 * 17);
 });
 
 test("a job that names no robustness has the bound, however small its model", () => {
@@ -34,27 +32,27 @@ test("a job that names no robustness has the bound, however small its model", ()
 		expect(resolved.robustness).toEqual({ mode: "norm_bound", clientMomentum: 0 });
 		// It resolves to the same specification again at every organization that receives it.
 		expect(resolveJobSpec(checkJobSpec(resolved))).toEqual(resolved);
-		expect(() => requireScreeningRoom(resolved, 5)).not.toThrow();
+		expect(() => requireScreeningRoom(resolved)).not.toThrow();
 	}
 });
 
 describe("a job whose robustness is made of numbers of every update", () => {
-	test.each([
-		["reputation", { attackers: 1 }, 203],
-		["strict", { attackers: 2 }, 311],
-	])("%s is refused among ten with fewer values than it takes, with the way out", (mode, more, least) => {
-		expect(() => requireScreeningRoom(job(least, screened(mode, more)), 10)).not.toThrow();
-		expect(() => requireScreeningRoom(job(least - 1, screened(mode, more)), 10)).toThrow(
-			expect.objectContaining({
-				code: "job.invalid",
-				message: expect.stringContaining("Use robustness.mode norm_bound"),
-			}),
-		);
-	});
+	test.each([["reputation", { attackers: 1 }, 203]])(
+		"%s is refused with fewer values than it takes, with the way out",
+		(mode, more, least) => {
+			expect(() => requireScreeningRoom(job(least, screened(mode, more)))).not.toThrow();
+			expect(() => requireScreeningRoom(job(least - 1, screened(mode, more)))).toThrow(
+				expect.objectContaining({
+					code: "job.invalid",
+					message: expect.stringContaining("Use robustness.mode norm_bound"),
+				}),
+			);
+		},
+	);
 
 	test("is allowed one where each site's own noise protects its update", () => {
 		const privacy = { mechanism: "site_gaussian", epsilon: 8, delta: 1e-6, samplingRate: 0.2 };
 		const local = job(3, { privacy, ...screened("reputation", { attackers: 1 }) });
-		expect(() => requireScreeningRoom(local, 5)).not.toThrow();
+		expect(() => requireScreeningRoom(local)).not.toThrow();
 	});
 });

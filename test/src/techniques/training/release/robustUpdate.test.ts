@@ -154,12 +154,15 @@ test.each([
 	}
 });
 
-test.each(["norm_bound", "strict"])(
+test.each(["norm_bound", "reputation"])(
 	"%s charges for good what its screening shows before the vote",
 	(mode) => {
 		const who = { participants: 12, corruption: 2, minimumSurvivors: 8 };
 		const privacy = { mechanism: "site_gaussian", epsilon: 8, delta: 1e-6, samplingRate: 0.2 };
-		const private_ = job({ robustness: { mode, ...(mode === "strict" ? { attackers: 2 } : {}) }, privacy });
+		const private_ = job({
+			robustness: { mode, ...(mode === "reputation" ? { attackers: 2 } : {}) },
+			privacy,
+		});
 		const facts = { round: 0, level: 0, samplerDistance: 0, newCycles: 0 };
 		const charges = trainingCharges(private_, planTraining(private_, who), who, facts);
 		// A coordinator could let every attempt die, or go on without the site: 16 projections a time would be free.
@@ -169,34 +172,6 @@ test.each(["norm_bound", "strict"])(
 		]);
 	},
 );
-
-describe("a selection", () => {
-	const strict = (attackers: number) => job({ robustness: { mode: "strict", attackers } });
-	const plan = (attackers: number, participants: number, minimumSurvivors: number) => () =>
-		planTraining(strict(attackers), { participants, corruption: attackers, minimumSurvivors });
-
-	test("is screened against the job's own bound, which does not move", () => {
-		const fitting = plan(2, 12, 8)();
-		const first = initialState(strict(2), fitting, "job", new Uint8Array(32));
-		expect(first.normBound).toBeUndefined();
-		const { selection, normBound } = screeningRules(strict(2), fitting, first);
-		expect(selection).toEqual({ attackers: 2 });
-		expect(normBound / fitting.encoding.scale).toBeCloseTo(2, 2);
-	});
-
-	test("is refused against fewer than may be corrupt: they could read sketches, and name honest sites", () => {
-		const who = { participants: 12, corruption: 2, minimumSurvivors: 8 };
-		expect(() => planTraining(strict(2), who)).not.toThrow();
-		expect(() => planTraining(strict(1), who)).toThrow(/set robustness.attackers to 2 or more/);
-	});
-
-	test("is refused among too few or too many, or where it leaves too few", () => {
-		expect(plan(1, 9, 4)).toThrow(/needs 10 participants, not 9/);
-		expect(plan(3, 12, 4)).toThrow(/needs 13 participants, not 12/);
-		expect(plan(2, 102, 80)).toThrow(/for 101 participants at most/);
-		expect(plan(2, 12, 9)).toThrow(/selects 8 of 12 participants, fewer than the 9/);
-	});
-});
 
 describe("a job that names no robustness", () => {
 	const none = { mechanism: "none" };
@@ -256,7 +231,7 @@ describe("a job that names no robustness", () => {
 			{ mode: "reputation", attackers: 1, clientMomentum: 0 },
 		])
 			expect(() => chosen(buffered, { robustness })).toThrow(/bound of the round that takes it/);
-		for (const robustness of [{ mode: "norm_bound" }, { mode: "strict", attackers: 2 }])
+		for (const robustness of [{ mode: "norm_bound" }, { mode: "reputation", attackers: 2 }])
 			expect(() => chosen({ algorithm: "scaffold" }, { robustness })).toThrow(
 				/clientMomentum 0 and equal weights alone/,
 			);
