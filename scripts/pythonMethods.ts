@@ -3,10 +3,10 @@
  * `npm run docs` writes the file; test/scripts/docs.test.ts fails when it is out of date.
  */
 import { z } from "zod";
-import * as budgetSchemas from "../node/api/schemas/budget.ts";
-import * as privacySchemas from "../node/api/schemas/privacy.ts";
-import * as schemas from "../node/api/schemas/schemas.ts";
-import * as keySchemas from "../node/api/schemas/thresholdKey.ts";
+import * as schemas from "../node/api/common.ts";
+import * as budgetSchemas from "../node/api/data/budget.ts";
+import * as privacySchemas from "../node/api/data/privacy.ts";
+import * as keySchemas from "../node/api/federation/thresholdKey.ts";
 import { methods } from "../node/rpc/methods/index.ts";
 import type { Method } from "../node/rpc/registry.ts";
 

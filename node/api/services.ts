@@ -9,27 +9,27 @@
 
 import type { z } from "zod";
 import type { KeyReport } from "../../src/techniques/psi/report/schema.ts";
-import type { AuditLog } from "../audit/auditLog.ts";
 import type { AuditProofService } from "../audit/proofs/auditProofs.ts";
 import type { ControlService } from "../compliance/controls/controls.ts";
 import type { RegisterService } from "../compliance/registers/registers.ts";
 import type { ReportService } from "../compliance/reporting/reports.ts";
 import type { InboxService } from "../inbox/inbox.ts";
 import type { AlertService } from "../integrations/alerts/alerts.ts";
-import type * as budgetSchemas from "./schemas/budget.ts";
-import type * as keyUse from "./schemas/decryption.ts";
+import type * as schemas from "./common.ts";
+import type { AuditLog } from "./compliance/auditLog.ts";
+import type * as budgetSchemas from "./data/budget.ts";
+import type * as privacy from "./data/privacy.ts";
+import type * as keyUse from "./federation/decryption.ts";
+import type * as keySchemas from "./federation/thresholdKey.ts";
 import type {
 	FederatedEvaluationRequest,
 	LocalEvaluation,
 	LocalEvaluationRequest,
-} from "./schemas/evaluation.ts";
-import type { JobCheck, JobStatus } from "./schemas/jobStatus.ts";
-import type { MlflowService } from "./schemas/mlflow.ts";
-import type * as privacy from "./schemas/privacy.ts";
-import type { NodeResources } from "./schemas/resources.ts";
-import type * as schemas from "./schemas/schemas.ts";
-import type * as keySchemas from "./schemas/thresholdKey.ts";
-import type { TrainService } from "./schemas/train.ts";
+} from "./jobs/evaluation.ts";
+import type { JobCheck, JobStatus } from "./jobs/jobStatus.ts";
+import type { TrainService } from "./jobs/train.ts";
+import type { MlflowService } from "./operations/mlflow.ts";
+import type { NodeResources } from "./operations/resources.ts";
 
 export type Role = z.infer<typeof schemas.role>;
 export type JsonObject = z.infer<typeof schemas.jsonObject>;

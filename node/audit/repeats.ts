@@ -1,6 +1,6 @@
 /** Entries that others can cause at will: the first is written at once, its repetitions are counted. */
 import type { NewEntry } from "../../src/audit/entry.ts";
-import type { AuditLog } from "./auditLog.ts";
+import type { AuditLog } from "../api/compliance/auditLog.ts";
 
 /** The entry that stands for so many occurrences. */
 type Counted = (times: number) => NewEntry;

@@ -13,7 +13,6 @@ import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { Executed } from "../../src/privacy/budget/audit.ts";
 import { chargesReleased } from "../../src/privacy/budget/settlement.ts";
-import { ENTRY_KIND, MARK_KIND } from "../audit/log/tiles.ts";
 import { Budgets } from "../budget/budgets.ts";
 import { readExecuted } from "../budget/executed.ts";
 import { BUDGET_KIND } from "../budget/ledgerRecords.ts";
@@ -21,6 +20,7 @@ import { keepProofs } from "../budget/restoredProofs.ts";
 import { RecordKeeping } from "../jobs/state/recordKeeping.ts";
 import { createKeystore, openKeystore } from "../keystore/keystore.ts";
 import { BACKUP_FILE } from "../lifecycle/dataDirectory.ts";
+import { ENTRY_KIND, MARK_KIND } from "../store/auditLog/tiles.ts";
 import { openStore, rewriteStore, type Store } from "../store/index.ts";
 import { SEALED } from "./backup.ts";
 

@@ -10,7 +10,7 @@ import type { ChargeRequest } from "../../src/privacy/budget/charges.ts";
 import type { BudgetLedger } from "../../src/privacy/budget/ledger.ts";
 import { entryOf, type LedgerEntry, type Stamp } from "../../src/privacy/budget/records.ts";
 import { type Stated, type TightQuestion, tightAnswer } from "../../src/privacy/budget/statement.ts";
-import type { AuditLog } from "../audit/auditLog.ts";
+import type { AuditLog } from "../api/compliance/auditLog.ts";
 import type { Journal } from "../store/index.ts";
 import { budgetEntry } from "./auditEntries.ts";
 import { BudgetClock, type BudgetTime } from "./budgetClock.ts";

@@ -13,10 +13,10 @@ import type {
 	Executed,
 	RecordedExecution,
 } from "../../src/privacy/budget/audit.ts";
-import { ENTRY_KIND } from "../audit/log/tiles.ts";
-import { hasCohorts } from "../jobs/cohortJobs.ts";
-import { ALONE, decodeReleased } from "../jobs/runs/training/centralRounds.ts";
+import { ENTRY_KIND } from "../store/auditLog/tiles.ts";
 import { CHANGE_KIND, decodeChange, type Store } from "../store/index.ts";
+import { ALONE, decodeReleased } from "../store/jobRecords/centralRounds.ts";
+import { hasCohorts } from "../store/jobRecords/cohortJobs.ts";
 import { linesOf } from "../store/journal.ts";
 import { BUDGET_KIND } from "./ledgerRecords.ts";
 import { decodeProofs, PROOFS_KIND } from "./restoredProofs.ts";

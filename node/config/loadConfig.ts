@@ -4,8 +4,8 @@
  */
 import { readFile } from "node:fs/promises";
 import { AlthingError } from "../../crypto/error.ts";
+import { decodedText } from "../../src/data/textEncoding.ts";
 import { readYaml } from "../../src/yaml/read.ts";
-import { decodedText } from "../data/files/encoding.ts";
 import { type NodeConfig, nodeConfigSchema } from "./schema.ts";
 
 /** Reads and checks a configuration file. Throws `config.unreadable` or what {@link parseConfig} throws. */

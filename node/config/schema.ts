@@ -5,10 +5,10 @@
 import { z } from "zod";
 import { EXACT_DISCLOSURE_RULES } from "../../protocols/federation/charter/rules.ts";
 import { characteristicsSchema } from "../../src/techniques/training/selection/selectionChoice.ts";
-import { alertsConfig } from "../integrations/alerts/config.ts";
-import { mlflowConfig } from "../integrations/mlflow/config.ts";
 import { LOG_LEVELS } from "../logging/logger.ts";
+import { alertsConfig } from "./alerts.ts";
 import { dashboardSettings } from "./dashboard.ts";
+import { mlflowConfig } from "./mlflow.ts";
 
 const multiaddr = z
 	.string()

@@ -45,7 +45,7 @@ import { acquireInstanceLock, type InstanceLock } from "../lifecycle/instanceLoc
 import { type Component, createLifecycle } from "../lifecycle/lifecycle.ts";
 import { requireSelfTests } from "../lifecycle/selfTests.ts";
 import { createLogger, type Logger } from "../logging/logger.ts";
-import { declareLoad, declareMetrics, NodeRegistry } from "../metrics.ts";
+import { declareLoad, declareMetrics, NodeRegistry } from "../logging/metrics.ts";
 import { Models } from "../models/models.ts";
 import type { Libp2pNetwork } from "../network/libp2p/index.ts";
 import { EventHub } from "../rpc/events.ts";

@@ -1,5 +1,5 @@
 /** Values in words. */
-import type { InboxDetail } from "./schemas.ts";
+import type { InboxDetail } from "../api/operations/inbox.ts";
 
 /** In the order given, without those that say nothing. */
 export function factsOf(texts: Readonly<Record<string, string | undefined>>): InboxDetail["facts"] {

@@ -1,6 +1,7 @@
 /** Everything that waits for a person of this organization. It keeps nothing: each area has its own requests. */
 import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
+import type { InboxDetail, InboxForecast, InboxItem } from "../api/operations/inbox.ts";
 import type { CallContext, ForecastService, OpeningService } from "../api/services.ts";
 import type { RegisterService } from "../compliance/registers/registers.ts";
 import type { Datasets } from "../data/datasets.ts";
@@ -8,7 +9,6 @@ import type { Federation } from "../federation/federation.ts";
 import type { AllJobs } from "../jobs/allJobs.ts";
 import { jobItem, jobRequest, type WaitingJob } from "./jobRequests.ts";
 import { charterRequests, openingRequest } from "./memberRequests.ts";
-import type { InboxDetail, InboxForecast, InboxItem } from "./schemas.ts";
 
 export interface InboxParts {
 	readonly self: PeerId;

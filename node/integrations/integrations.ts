@@ -1,11 +1,11 @@
 /** The daemon's component that runs integrations. Each is loaded when it is needed, and none can stop the node. */
 import { AlthingError } from "../../crypto/error.ts";
-import type { MlflowService } from "../api/schemas/mlflow.ts";
+import type { MlflowService } from "../api/operations/mlflow.ts";
 import type { NodeConfig } from "../config/schema.ts";
+import { localRpc, type ServedRpc } from "../rpc/localRpc.ts";
 import type { AlertService } from "./alerts/alerts.ts";
 import { startAlerts } from "./alerts/start.ts";
 import type { IntegrationParts } from "./integration.ts";
-import { localRpc, type ServedRpc } from "./localRpc.ts";
 
 export interface Integrations {
 	alerts(): Promise<AlertService>;

@@ -3,7 +3,7 @@
 import { AlthingError } from "../../crypto/error.ts";
 import { ALL_TECHNIQUES } from "../../src/catalog/allTechniques.ts";
 import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
-import type { JobCheck, JobStatus } from "../api/schemas/jobStatus.ts";
+import type { JobCheck, JobStatus } from "../api/jobs/jobStatus.ts";
 import type {
 	CallContext,
 	JobDetail,

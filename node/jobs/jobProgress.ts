@@ -10,7 +10,7 @@ import { JOB_EVALUATED_EVENT } from "../api/eventTypes.ts";
 import type { Caller, JobState, JsonObject, RoundView } from "../api/services.ts";
 import type { Budgets } from "../budget/budgets.ts";
 import type { Logger } from "../logging/logger.ts";
-import type { NodeMetrics } from "../metrics.ts";
+import type { NodeMetrics } from "../logging/metrics.ts";
 import type { Network } from "../network/port.ts";
 import { DivergedSites, endsJobHere } from "./runs/failures.ts";
 import { heapRoom } from "./runs/heapRoom.ts";

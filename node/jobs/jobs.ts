@@ -24,7 +24,7 @@ import { asProposed, traitsOf } from "../../src/catalog/techniques.ts";
 import type { BackendName } from "../../src/learning/trainer.ts";
 import { excessNotice, mayExceed } from "../../src/privacy/budget/excess.ts";
 import type { Characteristics } from "../../src/techniques/training/selection/selectionChoice.ts";
-import type { JobCheck, JobStatus } from "../api/schemas/jobStatus.ts";
+import type { JobCheck, JobStatus } from "../api/jobs/jobStatus.ts";
 import type {
 	CallContext,
 	Caller,
@@ -39,13 +39,13 @@ import type { EvaluatedModels } from "../models/evaluatedModels.ts";
 import type { StartingModels } from "../models/startingModels.ts";
 import { MAX_ANNOUNCEMENT_BYTES, type Network } from "../network/port.ts";
 import type { Store } from "../store/index.ts";
+import { hasCohorts } from "../store/jobRecords/cohortJobs.ts";
+import type { BeaconOccasion, JobBeacons } from "../threshold/requests/jobBeacons.ts";
 import type { WorkerPool } from "../workers/workerPool.ts";
 import { type JobPolicy, requireMessageRoom } from "./admission/acceptance.ts";
 import { KeyChecks } from "./admission/keyChecks.ts";
 import { hasRoom, outdated, type UnstartedJob } from "./admission/proposalLimits.ts";
 import { StartingParameters } from "./admission/startingParameters.ts";
-import { hasCohorts } from "./cohortJobs.ts";
-import type { BeaconOccasion, JobBeacons } from "./jobBeacons.ts";
 import { JobDecisions } from "./jobDecisions.ts";
 import { JobProgress, type JobProgressOptions, ROUNDS_TOPIC } from "./jobProgress.ts";
 import { type ProposedTraining, Protocols } from "./protocols.ts";

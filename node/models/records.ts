@@ -1,9 +1,9 @@
 /** What is kept of a job's current model, beside the state itself, which lies among the blobs. */
 
 import { z } from "zod";
-import type { HeldOutMetrics } from "../api/schemas/metrics.ts";
-import { evaluationView } from "../jobs/evaluationView.ts";
+import type { HeldOutMetrics } from "../api/jobs/metrics.ts";
 import type { Model } from "../store/index.ts";
+import { evaluationView } from "./evaluationView.ts";
 
 const hash = z.string().regex(/^[0-9a-f]{64}$/);
 const count = z.int().nonnegative();

@@ -1,5 +1,5 @@
 /** Counts what the audit log says has happened since the node started, so that no part has to count it too. */
-import type { AuditLog } from "../audit/auditLog.ts";
+import type { AuditLog } from "../api/compliance/auditLog.ts";
 
 export class EntryCounts {
 	/** All begin at zero: Prometheus sees no increase in the first value of a series. */

@@ -3,7 +3,7 @@ import { statfs } from "node:fs/promises";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { quorum } from "../../protocols/decision/index.ts";
 import { electorateOf } from "../../protocols/federation/index.ts";
-import type { NodeResources } from "../api/schemas/resources.ts";
+import type { NodeResources } from "../api/operations/resources.ts";
 import type { Budgets } from "../budget/budgets.ts";
 import type { Federation } from "../federation/federation.ts";
 import { askTime } from "../federation/memberClocks.ts";

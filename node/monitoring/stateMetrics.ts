@@ -3,9 +3,9 @@
  * without a token: no count of records, no figure of the data, no person's name and no free text belongs here.
  */
 
-import type { NodeResources } from "../api/schemas/resources.ts";
+import type { WitnessingView } from "../api/compliance/auditProofs.ts";
+import type { NodeResources } from "../api/operations/resources.ts";
 import type { NodeStatus, PeerView } from "../api/services.ts";
-import type { WitnessingView } from "../audit/proofs/views.ts";
 import type { AccountUse, BudgetUse } from "./budgetUse.ts";
 import type { EntryCounts } from "./entryCounts.ts";
 

@@ -9,7 +9,9 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { z } from "zod";
 import { AlthingError } from "../../crypto/error.ts";
-import { modelFormat } from "../api/schemas/schemas.ts";
+import { modelFormat } from "../api/common.ts";
+import { problemOf, problemReply } from "../api/http/problems.ts";
+import { jsonReply, type Reply, sendReply } from "../api/http/reply.ts";
 import type { CallContext, Caller, Role, Services } from "../api/services.ts";
 import type { CallEntries } from "./auditEntries.ts";
 import type { EventHub } from "./events.ts";
@@ -23,11 +25,9 @@ import {
 	refuseRole,
 } from "./http/access.ts";
 import { EVENT_STREAM_HEADERS, writeEvents } from "./http/eventStream.ts";
-import { jsonReply, type Reply, sendReply } from "./http/reply.ts";
 import { HttpRequest } from "./http/request.ts";
 import { methods } from "./methods/index.ts";
 import { openApiDocument } from "./openapi.ts";
-import { problemOf, problemReply } from "./problems.ts";
 import type { Method } from "./registry.ts";
 
 /** The part of a pino logger the RPC uses. */

@@ -2,8 +2,8 @@
 import { toHex } from "../../crypto/encoding/cbor.ts";
 import { sha256 } from "../../crypto/primitives/hash.ts";
 import type { NewEntry } from "../../src/audit/entry.ts";
+import type { AuditLog } from "../api/compliance/auditLog.ts";
 import type { Caller, ModelFile, TokenView } from "../api/services.ts";
-import type { AuditLog } from "../audit/auditLog.ts";
 import type { Repeats } from "../audit/repeats.ts";
 
 /** Last words of the methods that change nothing and that programs call in loops. Any other call is an entry. */

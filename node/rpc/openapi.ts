@@ -1,8 +1,8 @@
 /** The OpenAPI 3.1 document, generated from the registry. */
 import { z } from "zod";
-import { modelFormats } from "../api/modelFormats.ts";
-import { nodeEvent, problemDocument } from "../api/schemas/schemas.ts";
-import { PROBLEM_MEDIA_TYPE } from "./problems.ts";
+import { nodeEvent, problemDocument } from "../api/common.ts";
+import { PROBLEM_MEDIA_TYPE } from "../api/http/problems.ts";
+import { modelFormats } from "../api/jobs/modelFormats.ts";
 import type { Method } from "./registry.ts";
 
 const problem = (description: string) => ({

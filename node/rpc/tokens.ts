@@ -14,10 +14,10 @@ import { AlthingError } from "../../crypto/error.ts";
 import { sha256 } from "../../crypto/primitives/hash.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import type { Clock } from "../api/clock.ts";
+import { tokenView } from "../api/common.ts";
+import type { AuditLog } from "../api/compliance/auditLog.ts";
 import { ADMIN_TOKEN_FILE, TOKENS_FILE } from "../api/paths.ts";
-import { tokenView } from "../api/schemas/schemas.ts";
 import type { Caller, Role, TokenView } from "../api/services.ts";
-import type { AuditLog } from "../audit/auditLog.ts";
 import { tokenEntries } from "./auditEntries.ts";
 
 /** Name of the record behind `admin.token`. */

@@ -3,9 +3,9 @@ import { chmod, rm } from "node:fs/promises";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { AlthingError } from "../../crypto/error.ts";
 import type { TrainerMessage } from "../../src/techniques/training/local/attachedTrainer.ts";
+import { problemReply } from "../api/http/problems.ts";
+import { sendReply } from "../api/http/reply.ts";
 import { checkSocketPath } from "../api/paths.ts";
-import { sendReply } from "../rpc/http/reply.ts";
-import { problemReply } from "../rpc/problems.ts";
 import type { Question } from "./attachment.ts";
 import { packMessage, unpackMessage } from "./trainerMessage.ts";
 

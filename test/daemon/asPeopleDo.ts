@@ -1,7 +1,7 @@
 /** Deciding on a job and watching it, by what the dashboard shows of it. */
 import { expect } from "vitest";
+import type { InboxDetail } from "../../node/api/operations/inbox.ts";
 import type { JobDetail } from "../../node/api/services.ts";
-import type { InboxDetail } from "../../node/inbox/schemas.ts";
 import { answerTables } from "../../web/pages/jobs/answerTables.ts";
 import { headline, measuresIn } from "../../web/pages/jobs/rounds.ts";
 import { settingsOf } from "../../web/pages/jobs/settings.ts";

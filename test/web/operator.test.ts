@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { entryQuerySchema } from "../../node/audit/log/pages.ts";
+import { entryQuerySchema } from "../../node/audit/pages.ts";
 import type { Entry } from "../../src/audit/entry.ts";
 import { ENTRY_TYPES } from "../../src/audit/entryTypes/index.ts";
 import { departureOf, factRows, summaryOf } from "../../web/pages/audit/entryText.ts";

@@ -2,13 +2,13 @@
 
 import { AlthingError } from "../../../crypto/error.ts";
 import { checkedGroups } from "../../../src/techniques/evaluation/groups.ts";
+import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import type {
 	FederatedEvaluationRequest,
 	LocalEvaluation,
 	LocalEvaluationRequest,
-} from "../../api/schemas/evaluation.ts";
+} from "../../api/jobs/evaluation.ts";
 import type { CallContext, EvaluationService, JobService, JobSummary } from "../../api/services.ts";
-import type { AuditLog } from "../../audit/auditLog.ts";
 import { dataUsed } from "../../data/auditEntries.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import { trainerOf } from "../../data/registered.ts";

@@ -13,7 +13,7 @@ import {
 	unsimulatedKey,
 } from "../../../src/analysis/simulation/simulatedJob.ts";
 import { specificationHash } from "../../../src/catalog/specification.ts";
-import { type ForecastView, forecast as forecastSchema } from "../../api/schemas/forecast.ts";
+import { type ForecastView, forecast as forecastSchema } from "../../api/jobs/forecast.ts";
 import type { CallContext, ForecastService, JobDetail, JobPlanRequest } from "../../api/services.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import type { AllJobs } from "../../jobs/allJobs.ts";

@@ -8,13 +8,13 @@ import { writeBundleHeader } from "../../../src/audit/bundle/bundleHeader.ts";
 import { formatEntryProof } from "../../../src/audit/bundle/entryProof.ts";
 import { formatPolicy } from "../../../src/audit/notes/policy.ts";
 import { inclusionProof } from "../../../src/audit/tree/proofs.ts";
+import type { AuditLog } from "../../api/compliance/auditLog.ts";
+import type { CheckpointView, VerificationView, WitnessingView } from "../../api/compliance/auditProofs.ts";
 import type { CallContext, DoctorReport } from "../../api/services.ts";
-import type { AuditLog } from "../auditLog.ts";
-import { noSuchEntry } from "../log/journalLog.ts";
+import { noSuchEntry } from "../../store/auditLog/journalLog.ts";
 import { alarmView, witnessingChecks } from "./alarms.ts";
 import { Checkpoints, type CheckpointsOptions } from "./checkpoints.ts";
 import { verifyStoredLog } from "./storedLog.ts";
-import type { CheckpointView, VerificationView, WitnessingView } from "./views.ts";
 
 const HOUR_MS = 3_600_000;
 const VERIFY_EVERY_MS = 24 * HOUR_MS;

@@ -7,8 +7,8 @@ import { openCheckpoint } from "../../../src/audit/bundle/trust.ts";
 import { parseCheckpoint } from "../../../src/audit/notes/checkpoint.ts";
 import { parseNote, type VerifierKey } from "../../../src/audit/notes/signedNote.ts";
 import { Frontier, type TreeHead } from "../../../src/audit/tree/frontier.ts";
-import type { AuditLog } from "../auditLog.ts";
-import type { VerificationView } from "./views.ts";
+import type { AuditLog } from "../../api/compliance/auditLog.ts";
+import type { VerificationView } from "../../api/compliance/auditProofs.ts";
 
 /**
  * Works in steps of one block of the journal or one signature, between which the event loop is free.

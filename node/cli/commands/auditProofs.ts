@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { rename, rm, writeFile } from "node:fs/promises";
 import type { Command } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
-import type { CheckpointView, WitnessingView } from "../../audit/proofs/views.ts";
+import type { CheckpointView, WitnessingView } from "../../api/compliance/auditProofs.ts";
 import { parseInteger } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import { readInput } from "../common/inputFile.ts";

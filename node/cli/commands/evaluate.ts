@@ -3,7 +3,7 @@
 import { type Command, Option } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
-import type { LocalEvaluationRequest } from "../../api/schemas/evaluation.ts";
+import type { LocalEvaluationRequest } from "../../api/jobs/evaluation.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { parseInteger, parsePositive } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";

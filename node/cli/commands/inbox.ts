@@ -2,7 +2,7 @@
 
 import type { Command } from "commander";
 import type { KeyReport } from "../../../src/techniques/psi/report/schema.ts";
-import type { InboxDetail, InboxForecast, InboxItem } from "../../inbox/schemas.ts";
+import type { InboxDetail, InboxForecast, InboxItem } from "../../api/operations/inbox.ts";
 import type { Output } from "../common/output.ts";
 import type { Bind } from "../common/session.ts";
 import { fields, printable, shortId, table, timeText } from "../common/text.ts";

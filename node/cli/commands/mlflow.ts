@@ -1,6 +1,6 @@
 /** `althing mlflow ...` */
 import type { Command } from "commander";
-import type { MlflowStatus } from "../../api/schemas/mlflow.ts";
+import type { MlflowStatus } from "../../api/operations/mlflow.ts";
 import type { Bind } from "../common/session.ts";
 import { table } from "../common/text.ts";
 

@@ -4,7 +4,7 @@ import { resolve } from "node:path";
 import { type Command, Option } from "commander";
 import { EXACT_TEXT } from "../../../src/audit/statedDisclosure.ts";
 import { modelCaveat, scoreText } from "../../../src/techniques/training/evaluation/metricText.ts";
-import { modelFormats } from "../../api/modelFormats.ts";
+import { modelFormats } from "../../api/jobs/modelFormats.ts";
 import type { ModelDetail, ModelFormat } from "../../api/services.ts";
 import { parsePositive } from "../common/arguments.ts";
 import type { Bind } from "../common/session.ts";

@@ -1,6 +1,6 @@
 /** `althing privacy ...`: planning and auditing; nothing here charges a budget. */
 import { Argument, type Command, InvalidArgumentError, Option } from "commander";
-import { allocationStrategies } from "../../api/allocationStrategies.ts";
+import { allocationStrategies } from "../../api/data/allocationStrategies.ts";
 import type { ParamsOf, ResultOf } from "../../rpc/methods/index.ts";
 import { parseInteger, parsePositive } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";

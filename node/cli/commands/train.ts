@@ -6,7 +6,7 @@ import {
 	errorText,
 	TOO_NOISY,
 } from "../../../src/techniques/training/evaluation/metricText.ts";
-import { fittingFormat, modelFormats, networkFormats, treeFormats } from "../../api/modelFormats.ts";
+import { fittingFormat, modelFormats, networkFormats, treeFormats } from "../../api/jobs/modelFormats.ts";
 import { sheetOption } from "../common/arguments.ts";
 import type { Bind } from "../common/session.ts";
 import { bytesText, figure, printable, table } from "../common/text.ts";

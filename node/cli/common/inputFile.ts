@@ -1,7 +1,7 @@
 /** Files a person hands to a command: YAML or JSON, errors with line and column. */
 import { readFile } from "node:fs/promises";
 import { AlthingError } from "../../../crypto/error.ts";
-import { decodedText } from "../../data/files/encoding.ts";
+import { decodedText } from "../../../src/data/textEncoding.ts";
 
 /** Far above any spec or description written by hand. */
 const MAX_FILE_BYTES = 1024 * 1024;

@@ -2,7 +2,7 @@
 import { Argument, type Command, Option } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
 import { LAWS, type Law, type Scope } from "../../../src/compliance/assessment.ts";
-import { RECORD_KINDS, type RecordKind } from "../../compliance/controls/recordKinds.ts";
+import { RECORD_KINDS, type RecordKind } from "../../api/compliance/recordKinds.ts";
 import { parseTime } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import type { Bind } from "../common/session.ts";

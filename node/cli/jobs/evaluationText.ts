@@ -3,7 +3,7 @@
 import type { Estimated } from "../../../src/learning/measures/shares.ts";
 import type { NoisedFigures } from "../../../src/techniques/evaluation/evaluationRound.ts";
 import { intervalText, roundedValue } from "../../../src/techniques/queries/digits.ts";
-import type { LocalEvaluation } from "../../api/schemas/evaluation.ts";
+import type { LocalEvaluation } from "../../api/jobs/evaluation.ts";
 import type { JobDetail } from "../../api/services.ts";
 import type { Output } from "../common/output.ts";
 import { figure, shortPeer, table } from "../common/text.ts";

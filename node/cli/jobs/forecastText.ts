@@ -1,5 +1,5 @@
 /** A forecast for people: what it says, what it rests on, and how it turned out. */
-import type { CheckedForecast, ForecastView } from "../../api/schemas/forecast.ts";
+import type { CheckedForecast, ForecastView } from "../../api/jobs/forecast.ts";
 import { fields, figure, percentage, shortId } from "../common/text.ts";
 
 const VERDICTS = {

@@ -1,5 +1,5 @@
 /** The result of `althing job check` for a terminal. */
-import type { JobCheck } from "../../api/schemas/jobStatus.ts";
+import type { JobCheck } from "../../api/jobs/jobStatus.ts";
 import type { Output } from "../common/output.ts";
 import { fields } from "../common/text.ts";
 import { costText, disclosureBlocks } from "./disclosureText.ts";

@@ -3,7 +3,7 @@
 import { EXACT_TEXT } from "../../../src/audit/statedDisclosure.ts";
 import type { QueryAnswer } from "../../../src/techniques/queries/answer.ts";
 import { isTreeJob } from "../../../src/techniques/trees/job/treeKinds.ts";
-import type { JobStatus } from "../../api/schemas/jobStatus.ts";
+import type { JobStatus } from "../../api/jobs/jobStatus.ts";
 import type { JobDetail } from "../../api/services.ts";
 import { upgradeNotes } from "../../network/upgrades.ts";
 import type { Output } from "../common/output.ts";

@@ -6,7 +6,7 @@ import { leafHash } from "../../../crypto/primitives/merkle.ts";
 import { decodeEntry, type Entry } from "../../../src/audit/entry.ts";
 import { Frontier } from "../../../src/audit/tree/frontier.ts";
 import type { LogIntegrity } from "../../../src/compliance/assessment.ts";
-import type { AuditLog } from "../../audit/auditLog.ts";
+import type { AuditLog } from "../../api/compliance/auditLog.ts";
 
 /** A few ms of the event loop. */
 const ENTRIES_PER_TURN = 256;

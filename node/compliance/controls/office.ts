@@ -10,12 +10,12 @@ import {
 	standingOf,
 } from "../../../src/compliance/attestations.ts";
 import { memberNamed, resolvedScope } from "../../../src/compliance/evidence/names.ts";
+import type * as schemas from "../../api/compliance/controls.ts";
 import type { CallContext } from "../../api/services.ts";
-import { noSuchEntry } from "../../audit/log/journalLog.ts";
+import { noSuchEntry } from "../../store/auditLog/journalLog.ts";
 import type { ControlParts } from "./controls.ts";
 import { Monitor } from "./monitor.ts";
 import { pageOfRecords } from "./recordPages.ts";
-import type * as schemas from "./schemas.ts";
 
 type Call = Pick<CallContext, "caller" | "signal">;
 type Declared = z.infer<typeof schemas.declared>;

@@ -1,8 +1,8 @@
 /** The records that a node keeps (node/store/records.ts), a page at a time. */
 import type { z } from "zod";
+import type { recordPage, recordsRequest } from "../../api/compliance/controls.ts";
 import type { Store } from "../../store/index.ts";
 import { complianceRecordsIn } from "./jobRecords.ts";
-import type { recordPage, recordsRequest } from "./schemas.ts";
 
 type Page = z.infer<typeof recordPage>;
 

@@ -4,8 +4,8 @@ import type { FactsOf } from "../../../src/audit/entry.ts";
 import type { AffectedJob } from "../../../src/compliance/registers/erasure.ts";
 import type { RequestRecord } from "../../../src/compliance/registers/requests.ts";
 import type { Statement } from "../../../src/compliance/registers/statement.ts";
+import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import type { CallContext } from "../../api/services.ts";
-import type { AuditLog } from "../../audit/auditLog.ts";
 import {
 	type CheckedRetraining,
 	type Erased,

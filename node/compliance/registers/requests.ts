@@ -15,7 +15,7 @@ import {
 	requestRecord,
 	requestRecords,
 } from "../../../src/compliance/registers/requests.ts";
-import type { AuditLog } from "../../audit/auditLog.ts";
+import type { AuditLog } from "../../api/compliance/auditLog.ts";
 
 export interface NewRequest extends Pick<FactsOf<"request.received">, "law" | "right"> {
 	/** Default: today. */

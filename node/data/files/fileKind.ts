@@ -2,7 +2,7 @@
 import { open } from "node:fs/promises";
 import { createGunzip } from "node:zlib";
 import { AlthingError } from "../../../crypto/error.ts";
-import { encodingOf } from "./encoding.ts";
+import { encodingOf } from "../../../src/data/textEncoding.ts";
 import { GZIPPED_BINARY, OPEN_DOCUMENT, otherFormatOf, UNKNOWN_BINARY, wrongFormat } from "./otherFormats.ts";
 
 export interface FileKind {

@@ -5,7 +5,7 @@
 import { createInterface } from "node:readline";
 import { Readable } from "node:stream";
 import { isMissingWord } from "../../../src/data/features/cellCodes.ts";
-import type { Encoding } from "./encoding.ts";
+import type { Encoding } from "../../../src/data/textEncoding.ts";
 import { holdsNumbers, isNumberLike, lastFilled, looksLikeRecord } from "./header.ts";
 import { inUtf8, type PackedText } from "./textBytes.ts";
 import type { TextLayout } from "./textLayout.ts";

@@ -7,8 +7,8 @@ import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { createGunzip } from "node:zlib";
 import { z } from "zod";
+import type { Encoding } from "../../../src/data/textEncoding.ts";
 import { BlanksToTabs } from "./blankSeparated.ts";
-import type { Encoding } from "./encoding.ts";
 import { brokenGzip, unreadable } from "./fileKind.ts";
 
 const CHUNK_BYTES = 2 ** 20;

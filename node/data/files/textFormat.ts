@@ -6,7 +6,7 @@
 import { z } from "zod";
 import { normalText } from "../../../src/data/features/text.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { encodingOf } from "./encoding.ts";
+import { encodingOf } from "../../../src/data/textEncoding.ts";
 import { empty } from "./fileKind.ts";
 import { isBlank, lastFilled, looksLikeRecord } from "./header.ts";
 import { MAX_LINE_BYTES } from "./limits.ts";

@@ -1,6 +1,6 @@
 /** Passes over all bytes of a delimited text: its encoding, its faults, and the lines of its records. */
 import { isAscii, isUtf8 } from "node:buffer";
-import { type Encoding, withoutCutLetter } from "./encoding.ts";
+import { type Encoding, withoutCutLetter } from "../../../src/data/textEncoding.ts";
 import { judgeSpans } from "./strayQuotes.ts";
 import { inUtf8, type PackedText } from "./textBytes.ts";
 import { malformed, swallowedRecords, twoEncodings } from "./textFaults.ts";

@@ -1,5 +1,5 @@
 /** Gives a dataset that has been read its budget account, and logs why. */
-import type { AuditLog } from "../../audit/auditLog.ts";
+import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import type { DealtRecords } from "../../budget/budgets.ts";
 import type { ReadDataset } from "../firstReading.ts";
 import { accountOf, dealingOf, type RegisteredDataset } from "../registered.ts";

@@ -3,8 +3,8 @@ import { readFile } from "node:fs/promises";
 import { parse } from "yaml";
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
+import { decodedText } from "../../../src/data/textEncoding.ts";
 import { refuseOpenToOthers } from "../../keystore/permissions.ts";
-import { decodedText } from "../files/encoding.ts";
 
 /** Of a Postgres role. */
 export const databaseCredentialsSchema = z.strictObject({

@@ -1,7 +1,7 @@
 /** An alert as it is stored. What routes are still owed is part of it, so that one write makes both durable. */
 import { z } from "zod";
-import { RULE_NAMES, RULES } from "./rules.ts";
-import { type AlertView, SEVERITIES } from "./schemas.ts";
+import { RULE_NAMES, RULES } from "../../api/operations/alertRules.ts";
+import { type AlertView, SEVERITIES } from "../../api/operations/alerts.ts";
 
 const time = z.iso.datetime();
 

@@ -1,10 +1,10 @@
 /** All alerts, in memory and in the journal. Nobody sees a change before it is on the disk. */
 import { randomBytes } from "node:crypto";
 import { DAY_MS } from "../../../src/compliance/evidence/evidence.ts";
+import { type Route, takes } from "../../config/alerts.ts";
 import type { Collection } from "../../store/collection.ts";
 import type { IntegrationParts } from "../integration.ts";
 import { type Alert, alertSchema, type Cause, type Delivery } from "./alert.ts";
-import { type Route, takes } from "./config.ts";
 
 const KEPT_MS = 30 * DAY_MS;
 const MAX_KEPT = 1000;

@@ -5,6 +5,8 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
+import type { alertList, RouteView, testResult } from "../../api/operations/alerts.ts";
+import type { Route } from "../../config/alerts.ts";
 import type { IntegrationParts } from "../integration.ts";
 import { type Alert, byUrgency, viewOf } from "./alert.ts";
 import { AlertStore } from "./alertStore.ts";
@@ -12,10 +14,8 @@ import { nameOf, SOURCES } from "./causes/conditions.ts";
 import { type Condition, ConditionWatch } from "./causes/conditionWatch.ts";
 import { EventWatch } from "./causes/events.ts";
 import { Poll, type PollOptions } from "./causes/poll.ts";
-import type { Route } from "./config.ts";
 import { Outbox } from "./outbox.ts";
 import { transportOf } from "./routes/transports.ts";
-import type { alertList, RouteView, testResult } from "./schemas.ts";
 
 /** A list does not wait longer for a source, such as the first assessment of a long log. */
 const LONGEST_WAIT_MS = 3000;

@@ -2,9 +2,10 @@
  * All that a route learns of an alert: its rule's fixed words, times, and ids of a fixed form. Names of jobs, data
  * sets, tokens and members are typed by people and may name a person, so they have no place here.
  */
+
+import { RULES } from "../../api/operations/alertRules.ts";
+import { ROUTE_NAME } from "../../config/alerts.ts";
 import type { Alert } from "./alert.ts";
-import { ROUTE_NAME } from "./config.ts";
-import { RULES } from "./rules.ts";
 
 /** Ids of jobs and peers come from hashes and keys, the next two from the catalogs, the last from node.yaml. */
 const LABEL_FORMS: Readonly<Record<string, RegExp>> = {

@@ -2,14 +2,14 @@
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError, codeOf, hasCode } from "../../../crypto/error.ts";
 import { sha256 } from "../../../crypto/primitives/hash.ts";
+import type { RouteView } from "../../api/operations/alerts.ts";
+import { destinationOf, type Route } from "../../config/alerts.ts";
 import type { IntegrationParts } from "../integration.ts";
 import { EgressLog } from "../outbound/egressLog.ts";
 import type { Alert, Delivery } from "./alert.ts";
 import { type AlertStore, newAlertId } from "./alertStore.ts";
-import { destinationOf, type Route } from "./config.ts";
 import { idOf, notificationOf, type Sender } from "./notification.ts";
 import type { Message, Transport } from "./routes/transport.ts";
-import type { RouteView } from "./schemas.ts";
 
 const FIRST_BACKOFF_MS = 1000;
 const LONGEST_BACKOFF_MS = 600_000;

@@ -12,14 +12,14 @@ import {
 	type MlflowStatus,
 	type TrackedJob,
 	trackedJob,
-} from "../../api/schemas/mlflow.ts";
+} from "../../api/operations/mlflow.ts";
 import type { JobDetail, JobSummary } from "../../api/services.ts";
+import type { MlflowConfig } from "../../config/mlflow.ts";
 import type { Collection } from "../../store/index.ts";
 import type { IntegrationParts, LocalRpc } from "../integration.ts";
 import { EgressLog } from "../outbound/egressLog.ts";
 import { artifactFolder, MlflowApi } from "./api.ts";
 import { Backlog } from "./backlog.ts";
-import type { MlflowConfig } from "./config.ts";
 import { isTraining, whyWithheld } from "./disclosure.ts";
 import { RUN_STATUS, updateRun } from "./jobRun.ts";
 import { Transport } from "./transport.ts";

@@ -3,10 +3,10 @@ import { subtle } from "node:crypto";
 import { z } from "zod";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
+import type { MlflowConfig } from "../../config/mlflow.ts";
 import type { IntegrationParts } from "../integration.ts";
 import { EgressLog } from "../outbound/egressLog.ts";
 import { type HttpRequest, sendHttp } from "../outbound/http.ts";
-import type { MlflowConfig } from "./config.ts";
 
 export interface MlflowRequest {
 	readonly method: HttpRequest["method"];

@@ -5,8 +5,8 @@ import { once } from "node:events";
 import { connect, isIP, type Socket, type TcpNetConnectOpts } from "node:net";
 import { type ConnectionOptions, connect as connectTls } from "node:tls";
 import { AlthingError } from "../../../crypto/error.ts";
+import type { Destination } from "../../config/destination.ts";
 import { requireAllowed } from "./addressGuard.ts";
-import type { Destination } from "./destination.ts";
 import { readCertificates } from "./secrets.ts";
 
 const DEFAULT_TIMEOUT_MS = 15_000;

@@ -1,6 +1,6 @@
 /** Enters what is about to leave. Identical repeats share an entry, so that an outage does not fill the audit log. */
 import type { NewEntry } from "../../../src/audit/entry.ts";
-import type { AuditLog } from "../../audit/auditLog.ts";
+import type { AuditLog } from "../../api/compliance/auditLog.ts";
 
 const MAX_REMEMBERED = 1024;
 

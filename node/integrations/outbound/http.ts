@@ -1,8 +1,8 @@
 /** One HTTP request over a guarded connection. No redirect is followed, and no proxy is used. */
 import { type IncomingMessage, request } from "node:http";
 import { AlthingError } from "../../../crypto/error.ts";
+import type { HttpDestination } from "../../config/destination.ts";
 import { type Outbound, withConnection } from "./connection.ts";
-import type { HttpDestination } from "./destination.ts";
 import { readSecret } from "./secrets.ts";
 
 const MAX_ANSWER_BYTES = 4 * 2 ** 20;

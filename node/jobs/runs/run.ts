@@ -17,7 +17,7 @@ import type { ChargeView } from "../../../src/privacy/budget/charges.ts";
 import type { JobDetail } from "../../api/services.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { Network, Packet } from "../../network/port.ts";
-import type { JobBeacons } from "../jobBeacons.ts";
+import type { JobBeacons } from "../../threshold/requests/jobBeacons.ts";
 import type { JobEventData } from "./jobEvents.ts";
 import type { RoundUsage } from "./roundMeter.ts";
 

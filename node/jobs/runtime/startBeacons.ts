@@ -7,7 +7,7 @@ import { fromHex, toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { type JobStart, startBeacon } from "../../../protocols/agreement/index.ts";
 import type { Collection, Store } from "../../store/index.ts";
-import type { JobBeacons } from "../jobBeacons.ts";
+import type { JobBeacons } from "../../threshold/requests/jobBeacons.ts";
 
 const drawnSchema = z.strictObject({ beacon: z.string().regex(/^[0-9a-f]{64}$/) });
 

@@ -3,10 +3,10 @@
  * of a round; where the index has lost it, it is told from the journal, as far as that goes.
  */
 import { z } from "zod";
-import { roundView } from "../../api/schemas/schemas.ts";
+import { roundView } from "../../api/common.ts";
 import type { RoundView } from "../../api/services.ts";
+import { evaluationView } from "../../models/evaluationView.ts";
 import type { Collection, MechanismExecution, Store } from "../../store/index.ts";
-import { evaluationView } from "../evaluationView.ts";
 import type { ProvenRound } from "../runs/run.ts";
 import type { JobsOf } from "../runs/runs.ts";
 

@@ -2,7 +2,7 @@
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { Step, Wait } from "../../../protocols/wait.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
-import type { JobNow } from "../../api/schemas/jobStatus.ts";
+import type { JobNow } from "../../api/jobs/jobStatus.ts";
 import { organizationOf } from "../runs/jobEvents.ts";
 import type { JobRuntime } from "../runtime/jobRuntime.ts";
 import type { MemberAnswer } from "../state/memberAnswers.ts";

@@ -14,7 +14,7 @@ import { exportOnnx } from "../../../src/learning/formats/onnx.ts";
 import { recordsJson } from "../../../src/learning/formats/recordsJson.ts";
 import { exportSafetensors } from "../../../src/learning/formats/safetensors.ts";
 import type { TrainedModel } from "../../../src/learning/formats/trainedModel.ts";
-import { networkFormats } from "../../api/modelFormats.ts";
+import { networkFormats } from "../../api/jobs/modelFormats.ts";
 import type { ModelArtifact } from "../../api/services.ts";
 import { BINARY, cardFiles, hashesOf, textFile } from "../exportedFiles.ts";
 

@@ -16,7 +16,7 @@ import { clustersOf } from "../../../src/techniques/training/job/personalization
 import { modelOf } from "../../../src/techniques/training/plan/plan.ts";
 import { trainedPart } from "../../../src/techniques/training/release/appendedSums.ts";
 import { decodeGlobalState } from "../../../src/techniques/training/release/globalState.ts";
-import { fittingFormat, networkFormats } from "../../api/modelFormats.ts";
+import { fittingFormat, networkFormats } from "../../api/jobs/modelFormats.ts";
 import type { ModelArtifact, ModelFormat, PredictedRow, Predictions } from "../../api/services.ts";
 import { type JobModel, type ModelIdentity, type ModelSource, noPersonalModel } from "../jobModel.ts";
 import { featuresOf, predictionsOf } from "../rows.ts";

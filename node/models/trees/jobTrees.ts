@@ -4,7 +4,7 @@ import type { ModelCardFacts } from "../../../src/learning/formats/modelCard.ts"
 import type { PortableModel } from "../../../src/techniques/evaluation/predictor.ts";
 import type { ResolvedTreeJob } from "../../../src/techniques/trees/job/treeJob.ts";
 import { summaryIn } from "../../../src/techniques/trees/rounds/treeState.ts";
-import { fittingFormat, treeFormats } from "../../api/modelFormats.ts";
+import { fittingFormat, treeFormats } from "../../api/jobs/modelFormats.ts";
 import type { ModelArtifact, ModelFormat, PredictedRow, Predictions } from "../../api/services.ts";
 import { type JobModel, type ModelIdentity, type ModelSource, noPersonalModel } from "../jobModel.ts";
 import { codesOf, namedPredictions } from "../rows.ts";

@@ -16,7 +16,7 @@ import { exportXgboost } from "../../../src/techniques/trees/formats/xgboost.ts"
 import type { ResolvedTreeJob } from "../../../src/techniques/trees/job/treeJob.ts";
 import { leavesOf, predict, type TreeModel } from "../../../src/techniques/trees/model/treeModel.ts";
 import { modelIn, summaryIn } from "../../../src/techniques/trees/rounds/treeState.ts";
-import { treeFormats } from "../../api/modelFormats.ts";
+import { treeFormats } from "../../api/jobs/modelFormats.ts";
 import type { ModelArtifact } from "../../api/services.ts";
 import { BINARY, cardFiles, hashesOf, textFile } from "../exportedFiles.ts";
 

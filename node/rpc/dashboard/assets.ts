@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 import { AlthingError } from "../../../crypto/error.ts";
-import type { Reply } from "../http/reply.ts";
+import type { Reply } from "../../api/http/reply.ts";
 
 const MEDIA_TYPES = {
 	"index.html": "text/html; charset=utf-8",

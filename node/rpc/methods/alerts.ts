@@ -1,6 +1,6 @@
 /** Methods about alerts. Routes are set in node.yaml alone: no caller chooses where the node connects to. */
 import { z } from "zod";
-import { alertList, listRequest, routeRequest, testResult } from "../../integrations/alerts/schemas.ts";
+import { alertList, listRequest, routeRequest, testResult } from "../../api/operations/alerts.ts";
 import { defineMethod } from "../registry.ts";
 
 export const alertMethods = [

@@ -2,7 +2,7 @@
 import { z } from "zod";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { anyEntrySchema, type Entry } from "../../../src/audit/entry.ts";
-import { entryQuerySchema, pageOf } from "../../audit/log/pages.ts";
+import { entryQuerySchema, pageOf } from "../../audit/pages.ts";
 import { defineMethod } from "../registry.ts";
 
 const index = z.int().min(0);

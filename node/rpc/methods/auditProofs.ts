@@ -1,6 +1,6 @@
 /** Methods that make evidence of the audit log. */
 import { z } from "zod";
-import { checkpointView, verificationView, witnessingView } from "../../audit/proofs/views.ts";
+import { checkpointView, verificationView, witnessingView } from "../../api/compliance/auditProofs.ts";
 import { defineMethod } from "../registry.ts";
 
 const roles = ["privacy_officer", "auditor"] as const;

@@ -14,7 +14,7 @@ import {
 	budgetTime,
 	budgetTransfer,
 	statedBudget,
-} from "../../api/schemas/budget.ts";
+} from "../../api/data/budget.ts";
 import { defineMethod } from "../registry.ts";
 
 const everybody = ["data_scientist", "privacy_officer", "auditor"] as const;

@@ -1,7 +1,7 @@
 /** Methods about the controls of privacy laws. An auditor reads, and declares nothing. */
 import { z } from "zod";
 import { profileSchema, reason } from "../../../src/compliance/declarations.ts";
-import * as schemas from "../../compliance/controls/schemas.ts";
+import * as schemas from "../../api/compliance/controls.ts";
 import { defineMethod } from "../registry.ts";
 
 /** The first call after a start may have to wait for the whole log to be read. */

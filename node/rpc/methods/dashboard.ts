@@ -1,7 +1,7 @@
 /** The way into the dashboard. */
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
-import { role, time } from "../../api/schemas/schemas.ts";
+import { role, time } from "../../api/common.ts";
 import { defineMethod } from "../registry.ts";
 
 export const dashboardMethods = [

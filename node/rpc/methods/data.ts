@@ -1,7 +1,7 @@
 /** Methods about this organization's data sets. */
 import { z } from "zod";
 import { statedFormatsSchema } from "../../../src/data/features/columnFormat.ts";
-import { dataset, datasetDetail, jsonObject, shortName } from "../../api/schemas/schemas.ts";
+import { dataset, datasetDetail, jsonObject, shortName } from "../../api/common.ts";
 import { withRoundedCounts } from "../exactValues.ts";
 import { defineMethod } from "../registry.ts";
 

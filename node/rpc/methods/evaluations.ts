@@ -1,10 +1,11 @@
 /** Methods that measure a trained model on held-out records. */
+
+import { jobSummary } from "../../api/common.ts";
 import {
 	federatedEvaluationRequest,
 	localEvaluation,
 	localEvaluationRequest,
-} from "../../api/schemas/evaluation.ts";
-import { jobSummary } from "../../api/schemas/schemas.ts";
+} from "../../api/jobs/evaluation.ts";
 import { defineMethod } from "../registry.ts";
 
 const errors = [

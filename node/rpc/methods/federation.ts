@@ -8,7 +8,7 @@ import {
 	pendingRequest,
 	shortName,
 	time,
-} from "../../api/schemas/schemas.ts";
+} from "../../api/common.ts";
 import { defineMethod } from "../registry.ts";
 
 const nothing = z.strictObject({});

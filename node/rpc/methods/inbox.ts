@@ -1,6 +1,6 @@
 /** Methods that read what waits for a person. Those that decide are each area's own. */
 import { z } from "zod";
-import { inboxDetail, inboxForecast, inboxItem } from "../../inbox/schemas.ts";
+import { inboxDetail, inboxForecast, inboxItem } from "../../api/operations/inbox.ts";
 import { defineMethod } from "../registry.ts";
 
 const roles = ["privacy_officer", "auditor"] as const;

@@ -1,15 +1,8 @@
 /** Methods about jobs. */
 import { z } from "zod";
 import { keyReportSchema } from "../../../src/techniques/psi/report/schema.ts";
-import { jobCheck, jobStatus } from "../../api/schemas/jobStatus.ts";
-import {
-	jobDetail,
-	jobPlan,
-	jobPlanRequest,
-	jobSummary,
-	jsonObject,
-	roundView,
-} from "../../api/schemas/schemas.ts";
+import { jobDetail, jobPlan, jobPlanRequest, jobSummary, jsonObject, roundView } from "../../api/common.ts";
+import { jobCheck, jobStatus } from "../../api/jobs/jobStatus.ts";
 import { withoutOwnLoss, withoutOwnLosses } from "../exactValues.ts";
 import { defineMethod } from "../registry.ts";
 

@@ -1,6 +1,6 @@
 /** Methods about the federation's threshold key. */
 import { z } from "zod";
-import { keyRules, keyView } from "../../api/schemas/thresholdKey.ts";
+import { keyRules, keyView } from "../../api/federation/thresholdKey.ts";
 import { defineMethod } from "../registry.ts";
 
 const nothing = z.strictObject({});

@@ -1,6 +1,6 @@
 /** Methods about the integration with MLflow. */
 import { z } from "zod";
-import { mlflowStatus } from "../../api/schemas/mlflow.ts";
+import { mlflowStatus } from "../../api/operations/mlflow.ts";
 import { defineMethod } from "../registry.ts";
 
 export const mlflowMethods = [

@@ -10,7 +10,7 @@ import {
 	modelSummary,
 	predictedRow,
 	predictions,
-} from "../../api/schemas/schemas.ts";
+} from "../../api/common.ts";
 import { withoutOwnEvaluation } from "../exactValues.ts";
 import { defineMethod } from "../registry.ts";
 

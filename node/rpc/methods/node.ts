@@ -1,7 +1,7 @@
 /** Methods about the node itself. */
 import { z } from "zod";
-import { nodeResources } from "../../api/schemas/resources.ts";
-import { doctorReport, nodeStatus, peerView } from "../../api/schemas/schemas.ts";
+import { doctorReport, nodeStatus, peerView } from "../../api/common.ts";
+import { nodeResources } from "../../api/operations/resources.ts";
 import { defineMethod } from "../registry.ts";
 
 const nothing = z.strictObject({});

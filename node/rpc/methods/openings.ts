@@ -1,6 +1,6 @@
 /** Methods about sealed files, and what this organization lends its share of the federation's key for. */
 import { z } from "zod";
-import { keyUse, openingRequest, openingView, sealedHeading } from "../../api/schemas/decryption.ts";
+import { keyUse, openingRequest, openingView, sealedHeading } from "../../api/federation/decryption.ts";
 import { defineMethod } from "../registry.ts";
 
 const request = z.string().min(4).max(64);

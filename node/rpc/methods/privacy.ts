@@ -11,7 +11,7 @@ import {
 	optimizeRequest,
 	planRequest,
 	roundsRequest,
-} from "../../api/schemas/privacy.ts";
+} from "../../api/data/privacy.ts";
 import { defineMethod } from "../registry.ts";
 
 const planners = ["data_scientist", "privacy_officer", "auditor"] as const;

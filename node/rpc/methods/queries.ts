@@ -1,6 +1,6 @@
 /** Methods about queries of this organization's own records; a federation's query is a job. */
 import { z } from "zod";
-import { jsonObject, localAnswer, localRelease, shortName } from "../../api/schemas/schemas.ts";
+import { jsonObject, localAnswer, localRelease, shortName } from "../../api/common.ts";
 import { defineMethod } from "../registry.ts";
 
 export const queryMethods = [

@@ -6,7 +6,7 @@ import { REQUEST_OUTCOMES, RIGHTS } from "../../../src/compliance/registers/dead
 import { affectedJobSchema } from "../../../src/compliance/registers/erasure.ts";
 import { requestRecordSchema } from "../../../src/compliance/registers/requests.ts";
 import { statementSchema } from "../../../src/compliance/registers/statement.ts";
-import { jobSummary, shortName } from "../../api/schemas/schemas.ts";
+import { jobSummary, shortName } from "../../api/common.ts";
 import { defineMethod } from "../registry.ts";
 
 const dataset = shortName;

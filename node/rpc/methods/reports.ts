@@ -1,5 +1,5 @@
 /** The method that makes reports for privacy officers and auditors. */
-import { statusRequest } from "../../compliance/controls/schemas.ts";
+import { statusRequest } from "../../api/compliance/controls.ts";
 import { fileChoice, reportFile } from "../../compliance/reporting/reports.ts";
 import { defineMethod } from "../registry.ts";
 

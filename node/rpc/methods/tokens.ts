@@ -1,6 +1,6 @@
 /** Methods about access tokens. */
 import { z } from "zod";
-import { role, shortName, tokenView } from "../../api/schemas/schemas.ts";
+import { role, shortName, tokenView } from "../../api/common.ts";
 import { defineMethod } from "../registry.ts";
 
 export const tokenMethods = [

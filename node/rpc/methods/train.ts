@@ -5,7 +5,7 @@ import {
 	trainCheckRequest,
 	trainOpened,
 	trainOpenRequest,
-} from "../../api/schemas/train.ts";
+} from "../../api/jobs/train.ts";
 import { defineMethod } from "../registry.ts";
 
 /** Reading a file has no limit of its own. */

@@ -1,6 +1,6 @@
 /** Methods about the organization's own trainers. */
 import { z } from "zod";
-import { shortName, trainerView } from "../../api/schemas/schemas.ts";
+import { shortName, trainerView } from "../../api/common.ts";
 import type { CallContext, Services, TrainerView } from "../../api/services.ts";
 import { withBoundAlone, withPublicRecords, withRoundedRecords } from "../exactValues.ts";
 import { defineMethod } from "../registry.ts";

@@ -1,6 +1,6 @@
 /** Methods about tuning a job's settings on this organization's own records. */
 import { z } from "zod";
-import { jsonObject, tuningView } from "../../api/schemas/schemas.ts";
+import { jsonObject, tuningView } from "../../api/common.ts";
 import { defineMethod } from "../registry.ts";
 
 export const tuningMethods = [

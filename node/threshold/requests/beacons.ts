@@ -16,7 +16,7 @@ import {
 	decodeOccasion,
 	encodeOccasion,
 	type JobBeacons,
-} from "../../jobs/jobBeacons.ts";
+} from "./jobBeacons.ts";
 import type { RequestDriver } from "./requestDriver.ts";
 
 export interface KeyBeaconsOptions {

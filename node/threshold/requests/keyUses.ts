@@ -13,11 +13,11 @@ import type {
 	SealedHeadingParameters,
 } from "../../api/services.ts";
 import type { Federation } from "../../federation/federation.ts";
-import type { BeaconOccasion, JobBeacons } from "../../jobs/jobBeacons.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { Libp2pNetwork } from "../../network/libp2p/index.ts";
 import type { Store } from "../../store/index.ts";
 import { KeyBeacons } from "./beacons.ts";
+import type { BeaconOccasion, JobBeacons } from "./jobBeacons.ts";
 import { Openings } from "./openings.ts";
 import { RequestDriver } from "./requestDriver.ts";
 import { FederationSignatures, nameOf } from "./signatures.ts";

@@ -2,7 +2,7 @@ import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it, onTestFinished } from "vitest";
-import { entryQuerySchema, pageOf } from "../../../node/audit/log/pages.ts";
+import { entryQuerySchema, pageOf } from "../../../node/audit/pages.ts";
 import { leaveBackupNote } from "../../../node/backup/backupNotes.ts";
 import { Budgets } from "../../../node/budget/budgets.ts";
 import { nodeConfigSchema } from "../../../node/config/schema.ts";

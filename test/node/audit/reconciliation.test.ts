@@ -5,7 +5,7 @@ import { describe, expect, it } from "vitest";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { hashOf } from "../../../crypto/primitives/hash.ts";
 import { leafHash, merkleRoot } from "../../../crypto/primitives/merkle.ts";
-import type { AuditLog } from "../../../node/audit/auditLog.ts";
+import type { AuditLog } from "../../../node/api/compliance/auditLog.ts";
 import { Reconciliation } from "../../../node/audit/messages/reconciliation.ts";
 import { Handlers } from "../../../node/network/channels.ts";
 import type { Network, Packet } from "../../../node/network/port.ts";

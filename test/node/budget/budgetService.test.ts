@@ -2,7 +2,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { budget, budgetAccount, budgetAudit, budgetReport } from "../../../node/api/schemas/budget.ts";
+import { budget, budgetAccount, budgetAudit, budgetReport } from "../../../node/api/data/budget.ts";
 import type { CallContext } from "../../../node/api/services.ts";
 import { BudgetOffice } from "../../../node/budget/budgetService.ts";
 import { Budgets } from "../../../node/budget/budgets.ts";

@@ -11,9 +11,9 @@ import { BudgetOffice } from "../../../node/budget/budgetService.ts";
 import { Budgets } from "../../../node/budget/budgets.ts";
 import { BUDGET_KIND } from "../../../node/budget/ledgerRecords.ts";
 import { PROOFS_KIND } from "../../../node/budget/restoredProofs.ts";
-import { ALONE } from "../../../node/jobs/runs/training/centralRounds.ts";
 import { createKeystore } from "../../../node/keystore/keystore.ts";
 import { openStore, rewriteStore, type Store } from "../../../node/store/index.ts";
+import { ALONE } from "../../../node/store/jobRecords/centralRounds.ts";
 import { gaussian } from "../../../src/privacy/accounting/events.ts";
 
 const passphrase = "correct horse";

@@ -1,8 +1,8 @@
 /** The parts of the integration with MLflow that need no server. */
 import { expect, it } from "vitest";
+import { mlflowConfig } from "../../../node/config/mlflow.ts";
 import { artifactFolder } from "../../../node/integrations/mlflow/api.ts";
 import { Backlog } from "../../../node/integrations/mlflow/backlog.ts";
-import { mlflowConfig } from "../../../node/integrations/mlflow/config.ts";
 import { parametersOf } from "../../../node/integrations/mlflow/disclosure.ts";
 import { versionDescription } from "../../../node/integrations/mlflow/modelPackage.ts";
 

@@ -12,11 +12,11 @@ import {
 import { publicKey } from "../../../crypto/threshold/keyset.ts";
 import { uniqueValue, valueShare } from "../../../crypto/threshold/uniqueValue.ts";
 import { Budgets } from "../../../node/budget/budgets.ts";
-import { type BeaconOccasion, beaconName } from "../../../node/jobs/jobBeacons.ts";
 import { Jobs } from "../../../node/jobs/jobs.ts";
 import { StartBeacons } from "../../../node/jobs/runtime/startBeacons.ts";
 import { RoundHistory } from "../../../node/jobs/state/roundHistory.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
+import { type BeaconOccasion, beaconName } from "../../../node/threshold/requests/jobBeacons.ts";
 import { KeyUses } from "../../../node/threshold/requests/keyUses.ts";
 import { decodeWriteAhead } from "../../../protocols/training/writeAhead.ts";
 import { parseAnyJob } from "../../../src/catalog/specification.ts";

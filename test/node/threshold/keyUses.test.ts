@@ -13,9 +13,9 @@ import {
 } from "../../../crypto/primitives/identity.ts";
 import { publicKey } from "../../../crypto/threshold/keyset.ts";
 import type { CallContext, SealedHeadingParameters } from "../../../node/api/services.ts";
-import { type BeaconOccasion, beaconName } from "../../../node/jobs/jobBeacons.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
 import { readHeading, type SealedDescription, sealFiles } from "../../../node/threshold/encryptedFile.ts";
+import { type BeaconOccasion, beaconName } from "../../../node/threshold/requests/jobBeacons.ts";
 import { KeyUses } from "../../../node/threshold/requests/keyUses.ts";
 import type { ReleasedModel } from "../../../node/threshold/requests/statements.ts";
 import { realClock, SimulatedWorld } from "../../../testnet/simulate/network.ts";

@@ -3,9 +3,9 @@ import { hasCode } from "../../../../crypto/error.ts";
 import type { CheckId } from "../../../../src/compliance/checks/allChecks.ts";
 import { afterDayMs } from "../../../../src/compliance/evidence/deadlines.ts";
 import { DAY_MS } from "../../../../src/compliance/evidence/evidence.ts";
+import type { Rule } from "../../../api/operations/alertRules.ts";
 import type { LocalRpc } from "../../integration.ts";
 import type { Cause } from "../alert.ts";
-import type { Rule } from "../rules.ts";
 import type { Condition } from "./conditionWatch.ts";
 
 type Rpc = Pick<LocalRpc, "call">;

@@ -6,12 +6,12 @@ import { z } from "zod";
 import { hasCode } from "../../../../crypto/error.ts";
 import type { Entry, EntryType } from "../../../../src/audit/entry.ts";
 import { DAY_MS } from "../../../../src/compliance/evidence/evidence.ts";
-import { TILE_ENTRIES } from "../../../audit/log/tiles.ts";
+import { RULES, type Rule } from "../../../api/operations/alertRules.ts";
+import { TILE_ENTRIES } from "../../../store/auditLog/tiles.ts";
 import type { Collection } from "../../../store/collection.ts";
 import type { IntegrationParts } from "../../integration.ts";
 import { type Cause, fingerprintOf } from "../alert.ts";
 import type { AlertStore } from "../alertStore.ts";
-import { RULES, type Rule } from "../rules.ts";
 
 const SOURCE = "log";
 /** Entries without an alert that a start may have to read again. */

@@ -1,7 +1,7 @@
 /** Alertmanager's API v2. It keeps alerts in memory alone, and ends those that it is not reminded of. */
 import { DAY_MS } from "../../../../src/compliance/evidence/evidence.ts";
+import type { RouteOf } from "../../../config/alerts.ts";
 import { sendHttp } from "../../outbound/http.ts";
-import type { RouteOf } from "../config.ts";
 import type { Notification } from "../notification.ts";
 import { type Message, requireAccepted, type Transport } from "./transport.ts";
 

@@ -2,9 +2,9 @@
 import { createTransport } from "nodemailer";
 import MailComposer from "nodemailer/lib/mail-composer";
 import { AlthingError } from "../../../../crypto/error.ts";
+import { portOf, type RouteOf } from "../../../config/alerts.ts";
 import { type Outbound, withConnection } from "../../outbound/connection.ts";
 import { readSecret } from "../../outbound/secrets.ts";
-import { portOf, type RouteOf } from "../config.ts";
 import { idOf, type Notification, timeOf } from "../notification.ts";
 import type { Transport } from "./transport.ts";
 

@@ -1,10 +1,10 @@
 /** RFC 5424 messages with octet counting, over TLS (RFC 5425) or plain TCP (RFC 6587). The text is the CloudEvent. */
 import { hostname } from "node:os";
 import { finished } from "node:stream/promises";
+import { portOf, type RouteOf } from "../../../config/alerts.ts";
 import { VERSION } from "../../../version.ts";
 import { type Outbound, withConnection } from "../../outbound/connection.ts";
 import { readCertificates, readSecret } from "../../outbound/secrets.ts";
-import { portOf, type RouteOf } from "../config.ts";
 import { cloudEventOf, type Notification, timeOf } from "../notification.ts";
 import type { Transport } from "./transport.ts";
 

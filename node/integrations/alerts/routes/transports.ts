@@ -1,5 +1,5 @@
 /** Only the kinds of routes that are configured are loaded. */
-import type { Route } from "../config.ts";
+import type { Route } from "../../../config/alerts.ts";
 import type { Transport } from "./transport.ts";
 
 export async function transportOf(route: Route): Promise<Transport> {

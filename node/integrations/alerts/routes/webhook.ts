@@ -1,8 +1,8 @@
 /** A CloudEvent in structured mode, with the symmetric signature of Standard Webhooks. */
 import { createHmac } from "node:crypto";
+import type { RouteOf } from "../../../config/alerts.ts";
 import { sendHttp } from "../../outbound/http.ts";
 import { badFile, readSecret } from "../../outbound/secrets.ts";
-import type { RouteOf } from "../config.ts";
 import { cloudEventOf, idOf } from "../notification.ts";
 import { requireAccepted, type Transport } from "./transport.ts";
 

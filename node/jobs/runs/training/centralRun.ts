@@ -7,6 +7,7 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import type { Wait } from "../../../../protocols/wait.ts";
 import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
+import { decodeReleased, type Released } from "../../../store/jobRecords/centralRounds.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";
 import { endsJobHere, isOwnFailure } from "../failures.ts";
 import { RoundMeter } from "../roundMeter.ts";
@@ -21,7 +22,6 @@ import {
 	type RunView,
 	type StartedJob,
 } from "../run.ts";
-import { decodeReleased, type Released } from "./centralRounds.ts";
 import { TrainingWork } from "./trainingWork.ts";
 
 const NAME = "alone";

@@ -2,8 +2,8 @@
 import { randomBytes } from "node:crypto";
 import { expect, onTestFinished } from "vitest";
 import type { JobDetail, ModelDetail, RoundView } from "../../../../node/api/services.ts";
+import { mlflowConfig } from "../../../../node/config/mlflow.ts";
 import type { IntegrationParts } from "../../../../node/integrations/integration.ts";
-import { mlflowConfig } from "../../../../node/integrations/mlflow/config.ts";
 import { MlflowTracking } from "../../../../node/integrations/mlflow/tracking.ts";
 import { EventHub } from "../../../../node/rpc/events.ts";
 import { catalog } from "../../../../src/data/catalog.ts";

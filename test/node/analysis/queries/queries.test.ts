@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vit
 import { decodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { Queries } from "../../../../node/analysis/queries/queries.ts";
-import { localAnswer, localRelease } from "../../../../node/api/schemas/schemas.ts";
+import { localAnswer, localRelease } from "../../../../node/api/common.ts";
 import type { CallContext } from "../../../../node/api/services.ts";
 import { Budgets } from "../../../../node/budget/budgets.ts";
 import type { Datasets, RegisteredDataset } from "../../../../node/data/datasets.ts";

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { evaluationView } from "../../../../../node/jobs/evaluationView.ts";
+import { evaluationView } from "../../../../../node/models/evaluationView.ts";
 import type { Participation } from "../../../../../src/jobs/participation.ts";
 import type { Evaluation } from "../../../../../src/learning/trainer.ts";
 import {

@@ -1,5 +1,5 @@
 /** What alerts say. These are all the words that reach a route; causes/ has when each rule fires. */
-import type { Severity } from "./schemas.ts";
+import type { Severity } from "./alerts.ts";
 
 export const RULES = {
 	"budget.low": {

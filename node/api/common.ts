@@ -8,11 +8,11 @@
  */
 
 import { z } from "zod";
-import { statedDisclosureSchema } from "../../../src/audit/statedDisclosureSchema.ts";
-import { modelFormats } from "../modelFormats.ts";
-import { roles } from "../roles.ts";
-import { checkedForecast, forecast, forecastKeys } from "./forecast.ts";
-import { heldOutMetrics } from "./metrics.ts";
+import { statedDisclosureSchema } from "../../src/audit/statedDisclosureSchema.ts";
+import { checkedForecast, forecast, forecastKeys } from "./jobs/forecast.ts";
+import { heldOutMetrics } from "./jobs/metrics.ts";
+import { modelFormats } from "./jobs/modelFormats.ts";
+import { roles } from "./roles.ts";
 
 export const role = z.enum(roles);
 

@@ -2,11 +2,11 @@ import { mkdtemp, readFile, rm, stat, truncate, writeFile } from "node:fs/promis
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { merkleRoot } from "../../../crypto/primitives/merkle.ts";
-import { ENTRY_KIND } from "../../../node/audit/log/tiles.ts";
-import { openStore, rewriteStore, type Store, summariseJournal } from "../../../node/store/index.ts";
-import { decodeEntry } from "../../../src/audit/entry.ts";
-import { type EntryFilter, matches } from "../../../src/audit/entryFilter.ts";
+import { merkleRoot } from "../../../../crypto/primitives/merkle.ts";
+import { ENTRY_KIND } from "../../../../node/store/auditLog/tiles.ts";
+import { openStore, rewriteStore, type Store, summariseJournal } from "../../../../node/store/index.ts";
+import { decodeEntry } from "../../../../src/audit/entry.ts";
+import { type EntryFilter, matches } from "../../../../src/audit/entryFilter.ts";
 
 const key = new Uint8Array(32).fill(7);
 let directory: string;

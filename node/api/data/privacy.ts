@@ -1,7 +1,7 @@
 /** The shapes of the planning and auditing methods. Multipliers are standard deviations over L2 sensitivity. */
 import { z } from "zod";
-import { allocationStrategies } from "../allocationStrategies.ts";
-import { jsonObject, shortName, time } from "./schemas.ts";
+import { jsonObject, shortName, time } from "../common.ts";
+import { allocationStrategies } from "./allocationStrategies.ts";
 
 const positive = z.number().positive().finite();
 const probability = z.number().gt(0).lte(1);

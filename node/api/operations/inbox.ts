@@ -1,6 +1,6 @@
 /** The inbox in the admin RPC. Facts are put in words once, so that the dashboard and the command line say the same. */
 import { z } from "zod";
-import { jobDetail, jobPlan, jsonObject, time } from "../api/schemas/schemas.ts";
+import { jobDetail, jobPlan, jsonObject, time } from "../common.ts";
 
 export const inboxItem = z.object({
 	/** Of the job, the change of the charter or the opening: what the methods that decide take. */

@@ -1,12 +1,12 @@
 /** Calls of the admin RPC from within the daemon. They are no entries of the audit log: what leaves the node is. */
 import { AlthingError } from "../../crypto/error.ts";
 import type { Role, Services } from "../api/services.ts";
+import type { LocalRpc } from "../integrations/integration.ts";
 import type { EventHub } from "../rpc/events.ts";
 import { withoutOwnFigures } from "../rpc/exactValues.ts";
 import { methods, type ResultOf } from "../rpc/methods/index.ts";
 import { type Method, permits } from "../rpc/registry.ts";
 import type { TokenStore } from "../rpc/tokens.ts";
-import type { LocalRpc } from "./integration.ts";
 
 export interface ServedRpc {
 	readonly services: Services;

@@ -1,14 +1,8 @@
 /** `alerts` in node.yaml. */
 import { z } from "zod";
-import {
-	destinationKeys,
-	filePath,
-	httpDestinationKeys,
-	httpUrl,
-	loginKeys,
-} from "../outbound/destination.ts";
-import { RULE_NAMES, RULES, type Rule } from "./rules.ts";
-import { SEVERITIES } from "./schemas.ts";
+import { RULE_NAMES, RULES, type Rule } from "../api/operations/alertRules.ts";
+import { SEVERITIES } from "../api/operations/alerts.ts";
+import { destinationKeys, filePath, httpDestinationKeys, httpUrl, loginKeys } from "./destination.ts";
 
 export const ROUTE_NAME = /^[\w-]{1,64}$/;
 

@@ -1,6 +1,6 @@
 /** Metrics of rounds, jobs and the process. monitoring/stateMetrics.ts and libp2p add theirs to the same registry. */
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from "prom-client";
-import type { JobUse } from "./jobs/tasks/jobUse.ts";
+import type { JobUse } from "../jobs/tasks/jobUse.ts";
 
 export interface NodeMetrics {
 	readonly rounds: Counter<"outcome">;

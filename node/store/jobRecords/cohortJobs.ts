@@ -1,7 +1,7 @@
 /** Whether a job sums over a tree of cohorts, read from its journal before the job is taken up. */
 import { z } from "zod";
-import { decodeCanonical } from "../../crypto/encoding/cbor.ts";
-import { proposalAmong } from "../../protocols/agreement/index.ts";
+import { decodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import { proposalAmong } from "../../../protocols/agreement/index.ts";
 
 const withCohorts = z.object({ aggregation: z.object({ cohortSize: z.number() }) });
 

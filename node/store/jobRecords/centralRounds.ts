@@ -1,6 +1,6 @@
 /** What the journal has of an organization's jobs by itself: a record for each round that was released. */
 import { z } from "zod";
-import { decodeCanonical } from "../../../../crypto/encoding/cbor.ts";
+import { decodeCanonical } from "../../../crypto/encoding/cbor.ts";
 
 /** Journal kind of these records, followed by the job's id. */
 export const ALONE = "alone/";

@@ -1,5 +1,5 @@
 /** File formats of models, apart from the schemas so that the command line starts without them. */
-import { AlthingError } from "../../crypto/error.ts";
+import { AlthingError } from "../../../crypto/error.ts";
 
 export const modelFormats = ["onnx", "tfjs", "safetensors", "xgboost"] as const;
 export const networkFormats = ["onnx", "tfjs", "safetensors"] as const;

@@ -1,6 +1,6 @@
 /** The key `mlflow` of node.yaml. */
 import { z } from "zod";
-import { httpDestinationKeys, httpUrl } from "../outbound/destination.ts";
+import { httpDestinationKeys, httpUrl } from "./destination.ts";
 
 export const mlflowConfig = z.strictObject({
 	url: httpUrl

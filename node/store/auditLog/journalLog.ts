@@ -13,10 +13,10 @@ import {
 } from "../../../src/audit/entry.ts";
 import { type EntryFilter, matches } from "../../../src/audit/entryFilter.ts";
 import { Frontier, type TreeHead } from "../../../src/audit/tree/frontier.ts";
+import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import { corruptStore } from "../../store/corruption.ts";
 import { type Journal, type JournalRecord, linesOf } from "../../store/journal.ts";
 import type { ArchivePosition } from "../../store/journalArchive.ts";
-import type { AuditLog } from "../auditLog.ts";
 import {
 	addTopics,
 	ENTRY_KIND,

@@ -1,8 +1,8 @@
 /** The audit log a page at a time, for callers of the RPC. */
 import { z } from "zod";
-import type { Entry, EntryType } from "../../../src/audit/entry.ts";
-import { ENTRY_TYPES } from "../../../src/audit/entryTypes/index.ts";
-import type { AuditLog } from "../auditLog.ts";
+import type { Entry, EntryType } from "../../src/audit/entry.ts";
+import { ENTRY_TYPES } from "../../src/audit/entryTypes/index.ts";
+import type { AuditLog } from "../api/compliance/auditLog.ts";
 
 /** Looked through for one page, so that a search that finds little answers in time. */
 const SEARCHED_ENTRIES = 2 ** 17;

@@ -1,8 +1,8 @@
 /** Public randomness for jobs, from the federation's key: nobody chooses it, and nobody knows it before its time. */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
-import { hashFields } from "../../crypto/primitives/hash.ts";
-import type { PeerId } from "../../crypto/primitives/identity.ts";
+import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
 
 const occasionSchema = z.strictObject({
 	jobId: z.string().max(128),

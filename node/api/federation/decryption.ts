@@ -1,6 +1,6 @@
 /** Shapes of the admin RPC about what is sealed to the federation, and what its key is used for. */
 import { z } from "zod";
-import { peerId, time } from "./schemas.ts";
+import { peerId, time } from "../common.ts";
 
 const hex = (bytes: number) => z.string().regex(new RegExp(`^[0-9a-f]{${2 * bytes}}$`));
 const sealedFiles = z.array(z.object({ name: z.string(), sizeBytes: z.int().nonnegative() }));

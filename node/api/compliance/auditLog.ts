@@ -6,8 +6,8 @@
  *
  * Whatever is read here is on the disk: a crash takes back no entry, size or root that anybody has seen.
  */
-import type { Entry, EntryType, NewEntry } from "../../src/audit/entry.ts";
-import type { EntryFilter } from "../../src/audit/entryFilter.ts";
+import type { Entry, EntryType, NewEntry } from "../../../src/audit/entry.ts";
+import type { EntryFilter } from "../../../src/audit/entryFilter.ts";
 
 export interface AuditLog {
 	/** Number of entries. */

@@ -6,10 +6,10 @@
  */
 
 import { STATUS_CODES } from "node:http";
-import { toHex } from "../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../crypto/error.ts";
-import type { ProblemDocument } from "../api/services.ts";
-import type { Reply } from "./http/reply.ts";
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../../crypto/error.ts";
+import type { ProblemDocument } from "../services.ts";
+import type { Reply } from "./reply.ts";
 
 export const PROBLEM_MEDIA_TYPE = "application/problem+json";
 

@@ -6,8 +6,8 @@ import { assess } from "../../../../src/compliance/assess.ts";
 import { LAWS } from "../../../../src/compliance/assessment.ts";
 import { DAY_MS } from "../../../../src/compliance/evidence/evidence.ts";
 import { changed, type Draft, daysLater, draft, KEPT, written } from "../../../src/compliance/keptLog.ts";
-import { webhookReceiver } from "./receivers.ts";
-import { type Answers, CALM, MINUTE_MS, openSite, spent, started } from "./site.ts";
+import { webhookReceiver } from "../../integrations/alerts/receivers.ts";
+import { type Answers, CALM, MINUTE_MS, openSite, spent, started } from "../../integrations/alerts/site.ts";
 
 /** Stands wherever a person or a member chooses the text. */
 const name = "Jane Doe";

@@ -1,6 +1,6 @@
 /** The metrics of a round's result, under the names that the RPC gives them. */
 import type { RoundMetrics } from "../../src/techniques/training/evaluation/metrics.ts";
-import type { HeldOutMetrics } from "../api/schemas/metrics.ts";
+import type { HeldOutMetrics } from "../api/jobs/metrics.ts";
 
 export function evaluationView(
 	metrics: { readonly [Name in keyof RoundMetrics]?: number | undefined },

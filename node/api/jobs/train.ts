@@ -1,6 +1,6 @@
 /** Parameters and results of the methods behind `althing train`. */
 import { z } from "zod";
-import { jsonObject, shortName } from "./schemas.ts";
+import { jsonObject, shortName } from "../common.ts";
 
 export const trainOpenRequest = z.strictObject({
 	dataset: shortName,
