@@ -24,21 +24,7 @@ export type { BufferRules } from "./cohort/admission.ts";
 export { smallestRoster } from "./cohort/cohort.ts";
 export { graphSeedOf } from "./cohort/cohortGraph.ts";
 export { type CohortParameters, cohortParameters, corruptionAmong } from "./cohort/cohortParameters.ts";
-export {
-	OWN_COMPUTATIONS,
-	type PublicComputation,
-	type PublicComputations,
-} from "./computations.ts";
-export type { AggregationConfig } from "./configuration.ts";
-export { MAX_COMPLETE_COHORT } from "./limits.ts";
-export {
-	type AggregationTask,
-	type AggregationTaskResult,
-	aggregateInPieces,
-	runAggregationTask,
-} from "./masking.ts";
-export { type AggregationMessage, decodeMessage, encodeMessage } from "./messages.ts";
-export { buffersOf, type PieceResult, runPiece, type VectorPiece } from "./pieces.ts";
+export type { AggregationConfig } from "./configuration/configuration.ts";
 export { lacksKeyHolders } from "./sum/beaconKey.ts";
 export {
 	type RoundEffects,
@@ -64,3 +50,17 @@ export {
 	sumRecordSchema,
 } from "./sum/sumMessages.ts";
 export { type SumValue, sumValueSchema, valueHash } from "./sum/sumValue.ts";
+export { buffersOf, type PieceResult, runPiece, type VectorPiece } from "./tasks/pieces.ts";
+export {
+	type AggregationTask,
+	type AggregationTaskResult,
+	aggregateInPieces,
+	runAggregationTask,
+} from "./tasks/tasks.ts";
+export {
+	OWN_COMPUTATIONS,
+	type PublicComputation,
+	type PublicComputations,
+} from "./wire/computations.ts";
+export { MAX_COMPLETE_COHORT } from "./wire/limits.ts";
+export { type AggregationMessage, decodeMessage, encodeMessage } from "./wire/messages.ts";

@@ -5,10 +5,10 @@ import type { PeerId } from "../contract.ts";
 import { decodeMembers } from "../memberSet.ts";
 import { ApartEdges, hasEdge, metaLeaf, provesPart, type Sharing, shareSetHashOf } from "./cohort/cohort.ts";
 import type { CohortGraph } from "./cohort/cohortGraph.ts";
-import type { Context } from "./context.ts";
-import type { Evidence, Proposal, Proposed } from "./messages.ts";
-import { DOMAIN, sessionId } from "./sessionId.ts";
-import { canonical, isAuthentic } from "./statements.ts";
+import type { Context } from "./runtime/context.ts";
+import type { Evidence, Proposal, Proposed } from "./wire/messages.ts";
+import { DOMAIN, sessionId } from "./wire/sessionId.ts";
+import { canonical, isAuthentic } from "./wire/statements.ts";
 
 /** What is voted on: 32 bytes over session, U2, U3, every signed meta and the masked sum. */
 export function proposalHash(sidPre: Uint8Array, proposal: Proposal): Uint8Array {

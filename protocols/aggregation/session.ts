@@ -3,16 +3,20 @@ import { toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import type { Effects, Outgoing, PeerId } from "../contract.ts";
 import type { Wait } from "../wait.ts";
-import { type AggregationConfig, type AggregationOutput, checkConfig } from "./configuration.ts";
-import { Context } from "./context.ts";
+import {
+	type AggregationConfig,
+	type AggregationOutput,
+	checkConfig,
+} from "./configuration/configuration.ts";
 import { Coordinator } from "./coordinator/coordinator.ts";
-import type { AggregationTask, AggregationTaskResult } from "./masking.ts";
-import type { AggregationMessage } from "./messages.ts";
-import { OpeningCollector } from "./opening/collecting.ts";
-import { Outbox } from "./outbox.ts";
 import type { MaskedInput } from "./participant/contributor.ts";
 import { Participant } from "./participant/participant.ts";
 import { sharingFlaw, survivorsOf } from "./proposal.ts";
+import { Context } from "./runtime/context.ts";
+import { Outbox } from "./runtime/outbox.ts";
+import type { AggregationTask, AggregationTaskResult } from "./tasks/tasks.ts";
+import { OpeningCollector } from "./unmasking/collector.ts";
+import type { AggregationMessage } from "./wire/messages.ts";
 
 export type AggregationEffects = Effects<AggregationMessage, AggregationTask, AggregationOutput>;
 

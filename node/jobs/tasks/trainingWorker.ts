@@ -60,7 +60,7 @@ async function run(task: WorkerTask): Promise<TaskOutcome<WorkerResult>> {
 		case "site":
 			return atSite(task);
 		case "aggregate": {
-			const { buffersOf, runPiece } = await import("../../../protocols/aggregation/pieces.ts");
+			const { buffersOf, runPiece } = await import("../../../protocols/aggregation/tasks/pieces.ts");
 			const result = runPiece(task.piece);
 			return { result: { kind: "aggregated", result }, transfer: buffersOf(result) };
 		}

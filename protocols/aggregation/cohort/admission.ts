@@ -1,8 +1,8 @@
 /** Who may be on a roster: everybody or a selection; in buffered rounds whoever is ready, with what it declares. */
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../contract.ts";
-import type { Advert } from "../messages.ts";
-import { DOMAIN } from "../sessionId.ts";
+import type { Advert } from "../wire/messages.ts";
+import { DOMAIN } from "../wire/sessionId.ts";
 
 /**
  * A buffered round sums the contributions of the first `capacity` members that have one ready. Each declares in

@@ -14,9 +14,9 @@ import {
 import { subsetProof, verifySubset } from "../../../crypto/primitives/merkleSubset.ts";
 import type { PeerId } from "../../contract.ts";
 import { decodeMembers, encodeMembers } from "../../memberSet.ts";
-import { type Advert, type Bundle, EDGE_BYTES, type InputMeta } from "../messages.ts";
-import { DOMAIN, sessionId } from "../sessionId.ts";
-import { canonical, isAuthentic, statementHash } from "../statements.ts";
+import { type Advert, type Bundle, EDGE_BYTES, type InputMeta } from "../wire/messages.ts";
+import { DOMAIN, sessionId } from "../wire/sessionId.ts";
+import { canonical, isAuthentic, statementHash } from "../wire/statements.ts";
 import { type Admission, admissionFlaw } from "./admission.ts";
 import type { CohortGraph } from "./cohortGraph.ts";
 

@@ -7,7 +7,7 @@ import { scryptSync } from "node:crypto";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../contract.ts";
-import { DOMAIN } from "../sessionId.ts";
+import { DOMAIN } from "../wire/sessionId.ts";
 import type { CohortParameters, RingCohort } from "./cohortParameters.ts";
 
 export interface CohortGraph {

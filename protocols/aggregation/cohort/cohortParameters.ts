@@ -15,7 +15,7 @@
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import { MAX_HOLDERS } from "../../../crypto/sharing/verifiableSharing.ts";
-import { MAX_COMPLETE_COHORT, MAX_NEIGHBOURS } from "../limits.ts";
+import { MAX_COMPLETE_COHORT, MAX_NEIGHBOURS } from "../wire/limits.ts";
 
 /** Everybody holds a share of everybody and is masked against everybody; t is a majority of the roster. */
 interface CompleteCohort {

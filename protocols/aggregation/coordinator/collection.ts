@@ -28,14 +28,22 @@ import {
 	shareSetHashOf,
 	smallestRoster,
 } from "../cohort/cohort.ts";
-import type { Context } from "../context.ts";
-import type { Advert, Bundle, Complaint, Evidence, InputMeta, MessageOf, OpenedShare } from "../messages.ts";
-import type { Outbox } from "../outbox.ts";
 import { soundOpenedShare } from "../participant/contributor.ts";
-import { claimsOf } from "../participant/publicParts.ts";
-import { SealedShares } from "../participant/sealedShares.ts";
-import { vectorHash } from "../sessionId.ts";
-import { canonical, isAuthentic } from "../statements.ts";
+import type { Context } from "../runtime/context.ts";
+import type { Outbox } from "../runtime/outbox.ts";
+import { claimsOf } from "../runtime/publicParts.ts";
+import type {
+	Advert,
+	Bundle,
+	Complaint,
+	Evidence,
+	InputMeta,
+	MessageOf,
+	OpenedShare,
+} from "../wire/messages.ts";
+import { vectorHash } from "../wire/sessionId.ts";
+import { canonical, isAuthentic } from "../wire/statements.ts";
+import { SealedShares } from "./encryptedShares.ts";
 import { InputSum } from "./inputSum.ts";
 
 const NO_SHARE = { sealed: new Uint8Array(), path: new Uint8Array() };

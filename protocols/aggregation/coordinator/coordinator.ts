@@ -5,14 +5,14 @@
 import type { PeerId } from "../../contract.ts";
 import type { Wait } from "../../wait.ts";
 import type { Sharing } from "../cohort/cohort.ts";
-import type { Context } from "../context.ts";
-import type { AggregationTaskResult } from "../masking.ts";
-import type { AggregationMessage, InputMeta } from "../messages.ts";
-import type { Outbox } from "../outbox.ts";
 import type { Participant } from "../participant/participant.ts";
+import type { Context } from "../runtime/context.ts";
+import type { Outbox } from "../runtime/outbox.ts";
+import { Phases } from "../runtime/phases.ts";
+import type { AggregationTaskResult } from "../tasks/tasks.ts";
+import type { AggregationMessage, InputMeta } from "../wire/messages.ts";
 import { Collection } from "./collection.ts";
 import { AdvertisePhase } from "./gathering.ts";
-import { Phases } from "./phases.ts";
 
 const COORDINATOR_WORK = "coordinator:";
 const SUM_WORK = `${COORDINATOR_WORK}sum`;

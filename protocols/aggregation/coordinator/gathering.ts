@@ -3,12 +3,12 @@ import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { hasCode } from "../../../crypto/error.ts";
 import type { PeerId } from "../../contract.ts";
 import { encodeMembers } from "../../memberSet.ts";
-import type { AggregationMessage, RosterHeader, ShareSetHeader } from "../messages.ts";
-import type { Outbox } from "../outbox.ts";
-import { signStatement } from "../statements.ts";
+import type { Outbox } from "../runtime/outbox.ts";
+import type { Next, Phase, Waited } from "../runtime/phases.ts";
+import type { AggregationMessage, RosterHeader, ShareSetHeader } from "../wire/messages.ts";
+import { signStatement } from "../wire/statements.ts";
 import type { CoordinatorState } from "./coordinator.ts";
-import type { Next, Phase, Waited } from "./phases.ts";
-import { afterInputs } from "./screeningPhases.ts";
+import { afterInputs } from "./validationPhases.ts";
 
 /** Timeouts after which a buffer that could be used but is not full is used all the same. */
 const BUFFER_TIMEOUTS = 4;

@@ -3,9 +3,9 @@
  * adding are kept, so a coordinator's memory does not grow with the cohort.
  */
 import { packedSize } from "../../../crypto/masking/ringPacking.ts";
-import type { AggregationConfig } from "../configuration.ts";
-import { type AggregationTaskResult, runAggregationTask } from "../masking.ts";
-import type { Outbox } from "../outbox.ts";
+import type { AggregationConfig } from "../configuration/configuration.ts";
+import type { Outbox } from "../runtime/outbox.ts";
+import { type AggregationTaskResult, runAggregationTask } from "../tasks/tasks.ts";
 
 /** What may wait for a worker; more is added up at once, which holds up everything that would bring further inputs. */
 const MAX_WAITING = 16;

@@ -7,11 +7,11 @@ import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { isPacked } from "../../../crypto/masking/ringPacking.ts";
 import { PROJECTIONS } from "../../../crypto/masking/ringProjection.ts";
 import type { PeerId } from "../../contract.ts";
-import type { Context } from "../context.ts";
-import type { MessageOf, Projection } from "../messages.ts";
-import type { Outbox } from "../outbox.ts";
-import { projectionSeed, vectorHash } from "../sessionId.ts";
-import { isAuthentic } from "../statements.ts";
+import type { Context } from "../runtime/context.ts";
+import type { Outbox } from "../runtime/outbox.ts";
+import type { MessageOf, Projection } from "../wire/messages.ts";
+import { projectionSeed, vectorHash } from "../wire/sessionId.ts";
+import { isAuthentic } from "../wire/statements.ts";
 
 /** Inputs that are asked for, or projected, at a time. */
 const AT_A_TIME = 4;

@@ -3,9 +3,12 @@ import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../contract.ts";
 import { encodeMembers } from "../../memberSet.ts";
 import { ApartEdges, type Sharing } from "../cohort/cohort.ts";
-import { recordsOf } from "../cohort/observedSession.ts";
-import { screeningHash } from "../inputValidation/verdict.ts";
-import type { AggregationTask, AggregationTaskResult } from "../masking.ts";
+import { screeningHash } from "../inputValidation/evaluation.ts";
+import { recordsOf } from "../inputValidation/observedSession.ts";
+import { proposalHash, survivorsOf } from "../proposal.ts";
+import type { Outbox } from "../runtime/outbox.ts";
+import type { Next, Phase, Waited } from "../runtime/phases.ts";
+import type { AggregationTask, AggregationTaskResult } from "../tasks/tasks.ts";
 import type {
 	AggregationMessage,
 	MessageOf,
@@ -14,14 +17,11 @@ import type {
 	ProposalHeader,
 	Proposed,
 	Screening,
-} from "../messages.ts";
-import type { Outbox } from "../outbox.ts";
-import { proposalHash, survivorsOf } from "../proposal.ts";
-import { projectionSeed } from "../sessionId.ts";
-import { signStatement } from "../statements.ts";
+} from "../wire/messages.ts";
+import { projectionSeed } from "../wire/sessionId.ts";
+import { signStatement } from "../wire/statements.ts";
 import { AUDIT_WORK, COMPARE_WORK, type CoordinatorState } from "./coordinator.ts";
 import { tooFew } from "./gathering.ts";
-import type { Next, Phase, Waited } from "./phases.ts";
 import { isProjectionOf, ProjectionAudit } from "./projectionAudit.ts";
 
 /** Repetitions after which a survivor that does not show its input again is not waited for. */

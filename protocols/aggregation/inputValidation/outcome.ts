@@ -2,7 +2,7 @@
 import type { ModulusBits } from "../../../crypto/masking/ringPacking.ts";
 import { centredResidue } from "../../../crypto/masking/signProjection.ts";
 import type { PeerId } from "../../contract.ts";
-import { LENGTH_CLASSES } from "./normProof.ts";
+import { LENGTH_CLASSES } from "../tasks/normProof.ts";
 
 export interface ScreeningRules {
 	/** The first so many coordinates of the vector are held to the bound. */

@@ -38,12 +38,11 @@ import {
 	shownRoster,
 	TAG_BYTES,
 } from "../cohort/cohort.ts";
-import type { Context } from "../context.ts";
-import type { HeldSecrets } from "../heldSession.ts";
 import { screenedNorm } from "../inputValidation/outcome.ts";
-import type { AggregationTaskResult } from "../masking.ts";
-import type { Advert, Bundle, Complaint, InputMeta, MessageOf, OpenedShare } from "../messages.ts";
-import type { Outbox } from "../outbox.ts";
+import type { Context } from "../runtime/context.ts";
+import type { Outbox } from "../runtime/outbox.ts";
+import type { AggregationTaskResult } from "../tasks/tasks.ts";
+import type { Advert, Bundle, Complaint, InputMeta, MessageOf, OpenedShare } from "../wire/messages.ts";
 import {
 	channelKeys,
 	edgeTags,
@@ -54,8 +53,9 @@ import {
 	sharingContext,
 	sharingContexts,
 	vectorHash,
-} from "../sessionId.ts";
-import { canonical, isAuthentic, signStatement } from "../statements.ts";
+} from "../wire/sessionId.ts";
+import { canonical, isAuthentic, signStatement } from "../wire/statements.ts";
+import type { HeldSecrets } from "./heldSession.ts";
 import { HeldShares } from "./heldShares.ts";
 
 /** Every channel key seals exactly one message, so the nonce may be constant. */

@@ -3,16 +3,16 @@ import { equalBytes, fromHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../contract.ts";
 import { decodeMembers } from "../../memberSet.ts";
-import type { Context } from "../context.ts";
-import { decodeHeld } from "../heldSession.ts";
-import { CHECK_WORK, Screener, STATE_WORK } from "../inputValidation/screener.ts";
-import type { AggregationTaskResult } from "../masking.ts";
-import type { AggregationMessage, MessageOf } from "../messages.ts";
-import { Holder } from "../opening/holder.ts";
-import { OUTCOME_WORK, UNMASK_WORK, Unmasking } from "../opening/unmasking.ts";
-import type { Outbox } from "../outbox.ts";
+import { CHECK_WORK, Screener, STATE_WORK } from "../inputValidation/participant.ts";
+import type { Context } from "../runtime/context.ts";
+import type { Outbox } from "../runtime/outbox.ts";
+import type { AggregationTaskResult } from "../tasks/tasks.ts";
+import type { AggregationMessage, MessageOf } from "../wire/messages.ts";
 import { Contributor } from "./contributor.ts";
-import { Judge, PROJECT_WORK } from "./judge.ts";
+import { decodeHeld } from "./heldSession.ts";
+import { Holder } from "./holder.ts";
+import { OUTCOME_WORK, UNMASK_WORK, Unmasking } from "./unmasker.ts";
+import { Judge, PROJECT_WORK } from "./voter.ts";
 
 export class Participant {
 	readonly #context: Context;

@@ -13,12 +13,16 @@ import type { Certificate } from "../../decision/index.ts";
 import { EffectCollector } from "../../effects.ts";
 import type { Wait } from "../../wait.ts";
 import { smallestRoster } from "../cohort/cohort.ts";
-import type { PublicComputations } from "../computations.ts";
-import { type AggregationConfig, type AggregationOutput, checkConfig } from "../configuration.ts";
-import type { AggregationTask, AggregationTaskResult } from "../masking.ts";
-import { type AggregationMessage, decodeMessage, encodeMessage } from "../messages.ts";
+import {
+	type AggregationConfig,
+	type AggregationOutput,
+	checkConfig,
+} from "../configuration/configuration.ts";
+import { vectorTimeMs } from "../runtime/vectorTime.ts";
 import { type AggregationEffects, AggregationSession } from "../session.ts";
-import { vectorTimeMs } from "../vectorTime.ts";
+import type { AggregationTask, AggregationTaskResult } from "../tasks/tasks.ts";
+import type { PublicComputations } from "../wire/computations.ts";
+import { type AggregationMessage, decodeMessage, encodeMessage } from "../wire/messages.ts";
 import {
 	DEFAULT_TIMING,
 	type LeaderTiming,

@@ -2,7 +2,7 @@
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { sumMessages } from "../../../protocols/aggregation/index.ts";
 import { DIRECTION_LENGTH } from "../../../protocols/aggregation/inputValidation/outcome.ts";
-import { aggregationMessageSchema, type Bundle } from "../../../protocols/aggregation/messages.ts";
+import { aggregationMessageSchema, type Bundle } from "../../../protocols/aggregation/wire/messages.ts";
 import {
 	type CohortMessage,
 	type CohortOptions,

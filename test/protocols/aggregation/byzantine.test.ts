@@ -17,6 +17,8 @@ import {
 	runAggregationTask,
 	valueHash,
 } from "../../../protocols/aggregation/index.ts";
+import { proposalHash } from "../../../protocols/aggregation/proposal.ts";
+import { decodeOpening, encodeOpening } from "../../../protocols/aggregation/unmasking/secrets.ts";
 import type {
 	Bundle,
 	Complaint,
@@ -24,10 +26,8 @@ import type {
 	MessageOf,
 	Projection,
 	ProposalHeader,
-} from "../../../protocols/aggregation/messages.ts";
-import { decodeOpening, encodeOpening } from "../../../protocols/aggregation/opening/opening.ts";
-import { proposalHash } from "../../../protocols/aggregation/proposal.ts";
-import { canonical, signStatement, statementHash } from "../../../protocols/aggregation/statements.ts";
+} from "../../../protocols/aggregation/wire/messages.ts";
+import { canonical, signStatement, statementHash } from "../../../protocols/aggregation/wire/statements.ts";
 import { signStatement as signVote } from "../../../protocols/decision/statements.ts";
 import { encodeMembers } from "../../../protocols/memberSet.ts";
 import {

@@ -5,7 +5,7 @@ import {
 	custodyParameters,
 	mateCountAgainstChance,
 } from "../../../protocols/aggregation/cohort/cohortParameters.ts";
-import { MAX_COMPLETE_COHORT } from "../../../protocols/aggregation/limits.ts";
+import { MAX_COMPLETE_COHORT } from "../../../protocols/aggregation/wire/limits.ts";
 
 interface Reference {
 	readonly members: number;

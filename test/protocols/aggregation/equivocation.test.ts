@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { bundleLeaf, cohortTree, shareSetHashOf } from "../../../protocols/aggregation/cohort/cohort.ts";
 import { type CohortGraph, cohortGraph } from "../../../protocols/aggregation/cohort/cohortGraph.ts";
-import type { Advert, Bundle, MessageOf } from "../../../protocols/aggregation/messages.ts";
+import type { Advert, Bundle, MessageOf } from "../../../protocols/aggregation/wire/messages.ts";
 import { encodeMembers } from "../../../protocols/memberSet.ts";
 import { CohortSimulation } from "./cohortSimulation.ts";
 import { blamed, corrupt, resign } from "./corruption.ts";

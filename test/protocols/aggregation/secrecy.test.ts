@@ -11,7 +11,7 @@ import {
 	pairSeeds,
 	preliminarySessionId,
 	sessionId,
-} from "../../../protocols/aggregation/sessionId.ts";
+} from "../../../protocols/aggregation/wire/sessionId.ts";
 import { CohortSimulation, keysForTests, type MemberConfig } from "./cohortSimulation.ts";
 
 /** Masks `value` in every coordinate towards one mate. */

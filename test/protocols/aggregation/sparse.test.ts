@@ -4,8 +4,13 @@ import { describe, expect, test } from "vitest";
 import { rosterOf } from "../../../protocols/aggregation/cohort/cohort.ts";
 import { cohortGraph } from "../../../protocols/aggregation/cohort/cohortGraph.ts";
 import type { CohortParameters } from "../../../protocols/aggregation/index.ts";
-import type { Advert, Bundle, OpenedPartMessage, Proposed } from "../../../protocols/aggregation/messages.ts";
-import { convicts, listingOf } from "../../../protocols/aggregation/opening/conviction.ts";
+import { convicts, listingOf } from "../../../protocols/aggregation/unmasking/conviction.ts";
+import type {
+	Advert,
+	Bundle,
+	OpenedPartMessage,
+	Proposed,
+} from "../../../protocols/aggregation/wire/messages.ts";
 import { type CohortOptions, CohortSimulation } from "./cohortSimulation.ts";
 import { blamed, corrupt, resign, withOtherMaskKey } from "./corruption.ts";
 import { dropAt, expectAgreement, LAST_WORDS } from "./dropouts.ts";

@@ -7,8 +7,8 @@ import {
 	SEALED_SHARE_BYTES,
 	sharingTree,
 } from "../../../crypto/sharing/verifiableSharing.ts";
-import { Turns } from "../../../protocols/aggregation/coordinator/turns.ts";
-import { SealedShares } from "../../../protocols/aggregation/participant/sealedShares.ts";
+import { SealedShares } from "../../../protocols/aggregation/coordinator/encryptedShares.ts";
+import { Turns } from "../../../protocols/aggregation/runtime/turns.ts";
 import { CohortSimulation } from "./cohortSimulation.ts";
 
 const members = Array.from({ length: 200 }, (_, i) => `peer-${i}`);

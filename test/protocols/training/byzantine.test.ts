@@ -6,9 +6,9 @@ import type { SigningKey } from "../../../crypto/primitives/identity.ts";
 import { cohortTree, metaLeaf } from "../../../protocols/aggregation/cohort/cohort.ts";
 import { cohortGraph } from "../../../protocols/aggregation/cohort/cohortGraph.ts";
 import { type AggregationMessage, type SumValue, valueHash } from "../../../protocols/aggregation/index.ts";
-import type { ProposalHeader, RosterHeader } from "../../../protocols/aggregation/messages.ts";
 import { proposalHash } from "../../../protocols/aggregation/proposal.ts";
-import { signStatement } from "../../../protocols/aggregation/statements.ts";
+import type { ProposalHeader, RosterHeader } from "../../../protocols/aggregation/wire/messages.ts";
+import { signStatement } from "../../../protocols/aggregation/wire/statements.ts";
 import {
 	certificateOf,
 	type SignedStatement,

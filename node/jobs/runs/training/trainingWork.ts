@@ -1,7 +1,7 @@
 /** The work that rounds of certified sums ask this node for, and what it keeps between them. */
 import { AlthingError } from "../../../../crypto/error.ts";
 import { aggregateInPieces } from "../../../../protocols/aggregation/index.ts";
-import { runPiece, type VectorPiece } from "../../../../protocols/aggregation/pieces.ts";
+import { runPiece, type VectorPiece } from "../../../../protocols/aggregation/tasks/pieces.ts";
 import {
 	CertifiedRounds,
 	type JobState,

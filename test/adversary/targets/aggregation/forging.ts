@@ -4,7 +4,7 @@ import type { SigningKey } from "../../../../crypto/primitives/identity.ts";
 import { sharingTree } from "../../../../crypto/sharing/verifiableSharing.ts";
 import { shareSetHashOf } from "../../../../protocols/aggregation/cohort/cohort.ts";
 import { valueHash } from "../../../../protocols/aggregation/index.ts";
-import { screeningHash } from "../../../../protocols/aggregation/inputValidation/verdict.ts";
+import { screeningHash } from "../../../../protocols/aggregation/inputValidation/evaluation.ts";
 import { proposalHash } from "../../../../protocols/aggregation/proposal.ts";
 import { signStatement } from "../../../../protocols/decision/index.ts";
 import {

@@ -2,7 +2,7 @@
 import { toHex } from "../../../../crypto/encoding/cbor.ts";
 import { isPacked, type ModulusBits, unpackRing } from "../../../../crypto/masking/ringPacking.ts";
 import type { SigningKey } from "../../../../crypto/primitives/identity.ts";
-import { signStatement } from "../../../../protocols/aggregation/statements.ts";
+import { signStatement } from "../../../../protocols/aggregation/wire/statements.ts";
 import type { PeerId } from "../../../../protocols/contract.ts";
 import type { Envelope } from "../../../../testnet/simulate/machines.ts";
 import {

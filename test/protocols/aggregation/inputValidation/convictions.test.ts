@@ -5,16 +5,16 @@ import { packRing } from "../../../../crypto/masking/ringPacking.ts";
 import { rosterOf, type Sharing } from "../../../../protocols/aggregation/cohort/cohort.ts";
 import { cohortGraph } from "../../../../protocols/aggregation/cohort/cohortGraph.ts";
 import type { AggregationTaskResult } from "../../../../protocols/aggregation/index.ts";
-import { CheckedNorms } from "../../../../protocols/aggregation/inputValidation/checkedNorms.ts";
-import type { ScreeningRules } from "../../../../protocols/aggregation/inputValidation/outcome.ts";
 import {
 	type Bench,
 	basisOf,
 	commitmentOf,
 	judge,
 	outcomeOf,
-} from "../../../../protocols/aggregation/inputValidation/verdict.ts";
-import type { Advert, Bundle, MessageOf } from "../../../../protocols/aggregation/messages.ts";
+} from "../../../../protocols/aggregation/inputValidation/evaluation.ts";
+import type { ScreeningRules } from "../../../../protocols/aggregation/inputValidation/outcome.ts";
+import { CheckedNorms } from "../../../../protocols/aggregation/inputValidation/proofCache.ts";
+import type { Advert, Bundle, MessageOf } from "../../../../protocols/aggregation/wire/messages.ts";
 import { type CohortOptions, CohortSimulation } from "../cohortSimulation.ts";
 import { blamed, corrupt, reproposed } from "../corruption.ts";
 

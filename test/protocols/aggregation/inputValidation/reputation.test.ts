@@ -4,8 +4,8 @@ import { packRing, unpackRing } from "../../../../crypto/masking/ringPacking.ts"
 import { SIGN_PROJECTIONS } from "../../../../crypto/masking/signProjection.ts";
 import { DIRECTION_LENGTH } from "../../../../protocols/aggregation/inputValidation/outcome.ts";
 import { leftOutByReputation } from "../../../../protocols/aggregation/inputValidation/reputation.ts";
-import type { ScreenStatement } from "../../../../protocols/aggregation/messages.ts";
-import { signStatement } from "../../../../protocols/aggregation/statements.ts";
+import type { ScreenStatement } from "../../../../protocols/aggregation/wire/messages.ts";
+import { signStatement } from "../../../../protocols/aggregation/wire/statements.ts";
 import { seededRandomForTests } from "../../../../testnet/simulate/seededRandom.ts";
 import { CohortSimulation } from "../cohortSimulation.ts";
 

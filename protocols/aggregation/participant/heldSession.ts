@@ -1,0 +1,166 @@
+/**
+ * What a member writes down before it votes for a survivor set, sealed on its disk until the next decision: all that
+ * it can be asked for when the sum is opened. So a sum is lost only with the disks, not with a restart of everybody.
+ */
+import { z } from "zod";
+import { type ByteParts, joined } from "../../../crypto/encoding/byteParts.ts";
+import { decodeCanonical, type Encodable, encodeCanonicalParts } from "../../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../../crypto/error.ts";
+import type { DealtShare } from "../../../crypto/sharing/verifiableSharing.ts";
+import type { PeerId } from "../../contract.ts";
+import { decodeMembers, encodeMembers } from "../../memberSet.ts";
+import { hashBytes, peerId } from "../../wire.ts";
+import type { Sharing } from "../cohort/cohort.ts";
+import type { ShownSession } from "../inputValidation/observedSession.ts";
+import type { Context } from "../runtime/context.ts";
+import { decodeMessage, encodeMessage, type MessageOf } from "../wire/messages.ts";
+import { sessionId } from "../wire/sessionId.ts";
+
+/** A member's own part in a session. */
+export interface HeldSecrets {
+	/** Its view of the session. */
+	readonly sharing: Sharing;
+	/** Removes its own mask; absent where it holds shares of others only. */
+	readonly selfSeed: Uint8Array | undefined;
+	/** Towards each mate. */
+	readonly pairSeeds: ReadonlyMap<PeerId, Uint8Array>;
+	/** Of each dealer. */
+	readonly shares: Iterable<readonly [PeerId, DealtShare]>;
+}
+
+/** Something signed for by its hash that everybody holds beside the messages (participant/publicParts.ts). */
+export interface HeldPart {
+	readonly of: MessageOf<"publicPart">["of"];
+	readonly author: PeerId;
+	readonly hash: Uint8Array;
+	readonly part: Uint8Array;
+}
+
+export interface HeldSession {
+	readonly proposal: MessageOf<"propose">;
+	/** The masked sum, packed. */
+	readonly sum: Uint8Array;
+	readonly secrets: HeldSecrets | undefined;
+	/** Of a member without a part in the session: what it judged by. */
+	readonly shown: ShownSession | undefined;
+	readonly parts: readonly HeldPart[];
+}
+
+const anyBytes = z.custom<Uint8Array>((value) => value instanceof Uint8Array, "must be bytes");
+const secretsSchema = z.strictObject({
+	rosterRoot: hashBytes,
+	members: anyBytes,
+	cohort: anyBytes,
+	shareSetHash: hashBytes,
+	/** A message of the session with the adverts and sharings around the member. */
+	records: anyBytes,
+	selfSeed: hashBytes.optional(),
+	pairSeeds: z.array(z.strictObject({ mate: peerId, seed: hashBytes })),
+	shares: z.array(
+		z.strictObject({
+			dealer: peerId,
+			index: z.int().min(1),
+			share: anyBytes,
+			salt: anyBytes,
+			proof: anyBytes,
+		}),
+	),
+});
+const heldSchema = z.strictObject({
+	proposal: anyBytes,
+	sum: anyBytes,
+	secrets: secretsSchema.optional(),
+	/** A message with adverts and sharings. */
+	shown: anyBytes.optional(),
+	parts: z.array(z.strictObject({ of: z.literal("input"), author: peerId, hash: hashBytes, part: anyBytes })),
+});
+
+/** In parts, of which one is the masked sum itself. */
+export function encodeHeld(
+	{ graph }: Context,
+	{ proposal, sum, secrets, shown, parts }: HeldSession,
+): readonly Uint8Array[] {
+	return encodeCanonicalParts({
+		proposal: encodeMessage(proposal),
+		sum,
+		...(secrets === undefined ? {} : { secrets: encodableSecrets(graph.members, secrets) }),
+		...(shown === undefined ? {} : { shown: encodeMessage({ kind: "records", ...shown, metas: [] }) }),
+		parts: parts.map((part) => ({ ...part })),
+	});
+}
+
+function encodableSecrets(members: readonly PeerId[], secrets: HeldSecrets): Encodable {
+	const { sharing, selfSeed, pairSeeds, shares } = secrets;
+	const { roster, cohort, bundles, shareSetHash } = sharing;
+	const records = { adverts: [...roster.adverts.values()], bundles: [...bundles.values()] };
+	return {
+		rosterRoot: roster.rosterRoot,
+		members: encodeMembers(members, roster.members),
+		cohort: encodeMembers(members, cohort),
+		shareSetHash,
+		records: encodeMessage({ kind: "records", ...records, metas: [] }),
+		...(selfSeed === undefined ? {} : { selfSeed }),
+		pairSeeds: [...pairSeeds].map(([mate, seed]) => ({ mate, seed })),
+		shares: [...shares].map(([dealer, { index, share, salt, proof }]) => ({
+			dealer,
+			index,
+			share,
+			salt,
+			proof,
+		})),
+	};
+}
+
+/** @throws AlthingError `aggregation.bad_held_session`: then this node opens nothing of it, as if its disk were lost */
+export function decodeHeld(context: Context, held: ByteParts): HeldSession {
+	try {
+		const encoded = joined(held);
+		const {
+			proposal: body,
+			sum,
+			secrets,
+			shown,
+			parts,
+		} = heldSchema.parse(decodeCanonical(encoded, encoded.length));
+		const proposal = decodeMessage(body) as MessageOf<"propose">;
+		return {
+			proposal,
+			sum,
+			parts,
+			secrets: secrets && readSecrets(context, secrets),
+			shown: shown && (decodeMessage(shown) as MessageOf<"records">),
+		};
+	} catch (cause) {
+		throw new AlthingError(
+			"aggregation.bad_held_session",
+			"What this node wrote down of an aggregation session cannot be read; the others open its sum without it.",
+			{},
+			{ cause },
+		);
+	}
+}
+
+function readSecrets({ graph, sidPre }: Context, raw: z.infer<typeof secretsSchema>): HeldSecrets {
+	const { rosterRoot, shareSetHash, selfSeed } = raw;
+	const records = decodeMessage(raw.records) as MessageOf<"records">;
+	const members = decodeMembers(graph.members, raw.members) ?? [];
+	return {
+		sharing: {
+			roster: {
+				graph,
+				sidPre,
+				sid: sessionId(sidPre, rosterRoot),
+				rosterRoot,
+				members,
+				adverts: new Map(records.adverts.map((advert) => [advert.author, advert])),
+				threshold: graph.threshold(members.length),
+			},
+			cohort: decodeMembers(graph.members, raw.cohort) ?? [],
+			bundles: new Map(records.bundles.map((bundle) => [bundle.author, bundle])),
+			shareSetHash,
+		},
+		selfSeed,
+		pairSeeds: new Map(raw.pairSeeds.map(({ mate, seed }) => [mate, seed])),
+		shares: new Map(raw.shares.map(({ dealer, ...share }) => [dealer, share])),
+	};
+}

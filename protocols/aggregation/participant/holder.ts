@@ -1,0 +1,136 @@
+/** What a participant opens of a decided sum, for any participant that asks: one kind of secret for each member. */
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
+import { openPart } from "../../../crypto/sharing/verifiableSharing.ts";
+import type { PeerId } from "../../contract.ts";
+import type { Sharing } from "../cohort/cohort.ts";
+import type { Contributor } from "../participant/contributor.ts";
+import { droppedOf, proposalFlaw, survivorsOf } from "../proposal.ts";
+import type { Context } from "../runtime/context.ts";
+import type { Outbox } from "../runtime/outbox.ts";
+import { recordsOf } from "../unmasking/cohortRecords.ts";
+import type { MessageOf, Proposal, Reveal } from "../wire/messages.ts";
+import { sharingContext } from "../wire/sessionId.ts";
+import { signStatement } from "../wire/statements.ts";
+import type { Judge } from "./voter.ts";
+
+export class Holder {
+	readonly #context: Context;
+	readonly #contributor: Contributor;
+	readonly #judge: Judge;
+	/** Hash of the one proposal whose secrets may be opened, ever. */
+	#decided: Uint8Array | undefined;
+	/** The session of the decided proposal as this node saw it, once it is known to be the same. */
+	#sharing: Sharing | undefined;
+	#reveal: Reveal | undefined;
+
+	constructor(context: Context, contributor: Contributor, judge: Judge) {
+		this.#context = context;
+		this.#contributor = contributor;
+		this.#judge = judge;
+	}
+
+	/**
+	 * The proposal was decided on. The decision is on the disk: whatever becomes of this node, it opens for this
+	 * proposal alone. For one member it opens the self seed, if the member survived, or the mask key, if it dropped
+	 * out: with both, its input would be in the clear.
+	 */
+	decide(hash: Uint8Array): void {
+		this.#decided = hash;
+	}
+
+	/** Nothing more is opened: this node is to vote that the sum is lost. */
+	close(): void {
+		this.#decided = undefined;
+	}
+
+	/** The decided proposal, if this node may open anything for it. */
+	#openable(hash: Uint8Array): { readonly proposal: Proposal; readonly sharing: Sharing } | undefined {
+		if (this.#decided === undefined || !equalBytes(this.#decided, hash)) return undefined;
+		const proposed = this.#judge.proposalOf(hash);
+		const { sharing } = this.#contributor;
+		if (proposed === undefined || sharing === undefined) return undefined;
+		// Its evidence shows that those around this node masked against the same members as it did.
+		if (this.#judge.evidenceFor(hash) === undefined) return undefined;
+		if (this.#sharing !== sharing) {
+			if (proposalFlaw(this.#context, proposed, sharing) !== undefined) return undefined;
+			this.#sharing = sharing;
+		}
+		return { proposal: proposed.proposal, sharing };
+	}
+
+	/** Opens this node's own seed, as a survivor, and its shares of those that dropped out. */
+	reveal(hash: Uint8Array, to: PeerId, out: Outbox): void {
+		const openable = this.#openable(hash);
+		const { selfSeed: seed } = this.#contributor;
+		const { config, graph, self } = this.#context;
+		if (openable === undefined || seed === undefined) return;
+		const { proposal, sharing } = openable;
+		// Who is not among the survivors has its self mask alone to hide a late input: it stays closed.
+		if (!graph.isIn(proposal.survivors, self)) return;
+		this.#reveal ??= signStatement<Reveal>(config.self, { kind: "reveal", proposalHash: hash, seed });
+		const parts = this.#openParts(sharing, proposal, droppedOf(graph, proposal));
+		out.send(to, { kind: "reveal", reveal: this.#reveal, parts });
+	}
+
+	/** Opens shares for survivors (self seed) or dropped members (mask key), as decided. */
+	openShares({ proposalHash, targets }: MessageOf<"shareRequest">, from: PeerId, out: Outbox): void {
+		const openable = this.#openable(proposalHash);
+		if (openable === undefined) return;
+		const parts = this.#openParts(openable.sharing, openable.proposal, targets);
+		if (parts.length > 0) out.send(from, { kind: "shareReply", sid: openable.sharing.roster.sid, parts });
+	}
+
+	#openParts(
+		{ roster: { sid } }: Sharing,
+		proposal: Proposal,
+		targets: readonly PeerId[],
+	): MessageOf<"shareReply">["parts"] {
+		if (targets.length === 0) return [];
+		const { graph } = this.#context;
+		const survivors = new Set(survivorsOf(graph, proposal));
+		const dropped = new Set(droppedOf(graph, proposal));
+		return targets.flatMap((target) => {
+			const held = this.#contributor.heldShareOf(target);
+			if (held === undefined || (!survivors.has(target) && !dropped.has(target))) return [];
+			const part = survivors.has(target) ? "seed" : "maskKey";
+			const opened = openPart(sharingContext(sid, target), held, part);
+			const { index, value, partSalt } = opened;
+			return [{ target, part, index, value, partSalt, others: [...opened.others], proof: opened.proof }];
+		});
+	}
+
+	/** Opens the seeds towards dropped members whose mask key cannot be reconstructed. */
+	openEdges({ proposalHash, targets }: MessageOf<"edgeRequest">, from: PeerId, out: Outbox): void {
+		const openable = this.#openable(proposalHash);
+		if (openable === undefined) return;
+		const dropped = new Set(droppedOf(this.#context.graph, openable.proposal));
+		const edges = targets.flatMap((peer) => {
+			const seed = dropped.has(peer) ? this.#contributor.pairSeedTo(peer) : undefined;
+			return seed === undefined ? [] : [{ peer, seed }];
+		});
+		if (edges.length > 0) out.send(from, { kind: "edgeReply", sid: openable.sharing.roster.sid, edges });
+	}
+
+	/**
+	 * Opens, as a dropped member, its own seeds towards the survivors: no more of it than its mask key tells, and its
+	 * self mask stays.
+	 */
+	openOwnEdges(hash: Uint8Array, to: PeerId, out: Outbox): void {
+		const openable = this.#openable(hash);
+		const { graph, self } = this.#context;
+		if (openable === undefined || !droppedOf(graph, openable.proposal).includes(self)) return;
+		const edges = survivorsOf(graph, openable.proposal).flatMap((peer) => {
+			const seed = this.#contributor.pairSeedTo(peer);
+			return seed === undefined ? [] : [{ peer, seed }];
+		});
+		out.send(to, { kind: "ownEdges", sid: openable.sharing.roster.sid, edges });
+	}
+
+	/** Shows who collects the opening what this node knows of its neighbourhood. */
+	showRecords({ targets }: MessageOf<"recordsRequest">, from: PeerId, out: Outbox): void {
+		const { sharing } = this.#contributor;
+		const evidence = this.#decided && this.#judge.evidenceFor(this.#decided);
+		const records = sharing && recordsOf(sharing, evidence, this.#context.self, targets);
+		if (records !== undefined) out.send(from, records);
+	}
+}

@@ -1,0 +1,243 @@
+/** A participant's last phase: checks an opening of the decided sum and removes the masks. */
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../../crypto/error.ts";
+import type { PeerId } from "../../contract.ts";
+import type { AggregationOutput } from "../configuration/configuration.ts";
+import { screeningHash } from "../inputValidation/evaluation.ts";
+import { accusation, type Offender } from "../inputValidation/outcome.ts";
+import type { Screener } from "../inputValidation/participant.ts";
+import { survivorsOf } from "../proposal.ts";
+import type { Context } from "../runtime/context.ts";
+import type { Outbox } from "../runtime/outbox.ts";
+import { claimsOf } from "../runtime/publicParts.ts";
+import type { AggregationTaskResult, MaskRemoval } from "../tasks/tasks.ts";
+import { convicts } from "../unmasking/conviction.ts";
+import { decodeOpening, masksIn } from "../unmasking/secrets.ts";
+import type { MessageOf, Proposal } from "../wire/messages.ts";
+import { beaconOf, sessionId } from "../wire/sessionId.ts";
+import { canonical } from "../wire/statements.ts";
+import type { Judge } from "./voter.ts";
+
+export const UNMASK_WORK = "unmask";
+export const OUTCOME_WORK = "outcome";
+
+type Released = Extract<AggregationOutput, { kind: "released" }>;
+
+/** An opening that came, as far as it was checked. */
+interface Received {
+	readonly message: MessageOf<"opening">;
+	readonly from: PeerId;
+	readonly encoded: Uint8Array;
+}
+
+export class Unmasking {
+	readonly #context: Context;
+	readonly #screener: Screener;
+	readonly #judge: Judge;
+	#decided: Uint8Array | undefined;
+	/** Waits for the masked sum, or for the proofs to be checked. */
+	#waiting: Received | undefined;
+	/** Masks of the opening that is worked on, and the sum once it is unmasked. */
+	#working:
+		| { readonly encoded: Uint8Array; readonly masks: MaskRemoval; readonly sum?: Uint32Array }
+		| undefined;
+	/** The opening that was found right: whoever lacks it gets it from here. */
+	#opening: Uint8Array | undefined;
+	#conviction: MessageOf<"conviction"> | undefined;
+	/** Who sent an opening, and waits to hear that it was of use. */
+	readonly #shownBy = new Set<PeerId>();
+	/** What is to be told once every public part is here. */
+	#release: Released | undefined;
+
+	constructor(context: Context, screener: Screener, judge: Judge) {
+		this.#context = context;
+		this.#screener = screener;
+		this.#judge = judge;
+	}
+
+	decide(hash: Uint8Array): void {
+		this.#decided = hash;
+	}
+
+	/** Whether this node knows what became of the decided sum. */
+	get ended(): boolean {
+		return this.#conviction !== undefined || (this.#opening !== undefined && this.#release === undefined);
+	}
+
+	/** Gives the outcome to a participant that is still collecting. @returns false while there is none */
+	show(to: PeerId, out: Outbox): boolean {
+		const proposed = this.#decided && this.#judge.proposalOf(this.#decided);
+		if (this.#opening !== undefined && this.#decided !== undefined && proposed !== undefined) {
+			const screening = this.#screener.screeningOf(proposed.proposal);
+			out.send(to, { kind: "opening", proposalHash: this.#decided, screening }, this.#opening);
+		} else if (this.#conviction !== undefined) out.send(to, this.#conviction);
+		else return false;
+		return true;
+	}
+
+	#proposalOf(hash: Uint8Array): Proposal | undefined {
+		if (this.#decided === undefined || !equalBytes(this.#decided, hash)) return undefined;
+		return this.#judge.proposalOf(hash)?.proposal;
+	}
+
+	/**
+	 * Takes the proof that a dealer's shares do not open the sum. That dealer can still open it, and could show the
+	 * opening to some members and the proof to others, so that neither group has a quorum for the next round. Therefore
+	 * the opening prevails: the proof goes to everybody, and whoever has the opening answers with it.
+	 */
+	convict(message: MessageOf<"conviction">, from: PeerId, out: Outbox): void {
+		const proposal = this.#proposalOf(message.proposalHash);
+		if (proposal === undefined) return;
+		const done = { kind: "done", proposalHash: message.proposalHash } as const;
+		if (this.#opening !== undefined) this.show(from, out);
+		else if (this.#conviction !== undefined) out.send(from, done);
+		if (this.#opening !== undefined || this.#conviction !== undefined) return;
+		const { graph, sidPre } = this.#context;
+		if (!convicts(graph, sidPre, proposal, message)) {
+			out.fault(from, "bad_opening", `${from} accused ${message.bundle.author} without proof.`);
+			return;
+		}
+		this.#conviction = message;
+		const { bundle, parts, listed } = message;
+		const offender = bundle.author;
+		const evidence = [bundle, ...parts, ...(listed === undefined ? [] : [listed])];
+		out.fault(
+			offender,
+			"wrong_secret",
+			`${offender} shared another secret than it committed to.`,
+			evidence.map(canonical),
+		);
+		out.output({ kind: "spoiled", offender });
+		out.send(from, done);
+		this.#showToAll(out);
+	}
+
+	#showToAll(out: Outbox): void {
+		const { members, self } = this.#context;
+		for (const member of members) if (member !== self) this.show(member, out);
+	}
+
+	/** Checks an opening and starts the unmasking; asks for the masked sum if it is missing. */
+	unmask(message: MessageOf<"opening">, from: PeerId, encoded: Uint8Array | undefined, out: Outbox): void {
+		const { proposalHash, screening } = message;
+		const proposal = this.#proposalOf(proposalHash);
+		if (proposal === undefined) return;
+		if (this.#opening !== undefined) {
+			this.partArrived(out);
+			if (this.ended) out.send(from, { kind: "done", proposalHash });
+			return;
+		}
+		this.#shownBy.add(from);
+		if (this.#working !== undefined || encoded === undefined) return;
+		// Any member can send this message: other screenings would use up the room for the decided one.
+		if (screening && proposal.screening && equalBytes(screeningHash(screening), proposal.screening))
+			this.#screener.learn(screening);
+		this.#waiting = undefined;
+		const packed = this.#judge.sum(proposal.sumHash);
+		if (!this.#screener.complete(proposal, out) || packed === undefined) {
+			this.#waiting = { message, from, encoded };
+			if (packed === undefined) out.send(from, { kind: "sumRequest", sumHash: proposal.sumHash });
+			return;
+		}
+		// The opening is asked for again with the screening that the proposal names.
+		if (this.#context.config.screening !== undefined && !this.#screener.hasJudged(proposal)) return;
+		const masks = this.#masksIn(proposal, encoded);
+		if (typeof masks === "string") {
+			out.fault(from, "bad_opening", `${from} sent a bad opening: ${masks}.`);
+			return;
+		}
+		this.#working = { encoded, masks };
+		out.output({ kind: "phase", phase: "release" });
+		const { length, modulusBits } = this.#context.config;
+		out.work(UNMASK_WORK, { kind: "unmask", packed, masks, length, modulusBits });
+	}
+
+	#masksIn(proposal: Proposal, encoded: Uint8Array): MaskRemoval | string {
+		const { graph, sidPre, computations } = this.#context;
+		return computations.once(
+			"opening",
+			() => [sidPre, this.#decided as Uint8Array, encoded],
+			() => {
+				try {
+					return masksIn(graph, sidPre, proposal, decodeOpening(graph, encoded));
+				} catch (error) {
+					if (error instanceof AlthingError) return error.message;
+					throw error;
+				}
+			},
+		);
+	}
+
+	/** The masked sum arrived, or something else that an opening waits for. */
+	arrived(out: Outbox): void {
+		const waiting = this.#waiting;
+		if (waiting !== undefined) this.unmask(waiting.message, waiting.from, waiting.encoded, out);
+	}
+
+	completed(result: AggregationTaskResult, out: Outbox): void {
+		const working = this.#working;
+		const hash = this.#decided;
+		const proposal = hash && this.#proposalOf(hash);
+		if (working === undefined || proposal === undefined) return;
+		const { config, graph, sidPre } = this.#context;
+		const { masks } = working;
+		if (result.kind === "unmask" && config.screening !== undefined) {
+			this.#working = { ...working, sum: result.sum };
+			const masked = this.#judge.sum(proposal.sumHash) as Uint8Array;
+			const task = this.#screener.openedTask(proposal, masks, masked);
+			if (task !== undefined) out.work(OUTCOME_WORK, task);
+			return;
+		}
+		const sum = result.kind === "unmask" ? result.sum : working.sum;
+		if (sum === undefined) return;
+		const screening = this.#screener.outcome(proposal, masks, result, sum);
+		if (config.screening !== undefined && screening === undefined) return;
+		for (const offender of screening?.offenders ?? []) this.#accuse(offender, proposal, out);
+		this.#working = undefined;
+		this.#opening = working.encoded;
+		if (this.#conviction !== undefined) this.#showToAll(out);
+		const survivors = survivorsOf(graph, proposal);
+		const sid = sessionId(sidPre, proposal.rosterRoot);
+		this.#release = {
+			kind: "released",
+			sum,
+			survivors,
+			beacon: beaconOf(sid, masks.selfSeeds),
+			proposer: proposal.proposer,
+			...(screening === undefined ? {} : { screening }),
+		};
+		this.partArrived(out);
+	}
+
+	/** Tells the owner as soon as the survivors' public parts are all here, which is at once where there are none. */
+	partArrived(out: Outbox): void {
+		this.arrived(out);
+		const release = this.#release;
+		const hash = this.#decided;
+		if (release === undefined || hash === undefined) return;
+		const { parts, config } = this.#context;
+		const metas = (this.#judge.evidenceFor(hash)?.metas ?? []).toSorted((a, b) =>
+			a.author < b.author ? -1 : 1,
+		);
+		const claims = claimsOf(metas);
+		if (!parts.complete(claims, out)) return;
+		const publicParts = config.publicBytes === undefined ? undefined : parts.partsOf(claims);
+		this.#release = undefined;
+		for (const peer of this.#shownBy) out.send(peer, { kind: "done", proposalHash: hash });
+		out.output({ ...release, ...(publicParts === undefined ? {} : { publicParts }) });
+	}
+
+	/** Names an offender with its own signed statement, or as the proposer its signed proposal. */
+	#accuse(offender: Offender, proposal: Proposal, out: Outbox): void {
+		const statements = this.#screener.screeningOf(proposal)?.statements ?? [];
+		const statement = statements.find(({ author }) => author === offender.peer);
+		const origin = this.#judge.proposalOf(this.#decided as Uint8Array)?.origin;
+		const evidence = offender.offence === "wrong_input" ? origin : statement;
+		out.fault(
+			offender.peer,
+			offender.offence,
+			accusation(offender),
+			evidence === undefined ? undefined : [canonical(evidence)],
+		);
+	}
+}

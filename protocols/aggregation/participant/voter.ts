@@ -1,0 +1,251 @@
+/** A participant's phase 3: judges proposals, and holds whatever an acceptable one stands for. */
+import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
+import { isPacked } from "../../../crypto/masking/ringPacking.ts";
+import type { ShownSession } from "../inputValidation/observedSession.ts";
+import type { Screener } from "../inputValidation/participant.ts";
+import { evidenceFlaw, proposalFlaw, proposalHash } from "../proposal.ts";
+import type { Context } from "../runtime/context.ts";
+import type { Outbox } from "../runtime/outbox.ts";
+import { claimsOf } from "../runtime/publicParts.ts";
+import type { AggregationTaskResult } from "../tasks/tasks.ts";
+import type { Evidence, MessageOf, Projection, Proposal, Proposed } from "../wire/messages.ts";
+import { projectionSeed, vectorHash } from "../wire/sessionId.ts";
+import { canonical, signStatement } from "../wire/statements.ts";
+import type { Contributor } from "./contributor.ts";
+import { encodeHeld, type HeldPart, type HeldSession } from "./heldSession.ts";
+
+export const PROJECT_WORK = "project:";
+
+/** Distinct proposals kept; an honest coordinator makes one. */
+const MAX_PROPOSALS = 4;
+
+export class Judge {
+	readonly #context: Context;
+	readonly #contributor: Contributor;
+	readonly #screener: Screener;
+	/** As they came, by hex of the proposal's hash. */
+	readonly #messages = new Map<string, MessageOf<"propose">>();
+	/** Of proposals that were decided on without being judged here. */
+	readonly #learned = new Map<string, { readonly proposed: Proposed; readonly evidence: Evidence }>();
+	/** Masked sums, by hex of their hash. */
+	readonly #sums = new Map<string, Uint8Array>();
+	/** Hex of the hashes of proposals that are acceptable, with all they stand for at hand. */
+	readonly #accepted = new Set<string>();
+	readonly #projections = new Map<string, Projection>();
+	/** Of a session that this node has no part in. */
+	#shown: ShownSession | undefined;
+	/** Hash of the acceptable proposal whose survivors' public parts are not all here. */
+	#waitingForParts: Uint8Array | undefined;
+	/** The proposal that cannot be judged yet: its proofs are being checked. */
+	#waitingForProofs:
+		| { readonly message: MessageOf<"propose">; readonly blob: Uint8Array | undefined }
+		| undefined;
+
+	constructor(context: Context, contributor: Contributor, screener: Screener) {
+		this.#context = context;
+		this.#contributor = contributor;
+		this.#screener = screener;
+	}
+
+	/** Whether this node would have the proposal decided on. */
+	accepts(hash: Uint8Array): boolean {
+		return this.#accepted.has(toHex(hash));
+	}
+
+	proposalOf(hash: Uint8Array): Proposed | undefined {
+		const key = toHex(hash);
+		return this.#messages.get(key)?.proposed ?? this.#learned.get(key)?.proposed;
+	}
+
+	/** The signed metas around this node for a proposal: without them it opens nothing. */
+	evidenceFor(hash: Uint8Array): Evidence | undefined {
+		const key = toHex(hash);
+		return this.#messages.get(key)?.evidence ?? this.#learned.get(key)?.evidence;
+	}
+
+	sum(sumHash: Uint8Array): Uint8Array | undefined {
+		return this.#sums.get(toHex(sumHash));
+	}
+
+	/** Keeps a masked sum that some known proposal commits to. */
+	keepSum(packed: Uint8Array): boolean {
+		const hash = vectorHash(packed);
+		const known = [...this.#messages.values(), ...this.#learned.values()];
+		const wanted = known.some(({ proposed }) => equalBytes(proposed.proposal.sumHash, hash));
+		if (wanted) this.#sums.set(toHex(hash), packed);
+		return wanted;
+	}
+
+	/**
+	 * A proposal that was decided on, with the signed metas around this node.
+	 * @returns what is wrong, or undefined
+	 */
+	learn(proposed: Proposed, evidence: Evidence): string | undefined {
+		const key = toHex(proposalHash(this.#context.sidPre, proposed.proposal));
+		if (this.#messages.has(key) || this.#learned.has(key)) return undefined;
+		const flaw =
+			proposalFlaw(this.#context, proposed, undefined) ??
+			evidenceFlaw(this.#context, proposed, evidence, this.#context.self);
+		if (flaw === undefined) this.#learned.set(key, { proposed, evidence });
+		return flaw;
+	}
+
+	/** Takes up what was written down before a restart. */
+	restore({ proposal, sum, shown }: HeldSession): void {
+		const { proposed, screening, session = shown } = proposal;
+		this.#shown = session;
+		const key = toHex(proposalHash(this.#context.sidPre, proposed.proposal));
+		if (session !== undefined) this.#screener.observe(proposed.proposal, session);
+		if (screening !== undefined) this.#screener.learn(screening);
+		this.#messages.set(key, proposal);
+		this.#sums.set(toHex(proposed.proposal.sumHash), sum);
+		this.#accepted.add(key);
+	}
+
+	/** A member without a part in the session is shown what its proposal will be judged by. */
+	show({ adverts, bundles }: ShownSession): void {
+		if (this.#context.config.screening !== undefined && this.#screener.bench === undefined)
+			this.#shown = { adverts, bundles };
+	}
+
+	/** Judges a proposal with its masked sum; accepts it as soon as all that belongs to it is here. */
+	judge(message: MessageOf<"propose">, blob: Uint8Array | undefined, out: Outbox): void {
+		const { proposed, evidence, screening } = message;
+		const { config, sidPre, coordinator, headers, members, self } = this.#context;
+		const hash = proposalHash(sidPre, proposed.proposal);
+		const key = toHex(hash);
+		if (this.#accepted.has(key)) {
+			this.#answer(hash, out);
+			return;
+		}
+		if (proposed.origin.author !== coordinator || !headers.note(proposed.origin, sidPre, members, out))
+			return;
+		if (this.#shown !== undefined && this.#contributor.sharing === undefined)
+			this.#screener.observe(proposed.proposal, this.#shown);
+		// Without a view of the share set a node cannot judge a screening, and leaves the vote to the others.
+		if (config.screening !== undefined && this.#screener.bench === undefined) return;
+		// A voter outside the roster checks the proposal against the session that it was shown.
+		const sharing = this.#screener.bench?.sharing ?? this.#contributor.sharing;
+		const early =
+			proposalFlaw(this.#context, proposed, sharing) ?? (screening && this.#screener.learn(screening));
+		this.#waitingForProofs = undefined;
+		if (early === undefined && !this.#screener.complete(proposed.proposal, out)) {
+			this.#waitingForProofs = { message, blob };
+			return;
+		}
+		const flaw =
+			early ??
+			this.#screener.survivorsFlaw(proposed.proposal) ??
+			evidenceFlaw(this.#context, proposed, evidence, self) ??
+			this.#ownFlaw(proposed, evidence);
+		if (flaw !== undefined) {
+			out.fault(
+				coordinator,
+				"bad_proposal",
+				`${coordinator} proposed an unacceptable survivor set: ${flaw}.`,
+			);
+			return;
+		}
+		if (!this.#messages.has(key) && this.#messages.size >= MAX_PROPOSALS) return;
+		if (this.sum(proposed.proposal.sumHash) === undefined) {
+			// Who votes must hold the sum, so that whoever opens it later can get it from any voter.
+			const packed = blob !== undefined && isPacked(blob, config.modulusBits, config.length);
+			if (!packed || !equalBytes(vectorHash(blob), proposed.proposal.sumHash)) {
+				out.fault(coordinator, "bad_sum", `${coordinator} sent a masked sum that is not the proposed one.`);
+				return;
+			}
+			this.#sums.set(toHex(proposed.proposal.sumHash), blob);
+		}
+		this.#messages.set(key, message);
+		this.#acceptWhenComplete(hash, out);
+	}
+
+	/** A public part arrived: the proposal that waited for it may be complete. */
+	partArrived(out: Outbox): void {
+		const unjudged = this.#waitingForProofs;
+		if (unjudged !== undefined && this.#screener.holdsAll(unjudged.message.proposed.proposal))
+			this.judge(unjudged.message, unjudged.blob, out);
+		const waiting = this.#waitingForParts;
+		this.#waitingForParts = undefined;
+		if (waiting !== undefined) this.#acceptWhenComplete(waiting, out);
+	}
+
+	/** Who votes must hold the survivors' public parts, like the sum. */
+	#acceptWhenComplete(hash: Uint8Array, out: Outbox): void {
+		const message = this.#messages.get(toHex(hash));
+		if (message === undefined) return;
+		if (!this.#context.parts.complete(claimsOf(message.evidence.metas), out)) {
+			this.#waitingForParts = hash;
+			return;
+		}
+		this.#accepted.add(toHex(hash));
+		out.output({ kind: "phase", phase: "vote" });
+		out.output({ kind: "accepted", hash, held: encodeHeld(this.#context, this.#heldFor(message)) });
+		this.#answer(hash, out);
+	}
+
+	#heldFor(message: MessageOf<"propose">): HeldSession {
+		const { proposal } = message.proposed;
+		const parts = claimsOf(message.evidence.metas).flatMap((claim): HeldPart[] => {
+			const part = this.#context.parts.partOf(claim);
+			return part === undefined ? [] : [{ of: "input", ...claim, part }];
+		});
+		return {
+			proposal: message,
+			sum: this.#sums.get(toHex(proposal.sumHash)) as Uint8Array,
+			secrets: this.#contributor.secrets,
+			shown: this.#contributor.sharing === undefined ? this.#shown : undefined,
+			parts,
+		};
+	}
+
+	/** Own input must be in the set if the coordinator confirmed it. */
+	#ownFlaw({ proposal }: Proposed, evidence: Evidence): string | undefined {
+		const { meta, acknowledged, rosterRoot } = this.#contributor;
+		if (rosterRoot !== undefined && !equalBytes(rosterRoot, proposal.rosterRoot)) {
+			return "it follows from another roster than this node was shown";
+		}
+		if (meta === undefined || !acknowledged || this.#screener.leftOut(proposal)) return undefined;
+		const listed = evidence.metas.find(({ author }) => author === this.#context.self);
+		const other = listed !== undefined && !equalBytes(canonical(listed), canonical(meta));
+		return other || !this.#survives(proposal) ? "it leaves out this node's confirmed input" : undefined;
+	}
+
+	#survives(proposal: Proposal): boolean {
+		return this.#context.graph.isIn(proposal.survivors, this.#context.self);
+	}
+
+	/** Tells the coordinator; a survivor adds projections of its masked input, which the sum is compared with. */
+	#answer(hash: Uint8Array, out: Outbox): void {
+		const key = toHex(hash);
+		const proposed = this.#messages.get(key)?.proposed;
+		const { packed } = this.#contributor;
+		const projects = proposed !== undefined && packed !== undefined && this.#survives(proposed.proposal);
+		if (projects && !this.#projections.has(key)) {
+			const { length, modulusBits } = this.#context.config;
+			out.work(PROJECT_WORK + key, {
+				kind: "project",
+				packed,
+				seed: projectionSeed(hash),
+				length,
+				modulusBits,
+			});
+			return;
+		}
+		const projection = this.#projections.get(key);
+		const holds = this.#contributor.secrets !== undefined;
+		out.send(this.#context.coordinator, { kind: "judged", proposalHash: hash, holds, projection });
+	}
+
+	/** A projection is ready. */
+	completed(hash: Uint8Array, result: AggregationTaskResult, out: Outbox): void {
+		if (result.kind !== "project") return;
+		const projection = signStatement<Projection>(this.#context.config.self, {
+			kind: "projection",
+			proposalHash: hash,
+			packed: result.packed,
+		});
+		this.#projections.set(toHex(hash), projection);
+		this.#answer(hash, out);
+	}
+}

@@ -1,0 +1,71 @@
+/** What all parts of one session share. */
+import type { PeerId } from "../../contract.ts";
+import type { Admission } from "../cohort/admission.ts";
+import { neighbourhoodOf } from "../cohort/cohort.ts";
+import { type CohortGraph, cohortGraph } from "../cohort/cohortGraph.ts";
+import type { AggregationConfig } from "../configuration/configuration.ts";
+import { CheckedNorms } from "../inputValidation/proofCache.ts";
+import { OWN_COMPUTATIONS, type PublicComputations } from "../wire/computations.ts";
+import { preliminarySessionId } from "../wire/sessionId.ts";
+import { HeaderLog } from "./headerLog.ts";
+import { PublicParts } from "./publicParts.ts";
+
+export class Context {
+	readonly config: AggregationConfig;
+	readonly sidPre: Uint8Array;
+	readonly headers = new HeaderLog();
+	/** Parts of inputs that are not masked. */
+	readonly parts: PublicParts;
+	/** Whose proofs of their inputs' norms hold. */
+	readonly norms = new CheckedNorms();
+	/** Who holds whose shares and is masked against whom, among those who may contribute. */
+	readonly graph: CohortGraph;
+	/** Members that the links say are gone: nobody waits for them, and nothing else follows from it. */
+	readonly unreachable = new Set<PeerId>();
+	constructor(config: AggregationConfig) {
+		this.config = config;
+		this.sidPre = preliminarySessionId(config);
+		this.parts = new PublicParts(this);
+		this.graph = cohortGraph(this.selected, config.cohort, config.graphSeed);
+	}
+
+	/** Who collects the inputs. */
+	get coordinator(): PeerId {
+		return this.config.coordinator;
+	}
+
+	get self(): PeerId {
+		return this.config.self.peer;
+	}
+
+	/** Those among `peers` whose answer is worth waiting for. */
+	awaited(peers: readonly PeerId[]): PeerId[] {
+		if (this.unreachable.size === 0) return [...peers];
+		return peers.filter((peer) => !this.unreachable.has(peer));
+	}
+
+	/** Everybody who votes. */
+	get members(): readonly PeerId[] {
+		return this.config.electorate.members;
+	}
+
+	get admission(): Admission {
+		const { round, buffer } = this.config;
+		return { isSelected: (member) => this.graph.positionOf(member) >= 0, round, buffer };
+	}
+
+	/** Whose signed inputs a member is shown: those around it; all where everybody needs their public parts. */
+	shownTo(member: PeerId): readonly PeerId[] {
+		if (this.config.publicBytes !== undefined) return this.graph.members;
+		return this.graph.positionOf(member) < 0 ? [] : neighbourhoodOf(this.graph, member);
+	}
+
+	get computations(): PublicComputations {
+		return this.config.computations ?? OWN_COMPUTATIONS;
+	}
+
+	/** Who may contribute. */
+	get selected(): readonly PeerId[] {
+		return this.config.selected ?? this.members;
+	}
+}

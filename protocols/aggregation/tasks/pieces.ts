@@ -1,0 +1,191 @@
+/**
+ * Work on a part of a vector. Worker threads are given parts, since a second copy of a large model's whole vector would
+ * take too much memory. All values are mod 2^modulusBits. masking.ts builds tasks on whole vectors from such pieces.
+ */
+
+import { releaseBuffer, releaseMemory } from "../../../crypto/encoding/releaseMemory.ts";
+import { projectOnDirection, roundedDirection } from "../../../crypto/masking/directionProjection.ts";
+import { ALIGNMENT, applyMasks, maskPacked } from "../../../crypto/masking/maskStream.ts";
+import {
+	type ModulusBits,
+	packedSize,
+	packedSum,
+	unpackedSum,
+	unpackRing,
+} from "../../../crypto/masking/ringPacking.ts";
+import { projectPacked, projectRing } from "../../../crypto/masking/ringProjection.ts";
+import { projectSigns } from "../../../crypto/masking/signProjection.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
+import { maskCommitment, type NormStatement, proveNorm, verifyNorms } from "./normProof.ts";
+
+/** Values in a piece at most, of all its vectors together: some megabytes, which take milliseconds to copy. */
+const PIECE_VALUES = 2 ** 21;
+const MAX_PIECE = 2 ** 20;
+
+/** Coordinates that a piece of so many vectors has: whole blocks of keystream, and whole bytes. */
+export function coordinatesOfPiece(vectors: number): number {
+	const blocks = Math.max(1, Math.floor(PIECE_VALUES / vectors / ALIGNMENT));
+	return Math.min(MAX_PIECE, blocks * ALIGNMENT);
+}
+
+/** Which coordinates of their vectors a piece has. */
+interface Part {
+	readonly modulusBits: ModulusBits;
+	/** Coordinates before them: a multiple of 8, so that packed parts are whole bytes. */
+	readonly first: number;
+	readonly count: number;
+}
+
+/** The public rows that vectors are projected on. */
+export type Rows =
+	/** 128 of zeros and ones. */
+	| { readonly kind: "ring"; readonly seed: Uint8Array }
+	/** 16 of signs and zeros; and behind them a direction, if there is one. */
+	| {
+			readonly kind: "signs";
+			readonly seed: Uint8Array;
+			readonly direction?: { readonly seed: Uint8Array; readonly values: Float64Array } | undefined;
+	  };
+
+export type VectorPiece =
+	/** The sum of parts of vectors, which are used up, and of masks. */
+	| (Part & {
+			readonly kind: "add";
+			readonly values?: Uint32Array | undefined;
+			readonly packed: readonly Uint8Array[];
+			readonly add: readonly Uint8Array[];
+			readonly subtract: readonly Uint8Array[];
+			/** In which form the sum is wanted. */
+			readonly as: "packed" | "values";
+	  })
+	/** What the part adds to the projections of its vectors, which are used up, and of the masks that keys expand to. */
+	| (Part & {
+			readonly kind: "project";
+			readonly rows: Rows;
+			readonly packed: readonly Uint8Array[];
+			readonly keys: readonly Uint8Array[];
+			/** The first of the coordinates, where not all are projected. */
+			readonly coordinates: number;
+	  })
+	/** Hashes a whole packed vector, which is moved there and back. */
+	| { readonly kind: "digest"; readonly packed: Uint8Array }
+	/** Commits to projections of masks. */
+	| {
+			readonly kind: "commit";
+			readonly basis: Uint8Array;
+			readonly masks: readonly { readonly key: Uint8Array; readonly projections: Uint32Array }[];
+	  }
+	| { readonly kind: "proveNorm"; readonly given: Parameters<typeof proveNorm> }
+	| {
+			readonly kind: "verifyNorms";
+			readonly modulusBits: ModulusBits;
+			readonly normBound: number;
+			readonly statements: readonly (NormStatement & { readonly proof: Uint8Array })[];
+	  };
+
+export type PieceResult =
+	| { readonly kind: "packed"; readonly packed: Uint8Array }
+	| { readonly kind: "values"; readonly values: Uint32Array }
+	/** Of the packed vectors, then the keys; those of the ring mod 2^32. */
+	| { readonly kind: "projected"; readonly projections: readonly Uint32Array[] }
+	| { readonly kind: "digested"; readonly packed: Uint8Array; readonly hash: Uint8Array }
+	| { readonly kind: "committed"; readonly commitments: readonly Uint8Array[] }
+	| { readonly kind: "proven"; readonly proof: ReturnType<typeof proveNorm> }
+	| { readonly kind: "verified"; readonly hold: readonly boolean[] };
+
+/** Does a piece of work: pure, but for the vectors that it uses up. */
+export function runPiece(piece: VectorPiece): PieceResult {
+	switch (piece.kind) {
+		case "add":
+			return added(piece);
+		case "project":
+			return { kind: "projected", projections: projected(piece) };
+		case "digest":
+			return { kind: "digested", packed: piece.packed, hash: sha256(piece.packed) };
+		case "commit":
+			return {
+				kind: "committed",
+				commitments: piece.masks.map(({ key, projections }) => maskCommitment(key, piece.basis, projections)),
+			};
+		case "proveNorm":
+			return { kind: "proven", proof: proveNorm(...piece.given) };
+		case "verifyNorms":
+			return { kind: "verified", hold: verifyNorms(piece, piece.statements) };
+	}
+}
+
+/** Buffers of a piece, or of its result, that are to be moved to the other thread: their owner is done with them. */
+export function buffersOf(piece: VectorPiece | PieceResult): ArrayBuffer[] {
+	const { values, packed = [] } = piece as { values?: Uint32Array; packed?: Uint8Array | Uint8Array[] };
+	const vectors = packed instanceof Uint8Array ? [packed] : packed;
+	const all = [...(values === undefined ? [] : [values]), ...vectors];
+	return [...new Set(all.map(({ buffer }) => buffer as ArrayBuffer))];
+}
+
+function added(piece: Extract<VectorPiece, { kind: "add" }>): PieceResult {
+	const { modulusBits, first, count, add, subtract, as } = piece;
+	const packed = piece.packed[0] ?? new Uint8Array(packedSize(count, modulusBits));
+	if (add.length + subtract.length === 0) packedSum(piece, modulusBits, count, packed);
+	else if (modulusBits === 16 || modulusBits === 32) {
+		if (piece.values !== undefined || piece.packed.length > 1) packedSum(piece, modulusBits, count, packed);
+		maskPacked(packed, modulusBits, add, subtract, first);
+	} else {
+		const values = unpackedSum(piece, modulusBits, count);
+		applyMasks(values, modulusBits, add, subtract, first);
+		packedSum({ values, packed: [] }, modulusBits, count, packed);
+		releaseMemory(values);
+	}
+	if (piece.values !== undefined) releaseMemory(piece.values);
+	if (as === "packed") return { kind: "packed", packed };
+	const values = unpackRing(packed, modulusBits, count);
+	releaseBuffer(packed);
+	return { kind: "values", values };
+}
+
+function projected(piece: Extract<VectorPiece, { kind: "project" }>): Uint32Array[] {
+	const { rows, modulusBits, first, count, coordinates, packed, keys } = piece;
+	const project = projectionOn(rows, piece);
+	// One after the other: a part of each at once would be many times the piece.
+	const projectOwn = (vector: Uint32Array) => {
+		const projections = project(vector.subarray(0, coordinates));
+		releaseMemory(vector);
+		return projections;
+	};
+	const all = [
+		...packed.map((part) =>
+			rows.kind === "ring" && coordinates === count
+				? projectPacked(rows.seed, part, modulusBits, count, first)
+				: projectOwn(unpackRing(part, modulusBits, count)),
+		),
+		...keys.map((key) => {
+			const mask = new Uint32Array(coordinates);
+			applyMasks(mask, modulusBits, [key], [], first);
+			return projectOwn(mask);
+		}),
+	];
+	for (const buffer of buffersOf(piece)) buffer.transfer(0);
+	return all;
+}
+
+function projectionOn(rows: Rows, { modulusBits, first }: Part): (part: Uint32Array) => Uint32Array {
+	const { seed } = rows;
+	if (rows.kind === "ring") return (part) => projectRing(seed, part, modulusBits, first);
+	const { direction } = rows;
+	const row = direction && roundedDirection(direction.seed, direction.values, first);
+	return (part) => {
+		const signs = projectSigns(seed, part, modulusBits, first);
+		return row === undefined ? signs : Uint32Array.of(...signs, projectOnDirection(row, part, modulusBits));
+	};
+}
+
+/** Numbers of the same kind: those of the ring wrap around. */
+export function addInto(total: Uint32Array, values: Uint32Array): void {
+	for (let i = 0; i < total.length; i++) total[i] = (total[i] as number) + (values[i] as number);
+}
+
+/** Keeps the low bits of each value. */
+export function reduce(values: Uint32Array, modulusBits: ModulusBits): void {
+	if (modulusBits === 32) return;
+	const mask = 2 ** modulusBits - 1;
+	for (let i = 0; i < values.length; i++) values[i] = (values[i] as number) & mask;
+}

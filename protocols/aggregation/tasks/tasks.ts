@@ -1,0 +1,394 @@
+/**
+ * The heavy vector work, as pure tasks, and how each is done piece by piece: whoever holds the vectors hands a worker
+ * thread one part of them after the other, and puts the results together. All values are mod 2^modulusBits.
+ */
+
+import { releaseBuffer, releaseMemory } from "../../../crypto/encoding/releaseMemory.ts";
+import {
+	type ModulusBits,
+	packedSize,
+	packRing,
+	requirePacked,
+	unpackRing,
+} from "../../../crypto/masking/ringPacking.ts";
+import { PROJECTIONS } from "../../../crypto/masking/ringProjection.ts";
+import { rememberHash } from "../../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../contract.ts";
+import { pairSeeds, selfMaskKeysOf } from "../wire/sessionId.ts";
+import type { NormStatement } from "./normProof.ts";
+import {
+	addInto,
+	buffersOf,
+	coordinatesOfPiece,
+	type PieceResult,
+	type Rows,
+	reduce,
+	runPiece,
+	type VectorPiece,
+} from "./pieces.ts";
+
+interface Ring {
+	readonly length: number;
+	readonly modulusBits: ModulusBits;
+}
+
+/** The masks that are in a decided sum, by their seeds. */
+export interface MaskRemoval {
+	readonly sid: Uint8Array;
+	/** Self masks, which the survivors added. */
+	readonly selfSeeds: readonly Uint8Array[];
+	/** Seeds between survivors and dropped members. */
+	readonly edges: readonly { readonly survivor: PeerId; readonly gone: PeerId; readonly seed: Uint8Array }[];
+	/** Dropped members' mask secrets, with the survivors that are masked against them. */
+	readonly secrets: readonly {
+		readonly peer: PeerId;
+		readonly secret: Uint8Array;
+		readonly mates: readonly { readonly peer: PeerId; readonly maskKey: Uint8Array }[];
+	}[];
+}
+
+/** Compares a masked sum with what its survivors say of their inputs. */
+type CompareTask = Ring & {
+	readonly kind: "compare";
+	readonly packed: Uint8Array;
+	readonly seed: Uint8Array;
+	/** Packed projections of the survivors. */
+	readonly projections: readonly Uint8Array[];
+	/** Packed masked inputs of survivors whose projection was false. */
+	readonly inputs: readonly Uint8Array[];
+};
+
+/** Removes the masks from a masked sum. */
+type UnmaskTask = Ring & {
+	readonly kind: "unmask";
+	readonly packed: Uint8Array;
+	readonly masks: MaskRemoval;
+};
+
+/**
+ * Sign projections of the first `coordinates` of packed vectors, and of the masks that keys expand to: 16
+ * rows; and behind them one on a direction, if there is one.
+ */
+type SignsTask = Ring & {
+	readonly kind: "signs";
+	readonly seed: Uint8Array;
+	readonly direction?: { readonly seed: Uint8Array; readonly values: Float64Array } | undefined;
+	readonly coordinates: number;
+	readonly vectors: readonly Uint8Array[];
+	readonly keys: readonly Uint8Array[];
+	/** What the projections are drawn from, where those of masks are not told but committed to. */
+	readonly committedOver?: Uint8Array | undefined;
+};
+
+export type AggregationTask =
+	/** A vector, or one that is packed, + masks of `add` - masks of `subtract`. */
+	| (Ring & {
+			readonly kind: "mask";
+			readonly values: Uint32Array | Uint8Array;
+			readonly add: readonly Uint8Array[];
+			readonly subtract: readonly Uint8Array[];
+	  })
+	/** The sum of packed vectors; added to the running sum in place, if there is one. */
+	| (Ring & {
+			readonly kind: "sum";
+			readonly into?: Uint8Array | undefined;
+			readonly inputs: readonly Uint8Array[];
+			/** Inputs among them that came from elsewhere, and that nobody needs afterwards. */
+			readonly spent?: readonly Uint8Array[] | undefined;
+	  })
+	/** The hash of a packed vector that the task has to itself: it comes back in another buffer. */
+	| (Ring & { readonly kind: "digest"; readonly packed: Uint8Array })
+	/** Projections of a packed vector. */
+	| (Ring & { readonly kind: "project"; readonly packed: Uint8Array; readonly seed: Uint8Array })
+	| SignsTask
+	/** Projects a masked input and the masks in it, commits to the latter and proves the input's norm. */
+	| (Ring & {
+			readonly kind: "proveNorm";
+			readonly author: PeerId;
+			readonly basis: Uint8Array;
+			readonly normBound: number;
+			/** Bounds that the proof may be for: the first of those in screening/normProof.ts. */
+			readonly lengthClasses: number;
+			readonly seed: Uint8Array;
+			readonly coordinates: number;
+			readonly packed: Uint8Array;
+			/** What was added to the input, or taken away. */
+			readonly masks: readonly { readonly sign: 1 | -1; readonly key: Uint8Array }[];
+	  })
+	/** Checks proofs of norms. */
+	| (Ring & {
+			readonly kind: "verifyNorms";
+			readonly normBound: number;
+			readonly statements: readonly (NormStatement & { readonly proof: Uint8Array })[];
+	  })
+	| CompareTask
+	| UnmaskTask;
+
+export type AggregationTaskResult =
+	| { readonly kind: "mask"; readonly packed: Uint8Array; readonly hash: Uint8Array }
+	| { readonly kind: "sum"; readonly packed: Uint8Array }
+	| { readonly kind: "digest"; readonly packed: Uint8Array; readonly hash: Uint8Array }
+	| { readonly kind: "project"; readonly packed: Uint8Array }
+	/** In the task's order: packed, or commitments. */
+	| { readonly kind: "signs"; readonly vectors: readonly Uint8Array[]; readonly keys: readonly Uint8Array[] }
+	| {
+			readonly kind: "normProven";
+			/** Packed projections of the masked input. */
+			readonly input: Uint8Array;
+			/** In the masks' order. */
+			readonly commitments: readonly Uint8Array[];
+			readonly lengthClass: number;
+			/** Empty for an input that is too long. */
+			readonly proof: Uint8Array;
+	  }
+	| { readonly kind: "normsVerified"; readonly hold: readonly boolean[] }
+	| { readonly kind: "compare"; readonly matches: boolean }
+	| { readonly kind: "unmask"; readonly sum: Uint32Array };
+
+type Steps<Result> = Generator<VectorPiece, Result, PieceResult>;
+
+/** Executes a task on this thread. @throws AlthingError `crypto.bad_length` for vectors of a wrong size */
+export function runAggregationTask(task: AggregationTask): AggregationTaskResult {
+	const steps = stepsOf(task);
+	let step = steps.next();
+	while (step.done !== true) step = steps.next(runPiece(step.value));
+	return step.value;
+}
+
+/**
+ * Executes a task on another thread, which never has more of it than a piece.
+ * @param run has a piece done ({@link runPiece}); the buffers are to be moved, there and back
+ * @throws AlthingError `crypto.bad_length` for vectors of a wrong size
+ */
+export async function aggregateInPieces(
+	task: AggregationTask,
+	run: (piece: VectorPiece, transfer: ArrayBuffer[]) => Promise<PieceResult>,
+): Promise<AggregationTaskResult> {
+	const steps = stepsOf(task);
+	let step = steps.next();
+	while (step.done !== true) step = steps.next(await run(step.value, buffersOf(step.value)));
+	// Left to the garbage collector, a few more would be there at any time.
+	if (task.kind === "sum") for (const input of task.spent ?? []) releaseMemory(input);
+	return step.value;
+}
+
+/** The pieces of a task in turn, each answered with its result. */
+function* stepsOf(task: AggregationTask): Steps<AggregationTaskResult> {
+	const { length, modulusBits } = task;
+	switch (task.kind) {
+		case "mask": {
+			const { values, add, subtract } = task;
+			if (values instanceof Uint8Array) requirePacked(values, modulusBits, length);
+			const masked = new Uint8Array(packedSize(length, modulusBits));
+			for (const part of partsOf(task, 1)) {
+				const some =
+					values instanceof Uint8Array
+						? { packed: packedParts([values], part) }
+						: { packed: [], values: values.slice(part.first, part.first + part.count) };
+				yield* addTo(masked, { ...part, ...some, kind: "add", add, subtract, as: "packed" });
+			}
+			return { kind: "mask", ...(yield* digest(masked)) };
+		}
+		case "sum": {
+			const { into, inputs } = task;
+			for (const input of inputs) requirePacked(input, modulusBits, length);
+			const total = into ?? new Uint8Array(packedSize(length, modulusBits));
+			const summed = into === undefined ? inputs : [into, ...inputs];
+			for (const part of partsOf(task, summed.length)) {
+				const packed = packedParts(summed, part);
+				yield* addTo(total, { ...part, kind: "add", packed, add: [], subtract: [], as: "packed" });
+			}
+			return { kind: "sum", packed: total };
+		}
+		case "digest":
+			return { kind: "digest", ...(yield* digest(task.packed)) };
+		case "project": {
+			const rows = { kind: "ring", seed: task.seed } as const;
+			const [projected] = yield* project(task, rows, { packed: [task.packed] });
+			return { kind: "project", packed: packRing(projected as Uint32Array, modulusBits) };
+		}
+		case "signs":
+			return yield* signs(task);
+		case "proveNorm":
+			return yield* normProof(task);
+		case "verifyNorms":
+			return { kind: "normsVerified", hold: answer(yield task, "verified").hold };
+		case "compare":
+			return { kind: "compare", matches: yield* matches(task) };
+		case "unmask":
+			return { kind: "unmask", sum: yield* unmask(task) };
+	}
+}
+
+interface VectorPart {
+	readonly modulusBits: ModulusBits;
+	readonly first: number;
+	readonly count: number;
+}
+
+/** The pieces of the first coordinates of a vector; whole bytes of it, so that there may be some more. */
+function* partsOf(
+	{ length, modulusBits }: Ring,
+	vectors: number,
+	coordinates = length,
+): Generator<VectorPart> {
+	const size = coordinatesOfPiece(vectors);
+	for (let first = 0; first < coordinates; first += size) {
+		const end = Math.min(coordinates, first + size);
+		yield { modulusBits, first, count: Math.min(length, Math.ceil(end / 8) * 8) - first };
+	}
+}
+
+/**
+ * Copies of one part of each vector, in one buffer. The allocator hands that out again for the next piece; several it would
+ * give back to the system, whose new pages cost more than the work on them.
+ */
+function packedParts(
+	vectors: readonly Uint8Array[],
+	{ modulusBits, first, count }: VectorPart,
+): Uint8Array[] {
+	const start = (first * modulusBits) / 8;
+	const sizeBytes = packedSize(count, modulusBits);
+	const { buffer } = Buffer.allocUnsafeSlow(vectors.length * sizeBytes);
+	return vectors.map((vector, i) => {
+		const part = new Uint8Array(buffer, i * sizeBytes, sizeBytes);
+		part.set(vector.subarray(start, start + sizeBytes));
+		return part;
+	});
+}
+
+function answer<Kind extends PieceResult["kind"]>(
+	result: PieceResult,
+	kind: Kind,
+): Extract<PieceResult, { kind: Kind }> {
+	if (result.kind !== kind) throw new Error(`a worker answered ${result.kind} where ${kind} was asked for`);
+	return result as Extract<PieceResult, { kind: Kind }>;
+}
+
+/** Writes the sum that a piece makes to its place. */
+function* addTo(total: Uint8Array, piece: Extract<VectorPiece, { kind: "add" }>): Steps<void> {
+	const { packed } = answer(yield piece, "packed");
+	total.set(packed, (piece.first * piece.modulusBits) / 8);
+	releaseBuffer(packed);
+}
+
+function* digest(whole: Uint8Array): Steps<{ readonly packed: Uint8Array; readonly hash: Uint8Array }> {
+	const { packed, hash } = answer(yield { kind: "digest", packed: whole }, "digested");
+	rememberHash(packed, hash);
+	return { packed, hash };
+}
+
+/** Projections of vectors, or of their first coordinates, and of the masks that keys expand to. */
+function* project(
+	ring: Ring,
+	rows: Rows,
+	given: {
+		readonly packed: readonly Uint8Array[];
+		readonly keys?: readonly Uint8Array[];
+		readonly coordinates?: number;
+	},
+): Steps<Uint32Array[]> {
+	const { length, modulusBits } = ring;
+	const { packed, keys = [], coordinates = length } = given;
+	for (const vector of packed) requirePacked(vector, modulusBits, length);
+	let totals: Uint32Array[] = [];
+	for (const part of partsOf(ring, packed.length + 1, coordinates)) {
+		const { first, count } = part;
+		const { projections } = answer(
+			yield {
+				...part,
+				kind: "project",
+				rows: partOfRows(rows, part),
+				packed: packedParts(packed, part),
+				keys,
+				coordinates: Math.min(count, coordinates - first),
+			},
+			"projected",
+		);
+		if (first === 0) totals = [...projections];
+		else for (const [i, total] of totals.entries()) addInto(total, projections[i] as Uint32Array);
+	}
+	for (const total of totals) reduce(total, modulusBits);
+	return totals;
+}
+
+function partOfRows(rows: Rows, { first, count }: VectorPart): Rows {
+	if (rows.kind !== "signs" || rows.direction === undefined) return rows;
+	const { seed, values } = rows.direction;
+	return { ...rows, direction: { seed, values: values.slice(first, first + count) } };
+}
+
+function* signs(task: SignsTask): Steps<AggregationTaskResult> {
+	const { coordinates, committedOver: basis, vectors, keys, modulusBits } = task;
+	const { seed, direction } = task;
+	const rows = { kind: "signs", seed, direction } as const;
+	const projected = yield* project(task, rows, { packed: vectors, keys, coordinates });
+	const ofKeys = projected.slice(vectors.length);
+	const packed = (projections: Uint32Array) => packRing(projections, modulusBits);
+	const result = { kind: "signs", vectors: projected.slice(0, vectors.length).map(packed) } as const;
+	if (basis === undefined || keys.length === 0) return { ...result, keys: ofKeys.map(packed) };
+	const masks = keys.map((key, i) => ({ key, projections: ofKeys[i] as Uint32Array }));
+	return { ...result, keys: answer(yield { kind: "commit", basis, masks }, "committed").commitments };
+}
+
+function* normProof(task: Extract<AggregationTask, { kind: "proveNorm" }>): Steps<AggregationTaskResult> {
+	const { seed, coordinates, packed, masks, modulusBits, normBound, author, basis, lengthClasses } = task;
+	const given = { packed: [packed], keys: masks.map(({ key }) => key), coordinates };
+	const [own, ...ofMasks] = yield* project(task, { kind: "signs", seed }, given);
+	const input = packRing(own as Uint32Array, modulusBits);
+	const projected = masks.map((mask, i) => ({ ...mask, projections: ofMasks[i] as Uint32Array }));
+	const ring = { modulusBits, normBound };
+	const { proof } = answer(
+		yield { kind: "proveNorm", given: [ring, { author, basis, input }, projected, lengthClasses] },
+		"proven",
+	);
+	return { kind: "normProven", input, ...proof };
+}
+
+function* matches(task: CompareTask): Steps<boolean> {
+	const { packed, seed, projections, inputs, modulusBits } = task;
+	const rows = { kind: "ring", seed } as const;
+	const [actual, ...shown] = yield* project(task, rows, { packed: [packed, ...inputs] });
+	const expected = new Uint32Array(PROJECTIONS);
+	for (const projection of projections) addInto(expected, unpackRing(projection, modulusBits, PROJECTIONS));
+	for (const projection of shown) addInto(expected, projection);
+	reduce(expected, modulusBits);
+	return (actual as Uint32Array).every((value, k) => value === expected[k]);
+}
+
+function* unmask(task: UnmaskTask): Steps<Uint32Array> {
+	const { packed, masks, length, modulusBits } = task;
+	requirePacked(packed, modulusBits, length);
+	const add: Uint8Array[] = [];
+	const subtract = selfMaskKeys(masks);
+	// The survivor added PRG(s) when it sorts first, else subtracted it.
+	for (const { survivor, gone, key } of droppedMaskKeys(masks)) (survivor < gone ? subtract : add).push(key);
+	const sum = new Uint32Array(length);
+	for (const part of partsOf(task, 1)) {
+		const some = packedParts([packed], part);
+		const { values } = answer(
+			yield { ...part, kind: "add", packed: some, add, subtract, as: "values" },
+			"values",
+		);
+		sum.set(values, part.first);
+		releaseMemory(values);
+	}
+	return sum;
+}
+
+/** Keys of the survivors' self masks, in the order of their seeds. */
+export function selfMaskKeys({ sid, selfSeeds }: MaskRemoval): Uint8Array[] {
+	return selfMaskKeysOf(sid, selfSeeds);
+}
+
+/** Keys of the survivors' masks towards members that dropped out. */
+export function* droppedMaskKeys({
+	sid,
+	edges,
+	secrets,
+}: MaskRemoval): Generator<{ readonly survivor: PeerId; readonly gone: PeerId; readonly key: Uint8Array }> {
+	for (const { survivor, gone, seed } of edges) yield { survivor, gone, key: seed };
+	for (const { peer, secret, mates } of secrets) {
+		for (const [survivor, key] of pairSeeds(sid, secret, peer, mates)) yield { survivor, gone: peer, key };
+	}
+}

@@ -1,0 +1,282 @@
+/**
+ * Collects the opening of a decided sum and gives it to everybody. Whoever led the decision does it first; should it
+ * keep the opening to itself, any other participant of the session does the same.
+ */
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
+import type { PeerId } from "../../contract.ts";
+import type { Wait } from "../../wait.ts";
+import type { Sharing } from "../cohort/cohort.ts";
+import type { Participant } from "../participant/participant.ts";
+import type { Context } from "../runtime/context.ts";
+import type { Outbox } from "../runtime/outbox.ts";
+import { type Next, type Phase, Phases, type Waited } from "../runtime/phases.ts";
+import type { AggregationMessage, InputMeta, MessageOf, Proposed } from "../wire/messages.ts";
+import { CohortRecords } from "./cohortRecords.ts";
+import { Disclosure } from "./secretCollection.ts";
+import { encodeOpening } from "./secrets.ts";
+
+/** Timeouts of the reveal phase after which this node says that it cannot get the sum. It goes on trying. */
+const HOPELESS_TIMEOUTS = 6;
+
+/** What a member knows of a session: all of it, if it was its coordinator. */
+export interface KnownSession {
+	readonly sharing: Sharing;
+	readonly metas: readonly InputMeta[];
+}
+
+/** What the phases work on. */
+interface Collected {
+	readonly context: Context;
+	readonly participant: Participant;
+	readonly proposed: Proposed;
+	readonly records: CohortRecords;
+	/** Members answer by themselves when they hear of the decision. */
+	readonly isAwaited: boolean;
+}
+
+export class OpeningCollector {
+	readonly #phases: Phases;
+
+	/**
+	 * @param known undefined at who took no part: it can only ask the others for the outcome
+	 * @param isAwaited whether everybody sends this node what it may open without being asked
+	 */
+	constructor(
+		context: Context,
+		participant: Participant,
+		proposed: Proposed,
+		known: KnownSession | undefined,
+		isAwaited: boolean,
+		out: Outbox,
+	) {
+		this.#phases = new Phases(context, "open", () => {});
+		if (known === undefined) {
+			this.#phases.enter(new AskPhase(context, participant, proposed.origin.proposalHash), out);
+			return;
+		}
+		const records = new CohortRecords(context, proposed.proposal, known.sharing, known.metas);
+		const collected = { context, participant, proposed, records, isAwaited };
+		const whole = records.whole();
+		this.#phases.enter(
+			whole === undefined ? new RecordsPhase(collected) : new RevealPhase(collected, whole),
+			out,
+		);
+	}
+
+	get wait(): Wait | undefined {
+		return this.#phases.wait;
+	}
+
+	receive(from: PeerId, message: AggregationMessage, blob: Uint8Array | undefined, out: Outbox): void {
+		this.#phases.receive(from, message, blob, out);
+	}
+
+	expired(timerId: string, out: Outbox): boolean {
+		return this.#phases.expired(timerId, out);
+	}
+
+	connectionLost(out: Outbox): void {
+		this.#phases.advance(out);
+	}
+
+	/** What became of the sum is known: whoever still asks gets it from any participant. */
+	end(out: Outbox): void {
+		this.#phases.end(undefined, out);
+	}
+}
+
+/** Asks one member after another for the outcome. */
+class AskPhase implements Phase {
+	readonly step = "opening";
+	readonly #context: Context;
+	readonly #participant: Participant;
+	readonly #proposalHash: Uint8Array;
+	#asked = 0;
+
+	constructor(context: Context, participant: Participant, proposalHash: Uint8Array) {
+		this.#context = context;
+		this.#participant = participant;
+		this.#proposalHash = proposalHash;
+	}
+
+	missing(): readonly PeerId[] {
+		return [];
+	}
+
+	ask(): void {}
+
+	prompt(_again: boolean, out: Outbox): void {
+		const { members, self } = this.#context;
+		const there = this.#context.awaited(members.filter((member) => member !== self));
+		const next = there[this.#asked++ % there.length];
+		if (next !== undefined) out.send(next, { kind: "outcomeRequest", proposalHash: this.#proposalHash });
+	}
+
+	next(): Next {
+		return this.#participant.ended ? "ended" : undefined;
+	}
+}
+
+/** A participant of a sparse cohort knows its neighbours' keys and sharings only: the others' are asked for. */
+class RecordsPhase implements Phase {
+	readonly step = "opening";
+	readonly #collected: Collected;
+
+	constructor(collected: Collected) {
+		this.#collected = collected;
+	}
+
+	missing(): readonly PeerId[] {
+		return [];
+	}
+
+	ask(): void {}
+
+	prompt(_again: boolean, out: Outbox): void {
+		this.#collected.records.prompt(out);
+	}
+
+	receive(_from: PeerId, message: AggregationMessage): void {
+		if (message.kind === "records") this.#collected.records.take(message);
+	}
+
+	next(): Next {
+		const sharing = this.#collected.records.whole();
+		return sharing && new RevealPhase(this.#collected, sharing);
+	}
+}
+
+/** Survivors open their own seeds; for those that are silent, and for the dropped, their share holders do. */
+class RevealPhase implements Phase {
+	readonly step = "opening";
+	readonly inTurns = true;
+	readonly #collected: Collected;
+	readonly #disclosure: Disclosure;
+	#askedHolders = false;
+	#hopeless = false;
+
+	constructor(collected: Collected, sharing: Sharing) {
+		this.#collected = collected;
+		this.#disclosure = new Disclosure(collected.proposed, sharing);
+	}
+
+	missing(): readonly PeerId[] {
+		return this.#disclosure.silent();
+	}
+
+	ask(peer: PeerId, again: boolean, out: Outbox): void {
+		const { isAwaited, proposed, records } = this.#collected;
+		if (!again && isAwaited) return;
+		const evidence = records.evidenceFor(peer);
+		if (evidence !== undefined) out.send(peer, { kind: "collect", proposed, evidence });
+	}
+
+	prompt(again: boolean, out: Outbox): void {
+		if (again) this.#askHolders(out);
+	}
+
+	#askHolders(out: Outbox): void {
+		const { context, proposed } = this.#collected;
+		const { proposalHash } = proposed.origin;
+		this.#askedHolders = true;
+		for (const holder of context.members) {
+			const targets = this.#disclosure.wantedFrom(holder);
+			if (targets.length > 0) out.send(holder, { kind: "shareRequest", proposalHash, targets });
+			const edges = this.#disclosure.edgesWantedFrom(holder);
+			if (edges.length > 0) out.send(holder, { kind: "edgeRequest", proposalHash, targets: edges });
+		}
+		// A member that dropped out may be there again, and help itself.
+		for (const gone of this.#disclosure.lost()) this.ask(gone, true, out);
+	}
+
+	receive(from: PeerId, message: AggregationMessage, _blob: Uint8Array | undefined, out: Outbox): void {
+		if (message.kind === "reveal") this.#disclosure.reveal(message, from, out);
+		else if (message.kind === "shareReply") this.#disclosure.reply(message, from, out);
+		else if (message.kind === "edgeReply") this.#disclosure.edgeReply(message, from, out);
+		else if (message.kind === "ownEdges") this.#disclosure.ownEdges(message, from, out);
+	}
+
+	next(waited: Waited, out: Outbox): Next {
+		const { context, participant, proposed } = this.#collected;
+		const { proposalHash } = proposed.origin;
+		if (participant.ended) return "ended";
+		const settled = context.awaited(this.#disclosure.silent()).length === 0;
+		if (!settled && !this.#askedHolders) return undefined;
+		const opening = this.#disclosure.opening();
+		if (!("lacks" in opening)) {
+			if (participant.judge.sum(proposed.proposal.sumHash) === undefined) {
+				if (!this.#askedHolders) this.#askForSum(out);
+				return undefined;
+			}
+			const encoded = encodeOpening(context.graph, opening);
+			const brief = { kind: "opening" as const, proposalHash };
+			return new SpreadPhase(this.#collected, brief, encoded);
+		}
+		// A survivor that colludes with a dropped dealer keeps their edge closed: after one phase the dealer is convicted.
+		const conviction =
+			this.#disclosure.conviction ?? (waited.timeouts > 0 ? this.#disclosure.convictionOfDropped : undefined);
+		if (conviction !== undefined)
+			return new SpreadPhase(this.#collected, { kind: "conviction", proposalHash, ...conviction }, undefined);
+		if (!this.#askedHolders) this.#askHolders(out);
+		if (waited.timeouts >= HOPELESS_TIMEOUTS && !this.#hopeless) {
+			this.#hopeless = true;
+			participant.fail(`it lacks ${opening.lacks}`, out);
+		}
+		return undefined;
+	}
+
+	/** Whoever voted for the proposal holds its masked sum. */
+	#askForSum(out: Outbox): void {
+		const { context, proposed } = this.#collected;
+		const { sumHash } = proposed.proposal;
+		for (const member of context.members) out.send(member, { kind: "sumRequest", sumHash });
+	}
+}
+
+/** Gives the outcome to everybody: who has no part in the sum has its masked total all the same, having voted. */
+class SpreadPhase implements Phase {
+	readonly step = "opening";
+	readonly carriesVectors = true;
+	readonly #collected: Collected;
+	readonly #message: MessageOf<"opening"> | MessageOf<"conviction">;
+	readonly #encoded: Uint8Array | undefined;
+	readonly #silent: Set<PeerId>;
+
+	constructor(
+		collected: Collected,
+		message: MessageOf<"opening"> | MessageOf<"conviction">,
+		encoded: Uint8Array | undefined,
+	) {
+		this.#collected = collected;
+		this.#message = message;
+		this.#encoded = encoded;
+		this.#silent = new Set(collected.context.members);
+	}
+
+	missing(): readonly PeerId[] {
+		return [...this.#silent];
+	}
+
+	/** Who voted has judged the screening; a member that restarted since gets it with the repetition. */
+	ask(peer: PeerId, again: boolean, out: Outbox): void {
+		const { participant, proposed, records } = this.#collected;
+		const screening = again ? participant.screener.screeningOf(proposed.proposal) : undefined;
+		const message = this.#message;
+		if (again) {
+			const evidence = records.evidenceFor(peer);
+			if (evidence !== undefined) out.send(peer, { kind: "collect", proposed, evidence });
+		}
+		if (message.kind === "conviction") out.send(peer, message);
+		else out.send(peer, { ...message, screening }, this.#encoded);
+	}
+
+	receive(from: PeerId, message: AggregationMessage): void {
+		const { proposalHash } = this.#collected.proposed.origin;
+		if (message.kind === "done" && equalBytes(message.proposalHash, proposalHash)) this.#silent.delete(from);
+	}
+
+	next(waited: Waited): Next {
+		const all = this.#collected.context.awaited(this.missing()).length === 0;
+		return all || waited.timeouts > 0 ? "ended" : undefined;
+	}
+}

@@ -1,0 +1,418 @@
+/** Wire messages: canonical CBOR, every field bounded, every statement signed by its author. */
+import { z } from "zod";
+import { type Encodable, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import { PROJECTIONS } from "../../../crypto/masking/ringProjection.ts";
+import { SIGN_PROJECTIONS } from "../../../crypto/masking/signProjection.ts";
+import { SHORT_VECTOR_PROOF_BYTES } from "../../../crypto/proofs/shortVectorProof.ts";
+import {
+	MAX_HOLDERS,
+	MAX_PROOF_BYTES,
+	PART_SALT_BYTES,
+	SEALED_SHARE_BYTES,
+	SHARE_BYTES,
+	SHARE_LEAF_BYTES,
+	SHARE_SALT_BYTES,
+} from "../../../crypto/sharing/verifiableSharing.ts";
+import { decodeMessageOf } from "../../wire.ts";
+import { LENGTH_CLASSES } from "../tasks/normProof.ts";
+import { OWN_COMPUTATIONS, type PublicComputations } from "./computations.ts";
+import { MAX_COHORT, MAX_COMPLETE_COHORT, MAX_NEIGHBOURS } from "./limits.ts";
+import { canonical, carried } from "./statements.ts";
+
+/** The largest encoded message; vectors travel beside it as blobs. */
+export const MAX_MESSAGE_BYTES = 1024 * 1024;
+
+const bytesUpTo = (limit: number) =>
+	z.custom<Uint8Array>(
+		(value) => value instanceof Uint8Array && value.length <= limit,
+		`must be at most ${limit} bytes`,
+	);
+const bytes = (length: number) =>
+	z.custom<Uint8Array>(
+		(value) => value instanceof Uint8Array && value.length === length,
+		`must be ${length} bytes`,
+	);
+const hash = bytes(32);
+const peer = z.string().min(40).max(64);
+/** Sibling hashes in a tree over what was dealt, joined (crypto/primitives/merkle.ts). */
+const path = bytesUpTo(MAX_PROOF_BYTES);
+/** One bit for each of those who may contribute (memberSet.ts). */
+const members = bytesUpTo(MAX_COHORT / 8);
+/** A member's neighbourhood, itself included. */
+const perNeighbour = <T extends z.ZodType>(of: T) => z.array(of).max(MAX_NEIGHBOURS + 1);
+/** What is left out of a tree over the cohort (crypto/primitives/merkleSubset.ts). */
+const proof = z.array(hash).max(MAX_COHORT);
+/** A statement and its author's signature over domain, kind and every other field. */
+const signed = <K extends string, T extends z.ZodRawShape>(kind: K, fields: T) =>
+	z.strictObject({ kind: z.literal(kind), author: peer, ...fields, signature: bytes(64) });
+
+/** Phase 0: the author's keys for this session. */
+const advert = signed("advert", {
+	sidPre: hash,
+	maskKey: hash,
+	channelKey: hash,
+	/** Buffered rounds: the version of the model that its contribution was computed from. */
+	version: z.int().min(0).max(1_000_000).optional(),
+});
+/** Phase 0: the coordinator's commitment to one roster; two for one sidPre prove equivocation. */
+const rosterHeader = signed("roster", { sidPre: hash, rosterRoot: hash });
+/** Phase 1: the public part of a dealer's sharing; the root binds the sealed shares, too. */
+export const bundleSchema = signed("bundle", {
+	sid: hash,
+	root: hash,
+	seedCommitment: hash,
+	response: bytesUpTo(16 * MAX_HOLDERS),
+	/** 16 bytes for each of its mates, in the graph's order: shows that both ends hold one seed. */
+	edgeTags: bytesUpTo(16 * MAX_NEIGHBOURS),
+});
+/** Phase 1: the author could not verify its share of `dealer`. */
+const complaint = signed("complaint", { sid: hash, dealer: peer });
+/** Phase 1: the dealer's public answer to a complaint of `holder`. */
+const openedShare = signed("openedShare", {
+	sid: hash,
+	holder: peer,
+	share: bytes(SHARE_BYTES),
+	salt: bytes(SHARE_SALT_BYTES),
+	proof: path,
+});
+/** Phase 1: the coordinator's commitment to U2. */
+const shareSetHeader = signed("shareSet", { sid: hash, shareSetHash: hash });
+/**
+ * Phase 2: the author's masked input exists and was made for exactly this session and U2; where a part of
+ * every input is shown, this is the one.
+ */
+const meta = signed("input", {
+	sid: hash,
+	shareSetHash: hash,
+	inputHash: hash,
+	publicHash: hash.optional(),
+});
+/** Disputed edges that one screening resolves; those beyond leave both ends out. */
+export const MAX_DISPUTES = 256;
+
+/** Two places of members, 2 bytes each. */
+export const EDGE_BYTES = 4;
+/** Enough for every edge of a complete graph. On a ring, dozens of dealers with false tags can exceed it and fail the session. */
+const MAX_APART = 16_384;
+
+const perMember = <T extends z.ZodType>(of: T) => z.array(of).max(MAX_COMPLETE_COHORT);
+/** Between 2 and 3, where inputs are screened: the inputs that the public projections were drawn after. */
+const screenHeader = signed("screen", { sid: hash, commitment: hash });
+/** Of a vector in a statement: one more with a reputation. */
+const MAX_PROJECTIONS = SIGN_PROJECTIONS + 1;
+/**
+ * What the author says the projections of its masked input and of its masks are, packed like a vector; or commitments to
+ * those of its masks, with a proof that the input is short.
+ */
+const screenStatement = signed("statement", {
+	sid: hash,
+	commitment: hash,
+	input: bytesUpTo(4 * MAX_PROJECTIONS),
+	self: bytesUpTo(4 * MAX_PROJECTIONS),
+	/** Of the masks with its mates, in their order. */
+	mates: perMember(bytesUpTo(4 * MAX_PROJECTIONS)),
+	/** Which bound the proof is for (screening/normProof.ts). */
+	lengthClass: z
+		.int()
+		.min(0)
+		.max(LENGTH_CLASSES - 1)
+		.optional(),
+	/** Empty where the author has none: its input is too long. */
+	proof: bytesUpTo(SHORT_VECTOR_PROOF_BYTES).optional(),
+});
+const partOf = z.literal("input");
+/** All that the screening's outcome follows from. */
+const screening = z.strictObject({
+	metas: perMember(meta),
+	/** Drawn by the coordinator once the inputs were fixed. Screenings stored under protocol 2 have no nonces. */
+	nonce: hash.optional(),
+	statements: perMember(screenStatement),
+	/** Those whose statement is not about the input that the proposer holds: for it alone to know. */
+	leftOut: perMember(peer),
+	/** Seeds of edges whose ends disagree, opened by an end that was shown the other's statement. */
+	edges: z.array(z.strictObject({ low: peer, high: peer, seed: hash })).max(MAX_DISPUTES),
+});
+/** Phase 3: its proposer's signature under a proposal, so that nobody else can be named for it. */
+const proposalHeader = signed("proposal", { sidPre: hash, proposalHash: hash });
+/** Phase 3: linear fingerprints of the author's masked input. */
+const projection = signed("projection", {
+	proposalHash: hash,
+	/** Packed like a masked vector. */
+	packed: bytesUpTo(4 * PROJECTIONS),
+});
+/** Phase 4: what a survivor opens of its own. */
+const reveal = signed("reveal", { proposalHash: hash, seed: hash });
+
+/** Everything that a survivor set means; its hash is part of the value that is decided. */
+const proposal = z.strictObject({
+	/** Who summed the inputs; signs `origin`. */
+	proposer: peer,
+	rosterRoot: hash,
+	/** U2, and the root of the tree over its sharings: together the share set. */
+	cohort: members,
+	shareTree: hash,
+	/**
+	 * Edges within U2 that neither end masked, since their tags differ (cohort.ts): fixed here, so that an opening
+	 * gives the same sum whoever makes it.
+	 */
+	apart: bytesUpTo(EDGE_BYTES * MAX_APART),
+	/** U3, and the root of the tree over its signed inputs' hashes. */
+	survivors: members,
+	metaTree: hash,
+	sumHash: hash,
+	/** Hash of the screening that the survivors passed, where inputs are screened. */
+	screening: hash.optional(),
+});
+
+/** Signed metas of the survivors in a member's neighbourhood, and their place in the tree. */
+const evidenceSchema = (computations: PublicComputations) =>
+	z.strictObject({ metas: perNeighbour(carried<z.infer<typeof meta>>(meta, computations)), proof });
+
+const openedPart = z.strictObject({
+	target: peer,
+	part: z.enum(["seed", "maskKey"]),
+	index: z.int().min(1).max(MAX_HOLDERS),
+	value: hash,
+	partSalt: bytes(PART_SALT_BYTES),
+	others: z.tuple([hash, hash]),
+	proof: path,
+});
+
+const edgeSeeds = perNeighbour(z.strictObject({ peer, seed: hash }));
+
+const header = z.discriminatedUnion("kind", [rosterHeader, shareSetHeader, proposalHeader]);
+const proposed = z.strictObject({ proposal, origin: proposalHeader });
+
+/** Statements that are passed on travel as bytes (statements.ts); `computations` reads them. */
+function messageSchema(computations: PublicComputations) {
+	const evidence = evidenceSchema(computations);
+	const carriedAdvert = carried<z.infer<typeof advert>>(advert, computations);
+	const carriedBundle = carried<z.infer<typeof bundleSchema>>(bundleSchema, computations);
+	const carriedMeta = carried<z.infer<typeof meta>>(meta, computations);
+	return z.discriminatedUnion("kind", [
+		z.strictObject({ kind: z.literal("open"), sidPre: hash }),
+		z.strictObject({ kind: z.literal("keys"), advert: carriedAdvert }),
+		z.strictObject({
+			kind: z.literal("roster"),
+			header: rosterHeader,
+			members,
+			root: hash,
+			/** Of the receiver's neighbourhood. */
+			adverts: perNeighbour(carriedAdvert),
+			proof,
+		}),
+		z.strictObject({
+			kind: z.literal("bundle"),
+			bundle: carriedBundle,
+			/** What each holder gets, in the graph's order; zeros for one that is not in the roster. */
+			leaves: bytesUpTo(SHARE_LEAF_BYTES * MAX_HOLDERS),
+			sealed: bytesUpTo(SEALED_SHARE_BYTES * MAX_HOLDERS),
+		}),
+		z.strictObject({
+			kind: z.literal("shares"),
+			sid: hash,
+			/** How many dealers the receiver holds shares of, over all messages of this kind. */
+			dealers: z.int().min(0).max(MAX_NEIGHBOURS),
+			/** `sealed` is empty for a mate whose shares the receiver does not hold. */
+			dealt: perNeighbour(
+				z.strictObject({ bundle: carriedBundle, sealed: bytesUpTo(SEALED_SHARE_BYTES), path }),
+			),
+		}),
+		z.strictObject({ kind: z.literal("ack"), sid: hash, complaints: perNeighbour(complaint) }),
+		z.strictObject({ kind: z.literal("openRequest"), complaints: perNeighbour(complaint) }),
+		z.strictObject({ kind: z.literal("openShares"), opened: perNeighbour(openedShare) }),
+		z.strictObject({
+			kind: z.literal("shareSet"),
+			header: shareSetHeader,
+			cohort: members,
+			root: hash,
+			proof,
+			/** Answers to the receiver's complaints. */
+			opened: perNeighbour(openedShare),
+		}),
+		z.strictObject({ kind: z.literal("input"), meta: carriedMeta }),
+		z.strictObject({ kind: z.literal("receipt"), sid: hash }),
+		/** The author has no input for now: nobody who can do without needs to wait for one. */
+		z.strictObject({ kind: z.literal("absent"), sid: hash }),
+		/** Buffered rounds: the coordinator gave up, and these members held a seat without a usable input. */
+		z.strictObject({ kind: z.literal("idleSeats"), members }),
+		/** The blob is the part of the author's input that everybody may see. */
+		z.strictObject({ kind: z.literal("publicPart"), of: partOf, author: peer }),
+		z.strictObject({ kind: z.literal("publicPartRequest"), of: partOf, author: peer, hash }),
+		/**
+		 * Asks for a masked input once more: what its author says of it is in doubt, or somebody else's had to come out of
+		 * the sum. The hash is that of the proposal, or of the inputs that are screened.
+		 */
+		z.strictObject({ kind: z.literal("inputRequest"), proposalHash: hash }),
+		z.strictObject({ kind: z.literal("screen"), header: screenHeader, metas: perMember(meta), nonce: hash }),
+		z.strictObject({ kind: z.literal("statement"), statement: screenStatement }),
+		/** Shows the receiver the statements of mates that contradict its own. */
+		z.strictObject({ kind: z.literal("disputed"), statements: perMember(screenStatement) }),
+		z.strictObject({ kind: z.literal("edgeSeeds"), sid: hash, edges: edgeSeeds }),
+		/** With the masked sum. */
+		z.strictObject({
+			kind: z.literal("propose"),
+			proposed,
+			evidence,
+			screening: screening.optional(),
+			/** What a member outside the roster had written down with it before that came in a message of its own. */
+			session: z
+				.strictObject({ adverts: perNeighbour(carriedAdvert), bundles: perNeighbour(carriedBundle) })
+				.optional(),
+		}),
+		/** The author holds all that the proposal stands for, and finds it sound. */
+		z.strictObject({
+			kind: z.literal("judged"),
+			proposalHash: hash,
+			/** The author has its own secrets and its shares of others' on the disk. */
+			holds: z.boolean(),
+			projection: projection.optional(),
+		}),
+		/** The proposal was decided on: asks for what the receiver may open for it. */
+		z.strictObject({ kind: z.literal("collect"), proposed, evidence }),
+		z.strictObject({
+			kind: z.literal("reveal"),
+			reveal,
+			/** Shares of the mask keys of dropped members. */
+			parts: z.array(openedPart).max(MAX_HOLDERS),
+		}),
+		/** In place of an opening: a dealer's shares, opened, have another secret than it committed to. */
+		z.strictObject({
+			kind: z.literal("conviction"),
+			proposalHash: hash,
+			bundle: carriedBundle,
+			parts: z.array(openedPart).max(MAX_HOLDERS),
+			/** Where the secret is a dropped member's mask key: its advert, and that advert's place in the roster. */
+			listed: z.strictObject({ advert, members, root: hash, proof }).optional(),
+		}),
+		z.strictObject({ kind: z.literal("shareRequest"), proposalHash: hash, targets: perNeighbour(peer) }),
+		z.strictObject({
+			kind: z.literal("shareReply"),
+			sid: hash,
+			parts: z.array(openedPart).max(MAX_HOLDERS),
+		}),
+		/** Asks for seeds of edges to dropped members that shared another mask key than they advertised. */
+		z.strictObject({ kind: z.literal("edgeRequest"), proposalHash: hash, targets: perNeighbour(peer) }),
+		z.strictObject({ kind: z.literal("edgeReply"), sid: hash, edges: edgeSeeds }),
+		/** A dropped member's own seeds towards the survivors, where too few are left that hold shares of its mask key. */
+		z.strictObject({ kind: z.literal("ownEdges"), sid: hash, edges: edgeSeeds }),
+		/** Asks for adverts, sharings and signed inputs of members in the receiver's neighbourhood. */
+		z.strictObject({ kind: z.literal("recordsRequest"), targets: perNeighbour(peer) }),
+		z.strictObject({
+			kind: z.literal("records"),
+			adverts: perNeighbour(carriedAdvert),
+			bundles: perNeighbour(carriedBundle),
+			/** Of the survivors among them. */
+			metas: perNeighbour(carriedMeta),
+		}),
+		/** Asks for the outcome of the decided sum, if the receiver knows it. */
+		z.strictObject({ kind: z.literal("outcomeRequest"), proposalHash: hash }),
+		/** The opening travels as payload (opening/opening.ts). */
+		z.strictObject({ kind: z.literal("opening"), proposalHash: hash, screening: screening.optional() }),
+		/** The author knows what became of the decided sum. */
+		z.strictObject({ kind: z.literal("done"), proposalHash: hash }),
+		z.strictObject({ kind: z.literal("sumRequest"), sumHash: hash }),
+		z.strictObject({ kind: z.literal("sum"), sumHash: hash }),
+	]);
+}
+
+export const aggregationMessageSchema = messageSchema(OWN_COMPUTATIONS);
+const schemas = new WeakMap<PublicComputations, typeof aggregationMessageSchema>([
+	[OWN_COMPUTATIONS, aggregationMessageSchema],
+]);
+
+export type AggregationMessage = z.infer<typeof aggregationMessageSchema>;
+export type MessageOf<K extends AggregationMessage["kind"]> = Extract<AggregationMessage, { kind: K }>;
+export type Advert = z.infer<typeof advert>;
+export type RosterHeader = z.infer<typeof rosterHeader>;
+export type Bundle = z.infer<typeof bundleSchema>;
+export type Complaint = z.infer<typeof complaint>;
+export type OpenedShare = z.infer<typeof openedShare>;
+export type ShareSetHeader = z.infer<typeof shareSetHeader>;
+export type InputMeta = z.infer<typeof meta>;
+export type ProposalHeader = z.infer<typeof proposalHeader>;
+export type Projection = z.infer<typeof projection>;
+export type Reveal = z.infer<typeof reveal>;
+export type Proposal = z.infer<typeof proposal>;
+export type Proposed = z.infer<typeof proposed>;
+export type Evidence = z.infer<ReturnType<typeof evidenceSchema>>;
+export type ScreenHeader = z.infer<typeof screenHeader>;
+export type ScreenStatement = z.infer<typeof screenStatement>;
+export type Screening = z.infer<typeof screening>;
+export type Header = z.infer<typeof header>;
+export type OpenedPartMessage = z.infer<typeof openedPart>;
+
+/** What goes to many is encoded once. */
+const encodedMessages = new WeakMap<AggregationMessage, Uint8Array>();
+
+/** The message's bytes, which are not to be changed. */
+export function encodeMessage(message: AggregationMessage): Uint8Array {
+	const known = encodedMessages.get(message);
+	if (known !== undefined) return known;
+	const bytes = encodeCanonical(wireForm(message) as Encodable);
+	encodedMessages.set(message, bytes);
+	return bytes;
+}
+
+/**
+ * @param encoded not to be changed afterwards: long fields of the message are views of it
+ * @param computations what a simulation of many members shares among them; a node has none
+ * @throws AlthingError `aggregation.malformed` when the bytes are no message of this protocol.
+ */
+export function decodeMessage(
+	encoded: Uint8Array,
+	computations: PublicComputations = OWN_COMPUTATIONS,
+): AggregationMessage {
+	const schema = schemas.get(computations) ?? messageSchema(computations);
+	schemas.set(computations, schema);
+	return decodeMessageOf("aggregation", schema, encoded, MAX_MESSAGE_BYTES, "views");
+}
+
+/** The message with its carried statements as bytes. */
+function wireForm(message: AggregationMessage): object {
+	switch (message.kind) {
+		case "keys":
+			return { ...message, advert: canonical(message.advert) };
+		case "roster":
+			return { ...message, adverts: message.adverts.map(canonical) };
+		case "bundle":
+			return { ...message, bundle: canonical(message.bundle) };
+		case "shares":
+			return {
+				...message,
+				dealt: message.dealt.map((dealt) => ({ ...dealt, bundle: canonical(dealt.bundle) })),
+			};
+		case "input":
+			return { ...message, meta: canonical(message.meta) };
+		case "records":
+			return {
+				...message,
+				adverts: message.adverts.map(canonical),
+				bundles: message.bundles.map(canonical),
+				metas: message.metas.map(canonical),
+			};
+		case "propose": {
+			const { evidence, session } = message;
+			return {
+				...message,
+				evidence: { ...evidence, metas: evidence.metas.map(canonical) },
+				...(session === undefined
+					? {}
+					: {
+							session: {
+								adverts: session.adverts.map(canonical),
+								bundles: session.bundles.map(canonical),
+							},
+						}),
+			};
+		}
+		case "conviction":
+			return { ...message, bundle: canonical(message.bundle) };
+		case "collect": {
+			const { evidence } = message;
+			return { ...message, evidence: { ...evidence, metas: evidence.metas.map(canonical) } };
+		}
+		default:
+			return message;
+	}
+}

@@ -1,0 +1,201 @@
+/**
+ * The names everything in a session is bound to: hashes and derived keys.
+ *
+ * | symbol | here |
+ * |-|-|
+ * | sidPre | {@link preliminarySessionId}: job, round, iteration, model, config, parameters |
+ * | sid | {@link sessionId}: sidPre and the roster |
+ * | s_uv, K_uv | {@link pairSeeds}, {@link channelKeys} |
+ * | cb | {@link seedCommitment} |
+ */
+
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import { type Column, columnOf, rowOf } from "../../../crypto/encoding/columns.ts";
+import type { ModulusBits } from "../../../crypto/masking/ringPacking.ts";
+import { hashFields, sha256 } from "../../../crypto/primitives/hash.ts";
+import { agree, deriveKey } from "../../../crypto/primitives/keyAgreement.ts";
+import type { PeerId } from "../../contract.ts";
+import type { Electorate } from "../../decision/index.ts";
+import type { CohortParameters } from "../cohort/cohortParameters.ts";
+
+/** Version of the wire format and of every derivation below. */
+export const DOMAIN = "althing/aggregation/4";
+
+const HASH_BYTES = 32;
+const KEY_BYTES = 32;
+
+export interface SessionParameters {
+	readonly federationId: string;
+	readonly jobId: string;
+	readonly round: number;
+	/** Of the decision on the round's sum: each has a session of its own. */
+	readonly iteration: number;
+	readonly modelHash: Uint8Array;
+	readonly configHash: Uint8Array;
+	readonly electorate: Electorate;
+	/** Who may contribute; the whole electorate where absent. */
+	readonly selected?: readonly PeerId[] | undefined;
+	readonly minimumSurvivors: number;
+	/** Who holds shares of whom and is masked against whom; follows from the numbers of members. */
+	readonly cohort: CohortParameters;
+	/** 32 bytes that order the members of a sparse cohort. */
+	readonly graphSeed: Uint8Array;
+	readonly length: number;
+	readonly modulusBits: ModulusBits;
+	readonly publicBytes?: number | undefined;
+}
+
+/** sidPre: 32 bytes. Peers that were given another model or other parameters get another one. */
+export function preliminarySessionId(p: SessionParameters): Uint8Array {
+	const electorate = encodeCanonical([...p.electorate.members]);
+	return hashFields(
+		`${DOMAIN}/pre`,
+		p.federationId,
+		p.jobId,
+		p.round,
+		p.iteration,
+		p.modelHash,
+		p.configHash,
+		electorate,
+		p.electorate.corruption,
+		p.selected === undefined ? electorate : encodeCanonical([...p.selected]),
+		p.minimumSurvivors,
+		encodeCanonical({ ...p.cohort }),
+		p.cohort.graph === "ring" ? p.graphSeed : "",
+		// Empty in every session: a round that is under way while a node is upgraded keeps its name.
+		encodeCanonical(null),
+		p.length,
+		p.modulusBits,
+		p.publicBytes ?? 0,
+	);
+}
+
+/** sid: 32 bytes. */
+export function sessionId(sidPre: Uint8Array, rosterRoot: Uint8Array): Uint8Array {
+	return hashFields(`${DOMAIN}/sid`, sidPre, rosterRoot);
+}
+
+/** What a dealer's shares are bound to. */
+export function sharingContext(sid: Uint8Array, dealer: PeerId): Uint8Array {
+	return hashFields(`${DOMAIN}/sharing`, sid, dealer);
+}
+
+/** {@link sharingContext} of each. */
+export function sharingContexts(sid: Uint8Array, dealers: readonly PeerId[]): Column {
+	return columnOf(
+		dealers.map((dealer) => sharingContext(sid, dealer)),
+		HASH_BYTES,
+	);
+}
+
+/** What each share is sealed with beside its key: of one dealer for several holders, or of several for one. */
+export function sealedData(
+	sid: Uint8Array,
+	dealer: PeerId | readonly PeerId[],
+	holder: PeerId | readonly PeerId[],
+): Column {
+	const hashes = [dealer]
+		.flat()
+		.flatMap((from) => [holder].flat().map((to) => hashFields(`${DOMAIN}/sealed`, sid, from, to)));
+	return columnOf(hashes, HASH_BYTES);
+}
+
+/** cb: commits a dealer to its self seed b_u. */
+export function seedCommitment(sid: Uint8Array, dealer: PeerId, seed: Uint8Array): Uint8Array {
+	return hashFields(`${DOMAIN}/b`, sid, dealer, seed);
+}
+
+/**
+ * s_uv towards each mate, in their order: 32 bytes, the same for both ends; the AES-256 key of their mask, from whose hash
+ * commitments to it are blinded.
+ * @throws AlthingError `crypto.low_order`
+ */
+export function pairSeeds(
+	sid: Uint8Array,
+	maskSecret: Uint8Array,
+	own: PeerId,
+	mates: readonly { readonly peer: PeerId; readonly maskKey: Uint8Array }[],
+): Map<PeerId, Uint8Array> {
+	const derived = mates.map(({ peer, maskKey }) =>
+		deriveKey(agree(maskSecret, maskKey), sid, purposeOf("mask", own, peer)),
+	);
+	// In one buffer, they reach a worker thread as one copy.
+	const seeds = columnOf(derived, KEY_BYTES);
+	for (const seed of derived) seed.fill(0);
+	return new Map(mates.map(({ peer }, i) => [peer, rowOf(seeds, i)]));
+}
+
+/** The same at both ends. */
+function purposeOf(key: "mask" | "share", own: PeerId, other: PeerId): string {
+	return own < other ? `${DOMAIN} ${key} ${own} ${other}` : `${DOMAIN} ${key} ${other} ${own}`;
+}
+
+/** Keys of 32 bytes that seal exactly one share each. */
+export interface ChannelKeys {
+	/** K_uv: from the own end to the other. */
+	readonly sealing: Uint8Array;
+	/** K_vu: from the other end to the own. */
+	readonly opening: Uint8Array;
+}
+
+/**
+ * With each of the others, in their order. One derivation serves both directions.
+ * @param sharedSecrets of their channel keys ({@link agree})
+ */
+export function channelKeys(
+	sid: Uint8Array,
+	sharedSecrets: readonly Uint8Array[],
+	own: PeerId,
+	others: readonly PeerId[],
+): ChannelKeys[] {
+	return others.map((other, i) => {
+		const both = deriveKey(
+			sharedSecrets[i] as Uint8Array,
+			sid,
+			purposeOf("share", own, other),
+			2 * KEY_BYTES,
+		);
+		const [fromLow, fromHigh] = [both.subarray(0, KEY_BYTES), both.subarray(KEY_BYTES)];
+		return own < other ? { sealing: fromLow, opening: fromHigh } : { sealing: fromHigh, opening: fromLow };
+	});
+}
+
+/** 16 public bytes by which both ends of an edge show that they hold the same seed. */
+export function edgeTag(sid: Uint8Array, seed: Uint8Array): Uint8Array {
+	return hashFields(`${DOMAIN}/edge`, sid, seed).slice(0, 16);
+}
+
+/** {@link edgeTag} of each. */
+export function edgeTags(sid: Uint8Array, seeds: readonly Uint8Array[]): Column {
+	return columnOf(
+		seeds.map((seed) => edgeTag(sid, seed)),
+		16,
+	);
+}
+
+const SELF_MASK = `${DOMAIN} self mask`;
+
+/** AES-256 key of the mask expanded from a self seed, which is committed to and feeds the beacon besides. */
+export function selfMaskKey(sid: Uint8Array, seed: Uint8Array): Uint8Array {
+	return deriveKey(seed, sid, SELF_MASK);
+}
+
+/** {@link selfMaskKey} of each seed of 32 bytes. */
+export function selfMaskKeysOf(sid: Uint8Array, seeds: readonly Uint8Array[]): Uint8Array[] {
+	return seeds.map((seed) => selfMaskKey(sid, seed));
+}
+
+/** Seed of the projections: known only once every masked input is committed in the proposal. */
+export function projectionSeed(proposalHash: Uint8Array): Uint8Array {
+	return hashFields(`${DOMAIN}/projection`, proposalHash);
+}
+
+/** Hash of a packed vector as it travels. */
+export function vectorHash(packed: Uint8Array): Uint8Array {
+	return sha256(packed);
+}
+
+/** 32 bytes from all opened self seeds, in survivor order: no single survivor could choose it. */
+export function beaconOf(sid: Uint8Array, seeds: readonly Uint8Array[]): Uint8Array {
+	return hashFields(`${DOMAIN}/beacon`, sid, ...seeds);
+}
