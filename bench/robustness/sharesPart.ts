@@ -4,13 +4,13 @@ import type { Circuit } from "../../src/techniques/mpc/circuit.ts";
 import { CircuitBuilder } from "../../src/techniques/mpc/circuitBuilder.ts";
 import { PartyHost, type Turn } from "../../src/techniques/mpc/execution/host.ts";
 import { readResult } from "../../src/techniques/mpc/result.ts";
+import { planSharedRounds } from "../../src/techniques/training/plan/sharedRounds.ts";
 import {
 	type LocalVectors,
 	type Opened,
 	SHARED_RULES,
 } from "../../src/techniques/training/robustness/shares/sharedRule.ts";
 import { mean } from "../../src/techniques/training/robustness/vectors.ts";
-import { planSharedRounds } from "../../src/techniques/training/shares/sharedRounds.ts";
 import type { Cell, Table } from "../bench.ts";
 
 type RuleName = keyof typeof SHARED_RULES;

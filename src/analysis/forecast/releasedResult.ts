@@ -10,10 +10,10 @@ import {
 	Z_95,
 } from "../../learning/measures/shares.ts";
 import type { FinalEvaluationPlan } from "../../techniques/training/evaluation/finalEvaluation.ts";
-import { figureVariance } from "../../techniques/training/local/figures.ts";
 import { HELD_OUT_FRACTION } from "../../techniques/training/local/localData.ts";
 import { planTraining } from "../../techniques/training/plan/plan.ts";
 import { errorOf } from "../../techniques/training/release/labelUnit.ts";
+import { figureVariance } from "../../techniques/training/release/metricPacking.ts";
 import { FIGURES, planTrees } from "../../techniques/trees/job/treePlan.ts";
 import { type SimulatedJob, trainsTrees } from "../simulation/simulatedJob.ts";
 

@@ -5,7 +5,7 @@ import { epsilonBounds } from "../../privacy/accounting/accountant.ts";
 import { roundEvent } from "../../privacy/accounting/calibration.ts";
 import { selfComposed } from "../../privacy/accounting/events.ts";
 import { accountedDelta } from "../../privacy/slack.ts";
-import { privateLocalSteps } from "../../techniques/training/plan/localNoisePlan.ts";
+import { privateLocalSteps } from "../../techniques/training/plan/noise/localNoisePlan.ts";
 import { type SimulatedJob, trainsTrees } from "../simulation/simulatedJob.ts";
 
 /** Those that can be chosen freely at a given epsilon. */

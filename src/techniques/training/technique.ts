@@ -17,8 +17,8 @@ import type { ChargeView } from "../../privacy/budget/charges.ts";
 import { trainingDisclosure } from "./disclosure.ts";
 import { isFinalEvaluation, protocolRounds, withFinalEvaluation } from "./evaluation/evaluationBudget.ts";
 import { FINAL_RING, finalMechanism } from "./evaluation/finalEvaluation.ts";
-import { gossipDegree } from "./gossip/gossipChoice.ts";
 import type { GossipPlan } from "./gossip/gossipPlan.ts";
+import { gossipDegree } from "./job/gossipChoice.ts";
 import {
 	type JobSpec,
 	jobSpecHash,
@@ -44,12 +44,12 @@ import {
 } from "./plan/plan.ts";
 import { fitsPublicBatch } from "./plan/recordReach.ts";
 import { requireScreeningRoom } from "./plan/screeningRoom.ts";
+import { type SharedPlan, type SharedRounds, sharedChoiceOf } from "./plan/sharedRounds.ts";
 import { bufferOf } from "./release/bufferedRounds.ts";
 import { publicBytesOf } from "./release/clearUpdate.ts";
 import { decodeGlobalState, encodeGlobalState, initialState } from "./release/globalState.ts";
 import { isScreened, screeningRules } from "./release/robustUpdate.ts";
 import { contributorsOf } from "./selection/cohort.ts";
-import { type SharedPlan, type SharedRounds, sharedChoiceOf } from "./shares/sharedRounds.ts";
 
 export const training: Technique<JobSpec, ResolvedJobSpec, TrainingPlan> = {
 	name: "federated_learning",

@@ -32,15 +32,15 @@ import type { LocalData } from "./local/localData.ts";
 import { decodeLocalState, encodeLocalState, type LocalState, NEW_SITE } from "./local/localState.ts";
 import { reportLoss } from "./plan/lossReports.ts";
 import { commonParameterCount, type TrainingPlan } from "./plan/plan.ts";
+import type { ApplySharedTask, SharedTasks, ShareUpdateTask } from "./plan/sharedRounds.ts";
 import { finishContribution, withoutShares } from "./release/bufferedRounds.ts";
 import { encodePublicPart } from "./release/clearUpdate.ts";
 import { decodeGlobalState, encodeGlobalState, encodeGlobalStateInto } from "./release/globalState.ts";
 import { largestErrorOf } from "./release/labelUnit.ts";
 import { applyRelease } from "./release/release.ts";
 import { isScreened, siteNormBound } from "./release/robustUpdate.ts";
+import { sharedInputs, sharedResult } from "./release/sharedUpdate.ts";
 import type { LocalVectors } from "./robustness/shares/sharedRule.ts";
-import type { ApplySharedTask, SharedTasks, ShareUpdateTask } from "./shares/sharedRounds.ts";
-import { sharedInputs, sharedResult } from "./shares/sharedUpdate.ts";
 
 type Job = LocalJob<ResolvedJobSpec, TrainingPlan>;
 

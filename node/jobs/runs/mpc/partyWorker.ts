@@ -6,8 +6,8 @@ import type { EncryptedSetting } from "../../../../src/techniques/homomorphic/re
 import { type ComputingHost, PartyHost, type Turn } from "../../../../src/techniques/mpc/execution/host.ts";
 import { partyHost } from "../../../../src/techniques/mpc/plan.ts";
 import type { ResolvedMpcJob } from "../../../../src/techniques/mpc/specification.ts";
+import type { SharedRounds } from "../../../../src/techniques/training/plan/sharedRounds.ts";
 import { SHARED_RULES } from "../../../../src/techniques/training/robustness/shares/sharedRule.ts";
-import type { SharedRounds } from "../../../../src/techniques/training/shares/sharedRounds.ts";
 import { serveTasks } from "../../../workers/serveTasks.ts";
 
 /** Names the computation, since a thread that crashed is followed by one that knows nothing. */

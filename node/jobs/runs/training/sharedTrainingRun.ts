@@ -24,7 +24,7 @@ import {
 	placesFor,
 	type SharedPlan,
 	withoutSites,
-} from "../../../../src/techniques/training/shares/sharedRounds.ts";
+} from "../../../../src/techniques/training/plan/sharedRounds.ts";
 import type { Packet } from "../../../network/port.ts";
 import type { SettledRound } from "../../tasks/localStates.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";

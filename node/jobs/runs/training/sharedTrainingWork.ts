@@ -7,7 +7,7 @@ import {
 	roundsIn,
 } from "../../../../protocols/mpc/index.ts";
 import type { ChargeView } from "../../../../src/privacy/budget/charges.ts";
-import type { SharedPlan, SharedTasks } from "../../../../src/techniques/training/shares/sharedRounds.ts";
+import type { SharedPlan, SharedTasks } from "../../../../src/techniques/training/plan/sharedRounds.ts";
 import type { WorkerPool } from "../../../workers/workerPool.ts";
 import type { SettledRound } from "../../tasks/localStates.ts";
 import type { ChargedJob, LocalWork, WorkerTasks } from "../../tasks/localWork.ts";

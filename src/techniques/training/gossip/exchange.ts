@@ -2,10 +2,10 @@
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import { allFinite } from "../../../learning/finite.ts";
 import { float32FromBytes } from "../../../learning/littleEndian.ts";
+import { mixingRadius } from "../job/gossipChoice.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import type { TrainingPlan } from "../plan/plan.ts";
 import { decodeGlobalState, encodeGlobalState } from "../release/globalState.ts";
-import { mixingRadius } from "./gossipChoice.ts";
 import { mix } from "./mixing.ts";
 
 export interface Exchange {

@@ -17,20 +17,20 @@ import {
 } from "../../../jobs/commonKeys.ts";
 import { described, describedData } from "../../../jobs/describedRecords.ts";
 import { checkSpecification, readSpecification } from "../../../jobs/specificationText.ts";
-import { gossipContradiction } from "../gossip/gossipChoice.ts";
+import { sharedContradiction } from "../plan/sharedRounds.ts";
 import { scheduleContradiction } from "../release/bufferedRounds.ts";
 import { weighsAlike } from "../release/robustUpdate.ts";
 import { robustnessContradiction, robustnessSchema } from "../robustness/robustnessChoice.ts";
 import { selectionContradiction, selectionSchema } from "../selection/selectionChoice.ts";
-import { sharedContradiction } from "../shares/sharedRounds.ts";
 import { cohortTreeContradiction } from "./cohortTreeChoice.ts";
 import { compressionContradiction, compressionSchema } from "./compressionChoice.ts";
-import { contributionTimeContradiction, contributionTimeoutMs } from "./contributionTime.ts";
 import { robustnessGap, robustnessOf, withRobustness } from "./defaultRobustness.ts";
+import { gossipContradiction } from "./gossipChoice.ts";
 import { modelChoiceSchema } from "./modelChoice.ts";
 import { personalizationContradiction, personalizationSchema } from "./personalizationChoice.ts";
 import { contradiction, privacySchema } from "./privacyChoice.ts";
 import { withoutRetiredOptions } from "./retiredOptions.ts";
+import { contributionTimeContradiction, contributionTimeoutMs } from "./scheduleChoice.ts";
 import { statisticsContradiction } from "./statisticsChoice.ts";
 import { trainingContradiction, trainingSchema } from "./trainingChoice.ts";
 

@@ -4,7 +4,7 @@ import { z } from "zod";
 import type { LocalTrainingPlan } from "../../../learning/localTraining.ts";
 import type { OptimizerSettings } from "../../../learning/optimizer.ts";
 import { finalEvaluationShare } from "../evaluation/evaluationBudget.ts";
-import { gossipSchema } from "../gossip/gossipChoice.ts";
+import { gossipSchema } from "./gossipChoice.ts";
 
 export const trainingSchema = z.strictObject({
 	algorithm: z

@@ -16,20 +16,20 @@ import { roundAtRandom } from "../../../privacy/stochasticRounding.ts";
 import { forEachBlock, valuesOf, whole } from "../../../privacy/values.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { requireNoRetiredOptions } from "../job/retiredOptions.ts";
-import { localStepNoise } from "../plan/localNoisePlan.ts";
+import { localStepNoise } from "../plan/noise/localNoisePlan.ts";
 import { evaluatesCurve, METRICS, noiseLevelOf, type RoundNoise, type TrainingPlan } from "../plan/plan.ts";
+import { rootDataOf } from "../plan/rootData.ts";
 import { clearChoiceOf, encodePublicPart } from "../release/clearUpdate.ts";
 import type { GlobalState } from "../release/globalState.ts";
 import { errorOf } from "../release/labelUnit.ts";
+import { putFigures, withinRoom } from "../release/metricPacking.ts";
 import { robustUpdate } from "../release/robustUpdate.ts";
 import { roundCompression } from "../release/roundCompression.ts";
 import type { OwnLoop } from "./attachedTrainer.ts";
-import { putFigures, withinRoom } from "./figures.ts";
 import type { LocalData } from "./localData.ts";
 import { type LocalState, NEW_SITE } from "./localState.ts";
 import { modelHere, plainSteps, type Site, siteSteps } from "./localSteps.ts";
 import { finishedPersonal, personalRound } from "./personalModel.ts";
-import { rootDataOf } from "./rootData.ts";
 import type { StreamedRound } from "./streamedRound.ts";
 import {
 	clientUpdate,

@@ -21,9 +21,9 @@ import { recordRate } from "../job/privacyChoice.ts";
 import { usesAllRecords } from "../job/statisticsChoice.ts";
 import { isScreened } from "../release/robustUpdate.ts";
 import { REPORTED_INTEGERS, type ReportPlan } from "./lossReports.ts";
+import { PROOF_TAIL } from "./noise/sharedNoiseBound.ts";
 import { evaluatesCurve, type TrainingPlan } from "./plan.ts";
 import { SAMPLE_TAIL } from "./recordReach.ts";
-import { PROOF_TAIL } from "./sharedNoiseBound.ts";
 
 /** What a site charges before its contribution to a round leaves; nothing for a job without privacy. */
 export function trainingCharges(

@@ -28,7 +28,6 @@ import { usesAllRecords } from "../job/statisticsChoice.ts";
 import { publicValuesOf } from "../release/clearUpdate.ts";
 import { requireReputable } from "../release/reputationUpdate.ts";
 import { isScreened, requireScreenable, SCREENED_ROOM } from "../release/robustUpdate.ts";
-import { planSharedRounds, type SharedRounds, sharedChoiceOf } from "../shares/sharedRounds.ts";
 import { type AllocationState, levelIn, type NoiseAllocation } from "./adaptiveNoise.ts";
 import { boundedWeightOf } from "./boundedWeight.ts";
 import {
@@ -38,11 +37,12 @@ import {
 	hashedCompression,
 	planCompression,
 } from "./compressionPlan.ts";
-import { planLocalNoise } from "./localNoisePlan.ts";
 import { planReports, type ReportPlan } from "./lossReports.ts";
-import { withRoomForBound } from "./sharedNoiseBound.ts";
-import { planSharedNoise } from "./sharedNoisePlan.ts";
-import { planWithoutNoise } from "./unprotectedPlan.ts";
+import { planLocalNoise } from "./noise/localNoisePlan.ts";
+import { withRoomForBound } from "./noise/sharedNoiseBound.ts";
+import { planSharedNoise } from "./noise/sharedNoisePlan.ts";
+import { planWithoutNoise } from "./noise/unprotectedPlan.ts";
+import { planSharedRounds, type SharedRounds, sharedChoiceOf } from "./sharedRounds.ts";
 import { type UpdateLayout, updateLayoutOf } from "./updateLayout.ts";
 
 /**

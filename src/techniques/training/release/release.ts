@@ -6,7 +6,6 @@ import { applyGradient } from "../../../learning/optimizer.ts";
 import { decodeRound } from "../../../privacy/correlatedNoise/decoder.ts";
 import { decodedValues } from "../../../privacy/fixedPoint.ts";
 import { part, type Values, valueAt, valuesOf, whole } from "../../../privacy/values.ts";
-import { curvePoint } from "../evaluation/curve.ts";
 import type { RoundMetrics } from "../evaluation/metrics.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { type ClusterPhase, clusterPhase } from "../job/personalizationChoice.ts";
@@ -14,18 +13,19 @@ import { requireNoRetiredOptions } from "../job/retiredOptions.ts";
 import { placeShared } from "../job/sharedParameters.ts";
 import { appendsSums } from "../job/statisticsChoice.ts";
 import { optimizerOf } from "../job/trainingChoice.ts";
-import { takeFigures } from "../local/figures.ts";
 import { LOSS_UNIT, MAX_STEPS, variateUnit } from "../local/localSteps.ts";
 import { allocationAfter } from "../plan/adaptiveNoise.ts";
 import { boundedWeightOf, weightedDivisor } from "../plan/boundedWeight.ts";
 import { noiseLevelOf, type TrainingPlan } from "../plan/plan.ts";
-import { keptOfShared } from "../shares/sharedUpdate.ts";
 import { withAppendedSum } from "./appendedSums.ts";
 import { clearChoiceOf, robustMean } from "./clearUpdate.ts";
+import { curvePoint } from "./curve.ts";
 import type { GlobalState } from "./globalState.ts";
+import { takeFigures } from "./metricPacking.ts";
 import { reputationAfter } from "./reputationUpdate.ts";
 import { isScreened, normBoundAfter, siteNormBound } from "./robustUpdate.ts";
 import { type RoundCompression, roundCompression } from "./roundCompression.ts";
+import { keptOfShared } from "./sharedUpdate.ts";
 
 export function applyRelease(
 	input: OpenedSum & {

@@ -14,7 +14,7 @@ import {
 import { describedData } from "../../../jobs/describedRecords.ts";
 import { finalEvaluationShare } from "../../training/evaluation/evaluationBudget.ts";
 import { cohortTreeContradiction } from "../../training/job/cohortTreeChoice.ts";
-import { contributionTimeContradiction, contributionTimeoutMs } from "../../training/job/contributionTime.ts";
+import { contributionTimeContradiction, contributionTimeoutMs } from "../../training/job/scheduleChoice.ts";
 import { selectionContradiction, selectionSchema } from "../../training/selection/selectionChoice.ts";
 
 export { isTreeJob, TREE_KINDS } from "./treeKinds.ts";

@@ -1,18 +1,18 @@
 /** The plan of a job whose sites add all their noise themselves, in private local steps. */
 
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { Participation } from "../../../jobs/participation.ts";
-import { calibrateNoiseMultiplier } from "../../../privacy/accounting/calibration.ts";
-import { type EncodingPlan, planEncoding } from "../../../privacy/fixedPoint.ts";
-import { sigmaFor } from "../../../privacy/integerNoise.ts";
-import { largestNoiseMultiplier } from "../../../privacy/noiseShares.ts";
-import { MAX_SIGMA } from "../../../privacy/samplers/tableGaussian.ts";
-import { accountedDelta } from "../../../privacy/slack.ts";
-import { divideEvaluationBudget } from "../evaluation/evaluationBudget.ts";
-import type { ResolvedJobSpec } from "../job/jobSpec.ts";
-import type { PrivacyChoice } from "../job/privacyChoice.ts";
-import { METRICS, type PlanOutline, plannedEvaluations, type TrainingPlan } from "./plan.ts";
-import { reachOfRecord } from "./recordReach.ts";
+import { AlthingError } from "../../../../../crypto/error.ts";
+import type { Participation } from "../../../../jobs/participation.ts";
+import { calibrateNoiseMultiplier } from "../../../../privacy/accounting/calibration.ts";
+import { type EncodingPlan, planEncoding } from "../../../../privacy/fixedPoint.ts";
+import { sigmaFor } from "../../../../privacy/integerNoise.ts";
+import { largestNoiseMultiplier } from "../../../../privacy/noiseShares.ts";
+import { MAX_SIGMA } from "../../../../privacy/samplers/tableGaussian.ts";
+import { accountedDelta } from "../../../../privacy/slack.ts";
+import { divideEvaluationBudget } from "../../evaluation/evaluationBudget.ts";
+import type { ResolvedJobSpec } from "../../job/jobSpec.ts";
+import type { PrivacyChoice } from "../../job/privacyChoice.ts";
+import { METRICS, type PlanOutline, plannedEvaluations, type TrainingPlan } from "../plan.ts";
+import { reachOfRecord } from "../recordReach.ts";
 import { FINE_GRID, withSiteEncoding } from "./unprotectedPlan.ts";
 
 /** A round that takes longer than this is none. */

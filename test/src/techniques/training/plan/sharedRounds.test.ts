@@ -3,14 +3,14 @@ import { describe, expect, it } from "vitest";
 import { sha256 } from "../../../../../crypto/primitives/hash.ts";
 import { float32ToBytes } from "../../../../../src/learning/littleEndian.ts";
 import { planTraining } from "../../../../../src/techniques/training/plan/plan.ts";
-import { initialState } from "../../../../../src/techniques/training/release/globalState.ts";
-import type { SHARED_RULES } from "../../../../../src/techniques/training/robustness/shares/sharedRule.ts";
 import {
 	placesFor,
 	planSharedRounds,
 	withoutSites,
-} from "../../../../../src/techniques/training/shares/sharedRounds.ts";
-import { sharedInputs, sharedResult } from "../../../../../src/techniques/training/shares/sharedUpdate.ts";
+} from "../../../../../src/techniques/training/plan/sharedRounds.ts";
+import { initialState } from "../../../../../src/techniques/training/release/globalState.ts";
+import { sharedInputs, sharedResult } from "../../../../../src/techniques/training/release/sharedUpdate.ts";
+import type { SHARED_RULES } from "../../../../../src/techniques/training/robustness/shares/sharedRule.ts";
 import { digitsJob } from "../federation.ts";
 
 const HASH = new Uint8Array(32);

@@ -1,9 +1,10 @@
 /** The points of a network's learning curve, from the figures that are summed beside each round's update. */
+
+import { metricsOf, type RoundMetrics } from "../evaluation/metrics.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
-import { figureVariance } from "../local/figures.ts";
 import { evaluatesCurve, type RoundNoise, type TrainingPlan } from "../plan/plan.ts";
 import { errorOf, largestErrorOf } from "../release/labelUnit.ts";
-import { metricsOf, type RoundMetrics } from "./metrics.ts";
+import { figureVariance } from "./metricPacking.ts";
 
 interface SummedFigures {
 	readonly round: number;

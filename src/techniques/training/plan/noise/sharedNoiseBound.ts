@@ -3,12 +3,12 @@
  * which is most of it. Nothing may be told of such a vector but that it keeps to the bound, and that it does so has to be
  * certain: an honest one that did not would tell of its records.
  */
-import { AlthingError } from "../../../../crypto/error.ts";
-import { isModulusBits } from "../../../../crypto/masking/ringPacking.ts";
-import { largestProjectedNorm } from "../../../../crypto/masking/signProjection.ts";
-import type { ResolvedJobSpec } from "../job/jobSpec.ts";
-import type { TrainingPlan } from "./plan.ts";
-import { largestSample } from "./recordReach.ts";
+import { AlthingError } from "../../../../../crypto/error.ts";
+import { isModulusBits } from "../../../../../crypto/masking/ringPacking.ts";
+import { largestProjectedNorm } from "../../../../../crypto/masking/signProjection.ts";
+import type { ResolvedJobSpec } from "../../job/jobSpec.ts";
+import type { TrainingPlan } from "../plan.ts";
+import { largestSample } from "../recordReach.ts";
 
 /**
  * Standard deviations beyond sqrt(d) of them, which a share of d values is longer than with exp(-16^2 / 2) at most: squares

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
-import { withinRoom } from "../../../../../src/techniques/training/local/figures.ts";
+import { withinRoom } from "../../../../../src/techniques/training/release/metricPacking.ts";
 
 const UNIT = 0.25;
 const plan = {

@@ -1,11 +1,11 @@
 /** The plan of a job without differential privacy: masks alone, and a grid fine enough for small updates. */
 
-import type { Participation } from "../../../jobs/participation.ts";
-import { type EncodingPlan, planEncoding } from "../../../privacy/fixedPoint.ts";
-import { divideEvaluationBudget } from "../evaluation/evaluationBudget.ts";
-import type { ResolvedJobSpec } from "../job/jobSpec.ts";
-import { isScreened } from "../release/robustUpdate.ts";
-import { planLimbs, planQuantization } from "./compressionPlan.ts";
+import type { Participation } from "../../../../jobs/participation.ts";
+import { type EncodingPlan, planEncoding } from "../../../../privacy/fixedPoint.ts";
+import { divideEvaluationBudget } from "../../evaluation/evaluationBudget.ts";
+import type { ResolvedJobSpec } from "../../job/jobSpec.ts";
+import { isScreened } from "../../release/robustUpdate.ts";
+import { planLimbs, planQuantization } from "../compressionPlan.ts";
 import {
 	laidOut,
 	METRICS,
@@ -13,7 +13,7 @@ import {
 	type PlanOutline,
 	plannedEvaluations,
 	type TrainingPlan,
-} from "./plan.ts";
+} from "../plan.ts";
 
 /**
  * Where the parameters carry no shares of noise the grid is as fine as the modulus permits, so that

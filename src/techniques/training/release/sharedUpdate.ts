@@ -1,6 +1,7 @@
 /** What a site shares of its update, and the public step from what was opened to the round's mean. */
 import { float32FromBytes } from "../../../learning/littleEndian.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
+import { type SharedRounds, sharedChoiceOf } from "../plan/sharedRounds.ts";
 import type { GlobalState } from "../release/globalState.ts";
 import { FIGURES } from "../robustness/shares/figures.ts";
 import {
@@ -9,7 +10,6 @@ import {
 	SHARED_RULES,
 	type SharedShape,
 } from "../robustness/shares/sharedRule.ts";
-import { type SharedRounds, sharedChoiceOf } from "./sharedRounds.ts";
 
 /** What a site shares in the next computation of a round. @param sent what it contributes to the round */
 export function sharedInputs(

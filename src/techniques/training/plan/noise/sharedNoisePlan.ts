@@ -1,23 +1,33 @@
 /** The plan of a job whose noise is added in shares under the masks: for records, for organizations, or correlated. */
 
-import { AlthingError } from "../../../../crypto/error.ts";
-import { knownShares, type Participation } from "../../../jobs/participation.ts";
-import { calibrate, calibrateNoiseMultiplier, roundEvent } from "../../../privacy/accounting/calibration.ts";
-import { composed, selfComposed } from "../../../privacy/accounting/events.ts";
-import { cycleOf, participationReach } from "../../../privacy/correlatedNoise/strategy.ts";
-import { type EncodingPlan, type EncodingRequest, planEncoding } from "../../../privacy/fixedPoint.ts";
-import { largestNoiseMultiplier, planNoiseShares } from "../../../privacy/noiseShares.ts";
-import { accountedDelta, DELTA_RESERVE } from "../../../privacy/slack.ts";
-import { ROUNDING_TAIL } from "../../../privacy/stochasticRounding.ts";
-import { divideEvaluationBudget, type EvaluationBudget } from "../evaluation/evaluationBudget.ts";
-import type { ResolvedJobSpec } from "../job/jobSpec.ts";
-import { levelOf, type ScheduledLevel, scheduledLevels } from "../job/noiseSchedule.ts";
-import type { SharedNoise } from "../job/privacyChoice.ts";
-import { planAllocation } from "./adaptiveNoise.ts";
-import { rangeOfCoordinates } from "./compressionPlan.ts";
-import { SHARED_EVALUATION } from "./lossReports.ts";
-import { laidOut, type PlanOutline, plannedEvaluations, type RoundNoise, type TrainingPlan } from "./plan.ts";
-import { reachOfRecord, SAMPLE_TAIL } from "./recordReach.ts";
+import { AlthingError } from "../../../../../crypto/error.ts";
+import { knownShares, type Participation } from "../../../../jobs/participation.ts";
+import {
+	calibrate,
+	calibrateNoiseMultiplier,
+	roundEvent,
+} from "../../../../privacy/accounting/calibration.ts";
+import { composed, selfComposed } from "../../../../privacy/accounting/events.ts";
+import { cycleOf, participationReach } from "../../../../privacy/correlatedNoise/strategy.ts";
+import { type EncodingPlan, type EncodingRequest, planEncoding } from "../../../../privacy/fixedPoint.ts";
+import { largestNoiseMultiplier, planNoiseShares } from "../../../../privacy/noiseShares.ts";
+import { accountedDelta, DELTA_RESERVE } from "../../../../privacy/slack.ts";
+import { ROUNDING_TAIL } from "../../../../privacy/stochasticRounding.ts";
+import { divideEvaluationBudget, type EvaluationBudget } from "../../evaluation/evaluationBudget.ts";
+import type { ResolvedJobSpec } from "../../job/jobSpec.ts";
+import { levelOf, type ScheduledLevel, scheduledLevels } from "../../job/noiseSchedule.ts";
+import type { SharedNoise } from "../../job/privacyChoice.ts";
+import { planAllocation } from "../adaptiveNoise.ts";
+import { rangeOfCoordinates } from "../compressionPlan.ts";
+import { SHARED_EVALUATION } from "../lossReports.ts";
+import {
+	laidOut,
+	type PlanOutline,
+	plannedEvaluations,
+	type RoundNoise,
+	type TrainingPlan,
+} from "../plan.ts";
+import { reachOfRecord, SAMPLE_TAIL } from "../recordReach.ts";
 
 /** z of an evaluation over z of the round's update, with unit client: both tell about the same organization. */
 const CLIENT_EVALUATION_RATIO = 2;
