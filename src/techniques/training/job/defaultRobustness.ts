@@ -3,8 +3,8 @@
  * enforced. The choice becomes part of the specification that every organization signs for, so what a
  * job runs under stands in its record, not in what its version of the program takes for granted.
  */
-import type { RobustnessChoice } from "../robustness/robustnessChoice.ts";
-import type { JobSpec, ResolvedJobSpec } from "./jobSpec.ts";
+import { type RobustnessChoice, sharedChoiceOf } from "../robustness/robustnessChoice.ts";
+import type { JobSpec } from "./jobSchema.ts";
 
 /** Local steps average over batches, and a bound stands on them without momentum what it stands on gradients with. */
 const OF_LOCAL_STEPS: RobustnessChoice = { mode: "norm_bound", clientMomentum: 0 };
@@ -37,7 +37,7 @@ export function robustnessOf({
 }
 
 /** The job with what it gets if its file names no robustness. */
-export function withRobustness<Spec extends ResolvedJobSpec>(spec: Spec): Spec {
+export function withRobustness<Spec extends JobSpec>(spec: Spec): Spec {
 	const robustness = robustnessOf(spec);
 	return spec.robustness !== undefined || robustness === undefined ? spec : { ...spec, robustness };
 }
@@ -84,4 +84,10 @@ export function robustnessGap(spec: JobSpec): string | undefined {
 	if (training.schedule === "buffered")
 		return "training.schedule buffered goes with robustness.mode norm_bound, clientMomentum 0 and equal weights alone: an update is shortened to the bound of the round that takes it, and other rules compare updates of one version";
 	return undefined;
+}
+
+/** The first contradiction between shares and other keys, with the way out. */
+export function sharedContradiction(spec: Pick<JobSpec, "robustness" | "selection">): string | undefined {
+	if (sharedChoiceOf(spec) === undefined || spec.selection === undefined) return undefined;
+	return "robustness.mode secret_sharing computes among all participants in every round: leave selection out, or use robustness.mode norm_bound";
 }

@@ -3,77 +3,27 @@
  * scientist submits. Unknown keys are refused; every default is stated here; the resolved
  * specification (data set description filled in) is what every organization signs for.
  */
-import { z } from "zod";
+
 import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import type { DatasetSchema } from "../../../data/schema.ts";
-import {
-	cohortSize,
-	jobDescription,
-	jobName,
-	minimumSurvivors,
-	phaseTimeoutMs,
-} from "../../../jobs/commonKeys.ts";
-import { described, describedData } from "../../../jobs/describedRecords.ts";
+import { described } from "../../../jobs/describedRecords.ts";
 import { checkSpecification, readSpecification } from "../../../jobs/specificationText.ts";
-import { sharedContradiction } from "../plan/sharedRounds.ts";
-import { scheduleContradiction } from "../release/bufferedRounds.ts";
-import { weighsAlike } from "../release/robustUpdate.ts";
-import { robustnessContradiction, robustnessSchema } from "../robustness/robustnessChoice.ts";
-import { selectionContradiction, selectionSchema } from "../selection/selectionChoice.ts";
+import { robustnessContradiction, weighsAlike } from "../robustness/robustnessChoice.ts";
+import { selectionContradiction } from "../selection/selectionChoice.ts";
 import { cohortTreeContradiction } from "./cohortTreeChoice.ts";
-import { compressionContradiction, compressionSchema } from "./compressionChoice.ts";
-import { robustnessGap, robustnessOf, withRobustness } from "./defaultRobustness.ts";
+import { compressionContradiction } from "./compressionChoice.ts";
+import { robustnessGap, robustnessOf, sharedContradiction, withRobustness } from "./defaultRobustness.ts";
 import { gossipContradiction } from "./gossipChoice.ts";
-import { modelChoiceSchema } from "./modelChoice.ts";
-import { personalizationContradiction, personalizationSchema } from "./personalizationChoice.ts";
-import { contradiction, privacySchema } from "./privacyChoice.ts";
+import { type JobSpec, jobSpecSchema } from "./jobSchema.ts";
+import { personalizationContradiction } from "./personalizationChoice.ts";
+import { contradiction } from "./privacyChoice.ts";
 import { withoutRetiredOptions } from "./retiredOptions.ts";
-import { contributionTimeContradiction, contributionTimeoutMs } from "./scheduleChoice.ts";
+import { contributionTimeContradiction, scheduleContradiction } from "./scheduleChoice.ts";
 import { statisticsContradiction } from "./statisticsChoice.ts";
-import { trainingContradiction, trainingSchema } from "./trainingChoice.ts";
+import { trainingContradiction } from "./trainingChoice.ts";
 
-const aggregationSchema = z.strictObject({
-	minimumSurvivors,
-	cohortSize,
-	phaseTimeoutMs,
-	contributionTimeoutMs,
-	updateNormBound: z
-		.number()
-		.positive()
-		.max(1e6)
-		.default(10)
-		.describe("without record-level privacy: L2 bound that each site's update is clipped to"),
-});
-
-export const jobSpecSchema = z.strictObject({
-	name: jobName,
-	technique: z.literal("federated_learning"),
-	description: jobDescription,
-	data: describedData,
-	model: modelChoiceSchema,
-	training: trainingSchema,
-	privacy: privacySchema,
-	personalization: personalizationSchema
-		.optional()
-		.describe("models of the organizations' own beside the common one; they never leave their organization"),
-	selection: selectionSchema
-		.optional()
-		.describe("who is asked to contribute to a round, drawn from the public beacon; without it everybody"),
-	aggregation: aggregationSchema.prefault({}),
-	compression: compressionSchema
-		.optional()
-		.describe("fewer bytes for the same sum: rotation, quantization, sparsification, sketches"),
-	robustness: robustnessSchema
-		.optional()
-		.describe(
-			"against participants that send wrong updates; without it norm_bound, with clientMomentum 0.9 for fedsgd and 0 for local steps, buffers and compression; none with distributed_gaussian, unless asked for",
-		),
-});
-
-/** A job as submitted. */
-export type JobSpec = z.infer<typeof jobSpecSchema>;
 /** A job with its data description filled in: the thing that is hashed, signed and run. */
 export type ResolvedJobSpec = JobSpec & { data: { description: DatasetSchema } };
 

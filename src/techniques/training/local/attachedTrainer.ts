@@ -19,17 +19,9 @@ import type { ClippedGradientSum, Evaluation, GradientSum, Trainer } from "../..
 import { normOf, valuesOf } from "../../../privacy/values.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { appendsSums } from "../job/statisticsChoice.ts";
-import type { TrainingPlan } from "../plan/plan.ts";
+import type { TrainingPlan } from "../plan/trainingPlan.ts";
 import { type AskedClipping, measureInfluence } from "./influence.ts";
-
-/** What node and process say to each other. */
-export interface TrainerMessage {
-	readonly facts: Readonly<Record<string, unknown>>;
-	readonly arrays: Readonly<Record<string, Float32Array | Uint32Array>>;
-}
-
-/** Asks the process, when earlier questions are answered. */
-export type Ask = (message: TrainerMessage) => Promise<TrainerMessage>;
+import type { Ask, TrainerMessage } from "./trainerMessage.ts";
 
 /** A site's part of one round, or what is left to be done after the last. */
 export interface Questioning {

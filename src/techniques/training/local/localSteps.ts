@@ -3,6 +3,7 @@
  * against, and what the site keeps for itself if its vector is in the sum. Nothing is bounded,
  * weighted or noised here, but for private local steps, whose noise is part of each step.
  */
+
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { Dataset } from "../../../data/dataset.ts";
 import { allFinite } from "../../../learning/finite.ts";
@@ -19,8 +20,9 @@ import { whole as allOf, mapped, type Values, type Vector, valuesOf } from "../.
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { clusterPhase } from "../job/personalizationChoice.ts";
 import { movingMask, placeShared, takeShared, withOwn } from "../job/sharedParameters.ts";
-import { localStepsOf, type TrainingChoice } from "../job/trainingChoice.ts";
-import type { TrainingPlan } from "../plan/plan.ts";
+import { localStepsOf } from "../job/trainingChoice.ts";
+import type { TrainingPlan } from "../plan/trainingPlan.ts";
+import { LOSS_UNIT, MAX_STEPS, variateUnit } from "../plan/updateLayout.ts";
 import type { GlobalState } from "../release/globalState.ts";
 import type { OwnLoop } from "./attachedTrainer.ts";
 import type { LocalState } from "./localState.ts";
@@ -39,9 +41,6 @@ export interface Site {
 	/** In place of `train` where the records do not fit in memory. */
 	readonly streamed?: StreamedRound | undefined;
 }
-
-/** Steps of FedNova that a site takes at most in a round: beyond, its epochs end early. */
-export const MAX_STEPS = 4096;
 
 export interface LocalSteps {
 	/** The update's coordinates, without the count of adaptive clipping. */
@@ -166,9 +165,6 @@ export async function siteSteps(
 	const each = mapped(valuesOf(trained.update.delta), (value) => -value / steps);
 	return { ...ofOneModel(site, here, after, each), steps };
 }
-
-/** Real value of one unit of loss, relative to the mean of the models', in the aggregated vector. */
-export const LOSS_UNIT = 2 ** 10;
 
 /** The models' losses instead of an update, in its first coordinates: what the sum tells is their mean over the sites. */
 async function measuredLosses(site: Site, state: GlobalState, own: LocalState): Promise<LocalSteps> {
@@ -296,11 +292,6 @@ function controls({ shared }: Pick<TrainingPlan, "shared">, state: GlobalState, 
 		common.map((value, i) => value - variate[i]!),
 	);
 	return { common, variate, correction };
-}
-
-/** Real value of one unit of a control variate in the aggregated vector. */
-export function variateUnit({ localLearningRate, localEpochs }: TrainingChoice): number {
-	return localLearningRate * localEpochs;
 }
 
 /** The site's own layers after its steps, for a job that keeps any. */

@@ -12,16 +12,11 @@ import { type Circuit, circuitHash } from "../../mpc/circuit.ts";
 import { committeeSize } from "../../mpc/committee.ts";
 import { scheduleOf } from "../../mpc/execution/schedule.ts";
 import { bytesSent } from "../../mpc/execution/traffic.ts";
-import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { requireBreakdown } from "../robustness/breakdown.ts";
 import type { SharedChoice } from "../robustness/robustnessChoice.ts";
+import { MAX_SITES, SHARED_RULES } from "../robustness/shares/allRules.ts";
 import { MAX_APART, MAX_ATTACKERS_OF_MANY } from "../robustness/shares/multiKrum.ts";
-import {
-	type LocalVectors,
-	MAX_SITES,
-	SHARED_RULES,
-	type SharedShape,
-} from "../robustness/shares/sharedRule.ts";
+import type { LocalVectors, SharedShape } from "../robustness/shares/sharedRule.ts";
 
 /** Of a job whose rounds are computed on shares. */
 export interface SharedPlan extends JobPlan, Pick<SumPlan, "initialState"> {
@@ -76,12 +71,6 @@ const SHARED_COPIES = 8;
 /** A public element is neither shared nor sent. */
 const PUBLIC_COPIES = 2;
 
-export function sharedChoiceOf({
-	robustness,
-}: Pick<ResolvedJobSpec, "robustness">): SharedChoice | undefined {
-	return robustness?.mode === "secret_sharing" ? robustness : undefined;
-}
-
 /**
  * How a job goes on without some of its sites: whoever cheated is one attacker less.
  * @param gone how many of them cheated, and how many left for reasons of their own
@@ -124,14 +113,6 @@ export function placesFor<Peer extends string>(
 		(peer) => [toHex(hashFields("althing/round-places/1", draw, peer)), peer] as const,
 	);
 	return lots.sort(([a], [b]) => (a < b ? -1 : 1)).map(([, peer]) => peer);
-}
-
-/** The first contradiction between shares and other keys, with the way out. */
-export function sharedContradiction(
-	spec: Pick<ResolvedJobSpec, "robustness" | "selection">,
-): string | undefined {
-	if (sharedChoiceOf(spec) === undefined || spec.selection === undefined) return undefined;
-	return "robustness.mode secret_sharing computes among all participants in every round: leave selection out, or use robustness.mode norm_bound";
 }
 
 /**

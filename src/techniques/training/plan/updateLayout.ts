@@ -1,6 +1,8 @@
 /** What a site's update is made of, before it is compressed, and which weights go beside it. */
-import type { JobSpec } from "../job/jobSpec.ts";
+
+import type { JobSpec } from "../job/jobSchema.ts";
 import { clustersOf } from "../job/personalizationChoice.ts";
+import type { TrainingChoice } from "../job/trainingChoice.ts";
 
 /** [ shared parameters of each common model | changes of the control variates (scaffold) ]. */
 export interface UpdateLayout {
@@ -33,4 +35,15 @@ export function updateLayoutOf(spec: JobSpec, shared: number): UpdateLayout {
 		weights: clusters + (steps ? 1 : 0),
 		...(steps ? { steps: clusters } : {}),
 	};
+}
+
+/** Steps of FedNova that a site takes at most in a round: beyond, its epochs end early. */
+export const MAX_STEPS = 4096;
+
+/** Real value of one unit of loss, relative to the mean of the models', in the aggregated vector. */
+export const LOSS_UNIT = 2 ** 10;
+
+/** Real value of one unit of a control variate in the aggregated vector. */
+export function variateUnit({ localLearningRate, localEpochs }: TrainingChoice): number {
+	return localLearningRate * localEpochs;
 }

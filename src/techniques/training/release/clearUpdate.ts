@@ -2,40 +2,17 @@
  * Jobs whose rule needs every site's vector (robustness.mode clear): what a site shows of its update, and
  * the public step from the shown vectors of the certified survivors to their robust mean.
  */
-import type { Participation } from "../../../jobs/participation.ts";
+
 import { allFinite } from "../../../learning/finite.ts";
 import { float32FromBytes, float32ToBytes } from "../../../learning/littleEndian.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
-import type { TrainingPlan } from "../plan/plan.ts";
-import { rootDataOf } from "../plan/rootData.ts";
+import type { TrainingPlan } from "../plan/trainingPlan.ts";
 import { coordinateMedian } from "../robustness/coordinates.ts";
-import { requireChoiceFits, robustAggregate } from "../robustness/robustAggregate.ts";
-import type { ClearChoice } from "../robustness/robustnessChoice.ts";
+import { robustAggregate } from "../robustness/robustAggregate.ts";
+import { clearChoiceOf } from "../robustness/robustnessChoice.ts";
 import type { GlobalState } from "./globalState.ts";
 
 const BYTES_PER_VALUE = 4;
-
-export function clearChoiceOf({ robustness }: Pick<ResolvedJobSpec, "robustness">): ClearChoice | undefined {
-	return robustness?.mode === "clear" ? robustness : undefined;
-}
-
-/**
- * Numbers that each site shows: its update, and with a trust score the update that the root data give.
- * @throws AlthingError `robustness.too_many_attackers` for a rule that does not stand so many among the
- *   fewest survivors, `job.invalid`, `data.*` for root data that do not fit the job's
- */
-export function publicValuesOf(
-	spec: ResolvedJobSpec,
-	updateLength: number,
-	who: Participation,
-): number | undefined {
-	const choice = clearChoiceOf(spec);
-	if (choice === undefined) return undefined;
-	requireChoiceFits(choice, who.minimumSurvivors);
-	if (choice.rule !== "trust_score") return updateLength;
-	rootDataOf(choice, spec.data.description);
-	return 2 * updateLength;
-}
 
 export function encodePublicPart(values: Float64Array): Uint8Array {
 	return float32ToBytes(Float32Array.from(values));

@@ -32,9 +32,10 @@ import {
 	allocationStateSchema,
 	initialAllocation,
 } from "../plan/adaptiveNoise.ts";
-import { commonParameterCount, type TrainingPlan } from "../plan/plan.ts";
+import { commonParameterCount } from "../plan/plan.ts";
+import type { TrainingPlan } from "../plan/trainingPlan.ts";
+import { isScreened } from "../robustness/robustnessChoice.ts";
 import { type CompressionState, compressionStateSchema, initialCompression } from "./compressionState.ts";
-import { initialNormBound } from "./robustUpdate.ts";
 
 export interface GlobalState {
 	/** Robustness reputation: a score of each participant of the job, in their order. */
@@ -229,4 +230,11 @@ function words(values: ArrayLike<number>): Uint8Array {
 	const view = new DataView(bytes.buffer);
 	for (let i = 0; i < values.length; i++) view.setUint32(4 * i, values[i]!, true);
 	return bytes;
+}
+
+/** Bound of the first round, for the common state; nothing where there is no bound that moves. */
+function initialNormBound(spec: ResolvedJobSpec): Pick<GlobalState, "normBound"> {
+	// The initial state of a stored `strict` job must keep its hash.
+	const isFixed = spec.robustness?.mode === "strict" || spec.privacy.mechanism === "distributed_gaussian";
+	return isScreened(spec) && !isFixed ? { normBound: spec.aggregation.updateNormBound } : {};
 }

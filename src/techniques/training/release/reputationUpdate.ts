@@ -5,7 +5,6 @@
  */
 
 import { AlthingError } from "../../../../crypto/error.ts";
-import type { Participation } from "../../../jobs/participation.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { nextReputations, nextStandings } from "../robustness/directionReputation.ts";
 import type { RobustnessChoice } from "../robustness/robustnessChoice.ts";
@@ -20,34 +19,6 @@ const DIRECTION_LENGTH = 32;
 
 function reputationOf({ robustness }: Pick<ResolvedJobSpec, "robustness">): Reputation | undefined {
 	return robustness?.mode === "reputation" ? robustness : undefined;
-}
-
-/**
- * Refuses a job whose participants are too few to tell attackers apart, or to leave them out.
- * @throws AlthingError `job.invalid`
- */
-export function requireReputable(
-	spec: Pick<ResolvedJobSpec, "robustness">,
-	{ participants, minimumSurvivors }: Participation,
-): void {
-	const choice = reputationOf(spec);
-	if (choice === undefined) return;
-	const { attackers } = choice;
-	const refuse = (why: string): never => {
-		throw new AlthingError(
-			"job.invalid",
-			`robustness.mode reputation against ${attackers} attackers ${why}`,
-			{ participants, minimumSurvivors, attackers },
-		);
-	};
-	if (participants <= 2 * attackers)
-		refuse(
-			`needs ${2 * attackers + 1} participants, not ${participants}; lower robustness.attackers, or use norm_bound`,
-		);
-	if (participants - attackers < minimumSurvivors)
-		refuse(
-			`may leave ${participants - attackers} of ${participants} participants, fewer than the ${minimumSurvivors} that a sum is opened for; aggregation.minimumSurvivors, or the charter's minimumSurvivorFraction, has to be lower`,
-		);
 }
 
 /** What a round's inputs are judged by, beside their norm. */

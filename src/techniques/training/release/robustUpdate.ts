@@ -4,37 +4,17 @@
  * `norm_bound` and `reputation` an L2 bound that follows what the last round's updates were (runningBound.ts), by certificate.
  */
 
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { Participation } from "../../../jobs/participation.ts";
 import { forEachBlock, mapped, normOf, scaled, type Values, valuesOf } from "../../../privacy/values.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { boundedWeightOf, weightedWithin } from "../plan/boundedWeight.ts";
 import { sharedNoiseBound } from "../plan/noise/sharedNoiseBound.ts";
-import type { TrainingPlan } from "../plan/plan.ts";
-import { SCREENED_MODES } from "../robustness/robustnessChoice.ts";
+import type { TrainingPlan } from "../plan/trainingPlan.ts";
+import { clientMomentumOf, weighsAlike } from "../robustness/robustnessChoice.ts";
 import { nextNormBound } from "../robustness/runningBound.ts";
 import type { GlobalState } from "./globalState.ts";
 import { reputationRules } from "./reputationUpdate.ts";
 
-/** Encodings leave room for so many sites, so that no length that the screening has to tell apart wraps. */
-export const SCREENED_ROOM = 64;
-
 type Choice = Pick<ResolvedJobSpec, "robustness" | "aggregation" | "privacy">;
-
-/** Whether every site's vector is screened under secure aggregation. */
-export function isScreened({ robustness }: Pick<ResolvedJobSpec, "robustness">): boolean {
-	return robustness !== undefined && SCREENED_MODES.includes(robustness.mode);
-}
-
-/** Whether no site counts for more than another: a claimed number of records would be a lever. */
-export function weighsAlike({ robustness }: Pick<ResolvedJobSpec, "robustness">): boolean {
-	return robustness !== undefined && robustness.mode !== "none";
-}
-
-/** A site's momentum of its own updates; 0 where the job keeps none. */
-export function clientMomentumOf({ robustness }: Pick<ResolvedJobSpec, "robustness">): number {
-	return robustness === undefined || robustness.mode === "none" ? 0 : robustness.clientMomentum;
-}
 
 /** L2 norm that a site's vector has at most in the round that starts from a state, before it is encoded. */
 export function siteNormBound(
@@ -42,42 +22,6 @@ export function siteNormBound(
 	{ normBound = aggregation.updateNormBound }: Pick<GlobalState, "normBound">,
 ): number {
 	return Math.min(normBound, aggregation.updateNormBound);
-}
-
-/** Everybody judges everybody's statements, and the coordinator keeps every input until then. */
-const MAX_SCREENED = 128;
-
-/**
- * Refuses a job whose inputs would be screened among more participants than they can be, or whose buffer the
- * corrupt could keep from ever having a sum: who is ready is asked again, and no certificate says whom to leave out.
- * @throws AlthingError `job.invalid`
- */
-export function requireScreenable(
-	spec: Pick<ResolvedJobSpec, "robustness" | "training">,
-	{ participants, corruption, minimumSurvivors }: Participation,
-): void {
-	if (!isScreened(spec)) return;
-	if (spec.training.schedule === "buffered" && participants - corruption < minimumSurvivors) {
-		const least = minimumSurvivors + corruption;
-		throw new AlthingError(
-			"job.invalid",
-			`training.bufferSize ${participants} leaves fewer than the ${minimumSurvivors} contributions that a sum is opened for when ${corruption} of them are too long: raise it to ${least}, lower aggregation.minimumSurvivors, or say robustness.mode none`,
-			{ participants, corruption, minimumSurvivors },
-		);
-	}
-	if (participants <= MAX_SCREENED) return;
-	throw new AlthingError(
-		"job.invalid",
-		`robustness.mode ${spec.robustness?.mode}, the default, is for ${MAX_SCREENED} contributors to a round at most, not ${participants}: ask fewer of them with selection.size, or say robustness.mode none, whose mean one participant can ruin`,
-		{ participants },
-	);
-}
-
-/** Bound of the first round, for the common state; nothing where there is no bound that moves. */
-export function initialNormBound(spec: Choice): Pick<GlobalState, "normBound"> {
-	// The initial state of a stored `strict` job must keep its hash.
-	const isFixed = spec.robustness?.mode === "strict" || spec.privacy.mechanism === "distributed_gaussian";
-	return isScreened(spec) && !isFixed ? { normBound: spec.aggregation.updateNormBound } : {};
 }
 
 /**

@@ -1,6 +1,7 @@
 /** Steps before a rule that make honest vectors alike where their data are not. */
+
 import { AlthingError } from "../../../../crypto/error.ts";
-import { forEachChunk } from "../../../../crypto/masking/maskStream.ts";
+import { publicPermutation } from "../../../../crypto/masking/publicPermutation.ts";
 import { requireBreakdown } from "./breakdown.ts";
 import { squaredDistances } from "./gram.ts";
 import { ascending, mean, requireVectors, type Vectors } from "./vectors.ts";
@@ -43,16 +44,4 @@ export function mixBuckets(
 	for (let start = 0; start < order.length; start += bucketSize)
 		buckets.push(order.slice(start, start + bucketSize).sort((a, b) => a - b));
 	return { means: buckets.map((members) => mean(vectors, members)), buckets };
-}
-
-/** 0 .. count - 1 in an order that everybody works out from a public seed: by the keystream's 64-bit words. */
-export function publicPermutation(count: number, seed: Uint8Array): number[] {
-	const keys: bigint[] = [];
-	forEachChunk(2 * count, seed, (_, words) => {
-		for (let i = 0; i < words.length; i += 2) keys.push((BigInt(words[i]!) << 32n) | BigInt(words[i + 1]!));
-	});
-	return keys
-		.map((key, index) => ({ key, index }))
-		.sort((a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : a.index - b.index))
-		.map(({ index }) => index);
 }

@@ -198,3 +198,31 @@ function misplacedKey({ rule, mixing, bucketSize, radius, rootRecords }: ClearCh
 	}
 	return undefined;
 }
+
+/** The part of a job that the functions below read. */
+interface WithRobustness {
+	readonly robustness?: RobustnessChoice | undefined;
+}
+
+/** Whether every site's vector is screened under secure aggregation. */
+export function isScreened({ robustness }: WithRobustness): boolean {
+	return robustness !== undefined && SCREENED_MODES.includes(robustness.mode);
+}
+
+/** Whether no site counts for more than another: a claimed number of records would be a lever. */
+export function weighsAlike({ robustness }: WithRobustness): boolean {
+	return robustness !== undefined && robustness.mode !== "none";
+}
+
+/** A site's momentum of its own updates; 0 where the job keeps none. */
+export function clientMomentumOf({ robustness }: WithRobustness): number {
+	return robustness === undefined || robustness.mode === "none" ? 0 : robustness.clientMomentum;
+}
+
+export function clearChoiceOf({ robustness }: WithRobustness): ClearChoice | undefined {
+	return robustness?.mode === "clear" ? robustness : undefined;
+}
+
+export function sharedChoiceOf({ robustness }: WithRobustness): SharedChoice | undefined {
+	return robustness?.mode === "secret_sharing" ? robustness : undefined;
+}

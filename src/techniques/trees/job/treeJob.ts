@@ -17,7 +17,8 @@ import { cohortTreeContradiction } from "../../training/job/cohortTreeChoice.ts"
 import { contributionTimeContradiction, contributionTimeoutMs } from "../../training/job/scheduleChoice.ts";
 import { selectionContradiction, selectionSchema } from "../../training/selection/selectionChoice.ts";
 
-export { isTreeJob, TREE_KINDS } from "./treeKinds.ts";
+export { TREE_KINDS } from "../../../learning/treeKinds.ts";
+export { isTreeJob } from "./treeKinds.ts";
 
 const MAX_BINS = 256;
 const MAX_PAIRS = 64;

@@ -1,7 +1,6 @@
 /** Which jobs train trees. Apart from their schema, which a command that only shows a job need not load. */
+import { TREE_KINDS } from "../../../learning/treeKinds.ts";
 import type { TreeJob } from "./treeJob.ts";
-
-export const TREE_KINDS = ["explainable_boosting", "boosted_trees"] as const;
 
 /** Whether a checked job trains a model for tables on records that all organizations have in one shape. */
 export function isTreeJob<Spec extends { technique: string; model?: unknown }>(

@@ -4,10 +4,6 @@
  * earlier ones opened.
  */
 import type { Circuit } from "../../../mpc/circuit.ts";
-import type { SharedRuleName } from "../robustnessChoice.ts";
-import { coordinateMedianSearch, MAX_VOTERS } from "./coordinateMedian.ts";
-import { sharedMultiKrum } from "./multiKrum.ts";
-import { sharedTrimmedMean } from "./trimmedMean.ts";
 
 /** What the circuits of a round follow from. */
 export interface SharedShape {
@@ -41,15 +37,3 @@ export interface SharedRule {
 	/** The aggregate, in the same unit. @param opened by all of the round */
 	aggregate(shape: SharedShape, opened: readonly Opened[]): Float64Array;
 }
-
-export const MAX_SITES: Readonly<Record<SharedRuleName, number>> = {
-	coordinate_median: MAX_VOTERS,
-	trimmed_mean: 16,
-	multi_krum: 101,
-};
-
-export const SHARED_RULES: Readonly<Record<SharedRuleName, SharedRule>> = {
-	coordinate_median: coordinateMedianSearch,
-	trimmed_mean: sharedTrimmedMean,
-	multi_krum: sharedMultiKrum,
-};
