@@ -1,16 +1,15 @@
 /**
- * A randomised Hadamard rotation: spreads a vector evenly over its coordinates, so that none of them
- * needs more range than the others (Suresh et al. 2017, arXiv:1611.00429, section 3).
+ * A randomized Hadamard rotation. It spreads a vector evenly over its coordinates, so that they all need the
+ * same range (Suresh et al. 2017, arXiv:1611.00429, section 3).
  *
- * Two passes, each a random sign for every coordinate and then the Walsh-Hadamard transform, divided
- * by the root of its size, of consecutive blocks: of 2^14 coordinates, or of the largest power of two
- * that fits into a shorter vector. The first pass leaves the remainder at the end as it is, the second
- * that at the beginning, so no coordinate is added to make the length fit. Between the passes
- * coordinates are dealt from each block to all others. Signs, deal and transform are orthonormal, so
- * lengths and distances stay what they are.
+ * There are two passes. Each applies a random sign to every coordinate, then the normalized Walsh-Hadamard
+ * transform to consecutive blocks of 2^14 coordinates (in a shorter vector, the largest power of two that
+ * fits). The first pass skips the remainder at the end and the second the remainder at the start, so no
+ * padding is needed. Between the passes, coordinates are interleaved across blocks. Every step is orthonormal
+ * and preserves lengths and distances.
  *
- * Whoever has the seed computes the same bits: additions, subtractions and one multiplication, in a
- * fixed order.
+ * The result is bit-identical at every node: it uses only additions, subtractions and one multiplication, in
+ * a fixed order.
  */
 
 import { forEachChunk } from "../../../crypto/masking/maskStream.ts";
@@ -19,16 +18,15 @@ import { hashFields } from "../../../crypto/primitives/hash.ts";
 const MAX_BLOCK = 2 ** 14;
 
 /**
- * Relative L2 distance, at most, of what {@link rotate} or {@link rotateBack} computes to the exact
- * rotation: in each pass 14 stages, whose every value is off by 2^-53 of itself, and a multiplication
- * by a rounded constant make 16 times 2^-53; the margin covers products of such terms.
+ * Bounds the relative L2 error of {@link rotate} and {@link rotateBack}. Each pass has 14 stages with a
+ * relative error of 2^-53 and a multiplication by a rounded constant, 16 times 2^-53 in all. The margin
+ * covers higher-order terms.
  */
 export const ROTATION_ERROR = 2 ** -47;
 
 /**
- * How far from even the rotation may leave a vector on average over its signs: the mean square of each
- * coordinate is at most this times |x|^2 / d. (In a vector shorter than two blocks all of it may lie in
- * the block that only the second pass transforms.)
+ * Over the random signs, the mean square of each rotated coordinate is at most this times |x|^2 / d. In a
+ * vector shorter than two blocks, all the mass may be in the block that only the second pass transforms.
  */
 export const UNEVENNESS = 2;
 
@@ -60,7 +58,7 @@ function blocksOf(length: number): { readonly size: number; readonly count: numb
 	return { size, count: Math.floor(length / size) };
 }
 
-/** The transform of one block over the root of its size: its own inverse. */
+/** The normalized Walsh-Hadamard transform of one block, which is its own inverse. */
 function transform(values: Float64Array, start: number, size: number): void {
 	let stages = 0;
 	for (let half = 1; half < size; half *= 2) {

@@ -1,13 +1,16 @@
 /**
- * Which coordinates of an update all sites send in a round: drawn from public randomness, so that the
- * positions need not be sent, are the same at every site and tell nothing (random-k with a shared
- * mask; a choice of each site's own would neither add up under masks nor keep its data secret).
+ * Random-k sparsification with a shared mask. The coordinates are drawn from public randomness, so their
+ * positions need not be sent and reveal nothing. If each participant chose its own, the vectors would not add
+ * up under masks, and the choice would leak its data.
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import { forEachChunk } from "../../../crypto/masking/maskStream.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 
-/** Of a word, so that the products below are exact for fewer than 2^27 coordinates. */
+/**
+ * Low bits dropped from each random word, so that the products below are exact for fewer than 2^27
+ * coordinates.
+ */
 const WORD_SHIFT = 6;
 const WORD_RANGE = 2 ** (32 - WORD_SHIFT);
 export const MAX_COORDINATES = 2 ** 27;

@@ -1,6 +1,7 @@
 /**
- * One organization trains a model on its own records, with differential privacy towards everybody who gets the model.
- * The same job file, engine and accounting as `federated_learning`: a sum over one site, which adds all the noise.
+ * Central differential privacy: one organization trains on its own records, and the guarantee holds against
+ * anyone who receives the model. It uses the job file, engine and accounting of `federated_learning`, with a
+ * single participant that adds all the noise.
  */
 import { z } from "zod";
 import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
@@ -17,7 +18,7 @@ const NAME = "differential_privacy";
 
 const RECIPIENTS: Audience = { kind: "role", role: "anyone who is given the model or can see the job" };
 
-/** Keys that say something of the others. */
+/** Keys that only make sense with other participants. */
 const OF_OTHERS = ["selection", "robustness", "compression", "personalization"] as const;
 
 export interface Federated extends Specification, Partial<Record<(typeof OF_OTHERS)[number], unknown>> {
@@ -25,21 +26,21 @@ export interface Federated extends Specification, Partial<Record<(typeof OF_OTHE
 	readonly privacy: { readonly mechanism: string };
 }
 
-/** Its robustness is not filled in: there is nobody to be robust against. */
+/** The default robustness is not filled in, because there are no other participants. */
 export const centralTraining = aloneForm(
 	{ ...training, resolved: described },
 	jobSpecSchema.extend({ technique: z.literal(NAME) }),
 );
 
 /**
- * What a technique of `federated_learning` is for one organization.
- * @param schema the technique's own, but for its name
+ * Derives the single-organization form of a `federated_learning` technique.
+ * @param schema the technique's schema with the name replaced
  */
 export function aloneForm<Submitted extends Federated, Resolved extends Submitted, Plan>(
 	together: Technique<Submitted, Resolved, Plan>,
 	schema: z.ZodType<Federated>,
 ): Technique<Federated, Federated, Plan> {
-	/** The same training as everything that trains knows it. */
+	/** The same job under the name that the training code knows. */
 	const federated = (spec: Federated) => ({ ...spec, technique: together.name }) as Resolved;
 	return {
 		name: NAME,
@@ -51,12 +52,15 @@ export function aloneForm<Submitted extends Federated, Resolved extends Submitte
 				throw new AlthingError("job.invalid", `${where}: ${message}`, { where });
 			};
 			const needless = OF_OTHERS.find((key) => spec[key] !== undefined);
-			if (needless !== undefined) refuse(`${needless}: one organization trains alone; leave this key out`);
+			if (needless !== undefined)
+				refuse(`${needless} does not apply when one organization trains alone. Remove this key.`);
 			const { schedule = "synchronous" } = spec.training;
 			if (schedule !== "synchronous")
-				refuse(`training.schedule: there is nobody to be ${schedule} with; leave this key out`);
+				refuse(
+					`training.schedule ${schedule} does not apply when one organization trains alone. Remove this key.`,
+				);
 			if (spec.privacy.mechanism === "none")
-				refuse("privacy.mechanism: none would train without privacy; choose distributed_gaussian");
+				refuse("privacy.mechanism none would train without privacy. Use distributed_gaussian.");
 			together.validated(federated(spec), where);
 			return spec;
 		},
@@ -64,7 +68,7 @@ export function aloneForm<Submitted extends Federated, Resolved extends Submitte
 		resolved: (spec, own) => ({ ...together.resolved(federated(spec), own), technique: NAME }),
 		hash: (spec) => hashFields("althing/alone-job/1", encodeCanonical(spec as never)),
 		traits(spec) {
-			// Nobody is sent anything.
+			// Nothing is sent to other members.
 			const { requireSafe: _safe, ...traits } = together.traits(federated(spec));
 			return { ...traits, run: "alone", sums: "none", joinable: false };
 		},
@@ -84,7 +88,7 @@ export function aloneForm<Submitted extends Federated, Resolved extends Submitte
 		plan: (spec, who) => together.plan(federated(spec), who),
 		jobPlan: (spec, who, plan) => together.jobPlan(federated(spec), who, plan),
 		unfit: (spec, own) => together.unfit(federated(spec), own),
-		// A site's part is the same, whatever the technique is called.
+		// The local work is the same under either name.
 		workerTasks: together.workerTasks,
 	};
 }

@@ -18,7 +18,7 @@ export const finalEvaluationShare = z
 	.max(1)
 	.optional()
 	.describe(
-		`share of the held-out budget for evaluating the final model; the rest pays for the learning curve, and 1 means no curve. ${DEFAULT_SHARE} by default`,
+		`The share of the test set's privacy budget that evaluates the final model; ${DEFAULT_SHARE} by default. The rest pays for the learning curve, so 1 means no curve.`,
 	);
 
 /** The keys of `training` that decide when a job evaluates. */

@@ -31,9 +31,12 @@ const MODULUS = 2 ** FINAL_RING.modulusBits;
 const FINEST_SCALE = 2 ** 10;
 /** Fine units per coarse unit. */
 const COARSE_STEP = 2 ** 8;
-/** Of the sum's noise. Sixteen of these on the coarse grid are less than half the ring on the fine one. */
+/**
+ * Bounds the standard deviation of the sum's noise. Sixteen of these on the coarse grid are less than half
+ * the ring on the fine one.
+ */
 const MAX_DEVIATION = MODULUS / 2 / COARSE_STEP / 16;
-/** What a sum of discrete Gaussian shares needs at least (noiseShares.ts). */
+/** The minimum standard deviation for a sum of discrete Gaussian shares (noiseShares.ts). */
 const MIN_SIGMA = 4;
 /** Integer units by which rounding can move a coordinate: 1, and far more than floating-point error for the rest. */
 const ROUNDING = 1.25;

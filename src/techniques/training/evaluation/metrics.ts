@@ -31,9 +31,12 @@ export const LOSS_BOUND = 8;
 
 /** Sums over the held-out records, in any one unit. A record adds from 0 to 1 to the first two, and 1 to the count. */
 export interface EvaluationSums {
-	/** Of losses divided by {@link LOSS_BOUND}. */
+	/** The sum of losses, each divided by {@link LOSS_BOUND}. */
 	readonly loss: number;
-	/** Of correct answers; for regression, of 1 minus the absolute error over the largest one. */
+	/**
+	 * The number of correct predictions. For regression, the sum of 1 minus the absolute error over the largest
+	 * error.
+	 */
 	readonly score: number;
 	readonly count: number;
 	/** Variance of the independent noise in each released sum; 0 without noise. */

@@ -1,4 +1,4 @@
-/** The average at the end of an exchange, on the bytes that the protocol carries. */
+/** The averaging step at the end of a gossip exchange, on the bytes that the protocol carries. */
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import { allFinite } from "../../../learning/finite.ts";
 import { float32FromBytes } from "../../../learning/littleEndian.ts";
@@ -11,7 +11,7 @@ import { mix } from "./mixing.ts";
 export interface Exchange {
 	/** The state that the round started from. */
 	readonly state: Uint8Array;
-	/** This node's released model, float32 parameters; without one the state's own stand for it. */
+	/** This node's released float32 parameters. Defaults to the parameters of `state`. */
 	readonly model?: Uint8Array;
 	readonly received: readonly {
 		readonly peer: PeerId;
@@ -22,13 +22,15 @@ export interface Exchange {
 
 export interface Exchanged {
 	readonly state: Uint8Array;
-	/** Neighbours whose parameters are not all finite: their weight stays with our own model. */
+	/** Neighbors whose parameters are not all finite. Their weight goes to this node's own model. */
 	readonly rejected: readonly PeerId[];
-	/** Largest distance of a neighbour's model from ours; 0 without any. */
+	/** The largest L2 distance from this node's model to a neighbor's; 0 without neighbors. */
 	readonly farthest: number;
 }
 
-/** @throws AlthingError `gossip.bad_model` for another number of parameters than the plan's, which the protocol lets through for nobody */
+/**
+ * @throws AlthingError `gossip.bad_model` for a model of the wrong size, which the protocol never delivers
+ */
 export function exchange(
 	spec: ResolvedJobSpec,
 	plan: Pick<TrainingPlan, "parameterCount">,

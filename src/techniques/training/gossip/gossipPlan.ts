@@ -1,26 +1,31 @@
-/** Jobs without a coordinator: every site releases its own model to its neighbours, and takes the average with theirs. */
+/**
+ * Gossip learning: there is no coordinator, and each participant averages its model with its neighbors'
+ * models.
+ *
+ * Gossip is experimental. This folder gets fixes only, no new features.
+ */
 import type { StreamedPart } from "../../../jobs/sumRounds.ts";
 import type { JobPlan, LocalJob, LocalOutcome } from "../../../jobs/technique.ts";
 import type { Exchange, Exchanged } from "./exchange.ts";
 
 export interface GossipPlan extends JobPlan {
-	/** Neighbours of each participant. */
+	/** The number of neighbors of each participant. */
 	readonly degree: number;
-	/** Of a released model. */
+	/** The size of a released model. */
 	readonly modelBytes: number;
 	/**
-	 * What every site starts from.
-	 * @param seed beacon of the job's start
-	 * @param start parameters of the model that the job goes on from, where it names one
+	 * Returns the state that every participant starts from.
+	 * @param seed the random beacon of the job's start
+	 * @param start the parameters of the starting model, if the job names one
 	 */
 	initialState(jobId: string, seed: Uint8Array, start?: Float32Array): Uint8Array;
 }
 
-/** What a worker thread does for such a job. */
+/** The worker thread's tasks in a gossip job. */
 export interface GossipTasks {
-	/** This site's own model after a round's local training, to be released to its neighbours. */
+	/** Trains locally for one round and returns the model to send to the neighbors. */
 	trainOwn(job: LocalJob, task: TrainOwnTask): Promise<LocalOutcome<OwnModel>>;
-	/** The average with the neighbours' models. */
+	/** Averages the model with the neighbors' models. */
 	exchange(job: LocalJob, task: Exchange): Promise<LocalOutcome<Exchanged>>;
 }
 

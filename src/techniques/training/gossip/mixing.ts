@@ -1,4 +1,4 @@
-/** One exchange with the neighbours: a step towards each, of bounded length. */
+/** Gossip averaging with clipping: a step of bounded length toward each neighbor's model. */
 import { AlthingError } from "../../../../crypto/error.ts";
 import { allFinite } from "../../../learning/finite.ts";
 
@@ -9,24 +9,24 @@ export interface Received {
 
 export interface Mixed {
 	readonly parameters: Float32Array;
-	/** Of the neighbours, in their order: how far each model is from ours, before clipping. */
+	/** The L2 distance to each neighbor's model before clipping, in the order received. */
 	readonly distances: readonly number[];
 }
 
 /**
- * x + sum of w_j clip(x_j - x, radius): the weighted average where no difference is longer than the
- * radius. A neighbour that sends anything moves us by at most its weight times the radius (self-centered
- * clipping: He, Karimireddy and Jaggi, Byzantine-robust decentralized learning via self-centered
- * clipping, 2022). The weight of one that is absent stays with our own model.
+ * Computes x + sum of w_j clip(x_j - x, radius), which is the weighted average if no difference exceeds the
+ * radius. A Byzantine neighbor moves the model by at most its weight times the radius (He, Karimireddy and
+ * Jaggi, Byzantine-robust decentralized learning via self-centered clipping, 2022). An absent neighbor's
+ * weight goes to this node's own model.
  * @param radius L2, > 0
- * @throws AlthingError `gossip.bad_model` when lengths differ or a value is not finite
+ * @throws AlthingError `gossip.bad_model` if lengths differ or a value is not finite
  */
 export function mix(own: Float32Array, received: readonly Received[], radius: number): Mixed {
 	const sum = Float64Array.from(own);
 	const distances: number[] = [];
 	for (const { weight, parameters } of received) {
 		if (parameters.length !== own.length || !allFinite(parameters))
-			throw new AlthingError("gossip.bad_model", `a model of ${own.length} finite parameters was expected`);
+			throw new AlthingError("gossip.bad_model", `The model must have ${own.length} finite parameters.`);
 		let squares = 0;
 		for (let i = 0; i < own.length; i++) {
 			const difference = parameters[i]! - own[i]!;

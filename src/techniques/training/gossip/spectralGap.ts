@@ -1,4 +1,4 @@
-/** How fast a mixing matrix brings its nodes together. */
+/** The spectral gap of a mixing matrix, which determines how fast gossip converges. */
 
 /** One row of a symmetric, doubly stochastic matrix, without its diagonal. */
 export type MixingRow = readonly { readonly other: number; readonly weight: number }[];
@@ -6,10 +6,11 @@ export type MixingRow = readonly { readonly other: number; readonly weight: numb
 const ITERATIONS = 400;
 
 /**
- * The second largest eigenvalue by magnitude of a symmetric, doubly stochastic matrix, by power
- * iteration beside the constant vector: from below, and within a per cent of it where the next one is
- * close. Only + - x / and square roots in a fixed order, so that every node gets the same bits.
- * @param rows the diagonal is what each row lacks to 1
+ * Estimates the second largest eigenvalue by magnitude of a symmetric, doubly stochastic matrix, by power
+ * iteration orthogonal to the constant vector. The estimate is a lower bound, within 1% if the next
+ * eigenvalue is close. It uses only + - x / and square roots in a fixed order, so every node gets the same
+ * bits.
+ * @param rows the diagonal is implied, because each row sums to 1
  */
 export function secondEigenvalue(rows: readonly MixingRow[]): number {
 	const n = rows.length;
@@ -32,7 +33,7 @@ export function secondEigenvalue(rows: readonly MixingRow[]): number {
 	return Math.min(1, eigenvalue);
 }
 
-/** Takes the mean away and scales to length 1; false where nothing is left. */
+/** Centers the vector and scales it to length 1. Returns false if it is numerically zero. */
 function normalize(vector: Float64Array): boolean {
 	let mean = 0;
 	for (const value of vector) mean += value;

@@ -1,11 +1,10 @@
 /**
- * Who exchanges models with whom in a job without a coordinator: a sparse random regular graph that
- * follows from the job's start beacon, which nobody could choose, so everybody derives the same
- * neighbours and nobody picks its own.
+ * The gossip graph: a sparse random regular graph derived from the job's start beacon. Every node derives the
+ * same graph, and no participant can choose its neighbors.
  *
  * The union of degree / 2 random Hamiltonian cycles is connected, and an expander with high probability
- * (Friedman, A proof of Alon's second eigenvalue conjecture, 2003; Law and Siu, INFOCOM 2003). Of a few
- * draws the one that mixes fastest is taken, so that a bad draw of a small graph does not stay.
+ * (Friedman, A proof of Alon's second eigenvalue conjecture, 2003; Law and Siu, INFOCOM 2003). Small graphs
+ * can be unlucky, so the fastest-mixing of several draws is used.
  */
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
@@ -18,25 +17,26 @@ const DRAWS = 8;
 export interface Topology {
 	/** In the order of {@link neighbours}. */
 	readonly participants: readonly PeerId[];
-	/** Of each participant, indices of others, ascending. */
+	/** Each participant's neighbors, as ascending indices. */
 	readonly neighbours: readonly (readonly number[])[];
 	/**
-	 * 1 - |lambda_2| of the mixing matrix, in (0, 1]: without training, the distance of the models from
-	 * their mean shrinks by at least this share in each exchange.
+	 * 1 - |lambda_2| of the mixing matrix, in (0, 1]. Without training, each exchange shrinks the models'
+	 * distance from their mean by at least this fraction.
 	 */
 	readonly spectralGap: number;
 }
 
-/** A neighbour and the weight of its model in our average. */
+/** A neighbor and the weight of its model in this node's average. */
 export interface Neighbour {
 	readonly peer: PeerId;
 	readonly weight: number;
 }
 
 /**
- * @param participants at least 2, all different
- * @param degree even, at least 2; with no more than degree + 1 participants, each has all others as neighbours
- * @param beacon 32 bytes, of the job's start
+ * Derives the graph of a job.
+ * @param participants at least 2, all distinct
+ * @param degree even and at least 2; the graph is complete for up to degree + 1 participants
+ * @param beacon the 32-byte beacon of the job's start
  * @throws AlthingError `gossip.bad_topology`
  */
 export function drawTopology(
@@ -61,7 +61,10 @@ export function drawTopology(
 	return best!;
 }
 
-/** A participant's neighbours with their Metropolis-Hastings weights. @throws AlthingError `gossip.bad_topology` */
+/**
+ * Returns a participant's neighbors with their Metropolis-Hastings weights.
+ * @throws AlthingError `gossip.bad_topology`
+ */
 export function neighboursOf({ participants, neighbours }: Topology, self: PeerId): Neighbour[] {
 	const at = participants.indexOf(self);
 	if (at < 0) throw new AlthingError("gossip.bad_topology", `${self} is not in the topology`);
@@ -71,7 +74,10 @@ export function neighboursOf({ participants, neighbours }: Topology, self: PeerI
 	}));
 }
 
-/** Symmetric, and with the rest at the diagonal doubly stochastic: the mean of all models stays (Xiao and Boyd, 2004). */
+/**
+ * These weights make the matrix symmetric and doubly stochastic, which preserves the mean of all models (Xiao
+ * and Boyd, 2004).
+ */
 function mixingWeight(neighbours: Topology["neighbours"], one: number, other: number): number {
 	return 1 / (1 + Math.max(neighbours[one]!.length, neighbours[other]!.length));
 }

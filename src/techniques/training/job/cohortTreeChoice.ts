@@ -1,7 +1,7 @@
-/** Rounds that are summed over a tree of cohorts (`aggregation.cohortSize`): which other keys go with them. */
+/** Validation of `aggregation.cohortSize`, which aggregates each round over a tree of cohorts. */
 import type { JobSpec } from "./jobSpec.ts";
 
-/** What rules about a job's rounds look at, whatever its model. */
+/** The keys that govern a job's rounds, whatever its model. */
 export interface RoundKeys extends Pick<JobSpec, "selection" | "robustness"> {
 	readonly aggregation: Omit<JobSpec["aggregation"], "updateNormBound">;
 	readonly training: Pick<JobSpec["training"], "schedule">;
@@ -9,15 +9,15 @@ export interface RoundKeys extends Pick<JobSpec, "selection" | "robustness"> {
 }
 
 /**
- * The largest cohort when so many participants are dealt into cohorts of at least `cohortSize`, all of one size
- * give or take one; undefined where there are too few for two of them.
+ * Returns the size of the largest cohort when the participants are split evenly into cohorts of at least
+ * `cohortSize`; undefined if there are too few for two cohorts.
  */
 export function largestCohort(participants: number, cohortSize: number): number | undefined {
 	const count = Math.floor(participants / cohortSize);
 	return count < 2 ? undefined : Math.ceil(participants / count);
 }
 
-/** The first contradiction between `aggregation.cohortSize` and other keys, with the way out. */
+/** Returns the first conflict between `aggregation.cohortSize` and other keys, and how to resolve it. */
 export function cohortTreeContradiction({
 	aggregation,
 	training,
@@ -27,14 +27,14 @@ export function cohortTreeContradiction({
 }: RoundKeys): string | undefined {
 	if (aggregation.cohortSize === undefined) return undefined;
 	if (training.schedule !== "synchronous")
-		return `aggregation.cohortSize is for training.schedule synchronous: ${training.schedule} has no round that all cohorts take part in at once`;
+		return `aggregation.cohortSize requires training.schedule synchronous, because ${training.schedule} has no round in which all cohorts take part.`;
 	if (aggregation.minimumSurvivors !== undefined)
-		return "aggregation.cohortSize leaves it to the charter's minimumSurvivorFraction how many of each cohort have to survive: leave aggregation.minimumSurvivors out";
+		return "aggregation.cohortSize uses the charter's minimumSurvivorFraction for each cohort. Remove aggregation.minimumSurvivors.";
 	if (selection !== undefined)
-		return "aggregation.cohortSize deals all participants into cohorts, once: a selection of each round's would change who is summed with whom; leave selection out";
+		return "aggregation.cohortSize assigns participants to fixed cohorts, and a selection would change them in each round. Remove selection.";
 	if (robustness !== undefined && robustness.mode !== "none")
-		return `robustness.mode ${robustness.mode} judges the vectors of one session, and aggregation.cohortSize has many: say robustness: {mode: none}, the plain mean, which one participant can ruin, or leave aggregation.cohortSize out`;
+		return `robustness.mode ${robustness.mode} needs all updates in one aggregation, and aggregation.cohortSize splits them. Remove aggregation.cohortSize, or set robustness: {mode: none}, a plain mean that one participant can ruin.`;
 	if ((privacy.correlation ?? "none") !== "none")
-		return "privacy.correlation cancels noise of earlier rounds' sums, and with aggregation.cohortSize a cohort may be missing from one and not from the next: use correlation none";
+		return "privacy.correlation cancels the noise of earlier rounds, but with aggregation.cohortSize a cohort can miss a round. Use correlation none.";
 	return undefined;
 }

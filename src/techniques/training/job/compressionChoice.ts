@@ -1,4 +1,4 @@
-/** How a job file says that updates are made smaller before they are masked, and which keys go together. */
+/** The `compression` section of a job: how updates are shrunk before they are masked. */
 import { z } from "zod";
 import { MAX_COORDINATES } from "../../../learning/compression/sharedCoordinates.ts";
 import type { Personalization } from "./personalizationChoice.ts";
@@ -26,12 +26,14 @@ export const compressionSchema = z.strictObject({
 		.max(16)
 		.optional()
 		.describe(
-			"each value a site sends, rounded at random without bias; not with distributed_gaussian, where the noise decides",
+			"Bits per value, with unbiased stochastic rounding. Not allowed with `distributed_gaussian`, where the noise determines the width. Aggregation uses at least 8 bits per value, so values below 5 save nothing with five participants.",
 		),
 	rotation: z
 		.enum(["hadamard", "none"])
 		.default("hadamard")
-		.describe("spread updates evenly over their coordinates first, so that few bits are enough for each"),
+		.describe(
+			"`hadamard` spreads each update evenly over its coordinates first, so that each needs few bits.",
+		),
 	coordinates: z
 		.enum(["all", "random", "informed"])
 		.default("all")
@@ -55,14 +57,16 @@ export const compressionSchema = z.strictObject({
 	errorFeedback: z
 		.boolean()
 		.default(false)
-		.describe("each site keeps what it did not send and adds it to its next update"),
+		.describe(
+			"Whether each participant keeps what it did not send and adds it to its next update. Requires `coordinates: random`. The remainder is held in memory and lost on restart.",
+		),
 	largestWeight: z
 		.int()
 		.min(1)
 		.max(100_000)
 		.optional()
 		.describe(
-			"with bits, without privacy and robustness: records up to which a site weighs more the more it has; about those of the largest site, or 1 for equal weights",
+			"The record count up to which a participant's weight grows. Use about the largest participant's count, or 1 for equal weights. Required with `bits` if the job has neither privacy nor robustness, and not allowed otherwise.",
 		),
 	sketch: sketchSchema.optional().meta({ deprecated: true }),
 });
@@ -70,8 +74,8 @@ export const compressionSchema = z.strictObject({
 export type CompressionChoice = z.infer<typeof compressionSchema>;
 
 /**
- * The first contradiction between the keys, with the way out; undefined where there is none.
- * @param alike whether all sites weigh the same
+ * Returns the first conflict between `compression` and other keys, and how to resolve it.
+ * @param alike whether all participants have the same weight
  */
 export function compressionContradiction(
 	choice: CompressionChoice,
@@ -81,9 +85,9 @@ export function compressionContradiction(
 	alike: boolean,
 ): string | undefined {
 	if (training.algorithm === "scaffold")
-		return "compression does not go with training.algorithm scaffold: a control variate that is sent in part is no account of what its site keeps; use fedavg or fedprox";
+		return "compression cannot be combined with training.algorithm scaffold, whose control variates must be sent whole. Use fedavg or fedprox.";
 	if (personalization?.method === "clustered")
-		return "compression does not go with personalization.method clustered, whose models are told apart by coordinates that must all arrive";
+		return "compression cannot be combined with personalization.method clustered, which needs all coordinates to distinguish its models.";
 	return coordinatesContradiction(choice) ?? privacyContradiction(choice, privacy, alike);
 }
 
@@ -111,23 +115,23 @@ function privacyContradiction(
 ): string | undefined {
 	const { bits, largestWeight, errorFeedback, sketch } = choice;
 	if (privacy.mechanism !== "none" && largestWeight !== undefined)
-		return "compression.largestWeight needs privacy.mechanism none: private updates weigh alike";
+		return "compression.largestWeight requires privacy.mechanism none, because differentially private updates have equal weights.";
 	if (privacy.mechanism === "none" && alike && largestWeight !== undefined)
-		return "compression.largestWeight weighs sites by records, and robustness all alike: leave it out, or say robustness: {mode: none}, the plain mean, which one participant can ruin";
+		return "compression.largestWeight weights participants by records, but robustness gives them equal weights. Remove it, or set robustness: {mode: none}, a plain mean that one participant can ruin.";
 	if (privacy.mechanism === "none" && !alike) {
 		if (bits !== undefined && largestWeight === undefined)
-			return "compression.bits without privacy needs compression.largestWeight: weights are relative to it, and too large a one leaves most of the bits unused";
+			return "compression.bits without privacy requires compression.largestWeight. Weights are relative to it, so too large a value wastes most of the bits.";
 		if (bits === undefined && largestWeight !== undefined)
-			return "compression.largestWeight belongs to compression.bits";
+			return "compression.largestWeight requires compression.bits.";
 	}
 	if (privacy.mechanism !== "distributed_gaussian") return undefined;
 	if (bits !== undefined)
-		return "compression.bits contradicts distributed_gaussian: the bits follow from the noise, the cohort and the clipping norm";
+		return "compression.bits cannot be set with distributed_gaussian, where the bits follow from the noise, the cohort and the clipping norm.";
 	if (privacy.correlation !== "none")
-		return "compression contradicts privacy.correlation: sums of many rounds are decoded together, and each round would have been compressed in another way";
+		return "compression cannot be combined with privacy.correlation, because many rounds are decoded together and each is compressed differently.";
 	if (privacy.unit === "client") return undefined;
 	if (errorFeedback)
-		return "compression.errorFeedback is not private for records: what is kept of a record would be sent again in rounds that it was not sampled for, and no clipping norm bounds that; use privacy.unit client or site_gaussian, or leave it out";
+		return "compression.errorFeedback breaks record-level privacy, because it resends a record's gradient in rounds that did not sample the record. Remove it, or use privacy.unit client or site_gaussian.";
 	if (sketch !== undefined)
 		return "compression.sketch is retired and never supported record-level distributed_gaussian. Use compression.coordinates random.";
 	return undefined;

@@ -1,17 +1,25 @@
 /**
- * What a job file without `robustness` gets: the enforced L2 bound with the mean, wherever it can be
- * enforced. The choice becomes part of the specification that every organization signs for, so what a
- * job runs under stands in its record, not in what its version of the program takes for granted.
+ * The default robustness, and the conflicts between robustness and other keys. A job without `robustness`
+ * gets `norm_bound` wherever it can be enforced. The default is written into the signed specification, so it
+ * does not depend on a node's version.
  */
 import { type RobustnessChoice, sharedChoiceOf } from "../robustness/robustnessChoice.ts";
 import type { JobSpec } from "./jobSchema.ts";
 
-/** Local steps average over batches, and a bound stands on them without momentum what it stands on gradients with. */
+/**
+ * Local steps already average over batches, so the bound works as well without momentum as it does on
+ * gradients with it.
+ */
 const OF_LOCAL_STEPS: RobustnessChoice = { mode: "norm_bound", clientMomentum: 0 };
-/** What hides in the spread of gradients (ALIE, min-max) ruins a bounded mean of them round by round. */
+/**
+ * Without momentum, attacks that hide in the variance of gradients (ALIE, min-max) wear down a bounded mean.
+ */
 const OF_GRADIENTS: RobustnessChoice = { mode: "norm_bound", clientMomentum: 0.9 };
 
-/** Not where an update is of a round of its own: buffered, or on coordinates that each round picks. */
+/**
+ * Momentum does not apply if updates of different rounds are not comparable, as in buffered or compressed
+ * jobs.
+ */
 function enforcedBound({
 	training,
 	compression,
@@ -21,9 +29,9 @@ function enforcedBound({
 }
 
 /**
- * The robustness of a job; undefined for gossip, which makes no sum and bounds every step by itself.
- * A job whose file names none and that cannot have the bound has the plain mean only where the reason lies
- * in its privacy, which bounds honest sites; for others see {@link robustnessGap}.
+ * Returns a job's robustness, including the default; undefined for gossip, which clips each step instead. The
+ * default is the plain mean only with `distributed_gaussian`, whose clipping bounds honest participants.
+ * Other jobs that cannot have the bound must opt out explicitly (see {@link robustnessGap}).
  */
 export function robustnessOf({
 	robustness,
@@ -36,13 +44,13 @@ export function robustnessOf({
 	return enforcedBound({ training, compression });
 }
 
-/** The job with what it gets if its file names no robustness. */
+/** Returns the job with the default robustness filled in. */
 export function withRobustness<Spec extends JobSpec>(spec: Spec): Spec {
 	const robustness = robustnessOf(spec);
 	return spec.robustness !== undefined || robustness === undefined ? spec : { ...spec, robustness };
 }
 
-/** Why a job can have no robustness but `none`, with the way out; undefined where it can. */
+/** Returns why a job supports no robustness mode but `none`; undefined if it supports its mode. */
 function unbounded({
 	training,
 	personalization,
@@ -50,15 +58,15 @@ function unbounded({
 	robustness,
 }: Pick<JobSpec, "training" | "personalization" | "compression" | "robustness">): string | undefined {
 	if (training.algorithm === "fednova")
-		return "training.algorithm fednova moves by a number of steps that sites claim, and a bound on updates says nothing of it: use fedavg, fedprox or scaffold";
+		return "training.algorithm fednova relies on step counts that participants claim, which a norm bound does not cover. Use fedavg, fedprox or scaffold";
 	if (personalization?.method === "clustered")
-		return "personalization.method clustered divides by how many sites claim to have chosen a model, and a bound on updates says nothing of it";
+		return "personalization.method clustered relies on cluster choices that participants claim, which a norm bound does not cover. Use another method";
 	if (compression === undefined || robustness === undefined || robustness.mode === "norm_bound")
 		return undefined;
-	return "compression goes with robustness.mode norm_bound alone: other rules judge whole updates";
+	return "compression supports only robustness.mode norm_bound, because the other modes compare whole updates. Use norm_bound";
 }
 
-/** The first contradiction between a job's robustness and its other keys; undefined where there is none. */
+/** Returns the first conflict between a job's robustness and its other keys. */
 export function robustnessGap(spec: JobSpec): string | undefined {
 	const { robustness, training } = spec;
 	if (robustness?.mode === "none") return undefined;
@@ -66,28 +74,28 @@ export function robustnessGap(spec: JobSpec): string | undefined {
 	if (training.schedule === "gossip") return undefined;
 	const why = unbounded(spec);
 	if (why !== undefined)
-		return `${why}; or say robustness: {mode: none}, the plain mean, which one participant can ruin`;
+		return `${why}, or set robustness: {mode: none}, a plain mean that one participant can ruin.`;
 	if (robustness === undefined) return undefined;
 	if (spec.privacy.mechanism === "distributed_gaussian") {
 		const { correlation } = spec.privacy;
 		if (correlation !== "none" || spec.compression !== undefined || training.schedule === "buffered")
-			return "robustness.mode norm_bound with distributed_gaussian is for synchronous rounds without compression and with privacy.correlation none: the bound is on an update and its share of the noise";
+			return "robustness.mode norm_bound with distributed_gaussian requires synchronous rounds without compression and with privacy.correlation none, because the bound covers an update together with its noise share.";
 	}
 	if (robustness.mode === "norm_bound") {
 		const { clientMomentum, largestWeight } = robustness;
 		if (clientMomentum === 0 && largestWeight === undefined) return undefined;
 	}
 	if (spec.compression !== undefined && robustness.clientMomentum > 0)
-		return "compression goes with robustness.mode norm_bound and clientMomentum 0: what a site sends are coordinates, cells or rotations drawn anew in each round, of which a momentum would be no average; training.momentum is kept of the released sums";
+		return "compression requires robustness.mode norm_bound with clientMomentum 0, because each round uses different coordinates and rotations. Use training.momentum instead.";
 	if (training.algorithm === "scaffold")
-		return "training.algorithm scaffold goes with robustness.mode norm_bound, clientMomentum 0 and equal weights alone: a control variate is no account of what its site keeps when momentum moves it, or a rule over updates leaves it out";
+		return "training.algorithm scaffold requires robustness.mode norm_bound with clientMomentum 0 and equal weights. Momentum or an excluded update would put the control variates out of step.";
 	if (training.schedule === "buffered")
-		return "training.schedule buffered goes with robustness.mode norm_bound, clientMomentum 0 and equal weights alone: an update is shortened to the bound of the round that takes it, and other rules compare updates of one version";
+		return "training.schedule buffered requires robustness.mode norm_bound with clientMomentum 0 and equal weights. An update is clipped to the bound of the round that takes it, and other modes compare updates of one model version.";
 	return undefined;
 }
 
-/** The first contradiction between shares and other keys, with the way out. */
+/** Returns the conflict between `secret_sharing` and a selection, if the job has both. */
 export function sharedContradiction(spec: Pick<JobSpec, "robustness" | "selection">): string | undefined {
 	if (sharedChoiceOf(spec) === undefined || spec.selection === undefined) return undefined;
-	return "robustness.mode secret_sharing computes among all participants in every round: leave selection out, or use robustness.mode norm_bound";
+	return "robustness.mode secret_sharing involves all participants in every round. Remove selection, or use robustness.mode norm_bound.";
 }

@@ -1,4 +1,4 @@
-/** Gossip averaging as a job file states it, and which keys go with it. */
+/** The `training.gossip` section of a job, and the keys that conflict with gossip. */
 import { z } from "zod";
 
 export const gossipSchema = z.strictObject({
@@ -9,7 +9,7 @@ export const gossipSchema = z.strictObject({
 		.refine((degree) => degree % 2 === 0, "must be even")
 		.default(4)
 		.describe(
-			"neighbours that each node exchanges models with; all others, where there are no more than one above",
+			"The number of neighbors of each participant. Must be even; use at least 4 with 16 or more participants. With up to `degree` + 1 participants, all are neighbors. Each round sends 4 bytes per parameter to each neighbor.",
 		),
 	radius: z
 		.number()
@@ -17,13 +17,13 @@ export const gossipSchema = z.strictObject({
 		.max(1e9)
 		.optional()
 		.describe(
-			"L2 bound of the step towards one neighbour, before its weight; by default 4 x serverLearningRate x aggregation.updateNormBound",
+			"The L2 bound on the step toward one neighbor, before weighting. Defaults to 4 x `serverLearningRate` x `aggregation.updateNormBound`.",
 		),
 });
 
 type GossipChoice = z.infer<typeof gossipSchema>;
 
-/** What the rules look at of a job. */
+/** The keys that the functions below read. */
 interface JobKeys {
 	readonly training: {
 		readonly schedule: string;
@@ -40,33 +40,33 @@ interface JobKeys {
 	};
 }
 
-/** Parts of a job that are about a sum of all participants. */
+/** Sections that require an aggregate of all participants. */
 const ABOUT_SUMS = ["personalization", "selection", "compression", "robustness"] as const;
-/** Their updates are corrected by what all participants did. */
+/** Algorithms that correct updates with an aggregate of all participants. */
 const CORRECTED = ["scaffold", "fednova"];
 
-/** The first contradiction, with the way out; undefined where there is none. */
+/** Returns the first conflict between gossip and other keys, and how to resolve it. */
 export function gossipContradiction(
 	spec: JobKeys & Partial<Record<(typeof ABOUT_SUMS)[number], unknown>>,
 ): string | undefined {
 	const { training, privacy, aggregation } = spec;
 	if (training.schedule !== "gossip")
-		return training.gossip === undefined ? undefined : "training.gossip needs training.schedule gossip";
+		return training.gossip === undefined ? undefined : "training.gossip requires training.schedule gossip.";
 	if (privacy.mechanism === "distributed_gaussian")
-		return "training.schedule gossip has no sum to add noise in shares to: use privacy.mechanism site_gaussian, where each site adds all the noise to what it releases";
+		return "training.schedule gossip does not support distributed_gaussian, which requires secure aggregation. Use privacy.mechanism site_gaussian.";
 	if (CORRECTED.includes(training.algorithm))
-		return `training.algorithm ${training.algorithm} is corrected by a sum of all participants, which training.schedule gossip does without: use fedavg or fedprox`;
+		return `training.algorithm ${training.algorithm} needs a sum of all participants, which training.schedule gossip does not compute. Use fedavg or fedprox.`;
 	if (training.optimizer !== "sgd" || training.momentum !== 0)
-		return "training.schedule gossip has no common optimizer: leave training.optimizer and momentum out";
+		return "training.schedule gossip has no server optimizer. Remove training.optimizer and training.momentum.";
 	if (aggregation.minimumSurvivors !== undefined)
-		return "aggregation.minimumSurvivors means nothing with training.schedule gossip: no sum is opened";
+		return "aggregation.minimumSurvivors does not apply to training.schedule gossip, which computes no sum. Remove it.";
 	const other = ABOUT_SUMS.find((key) => spec[key] !== undefined);
 	return other === undefined
 		? undefined
-		: `${other} is about a sum of all participants, which training.schedule gossip does without`;
+		: `${other} needs a sum of all participants, which training.schedule gossip does not compute. Remove it.`;
 }
 
-/** The bound of a step towards one neighbour. */
+/** Returns the L2 bound on a step toward one neighbor. */
 export function mixingRadius({ training, aggregation }: Pick<JobKeys, "training" | "aggregation">): number {
 	return training.gossip?.radius ?? 4 * training.serverLearningRate * aggregation.updateNormBound;
 }

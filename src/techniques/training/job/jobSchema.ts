@@ -24,7 +24,7 @@ export const contributionTimeoutMs = z
 	.max(DAY_MS)
 	.optional()
 	.describe(
-		"how long a round waits for contributions, which includes training at the slowest organization; a day at most. phaseTimeoutMs applies if it is longer, and by default",
+		"How long a round waits for contributions, including training at the slowest organization. At most a day. `phaseTimeoutMs` applies by default, or if it is longer.",
 	);
 
 const aggregationSchema = z.strictObject({
@@ -37,7 +37,9 @@ const aggregationSchema = z.strictObject({
 		.positive()
 		.max(1e6)
 		.default(10)
-		.describe("without record-level privacy: L2 bound that each site's update is clipped to"),
+		.describe(
+			"The L2 norm that each participant's update is clipped to, in jobs without record-level distributed noise.",
+		),
 });
 
 export const jobSpecSchema = z.strictObject({
@@ -50,18 +52,22 @@ export const jobSpecSchema = z.strictObject({
 	privacy: privacySchema,
 	personalization: personalizationSchema
 		.optional()
-		.describe("models of the organizations' own beside the common one; they never leave their organization"),
+		.describe(
+			"Trains a personal model for each organization alongside the global model. Personal models never leave their organization.",
+		),
 	selection: selectionSchema
 		.optional()
-		.describe("who is asked to contribute to a round, drawn from the public beacon; without it everybody"),
+		.describe(
+			"Client selection: which participants contribute to each round, drawn from the public random beacon. All contribute by default.",
+		),
 	aggregation: aggregationSchema.prefault({}),
 	compression: compressionSchema
 		.optional()
-		.describe("fewer bytes for the same sum: rotation, quantization, sparsification, sketches"),
+		.describe("Reduces the size of updates by rotation, quantization and sparsification."),
 	robustness: robustnessSchema
 		.optional()
 		.describe(
-			"against participants that send wrong updates; without it norm_bound, with clientMomentum 0.9 for fedsgd and 0 for local steps, buffers and compression; none with distributed_gaussian, unless asked for",
+			"The defense against Byzantine participants. The default is `norm_bound`, with `clientMomentum` 0.9 for `fedsgd` and 0 for local steps, buffered rounds and compression. With `distributed_gaussian` the default is `none`.",
 		),
 });
 

@@ -1,7 +1,6 @@
 /**
- * The job specification: what one training is, in the words of the YAML file that a data
- * scientist submits. Unknown keys are refused; every default is stated here; the resolved
- * specification (data set description filled in) is what every organization signs for.
+ * Parses, validates and resolves a training job. The resolved specification includes the dataset's schema and
+ * is what every organization signs.
  */
 
 import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
@@ -24,7 +23,7 @@ import { contributionTimeContradiction, scheduleContradiction } from "./schedule
 import { statisticsContradiction } from "./statisticsChoice.ts";
 import { trainingContradiction } from "./trainingChoice.ts";
 
-/** A job with its data description filled in: the thing that is hashed, signed and run. */
+/** A job with its schema filled in. This is what is hashed, signed and run. */
 export type ResolvedJobSpec = JobSpec & { data: { description: DatasetSchema } };
 
 /**
@@ -36,20 +35,26 @@ export function parseJobSpec(text: string, file: string): JobSpec {
 	return validated(readSpecification(text, file, jobSpecSchema), file);
 }
 
-/** Checks a training specification that arrived as an object over RPC. @throws AlthingError `job.invalid` */
+/**
+ * Validates a training job that arrived over RPC, and replaces retired options.
+ * @throws AlthingError `job.invalid`
+ */
 export function checkJobSpec(value: unknown): JobSpec {
 	const spec = checkSignedJobSpec(value);
 	const replaced = withoutRetiredOptions(spec, "job");
 	return replaced === undefined ? spec : validated(replaced.spec, "job");
 }
 
-/** One that somebody has signed, maybe under an earlier version: it stays as it is. @throws AlthingError `job.invalid` */
+/**
+ * Validates a signed job, possibly of an earlier version, without changing it.
+ * @throws AlthingError `job.invalid`
+ */
 export function checkSignedJobSpec(value: unknown): JobSpec {
 	return validated(checkSpecification(value, jobSpecSchema), "job");
 }
 
 /**
- * Rules between fields, with the robustness that a job without a choice may get.
+ * Checks the rules between keys, taking the default robustness into account.
  * @param where names the job in errors
  * @throws AlthingError `job.invalid`
  */
@@ -81,8 +86,8 @@ export function validated(spec: JobSpec, where: string): JobSpec {
 }
 
 /**
- * Fills in the public data description, and what a job gets that names no robustness.
- * @param own this organization's description of the set, for a submitter who left it out
+ * Fills in the dataset's schema and the default robustness.
+ * @param own this organization's schema of the dataset, for a job that states none
  * @throws AlthingError `job.unknown_data`
  */
 export function resolveJobSpec(spec: JobSpec, own?: DatasetSchema): ResolvedJobSpec {

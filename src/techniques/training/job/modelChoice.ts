@@ -1,4 +1,4 @@
-/** The models that a job file can ask for, and the network each of them stands for. */
+/** The `model` section of a job, and the network that each kind of model builds. */
 import { z } from "zod";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { FeatureEncoder, inputCount, rangeOf } from "../../../data/features/featureEncoder.ts";
@@ -24,7 +24,7 @@ const activation = z.enum(["relu", "tanh", "sigmoid"]);
 const size = z.int().min(1).max(MODEL_LIMITS.inputs);
 const imageShape = z
 	.tuple([size, size, size])
-	.describe("height, width and channels of a record's features, row-major: [28, 28, 1]");
+	.describe("The height, width and channels of a record's features in row-major order, such as [28, 28, 1].");
 
 const hash = z.string().regex(/^[0-9a-f]{64}$/, "a hash, 64 hexadecimal digits");
 const start = z
@@ -32,7 +32,7 @@ const start = z
 	.regex(/^[0-9a-f]{64}$/, "the hash on a model's card, 64 hexadecimal digits")
 	.optional()
 	.describe(
-		"hash of a model to go on from, by `althing model import` or `model show`; random parameters without it",
+		"The hash of a model to continue from, as printed by `althing model import` or `model show`. Training starts from random parameters by default.",
 	);
 
 const networks = [
@@ -41,14 +41,18 @@ const networks = [
 	z.strictObject({ kind: z.literal("softmax_regression"), start }),
 	z.strictObject({
 		kind: z.literal("multilayer_perceptron"),
-		hidden: z.array(z.int().min(1).max(4096)).min(1).max(8).describe("units of each hidden layer"),
+		hidden: z
+			.array(z.int().min(1).max(4096))
+			.min(1)
+			.max(8)
+			.describe("The number of units in each hidden layer."),
 		activation: activation.default("tanh"),
 		start,
 	}),
 	z.strictObject({
 		kind: z
 			.literal("convolutional")
-			.describe("5x5 convolutions, each with 2x2 max pooling, then one dense layer"),
+			.describe("5x5 convolutions, each followed by 2x2 max pooling, then one dense layer."),
 		inputShape: imageShape,
 		filters: z.array(z.int().min(1).max(512)).min(1).max(4).default([16, 32]),
 		activation: activation.default("relu"),
@@ -57,13 +61,15 @@ const networks = [
 	z.strictObject({
 		kind: z
 			.literal("compact_convolutional")
-			.describe("two small convolutions with group normalization and tanh: made for private training"),
+			.describe("Two small convolutions with group normalization and tanh, designed for DP-SGD."),
 		inputShape: imageShape,
 		start,
 	}),
 	z.strictObject({
-		kind: z.literal("recurrent").describe("one recurrent layer, then one dense layer on its last state"),
-		inputShape: z.tuple([size, size]).describe("steps and features of a record: [20, 3]"),
+		kind: z.literal("recurrent").describe("One recurrent layer, then one dense layer on its last state."),
+		inputShape: z
+			.tuple([size, size])
+			.describe("The time steps and features per step of a record, such as [20, 3]."),
 		cell: z.enum(["simple", "gru", "lstm"]).default("gru"),
 		units: z.int().min(1).max(1024).default(32),
 		start,
@@ -71,36 +77,38 @@ const networks = [
 	z.strictObject({
 		kind: z
 			.literal("layers")
-			.describe("any network, layer by layer; the last layer is added to fit the labels"),
+			.describe("A network that you specify layer by layer. An output layer that fits the labels is added."),
 		inputShape: z
 			.array(size)
 			.min(1)
 			.max(3)
 			.optional()
-			.describe("how a record's features are arranged; a vector by default"),
+			.describe("The shape of a record's features. A flat vector by default."),
 		layers: z.array(layerSchema).max(MODEL_LIMITS.layers - 1),
 		start,
 	}),
 	z.strictObject({
 		kind: z
 			.literal("trainer")
-			.describe("any model of your own, trained by a process beside each organization's node"),
+			.describe("Your own model, trained by a process that runs next to each organization's node."),
 		name: z
 			.string()
 			.regex(/^[a-z0-9][a-z0-9-]{0,63}$/, "lower-case letters, digits and hyphens, at most 64 characters")
 			.describe(
-				"name under which every organization added the trainer; the node that submits the job fills in the other keys of `model` if you leave them out",
+				"The name under which every organization added the trainer. If you omit the other keys of `model`, the submitting node fills them in.",
 			),
-		code: hash.describe("hash of the folder with the code, as `althing trainer show` prints it"),
+		code: hash.describe("The hash of the trainer's code folder, as printed by `althing trainer show`."),
 		layout: tensorsSchema.describe(
-			"names and shapes of the trainable parameters, in order; these are exchanged",
+			"The names and shapes of the trainable parameters, in order. These are exchanged.",
 		),
-		base: hash.describe("hash of what is not exchanged: frozen parameters and buffers"),
-		start: hash.describe("hash of the initial parameters"),
+		base: hash.describe("The hash of the frozen parameters and buffers, which are not exchanged."),
+		start: hash.describe("The hash of the initial parameters."),
 	}),
 ] as const;
 
-/** Models for tables have job files of their own (src/techniques/trees); a misspelt kind of theirs ends up here. */
+/**
+ * Tree ensembles have their own schema (src/techniques/trees), but a misspelled tree kind is reported here.
+ */
 const KINDS = [...networks.map(({ shape }) => shape.kind.value), ...TREE_KINDS];
 
 export const modelChoiceSchema = z.discriminatedUnion("kind", networks, {
@@ -110,11 +118,12 @@ export const modelChoiceSchema = z.discriminatedUnion("kind", networks, {
 
 export type ModelChoice = z.infer<typeof modelChoiceSchema>;
 
-/** In a job's file: the node that proposes the job fills in the rest, as the attached process has it. */
+/** A trainer as a job file may name it. The submitting node fills in the rest from the attached process. */
 export const namedTrainerSchema = z.strictObject({ kind: z.literal("trainer"), name: z.string() });
 
 /**
- * An embedding looks up whole numbers; scaled ones would all be the same to it.
+ * Refuses an embedding over scaled features. It looks up integers, so scaled values would all map to the same
+ * entry.
  * @throws AlthingError `job.model_mismatch`
  */
 export function requireTokens({
@@ -132,12 +141,12 @@ export function requireTokens({
 	if (areTokens) return;
 	throw new AlthingError(
 		"job.model_mismatch",
-		`an embedding takes tokens as they are, whole numbers from 0, and "${data.description.name}" scales its features: describe the records with features.scale none`,
+		`An embedding requires unscaled integer tokens from 0, but "${data.description.name}" scales its features. Set features.scale none in the schema.`,
 	);
 }
 
 /**
- * The network of a choice for records of a data description.
+ * Builds the network of a job for a dataset's schema.
  * @throws AlthingError `job.model_mismatch` naming what does not fit
  */
 export function modelFor(choice: ModelChoice, description: DatasetSchema, dataSet: string): Model {
@@ -147,23 +156,25 @@ export function modelFor(choice: ModelChoice, description: DatasetSchema, dataSe
 	const refuse = (why: string): never => {
 		throw new AlthingError(
 			"job.model_mismatch",
-			`model ${choice.kind} does not fit data set ${dataSet}: ${why}`,
+			`model ${choice.kind} does not fit dataset ${dataSet}: ${why}`,
 		);
 	};
 	if (description.label.kind === "none")
 		refuse(
-			"its records have no label; technique vertical_learning trains with the labels of another organization",
+			"its records have no label. To train with another organization's labels, use technique vertical_learning.",
 		);
 	if ("inputShape" in choice && choice.inputShape !== undefined) {
 		const values = choice.inputShape.reduce((product, length) => product * length, 1);
 		if (values !== inputs)
-			refuse(`inputShape [${choice.inputShape.join(", ")}] has ${values} values, a record has ${inputs}`);
+			refuse(
+				`inputShape [${choice.inputShape.join(", ")}] has ${values} values, but a record has ${inputs}.`,
+			);
 	}
 	if (choice.kind !== "trainer" && inputs === 0)
-		refuse("its records are held by a trainer: take model.kind trainer");
+		refuse("its records are held by a trainer. Use model.kind trainer.");
 	if (choice.kind === "trainer" && inputs > 0)
 		refuse(
-			"the node has its records, and a trainer brings its own; register them as trainer://NAME (`althing data add`)",
+			"the node reads its records, but a trainer must load its own. Register them as trainer://NAME with `althing data add`.",
 		);
 	switch (choice.kind) {
 		case "trainer":
@@ -174,13 +185,13 @@ export function modelFor(choice: ModelChoice, description: DatasetSchema, dataSe
 				task: classes === 0 ? "regression" : "multiclass",
 			});
 		case "linear_regression":
-			if (classes > 0) refuse("its labels are classes; use logistic_regression or softmax_regression");
+			if (classes > 0) refuse("its labels are classes. Use logistic_regression or softmax_regression.");
 			return linearRegression(inputs);
 		case "logistic_regression":
-			if (classes !== 2) refuse(`it needs 2 classes, the data has ${classes}`);
+			if (classes !== 2) refuse(`it needs 2 classes, but the dataset has ${classes}.`);
 			return logisticRegression(inputs);
 		case "softmax_regression":
-			if (classes < 2) refuse("its labels are numbers; use linear_regression");
+			if (classes < 2) refuse("its labels are numbers. Use linear_regression.");
 			return softmaxRegression(inputs, classes);
 		case "multilayer_perceptron": {
 			const { hidden, activation } = choice;

@@ -1,25 +1,26 @@
 /**
- * Noise that changes from round to round, fixed in the signed plan: a few levels, each for an equal
- * part of the rounds, so that the account stays a composition of few different events.
+ * Noise schedules that are fixed in the signed plan. A schedule has a few levels, each for an equal share of
+ * the rounds, so the accountant composes only a few distinct events.
  */
 
 const MAX_LEVELS = 8;
 
 export interface NoiseSchedule {
 	readonly kind: "constant" | "linear" | "geometric";
-	/** Noise of the last level over that of the first, > 0. */
+	/** The noise of the last level divided by that of the first, > 0. */
 	readonly ratio: number;
 }
 
-/** One level: its noise relative to the first one's, and how many rounds it lasts. */
+/** One level of a schedule: its noise relative to the first level, and its rounds. */
 export interface ScheduledLevel {
 	readonly weight: number;
 	readonly rounds: readonly number[];
 }
 
 /**
- * @param rounds of the whole job, an integer >= 1
- * @param most levels, where there are that many rounds
+ * Divides a job's rounds into noise levels.
+ * @param rounds an integer >= 1
+ * @param most the maximum number of levels
  */
 export function scheduledLevels(
 	{ kind, ratio }: NoiseSchedule,

@@ -1,6 +1,6 @@
 /**
- * How a job file asks for models of the organizations' own beside the common one, and which ways go
- * with which privacy. What is personal is computed, kept and evaluated at its organization alone.
+ * The `personalization` section of a job, and the privacy settings that each method supports. Personal models
+ * are trained, stored and evaluated only at their own organization.
  */
 import { z } from "zod";
 import type { PrivacyChoice } from "./privacyChoice.ts";
@@ -14,42 +14,46 @@ const epochs = z
 	.min(1)
 	.max(100)
 	.default(1)
-	.describe("passes over the site's own records for the personal model, each time it is trained");
+	.describe("Epochs over the participant's records each time its personal model is trained.");
 const learningRate = z
 	.number()
 	.positive()
 	.max(100)
 	.optional()
-	.describe("step size of the personal model; training.localLearningRate by default");
+	.describe("The learning rate of the personal model. Defaults to `training.localLearningRate`.");
 const ownLayers = z
 	.int()
 	.min(1)
 	.max(64)
 	.default(1)
-	.describe("how many of the last layers with parameters stay at each site");
+	.describe("The number of final layers with parameters that stay with each participant.");
 
 export const personalizationSchema = z.discriminatedUnion("method", [
 	z.strictObject({
 		method: z
 			.literal("fine_tuning")
-			.describe("when the job is complete every site goes on training the common model for itself"),
+			.describe("After the job completes, each participant fine-tunes the global model on its own records."),
 		epochs,
 		learningRate,
 	}),
 	z.strictObject({
 		method: z
 			.literal("fedbn")
-			.describe("scales and biases of normalization layers (layerNorm, groupNorm) stay at each site"),
+			.describe(
+				"FedBN: the scales and biases of normalization layers (`layerNorm`, `groupNorm`) stay with each participant.",
+			),
 	}),
 	z.strictObject({
-		method: z.literal("fedper").describe("the last layers stay at each site, all are trained together"),
+		method: z
+			.literal("fedper")
+			.describe("FedPer: the last layers stay with each participant, and all layers are trained together."),
 		ownLayers,
 	}),
 	z.strictObject({
 		method: z
 			.literal("fedrep")
 			.describe(
-				"the last layers stay at each site and are trained first, then the shared ones with those fixed",
+				"FedRep: the last layers stay with each participant. They are trained first, and then frozen while the shared layers train.",
 			),
 		ownLayers,
 		ownEpochs: z
@@ -57,70 +61,74 @@ export const personalizationSchema = z.discriminatedUnion("method", [
 			.min(1)
 			.max(100)
 			.default(1)
-			.describe("passes over the site's own records for its own layers each round"),
+			.describe("Epochs per round for the participant's own layers."),
 	}),
 	z.strictObject({
 		method: z
 			.literal("ditto")
-			.describe("a personal model beside the common one, trained each round and pulled towards it"),
+			.describe(
+				"Ditto: each round also trains a personal model that is regularized toward the global model.",
+			),
 		weight: z
 			.number()
 			.min(0)
 			.max(1000)
 			.default(0.1)
-			.describe("lambda, how strongly the personal model is pulled towards the common one"),
+			.describe("Lambda: how strongly the personal model is pulled toward the global model."),
 		epochs,
 		learningRate,
 	}),
 	z.strictObject({
 		method: z
 			.literal("pfedme")
-			.describe("local steps towards personal models that solve a proximal problem around the shared one"),
+			.describe(
+				"pFedMe: local steps move toward a personal model that solves a proximal problem around the shared model.",
+			),
 		weight: z
 			.number()
 			.positive()
 			.max(1000)
 			.default(5)
 			.describe(
-				"lambda: the larger, the closer the personal models stay to the shared one; training.localLearningRate x weight must not be above 1",
+				"Lambda: larger values keep personal models closer to the shared model. `training.localLearningRate` x `weight` must be at most 1.",
 			),
 		innerSteps: z
 			.int()
 			.min(1)
 			.max(100)
 			.default(5)
-			.describe("steps that approach a personal model, for each local step"),
+			.describe("The steps that approximate the personal model within each local step."),
 		learningRate,
 	}),
 	z.strictObject({
 		method: z
 			.literal("clustered")
 			.describe(
-				"several common models; each round every site trains the one that fits it best, hidden in the sum",
+				"Trains several global models. In each round a participant trains the one that fits it best, and only the sums are revealed.",
 			),
 		clusters: z
 			.int()
 			.min(2)
 			.max(MAX_CLUSTERS)
 			.default(2)
-			.describe("common models; each costs a whole vector"),
+			.describe("The number of global models. Each adds a whole model to the update."),
 		jointRounds: z
 			.int()
 			.min(0)
 			.max(100_000)
 			.optional()
 			.describe(
-				"rounds that train all common models alike before they part, the last of them only measuring; a quarter of the rounds by default",
+				"The rounds in which all global models are trained together before they separate. The last of them only measures losses. Defaults to a quarter of the rounds.",
 			),
 	}),
 ]);
 
 export type PersonalizationChoice = z.infer<typeof personalizationSchema>;
 
-/** What a job without the key does. */
+/** Undefined for a job without personalization. */
 export type Personalization = PersonalizationChoice | undefined;
 
-/** The first contradiction with the other keys, with the reason and the way out; undefined where there is none. */
+/** Returns the first conflict between `personalization` and other keys, and how to resolve it. */
 export function personalizationContradiction(
 	personalization: PersonalizationChoice,
 	training: TrainingChoice,
@@ -138,37 +146,37 @@ export function personalizationContradiction(
 		case "fedper":
 		case "fedrep":
 			if (protectsRecords && inShares)
-				return `${prefix} does not go with distributed_gaussian for records: a site's own layers come of all its records, so one record would move the shared gradients of all the others, which no clipping bounds; use privacy.unit client, or site_gaussian with fedper or fedbn, or personalization.method ditto`;
+				return `${prefix} does not support record-level distributed_gaussian. Personal layers depend on all of a participant's records, so one record would change every other record's gradient, which clipping does not bound. Use privacy.unit client, site_gaussian with fedper or fedbn, or personalization.method ditto.`;
 			if (method === "fedrep" && protectsRecords)
-				return `${prefix} does not go with site_gaussian: the passes for a site's own layers would be private steps to be charged beside the others; use fedper`;
+				return `${prefix} does not support site_gaussian, because the epochs for personal layers would have to be charged as extra DP-SGD steps. Use fedper.`;
 			if (training.algorithm === "fedsgd")
-				return `${prefix} needs local steps, which train a site's own layers: training.algorithm fedavg, fedprox, scaffold or fednova`;
+				return `${prefix} needs local steps to train the personal layers. Use training.algorithm fedavg, fedprox, scaffold or fednova.`;
 			return undefined;
 		case "pfedme":
 			if (protectsRecords)
-				return `${prefix} does not protect records: its shared steps follow a personal model that is trained on them without noise; use privacy.unit client, or personalization.method ditto, whose personal model nothing follows`;
+				return `${prefix} does not protect records, because its shared steps follow a personal model that is trained without noise. Use privacy.unit client or personalization.method ditto.`;
 			if (training.algorithm !== "fedavg")
-				return `${prefix} brings local steps of its own: training.algorithm must be fedavg`;
+				return `${prefix} defines its own local steps, so training.algorithm must be fedavg.`;
 			if (training.localLearningRate * personalization.weight > 1)
-				return "training.localLearningRate x personalization.weight must not be above 1 with pfedme: the shared model would step over the personal ones";
+				return "training.localLearningRate x personalization.weight must not be above 1 with pfedme, or the shared model overshoots the personal models.";
 			if (training.localMomentum > 0)
-				return `training.localMomentum does not go with ${prefix}, whose local steps are the paper's plain ones`;
+				return `training.localMomentum cannot be combined with ${prefix}, whose local steps have no momentum.`;
 			return undefined;
 		case "clustered":
 			if (protectsRecords)
-				return `${prefix} does not protect records: one record can change which cluster its site chooses, and with it the whole vector; use privacy.unit client`;
+				return `${prefix} does not protect records, because one record can change a participant's cluster and so its whole update. Use privacy.unit client.`;
 			if (training.algorithm === "scaffold" || training.algorithm === "fednova")
-				return `${prefix} needs training.algorithm fedsgd, fedavg or fedprox: ${training.algorithm} keeps one account for one common model`;
+				return `${prefix} needs training.algorithm fedsgd, fedavg or fedprox, because ${training.algorithm} supports only one global model.`;
 			return undefined;
 	}
 }
 
-/** Whether the site keeps layers of its own, which are in no sum. */
+/** Whether each participant keeps personal layers, which are never aggregated. */
 export function keepsOwnLayers(personalization: Personalization): boolean {
 	return ["fedbn", "fedper", "fedrep"].includes(personalization?.method ?? "");
 }
 
-/** Whether a site keeps anything of the job for itself: a model or layers, a choice, a control variate. */
+/** Whether a participant keeps local state: a personal model or layers, a cluster, or a control variate. */
 export function keepsLocalState(job: {
 	readonly training: Pick<TrainingChoice, "algorithm">;
 	readonly personalization?: Personalization;
@@ -177,9 +185,10 @@ export function keepsLocalState(job: {
 }
 
 /**
- * What becomes of the common models of a clustered job in a round: all are moved alike (`joint`); their
- * mean losses are measured and nothing moves (`measured`); each site chooses one by how much better it
- * does here than on average (`parting`); each chooses the best (`apart`). Without clusters `joint`.
+ * The phase of a round in a clustered job. In `joint`, all global models take the same step. In `measured`,
+ * their mean losses are measured and none moves. In `parting`, each participant chooses the model that does
+ * best on its records relative to that mean. In `apart`, it chooses the best one. A job without clusters is
+ * always `joint`.
  */
 export type ClusterPhase = "joint" | "measured" | "parting" | "apart";
 
@@ -194,7 +203,7 @@ export function clusterPhase(
 	return round === joint && joint > 0 ? "parting" : "apart";
 }
 
-/** Common models that are aggregated side by side. */
+/** Returns the number of global models. */
 export function clustersOf(personalization: Personalization): number {
 	return personalization?.method === "clustered" ? personalization.clusters : 1;
 }

@@ -1,4 +1,4 @@
-/** The privacy of a training job as its file states it, and which of its keys go together. */
+/** The `privacy` section of a training job, and the rules between its keys. */
 import { z } from "zod";
 import type { TrainingChoice } from "./trainingChoice.ts";
 
@@ -10,48 +10,56 @@ const samplingRate = z.number().positive().max(1);
 const distributedGaussianSchema = z.strictObject({
 	mechanism: z
 		.literal("distributed_gaussian")
-		.describe("noise added in shares under the masks: nobody ever sees an un-noised sum"),
+		.describe(
+			"Distributed differential privacy: each participant adds a share of the noise under secure aggregation, so no party sees the sum without noise.",
+		),
 	server_side: z
 		.boolean()
 		.optional()
 		.describe(
-			"a statement that is checked: true with distributed_gaussian, where noise is added in shares to the sum that nobody holds without it; false with site_gaussian",
+			"An optional assertion that is checked against the mechanism. It must be true with `distributed_gaussian`, which adds noise to the sum, and false with `site_gaussian`.",
 		),
 	epsilon,
 	delta,
 	unit: z
 		.enum(["record", "client"])
 		.default("record")
-		.describe("whom epsilon protects: each record, or each organization's whole part in the job"),
+		.describe(
+			"The unit of privacy. `record` protects each record, and `client` protects each organization's whole contribution to the job.",
+		),
 	clippingNorm: norm
 		.default(1)
-		.describe("L2 bound of one record's gradient; with unit client of an organization's update"),
+		.describe("The L2 bound on one record's gradient or, with `unit: client`, on one organization's update."),
 	clipping: z
 		.enum(["flat", "per_layer", "automatic", "adaptive"])
 		.default("flat")
 		.describe(
-			"flat: one norm; per_layer: clippingNorm spread over the layers; automatic: every gradient scaled to the norm; adaptive: the norm follows a quantile of the gradients' norms, from clippingNorm on",
+			"`flat` clips to one norm. `per_layer` divides `clippingNorm` among the layers. `automatic` scales every gradient to the norm. `adaptive` starts at `clippingNorm` and tracks a quantile of the gradient norms.",
 		),
 	targetQuantile: z
 		.number()
 		.min(0.05)
 		.max(0.95)
 		.optional()
-		.describe("adaptive clipping: share of the gradients that should stay whole; 0.5 by default"),
+		.describe(
+			"With adaptive clipping, the target fraction of gradients that are not clipped; 0.5 by default.",
+		),
 	clippingRate: z
 		.number()
 		.positive()
 		.max(1)
 		.optional()
-		.describe("adaptive clipping: how fast the norm moves, in its logarithm; 0.2 by default"),
+		.describe("With adaptive clipping, the learning rate of the norm's logarithm; 0.2 by default."),
 	samplingRate: samplingRate
 		.optional()
-		.describe("probability with which each record joins a round; not with unit client or correlated noise"),
+		.describe(
+			"The probability that each record is sampled in a round. Not allowed with `unit: client` or correlated noise.",
+		),
 	noiseSchedule: z
 		.enum(["constant", "linear", "geometric", "adaptive"])
 		.default("constant")
 		.describe(
-			"how the noise moves from the first round to the last, in at most 8 steps; adaptive: less of it each time the released loss stalls",
+			"How the noise changes from the first round to the last, in at most 8 levels. `adaptive` lowers it whenever the released loss stalls.",
 		),
 	noiseRatio: z
 		.number()
@@ -59,33 +67,35 @@ const distributedGaussianSchema = z.strictObject({
 		.max(10)
 		.optional()
 		.describe(
-			"noise of the last round over that of the first: below 1 decreasing, above 1 increasing; adaptive: the least noise over the most, at most 0.9",
+			"The noise of the last round divided by that of the first. With `adaptive`, the lowest noise divided by the highest, at most 0.9.",
 		),
 	correlation: z
 		.enum(["none", "tree", "banded"])
 		.default("none")
 		.describe(
-			"noise correlated over rounds (DP-FTRL), for when records cannot be sampled: each takes part once in minimumSeparation rounds",
+			"Correlates noise across rounds (DP-FTRL), for jobs that cannot sample records. Each record is used once every `minimumSeparation` rounds.",
 		),
 	minimumSeparation: z
 		.int()
 		.min(2)
 		.max(4096)
 		.optional()
-		.describe("correlated noise: rounds from one use of a record to its next"),
+		.describe("With correlated noise, the number of rounds between two uses of a record."),
 	bands: z
 		.int()
 		.min(1)
 		.max(256)
 		.optional()
-		.describe("banded noise: rounds that one draw of noise is spread over; up to 32 by default"),
+		.describe(
+			"With banded noise, the number of rounds that each noise draw is spread over; up to 32 by default.",
+		),
 });
 
 const siteGaussianSchema = z.strictObject({
 	mechanism: z
 		.literal("site_gaussian")
 		.describe(
-			"every site adds all the noise itself: no other party is trusted (fedavg with private local steps)",
+			"Each participant runs DP-SGD locally and adds all the noise itself, so the guarantee relies on no other party. Requires an algorithm with local steps, such as `fedavg`.",
 		),
 	server_side: z.boolean().optional(),
 	epsilon,
@@ -105,11 +115,11 @@ export const privacySchema = z.discriminatedUnion("mechanism", [
 export type PrivacyChoice = z.infer<typeof privacySchema>;
 export type SharedNoise = z.infer<typeof distributedGaussianSchema>;
 
-/** Below it there is something to choose between. */
+/** A larger ratio would leave the adaptive schedule no real choice. */
 const MAX_ADAPTIVE_RATIO = 0.9;
 const MIN_ADAPTIVE_EVALUATIONS = 4;
 
-/** What the rules below look at of the training part. */
+/** The keys of `training` that the rules below read. */
 interface TrainingKeys {
 	readonly algorithm: TrainingChoice["algorithm"];
 	readonly rounds: number;
@@ -118,18 +128,18 @@ interface TrainingKeys {
 	readonly expectedBatch?: number | undefined;
 }
 
-/** The first contradiction between the keys, with the way out; undefined where there is none. */
+/** Returns the first conflict between `privacy` and `training`, and how to resolve it. */
 export function contradiction(privacy: PrivacyChoice, training: TrainingKeys): string | undefined {
 	switch (privacy.mechanism) {
 		case "none":
 			return undefined;
 		case "site_gaussian":
 			if (training.algorithm === "fednova")
-				return "training.algorithm fednova evens out different numbers of local steps, and with privacy.mechanism site_gaussian all sites take the same number: use fedavg";
+				return "training.algorithm fednova corrects for unequal step counts, but with privacy.mechanism site_gaussian all participants take the same number of steps. Use fedavg.";
 			if (training.algorithm === "fedsgd")
-				return "privacy.mechanism site_gaussian needs training.algorithm fedavg; for fedsgd use distributed_gaussian";
+				return "privacy.mechanism site_gaussian needs training.algorithm fedavg. For fedsgd, use distributed_gaussian.";
 			if (privacy.server_side === true)
-				return "privacy.server_side true contradicts site_gaussian, where every site adds all the noise itself; use distributed_gaussian";
+				return "privacy.server_side true contradicts site_gaussian, where each participant adds all the noise itself. Use distributed_gaussian.";
 			return undefined;
 		case "distributed_gaussian":
 			return contradictionInShares(privacy, training);
@@ -139,9 +149,9 @@ export function contradiction(privacy: PrivacyChoice, training: TrainingKeys): s
 function contradictionInShares(privacy: SharedNoise, training: TrainingKeys): string | undefined {
 	const { unit, clipping, noiseSchedule, correlation } = privacy;
 	if (privacy.server_side === false)
-		return "privacy.server_side false contradicts distributed_gaussian, whose noise is added in shares under the masks; use site_gaussian";
+		return "privacy.server_side false contradicts distributed_gaussian, which adds noise to the sum under secure aggregation. Use site_gaussian.";
 	if (clipping !== "adaptive" && (privacy.targetQuantile ?? privacy.clippingRate) !== undefined)
-		return "privacy.targetQuantile and clippingRate belong to privacy.clipping adaptive";
+		return "privacy.targetQuantile and clippingRate require privacy.clipping adaptive.";
 	if (noiseSchedule === "constant" && privacy.noiseRatio !== undefined)
 		return "privacy.noiseRatio needs privacy.noiseSchedule linear, geometric or adaptive";
 	if (noiseSchedule !== "constant" && privacy.noiseRatio === undefined)
@@ -149,41 +159,41 @@ function contradictionInShares(privacy: SharedNoise, training: TrainingKeys): st
 	if (noiseSchedule === "adaptive" && unit === "client")
 		return "privacy.noiseSchedule adaptive needs privacy.unit record";
 	if (correlation === "none" && (privacy.minimumSeparation ?? privacy.bands) !== undefined)
-		return "privacy.minimumSeparation and bands belong to privacy.correlation tree or banded";
+		return "privacy.minimumSeparation and bands require privacy.correlation tree or banded.";
 	return unit === "client" ? clientContradiction(privacy, training) : recordContradiction(privacy, training);
 }
 
 function clientContradiction(privacy: SharedNoise, training: TrainingKeys): string | undefined {
 	if (privacy.samplingRate !== undefined)
-		return "privacy.samplingRate means nothing with privacy.unit client: who takes part is known to all, so no amplification is claimed";
+		return "privacy.samplingRate does not apply to privacy.unit client. Participation is public, so there is no amplification by sampling. Remove it.";
 	if (training.expectedBatch !== undefined)
-		return "training.expectedBatch means nothing with privacy.unit client: sums are divided by the number of organizations";
+		return "training.expectedBatch does not apply to privacy.unit client, where sums are divided by the number of organizations. Remove it.";
 	if (privacy.correlation !== "none")
-		return "privacy.correlation needs privacy.unit record: an organization takes part in every round";
+		return "privacy.correlation needs privacy.unit record, because an organization takes part in every round.";
 	if (privacy.clipping === "per_layer" || privacy.clipping === "automatic")
-		return `privacy.clipping ${privacy.clipping} bounds single gradients; with privacy.unit client use flat or adaptive`;
+		return `privacy.clipping ${privacy.clipping} applies to per-record gradients. With privacy.unit client, use flat or adaptive.`;
 	return undefined;
 }
 
 function recordContradiction(privacy: SharedNoise, training: TrainingKeys): string | undefined {
 	if (training.algorithm !== "fedsgd")
-		return "privacy.mechanism distributed_gaussian bounds one example's gradient, so it needs training.algorithm fedsgd; for local epochs use site_gaussian, or privacy.unit client";
+		return "Record-level distributed_gaussian clips each record's gradient, so it needs training.algorithm fedsgd. For local epochs, use site_gaussian or privacy.unit client.";
 	if (training.expectedBatch === undefined)
-		return "training.expectedBatch is needed with distributed_gaussian: a public number near the records that join a round, samplingRate x all of them";
+		return "training.expectedBatch is required with distributed_gaussian. Set it to a public estimate of samplingRate x all records.";
 	if (privacy.correlation === "none")
 		return privacy.samplingRate === undefined
-			? "privacy.samplingRate is needed with distributed_gaussian: the probability with which each record joins a round"
+			? "privacy.samplingRate is required with distributed_gaussian. Set it to the probability that a record is sampled in a round."
 			: adaptiveContradiction(privacy, training);
 	if (privacy.samplingRate !== undefined)
-		return "privacy.samplingRate contradicts privacy.correlation: each record takes part once in minimumSeparation rounds, and no sampling is claimed";
+		return "privacy.samplingRate cannot be combined with privacy.correlation, which uses each record once every minimumSeparation rounds and claims no amplification by sampling.";
 	if (privacy.minimumSeparation === undefined)
 		return `privacy.correlation ${privacy.correlation} needs privacy.minimumSeparation`;
 	if (privacy.noiseSchedule !== "constant")
 		return "privacy.noiseSchedule must be constant with correlated noise";
 	if (privacy.correlation === "tree" && privacy.bands !== undefined)
-		return "privacy.bands belongs to privacy.correlation banded";
+		return "privacy.bands requires privacy.correlation banded.";
 	if ((privacy.bands ?? 1) > privacy.minimumSeparation)
-		return "privacy.bands must not be above privacy.minimumSeparation: a record's rounds would overlap";
+		return "privacy.bands must not be above privacy.minimumSeparation, or a record's rounds would overlap.";
 	return undefined;
 }
 
@@ -192,13 +202,13 @@ function adaptiveContradiction(privacy: SharedNoise, training: TrainingKeys): st
 	if ((privacy.noiseRatio ?? 1) > MAX_ADAPTIVE_RATIO)
 		return `privacy.noiseRatio must be at most ${MAX_ADAPTIVE_RATIO} with privacy.noiseSchedule adaptive, which lowers the noise when the loss stalls`;
 	if (training.finalEvaluationShare === 1)
-		return "privacy.noiseSchedule adaptive decides by the learning curve: set training.finalEvaluationShare below 1";
+		return "privacy.noiseSchedule adaptive needs the learning curve. Set training.finalEvaluationShare below 1.";
 	if (training.rounds < MIN_ADAPTIVE_EVALUATIONS * training.evaluateEveryRounds)
-		return `privacy.noiseSchedule adaptive decides by evaluations and needs at least ${MIN_ADAPTIVE_EVALUATIONS} of them: more training.rounds, or a smaller training.evaluateEveryRounds`;
+		return `privacy.noiseSchedule adaptive needs at least ${MIN_ADAPTIVE_EVALUATIONS} evaluations. Raise training.rounds or lower training.evaluateEveryRounds.`;
 	return undefined;
 }
 
-/** The share of a site's records in one round, on average; 1 where each takes part in every round. */
+/** Returns the expected fraction of a participant's records that one round uses. */
 export function recordRate(privacy: Exclude<PrivacyChoice, { mechanism: "none" }>): number {
 	if (privacy.mechanism === "site_gaussian") return privacy.samplingRate;
 	return privacy.samplingRate ?? 1 / (privacy.minimumSeparation ?? 1);

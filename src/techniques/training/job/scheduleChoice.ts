@@ -12,15 +12,15 @@ export function contributionTimeContradiction({
 }: RoundKeys): string | undefined {
 	if (aggregation.contributionTimeoutMs === undefined) return undefined;
 	if (training.schedule !== "synchronous")
-		return `aggregation.contributionTimeoutMs is for training.schedule synchronous: with ${training.schedule} nobody waits for the slowest; leave it out`;
+		return `aggregation.contributionTimeoutMs requires training.schedule synchronous, because ${training.schedule} does not wait for the slowest participant. Remove it.`;
 	if (aggregation.cohortSize !== undefined)
-		return "aggregation.contributionTimeoutMs is for one sum of all: cohorts that are quick do not wait for slow ones; leave it or aggregation.cohortSize out";
+		return "aggregation.contributionTimeoutMs cannot be combined with aggregation.cohortSize, because fast cohorts do not wait for slow ones. Remove one of them.";
 	if (robustness?.mode === "secret_sharing")
-		return "aggregation.contributionTimeoutMs is for sums under masks: rounds on shares have aggregation.phaseTimeoutMs alone; leave it out";
+		return "aggregation.contributionTimeoutMs does not apply to rounds under MPC, which use only aggregation.phaseTimeoutMs. Remove it.";
 	return undefined;
 }
 
-/** What the rules below look at of a job. */
+/** The keys that the rules below read. */
 interface JobKeys {
 	readonly training: TrainingChoice;
 	readonly privacy: PrivacyChoice;
@@ -29,31 +29,31 @@ interface JobKeys {
 	readonly personalization?: unknown;
 }
 
-/** The first contradiction around `training.schedule`, with the way out; undefined where there is none. */
+/** Returns the first conflict between buffered rounds and other keys, and how to resolve it. */
 export function scheduleContradiction({ training, privacy, ...other }: JobKeys): string | undefined {
 	const { schedule, bufferSize, maximumStaleness, evaluateEveryRounds } = training;
 	if (schedule !== "buffered") {
 		return (bufferSize ?? maximumStaleness) === undefined
 			? undefined
-			: "training.bufferSize and maximumStaleness belong to training.schedule buffered";
+			: "training.bufferSize and maximumStaleness require training.schedule buffered.";
 	}
 	if (bufferSize === undefined)
-		return "training.bufferSize is needed with training.schedule buffered: how many contributions a round takes";
+		return "training.bufferSize is required with training.schedule buffered. Set it to the number of contributions per round.";
 	if (other.selection !== undefined)
-		return "selection contradicts training.schedule buffered, which takes whoever is ready first; leave one of them out";
+		return "selection cannot be combined with training.schedule buffered, which takes the first participants that are ready. Remove one of them.";
 	if (other.compression !== undefined)
-		return "compression is not offered with training.schedule buffered: what is left out of an update is kept for the very next round";
+		return "compression cannot be combined with training.schedule buffered, because the unsent part of an update is meant for the very next round.";
 	if (other.personalization !== undefined)
-		return "personalization is not offered with training.schedule buffered: what a site keeps goes with the round that it trained for";
+		return "personalization cannot be combined with training.schedule buffered, because local state belongs to the round that it was trained for.";
 	if (training.algorithm === "scaffold" || training.algorithm === "fednova")
-		return `training.algorithm ${training.algorithm} contradicts training.schedule buffered: its corrections belong to updates of one version; use fedsgd, fedavg or fedprox`;
+		return `training.algorithm ${training.algorithm} cannot be combined with training.schedule buffered, because its corrections assume one model version. Use fedsgd, fedavg or fedprox.`;
 	if (evaluateEveryRounds !== 1)
-		return "training.evaluateEveryRounds must be 1 with training.schedule buffered: an evaluation is made before its round is known";
+		return "training.evaluateEveryRounds must be 1 with training.schedule buffered, because a participant evaluates before it knows the round.";
 	if (privacy.mechanism !== "distributed_gaussian") return undefined;
 	if (privacy.correlation !== "none")
-		return "privacy.correlation contradicts training.schedule buffered: a record's rounds would not be fixed beforehand";
+		return "privacy.correlation cannot be combined with training.schedule buffered, because a record's rounds must be fixed in advance.";
 	if (privacy.clipping === "adaptive")
-		return "privacy.clipping adaptive contradicts training.schedule buffered: updates of one sum would be in units of different norms";
+		return "privacy.clipping adaptive cannot be combined with training.schedule buffered, because one sum would mix updates that were clipped to different norms.";
 	if (privacy.noiseSchedule !== "constant")
 		return "privacy.noiseSchedule must be constant with training.schedule buffered";
 	return undefined;

@@ -1,4 +1,6 @@
-/** Which parameters of the model are aggregated; the others are layers that every site keeps for itself. */
+/**
+ * The parameters of a model that are aggregated. The rest are personal layers that each participant keeps.
+ */
 import { AlthingError } from "../../../../crypto/error.ts";
 import { type Model, type ParameterSlot, parameterLayout } from "../../../learning/model.ts";
 import type { Vector } from "../../../privacy/values.ts";
@@ -8,15 +10,15 @@ import type { Personalization } from "../job/personalizationChoice.ts";
 export interface SharedParameters {
 	/** Coordinates in the set. */
 	readonly count: number;
-	/** Coordinates of the whole flat vector. */
+	/** The length of the whole flat vector. */
 	readonly of: number;
-	/** From (included) and to (excluded), in order, not touching one another. */
+	/** Half-open ranges in ascending order, never adjacent. */
 	readonly ranges: readonly (readonly [from: number, to: number])[];
 }
 
 /**
- * The shared parameters of a job's model: all, but for the layers that its personalization keeps at the sites.
- * @throws AlthingError `job.model_mismatch` when nothing would be kept, or nothing shared
+ * Returns all parameters of a model except its personal layers.
+ * @throws AlthingError `job.model_mismatch` if the method would leave nothing personal or nothing shared
  */
 export function sharedParametersOf(model: Model, personalization: Personalization): SharedParameters {
 	const slots = parameterLayout(model);
@@ -32,7 +34,7 @@ export function sharedParametersOf(model: Model, personalization: Personalizatio
 	if (count === 0) {
 		throw new AlthingError(
 			"job.model_mismatch",
-			"personalization.ownLayers leaves no layer to share: the model has no more layers with parameters; ask for fewer",
+			"personalization.ownLayers leaves no layer to share, because the model has no more layers with parameters. Lower it.",
 		);
 	}
 	return { count, of: slots.at(-1)!.offset + slots.at(-1)!.length, ranges };
@@ -46,13 +48,13 @@ function ownSlots(slots: readonly ParameterSlot[], personalization: Personalizat
 			return new Set(slots.filter(({ layer }) => layers.includes(layer)));
 		}
 		case "fedbn": {
-			// Normalization layers alone have scales; their biases are named beside them.
+			// Only normalization layers have scales, and their biases share the name's prefix.
 			const scales = slots.filter(({ role }) => role === "scale").map(({ name }) => name);
 			const names = new Set(scales.flatMap((name) => [name, name.replace(/scale$/, "bias")]));
 			if (names.size === 0) {
 				throw new AlthingError(
 					"job.model_mismatch",
-					"personalization.method fedbn keeps normalization layers at the sites, and the model has none: add layerNorm or groupNorm, or use fedper",
+					"personalization.method fedbn needs normalization layers, and the model has none. Add layerNorm or groupNorm, or use fedper.",
 				);
 			}
 			return new Set(slots.filter(({ name }) => names.has(name)));
@@ -86,14 +88,14 @@ export function placeShared(shared: SharedParameters, values: Float64Array): Flo
 	return full;
 }
 
-/** The model of a site: the common parameters where they are shared, its own elsewhere. */
+/** Merges the shared parameters of the global model with a participant's personal layers. */
 export function withOwn(shared: SharedParameters, common: Float32Array, own: Float32Array): Float32Array {
 	const merged = own.slice();
 	for (const [from, to] of shared.ranges) merged.set(common.subarray(from, to), from);
 	return merged;
 }
 
-/** 1 for each shared coordinate, 0 for the others; `own` turns it round. */
+/** Returns a mask that is 1 on the shared or the personal coordinates, and 0 elsewhere. */
 export function movingMask(shared: SharedParameters, which: "shared" | "own"): Uint8Array {
 	const mask = new Uint8Array(shared.of).fill(which === "shared" ? 0 : 1);
 	for (const [from, to] of shared.ranges) mask.fill(which === "shared" ? 1 : 0, from, to);

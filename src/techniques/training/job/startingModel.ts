@@ -1,6 +1,6 @@
 /**
- * Training that goes on from a model somebody has: a job names it by the hash that is on its card, and
- * every participant holds the same parameters before the first round.
+ * Warm starts. A job names a starting model by the hash on its model card, so every participant begins with
+ * the same parameters.
  */
 import { toHex } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
@@ -18,15 +18,18 @@ import {
 import type { ResolvedJobSpec } from "./jobSpec.ts";
 import { type ModelChoice, modelFor } from "./modelChoice.ts";
 
-/** What a job wants its first parameters to be. */
+/** The starting model that a job names. */
 export interface StartingModel {
 	/** Canonical hash of the network with its parameters, as on a model card. */
 	readonly hash: string;
-	/** Whether anything bounds what the first rounds' sums tell of a record under a model made to make them tell. */
+	/**
+	 * Whether noise bounds what the first rounds reveal of a record, even under a maliciously crafted model.
+	 */
 	readonly noised: boolean;
 	/**
-	 * @param bytes little-endian float32 parameters, from wherever they came
-	 * @throws AlthingError `job.other_starting_model` when they are not those that the job names
+	 * Checks the parameters against the hash.
+	 * @param bytes little-endian float32 parameters from an untrusted source
+	 * @throws AlthingError `job.other_starting_model` if they are not the model that the job names
 	 */
 	read(bytes: Uint8Array): Float32Array;
 }
@@ -46,22 +49,22 @@ export function startingModelOf(spec: ResolvedJobSpec): StartingModel | undefine
 			}
 			throw new AlthingError(
 				"job.other_starting_model",
-				`the model ${hash} is no ${spec.model.kind} network for data set ${spec.data.set} with these settings: \`althing model import\` prints what goes under "model" in the job's file`,
+				`Model ${hash} is not a ${spec.model.kind} network for dataset ${spec.data.set} with these settings. \`althing model import\` prints the "model" section for the job file.`,
 				{ model: hash },
 			);
 		},
 	};
 }
 
-/** A model of a file as a job can train it. */
+/** An imported model in the form that a job can train. */
 export interface TrainableModel extends TrainedModel {
-	/** What a job's file says under `model` to go on from it. */
+	/** The `model` section of a job that continues from it. */
 	readonly choice: ModelChoice & { readonly start: string };
 }
 
 /**
- * Jobs end in a dense layer with biases, and tell two classes apart by two outputs but for logistic
- * regression: a file's last layer is brought into that form, which changes none of its predictions.
+ * Converts an imported model's last layer to the form that jobs use, without changing its predictions: a
+ * dense layer with biases, with two outputs for two classes except in logistic regression.
  */
 export function trainableModel({ model, parameters }: TrainedModel): TrainableModel {
 	const hidden = model.layers.slice(0, -1);
@@ -80,7 +83,7 @@ export function trainableModel({ model, parameters }: TrainedModel): TrainableMo
 	all.set(parameters.subarray(0, offset));
 	for (let i = offset; i < parameters.length; i++) {
 		const [row, unit] = [Math.floor((i - offset) / units), (i - offset) % units];
-		// Outputs of 0 and z say as two what z says alone.
+		// A softmax over (0, z) equals the sigmoid of z.
 		all[offset + row * wantedUnits + unit + (isSplit ? 1 : 0)] = parameters[i]!;
 	}
 	return {

@@ -17,11 +17,11 @@ export function appendsSums({ training }: Pick<JobSpec, "training">): boolean {
 	return training.optimizer === "append";
 }
 
-/** The first contradiction between these keys and the others, with the way out; undefined where there is none. */
+/** Returns the first conflict between these keys and the others, and how to resolve it. */
 export function statisticsContradiction(spec: JobSpec): string | undefined {
 	const first = (key: string, needs: readonly Need[]) => {
 		const unmet = needs.find(([isMet]) => !isMet);
-		return unmet && `${key} needs ${unmet[1]}; change that, or leave ${key} out`;
+		return unmet && `${key} needs ${unmet[1]}. Change that, or remove ${key}.`;
 	};
 	const common = commonNeeds(spec);
 	return (

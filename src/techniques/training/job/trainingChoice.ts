@@ -1,4 +1,4 @@
-/** How a job file says that a model is trained: the algorithm, the common optimizer, the steps inside a site. */
+/** The `training` section of a job: the algorithm, the server optimizer and the local steps. */
 
 import { z } from "zod";
 import type { LocalTrainingPlan } from "../../../learning/localTraining.ts";
@@ -11,125 +11,143 @@ export const trainingSchema = z.strictObject({
 		.enum(["fedsgd", "fedavg", "fedprox", "scaffold", "fednova"])
 		.default("fedsgd")
 		.describe(
-			"fedsgd: one summed gradient a round; fedavg: local epochs, averaged updates; and against drift between sites fedprox: steps pulled towards the common model; scaffold: control variates; fednova: updates by step",
+			"`fedsgd` sums one gradient per round. `fedavg` averages updates after local epochs. For non-IID data, `fedprox` adds a proximal term, `scaffold` uses control variates, and `fednova` normalizes by the number of local steps (at most 4,096 per round). With `privacy.unit: client`, `fednova` does not rescale, so set `serverLearningRate` to about the number of local steps; `scaffold` accumulates noise and needs hundreds of organizations.",
 		),
 	rounds: z.int().min(1).max(100_000),
 	records: z
 		.enum(["train", "all"])
 		.optional()
 		.describe(
-			"all, for trainers: the held-out records are used too, so nothing is evaluated and both parts of the budget are charged; train by default",
+			"`train` by default. With `all`, a trainer also uses the test set: nothing is evaluated, both parts of the budget are charged, and `expectedBatch` counts the test records too.",
 		),
-	serverLearningRate: z.number().positive().max(1000).default(1).describe("step size of the common model"),
+	serverLearningRate: z
+		.number()
+		.positive()
+		.max(1000)
+		.default(1)
+		.describe("The learning rate of the server optimizer, which updates the global model."),
 	optimizer: z
 		.enum(["sgd", "adam", "yogi", "adagrad", "append"])
 		.default("sgd")
 		.describe(
-			"how released sums move the common model; with fedavg: FedAvg, or with momentum FedAvgM; FedAdam; FedYogi; FedAdagrad. append, for trainers: each sum is stored in the next row of the last tensor, and no step is taken",
+			"The server optimizer. With `fedavg` these give FedAvg (FedAvgM with `momentum`), FedAdam, FedYogi and FedAdagrad; the adaptive ones usually need `serverLearningRate` near 0.03 and `optimizerEpsilon` near 1e-3. `append`, for trainers whose last tensor is a matrix, stores each sum in its next row and ignores `serverLearningRate` and `momentum`.",
 		),
 	momentum: z
 		.number()
 		.min(0)
 		.lt(1)
 		.default(0)
-		.describe("momentum of the common optimizer; beta1 of adam and yogi, where 0.9 is usual"),
+		.describe("The momentum of the server optimizer. For `adam` and `yogi` this is beta1, typically 0.9."),
 	secondMomentDecay: z
 		.number()
 		.min(0.5)
 		.lt(1)
 		.optional()
-		.describe("adam and yogi: beta2, the decay of the mean square; 0.999 by default"),
+		.describe("Beta2 of `adam` and `yogi`; 0.999 by default."),
 	optimizerEpsilon: z
 		.number()
 		.positive()
 		.max(1)
 		.optional()
 		.describe(
-			"adam, yogi, adagrad: added to the root of the squares; 1e-8 by default, 1e-3 is usual with fedavg",
+			"The term that `adam`, `yogi` and `adagrad` add to the denominator; 1e-8 by default, typically 1e-3 with `fedavg`.",
 		),
 	localEpochs: z
 		.int()
 		.min(1)
 		.max(100)
 		.default(1)
-		.describe("local steps: passes over a site's own records each round"),
+		.describe("Local epochs over a participant's records in each round."),
 	localLearningRate: z
 		.number()
 		.positive()
 		.max(100)
 		.default(0.1)
-		.describe("local steps: step size inside a site"),
+		.describe("The learning rate of local steps."),
 	localLearningRateDecay: z
 		.number()
 		.min(0.5)
 		.max(1)
 		.default(1)
-		.describe("local steps: factor on the step size inside a site from round to round"),
+		.describe("The factor by which `localLearningRate` is multiplied after each round."),
 	localMomentum: z
 		.number()
 		.min(0)
 		.lt(1)
 		.default(0)
-		.describe("local steps: momentum inside a site, which begins anew each round"),
-	localBatch: z.int().min(1).max(8192).default(64).describe("local steps: records a step"),
+		.describe("The momentum of local steps. It is reset in each round."),
+	localBatch: z.int().min(1).max(8192).default(64).describe("The batch size of local steps."),
 	proximalWeight: z
 		.number()
 		.positive()
 		.max(1000)
 		.optional()
-		.describe("fedprox: mu, how strongly local steps are pulled back; 0.1 by default"),
+		.describe(
+			"Mu of `fedprox`: how strongly local steps are pulled toward the global model; 0.1 by default.",
+		),
 	expectedBatch: z
 		.number()
 		.positive()
 		.max(1e9)
 		.optional()
 		.describe(
-			"fedsgd with privacy: public number that summed gradients are divided by; about samplingRate x all records",
+			"For `fedsgd` with privacy, the public number that the summed gradients are divided by. Use about `samplingRate` x the records of one round's contributors. It must exceed what any one participant samples, judged by its public size; a larger participant sits out.",
 		),
 	evaluateEveryRounds: z
 		.int()
 		.min(1)
 		.max(100_000)
 		.default(1)
-		.describe("rounds between the points of the learning curve; the final model is evaluated separately"),
+		.describe(
+			"Rounds between the points of the learning curve. Each point measures the model at the start of its round. The final model is evaluated separately.",
+		),
 	finalEvaluationShare,
 	schedule: z
 		.enum(["synchronous", "buffered", "gossip"])
 		.default("synchronous")
 		.describe(
-			"synchronous: all that are asked train from the same model; buffered: sites train at their own pace, and a round takes the first bufferSize contributions that are ready; gossip: no coordinator and no sum, each site averages its model with its neighbours'",
+			"With `synchronous`, all selected participants train from the same model. With `buffered` (FedBuff), they train at their own pace and a round takes the first `bufferSize` contributions. With `gossip` (experimental), there is no coordinator and each participant averages its model with its neighbors'.",
 		),
-	gossip: gossipSchema.optional().describe("gossip: who exchanges with whom, and how far a step goes"),
-	bufferSize: z.int().min(3).max(1024).optional().describe("buffered: contributions that a round takes"),
+	gossip: gossipSchema.optional().describe("The graph and step size for `schedule: gossip`."),
+	bufferSize: z
+		.int()
+		.min(3)
+		.max(1024)
+		.optional()
+		.describe(
+			"With `schedule: buffered`, the contributions per round. At least max(f + 2, 2f), where f is the number of members that the charter assumes corrupt. If no more arrive for four phase timeouts, a round proceeds with fewer, provided that enough remain.",
+		),
 	maximumStaleness: z
 		.int()
 		.min(0)
 		.max(1000)
 		.optional()
-		.describe("buffered: rounds that a contribution may have missed while it was made; 10 by default"),
+		.describe(
+			"With `schedule: buffered`, the number of rounds by which a contribution may be out of date; 10 by default.",
+		),
 });
 
 export type TrainingChoice = z.infer<typeof trainingSchema>;
 
-/** The first contradiction between the keys, with the way out; undefined where there is none. */
+/** Returns the first conflict between the keys of `training`, and how to resolve it. */
 export function trainingContradiction(training: TrainingChoice): string | undefined {
 	const { algorithm, optimizer, secondMomentDecay, optimizerEpsilon } = training;
 	if (training.schedule === "gossip" && training.finalEvaluationShare !== undefined)
-		return "training.finalEvaluationShare needs a global model, and training.schedule gossip has none: leave it out";
+		return "training.finalEvaluationShare needs a global model, and training.schedule gossip has none. Remove it.";
 	if (optimizer === "sgd" && (secondMomentDecay ?? optimizerEpsilon) !== undefined)
-		return "training.secondMomentDecay and optimizerEpsilon belong to training.optimizer adam, yogi or adagrad";
+		return "training.secondMomentDecay and optimizerEpsilon require training.optimizer adam, yogi or adagrad.";
 	if (optimizer === "adagrad" && secondMomentDecay !== undefined)
-		return "training.secondMomentDecay belongs to training.optimizer adam or yogi: adagrad forgets nothing";
+		return "training.secondMomentDecay requires training.optimizer adam or yogi, because adagrad has no decay.";
 	if (algorithm !== "fedprox" && training.proximalWeight !== undefined)
-		return "training.proximalWeight belongs to training.algorithm fedprox";
+		return "training.proximalWeight requires training.algorithm fedprox.";
 	if (algorithm === "fedsgd" && (training.localMomentum > 0 || training.localLearningRateDecay < 1))
-		return "training.localMomentum and localLearningRateDecay need local steps: training.algorithm fedavg, fedprox, scaffold or fednova";
+		return "training.localMomentum and localLearningRateDecay need local steps. Use training.algorithm fedavg, fedprox, scaffold or fednova.";
 	if (algorithm === "scaffold" && training.localMomentum > 0)
-		return "training.localMomentum does not go with training.algorithm scaffold, whose control variates are the mean gradient of plain steps";
+		return "training.localMomentum cannot be combined with training.algorithm scaffold, whose control variates assume plain SGD steps.";
 	return undefined;
 }
 
-/** How a site steps in a round; for algorithms with local steps. */
+/** Returns the settings of a round's local steps. */
 export function localStepsOf(
 	training: TrainingChoice,
 	round: number,
@@ -148,7 +166,7 @@ export function localStepsOf(
 	};
 }
 
-/** The common optimizer of a job. */
+/** Returns the settings of a job's server optimizer. */
 export function optimizerOf({
 	training,
 }: {

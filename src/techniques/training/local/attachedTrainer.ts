@@ -1,12 +1,14 @@
 /**
- * A model that the organization's own process computes. The site's algorithms run on it as on any other: here a record
- * is only a number, and each step asks the process for what it needs. Noise, charges and masks are added as always.
+ * Adapts an organization's own trainer process to the `Trainer` interface, so that the same algorithms run on
+ * it. A record is only an index here, and each step is a request to the process. The node still adds the
+ * noise, charges and masks.
  *
- * A record that cannot be computed is isolated by the process, and counts as zero by itself. If the whole process fails
- * (a crash, silence or a bad answer), what happens depends on the job's unit of privacy:
- * - Records: the node sits the round out. Zeros would differ from the true sum by all its records, which noise that is
- *   sized for one record does not hide.
- * - Organizations, or none: zeros replace the answer. They are within the sensitivity, so the failure stays hidden.
+ * The process isolates a record that it cannot compute and counts it as zero. If the whole process fails (a
+ * crash, a timeout or an invalid answer), the outcome depends on the unit of privacy:
+ * - Record: the node skips the round. Zeros would differ from the true sum by all its records, which noise
+ *   that is calibrated to one record does not hide.
+ * - Organization, or none: zeros replace the answer. They are within the sensitivity, so the failure stays
+ *   hidden.
  */
 
 import { releaseBuffer } from "../../../../crypto/encoding/releaseMemory.ts";
@@ -23,18 +25,18 @@ import type { TrainingPlan } from "../plan/trainingPlan.ts";
 import { type AskedClipping, measureInfluence } from "./influence.ts";
 import type { Ask, TrainerMessage } from "./trainerMessage.ts";
 
-/** A site's part of one round, or what is left to be done after the last. */
+/** The connection to the process for one round, or for the work after the last round. */
 export interface Questioning {
 	readonly ask: Ask;
-	/** The process clips each record by itself, as was seen before. */
+	/** Whether the process has already passed the per-record clipping test. */
 	readonly isChecked: boolean;
-	/** That has been seen now. */
+	/** Called when the process passes that test. */
 	readonly onChecked: () => void;
 	/** Called with the cause when the process fails. The cause is for the operator alone. */
 	readonly onFailure: (error: AlthingError) => void;
 }
 
-/** Plain epochs by the model's own loop, in place of the node's steps. */
+/** Local epochs that the model's own training loop runs in place of the node's steps. */
 export interface OwnLoop {
 	/** @throws AlthingError `learning.not_finite` when training diverges */
 	trainEpochs(
@@ -44,15 +46,18 @@ export interface OwnLoop {
 	): Promise<LocalUpdate>;
 }
 
-/** Known to the others anyway: the job has gone on, or the code can promise no privacy, whatever the records. */
+/**
+ * Errors that reveal nothing about records: the job has moved on, or the code cannot guarantee privacy on any
+ * data.
+ */
 const SHOWN = new Set(["trainer.late", "trainer.not_clipped"]);
 /** Code of the one error that stands for every failure of the process in a job that protects records. */
 export const NO_ANSWER = "trainer.no_answer";
-/** Relative room for the rounding of a sum of figures that are all at their bound. */
+/** Relative tolerance for rounding in a sum of metrics that are all at their bound. */
 const FIGURE_ROUNDING = 1e-6;
-/** Room for what float32 norms err by: a clipped gradient is a little shorter than it may be. */
+/** Gradients are clipped slightly below the bound, to allow for the error of float32 norms. */
 const CLIPPED_TO = 1 - 2 ** -16;
-/** Automatic clipping: gradients are scaled up to the norm down to this length. */
+/** Automatic clipping scales gradients of at least this length to the norm. */
 const AUTOMATIC_FROM = 0.01;
 
 export class AttachedTrainer implements Trainer, OwnLoop {
@@ -66,13 +71,13 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 	readonly #appendFacts: Pick<AskedClipping, "append">;
 	/** L2 bound of a sum that is appended without noise. */
 	readonly #maxSumNorm: number | undefined;
-	/** Numbers of records that the clipping is tried with. */
+	/** The indices of the records that the clipping is tested with. */
 	readonly #records: Uint32Array;
 	#questioning: Questioning | undefined;
-	/** The process has been given records since then. */
+	/** Whether the process has received records since {@link begin}. */
 	#hasAsked = false;
 	#isChecked = false;
-	/** Of a sum or an update: as large as the model. */
+	/** The latest sum or update, which is as large as the model. */
 	#latest: Float32Array | undefined;
 
 	constructor(
@@ -87,7 +92,7 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 		this.#privateFacts = this.#protectsRecords ? { private: true } : {};
 		const isExact =
 			training.algorithm === "fedsgd" && privacy.mechanism === "none" && personalization === undefined;
-		// All records, no noise, one common step: a model may have more to say than its gradient then.
+		// With all records, no noise and one global step, a model may return more than its gradient.
 		const exact = isExact ? { exact: true } : {};
 		const appends = appendsSums({ training });
 		this.#appendFacts = appends ? { append: true } : {};
@@ -96,23 +101,26 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 		this.#gradientFacts = { kind: "gradientSum", ...this.#privateFacts, ...exact, ...appended };
 	}
 
-	/** What follows belongs to another round, and maybe to another process. */
+	/** Starts a new round, possibly with another process. */
 	begin(questioning: Questioning): void {
 		this.#questioning = questioning;
 		this.#hasAsked = false;
 		this.#isChecked = questioning.isChecked;
 	}
 
-	/** Nothing that came of its answers is read any more: as large as models, they would wait long for a collector. */
+	/**
+	 * Frees the latest answer, which is as large as the model, without waiting for garbage collection. It must
+	 * not be read again.
+	 */
 	releaseAnswers(): void {
 		if (this.#latest !== undefined) releaseBuffer(this.#latest);
 		this.#latest = undefined;
 	}
 
 	/**
-	 * The sum stays where it is until the next one, or the next update, is asked for.
-	 * @throws AlthingError `trainer.away` where nothing has been asked yet, `trainer.late`, `trainer.not_clipped`,
-	 *   `trainer.no_answer`
+	 * The returned sum is valid until the next sum or update is requested.
+	 * @throws AlthingError `trainer.away` if nothing has been requested yet, `trainer.late`,
+	 *   `trainer.not_clipped`, `trainer.no_answer`
 	 */
 	async clippedGradientSum(
 		parameters: Float32Array,
@@ -195,8 +203,9 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 	async dispose(): Promise<void> {}
 
 	/**
-	 * What the process is asked to clip to, and what its sum is multiplied by. Automatic clipping scales every gradient g
-	 * to the norm: by flat clipping to a short one, with max(|g|, 0.01) where the node's own models have |g| + 0.01.
+	 * Returns the norm that the process must clip to, and the factor for its sum. Automatic clipping is
+	 * emulated by flat clipping to a small norm, so it divides by max(|g|, 0.01) where built-in models use |g|
+	 * + 0.01.
 	 */
 	#askedClipping(clipping: Clipping): { readonly asked: AskedClipping; readonly scale: number } {
 		switch (clipping.mode) {
@@ -242,7 +251,7 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 				return given;
 			},
 			(error: unknown) => {
-				// Nothing was given to a process that is not there.
+				// An absent process received nothing.
 				this.#hasAsked ||= !(error instanceof AlthingError && error.code === "trainer.away");
 				throw error;
 			},
@@ -264,21 +273,21 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 	}
 
 	/**
-	 * @param longest L2 norm that the vector may have
-	 * @throws AlthingError `trainer.bad_answer`; `learning.not_finite` where nothing bounds it
+	 * @param longest the maximum L2 norm of the vector
+	 * @throws AlthingError `trainer.bad_answer`; `learning.not_finite` if there is no maximum
 	 */
 	#vectorIn({ arrays }: TrainerMessage, longest?: number): Float32Array {
 		const { values } = arrays;
 		if (!(values instanceof Float32Array) || values.length !== this.parameterCount)
 			throw badAnswer(
-				`it has ${values?.length ?? "no"} values, and the model ${this.parameterCount} parameters`,
+				`it has ${values?.length ?? "no"} values, but the model has ${this.parameterCount} parameters`,
 			);
 		const norm = normOf(valuesOf(values));
-		// As of the node's own models: training without a bound has diverged, and its algorithm knows what to do.
+		// Unbounded training has diverged. The algorithm handles that as it does for built-in models.
 		if (!Number.isFinite(norm) && longest === undefined) throw diverged();
 		if (!Number.isFinite(norm)) throw badAnswer("it has values that are not finite");
 		if (norm > (longest ?? norm))
-			throw badAnswer("the sum is longer than so many clipped gradients can be, or than its bound");
+			throw badAnswer("the sum is longer than its bound or than clipping allows for this many records");
 		this.releaseAnswers();
 		this.#latest = values;
 		return values;
@@ -294,11 +303,14 @@ export function protectsRecords(privacy: ResolvedJobSpec["privacy"]): boolean {
 function noAnswer(): AlthingError {
 	return new AlthingError(
 		NO_ANSWER,
-		"the trainer gave no usable answer, so this organization sits the round out: the node's log and the trainer's output say why",
+		"the trainer gave no usable answer, so this organization sits the round out. See the node's log and the trainer's output for the cause",
 	);
 }
 
-/** Of the layers that are clipped by themselves, in their order: what the names of their tensors have in common. */
+/**
+ * Returns the names of the layers that are clipped separately, in order. A layer's name is the common prefix
+ * of its tensors.
+ */
 function layerNames(model: Model): string[] {
 	const names = new Map<number, string>();
 	for (const { layer, name } of parameterLayout(model))
@@ -315,9 +327,9 @@ function countIn({ facts }: TrainerMessage, name: string, most = Number.MAX_SAFE
 	const count = facts[name];
 	if (typeof count === "number" && count >= 0 && count <= most * (1 + FIGURE_ROUNDING))
 		return Math.min(count, most);
-	throw badAnswer(`"${name}" is no number from 0 to ${most}`);
+	throw badAnswer(`"${name}" must be a number from 0 to ${most}`);
 }
 
 function badAnswer(why: string): AlthingError {
-	return new AlthingError("trainer.bad_answer", `the trainer's answer cannot be taken: ${why}`);
+	return new AlthingError("trainer.bad_answer", `the trainer's answer is invalid: ${why}`);
 }

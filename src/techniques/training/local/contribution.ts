@@ -1,7 +1,7 @@
 /**
- * One site's contribution to a round: sampled, clipped, summed, evaluated, encoded, noised.
- * What leaves the site is the integer vector that this module returns, masked; the un-noised sum
- * exists nowhere else, but with correlated noise in the history that the site keeps in memory.
+ * One participant's contribution to a round: it samples, clips, sums, evaluates, encodes and adds noise. Only
+ * the resulting integer vector leaves the node, masked. The sum without noise exists only here and, with
+ * correlated noise, in an in-memory history.
  */
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { Dataset } from "../../../data/dataset.ts";
@@ -42,11 +42,11 @@ import {
 } from "./updates.ts";
 
 export interface Contribution {
-	/** Mod 2^modulusBits, with this site's share of the noise. */
+	/** Modulo 2^modulusBits, including this participant's noise share. */
 	readonly vector: Uint32Array;
-	/** Robustness in the clear: the site's update, which everybody sees. */
+	/** The update itself, in modes that do not send it through secure aggregation. */
 	readonly publicPart?: Uint8Array;
-	/** Of noise, an index of the plan's: what is charged depends on it. */
+	/** The index of the plan's noise level, which determines the charge. */
 	readonly level: number;
 	/** Correlated noise: the participations in the vector (see CombinedSum). Otherwise empty. */
 	readonly participations: readonly string[];
@@ -54,24 +54,26 @@ export interface Contribution {
 	readonly history?: CorrelationHistory;
 	/** Error feedback: what was not sent, for the next round once this one is in a sum. It never leaves the process. */
 	readonly unsent?: Float32Array;
-	/** Momentum of the site's own updates, with this one. */
+	/** The client momentum, including this update. */
 	readonly momentum?: Float32Array;
-	/** What the site keeps for itself if the round is certified with this vector in its sum. */
+	/** The local state that takes effect if this vector is in the round's certified sum. */
 	readonly own: LocalState;
 }
 
-/** What a site keeps from its earlier contributions to the job. */
+/** The state that a participant carries over from its earlier contributions. */
 export interface Memory {
 	readonly history?: CorrelationHistory | undefined;
-	/** See {@link Contribution.unsent}: of the last round whose sum this site is in. */
+	/**
+	 * See {@link Contribution.unsent}. All three fields below are from the last round whose sum included this
+	 * participant.
+	 */
 	readonly unsent?: Float32Array | undefined;
-	/** Of the last round whose sum this site is in. */
 	readonly momentum?: Float32Array | undefined;
-	/** See {@link Contribution.own}: of the last round whose sum this site is in. */
+	/** See {@link Contribution.own}. */
 	readonly own?: LocalState | undefined;
 }
 
-/** Computes the contributions of one site to one job; keeps the noise tables between rounds. */
+/** Computes one participant's contributions to one job, and caches the noise tables between rounds. */
 export class LocalTrainer {
 	readonly #spec: ResolvedJobSpec;
 	readonly #plan: TrainingPlan;
@@ -80,7 +82,7 @@ export class LocalTrainer {
 	readonly #roundingWords: FillWords;
 	readonly #samplers = new Map<number, GaussianSampler>();
 	readonly #localNoise: LocalNoise | undefined;
-	/** Correlated noise: place of each training record in the cycle. */
+	/** With correlated noise, each training record's slot in the cycle. */
 	readonly #slots: Uint32Array | undefined;
 	#root: Dataset | undefined;
 
@@ -90,11 +92,13 @@ export class LocalTrainer {
 		readonly data: LocalData;
 		readonly trainer: Trainer;
 		readonly ownLoop?: OwnLoop | undefined;
-		/** The site's secret 32-byte key for the data set; needed with correlated noise alone. */
+		/** The participant's secret 32-byte key for the dataset. Only correlated noise needs it. */
 		readonly participationKey?: Uint8Array;
-		/** Correlated noise: place of each training record in the cycle, where it does not follow from `data`. */
+		/**
+		 * With correlated noise, each training record's slot in the cycle, if it cannot be derived from `data`.
+		 */
 		readonly slots?: Uint32Array | undefined;
-		/** Of rounding at random; the system's unless a test compares contributions. */
+		/** Randomness for stochastic rounding. Defaults to the system's generator; tests may seed it. */
 		readonly roundingWords?: FillWords;
 		/** See {@link Site}. */
 		readonly random?: Site["random"];
@@ -118,16 +122,19 @@ export class LocalTrainer {
 		}
 	}
 
-	/** Upper bound on the total-variation distance per value of the noise to its exact law; charged to delta. */
+	/**
+	 * Bounds the total variation distance per value between the sampled and the exact noise. It is charged to
+	 * delta.
+	 */
 	get samplerDistance(): number {
 		return Math.max(0, ...[...this.#samplers.values()].map((sampler) => sampler.totalVariationDistance));
 	}
 
 	/**
-	 * The vector for one round.
-	 * @param streamed in place of the records, where they do not fit in memory
-	 * @throws AlthingError `job.batch_too_small` when this site samples more records than the
-	 *   job's public expected batch allows for, `learning.*`
+	 * Computes the vector for one round.
+	 * @param streamed replaces the records if they do not fit in memory
+	 * @throws AlthingError `job.batch_too_small` if this participant samples more records than the public
+	 *   expected batch allows, `learning.*`
 	 */
 	async contribute(
 		round: number,
@@ -152,7 +159,7 @@ export class LocalTrainer {
 			: new Float64Array(METRICS);
 		const vector = new Uint32Array(length);
 		const encoded = vector.subarray(0, layout.update);
-		// With this site's share of the noise, before anything is masked.
+		// The noise share is added before masking.
 		const share = this.#updateNoise(noise);
 		const shown = new Float64Array(publicValues ?? 0);
 		if (publicValues !== undefined) {
@@ -177,7 +184,8 @@ export class LocalTrainer {
 	}
 
 	/**
-	 * The exact sums over the held-out records, for the model that this site starts a round from. They never leave it.
+	 * Returns the exact sums over the test set for the model that a round starts from. They never leave the
+	 * node.
 	 * @throws AlthingError `learning.*`
 	 */
 	async evaluate(
@@ -192,7 +200,7 @@ export class LocalTrainer {
 	}
 
 	/**
-	 * What is left to be done for the site's own model when the job's rounds are over.
+	 * Finishes the personal model after the last round.
 	 * @throws AlthingError `learning.*`
 	 */
 	async finish(rounds: number, state: GlobalState, own: LocalState): Promise<LocalState> {
@@ -200,8 +208,8 @@ export class LocalTrainer {
 	}
 
 	/**
-	 * Gossip: this site's own model after the round's local training, bounded, and private as the job
-	 * says; and what its held-out records say of the state the round starts from, which stays at the site.
+	 * For gossip, returns this participant's model after local training, with the job's clipping and noise. The
+	 * metrics are for the round's starting state on its test set, and stay at the node.
 	 * @throws AlthingError as {@link contribute}
 	 */
 	async ownModel(
@@ -212,7 +220,8 @@ export class LocalTrainer {
 		const { training, aggregation } = this.#spec;
 		const site = { ...this.#site, compression: undefined, unsent: undefined, own: NEW_SITE, streamed };
 		const { update, weights } = await this.#siteUpdate(site, round, state);
-		// Without privacy the update comes times the site's weight, which an average of equals leaves out.
+		// Without privacy, the update is scaled by the participant's weight. Gossip averages equally, so undo
+		// that.
 		const share = (weights[0] ?? 0) / aggregation.updateNormBound;
 		const step = training.serverLearningRate / (share === 0 ? 1 : share);
 		const parameters = new Float32Array(state.parameters.length);
@@ -235,7 +244,7 @@ export class LocalTrainer {
 		};
 	}
 
-	/** Trust score: what the root data give, behind this site's own update. */
+	/** For `trust_score`, appends the update that the root dataset gives. */
 	async #addRootUpdate(values: Float64Array, round: number, state: GlobalState): Promise<void> {
 		const choice = clearChoiceOf(this.#spec);
 		if (choice?.rule !== "trust_score") return;
@@ -246,7 +255,7 @@ export class LocalTrainer {
 		direction.read(0, values.subarray(length, length + direction.length));
 	}
 
-	/** What is sent of the round, in real units. */
+	/** Computes the round's update in real units. */
 	async #update(
 		site: RoundSite,
 		round: number,
@@ -293,7 +302,10 @@ export class LocalTrainer {
 		}
 	}
 
-	/** Bounded loss, correct answers and number of the held-out records; with unit client their means, and one. */
+	/**
+	 * Returns the test set's bounded loss, correct predictions and size. With `unit: client`, returns the means
+	 * and 1.
+	 */
 	#metrics({ lossSum, correct, examples }: Evaluation, { metricUnit }: RoundNoise): Float64Array {
 		const { lossBound } = this.#plan;
 		const { privacy } = this.#spec;
@@ -342,9 +354,6 @@ function slotsOf(
 ): Uint32Array | undefined {
 	if (correlation === undefined) return undefined;
 	if (key === undefined)
-		throw new AlthingError(
-			"privacy.misuse",
-			"a job with correlated noise needs the site's participation key",
-		);
+		throw new AlthingError("privacy.misuse", "A job with correlated noise needs the participation key.");
 	return participationSlots(train, key, correlation.minimumSeparation);
 }

@@ -1,6 +1,6 @@
 /**
- * Whether the common model still answers. It is public, and so are the records that it is asked about here: every
- * participant finds the same before it pays for another round.
+ * Detects a diverged global model. The model and the probe records are public, so every participant reaches
+ * the same verdict before it spends budget on another round.
  */
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { Features } from "../../../data/features/featureColumns.ts";
@@ -8,14 +8,14 @@ import { FeatureEncoder } from "../../../data/features/featureEncoder.ts";
 import type { Trainer } from "../../../learning/trainer.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 
-/** Beside those at the bounds: spread between them without a pattern. */
+/** The number of probe records between the bounds, in addition to the two at the bounds. */
 const SPREAD = 6;
 /** Steps of the golden ratio fill an interval evenly. */
 const GOLDEN = (Math.sqrt(5) - 1) / 2;
 
 /**
- * @param parameters of all common models, one after another
- * @throws AlthingError `training.diverged` for a model whose answers are not finite
+ * @param parameters all global models, concatenated
+ * @throws AlthingError `training.diverged` if a model's outputs are not finite
  */
 export async function requireAnswers(
 	trainer: Trainer,
@@ -29,7 +29,7 @@ export async function requireAnswers(
 		if ((await trainer.predict(model, features)).every(Number.isFinite)) continue;
 		throw new AlthingError(
 			"training.diverged",
-			"The model has diverged: it answers with numbers that are not finite. Submit the job again with a lower learning rate or clipping norm.",
+			"The model has diverged, and its outputs are not finite. Submit the job again with a lower learning rate or clipping norm.",
 		);
 	}
 }
@@ -44,7 +44,7 @@ function publicRecords(features: Features): Float32Array {
 			const share = record < 2 ? record : (GOLDEN * (record * layout.length + column)) % 1;
 			const [least, largest] = part.kind === "scaled" ? part.bounds : [0, part.values];
 			const value = least + share * (largest - least);
-			// Places of categories, and tokens, are whole.
+			// Category indices and tokens are integers.
 			const isWhole = part.kind === "oneHot" || features.scale === "none";
 			encoder.write(column, isWhole ? Math.round(value) : value, records, record * width);
 		}

@@ -1,6 +1,7 @@
 /**
- * Whether one record moves a sum of clipped gradients by no more than the clipping norm. It moves it by more where
- * records influence each other, as under a mean over the batch: then no epsilon holds, though every sum is short enough.
+ * Tests that removing one record changes a trainer's clipped sum by at most the clipping norm. This fails if
+ * records influence each other, as under a batch mean. No epsilon holds then, even though every sum is within
+ * its bound.
  */
 
 import { releaseBuffer } from "../../../../crypto/encoding/releaseMemory.ts";
@@ -8,22 +9,22 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import type { Ask, TrainerMessage } from "./attachedTrainer.ts";
 
 const MAX_RECORDS = 32;
-/** Left out one after the other. */
+/** The number of records that are removed, one at a time. */
 const LEFT_OUT = 3;
-/** For sums in float32. */
+/** Tolerance for float32 sums. */
 const ROUNDING = 1e-3;
-/** For sums of figures, which a model in half precision rounds differently in each batch. */
+/** Tolerance for sums of metrics, which a half-precision model rounds differently in each batch. */
 const FIGURES_ROUNDING = 0.1;
-/** Longer than the gradients of models that train. */
+/** A clipping norm that no real gradient reaches. */
 const UNREACHED = 1e9;
-/** Chance, such as dropout, does not change a length by this factor; a mean over several records does. */
+/** Randomness such as dropout does not change a norm by this factor, but a mean over several records does. */
 const APART = 4;
 
 /** How a process is asked to clip. */
 export interface AskedClipping {
-	/** Longest that a record's part of the sum may be. */
+	/** The L2 bound on one record's contribution. */
 	readonly norm: number;
-	/** By layer, where each is clipped by itself. */
+	/** The bounds by layer, for per-layer clipping. */
 	readonly norms?: Readonly<Record<string, number>>;
 	/** The job appends its sums: the process answers with the statistics of the next row. */
 	readonly append?: true;
@@ -32,7 +33,7 @@ export interface AskedClipping {
 export interface Influence {
 	/** The clipping norm that was asked for. */
 	readonly norm: number;
-	/** By how much the sum moved at most when a record was left out. */
+	/** The largest change in the sum when one record was removed. */
 	readonly largest: number;
 }
 
@@ -47,7 +48,7 @@ export async function measureInfluence(
 	const sumOf = (chosen: Uint32Array) =>
 		askSum(ask, { kind: "clippedSum", ...clipping }, { parameters, records: chosen });
 	const chosen = records.slice(0, MAX_RECORDS);
-	// The message that an answer came in is as large as the model, and nobody else's.
+	// The answer's buffer is as large as the model and not shared, so it can be released.
 	const all = await sumOf(chosen);
 	let largest = 0;
 	for (let left = 0; left < Math.min(LEFT_OUT, chosen.length); left++) {
@@ -59,13 +60,14 @@ export async function measureInfluence(
 	if (largest <= norm * (1 + ROUNDING)) return { norm, largest };
 	throw new AlthingError(
 		"trainer.not_clipped",
-		`one record moves the trainer's sum by ${largest.toPrecision(3)} where its gradient is clipped to ${norm}: records influence each other, as by a mean over the batch, or are not clipped one by one. No privacy could be promised`,
+		`one record moves the trainer's sum by ${largest.toPrecision(3)}, but its gradient is clipped to ${norm}. Either records influence each other, as under a batch mean, or they are not clipped separately. No privacy guarantee would hold`,
 		{ norm, largest },
 	);
 }
 
 /**
- * Whether a sum of gradients is the one that is clipped elsewhere, and no mean: local steps would be too short.
+ * Checks that the unclipped gradient sum matches the clipped one. If it were a mean, local steps would be too
+ * short.
  * @throws AlthingError `trainer.other_sum`, `trainer.bad_answer`, `trainer.away`, `trainer.silent`
  */
 export async function requireSameSums(
@@ -82,7 +84,7 @@ export async function requireSameSums(
 	if (other >= length / APART && other <= length * APART) return;
 	throw new AlthingError(
 		"trainer.other_sum",
-		`the trainer's sum of gradients has a length of ${other.toPrecision(3)}, and ${length.toPrecision(3)} as a clipped one that nothing is clipped of: both are sums over the records, and none is a mean`,
+		`the trainer's sum of gradients has a length of ${other.toPrecision(3)}, but its clipped sum has ${length.toPrecision(3)} when nothing is clipped. Both must be sums over the records, not means`,
 	);
 }
 
@@ -122,7 +124,7 @@ export async function requireBoundedFigures(
 	}
 }
 
-/** Of which nothing depends on chance, such as dropout. */
+/** Requests a sum with randomness such as dropout turned off. */
 async function askSum(
 	ask: Ask,
 	facts: TrainerMessage["facts"],
@@ -130,14 +132,14 @@ async function askSum(
 ): Promise<Float32Array | Uint32Array> {
 	const { values } = (await ask({ facts: { ...facts, steady: true }, arrays })).arrays;
 	if (values?.length !== arrays.parameters.length)
-		throw new AlthingError("trainer.bad_answer", "the trainer's sum has another length than the model");
-	// One record may be the cause: that is no finding about the code.
+		throw new AlthingError("trainer.bad_answer", "the trainer's sum does not have the length of the model");
+	// A single record may be the cause, so this says nothing about the code.
 	if (!values.every(Number.isFinite))
 		throw new AlthingError("trainer.bad_answer", "the trainer's sum has values that are not finite");
 	return values;
 }
 
-/** Length of the difference, or of one vector alone. */
+/** Returns the L2 norm of the difference, or of `one` if there is no `other`. */
 function distance(one: ArrayLike<number>, other?: ArrayLike<number>): number {
 	let squares = 0;
 	for (let i = 0; i < one.length; i++) squares += (one[i]! - (other?.[i] ?? 0)) ** 2;

@@ -1,7 +1,9 @@
-/** An organization's records for a job, as a model takes them: those it trains on, and those held out. */
+/**
+ * An organization's records for a job, encoded for the model and split into a training set and a test set.
+ */
 import type { SplitDataset } from "../../../data/split/partition.ts";
 
 export type LocalData = SplitDataset;
 
-/** Share of a site's records that is held out for evaluation, never trained on. */
+/** The fraction of a participant's records in the test set. */
 export const HELD_OUT_FRACTION = 0.2;

@@ -1,10 +1,10 @@
 /**
- * What one organization keeps of a job for itself from round to round: its personal model or layers,
- * its control variate. It never leaves the organization. Whoever runs the rounds stores what a
- * contribution proposes, sealed, before the contribution leaves, and makes it the state once a
- * certificate says that the vector is in the sum; otherwise the state stays what it was. The control
- * variate is half of an account whose other half everybody keeps, and layers of private steps that
- * were never charged must not reach a later vector.
+ * The state that a participant keeps between rounds, such as its personal model or control variate. It never
+ * leaves the organization.
+ *
+ * The caller stores the proposed state, encrypted, before the contribution is sent, and commits it only when
+ * a certificate shows that the vector is in the sum. A control variate must stay consistent with the global
+ * one, and layers from DP-SGD steps that were never charged must not influence a later vector.
  */
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
@@ -17,38 +17,38 @@ import {
 	float64ToBytes,
 } from "../../../learning/littleEndian.ts";
 
-/** On a site's own held-out records, without noise: for the organization's eyes only. */
+/** Exact metrics on the participant's own test set, visible only to its organization. */
 interface EvaluationFigures {
-	/** Mean, each record's bounded as in the job's evaluations. */
+	/** The mean loss, with each record's loss bounded as in the job's evaluations. */
 	readonly loss: number;
 	/** In [0, 1]; 0 for a regression. */
 	readonly accuracy: number;
-	/** Regression: how far predictions are from the labels on average, in the label's unit. */
+	/** For regression, the mean absolute error in the label's unit. */
 	readonly error?: number | undefined;
 }
 
 export interface PersonalEvaluation {
-	/** Rounds that had made the common model. */
+	/** The number of rounds that the global model had been trained for. */
 	readonly rounds: number;
 	readonly records: number;
 	readonly personal: EvaluationFigures;
-	/** Where there is one common model that does the task by itself. */
+	/** Present if there is one global model that is complete without personal layers. */
 	readonly common?: EvaluationFigures | undefined;
 }
 
 export interface LocalState {
-	/** Personal model, or the site's own layers in their places of a full vector. */
+	/** The personal model, or the personal layers within a full parameter vector. */
 	readonly parameters?: Float32Array | undefined;
 	/** c_i of SCAFFOLD, over the shared parameters. */
 	readonly controlVariate?: Float64Array | undefined;
-	/** The common model that the site chose last. */
+	/** The global model that the participant chose last. */
 	readonly cluster?: number | undefined;
 	readonly evaluation?: PersonalEvaluation | undefined;
-	/** Training after the job's last round is done. */
+	/** Whether the training after the last round is complete. */
 	readonly final?: boolean | undefined;
 }
 
-/** Of a site that has not taken part yet. */
+/** The state of a participant that has not contributed yet. */
 export const NEW_SITE: LocalState = {};
 
 export function encodeLocalState({ parameters, controlVariate, ...rest }: LocalState): Uint8Array {
@@ -86,8 +86,8 @@ const stateSchema = z.strictObject({
 });
 
 /**
- * @param counts of the job's plan: parameters of a model, and of them those that are shared
- * @throws AlthingError `training.bad_site_state` for bytes that are no such state of the job
+ * @param counts the numbers of all and of shared parameters in the job's plan
+ * @throws AlthingError `training.bad_site_state` if the bytes are not a local state of this job
  */
 export function decodeLocalState(
 	bytes: Uint8Array,
@@ -107,6 +107,6 @@ export function decodeLocalState(
 	}
 	throw new AlthingError(
 		"training.bad_site_state",
-		"what this organization keeps of the job for itself is damaged: restore the data directory from a backup",
+		"This organization's local state for the job is damaged. Restore the data directory from a backup.",
 	);
 }

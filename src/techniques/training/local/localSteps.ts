@@ -1,7 +1,7 @@
 /**
- * What a site's own steps of one round give: the direction that the common state is to be moved
- * against, and what the site keeps for itself if its vector is in the sum. Nothing is bounded,
- * weighted or noised here, but for private local steps, whose noise is part of each step.
+ * The local steps of one round for FedSGD, FedAvg, FedProx, SCAFFOLD, FedNova, pFedMe and clustering. They
+ * yield a descent direction and the next local state. Nothing is clipped, weighted or noised here, except
+ * inside DP-SGD steps.
  */
 
 import { AlthingError } from "../../../../crypto/error.ts";
@@ -28,15 +28,18 @@ import type { OwnLoop } from "./attachedTrainer.ts";
 import type { LocalState } from "./localState.ts";
 import type { StreamedRound } from "./streamedRound.ts";
 
-/** What the updates of a job are computed from. */
+/** The inputs from which a participant computes its updates. */
 export interface Site {
 	readonly spec: ResolvedJobSpec;
 	readonly plan: TrainingPlan;
 	readonly train: Dataset;
 	readonly trainer: Trainer;
-	/** Of a model that brings one. */
+	/** The model's own training loop, if it has one. */
 	readonly ownLoop?: OwnLoop | undefined;
-	/** Source of the randomness of shuffles, which privacy does not rest on; the system's unless a test seeds it. */
+	/**
+	 * Randomness for shuffling, which privacy does not depend on. Defaults to the system's generator; tests may
+	 * seed it.
+	 */
 	readonly random?: ((length: number) => Uint8Array) | undefined;
 	/** In place of `train` where the records do not fit in memory. */
 	readonly streamed?: StreamedRound | undefined;
@@ -45,7 +48,7 @@ export interface Site {
 export interface LocalSteps {
 	/** The update's coordinates, without the count of adaptive clipping. */
 	readonly direction: Values;
-	/** Which common model was trained. */
+	/** The index of the global model that was trained. */
 	readonly cluster: number;
 	/** FedNova: how many steps the direction was divided by; otherwise 0. */
 	readonly steps: number;
@@ -53,18 +56,18 @@ export interface LocalSteps {
 	keep(factor: number): LocalState;
 }
 
-/** A common model as this site works with it. */
+/** A global model as this participant uses it. */
 export interface ModelHere {
 	readonly cluster: number;
-	/** As the common state holds it. */
+	/** The parameters in the global state. */
 	readonly common: Float32Array;
-	/** With the site's own layers, if it keeps any. */
+	/** The same parameters with this participant's personal layers. */
 	readonly parameters: Float32Array;
 }
 
 /**
- * The common model that fits the site's training records best (IFCA: Ghosh et al. 2020, arXiv:2006.04088),
- * with the site's own layers in place.
+ * Returns the global model that fits the participant's training set best (IFCA: Ghosh et al. 2020,
+ * arXiv:2006.04088), with its personal layers merged in.
  */
 export async function modelHere(
 	site: Site,
@@ -86,13 +89,13 @@ export async function modelHere(
 	return { cluster, common, parameters: hasOwn ? withOwn(plan.shared, common, own.parameters!) : common };
 }
 
-/** How a common state's parameters are divided into models. */
+/** How the parameters of the global state divide into models. */
 export interface ModelCounts {
 	readonly whole: { readonly clusters: number };
 	readonly parameterCount: number;
 }
 
-/** Of each model on the site's training records. */
+/** Returns each model's mean loss on the training set. */
 async function meanLosses(
 	{ plan, train, trainer }: Site,
 	models: readonly Float32Array[],
@@ -103,7 +106,7 @@ async function meanLosses(
 	return losses;
 }
 
-/** The common models of a state, views of its parameters. */
+/** Returns the global models as views of the state's parameters. */
 export function commonModels(
 	{ whole, parameterCount }: ModelCounts,
 	{ parameters }: Pick<GlobalState, "parameters">,
@@ -113,13 +116,13 @@ export function commonModels(
 	);
 }
 
-/** Trains from a model; the noise of private steps, if any, is the caller's. */
+/** Trains from a model. Any DP-SGD noise is the implementation's responsibility. */
 export type LocalTraining = (start: Float32Array, rule: DescentRule) => Promise<LocalUpdate>;
 
 /**
- * One round of steps.
- * @param train how local steps are taken: {@link plainSteps}, or private ones
- * @throws AlthingError `learning.*`, `learning.not_finite` where training diverges
+ * Runs one round of local steps.
+ * @param train {@link plainSteps} or DP-SGD
+ * @throws AlthingError `learning.*`; `learning.not_finite` if training diverges
  */
 export async function siteSteps(
 	site: Site,
@@ -166,7 +169,10 @@ export async function siteSteps(
 	return { ...ofOneModel(site, here, after, each), steps };
 }
 
-/** The models' losses instead of an update, in its first coordinates: what the sum tells is their mean over the sites. */
+/**
+ * Sends the models' losses in the first coordinates instead of an update. The sum reveals their mean over the
+ * participants.
+ */
 async function measuredLosses(site: Site, state: GlobalState, own: LocalState): Promise<LocalSteps> {
 	const losses = await meanLosses(site, commonModels(site.plan, state));
 	const mean = losses.reduce((sum, loss) => sum + loss, 0) / losses.length;
@@ -175,7 +181,7 @@ async function measuredLosses(site: Site, state: GlobalState, own: LocalState): 
 	return { direction: valuesOf(direction), cluster: 0, steps: 0, keep: () => own };
 }
 
-/** Plain local epochs over the site's records; those of a stream have been taken, from {@link epochsStart}. */
+/** Local epochs without noise. For a streamed dataset they have already run, from {@link epochsStart}. */
 export function plainSteps(site: Site): LocalTraining {
 	const { spec } = site;
 	const trained = site.streamed?.trained;
@@ -190,7 +196,7 @@ export function plainSteps(site: Site): LocalTraining {
 	return (start, rule) => epochsFrom(site, start, { ...rule, epochs, batchSize, ...most });
 }
 
-/** Local epochs: by the model's own loop if it has one and nothing is asked of the steps but their size. */
+/** Runs local epochs, using the model's own loop if it has one and the steps are plain SGD. */
 export function epochsFrom(
 	{ train, trainer, ownLoop, random }: Site,
 	start: Float32Array,
@@ -203,8 +209,8 @@ export function epochsFrom(
 }
 
 /**
- * Where plain local epochs start and how they step, for a site that keeps no layers of its own: what
- * {@link siteSteps} gives its `train`.
+ * Returns the start and the rule that {@link siteSteps} would pass to `train`, for a participant without
+ * personal layers.
  */
 export function epochsStart(
 	{ spec, plan }: Pick<Site, "spec" | "plan">,
@@ -223,7 +229,7 @@ interface LocallyTrained {
 	readonly update: LocalUpdate;
 }
 
-/** Local steps from the model here; of FedRep the site's own layers first, then the shared ones. */
+/** Runs local steps. FedRep trains the personal layers first, then the shared ones. */
 async function localUpdate(
 	{ spec, plan, train, trainer, random }: Site,
 	{ parameters }: ModelHere,
@@ -245,9 +251,9 @@ async function localUpdate(
 }
 
 /**
- * SCAFFOLD (Karimireddy et al. 2020, algorithm 1, option II): steps corrected by c - c_i, then
- * c_i <- c_i - c + (x - y) / (K learningRate). The change of c_i is summed beside the update, in units
- * that make it about as large; both are one vector, scaled together.
+ * SCAFFOLD (Karimireddy et al. 2020, algorithm 1, option II). Steps are corrected by c - c_i, and then c_i <-
+ * c_i - c + (x - y) / (K learningRate). The change in c_i is scaled to about the size of the update and
+ * appended to it, so both are clipped together.
  */
 async function controlledSteps(
 	site: Site,
@@ -294,12 +300,12 @@ function controls({ shared }: Pick<TrainingPlan, "shared">, state: GlobalState, 
 	return { common, variate, correction };
 }
 
-/** The site's own layers after its steps, for a job that keeps any. */
+/** Returns the local state with the trained personal layers, if the job has any. */
 function keptLayers({ plan }: Site, own: LocalState, { start, update }: LocallyTrained): LocalState {
 	return plan.shared.count < plan.parameterCount ? { ...own, parameters: moved(start, update.delta) } : own;
 }
 
-/** Steps whose site state does not depend on what becomes of the vector. */
+/** Wraps steps whose local state does not depend on how the vector is clipped. */
 function ofOneModel({ plan }: Site, { cluster }: ModelHere, own: LocalState, direction: Values): LocalSteps {
 	const { shared, whole } = plan;
 	const after = whole.clusters > 1 ? { ...own, cluster } : own;
