@@ -194,3 +194,4 @@ export function planHash(specHash: Uint8Array, plan: TrainingPlan, who: Particip
 		}),
 	);
 }
+export type { TrainingPlan };
