@@ -20,7 +20,7 @@ import { sumsJobSchema } from "../src/techniques/homomorphic/sums/specification.
 import { garbledJobSchema, sharedJobSchema } from "../src/techniques/mpc/specification.ts";
 import { psiJobSchema } from "../src/techniques/psi/specification.ts";
 import { queryJobSchema } from "../src/techniques/queries/technique.ts";
-import { jobSpecSchema } from "../src/techniques/training/job/jobSpec.ts";
+import { jobSpecSchema } from "../src/techniques/training/job/jobSchema.ts";
 import { treeJobSchema } from "../src/techniques/trees/job/treeJob.ts";
 import { verticalTreesSchema } from "../src/techniques/vertical/trees/specification.ts";
 import { verticalJobSchema } from "../src/techniques/vertical/verticalSpec.ts";

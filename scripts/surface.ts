@@ -25,7 +25,7 @@ import { datasetSchemaShape } from "../src/data/schema.ts";
 import { evaluationJobSchema } from "../src/techniques/evaluation/technique.ts";
 import { queryReleaseSchema } from "../src/techniques/queries/release.ts";
 import { queryJobSchema } from "../src/techniques/queries/technique.ts";
-import { jobSpecSchema } from "../src/techniques/training/job/jobSpec.ts";
+import { jobSpecSchema } from "../src/techniques/training/job/jobSchema.ts";
 import { tuningSchema } from "../src/techniques/training/tuning.ts";
 import { treeJobSchema } from "../src/techniques/trees/job/treeJob.ts";
 import { verticalTreesSchema } from "../src/techniques/vertical/trees/specification.ts";

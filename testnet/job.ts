@@ -5,7 +5,7 @@ import { checkAnyJob, parseAnyJob, resolveSpecification } from "../src/catalog/s
 import { techniqueOf, traitsOf } from "../src/catalog/techniques.ts";
 import { catalog } from "../src/data/catalog.ts";
 import type { JobTraits, Specification } from "../src/jobs/technique.ts";
-import type { JobSpec } from "../src/techniques/training/job/jobSpec.ts";
+import type { JobSpec } from "../src/techniques/training/job/jobSchema.ts";
 import { isTreeJob, type TreeJob } from "../src/techniques/trees/job/treeJob.ts";
 import type { TestnetOptions } from "./options.ts";
 import { PATIENTS } from "./patients.ts";

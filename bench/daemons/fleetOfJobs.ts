@@ -1,7 +1,8 @@
 /** Daemons on this machine that train small models on the digits together, for benches of many jobs. */
 import { writeFile } from "node:fs/promises";
 import { stringify } from "yaml";
-import { checkJobSpec, type JobSpec } from "../../src/techniques/training/job/jobSpec.ts";
+import type { JobSpec } from "../../src/techniques/training/job/jobSchema.ts";
+import { checkJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import type { Daemon } from "../../testnet/daemon.ts";
 import { foundFederation, linkedUp } from "../../testnet/founding.ts";
 import { freePort } from "../../testnet/freePort.ts";

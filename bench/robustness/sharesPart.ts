@@ -5,11 +5,8 @@ import { CircuitBuilder } from "../../src/techniques/mpc/circuitBuilder.ts";
 import { PartyHost, type Turn } from "../../src/techniques/mpc/execution/host.ts";
 import { readResult } from "../../src/techniques/mpc/result.ts";
 import { planSharedRounds } from "../../src/techniques/training/plan/sharedRounds.ts";
-import {
-	type LocalVectors,
-	type Opened,
-	SHARED_RULES,
-} from "../../src/techniques/training/robustness/shares/sharedRule.ts";
+import { SHARED_RULES } from "../../src/techniques/training/robustness/shares/allRules.ts";
+import type { LocalVectors, Opened } from "../../src/techniques/training/robustness/shares/sharedRule.ts";
 import { mean } from "../../src/techniques/training/robustness/vectors.ts";
 import type { Cell, Table } from "../bench.ts";
 

@@ -1,6 +1,7 @@
 /** The job that tuning and the audit with canaries take: both work on a network's gradients. */
 import { AlthingError } from "../../crypto/error.ts";
-import { checkJobSpec, type JobSpec } from "../../src/techniques/training/job/jobSpec.ts";
+import type { JobSpec } from "../../src/techniques/training/job/jobSchema.ts";
+import { checkJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import { isTreeJob } from "../../src/techniques/trees/job/treeJob.ts";
 
 const REFUSALS = {

@@ -7,11 +7,8 @@ import type { OpenJob } from "../../src/catalog/protocolChoice.ts";
 import type { LocalJob } from "../../src/jobs/technique.ts";
 import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import { type ModelChoice, namedTrainerSchema } from "../../src/techniques/training/job/modelChoice.ts";
-import {
-	NO_ANSWER,
-	protectsRecords,
-	type TrainerMessage,
-} from "../../src/techniques/training/local/attachedTrainer.ts";
+import { NO_ANSWER, protectsRecords } from "../../src/techniques/training/local/attachedTrainer.ts";
+import type { TrainerMessage } from "../../src/techniques/training/local/trainerMessage.ts";
 import type { TrainingPlan } from "../../src/techniques/training/plan/plan.ts";
 import type { Logger } from "../logging/logger.ts";
 import type { Approvals } from "./approvals.ts";

@@ -3,7 +3,7 @@
  * process asks for questions and answers them; it may attach anew in the meantime, and is asked the same again.
  */
 import { AlthingError } from "../../crypto/error.ts";
-import type { TrainerMessage } from "../../src/techniques/training/local/attachedTrainer.ts";
+import type { TrainerMessage } from "../../src/techniques/training/local/trainerMessage.ts";
 import type { HeldRecords } from "./heldRecords.ts";
 
 /** Without a word for so long, the process counts as gone; while it works, its package speaks every ten seconds. */

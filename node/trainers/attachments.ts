@@ -12,7 +12,7 @@ import {
 	parseModel,
 	tensorsSchema,
 } from "../../src/learning/model.ts";
-import type { TrainerMessage } from "../../src/techniques/training/local/attachedTrainer.ts";
+import type { TrainerMessage } from "../../src/techniques/training/local/trainerMessage.ts";
 import type { Logger } from "../logging/logger.ts";
 import { type Approvals, TRAINERS_FOLDER } from "./approvals.ts";
 import { type Attached, Attachment, type Question } from "./attachment.ts";

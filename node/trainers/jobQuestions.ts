@@ -4,7 +4,8 @@
  */
 import type { MessagePort } from "node:worker_threads";
 import type { AlthingError } from "../../crypto/error.ts";
-import type { Questioning, TrainerMessage } from "../../src/techniques/training/local/attachedTrainer.ts";
+import type { Questioning } from "../../src/techniques/training/local/attachedTrainer.ts";
+import type { TrainerMessage } from "../../src/techniques/training/local/trainerMessage.ts";
 import { describeError, restoreError, type TransferredError } from "../workers/messages.ts";
 import type { OwnedMessage } from "./attachment.ts";
 

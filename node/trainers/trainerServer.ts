@@ -2,7 +2,7 @@
 import { chmod, rm } from "node:fs/promises";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { AlthingError } from "../../crypto/error.ts";
-import type { TrainerMessage } from "../../src/techniques/training/local/attachedTrainer.ts";
+import type { TrainerMessage } from "../../src/techniques/training/local/trainerMessage.ts";
 import { problemReply } from "../api/http/problems.ts";
 import { sendReply } from "../api/http/reply.ts";
 import { checkSocketPath } from "../api/paths.ts";

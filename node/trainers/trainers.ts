@@ -1,12 +1,12 @@
 /** The organization's own trainers: approved code, attached processes, and what they do for jobs. */
 import { join } from "node:path";
-import type { Ask } from "../../src/techniques/training/local/attachedTrainer.ts";
 import {
 	type Influence,
 	measureInfluence,
 	requireBoundedFigures,
 	requireSameSums,
 } from "../../src/techniques/training/local/influence.ts";
+import type { Ask } from "../../src/techniques/training/local/trainerMessage.ts";
 import type { JsonObject, TrainerService, TrainerView } from "../api/services.ts";
 import { type ApprovalOptions, Approvals, type ApprovedTrainer } from "./approvals.ts";
 import { AttachedJobs, type AttachedJobsOptions, requireClipping } from "./attachedJobs.ts";

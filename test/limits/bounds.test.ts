@@ -12,8 +12,7 @@ import { groupsSchema as evaluatedGroups } from "../../src/techniques/evaluation
 import { otherCount } from "../../src/techniques/psi/alignment.ts";
 import { queryReleaseSchema } from "../../src/techniques/queries/release.ts";
 import { boundsSchema } from "../../src/techniques/queries/spec.ts";
-import { requireReputable } from "../../src/techniques/training/release/reputationUpdate.ts";
-import { requireScreenable } from "../../src/techniques/training/release/robustUpdate.ts";
+import { requireReputable, requireScreenable } from "../../src/techniques/training/plan/robustnessPlan.ts";
 import { planJob } from "../src/catalog/jobPlan.ts";
 import { above } from "./edges.ts";
 

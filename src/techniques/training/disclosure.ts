@@ -15,7 +15,7 @@ import {
 import type { Audience, DisclosedItem, Disclosure } from "../../jobs/disclosure.ts";
 import type { ResolvedJobSpec } from "./job/jobSpec.ts";
 import { appendsSums, usesAllRecords } from "./job/statisticsChoice.ts";
-import { isScreened, weighsAlike } from "./release/robustUpdate.ts";
+import { isScreened, weighsAlike } from "./robustness/robustnessChoice.ts";
 import { reportsLosses, type SelectionChoice } from "./selection/selectionChoice.ts";
 
 const NEIGHBORS: Audience = {

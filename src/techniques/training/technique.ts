@@ -19,14 +19,8 @@ import { isFinalEvaluation, protocolRounds, withFinalEvaluation } from "./evalua
 import { FINAL_RING, finalMechanism } from "./evaluation/finalEvaluation.ts";
 import type { GossipPlan } from "./gossip/gossipPlan.ts";
 import { gossipDegree } from "./job/gossipChoice.ts";
-import {
-	type JobSpec,
-	jobSpecHash,
-	jobSpecSchema,
-	type ResolvedJobSpec,
-	resolveJobSpec,
-	validated,
-} from "./job/jobSpec.ts";
+import { type JobSpec, jobSpecSchema } from "./job/jobSchema.ts";
+import { jobSpecHash, type ResolvedJobSpec, resolveJobSpec, validated } from "./job/jobSpec.ts";
 import { requireTokens } from "./job/modelChoice.ts";
 import { keepsLocalState } from "./job/personalizationChoice.ts";
 import { requireNoRetiredOptions, withoutRetiredOptions } from "./job/retiredOptions.ts";
@@ -44,11 +38,12 @@ import {
 } from "./plan/plan.ts";
 import { fitsPublicBatch } from "./plan/recordReach.ts";
 import { requireScreeningRoom } from "./plan/screeningRoom.ts";
-import { type SharedPlan, type SharedRounds, sharedChoiceOf } from "./plan/sharedRounds.ts";
+import type { SharedPlan, SharedRounds } from "./plan/sharedRounds.ts";
 import { bufferOf } from "./release/bufferedRounds.ts";
 import { publicBytesOf } from "./release/clearUpdate.ts";
 import { decodeGlobalState, encodeGlobalState, initialState } from "./release/globalState.ts";
-import { isScreened, screeningRules } from "./release/robustUpdate.ts";
+import { screeningRules } from "./release/robustUpdate.ts";
+import { isScreened, sharedChoiceOf } from "./robustness/robustnessChoice.ts";
 import { contributorsOf } from "./selection/cohort.ts";
 
 export const training: Technique<JobSpec, ResolvedJobSpec, TrainingPlan> = {

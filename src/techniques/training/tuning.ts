@@ -22,7 +22,8 @@ import { type GaussianSampler, tableGaussian } from "../../privacy/samplers/tabl
 import { accountedDelta, MAX_SAMPLER_DISTANCE, slackEpsilon } from "../../privacy/slack.ts";
 import { mostTrials, type TrialLaw } from "../../privacy/tuning/trialCount.ts";
 import { type Trial, tunePrivately } from "../../privacy/tuning/tuning.ts";
-import { checkJobSpec, type JobSpec, type ResolvedJobSpec, resolveJobSpec } from "./job/jobSpec.ts";
+import type { JobSpec } from "./job/jobSchema.ts";
+import { checkJobSpec, type ResolvedJobSpec, resolveJobSpec } from "./job/jobSpec.ts";
 import { LocalTrainer } from "./local/contribution.ts";
 import type { LocalData } from "./local/localData.ts";
 import { totalCharges, trainingCharges } from "./plan/charges.ts";

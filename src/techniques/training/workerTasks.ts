@@ -38,8 +38,9 @@ import { encodePublicPart } from "./release/clearUpdate.ts";
 import { decodeGlobalState, encodeGlobalState, encodeGlobalStateInto } from "./release/globalState.ts";
 import { largestErrorOf } from "./release/labelUnit.ts";
 import { applyRelease } from "./release/release.ts";
-import { isScreened, siteNormBound } from "./release/robustUpdate.ts";
+import { siteNormBound } from "./release/robustUpdate.ts";
 import { sharedInputs, sharedResult } from "./release/sharedUpdate.ts";
+import { isScreened } from "./robustness/robustnessChoice.ts";
 import type { LocalVectors } from "./robustness/shares/sharedRule.ts";
 
 type Job = LocalJob<ResolvedJobSpec, TrainingPlan>;

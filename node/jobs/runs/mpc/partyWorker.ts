@@ -7,7 +7,7 @@ import { type ComputingHost, PartyHost, type Turn } from "../../../../src/techni
 import { partyHost } from "../../../../src/techniques/mpc/plan.ts";
 import type { ResolvedMpcJob } from "../../../../src/techniques/mpc/specification.ts";
 import type { SharedRounds } from "../../../../src/techniques/training/plan/sharedRounds.ts";
-import { SHARED_RULES } from "../../../../src/techniques/training/robustness/shares/sharedRule.ts";
+import { SHARED_RULES } from "../../../../src/techniques/training/robustness/shares/allRules.ts";
 import { serveTasks } from "../../../workers/serveTasks.ts";
 
 /** Names the computation, since a thread that crashed is followed by one that knows nothing. */

@@ -11,7 +11,7 @@ import { summedOver } from "../../../jobs/commonDisclosures.ts";
 import { described } from "../../../jobs/describedRecords.ts";
 import { ASSUMPTIONS, type Audience } from "../../../jobs/disclosure.ts";
 import type { Specification, Technique } from "../../../jobs/technique.ts";
-import { jobSpecSchema } from "../job/jobSpec.ts";
+import { jobSpecSchema } from "../job/jobSchema.ts";
 import { training } from "../technique.ts";
 
 const NAME = "differential_privacy";

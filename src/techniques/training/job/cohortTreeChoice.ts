@@ -1,5 +1,5 @@
 /** Validation of `aggregation.cohortSize`, which aggregates each round over a tree of cohorts. */
-import type { JobSpec } from "./jobSpec.ts";
+import type { JobSpec } from "./jobSchema.ts";
 
 /** The keys that govern a job's rounds, whatever its model. */
 export interface RoundKeys extends Pick<JobSpec, "selection" | "robustness"> {

@@ -18,7 +18,7 @@ import {
 	softmaxRegression,
 	tensorsSchema,
 } from "../../../learning/model.ts";
-import { TREE_KINDS } from "../../trees/job/treeKinds.ts";
+import { TREE_KINDS } from "../../../learning/treeKinds.ts";
 
 const activation = z.enum(["relu", "tanh", "sigmoid"]);
 const size = z.int().min(1).max(MODEL_LIMITS.inputs);

@@ -1,7 +1,7 @@
 /** Rules for the keys with which a trainer fits a statistical model: `training.records: all` and `optimizer: append`. */
 import { reportsLosses } from "../selection/selectionChoice.ts";
 import { robustnessOf } from "./defaultRobustness.ts";
-import type { JobSpec } from "./jobSpec.ts";
+import type { JobSpec } from "./jobSchema.ts";
 
 /** Whether a job also uses the held-out records. It then evaluates nothing, and is charged to both parts of a budget. */
 export function usesAllRecords({

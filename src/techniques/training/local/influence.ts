@@ -6,7 +6,7 @@
 
 import { releaseBuffer } from "../../../../crypto/encoding/releaseMemory.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
-import type { Ask, TrainerMessage } from "./attachedTrainer.ts";
+import type { Ask, TrainerMessage } from "./trainerMessage.ts";
 
 const MAX_RECORDS = 32;
 /** The number of records that are removed, one at a time. */

@@ -9,7 +9,7 @@ import type { LocalUpdate } from "../../../learning/localTraining.ts";
 import type { Evaluation } from "../../../learning/trainer.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { largestSample } from "../plan/recordReach.ts";
-import { MAX_STEPS } from "./localSteps.ts";
+import { MAX_STEPS } from "../plan/updateLayout.ts";
 
 const MiB = 2 ** 20;
 /** Of the memory for batches, what one pass collects. */

@@ -15,11 +15,13 @@ import { appendsSums } from "../job/statisticsChoice.ts";
 import { boundedWeightOf } from "../plan/boundedWeight.ts";
 import type { TrainingPlan } from "../plan/plan.ts";
 import { fitsPublicBatch, largestSample } from "../plan/recordReach.ts";
+import { MAX_STEPS } from "../plan/updateLayout.ts";
 import type { GlobalState } from "../release/globalState.ts";
-import { clientMomentumOf, siteNormBound, weighsAlike } from "../release/robustUpdate.ts";
+import { siteNormBound } from "../release/robustUpdate.ts";
 import type { RoundCompression } from "../release/roundCompression.ts";
+import { clientMomentumOf, weighsAlike } from "../robustness/robustnessChoice.ts";
 import type { LocalState } from "./localState.ts";
-import { MAX_STEPS, plainSteps, type Site, siteSteps } from "./localSteps.ts";
+import { plainSteps, type Site, siteSteps } from "./localSteps.ts";
 import { oneAfterAnother } from "./streamedRound.ts";
 
 /** Weights are records up to this many, so that no site outweighs the others without bound. */

@@ -19,7 +19,7 @@ import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { levelOf } from "../job/noiseSchedule.ts";
 import { recordRate } from "../job/privacyChoice.ts";
 import { usesAllRecords } from "../job/statisticsChoice.ts";
-import { isScreened } from "../release/robustUpdate.ts";
+import { isScreened } from "../robustness/robustnessChoice.ts";
 import { REPORTED_INTEGERS, type ReportPlan } from "./lossReports.ts";
 import { PROOF_TAIL } from "./noise/sharedNoiseBound.ts";
 import { evaluatesCurve, type TrainingPlan } from "./plan.ts";

@@ -7,7 +7,7 @@ import { participationReach } from "../../../privacy/correlatedNoise/strategy.ts
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { keepsLocalState } from "../job/personalizationChoice.ts";
 import { optimizerOf } from "../job/trainingChoice.ts";
-import { clientMomentumOf, isScreened } from "../release/robustUpdate.ts";
+import { clientMomentumOf, isScreened } from "../robustness/robustnessChoice.ts";
 import type { CompressionPlan } from "./compressionPlan.ts";
 import { commonParameterCount, type TrainingPlan } from "./plan.ts";
 

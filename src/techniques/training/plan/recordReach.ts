@@ -1,7 +1,7 @@
 /** What the arithmetic of sums adds to a record's reach, and the public batch up to which that holds. */
 
 import { ROTATION_ERROR } from "../../../learning/compression/rotation.ts";
-import type { JobSpec } from "../job/jobSpec.ts";
+import type { JobSpec } from "../job/jobSchema.ts";
 import { recordRate } from "../job/privacyChoice.ts";
 
 /** float32: half a unit in the last place, times the rows of one chunk, bounds the relative error of a chunk's sum. */

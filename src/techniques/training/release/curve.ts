@@ -2,7 +2,8 @@
 
 import { metricsOf, type RoundMetrics } from "../evaluation/metrics.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
-import { evaluatesCurve, type RoundNoise, type TrainingPlan } from "../plan/plan.ts";
+import { evaluatesCurve, type TrainingPlan } from "../plan/plan.ts";
+import type { RoundNoise } from "../plan/trainingPlan.ts";
 import { errorOf, largestErrorOf } from "../release/labelUnit.ts";
 import { figureVariance } from "./metricPacking.ts";
 

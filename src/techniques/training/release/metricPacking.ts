@@ -3,7 +3,8 @@
 import { encodeToRing } from "../../../privacy/bulkEncoding.ts";
 import { decode, fromRing } from "../../../privacy/fixedPoint.ts";
 import { encodeWithGaussian, type GaussianNoise } from "../../../privacy/mechanisms/gaussian.ts";
-import { METRICS, type TrainingPlan } from "../plan/plan.ts";
+import type { TrainingPlan } from "../plan/plan.ts";
+import { METRICS } from "../plan/trainingPlan.ts";
 
 type FigureLayout = Pick<TrainingPlan, "encoding" | "figures" | "layout" | "whole">;
 

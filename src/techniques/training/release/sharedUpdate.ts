@@ -1,15 +1,12 @@
 /** What a site shares of its update, and the public step from what was opened to the round's mean. */
 import { float32FromBytes } from "../../../learning/littleEndian.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
-import { type SharedRounds, sharedChoiceOf } from "../plan/sharedRounds.ts";
+import type { SharedRounds } from "../plan/sharedRounds.ts";
 import type { GlobalState } from "../release/globalState.ts";
+import { sharedChoiceOf } from "../robustness/robustnessChoice.ts";
+import { SHARED_RULES } from "../robustness/shares/allRules.ts";
 import { FIGURES } from "../robustness/shares/figures.ts";
-import {
-	type LocalVectors,
-	type Opened,
-	SHARED_RULES,
-	type SharedShape,
-} from "../robustness/shares/sharedRule.ts";
+import type { LocalVectors, Opened, SharedShape } from "../robustness/shares/sharedRule.ts";
 
 /** What a site shares in the next computation of a round. @param sent what it contributes to the round */
 export function sharedInputs(

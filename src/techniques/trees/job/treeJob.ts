@@ -14,7 +14,8 @@ import {
 import { describedData } from "../../../jobs/describedRecords.ts";
 import { finalEvaluationShare } from "../../training/evaluation/evaluationBudget.ts";
 import { cohortTreeContradiction } from "../../training/job/cohortTreeChoice.ts";
-import { contributionTimeContradiction, contributionTimeoutMs } from "../../training/job/scheduleChoice.ts";
+import { contributionTimeoutMs } from "../../training/job/jobSchema.ts";
+import { contributionTimeContradiction } from "../../training/job/scheduleChoice.ts";
 import { selectionContradiction, selectionSchema } from "../../training/selection/selectionChoice.ts";
 
 export { TREE_KINDS } from "../../../learning/treeKinds.ts";

@@ -4,7 +4,7 @@ import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import { minimumSurvivors, phaseTimeoutMs } from "../../../jobs/commonKeys.ts";
-import { contributionTimeoutMs } from "../../training/job/scheduleChoice.ts";
+import { contributionTimeoutMs } from "../../training/job/jobSchema.ts";
 import { requireConsistentData, verticalJobSchema } from "../verticalSpec.ts";
 
 const { data } = verticalJobSchema.shape;

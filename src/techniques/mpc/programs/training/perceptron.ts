@@ -4,12 +4,12 @@
  * not run away is checked as for logistic regressions (logisticTraining.ts).
  */
 import { z } from "zod";
+import { publicPermutation } from "../../../../../crypto/masking/publicPermutation.ts";
 import { sha256 } from "../../../../../crypto/primitives/hash.ts";
 import type { DatasetSchema } from "../../../../data/schema.ts";
 import type { AnswerWarning } from "../../../../jobs/answerWarnings.ts";
 import { cellOf } from "../../../queries/records.ts";
 import { categoricalSchema } from "../../../queries/spec.ts";
-import { publicPermutation } from "../../../training/robustness/mixing.ts";
 import { isLess, isZero, nearest } from "../../arithmetic/comparison.ts";
 import { indices, transposed } from "../../arithmetic/matrices.ts";
 import { Numbers, signedBits } from "../../arithmetic/numbers.ts";

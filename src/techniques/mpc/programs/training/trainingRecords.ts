@@ -1,13 +1,13 @@
 /** Records that are trained on, as sites share them: numbers in [-1, 1] by public bounds, as many rows from each site. */
 import { z } from "zod";
 import { AlthingError } from "../../../../../crypto/error.ts";
+import { publicPermutation } from "../../../../../crypto/masking/publicPermutation.ts";
 import { sha256 } from "../../../../../crypto/primitives/hash.ts";
 import { FeatureEncoder } from "../../../../data/features/featureEncoder.ts";
 import type { DatasetSchema } from "../../../../data/schema.ts";
 import { rangeOf } from "../../../queries/localVector.ts";
 import { numberOf, type QueryRecords, rowFilter } from "../../../queries/records.ts";
 import { type Condition, whereSchema } from "../../../queries/spec.ts";
-import { publicPermutation } from "../../../training/robustness/mixing.ts";
 import { boundedInputs } from "../../arithmetic/bounds.ts";
 import { Numbers } from "../../arithmetic/numbers.ts";
 import { MAX_SHARED_ROWS, requireRoom, sharedRowCap } from "../../recordCaps.ts";

@@ -11,8 +11,9 @@ import { accountedDelta } from "../../../../privacy/slack.ts";
 import { divideEvaluationBudget } from "../../evaluation/evaluationBudget.ts";
 import type { ResolvedJobSpec } from "../../job/jobSpec.ts";
 import type { PrivacyChoice } from "../../job/privacyChoice.ts";
-import { METRICS, type PlanOutline, plannedEvaluations, type TrainingPlan } from "../plan.ts";
+import type { TrainingPlan } from "../plan.ts";
 import { reachOfRecord } from "../recordReach.ts";
+import { METRICS, type PlanOutline, plannedEvaluations } from "../trainingPlan.ts";
 import { FINE_GRID, withSiteEncoding } from "./unprotectedPlan.ts";
 
 /** A round that takes longer than this is none. */

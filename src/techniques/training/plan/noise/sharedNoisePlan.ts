@@ -20,14 +20,9 @@ import type { SharedNoise } from "../../job/privacyChoice.ts";
 import { planAllocation } from "../adaptiveNoise.ts";
 import { rangeOfCoordinates } from "../compressionPlan.ts";
 import { SHARED_EVALUATION } from "../lossReports.ts";
-import {
-	laidOut,
-	type PlanOutline,
-	plannedEvaluations,
-	type RoundNoise,
-	type TrainingPlan,
-} from "../plan.ts";
+import type { TrainingPlan } from "../plan.ts";
 import { reachOfRecord, SAMPLE_TAIL } from "../recordReach.ts";
+import { laidOut, type PlanOutline, plannedEvaluations, type RoundNoise } from "../trainingPlan.ts";
 
 /** z of an evaluation over z of the round's update, with unit client: both tell about the same organization. */
 const CLIENT_EVALUATION_RATIO = 2;

@@ -4,16 +4,10 @@ import type { Participation } from "../../../../jobs/participation.ts";
 import { type EncodingPlan, planEncoding } from "../../../../privacy/fixedPoint.ts";
 import { divideEvaluationBudget } from "../../evaluation/evaluationBudget.ts";
 import type { ResolvedJobSpec } from "../../job/jobSpec.ts";
-import { isScreened } from "../../release/robustUpdate.ts";
+import { isScreened } from "../../robustness/robustnessChoice.ts";
 import { planLimbs, planQuantization } from "../compressionPlan.ts";
-import {
-	laidOut,
-	METRICS,
-	PLAIN_FIGURES,
-	type PlanOutline,
-	plannedEvaluations,
-	type TrainingPlan,
-} from "../plan.ts";
+import type { TrainingPlan } from "../plan.ts";
+import { laidOut, METRICS, PLAIN_FIGURES, type PlanOutline, plannedEvaluations } from "../trainingPlan.ts";
 
 /**
  * Where the parameters carry no shares of noise the grid is as fine as the modulus permits, so that

@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { largestCohort } from "../../../../../src/techniques/training/job/cohortTreeChoice.ts";
-import { checkJobSpec, type JobSpec } from "../../../../../src/techniques/training/job/jobSpec.ts";
+import type { JobSpec } from "../../../../../src/techniques/training/job/jobSchema.ts";
+import { checkJobSpec } from "../../../../../src/techniques/training/job/jobSpec.ts";
 import { TREE_JOB } from "../treeJob.ts";
 
 const inTheOpen = {

@@ -4,10 +4,8 @@ import { AlthingError } from "../../../../../crypto/error.ts";
 import { createTrainer, type Trainer } from "../../../../../src/learning/trainer.ts";
 import { decode, fromRing } from "../../../../../src/privacy/fixedPoint.ts";
 import {
-	type Ask,
 	AttachedTrainer,
 	type Questioning,
-	type TrainerMessage,
 } from "../../../../../src/techniques/training/local/attachedTrainer.ts";
 import { LocalTrainer } from "../../../../../src/techniques/training/local/contribution.ts";
 import {
@@ -15,6 +13,7 @@ import {
 	requireBoundedFigures,
 	requireSameSums,
 } from "../../../../../src/techniques/training/local/influence.ts";
+import type { Ask, TrainerMessage } from "../../../../../src/techniques/training/local/trainerMessage.ts";
 import { planTraining, type TrainingPlan } from "../../../../../src/techniques/training/plan/plan.ts";
 import {
 	type GlobalState,

@@ -7,12 +7,9 @@ import {
 	type ResolvedJobSpec,
 	resolveJobSpec,
 } from "../../../../../src/techniques/training/job/jobSpec.ts";
-import type {
-	Ask,
-	Questioning,
-	TrainerMessage,
-} from "../../../../../src/techniques/training/local/attachedTrainer.ts";
+import type { Questioning } from "../../../../../src/techniques/training/local/attachedTrainer.ts";
 import type { LocalData } from "../../../../../src/techniques/training/local/localData.ts";
+import type { Ask, TrainerMessage } from "../../../../../src/techniques/training/local/trainerMessage.ts";
 import { modelOf } from "../../../../../src/techniques/training/plan/plan.ts";
 
 const HASH = "ab".repeat(32);

@@ -10,7 +10,7 @@ import {
 } from "../../../../../src/techniques/training/plan/sharedRounds.ts";
 import { initialState } from "../../../../../src/techniques/training/release/globalState.ts";
 import { sharedInputs, sharedResult } from "../../../../../src/techniques/training/release/sharedUpdate.ts";
-import type { SHARED_RULES } from "../../../../../src/techniques/training/robustness/shares/sharedRule.ts";
+import type { SHARED_RULES } from "../../../../../src/techniques/training/robustness/shares/allRules.ts";
 import { digitsJob } from "../federation.ts";
 
 const HASH = new Uint8Array(32);

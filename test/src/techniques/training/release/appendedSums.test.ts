@@ -9,10 +9,8 @@ import {
 	type ResolvedJobSpec,
 	resolveJobSpec,
 } from "../../../../../src/techniques/training/job/jobSpec.ts";
-import {
-	AttachedTrainer,
-	type TrainerMessage,
-} from "../../../../../src/techniques/training/local/attachedTrainer.ts";
+import { AttachedTrainer } from "../../../../../src/techniques/training/local/attachedTrainer.ts";
+import type { TrainerMessage } from "../../../../../src/techniques/training/local/trainerMessage.ts";
 import { planTraining } from "../../../../../src/techniques/training/plan/plan.ts";
 import { trainedPart } from "../../../../../src/techniques/training/release/appendedSums.ts";
 import {

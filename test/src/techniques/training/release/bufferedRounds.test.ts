@@ -2,11 +2,11 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { fromRing, toRing } from "../../../../../src/privacy/fixedPoint.ts";
 import { privacySchema } from "../../../../../src/techniques/training/job/privacyChoice.ts";
+import { scheduleContradiction } from "../../../../../src/techniques/training/job/scheduleChoice.ts";
 import { trainingSchema } from "../../../../../src/techniques/training/job/trainingChoice.ts";
 import {
 	bufferOf,
 	finishContribution,
-	scheduleContradiction,
 	stalenessWeight,
 } from "../../../../../src/techniques/training/release/bufferedRounds.ts";
 

@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { publicPermutation } from "../../../../../crypto/masking/publicPermutation.ts";
 import { sha256 } from "../../../../../crypto/primitives/hash.ts";
 import { seededRandomForTests } from "../../../../../src/data/testnetPartition.ts";
 import {
@@ -21,7 +22,6 @@ import { bulyan, krum, selectByKrum } from "../../../../../src/techniques/traini
 import {
 	mixBuckets,
 	mixNearestNeighbours,
-	publicPermutation,
 } from "../../../../../src/techniques/training/robustness/mixing.ts";
 import {
 	requireChoiceFits,

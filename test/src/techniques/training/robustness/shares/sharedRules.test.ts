@@ -9,17 +9,17 @@ import {
 	trimmedMean,
 } from "../../../../../../src/techniques/training/robustness/coordinates.ts";
 import { krum } from "../../../../../../src/techniques/training/robustness/krum.ts";
+import { SHARED_RULES } from "../../../../../../src/techniques/training/robustness/shares/allRules.ts";
 import {
 	CENTRE,
 	MAX_VOTERS,
 	REACH,
 } from "../../../../../../src/techniques/training/robustness/shares/coordinateMedian.ts";
-import {
-	type LocalVectors,
-	type Opened,
-	SHARED_RULES,
-	type SharedRule,
-	type SharedShape,
+import type {
+	LocalVectors,
+	Opened,
+	SharedRule,
+	SharedShape,
 } from "../../../../../../src/techniques/training/robustness/shares/sharedRule.ts";
 import {
 	decodeSmallFloat,
