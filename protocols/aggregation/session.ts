@@ -15,7 +15,7 @@ import { sharingFlaw, survivorsOf } from "./proposal.ts";
 import { Context } from "./runtime/context.ts";
 import { Outbox } from "./runtime/outbox.ts";
 import type { AggregationTask, AggregationTaskResult } from "./tasks/tasks.ts";
-import { OpeningCollector } from "./unmasking/collector.ts";
+import { UnmaskingCollector } from "./unmasking/collector.ts";
 import type { AggregationMessage } from "./wire/messages.ts";
 
 export type AggregationEffects = Effects<AggregationMessage, AggregationTask, AggregationOutput>;
@@ -24,7 +24,7 @@ export class AggregationSession {
 	readonly #context: Context;
 	readonly #participant: Participant;
 	#coordinator: Coordinator | undefined;
-	#collector: OpeningCollector | undefined;
+	#collector: UnmaskingCollector | undefined;
 
 	/** @throws AlthingError `aggregation.bad_configuration` | `decision.electorate` | `aggregation.bad_held_session` */
 	constructor(config: AggregationConfig) {
@@ -60,12 +60,12 @@ export class AggregationSession {
 
 	/** Whether this node finds a proposal acceptable, and holds all that it stands for. */
 	accepts(proposalHash: Uint8Array): boolean {
-		return this.#participant.judge.accepts(proposalHash);
+		return this.#participant.voter.accepts(proposalHash);
 	}
 
 	/** Whose inputs are in the sum of a proposal that this node knows. */
 	survivorsOf(proposalHash: Uint8Array): readonly PeerId[] | undefined {
-		const proposed = this.#participant.judge.proposalOf(proposalHash);
+		const proposed = this.#participant.voter.proposalOf(proposalHash);
 		return proposed && survivorsOf(this.#context.graph, proposed.proposal);
 	}
 
@@ -162,15 +162,22 @@ export class AggregationSession {
 	}
 
 	#collect(proposalHash: Uint8Array, isAwaited: boolean, out: Outbox): void {
-		const { judge, contributor, ended } = this.#participant;
-		const proposed = judge.proposalOf(proposalHash);
+		const { voter, contributor, ended } = this.#participant;
+		const proposed = voter.proposalOf(proposalHash);
 		const sharing = this.#coordinator?.sharing ?? contributor.sharing;
-		const metas = this.#coordinator?.metas ?? judge.evidenceFor(proposalHash)?.metas;
+		const metas = this.#coordinator?.metas ?? voter.evidenceFor(proposalHash)?.metas;
 		if (this.#collector !== undefined || ended || proposed === undefined) return;
 		// Against another share set than the decided one, what honest members open would look false.
 		const fits = sharing !== undefined && sharingFlaw(proposed.proposal, sharing) === undefined;
 		const known = fits && metas !== undefined ? { sharing, metas } : undefined;
-		this.#collector = new OpeningCollector(this.#context, this.#participant, proposed, known, isAwaited, out);
+		this.#collector = new UnmaskingCollector(
+			this.#context,
+			this.#participant,
+			proposed,
+			known,
+			isAwaited,
+			out,
+		);
 	}
 
 	/** Nothing of the decided sum is opened any more: this node is about to vote that it is lost. */

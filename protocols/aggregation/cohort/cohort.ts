@@ -190,7 +190,7 @@ export function edgeTagIn(
 	mate: PeerId,
 ): Uint8Array | undefined {
 	if (bundle === undefined) return undefined;
-	const position = graph.matePlace(bundle.author, mate);
+	const position = graph.mateIndex(bundle.author, mate);
 	return position < 0
 		? undefined
 		: bundle.edgeTags.subarray(position * TAG_BYTES, (position + 1) * TAG_BYTES);
@@ -202,7 +202,7 @@ export function edgeTagIn(
  */
 export function hasEdge({ roster: { graph }, bundles }: Sharing, u: PeerId, v: PeerId): boolean {
 	const [ofU, ofV] = [bundles.get(u)?.edgeTags, bundles.get(v)?.edgeTags];
-	const [atU, atV] = [TAG_BYTES * graph.matePlace(u, v), TAG_BYTES * graph.matePlace(v, u)];
+	const [atU, atV] = [TAG_BYTES * graph.mateIndex(u, v), TAG_BYTES * graph.mateIndex(v, u)];
 	if (ofU === undefined || ofV === undefined || atU < 0 || atV < 0) return false;
 	// Tags are public.
 	for (let i = 0; i < TAG_BYTES; i++) if (ofU[atU + i] !== ofV[atV + i]) return false;

@@ -24,8 +24,8 @@ export interface CohortGraph {
 	/** Members that one is masked against; symmetric. */
 	matesOf(member: PeerId): readonly PeerId[];
 	/** Where `other` is among the holders of a member, and among its mates. @returns -1 where it is not */
-	holderPlace(member: PeerId, other: PeerId): number;
-	matePlace(member: PeerId, other: PeerId): number;
+	holderIndex(member: PeerId, other: PeerId): number;
+	mateIndex(member: PeerId, other: PeerId): number;
 	/** Holders and mates, by position. */
 	neighboursOf(member: PeerId): readonly PeerId[];
 	/** t, in a roster of this size. */
@@ -123,14 +123,14 @@ class CompleteGraph implements CohortGraph {
 		return this.holdersOf(member);
 	}
 
-	holderPlace(member: PeerId, other: PeerId): number {
+	holderIndex(member: PeerId, other: PeerId): number {
 		const [own, at] = [this.positionOf(member), this.positionOf(other)];
 		if (at === own) return -1;
 		return own >= 0 && at > own ? at - 1 : at;
 	}
 
-	matePlace(member: PeerId, other: PeerId): number {
-		return this.holderPlace(member, other);
+	mateIndex(member: PeerId, other: PeerId): number {
+		return this.holderIndex(member, other);
 	}
 
 	/** t = floor(n/2)+1: safe together with the one certificate. */
@@ -181,12 +181,12 @@ class RingGraph implements CohortGraph {
 		return this.#around(member, Math.max(this.#parameters.holders, this.#parameters.mates));
 	}
 
-	holderPlace(member: PeerId, other: PeerId): number {
-		return this.#placeAround(member, other, this.#parameters.holders);
+	holderIndex(member: PeerId, other: PeerId): number {
+		return this.#indexAround(member, other, this.#parameters.holders);
 	}
 
-	matePlace(member: PeerId, other: PeerId): number {
-		return this.#placeAround(member, other, this.#parameters.mates);
+	mateIndex(member: PeerId, other: PeerId): number {
+		return this.#indexAround(member, other, this.#parameters.mates);
 	}
 
 	threshold(): number {
@@ -209,7 +209,7 @@ class RingGraph implements CohortGraph {
 		return near;
 	}
 
-	#placeAround(member: PeerId, other: PeerId, degree: number): number {
+	#indexAround(member: PeerId, other: PeerId, degree: number): number {
 		const [own, at] = [this.positionOf(member), this.positionOf(other)];
 		if (own < 0 || at < 0 || at === own) return -1;
 		const size = this.order.length;

@@ -5,13 +5,13 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { isModulusBits, type ModulusBits } from "../../../crypto/masking/ringPacking.ts";
 import { largestProjectedNorm } from "../../../crypto/masking/signProjection.ts";
 import { isPeerId, type SigningKey } from "../../../crypto/primitives/identity.ts";
-import { leastScreenedCoordinates } from "../../../src/techniques/training/robustness/leakageBound.ts";
+import { MIN_PROJECTED_COORDINATES } from "../../../src/techniques/training/robustness/leakageBound.ts";
 import { leastSurvivors, MIN_HONEST } from "../../../src/techniques/training/selection/cohort.ts";
 import type { PeerId, RandomBytes } from "../../contract.ts";
 import { type Electorate, quorum } from "../../decision/index.ts";
 import type { BufferRules, IdleSeats } from "../cohort/admission.ts";
 import type { CohortParameters } from "../cohort/cohortParameters.ts";
-import type { ScreeningOutcome, ScreeningRules } from "../inputValidation/outcome.ts";
+import type { ScreeningRules, ValidationOutcome } from "../inputValidation/outcome.ts";
 import type { PublicComputations } from "../wire/computations.ts";
 import { MAX_COHORT } from "../wire/limits.ts";
 
@@ -105,7 +105,7 @@ export type AggregationOutput =
 			/** The survivors' public parts, in their order. */
 			readonly publicParts?: readonly Uint8Array[];
 			/** Where inputs are screened: what all that open this sum conclude alike. */
-			readonly screening?: ScreeningOutcome | undefined;
+			readonly screening?: ValidationOutcome | undefined;
 	  }
 	/** The decided sum can never be opened: the offender shared another secret than it committed to. */
 	| { readonly kind: "spoiled"; readonly offender: PeerId }
@@ -187,10 +187,7 @@ export function checkConfig(config: AggregationConfig): void {
 		if (!Number.isSafeInteger(coordinates) || coordinates < 1 || coordinates > config.length)
 			refuse(`screening.coordinates must be 1 to ${config.length}, not ${coordinates}`);
 		// What is told of an input in public must not be all of it.
-		const least = leastScreenedCoordinates({
-			reputation: reputation !== undefined,
-			compared: 0,
-		});
+		const least = reputation === undefined ? 0 : MIN_PROJECTED_COORDINATES;
 		if (screening.privateInputs !== true && coordinates < least)
 			refuse(`inputs of ${coordinates} coordinates are too short to be screened; it takes ${least}`);
 		if (reputation !== undefined) {

@@ -43,7 +43,7 @@ import type {
 } from "../wire/messages.ts";
 import { vectorHash } from "../wire/sessionId.ts";
 import { canonical, isAuthentic } from "../wire/statements.ts";
-import { SealedShares } from "./encryptedShares.ts";
+import { EncryptedShares } from "./encryptedShares.ts";
 import { InputSum } from "./inputSum.ts";
 
 const NO_SHARE = { sealed: new Uint8Array(), path: new Uint8Array() };
@@ -53,7 +53,7 @@ export class Collection {
 	readonly #adverts = new Map<PeerId, Advert>();
 	readonly #bundles = new Map<PeerId, Bundle>();
 	/** Until U2 is fixed. */
-	readonly #sealed = new SealedShares();
+	readonly #sealed = new EncryptedShares();
 	/** Complaints not answered yet, by dealer and holder. */
 	readonly #complaints = new Map<PeerId, Map<PeerId, Complaint>>();
 	readonly #opened: OpenedShare[] = [];
@@ -65,7 +65,7 @@ export class Collection {
 	readonly #summed = new Set<PeerId>();
 	/** Those that may yet be left out: screened, if there is room for all, or without their public part until now. */
 	readonly #kept = new Map<PeerId, Uint8Array>();
-	readonly #keepsScreened: boolean;
+	readonly #keepsInputs: boolean;
 	/** Whose answer of each kind is not here: asked after every message, so not looked up member by member. */
 	readonly #without: Record<"advert" | "bundle" | "ack" | "input", Set<PeerId>>;
 	roster: Roster | undefined;
@@ -85,8 +85,8 @@ export class Collection {
 		};
 		this.sum = new InputSum(context.config, sumWorkId);
 		const { screening, keptInputBytes = KEPT_INPUT_BYTES, length, modulusBits } = context.config;
-		const screenedBytes = context.selected.length * packedSize(length, modulusBits);
-		this.#keepsScreened = screening !== undefined && screenedBytes <= keptInputBytes;
+		const inputBytes = context.selected.length * packedSize(length, modulusBits);
+		this.#keepsInputs = screening !== undefined && inputBytes <= keptInputBytes;
 	}
 
 	// Phase 0
@@ -191,7 +191,7 @@ export class Collection {
 		for (const [i, dealer] of neighbours.entries()) {
 			const bundle = this.#bundles.get(dealer);
 			if (bundle === undefined) continue;
-			const position = graph.holderPlace(dealer, holder);
+			const position = graph.holderIndex(dealer, holder);
 			const { sealed, path } =
 				position < 0 ? NO_SHARE : this.#sealed.shareOf(dealer, position, neighbours.length, rowOf(paths, i));
 			dealt.push({ bundle, sealed, path });
@@ -220,7 +220,7 @@ export class Collection {
 			const { author, dealer } = complaint;
 			if (author !== from || !this.#bundles.has(dealer) || !equalBytes(complaint.sid, sid)) continue;
 			// A dealer has no share to open for a member that is not among its holders.
-			if (this.#context.graph.holderPlace(dealer, author) < 0 || !isAuthentic(complaint)) continue;
+			if (this.#context.graph.holderIndex(dealer, author) < 0 || !isAuthentic(complaint)) continue;
 			const against = this.#complaints.get(dealer) ?? new Map<PeerId, Complaint>();
 			this.#complaints.set(dealer, against.set(author, complaint));
 		}
@@ -352,7 +352,7 @@ export class Collection {
 
 	/** Adds up what need not be kept, now that perhaps another public part has come. */
 	addComplete(out: Outbox): void {
-		if (this.#keepsScreened) return;
+		if (this.#keepsInputs) return;
 		for (const [author, packed] of this.#kept) {
 			if (!this.#isComplete(author)) continue;
 			this.#kept.delete(author);
@@ -363,7 +363,7 @@ export class Collection {
 
 	/** The masked inputs themselves, by author, where all are kept. */
 	get kept(): ReadonlyMap<PeerId, Uint8Array> | undefined {
-		return this.#keepsScreened ? this.#kept : undefined;
+		return this.#keepsInputs ? this.#kept : undefined;
 	}
 
 	/** The masked input is here, and the public part if it has one. */

@@ -13,21 +13,7 @@ import type { AggregationTaskResult } from "../tasks/tasks.ts";
 import type { AggregationMessage, InputMeta } from "../wire/messages.ts";
 import { Collection } from "./collection.ts";
 import { AdvertisePhase } from "./gathering.ts";
-
-const COORDINATOR_WORK = "coordinator:";
-const SUM_WORK = `${COORDINATOR_WORK}sum`;
-export const SIGNS_WORK = `${COORDINATOR_WORK}signs`;
-export const PROOFS_WORK = `${COORDINATOR_WORK}proofs`;
-export const COMPARE_WORK = `${COORDINATOR_WORK}compare`;
-export const AGAIN_WORK = `${COORDINATOR_WORK}again:`;
-export const AUDIT_WORK = `${COORDINATOR_WORK}audit:`;
-
-/** What the phases work on. */
-export interface CoordinatorState {
-	readonly context: Context;
-	readonly participant: Participant;
-	readonly collection: Collection;
-}
+import { COORDINATOR_WORK, SUM_WORK } from "./state.ts";
 
 export class Coordinator {
 	readonly #collection: Collection;

@@ -11,7 +11,7 @@ interface Dealt {
 	readonly sealed: Uint8Array;
 }
 
-export class SealedShares {
+export class EncryptedShares {
 	readonly #dealt = new Map<PeerId, Dealt>();
 	/** Oldest first. */
 	readonly #trees = new Map<PeerId, MerkleTree>();

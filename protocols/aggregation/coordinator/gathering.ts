@@ -2,12 +2,11 @@
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { hasCode } from "../../../crypto/error.ts";
 import type { PeerId } from "../../contract.ts";
-import { encodeMembers } from "../../memberSet.ts";
 import type { Outbox } from "../runtime/outbox.ts";
 import type { Next, Phase, Waited } from "../runtime/phases.ts";
 import type { AggregationMessage, RosterHeader, ShareSetHeader } from "../wire/messages.ts";
 import { signStatement } from "../wire/statements.ts";
-import type { CoordinatorState } from "./coordinator.ts";
+import { type CoordinatorState, tooFew } from "./state.ts";
 import { afterInputs } from "./validationPhases.ts";
 
 /** Timeouts after which a buffer that could be used but is not full is used all the same. */
@@ -220,22 +219,4 @@ class InputPhase implements Phase {
 		const authors = collection.metas().map(({ author }) => author);
 		return authors.length >= context.config.minimumSurvivors && context.graph.thinSpot(authors) === undefined;
 	}
-}
-
-/** Gives up a session with too few members left. In a buffered round the next coordinators learn whose seats were idle. */
-export function tooFew(
-	{ context, collection }: CoordinatorState,
-	left: readonly PeerId[],
-	what: string,
-	out: Outbox,
-): { gaveUp: string } {
-	const { config, selected, graph } = context;
-	if (config.buffer !== undefined) {
-		const idle = collection.roster?.members.filter((member) => !left.includes(member)) ?? [];
-		const report = { kind: "idleSeats", members: encodeMembers(graph.members, idle) } as const;
-		for (const member of context.members) out.send(member, report);
-	}
-	return {
-		gaveUp: `below the threshold: ${left.length} of ${selected.length} participants ${what} in time, ${config.minimumSurvivors} are required`,
-	};
 }

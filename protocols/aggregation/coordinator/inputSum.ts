@@ -15,7 +15,7 @@ const MAX_WAITING_BYTES = 256 * 2 ** 20;
 export class InputSum {
 	readonly #config: Pick<AggregationConfig, "length" | "modulusBits">;
 	readonly #workId: string;
-	readonly #mostWaiting: number;
+	readonly #maxWaiting: number;
 	#waiting: Uint8Array[] = [];
 	/** Those waiting that nobody else needs. */
 	readonly #spent = new Set<Uint8Array>();
@@ -31,7 +31,7 @@ export class InputSum {
 		this.#config = config;
 		this.#workId = workId;
 		const inputBytes = packedSize(config.length, config.modulusBits);
-		this.#mostWaiting = Math.max(1, Math.min(MAX_WAITING, Math.floor(MAX_WAITING_BYTES / inputBytes)));
+		this.#maxWaiting = Math.max(1, Math.min(MAX_WAITING, Math.floor(MAX_WAITING_BYTES / inputBytes)));
 	}
 
 	/**
@@ -41,7 +41,7 @@ export class InputSum {
 	add(packed: Uint8Array, isSpent: boolean, out: Outbox): void {
 		this.#waiting.push(packed);
 		if (isSpent) this.#spent.add(packed);
-		if (this.#waiting.length > this.#mostWaiting) {
+		if (this.#waiting.length > this.#maxWaiting) {
 			this.#waiting = [this.#added(this.#waiting)];
 			this.#spent.clear();
 		}

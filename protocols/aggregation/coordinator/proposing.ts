@@ -3,8 +3,7 @@ import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../contract.ts";
 import { encodeMembers } from "../../memberSet.ts";
 import { ApartEdges, type Sharing } from "../cohort/cohort.ts";
-import { screeningHash } from "../inputValidation/evaluation.ts";
-import { recordsOf } from "../inputValidation/observedSession.ts";
+import { recordsOf, transcriptHash } from "../inputValidation/index.ts";
 import { proposalHash, survivorsOf } from "../proposal.ts";
 import type { Outbox } from "../runtime/outbox.ts";
 import type { Next, Phase, Waited } from "../runtime/phases.ts";
@@ -16,13 +15,12 @@ import type {
 	Proposal,
 	ProposalHeader,
 	Proposed,
-	Screening,
+	ValidationTranscript,
 } from "../wire/messages.ts";
 import { projectionSeed } from "../wire/sessionId.ts";
 import { signStatement } from "../wire/statements.ts";
-import { AUDIT_WORK, COMPARE_WORK, type CoordinatorState } from "./coordinator.ts";
-import { tooFew } from "./gathering.ts";
 import { isProjectionOf, ProjectionAudit } from "./projectionAudit.ts";
+import { AUDIT_WORK, COMPARE_WORK, type CoordinatorState, tooFew } from "./state.ts";
 
 /** Repetitions after which a survivor that does not show its input again is not waited for. */
 const AUDIT_PATIENCE = 3;
@@ -31,9 +29,9 @@ const AUDIT_PATIENCE = 3;
 export class SumPhase implements Phase {
 	readonly step = "vote";
 	readonly #state: CoordinatorState;
-	readonly #screening: Screening | undefined;
+	readonly #screening: ValidationTranscript | undefined;
 
-	constructor(state: CoordinatorState, screening: Screening | undefined) {
+	constructor(state: CoordinatorState, screening: ValidationTranscript | undefined) {
 		this.#state = state;
 		this.#screening = screening;
 	}
@@ -74,7 +72,7 @@ export class SumPhase implements Phase {
 			survivors: encodeMembers(graph.members, contributors),
 			metaTree: collection.fixMetas(),
 			sumHash,
-			...(this.#screening === undefined ? {} : { screening: screeningHash(this.#screening) }),
+			...(this.#screening === undefined ? {} : { screening: transcriptHash(this.#screening) }),
 		};
 		const origin = signStatement<ProposalHeader>(config.self, {
 			kind: "proposal",
@@ -96,7 +94,7 @@ class ProposePhase implements Phase {
 	readonly #state: CoordinatorState;
 	readonly #proposed: Proposed;
 	readonly #packed: Uint8Array;
-	readonly #screening: Screening | undefined;
+	readonly #screening: ValidationTranscript | undefined;
 	/** With a screening, for members outside the roster: what it is judged by. */
 	#records: MessageOf<"records"> | undefined;
 	readonly #survivors: ReadonlySet<PeerId>;
@@ -118,7 +116,7 @@ class ProposePhase implements Phase {
 		state: CoordinatorState,
 		proposed: Proposed,
 		packed: Uint8Array,
-		screening: Screening | undefined,
+		screening: ValidationTranscript | undefined,
 	) {
 		this.#state = state;
 		this.#proposed = proposed;

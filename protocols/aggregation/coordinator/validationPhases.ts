@@ -2,82 +2,81 @@
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { isPacked } from "../../../crypto/masking/ringPacking.ts";
 import type { PeerId } from "../../contract.ts";
-import { Examination } from "../inputValidation/coordinator.ts";
-import { benchOf } from "../inputValidation/participant.ts";
+import { ValidationCoordinator } from "../inputValidation/index.ts";
 import type { Outbox } from "../runtime/outbox.ts";
 import type { Next, Phase, Waited } from "../runtime/phases.ts";
 import type { AggregationTaskResult } from "../tasks/tasks.ts";
 import type { AggregationMessage, InputMeta } from "../wire/messages.ts";
 import { vectorHash } from "../wire/sessionId.ts";
-import { AGAIN_WORK, type CoordinatorState, PROOFS_WORK, SIGNS_WORK } from "./coordinator.ts";
 import { SumPhase } from "./proposing.ts";
+import { AGAIN_WORK, type CoordinatorState, PROOFS_WORK, SIGNS_WORK } from "./state.ts";
 
 /** What follows the inputs: their screening, or their sum at once. */
 export function afterInputs(state: CoordinatorState, out: Outbox): Phase {
 	const { context, collection, participant } = state;
 	const metas = collection.metas();
-	const bench = benchOf(context, collection.sharing);
-	if (bench === undefined || metas.length < context.config.minimumSurvivors)
+	const scope = participant.validator.scopeOf(collection.sharing);
+	if (scope === undefined || metas.length < context.config.minimumSurvivors)
 		return summing(state, metas, undefined, out);
-	participant.screener.judgeBy(bench);
-	return new ScreenPhase(state, new Examination(context, bench, metas, collection.kept));
+	participant.validator.useScope(scope);
+	return new CollectStatementsPhase(state, new ValidationCoordinator(context, scope, metas, collection.kept));
 }
 
 /** Adds up what was kept until it was known whose inputs are used. */
 function summing(
 	state: CoordinatorState,
 	metas: readonly InputMeta[],
-	examination: Examination | undefined,
+	validation: ValidationCoordinator | undefined,
 	out: Outbox,
 ): Phase {
 	const authors = metas.map(({ author }) => author);
-	if (!state.collection.pass(authors, out) && examination !== undefined)
-		return new AgainPhase(state, examination);
-	return new SumPhase(state, examination?.screening());
+	if (!state.collection.pass(authors, out) && validation !== undefined)
+		return new ResendInputsPhase(state, validation);
+	return new SumPhase(state, validation?.screening());
 }
 
 /** Collects the statements. */
-class ScreenPhase implements Phase {
+class CollectStatementsPhase implements Phase {
 	readonly step = "screening";
 	readonly worksOnVectors = true;
 	readonly #state: CoordinatorState;
-	readonly #examination: Examination;
+	readonly #validation: ValidationCoordinator;
 
-	constructor(state: CoordinatorState, examination: Examination) {
+	constructor(state: CoordinatorState, validation: ValidationCoordinator) {
 		this.#state = state;
-		this.#examination = examination;
+		this.#validation = validation;
 	}
 
 	missing(): readonly PeerId[] {
-		return this.#examination.silent();
+		return this.#validation.silent();
 	}
 
 	ask(peer: PeerId, _again: boolean, out: Outbox): void {
-		out.send(peer, this.#examination.request);
+		out.send(peer, this.#validation.request);
 	}
 
 	receive(from: PeerId, message: AggregationMessage, _blob: Uint8Array | undefined, out: Outbox): void {
-		if (message.kind === "statement") this.#examination.add(message, from, out);
+		if (message.kind === "statement") this.#validation.add(message, from, out);
 	}
 
 	next(waited: Waited): Next {
 		if (waited.timeouts === 0 && this.#state.context.awaited(this.missing()).length > 0) return undefined;
-		return new StatementsPhase(this.#state, this.#examination);
+		return new CheckStatementsPhase(this.#state, this.#validation);
 	}
 }
 
 /** Workers check the statements' proofs, and compare what they say of the inputs with the inputs themselves. */
-class StatementsPhase implements Phase {
+class CheckStatementsPhase implements Phase {
 	readonly step = "screening";
 	readonly #state: CoordinatorState;
-	readonly #examination: Examination;
+	readonly #validation: ValidationCoordinator;
 	#asked = false;
 	#comparison: "asked" | Extract<AggregationTaskResult, { kind: "signs" }> | undefined;
 	#proofsAwaited = false;
 
-	constructor(state: CoordinatorState, examination: Examination) {
+	constructor(state: CoordinatorState, validation: ValidationCoordinator) {
 		this.#state = state;
-		this.#examination = examination;
+		this.#validation = validation;
 	}
 
 	missing(): readonly PeerId[] {
@@ -89,7 +88,7 @@ class StatementsPhase implements Phase {
 	prompt(_again: boolean, out: Outbox): void {
 		if (this.#asked) return;
 		this.#asked = true;
-		const proofs = this.#examination.proofTask();
+		const proofs = this.#validation.proofTask();
 		if (proofs === undefined) return;
 		this.#proofsAwaited = true;
 		out.work(PROOFS_WORK, proofs);
@@ -98,7 +97,7 @@ class StatementsPhase implements Phase {
 	completed(_workId: string, result: AggregationTaskResult): void {
 		if (result.kind === "signs") this.#comparison = result;
 		if (result.kind !== "normsVerified") return;
-		this.#examination.proofsChecked(result);
+		this.#validation.proofsChecked(result);
 		this.#proofsAwaited = false;
 	}
 
@@ -107,7 +106,7 @@ class StatementsPhase implements Phase {
 		// What is being added up has to be there before it is compared.
 		if (kept === undefined && sum.isWorking) return undefined;
 		if (this.#comparison === undefined) {
-			const task = this.#examination.task(sum.total);
+			const task = this.#validation.task(sum.total);
 			if (task !== undefined) {
 				this.#comparison = "asked";
 				out.work(SIGNS_WORK, task);
@@ -115,8 +114,8 @@ class StatementsPhase implements Phase {
 		}
 		if (this.#comparison === "asked" || this.#proofsAwaited) return undefined;
 		// Somebody states nothing of its input, or something else: the others' have to come again.
-		if (!this.#examination.compared(this.#comparison, out)) this.#state.collection.startAgain();
-		return new DisputePhase(this.#state, this.#examination);
+		if (!this.#validation.compared(this.#comparison, out)) this.#state.collection.startAgain();
+		return new DisputePhase(this.#state, this.#validation);
 	}
 }
 
@@ -124,29 +123,29 @@ class StatementsPhase implements Phase {
 class DisputePhase implements Phase {
 	readonly step = "screening";
 	readonly #state: CoordinatorState;
-	readonly #examination: Examination;
+	readonly #validation: ValidationCoordinator;
 
-	constructor(state: CoordinatorState, examination: Examination) {
+	constructor(state: CoordinatorState, validation: ValidationCoordinator) {
 		this.#state = state;
-		this.#examination = examination;
+		this.#validation = validation;
 	}
 
 	missing(): readonly PeerId[] {
-		return [...this.#examination.disputants().keys()];
+		return [...this.#validation.disputants().keys()];
 	}
 
 	ask(peer: PeerId, _again: boolean, out: Outbox): void {
-		const disputed = this.#examination.disputants().get(peer);
+		const disputed = this.#validation.disputants().get(peer);
 		if (disputed !== undefined) out.send(peer, disputed);
 	}
 
 	receive(from: PeerId, message: AggregationMessage): void {
-		if (message.kind === "edgeSeeds") this.#examination.addSeeds(message, from);
+		if (message.kind === "edgeSeeds") this.#validation.addSeeds(message, from);
 	}
 
 	next(waited: Waited, out: Outbox): Next {
 		if (waited.timeouts === 0 && this.#state.context.awaited(this.missing()).length > 0) return undefined;
-		return summing(this.#state, this.#examination.passed(), this.#examination, out);
+		return summing(this.#state, this.#validation.passed(), this.#validation, out);
 	}
 }
 
@@ -154,19 +153,19 @@ class DisputePhase implements Phase {
  * Some inputs must not be in the sum, and the others were not kept: these are sent again, compared with their statements
  * one by one, and added up.
  */
-class AgainPhase implements Phase {
+class ResendInputsPhase implements Phase {
 	readonly step = "input";
 	readonly inTurns = true;
 	readonly carriesVectors = true;
 	readonly #state: CoordinatorState;
-	readonly #examination: Examination;
+	readonly #validation: ValidationCoordinator;
 	readonly #missing: Map<PeerId, InputMeta>;
 	readonly #comparing = new Map<PeerId, Uint8Array>();
 
-	constructor(state: CoordinatorState, examination: Examination) {
+	constructor(state: CoordinatorState, validation: ValidationCoordinator) {
 		this.#state = state;
-		this.#examination = examination;
-		this.#missing = new Map(examination.passed().map((meta) => [meta.author, meta]));
+		this.#validation = validation;
+		this.#missing = new Map(validation.passed().map((meta) => [meta.author, meta]));
 		state.collection.startAgain();
 	}
 
@@ -175,7 +174,7 @@ class AgainPhase implements Phase {
 	}
 
 	ask(peer: PeerId, _again: boolean, out: Outbox): void {
-		out.send(peer, { kind: "inputRequest", proposalHash: this.#examination.commitment });
+		out.send(peer, { kind: "inputRequest", proposalHash: this.#validation.commitment });
 	}
 
 	receive(from: PeerId, message: AggregationMessage, blob: Uint8Array | undefined, out: Outbox): void {
@@ -185,7 +184,7 @@ class AgainPhase implements Phase {
 		if (!isPacked(blob, modulusBits, length) || !equalBytes(vectorHash(blob), meta.inputHash)) return;
 		this.#missing.delete(from);
 		this.#comparing.set(from, blob);
-		out.work(AGAIN_WORK + from, this.#examination.taskFor(blob));
+		out.work(AGAIN_WORK + from, this.#validation.taskFor(blob));
 	}
 
 	completed(workId: string, result: AggregationTaskResult, out: Outbox): void {
@@ -193,15 +192,14 @@ class AgainPhase implements Phase {
 		const packed = this.#comparing.get(author);
 		if (result.kind !== "signs" || packed === undefined) return;
 		this.#comparing.delete(author);
-		if (this.#examination.confirmed(author, result, out))
-			this.#state.collection.addAgain(author, packed, out);
+		if (this.#validation.confirmed(author, result, out)) this.#state.collection.addAgain(author, packed, out);
 	}
 
 	next(waited: Waited, out: Outbox): Next {
 		const isWaiting = waited.timeouts === 0 && this.#state.context.awaited(this.missing()).length > 0;
 		if (isWaiting || this.#comparing.size > 0 || this.#state.collection.sum.isWorking) return undefined;
 		// Whoever is left out is so for good, so that this comes to an end.
-		this.#examination.leaveOut(this.missing());
-		return summing(this.#state, this.#examination.passed(), this.#examination, out);
+		this.#validation.leaveOut(this.missing());
+		return summing(this.#state, this.#validation.passed(), this.#validation, out);
 	}
 }

@@ -9,7 +9,7 @@ import { Attestations, attestedValue } from "./attestations.ts";
 import type { AssignedCohort } from "./cohortAssignment.ts";
 import type { TreeMessageOf } from "./messages.ts";
 import { cohortSlot, type RoundName, rootSlot } from "./statements.ts";
-import type { TreeCollector } from "./tree.ts";
+import type { TreeCollector } from "./treeConfig.ts";
 
 /** Roots that one member can make this node collect votes for. A common limit would let one member use it up. */
 const MAX_BOXES_PER_MEMBER = 16;

@@ -20,7 +20,7 @@ import {
 	rootValue,
 	survivorsOf,
 } from "./statements.ts";
-import type { TreeCollector, TreeConfig } from "./tree.ts";
+import type { TreeCollector, TreeConfig } from "./treeConfig.ts";
 
 const TIMER = "combine";
 

@@ -10,7 +10,7 @@ import { Attestations, attest } from "./attestations.ts";
 import { type AssignedCohort, dealingHash } from "./cohortAssignment.ts";
 import type { TreeMessageOf } from "./messages.ts";
 import { certifiedBy, convictionSlot, convictionValue } from "./statements.ts";
-import type { TreeCollector, TreeConfig } from "./tree.ts";
+import type { TreeCollector, TreeConfig } from "./treeConfig.ts";
 
 export class Convictions {
 	readonly #config: TreeConfig;

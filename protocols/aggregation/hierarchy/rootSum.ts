@@ -22,7 +22,8 @@ import {
 import { type AssignedCohort, cohortIn } from "./cohortAssignment.ts";
 import { decodeTreeMessage, encodeTreeMessage } from "./messages.ts";
 import type { RoundName } from "./statements.ts";
-import { type TreeEffects, TreeMember } from "./tree.ts";
+import { TreeMember } from "./tree.ts";
+import type { TreeEffects } from "./treeConfig.ts";
 
 const TICK_TIMER = "tick";
 const TICK_MS = 250;

@@ -5,8 +5,7 @@
  */
 import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
 import { packedSize, unpackRing } from "../../../crypto/masking/ringPacking.ts";
-import type { SigningKey } from "../../../crypto/primitives/identity.ts";
-import type { Effects, PeerId } from "../../contract.ts";
+import type { PeerId } from "../../contract.ts";
 import type { SignedStatement, Slot } from "../../decision/index.ts";
 import { EffectCollector } from "../../effects.ts";
 import { encodeMembers, OWN_COMPUTATIONS, type PublicComputations } from "../index.ts";
@@ -23,23 +22,11 @@ import {
 	cohortSlot,
 	cohortValue,
 	isMajority,
-	type RoundName,
 	rootSlot,
 	rootValue,
 	survivorsOf,
 } from "./statements.ts";
-
-export interface TreeConfig extends RoundName {
-	/** From {@link assignCohorts}; the same at everybody. */
-	readonly cohorts: readonly AssignedCohort[];
-	readonly self: SigningKey;
-	readonly length: number;
-	readonly modulusBits: number;
-	/** How long the combiner waits for cohorts that are late, then for cohorts that do not check its root. */
-	readonly combineTimeoutMs: number;
-	/** What a simulation of many members shares among them; a node has none. */
-	readonly computations?: PublicComputations | undefined;
-}
+import type { TreeCollector, TreeConfig, TreeEffects } from "./treeConfig.ts";
 
 /** The sum over all included cohorts that the round goes by. */
 export interface RootSum {
@@ -48,10 +35,6 @@ export interface RootSum {
 	readonly survivors: readonly PeerId[];
 	readonly included: readonly CohortStatement[];
 }
-
-/** `output` names a root that all it includes have checked, this member among them. */
-export type TreeEffects = Effects<TreeMessage, never, Uint8Array, never>;
-export type TreeCollector = EffectCollector<TreeMessage, never, Uint8Array, never>;
 
 interface Own {
 	readonly statement: CohortStatement;
@@ -79,7 +62,7 @@ export class TreeMember {
 	readonly #config: TreeConfig;
 	readonly #cohort: AssignedCohort;
 	readonly #dealing: Uint8Array;
-	readonly #desk: CohortRelay;
+	readonly #relay: CohortRelay;
 	readonly #combination: Combiner;
 	#coordinator: PeerId;
 	#combiner: PeerId;
@@ -98,7 +81,7 @@ export class TreeMember {
 		this.#config = config;
 		this.#cohort = cohortIn(config.cohorts, config.self.peer);
 		this.#dealing = dealingHash(config.cohorts);
-		this.#desk = new CohortRelay(config, this.#cohort, config.self.peer);
+		this.#relay = new CohortRelay(config, this.#cohort, config.self.peer);
 		this.#combination = new Combiner(config, this.#dealing);
 		this.convictions = new Convictions(config);
 		this.#coordinator = coordinator;
@@ -176,7 +159,7 @@ export class TreeMember {
 		return this.#step((out) => {
 			this.#combiner = combiner;
 			this.convictions.report(out, combiner);
-			if (this.#coordinates) this.#desk.report(out, combiner);
+			if (this.#coordinates) this.#relay.report(out, combiner);
 		});
 	}
 
@@ -208,10 +191,10 @@ export class TreeMember {
 	#take(out: TreeCollector, from: PeerId, message: TreeMessage, blob: Uint8Array | undefined): void {
 		switch (message.kind) {
 			case "cohortVote":
-				if (this.#isMate(from)) this.#desk.countSum(out, from, message, this.#own, this.#combiner);
+				if (this.#isMate(from)) this.#relay.countSum(out, from, message, this.#own, this.#combiner);
 				return;
 			case "rootVote":
-				if (this.#isMate(from)) this.#desk.countRoot(out, from, message.signed, this.#combiner);
+				if (this.#isMate(from)) this.#relay.countRoot(out, from, message.signed, this.#combiner);
 				return;
 			case "cohortSum":
 				if (blob !== undefined) this.#combination.takeSum(out, from, message, blob);
@@ -260,7 +243,7 @@ export class TreeMember {
 		// What it has found wrong itself it passes to nobody: who is blamed is who made it.
 		// It forwards only the combiner's roots: another member's would use up what its cohort takes from this node.
 		const forwards = this.#coordinates && from === this.#combiner;
-		this.#desk.takePath(root.value, message, blob, forwards ? out : undefined);
+		this.#relay.takePath(root.value, message, blob, forwards ? out : undefined);
 		const slot = rootSlot(this.#config, this.#cohort.index, root.value);
 		this.#say(out, { kind: "rootVote", signed: attest(this.#config.self, slot, root.value) });
 	}
@@ -302,7 +285,7 @@ export class TreeMember {
 		if (!included.every(({ cohort }) => certified.has(cohort))) return;
 		this.#attested.add(toHex(value));
 		this.#combination.takeAttested(out, message);
-		this.#desk.takeAttested(message, this.#coordinates ? out : undefined);
+		this.#relay.takeAttested(message, this.#coordinates ? out : undefined);
 		if (this.#roots.has(toHex(value))) out.output(value);
 	}
 
@@ -322,7 +305,7 @@ export class TreeMember {
 		if (this.#sumVote !== undefined && vote.kind !== "cohortVote")
 			out.send(this.#coordinator, { kind: "cohortVote", signed: this.#sumVote, knowsRoot: true });
 		out.send(this.#coordinator, vote);
-		if (this.#coordinates) this.#desk.report(out, this.#combiner);
+		if (this.#coordinates) this.#relay.report(out, this.#combiner);
 	}
 
 	#isMate(peer: PeerId): boolean {

@@ -216,7 +216,7 @@ export class TreeSum implements RoundSum {
 
 	/** Carries the effects of the part above the cohort's sum. */
 	#pass(out: Collector, effects: RootEffects): void {
-		for (const promise of effects.persist ?? []) out.persist(promise);
+		for (const entry of effects.persist ?? []) out.persist(entry);
 		for (const { to, message, blob } of effects.send ?? []) out.send(to, message, blob);
 		for (const { id, afterMs } of effects.setTimer ?? []) out.timer(ROOT + id, afterMs);
 		for (const fault of effects.faults ?? []) out.fault(fault);

@@ -10,58 +10,49 @@ import {
 	type InputMeta,
 	MAX_DISPUTES,
 	type MessageOf,
-	type ScreenHeader,
-	type Screening,
-	type ScreenStatement,
+	type ValidationHeader,
+	type ValidationStatement,
+	type ValidationTranscript,
 } from "../wire/messages.ts";
 import { canonical, signStatement } from "../wire/statements.ts";
-import {
-	type Basis,
-	type Bench,
-	basisOf,
-	commitmentOf,
-	judge,
-	signsTask,
-	statementFlaw,
-	type Verdict,
-	verificationTask,
-} from "./evaluation.ts";
+import { type Evaluation, evaluate } from "./evaluation.ts";
 import { tellsProjections } from "./outcome.ts";
-import { contradicting } from "./participant.ts";
 import { projectionsOf } from "./reputation.ts";
+import { signsTask, verificationTask } from "./tasks.ts";
+import { type Basis, basisOf, commitmentOf, statementFlaw, type ValidationScope } from "./transcript.ts";
 
-export class Examination {
-	readonly #bench: Bench;
+export class ValidationCoordinator {
+	readonly #scope: ValidationScope;
 	readonly #metas: readonly InputMeta[];
 	/** Absent where there were too many to keep: the sum of all is what there is. */
 	readonly #inputs: ReadonlyMap<PeerId, Uint8Array> | undefined;
 	readonly #commitment: Uint8Array;
 	readonly #basis: Basis;
-	readonly #statements = new Map<PeerId, ScreenStatement>();
-	readonly #edges = new Map<string, Screening["edges"][number]>();
+	readonly #statements = new Map<PeerId, ValidationStatement>();
+	readonly #edges = new Map<string, ValidationTranscript["edges"][number]>();
 	readonly #answered = new Set<PeerId>();
 	readonly #checked: PeerId[] = [];
 	/** Statements whose proofs a worker checks. */
-	#unchecked: readonly ScreenStatement[] = [];
+	#unchecked: readonly ValidationStatement[] = [];
 	/** Their statement is not about the input that the coordinator got, as far as it can tell. */
 	readonly #liars = new Set<PeerId>();
-	#verdict: Verdict | undefined;
+	#evaluation: Evaluation | undefined;
 	readonly #request: MessageOf<"screen">;
 
 	constructor(
 		context: Context,
-		bench: Bench,
+		scope: ValidationScope,
 		metas: readonly InputMeta[],
 		inputs: ReadonlyMap<PeerId, Uint8Array> | undefined,
 	) {
-		this.#bench = bench;
+		this.#scope = scope;
 		this.#metas = metas;
 		this.#inputs = inputs;
 		const screened = { metas: [...metas], nonce: context.config.random(32) };
-		this.#commitment = commitmentOf(bench.sharing, screened);
-		const header = signStatement<ScreenHeader>(context.config.self, {
+		this.#commitment = commitmentOf(scope.sharing, screened);
+		const header = signStatement<ValidationHeader>(context.config.self, {
 			kind: "screen",
-			sid: bench.sharing.roster.sid,
+			sid: scope.sharing.roster.sid,
 			commitment: this.#commitment,
 		});
 		this.#basis = basisOf(this.#commitment);
@@ -87,7 +78,7 @@ export class Examination {
 		if (!this.#metas.some(({ author }) => author === from)) return;
 		const flaw =
 			statement.author === from
-				? statementFlaw(this.#bench, this.#basis.hash, statement)
+				? statementFlaw(this.#scope, this.#basis.hash, statement)
 				: "it was signed by another";
 		const known = this.#statements.get(from);
 		if (flaw !== undefined) out.fault(from, "bad_statement", `The statement of ${from} is refused: ${flaw}.`);
@@ -120,19 +111,19 @@ export class Examination {
 	}
 
 	#projecting(vectors: readonly Uint8Array[]): AggregationTask {
-		return signsTask(this.#bench, this.#basis, vectors, []);
+		return signsTask(this.#scope, this.#basis, vectors, []);
 	}
 
 	/** The work that checks the statements' proofs; undefined where there are none. */
 	proofTask(): AggregationTask | undefined {
-		const { rules, norms } = this.#bench;
+		const { rules, norms } = this.#scope;
 		const unchecked = tellsProjections(rules) ? [] : norms.unchecked([...this.#statements.values()]);
 		this.#unchecked = unchecked;
-		return unchecked.length === 0 ? undefined : verificationTask(this.#bench, unchecked);
+		return unchecked.length === 0 ? undefined : verificationTask(this.#scope, unchecked);
 	}
 
 	proofsChecked(result: AggregationTaskResult): void {
-		this.#bench.norms.take(this.#unchecked, result);
+		this.#scope.norms.take(this.#unchecked, result);
 	}
 
 	/**
@@ -144,12 +135,12 @@ export class Examination {
 	 */
 	compared(result: Extract<AggregationTaskResult, { kind: "signs" }> | undefined, out: Outbox): boolean {
 		if (this.#inputs === undefined) {
-			this.#judge();
+			this.#evaluate();
 			const [sum] = result?.vectors ?? [];
 			return sum !== undefined && equalBytes(sum, this.#statedSum());
 		}
 		for (const [i, peer] of this.#checked.entries()) this.#compare(peer, result?.vectors[i], out);
-		this.#judge();
+		this.#evaluate();
 		return true;
 	}
 
@@ -163,7 +154,7 @@ export class Examination {
 	}
 
 	#compare(peer: PeerId, projections: Uint8Array | undefined, out: Outbox): boolean {
-		const { input } = this.#statements.get(peer) as ScreenStatement;
+		const { input } = this.#statements.get(peer) as ValidationStatement;
 		if (projections !== undefined && equalBytes(input, projections)) return true;
 		this.#liars.add(peer);
 		out.fault(peer, "wrong_statement", `${peer} stated projections that are not its masked input's.`);
@@ -172,7 +163,7 @@ export class Examination {
 
 	/** What the statements say that all masked inputs together have for projections. */
 	#statedSum(): Uint8Array {
-		const { rules, modulusBits } = this.#bench;
+		const { rules, modulusBits } = this.#scope;
 		const total = new Uint32Array(projectionsOf(rules));
 		for (const { input } of this.#statements.values())
 			for (const [k, value] of unpackRing(input, modulusBits, total.length).entries()) total[k]! += value;
@@ -182,16 +173,16 @@ export class Examination {
 	/** These did not send their input again: nobody can say what it was. */
 	leaveOut(silent: readonly PeerId[]): void {
 		for (const peer of silent) this.#liars.add(peer);
-		this.#judge();
+		this.#evaluate();
 	}
 
-	#judge(): void {
-		this.#verdict = judge(this.#bench, this.screening());
+	#evaluate(): void {
+		this.#evaluation = evaluate(this.#scope, this.screening());
 	}
 
 	/** Members whose answer could settle a dispute, with the statements that contradict theirs. */
 	disputants(): ReadonlyMap<PeerId, MessageOf<"disputed">> {
-		const disputes = this.#verdict?.disputes ?? [];
+		const disputes = this.#evaluation?.disputes ?? [];
 		const ends = [...new Set(disputes.flat())].filter((peer) => !this.#answered.has(peer));
 		return new Map(
 			ends.map((peer) => [
@@ -203,20 +194,20 @@ export class Examination {
 
 	/** Takes the seeds of disputed edges; wrong ones are ignored, since the tags tell them. */
 	addSeeds({ sid, edges }: MessageOf<"edgeSeeds">, from: PeerId): void {
-		const { sharing } = this.#bench;
+		const { sharing } = this.#scope;
 		if (!equalBytes(sid, sharing.roster.sid) || !this.disputants().has(from)) return;
 		this.#answered.add(from);
 		for (const { peer, seed } of edges) {
 			const [low, high] = from < peer ? [from, peer] : [peer, from];
-			const disputed = this.#verdict?.disputes.some(([a, b]) => a === low && b === high);
+			const disputed = this.#evaluation?.disputes.some(([a, b]) => a === low && b === high);
 			if (disputed === true && this.#edges.size < MAX_DISPUTES && isEdgeSeed(sharing, low, high, seed))
 				this.#edges.set(`${low} ${high}`, { low, high, seed });
 		}
-		this.#judge();
+		this.#evaluate();
 	}
 
 	/** What goes to the voters. */
-	screening(): Screening {
+	screening(): ValidationTranscript {
 		return {
 			metas: [...this.#metas],
 			nonce: this.#request.nonce,
@@ -228,11 +219,24 @@ export class Examination {
 
 	/** Inputs that are to be summed. */
 	passed(): InputMeta[] {
-		const passed = this.#verdict?.passed ?? [];
+		const passed = this.#evaluation?.passed ?? [];
 		return this.#metas.filter(({ author }) => passed.includes(author));
 	}
 }
 
 function sorted<T extends { readonly author: PeerId }>(statements: ReadonlyMap<PeerId, T>): T[] {
 	return [...statements.values()].sort((a, b) => (a.author < b.author ? -1 : 1));
+}
+
+/** The statements of mates that contradict a member's own, for it to answer. */
+function contradicting(
+	disputes: Evaluation["disputes"],
+	member: PeerId,
+	statements: ReadonlyMap<PeerId, ValidationStatement>,
+): ValidationStatement[] {
+	return disputes.flatMap((ends) => {
+		if (!ends.includes(member)) return [];
+		const mate = ends.find((end) => end !== member) as PeerId;
+		return [statements.get(mate) as ValidationStatement];
+	});
 }

@@ -2,7 +2,7 @@
 import type { ModulusBits } from "../../../crypto/masking/ringPacking.ts";
 import { centredResidue } from "../../../crypto/masking/signProjection.ts";
 import type { PeerId } from "../../contract.ts";
-import { LENGTH_CLASSES } from "../tasks/normProof.ts";
+import { LENGTH_CLASSES } from "../wire/limits.ts";
 
 export interface ScreeningRules {
 	/** The first so many coordinates of the vector are held to the bound. */
@@ -29,7 +29,7 @@ export function tellsProjections({ reputation }: ScreeningRules): boolean {
 }
 
 /** L2 norm of a vector's screened coordinates, read as centred residues. */
-export function screenedNorm(
+export function validatedNorm(
 	values: Uint32Array,
 	{ coordinates }: ScreeningRules,
 	modulusBits: ModulusBits,
@@ -79,7 +79,7 @@ export interface Offender {
 	readonly offence: Offence;
 }
 
-export interface ScreeningOutcome {
+export interface ValidationOutcome {
 	/**
 	 * False: a statement in the screening was a lie that only the opening shows, or the sum is longer than its
 	 * inputs may be; it must not be used.

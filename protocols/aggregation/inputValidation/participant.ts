@@ -1,8 +1,7 @@
 /** A participant's part in a screening: states its projections once, and keeps the screenings it has judged. */
 import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../contract.ts";
-import { cohortTree, maskMates, metaLeaf } from "../cohort/cohort.ts";
-import type { Contributor } from "../participant/contributor.ts";
+import { cohortTree, maskMates, metaLeaf, type Sharing } from "../cohort/cohort.ts";
 import { survivorsOf } from "../proposal.ts";
 import type { Context } from "../runtime/context.ts";
 import type { Outbox } from "../runtime/outbox.ts";
@@ -13,61 +12,74 @@ import {
 	type MaskRemoval,
 	selfMaskKeys,
 } from "../tasks/tasks.ts";
-import type { MessageOf, Proposal, Screening, ScreenStatement } from "../wire/messages.ts";
+import type {
+	InputMeta,
+	MessageOf,
+	Proposal,
+	ValidationStatement,
+	ValidationTranscript,
+} from "../wire/messages.ts";
 import { selfMaskKey } from "../wire/sessionId.ts";
 import { isAuthentic, signStatement } from "../wire/statements.ts";
+import { outcomeOf, type RevealedMasks } from "./afterUnmasking.ts";
+import { type Evaluation, evaluate, showsTooLong } from "./evaluation.ts";
+import { observedSharing, type ShownSession } from "./observedSession.ts";
+import { tellsProjections, type ValidationOutcome, validatedNorm } from "./outcome.ts";
+import { ProofCache } from "./proofCache.ts";
+import { proofTask, signsTask, verificationTask } from "./tasks.ts";
 import {
 	type Basis,
-	type Bench,
 	basisOf,
 	commitmentOf,
-	judge,
 	metasFlaw,
-	type OpenedMasks,
-	outcomeOf,
-	proofTask,
-	screeningFlaw,
-	screeningHash,
-	showsTooLong,
-	signsTask,
 	statedMask,
 	statementFlaw,
-	type Verdict,
-	verificationTask,
-} from "./evaluation.ts";
-import { observedSharing, type ShownSession } from "./observedSession.ts";
-import { type ScreeningOutcome, screenedNorm, tellsProjections } from "./outcome.ts";
+	transcriptFlaw,
+	transcriptHash,
+	type ValidationScope,
+} from "./transcript.ts";
 
 export const STATE_WORK = "state";
 export const CHECK_WORK = "check:";
 
 /** Distinct screenings kept; an honest coordinator makes one. */
-const MAX_SCREENINGS = 4;
+const MAX_TRANSCRIPTS = 4;
 
-interface Judged {
-	readonly screening: Screening;
-	readonly verdict: Verdict;
+/** This node's own contribution to the session, as far as it exists yet. */
+interface OwnInput {
+	readonly sharing: Sharing | undefined;
+	readonly packed: Uint8Array | undefined;
+	readonly meta: InputMeta | undefined;
+	readonly selfSeed: Uint8Array | undefined;
+	readonly isWithinBound: boolean;
+	pairSeedTo(mate: PeerId): Uint8Array | undefined;
 }
 
-export class Screener {
+interface Evaluated {
+	readonly screening: ValidationTranscript;
+	readonly evaluation: Evaluation;
+}
+
+export class InputValidator {
 	readonly #context: Context;
-	readonly #contributor: Contributor;
+	readonly #contributor: OwnInput;
+	readonly #proofs = new ProofCache();
 	/** The one set of inputs that this node answers for. */
 	#commitment: Uint8Array | undefined;
 	/** What its statement is about. */
 	#basis: Uint8Array | undefined;
-	#statement: ScreenStatement | undefined;
+	#statement: ValidationStatement | undefined;
 	/** By hash, judged or not: to pass on. */
-	readonly #known = new Map<string, Screening>();
+	readonly #known = new Map<string, ValidationTranscript>();
 	/** Hashes of those whose form is sound. */
 	readonly #sound = new Set<string>();
-	readonly #judged = new Map<string, Judged>();
+	readonly #evaluated = new Map<string, Evaluated>();
 	/** Statements whose proofs a worker checks, by the screening's hash. */
-	readonly #checking = new Map<string, readonly ScreenStatement[]>();
+	readonly #checking = new Map<string, readonly ValidationStatement[]>();
 	/** The view of the share set of a coordinator or voter that takes no part itself. */
-	#given: Bench | undefined;
+	#given: ValidationScope | undefined;
 
-	constructor(context: Context, contributor: Contributor) {
+	constructor(context: Context, contributor: OwnInput) {
 		this.#context = context;
 		this.#contributor = contributor;
 	}
@@ -76,18 +88,25 @@ export class Screener {
 	 * What screenings are judged by; undefined where inputs are not screened, or without a view of the share set.
 	 * It must never change: under another share set the rows differ, and every honest statement would look false.
 	 */
-	get bench(): Bench | undefined {
-		return benchOf(this.#context, this.#contributor.sharing) ?? this.#given;
+	get scope(): ValidationScope | undefined {
+		return this.scopeOf(this.#contributor.sharing) ?? this.#given;
+	}
+
+	/** Returns the scope for a share set, or undefined if the session does not validate inputs. */
+	scopeOf(sharing: Sharing | undefined): ValidationScope | undefined {
+		const { screening: rules, length, modulusBits, electorate } = this.#context.config;
+		if (rules === undefined || sharing === undefined) return undefined;
+		return { sharing, rules, members: electorate.members, length, modulusBits, norms: this.#proofs };
 	}
 
 	/** A coordinator knows the share set though it may not be in it: excluded, or not asked to contribute. */
-	judgeBy(bench: Bench): void {
-		this.#given = bench;
+	useScope(scope: ValidationScope): void {
+		this.#given = scope;
 	}
 
 	/** A member without a part in the session is shown what the proposal's screening is judged by. */
 	observe(proposal: Proposal, shown: ShownSession): void {
-		this.#given ??= benchOf(this.#context, observedSharing(this.#context, proposal, shown));
+		this.#given ??= this.scopeOf(observedSharing(this.#context, proposal, shown));
 	}
 
 	/** Whether this node judges by a share set that it has no part in. It must not join another one then. */
@@ -101,10 +120,10 @@ export class Screener {
 	 */
 	state({ header, metas, nonce }: MessageOf<"screen">, out: Outbox): void {
 		const { config, coordinator, self } = this.#context;
-		const { bench } = this;
+		const { scope } = this;
 		const { packed, meta } = this.#contributor;
-		if (bench === undefined || packed === undefined || meta === undefined) return;
-		const { sharing } = bench;
+		if (scope === undefined || packed === undefined || meta === undefined) return;
+		const { sharing } = scope;
 		const commitment = commitmentOf(sharing, { metas, nonce });
 		if (header.author !== coordinator || !equalBytes(header.sid, sharing.roster.sid) || !isAuthentic(header))
 			return;
@@ -131,17 +150,17 @@ export class Screener {
 	}
 
 	#project(basis: Basis, out: Outbox): void {
-		const { bench } = this;
+		const { scope } = this;
 		const { packed, selfSeed } = this.#contributor;
-		if (bench === undefined || packed === undefined || selfSeed === undefined) return;
+		if (scope === undefined || packed === undefined || selfSeed === undefined) return;
 		this.#basis = basis.hash;
-		const { sid } = bench.sharing.roster;
-		const mates = maskMates(bench.sharing, this.#context.self);
+		const { sid } = scope.sharing.roster;
+		const mates = maskMates(scope.sharing, this.#context.self);
 		const pairSeeds = mates.map((mate) => this.#contributor.pairSeedTo(mate) as Uint8Array);
 		const keys = [selfMaskKey(sid, selfSeed), ...pairSeeds];
-		const task = tellsProjections(bench.rules)
-			? signsTask(bench, basis, [packed], keys)
-			: proofTask(bench, basis, this.#context.self, packed, keys);
+		const task = tellsProjections(scope.rules)
+			? signsTask(scope, basis, [packed], keys)
+			: proofTask(scope, basis, this.#context.self, packed, keys);
 		out.work(STATE_WORK, task);
 	}
 
@@ -150,18 +169,18 @@ export class Screener {
 	 * That has a chance of 2^-40, but a coordinator can try many rows: this node drops out rather than convict itself.
 	 */
 	completed(result: AggregationTaskResult, out: Outbox): void {
-		const { bench } = this;
+		const { scope } = this;
 		const { isWithinBound } = this.#contributor;
-		if (bench === undefined) return;
+		if (scope === undefined) return;
 		const stated = statedIn(result);
 		if (stated === undefined || this.#basis === undefined) return;
-		const statement = signStatement<ScreenStatement>(this.#context.config.self, {
+		const statement = signStatement<ValidationStatement>(this.#context.config.self, {
 			kind: "statement",
-			sid: bench.sharing.roster.sid,
+			sid: scope.sharing.roster.sid,
 			commitment: this.#basis,
 			...stated,
 		});
-		if (isWithinBound && showsTooLong(bench, statement)) return;
+		if (isWithinBound && showsTooLong(scope, statement)) return;
 		this.#statement = statement;
 		this.#sendAgain(out);
 	}
@@ -176,12 +195,12 @@ export class Screener {
 	 * corrupt, and knows the seed anyway. Nothing is opened for an unsigned claim.
 	 */
 	openDisputed({ statements }: MessageOf<"disputed">, out: Outbox): void {
-		const { bench } = this;
+		const { scope } = this;
 		const own = this.#statement;
-		if (bench === undefined || own === undefined) return;
-		const { sharing } = bench;
+		if (scope === undefined || own === undefined) return;
+		const { sharing } = scope;
 		const edges = statements.flatMap((theirs) => {
-			if (theirs.author === own.author || statementFlaw(bench, own.commitment, theirs) !== undefined)
+			if (theirs.author === own.author || statementFlaw(scope, own.commitment, theirs) !== undefined)
 				return [];
 			const mine = statedMask(sharing, own, theirs.author);
 			const other = statedMask(sharing, theirs, own.author);
@@ -197,39 +216,39 @@ export class Screener {
 	 * Keeps a screening, and judges it if this node can.
 	 * @returns what is wrong with its form, or undefined
 	 */
-	learn(screening: Screening): string | undefined {
-		const { bench } = this;
-		const key = toHex(screeningHash(screening));
-		if (this.#known.size < MAX_SCREENINGS) this.#known.set(key, screening);
-		if (bench === undefined) return undefined;
-		if (this.#judged.has(key) || this.#judged.size >= MAX_SCREENINGS) return undefined;
-		const flaw = screeningFlaw(bench, screening);
+	learn(screening: ValidationTranscript): string | undefined {
+		const { scope } = this;
+		const key = toHex(transcriptHash(screening));
+		if (this.#known.size < MAX_TRANSCRIPTS) this.#known.set(key, screening);
+		if (scope === undefined) return undefined;
+		if (this.#evaluated.has(key) || this.#evaluated.size >= MAX_TRANSCRIPTS) return undefined;
+		const flaw = transcriptFlaw(scope, screening);
 		if (flaw === undefined) {
 			this.#sound.add(key);
-			this.#judge(key);
+			this.#evaluate(key);
 		}
 		return flaw;
 	}
 
 	/** Judges a screening of sound form once its proofs are checked. */
-	#judge(key: string): void {
-		const { bench } = this;
+	#evaluate(key: string): void {
+		const { scope } = this;
 		const screening = this.#known.get(key);
-		if (bench === undefined || screening === undefined || !this.#sound.has(key) || this.#judged.has(key))
+		if (scope === undefined || screening === undefined || !this.#sound.has(key) || this.#evaluated.has(key))
 			return;
 		if (!this.#isReady(screening)) return;
-		this.#judged.set(key, { screening, verdict: judge(bench, screening) });
+		this.#evaluated.set(key, { screening, evaluation: evaluate(scope, screening) });
 	}
 
-	#isReady(screening: Screening): boolean {
+	#isReady(screening: ValidationTranscript): boolean {
 		return this.#uncheckedIn(screening).length === 0;
 	}
 
 	/** Statements whose proofs nobody has checked here. */
-	#uncheckedIn({ statements }: Screening): ScreenStatement[] {
-		const { norms, config } = this.#context;
+	#uncheckedIn({ statements }: ValidationTranscript): ValidationStatement[] {
+		const { config } = this.#context;
 		const proven = config.screening !== undefined && !tellsProjections(config.screening);
-		return proven ? norms.unchecked(statements) : [];
+		return proven ? this.#proofs.unchecked(statements) : [];
 	}
 
 	/** Whether nothing is missing to judge a proposal's screening, as far as this node would judge it. */
@@ -243,7 +262,7 @@ export class Screener {
 	checked(key: string, result: AggregationTaskResult): void {
 		const statements = this.#checking.get(key);
 		this.#checking.delete(key);
-		if (statements !== undefined) this.#context.norms.take(statements, result);
+		if (statements !== undefined) this.#proofs.take(statements, result);
 	}
 
 	/**
@@ -253,37 +272,37 @@ export class Screener {
 	complete(proposal: Proposal, out: Outbox): boolean {
 		const key = proposal.screening && toHex(proposal.screening);
 		const known = key === undefined || !this.#sound.has(key) ? undefined : this.#known.get(key);
-		if (key === undefined || known === undefined || this.#judged.has(key)) return true;
+		if (key === undefined || known === undefined || this.#evaluated.has(key)) return true;
 		const unchecked = this.#uncheckedIn(known);
 		if (unchecked.length > 0) {
-			const { bench } = this;
-			if (bench !== undefined && !this.#checking.has(key)) {
+			const { scope } = this;
+			if (scope !== undefined && !this.#checking.has(key)) {
 				this.#checking.set(key, unchecked);
-				out.work(CHECK_WORK + key, verificationTask(bench, unchecked));
+				out.work(CHECK_WORK + key, verificationTask(scope, unchecked));
 			}
 			return false;
 		}
-		this.#judge(key);
+		this.#evaluate(key);
 		return true;
 	}
 
 	/** The screening that a proposal names, if this node knows it. */
-	screeningOf({ screening }: Proposal): Screening | undefined {
+	transcriptOf({ screening }: Proposal): ValidationTranscript | undefined {
 		return screening && this.#known.get(toHex(screening));
 	}
 
 	/** Whether this node can tell what becomes of the sum: it knows the screening and the share set. */
-	hasJudged({ screening }: Proposal): boolean {
-		return screening !== undefined && this.#judged.has(toHex(screening));
+	hasEvaluated({ screening }: Proposal): boolean {
+		return screening !== undefined && this.#evaluated.has(toHex(screening));
 	}
 
 	/** What is wrong with a proposal's survivors by the screening it names, or undefined. */
 	survivorsFlaw(proposal: Proposal): string | undefined {
 		if (this.#context.config.screening === undefined)
 			return proposal.screening === undefined ? undefined : "it names a screening where there is none";
-		const judged = proposal.screening && this.#judged.get(toHex(proposal.screening));
+		const judged = proposal.screening && this.#evaluated.get(toHex(proposal.screening));
 		if (judged === undefined) return "it comes without the screening of its inputs";
-		const { passed } = judged.verdict;
+		const { passed } = judged.evaluation;
 		const { graph } = this.#context;
 		const survivors = survivorsOf(graph, proposal);
 		const unscreened = survivors.find((survivor) => !passed.includes(survivor));
@@ -296,18 +315,18 @@ export class Screener {
 
 	/** True when a known screening left this node's input out. */
 	leftOut({ screening }: Proposal): boolean {
-		const judged = screening && this.#judged.get(toHex(screening));
-		return judged !== undefined && !judged.verdict.passed.includes(this.#context.self);
+		const judged = screening && this.#evaluated.get(toHex(screening));
+		return judged !== undefined && !judged.evaluation.passed.includes(this.#context.self);
 	}
 
 	/** The work that shows what the statements said of masks that are open now, and of the masked inputs together. */
 	openedTask(proposal: Proposal, masks: MaskRemoval, maskedSum: Uint8Array): AggregationTask | undefined {
-		const { bench } = this;
-		const screening = this.screeningOf(proposal);
-		if (bench === undefined || screening === undefined) return undefined;
-		const basis = basisOf(commitmentOf(bench.sharing, screening));
+		const { scope } = this;
+		const screening = this.transcriptOf(proposal);
+		if (scope === undefined || screening === undefined) return undefined;
+		const basis = basisOf(commitmentOf(scope.sharing, screening));
 		const dropped = [...droppedMaskKeys(masks)].map(({ key }) => key);
-		return signsTask(bench, basis, [maskedSum], [...selfMaskKeys(masks), ...dropped]);
+		return signsTask(scope, basis, [maskedSum], [...selfMaskKeys(masks), ...dropped]);
 	}
 
 	/** The outcome, from the answer to {@link openedTask}. */
@@ -316,12 +335,12 @@ export class Screener {
 		masks: MaskRemoval,
 		result: AggregationTaskResult,
 		sum: Uint32Array,
-	): ScreeningOutcome | undefined {
-		const { bench } = this;
-		const judged = proposal.screening && this.#judged.get(toHex(proposal.screening));
-		if (bench === undefined || judged === undefined || result.kind !== "signs") return undefined;
+	): ValidationOutcome | undefined {
+		const { scope } = this;
+		const judged = proposal.screening && this.#evaluated.get(toHex(proposal.screening));
+		if (scope === undefined || judged === undefined || result.kind !== "signs") return undefined;
 		const survivors = survivorsOf(this.#context.graph, proposal);
-		const opened: OpenedMasks = {
+		const opened: RevealedMasks = {
 			self: new Map(survivors.map((peer, i) => [peer, result.keys[i] as Uint8Array])),
 			dropped: new Map(
 				[...droppedMaskKeys(masks)].map(({ survivor, gone }, i) => [
@@ -330,16 +349,16 @@ export class Screener {
 				]),
 			),
 			sum: result.vectors[0] as Uint8Array,
-			sumNorm: screenedNorm(sum, bench.rules, bench.modulusBits),
+			sumNorm: validatedNorm(sum, scope.rules, scope.modulusBits),
 		};
-		return outcomeOf(bench, proposal, judged.screening, judged.verdict, opened);
+		return outcomeOf(scope, proposal, judged.screening, judged.evaluation, opened);
 	}
 }
 
 /** What a worker's answer says of the own input and its masks. */
 function statedIn(
 	result: AggregationTaskResult,
-): Pick<ScreenStatement, "input" | "self" | "mates" | "lengthClass" | "proof"> | undefined {
+): Pick<ValidationStatement, "input" | "self" | "mates" | "lengthClass" | "proof"> | undefined {
 	if (result.kind === "signs") {
 		const [self, ...mates] = result.keys as [Uint8Array, ...Uint8Array[]];
 		return { input: result.vectors[0] as Uint8Array, self, mates };
@@ -348,28 +367,4 @@ function statedIn(
 	const { input, commitments, lengthClass, proof } = result;
 	const [self, ...mates] = commitments as [Uint8Array, ...Uint8Array[]];
 	return { input, self, mates, lengthClass, proof };
-}
-
-/** What a node judges screenings by. */
-export function benchOf(
-	{ config, norms }: Context,
-	sharing: Bench["sharing"] | undefined,
-): Bench | undefined {
-	const { screening: rules, length, modulusBits } = config;
-	if (rules === undefined || sharing === undefined) return undefined;
-	const { members } = config.electorate;
-	return { sharing, rules, members, length, modulusBits, norms };
-}
-
-/** The statements of mates that contradict a member's own, for it to answer. */
-export function contradicting(
-	disputes: Verdict["disputes"],
-	member: PeerId,
-	statements: ReadonlyMap<PeerId, ScreenStatement>,
-): ScreenStatement[] {
-	return disputes.flatMap((ends) => {
-		if (!ends.includes(member)) return [];
-		const mate = ends.find((end) => end !== member) as PeerId;
-		return [statements.get(mate) as ScreenStatement];
-	});
 }

@@ -38,7 +38,7 @@ import {
 	shownRoster,
 	TAG_BYTES,
 } from "../cohort/cohort.ts";
-import { screenedNorm } from "../inputValidation/outcome.ts";
+import { validatedNorm } from "../inputValidation/outcome.ts";
 import type { Context } from "../runtime/context.ts";
 import type { Outbox } from "../runtime/outbox.ts";
 import type { AggregationTaskResult } from "../tasks/tasks.ts";
@@ -328,7 +328,7 @@ export class Contributor {
 		const all = new Uint8Array(TAG_BYTES * graph.matesOf(self).length);
 		const tags = edgeTags(sid, [...this.#pairSeeds.values()]);
 		for (const [i, mate] of [...this.#pairSeeds.keys()].entries())
-			all.set(rowOf(tags, i), graph.matePlace(self, mate) * TAG_BYTES);
+			all.set(rowOf(tags, i), graph.mateIndex(self, mate) * TAG_BYTES);
 		return all;
 	}
 
@@ -365,7 +365,7 @@ export class Contributor {
 			bundle,
 			root: bundle.root,
 			holders: graph.holdersOf(self).length,
-			index: graph.holderPlace(bundle.author, self) + 1,
+			index: graph.holderIndex(bundle.author, self) + 1,
 			sealed,
 			path,
 		}));
@@ -477,7 +477,7 @@ export class Contributor {
 		for (const complaint of message.complaints) {
 			const { author, dealer, sid } = complaint;
 			if (dealer !== config.self.peer || !equalBytes(sid, roster.sid) || !isAuthentic(complaint)) continue;
-			const position = roster.graph.holderPlace(dealer, author);
+			const position = roster.graph.holderIndex(dealer, author);
 			const share = position < 0 ? undefined : this.#dealt?.shareOf(position + 1);
 			if (share === undefined || this.#opened.has(author)) continue;
 			if (this.#opened.size >= config.electorate.corruption) continue;
@@ -539,7 +539,7 @@ export class Contributor {
 			if (!graph.isIn(bits, dealer)) continue;
 			const bundle = this.#bundles.get(dealer);
 			if (bundle === undefined) return `this node never saw the sharing of ${dealer}`;
-			if (this.#held.has(dealer) || graph.holderPlace(self, dealer) < 0) continue;
+			if (this.#held.has(dealer) || graph.holderIndex(self, dealer) < 0) continue;
 			const answer = opened.find(({ author, holder }) => author === dealer && holder === self);
 			const share = answer && soundOpenedShare(roster, bundle, answer);
 			if (share === undefined)
@@ -606,7 +606,7 @@ export class Contributor {
 		this.#given = input;
 		if (input instanceof Uint32Array) {
 			this.isWithinBound =
-				screening !== undefined && screenedNorm(input, screening, modulusBits) <= screening.normBound;
+				screening !== undefined && validatedNorm(input, screening, modulusBits) <= screening.normBound;
 			out.work(MASK_WORK, { kind: "mask", values: input, add, subtract, ...ring });
 			return;
 		}
@@ -678,7 +678,7 @@ export function soundOpenedShare(
 ): DealtShare | undefined {
 	if (opened.author !== bundle.author || !equalBytes(opened.sid, roster.sid) || !isAuthentic(opened))
 		return undefined;
-	const index = roster.graph.holderPlace(opened.author, opened.holder) + 1;
+	const index = roster.graph.holderIndex(opened.author, opened.holder) + 1;
 	const held = { index, share: opened.share, salt: opened.salt, proof: opened.proof };
 	return checkShare({ ...sharingClaim(roster, bundle), ...held }) ? held : undefined;
 }

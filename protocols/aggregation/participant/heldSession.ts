@@ -11,7 +11,7 @@ import type { PeerId } from "../../contract.ts";
 import { decodeMembers, encodeMembers } from "../../memberSet.ts";
 import { hashBytes, peerId } from "../../wire.ts";
 import type { Sharing } from "../cohort/cohort.ts";
-import type { ShownSession } from "../inputValidation/observedSession.ts";
+import type { ShownSession } from "../inputValidation/index.ts";
 import type { Context } from "../runtime/context.ts";
 import { decodeMessage, encodeMessage, type MessageOf } from "../wire/messages.ts";
 import { sessionId } from "../wire/sessionId.ts";

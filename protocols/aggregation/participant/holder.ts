@@ -11,22 +11,22 @@ import { recordsOf } from "../unmasking/cohortRecords.ts";
 import type { MessageOf, Proposal, Reveal } from "../wire/messages.ts";
 import { sharingContext } from "../wire/sessionId.ts";
 import { signStatement } from "../wire/statements.ts";
-import type { Judge } from "./voter.ts";
+import type { Voter } from "./voter.ts";
 
 export class Holder {
 	readonly #context: Context;
 	readonly #contributor: Contributor;
-	readonly #judge: Judge;
+	readonly #voter: Voter;
 	/** Hash of the one proposal whose secrets may be opened, ever. */
 	#decided: Uint8Array | undefined;
 	/** The session of the decided proposal as this node saw it, once it is known to be the same. */
 	#sharing: Sharing | undefined;
 	#reveal: Reveal | undefined;
 
-	constructor(context: Context, contributor: Contributor, judge: Judge) {
+	constructor(context: Context, contributor: Contributor, voter: Voter) {
 		this.#context = context;
 		this.#contributor = contributor;
-		this.#judge = judge;
+		this.#voter = voter;
 	}
 
 	/**
@@ -46,11 +46,11 @@ export class Holder {
 	/** The decided proposal, if this node may open anything for it. */
 	#openable(hash: Uint8Array): { readonly proposal: Proposal; readonly sharing: Sharing } | undefined {
 		if (this.#decided === undefined || !equalBytes(this.#decided, hash)) return undefined;
-		const proposed = this.#judge.proposalOf(hash);
+		const proposed = this.#voter.proposalOf(hash);
 		const { sharing } = this.#contributor;
 		if (proposed === undefined || sharing === undefined) return undefined;
 		// Its evidence shows that those around this node masked against the same members as it did.
-		if (this.#judge.evidenceFor(hash) === undefined) return undefined;
+		if (this.#voter.evidenceFor(hash) === undefined) return undefined;
 		if (this.#sharing !== sharing) {
 			if (proposalFlaw(this.#context, proposed, sharing) !== undefined) return undefined;
 			this.#sharing = sharing;
@@ -129,7 +129,7 @@ export class Holder {
 	/** Shows who collects the opening what this node knows of its neighbourhood. */
 	showRecords({ targets }: MessageOf<"recordsRequest">, from: PeerId, out: Outbox): void {
 		const { sharing } = this.#contributor;
-		const evidence = this.#decided && this.#judge.evidenceFor(this.#decided);
+		const evidence = this.#decided && this.#voter.evidenceFor(this.#decided);
 		const records = sharing && recordsOf(sharing, evidence, this.#context.self, targets);
 		if (records !== undefined) out.send(from, records);
 	}

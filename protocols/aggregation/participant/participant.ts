@@ -3,7 +3,7 @@ import { equalBytes, fromHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../contract.ts";
 import { decodeMembers } from "../../memberSet.ts";
-import { CHECK_WORK, Screener, STATE_WORK } from "../inputValidation/participant.ts";
+import { CHECK_WORK, InputValidator, STATE_WORK } from "../inputValidation/index.ts";
 import type { Context } from "../runtime/context.ts";
 import type { Outbox } from "../runtime/outbox.ts";
 import type { AggregationTaskResult } from "../tasks/tasks.ts";
@@ -11,16 +11,16 @@ import type { AggregationMessage, MessageOf } from "../wire/messages.ts";
 import { Contributor } from "./contributor.ts";
 import { decodeHeld } from "./heldSession.ts";
 import { Holder } from "./holder.ts";
-import { OUTCOME_WORK, UNMASK_WORK, Unmasking } from "./unmasker.ts";
-import { Judge, PROJECT_WORK } from "./voter.ts";
+import { OUTCOME_WORK, UNMASK_WORK, Unmasker } from "./unmasker.ts";
+import { PROJECT_WORK, Voter } from "./voter.ts";
 
 export class Participant {
 	readonly #context: Context;
 	readonly contributor: Contributor;
-	readonly screener: Screener;
-	readonly judge: Judge;
+	readonly validator: InputValidator;
+	readonly voter: Voter;
 	readonly holder: Holder;
-	readonly #unmasking: Unmasking;
+	readonly #unmasker: Unmasker;
 	/** Hash of the proposal that was decided on. */
 	#decided: Uint8Array | undefined;
 
@@ -28,20 +28,20 @@ export class Participant {
 	constructor(context: Context) {
 		this.#context = context;
 		this.contributor = new Contributor(context);
-		this.screener = new Screener(context, this.contributor);
-		this.judge = new Judge(context, this.contributor, this.screener);
-		this.holder = new Holder(context, this.contributor, this.judge);
-		this.#unmasking = new Unmasking(context, this.screener, this.judge);
+		this.validator = new InputValidator(context, this.contributor);
+		this.voter = new Voter(context, this.contributor, this.validator);
+		this.holder = new Holder(context, this.contributor, this.voter);
+		this.#unmasker = new Unmasker(context, this.validator, this.voter);
 		if (context.config.held === undefined) return;
 		const held = decodeHeld(context, context.config.held);
 		if (held.secrets !== undefined) this.contributor.restore(held.secrets);
 		for (const { author, hash, part } of held.parts) context.parts.take({ author, hash }, part);
-		this.judge.restore(held);
+		this.voter.restore(held);
 	}
 
 	/** True once this node knows what became of the decided sum. */
 	get ended(): boolean {
-		return this.#unmasking.ended;
+		return this.#unmasker.ended;
 	}
 
 	/** The proposal is decided on, and the decision on the disk: its secrets may be opened, and no others, ever. */
@@ -49,30 +49,30 @@ export class Participant {
 		if (this.#decided !== undefined) return;
 		this.#decided = hash;
 		this.holder.decide(hash);
-		this.#unmasking.decide(hash);
+		this.#unmasker.decide(hash);
 		out.output({ kind: "phase", phase: "reveal" });
 		this.holder.reveal(hash, collector, out);
 	}
 
 	receive(from: PeerId, message: AggregationMessage, blob: Uint8Array | undefined, out: Outbox): void {
-		const { judge, holder } = this;
+		const { voter, holder } = this;
 		switch (message.kind) {
 			case "publicPart":
 				if (blob !== undefined && this.#context.parts.keep(message.author, from, blob, out)) {
-					judge.partArrived(out);
-					this.#unmasking.partArrived(out);
+					voter.partArrived(out);
+					this.#unmasker.partArrived(out);
 				}
 				return;
 			case "publicPartRequest":
 				this.#context.parts.serve(message, from, out);
 				return;
 			case "sumRequest": {
-				const packed = judge.sum(message.sumHash);
+				const packed = voter.sum(message.sumHash);
 				if (packed !== undefined) out.send(from, { kind: "sum", sumHash: message.sumHash }, packed);
 				return;
 			}
 			case "sum":
-				if (blob !== undefined && judge.keepSum(blob)) this.#unmasking.arrived(out);
+				if (blob !== undefined && voter.keepSum(blob)) this.#unmasker.arrived(out);
 				return;
 			// Whoever collects the opening is served: no coordinator can keep it to itself.
 			case "collect":
@@ -80,7 +80,7 @@ export class Participant {
 				return;
 			case "outcomeRequest":
 				if (this.#decided !== undefined && equalBytes(this.#decided, message.proposalHash))
-					this.#unmasking.show(from, out);
+					this.#unmasker.show(from, out);
 				return;
 			case "recordsRequest":
 				holder.showRecords(message, from, out);
@@ -92,10 +92,10 @@ export class Participant {
 				holder.openEdges(message, from, out);
 				return;
 			case "opening":
-				this.#unmasking.unmask(message, from, blob, out);
+				this.#unmasker.unmask(message, from, blob, out);
 				return;
 			case "conviction":
-				this.#unmasking.convict(message, from, out);
+				this.#unmasker.convict(message, from, out);
 				return;
 			default:
 				if (from === this.#context.coordinator) this.#obey(message, blob, out);
@@ -105,18 +105,18 @@ export class Participant {
 	#collected(from: PeerId, { proposed, evidence }: MessageOf<"collect">, out: Outbox): void {
 		const hash = proposed.origin.proposalHash;
 		if (this.#decided === undefined || !equalBytes(this.#decided, hash)) return;
-		const flaw = this.judge.learn(proposed, evidence);
+		const flaw = this.voter.learn(proposed, evidence);
 		if (flaw !== undefined) {
 			out.fault(from, "bad_proposal", `${from} showed the decided survivor set with wrong proof: ${flaw}.`);
 			return;
 		}
-		if (this.#unmasking.show(from, out)) return;
+		if (this.#unmasker.show(from, out)) return;
 		this.holder.reveal(hash, from, out);
 		this.holder.openOwnEdges(hash, from, out);
 	}
 
 	#obey(message: AggregationMessage, blob: Uint8Array | undefined, out: Outbox): void {
-		const { contributor, screener } = this;
+		const { contributor, validator } = this;
 		switch (message.kind) {
 			case "open":
 				contributor.advertise(message, out);
@@ -131,7 +131,7 @@ export class Participant {
 				contributor.answerComplaints(message, out);
 				return;
 			case "shareSet":
-				if (!screener.observes) contributor.acceptShareSet(message, out);
+				if (!validator.observes) contributor.acceptShareSet(message, out);
 				return;
 			case "receipt":
 				contributor.acknowledge(message);
@@ -145,29 +145,29 @@ export class Participant {
 				contributor.sendAgain(out);
 				return;
 			case "screen":
-				screener.state(message, out);
+				validator.state(message, out);
 				return;
 			case "disputed":
-				screener.openDisputed(message, out);
+				validator.openDisputed(message, out);
 				return;
 			case "records":
-				this.judge.show(message);
+				this.voter.show(message);
 				return;
 			case "propose":
-				this.judge.judge(message, blob, out);
+				this.voter.review(message, blob, out);
 				return;
 		}
 	}
 
 	completed(workId: string, result: AggregationTaskResult, out: Outbox): void {
-		if (workId === UNMASK_WORK || workId === OUTCOME_WORK) this.#unmasking.completed(result, out);
-		else if (workId === STATE_WORK) this.screener.completed(result, out);
+		if (workId === UNMASK_WORK || workId === OUTCOME_WORK) this.#unmasker.completed(result, out);
+		else if (workId === STATE_WORK) this.validator.completed(result, out);
 		else if (workId.startsWith(CHECK_WORK)) {
-			this.screener.checked(workId.slice(CHECK_WORK.length), result);
-			this.judge.partArrived(out);
-			this.#unmasking.partArrived(out);
+			this.validator.checked(workId.slice(CHECK_WORK.length), result);
+			this.voter.partArrived(out);
+			this.#unmasker.partArrived(out);
 		} else if (workId.startsWith(PROJECT_WORK))
-			this.judge.completed(fromHex(workId.slice(PROJECT_WORK.length)), result, out);
+			this.voter.completed(fromHex(workId.slice(PROJECT_WORK.length)), result, out);
 		else this.contributor.completed(result, out);
 	}
 

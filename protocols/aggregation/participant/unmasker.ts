@@ -3,20 +3,20 @@ import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../contract.ts";
 import type { AggregationOutput } from "../configuration/configuration.ts";
-import { screeningHash } from "../inputValidation/evaluation.ts";
+import type { InputValidator } from "../inputValidation/index.ts";
+import { transcriptHash } from "../inputValidation/index.ts";
 import { accusation, type Offender } from "../inputValidation/outcome.ts";
-import type { Screener } from "../inputValidation/participant.ts";
 import { survivorsOf } from "../proposal.ts";
 import type { Context } from "../runtime/context.ts";
 import type { Outbox } from "../runtime/outbox.ts";
 import { claimsOf } from "../runtime/publicParts.ts";
 import type { AggregationTaskResult, MaskRemoval } from "../tasks/tasks.ts";
 import { convicts } from "../unmasking/conviction.ts";
-import { decodeOpening, masksIn } from "../unmasking/secrets.ts";
+import { decodeSecrets, masksIn } from "../unmasking/secrets.ts";
 import type { MessageOf, Proposal } from "../wire/messages.ts";
 import { beaconOf, sessionId } from "../wire/sessionId.ts";
 import { canonical } from "../wire/statements.ts";
-import type { Judge } from "./voter.ts";
+import type { Voter } from "./voter.ts";
 
 export const UNMASK_WORK = "unmask";
 export const OUTCOME_WORK = "outcome";
@@ -30,10 +30,10 @@ interface Received {
 	readonly encoded: Uint8Array;
 }
 
-export class Unmasking {
+export class Unmasker {
 	readonly #context: Context;
-	readonly #screener: Screener;
-	readonly #judge: Judge;
+	readonly #validator: InputValidator;
+	readonly #voter: Voter;
 	#decided: Uint8Array | undefined;
 	/** Waits for the masked sum, or for the proofs to be checked. */
 	#waiting: Received | undefined;
@@ -49,10 +49,10 @@ export class Unmasking {
 	/** What is to be told once every public part is here. */
 	#release: Released | undefined;
 
-	constructor(context: Context, screener: Screener, judge: Judge) {
+	constructor(context: Context, validator: InputValidator, voter: Voter) {
 		this.#context = context;
-		this.#screener = screener;
-		this.#judge = judge;
+		this.#validator = validator;
+		this.#voter = voter;
 	}
 
 	decide(hash: Uint8Array): void {
@@ -66,9 +66,9 @@ export class Unmasking {
 
 	/** Gives the outcome to a participant that is still collecting. @returns false while there is none */
 	show(to: PeerId, out: Outbox): boolean {
-		const proposed = this.#decided && this.#judge.proposalOf(this.#decided);
+		const proposed = this.#decided && this.#voter.proposalOf(this.#decided);
 		if (this.#opening !== undefined && this.#decided !== undefined && proposed !== undefined) {
-			const screening = this.#screener.screeningOf(proposed.proposal);
+			const screening = this.#validator.transcriptOf(proposed.proposal);
 			out.send(to, { kind: "opening", proposalHash: this.#decided, screening }, this.#opening);
 		} else if (this.#conviction !== undefined) out.send(to, this.#conviction);
 		else return false;
@@ -77,7 +77,7 @@ export class Unmasking {
 
 	#proposalOf(hash: Uint8Array): Proposal | undefined {
 		if (this.#decided === undefined || !equalBytes(this.#decided, hash)) return undefined;
-		return this.#judge.proposalOf(hash)?.proposal;
+		return this.#voter.proposalOf(hash)?.proposal;
 	}
 
 	/**
@@ -130,17 +130,17 @@ export class Unmasking {
 		this.#shownBy.add(from);
 		if (this.#working !== undefined || encoded === undefined) return;
 		// Any member can send this message: other screenings would use up the room for the decided one.
-		if (screening && proposal.screening && equalBytes(screeningHash(screening), proposal.screening))
-			this.#screener.learn(screening);
+		if (screening && proposal.screening && equalBytes(transcriptHash(screening), proposal.screening))
+			this.#validator.learn(screening);
 		this.#waiting = undefined;
-		const packed = this.#judge.sum(proposal.sumHash);
-		if (!this.#screener.complete(proposal, out) || packed === undefined) {
+		const packed = this.#voter.sum(proposal.sumHash);
+		if (!this.#validator.complete(proposal, out) || packed === undefined) {
 			this.#waiting = { message, from, encoded };
 			if (packed === undefined) out.send(from, { kind: "sumRequest", sumHash: proposal.sumHash });
 			return;
 		}
 		// The opening is asked for again with the screening that the proposal names.
-		if (this.#context.config.screening !== undefined && !this.#screener.hasJudged(proposal)) return;
+		if (this.#context.config.screening !== undefined && !this.#validator.hasEvaluated(proposal)) return;
 		const masks = this.#masksIn(proposal, encoded);
 		if (typeof masks === "string") {
 			out.fault(from, "bad_opening", `${from} sent a bad opening: ${masks}.`);
@@ -159,7 +159,7 @@ export class Unmasking {
 			() => [sidPre, this.#decided as Uint8Array, encoded],
 			() => {
 				try {
-					return masksIn(graph, sidPre, proposal, decodeOpening(graph, encoded));
+					return masksIn(graph, sidPre, proposal, decodeSecrets(graph, encoded));
 				} catch (error) {
 					if (error instanceof AlthingError) return error.message;
 					throw error;
@@ -183,14 +183,14 @@ export class Unmasking {
 		const { masks } = working;
 		if (result.kind === "unmask" && config.screening !== undefined) {
 			this.#working = { ...working, sum: result.sum };
-			const masked = this.#judge.sum(proposal.sumHash) as Uint8Array;
-			const task = this.#screener.openedTask(proposal, masks, masked);
+			const masked = this.#voter.sum(proposal.sumHash) as Uint8Array;
+			const task = this.#validator.openedTask(proposal, masks, masked);
 			if (task !== undefined) out.work(OUTCOME_WORK, task);
 			return;
 		}
 		const sum = result.kind === "unmask" ? result.sum : working.sum;
 		if (sum === undefined) return;
-		const screening = this.#screener.outcome(proposal, masks, result, sum);
+		const screening = this.#validator.outcome(proposal, masks, result, sum);
 		if (config.screening !== undefined && screening === undefined) return;
 		for (const offender of screening?.offenders ?? []) this.#accuse(offender, proposal, out);
 		this.#working = undefined;
@@ -216,7 +216,7 @@ export class Unmasking {
 		const hash = this.#decided;
 		if (release === undefined || hash === undefined) return;
 		const { parts, config } = this.#context;
-		const metas = (this.#judge.evidenceFor(hash)?.metas ?? []).toSorted((a, b) =>
+		const metas = (this.#voter.evidenceFor(hash)?.metas ?? []).toSorted((a, b) =>
 			a.author < b.author ? -1 : 1,
 		);
 		const claims = claimsOf(metas);
@@ -229,9 +229,9 @@ export class Unmasking {
 
 	/** Names an offender with its own signed statement, or as the proposer its signed proposal. */
 	#accuse(offender: Offender, proposal: Proposal, out: Outbox): void {
-		const statements = this.#screener.screeningOf(proposal)?.statements ?? [];
+		const statements = this.#validator.transcriptOf(proposal)?.statements ?? [];
 		const statement = statements.find(({ author }) => author === offender.peer);
-		const origin = this.#judge.proposalOf(this.#decided as Uint8Array)?.origin;
+		const origin = this.#voter.proposalOf(this.#decided as Uint8Array)?.origin;
 		const evidence = offender.offence === "wrong_input" ? origin : statement;
 		out.fault(
 			offender.peer,

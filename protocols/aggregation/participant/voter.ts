@@ -1,8 +1,7 @@
 /** A participant's phase 3: judges proposals, and holds whatever an acceptable one stands for. */
 import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
 import { isPacked } from "../../../crypto/masking/ringPacking.ts";
-import type { ShownSession } from "../inputValidation/observedSession.ts";
-import type { Screener } from "../inputValidation/participant.ts";
+import type { InputValidator, ShownSession } from "../inputValidation/index.ts";
 import { evidenceFlaw, proposalFlaw, proposalHash } from "../proposal.ts";
 import type { Context } from "../runtime/context.ts";
 import type { Outbox } from "../runtime/outbox.ts";
@@ -19,10 +18,10 @@ export const PROJECT_WORK = "project:";
 /** Distinct proposals kept; an honest coordinator makes one. */
 const MAX_PROPOSALS = 4;
 
-export class Judge {
+export class Voter {
 	readonly #context: Context;
 	readonly #contributor: Contributor;
-	readonly #screener: Screener;
+	readonly #validator: InputValidator;
 	/** As they came, by hex of the proposal's hash. */
 	readonly #messages = new Map<string, MessageOf<"propose">>();
 	/** Of proposals that were decided on without being judged here. */
@@ -41,10 +40,10 @@ export class Judge {
 		| { readonly message: MessageOf<"propose">; readonly blob: Uint8Array | undefined }
 		| undefined;
 
-	constructor(context: Context, contributor: Contributor, screener: Screener) {
+	constructor(context: Context, contributor: Contributor, validator: InputValidator) {
 		this.#context = context;
 		this.#contributor = contributor;
-		this.#screener = screener;
+		this.#validator = validator;
 	}
 
 	/** Whether this node would have the proposal decided on. */
@@ -95,8 +94,8 @@ export class Judge {
 		const { proposed, screening, session = shown } = proposal;
 		this.#shown = session;
 		const key = toHex(proposalHash(this.#context.sidPre, proposed.proposal));
-		if (session !== undefined) this.#screener.observe(proposed.proposal, session);
-		if (screening !== undefined) this.#screener.learn(screening);
+		if (session !== undefined) this.#validator.observe(proposed.proposal, session);
+		if (screening !== undefined) this.#validator.learn(screening);
 		this.#messages.set(key, proposal);
 		this.#sums.set(toHex(proposed.proposal.sumHash), sum);
 		this.#accepted.add(key);
@@ -104,12 +103,12 @@ export class Judge {
 
 	/** A member without a part in the session is shown what its proposal will be judged by. */
 	show({ adverts, bundles }: ShownSession): void {
-		if (this.#context.config.screening !== undefined && this.#screener.bench === undefined)
+		if (this.#context.config.screening !== undefined && this.#validator.scope === undefined)
 			this.#shown = { adverts, bundles };
 	}
 
 	/** Judges a proposal with its masked sum; accepts it as soon as all that belongs to it is here. */
-	judge(message: MessageOf<"propose">, blob: Uint8Array | undefined, out: Outbox): void {
+	review(message: MessageOf<"propose">, blob: Uint8Array | undefined, out: Outbox): void {
 		const { proposed, evidence, screening } = message;
 		const { config, sidPre, coordinator, headers, members, self } = this.#context;
 		const hash = proposalHash(sidPre, proposed.proposal);
@@ -121,21 +120,21 @@ export class Judge {
 		if (proposed.origin.author !== coordinator || !headers.note(proposed.origin, sidPre, members, out))
 			return;
 		if (this.#shown !== undefined && this.#contributor.sharing === undefined)
-			this.#screener.observe(proposed.proposal, this.#shown);
+			this.#validator.observe(proposed.proposal, this.#shown);
 		// Without a view of the share set a node cannot judge a screening, and leaves the vote to the others.
-		if (config.screening !== undefined && this.#screener.bench === undefined) return;
+		if (config.screening !== undefined && this.#validator.scope === undefined) return;
 		// A voter outside the roster checks the proposal against the session that it was shown.
-		const sharing = this.#screener.bench?.sharing ?? this.#contributor.sharing;
+		const sharing = this.#validator.scope?.sharing ?? this.#contributor.sharing;
 		const early =
-			proposalFlaw(this.#context, proposed, sharing) ?? (screening && this.#screener.learn(screening));
+			proposalFlaw(this.#context, proposed, sharing) ?? (screening && this.#validator.learn(screening));
 		this.#waitingForProofs = undefined;
-		if (early === undefined && !this.#screener.complete(proposed.proposal, out)) {
+		if (early === undefined && !this.#validator.complete(proposed.proposal, out)) {
 			this.#waitingForProofs = { message, blob };
 			return;
 		}
 		const flaw =
 			early ??
-			this.#screener.survivorsFlaw(proposed.proposal) ??
+			this.#validator.survivorsFlaw(proposed.proposal) ??
 			evidenceFlaw(this.#context, proposed, evidence, self) ??
 			this.#ownFlaw(proposed, evidence);
 		if (flaw !== undefined) {
@@ -163,8 +162,8 @@ export class Judge {
 	/** A public part arrived: the proposal that waited for it may be complete. */
 	partArrived(out: Outbox): void {
 		const unjudged = this.#waitingForProofs;
-		if (unjudged !== undefined && this.#screener.holdsAll(unjudged.message.proposed.proposal))
-			this.judge(unjudged.message, unjudged.blob, out);
+		if (unjudged !== undefined && this.#validator.holdsAll(unjudged.message.proposed.proposal))
+			this.review(unjudged.message, unjudged.blob, out);
 		const waiting = this.#waitingForParts;
 		this.#waitingForParts = undefined;
 		if (waiting !== undefined) this.#acceptWhenComplete(waiting, out);
@@ -205,7 +204,7 @@ export class Judge {
 		if (rosterRoot !== undefined && !equalBytes(rosterRoot, proposal.rosterRoot)) {
 			return "it follows from another roster than this node was shown";
 		}
-		if (meta === undefined || !acknowledged || this.#screener.leftOut(proposal)) return undefined;
+		if (meta === undefined || !acknowledged || this.#validator.leftOut(proposal)) return undefined;
 		const listed = evidence.metas.find(({ author }) => author === this.#context.self);
 		const other = listed !== undefined && !equalBytes(canonical(listed), canonical(meta));
 		return other || !this.#survives(proposal) ? "it leaves out this node's confirmed input" : undefined;

@@ -4,9 +4,8 @@ import type { Admission } from "../cohort/admission.ts";
 import { neighbourhoodOf } from "../cohort/cohort.ts";
 import { type CohortGraph, cohortGraph } from "../cohort/cohortGraph.ts";
 import type { AggregationConfig } from "../configuration/configuration.ts";
-import { CheckedNorms } from "../inputValidation/proofCache.ts";
+import { preliminarySessionId } from "../configuration/sessionParameters.ts";
 import { OWN_COMPUTATIONS, type PublicComputations } from "../wire/computations.ts";
-import { preliminarySessionId } from "../wire/sessionId.ts";
 import { HeaderLog } from "./headerLog.ts";
 import { PublicParts } from "./publicParts.ts";
 
@@ -16,8 +15,6 @@ export class Context {
 	readonly headers = new HeaderLog();
 	/** Parts of inputs that are not masked. */
 	readonly parts: PublicParts;
-	/** Whose proofs of their inputs' norms hold. */
-	readonly norms = new CheckedNorms();
 	/** Who holds whose shares and is masked against whom, among those who may contribute. */
 	readonly graph: CohortGraph;
 	/** Members that the links say are gone: nobody waits for them, and nothing else follows from it. */

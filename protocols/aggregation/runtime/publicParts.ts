@@ -8,7 +8,6 @@ import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../contract.ts";
 import type { InputMeta } from "../wire/messages.ts";
 import { vectorHash } from "../wire/sessionId.ts";
-import type { Context } from "./context.ts";
 import type { Outbox } from "./outbox.ts";
 
 /** What an author signed for by its hash. */
@@ -24,8 +23,17 @@ export function claimsOf(metas: readonly InputMeta[]): PartClaim[] {
 	);
 }
 
+/** The parts of the session's context that this store reads. */
+interface Session {
+	readonly config: { readonly publicBytes?: number | undefined };
+	readonly self: PeerId;
+	readonly coordinator: PeerId;
+	readonly members: readonly PeerId[];
+	readonly selected: readonly PeerId[];
+}
+
 export class PublicParts {
-	readonly #context: Context;
+	readonly #context: Session;
 	/** By author what it sent of itself: one each. */
 	readonly #sent = new Map<PeerId, { readonly hash: Uint8Array; readonly part: Uint8Array }>();
 	/** What was asked for, by hex of its hash. */
@@ -35,7 +43,7 @@ export class PublicParts {
 	/** Who was asked last. */
 	#asked: PeerId | undefined;
 
-	constructor(context: Context) {
+	constructor(context: Session) {
 		this.#context = context;
 	}
 

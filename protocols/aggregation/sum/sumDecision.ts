@@ -107,7 +107,7 @@ export class SumDecision {
 	/** By hex of their hash: what this member holds, has voted for, or was proven to have been voted for. */
 	readonly #values = new Map<string, SumValue>();
 	/** What came with the present message. No more of it is kept than was proven: nobody can fill the memory. */
-	#told: ReadonlyMap<string, SumValue> = new Map();
+	#received: ReadonlyMap<string, SumValue> = new Map();
 	/** What is to be written in the present step. */
 	#kept: Kept[] = [];
 	#newValues: SumValue[] = [];
@@ -252,7 +252,7 @@ export class SumDecision {
 
 	#valueNamed(hash: Uint8Array): SumValue | undefined {
 		const key = toHex(hash);
-		return this.#values.get(key) ?? this.#told.get(key);
+		return this.#values.get(key) ?? this.#received.get(key);
 	}
 
 	/** Something came of the iteration: its leader does not stall. */
@@ -274,17 +274,17 @@ export class SumDecision {
 			if (message.iteration !== this.iteration) this.compare(from, message.iteration, out);
 			return;
 		}
-		this.#told = new Map(
+		this.#received = new Map(
 			message.values.filter(isWellFormed).map((value) => [toHex(valueHash(value)), value]),
 		);
 		this.#decision.receive(from, message.message, this.#sink(out));
 		// A certificate may have come without what it is about; what the leader proposes may be acceptable later.
 		const { value: decided, notarized, proposed } = this.#decision;
 		for (const hash of [decided, notarized, ...proposed]) {
-			const value = hash && this.#told.get(toHex(hash));
+			const value = hash && this.#received.get(toHex(hash));
 			if (value !== undefined) this.learn(value);
 		}
-		this.#told = new Map();
+		this.#received = new Map();
 	}
 
 	/** Any message of the leader is a sign of life. */
@@ -442,7 +442,7 @@ export class SumDecision {
 		const named = [...statements.map(({ statement }) => statement), ...certificates.map((c) => c.statement)];
 		const keys = new Set(named.flatMap((one) => ("value" in one ? [toHex(one.value)] : [])));
 		return [...keys]
-			.flatMap((key) => this.#values.get(key) ?? this.#told.get(key) ?? [])
+			.flatMap((key) => this.#values.get(key) ?? this.#received.get(key) ?? [])
 			.slice(0, MAX_VALUES);
 	}
 

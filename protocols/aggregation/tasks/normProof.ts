@@ -16,11 +16,6 @@ import { Transcript } from "../../../crypto/proofs/transcript.ts";
 import { Verification } from "../../../crypto/proofs/verification.ts";
 import type { PeerId } from "../../contract.ts";
 
-/**
- * A proof is for one of so many bounds, the round's and shorter ones: the next round's bound follows from them
- * (src/techniques/training/robustness/runningBound.ts), and half of this one is as far as that looks.
- */
-export const LENGTH_CLASSES = 8;
 const CLASS_RATIO = 1.1;
 
 /** The bound of a class, 0 for the round's own. */

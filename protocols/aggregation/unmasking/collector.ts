@@ -6,14 +6,20 @@ import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Wait } from "../../wait.ts";
 import type { Sharing } from "../cohort/cohort.ts";
-import type { Participant } from "../participant/participant.ts";
 import type { Context } from "../runtime/context.ts";
 import type { Outbox } from "../runtime/outbox.ts";
 import { type Next, type Phase, Phases, type Waited } from "../runtime/phases.ts";
-import type { AggregationMessage, InputMeta, MessageOf, Proposed } from "../wire/messages.ts";
+import type {
+	AggregationMessage,
+	InputMeta,
+	MessageOf,
+	Proposal,
+	Proposed,
+	ValidationTranscript,
+} from "../wire/messages.ts";
 import { CohortRecords } from "./cohortRecords.ts";
-import { Disclosure } from "./secretCollection.ts";
-import { encodeOpening } from "./secrets.ts";
+import { SecretCollection } from "./secretCollection.ts";
+import { encodeSecrets } from "./secrets.ts";
 
 /** Timeouts of the reveal phase after which this node says that it cannot get the sum. It goes on trying. */
 const HOPELESS_TIMEOUTS = 6;
@@ -24,17 +30,26 @@ export interface KnownSession {
 	readonly metas: readonly InputMeta[];
 }
 
+/** This node's participant role, as the collector uses it. */
+interface LocalParticipant {
+	/** Whether this node knows the outcome of the decided sum. */
+	readonly ended: boolean;
+	readonly voter: { sum(sumHash: Uint8Array): Uint8Array | undefined };
+	readonly validator: { transcriptOf(proposal: Proposal): ValidationTranscript | undefined };
+	fail(why: string, out: Outbox): void;
+}
+
 /** What the phases work on. */
 interface Collected {
 	readonly context: Context;
-	readonly participant: Participant;
+	readonly participant: LocalParticipant;
 	readonly proposed: Proposed;
 	readonly records: CohortRecords;
 	/** Members answer by themselves when they hear of the decision. */
 	readonly isAwaited: boolean;
 }
 
-export class OpeningCollector {
+export class UnmaskingCollector {
 	readonly #phases: Phases;
 
 	/**
@@ -43,7 +58,7 @@ export class OpeningCollector {
 	 */
 	constructor(
 		context: Context,
-		participant: Participant,
+		participant: LocalParticipant,
 		proposed: Proposed,
 		known: KnownSession | undefined,
 		isAwaited: boolean,
@@ -89,11 +104,11 @@ export class OpeningCollector {
 class AskPhase implements Phase {
 	readonly step = "opening";
 	readonly #context: Context;
-	readonly #participant: Participant;
+	readonly #participant: LocalParticipant;
 	readonly #proposalHash: Uint8Array;
 	#asked = 0;
 
-	constructor(context: Context, participant: Participant, proposalHash: Uint8Array) {
+	constructor(context: Context, participant: LocalParticipant, proposalHash: Uint8Array) {
 		this.#context = context;
 		this.#participant = participant;
 		this.#proposalHash = proposalHash;
@@ -151,17 +166,17 @@ class RevealPhase implements Phase {
 	readonly step = "opening";
 	readonly inTurns = true;
 	readonly #collected: Collected;
-	readonly #disclosure: Disclosure;
+	readonly #secrets: SecretCollection;
 	#askedHolders = false;
 	#hopeless = false;
 
 	constructor(collected: Collected, sharing: Sharing) {
 		this.#collected = collected;
-		this.#disclosure = new Disclosure(collected.proposed, sharing);
+		this.#secrets = new SecretCollection(collected.proposed, sharing);
 	}
 
 	missing(): readonly PeerId[] {
-		return this.#disclosure.silent();
+		return this.#secrets.silent();
 	}
 
 	ask(peer: PeerId, again: boolean, out: Outbox): void {
@@ -180,41 +195,41 @@ class RevealPhase implements Phase {
 		const { proposalHash } = proposed.origin;
 		this.#askedHolders = true;
 		for (const holder of context.members) {
-			const targets = this.#disclosure.wantedFrom(holder);
+			const targets = this.#secrets.wantedFrom(holder);
 			if (targets.length > 0) out.send(holder, { kind: "shareRequest", proposalHash, targets });
-			const edges = this.#disclosure.edgesWantedFrom(holder);
+			const edges = this.#secrets.edgesWantedFrom(holder);
 			if (edges.length > 0) out.send(holder, { kind: "edgeRequest", proposalHash, targets: edges });
 		}
 		// A member that dropped out may be there again, and help itself.
-		for (const gone of this.#disclosure.lost()) this.ask(gone, true, out);
+		for (const gone of this.#secrets.lost()) this.ask(gone, true, out);
 	}
 
 	receive(from: PeerId, message: AggregationMessage, _blob: Uint8Array | undefined, out: Outbox): void {
-		if (message.kind === "reveal") this.#disclosure.reveal(message, from, out);
-		else if (message.kind === "shareReply") this.#disclosure.reply(message, from, out);
-		else if (message.kind === "edgeReply") this.#disclosure.edgeReply(message, from, out);
-		else if (message.kind === "ownEdges") this.#disclosure.ownEdges(message, from, out);
+		if (message.kind === "reveal") this.#secrets.reveal(message, from, out);
+		else if (message.kind === "shareReply") this.#secrets.reply(message, from, out);
+		else if (message.kind === "edgeReply") this.#secrets.edgeReply(message, from, out);
+		else if (message.kind === "ownEdges") this.#secrets.ownEdges(message, from, out);
 	}
 
 	next(waited: Waited, out: Outbox): Next {
 		const { context, participant, proposed } = this.#collected;
 		const { proposalHash } = proposed.origin;
 		if (participant.ended) return "ended";
-		const settled = context.awaited(this.#disclosure.silent()).length === 0;
+		const settled = context.awaited(this.#secrets.silent()).length === 0;
 		if (!settled && !this.#askedHolders) return undefined;
-		const opening = this.#disclosure.opening();
+		const opening = this.#secrets.opening();
 		if (!("lacks" in opening)) {
-			if (participant.judge.sum(proposed.proposal.sumHash) === undefined) {
+			if (participant.voter.sum(proposed.proposal.sumHash) === undefined) {
 				if (!this.#askedHolders) this.#askForSum(out);
 				return undefined;
 			}
-			const encoded = encodeOpening(context.graph, opening);
+			const encoded = encodeSecrets(context.graph, opening);
 			const brief = { kind: "opening" as const, proposalHash };
 			return new SpreadPhase(this.#collected, brief, encoded);
 		}
 		// A survivor that colludes with a dropped dealer keeps their edge closed: after one phase the dealer is convicted.
 		const conviction =
-			this.#disclosure.conviction ?? (waited.timeouts > 0 ? this.#disclosure.convictionOfDropped : undefined);
+			this.#secrets.conviction ?? (waited.timeouts > 0 ? this.#secrets.convictionOfDropped : undefined);
 		if (conviction !== undefined)
 			return new SpreadPhase(this.#collected, { kind: "conviction", proposalHash, ...conviction }, undefined);
 		if (!this.#askedHolders) this.#askHolders(out);
@@ -260,7 +275,7 @@ class SpreadPhase implements Phase {
 	/** Who voted has judged the screening; a member that restarted since gets it with the repetition. */
 	ask(peer: PeerId, again: boolean, out: Outbox): void {
 		const { participant, proposed, records } = this.#collected;
-		const screening = again ? participant.screener.screeningOf(proposed.proposal) : undefined;
+		const screening = again ? participant.validator.transcriptOf(proposed.proposal) : undefined;
 		const message = this.#message;
 		if (again) {
 			const evidence = records.evidenceFor(peer);

@@ -9,9 +9,9 @@ import type { Bundle, MessageOf, OpenedPartMessage, Proposed } from "../wire/mes
 import { sharingContext } from "../wire/sessionId.ts";
 import { isAuthentic, statementHash } from "../wire/statements.ts";
 import { type Conviction, listingOf } from "./conviction.ts";
-import { isEdgeSeed, isMaskSecret, isSelfSeed, type Opening } from "./secrets.ts";
+import { isEdgeSeed, isMaskSecret, isSelfSeed, type UnmaskingSecrets } from "./secrets.ts";
 
-export class Disclosure {
+export class SecretCollection {
 	readonly #proposalHash: Uint8Array;
 	readonly #sharing: Sharing;
 	readonly #survivors: ReadonlySet<PeerId>;
@@ -173,7 +173,7 @@ export class Disclosure {
 	wantedFrom(holder: PeerId): PeerId[] {
 		const { graph } = this.#sharing.roster;
 		return this.#missingSecrets().filter((target) => {
-			const index = graph.holderPlace(target, holder) + 1;
+			const index = graph.holderIndex(target, holder) + 1;
 			return index > 0 && !this.#parts.get(target)?.has(index);
 		});
 	}
@@ -193,7 +193,7 @@ export class Disclosure {
 	}
 
 	/** The opening, or what it still lacks. */
-	opening(): Opening | { readonly lacks: string } {
+	opening(): UnmaskingSecrets | { readonly lacks: string } {
 		const { roster, bundles, cohort } = this.#sharing;
 		const { graph } = roster;
 		const secrets = this.#missingSecrets();

@@ -28,17 +28,17 @@ import { type Bundle, bundleSchema, type Proposal } from "../wire/messages.ts";
 import { edgeTag, seedCommitment, sessionId } from "../wire/sessionId.ts";
 
 /** The masks of a dropped member: its mask secret, or the seeds of its edges to survivors. */
-type DroppedOpening =
+type DroppedSecrets =
 	| { readonly maskSecret: Uint8Array }
 	| { readonly edges: readonly { readonly peer: PeerId; readonly seed: Uint8Array }[] };
 
-export interface Opening {
+export interface UnmaskingSecrets {
 	/** Self seeds of the survivors, sorted. */
 	readonly seeds: readonly Uint8Array[];
 	/** For each of U2, sorted, the rest of its leaf in the tree of sharings. */
 	readonly rests: readonly Uint8Array[];
 	/** For each dropped member, sorted: its seed commitment, whose seed stays closed, and its masks. */
-	readonly dropped: readonly { readonly commitment: Uint8Array; readonly masks: DroppedOpening }[];
+	readonly dropped: readonly { readonly commitment: Uint8Array; readonly masks: DroppedSecrets }[];
 	/** The roster and its leaves; empty where no mask secret is opened. */
 	readonly roster: readonly {
 		readonly peer: PeerId;
@@ -70,7 +70,7 @@ const openingSchema = z.strictObject({
 /** Bounds what is read at all; a thousand members' secrets are some 200 kB. */
 const MAX_BYTES = 2 ** 20 + 512 * MAX_COHORT;
 
-export function encodeOpening(graph: CohortGraph, opening: Opening): Uint8Array {
+export function encodeSecrets(graph: CohortGraph, opening: UnmaskingSecrets): Uint8Array {
 	const { roster, dropped } = opening;
 	return encodeCanonical({
 		seeds: Buffer.concat(opening.seeds),
@@ -90,7 +90,7 @@ export function encodeOpening(graph: CohortGraph, opening: Opening): Uint8Array 
 }
 
 /** @throws AlthingError `aggregation.malformed` when the bytes are no opening */
-export function decodeOpening(graph: CohortGraph, encoded: Uint8Array): Opening {
+export function decodeSecrets(graph: CohortGraph, encoded: Uint8Array): UnmaskingSecrets {
 	const malformed = (why: string): AlthingError =>
 		new AlthingError("aggregation.malformed", `The opening is malformed: ${why}.`);
 	const parsed = openingSchema.safeParse(decodeCanonical(encoded, MAX_BYTES));
@@ -151,7 +151,7 @@ export function masksIn(
 	graph: CohortGraph,
 	sidPre: Uint8Array,
 	proposal: Proposal,
-	opening: Opening,
+	opening: UnmaskingSecrets,
 ): MaskRemoval | string {
 	const sid = sessionId(sidPre, proposal.rosterRoot);
 	const survivors = survivorsOf(graph, proposal);
@@ -175,7 +175,7 @@ export function masksIn(
 	const edges: { survivor: PeerId; gone: PeerId; seed: Uint8Array }[] = [];
 	const secrets: { peer: PeerId; secret: Uint8Array; mates: { peer: PeerId; maskKey: Uint8Array }[] }[] = [];
 	for (const [i, peer] of gone.entries()) {
-		const { masks } = opening.dropped[i] as Opening["dropped"][number];
+		const { masks } = opening.dropped[i] as UnmaskingSecrets["dropped"][number];
 		const mates = graph.matesOf(peer).filter((mate) => alive.has(mate) && !apart.has(peer, mate));
 		if ("maskSecret" in masks) {
 			const maskKey = maskKeys.get(peer);
@@ -204,7 +204,7 @@ function sharingLeaves(
 	graph: CohortGraph,
 	sid: Uint8Array,
 	proposal: Proposal,
-	opening: Opening,
+	opening: UnmaskingSecrets,
 ): ReadonlyMap<PeerId, Uint8Array> | string {
 	const cohort = decodeMembers(graph.members, proposal.cohort) ?? [];
 	if (opening.rests.length !== cohort.length) return "it lacks parts of sharings";
@@ -227,7 +227,7 @@ function sharingLeaves(
 function rosterFlaw(
 	graph: CohortGraph,
 	proposal: Proposal,
-	{ dropped, roster }: Opening,
+	{ dropped, roster }: UnmaskingSecrets,
 ): string | undefined {
 	if (!dropped.some(({ masks }) => "maskSecret" in masks)) return undefined;
 	const leaves = new Map(roster.map(({ peer, maskKey, rest }) => [peer, keyedLeaf(maskKey, rest)]));

@@ -1,3 +1,4 @@
+/** Size limits that the message schemas enforce. */
 import { MAX_ELECTORATE } from "../../decision/index.ts";
 
 /** The largest cohort of one session; more are served by several (protocols/aggregation/hierarchy). */
@@ -6,3 +7,8 @@ export const MAX_COHORT = MAX_ELECTORATE;
 export const MAX_COMPLETE_COHORT = 128;
 /** Share holders or masked mates of one member. */
 export const MAX_NEIGHBOURS = 512;
+/**
+ * The number of bounds that a norm proof can be for: the round's bound and seven tighter ones, down to about half of it.
+ * The next round's bound is derived from them (src/techniques/training/robustness/runningBound.ts).
+ */
+export const LENGTH_CLASSES = 8;

@@ -14,9 +14,8 @@ import {
 	SHARE_SALT_BYTES,
 } from "../../../crypto/sharing/verifiableSharing.ts";
 import { decodeMessageOf } from "../../wire.ts";
-import { LENGTH_CLASSES } from "../tasks/normProof.ts";
 import { OWN_COMPUTATIONS, type PublicComputations } from "./computations.ts";
-import { MAX_COHORT, MAX_COMPLETE_COHORT, MAX_NEIGHBOURS } from "./limits.ts";
+import { LENGTH_CLASSES, MAX_COHORT, MAX_COMPLETE_COHORT, MAX_NEIGHBOURS } from "./limits.ts";
 import { canonical, carried } from "./statements.ts";
 
 /** The largest encoded message; vectors travel beside it as blobs. */
@@ -336,9 +335,9 @@ export type Reveal = z.infer<typeof reveal>;
 export type Proposal = z.infer<typeof proposal>;
 export type Proposed = z.infer<typeof proposed>;
 export type Evidence = z.infer<ReturnType<typeof evidenceSchema>>;
-export type ScreenHeader = z.infer<typeof screenHeader>;
-export type ScreenStatement = z.infer<typeof screenStatement>;
-export type Screening = z.infer<typeof screening>;
+export type ValidationHeader = z.infer<typeof screenHeader>;
+export type ValidationStatement = z.infer<typeof screenStatement>;
+export type ValidationTranscript = z.infer<typeof screening>;
 export type Header = z.infer<typeof header>;
 export type OpenedPartMessage = z.infer<typeof openedPart>;
 

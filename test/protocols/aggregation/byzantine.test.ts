@@ -18,7 +18,7 @@ import {
 	valueHash,
 } from "../../../protocols/aggregation/index.ts";
 import { proposalHash } from "../../../protocols/aggregation/proposal.ts";
-import { decodeOpening, encodeOpening } from "../../../protocols/aggregation/unmasking/secrets.ts";
+import { decodeSecrets, encodeSecrets } from "../../../protocols/aggregation/unmasking/secrets.ts";
 import type {
 	Bundle,
 	Complaint,
@@ -289,7 +289,7 @@ describe("a participant", () => {
 		corrupt(cohort, 3, "reveal", ({ reveal: { proposalHash } }) => {
 			const secrets = cohort.peers.map((peer) => heldSecrets(cohort, peer));
 			const { bundles } = decodeMessage(secrets[0]!.records) as MessageOf<"records">;
-			const opening = encodeOpening(cohortGraph(cohort.peers, { graph: "complete" }, hash), {
+			const opening = encodeSecrets(cohortGraph(cohort.peers, { graph: "complete" }, hash), {
 				seeds: secrets.map(({ selfSeed }) => selfSeed),
 				rests: bundles.toSorted((a, b) => (a.author < b.author ? -1 : 1)).map(statementHash),
 				dropped: [],
@@ -573,9 +573,9 @@ describe("a coordinator", () => {
 	test("that opens with a wrong seed is blamed, and the others open the sum without it", () => {
 		const cohort = new CohortSimulation({ minimumSurvivors: 3 });
 		corrupt(cohort, 0, "opening", (_, { blob }) => {
-			const opening = decodeOpening(graphOf(cohort), blob as Uint8Array);
+			const opening = decodeSecrets(graphOf(cohort), blob as Uint8Array);
 			const seeds = opening.seeds.map((seed, i) => (i === 2 ? new Uint8Array(32) : seed));
-			return { blob: encodeOpening(graphOf(cohort), { ...opening, seeds }) };
+			return { blob: encodeSecrets(graphOf(cohort), { ...opening, seeds }) };
 		});
 		cohort.runUntilEnded();
 		for (const i of [1, 2, 3, 4]) expect(blamed(cohort, i)).toEqual(["0 aggregation.bad_opening"]);

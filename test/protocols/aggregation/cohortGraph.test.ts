@@ -158,8 +158,8 @@ test.each<CohortParameters>([SPARSE, { ...SPARSE, holders: 18 }, { graph: "compl
 			expect(graph.isIn(set, member)).toBe(some.includes(member));
 			expect(graph.isIn(new Uint8Array(), member)).toBe(false);
 			for (const other of [...members, "stranger"]) {
-				expect(graph.holderPlace(member, other)).toBe(graph.holdersOf(member).indexOf(other));
-				expect(graph.matePlace(member, other)).toBe(graph.matesOf(member).indexOf(other));
+				expect(graph.holderIndex(member, other)).toBe(graph.holdersOf(member).indexOf(other));
+				expect(graph.mateIndex(member, other)).toBe(graph.matesOf(member).indexOf(other));
 			}
 		}
 	},

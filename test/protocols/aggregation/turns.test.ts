@@ -7,7 +7,7 @@ import {
 	SEALED_SHARE_BYTES,
 	sharingTree,
 } from "../../../crypto/sharing/verifiableSharing.ts";
-import { SealedShares } from "../../../protocols/aggregation/coordinator/encryptedShares.ts";
+import { EncryptedShares } from "../../../protocols/aggregation/coordinator/encryptedShares.ts";
 import { Turns } from "../../../protocols/aggregation/runtime/turns.ts";
 import { CohortSimulation } from "./cohortSimulation.ts";
 
@@ -38,7 +38,7 @@ test("those who are silent are asked again, and hold up nobody", () => {
 });
 
 test("sealed shares come back whole, with the proof of the tree that their dealer signed", () => {
-	const kept = new SealedShares();
+	const kept = new EncryptedShares();
 	const dealt = new Map(
 		members
 			.slice(0, 9)

@@ -1,7 +1,7 @@
 /** Jobs whose inputs are screened: an offender is out for good, a bad sum is not applied, a crash loses nothing. */
 import { expect, test } from "vitest";
 import type { ScreeningRules } from "../../../protocols/aggregation/inputValidation/outcome.ts";
-import type { ScreenStatement } from "../../../protocols/aggregation/wire/messages.ts";
+import type { ValidationStatement } from "../../../protocols/aggregation/wire/messages.ts";
 import { signStatement } from "../../../protocols/aggregation/wire/statements.ts";
 import { drawnBeacon, JobSimulation, type JobSimulationOptions } from "./jobSimulation.ts";
 
@@ -77,7 +77,7 @@ test("a sum that rests on a lie is void, and its author out of the rounds that f
 	const job = screenedJob({}, TELLING);
 	job.rewrite(OFFENDER, "statement", ({ statement: { signature: _, author: __, ...fields } }) => {
 		const self = fields.self.map((byte, i) => (i === 0 ? byte ^ 1 : byte));
-		const statement = signStatement<ScreenStatement>(job.keys[OFFENDER]!, { ...fields, self });
+		const statement = signStatement<ValidationStatement>(job.keys[OFFENDER]!, { ...fields, self });
 		return { kind: "statement", statement };
 	});
 	job.run();

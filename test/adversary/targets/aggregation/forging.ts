@@ -4,7 +4,7 @@ import type { SigningKey } from "../../../../crypto/primitives/identity.ts";
 import { sharingTree } from "../../../../crypto/sharing/verifiableSharing.ts";
 import { shareSetHashOf } from "../../../../protocols/aggregation/cohort/cohort.ts";
 import { valueHash } from "../../../../protocols/aggregation/index.ts";
-import { screeningHash } from "../../../../protocols/aggregation/inputValidation/evaluation.ts";
+import { transcriptHash } from "../../../../protocols/aggregation/inputValidation/transcript.ts";
 import { proposalHash } from "../../../../protocols/aggregation/proposal.ts";
 import { signStatement } from "../../../../protocols/decision/index.ts";
 import {
@@ -36,7 +36,7 @@ export function withFittingHashes(changed: CohortMessage, original: CohortMessag
 		if (!isSame(proposed.origin, original.proposed.origin)) return changed;
 		const isOther = screening !== undefined && !isSame(screening, original.screening);
 		const proposal = isOther
-			? { ...proposed.proposal, screening: screeningHash(screening) }
+			? { ...proposed.proposal, screening: transcriptHash(screening) }
 			: proposed.proposal;
 		const origin = { ...proposed.origin, proposalHash: proposalHash(proposed.origin.sidPre, proposal) };
 		return { ...changed, proposed: { proposal, origin } };

@@ -5,15 +5,15 @@ import { packRing } from "../../../../crypto/masking/ringPacking.ts";
 import { rosterOf, type Sharing } from "../../../../protocols/aggregation/cohort/cohort.ts";
 import { cohortGraph } from "../../../../protocols/aggregation/cohort/cohortGraph.ts";
 import type { AggregationTaskResult } from "../../../../protocols/aggregation/index.ts";
+import { outcomeOf } from "../../../../protocols/aggregation/inputValidation/afterUnmasking.ts";
+import { evaluate } from "../../../../protocols/aggregation/inputValidation/evaluation.ts";
+import type { ScreeningRules } from "../../../../protocols/aggregation/inputValidation/outcome.ts";
+import { ProofCache } from "../../../../protocols/aggregation/inputValidation/proofCache.ts";
 import {
-	type Bench,
 	basisOf,
 	commitmentOf,
-	judge,
-	outcomeOf,
-} from "../../../../protocols/aggregation/inputValidation/evaluation.ts";
-import type { ScreeningRules } from "../../../../protocols/aggregation/inputValidation/outcome.ts";
-import { CheckedNorms } from "../../../../protocols/aggregation/inputValidation/proofCache.ts";
+	type ValidationScope,
+} from "../../../../protocols/aggregation/inputValidation/transcript.ts";
 import type { Advert, Bundle, MessageOf } from "../../../../protocols/aggregation/wire/messages.ts";
 import { type CohortOptions, CohortSimulation } from "../cohortSimulation.ts";
 import { blamed, corrupt, reproposed } from "../corruption.ts";
@@ -79,20 +79,20 @@ describe("a value that is missing", () => {
 		const { screening, proposed: signed } = proposed!;
 		const graph = cohortGraph(cohort.peers, { graph: "complete" }, new Uint8Array(32));
 		const { roster } = rosterOf(adverts, graph, signed.origin.sidPre, 3);
-		const bench: Bench = {
+		const bench: ValidationScope = {
 			sharing: { roster, cohort: cohort.peers, bundles, shareSetHash: screening!.metas[0]!.shareSetHash },
 			rules: { ...RULES, ...rules },
 			members: cohort.peers,
 			length: LENGTH,
 			modulusBits: 24,
-			norms: new CheckedNorms(),
+			norms: new ProofCache(),
 		};
 		return { bench, screening: screening!, proposal: signed.proposal };
 	}
 
 	test("from the opening voids the sum and convicts no survivor, whereas a different one does", () => {
 		const { bench, screening, proposal } = session(withReputation(4));
-		const verdict = judge(bench, screening);
+		const verdict = evaluate(bench, screening);
 		const zeros = packRing(new Uint32Array(16), 24);
 		const survivorOffences = (self: ReadonlyMap<string, Uint8Array>) => {
 			const opened = { self, dropped: new Map(), sum: zeros, sumNorm: 0 };
@@ -107,7 +107,7 @@ describe("a value that is missing", () => {
 	test("from the check of a proof neither passes nor convicts its author", () => {
 		const { bench, screening } = session({});
 		expect(screening.statements).toHaveLength(3);
-		expect(judge(bench, screening)).toMatchObject({ passed: [], offenders: [] });
+		expect(evaluate(bench, screening)).toMatchObject({ passed: [], offenders: [] });
 	});
 });
 

@@ -17,7 +17,7 @@ import {
 	type InputMeta,
 	MAX_DISPUTES,
 	MAX_MESSAGE_BYTES,
-	type ScreenStatement,
+	type ValidationStatement,
 } from "../../../../protocols/aggregation/wire/messages.ts";
 import { vectorHash } from "../../../../protocols/aggregation/wire/sessionId.ts";
 import { seededRandomForTests } from "../../../../testnet/simulate/seededRandom.ts";
@@ -109,7 +109,7 @@ function falseProof(task: Extract<AggregationTask, { kind: "proveNorm" }>, lie: 
 function restate(
 	cohort: CohortSimulation,
 	index: number,
-	change: (statement: ScreenStatement) => Partial<ScreenStatement>,
+	change: (statement: ValidationStatement) => Partial<ValidationStatement>,
 ): void {
 	corrupt(cohort, index, "statement", (message) => {
 		const statement = resign(cohort.keys[index], { ...message.statement, ...change(message.statement) });
@@ -451,7 +451,7 @@ test("a proposal with the proofs of as many as may be screened fits into a messa
 	const metas = peers.map((author): InputMeta => {
 		return { kind: "input", author, sid: hash, shareSetHash: hash, inputHash: hash, signature };
 	});
-	const statements = peers.map((author): ScreenStatement => {
+	const statements = peers.map((author): ValidationStatement => {
 		const masks = { self: hash, mates: peers.slice(1).map(() => hash) };
 		const proof = { lengthClass: 7, proof: new Uint8Array(SHORT_VECTOR_PROOF_BYTES) };
 		const input = new Uint8Array(4 * 16);

@@ -4,7 +4,7 @@ import { packRing, unpackRing } from "../../../../crypto/masking/ringPacking.ts"
 import { SIGN_PROJECTIONS } from "../../../../crypto/masking/signProjection.ts";
 import { DIRECTION_LENGTH } from "../../../../protocols/aggregation/inputValidation/outcome.ts";
 import { leftOutByReputation } from "../../../../protocols/aggregation/inputValidation/reputation.ts";
-import type { ScreenStatement } from "../../../../protocols/aggregation/wire/messages.ts";
+import type { ValidationStatement } from "../../../../protocols/aggregation/wire/messages.ts";
 import { signStatement } from "../../../../protocols/aggregation/wire/statements.ts";
 import { seededRandomForTests } from "../../../../testnet/simulate/seededRandom.ts";
 import { CohortSimulation } from "../cohortSimulation.ts";
@@ -84,13 +84,13 @@ function cohortWith(
 function restate(
 	cohort: CohortSimulation,
 	index: number,
-	change: (statement: ScreenStatement) => Partial<ScreenStatement>,
+	change: (statement: ValidationStatement) => Partial<ValidationStatement>,
 ): void {
 	cohort.simulation.intercept((envelope) => {
 		const { from, message } = envelope;
 		if (from !== cohort.peer(index) || message.kind !== "statement") return undefined;
 		const { signature: _, author: __, ...fields } = { ...message.statement, ...change(message.statement) };
-		const statement = signStatement<ScreenStatement>(cohort.keys[index]!, fields);
+		const statement = signStatement<ValidationStatement>(cohort.keys[index]!, fields);
 		return [{ ...envelope, message: { ...message, statement } }];
 	});
 }

@@ -1,0 +1,76 @@
+/**
+ * The checks that are possible only after unmasking: stated masks against the revealed seeds, stated inputs against the
+ * masked sum, and the exact norm of the sum.
+ */
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
+import { packRing, unpackRing } from "../../../crypto/masking/ringPacking.ts";
+import type { PeerId } from "../../contract.ts";
+import { droppedOf, survivorsOf } from "../proposal.ts";
+import type { Proposal, ValidationTranscript } from "../wire/messages.ts";
+import { type Evaluation, sortedOffenders } from "./evaluation.ts";
+import type { Offence, ValidationOutcome } from "./outcome.ts";
+import { projectionsOf } from "./reputation.ts";
+import { matesOf, statedMask, type ValidationScope } from "./transcript.ts";
+
+/** Projections of what the certificate opened: of self masks by survivor, of masks towards members that dropped out. */
+export interface RevealedMasks {
+	readonly self: ReadonlyMap<PeerId, Uint8Array>;
+	/** By `${survivor} ${dropped}`. */
+	readonly dropped: ReadonlyMap<string, Uint8Array>;
+	/** Of the masked sum. */
+	readonly sum: Uint8Array;
+	/** L2 norm of the opened sum over the screened coordinates, as centred residues. */
+	readonly sumNorm: number;
+}
+
+/** The outcome once the sum is opened: the same for everybody that has it. */
+export function outcomeOf(
+	scope: ValidationScope,
+	proposal: Proposal,
+	screening: ValidationTranscript,
+	evaluation: Evaluation,
+	opened: RevealedMasks,
+): ValidationOutcome {
+	const { sharing, modulusBits, rules } = scope;
+	const { graph } = sharing.roster;
+	const survivors = survivorsOf(graph, proposal);
+	const dropped = new Set(droppedOf(graph, proposal));
+	const offences = new Map(evaluation.offenders.map(({ peer, offence }) => [peer, offence]));
+	const count = projectionsOf(rules);
+	const total = new Uint32Array(count);
+	let sound = true;
+	const blame = (peer: PeerId, offence: Offence) => {
+		offences.set(peer, offence);
+		sound = false;
+	};
+	// A mask that the opening lacks is still in the sum, which is unusable then; it is no evidence against the survivor.
+	const compare = (author: PeerId, offence: Offence, claim?: Uint8Array, truth?: Uint8Array) => {
+		if (claim === undefined || truth === undefined) sound = false;
+		else if (!equalBytes(claim, truth)) blame(author, offence);
+	};
+	for (const statement of screening.statements) {
+		const { author, self, input } = statement;
+		if (!survivors.includes(author)) continue;
+		compare(author, "wrong_self_mask", self, opened.self.get(author));
+		for (const gone of matesOf(sharing, author).keys()) {
+			if (!dropped.has(gone)) continue;
+			const truth = opened.dropped.get(`${author} ${gone}`);
+			compare(author, "wrong_mask", statedMask(sharing, statement, gone), truth);
+		}
+		for (const [k, value] of unpackRing(input, modulusBits, count).entries())
+			total[k] = (total[k] as number) + value;
+	}
+	// What was stated of masked inputs adds up to what the masked sum has, or the proposer, who holds them, has let a
+	// false statement pass.
+	if (!equalBytes(packRing(total, modulusBits), opened.sum)) blame(proposal.proposer, "wrong_input");
+	// The projections are a filter; this check is exact. Inputs within the bound have a sum within their bounds together.
+	if (opened.sumNorm > survivors.length * rules.normBound) sound = false;
+	const norms = survivors.map((survivor) => evaluation.norms.get(survivor) ?? 0);
+	const { alignments, leftOut } = evaluation;
+	return {
+		sound,
+		offenders: sortedOffenders(offences),
+		norms,
+		...(rules.reputation === undefined ? {} : { alignments, leftOut }),
+	};
+}

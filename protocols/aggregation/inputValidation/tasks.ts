@@ -1,0 +1,80 @@
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../contract.ts";
+import type { Sharing } from "../cohort/cohort.ts";
+import type { AggregationTask } from "../tasks/tasks.ts";
+import type { ValidationStatement } from "../wire/messages.ts";
+import { lengthClassesOf, tellsProjections } from "./outcome.ts";
+import { type Basis, DOMAIN, matesOf, type ValidationScope } from "./transcript.ts";
+
+/** The work of projecting vectors, and the masks that keys expand to, on a basis. */
+export function signsTask(
+	{ rules, length, modulusBits }: ValidationScope,
+	{ seed, hash }: Basis,
+	vectors: readonly Uint8Array[],
+	keys: readonly Uint8Array[],
+): Extract<AggregationTask, { kind: "signs" }> {
+	return {
+		kind: "signs",
+		seed,
+		direction: rules.reputation?.direction && {
+			seed: hashFields(`${DOMAIN}/direction`, hash),
+			values: rules.reputation.direction,
+		},
+		coordinates: rules.coordinates,
+		vectors,
+		keys,
+		...(tellsProjections(rules) ? {} : { committedOver: hash }),
+		length,
+		modulusBits,
+	};
+}
+
+/** The work of stating the projections of a masked input with a proof of its norm. @param masks the self mask, then the mates' */
+export function proofTask(
+	{ sharing, rules, length, modulusBits }: ValidationScope,
+	{ seed, hash }: Basis,
+	author: PeerId,
+	packed: Uint8Array,
+	keys: readonly Uint8Array[],
+): AggregationTask {
+	const signs = maskSigns(sharing, author);
+	return {
+		kind: "proveNorm",
+		author,
+		basis: hash,
+		normBound: rules.normBound,
+		lengthClasses: lengthClassesOf(rules),
+		seed,
+		coordinates: rules.coordinates,
+		packed,
+		masks: keys.map((key, i) => ({ key, sign: signs[i] as 1 | -1 })),
+		length,
+		modulusBits,
+	};
+}
+
+/** The work of checking the proofs in statements. */
+export function verificationTask(
+	{ sharing, rules, length, modulusBits }: ValidationScope,
+	statements: readonly ValidationStatement[],
+): AggregationTask {
+	const { normBound } = rules;
+	return {
+		kind: "verifyNorms",
+		normBound,
+		statements: statements.map(
+			({ author, commitment: basis, input, self, mates, lengthClass = 0, proof }) => {
+				const signs = maskSigns(sharing, author);
+				const masks = [self, ...mates].map((one, i) => ({ commitment: one, sign: signs[i] as 1 | -1 }));
+				return { author, basis, input, masks, lengthClass, proof: proof ?? new Uint8Array() };
+			},
+		),
+		length,
+		modulusBits,
+	};
+}
+
+/** Whether an author added its self mask, and each mate's, to its input, or took it away. */
+function maskSigns(sharing: Sharing, author: PeerId): (1 | -1)[] {
+	return [1, ...Array.from(matesOf(sharing, author).keys(), (mate) => (author < mate ? 1 : -1))];
+}

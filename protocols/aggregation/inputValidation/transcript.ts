@@ -1,0 +1,149 @@
+/**
+ * The validation transcript: the signed inputs, nonce and statements that a proposal refers to by hash. This file derives
+ * the projection rows from it and checks that it is well formed.
+ */
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
+import { isPacked, type ModulusBits } from "../../../crypto/masking/ringPacking.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { ELEMENT_BYTES } from "../../../crypto/primitives/ristretto255.ts";
+import { SHORT_VECTOR_PROOF_BYTES } from "../../../crypto/proofs/shortVectorProof.ts";
+import type { PeerId } from "../../contract.ts";
+import { maskMates, type Sharing } from "../cohort/cohort.ts";
+import { isEdgeSeed } from "../unmasking/secrets.ts";
+import type { ValidationStatement, ValidationTranscript } from "../wire/messages.ts";
+import { canonical, isAuthentic } from "../wire/statements.ts";
+import { lengthClassesOf, type ScreeningRules, tellsProjections } from "./outcome.ts";
+import type { ProofCache } from "./proofCache.ts";
+import { projectionsOf } from "./reputation.ts";
+
+export const DOMAIN = "althing/screening/1";
+
+/** Whom each member of U2 is masked against, and in which place it states the mask. */
+const graphs = new WeakMap<Sharing, ReadonlyMap<PeerId, ReadonlyMap<PeerId, number>>>();
+
+export function matesOf(sharing: Sharing, member: PeerId): ReadonlyMap<PeerId, number> {
+	let graph = graphs.get(sharing);
+	if (graph === undefined) {
+		graph = new Map(
+			sharing.cohort.map((u) => [u, new Map(maskMates(sharing, u).map((mate, place) => [mate, place]))]),
+		);
+		graphs.set(sharing, graph);
+	}
+	return graph.get(member) ?? new Map();
+}
+
+/**
+ * The hash that the projections are drawn from. It binds every masked input, and the nonce that the coordinator drew
+ * when they were fixed: without it, the last member to send could try inputs until it gets rows that suit it.
+ */
+export function commitmentOf(
+	sharing: Sharing,
+	{ metas, nonce }: Pick<ValidationTranscript, "metas" | "nonce">,
+): Uint8Array {
+	return hashFields(
+		`${DOMAIN}/commitment`,
+		sharing.roster.sid,
+		sharing.shareSetHash,
+		...metas.map((meta) => canonical(meta)),
+		...(nonce === undefined ? [] : [nonce]),
+	);
+}
+
+/** The public rows that everybody's statement is about. */
+export interface Basis {
+	/** What they are drawn from; statements name it. */
+	readonly hash: Uint8Array;
+	readonly seed: Uint8Array;
+}
+
+/** The rows of a screening. */
+export function basisOf(commitment: Uint8Array): Basis {
+	return { hash: commitment, seed: hashFields(`${DOMAIN}/signs`, commitment) };
+}
+
+export function transcriptHash(screening: ValidationTranscript): Uint8Array {
+	return hashFields(`${DOMAIN}/screening`, canonical(screening));
+}
+
+/** What one session's screening is judged by. */
+export interface ValidationScope {
+	readonly sharing: Sharing;
+	readonly rules: ScreeningRules;
+	/** Everybody who votes; a reputation has a score of each. */
+	readonly members: readonly PeerId[];
+	readonly length: number;
+	readonly modulusBits: ModulusBits;
+	/** Whose proofs hold, where no projections are told. */
+	readonly norms: ProofCache;
+}
+
+/** Checks the metas that a screening is about; returns what is wrong, or undefined. */
+export function metasFlaw(
+	{ roster, cohort, shareSetHash }: Sharing,
+	metas: ValidationTranscript["metas"],
+): string | undefined {
+	for (const [i, meta] of metas.entries()) {
+		if (i > 0 && (metas[i - 1] as { author: PeerId }).author >= meta.author)
+			return "its inputs are not sorted";
+		if (!cohort.includes(meta.author)) return `${meta.author} has no place in it`;
+		if (!equalBytes(meta.sid, roster.sid) || !equalBytes(meta.shareSetHash, shareSetHash))
+			return `the input of ${meta.author} was made for another session or share set`;
+		if (!isAuthentic(meta)) return `the input of ${meta.author} is not signed by it`;
+	}
+	return undefined;
+}
+
+/** Checks a statement by itself; returns what is wrong, or undefined. */
+export function statementFlaw(
+	{ sharing, modulusBits, rules }: Pick<ValidationScope, "sharing" | "modulusBits" | "rules">,
+	basis: Uint8Array,
+	statement: ValidationStatement,
+): string | undefined {
+	const { author, input, self, mates, lengthClass, proof } = statement;
+	if (!equalBytes(statement.sid, sharing.roster.sid)) return "it belongs to another session";
+	if (!equalBytes(statement.commitment, basis)) return "it is about other inputs";
+	const told = tellsProjections(rules);
+	const packed = (bytes: Uint8Array) => isPacked(bytes, modulusBits, projectionsOf(rules));
+	const sound = told ? packed : ({ length }: Uint8Array) => length === ELEMENT_BYTES;
+	const expected = matesOf(sharing, author).size;
+	if (mates.length !== expected || !packed(input) || ![self, ...mates].every(sound))
+		return "it has a wrong size";
+	if (told !== (proof === undefined) || told !== (lengthClass === undefined))
+		return told ? "it has a proof that nobody asked for" : "it has no proof";
+	if (lengthClass !== undefined && lengthClass >= lengthClassesOf(rules))
+		return "its proof is for another bound";
+	if (proof !== undefined && ![0, SHORT_VECTOR_PROOF_BYTES].includes(proof.length))
+		return "its proof has a wrong size";
+	if (!isAuthentic(statement)) return "it is not signed by its author";
+	return undefined;
+}
+
+/** Checks the form of a screening: what any coordinator can and must get right. Returns what is wrong, or undefined. */
+export function transcriptFlaw(scope: ValidationScope, screening: ValidationTranscript): string | undefined {
+	const { sharing } = scope;
+	const { metas, statements, edges } = screening;
+	const flaw = metasFlaw(sharing, metas);
+	if (flaw !== undefined) return flaw;
+	const basis = basisOf(commitmentOf(sharing, screening));
+	for (const [i, statement] of statements.entries()) {
+		if (i > 0 && (statements[i - 1] as ValidationStatement).author >= statement.author)
+			return "its statements are not sorted";
+		if (!metas.some(({ author }) => author === statement.author))
+			return `${statement.author} states something about no input`;
+		const wrong = statementFlaw(scope, basis.hash, statement);
+		if (wrong !== undefined) return `the statement of ${statement.author} is refused: ${wrong}`;
+	}
+	const wrongEdge = edges.find(({ low, high, seed }) => low >= high || !isEdgeSeed(sharing, low, high, seed));
+	return wrongEdge === undefined
+		? undefined
+		: `the seed between ${wrongEdge.low} and ${wrongEdge.high} is not the tagged one`;
+}
+
+/** What a statement says of the mask with a mate. */
+export function statedMask(
+	sharing: Sharing,
+	statement: ValidationStatement,
+	mate: PeerId,
+): Uint8Array | undefined {
+	return statement.mates[matesOf(sharing, statement.author).get(mate) ?? -1];
+}
