@@ -17,13 +17,3 @@ export const REVEALED_PROJECTIONS = SIGN_PROJECTIONS + 1;
 
 /** The minimum length of an update without noise in a job with `reputation`. */
 export const MIN_PROJECTED_COORDINATES = COORDINATES_PER_PROJECTION * MAX_SCREENINGS * REVEALED_PROJECTIONS;
-
-/** The minimum length of an update without noise for input validation with these rules. */
-export function leastScreenedCoordinates(rules: {
-	readonly reputation: boolean;
-	readonly compared: number;
-}): number {
-	const { reputation, compared } = rules;
-	if (!reputation && compared === 0) return 0;
-	return COORDINATES_PER_PROJECTION * MAX_SCREENINGS * (SIGN_PROJECTIONS + Number(reputation) + compared);
-}
