@@ -5,7 +5,7 @@ import type { StatedItem } from "../src/audit/statedDisclosure.ts";
 import { stateDisclosure } from "../src/catalog/disclosureText.ts";
 import { checkAnyJob, parseAnyJob, resolveSpecification } from "../src/catalog/specification.ts";
 import { catalog } from "../src/data/catalog.ts";
-import type { Specification } from "../src/jobs/technique.ts";
+import type { Specification } from "../src/jobs/specification.ts";
 
 const JOBS = join(import.meta.dirname, "../configs/jobs");
 

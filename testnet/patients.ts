@@ -7,7 +7,7 @@ import type { JsonObject } from "../node/api/services.ts";
 import { loadCatalogDataset } from "../node/data/catalogRecords.ts";
 import { catalog } from "../src/data/catalog.ts";
 import { seededRandomForTests } from "../src/data/testnetPartition.ts";
-import type { Specification } from "../src/jobs/technique.ts";
+import type { Specification } from "../src/jobs/specification.ts";
 import { DATA_FOLDER, type RecordFile } from "./dataSlices.ts";
 
 export const PATIENTS = "patients";

@@ -10,7 +10,7 @@ import { rulesSchema } from "../protocols/federation/charter/rules.ts";
 import { type Charter, corruptionOf } from "../protocols/federation/index.ts";
 import type { ResolvedSpecification } from "../src/catalog/specification.ts";
 import { traitsOf } from "../src/catalog/techniques.ts";
-import type { JobTraits } from "../src/jobs/technique.ts";
+import type { JobTraits } from "../src/jobs/traits.ts";
 import type { RobustnessChoice } from "../src/techniques/training/robustness/robustnessChoice.ts";
 import { planJob } from "../test/src/catalog/jobPlan.ts";
 import { MAX_NODES, MIN_NODES } from "./options.ts";

@@ -8,7 +8,7 @@ import { checkAnyJob, resolveSpecification } from "../../src/catalog/specificati
 import { gather } from "../../src/data/dataset.ts";
 import { columnsOf } from "../../src/data/features/featureColumns.ts";
 import { cpuSecondsOf, type Effort, type Link, secondsOf } from "../../src/jobs/effort.ts";
-import type { LocalJob } from "../../src/jobs/technique.ts";
+import type { LocalJob } from "../../src/jobs/localJob.ts";
 import { garbledProgramOf } from "../../src/techniques/mpc/garbled/plan.ts";
 import { partyHost, planMpc } from "../../src/techniques/mpc/plan.ts";
 import { rehearse } from "../../src/techniques/mpc/rehearsal.ts";

@@ -8,7 +8,7 @@ import { randomBytes } from "../../crypto/primitives/random.ts";
 import { TAG_BYTES, tagsOf } from "../../crypto/psi/commonTags.ts";
 import { POINT_BYTES } from "../../crypto/psi/x25519Points.ts";
 import { CHUNK_KEYS } from "../../protocols/psi/index.ts";
-import type { LocalJob } from "../../src/jobs/technique.ts";
+import type { LocalJob } from "../../src/jobs/localJob.ts";
 import { ChunkFile } from "../../src/techniques/psi/lists/chunkFile.ts";
 import { type CommonRecords, writeCommonRecords } from "../../src/techniques/psi/lists/commonRecords.ts";
 import { hashesFrom, type KeyHashing, listKeys } from "../../src/techniques/psi/lists/keyList.ts";

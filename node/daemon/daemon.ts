@@ -10,6 +10,8 @@ import { DEFAULT_TIMING } from "../../protocols/aggregation/index.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import { WARM_BYTES } from "../../src/jobs/jobCache.ts";
 import { protocolRounds } from "../../src/techniques/training/evaluation/evaluationBudget.ts";
+import { networkJobOf } from "../../src/techniques/training/plan/opaque.ts";
+import { treeJobOf } from "../../src/techniques/trees/job/opaque.ts";
 import { createForecastThread, type ForecastThread } from "../analysis/evaluation/forecasts.ts";
 import { Privacy } from "../analysis/privacy/privacyService.ts";
 import { Tunings } from "../analysis/tuning/tunings.ts";
@@ -573,8 +575,8 @@ class Daemon {
 			},
 			onRound: async (job, { round, commonMetrics, stateHash, resultHash }) => {
 				const { model, promise, personalizes } = traitsOf(job.spec);
-				if (model === undefined) return;
-				const { spec } = model;
+				const spec = networkJobOf(model) ?? treeJobOf(model);
+				if (spec === undefined) return;
 				await models.record({
 					jobId: job.jobId,
 					name: spec.name,

@@ -1,4 +1,5 @@
 /** The data sets an organization has registered: where they lie, how they are described, their secret split key. */
+
 import { resolve } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
@@ -10,7 +11,8 @@ import { type DatasetSchema, datasetSchemaShape } from "../../src/data/schema.ts
 import type { SplitDataset } from "../../src/data/split/partition.ts";
 import { isLegacySplit } from "../../src/data/split/split.ts";
 import { type DataSummary, doubtful } from "../../src/data/survey/recordSurvey.ts";
-import type { Passes } from "../../src/jobs/technique.ts";
+import type { Passes } from "../../src/jobs/passes.ts";
+import { isRoundPasses } from "../../src/techniques/training/plan/opaque.ts";
 import type { AuditLog } from "../api/compliance/auditLog.ts";
 import type { CallContext, DataService, Dataset, DatasetDetail } from "../api/services.ts";
 import type { Collection, Store } from "../store/index.ts";
@@ -382,7 +384,7 @@ export class Datasets implements DataService {
 		const trainer = trainerOf(dataset);
 		if (trainer !== undefined) {
 			const refusal = (passes: Passes) =>
-				passes.kind === "rounds"
+				isRoundPasses(passes)
 					? this.attachedJobs.refusal(trainer, passes)
 					: new AlthingError(
 							"data.cannot_stream",

@@ -2,8 +2,8 @@
 import { AlthingError } from "../../crypto/error.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { isSameShape } from "../../src/jobs/describedRecords.ts";
+import type { ModelName } from "../../src/jobs/traits.ts";
 import type { PortableModel } from "../../src/techniques/evaluation/predictor.ts";
-import type { ModelName } from "../../src/techniques/evaluation/request.ts";
 import { isReleased, type LoadedModel, type RecordedModels } from "./recordedModels.ts";
 import { factsOf } from "./records.ts";
 

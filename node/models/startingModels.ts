@@ -4,10 +4,11 @@
  * again after a restart begins with them.
  */
 import { z } from "zod";
+import type { StartingModel } from "../../src/jobs/traits.ts";
 import type { TrainedModel } from "../../src/learning/formats/trainedModel.ts";
 import { float32AsBytes } from "../../src/learning/littleEndian.ts";
 import { parameterCount } from "../../src/learning/model.ts";
-import { type StartingModel, trainableModel } from "../../src/techniques/training/job/startingModel.ts";
+import { trainableModel } from "../../src/techniques/training/job/startingModel.ts";
 import type { ImportedModel, JsonObject } from "../api/services.ts";
 import type { Collection, Store } from "../store/index.ts";
 

@@ -4,7 +4,7 @@
  */
 import { AlthingError } from "../../crypto/error.ts";
 import type { OpenJob } from "../../src/catalog/protocolChoice.ts";
-import type { LocalJob } from "../../src/jobs/technique.ts";
+import type { LocalJob } from "../../src/jobs/localJob.ts";
 import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import { type ModelChoice, namedTrainerSchema } from "../../src/techniques/training/job/modelChoice.ts";
 import { NO_ANSWER, protectsRecords } from "../../src/techniques/training/local/attachedTrainer.ts";

@@ -1,7 +1,7 @@
 /** The thread of a job whose model the organization's own process trains: it may wait for that process for hours. */
 import type { MessagePort } from "node:worker_threads";
 import { JobCache, WARM_BYTES } from "../../src/jobs/jobCache.ts";
-import type { LocalJob, LocalOutcome } from "../../src/jobs/technique.ts";
+import type { LocalJob, LocalOutcome } from "../../src/jobs/localJob.ts";
 import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import { AttachedTrainer } from "../../src/techniques/training/local/attachedTrainer.ts";
 import type { TrainingPlan } from "../../src/techniques/training/plan/plan.ts";

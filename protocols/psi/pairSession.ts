@@ -6,7 +6,7 @@ import { equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { hashFields } from "../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
-import { MAX_EXCHANGES } from "../../src/techniques/psi/restarts.ts";
+import { MAX_EXCHANGES } from "../../src/jobs/traits.ts";
 import type { Machine } from "../contract.ts";
 import { EffectCollector } from "../effects.ts";
 import type {

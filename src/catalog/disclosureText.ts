@@ -2,7 +2,7 @@
 
 import { EXACT_TEXT, type StatedDisclosure, type StatedItem } from "../audit/statedDisclosure.ts";
 import type { Audience, DisclosedItem, Protection } from "../jobs/disclosure.ts";
-import type { Specification } from "../jobs/technique.ts";
+import type { Specification } from "../jobs/specification.ts";
 import { keysQueriedOf } from "./keysQueried.ts";
 import { disclosureOf } from "./techniques.ts";
 

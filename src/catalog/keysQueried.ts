@@ -1,5 +1,5 @@
 /** How many keys a job lets other organizations test against one organization's records. */
-import type { Specification } from "../jobs/technique.ts";
+import type { Specification } from "../jobs/specification.ts";
 import { traitsOf } from "./techniques.ts";
 
 /**

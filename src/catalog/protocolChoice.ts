@@ -1,11 +1,13 @@
-/** Which protocol a job takes where several could carry it out: all are estimated, and the quickest one is chosen. */
+/**
+ * Chooses among the protocols that can run a job: it estimates the time of each one and picks the fastest.
+ */
 import { z } from "zod";
 import { AlthingError } from "../../crypto/error.ts";
 import type { DatasetSchema } from "../data/schema.ts";
 import { type Effort, type Link, secondsOf } from "../jobs/effort.ts";
 import type { Participation } from "../jobs/participation.ts";
-import { readSpecification } from "../jobs/specificationText.ts";
-import type { Specification } from "../jobs/technique.ts";
+import type { Specification } from "../jobs/specification.ts";
+import { readSpecification } from "../jobs/specification.ts";
 import { namedTrainerSchema } from "../techniques/training/job/modelChoice.ts";
 import { ALL_TECHNIQUES } from "./allTechniques.ts";
 import {
@@ -17,29 +19,35 @@ import {
 } from "./specification.ts";
 import { techniqueOf } from "./techniques.ts";
 
-/** Under `protocol` in a job file: whoever proposes the job chooses, and the proposal has the protocol's name. */
+/**
+ * The value of `protocol` that leaves the choice to the submitting node. The proposal names the chosen
+ * protocol.
+ */
 export const AUTOMATIC = "automatic";
 
-/** A job that may have no protocol yet, and no more of its trainer than the name. */
+/** A job whose protocol may still be `automatic`, and whose trainer may be given by name only. */
 export type OpenJob = Readonly<Record<string, unknown>>;
 
-/** Of the job and who takes part: what estimates depend on. */
+/** The facts about the participants and the network on which estimates depend. */
 export interface Circumstances {
 	readonly who: Participation;
 	readonly link: Link;
-	/** Of the largest organization, as far as it is known. */
+	/** The size of the largest dataset, as far as it is known. */
 	readonly records: number;
-	/** This organization's description of the data set. */
+	/** This organization's schema of the dataset. */
 	readonly description: DatasetSchema | undefined;
 }
 
 export type ProtocolEstimate = { readonly protocol: string } & (
 	| (Effort & { readonly seconds: number })
-	/** Why it cannot carry out the job. */
+	/** Why the protocol cannot run the job. */
 	| { readonly refused: string }
 );
 
-/** What its file says, or means by saying nothing; undefined for techniques with one protocol, and for what is no job. */
+/**
+ * Returns the job's protocol or its technique's default. Undefined if the technique is unknown or has only
+ * one protocol.
+ */
 export function protocolOf(job: OpenJob): unknown {
 	return job.protocol ?? ALL_TECHNIQUES.find(({ name }) => name === job.technique)?.protocols?.whenAbsent;
 }
@@ -49,7 +57,7 @@ type Candidate = { readonly protocol: string } & (
 	| { readonly spec?: undefined; readonly refused: string }
 );
 
-/** The job under each protocol of its technique, or why there is none. */
+/** Yields the job under each protocol of its technique, or the reason why that protocol cannot run it. */
 function* candidates(job: OpenJob, { who, description }: Circumstances): Generator<Candidate> {
 	for (const protocol of techniqueOf(job as unknown as Specification).protocols?.names ?? [])
 		try {
@@ -70,8 +78,9 @@ function underProtocol(job: OpenJob, protocol: string, description: DatasetSchem
 }
 
 /**
- * The job under the first protocol that can read it and is for so many: what the charter says of it holds for all of them.
- * @throws AlthingError `job.one_protocol`, and for jobs that no protocol can take `job.invalid`
+ * Resolves the job under the first protocol that accepts it with this many participants. The charter's rules
+ * do not depend on which protocol that is.
+ * @throws AlthingError `job.one_protocol`, or `job.invalid` if no protocol accepts the job
  */
 export function anyReading(
 	job: OpenJob,
@@ -85,14 +94,14 @@ export function anyReading(
 	});
 }
 
-/** In place of what the node fills in that proposes the job. */
+/** A placeholder for the hashes that the submitting node fills in. */
 const HASH = "0".repeat(64);
 const ANY_TRAINER = { code: HASH, base: HASH, start: HASH, layout: [["any", [1]]] };
 
 /**
- * A job's file, which may leave the choice of its protocol, and the facts of its trainer, to the node that proposes it.
- * @param onNote is told what the job is proposed as, where it asks for something that has been replaced
- * @throws AlthingError `job.invalid_file` naming file, line, column and key, `job.invalid`
+ * Parses a job file that may leave its protocol and the details of its trainer to the submitting node.
+ * @param onNote receives a notice if a retired option was replaced
+ * @throws AlthingError `job.invalid_file` with the file, line, column and key; `job.invalid`
  */
 export function parseOpenJob(text: string, file: string, onNote?: (note: string) => void): OpenJob {
 	const written: OpenJob = readSpecification(text, file, jobHeadSchema);
@@ -116,18 +125,21 @@ function protocolsOf(job: OpenJob): readonly string[] {
 	if (protocols === undefined)
 		throw new AlthingError(
 			"job.one_protocol",
-			`Jobs of technique ${String(job.technique)} have one protocol: there is nothing to choose.`,
+			`Technique ${String(job.technique)} has only one protocol, so there is nothing to choose.`,
 		);
 	const { names } = protocols;
 	const said = protocolOf(job);
 	if (said === AUTOMATIC || names.includes(String(said))) return names;
 	throw new AlthingError(
 		"job.one_protocol",
-		`Protocol ${String(said)} is not among those that are compared, which are ${names.join(", ")}: there is nothing to choose.`,
+		`Protocol ${String(said)} is not part of the comparison, so there is nothing to choose. The compared protocols are ${names.join(", ")}.`,
 	);
 }
 
-/** What the first protocol that does not refuse makes of it. @throws AlthingError with the reasons of all */
+/**
+ * Returns the result of `read` for the first protocol that it accepts.
+ * @throws AlthingError with the reason of every protocol
+ */
 function underAny<T>(protocols: readonly string[], code: string, read: (protocol: string) => T): T {
 	const reasons: string[] = [];
 	for (const protocol of protocols)
@@ -145,8 +157,9 @@ function underAny<T>(protocols: readonly string[], code: string, read: (protocol
 }
 
 /**
- * Estimates for every protocol of the job's technique, whatever the file says; the quickest first, then those that cannot
- * carry it out. Takes up to some seconds: not for a thread that serves others.
+ * Estimates the job under every protocol of its technique, regardless of the file's choice. The fastest comes
+ * first, and protocols that cannot run the job come last. This can take seconds, so call it on a worker
+ * thread.
  */
 export async function compareProtocols(
 	job: OpenJob,
@@ -173,8 +186,8 @@ async function compared(
 }
 
 /**
- * The quickest protocol that can carry the job out; measures nothing where only one can.
- * @throws AlthingError `job.invalid` saying of each why it cannot
+ * Returns the fastest protocol that can run the job. It runs no benchmark if only one can.
+ * @throws AlthingError `job.invalid` with the reason of every protocol
  */
 export async function quickestProtocol(job: OpenJob, circumstances: Circumstances): Promise<string> {
 	const all = [...candidates(job, circumstances)];
@@ -182,9 +195,7 @@ export async function quickestProtocol(job: OpenJob, circumstances: Circumstance
 	if (first === undefined)
 		throw new AlthingError(
 			"job.invalid",
-			["No protocol can carry out this job.", ...all.map((one) => `${one.protocol}: ${one.refused}`)].join(
-				"\n",
-			),
+			["No protocol can run this job.", ...all.map((one) => `${one.protocol}: ${one.refused}`)].join("\n"),
 		);
 	if (others.length === 0) return first.protocol;
 	return (await compared(all, circumstances))[0]!.protocol;

@@ -1,5 +1,5 @@
 /** Which jobs count as one query, for `policy.maximumQueryEpsilon`. */
-import type { Specification } from "../jobs/technique.ts";
+import type { Specification } from "../jobs/specification.ts";
 import { traitsOf } from "./techniques.ts";
 
 /** Programs of secure computations that train a model. Like other training jobs, they are no query. */

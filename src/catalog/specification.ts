@@ -1,15 +1,15 @@
 /**
- * What can be proposed to a federation. The technique decides which keys a job file has; the resolved
- * specification is what every organization signs.
+ * Parses and resolves jobs of any technique. The technique determines the keys of a job file, and every
+ * organization signs the resolved specification.
  */
 import { z } from "zod";
 import type { DatasetSchema } from "../data/schema.ts";
-import { checkSpecification, readSpecification } from "../jobs/specificationText.ts";
-import type { Specification } from "../jobs/technique.ts";
+import type { Specification } from "../jobs/specification.ts";
+import { checkSpecification, readSpecification } from "../jobs/specification.ts";
 import { ALL_TECHNIQUES } from "./allTechniques.ts";
 import { techniqueNames, techniqueOf } from "./techniques.ts";
 
-/** With its data description filled in: what every organization signs. */
+/** A job with its dataset schema filled in, as every organization signs it. */
 export type ResolvedSpecification = Specification;
 
 const techniqueSchema = z.looseObject({
@@ -36,9 +36,9 @@ export const jobHeadSchema = techniqueSchema.extend({
 });
 
 /**
- * A job's file, of any technique, written for this version or an earlier one.
- * @param onNote is told what the job is proposed as, where it asks for something that has been replaced
- * @throws AlthingError `job.invalid_file` naming file, line, column and key, `job.invalid`
+ * Parses a job file of any technique, written for this version or an earlier one.
+ * @param onNote receives a notice if a retired option was replaced
+ * @throws AlthingError `job.invalid_file` with the file, line, column and key; `job.invalid`
  */
 export function parseAnyJob(text: string, file: string, onNote?: (note: string) => void): Specification {
 	const technique = techniqueOf(readSpecification(text, file, jobHeadSchema));
@@ -49,12 +49,19 @@ export function parseAnyJob(text: string, file: string, onNote?: (note: string) 
 	);
 }
 
-/** The same for a job that is proposed over RPC. @throws AlthingError `job.invalid` */
+/**
+ * Checks a job that was submitted over RPC, as {@link parseAnyJob} checks a file.
+ * @throws AlthingError `job.invalid`
+ */
 export function checkAnyJob(value: unknown, onNote?: (note: string) => void): Specification {
 	return inThisVersion(checkSignedJob(value), "job", onNote);
 }
 
-/** A job that somebody has signed, maybe under an earlier version: it stays as it is. @throws AlthingError `job.invalid` */
+/**
+ * Checks a signed job, which may come from an earlier version. Retired options are not replaced, because that
+ * would change its hash.
+ * @throws AlthingError `job.invalid`
+ */
 export function checkSignedJob(value: unknown): Specification {
 	const technique = techniqueOf(checkSpecification(value, techniqueSchema));
 	return technique.validated(checkSpecification(value, technique.schema), "job");
@@ -69,8 +76,8 @@ function inThisVersion(spec: Specification, where: string, onNote?: (note: strin
 }
 
 /**
- * Fills in what is not in the file, the description of the records above all.
- * @param own this organization's description of the set, for a submitter who left it out
+ * Fills in what the file leaves out, above all the dataset schema.
+ * @param own this organization's schema of the dataset, used if the submitter gave none
  * @throws AlthingError `job.unknown_data`, `job.model_mismatch`
  */
 export function resolveSpecification(spec: Specification, own?: DatasetSchema): ResolvedSpecification {

@@ -1,12 +1,17 @@
-/** Techniques by the names that jobs give them. */
+/** Looks up the technique of a job in the catalog. */
 import { AlthingError } from "../../crypto/error.ts";
 import type { Disclosure } from "../jobs/disclosure.ts";
-import type { JobTraits, Specification, Technique } from "../jobs/technique.ts";
+import type { Specification } from "../jobs/specification.ts";
+import type { Technique } from "../jobs/technique.ts";
+import type { JobTraits } from "../jobs/traits.ts";
 import { ALL_TECHNIQUES } from "./allTechniques.ts";
 
 export const techniqueNames = [...new Set(ALL_TECHNIQUES.map(({ name }) => name))];
 
-/** @throws AlthingError `job.invalid` for a name that no technique has */
+/**
+ * Returns the technique that runs a job, by its name and the kind of its model.
+ * @throws AlthingError `job.invalid` for an unknown name
+ */
 export function techniqueOf({ technique, model }: { technique: string; model?: unknown }): Technique {
 	const kind = (model as { kind?: unknown } | null | undefined)?.kind;
 	const named = ALL_TECHNIQUES.filter(({ name }) => name === technique);
@@ -14,7 +19,9 @@ export function techniqueOf({ technique, model }: { technique: string; model?: u
 		named.find(({ modelKinds }) => modelKinds?.some((known) => known === kind)) ??
 		named.find(({ modelKinds }) => modelKinds === undefined);
 	if (found !== undefined) return found;
-	throw new AlthingError("job.invalid", `this version runs no technique ${technique}`, { technique });
+	throw new AlthingError("job.invalid", `This version does not support the technique ${technique}.`, {
+		technique,
+	});
 }
 
 /** A job that is about to be proposed, with the defaults that signed jobs do not get. */

@@ -1,24 +1,33 @@
-/** What the rounds of a job cost the records of a site: the terms in which every technique states its price. */
+/** The terms in which every technique states the privacy cost of its rounds. */
 import type { PrivacyEvent } from "../privacy/accounting/events.ts";
 import type { Partition } from "../privacy/budget/records.ts";
 
-/** What releasing one round costs the records of one partition of the data set. */
+/** The privacy cost of one round for the records in one partition of the dataset. */
 export interface RoundCharge {
 	readonly partition: Partition;
 	readonly event: PrivacyEvent;
-	/** Delta beside the accountant's: how far the noise is from its exact law, tails of samples. */
+	/**
+	 * Delta in addition to the accountant's. It covers the sampler's distance from the exact distribution, and
+	 * the tails of sample sizes.
+	 */
 	readonly extraDelta: number;
-	/** Never taken back, whatever becomes of the round: later rounds rely on it being paid, or it was shown. */
+	/**
+	 * The charge is never refunded, whatever happens to the round, because later rounds rely on it or its
+	 * result was already revealed.
+	 */
 	readonly standing?: boolean;
 }
 
-/** How a site's contribution to a round came about: what its charge depends on beside the plan. */
+/** The facts about a contribution on which its charge depends, besides the plan. */
 export interface ContributionFacts {
 	readonly round: number;
-	/** Of noise, that the contribution was computed with; an index of the plan's. */
+	/** The index of the plan's noise level that the contribution used. */
 	readonly level: number;
-	/** Total-variation distance per value of the noise drawn to its exact law. */
+	/** The total variation distance, per value, between the sampled noise and its exact distribution. */
 	readonly samplerDistance: number;
-	/** Correlated noise: cycles whose participations this contribution is the first to show. */
+	/**
+	 * With correlated noise, the number of cycles whose participations this contribution is the first to
+	 * reveal.
+	 */
 	readonly newCycles: number;
 }

@@ -1,5 +1,4 @@
 /** Items that the disclosure statements of several techniques share. */
-import { MAX_EXCHANGES } from "../techniques/psi/restarts.ts";
 import {
 	ASSUMPTIONS,
 	type Audience,
@@ -7,7 +6,7 @@ import {
 	type Disclosure,
 	type Protection,
 } from "./disclosure.ts";
-import type { Alignment } from "./technique.ts";
+import { type Alignment, MAX_EXCHANGES } from "./traits.ts";
 
 export const PARTICIPANTS: Audience = { kind: "participants" };
 export const EXACT: Protection = { kind: "exact" };

@@ -1,12 +1,12 @@
-/** Keys that the job files of several techniques have alike. */
+/** Job file keys that several techniques share. */
 import { z } from "zod";
-import type { Specification } from "./technique.ts";
+import type { Specification } from "./specification.ts";
 
 export const jobName = z
 	.string()
 	.regex(
 		/^[a-z0-9][a-z0-9-]{0,62}$/,
-		"use lower-case letters, digits and dashes, at most 63 characters; a title goes under `description`",
+		"must be 1 to 63 lowercase letters, digits and hyphens, and start with a letter or digit; put a title under `description`",
 	);
 
 export const jobDescription = z.string().max(2000).optional();
@@ -17,7 +17,7 @@ export const minimumSurvivors = z
 	.max(1024)
 	.optional()
 	.describe(
-		"fewest sites a sum may be opened for, not below the charter's threshold, which is the default; above 128 participants it also decides how many neighbours each is masked against",
+		"The minimum number of contributions in a revealed sum. The default and lower limit is the charter's fraction of the participants, or of the selected participants if the job has `selection`. Above 128 participants, it also determines how many neighbors each participant masks with.",
 	);
 
 export const cohortSize = z
@@ -26,12 +26,15 @@ export const cohortSize = z
 	.max(1024)
 	.optional()
 	.describe(
-		"deals the participants into cohorts of at least so many, by the beacon of the job's start, and adds the cohorts' sums along a tree: each cohort's own sum is seen by everybody, so shares of noise are sized for one cohort; without it one sum of all",
+		"Assigns the participants to cohorts of at least this size, using the beacon of the job's start, and adds the cohorts' sums along a tree. Every participant sees each cohort's sum, so noise shares are calibrated for one cohort. In each cohort, the charter's `minimumSurvivorFraction` and at least three participants must survive. By default, all participants form one sum.",
 	);
 
 export const phaseTimeoutMs = z.int().min(500).max(600_000).default(5000);
 
-/** How long a round waits for its contributions: longer than for anything else where a job says so. */
+/**
+ * Returns how long a round waits for contributions, in milliseconds. This is never less than the phase
+ * timeout.
+ */
 export function contributionMsOf({
 	phaseTimeoutMs,
 	contributionTimeoutMs = phaseTimeoutMs,

@@ -1,4 +1,4 @@
-/** Jobs on records that every organization has in one shape: described in the job, the same for all. */
+/** Helpers for jobs in which all participants' datasets have the same schema, which the job states. */
 import { z } from "zod";
 import { encodeCanonical, equalBytes } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
@@ -6,20 +6,23 @@ import { catalog } from "../data/catalog.ts";
 import { sharedSchema } from "../data/formats/statedFormats.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../data/schema.ts";
 import { jobName } from "./commonKeys.ts";
-import type { OwnRecords, Specification, Unfit } from "./technique.ts";
+import type { OwnRecords, Unfit } from "./ownRecords.ts";
+import type { Specification } from "./specification.ts";
 
-/** The key `data` of such a job's file. */
+/** The `data` section of such a job. */
 export const describedData = z.strictObject({
-	set: jobName.describe("name under which every organization registered its own records"),
+	set: jobName.describe("The name under which every organization registered its dataset."),
 	description: datasetSchemaShape
 		.optional()
-		.describe("public description of the records; may be left out for a built-in data set"),
+		.describe(
+			"The public schema of the dataset. By default, the submitter's registered schema, or that of the built-in dataset with this name.",
+		),
 });
 
 /**
- * A job with its schema filled in, without the keys that describe one organization's file.
- * @param own this organization's description of the set, for a submitter who left it out
- * @throws AlthingError `job.unknown_data` when the set is not built in and none was given
+ * Returns the job with its schema filled in, without the keys that describe one organization's file.
+ * @param own this organization's schema of the dataset, used if the submitter gave none
+ * @throws AlthingError `job.unknown_data` if there is no schema and the dataset is not built in
  */
 export function described<Spec extends Pick<Specification, "data">>(
 	spec: Spec,
@@ -30,31 +33,32 @@ export function described<Spec extends Pick<Specification, "data">>(
 	if (description === undefined) {
 		throw new AlthingError(
 			"job.unknown_data",
-			`data set "${set}" is not built in: give its public description under data.description`,
+			`Dataset "${set}" is not built in. Add its public schema under data.description.`,
 			{ set },
 		);
 	}
 	return { ...spec, data: { ...spec.data, description: sharedSchema(description) } };
 }
 
-/** The same letters may be stored in two ways. */
+/** Normalizes Unicode, because the same letters can be encoded in two ways. */
 function comparable(description: unknown): Uint8Array {
 	return encodeCanonical(JSON.parse(JSON.stringify(description ?? null).normalize("NFC")));
 }
 
-/** Whether a model of the one kind of records is a model of the other. */
+/** Whether two schemas have the same features and label, so that a model for one also fits the other. */
 export function isSameShape(one: DatasetSchema, other: DatasetSchema): boolean {
 	return equalBytes(comparable([one.features, one.label]), comparable([other.features, other.label]));
 }
 
 /**
- * Reading our file by a description of somebody else's choice could fail on a single record, and our dropping out
- * would tell of it, unpaid for.
+ * Refuses a job whose schema differs from the registered one. Reading the local file with another
+ * organization's schema could fail on a single record, and dropping out would then reveal that record without
+ * a charge.
  */
 export function otherDescription({ data }: Specification, { description }: OwnRecords): Unfit | undefined {
 	if (equalBytes(comparable(data.description), comparable(description))) return undefined;
 	return {
 		code: "policy.other_description",
-		reason: `data set ${data.set} is registered here under another description than the job's; agree on one`,
+		reason: `dataset ${data.set} is registered here with a different schema than the job's; agree on one schema`,
 	};
 }

@@ -1,19 +1,19 @@
 /**
- * What a job takes under one protocol or another, and what machine and network make of it: how the protocols of one job
- * are compared. A technique says how often things are done; how long one takes is measured by doing it.
+ * The cost model by which the protocols of a job are compared. A technique counts its operations, and short
+ * benchmarks measure how long each one takes on this machine.
  */
 
-/** Along the longest chain of steps that wait for each other, as if every organization had a machine like this one. */
+/** The cost along the critical path, assuming that every organization has a machine like this one. */
 export interface Effort {
-	/** Of processor time. */
+	/** Processor time. */
 	readonly cpuSeconds: number;
-	/** That are sent, by whoever sends the most in each round. */
+	/** Bytes sent, counting the party that sends the most in each round. */
 	readonly bytes: number;
-	/** Messages one after another. */
+	/** The number of sequential messages. */
 	readonly rounds: number;
 }
 
-/** Between the organizations. */
+/** The network between the organizations. */
 export interface Link {
 	readonly roundTripMs: number;
 	readonly megabitsPerSecond: number;
@@ -24,22 +24,25 @@ export function secondsOf({ cpuSeconds, bytes, rounds }: Effort, link: Link): nu
 	return cpuSeconds + (rounds * roundTripMs) / 2000 + (8 * bytes) / (megabitsPerSecond * 1e6);
 }
 
-/** A short run of what a protocol does, which tells how long that takes here. */
+/** A short benchmark of a protocol's operations. */
 export interface Sample<Speeds> {
-	/** Once among all. */
+	/** A unique name, under which the result is cached. */
 	readonly name: string;
 	take(): Promise<Speeds> | Speeds;
 }
 
 const taken = new Map<string, Promise<unknown>>();
 
-/** What a sample tells: taken when it is first asked for, and once more at once, since code that never ran is slow. */
+/**
+ * Returns the cached result of a benchmark. The first call runs it twice and keeps the second result, because
+ * cold code is slow.
+ */
 export function measured<Speeds>(sample: Sample<Speeds>): Promise<Speeds> {
 	const known = taken.get(sample.name) as Promise<Speeds> | undefined;
 	if (known !== undefined) return known;
 	const speeds = takenWarm(sample);
 	taken.set(sample.name, speeds);
-	// It may have failed for want of memory, which the next job may have.
+	// It may have run out of memory, so the next job tries again.
 	speeds.catch(() => taken.delete(sample.name));
 	return speeds;
 }
@@ -49,7 +52,7 @@ async function takenWarm<Speeds>({ take }: Sample<Speeds>): Promise<Speeds> {
 	return take();
 }
 
-/** Seconds of this thread's processor time, so that what else the machine does hardly counts. */
+/** Measures a step in this thread's processor time, which other load on the machine barely affects. */
 export async function cpuSecondsOf<T>(
 	step: () => T | Promise<T>,
 ): Promise<{ readonly value: T; readonly cpuSeconds: number }> {

@@ -1,20 +1,20 @@
 /**
- * What a worker keeps of the jobs it has taken up, within a bound: the least recently used are
- * closed first, and opened anew when their turn comes. So a hundred jobs that take turns cost no
- * more memory than the few that fit; the one at work is kept whatever it takes.
+ * A worker's LRU cache of job state, bounded in bytes. An evicted job is reopened on its next task, so a
+ * hundred jobs that take turns need no more memory than the few that fit. A job in use is kept regardless of
+ * its size.
  */
 
-/** In one worker, for jobs of all techniques. */
+/** The limit for one worker, across all techniques. */
 export const WARM_BYTES = 256 * 2 ** 20;
 
 export interface CachedJob {
-	/** What it holds in memory, roughly. */
+	/** An estimate of the memory that it holds. */
 	readonly bytes: number;
-	/** Gives everything back; called once, and never while the site is in use. */
+	/** Releases its resources. It is called once, and never while the job is in use. */
 	close(): Promise<void>;
 }
 
-/** A job, and which of its plans. */
+/** Identifies a job and one of its plans. */
 export interface PlannedSite {
 	readonly jobId: string;
 	readonly planHash: string;
@@ -22,10 +22,10 @@ export interface PlannedSite {
 
 export class JobCache {
 	readonly #maximumBytes: number;
-	/** From the least to the most recently used. */
+	/** Ordered from the least to the most recently used. */
 	readonly #sites = new Map<string, Promise<CachedJob>>();
 	readonly #inUse = new Map<string, number>();
-	/** To be closed when their use ends. */
+	/** Entries to close when their current use ends. */
 	readonly #forgotten = new Map<string, Promise<CachedJob>>();
 
 	constructor(maximumBytes: number) {
@@ -37,9 +37,9 @@ export class JobCache {
 	}
 
 	/**
-	 * Runs `work` on the job's site, opened if it is not warm; always by the same `open` for one job and plan: noise
-	 * and encoding are made for a plan, and another one follows when organizations join. A site that failed to open is
-	 * not remembered.
+	 * Runs `work` on a job's cached state, and opens the state first if needed. Entries are kept per plan,
+	 * because noise and encoding depend on the plan, which changes when organizations join. Pass the same
+	 * `open` for the same job and plan. A failure to open is not cached.
 	 */
 	async use<Site extends CachedJob, R>(
 		{ jobId, planHash }: PlannedSite,
@@ -70,7 +70,7 @@ export class JobCache {
 		}
 	}
 
-	/** The job has ended: its sites are closed now, or when their present use ends. */
+	/** Closes the entries of a job that has ended, either now or when their current use ends. */
 	async forget(jobId: string): Promise<void> {
 		for (const [name, site] of [...this.#sites]) {
 			if (!name.startsWith(`${jobId}/`)) continue;

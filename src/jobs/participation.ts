@@ -1,33 +1,42 @@
-/** Who may be in a job's sums, and how many of them may be corrupt: what shares of noise are sized for. */
+/**
+ * How many participants a job's sums have, and how many of them may be corrupt. Noise shares are calibrated
+ * for these numbers.
+ */
 export interface Participation {
-	/** n: sites that may contribute to one sum. */
+	/** n: the number of participants that may contribute to one sum. */
 	readonly participants: number;
-	/** f: how many of those in one opened sum may collude or leave out their noise. */
+	/** f: how many contributors to one revealed sum may collude or omit their noise. */
 	readonly corruption: number;
-	/** Fewest in one opened sum. */
+	/** The minimum number of contributions in a revealed sum. */
 	readonly minimumSurvivors: number;
-	/** Rounds over a tree: cohorts whose sums are opened, each by itself; corruption and survivors are of one cohort. */
+	/**
+	 * With a cohort tree, the number of cohorts. Each cohort's sum is revealed, so `corruption` and
+	 * `minimumSurvivors` refer to one cohort.
+	 */
 	readonly cohorts?: number | undefined;
 	/**
 	 * The largest public size, in records, that a participant declared with its acceptance (recordCap.ts). Before the
 	 * start it is this organization's own. Absent where nothing is declared (see `DECLARED_SIZE`).
 	 */
 	readonly largestSize?: number | undefined;
-	/** Of jobs alone that started under release 0.1 and keep its noise, which covered no member's own share. */
+	/**
+	 * Set for single-organization jobs that started under release 0.1 and keep its noise, which did not cover a
+	 * member's own share.
+	 */
 	readonly uncoveredOwnShare?: true | undefined;
 }
 
 /**
- * Shares of an opened sum's noise that somebody who sees it may know, at most: those of the f who may collude, and
- * where nobody does its own, which every participant can take off.
+ * Returns the maximum number of noise shares in a revealed sum that one observer may know: those of the f
+ * colluding participants, or with f = 0 its own, which every participant can subtract.
  */
 export function knownShares({ participants, corruption, uncoveredOwnShare }: Participation): number {
-	// Who is alone sees its own records anyway: its noise is towards everybody else.
+	// A single organization sees its own records anyway. Its noise protects them from everyone else.
 	if (participants === 1 || uncoveredOwnShare) return corruption;
 	return Math.max(1, corruption);
 }
 
-/** What participants agree on by the hash of their plan; the size of the noise is in there by itself. */
+/** Returns the fields that go into a plan's hash. The noise scale is hashed separately. */
 export function hashedParticipation({ uncoveredOwnShare: _, ...who }: Participation): Participation {
 	return who;
 }

@@ -1,119 +1,113 @@
-/**
- * Jobs whose rounds are sums: every site contributes a vector of integers, the sum of all is opened, and each
- * participant works out the next common state from it, bit for bit alike.
- */
-import { AlthingError } from "../../crypto/error.ts";
 import type { ModulusBits } from "../../crypto/masking/ringPacking.ts";
 import type { ChargeView } from "../privacy/budget/charges.ts";
 import type { CorrelationHistory } from "../privacy/correlatedNoise/encoder.ts";
-import { roundBuffers, type StreamedRound } from "../techniques/training/local/streamedRound.ts";
-import type { screeningRules } from "../techniques/training/release/robustUpdate.ts";
-import { KEPT_INPUT_BYTES } from "../techniques/training/robustness/keptInputs.ts";
-import type { JobPlan, LocalJob, LocalOutcome } from "./technique.ts";
+import type { JobPlan } from "./jobPlan.ts";
+import type { LocalJob, LocalOutcome } from "./localJob.ts";
+import type { StreamedPart } from "./passes.ts";
 
 export interface SumPlan extends JobPlan {
-	/** Coordinates of the aggregated vector, and bits of the ring. */
+	/** The number of coordinates of the aggregated vector. */
 	readonly length: number;
 	readonly modulusBits: ModulusBits;
-	/** Of the last round's vector, where that round only evaluates the final model. */
+	/** The size of the last round's vector, if that round only evaluates the final model. */
 	readonly evaluationRing?: Pick<SumPlan, "length" | "modulusBits"> | undefined;
-	/** Chance that a sum wraps around the ring. */
+	/** The probability that a sum wraps around the ring. */
 	readonly wrapProbability: number;
 	/**
-	 * The common state before the first round.
-	 * @param seed beacon of the job's start
-	 * @param start parameters of the model that the job goes on from, where it names one
+	 * Returns the global state before the first round.
+	 * @param seed the beacon of the job's start
+	 * @param start the parameters of the starting model, if the job names one
 	 */
 	initialState(jobId: string, seed: Uint8Array, start?: Float32Array): Uint8Array;
 	/**
-	 * Names of the participations that earlier charges have paid for; absent where a restart begins new participations.
-	 * @param charges all of the job at this node, in order
+	 * Returns the names of the participations that earlier charges have paid for. Absent if a restart begins
+	 * new participations.
+	 * @param charges all charges of the job at this node, in order
 	 * @param submitted whether this organization submitted the job
 	 */
 	paidParticipations?(charges: readonly ChargeView[], submitted: boolean): Set<string>;
-	/** Bytes that every participant shows of its update; absent where nothing is shown. */
+	/** The number of bytes that each participant publishes next to its masked vector, if any. */
 	readonly publicBytes?: number | undefined;
-	/** What the inputs of the round that starts from a common state are screened by; absent where none are. */
-	screening?(state: Uint8Array): ReturnType<typeof screeningRules>;
-	/** What the job found out, for who asked: in a common state, once it is there. */
+	/**
+	 * Returns the rules of input validation for the round that starts from a global state. Absent if inputs are
+	 * not validated.
+	 */
+	screening?(state: Uint8Array): InputRules;
+	/** Extracts the job's answer from a global state. Returns undefined until the state has one. */
 	answer?(state: Uint8Array): object | undefined;
 }
 
-/** What a worker thread does for such a job. */
+/** The rules of input validation for one round (protocols/aggregation/inputValidation). */
+export interface InputRules {
+	/** The number of leading coordinates that hold the update. */
+	readonly coordinates: number;
+	/** The maximum L2 norm of an honest update, in integer units. */
+	readonly normBound: number;
+	/** Each input is differentially private on its own. */
+	readonly privateInputs?: true;
+	/** The check must not reveal the norms of the inputs. */
+	readonly hidesLengths?: true;
+	readonly reputation?: {
+		readonly attackers: number;
+		readonly scores: Float64Array;
+		readonly standings?: Float64Array;
+		readonly direction?: Float64Array;
+	};
+}
+
+/** The functions that a worker thread runs for such a job. */
 export interface SumTasks {
 	contribute(job: LocalJob, task: ContributeTask): Promise<LocalOutcome<LocalContribution>>;
 	apply(job: LocalJob, task: ApplyTask): Promise<LocalOutcome<AppliedSum>>;
-	/** Buffered rounds: what a `contribute` of an earlier version made, for the round that takes it. */
+	/**
+	 * For buffered rounds: weights a contribution that was computed from an older model, for the round that
+	 * includes it.
+	 */
 	weigh?(job: LocalJob, task: WeighTask): Promise<LocalOutcome<WeighedContribution>>;
-	/** What is left to be done for the site's own state after the last round. @returns that state */
+	/** Finishes the local state after the last round, and returns it. */
 	personalize?(job: LocalJob, task: PersonalizeTask): Promise<LocalOutcome<Uint8Array>>;
-}
-
-/** What a pass found: for a round of a training, or for a query. */
-export type StreamedPart =
-	| { readonly kind: "round"; readonly round: StreamedRound }
-	| { readonly kind: "sums"; readonly sums: Float64Array };
-
-/**
- * What a pass over the records found for a task; undefined where they are in memory.
- * @throws AlthingError `workers.protocol` where neither is: a defect
- */
-export function passedFor<Kind extends StreamedPart["kind"]>(
-	{ records }: Pick<LocalJob, "records">,
-	part: StreamedPart | undefined,
-	kind: Kind,
-): Extract<StreamedPart, { kind: Kind }> | undefined {
-	if (records === undefined ? part?.kind === kind : part === undefined)
-		return part as Extract<StreamedPart, { kind: Kind }> | undefined;
-	throw new AlthingError("workers.protocol", "a task has either records or what a pass over them found");
-}
-
-/** The buffers of what a pass found, to be moved. */
-export function streamedBuffers(part: StreamedPart | undefined): ArrayBuffer[] {
-	if (part === undefined) return [];
-	return part.kind === "sums" ? [part.sums.buffer as ArrayBuffer] : roundBuffers(part.round);
 }
 
 export interface ContributeTask {
 	readonly round: number;
 	readonly state: Uint8Array;
-	/** Nobody else has these bytes: they are given back when the contribution is made. */
+	/** No one else holds the bytes of `state`, so the task may release them when it is done. */
 	readonly ownsState?: boolean;
-	/** Correlated noise: this site's past sums, moved to the worker and back. */
+	/** With correlated noise, this participant's past sums. They are transferred to the worker and back. */
 	readonly history?: CorrelationHistory;
-	/** Error feedback: what this site did not send of earlier updates. */
+	/** With error feedback, the part of earlier updates that this participant did not send. */
 	readonly unsent?: Float32Array;
-	/** In place of the records, where they are read in passes. */
+	/** Replaces the records if they are streamed. */
 	readonly streamed?: StreamedPart;
-	/** Momentum of the site's own updates. */
+	/** The momentum of this participant's updates. */
 	readonly momentum?: Float32Array;
-	/** What this site keeps of the job for itself, if anything yet. */
+	/** This participant's local state for the job, if it has any yet. */
 	readonly own?: Uint8Array;
 }
 
 export interface LocalContribution {
-	/** Mod 2^modulusBits. */
+	/** Values modulo 2^modulusBits. */
 	readonly vector: Uint32Array;
-	/** Of noise; 0 where there is one. */
+	/** The index of the noise level; 0 if the plan has only one. */
 	readonly level: number;
-	/** Total-variation distance per value of the noise drawn to its exact law. */
+	/** The total variation distance, per value, between the sampled noise and its exact distribution. */
 	readonly samplerDistance: number;
-	/** Correlated noise: names of the participations that the vector shows. */
+	/** With correlated noise, the names of the participations that the vector reveals. */
 	readonly participations: readonly string[];
 	readonly history?: CorrelationHistory;
 	readonly unsent?: Float32Array;
-	/** What everybody is to see beside the masked vector. */
+	/** Published to all participants next to the masked vector. */
 	readonly publicPart?: Uint8Array;
-	/** Momentum of the site's own updates. */
+	/** The momentum of this participant's updates. */
 	readonly momentum?: Float32Array;
-	/** What the site keeps if the vector is in the certified sum; left out for jobs that keep nothing. */
+	/** The local state to keep if the vector is in the certified sum. Absent for jobs without local state. */
 	readonly own?: Uint8Array;
 }
 
 export interface WeighTask {
 	readonly prepared: Uint32Array;
 	readonly staleness: number;
-	/** That the round starts from: it says which bound an update is held to. */
+	/** The global state that the round starts from, which determines the norm bound. */
 	readonly state: Uint8Array;
 }
 
@@ -125,41 +119,53 @@ export interface PersonalizeTask {
 	readonly own?: Uint8Array;
 }
 
-/** What became of a round's contributions, for the next common state. */
+/** The outcome of a round's aggregation, from which the next global state is derived. */
 export interface OpenedSum {
 	readonly round: number;
 	readonly sum: Uint32Array;
 	readonly survivors: number;
-	/** Where inputs are screened: estimated L2 norms of the survivors' vectors, in integer units. */
+	/** With input validation, the estimated L2 norms of the survivors' vectors, in integer units. */
 	readonly norms?: readonly number[] | undefined;
-	/** With a reputation: agreement with the last aggregate of each participant that was seen, in their order. */
+	/**
+	 * With reputations, how well each participant's update agrees with the last aggregate, in participant
+	 * order. Undefined for a participant that was not seen.
+	 */
 	readonly alignments?: readonly (number | undefined)[] | undefined;
-	/** Where a part of every input is shown: those of the survivors, in their order, and the round's beacon. */
+	/** If inputs have a public part: the survivors' parts, in order, and the round's beacon. */
 	readonly shown?: { readonly parts: readonly Uint8Array[]; readonly beacon: Uint8Array } | undefined;
-	/** Where a rule was computed on shares: the mean that it opened. */
+	/** If a robust rule was computed under MPC, the mean that it revealed. */
 	readonly aggregate?: Float64Array | undefined;
 }
 
 export interface ApplyTask extends OpenedSum {
 	readonly state: Uint8Array;
-	/** Nobody else has the state's bytes, nor those of the sum: the next state may take their place. */
+	/** No one else holds the bytes of the state or the sum, so the next state may overwrite them. */
 	readonly ownsState?: boolean;
 }
 
 export interface AppliedSum {
 	readonly state: Uint8Array;
 	readonly metrics: Readonly<Record<string, number>>;
-	/** Robustness in the clear: places of the survivors that the rule left out. */
+	/** With plaintext aggregation, the indices of the survivors that the robust rule excluded. */
 	readonly leftOut?: readonly number[];
 }
 
+/**
+ * A coordinator keeps the inputs of a round until validation has decided which ones count, as long as they fit in this
+ * many bytes together. Memory estimates use the same limit.
+ */
+export const KEPT_INPUT_BYTES = 128 * 2 ** 20;
+
 const VALUE_BYTES = 4;
-/** This site's masked vector, the masked sum, and as coordinator two inputs that arrive, or wait to be added up. */
+/**
+ * This participant's masked vector, the masked sum, and, as coordinator, two inputs that are arriving or
+ * waiting to be added.
+ */
 const PACKED_AT_ONCE = 4;
 
 /**
- * Memory that the sums take at one site, the largest of them as coordinator included: inputs are added up as they
- * arrive, and where some may yet be left out small ones are kept.
+ * Estimates the memory that aggregation needs at one node, including its turn as coordinator. Inputs are
+ * added as they arrive. If validation may still exclude some, small inputs are also kept.
  */
 export function sumBytes(
 	{ length, modulusBits }: Pick<SumPlan, "length" | "modulusBits">,
@@ -169,6 +175,6 @@ export function sumBytes(
 	const packedBytes = Math.ceil((length * modulusBits) / 8);
 	const inputBytes = participants * packedBytes;
 	const kept = keepsInputs && inputBytes <= KEPT_INPUT_BYTES ? inputBytes : 0;
-	// The site's own vector, and the sum that is opened.
+	// The participant's own vector, and the revealed sum.
 	return 2 * length * VALUE_BYTES + PACKED_AT_ONCE * packedBytes + kept;
 }

@@ -15,21 +15,15 @@ const TRUTH_VALUES = new Map([
 const CURLY_QUOTED = /^(?:[“„]([^“”„]*)[”“]|‘([^‘’]*)’)$/;
 const CURLY_OPENED = /^[“„][^“”]*$/;
 
-/** The keys that the schema allows in each mapping of a document, for error messages. */
-export type KnownKeys = Map<unknown, readonly string[]>;
-
 /**
  * Changes the keys and scalars of a document in place.
  * @throws YamlSyntaxError for typographic quotes that are not closed
  */
-export function conform(document: Document, schema: Schema): KnownKeys {
-	const walk = new SchemaWalk();
-	walk.visit(document.contents, [schema]);
-	return walk.knownKeys;
+export function conform(document: Document, schema: Schema): void {
+	new SchemaWalk().visit(document.contents, [schema]);
 }
 
 class SchemaWalk {
-	readonly knownKeys: KnownKeys = new Map();
 	readonly #anchors = new Map<string, unknown>();
 
 	visit(node: unknown, schemas: readonly Schema[]): void {
@@ -45,7 +39,6 @@ class SchemaWalk {
 
 	#mapping(mapping: YAMLMap, forms: readonly Form[]): void {
 		const keys = keysOf(forms);
-		this.knownKeys.set(mapping, keys);
 		const written = new Set(mapping.items.map(({ key }) => textOf(key)));
 		for (const { key, value } of mapping.items) {
 			if (isMergeKey(key)) this.#merged(value, forms);

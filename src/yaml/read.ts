@@ -4,17 +4,16 @@
  * A file that is valid as it stands is read as it stands. Otherwise its typing is repaired, and the file is accepted
  * only if all repairs that make it valid agree on its meaning.
  */
+
 import { isDeepStrictEqual } from "node:util";
 import type { Document } from "yaml";
 import { z } from "zod";
 import { AlthingError } from "../../crypto/error.ts";
-import { conform, type KnownKeys } from "./conform.ts";
+import { conform } from "./conform.ts";
+import { explainIssues, MAX_ISSUES } from "./issues.ts";
 import { parseYaml, YamlSyntaxError } from "./parse.ts";
-import { type LocatedIssue, locatedIssues } from "./problems.ts";
+import { type LocatedIssue, located } from "./problems.ts";
 import { repairedTexts, withNewlines } from "./typing.ts";
-
-/** Problems that one error lists; it counts the others. */
-const MAX_LISTED_PROBLEMS = 50;
 
 /** For files whose content is checked later. */
 export const ANY_MAPPING = z.looseObject({}, "The file must hold a mapping of keys to values.");
@@ -72,12 +71,11 @@ export function readYaml<T>(
 }
 
 function attempt<T>(text: string, schema: z.ZodType<T>): YamlContent<T> | Rejection {
-	let known: KnownKeys;
 	let document: Document;
 	let written: unknown;
 	try {
 		document = parseYaml(text);
-		known = conform(document, schema);
+		conform(document, schema);
 		written = plainValueOf(document);
 	} catch (error) {
 		if (error instanceof YamlSyntaxError) return syntaxRejection(text, error);
@@ -85,13 +83,9 @@ function attempt<T>(text: string, schema: z.ZodType<T>): YamlContent<T> | Reject
 	}
 	const { success, data, error } = schema.safeParse(written);
 	if (success) return { data, written, document };
-	const listed = error.issues
-		.slice(0, MAX_LISTED_PROBLEMS)
-		.map((issue) => ("keys" in issue ? { ...issue, keys: issue.keys.slice(0, MAX_LISTED_PROBLEMS) } : issue));
-	const issues = listed
-		.flatMap((issue) => locatedIssues(issue, document, known))
-		.slice(0, MAX_LISTED_PROBLEMS);
-	const count = error.issues.reduce((sum, issue) => sum + ("keys" in issue ? issue.keys.length : 1), 0);
+	const issues = explainIssues(schema, written, error).map((issue) => located(issue, document));
+	const reported = error.issues.reduce((sum, issue) => sum + ("keys" in issue ? issue.keys.length : 1), 0);
+	const count = issues.length < MAX_ISSUES ? issues.length : reported;
 	return { text, isSyntax: false, count, issues };
 }
 

@@ -13,21 +13,20 @@ export function formsOf(
 	schema: Schema,
 	tagOf: (key: string, allowed: readonly string[]) => unknown = () => undefined,
 ): Form[] {
+	const form = unwrapped(schema);
+	if (form.type !== "union") return [form];
+	const options = form.options.flatMap((option) => formsOf(option, tagOf));
+	return "discriminator" in form ? tagged(options, form.discriminator as string, tagOf) : options;
+}
+
+/** Unwraps defaults and pipes, but not unions. */
+export function unwrapped(schema: Schema): Form {
 	const form = (schema as z.core.$ZodTypes)._zod.def;
-	if ("innerType" in form) return formsOf(form.innerType, tagOf);
-	switch (form.type) {
-		case "lazy":
-			return formsOf(form.getter(), tagOf);
-		case "pipe":
-			// `z.preprocess` starts with a transform, which accepts anything.
-			return formsOf(form.in._zod.def.type === "transform" ? form.out : form.in, tagOf);
-		case "union": {
-			const options = form.options.flatMap((option) => formsOf(option, tagOf));
-			return "discriminator" in form ? tagged(options, form.discriminator as string, tagOf) : options;
-		}
-		default:
-			return [form];
-	}
+	if ("innerType" in form) return unwrapped(form.innerType);
+	if (form.type === "lazy") return unwrapped(form.getter());
+	// `z.preprocess` starts with a transform, which accepts anything.
+	if (form.type === "pipe") return unwrapped(form.in._zod.def.type === "transform" ? form.out : form.in);
+	return form;
 }
 
 function tagged(
@@ -73,7 +72,8 @@ export function accepts(forms: readonly Form[], type: "number" | "boolean"): boo
 	);
 }
 
-function listedValuesOf(form: Form): readonly unknown[] {
+/** The values of an enum or a literal. */
+export function listedValuesOf(form: Form): readonly unknown[] {
 	if (form.type === "enum") return Object.values(form.entries);
 	return form.type === "literal" ? form.values : [];
 }

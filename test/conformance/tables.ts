@@ -6,7 +6,7 @@ import { openLocation } from "../../node/data/sources/location.ts";
 import { collectRecords } from "../../src/data/collect.ts";
 import { type CodedRecords, gather } from "../../src/data/dataset.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../src/data/schema.ts";
-import type { OwnRecords } from "../../src/jobs/technique.ts";
+import type { OwnRecords } from "../../src/jobs/ownRecords.ts";
 import { HELD_OUT_FRACTION } from "../../src/techniques/training/local/localData.ts";
 
 const ENGINE = { engineThreads: 1, engineMemoryMiB: 256, batchMemoryMiB: 0 };

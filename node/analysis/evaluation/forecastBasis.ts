@@ -9,7 +9,7 @@ import {
 } from "../../../src/analysis/simulation/simulatedJob.ts";
 import { catalog } from "../../../src/data/catalog.ts";
 import { isSameShape } from "../../../src/jobs/describedRecords.ts";
-import type { Specification } from "../../../src/jobs/technique.ts";
+import type { Specification } from "../../../src/jobs/specification.ts";
 import type { Caller, JobPlanRequest } from "../../api/services.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import type { Basis } from "./forecastTask.ts";

@@ -7,7 +7,7 @@ import { setTimeout } from "node:timers/promises";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
-import { checkSpecification } from "../../../src/jobs/specificationText.ts";
+import { checkSpecification } from "../../../src/jobs/specification.ts";
 import type { BackendName } from "../../../src/learning/trainer.ts";
 import { PARTITIONS } from "../../../src/privacy/budget/records.ts";
 import { resolveJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";

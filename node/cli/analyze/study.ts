@@ -26,7 +26,7 @@ import { normalText } from "../../../src/data/features/text.ts";
 import { sharedSchema } from "../../../src/data/formats/statedFormats.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
-import { readSpecification } from "../../../src/jobs/specificationText.ts";
+import { readSpecification } from "../../../src/jobs/specification.ts";
 import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
 import { leastSurvivors } from "../../../src/techniques/training/selection/cohort.ts";
 import { loadRecords, SHIPPED_FOLDER } from "../../data/catalogRecords.ts";

@@ -4,7 +4,7 @@ import { parseOpenJob } from "../../../src/catalog/protocolChoice.ts";
 import { parseAnyJob } from "../../../src/catalog/specification.ts";
 import { catalog } from "../../../src/data/catalog.ts";
 import { type DatasetSchema, placeWarning } from "../../../src/data/schema.ts";
-import { readSpecification } from "../../../src/jobs/specificationText.ts";
+import { readSpecification } from "../../../src/jobs/specification.ts";
 import { queryReleaseSchema } from "../../../src/techniques/queries/release.ts";
 import { tuningSchema } from "../../../src/techniques/training/tuning.ts";
 import { readInput } from "../common/inputFile.ts";

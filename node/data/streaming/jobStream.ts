@@ -9,6 +9,7 @@ import type { Rows } from "../../../src/data/batches/plannedBatches.ts";
 import { ShuffleWindow } from "../../../src/data/batches/shuffleWindow.ts";
 import type { EveryRecord } from "../../../src/data/batches/streamedPass.ts";
 import { inputCount } from "../../../src/data/features/featureEncoder.ts";
+import type { StreamedRound } from "../../../src/jobs/passes.ts";
 import { diverged, trainOverEpochs } from "../../../src/learning/localTraining.ts";
 import {
 	type BackendName,
@@ -23,7 +24,6 @@ import { type LocalState, NEW_SITE } from "../../../src/techniques/training/loca
 import { epochsStart } from "../../../src/techniques/training/local/localSteps.ts";
 import {
 	roundsAPass,
-	type StreamedRound,
 	type StreamedWork,
 	shuffleRows,
 	streamedWork,

@@ -1,14 +1,17 @@
 /** What a set that is read in passes can do for a job, before the job is accepted. */
+
 import { AlthingError } from "../../../crypto/error.ts";
 import { streamedLabel } from "../../../src/data/columns.ts";
 import { inputCount } from "../../../src/data/features/featureEncoder.ts";
 import { counterBytes } from "../../../src/data/occurrenceCounter.ts";
-import type { Passes } from "../../../src/jobs/technique.ts";
+import type { Passes } from "../../../src/jobs/passes.ts";
+import { isNoPasses } from "../../../src/jobs/passes.ts";
 import {
 	roundsAPass,
 	shuffleRows,
 	streamedWork,
 } from "../../../src/techniques/training/local/streamedRound.ts";
+import { isRoundPasses } from "../../../src/techniques/training/plan/opaque.ts";
 import { type RegisteredDataset, splitKind } from "../registered.ts";
 import type { StreamSettings } from "../sources/location.ts";
 
@@ -29,12 +32,12 @@ export function streamOffer(
 	return {
 		bytes: (batchMemoryMiB + engineMemoryMiB) * 2 ** 20 + counting,
 		refusal: (passes) => {
-			if (passes.kind === "none")
+			if (isNoPasses(passes))
 				return new AlthingError(
 					"data.cannot_stream",
 					`data set ${name} is read in passes here, and ${passes.because}`,
 				);
-			if (passes.kind !== "rounds") return undefined;
+			if (!isRoundPasses(passes)) return undefined;
 			const { spec, plan } = passes;
 			if (plan.report !== undefined)
 				return new AlthingError(

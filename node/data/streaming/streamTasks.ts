@@ -6,6 +6,7 @@ import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { SplitDataset } from "../../../src/data/split/partition.ts";
 import type { SplitKind } from "../../../src/data/split/split.ts";
 import type { DataSummary } from "../../../src/data/survey/recordSurvey.ts";
+import type { StreamedRound } from "../../../src/jobs/passes.ts";
 import type { Figures } from "../../../src/learning/measures/figures.ts";
 import type { BackendName } from "../../../src/learning/trainer.ts";
 import type { SiteQuestion } from "../../../src/techniques/evaluation/heldOutPass.ts";
@@ -13,7 +14,6 @@ import type { EvaluationRequest } from "../../../src/techniques/evaluation/reque
 import type { KeyPass, KeyPassResult } from "../../../src/techniques/psi/lists/keyPasses.ts";
 import type { QuerySpec } from "../../../src/techniques/queries/spec.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
-import type { StreamedRound } from "../../../src/techniques/training/local/streamedRound.ts";
 import type { TrainingPlan } from "../../../src/techniques/training/plan/plan.ts";
 import type { ResolvedTreeJob } from "../../../src/techniques/trees/job/treeJob.ts";
 import type { Sketch } from "../overlap/sketch.ts";

@@ -6,6 +6,7 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import type { CodedRecords } from "../../../src/data/dataset.ts";
 import type { SplitDataset } from "../../../src/data/split/partition.ts";
+import type { StreamedRound } from "../../../src/jobs/passes.ts";
 import type { Figures } from "../../../src/learning/measures/figures.ts";
 import type { BackendName } from "../../../src/learning/trainer.ts";
 import type { SiteQuestion } from "../../../src/techniques/evaluation/heldOutPass.ts";
@@ -13,7 +14,6 @@ import type { EvaluationRequest } from "../../../src/techniques/evaluation/reque
 import type { KeyPass, KeyPassResult } from "../../../src/techniques/psi/lists/keyPasses.ts";
 import type { QuerySpec } from "../../../src/techniques/queries/spec.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
-import type { StreamedRound } from "../../../src/techniques/training/local/streamedRound.ts";
 import type { TrainingPlan } from "../../../src/techniques/training/plan/plan.ts";
 import type { RegisteredStream, StreamResult, StreamTask, Surveyed, SurveyedSet } from "./streamTasks.ts";
 import { StreamThread } from "./streamThread.ts";

@@ -13,8 +13,9 @@ import { disclosureOf, techniqueOf, traitsOf } from "../../../src/catalog/techni
 import { inputCount } from "../../../src/data/features/featureEncoder.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { exactItems } from "../../../src/jobs/disclosure.ts";
+import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
-import type { JobPlan, Passes } from "../../../src/jobs/technique.ts";
+import type { Passes } from "../../../src/jobs/passes.ts";
 import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
 import { costsOf, refusalByBudget } from "./budgetOutlook.ts";
 import { cohortSecurityOf } from "./cohortSecurity.ts";

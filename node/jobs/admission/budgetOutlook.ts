@@ -1,6 +1,6 @@
 /** What a job would cost the privacy budget of its data set, and which limit is in its way: before its first round. */
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import type { JobPlan } from "../../../src/jobs/technique.ts";
+import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
 import type { Account } from "../../../src/privacy/budget/account.ts";
 import type { ChargeRequest } from "../../../src/privacy/budget/charges.ts";
 import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";

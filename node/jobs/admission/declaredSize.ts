@@ -3,9 +3,10 @@ import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { JobStart } from "../../../protocols/agreement/index.ts";
 import { disclosureOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import { DECLARED_SIZE } from "../../../src/jobs/commonDisclosures.ts";
+import type { OwnRecords, Unfit } from "../../../src/jobs/ownRecords.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
 import { publicSizeOf } from "../../../src/jobs/recordCap.ts";
-import type { OwnRecords, Specification, Unfit } from "../../../src/jobs/technique.ts";
+import type { Specification } from "../../../src/jobs/specification.ts";
 
 type PublicSizes = Pick<OwnRecords, "trainingRows" | "heldOutRows">;
 

@@ -10,7 +10,7 @@ import type { ResolvedSpecification } from "../../../src/catalog/specification.t
 import { techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import { contributionMsOf } from "../../../src/jobs/commonKeys.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
-import type { JobTraits } from "../../../src/jobs/technique.ts";
+import type { JobTraits } from "../../../src/jobs/traits.ts";
 import { REPORT_BYTES } from "../../../src/techniques/training/plan/lossReports.ts";
 import {
 	contributorsOf,

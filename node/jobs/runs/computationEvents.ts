@@ -2,7 +2,7 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import type { JobPlan } from "../../../src/jobs/technique.ts";
+import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
 import type { ChargeView } from "../../../src/privacy/budget/charges.ts";
 import type { RoundUsage } from "./roundMeter.ts";
 import {

@@ -5,7 +5,7 @@
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
-import type { Specification } from "../../../src/jobs/technique.ts";
+import type { Specification } from "../../../src/jobs/specification.ts";
 import type { ChargeView } from "../../../src/privacy/budget/charges.ts";
 import { mechanismOf } from "../../../src/privacy/budget/report.ts";
 import type { Budgets } from "../../budget/budgets.ts";

@@ -15,13 +15,20 @@ import type { ResolvedSpecification } from "../../../src/catalog/specification.t
 import { techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import { gather } from "../../../src/data/dataset.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
+import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
+import type { LocalJob, LocalOutcome, LocalRecords } from "../../../src/jobs/localJob.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
-import type { StreamedPart, SumPlan } from "../../../src/jobs/sumRounds.ts";
-import type { JobPlan, LocalJob, LocalOutcome, LocalRecords } from "../../../src/jobs/technique.ts";
+import type { StreamedPart } from "../../../src/jobs/passes.ts";
+import { isNoPasses } from "../../../src/jobs/passes.ts";
+import type { SumPlan } from "../../../src/jobs/sumRounds.ts";
 import type { BackendName } from "../../../src/learning/trainer.ts";
 import type { ChargeRequest, ChargeView } from "../../../src/privacy/budget/charges.ts";
 import { chargesBuried, chargesReleased, STANDING } from "../../../src/privacy/budget/settlement.ts";
+import { isTallyPasses } from "../../../src/techniques/evaluation/passes.ts";
 import type { KeyPass, KeyPassResult } from "../../../src/techniques/psi/lists/keyPasses.ts";
+import { isQueryPasses } from "../../../src/techniques/queries/passes.ts";
+import { isRoundPasses } from "../../../src/techniques/training/plan/opaque.ts";
+import { isHistogramPasses } from "../../../src/techniques/trees/job/opaque.ts";
 import type { Budgets } from "../../budget/budgets.ts";
 import type { Datasets, RegisteredDataset } from "../../data/datasets.ts";
 import { publicSizes } from "../../data/publicSize.ts";
@@ -180,16 +187,16 @@ export class LocalWork {
 		const { jobId, spec, plan } = job;
 		const { datasets } = this.#options;
 		const dataset = this.#dataset(job);
-		if (plan.passes.kind === "sums" || plan.passes.kind === "tally" || dataset.streamed !== undefined)
+		if (isQueryPasses(plan.passes) || isTallyPasses(plan.passes) || dataset.streamed !== undefined)
 			return undefined;
 		const { set, description } = spec.data;
 		await datasets.requireUnchanged(set);
 		const known = this.#records.get(jobId);
 		if (known !== undefined) return known;
 		const records =
-			plan.passes.kind === "rounds" || plan.passes.kind === "histograms"
+			isRoundPasses(plan.passes) || isHistogramPasses(plan.passes)
 				? datasets
-						.parts(set, description, { float32Codes: plan.passes.kind === "histograms" })
+						.parts(set, description, { float32Codes: isHistogramPasses(plan.passes) })
 						.then((parts) => ({ kind: "parts", ...parts }) as const)
 				: this.#whole(job);
 		this.#records.set(jobId, records);
@@ -250,15 +257,15 @@ export class LocalWork {
 		const { datasets, backend } = this.#options;
 		const { streams } = datasets;
 		const { passes } = plan;
-		if (passes.kind === "sums")
+		if (isQueryPasses(passes))
 			return { kind: "sums", sums: await streams.sums(datasets.source(spec.data.set), passes.query) };
-		if (passes.kind === "tally") {
+		if (isTallyPasses(passes)) {
 			const source = datasets.source(spec.data.set);
 			const models = await this.#options.evaluatedModels.released(passes.models, source.description);
 			const question = { models, shape: passes.shape, by: passes.by, site: passes.sites.indexOf(this.self) };
 			return { kind: "sums", sums: await streams.tally(source, question) };
 		}
-		if (passes.kind === "rounds") {
+		if (isRoundPasses(passes)) {
 			const held = this.#held({ spec });
 			if (held !== undefined) {
 				const { participants } = passes.plan;
@@ -268,21 +275,15 @@ export class LocalWork {
 		}
 		const set = datasets.streamed(spec.data.set);
 		if (set === undefined) return undefined;
-		switch (passes.kind) {
-			case "rounds": {
-				const task = { set, spec: passes.spec, plan: passes.plan, backend, round, state, own };
-				return { kind: "round", round: await streams.round(jobId, task) };
-			}
-			case "histograms":
-				return {
-					kind: "sums",
-					sums: await streams.histograms(jobId, { set, spec: passes.spec, round, state }),
-				};
-			case "keys":
-				return undefined;
-			case "none":
-				throw new AlthingError("data.cannot_stream", passes.because);
-		}
+		if (isNoPasses(passes)) throw new AlthingError("data.cannot_stream", passes.because);
+		if (isHistogramPasses(passes))
+			return {
+				kind: "sums",
+				sums: await streams.histograms(jobId, { set, spec: passes.spec, round, state }),
+			};
+		if (!isRoundPasses(passes)) return undefined;
+		const task = { set, spec: passes.spec, plan: passes.plan, backend, round, state, own };
+		return { kind: "round", round: await streams.round(jobId, task) };
 	}
 
 	/**

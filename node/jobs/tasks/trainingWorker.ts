@@ -5,7 +5,9 @@
 
 import { AlthingError } from "../../../crypto/error.ts";
 import { JobCache, WARM_BYTES } from "../../../src/jobs/jobCache.ts";
-import type { LocalJob, LocalOutcome, Specification, Technique } from "../../../src/jobs/technique.ts";
+import type { LocalJob, LocalOutcome } from "../../../src/jobs/localJob.ts";
+import type { Specification } from "../../../src/jobs/specification.ts";
+import type { Technique } from "../../../src/jobs/technique.ts";
 import { createTrainer } from "../../../src/learning/trainer.ts";
 import { tightAnswer } from "../../../src/privacy/budget/statement.ts";
 import { modelOf } from "../../../src/techniques/training/plan/plan.ts";

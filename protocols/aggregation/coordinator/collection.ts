@@ -10,7 +10,7 @@ import {
 	SHARE_LEAF_BYTES,
 	sharingTree,
 } from "../../../crypto/sharing/verifiableSharing.ts";
-import { KEPT_INPUT_BYTES } from "../../../src/techniques/training/robustness/keptInputs.ts";
+import { KEPT_INPUT_BYTES } from "../../../src/jobs/sumRounds.ts";
 import type { PeerId } from "../../contract.ts";
 import { encodeMembers } from "../../memberSet.ts";
 import { fillBuffer, isBufferFull } from "../cohort/admission.ts";

@@ -9,7 +9,7 @@ import { type Blind, drawBlind } from "../../../crypto/psi/blindedFunction.ts";
 import { countIn } from "../../../crypto/psi/commonList.ts";
 import { namesIn, tableBytes } from "../../../crypto/psi/keyValueStore.ts";
 import type { Threshold } from "../../../crypto/psi/thresholdShares.ts";
-import { MAX_EXCHANGES } from "../../../src/techniques/psi/restarts.ts";
+import { MAX_EXCHANGES } from "../../../src/jobs/traits.ts";
 import type { Collector, ManyOptions } from "./contract.ts";
 import type { KeyWork } from "./keyWork.ts";
 import { type Card, type MessageOf, PIECE_BYTES, type SideMessage } from "./messages.ts";

@@ -1,8 +1,8 @@
 /** Wire messages between the hub and each of the other organizations that compare their keys. */
 import { z } from "zod";
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import { MAX_EXCHANGES } from "../../../src/jobs/traits.ts";
 import { MAX_COMPARED } from "../../../src/techniques/psi/organizations.ts";
-import { MAX_EXCHANGES } from "../../../src/techniques/psi/restarts.ts";
 import { bytes, bytesUpTo, decodeMessageOf, hashBytes, signatureBytes } from "../../wire.ts";
 import { CHUNK_KEYS } from "../messages.ts";
 

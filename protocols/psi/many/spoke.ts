@@ -9,7 +9,7 @@ import { randomBytes } from "../../../crypto/primitives/random.ts";
 import { isCommonList } from "../../../crypto/psi/commonList.ts";
 import { tableBytes } from "../../../crypto/psi/keyValueStore.ts";
 import { BLIND_BYTES, POINT_BYTES } from "../../../crypto/psi/x25519Points.ts";
-import { MAX_EXCHANGES } from "../../../src/techniques/psi/restarts.ts";
+import { MAX_EXCHANGES } from "../../../src/jobs/traits.ts";
 import { CHUNK_KEYS } from "../messages.ts";
 import type { Collector, ManyOptions } from "./contract.ts";
 import type { Shared } from "./keyWork.ts";

@@ -1,6 +1,6 @@
 /** The jobs that can be trained in one process, and what they say of their records. */
 import { AlthingError } from "../../../crypto/error.ts";
-import type { Specification } from "../../jobs/technique.ts";
+import type { Specification } from "../../jobs/specification.ts";
 import type { ResolvedJobSpec } from "../../techniques/training/job/jobSpec.ts";
 import { recordRate } from "../../techniques/training/job/privacyChoice.ts";
 import { isTreeJob, type ResolvedTreeJob } from "../../techniques/trees/job/treeJob.ts";

@@ -2,8 +2,10 @@
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { passedFor, type SumTasks } from "../../jobs/sumRounds.ts";
-import type { LocalJob, Specification } from "../../jobs/technique.ts";
+import type { LocalJob } from "../../jobs/localJob.ts";
+import { passedFor } from "../../jobs/passes.ts";
+import type { Specification } from "../../jobs/specification.ts";
+import type { SumTasks } from "../../jobs/sumRounds.ts";
 import { type Figures, figuresOf } from "../../learning/measures/figures.ts";
 import { Tally, type TallyShape } from "../../learning/measures/tally.ts";
 import { fromRing } from "../../privacy/fixedPoint.ts";

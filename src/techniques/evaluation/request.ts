@@ -10,12 +10,6 @@ export interface EvaluationRequest {
 	readonly by: Dimension | undefined;
 }
 
-/** A job's finished common model. The hash is the one on its card. */
-export interface ModelName {
-	readonly job: string;
-	readonly hash: string;
-}
-
 /** What follows from the label and the groups. */
 export function shapeOf(
 	{ label }: DatasetSchema,

@@ -2,6 +2,7 @@
  * How good a model is on the held-out records of all participants: one round that adds up their tallies
  * (measures/tally.ts) under noise. To charters and policies it is a query.
  */
+
 import { z } from "zod";
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
@@ -17,16 +18,20 @@ import {
 	summedOver,
 } from "../../jobs/commonDisclosures.ts";
 import { described, otherDescription } from "../../jobs/describedRecords.ts";
+import type { OwnRecords, Unfit } from "../../jobs/ownRecords.ts";
 import { aboveStatedCap, statedRecordCap } from "../../jobs/recordCap.ts";
 import type { SumPlan } from "../../jobs/sumRounds.ts";
-import { type OwnRecords, PLAIN_ROUNDS, type Technique, type Unfit } from "../../jobs/technique.ts";
+import type { Technique } from "../../jobs/technique.ts";
+import type { ModelName } from "../../jobs/traits.ts";
+import { PLAIN_ROUNDS } from "../../jobs/traits.ts";
 import { Tally, type TallyShape } from "../../learning/measures/tally.ts";
 import { planSums, type QueryPlan } from "../queries/plan.ts";
 import { federatedPrivacySchema } from "../queries/spec.ts";
 import { oneSumPlan, queryJobSchema } from "../queries/technique.ts";
 import { evaluationWorkerTasks, figuresIn, NOT_EVALUATED } from "./evaluationRound.ts";
 import { checkedGroups, groupNames, groupsSchema } from "./groups.ts";
-import { type ModelName, shapeOf } from "./request.ts";
+import { tallyPasses } from "./passes.ts";
+import { shapeOf } from "./request.ts";
 
 const MAX_SITES = 256;
 const MAX_CLASSES = 1000;
@@ -119,7 +124,7 @@ export const evaluations: Technique<EvaluationJob, ResolvedEvaluationJob, QueryP
 			...oneSumPlan(asked, who, plan),
 			initialState: () => NOT_EVALUATED,
 			answer: (state) => figuresIn(state, plan, shape, { groups: groupNames(by), sites }),
-			passes: { kind: "tally", models: modelsOf(spec), shape, by, sites },
+			passes: tallyPasses({ models: modelsOf(spec), shape, by, sites }),
 		};
 	},
 	unfit: (spec, own) => otherDescription(spec, own) ?? unfitRecords(spec, own),

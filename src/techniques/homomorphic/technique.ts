@@ -1,7 +1,8 @@
 /** What organizations compute under homomorphic encryption: a regression of two of them, or sums of many. */
 import { z } from "zod";
 import type { Disclosure } from "../../jobs/disclosure.ts";
-import type { Specification, Technique } from "../../jobs/technique.ts";
+import type { Specification } from "../../jobs/specification.ts";
+import type { Technique } from "../../jobs/technique.ts";
 import { encryptedRegressions } from "./regression/technique.ts";
 import { encryptedSums } from "./sums/technique.ts";
 

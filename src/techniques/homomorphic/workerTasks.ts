@@ -1,5 +1,5 @@
 /** What a worker thread does at a site under homomorphic encryption, whatever the job computes. */
-import type { LocalJob } from "../../jobs/technique.ts";
+import type { LocalJob } from "../../jobs/localJob.ts";
 import { mpcWorkerTasks } from "../mpc/workerTasks.ts";
 import { encryptedWorkerTasks } from "./regression/workerTasks.ts";
 

@@ -3,15 +3,11 @@ import { z } from "zod";
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { described, otherDescription } from "../../jobs/describedRecords.ts";
+import type { JobPlan } from "../../jobs/jobPlan.ts";
+import type { OwnRecords, Unfit } from "../../jobs/ownRecords.ts";
 import { hashedParticipation, type Participation } from "../../jobs/participation.ts";
-import {
-	type Alignment,
-	type JobPlan,
-	type OwnRecords,
-	PLAIN_ROUNDS,
-	type Technique,
-	type Unfit,
-} from "../../jobs/technique.ts";
+import type { Technique } from "../../jobs/technique.ts";
+import { type Alignment, PLAIN_ROUNDS } from "../../jobs/traits.ts";
 import { PARTITIONS } from "../../privacy/budget/records.ts";
 import { alignmentOf as alignmentFor } from "../psi/alignment.ts";
 import { comparisonBytes } from "../psi/keyRecords.ts";

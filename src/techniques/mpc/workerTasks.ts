@@ -2,7 +2,7 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import { gather } from "../../data/dataset.ts";
 import { columnsOf } from "../../data/features/featureColumns.ts";
-import type { LocalJob, LocalOutcome } from "../../jobs/technique.ts";
+import type { LocalJob, LocalOutcome } from "../../jobs/localJob.ts";
 import { sampleExactGaussian } from "../../privacy/samplers/exactGaussian.ts";
 import { RandomWords } from "../../privacy/samplers/randomWords.ts";
 import { tableGaussian } from "../../privacy/samplers/tableGaussian.ts";

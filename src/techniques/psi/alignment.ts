@@ -1,7 +1,7 @@
 /** Keys of job files whose records are put in one order first, alike for all techniques that ask for it. */
 import { z } from "zod";
 import { keysSchema, type SingleKeyForms } from "../../data/keys/keyForms.ts";
-import type { Alignment } from "../../jobs/technique.ts";
+import type { Alignment } from "../../jobs/traits.ts";
 import { KEYS_AS_WRITTEN } from "./keyRecords.ts";
 
 const MAX_RECORDS = 1_000_000;

@@ -1,8 +1,5 @@
 /** How often a party to a set intersection is answered after restarts. */
 
-/** Exchanges in one job, the first included. A party may bring other keys to each one, so each counts in the key quota. */
-export const MAX_EXCHANGES = 8;
-
 /**
  * Whether a list of records is answered in one exchange only, so that the job's own bound on queried keys holds across
  * restarts. Only x25519 and ristretto255 can resume that exchange after a crash. Counts and sums are always answered once.

@@ -5,15 +5,11 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { keyColumnsOf } from "../../data/features/keyColumns.ts";
 import { keysARecord } from "../../data/keys/keyForms.ts";
+import type { JobPlan } from "../../jobs/jobPlan.ts";
+import type { OwnRecords, Unfit } from "../../jobs/ownRecords.ts";
 import { hashedParticipation, type Participation } from "../../jobs/participation.ts";
-import {
-	type JobPlan,
-	type JobTraits,
-	type OwnRecords,
-	PLAIN_ROUNDS,
-	type Technique,
-	type Unfit,
-} from "../../jobs/technique.ts";
+import type { Technique } from "../../jobs/technique.ts";
+import { type JobTraits, PLAIN_ROUNDS } from "../../jobs/traits.ts";
 import { PARTITIONS } from "../../privacy/budget/records.ts";
 import { namedColumns } from "../queries/namedColumns.ts";
 import { type CountNoise, eventOf, planCountNoise } from "./countNoise.ts";

@@ -3,7 +3,7 @@ import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { TAG_BYTES, tagsOf } from "../../../crypto/psi/commonTags.ts";
 import { elementsOfHashes, multiplyElements, secretOf } from "../../../crypto/psi/ristrettoPoints.ts";
 import { multiplyPoints, POINT_BYTES, pointsOfHashes } from "../../../crypto/psi/x25519Points.ts";
-import type { LocalJob, LocalOutcome } from "../../jobs/technique.ts";
+import type { LocalJob, LocalOutcome } from "../../jobs/localJob.ts";
 import { ChunkFile, chunksOf } from "./lists/chunkFile.ts";
 import { matchedPlaces, sortedTags } from "./lists/matching.ts";
 import {

@@ -24,13 +24,15 @@ import { described, describedData, otherDescription } from "../../jobs/described
 import { hashedParticipation, type Participation } from "../../jobs/participation.ts";
 import { aboveStatedCap, publicSizeOf } from "../../jobs/recordCap.ts";
 import { type SumPlan, sumBytes } from "../../jobs/sumRounds.ts";
-import { PLAIN_ROUNDS, type Technique } from "../../jobs/technique.ts";
+import type { Technique } from "../../jobs/technique.ts";
+import { PLAIN_ROUNDS } from "../../jobs/traits.ts";
 import { PARTITIONS, type Partition } from "../../privacy/budget/records.ts";
 import { slackDelta } from "../../privacy/noiseShares.ts";
 import { slackEpsilon } from "../../privacy/slack.ts";
 import { requireAnswerable } from "./answerable.ts";
 import { withCaveats } from "./caveats.ts";
 import { namedColumns } from "./namedColumns.ts";
+import { queryPasses } from "./passes.ts";
 import { planQuery, type QueryPlan } from "./plan.ts";
 import { answerIn, UNANSWERED } from "./queryRound.ts";
 import { federatedQuerySchema } from "./spec.ts";
@@ -111,7 +113,7 @@ function queryJobPlan(spec: ResolvedQueryJob, who: Participation, plan: QueryPla
 			const answer = answerIn(state, spec.query);
 			return answer && withCaveats(answer, spec.query, spec.data.description);
 		},
-		passes: { kind: "sums", query: spec.query },
+		passes: queryPasses(spec.query),
 	};
 }
 

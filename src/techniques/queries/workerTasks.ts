@@ -1,13 +1,14 @@
 /** What a worker thread does for a query job. */
-import {
-	type AppliedSum,
-	type ApplyTask,
-	type ContributeTask,
-	type LocalContribution,
-	passedFor,
-	type SumTasks,
+
+import type { LocalJob, LocalOutcome } from "../../jobs/localJob.ts";
+import { passedFor } from "../../jobs/passes.ts";
+import type {
+	AppliedSum,
+	ApplyTask,
+	ContributeTask,
+	LocalContribution,
+	SumTasks,
 } from "../../jobs/sumRounds.ts";
-import type { LocalJob, LocalOutcome } from "../../jobs/technique.ts";
 import type { QueryPlan } from "./plan.ts";
 import { answerState, contributeToQuery } from "./queryRound.ts";
 import type { ResolvedQueryJob } from "./technique.ts";

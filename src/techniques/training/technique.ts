@@ -2,16 +2,12 @@
 
 import { packedSize } from "../../../crypto/masking/ringPacking.ts";
 import { otherDescription } from "../../jobs/describedRecords.ts";
+import type { JobPlan } from "../../jobs/jobPlan.ts";
+import type { OwnRecords, Unfit } from "../../jobs/ownRecords.ts";
 import type { Participation } from "../../jobs/participation.ts";
 import type { SumPlan } from "../../jobs/sumRounds.ts";
-import type {
-	JobPlan,
-	JobTraits,
-	OwnRecords,
-	PrivacyGuarantee,
-	Technique,
-	Unfit,
-} from "../../jobs/technique.ts";
+import type { Technique } from "../../jobs/technique.ts";
+import type { JobTraits, PrivacyGuarantee } from "../../jobs/traits.ts";
 import { parameterCount } from "../../learning/model.ts";
 import type { ChargeView } from "../../privacy/budget/charges.ts";
 import { trainingDisclosure } from "./disclosure.ts";
@@ -28,6 +24,7 @@ import { startingModelOf } from "./job/startingModel.ts";
 import { usesAllRecords } from "./job/statisticsChoice.ts";
 import { levelCharged, requireNegligibleSlack, totalCharges, trainingCharges } from "./plan/charges.ts";
 import { trainingFootprint } from "./plan/footprint.ts";
+import { networkModel, roundPasses } from "./plan/opaque.ts";
 import {
 	commonParameterCount,
 	modelOf,
@@ -79,7 +76,7 @@ function traits(spec: ResolvedJobSpec): JobTraits {
 		contributors: (participants) => buffer(participants)?.capacity ?? contributorsOf(selection, participants),
 		buffer,
 		cohortSize: spec.aggregation.cohortSize,
-		model: { spec, parameters: () => parameterCount(modelOf(spec)) },
+		model: networkModel(spec, () => parameterCount(modelOf(spec))),
 		start: startingModelOf(spec),
 		requireSafe: () => {
 			requireNoRetiredOptions(spec);
@@ -136,7 +133,7 @@ function commonPlan(spec: ResolvedJobSpec, who: Participation, plan: TrainingPla
 			packedSize(plan.length, plan.encoding.modulusBits),
 			Float32Array.BYTES_PER_ELEMENT * commonParameterCount(plan),
 		),
-		passes: { kind: "rounds", spec, plan },
+		passes: roundPasses(spec, plan),
 		mechanism: (round, charges) => mechanismOf(spec, plan, round, charges),
 	} satisfies JobPlan & Pick<SumPlan, "initialState">;
 }

@@ -2,19 +2,19 @@
 
 import { releaseMemory } from "../../../crypto/encoding/releaseMemory.ts";
 import type { CachedJob, JobCache } from "../../jobs/jobCache.ts";
-import {
-	type AppliedSum,
-	type ApplyTask,
-	type ContributeTask,
-	type LocalContribution,
-	type OpenedSum,
-	type PersonalizeTask,
-	passedFor,
-	type SumTasks,
-	type WeighedContribution,
-	type WeighTask,
+import type { LocalJob, LocalOutcome } from "../../jobs/localJob.ts";
+import { passedFor } from "../../jobs/passes.ts";
+import type {
+	AppliedSum,
+	ApplyTask,
+	ContributeTask,
+	LocalContribution,
+	OpenedSum,
+	PersonalizeTask,
+	SumTasks,
+	WeighedContribution,
+	WeighTask,
 } from "../../jobs/sumRounds.ts";
-import type { LocalJob, LocalOutcome } from "../../jobs/technique.ts";
 import { float32ToBytes } from "../../learning/littleEndian.ts";
 import { createTrainer, type Trainer } from "../../learning/trainer.ts";
 import { historyBuffers } from "../../privacy/correlatedNoise/encoder.ts";

@@ -6,15 +6,11 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { packedSize } from "../../../crypto/masking/ringPacking.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { described, otherDescription } from "../../jobs/describedRecords.ts";
+import type { OwnRecords, Unfit } from "../../jobs/ownRecords.ts";
 import { hashedParticipation, type Participation } from "../../jobs/participation.ts";
 import { type SumPlan, sumBytes } from "../../jobs/sumRounds.ts";
-import {
-	type JobTraits,
-	type OwnRecords,
-	PLAIN_ROUNDS,
-	type Technique,
-	type Unfit,
-} from "../../jobs/technique.ts";
+import type { Technique } from "../../jobs/technique.ts";
+import { type JobTraits, PLAIN_ROUNDS } from "../../jobs/traits.ts";
 import { aloneForm } from "../training/central/technique.ts";
 import {
 	isFinalEvaluation,
@@ -24,6 +20,7 @@ import {
 import { FINAL_RING, finalMechanism } from "../training/evaluation/finalEvaluation.ts";
 import { contributorsOf } from "../training/selection/cohort.ts";
 import { treesDisclosure } from "./disclosure.ts";
+import { histogramPasses, treeJobModel } from "./job/opaque.ts";
 import { tableOf } from "./job/table.ts";
 import {
 	type ResolvedTreeJob,
@@ -87,7 +84,7 @@ function traits(spec: ResolvedTreeJob): JobTraits {
 		selection,
 		contributors: (participants) => contributorsOf(selection, participants),
 		cohortSize: aggregation.cohortSize,
-		model: { spec, parameters: () => largestModel(tableOf(spec)).parameters },
+		model: treeJobModel(spec, () => largestModel(tableOf(spec)).parameters),
 		joinable: aggregation.cohortSize === undefined,
 		recorded: { privacy, mechanism, model },
 	};
@@ -121,7 +118,7 @@ function jobPlan(spec: ResolvedTreeJob, who: Participation, plan: TreePlan): Sum
 			workBytes +
 			sumBytes(ring, participants),
 		messageBytes: Math.max(packedSize(ring.length, MODULUS_BITS), stateBytes),
-		passes: { kind: "histograms", spec },
+		passes: histogramPasses(spec),
 		mechanism: (round) => {
 			if (privacy.mechanism === "none") return {};
 			if (isFinalEvaluation(spec.training, round)) return finalMechanism(plan.final!);

@@ -1,8 +1,9 @@
 /** What a worker thread does for a job that trains a model for tables. */
 
 import type { JobCache } from "../../jobs/jobCache.ts";
-import { passedFor, type SumTasks } from "../../jobs/sumRounds.ts";
-import type { LocalJob } from "../../jobs/technique.ts";
+import type { LocalJob } from "../../jobs/localJob.ts";
+import { passedFor } from "../../jobs/passes.ts";
+import type { SumTasks } from "../../jobs/sumRounds.ts";
 import { tableOf } from "./job/table.ts";
 import type { ResolvedTreeJob } from "./job/treeJob.ts";
 import type { TreePlan } from "./job/treePlan.ts";

@@ -2,9 +2,11 @@
 
 import { packedSize } from "../../../crypto/masking/ringPacking.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
+import type { OwnRecords, Unfit } from "../../jobs/ownRecords.ts";
 import type { Participation } from "../../jobs/participation.ts";
 import { type SumPlan, sumBytes } from "../../jobs/sumRounds.ts";
-import { type OwnRecords, PLAIN_ROUNDS, type Technique, type Unfit } from "../../jobs/technique.ts";
+import type { Technique } from "../../jobs/technique.ts";
+import { PLAIN_ROUNDS } from "../../jobs/traits.ts";
 import { alignmentOf, otherCount } from "../psi/alignment.ts";
 import { comparisonBytes } from "../psi/keyRecords.ts";
 import { splitModelAnswer } from "./convergence.ts";

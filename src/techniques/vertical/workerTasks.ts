@@ -3,6 +3,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
 import { prepare } from "../../data/schema.ts";
 import type { CachedJob, JobCache } from "../../jobs/jobCache.ts";
+import type { LocalJob, LocalOutcome } from "../../jobs/localJob.ts";
 import type {
 	AppliedSum,
 	ApplyTask,
@@ -10,7 +11,6 @@ import type {
 	LocalContribution,
 	SumTasks,
 } from "../../jobs/sumRounds.ts";
-import type { LocalJob, LocalOutcome } from "../../jobs/technique.ts";
 import { decodeOwnPart, encodeOwnPart } from "./ownPart.ts";
 import { hasClasses, VerticalParty } from "./party.ts";
 import type { VerticalPlan } from "./verticalPlan.ts";

@@ -3,9 +3,11 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { declaresSize } from "../../../node/jobs/admission/declaredSize.ts";
 import { parseAnyJob, resolveSpecification } from "../../../src/catalog/specification.ts";
 import { techniqueOf } from "../../../src/catalog/techniques.ts";
+import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
+import type { OwnRecords } from "../../../src/jobs/ownRecords.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
 import { publicSizeOf } from "../../../src/jobs/recordCap.ts";
-import type { JobPlan, OwnRecords, Specification } from "../../../src/jobs/technique.ts";
+import type { Specification } from "../../../src/jobs/specification.ts";
 
 /** The privacy section of noised jobs. */
 export const NOISED = { mechanism: "distributed_gaussian", epsilon: 1, delta: 1e-6 } as const;

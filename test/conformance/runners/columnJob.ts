@@ -1,8 +1,8 @@
 /** Runs a regression over columns at two organizations. Their records are already in a common order, as after the PSI. */
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { JobCache } from "../../../src/jobs/jobCache.ts";
+import type { Specification } from "../../../src/jobs/specification.ts";
 import type { SumPlan } from "../../../src/jobs/sumRounds.ts";
-import type { Specification } from "../../../src/jobs/technique.ts";
 import { EncryptedParty } from "../../../src/techniques/homomorphic/regression/party.ts";
 import type { EncryptedPlan } from "../../../src/techniques/homomorphic/regression/plan.ts";
 import { resultOf } from "../../../src/techniques/homomorphic/regression/result.ts";

@@ -5,7 +5,8 @@ import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { aggregated } from "../../../src/jobs/commonDisclosures.ts";
 import { jobName, phaseTimeoutMs } from "../../../src/jobs/commonKeys.ts";
 import { type SumPlan, type SumTasks, sumBytes } from "../../../src/jobs/sumRounds.ts";
-import { PLAIN_ROUNDS, type Technique } from "../../../src/jobs/technique.ts";
+import type { Technique } from "../../../src/jobs/technique.ts";
+import { PLAIN_ROUNDS } from "../../../src/jobs/traits.ts";
 
 const schema = z.strictObject({
 	name: jobName,

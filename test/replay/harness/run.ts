@@ -5,7 +5,7 @@ import type { JobDetail } from "../../../node/api/services.ts";
 import type { RpcClient } from "../../../node/rpc/client.ts";
 import type { MethodName, ParamsOf, ResultOf } from "../../../node/rpc/methods/index.ts";
 import { parseAnyJob } from "../../../src/catalog/specification.ts";
-import type { Specification } from "../../../src/jobs/technique.ts";
+import type { Specification } from "../../../src/jobs/specification.ts";
 import { setRecorder } from "../../../src/privacy/mechanisms/recording.ts";
 import type { Case } from "../cases/case.ts";
 import type { Table } from "../cases/tables.ts";

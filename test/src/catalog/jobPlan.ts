@@ -4,8 +4,9 @@
  */
 
 import { techniqueOf } from "../../../src/catalog/techniques.ts";
+import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
-import type { JobPlan, Specification } from "../../../src/jobs/technique.ts";
+import type { Specification } from "../../../src/jobs/specification.ts";
 
 /** @throws AlthingError when the job cannot be run with these participants */
 export function planJob(spec: Specification, who: Participation): JobPlan {

@@ -8,7 +8,7 @@ import { stateDisclosure } from "../../../src/catalog/disclosureText.ts";
 import { checkAnyJob, resolveSpecification } from "../../../src/catalog/specification.ts";
 import { disclosureOf, techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import { ASSUMPTIONS, exactItems } from "../../../src/jobs/disclosure.ts";
-import type { Specification } from "../../../src/jobs/technique.ts";
+import type { Specification } from "../../../src/jobs/specification.ts";
 import { EXACT_TEXT as EXACT_TEXT_ON_PAGES } from "../../../web/format.ts";
 
 const SHIPPED = shippedJobs();

@@ -10,7 +10,7 @@ import type { Learned, ManyOutput } from "../../../../protocols/psi/many/index.t
 import type { Wait } from "../../../../protocols/wait.ts";
 import { traitsOf } from "../../../../src/catalog/techniques.ts";
 import { type AnswerWarning, withWarnings } from "../../../../src/jobs/answerWarnings.ts";
-import type { Alignment } from "../../../../src/jobs/technique.ts";
+import type { Alignment } from "../../../../src/jobs/traits.ts";
 import type { KeyRecords } from "../../../../src/techniques/psi/keyRecords.ts";
 import { MAX_COMPARED } from "../../../../src/techniques/psi/organizations.ts";
 import type { Packet } from "../../../network/port.ts";

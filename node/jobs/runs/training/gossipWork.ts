@@ -4,7 +4,7 @@ import {
 	type GossipTaskResult,
 	roundsReleased,
 } from "../../../../protocols/gossip/index.ts";
-import { streamedBuffers } from "../../../../src/jobs/sumRounds.ts";
+import { streamedBuffers } from "../../../../src/jobs/passes.ts";
 import type { ChargeView } from "../../../../src/privacy/budget/charges.ts";
 import type { GossipTasks } from "../../../../src/techniques/training/gossip/gossipPlan.ts";
 import type { ChargedJob, LocalWork, WorkerTasks } from "../../tasks/localWork.ts";

@@ -12,7 +12,8 @@ import {
 } from "../../../../protocols/training/index.ts";
 import { decodeWriteAhead } from "../../../../protocols/training/writeAhead.ts";
 import { traitsOf } from "../../../../src/catalog/techniques.ts";
-import { type SumTasks, streamedBuffers } from "../../../../src/jobs/sumRounds.ts";
+import { streamedBuffers } from "../../../../src/jobs/passes.ts";
+import type { SumTasks } from "../../../../src/jobs/sumRounds.ts";
 import type { ChargeView } from "../../../../src/privacy/budget/charges.ts";
 import { type CorrelationHistory, historyBuffers } from "../../../../src/privacy/correlatedNoise/encoder.ts";
 import type { SettledRound } from "../../tasks/localStates.ts";

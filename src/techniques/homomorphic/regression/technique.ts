@@ -5,8 +5,10 @@ import { ciphertextBytes } from "../../../../crypto/homomorphic/coefficientRing.
 import { productLayout } from "../../../../crypto/homomorphic/maskedProducts.ts";
 import { LIBRARY_BYTES } from "../../../../crypto/homomorphic/seal.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
+import type { OwnRecords, Unfit } from "../../../jobs/ownRecords.ts";
 import { hashedParticipation } from "../../../jobs/participation.ts";
-import { type OwnRecords, PLAIN_ROUNDS, type Technique, type Unfit } from "../../../jobs/technique.ts";
+import type { Technique } from "../../../jobs/technique.ts";
+import { PLAIN_ROUNDS } from "../../../jobs/traits.ts";
 import { alignmentOf, otherCount } from "../../psi/alignment.ts";
 import { comparisonBytes } from "../../psi/keyRecords.ts";
 import { regressionDisclosure } from "./disclosure.ts";

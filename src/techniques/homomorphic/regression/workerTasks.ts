@@ -2,7 +2,7 @@
 import { AlthingError } from "../../../../crypto/error.ts";
 import { type Dataset, type Floats, gather } from "../../../data/dataset.ts";
 import { type DatasetSchema, prepareAs } from "../../../data/schema.ts";
-import type { LocalJob, LocalOutcome } from "../../../jobs/technique.ts";
+import type { LocalJob, LocalOutcome } from "../../../jobs/localJob.ts";
 import { MATRIX_SCALE } from "./gradient.ts";
 import { preconditionerOf } from "./leastSquares.ts";
 import type { Part } from "./messages.ts";

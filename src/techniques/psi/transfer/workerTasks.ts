@@ -14,7 +14,7 @@ import {
 	type SenderSide,
 	valuesInBins,
 } from "../../../../crypto/psi/transfer/obliviousFunction.ts";
-import type { LocalOutcome } from "../../../jobs/technique.ts";
+import type { LocalOutcome } from "../../../jobs/localJob.ts";
 
 export interface TransferWorkerTasks {
 	/** See {@link placedKeys}. */

@@ -10,7 +10,8 @@ import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import { summedOver } from "../../../jobs/commonDisclosures.ts";
 import { described } from "../../../jobs/describedRecords.ts";
 import { ASSUMPTIONS, type Audience } from "../../../jobs/disclosure.ts";
-import type { Specification, Technique } from "../../../jobs/technique.ts";
+import type { Specification } from "../../../jobs/specification.ts";
+import type { Technique } from "../../../jobs/technique.ts";
 import { jobSpecSchema } from "../job/jobSchema.ts";
 import { training } from "../technique.ts";
 

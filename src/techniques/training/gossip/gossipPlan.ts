@@ -4,8 +4,10 @@
  *
  * Gossip is experimental. This folder gets fixes only, no new features.
  */
-import type { StreamedPart } from "../../../jobs/sumRounds.ts";
-import type { JobPlan, LocalJob, LocalOutcome } from "../../../jobs/technique.ts";
+
+import type { JobPlan } from "../../../jobs/jobPlan.ts";
+import type { LocalJob, LocalOutcome } from "../../../jobs/localJob.ts";
+import type { StreamedPart } from "../../../jobs/passes.ts";
 import type { Exchange, Exchanged } from "./exchange.ts";
 
 export interface GossipPlan extends JobPlan {

@@ -8,7 +8,7 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import type { DatasetSchema } from "../../../data/schema.ts";
 import { described } from "../../../jobs/describedRecords.ts";
-import { checkSpecification, readSpecification } from "../../../jobs/specificationText.ts";
+import { checkSpecification, readSpecification } from "../../../jobs/specification.ts";
 import { robustnessContradiction, weighsAlike } from "../robustness/robustnessChoice.ts";
 import { selectionContradiction } from "../selection/selectionChoice.ts";
 import { cohortTreeContradiction } from "./cohortTreeChoice.ts";

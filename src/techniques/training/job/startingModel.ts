@@ -2,8 +2,10 @@
  * Warm starts. A job names a starting model by the hash on its model card, so every participant begins with
  * the same parameters.
  */
+
 import { toHex } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
+import type { StartingModel } from "../../../jobs/traits.ts";
 import { allFinite } from "../../../learning/finite.ts";
 import type { TrainedModel } from "../../../learning/formats/trainedModel.ts";
 import { float32InBytes } from "../../../learning/littleEndian.ts";
@@ -17,22 +19,6 @@ import {
 } from "../../../learning/model.ts";
 import type { ResolvedJobSpec } from "./jobSpec.ts";
 import { type ModelChoice, modelFor } from "./modelChoice.ts";
-
-/** The starting model that a job names. */
-export interface StartingModel {
-	/** Canonical hash of the network with its parameters, as on a model card. */
-	readonly hash: string;
-	/**
-	 * Whether noise bounds what the first rounds reveal of a record, even under a maliciously crafted model.
-	 */
-	readonly noised: boolean;
-	/**
-	 * Checks the parameters against the hash.
-	 * @param bytes little-endian float32 parameters from an untrusted source
-	 * @throws AlthingError `job.other_starting_model` if they are not the model that the job names
-	 */
-	read(bytes: Uint8Array): Float32Array;
-}
 
 /** @returns undefined for a job that starts from random parameters */
 export function startingModelOf(spec: ResolvedJobSpec): StartingModel | undefined {

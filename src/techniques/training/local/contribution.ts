@@ -6,6 +6,7 @@
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { Dataset } from "../../../data/dataset.ts";
 import { participationSlots } from "../../../data/split/participation.ts";
+import type { StreamedRound } from "../../../jobs/passes.ts";
 import type { Evaluation, Trainer } from "../../../learning/trainer.ts";
 import { type CorrelationHistory, combine } from "../../../privacy/correlatedNoise/encoder.ts";
 import { cycleOf } from "../../../privacy/correlatedNoise/strategy.ts";
@@ -32,7 +33,6 @@ import type { LocalData } from "./localData.ts";
 import { type LocalState, NEW_SITE } from "./localState.ts";
 import { modelHere, plainSteps, type Site, siteSteps } from "./localSteps.ts";
 import { finishedPersonal, personalRound } from "./personalModel.ts";
-import type { StreamedRound } from "./streamedRound.ts";
 import {
 	clientUpdate,
 	type LocalNoise,

@@ -6,6 +6,7 @@
 
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { Dataset } from "../../../data/dataset.ts";
+import type { StreamedRound } from "../../../jobs/passes.ts";
 import { allFinite } from "../../../learning/finite.ts";
 import { accumulatedSteps, type DescentRule } from "../../../learning/localDescent.ts";
 import {
@@ -26,7 +27,6 @@ import { LOSS_UNIT, MAX_STEPS, variateUnit } from "../plan/updateLayout.ts";
 import type { GlobalState } from "../release/globalState.ts";
 import type { OwnLoop } from "./attachedTrainer.ts";
 import type { LocalState } from "./localState.ts";
-import type { StreamedRound } from "./streamedRound.ts";
 
 /** The inputs from which a participant computes its updates. */
 export interface Site {

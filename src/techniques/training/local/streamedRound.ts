@@ -5,8 +5,6 @@
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { Rows } from "../../../data/batches/plannedBatches.ts";
 import type { StepSampling } from "../../../data/batches/streamedPass.ts";
-import type { LocalUpdate } from "../../../learning/localTraining.ts";
-import type { Evaluation } from "../../../learning/trainer.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { largestSample } from "../plan/recordReach.ts";
 import { MAX_STEPS } from "../plan/updateLayout.ts";
@@ -16,27 +14,6 @@ const MiB = 2 ** 20;
 const PLANNED_SHARE = 3 / 8;
 /** Of the same memory, the window that epochs are shuffled in. */
 const WINDOW_SHARE = 3 / 4;
-
-export interface StreamedRound {
-	/** Training records of the site. */
-	readonly trainingRows: number;
-	/** The batch of each private step of the round; empty with `gradient` and `trained`. */
-	readonly batches: readonly Rows[];
-	/** Sum of all training records' gradients at the common parameters. */
-	readonly gradient?: { readonly sum: Float64Array; readonly examples: number };
-	/** Local epochs from the common parameters. */
-	readonly trained?: LocalUpdate | "diverged";
-	/** Of the held-out records, in rounds that evaluate. */
-	readonly evaluation?: Evaluation;
-}
-
-/** The buffers of a round's part, to be moved to another thread. */
-export function roundBuffers({ batches, gradient, trained }: StreamedRound): ArrayBuffer[] {
-	const arrays = batches.flatMap(({ features, labels }) => [features, labels]);
-	const delta = trained === "diverged" ? undefined : trained?.delta;
-	const vectors = [gradient?.sum, delta].filter((vector) => vector !== undefined);
-	return [...arrays, ...vectors].map(({ buffer }) => buffer as ArrayBuffer);
-}
 
 /** What a job's rounds want of a pass. */
 export type StreamedWork =

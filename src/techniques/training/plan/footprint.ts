@@ -1,6 +1,7 @@
 /** What a job takes of a site's memory, worked out before it is accepted. */
+
+import type { FootprintFacts } from "../../../jobs/jobPlan.ts";
 import { sumBytes } from "../../../jobs/sumRounds.ts";
-import type { FootprintFacts } from "../../../jobs/technique.ts";
 import { chunkSizes } from "../../../learning/engine/chunkSizes.ts";
 import { exampleValues } from "../../../learning/gradientCost.ts";
 import { participationReach } from "../../../privacy/correlatedNoise/strategy.ts";

@@ -5,9 +5,10 @@
 import { toHex } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
+import type { JobPlan } from "../../../jobs/jobPlan.ts";
+import type { LocalJob, LocalOutcome } from "../../../jobs/localJob.ts";
 import type { Participation } from "../../../jobs/participation.ts";
 import type { AppliedSum, SumPlan } from "../../../jobs/sumRounds.ts";
-import type { JobPlan, LocalJob, LocalOutcome } from "../../../jobs/technique.ts";
 import { type Circuit, circuitHash } from "../../mpc/circuit.ts";
 import { committeeSize } from "../../mpc/committee.ts";
 import { scheduleOf } from "../../mpc/execution/schedule.ts";

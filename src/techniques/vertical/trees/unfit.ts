@@ -1,6 +1,6 @@
 /** Which data sets an organization can bring to vertical trees. */
 import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
-import type { OwnRecords, Unfit } from "../../../jobs/technique.ts";
+import type { OwnRecords, Unfit } from "../../../jobs/ownRecords.ts";
 import { unfit } from "../technique.ts";
 import { columnCount, MAX_COLUMNS, MAX_DESCRIPTION_BYTES } from "./publication.ts";
 import type { VerticalTreesJob } from "./specification.ts";

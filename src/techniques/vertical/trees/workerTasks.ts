@@ -6,8 +6,8 @@
 import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { Dataset, Floats } from "../../../data/dataset.ts";
+import type { LocalJob } from "../../../jobs/localJob.ts";
 import type { ContributeTask, LocalContribution, SumTasks } from "../../../jobs/sumRounds.ts";
-import type { LocalJob } from "../../../jobs/technique.ts";
 import { type FillWords, RandomWords, systemWords } from "../../../privacy/samplers/randomWords.ts";
 import { alignmentVector } from "../alignment.ts";
 import { boost } from "./boosting.ts";

@@ -5,8 +5,8 @@ import { signingKeyFromSeed } from "../../../../crypto/primitives/identity.ts";
 import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
 import { passOver } from "../../../../src/data/batches/streamedPass.ts";
 import type { DatasetSchema } from "../../../../src/data/schema.ts";
+import type { LocalJob } from "../../../../src/jobs/localJob.ts";
 import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
-import type { LocalJob, Passes } from "../../../../src/jobs/technique.ts";
 import { widthOf } from "../../../../src/learning/measures/predictions.ts";
 import { overSeeds } from "../../../../src/learning/measures/seeds.ts";
 import { Tally } from "../../../../src/learning/measures/tally.ts";
@@ -20,6 +20,7 @@ import {
 	exactTally,
 	type HeldOutRecords,
 } from "../../../../src/techniques/evaluation/heldOutPass.ts";
+import type { TallyPasses } from "../../../../src/techniques/evaluation/passes.ts";
 import { evaluations, type ResolvedEvaluationJob } from "../../../../src/techniques/evaluation/technique.ts";
 import { inUnits, VALUE_STEPS } from "../../../../src/techniques/queries/localVector.ts";
 import type { ResolvedJobSpec } from "../../../../src/techniques/training/job/jobSpec.ts";
@@ -56,7 +57,7 @@ function planned(classes: number, keys: object = {}) {
 	}) as ResolvedEvaluationJob;
 	const plan = evaluations.plan(spec, who);
 	const jobPlan = evaluations.jobPlan(spec, who, plan) as SumPlan;
-	return { spec, plan, jobPlan, shape: (jobPlan.passes as Extract<Passes, { kind: "tally" }>).shape };
+	return { spec, plan, jobPlan, shape: (jobPlan.passes as TallyPasses).shape };
 }
 
 function network(classes: number, kind: string, parameters: number[]) {

@@ -1,0 +1,75 @@
+/** Streaming: how a job reads a dataset in passes instead of holding it in memory, and what a pass returns. */
+
+import { AlthingError } from "../../crypto/error.ts";
+import type { Rows } from "../data/batches/plannedBatches.ts";
+import type { LocalUpdate } from "../learning/localTraining.ts";
+import type { Evaluation } from "../learning/trainer.ts";
+
+/**
+ * What a job needs from a pass over the records. The value is opaque here. A technique that streams extends
+ * {@link OpaquePasses} and exports a type guard from its own folder.
+ */
+export type Passes = OpaquePasses | NoPasses;
+
+export interface OpaquePasses {
+	/** Identifies the type guard. */
+	readonly kind: string;
+}
+
+/** The job cannot stream. */
+export interface NoPasses {
+	readonly kind: "none";
+	/** A clause for the refusal, such as "this job needs all records in memory". */
+	readonly because: string;
+}
+
+export function isNoPasses(passes: Passes): passes is NoPasses {
+	return passes.kind === "none";
+}
+
+/** The result of one pass: the input of a training round, or exact sums. */
+export type StreamedPart =
+	| { readonly kind: "round"; readonly round: StreamedRound }
+	| { readonly kind: "sums"; readonly sums: Float64Array };
+
+/** What a pass collected or computed for one training round. */
+export interface StreamedRound {
+	/** The size of the local training set. */
+	readonly trainingRows: number;
+	/** The batch of each DP-SGD step of the round. Empty if `gradient` or `trained` is present. */
+	readonly batches: readonly Rows[];
+	/** The sum of the gradients of all training records at the global parameters. */
+	readonly gradient?: { readonly sum: Float64Array; readonly examples: number };
+	/** The result of local epochs that started from the global parameters. */
+	readonly trained?: LocalUpdate | "diverged";
+	/** The metrics on the test set, in rounds that evaluate. */
+	readonly evaluation?: Evaluation;
+}
+
+/**
+ * Returns the result of the pass for a task, or undefined if the job's records are in memory.
+ * @throws AlthingError `workers.protocol` if the task has both or neither, which is a bug
+ */
+export function passedFor<Kind extends StreamedPart["kind"]>(
+	{ records }: { readonly records?: object | undefined },
+	part: StreamedPart | undefined,
+	kind: Kind,
+): Extract<StreamedPart, { kind: Kind }> | undefined {
+	if (records === undefined ? part?.kind === kind : part === undefined)
+		return part as Extract<StreamedPart, { kind: Kind }> | undefined;
+	throw new AlthingError("workers.protocol", "a task has either records or what a pass over them found");
+}
+
+/** Returns the buffers of a pass's result, to transfer them to another thread. */
+export function streamedBuffers(part: StreamedPart | undefined): ArrayBuffer[] {
+	if (part === undefined) return [];
+	return part.kind === "sums" ? [part.sums.buffer as ArrayBuffer] : roundBuffers(part.round);
+}
+
+/** Returns the buffers of a round's input, to transfer them to another thread. */
+export function roundBuffers({ batches, gradient, trained }: StreamedRound): ArrayBuffer[] {
+	const arrays = batches.flatMap(({ features, labels }) => [features, labels]);
+	const delta = trained === "diverged" ? undefined : trained?.delta;
+	const vectors = [gradient?.sum, delta].filter((vector) => vector !== undefined);
+	return [...arrays, ...vectors].map(({ buffer }) => buffer as ArrayBuffer);
+}

@@ -1,0 +1,138 @@
+/** The properties of a job that the node acts on, so that it never has to test for a technique's name. */
+
+import type { KeyForms, SingleKeyForms } from "../data/keys/keyForms.ts";
+import type { SelectionChoice } from "../techniques/training/selection/selectionChoice.ts";
+import type { Specification } from "./specification.ts";
+
+export interface JobTraits {
+	/** The number of rounds if none fails. */
+	readonly rounds: number;
+	/** The differential privacy guarantee, or undefined for a job without one. */
+	readonly promise: PrivacyGuarantee | undefined;
+	/** The name of the run in node/jobs/runs that executes the job. */
+	readonly run: string;
+	/** Whether a round aggregates all invited participants, the first ones that are ready, or reveals no sum. */
+	readonly sums: "synchronous" | "buffered" | "none";
+	/** Whether other participants see individual contributions. */
+	readonly showsContributions?: boolean;
+	/** How contributors are selected for a round. If absent, every participant contributes. */
+	readonly selection?: SelectionChoice | undefined;
+	/** Returns the number of contributions that a round aims for. */
+	contributors(participants: number): number;
+	/** Returns the buffer of a job with buffered asynchronous rounds. */
+	buffer?(participants: number): { readonly capacity: number; readonly maximumStaleness: number } | undefined;
+	/** The minimum size of a cohort, if the job aggregates over a cohort tree. */
+	readonly cohortSize?: number | undefined;
+	/** The model that the job trains, which the node stores, shows and exports. */
+	readonly model?: JobModel;
+	/** The model that training starts from, if the job names one. */
+	readonly start?: StartingModel | undefined;
+	/** Present if the job evaluates models. */
+	readonly evaluates?: Evaluated;
+	/**
+	 * Refuses the job if its protocol would reveal too much with this many participants, or is no longer supported.
+	 * @throws AlthingError `job.invalid`, `job.model_mismatch`
+	 */
+	requireSafe?(participants: number): void;
+	/** Whether organizations may join between rounds. This requires that no state depends on the first participants. */
+	readonly joinable: boolean;
+	/**
+	 * When the local state that a participant keeps between rounds takes effect: once its contribution is in the sum; a
+	 * round later, once that sum is certified (for state that it reveals outside of sums); or regardless of the round.
+	 */
+	readonly siteState: "none" | "if_summed" | "if_certified" | "standing";
+	/** Whether the organization with this peer id contributes records. If absent, all of them do. */
+	bringsRecords?(peer: string): boolean;
+	/** Returns the columns that the job reads at any organization, apart from keys, or undefined if it reads all. */
+	columns?(): readonly string[] | undefined;
+	/** Present if the participants first align their records by key. */
+	readonly alignment?: Alignment;
+	/** Whether the result is exact, so that two jobs whose inputs differ in one record reveal that record. */
+	readonly isExact?: boolean;
+	/** Whether the job compares codes derived from the records' keys, however well it hides them. */
+	readonly comparesKeys?: boolean;
+	/** How a job without an alignment normalizes keys. */
+	readonly keyForms?: KeyForms;
+	/** Whether a node with almost no readable keys leaves the decision to a person. The disclosure statement must say so. */
+	readonly waitsForUsableKeys?: boolean;
+	/** Returns how many keys others can test, at most, against the records of this peer and get an exact answer. */
+	keysQueried?(peer: string): number;
+	/** Derives the job's answer from the metrics of its rounds. Returns undefined until they are complete. */
+	answerFrom?(
+		rounds: readonly { readonly round: number; readonly evaluationLoss?: number | undefined }[],
+	): object | undefined;
+	/** Whether each participant has local work left after the last round. */
+	readonly personalizes: boolean;
+	/** Settings of the job file that are copied into the records for auditors. */
+	readonly recorded: { readonly privacy: object; readonly mechanism: string; readonly model: object };
+}
+
+/** The traits of a job whose rounds aggregate all participants and keep no local state. */
+export const PLAIN_ROUNDS = {
+	run: "training",
+	sums: "synchronous",
+	contributors: (participants: number) => participants,
+	joinable: false,
+	siteState: "none",
+	personalizes: false,
+} as const;
+
+export interface PrivacyGuarantee {
+	readonly mechanism: string;
+	readonly epsilon: number;
+	readonly delta: number;
+	/** With adaptive noise, the epsilon of the privacy filter that bounds the updates and is reported for them. */
+	readonly filterEpsilon?: number;
+}
+
+/** A trained model. It is opaque here: the technique that supplies it has a typed accessor in its own folder. */
+export interface JobModel {
+	/** Identifies the accessor. */
+	readonly family: string;
+	readonly spec: Specification;
+	/** Returns the number of parameters, or an upper bound for a model that grows. */
+	parameters(): number;
+}
+
+/** The parameters that a job must start from. */
+export interface StartingModel {
+	/** The canonical hash of the network and its parameters, as on a model card. */
+	readonly hash: string;
+	/** Whether noise limits what the first sums reveal about a record, even if the model was crafted to extract it. */
+	readonly noised: boolean;
+	/**
+	 * Checks parameters from an untrusted source against the hash.
+	 * @param bytes little-endian float32 values
+	 * @throws AlthingError `job.other_starting_model` if they do not match
+	 */
+	read(bytes: Uint8Array): Float32Array;
+}
+
+/** Identifies the final global model of a job. The hash is the one on its model card. */
+export interface ModelName {
+	readonly job: string;
+	readonly hash: string;
+}
+
+export interface Evaluated {
+	/** The models to evaluate. Every participant must have them. */
+	readonly models: readonly ModelName[];
+	/** The peers whose noised metrics are revealed individually. */
+	readonly sites: readonly string[];
+}
+
+/** How the participants find the records that they all hold. */
+export interface Alignment {
+	/** How keys are normalized before they are compared. */
+	readonly keys: SingleKeyForms;
+	/** The minimum size of the intersection. The job fails below it. */
+	readonly fewest: number;
+	/** The maximum number of records at one organization. */
+	readonly maximumRecords: number;
+}
+
+/**
+ * The maximum number of PSI exchanges in one job, including the first. A party that restarts can submit different keys
+ * each time, so every exchange counts toward the key quota.
+ */
+export const MAX_EXCHANGES = 8;

@@ -1,0 +1,29 @@
+/** The values that the training technique supplies opaquely through the job contract, and their typed accessors. */
+import type { Passes } from "../../../jobs/passes.ts";
+import type { JobModel } from "../../../jobs/traits.ts";
+import type { ResolvedJobSpec } from "../job/jobSpec.ts";
+import type { TrainingPlan } from "./plan.ts";
+
+/** A pass collects the batches or gradients of training rounds. */
+export interface RoundPasses {
+	readonly kind: "rounds";
+	readonly spec: ResolvedJobSpec;
+	readonly plan: TrainingPlan;
+}
+
+export function roundPasses(spec: ResolvedJobSpec, plan: TrainingPlan): RoundPasses {
+	return { kind: "rounds", spec, plan };
+}
+
+export function isRoundPasses(passes: Passes): passes is RoundPasses {
+	return passes.kind === "rounds";
+}
+
+export function networkModel(spec: ResolvedJobSpec, parameters: () => number): JobModel {
+	return { family: "network", spec, parameters };
+}
+
+/** Returns the job that trains a model, if the model is a network. */
+export function networkJobOf(model: JobModel | undefined): ResolvedJobSpec | undefined {
+	return model?.family === "network" ? (model.spec as ResolvedJobSpec) : undefined;
+}

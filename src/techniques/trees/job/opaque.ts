@@ -1,0 +1,27 @@
+/** The values that the tree technique supplies opaquely through the job contract, and their typed accessors. */
+import type { Passes } from "../../../jobs/passes.ts";
+import type { JobModel } from "../../../jobs/traits.ts";
+import type { ResolvedTreeJob } from "./treeJob.ts";
+
+/** A pass computes the histograms of one round. */
+export interface HistogramPasses {
+	readonly kind: "histograms";
+	readonly spec: ResolvedTreeJob;
+}
+
+export function histogramPasses(spec: ResolvedTreeJob): HistogramPasses {
+	return { kind: "histograms", spec };
+}
+
+export function isHistogramPasses(passes: Passes): passes is HistogramPasses {
+	return passes.kind === "histograms";
+}
+
+export function treeJobModel(spec: ResolvedTreeJob, parameters: () => number): JobModel {
+	return { family: "trees", spec, parameters };
+}
+
+/** Returns the job that trains a model, if the model is made of trees. */
+export function treeJobOf(model: JobModel | undefined): ResolvedTreeJob | undefined {
+	return model?.family === "trees" ? (model.spec as ResolvedTreeJob) : undefined;
+}
