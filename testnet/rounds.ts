@@ -1,6 +1,6 @@
 /** The job's rounds as they are agreed, for a scenario to wait on and the summary to count. */
 import { AlthingError } from "../crypto/error.ts";
-import { contributionMsOf } from "../src/jobs/commonKeys.ts";
+import { contributionMsOf } from "../src/jobs/keys/commonKeys.ts";
 import type { Daemon } from "./daemon.ts";
 import { within } from "./deadline.ts";
 import type { EventFeed, RoundReport } from "./eventFeed.ts";

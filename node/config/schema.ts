@@ -4,7 +4,7 @@
  */
 import { z } from "zod";
 import { EXACT_DISCLOSURE_RULES } from "../../protocols/federation/charter/rules.ts";
-import { characteristicsSchema } from "../../src/techniques/training/selection/selectionChoice.ts";
+import { characteristicsSchema } from "../../src/jobs/keys/selectionChoice.ts";
 import { LOG_LEVELS } from "../logging/logger.ts";
 import { alertsConfig } from "./alerts.ts";
 import { dashboardSettings } from "./dashboard.ts";

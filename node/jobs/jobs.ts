@@ -21,9 +21,9 @@ import {
 	resolveSpecification,
 } from "../../src/catalog/specification.ts";
 import { asProposed, traitsOf } from "../../src/catalog/techniques.ts";
+import type { Characteristics } from "../../src/jobs/keys/selectionChoice.ts";
 import type { BackendName } from "../../src/learning/trainer.ts";
 import { excessNotice, mayExceed } from "../../src/privacy/budget/excess.ts";
-import type { Characteristics } from "../../src/techniques/training/selection/selectionChoice.ts";
 import type { JobCheck, JobStatus } from "../api/jobs/jobStatus.ts";
 import type {
 	CallContext,

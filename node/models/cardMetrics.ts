@@ -1,7 +1,7 @@
 /** The held-out metrics on a model's card, and what a reader has to know about them. */
 
+import { type Interval, roundedInterval } from "../../src/jobs/results/digits.ts";
 import type { ModelCardFacts } from "../../src/learning/formats/modelCard.ts";
-import { type Interval, roundedInterval } from "../../src/techniques/queries/digits.ts";
 import { lacksInterval, roundedEstimate } from "../../src/techniques/training/evaluation/metricText.ts";
 import { keepsOwnLayers } from "../../src/techniques/training/job/personalizationChoice.ts";
 import { usesAllRecords } from "../../src/techniques/training/job/statisticsChoice.ts";

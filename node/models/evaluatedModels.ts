@@ -1,7 +1,7 @@
 /** The models that evaluations name. */
 import { AlthingError } from "../../crypto/error.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
-import { isSameShape } from "../../src/jobs/describedRecords.ts";
+import { isSameShape } from "../../src/jobs/keys/describedRecords.ts";
 import type { ModelName } from "../../src/jobs/traits.ts";
 import type { PortableModel } from "../../src/techniques/evaluation/predictor.ts";
 import { isReleased, type LoadedModel, type RecordedModels } from "./recordedModels.ts";

@@ -1,6 +1,6 @@
 /** One member's view of one proposed job, from proposal to a decided start, and of those who join later. */
 import type { PeerId, SigningKey } from "../../crypto/primitives/identity.ts";
-import type { Characteristics } from "../../src/techniques/training/selection/selectionChoice.ts";
+import type { Characteristics } from "../../src/jobs/keys/selectionChoice.ts";
 import type { Effects, RandomBytes } from "../contract.ts";
 import { quorum } from "../decision/index.ts";
 import { EffectCollector } from "../effects.ts";

@@ -3,7 +3,7 @@ import { z } from "zod";
 import { encodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../crypto/primitives/hash.ts";
 import { type PeerId, type SigningKey, verifySignature } from "../../crypto/primitives/identity.ts";
-import { characteristicsSchema } from "../../src/techniques/training/selection/selectionChoice.ts";
+import { characteristicsSchema } from "../../src/jobs/keys/selectionChoice.ts";
 import { certificateSchema, decisionMessageSchema, quorumCertificateSchema } from "../decision/index.ts";
 import { bytes, bytesUpTo, decodeMessageOf, hashBytes, peerId, signatureBytes } from "../wire.ts";
 

@@ -3,13 +3,13 @@ import type { ByteParts } from "../../crypto/encoding/byteParts.ts";
 import { equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
+import { reportsLosses } from "../../src/jobs/keys/selectionChoice.ts";
 import {
 	emptyHistory,
 	historyAfter,
 	historyWithJoined,
 	type SelectionHistory,
 } from "../../src/techniques/training/selection/history.ts";
-import { reportsLosses } from "../../src/techniques/training/selection/selectionChoice.ts";
 import { type SumRecord, type SumValue, valueHash } from "../aggregation/index.ts";
 import type { Certificate } from "../decision/index.ts";
 import { type CertifiedResult, proofOf } from "./certified.ts";

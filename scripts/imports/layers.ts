@@ -29,8 +29,8 @@ export const LAYERS: Readonly<Record<string, readonly (readonly string[])[]>> = 
 export const SHARED_WITH_WEB: readonly string[] = [
 	"node/api/eventTypes.ts",
 	"node/rpc/eventStreamReader.ts",
-	"src/jobs/answerWarnings.ts",
-	"src/techniques/queries/digits.ts",
+	"src/jobs/results/answerWarnings.ts",
+	"src/jobs/results/digits.ts",
 	"src/techniques/training/evaluation/metricText.ts",
 ];
 export const WEB_PACKAGES = /^(?:preact(?:\/hooks)?|@preact\/signals|uplot)$/;

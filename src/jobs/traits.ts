@@ -1,7 +1,7 @@
 /** The properties of a job that the node acts on, so that it never has to test for a technique's name. */
 
 import type { KeyForms, SingleKeyForms } from "../data/keys/keyForms.ts";
-import type { SelectionChoice } from "../techniques/training/selection/selectionChoice.ts";
+import type { SelectionChoice } from "./keys/selectionChoice.ts";
 import type { Specification } from "./specification.ts";
 
 export interface JobTraits {

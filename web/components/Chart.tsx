@@ -2,7 +2,7 @@
 
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import uPlot from "uplot";
-import type { Interval } from "../../src/techniques/queries/digits.ts";
+import type { Interval } from "../../src/jobs/results/digits.ts";
 import { formatNumber, formatTime } from "../format.ts";
 import { isDark } from "../frame/theme.ts";
 import { Empty } from "./states.tsx";

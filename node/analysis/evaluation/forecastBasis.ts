@@ -8,7 +8,7 @@ import {
 	unsimulatedKey,
 } from "../../../src/analysis/simulation/simulatedJob.ts";
 import { catalog } from "../../../src/data/catalog.ts";
-import { isSameShape } from "../../../src/jobs/describedRecords.ts";
+import { isSameShape } from "../../../src/jobs/keys/describedRecords.ts";
 import type { Specification } from "../../../src/jobs/specification.ts";
 import type { Caller, JobPlanRequest } from "../../api/services.ts";
 import type { Datasets } from "../../data/datasets.ts";

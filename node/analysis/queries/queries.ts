@@ -4,7 +4,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
 import { withNames } from "../../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { publicSizeOf } from "../../../src/jobs/recordCap.ts";
+import { publicSizeOf } from "../../../src/jobs/keys/recordCap.ts";
 import { epsilonBounds } from "../../../src/privacy/accounting/accountant.ts";
 import { PARTITIONS } from "../../../src/privacy/budget/records.ts";
 import { accountedDelta, slackEpsilon } from "../../../src/privacy/slack.ts";

@@ -1,6 +1,6 @@
 /** Parameters and results about how good a model is. */
 import { z } from "zod";
-import { statedRecordCap } from "../../../src/jobs/recordCap.ts";
+import { statedRecordCap } from "../../../src/jobs/keys/recordCap.ts";
 import { groupsSchema } from "../../../src/techniques/evaluation/groups.ts";
 import { columnName, federatedPrivacySchema } from "../../../src/techniques/queries/spec.ts";
 

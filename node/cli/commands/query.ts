@@ -3,8 +3,8 @@
 import { Argument, type Command } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { roundedExact, roundedSpread } from "../../../src/jobs/results/digits.ts";
 import type { QueryAnswer } from "../../../src/techniques/queries/answer.ts";
-import { roundedExact, roundedSpread } from "../../../src/techniques/queries/digits.ts";
 import type { JobDetail } from "../../api/services.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { parseInteger, parsePositive } from "../common/arguments.ts";

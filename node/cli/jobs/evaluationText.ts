@@ -1,8 +1,8 @@
 /** How good a model is, for people. */
 
+import { intervalText, roundedValue } from "../../../src/jobs/results/digits.ts";
 import type { Estimated } from "../../../src/learning/measures/shares.ts";
 import type { NoisedFigures } from "../../../src/techniques/evaluation/evaluationRound.ts";
-import { intervalText, roundedValue } from "../../../src/techniques/queries/digits.ts";
 import type { LocalEvaluation } from "../../api/jobs/evaluation.ts";
 import type { JobDetail } from "../../api/services.ts";
 import type { Output } from "../common/output.ts";

@@ -1,6 +1,6 @@
 /** A computation of several parties for people: what is computed and who learns it, and the result once it is there. */
-import { withoutWarnings } from "../../../src/jobs/answerWarnings.ts";
-import { isInterval, roundedAnswer } from "../../../src/techniques/queries/digits.ts";
+import { withoutWarnings } from "../../../src/jobs/results/answerWarnings.ts";
+import { isInterval, roundedAnswer } from "../../../src/jobs/results/digits.ts";
 import type { JobDetail } from "../../api/services.ts";
 import type { Output } from "../common/output.ts";
 import { type Cell, fields, shortPeer, table } from "../common/text.ts";

@@ -1,5 +1,5 @@
 /** A set intersection for people: whose records are compared, who learns the result, and where it is. */
-import { warningsIn } from "../../../src/jobs/answerWarnings.ts";
+import { warningsIn } from "../../../src/jobs/results/answerWarnings.ts";
 import type { JobDetail } from "../../api/services.ts";
 import { fields, figure, printable, shortPeer } from "../common/text.ts";
 

@@ -1,6 +1,7 @@
 /** Answers to queries for a terminal: every number with the 95 % interval of its noise. */
+
+import { intervalText, roundedSpread, roundedValue } from "../../../src/jobs/results/digits.ts";
 import type { QueryAnswer } from "../../../src/techniques/queries/answer.ts";
-import { intervalText, roundedSpread, roundedValue } from "../../../src/techniques/queries/digits.ts";
 import type { Estimate } from "../../../src/techniques/queries/estimate.ts";
 import type { NoisyCounts } from "../../../src/techniques/queries/tables.ts";
 import { type Cell, printable, table } from "../common/text.ts";

@@ -1,5 +1,5 @@
 /** The warnings of a job's answer, for people. */
-import { warningsIn } from "../../../src/jobs/answerWarnings.ts";
+import { warningsIn } from "../../../src/jobs/results/answerWarnings.ts";
 import type { Output } from "../common/output.ts";
 import { printable } from "../common/text.ts";
 

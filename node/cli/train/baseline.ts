@@ -2,8 +2,8 @@
 import { randomInt } from "node:crypto";
 import { columnsOf, type FeatureColumn, wordsOf } from "../../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
+import type { Interval } from "../../../src/jobs/results/digits.ts";
 import { Z_95 } from "../../../src/learning/measures/shares.ts";
-import type { Interval } from "../../../src/techniques/queries/digits.ts";
 import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import type { Shares } from "./trainingJob.ts";

@@ -8,9 +8,9 @@ import {
 import { quorum } from "../../../protocols/decision/index.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
+import type { SelectionChoice } from "../../../src/jobs/keys/selectionChoice.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
 import { contributorsOf, invitedOf } from "../../../src/techniques/training/selection/cohort.ts";
-import type { SelectionChoice } from "../../../src/techniques/training/selection/selectionChoice.ts";
 
 export interface CohortSecurity {
 	/** Of one sum. */

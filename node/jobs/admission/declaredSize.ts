@@ -1,11 +1,11 @@
-/** The public sizes that participants declare when they accept a job without a stated record cap (src/jobs/recordCap.ts). */
+/** The public sizes that participants declare when they accept a job without a stated record cap (src/jobs/keys/recordCap.ts). */
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { JobStart } from "../../../protocols/agreement/index.ts";
 import { disclosureOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import { DECLARED_SIZE } from "../../../src/jobs/commonDisclosures.ts";
+import { publicSizeOf } from "../../../src/jobs/keys/recordCap.ts";
 import type { OwnRecords, Unfit } from "../../../src/jobs/ownRecords.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
-import { publicSizeOf } from "../../../src/jobs/recordCap.ts";
 import type { Specification } from "../../../src/jobs/specification.ts";
 
 type PublicSizes = Pick<OwnRecords, "trainingRows" | "heldOutRows">;

@@ -8,7 +8,13 @@ import { type Charter, corruptionOf, minimumSurvivorsOf } from "../../../protoco
 import type { TrainingJobOptions } from "../../../protocols/training/index.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
-import { contributionMsOf } from "../../../src/jobs/commonKeys.ts";
+import { contributionMsOf } from "../../../src/jobs/keys/commonKeys.ts";
+import {
+	type Characteristics,
+	characteristicOf,
+	reportsLosses,
+	type SelectionChoice,
+} from "../../../src/jobs/keys/selectionChoice.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
 import type { JobTraits } from "../../../src/jobs/traits.ts";
 import { REPORT_BYTES } from "../../../src/techniques/training/plan/lossReports.ts";
@@ -19,12 +25,6 @@ import {
 	MIN_ADDING,
 	requireSafeCohort,
 } from "../../../src/techniques/training/selection/cohort.ts";
-import {
-	type Characteristics,
-	characteristicOf,
-	reportsLosses,
-	type SelectionChoice,
-} from "../../../src/techniques/training/selection/selectionChoice.ts";
 import { cohortParticipation, cohortTreeOf } from "./cohortTree.ts";
 
 /** Of what this organization declares, what the job's selection goes by: nobody is told more. */

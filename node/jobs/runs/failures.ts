@@ -2,7 +2,7 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { techniqueOf } from "../../../src/catalog/techniques.ts";
-import { contributionMsOf } from "../../../src/jobs/commonKeys.ts";
+import { contributionMsOf } from "../../../src/jobs/keys/commonKeys.ts";
 
 /** Of any computation: too much of it, or a step size that leads nowhere; and what a resumed job gets from the others. */
 const ANY_JOBS = ["learning.not_finite", "workers.timeout", "workers.memory", "training.lost_state"];

@@ -21,8 +21,8 @@ import {
 	resolveSpecification,
 } from "../../../src/catalog/specification.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
+import type { Characteristics } from "../../../src/jobs/keys/selectionChoice.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
-import type { Characteristics } from "../../../src/techniques/training/selection/selectionChoice.ts";
 import { MachineDriver } from "../../machineDriver.ts";
 import type { Packet } from "../../network/port.ts";
 import type { Planner } from "../admission/acceptance.ts";

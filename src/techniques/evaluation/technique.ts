@@ -17,9 +17,9 @@ import {
 	statementOf,
 	summedOver,
 } from "../../jobs/commonDisclosures.ts";
-import { described, otherDescription } from "../../jobs/describedRecords.ts";
+import { described, otherDescription } from "../../jobs/keys/describedRecords.ts";
+import { aboveStatedCap, statedRecordCap } from "../../jobs/keys/recordCap.ts";
 import type { OwnRecords, Unfit } from "../../jobs/ownRecords.ts";
-import { aboveStatedCap, statedRecordCap } from "../../jobs/recordCap.ts";
 import type { SumPlan } from "../../jobs/sumRounds.ts";
 import type { Technique } from "../../jobs/technique.ts";
 import type { ModelName } from "../../jobs/traits.ts";

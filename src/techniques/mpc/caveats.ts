@@ -1,6 +1,6 @@
 /** What the result of any program says about its own limits. All of it follows from the job and the schema. */
 import type { DatasetSchema } from "../../data/schema.ts";
-import { withWarnings } from "../../jobs/answerWarnings.ts";
+import { withWarnings } from "../../jobs/results/answerWarnings.ts";
 import { narrowBounds } from "../queries/caveats.ts";
 import type { Measure } from "./programs/common/localMoments.ts";
 import type { MpcJob } from "./specification.ts";

@@ -3,8 +3,8 @@
  * A limit that the job does not state is the largest public size among its participants. An organization above a limit refuses the job, because leaving records out would change the result silently.
  */
 import { AlthingError } from "../../../crypto/error.ts";
+import { publicSizeOf, recordCap } from "../../jobs/keys/recordCap.ts";
 import type { OwnRecords, Unfit } from "../../jobs/ownRecords.ts";
-import { publicSizeOf, recordCap } from "../../jobs/recordCap.ts";
 import type { MpcJob } from "./specification.ts";
 
 export interface RecordCap {

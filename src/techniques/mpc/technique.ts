@@ -2,8 +2,8 @@
 import { z } from "zod";
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
-import { described, otherDescription } from "../../jobs/describedRecords.ts";
 import type { JobPlan } from "../../jobs/jobPlan.ts";
+import { described, otherDescription } from "../../jobs/keys/describedRecords.ts";
 import type { OwnRecords, Unfit } from "../../jobs/ownRecords.ts";
 import { hashedParticipation, type Participation } from "../../jobs/participation.ts";
 import type { Technique } from "../../jobs/technique.ts";

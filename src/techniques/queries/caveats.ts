@@ -2,8 +2,8 @@
 
 import { type Bounds, columnsOf, dayOf } from "../../data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../data/schema.ts";
-import { type AnswerWarning, warningsField, warningsIn } from "../../jobs/answerWarnings.ts";
-import { recordCap } from "../../jobs/recordCap.ts";
+import { recordCap } from "../../jobs/keys/recordCap.ts";
+import { type AnswerWarning, warningsField, warningsIn } from "../../jobs/results/answerWarnings.ts";
 import type { QueryAnswer } from "./answer.ts";
 import type { Estimate } from "./estimate.ts";
 import { sumScale } from "./localVector.ts";

@@ -1,6 +1,6 @@
 /** A query answered by one site on its own records, with noise that nobody else must be trusted for. */
 import { AlthingError } from "../../../crypto/error.ts";
-import { aboveStatedCap, recordCap } from "../../jobs/recordCap.ts";
+import { aboveStatedCap, recordCap } from "../../jobs/keys/recordCap.ts";
 import { type PrivacyEvent, selfComposed } from "../../privacy/accounting/events.ts";
 import { latticeSlack } from "../../privacy/integerNoise.ts";
 import { runMechanism } from "../../privacy/mechanisms/recording.ts";

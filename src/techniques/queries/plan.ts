@@ -13,8 +13,8 @@
  */
 
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
+import { recordCap } from "../../jobs/keys/recordCap.ts";
 import { knownShares, type Participation } from "../../jobs/participation.ts";
-import { recordCap } from "../../jobs/recordCap.ts";
 import { calibrateNoiseMultiplier } from "../../privacy/accounting/calibration.ts";
 import { gaussian, type PrivacyEvent } from "../../privacy/accounting/events.ts";
 import type { EncodingPlan } from "../../privacy/fixedPoint.ts";

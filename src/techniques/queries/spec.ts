@@ -4,7 +4,7 @@
  */
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
-import { statedRecordCap } from "../../jobs/recordCap.ts";
+import { statedRecordCap } from "../../jobs/keys/recordCap.ts";
 
 export const columnName = z.string().min(1).max(200).describe("name of a column in every site's file");
 /** The range of a 32-bit float, which keeps sums and squares of values finite. */

@@ -19,10 +19,10 @@ import {
 	jobName,
 	minimumSurvivors,
 	phaseTimeoutMs,
-} from "../../jobs/commonKeys.ts";
-import { described, describedData, otherDescription } from "../../jobs/describedRecords.ts";
+} from "../../jobs/keys/commonKeys.ts";
+import { described, describedData, otherDescription } from "../../jobs/keys/describedRecords.ts";
+import { aboveStatedCap, publicSizeOf } from "../../jobs/keys/recordCap.ts";
 import { hashedParticipation, type Participation } from "../../jobs/participation.ts";
-import { aboveStatedCap, publicSizeOf } from "../../jobs/recordCap.ts";
 import { type SumPlan, sumBytes } from "../../jobs/sumRounds.ts";
 import type { Technique } from "../../jobs/technique.ts";
 import { PLAIN_ROUNDS } from "../../jobs/traits.ts";

@@ -13,10 +13,10 @@ import {
 	summedOver,
 } from "../../jobs/commonDisclosures.ts";
 import type { Audience, DisclosedItem, Disclosure } from "../../jobs/disclosure.ts";
+import { reportsLosses, type SelectionChoice } from "../../jobs/keys/selectionChoice.ts";
 import type { ResolvedJobSpec } from "./job/jobSpec.ts";
 import { appendsSums, usesAllRecords } from "./job/statisticsChoice.ts";
 import { isScreened, weighsAlike } from "./robustness/robustnessChoice.ts";
-import { reportsLosses, type SelectionChoice } from "./selection/selectionChoice.ts";
 
 const NEIGHBORS: Audience = {
 	kind: "role",

@@ -1,8 +1,8 @@
 /** The training of a model over many rounds, by a coordinator's sums or by gossip. */
 
 import { packedSize } from "../../../crypto/masking/ringPacking.ts";
-import { otherDescription } from "../../jobs/describedRecords.ts";
 import type { JobPlan } from "../../jobs/jobPlan.ts";
+import { otherDescription } from "../../jobs/keys/describedRecords.ts";
 import type { OwnRecords, Unfit } from "../../jobs/ownRecords.ts";
 import type { Participation } from "../../jobs/participation.ts";
 import type { SumPlan } from "../../jobs/sumRounds.ts";

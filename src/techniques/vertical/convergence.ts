@@ -1,5 +1,5 @@
 /** Whether a split model has stopped improving. It follows from the held-out losses, which every participant learns anyway. */
-import { type AnswerWarning, warningsField } from "../../jobs/answerWarnings.ts";
+import { type AnswerWarning, warningsField } from "../../jobs/results/answerWarnings.ts";
 import { scheduleOf } from "./schedule.ts";
 import type { VerticalJob } from "./verticalSpec.ts";
 

@@ -6,7 +6,7 @@ import { z } from "zod";
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
-import { jobDescription, jobName, minimumSurvivors, phaseTimeoutMs } from "../../jobs/commonKeys.ts";
+import { jobDescription, jobName, minimumSurvivors, phaseTimeoutMs } from "../../jobs/keys/commonKeys.ts";
 import { alignedKeys, maximumRecords } from "../psi/alignment.ts";
 
 const norm = z.number().positive().max(1e3);

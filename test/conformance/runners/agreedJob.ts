@@ -4,9 +4,9 @@ import { declaresSize } from "../../../node/jobs/admission/declaredSize.ts";
 import { parseAnyJob, resolveSpecification } from "../../../src/catalog/specification.ts";
 import { techniqueOf } from "../../../src/catalog/techniques.ts";
 import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
+import { publicSizeOf } from "../../../src/jobs/keys/recordCap.ts";
 import type { OwnRecords } from "../../../src/jobs/ownRecords.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
-import { publicSizeOf } from "../../../src/jobs/recordCap.ts";
 import type { Specification } from "../../../src/jobs/specification.ts";
 
 /** The privacy section of noised jobs. */

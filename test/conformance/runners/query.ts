@@ -1,7 +1,7 @@
 /** Runs a query on a table: at one node that holds all records, or as a job of all organizations. */
 import type { CodedRecords } from "../../../src/data/dataset.ts";
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
-import { publicSizeOf } from "../../../src/jobs/recordCap.ts";
+import { publicSizeOf } from "../../../src/jobs/keys/recordCap.ts";
 import type { SumPlan } from "../../../src/jobs/sumRounds.ts";
 import type { QueryAnswer } from "../../../src/techniques/queries/answer.ts";
 import { withCaveats } from "../../../src/techniques/queries/caveats.ts";

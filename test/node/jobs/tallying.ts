@@ -3,7 +3,7 @@ import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { aggregated } from "../../../src/jobs/commonDisclosures.ts";
-import { jobName, phaseTimeoutMs } from "../../../src/jobs/commonKeys.ts";
+import { jobName, phaseTimeoutMs } from "../../../src/jobs/keys/commonKeys.ts";
 import { type SumPlan, type SumTasks, sumBytes } from "../../../src/jobs/sumRounds.ts";
 import type { Technique } from "../../../src/jobs/technique.ts";
 import { PLAIN_ROUNDS } from "../../../src/jobs/traits.ts";

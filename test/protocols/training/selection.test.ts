@@ -1,12 +1,9 @@
 /** Jobs whose rounds ask a selection of the participants: verifiable by all, without anybody's favourites. */
 import { describe, expect, test } from "vitest";
 import type { RoundResult, TrainingJobOptions } from "../../../protocols/training/index.ts";
+import { type SelectionChoice, selectionSchema } from "../../../src/jobs/keys/selectionChoice.ts";
 import { emptyHistory, historyAfter } from "../../../src/techniques/training/selection/history.ts";
 import { selectParticipants } from "../../../src/techniques/training/selection/select.ts";
-import {
-	type SelectionChoice,
-	selectionSchema,
-} from "../../../src/techniques/training/selection/selectionChoice.ts";
 import { contributionOf, JobSimulation, type JobSimulationOptions } from "./jobSimulation.ts";
 
 function selecting(

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { checkAnyJob, resolveSpecification } from "../../../src/catalog/specification.ts";
-import { warningsIn } from "../../../src/jobs/answerWarnings.ts";
+import { warningsIn } from "../../../src/jobs/results/answerWarnings.ts";
 import type { SumPlan } from "../../../src/jobs/sumRounds.ts";
 import { slackDelta } from "../../../src/privacy/noiseShares.ts";
 import { queryLocalVector } from "../../../src/techniques/queries/localVector.ts";

@@ -1,6 +1,6 @@
 /** A job's finished rounds, and what came of them. */
 import { useMemo } from "preact/hooks";
-import { warningsIn } from "../../../src/jobs/answerWarnings.ts";
+import { warningsIn } from "../../../src/jobs/results/answerWarnings.ts";
 import { Chart, type Column, Download, Notice, Section, Table } from "../../components/index.ts";
 import { formatBytes, formatDuration } from "../../format.ts";
 import { answerTables, cellText } from "./answerTables.ts";

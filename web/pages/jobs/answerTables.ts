@@ -1,13 +1,13 @@
 /** What a job found, as tables: of a query each number with its noise, of other techniques whatever they answer. */
-import { withoutWarnings } from "../../../src/jobs/answerWarnings.ts";
-import type { QueryAnswer } from "../../../src/techniques/queries/answer.ts";
+import { withoutWarnings } from "../../../src/jobs/results/answerWarnings.ts";
 import {
 	type Interval,
 	intervalText,
 	isInterval,
 	roundedAnswer,
 	roundedValue,
-} from "../../../src/techniques/queries/digits.ts";
+} from "../../../src/jobs/results/digits.ts";
+import type { QueryAnswer } from "../../../src/techniques/queries/answer.ts";
 import type { NoisyCounts } from "../../../src/techniques/queries/tables.ts";
 import { formatWords } from "../../format.ts";
 import type { Job } from "./rounds.ts";

@@ -1,5 +1,5 @@
 /** A job's rounds as figures to draw. Rounds count from 1 for people. */
-import type { Interval } from "../../../src/techniques/queries/digits.ts";
+import type { Interval } from "../../../src/jobs/results/digits.ts";
 import {
 	accuracyText,
 	errorText,

@@ -1,6 +1,6 @@
 /** What the form asks about a data set, given what has been typed so far. Suggestions come from its public description. */
 import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { roundedExact } from "../../../src/techniques/queries/digits.ts";
+import { roundedExact } from "../../../src/jobs/results/digits.ts";
 import { formatWords } from "../../format.ts";
 import type { ResultOf } from "../../rpc/types.ts";
 import { type FormField, jobFile } from "./jobFile.ts";

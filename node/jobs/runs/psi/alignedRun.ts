@@ -9,7 +9,7 @@ import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import type { Learned, ManyOutput } from "../../../../protocols/psi/many/index.ts";
 import type { Wait } from "../../../../protocols/wait.ts";
 import { traitsOf } from "../../../../src/catalog/techniques.ts";
-import { type AnswerWarning, withWarnings } from "../../../../src/jobs/answerWarnings.ts";
+import { type AnswerWarning, withWarnings } from "../../../../src/jobs/results/answerWarnings.ts";
 import type { Alignment } from "../../../../src/jobs/traits.ts";
 import type { KeyRecords } from "../../../../src/techniques/psi/keyRecords.ts";
 import { MAX_COMPARED } from "../../../../src/techniques/psi/organizations.ts";

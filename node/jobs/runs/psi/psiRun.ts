@@ -16,7 +16,7 @@ import {
 	standingIn,
 	TransferIntersection,
 } from "../../../../protocols/psi/index.ts";
-import { warningsField } from "../../../../src/jobs/answerWarnings.ts";
+import { warningsField } from "../../../../src/jobs/results/answerWarnings.ts";
 import { addedKeys } from "../../../../src/techniques/psi/countNoise.ts";
 import { lowRecallWarning } from "../../../../src/techniques/psi/report/warnings.ts";
 import { answersOnce } from "../../../../src/techniques/psi/restarts.ts";

@@ -29,7 +29,7 @@ import {
 import type { Wait } from "../../../../protocols/wait.ts";
 import type { ResolvedSpecification } from "../../../../src/catalog/specification.ts";
 import { traitsOf } from "../../../../src/catalog/techniques.ts";
-import { contributionMsOf } from "../../../../src/jobs/commonKeys.ts";
+import { contributionMsOf } from "../../../../src/jobs/keys/commonKeys.ts";
 import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
 import { float32AsBytes } from "../../../../src/learning/littleEndian.ts";
 import type { JsonObject } from "../../../api/services.ts";

@@ -1,5 +1,5 @@
 /** The answer of an encrypted regression: its coefficients, its quality, and what they cannot be trusted for. */
-import { type AnswerWarning, warningsField } from "../../../jobs/answerWarnings.ts";
+import { type AnswerWarning, warningsField } from "../../../jobs/results/answerWarnings.ts";
 import { VECTOR_SCALE } from "./gradient.ts";
 import { averagedSteps } from "./leastSquares.ts";
 import { type Part, read } from "./messages.ts";

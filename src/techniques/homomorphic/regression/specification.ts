@@ -7,7 +7,7 @@ import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import { isPeerId } from "../../../../crypto/primitives/identity.ts";
-import { jobDescription, jobName, phaseTimeoutMs } from "../../../jobs/commonKeys.ts";
+import { jobDescription, jobName, phaseTimeoutMs } from "../../../jobs/keys/commonKeys.ts";
 import { alignedKeys, maximumRecords } from "../../psi/alignment.ts";
 import { encryptionKeys } from "../securityBits.ts";
 

@@ -2,7 +2,7 @@
 
 import type { Reading } from "../../../data/keys/fields.ts";
 import type { KeyForms } from "../../../data/keys/keyForms.ts";
-import type { AnswerWarning } from "../../../jobs/answerWarnings.ts";
+import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import { expectedRecall } from "../matchKeys/defaultPasses.ts";
 import { fieldNames } from "../matchKeys/passes.ts";
 import type { OutcomeCounts } from "./schema.ts";

@@ -6,10 +6,10 @@ import {
 	jobName,
 	minimumSurvivors,
 	phaseTimeoutMs,
-} from "../../../jobs/commonKeys.ts";
-import { describedData } from "../../../jobs/describedRecords.ts";
+} from "../../../jobs/keys/commonKeys.ts";
+import { describedData } from "../../../jobs/keys/describedRecords.ts";
+import { selectionSchema } from "../../../jobs/keys/selectionChoice.ts";
 import { robustnessSchema } from "../robustness/robustnessChoice.ts";
-import { selectionSchema } from "../selection/selectionChoice.ts";
 import { compressionSchema } from "./compressionChoice.ts";
 import { modelChoiceSchema } from "./modelChoice.ts";
 import { personalizationSchema } from "./personalizationChoice.ts";

@@ -7,6 +7,7 @@
  * at sqrt(2) of the multiplier that it would have alone, both together stay within the job's epsilon.
  */
 import type { Dataset } from "../../../data/dataset.ts";
+import { reportsLosses, type SelectionChoice } from "../../../jobs/keys/selectionChoice.ts";
 import type { Trainer } from "../../../learning/trainer.ts";
 import { calibrateNoiseMultiplier } from "../../../privacy/accounting/calibration.ts";
 import { sigmaFor } from "../../../privacy/integerNoise.ts";
@@ -14,7 +15,6 @@ import { addGaussian } from "../../../privacy/mechanisms/gaussian.ts";
 import { tableGaussian } from "../../../privacy/samplers/tableGaussian.ts";
 import { accountedDelta } from "../../../privacy/slack.ts";
 import { NO_IDEA } from "../selection/history.ts";
-import { reportsLosses, type SelectionChoice } from "../selection/selectionChoice.ts";
 
 interface ReportingJob {
 	readonly selection?: SelectionChoice | undefined;

@@ -1,6 +1,6 @@
 /** How large the sums of a job are, and whether they are safe to open. */
 import { AlthingError } from "../../../../crypto/error.ts";
-import type { SelectionChoice } from "./selectionChoice.ts";
+import type { SelectionChoice } from "../../../jobs/keys/selectionChoice.ts";
 
 /** Tolerance of products that would be whole numbers but for floating point, like 10 * 1.1. */
 const ROUNDING = 1e-9;

@@ -7,10 +7,10 @@
  * set, never another one of its liking, and a selection of whom too many are away ends in everybody.
  */
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
+import type { Characteristics, SelectionChoice } from "../../../jobs/keys/selectionChoice.ts";
 import { invitedOf } from "./cohort.ts";
 import type { SelectionHistory } from "./history.ts";
 import { drawn, type PublicDraw, shuffled, uniformIntegers } from "./publicDraw.ts";
-import type { Characteristics, SelectionChoice } from "./selectionChoice.ts";
 
 /** Of a participant that has reported none: it is tried. */
 const MAX_LOSS = 254;

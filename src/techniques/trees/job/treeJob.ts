@@ -10,13 +10,13 @@ import {
 	jobName,
 	minimumSurvivors,
 	phaseTimeoutMs,
-} from "../../../jobs/commonKeys.ts";
-import { describedData } from "../../../jobs/describedRecords.ts";
+} from "../../../jobs/keys/commonKeys.ts";
+import { describedData } from "../../../jobs/keys/describedRecords.ts";
+import { selectionContradiction, selectionSchema } from "../../../jobs/keys/selectionChoice.ts";
 import { finalEvaluationShare } from "../../training/evaluation/evaluationBudget.ts";
 import { cohortTreeContradiction } from "../../training/job/cohortTreeChoice.ts";
 import { contributionTimeoutMs } from "../../training/job/jobSchema.ts";
 import { contributionTimeContradiction } from "../../training/job/scheduleChoice.ts";
-import { selectionContradiction, selectionSchema } from "../../training/selection/selectionChoice.ts";
 
 export { TREE_KINDS } from "../../../learning/treeKinds.ts";
 export { isTreeJob } from "./treeKinds.ts";

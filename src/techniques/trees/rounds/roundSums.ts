@@ -1,9 +1,9 @@
 /** A site's exact sums for one round, collected from its records at once or block by block. They never leave the site. */
 
 import { sampleRecords } from "../../../data/batches/poissonSampling.ts";
+import { reportsLosses } from "../../../jobs/keys/selectionChoice.ts";
 import { isFinalEvaluation } from "../../training/evaluation/evaluationBudget.ts";
 import { LOSS_BOUND } from "../../training/evaluation/metrics.ts";
-import { reportsLosses } from "../../training/selection/selectionChoice.ts";
 import type { Table } from "../job/table.ts";
 import { FIGURES } from "../job/treePlan.ts";
 import type { Examples } from "./examples.ts";

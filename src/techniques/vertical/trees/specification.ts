@@ -3,7 +3,7 @@ import { z } from "zod";
 import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import { minimumSurvivors, phaseTimeoutMs } from "../../../jobs/commonKeys.ts";
+import { minimumSurvivors, phaseTimeoutMs } from "../../../jobs/keys/commonKeys.ts";
 import { contributionTimeoutMs } from "../../training/job/jobSchema.ts";
 import { requireConsistentData, verticalJobSchema } from "../verticalSpec.ts";
 

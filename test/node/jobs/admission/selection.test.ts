@@ -3,7 +3,7 @@ import { declaredFor, participationOf, patientTiming } from "../../../../node/jo
 import { DEFAULT_TIMING } from "../../../../protocols/aggregation/index.ts";
 import { quorum } from "../../../../protocols/decision/index.ts";
 import { type Charter, corruptionOf, rulesSchema } from "../../../../protocols/federation/index.ts";
-import { selectionSchema } from "../../../../src/techniques/training/selection/selectionChoice.ts";
+import { selectionSchema } from "../../../../src/jobs/keys/selectionChoice.ts";
 import { digitsJob } from "../../../src/techniques/training/federation.ts";
 
 const own = { region: "north", size: "medium" };

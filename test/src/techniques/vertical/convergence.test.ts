@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { warningsIn } from "../../../../src/jobs/answerWarnings.ts";
+import { warningsIn } from "../../../../src/jobs/results/answerWarnings.ts";
 import { splitModelAnswer } from "../../../../src/techniques/vertical/convergence.ts";
 import { verticalJobSchema } from "../../../../src/techniques/vertical/verticalSpec.ts";
 

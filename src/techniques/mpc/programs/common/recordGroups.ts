@@ -1,6 +1,6 @@
 /** What organizations share of their records by group, and the keys that all programs on groups have. */
 import { z } from "zod";
-import { recordCap, statedRecordCap } from "../../../../jobs/recordCap.ts";
+import { recordCap, statedRecordCap } from "../../../../jobs/keys/recordCap.ts";
 import { clamp } from "../../../queries/localVector.ts";
 import { cellOf, numberOf, type QueryRecords, rowFilter } from "../../../queries/records.ts";
 import {

@@ -1,5 +1,5 @@
 /** Warnings that several programs share. */
-import type { AnswerWarning } from "../../../../jobs/answerWarnings.ts";
+import type { AnswerWarning } from "../../../../jobs/results/answerWarnings.ts";
 
 /** A warning about some columns, or false if there are none. @param message receives their names */
 export function aboutColumns(

@@ -1,5 +1,5 @@
 /** Columns that different organizations hold of the same records. */
-import type { AnswerWarning } from "../../../../jobs/answerWarnings.ts";
+import type { AnswerWarning } from "../../../../jobs/results/answerWarnings.ts";
 import { boundedInputs, heldToZeros, sumOf } from "../../arithmetic/bounds.ts";
 import { type Bits, isAtLeast, isEqual, not } from "../../arithmetic/comparison.ts";
 import { overRoots } from "../../arithmetic/division.ts";

@@ -1,5 +1,5 @@
 /** Least squares from noised moments. Every recipient solves it in the clear. */
-import { warningsField } from "../../../../jobs/answerWarnings.ts";
+import { warningsField } from "../../../../jobs/results/answerWarnings.ts";
 import { rangeOf } from "../../../queries/localVector.ts";
 import { indices } from "../../arithmetic/matrices.ts";
 import { upperIndex, upperPairs } from "../../arithmetic/semidefinite.ts";

@@ -1,5 +1,5 @@
 /** The table of an exact linear regression and its warnings, computed in the clear from what was opened. */
-import { type AnswerWarning, warningsField } from "../../../../jobs/answerWarnings.ts";
+import { type AnswerWarning, warningsField } from "../../../../jobs/results/answerWarnings.ts";
 import { rangeOf } from "../../../queries/localVector.ts";
 import type { Opened } from "../../program.ts";
 import type { Measure } from "../common/localMoments.ts";

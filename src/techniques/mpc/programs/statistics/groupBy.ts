@@ -1,6 +1,6 @@
 /** Records by group: how many there are, and the mean of a column in each. */
 import { z } from "zod";
-import { warningsField } from "../../../../jobs/answerWarnings.ts";
+import { warningsField } from "../../../../jobs/results/answerWarnings.ts";
 import { countEstimate } from "../../../queries/estimate.ts";
 import { rangeOf } from "../../../queries/localVector.ts";
 import { meanAnswer, varianceAnswer } from "../../../queries/moments.ts";

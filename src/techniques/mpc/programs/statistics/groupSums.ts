@@ -1,5 +1,5 @@
 /** Adds up the organizations' groups, keeps small groups hidden, and reads what was opened. */
-import type { AnswerWarning } from "../../../../jobs/answerWarnings.ts";
+import type { AnswerWarning } from "../../../../jobs/results/answerWarnings.ts";
 import { type Estimate, gaussianLaw, type NoiseLaw } from "../../../queries/estimate.ts";
 import { boundedInputs, sumOf } from "../../arithmetic/bounds.ts";
 import { isAtLeast } from "../../arithmetic/comparison.ts";

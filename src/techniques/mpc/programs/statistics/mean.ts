@@ -1,6 +1,6 @@
 /** Mean and variance of one column over the records of all sites. */
 import { z } from "zod";
-import { warningsField } from "../../../../jobs/answerWarnings.ts";
+import { warningsField } from "../../../../jobs/results/answerWarnings.ts";
 import { rangeOf } from "../../../queries/localVector.ts";
 import { meanAnswer, varianceAnswer } from "../../../queries/moments.ts";
 import type { QueryRecords } from "../../../queries/records.ts";

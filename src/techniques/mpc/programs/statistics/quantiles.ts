@@ -7,7 +7,7 @@
  * is opened, as for queries.
  */
 import { z } from "zod";
-import { type AnswerWarning, warningsField } from "../../../../jobs/answerWarnings.ts";
+import { type AnswerWarning, warningsField } from "../../../../jobs/results/answerWarnings.ts";
 import { gaussianLaw } from "../../../queries/estimate.ts";
 import { clamp } from "../../../queries/localVector.ts";
 import { quantilesAnswer } from "../../../queries/quantiles.ts";

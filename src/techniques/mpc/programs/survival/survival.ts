@@ -6,7 +6,7 @@
  * are not opened, but the curves are, to a thousandth: below about a thousand records, their steps reveal these numbers.
  */
 import { z } from "zod";
-import { type AnswerWarning, warningsField } from "../../../../jobs/answerWarnings.ts";
+import { type AnswerWarning, warningsField } from "../../../../jobs/results/answerWarnings.ts";
 import { normalTail } from "../../../../privacy/accounting/numerics/normal.ts";
 import { categoricalSchema, columnName } from "../../../queries/spec.ts";
 import { countInputs } from "../../arithmetic/bounds.ts";

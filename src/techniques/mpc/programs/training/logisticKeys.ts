@@ -2,7 +2,7 @@
 import { z } from "zod";
 import { AlthingError } from "../../../../../crypto/error.ts";
 import type { DatasetSchema } from "../../../../data/schema.ts";
-import type { AnswerWarning } from "../../../../jobs/answerWarnings.ts";
+import type { AnswerWarning } from "../../../../jobs/results/answerWarnings.ts";
 import { type QueryRecords, rowFilter } from "../../../queries/records.ts";
 import { columnName } from "../../../queries/spec.ts";
 import { MAX_PARTIES_WITH_INTEGERS } from "../../circuit.ts";

@@ -1,6 +1,6 @@
 /** The result of a logistic regression, computed in the clear from what was opened. */
 import type { DatasetSchema } from "../../../../data/schema.ts";
-import { type AnswerWarning, warningsField } from "../../../../jobs/answerWarnings.ts";
+import { type AnswerWarning, warningsField } from "../../../../jobs/results/answerWarnings.ts";
 import type { Opened } from "../../program.ts";
 import { aboutColumns, collinearColumns } from "../common/resultWarnings.ts";
 import { featureScales } from "./featureScales.ts";

@@ -7,7 +7,7 @@ import { z } from "zod";
 import { publicPermutation } from "../../../../../crypto/masking/publicPermutation.ts";
 import { sha256 } from "../../../../../crypto/primitives/hash.ts";
 import type { DatasetSchema } from "../../../../data/schema.ts";
-import type { AnswerWarning } from "../../../../jobs/answerWarnings.ts";
+import type { AnswerWarning } from "../../../../jobs/results/answerWarnings.ts";
 import { cellOf } from "../../../queries/records.ts";
 import { categoricalSchema } from "../../../queries/spec.ts";
 import { isLess, isZero, nearest } from "../../arithmetic/comparison.ts";

@@ -5,7 +5,7 @@
  */
 import { z } from "zod";
 import type { DatasetSchema } from "../../../../data/schema.ts";
-import { type AnswerWarning, warningsField } from "../../../../jobs/answerWarnings.ts";
+import { type AnswerWarning, warningsField } from "../../../../jobs/results/answerWarnings.ts";
 import { type QueryRecords, rowFilter } from "../../../queries/records.ts";
 import { whereSchema } from "../../../queries/spec.ts";
 import { nearest } from "../../arithmetic/comparison.ts";

@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import { datasetSchemaShape } from "../../../../../src/data/schema.ts";
 import { seededRandomForTests } from "../../../../../src/data/testnetPartition.ts";
-import { warningsIn } from "../../../../../src/jobs/answerWarnings.ts";
+import { warningsIn } from "../../../../../src/jobs/results/answerWarnings.ts";
 import {
 	averaged,
 	finished,

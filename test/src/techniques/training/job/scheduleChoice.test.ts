@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { contributionMsOf } from "../../../../../src/jobs/commonKeys.ts";
+import { contributionMsOf } from "../../../../../src/jobs/keys/commonKeys.ts";
 import { checkJobSpec } from "../../../../../src/techniques/training/job/jobSpec.ts";
 
 const jobOf = (aggregation: object, more: object = {}) =>

@@ -1,13 +1,10 @@
 import { describe, expect, test } from "vitest";
+import { selectionContradiction, selectionSchema } from "../../../../../src/jobs/keys/selectionChoice.ts";
 import {
 	contributorsOf,
 	leastSurvivors,
 	requireSafeCohort,
 } from "../../../../../src/techniques/training/selection/cohort.ts";
-import {
-	selectionContradiction,
-	selectionSchema,
-} from "../../../../../src/techniques/training/selection/selectionChoice.ts";
 
 describe("what fractions of a cohort are fractions of", () => {
 	test.each([

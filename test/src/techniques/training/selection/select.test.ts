@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { hashFields } from "../../../../../crypto/primitives/hash.ts";
+import { type SelectionChoice, selectionSchema } from "../../../../../src/jobs/keys/selectionChoice.ts";
 import {
 	emptyHistory,
 	historyAfter,
@@ -10,10 +11,6 @@ import {
 	type SelectionRule,
 	selectParticipants,
 } from "../../../../../src/techniques/training/selection/select.ts";
-import {
-	type SelectionChoice,
-	selectionSchema,
-} from "../../../../../src/techniques/training/selection/selectionChoice.ts";
 import { sampleSize } from "../../../../sampleSize.ts";
 
 const peersOf = (count: number) =>

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { warningsIn } from "../../../../../../src/jobs/answerWarnings.ts";
+import { warningsIn } from "../../../../../../src/jobs/results/answerWarnings.ts";
 import { scoring } from "../../../../../../src/techniques/mpc/programs/training/scoring.ts";
 import { StageCircuit } from "../../../../../../src/techniques/mpc/stageCircuit.ts";
 import { runOnShares } from "../sharedProgram.ts";

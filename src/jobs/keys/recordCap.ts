@@ -4,8 +4,8 @@
  * an organization whose public size exceeds the cap refuses, before anything is charged.
  */
 import { z } from "zod";
-import type { OwnRecords, Unfit } from "./ownRecords.ts";
-import type { Participation } from "./participation.ts";
+import type { OwnRecords, Unfit } from "../ownRecords.ts";
+import type { Participation } from "../participation.ts";
 
 /** Stands in for the participants' sizes where a job is planned without any, as by `althing job plan`. */
 const ASSUMED_SIZE = 1_000_000;

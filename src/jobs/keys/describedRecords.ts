@@ -1,13 +1,13 @@
 /** Helpers for jobs in which all participants' datasets have the same schema, which the job states. */
 import { z } from "zod";
-import { encodeCanonical, equalBytes } from "../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../crypto/error.ts";
-import { catalog } from "../data/catalog.ts";
-import { sharedSchema } from "../data/formats/statedFormats.ts";
-import { type DatasetSchema, datasetSchemaShape } from "../data/schema.ts";
+import { encodeCanonical, equalBytes } from "../../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../../crypto/error.ts";
+import { catalog } from "../../data/catalog.ts";
+import { sharedSchema } from "../../data/formats/statedFormats.ts";
+import { type DatasetSchema, datasetSchemaShape } from "../../data/schema.ts";
+import type { OwnRecords, Unfit } from "../ownRecords.ts";
+import type { Specification } from "../specification.ts";
 import { jobName } from "./commonKeys.ts";
-import type { OwnRecords, Unfit } from "./ownRecords.ts";
-import type { Specification } from "./specification.ts";
 
 /** The `data` section of such a job. */
 export const describedData = z.strictObject({

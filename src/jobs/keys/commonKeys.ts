@@ -1,6 +1,6 @@
 /** Job file keys that several techniques share. */
 import { z } from "zod";
-import type { Specification } from "./specification.ts";
+import type { Specification } from "../specification.ts";
 
 export const jobName = z
 	.string()
