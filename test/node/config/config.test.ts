@@ -72,7 +72,7 @@ describe("errors name line, column, key and what is allowed", () => {
 				column: 3,
 				key: "network.lisen",
 				message:
-					'unknown key "lisen" (did you mean listen?); known here are listen, announce, bootstrap, limits, relay, webSocket',
+					'unknown key "lisen" (did you mean listen?); allowed keys: listen, announce, bootstrap, limits, relay, webSocket',
 			},
 		]);
 	});
@@ -83,7 +83,7 @@ describe("errors name line, column, key and what is allowed", () => {
 			[4, 5, "network.relay.zebra"],
 			[5, 1, "xyzzy"],
 		]);
-		expect(found[0]!.message).toBe('unknown key "zebra"; known here are serve, use');
+		expect(found[0]!.message).toBe('unknown key "zebra"; allowed keys: serve, use');
 	});
 
 	test("a value that is not allowed", () => {
@@ -93,7 +93,7 @@ describe("errors name line, column, key and what is allowed", () => {
 				column: 10,
 				key: "log.level",
 				message:
-					'"inof" is not allowed; allowed are fatal, error, warn, info, debug, trace, silent (did you mean info?)',
+					'"inof" is not allowed (did you mean info?); it must be one of fatal, error, warn, info, debug, trace, silent',
 			},
 		]);
 	});
@@ -105,7 +105,7 @@ describe("errors name line, column, key and what is allowed", () => {
 			[3, "organization.name"],
 			[5, "health.port"],
 		]);
-		expect(found[1]!.message).toMatch(/is missing; string/);
+		expect(found[1]!.message).toMatch(/is missing; it must be text of 1 to 100 characters/);
 	});
 
 	test("an element of a list", () => {

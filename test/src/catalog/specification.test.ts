@@ -50,7 +50,10 @@ describe("job specifications of any technique", () => {
 			[{ ...training, technique: "query" }, "query"],
 			[{ ...job, model: training.model }, 'unknown key "model"'],
 			[{ ...job, privacy }, 'unknown key "privacy"'],
-			[{ ...job, aggregation: { updateNormBound: 1 } }, 'aggregation: unknown key "updateNormBound"'],
+			[
+				{ ...job, aggregation: { updateNormBound: 1 } },
+				'aggregation.updateNormBound: unknown key "updateNormBound"',
+			],
 			[{ ...job, query: { ...query, kind: "median" } }, "query.kind"],
 			[{ ...job, query: { ...query, privacy: { epsilon: 1 } } }, "query.privacy.delta: a delta is needed"],
 			[{ ...job, query: { ...query, privacy: { noiseMultiplier: 2 } } }, "query.privacy"],
