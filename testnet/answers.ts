@@ -1,8 +1,10 @@
 /** Jobs that leave an answer instead of a model: submitted, followed to their end, shown as `althing job show` does. */
+
 import { AlthingError } from "../crypto/error.ts";
 import type { JobDetail } from "../node/api/services.ts";
 import { createOutput } from "../node/cli/common/output.ts";
-import { jobText, resultText } from "../node/cli/jobs/jobText.ts";
+import { jobText } from "../node/cli/jobs/jobText.ts";
+import { jobResultText } from "../node/cli/jobs/resultText.ts";
 import type { Daemon } from "./daemon.ts";
 import { until } from "./deadline.ts";
 import type { TestnetJob } from "./job.ts";
@@ -46,7 +48,7 @@ export async function answered(
 	for (const { end, names } of told.values())
 		reporter.say(
 			"job.answer",
-			`\n${names.length === daemons.length ? "Everybody" : names.join(", ")} learns:\n\n${resultText(end, out)}\n`,
+			`\n${names.length === daemons.length ? "Everybody" : names.join(", ")} learns:\n\n${jobResultText(end, out)}\n`,
 			{ organizations: names, answer: end.answer },
 		);
 	if (told.size === 0) reporter.text(jobText(ends[0]!, out));

@@ -366,7 +366,7 @@ class Testnet {
 
 	#play(stage: Stage, { traits }: TestnetJob): Promise<Incidents> {
 		const { drop } = this.#options;
-		if (traits.run !== "training") return leaderlessScenario(stage);
+		if (traits.sums === "none") return leaderlessScenario(stage);
 		return drop === undefined ? scriptedScenario(stage) : dropScenario(stage, drop);
 	}
 

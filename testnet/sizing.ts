@@ -122,10 +122,10 @@ function ranges(sizes: readonly number[]): string {
  * @param members a size that the job allows
  */
 export function mayBeDown(spec: ResolvedSpecification, job: FoundedFor, members: number): number {
-	const { run, buffer } = traitsOf(spec);
+	const { localMetrics, sums: schedule, buffer } = traitsOf(spec);
 	// A gossiping node needs one neighbour; a round under secret sharing waits for everybody.
-	if (run === "gossip") return members > 2 ? 1 : 0;
-	if (run !== "training") return 0;
+	if (localMetrics) return members > 2 ? 1 : 0;
+	if (schedule === "none") return 0;
 	const charter = charterFor(members, job);
 	const corruption = corruptionOf(charter);
 	const tree = cohortTreeOf(spec, charter, members);

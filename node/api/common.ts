@@ -12,6 +12,7 @@ import { statedDisclosureSchema } from "../../src/audit/statedDisclosureSchema.t
 import { checkedForecast, forecast, forecastKeys } from "./jobs/forecast.ts";
 import { heldOutMetrics } from "./jobs/metrics.ts";
 import { modelFormats } from "./jobs/modelFormats.ts";
+import { presentation } from "./jobs/presentation.ts";
 import { roles } from "./roles.ts";
 
 export const role = z.enum(roles);
@@ -241,6 +242,15 @@ export const jobSummary = z.object({
 	id: z.string(),
 	name: z.string(),
 	technique: z.string(),
+	techniqueTitle: z
+		.string()
+		.optional()
+		.describe("The technique's name for display, if it is not obvious from `technique`."),
+	tracked: z
+		.literal(true)
+		.optional()
+		.describe("Jobs of this technique are reported to MLflow, if that is configured."),
+	singleOrganization: z.literal(true).optional().describe("The job runs at this organization only."),
 	dataset: z.string().optional(),
 	state: jobState,
 	/** This organization's decision. */
@@ -382,6 +392,11 @@ export const jobDetail = jobSummary.extend({
 	model: z.string().optional(),
 	/** What a query found, once its round has been agreed. */
 	answer: jsonObject.optional(),
+	presentation: presentation.optional(),
+	localMetrics: z
+		.literal(true)
+		.optional()
+		.describe("The job has no global model. Its rounds show this organization's own metrics, without noise."),
 });
 
 export const modelFormat = z.enum(modelFormats);

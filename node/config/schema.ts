@@ -2,8 +2,10 @@
  * The node's configuration: one schema with described defaults. It checks node.yaml
  * (loadConfig.ts) and is published as configs/node.schema.json for editors.
  */
+
 import { z } from "zod";
 import { EXACT_DISCLOSURE_RULES } from "../../protocols/federation/charter/rules.ts";
+import { techniqueNames } from "../../src/catalog/techniques.ts";
 import { characteristicsSchema } from "../../src/jobs/keys/selectionChoice.ts";
 import { LOG_LEVELS } from "../logging/logger.ts";
 import { alertsConfig } from "./alerts.ts";
@@ -19,16 +21,6 @@ const multiaddr = z
 const port = z.int().min(0).max(65_535);
 const epsilon = z.number().positive().max(100);
 const delta = z.number().positive().max(1e-3);
-
-const TECHNIQUES = [
-	"federated_learning",
-	"differential_privacy",
-	"secure_mpc",
-	"homomorphic_encryption",
-	"psi",
-	"query",
-	"vertical_learning",
-] as const;
 
 const organization = z
 	.strictObject({
@@ -154,7 +146,7 @@ const policy = z
 		maximumEpsilon: epsilon.default(10).describe("Largest epsilon of one job this organization accepts."),
 		maximumDelta: delta.default(1e-6).describe("Largest delta of one job this organization accepts."),
 		techniques: z
-			.array(z.enum(TECHNIQUES))
+			.array(z.enum(techniqueNames))
 			.default(["federated_learning", "query", "differential_privacy", "vertical_learning", "secure_mpc"])
 			.describe("Techniques this organization takes part in."),
 		dataSets: z

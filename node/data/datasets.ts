@@ -13,6 +13,7 @@ import { isLegacySplit } from "../../src/data/split/split.ts";
 import { type DataSummary, doubtful } from "../../src/data/survey/recordSurvey.ts";
 import type { Passes } from "../../src/jobs/passes.ts";
 import { isRoundPasses } from "../../src/techniques/training/plan/opaque.ts";
+import { explainIssues, issueText } from "../../src/yaml/issues.ts";
 import type { AuditLog } from "../api/compliance/auditLog.ts";
 import type { CallContext, DataService, Dataset, DatasetDetail } from "../api/services.ts";
 import type { Collection, Store } from "../store/index.ts";
@@ -470,11 +471,8 @@ function describe(given: string | Record<string, unknown>): DatasetSchema {
 	}
 	const parsed = datasetSchemaShape.safeParse(given);
 	if (parsed.success) return parsed.data;
-	const issue = parsed.error.issues[0];
-	throw new AlthingError(
-		"data.bad_description",
-		`the data description is not valid at ${issue?.path.join(".") || "its top"}: ${issue?.message}`,
-	);
+	const problems = explainIssues(datasetSchemaShape, given, parsed.error).map((issue) => issueText(issue));
+	throw new AlthingError("data.bad_description", `The schema is not valid. ${problems.join("; ")}`);
 }
 
 function noTrainers(): never {

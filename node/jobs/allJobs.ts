@@ -1,8 +1,8 @@
 /** The jobs of a node: those of its federation, while it is a member of one, and those of its organization alone. */
 
 import { AlthingError } from "../../crypto/error.ts";
-import { ALL_TECHNIQUES } from "../../src/catalog/allTechniques.ts";
 import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
+import { ALL_TECHNIQUES } from "../../src/catalog/techniques.ts";
 import type { JobCheck, JobStatus } from "../api/jobs/jobStatus.ts";
 import type {
 	CallContext,

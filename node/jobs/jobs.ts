@@ -467,7 +467,7 @@ export class Jobs implements Omit<JobService, "check"> {
 	async rounds(params: { job: string; first: number }): ReturnType<JobService["rounds"]> {
 		const { jobId, spec } = this.find(params.job);
 		const rounds = splitRounds(spec, await this.#history.from(jobId, params.first));
-		return { ...rounds, ownFigures: traitsOf(spec).run === "gossip" };
+		return { ...rounds, ownFigures: traitsOf(spec).localMetrics === true };
 	}
 
 	async approve(params: { job: string }, context?: CallContext): Promise<JobSummary> {

@@ -12,7 +12,7 @@ import {
 	type ResolvedSpecification,
 	resolveSpecification,
 } from "../../src/catalog/specification.ts";
-import { asProposed } from "../../src/catalog/techniques.ts";
+import { ALL_TECHNIQUES, asProposed } from "../../src/catalog/techniques.ts";
 import type { Participation } from "../../src/jobs/participation.ts";
 import type { JobPlan, JobPlanRequest } from "../api/services.ts";
 import { requireCharter } from "./admission/acceptance.ts";
@@ -25,8 +25,6 @@ const UNKNOWN_LINK = { roundTripMs: 40, megabitsPerSecond: 100 } as const;
 const UNKNOWN_RECORDS = 10_000;
 
 type Given = Omit<JobPlanRequest, "spec">;
-
-const TRAININGS: readonly unknown[] = ["federated_learning", "differential_privacy"];
 
 /** A job as it would be proposed now, with all members taking part. */
 export interface ProposedTraining {
@@ -74,7 +72,7 @@ export class Protocols {
 
 	/** Undefined for other techniques. @throws AlthingError `job.invalid`, `job.below_privacy_floor` */
 	async training(job: OpenJob): Promise<ProposedTraining | undefined> {
-		if (!TRAININGS.includes(job.technique)) return undefined;
+		if (!ALL_TECHNIQUES.some(({ name, trains }) => trains && name === job.technique)) return undefined;
 		const { charter, datasets } = this.#options;
 		const checked = checkAnyJob(await datasets.attachedJobs.named(job));
 		const spec = resolveSpecification(asProposed(checked), datasets.get(checked.data.set)?.description);

@@ -6,9 +6,10 @@
  * rebinding or a plain form (Host, Origin and content type are checked, no CORS headers
  * are ever sent), another local user (token), a runaway client (limits).
  */
+
 import type { IncomingMessage, ServerResponse } from "node:http";
-import type { z } from "zod";
 import { AlthingError } from "../../crypto/error.ts";
+import { explainIssues, type Issue, issueText, keyOf } from "../../src/yaml/issues.ts";
 import { modelFormat } from "../api/common.ts";
 import { problemOf, problemReply } from "../api/http/problems.ts";
 import { jsonReply, type Reply, sendReply } from "../api/http/reply.ts";
@@ -137,8 +138,9 @@ export class RpcApp {
 			});
 		}
 		enter(exchange, method);
-		const params = method.params.safeParse(await exchange.request.json(limits.bodyBytes));
-		if (!params.success) throw invalidParams(method.name, params.error);
+		const given = await exchange.request.json(limits.bodyBytes);
+		const params = method.params.safeParse(given);
+		if (!params.success) throw invalidParams(method.name, explainIssues(method.params, given, params.error));
 		await calls?.called(exchange.caller, method.name);
 		const result = await this.#withinTime(exchange, method.timeoutMs ?? limits.callTimeoutMs, (call) =>
 			method.handler({ ...call, services, tokens, dashboard }, params.data),
@@ -270,17 +272,12 @@ function parseEventId(text: string | undefined): number | undefined {
 	throw new AlthingError("rpc.invalid_query", "Last-Event-ID must be an id this node gave.", {});
 }
 
-function invalidParams(method: string, error: z.ZodError): AlthingError {
-	const issues = error.issues.slice(0, 20).map((issue) => ({
-		path: issue.path.map(String).join("."),
-		message: issue.message,
-	}));
-	const sentences = issues
-		.slice(0, 3)
-		.map(({ path, message }) => (path === "" ? message : `${path}: ${message}`));
+function invalidParams(method: string, all: readonly Issue[]): AlthingError {
+	const issues = all.slice(0, 20).map((issue) => ({ path: keyOf(issue), message: issue.message }));
+	const sentences = all.slice(0, 3).map((issue) => issueText(issue));
 	return new AlthingError(
 		"rpc.invalid_params",
-		`${method} refuses its parameters. ${sentences.join("; ")}.`,
+		`${method} has invalid parameters. ${sentences.join("; ")}.`,
 		{
 			issues,
 		},

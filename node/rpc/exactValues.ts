@@ -41,8 +41,7 @@ export function withoutOwnLoss<Round extends Partial<RoundView>>(round: Round): 
 }
 
 export function withoutOwnLosses(job: JobDetail): JobDetail {
-	const { schedule } = (job.spec.training ?? {}) as { readonly schedule?: unknown };
-	return schedule === "gossip" ? { ...job, history: job.history.map(withoutOwnLoss) } : job;
+	return job.localMetrics ? { ...job, history: job.history.map(withoutOwnLoss) } : job;
 }
 
 export function withoutOwnEvaluation(model: ModelDetail): ModelDetail {

@@ -29,7 +29,7 @@ export const LAYERS: Readonly<Record<string, readonly (readonly string[])[]>> = 
 export const SHARED_WITH_WEB: readonly string[] = [
 	"node/api/eventTypes.ts",
 	"node/rpc/eventStreamReader.ts",
-	"src/jobs/results/answerWarnings.ts",
+	"src/jobs/results/presentation.ts",
 	"src/jobs/results/digits.ts",
 	"src/techniques/training/evaluation/metricText.ts",
 ];

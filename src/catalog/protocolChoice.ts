@@ -9,7 +9,6 @@ import type { Participation } from "../jobs/participation.ts";
 import type { Specification } from "../jobs/specification.ts";
 import { readSpecification } from "../jobs/specification.ts";
 import { namedTrainerSchema } from "../techniques/training/job/modelChoice.ts";
-import { ALL_TECHNIQUES } from "./allTechniques.ts";
 import {
 	checkSignedJob,
 	jobHeadSchema,
@@ -17,7 +16,7 @@ import {
 	type ResolvedSpecification,
 	resolveSpecification,
 } from "./specification.ts";
-import { techniqueOf } from "./techniques.ts";
+import { ALL_TECHNIQUES, techniqueOf } from "./techniques.ts";
 
 /**
  * The value of `protocol` that leaves the choice to the submitting node. The proposal names the chosen

@@ -6,18 +6,12 @@ import { z } from "zod";
 import type { DatasetSchema } from "../data/schema.ts";
 import type { Specification } from "../jobs/specification.ts";
 import { checkSpecification, readSpecification } from "../jobs/specification.ts";
-import { ALL_TECHNIQUES } from "./allTechniques.ts";
-import { techniqueNames, techniqueOf } from "./techniques.ts";
+import { ALL_TECHNIQUES, techniqueNames, techniqueOf } from "./techniques.ts";
 
 /** A job with its dataset schema filled in, as every organization signs it. */
 export type ResolvedSpecification = Specification;
 
-const techniqueSchema = z.looseObject({
-	technique: z.enum(techniqueNames, {
-		error: ({ input }) =>
-			`${input === undefined ? "is missing" : `unknown technique "${input}"`}; allowed: ${techniqueNames.join(", ")}`,
-	}),
-});
+const techniqueSchema = z.looseObject({ technique: z.enum(techniqueNames) });
 
 /**
  * The keys of a job file that select its schema. Their keywords are listed so that the reader recognizes them in any

@@ -1,12 +1,21 @@
 /** Looks up the technique of a job in the catalog. */
+
 import { AlthingError } from "../../crypto/error.ts";
 import type { Disclosure } from "../jobs/disclosure.ts";
+import { listedAnswer } from "../jobs/results/listing.ts";
+import type { JobOutcome, Presentation } from "../jobs/results/presentation.ts";
 import type { Specification } from "../jobs/specification.ts";
 import type { Technique } from "../jobs/technique.ts";
 import type { JobTraits } from "../jobs/traits.ts";
-import { ALL_TECHNIQUES } from "./allTechniques.ts";
+import * as listed from "./allTechniques.ts";
 
-export const techniqueNames = [...new Set(ALL_TECHNIQUES.map(({ name }) => name))];
+/** Sorted, because bundlers differ in the order of a module's exports. */
+export const ALL_TECHNIQUES: readonly Technique[] = Object.entries<Technique>(listed)
+	.toSorted(([a], [b]) => (a < b ? -1 : 1))
+	.map(([, technique]) => technique);
+
+/** The values of `technique` in job files and in `policy.techniques`. */
+export const techniqueNames = [...new Set(ALL_TECHNIQUES.map(({ name }) => name))].sort();
 
 /**
  * Returns the technique that runs a job, by its name and the kind of its model.
@@ -36,4 +45,19 @@ export function traitsOf(spec: Specification): JobTraits {
 /** The disclosure statement of a resolved job: the one source for approvals, reports and the replay audit. */
 export function disclosureOf(spec: Specification): Disclosure {
 	return techniqueOf(spec).disclosure(spec);
+}
+
+/** The epsilon of a job that computes a statistic with noise, for `policy.maximumQueryEpsilon`; otherwise undefined. */
+export function queryEpsilonOf(spec: Specification): number | undefined {
+	const { isQuery, promise } = traitsOf(spec);
+	return isQuery ? promise?.epsilon : undefined;
+}
+
+/** Presents a job's settings and result for the CLI and the dashboard. */
+export function presentJob(spec: Specification, outcome: JobOutcome): Presentation {
+	// Techniques see the answer as clients do, as JSON.
+	const answer: object | undefined = outcome.answer && JSON.parse(JSON.stringify(outcome.answer));
+	return (
+		techniqueOf(spec).present?.(spec, { ...outcome, answer }) ?? { result: answer && listedAnswer(answer) }
+	);
 }

@@ -12,6 +12,7 @@ import type { JobCache } from "./jobCache.ts";
 import type { JobPlan } from "./jobPlan.ts";
 import type { OwnRecords, Unfit } from "./ownRecords.ts";
 import type { Participation } from "./participation.ts";
+import type { JobOutcome, Presentation } from "./results/presentation.ts";
 import type { Specification } from "./specification.ts";
 import type { JobTraits } from "./traits.ts";
 
@@ -27,10 +28,18 @@ export interface Technique<
 > {
 	/** The value of `technique` in job files, and in `policy.techniques`. */
 	readonly name: string;
+	/** The name to display. By default it is derived from {@link name}. */
+	readonly title?: string;
 	/** Restricts it to jobs with one of these values of `model.kind`. Its namesake without a list runs the other jobs. */
 	readonly modelKinds?: readonly string[];
 	/** Its jobs run at a single organization and are not announced to the federation. */
 	readonly alone?: true;
+	/** Its jobs train a model in rounds, so they can be forecast and simulated. */
+	readonly trains?: true;
+	/** Its jobs are reported to MLflow. They must have the `model` and `training` sections of a training job. */
+	readonly tracked?: true;
+	/** All its jobs compare keys, so the CLI checks the local keys before it submits one. */
+	readonly alwaysComparesKeys?: true;
 	readonly schema: z.ZodType<Submitted>;
 	/**
 	 * Checks the rules that involve several keys.
@@ -61,6 +70,11 @@ export interface Technique<
 	traits(spec: Resolved): JobTraits;
 	/** States what the job reveals about records. Callers use `disclosureOf` in src/catalog/techniques.ts. */
 	disclosure(spec: Resolved): Disclosure;
+	/**
+	 * Presents the job's main settings and its result to people. Without it, clients list every field of the answer.
+	 * Every role that may see the job sees this, so it must depend on its arguments only.
+	 */
+	present?(spec: Resolved, outcome: JobOutcome): Presentation;
 	/**
 	 * Calibrates the noise and does any other planning that can take seconds. Call it on a worker thread.
 	 * @throws AlthingError if the job cannot run with these participants

@@ -1,5 +1,6 @@
 /** The properties of a job that the node acts on, so that it never has to test for a technique's name. */
 
+import type { Safeguard } from "../audit/safeguards.ts";
 import type { KeyForms, SingleKeyForms } from "../data/keys/keyForms.ts";
 import type { SelectionChoice } from "./keys/selectionChoice.ts";
 import type { Specification } from "./specification.ts";
@@ -15,6 +16,14 @@ export interface JobTraits {
 	readonly sums: "synchronous" | "buffered" | "none";
 	/** Whether other participants see individual contributions. */
 	readonly showsContributions?: boolean;
+	/** Whether inputs leave an organization only secret-shared, encrypted or blinded. Secure aggregation implies it. */
+	readonly hidesInputs?: boolean;
+	/** Safeguards for compliance reports, besides differential privacy and secure aggregation, which other traits imply. */
+	readonly safeguards?: readonly Safeguard[];
+	/** Whether there is no global model, so that each participant measures its own model locally and without noise. */
+	readonly localMetrics?: boolean;
+	/** Whether the job computes a statistic, so that `policy.maximumQueryEpsilon` limits its epsilon. */
+	readonly isQuery?: boolean;
 	/** How contributors are selected for a round. If absent, every participant contributes. */
 	readonly selection?: SelectionChoice | undefined;
 	/** Returns the number of contributions that a round aims for. */
@@ -47,6 +56,8 @@ export interface JobTraits {
 	columns?(): readonly string[] | undefined;
 	/** Present if the participants first align their records by key. */
 	readonly alignment?: Alignment;
+	/** Whether the job uses a random sample of the aligned records if there are more than `alignment.fewest`. */
+	readonly samplesAligned?: boolean;
 	/** Whether the result is exact, so that two jobs whose inputs differ in one record reveal that record. */
 	readonly isExact?: boolean;
 	/** Whether the job compares codes derived from the records' keys, however well it hides them. */
@@ -76,6 +87,17 @@ export const PLAIN_ROUNDS = {
 	siteState: "none",
 	personalizes: false,
 } as const;
+
+/** Returns the protections of a job, as the audit log records them for compliance reports. */
+export function protectionsOf(traits: JobTraits) {
+	const secureAggregation = traits.sums !== "none" && !traits.showsContributions;
+	const safeguards: Safeguard[] = [
+		...(traits.promise === undefined ? [] : ["differential_privacy" as const]),
+		...(secureAggregation ? ["secure_aggregation" as const] : []),
+		...(traits.safeguards ?? []),
+	];
+	return { secureAggregation, hidesInputs: secureAggregation || traits.hidesInputs === true, safeguards };
+}
 
 export interface PrivacyGuarantee {
 	readonly mechanism: string;

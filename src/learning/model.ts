@@ -6,11 +6,13 @@
  * one canonical hash. Everything here is a pure function of its arguments: every node computes the
  * same hash, the same layout and, bit for bit, the same initial parameters.
  */
+
 import { z } from "zod";
 import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { addMask } from "../../crypto/masking/maskStream.ts";
 import { hashFields } from "../../crypto/primitives/hash.ts";
+import { explainIssues, issueText } from "../yaml/issues.ts";
 import { exampleValues, unrolledSteps } from "./gradientCost.ts";
 import { type ParameterRole, parameterTensors } from "./layerParameters.ts";
 import { type ActivationFunction, type Layer, layerSchema, MODEL_LIMITS } from "./layers.ts";
@@ -86,9 +88,7 @@ export type Task = Model["task"];
 export function parseModel(value: unknown): Model {
 	const parsed = modelSchema.safeParse(value);
 	if (parsed.success) return parsed.data;
-	const problems = parsed.error.issues.map(
-		(issue) => `${issue.path.length === 0 ? "model" : issue.path.join(".")}: ${issue.message}`,
-	);
+	const problems = explainIssues(modelSchema, value, parsed.error).map((issue) => issueText(issue, "model"));
 	throw new AlthingError(
 		"learning.invalid_model",
 		`The model description is not valid: ${problems.join("; ")}.`,

@@ -2,7 +2,7 @@
 import { expect } from "vitest";
 import type { InboxDetail } from "../../node/api/operations/inbox.ts";
 import type { JobDetail } from "../../node/api/services.ts";
-import { answerTables } from "../../web/pages/jobs/answerTables.ts";
+import { answerCellText, answerTables } from "../../web/pages/jobs/answerTables.ts";
 import { headline, measuresIn } from "../../web/pages/jobs/rounds.ts";
 import { settingsOf } from "../../web/pages/jobs/settings.ts";
 import type { FleetNode } from "./fleet.ts";
@@ -38,7 +38,10 @@ export async function untilMissed(away: FleetNode, by: FleetNode, job: string): 
 export function pageText(job: JobDetail): string {
 	const text = [
 		measuresIn(job.history).map((measure) => `${measure.title},${headline(measure, job.history)}`),
-		answerTables(job).flatMap(({ head, rows }) => [head, ...rows]),
+		answerTables(job.presentation?.result ?? {}).flatMap(({ head, rows }) => [
+			head,
+			...rows.map((row) => row.map(answerCellText)),
+		]),
 		[...settingsOf(job.spec)],
 	]
 		.flat()

@@ -61,6 +61,8 @@ export interface NodeSettings {
 	readonly health?: Json;
 	/** A module that is loaded into the process and its threads before anything else: to make it misbehave. */
 	readonly preload?: string;
+	/** The `althing.mjs` to run, instead of this checkout's. */
+	readonly program?: string;
 }
 
 export class FleetNode {
@@ -78,6 +80,7 @@ export class FleetNode {
 	#peer = "";
 	#port = 0;
 	#preload: string | undefined;
+	#program: string | undefined;
 
 	constructor(directory: string, organization: string) {
 		this.directory = directory;
@@ -98,6 +101,7 @@ export class FleetNode {
 		node.#peer = peer;
 		node.#port = await freePort();
 		node.#preload = settings.preload;
+		node.#program = settings.program;
 		await node.configure(settings);
 		return node;
 	}
@@ -161,7 +165,7 @@ export class FleetNode {
 		const child = spawn(
 			process.execPath,
 			[
-				preload === undefined ? builtProgram("althing.mjs") : PROGRAM_FROM_SOURCE,
+				this.#program ?? (preload === undefined ? builtProgram("althing.mjs") : PROGRAM_FROM_SOURCE),
 				"--data-dir",
 				this.directory,
 				"start",

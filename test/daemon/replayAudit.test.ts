@@ -1,6 +1,6 @@
 /** A sample of the replay audit (test/replay): every case but the slow ones, with one neighbour each. */
 import { beforeAll, expect, it } from "vitest";
-import { ALL_TECHNIQUES } from "../../src/catalog/allTechniques.ts";
+import { ALL_TECHNIQUES } from "../../src/catalog/techniques.ts";
 import { ALL_CASES } from "../replay/cases/allCases.ts";
 import type { CaseReport } from "../replay/harness/audit.ts";
 import { replayAudit } from "../replay/harness/command.ts";

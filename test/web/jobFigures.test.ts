@@ -1,6 +1,8 @@
 import { expect, it } from "vitest";
+import { listedAnswer } from "../../src/jobs/results/listing.ts";
 import { escapeMarkdown, markdownTable } from "../../src/learning/formats/modelCard.ts";
-import { answerTables, cellText } from "../../web/pages/jobs/answerTables.ts";
+import { queryResult } from "../../src/techniques/queries/presentation.ts";
+import { answerCellText, answerTables } from "../../web/pages/jobs/answerTables.ts";
 import { headline, linesOf, measuresIn, type Round } from "../../web/pages/jobs/rounds.ts";
 import { differences } from "../../web/pages/jobs/settings.ts";
 import { cardSections } from "../../web/pages/models/card.ts";
@@ -38,17 +40,22 @@ it("lists the settings that differ, and no others", () => {
 
 it("names a contingency table's cells, and says where noise hides an answer", () => {
 	const rowsOf = (answer: Record<string, unknown>) =>
-		answerTables({ technique: "query", spec: {}, answer })[0]!.rows;
-	const total = { value: 10, interval: [8, 12] };
+		answerTables(queryResult(answer as never))[0]!.rows.map((row) => row.map(answerCellText));
+	const total = { value: 10, interval: [8, 12], standardError: 1 };
 	const axes = [
 		{ column: "sex", cells: ["f", "m"] },
 		{ column: "ward", cells: ["a", "b"] },
 	];
-	expect(rowsOf({ kind: "contingencyTable", axes, counts: [1, 2, 3, 4], halfWidth95: 1, total })[1]).toEqual([
-		"sex: f, ward: b",
-		2,
-		"1 to 3",
-	]);
+	expect(
+		rowsOf({
+			kind: "contingencyTable",
+			axes,
+			counts: [1, 2, 3, 4],
+			halfWidth95: 1,
+			standardError: 0.5,
+			total,
+		})[1],
+	).toEqual(["f / b", "2", "1 to 3", "0.5"]);
 	expect(rowsOf({ kind: "mean", estimate: null, records: total })[0]![1]).toMatch(/too few/);
 });
 
@@ -60,18 +67,18 @@ it("makes tables of any other answer, and rounds no whole number", () => {
 			{ name: "b", mean: 3 },
 		],
 	};
-	expect(answerTables({ technique: "secure_mpc", spec: {}, answer })).toMatchObject([
+	expect(answerTables(listedAnswer(answer))).toMatchObject([
 		{ rows: [["Sum standard error", 2]] },
 		{
 			title: "Groups",
 			head: ["Name", "Mean"],
 			rows: [
-				["a", undefined],
+				["a", null],
 				["b", 3],
 			],
 		},
 	]);
-	expect([12_345_678, 0.001234567].map(cellText)).toEqual(["12,345,678", "0.001234567"]);
+	expect([12_345_678, 0.001234567].map(answerCellText)).toEqual(["12,345,678", "0.001234567"]);
 });
 
 it("reads a model card, in which others' text stays as it was written", () => {

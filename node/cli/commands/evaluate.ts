@@ -3,13 +3,14 @@
 import { type Command, Option } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { evaluationResult } from "../../../src/techniques/evaluation/presentation.ts";
 import type { LocalEvaluationRequest } from "../../api/jobs/evaluation.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { parseInteger, parsePositive } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import type { Bind, Outcome, Session } from "../common/session.ts";
-import { evaluationText, figuresText } from "../jobs/evaluationText.ts";
 import { dimensionOf } from "../jobs/queryArguments.ts";
+import { jobResultText, resultText } from "../jobs/resultText.ts";
 import { answeredJob } from "./query.ts";
 
 const EXAMPLES = `
@@ -72,7 +73,7 @@ async function here(session: Session, job: string, options: EvaluateOptions): Pr
 	const found = await client.call("model.evaluate", question, { timeoutMs: LONGEST_PASS_MS });
 	session.out.result(found, ({ model, dataset, records }) =>
 		[
-			figuresText(found, session.out),
+			resultText(evaluationResult(found), session.out),
 			`Model ${model} on ${records} held-out records of ${dataset}. Exact and not charged: keep these figures here.`,
 		].join("\n\n"),
 	);
@@ -98,7 +99,7 @@ async function acrossFederation(session: Session, job: string, options: Evaluate
 	});
 	const detail = await answeredJob(session, id, options.timeout);
 	if (detail === undefined) return exitCodes.interrupted;
-	session.out.result({ job: id, ...detail.answer }, () => evaluationText(detail, session.out));
+	session.out.result({ job: id, ...detail.answer }, () => jobResultText(detail, session.out));
 	return exitCodes.ok;
 }
 

@@ -1,4 +1,5 @@
 /** `althing psi` */
+
 import { type Command, Option } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { JsonObject } from "../../api/services.ts";
@@ -6,7 +7,7 @@ import { parseInteger, parsePositive } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import type { Bind, Outcome, Session } from "../common/session.ts";
 import { ACCEPT_KEYS, keyReportText, reviewKeys } from "../data/keyReport.ts";
-import { commonText } from "../jobs/psiText.ts";
+import { jobResultText } from "../jobs/resultText.ts";
 
 const EXAMPLES = `
 All organizations have added their records under one name, each with a key column.
@@ -109,7 +110,8 @@ async function intersect(session: Session, options: PsiOptions): Promise<Outcome
 	const { watchJob } = await import("../jobs/watch.ts");
 	const code = await watchJob({ ...session, out: { ...out, line: () => undefined } }, id, options.timeout);
 	if (code === exitCodes.interrupted) return code;
-	const { state, reason, answer } = await client.call("job.show", { job: id });
+	const detail = await client.call("job.show", { job: id });
+	const { state, reason, answer } = detail;
 	if (state !== "completed")
 		throw new AlthingError(
 			state === "rejected" ? "policy.job_refused" : "psi.not_compared",
@@ -119,7 +121,7 @@ async function intersect(session: Session, options: PsiOptions): Promise<Outcome
 	out.result({ job: id, ...(answer === undefined ? {} : { answer }) }, () =>
 		answer === undefined
 			? "Done; the other organization alone learns the result."
-			: commonText(answer as never),
+			: jobResultText(detail, out),
 	);
 	return exitCodes.ok;
 }

@@ -3,8 +3,10 @@
 import { Argument, type Command } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { warningsIn } from "../../../src/jobs/results/answerWarnings.ts";
 import { roundedExact, roundedSpread } from "../../../src/jobs/results/digits.ts";
 import type { QueryAnswer } from "../../../src/techniques/queries/answer.ts";
+import { queryResult } from "../../../src/techniques/queries/presentation.ts";
 import type { JobDetail } from "../../api/services.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { parseInteger, parsePositive } from "../common/arguments.ts";
@@ -12,8 +14,7 @@ import { exitCodes } from "../common/exitCodes.ts";
 import type { Bind, Outcome, Session } from "../common/session.ts";
 import { table } from "../common/text.ts";
 import { type HoldsClasses, type QueryOptions, querySpecOf } from "../jobs/queryArguments.ts";
-import { queryText } from "../jobs/queryText.ts";
-import { warningBlocks } from "../jobs/warningText.ts";
+import { jobResultText, resultText, warningBlocks } from "../jobs/resultText.ts";
 
 const KINDS = ["count", "sum", "mean", "variance", "histogram", "quantiles", "topK", "contingencyTable"];
 
@@ -86,7 +87,7 @@ export function registerQuery(program: Command, bind: Bind): void {
 			const answer = await (await client()).call("query.release", { dataset: data, release });
 			out.result(answer, ({ answers, charged }) =>
 				[
-					...warningBlocks(answer, out),
+					...warningBlocks(warningsIn(answer), out),
 					table(
 						["QUERY", "ANSWER", "WITHIN (95 %)"],
 						answers.map(({ kind, answer: chosen, error95 }) => [
@@ -112,7 +113,7 @@ async function ask(session: Session, kind: string, options: AskOptions): Promise
 		const answer = await client.call("query.ask", { dataset: options.data, query });
 		out.result(answer, ({ answer: found, charged }) =>
 			[
-				queryText(found as unknown as QueryAnswer, out.colors.bold),
+				resultText(queryResult(found as unknown as QueryAnswer), out),
 				`Charged to ${options.data}: epsilon ${charged.epsilon}, delta ${charged.delta}.`,
 			].join("\n\n"),
 		);
@@ -128,11 +129,8 @@ async function ask(session: Session, kind: string, options: AskOptions): Promise
 	const detail = await answeredJob(session, id, options.timeout);
 	if (detail === undefined) return exitCodes.interrupted;
 	const survivors = detail.history.at(-1)?.survivors.length ?? 0;
-	out.result({ job: id, survivors, answer: detail.answer }, ({ answer }) =>
-		[
-			queryText(answer as unknown as QueryAnswer, out.colors.bold),
-			`Answered by ${survivors} organizations together.`,
-		].join("\n\n"),
+	out.result({ job: id, survivors, answer: detail.answer }, () =>
+		[jobResultText(detail, out), `Answered by ${survivors} organizations together.`].join("\n\n"),
 	);
 	return exitCodes.ok;
 }

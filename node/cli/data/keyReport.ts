@@ -24,7 +24,7 @@ export async function fetchKeyReport(
 	{ client, out }: Session,
 	subject: Subject,
 ): Promise<KeyReport | undefined> {
-	if ("spec" in subject && !mayCompareKeys(subject.spec)) return undefined;
+	if ("spec" in subject && !(await mayCompareKeys(subject.spec))) return undefined;
 	const node = await client();
 	try {
 		return (await node.call("job.keys", subject)).keys;
@@ -37,8 +37,10 @@ export async function fetchKeyReport(
 }
 
 /** Jobs that join records by key state how many they need. */
-function mayCompareKeys({ technique, data }: JsonObject): boolean {
-	return technique === "psi" || (data as JsonObject | undefined)?.records !== undefined;
+async function mayCompareKeys({ technique, data }: JsonObject): Promise<boolean> {
+	if ((data as JsonObject | undefined)?.records !== undefined) return true;
+	const { ALL_TECHNIQUES } = await import("../../../src/catalog/techniques.ts");
+	return ALL_TECHNIQUES.some(({ name, alwaysComparesKeys }) => alwaysComparesKeys && name === technique);
 }
 
 /** Prints the report. @throws AlthingError `psi.unusable_keys` unless `acceptKeys` is set */

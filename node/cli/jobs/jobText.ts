@@ -1,23 +1,18 @@
 /** A job for people: what is being decided, who takes part, and how its rounds went. */
 
 import { EXACT_TEXT } from "../../../src/audit/statedDisclosure.ts";
-import type { QueryAnswer } from "../../../src/techniques/queries/answer.ts";
-import { isTreeJob } from "../../../src/techniques/trees/job/treeKinds.ts";
+import { inWords } from "../../../src/jobs/results/presentation.ts";
 import type { JobStatus } from "../../api/jobs/jobStatus.ts";
 import type { JobDetail } from "../../api/services.ts";
 import { upgradeNotes } from "../../network/upgrades.ts";
 import type { Output } from "../common/output.ts";
 import { type Cell, fields, figure, shortPeer, table, timeText } from "../common/text.ts";
 import { disclosureBlocks, revealsExactly } from "./disclosureText.ts";
-import { evaluationText } from "./evaluationText.ts";
 import { checkedForecastText } from "./forecastText.ts";
-import { mpcText } from "./mpcText.ts";
-import { psiText } from "./psiText.ts";
-import { queryText } from "./queryText.ts";
+import { fieldsOf, jobResultText } from "./resultText.ts";
 import { robustnessText } from "./robustnessText.ts";
 import { roundsText } from "./roundsText.ts";
 import { selectionText } from "./selectionText.ts";
-import { verticalText } from "./verticalText.ts";
 
 export function jobLine(job: JobStatus): string {
 	return fields([
@@ -38,26 +33,11 @@ export function jobStatusText(job: JobStatus, out: Output): string {
 	const { members, coordinator } = job.now;
 	const rows = members.map(({ peer, organization, part, connected, awaited }) => [
 		organization,
-		`${words(part)}${peer === coordinator ? ", coordinates" : ""}`,
+		`${inWords(part)}${peer === coordinator ? ", coordinates" : ""}`,
 		connected,
 		awaited,
 	]);
 	return `${jobLine(job)}\n\n${table(["ORGANIZATION", "PART", "CONNECTED", "AWAITED"], rows, "", out.colors.bold)}`;
-}
-
-/** What a question was answered, once it was. */
-function answerText(job: JobDetail, out: Output): string[] {
-	const { technique, answer, spec } = job;
-	if (technique !== "query" || answer === undefined) return [];
-	if ("evaluation" in spec) return [evaluationText(job, out)];
-	return [queryText(answer as unknown as QueryAnswer, out.colors.bold)];
-}
-
-/** What comes of a job that leaves no model: what was asked, and the answer once it is there. */
-export function resultText(job: JobDetail, out: Output): string {
-	return [...mpcText(job, out), ...psiText(job), ...verticalText(job, out), ...answerText(job, out)].join(
-		"\n\n",
-	);
 }
 
 export function jobText(job: JobDetail & JobStatus, out: Output): string {
@@ -69,6 +49,7 @@ export function jobText(job: JobDetail & JobStatus, out: Output): string {
 		out.colors.bold,
 	);
 	const secured = job.secureSum === undefined ? [] : [securityText(job.secureSum)];
+	const result = jobResultText(job, out);
 	const robust = robustnessText(job);
 	const upgrades = upgradeNotes(
 		job.participants.map(({ organization: name, upgrade }) => ({ name, upgrade })),
@@ -77,10 +58,7 @@ export function jobText(job: JobDetail & JobStatus, out: Output): string {
 		jobLine(job),
 		aboutText(job, names),
 		...disclosureBlocks(job.disclosure, out),
-		...mpcText(job, out),
-		...psiText(job),
-		...verticalText(job, out),
-		...answerText(job, out),
+		...(result === "" ? [] : [result]),
 		...secured,
 		...(robust === undefined ? [] : [robust]),
 		...topologyText(job),
@@ -94,32 +72,18 @@ export function jobText(job: JobDetail & JobStatus, out: Output): string {
 
 /** What somebody approves, or has approved: whose job on which data, under which promise, at what cost. */
 function aboutText(job: JobDetail, names: ReadonlyMap<string, string>): string {
-	const { data, model, training, query } = job.spec as Partial<
-		Record<"data" | "model" | "training" | "query", Readonly<Record<string, unknown>>>
-	>;
-	const { promise, parameters, here } = job;
+	const { promise, here, dataset, presentation: { method, settings = [] } = {} } = job;
 	const entries: [string, Cell][] = [
 		["proposed by", `${names.get(job.proposer) ?? job.proposer}, ${timeText(job.createdAt)}`],
-		["data set", textOf(data?.set)],
-		[
-			"technique",
-			[words(job.technique), words(training?.algorithm), words(query?.kind)].filter(Boolean).join(", "),
-		],
+		["dataset", dataset],
+		["technique", [inWords(job.technique), method].filter(Boolean).join(", ")],
+		...fieldsOf(settings),
 	];
-	if (model?.kind === "trained") entries.push(["evaluates", `the model of job ${textOf(model.job)}`]);
-	else if (model !== undefined) {
-		const isGrown = isTreeJob({ technique: job.technique, model });
-		const size =
-			parameters === undefined
-				? ""
-				: `, ${isGrown ? "at most " : ""}${parameters.toLocaleString("en")} parameters`;
-		entries.push(["model", `${words(model.kind) || "layers"}${size}`]);
-	}
 	entries.push([
 		"privacy",
 		promise === undefined
 			? EXACT_TEXT
-			: `${revealsExactly(job) ? `partly ${EXACT_TEXT}; for the rest ` : ""}epsilon ${promise.epsilon}, delta ${promise.delta} over all rounds (${words(promise.mechanism)})`,
+			: `${revealsExactly(job) ? `partly ${EXACT_TEXT}; for the rest ` : ""}epsilon ${promise.epsilon}, delta ${promise.delta} over all rounds (${inWords(promise.mechanism)})`,
 	]);
 	if (job.keysQueried !== undefined)
 		entries.push(["keys queried here", job.keysQueried.toLocaleString("en")]);
@@ -127,20 +91,12 @@ function aboutText(job: JobDetail, names: ReadonlyMap<string, string>): string {
 		const { epsilonBefore, epsilonAfter, epsilonLimit } = here.budget;
 		entries.push([
 			"cost here",
-			`takes the budget of ${textOf(data?.set)} from epsilon ${figure(epsilonBefore)} to ${figure(epsilonAfter)} of ${epsilonLimit}`,
+			`takes the budget of ${dataset} from epsilon ${figure(epsilonBefore)} to ${figure(epsilonAfter)} of ${epsilonLimit}`,
 		]);
 	}
 	if (here?.refusal !== undefined) entries.push(["cannot be approved", here.refusal]);
 	for (const notice of job.notices ?? []) entries.push(["note", notice]);
 	return fields(entries);
-}
-
-function words(name: unknown): string {
-	return typeof name === "string" ? name.replaceAll("_", " ") : "";
-}
-
-function textOf(value: unknown): string | undefined {
-	return typeof value === "string" ? value : undefined;
 }
 
 function topologyText({ neighbours, spectralGap }: JobDetail): string[] {

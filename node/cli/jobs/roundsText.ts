@@ -40,9 +40,8 @@ export function roundsText(job: JobDetail, names: ReadonlyMap<string, string>, o
 	];
 }
 
-function curveNotes({ history, promise, spec }: JobDetail): string[] {
-	const { schedule } = (spec.training ?? {}) as { readonly schedule?: string };
-	const hasNoise = promise !== undefined && schedule !== "gossip";
+function curveNotes({ history, promise, localMetrics }: JobDetail): string[] {
+	const hasNoise = promise !== undefined && !localMetrics;
 	const leftOut = history.filter(({ tooNoisy }) => tooNoisy).length;
 	return [
 		hasNoise &&

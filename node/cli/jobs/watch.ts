@@ -127,8 +127,8 @@ class Progress {
 	readonly #out: Output;
 	readonly #names = new Map<string, string>();
 	#coordinator = "";
-	/** In its rounds each site takes its neighbours' models. */
-	#isGossip = false;
+	/** There is no global model: each participant averages with its neighbors and measures locally. */
+	#hasLocalMetrics = false;
 	#isExact = false;
 	#lastRound = -1;
 	/** The last notice printed of the job's cost above its epsilon. */
@@ -142,8 +142,7 @@ class Progress {
 	/** Takes in the job's record. Returns the exit code when the job has ended. */
 	record(job: JobDetail): ExitCode | undefined {
 		for (const { peer, organization } of job.participants) this.#names.set(peer, organization);
-		const { training } = job.spec as { readonly training?: { readonly schedule?: string } };
-		this.#isGossip = training?.schedule === "gossip";
+		this.#hasLocalMetrics = job.localMetrics === true;
 		this.#isExact = revealsExactly(job);
 		for (const round of job.history) this.#round(round);
 		if (job.finalEvaluation !== undefined) this.#evaluated(job.finalEvaluation);
@@ -196,7 +195,7 @@ class Progress {
 		this.#out.line({ type: "job.round", data: round }, ({ data }) =>
 			[
 				`round ${peoplesRound(data)}`,
-				this.#isGossip
+				this.#hasLocalMetrics
 					? `${data.survivors.length - 1}/${data.cohort.length - 1} neighbours`
 					: `${data.survivors.length}/${data.cohort.length} survivors`,
 				...(data.excluded === undefined ? [] : [`${data.excluded.length} excluded`]),
@@ -220,7 +219,9 @@ class Progress {
 	#metrics(round: RoundView): string[] {
 		const text = metricsText(round);
 		if (text === undefined) return [];
-		return [!this.#isExact && !this.#isGossip && lacksInterval(round) ? `${text} (${NO_INTERVAL})` : text];
+		return [
+			!this.#isExact && !this.#hasLocalMetrics && lacksInterval(round) ? `${text} (${NO_INTERVAL})` : text,
+		];
 	}
 
 	#enter(state: JobState, reason: string | undefined): ExitCode | undefined {

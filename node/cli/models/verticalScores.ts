@@ -1,4 +1,5 @@
 /** Predictions of vertical trees: each organization scores a file of its own, and the scores are joined by key. */
+
 import { readFile } from "node:fs/promises";
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
@@ -12,12 +13,12 @@ import {
 	probabilitiesOf,
 	type VerticalTreesModel,
 } from "../../../src/techniques/vertical/trees/model.ts";
+import { verticalTreesModelOf } from "../../../src/techniques/vertical/trees/presentation.ts";
 import { verticalTreesSchema } from "../../../src/techniques/vertical/trees/specification.ts";
 import type { JobDetail } from "../../api/services.ts";
 import { unreadableFile } from "../common/inputFile.ts";
 import { withScratchFolder } from "../common/scratchFolder.ts";
 import { type RowsOptions, tableOpener } from "../data/tableFile.ts";
-import { isVerticalTrees } from "../jobs/verticalText.ts";
 
 interface ScoreOptions extends Omit<RowsOptions, "stated"> {
 	/** What is stated about the formats of a file with the part's schema. */
@@ -40,8 +41,8 @@ interface JoinedPredictions {
 }
 
 function modelOf(job: JobDetail): VerticalTreesModel {
-	if (isVerticalTrees(job) && job.state === "completed" && job.answer !== undefined)
-		return job.answer as unknown as VerticalTreesModel;
+	const model = verticalTreesModelOf(job);
+	if (model !== undefined) return model;
 	throw new AlthingError(
 		"usage.invalid",
 		`Job ${job.name} is not a completed job of vertical trees in which this organization took part.`,

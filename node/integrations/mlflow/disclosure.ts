@@ -17,7 +17,6 @@ export interface Metric {
 	readonly step: number;
 }
 
-const TECHNIQUES = ["federated_learning", "differential_privacy"];
 const SECTIONS = [
 	"technique",
 	"model",
@@ -39,14 +38,11 @@ const LONGEST_PARAMETER = 6000;
 const trainingSpec = z.object({
 	data: z.object({ set: z.string() }),
 	model: z.object({ start: z.string().optional() }),
-	training: z.object({ schedule: z.string().optional() }),
 });
 
 /** Whether it trains a model, and has begun with this organization. */
-export function isTraining({ technique, decision, state }: JobSummary): boolean {
-	return (
-		TECHNIQUES.includes(technique) && decision === "accepted" && state !== "proposed" && state !== "rejected"
-	);
+export function isTraining({ tracked, decision, state }: JobSummary): boolean {
+	return tracked === true && decision === "accepted" && state !== "proposed" && state !== "rejected";
 }
 
 /**
@@ -117,16 +113,18 @@ function heldOutValues(view: RoundView): Record<string, number | undefined> {
 }
 
 /** At most eleven for each round. Steps count from 1. */
-export function metricsOf({ spec }: Pick<JobDetail, "spec">, rounds: readonly RoundView[]): Metric[] {
-	// In gossip a site measures its model on its own records, without noise.
-	const isNoised = trainingSpec.parse(spec).training.schedule !== "gossip";
+export function metricsOf(
+	{ localMetrics }: Pick<JobDetail, "localMetrics">,
+	rounds: readonly RoundView[],
+): Metric[] {
 	return rounds.flatMap((view) => {
 		const values = {
 			epsilon: view.epsilonSpent,
 			contributors: view.survivors.length,
 			bytes_sent: view.bytesSent,
 			bytes_received: view.bytesReceived,
-			...(isNoised && heldOutValues(informative(view))),
+			// Local metrics have no noise, so they must not leave the node.
+			...(!localMetrics && heldOutValues(informative(view))),
 		};
 		return atStep(view, values);
 	});

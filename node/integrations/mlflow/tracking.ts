@@ -122,9 +122,9 @@ export class MlflowTracking implements MlflowService {
 
 	/** The oldest first, so that versions are numbered in the order of their jobs. */
 	async #markUnsent(): Promise<void> {
-		for (const { id, state, round, technique } of (await this.#trainings()).reverse()) {
+		for (const { id, state, round, singleOrganization } of (await this.#trainings()).reverse()) {
 			const sent = await this.#sent.get(this.#destination + id);
-			const awaitsSignature = technique === "federated_learning" && state === "completed" && !sent?.isSigned;
+			const awaitsSignature = !singleOrganization && state === "completed" && !sent?.isSigned;
 			if (sent?.status !== RUN_STATUS[state] || sent.rounds < round || awaitsSignature) this.#mark(id);
 		}
 	}

@@ -8,6 +8,7 @@ import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { FactsOf } from "../../../src/audit/entry.ts";
 import { specificationHash } from "../../../src/catalog/specification.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
+import { protectionsOf } from "../../../src/jobs/traits.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import type { Caller } from "../../api/services.ts";
 import { dataUsed } from "../../data/auditEntries.ts";
@@ -45,7 +46,8 @@ export class JobEntries {
 	/** @param caller who submits it here */
 	async proposed(job: JobRuntime, caller?: Caller): Promise<void> {
 		const { spec, proposal } = job;
-		const { rounds, promise, run, sums, showsContributions, comparesKeys } = traitsOf(spec);
+		const traits = traitsOf(spec);
+		const { rounds, promise, run, comparesKeys } = traits;
 		await this.#log.append({
 			type: "job.proposed",
 			actor: caller?.tokenName ?? proposal.submitter,
@@ -59,7 +61,7 @@ export class JobEntries {
 				rounds,
 				privacy: promise,
 				protocol: run,
-				secureAggregation: sums !== "none" && !showsContributions,
+				...protectionsOf(traits),
 				comparesKeys,
 				disclosure: jobDisclosure(job, this.#options.self.peer),
 			},

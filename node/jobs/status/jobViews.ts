@@ -2,7 +2,7 @@
 
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
-import { traitsOf } from "../../../src/catalog/techniques.ts";
+import { presentJob, techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import type { JobDetail, JobSummary, JsonObject, RoundView } from "../../api/services.ts";
 import { evaluationView } from "../../models/evaluationView.ts";
 import type { PeerState } from "../../network/port.ts";
@@ -17,12 +17,16 @@ import type { MemberAnswer } from "../state/memberAnswers.ts";
 export function summaryOf(job: JobRuntime, states: JobStates, roundsOver: number): JobSummary {
 	const { jobId, spec, proposal } = job;
 	const own = job.agreement.ownResponse;
+	const { title, tracked, alone } = techniqueOf(spec);
 	const reason = states.reasonOf(jobId);
 	const { rounds } = traitsOf(spec);
 	return {
 		id: jobId,
 		name: spec.name,
 		technique: spec.technique,
+		...(title && { techniqueTitle: title }),
+		...(tracked && { tracked }),
+		...(alone && { singleOrganization: alone }),
 		dataset: spec.data.set,
 		state: states.of(jobId),
 		decision: own === undefined ? "pending" : own.accept ? "accepted" : "rejected",
@@ -48,9 +52,10 @@ export function detailOf(
 	},
 ): Omit<JobDetail, keyof JobSummary> {
 	const upgrades = new Map(peers.map(({ peer, upgrade }) => [peer, upgrade]));
-	const { promise, model, answerFrom } = traitsOf(job.spec);
+	const { promise, model, answerFrom, localMetrics } = traitsOf(job.spec);
 	const answer = answerFrom?.(history) as JsonObject | undefined;
-	return {
+	const detail: Omit<JobDetail, keyof JobSummary> = {
+		...(localMetrics && { localMetrics }),
 		...(promise === undefined
 			? {}
 			: { promise: { mechanism: promise.mechanism, epsilon: promise.epsilon, delta: promise.delta } }),
@@ -74,6 +79,12 @@ export function detailOf(
 		...(answer === undefined ? {} : { answer }),
 		...job.run?.view(),
 	};
+	const presentation = presentJob(job.spec, {
+		answer: detail.answer,
+		contributors: detail.history.at(-1)?.survivors.length ?? 0,
+		nameOf: (peer) => detail.participants.find((one) => one.peer === peer)?.organization ?? peer,
+	});
+	return { ...detail, presentation };
 }
 
 /** Separates the training rounds from the one after them, which only evaluates the final model. */

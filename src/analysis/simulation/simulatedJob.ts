@@ -1,5 +1,7 @@
 /** The jobs that can be trained in one process, and what they say of their records. */
+
 import { AlthingError } from "../../../crypto/error.ts";
+import { techniqueOf } from "../../catalog/techniques.ts";
 import type { Specification } from "../../jobs/specification.ts";
 import type { ResolvedJobSpec } from "../../techniques/training/job/jobSpec.ts";
 import { recordRate } from "../../techniques/training/job/privacyChoice.ts";
@@ -14,8 +16,7 @@ export function trainsTrees(spec: SimulatedJob): spec is ResolvedTreeJob {
 
 /** The key of a job whose effect a simulation would miss; undefined where there is none. */
 export function unsimulatedKey(job: Specification): string | undefined {
-	if (!["federated_learning", "differential_privacy"].includes(job.technique))
-		return `technique ${job.technique}`;
+	if (!techniqueOf(job).trains) return `technique ${job.technique}`;
 	const spec = job as SimulatedJob;
 	if (spec.selection !== undefined) return "selection";
 	if (spec.aggregation.cohortSize !== undefined) return "aggregation.cohortSize";

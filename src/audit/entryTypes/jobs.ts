@@ -1,6 +1,7 @@
 /** Entries about jobs, which they name in `job` and `dataset`, and about what comes of them. */
 
 import { z } from "zod";
+import { SAFEGUARDS } from "../safeguards.ts";
 import { statedDisclosureSchema } from "../statedDisclosureSchema.ts";
 import { count, digest, label } from "./facts.ts";
 
@@ -24,6 +25,10 @@ export const jobEntries = {
 			protocol: label,
 			/** Contributions leave masked, and only their sum is opened. */
 			secureAggregation: z.boolean(),
+			/** Inputs leave only masked, secret-shared, encrypted or blinded. Absent in entries of earlier releases. */
+			hidesInputs: z.boolean().optional(),
+			/** As the job's technique states them. Absent in entries of earlier releases. */
+			safeguards: z.array(z.enum(SAFEGUARDS)).optional(),
 			/** It matches records with those of others by their keys. */
 			comparesKeys: z.boolean().optional(),
 			/** The statement that the approver saw. Absent in entries of earlier releases. */

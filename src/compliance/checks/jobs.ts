@@ -3,12 +3,11 @@
 import type { Entry } from "../../audit/entry.ts";
 import { exactStated } from "../../audit/statedDisclosure.ts";
 import type { Activity, RoundRule } from "../evidence/activity.ts";
+import { hidesInputsIn } from "../evidence/safeguards.ts";
 import { type Case, type Check, type Examined, judged, unknown } from "./check.ts";
 
 const NO_JOB = "No job ran in scope.";
 const AUDIT_VALID_DAYS = 365;
-/** Kinds of runs in which inputs leave as shares, ciphertexts or blinded keys. */
-const HIDING_PROTOCOLS = ["mpc", "training_on_shares", "encryption", "psi", "psi_of_many"];
 
 /** @param judge gives no case for a job that the rule is not about */
 export function eachJob(
@@ -98,10 +97,8 @@ export const jobChecks = {
 		text: "The specification of each job with others names secure aggregation with no contribution in the clear, secure computation, homomorphic encryption or private set intersection.",
 		none: "No job with others ran in scope.",
 		cases: eachJob(({ name }, proposed) => {
-			const { federationId, secureAggregation, protocol } = proposed.facts;
-			if (federationId === undefined) return [];
-			const isHidden = secureAggregation || HIDING_PROTOCOLS.includes(protocol);
-			return judged(name, !isHidden && "it names none of them", proposed);
+			if (proposed.facts.federationId === undefined) return [];
+			return judged(name, !hidesInputsIn(proposed.facts) && "it names none of them", proposed);
 		}),
 	},
 	"releases.paid": {

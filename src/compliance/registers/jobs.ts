@@ -1,13 +1,9 @@
 /** Jobs as registers list them. In all registers `null` is a gap, or something that has not happened. */
+import type { Safeguard } from "../../audit/safeguards.ts";
 import type { StatedDisclosure } from "../../audit/statedDisclosure.ts";
 import type { EntryRange } from "../assessment.ts";
+import { safeguardsIn } from "../evidence/safeguards.ts";
 import type { History, JobHistory } from "./history.ts";
-
-export type Safeguard =
-	| "differential_privacy"
-	| "secure_aggregation"
-	| "secure_mpc"
-	| "homomorphic_encryption";
 
 export interface JobRecord {
 	readonly job: string;
@@ -80,12 +76,7 @@ export function stateOf({ proposed, decided, ended, firstUse, releases }: JobHis
 	return firstUse === undefined ? "proposed" : "running";
 }
 
-function safeguardsOf({ proposed, mechanism }: JobHistory): Safeguard[] {
-	const { privacy, secureAggregation, technique } = proposed?.facts ?? {};
-	const safeguards: Safeguard[] = [];
-	if (proposed === undefined ? mechanism !== undefined : privacy !== undefined)
-		safeguards.push("differential_privacy");
-	if (secureAggregation) safeguards.push("secure_aggregation");
-	if (technique === "secure_mpc" || technique === "homomorphic_encryption") safeguards.push(technique);
-	return safeguards;
+function safeguardsOf({ proposed, mechanism }: JobHistory): readonly Safeguard[] {
+	if (proposed !== undefined) return safeguardsIn(proposed.facts);
+	return mechanism === undefined ? [] : ["differential_privacy"];
 }

@@ -1,8 +1,10 @@
 /** Records of processing activities (GDPR Article 30(1)): one for each data set, of what was stated and what was done. */
+
+import type { Safeguard } from "../../audit/safeguards.ts";
 import type { EntryRange, Law } from "../assessment.ts";
 import { dayOf } from "./deadlines.ts";
 import { cited, type History } from "./history.ts";
-import type { JobRecord, Safeguard } from "./jobs.ts";
+import type { JobRecord } from "./jobs.ts";
 import type { Statement } from "./statement.ts";
 
 export interface ProcessingRecord {

@@ -178,35 +178,8 @@ const heldFeatures = z.strictObject({
 	scale: scale.default("none"),
 });
 
-export const featuresSchema = z.union([countedFeatures, namedFeatures, heldFeatures], {
-	error: (issue) => {
-		if (issue.code !== "invalid_union") return undefined;
-		const has = (key: string) =>
-			typeof issue.input === "object" && issue.input !== null && key in issue.input;
-		return innermost(issue.errors[has("columns") ? 1 : has("heldBy") ? 2 : 0] ?? []);
-	},
-});
+export const featuresSchema = z.union([countedFeatures, namedFeatures, heldFeatures]);
 export type Features = z.infer<typeof featuresSchema>;
-
-/** A union says no more than that none of its forms fits; people want to know what is wrong, and where. */
-function innermost(issues: readonly z.core.$ZodIssue[]): string {
-	return issues
-		.map((issue) => {
-			const forms = issue.code === "invalid_union" ? issue.errors.filter(({ length }) => length > 0) : [];
-			const what =
-				forms.length > 0
-					? innermost(forms.reduce((deepest, form) => (depthOf(form) > depthOf(deepest) ? form : deepest)))
-					: issue.code === "unrecognized_keys"
-						? `unknown key ${issue.keys.map((key) => `"${key}"`).join(", ")}`
-						: issue.message;
-			return [...issue.path.map(String), what].join(": ");
-		})
-		.join("; ");
-}
-
-function depthOf(issues: readonly z.core.$ZodIssue[]): number {
-	return Math.max(...issues.map(({ path }) => path.length));
-}
 
 function isPair(bounds: [number, number] | [number, number][]): bounds is [number, number] {
 	return typeof bounds[0] === "number";

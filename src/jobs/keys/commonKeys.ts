@@ -7,9 +7,14 @@ export const jobName = z
 	.regex(
 		/^[a-z0-9][a-z0-9-]{0,62}$/,
 		"must be 1 to 63 lowercase letters, digits and hyphens, and start with a letter or digit; put a title under `description`",
-	);
+	)
+	.describe("A short name for the job.");
 
-export const jobDescription = z.string().max(2000).optional();
+export const jobDescription = z
+	.string()
+	.max(2000)
+	.optional()
+	.describe("The purpose of the job, which approvers see.");
 
 export const minimumSurvivors = z
 	.int()
@@ -29,7 +34,14 @@ export const cohortSize = z
 		"Assigns the participants to cohorts of at least this size, using the beacon of the job's start, and adds the cohorts' sums along a tree. Every participant sees each cohort's sum, so noise shares are calibrated for one cohort. In each cohort, the charter's `minimumSurvivorFraction` and at least three participants must survive. By default, all participants form one sum.",
 	);
 
-export const phaseTimeoutMs = z.int().min(500).max(600_000).default(5000);
+export const phaseTimeoutMs = z
+	.int()
+	.min(500)
+	.max(600_000)
+	.default(5000)
+	.describe(
+		"How long each phase of a round waits for a participant, in milliseconds. Raise it for large models or slow links, because a timeout causes vectors to be sent again.",
+	);
 
 /**
  * Returns how long a round waits for contributions, in milliseconds. This is never less than the phase

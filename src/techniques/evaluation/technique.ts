@@ -31,6 +31,7 @@ import { oneSumPlan, queryJobSchema } from "../queries/technique.ts";
 import { evaluationWorkerTasks, figuresIn, NOT_EVALUATED } from "./evaluationRound.ts";
 import { checkedGroups, groupNames, groupsSchema } from "./groups.ts";
 import { tallyPasses } from "./passes.ts";
+import { presentEvaluation } from "./presentation.ts";
 import { shapeOf } from "./request.ts";
 
 const MAX_SITES = 256;
@@ -85,6 +86,7 @@ export const evaluations: Technique<EvaluationJob, ResolvedEvaluationJob, QueryP
 	hash: (spec) => hashFields("althing/evaluation-job/1", encodeCanonical(spec as never)),
 	traits: (spec) => ({
 		...PLAIN_ROUNDS,
+		isQuery: true,
 		rounds: 1,
 		promise: { mechanism: "distributed_gaussian", ...spec.evaluation.privacy },
 		evaluates: { models: modelsOf(spec), sites: spec.evaluation.sites },
@@ -103,6 +105,7 @@ export const evaluations: Technique<EvaluationJob, ResolvedEvaluationJob, QueryP
 			[aggregation.cohortSize !== undefined && OWN_COHORTS],
 		);
 	},
+	present: presentEvaluation,
 	plan: (spec, who) => {
 		const { sums, squaredSensitivity, sumsTouched } = new Tally(tallyShape(spec));
 		return planSums(

@@ -1,8 +1,10 @@
 /** What organizations compute under homomorphic encryption: a regression of two of them, or sums of many. */
+
 import { z } from "zod";
 import type { Disclosure } from "../../jobs/disclosure.ts";
 import type { Specification } from "../../jobs/specification.ts";
 import type { Technique } from "../../jobs/technique.ts";
+import { parseWithin } from "../../yaml/issues.ts";
 import { encryptedRegressions } from "./regression/technique.ts";
 import { encryptedSums } from "./sums/technique.ts";
 
@@ -11,12 +13,7 @@ function formOf(spec: object): Technique {
 	return ("program" in spec ? encryptedSums : encryptedRegressions) as never;
 }
 
-const schema = z.looseObject({}).transform((job, context) => {
-	const checked = formOf(job).schema.safeParse(job);
-	if (checked.success) return checked.data;
-	for (const issue of checked.error.issues) context.issues.push({ ...issue, input: job } as never);
-	return z.NEVER;
-});
+const schema = z.looseObject({}).transform((job, context) => parseWithin(job, formOf(job).schema, context));
 
 export const homomorphicEncryption: Technique = {
 	name: "homomorphic_encryption",
@@ -26,6 +23,7 @@ export const homomorphicEncryption: Technique = {
 	hash: (spec) => formOf(spec).hash(spec),
 	traits: (spec) => formOf(spec).traits(spec),
 	disclosure: (spec) => formOf(spec).disclosure?.(spec) as Disclosure,
+	present: (spec, outcome) => formOf(spec).present?.(spec, outcome) ?? {},
 	plan: (spec, who) => formOf(spec).plan(spec, who),
 	jobPlan: (spec, who, plan) => formOf(spec).jobPlan(spec, who, plan),
 	unfit: (spec, own) => formOf(spec).unfit(spec, own),

@@ -1,4 +1,5 @@
 /** Jobs that organizations compute together, on shares or as garbled circuits: disclosure.ts lists what they reveal. */
+
 import { z } from "zod";
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
@@ -14,6 +15,7 @@ import { comparisonBytes } from "../psi/keyRecords.ts";
 import { namedColumns } from "../queries/namedColumns.ts";
 import { mpcDisclosure } from "./disclosure.ts";
 import { type MpcPlan, planMpc } from "./plan.ts";
+import { presentProgram } from "./presentation.ts";
 import { aboveCaps } from "./recordCaps.ts";
 import {
 	type MpcJob,
@@ -24,8 +26,16 @@ import {
 	requireConsistent,
 } from "./specification.ts";
 
+/** Programs that train a model. Like other training jobs, they do not count as queries. */
+const TRAINING_PROGRAMS: ReadonlySet<string> = new Set([
+	"linear_regression",
+	"logistic_regression",
+	"perceptron",
+]);
+
 export const secureMpc: Technique<MpcJob, ResolvedMpcJob, MpcPlan> = {
 	name: "secure_mpc",
+	title: "Secure MPC",
 	schema: mpcJobSchema as never,
 	validated: requireConsistent,
 	resolved: (spec, own) =>
@@ -39,15 +49,21 @@ export const secureMpc: Technique<MpcJob, ResolvedMpcJob, MpcPlan> = {
 				spec.protocol === "garbled_circuits" ? 1 : programOf(spec).stages(program, data.description).length,
 			run: "mpc",
 			sums: "none",
+			hidesInputs: true,
+			safeguards: ["secure_mpc"],
+			isQuery: !TRAINING_PROGRAMS.has(program.name),
 			bringsRecords: (peer) => data.from?.includes(peer) ?? true,
 			promise: privacy.mechanism === "none" ? undefined : privacy,
 			columns: () => (readsAllFeatures(spec) ? undefined : namedColumns(program)),
 			isExact: privacy.mechanism === "none",
-			...(spec.data.records === undefined ? {} : { alignment: alignmentOf(spec), comparesKeys: true }),
+			...(spec.data.records === undefined
+				? {}
+				: { alignment: alignmentOf(spec), samplesAligned: true, comparesKeys: true }),
 			recorded: { privacy, mechanism: privacy.mechanism, model: program },
 		};
 	},
 	disclosure: mpcDisclosure,
+	present: presentProgram,
 	plan: planMpc,
 	jobPlan,
 	protocols: {

@@ -16,6 +16,7 @@ import { type CountNoise, eventOf, planCountNoise } from "./countNoise.ts";
 import { keysQueried, psiDisclosure } from "./disclosure.ts";
 import { comparisonBytes } from "./keyRecords.ts";
 import { canBeEnough, ENOUGH, MAX_COMPARED } from "./organizations.ts";
+import { presentPsi } from "./presentation.ts";
 import {
 	isRecipient,
 	maximumKeysQueried,
@@ -32,11 +33,14 @@ export type PsiPlan = CountNoise | null;
 
 export const setIntersection: Technique<PsiJob, PsiJob, PsiPlan> = {
 	name: "psi",
+	title: "Private set intersection",
+	alwaysComparesKeys: true,
 	schema: psiJobSchema as never,
 	validated: (spec) => spec,
 	resolved: withDerivedPasses,
 	hash: psiJobHash,
 	disclosure: psiDisclosure,
+	present: presentPsi,
 	traits,
 	plan: (spec, { corruption }) => {
 		const { privacy, protocol, results } = spec;
@@ -69,6 +73,8 @@ function traits(spec: PsiJob): JobTraits {
 		rounds: 1,
 		run: protocol === "shares_of_zero" ? "psi_of_many" : "psi",
 		sums: "none",
+		hidesInputs: true,
+		isQuery: true,
 		contributors: (participants) => data.from?.length ?? participants,
 		bringsRecords: (peer) => data.from?.includes(peer) ?? true,
 		requireSafe: (participants) => {

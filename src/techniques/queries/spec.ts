@@ -2,9 +2,11 @@
  * What an analyst may ask of records: the query, its public domain (bounds, edges, categories)
  * and its privacy parameters. Everything here is public and fixed before a record is read.
  */
+
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
 import { statedRecordCap } from "../../jobs/keys/recordCap.ts";
+import { explainIssues, issueText } from "../../yaml/issues.ts";
 
 export const columnName = z.string().min(1).max(200).describe("name of a column in every site's file");
 /** The range of a 32-bit float, which keeps sums and squares of values finite. */
@@ -177,8 +179,6 @@ export function parseQuerySpec(value: unknown): QuerySpec {
 export function parsedQuestion<T>(value: unknown, schema: z.ZodType<T>): T {
 	const parsed = schema.safeParse(value);
 	if (parsed.success) return parsed.data;
-	const problems = parsed.error.issues.map(
-		(issue) => `${issue.path.map(String).join(".") || "query"}: ${issue.message}`,
-	);
+	const problems = explainIssues(schema, value, parsed.error).map((issue) => issueText(issue, "query"));
 	throw new AlthingError("query.invalid", `The query is not valid. ${problems.join("; ")}.`, { problems });
 }

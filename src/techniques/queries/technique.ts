@@ -34,6 +34,7 @@ import { withCaveats } from "./caveats.ts";
 import { namedColumns } from "./namedColumns.ts";
 import { queryPasses } from "./passes.ts";
 import { planQuery, type QueryPlan } from "./plan.ts";
+import { presentQuery } from "./presentation.ts";
 import { answerIn, UNANSWERED } from "./queryRound.ts";
 import { federatedQuerySchema } from "./spec.ts";
 
@@ -77,6 +78,7 @@ export const queries: Technique<QueryJob, ResolvedQueryJob, QueryPlan> = {
 	hash: queryJobHash,
 	traits: ({ query }) => ({
 		...PLAIN_ROUNDS,
+		isQuery: true,
 		rounds: 1,
 		columns: () => namedColumns(query),
 		promise: { mechanism: "distributed_gaussian", ...query.privacy },
@@ -92,6 +94,7 @@ export const queries: Technique<QueryJob, ResolvedQueryJob, QueryPlan> = {
 			[aggregation.cohortSize !== undefined && OWN_COHORTS],
 		);
 	},
+	present: presentQuery,
 	plan: ({ query }, who) => planQuery(query, who),
 	jobPlan: queryJobPlan,
 	unfit: (spec, own) =>

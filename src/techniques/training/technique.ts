@@ -5,6 +5,7 @@ import type { JobPlan } from "../../jobs/jobPlan.ts";
 import { otherDescription } from "../../jobs/keys/describedRecords.ts";
 import type { OwnRecords, Unfit } from "../../jobs/ownRecords.ts";
 import type { Participation } from "../../jobs/participation.ts";
+import { inWords, modelSetting } from "../../jobs/results/presentation.ts";
 import type { SumPlan } from "../../jobs/sumRounds.ts";
 import type { Technique } from "../../jobs/technique.ts";
 import type { JobTraits, PrivacyGuarantee } from "../../jobs/traits.ts";
@@ -45,6 +46,8 @@ import { contributorsOf } from "./selection/cohort.ts";
 
 export const training: Technique<JobSpec, ResolvedJobSpec, TrainingPlan> = {
 	name: "federated_learning",
+	trains: true,
+	tracked: true,
 	schema: jobSpecSchema,
 	validated,
 	replaced: withoutRetiredOptions,
@@ -53,6 +56,13 @@ export const training: Technique<JobSpec, ResolvedJobSpec, TrainingPlan> = {
 	hash: jobSpecHash,
 	traits,
 	disclosure: trainingDisclosure,
+	present: (spec) => ({
+		subject: inWords(spec.model.kind),
+		method: inWords(spec.training.algorithm),
+		settings: [
+			modelSetting(spec.model.kind, `${parameterCount(modelOf(spec)).toLocaleString("en")} parameters`),
+		],
+	}),
 	plan: planTraining,
 	jobPlan: (spec, who, plan) => {
 		if (plan.onShares !== undefined) return sharedPlan(spec, who, plan, plan.onShares);
@@ -72,6 +82,8 @@ function traits(spec: ResolvedJobSpec): JobTraits {
 		run: training.schedule === "gossip" ? "gossip" : withoutSums ? "training_on_shares" : "training",
 		sums: training.schedule === "gossip" || withoutSums ? "none" : training.schedule,
 		showsContributions: spec.robustness?.mode === "clear" || training.schedule === "gossip",
+		hidesInputs: withoutSums && training.schedule !== "gossip",
+		localMetrics: training.schedule === "gossip",
 		selection,
 		contributors: (participants) => buffer(participants)?.capacity ?? contributorsOf(selection, participants),
 		buffer,

@@ -8,6 +8,7 @@ import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { described, otherDescription } from "../../jobs/keys/describedRecords.ts";
 import type { OwnRecords, Unfit } from "../../jobs/ownRecords.ts";
 import { hashedParticipation, type Participation } from "../../jobs/participation.ts";
+import { inWords, modelSetting } from "../../jobs/results/presentation.ts";
 import { type SumPlan, sumBytes } from "../../jobs/sumRounds.ts";
 import type { Technique } from "../../jobs/technique.ts";
 import { type JobTraits, PLAIN_ROUNDS } from "../../jobs/traits.ts";
@@ -47,6 +48,8 @@ const MAX_COORDINATES = 2 ** 23;
 export const trees: Technique<TreeJob, ResolvedTreeJob, TreePlan> = {
 	name: "federated_learning",
 	modelKinds: TREE_KINDS,
+	trains: true,
+	tracked: true,
 	schema: treeJobSchema,
 	validated: validatedTreeJob,
 	proposed: withFinalEvaluation,
@@ -63,6 +66,10 @@ export const trees: Technique<TreeJob, ResolvedTreeJob, TreePlan> = {
 	hash: (spec) => hashFields("althing/tree-job/1", encodeCanonical(spec as never)),
 	traits,
 	disclosure: treesDisclosure,
+	present: (spec) => {
+		const size = `at most ${largestModel(tableOf(spec)).parameters.toLocaleString("en")} parameters`;
+		return { subject: inWords(spec.model.kind), settings: [modelSetting(spec.model.kind, size)] };
+	},
 	plan: planTrees,
 	jobPlan,
 	unfit,

@@ -13,6 +13,7 @@ import { splitModelAnswer } from "./convergence.ts";
 import { splitModelDisclosure } from "./disclosure.ts";
 import { paidEvents } from "./paidEvents.ts";
 import { hasClasses } from "./party.ts";
+import { presentSplitModel } from "./presentation.ts";
 import { purposeOf, scheduleOf } from "./schedule.ts";
 import {
 	planVertical,
@@ -51,6 +52,7 @@ export const verticalLearning: Technique<VerticalJob, VerticalJob, VerticalPlan>
 		};
 	},
 	disclosure: splitModelDisclosure,
+	present: presentSplitModel,
 	plan: planVertical,
 	jobPlan: verticalJobPlan,
 	unfit,

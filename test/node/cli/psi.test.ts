@@ -1,8 +1,6 @@
 import { expect, it } from "vitest";
 import { generateIdentitySeed, signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
-import type { JobDetail } from "../../../node/api/services.ts";
 import { psiSpecOf } from "../../../node/cli/commands/psi.ts";
-import { psiText } from "../../../node/cli/jobs/psiText.ts";
 import { checkAnyJob } from "../../../src/catalog/specification.ts";
 
 const members = ["Own", "Harbor", "North", "North"].map((organization, i) => ({
@@ -67,28 +65,4 @@ it("makes a job of the command's options", () => {
 		expect(() =>
 			psiSpecOf({ delta: 1e-6, data: "p", tell: "both", ...(other ? { with: [other] } : {}) }, all),
 		).toThrow("Name one other organization by --with: Harbor");
-});
-
-it("says whose records are compared and who learns it, then how many are common", () => {
-	const job = {
-		technique: "psi",
-		spec: { data: { from: ["a", "b"] }, results: { to: ["b"] } },
-		participants: [
-			{ peer: "a", organization: "Harbor" },
-			{ peer: "b", organization: "North" },
-		],
-	} as unknown as JobDetail;
-	expect(psiText(job)).toEqual([expect.stringMatching(/records of: +Harbor, North\n.*to: +North$/)]);
-	const enough = { ...job, spec: { data: {}, results: { atLeast: 3 } } } as unknown as JobDetail;
-	expect(psiText(enough)[0]).toMatch(/own records that 3 or more have to: +all participants$/);
-	const answer = { matches: 3, records: 4, unreadable: 1, file: "/data/results/x.csv" };
-	expect(psiText({ ...job, answer })[1]).toBe(
-		"4 records here are in common, by 3 keys. The keys of 1 records could not be read.\nThe list is on the node's machine: /data/results/x.csv",
-	);
-	expect(psiText({ ...job, answer: { matches: 12, unreadable: 0, standardError: 4.25 } })[1]).toBe(
-		"12 keys in common (standard error 4.25).",
-	);
-	const sum = { sum: 1234.5, unreadable: 0, standardError: 20 };
-	expect(psiText({ ...job, answer: sum })[1]).toBe("The sum is 1235 (standard error 20).");
-	expect(psiText({ ...job, technique: "query" })).toEqual([]);
 });

@@ -25,11 +25,10 @@ import { dealKey } from "../../crypto/threshold/dealtKey.ts";
 import { FEDERATION, jobsOptions, log } from "./jobsOptions.ts";
 import { charterOf } from "./oneNode.ts";
 
-vi.mock("../../../src/catalog/allTechniques.ts", async (original) => {
-	const { ALL_TECHNIQUES } = await original<typeof import("../../../src/catalog/allTechniques.ts")>();
-	const { tallying } = await import("./tallying.ts");
-	return { ALL_TECHNIQUES: [...ALL_TECHNIQUES, tallying] };
-});
+vi.mock("../../../src/catalog/allTechniques.ts", async (original) => ({
+	...(await original<object>()),
+	...(await import("../../samples/tally/technique.ts")),
+}));
 
 const FILE = "name: how-many\ntechnique: tally\ndata: { set: patients }\n";
 const keys = Array.from({ length: 4 }, () => signingKeyFromSeed(generateIdentitySeed()));

@@ -18,11 +18,10 @@ import { realClock, SimulatedWorld } from "../../../testnet/simulate/network.ts"
 import { jobsOptions, onThisThread } from "./jobsOptions.ts";
 import { charterOf } from "./oneNode.ts";
 
-vi.mock("../../../src/catalog/allTechniques.ts", async (original) => {
-	const { ALL_TECHNIQUES } = await original<typeof import("../../../src/catalog/allTechniques.ts")>();
-	const { tallying } = await import("./tallying.ts");
-	return { ALL_TECHNIQUES: [...ALL_TECHNIQUES, tallying] };
-});
+vi.mock("../../../src/catalog/allTechniques.ts", async (original) => ({
+	...(await original<object>()),
+	...(await import("../../samples/tally/technique.ts")),
+}));
 
 const SPEC = {
 	name: "tally",

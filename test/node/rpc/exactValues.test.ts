@@ -39,8 +39,8 @@ function exact({ services }: Harness["fakes"]): Services {
 			...jobs,
 			rounds: async ({ job }) => ({ history: [round], ownFigures: job === "gossip" }),
 			show: async (params, context): Promise<JobDetail> => {
-				const spec = { training: { schedule: params.job === "gossip" ? "gossip" : "synchronous" } };
-				return { ...(await jobs.show({ job: "job-0001" }, context)), spec, history: [round] };
+				const localMetrics = params.job === "gossip" || undefined;
+				return { ...(await jobs.show({ job: "job-0001" }, context)), localMetrics, history: [round] };
 			},
 		},
 		trainers: {

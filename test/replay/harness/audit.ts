@@ -1,7 +1,6 @@
 /** The replay audit of one case: record on a dataset, replay on each neighbour, compare. */
 import { AlthingError } from "../../../crypto/error.ts";
-import { ALL_TECHNIQUES } from "../../../src/catalog/allTechniques.ts";
-import { disclosureOf, techniqueOf } from "../../../src/catalog/techniques.ts";
+import { ALL_TECHNIQUES, disclosureOf, techniqueOf } from "../../../src/catalog/techniques.ts";
 import type { Case } from "../cases/case.ts";
 import type { Table, Tables } from "../cases/tables.ts";
 import { compareTapes } from "./distances.ts";

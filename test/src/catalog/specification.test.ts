@@ -41,10 +41,10 @@ describe("job specifications of any technique", () => {
 		const bad: [unknown, string | RegExp][] = [
 			[undefined, /job/],
 			["query", /job/],
-			[{ ...job, technique: undefined }, "technique: is missing; allowed"],
+			[{ ...job, technique: undefined }, "technique: is missing; it must be one of"],
 			[
 				{ ...job, technique: "sorcery" },
-				'unknown technique "sorcery"; allowed: federated_learning, differential_privacy, query',
+				'technique: "sorcery" is not allowed; it must be one of differential_privacy, federated_learning,',
 			],
 			[{ ...job, technique: "federated_learning" }, "query"],
 			[{ ...training, technique: "query" }, "query"],

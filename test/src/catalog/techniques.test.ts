@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { ALL_TECHNIQUES } from "../../../src/catalog/allTechniques.ts";
+import { ALL_TECHNIQUES } from "../../../src/catalog/techniques.ts";
 import { TREE_KINDS } from "../../../src/learning/treeKinds.ts";
 import { training } from "../../../src/techniques/training/technique.ts";
 

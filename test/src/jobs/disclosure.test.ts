@@ -1,14 +1,22 @@
 import { describe, expect, it } from "vitest";
 import { AlthingError } from "../../../crypto/error.ts";
 import { shippedJobs } from "../../../scripts/disclosureTables.ts";
+import { SAFEGUARDS } from "../../../src/audit/safeguards.ts";
 import { EXACT_TEXT } from "../../../src/audit/statedDisclosure.ts";
 import { statedDisclosureSchema } from "../../../src/audit/statedDisclosureSchema.ts";
-import { ALL_TECHNIQUES } from "../../../src/catalog/allTechniques.ts";
 import { stateDisclosure } from "../../../src/catalog/disclosureText.ts";
 import { checkAnyJob, resolveSpecification } from "../../../src/catalog/specification.ts";
-import { disclosureOf, techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
+import {
+	ALL_TECHNIQUES,
+	disclosureOf,
+	presentJob,
+	techniqueOf,
+	traitsOf,
+} from "../../../src/catalog/techniques.ts";
+import { hidesInputsIn, safeguardsIn } from "../../../src/compliance/evidence/safeguards.ts";
 import { ASSUMPTIONS, exactItems } from "../../../src/jobs/disclosure.ts";
 import type { Specification } from "../../../src/jobs/specification.ts";
+import { protectionsOf } from "../../../src/jobs/traits.ts";
 import { EXACT_TEXT as EXACT_TEXT_ON_PAGES } from "../../../web/format.ts";
 
 const SHIPPED = shippedJobs();
@@ -224,4 +232,39 @@ describe("a statement in words", () => {
 		});
 		expect(stateDisclosure(job("digits-8x8"), { self: "a", nameOf })).not.toHaveProperty("keysQueried");
 	});
+});
+
+it("techniques state the safeguards that reports derive from the entries of earlier releases", () => {
+	const seen = new Set<string>();
+	for (const spec of ALL) {
+		const traits = traitsOf(spec);
+		const { safeguards, hidesInputs, secureAggregation } = protectionsOf(traits);
+		const earlier = {
+			technique: spec.technique,
+			protocol: traits.run,
+			privacy: traits.promise,
+			secureAggregation,
+		};
+		expect({ safeguards, hidesInputs }, spec.name).toEqual({
+			safeguards: safeguardsIn(earlier as never),
+			hidesInputs: hidesInputsIn(earlier as never),
+		});
+		for (const safeguard of safeguards) seen.add(safeguard);
+	}
+	expect(seen).toEqual(new Set(SAFEGUARDS));
+});
+
+it("reports take the safeguards of an unknown technique from its log entry", () => {
+	const facts = { technique: "new", protocol: "new", secureAggregation: false };
+	const stated = { ...facts, safeguards: ["secure_mpc"], hidesInputs: true } as never;
+	expect([safeguardsIn(stated), hidesInputsIn(stated)]).toEqual([["secure_mpc"], true]);
+	expect([safeguardsIn(facts as never), hidesInputsIn(facts as never)]).toEqual([[], false]);
+});
+
+it("every job can be presented before it has an answer", () => {
+	for (const spec of ALL) {
+		const presented = presentJob(spec, { answer: undefined, contributors: 0, nameOf: String });
+		expect(presented.result, spec.name).toBeUndefined();
+		expect(JSON.stringify(presented), spec.name).not.toMatch(/undefined|\[object/);
+	}
 });

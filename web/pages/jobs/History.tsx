@@ -1,9 +1,10 @@
 /** A job's finished rounds, and what came of them. */
+
 import { useMemo } from "preact/hooks";
-import { warningsIn } from "../../../src/jobs/results/answerWarnings.ts";
+import type { Cell, ResultView } from "../../../src/jobs/results/presentation.ts";
 import { Chart, type Column, Download, Notice, Section, Table } from "../../components/index.ts";
 import { formatBytes, formatDuration } from "../../format.ts";
-import { answerTables, cellText } from "./answerTables.ts";
+import { answerCellText, answerTables } from "./answerTables.ts";
 import { type Job, linesOf, measuresIn, type Round, TRAFFIC, valueText } from "./rounds.ts";
 
 /** By the charter that the job names: who has left since keeps its name. Other text stays as it is. */
@@ -93,42 +94,40 @@ export function RoundTable({ job }: { readonly job: Job }) {
 	);
 }
 
-export function Answer({ job }: { readonly job: Job }) {
-	const tables = useMemo(() => answerTables(job), [job.answer]);
+export function Answer({ job, result }: { readonly job: Job; readonly result: ResultView }) {
+	const tables = useMemo(() => answerTables(result), [result]);
 	const nameOf = namesIn(job);
 	const file = () => ({ name: `${job.name}.json`, content: JSON.stringify(job.answer, null, 2) });
-	const {
-		name,
-		kind = name,
-		column,
-	} = (job.spec.query ?? job.spec.program ?? {}) as Partial<Record<string, string>>;
 	return (
-		<Section
-			title="Result"
-			description={column && `The ${kind} of ${column}.`}
-			actions={<Download file={file}>JSON</Download>}
-		>
-			{warningsIn(job.answer).map(({ message }) => (
+		<Section title="Result" description={result.caption} actions={<Download file={file}>JSON</Download>}>
+			{result.warnings?.map(({ message }) => (
 				<Notice key={message} tone="warning">
 					{message}
 				</Notice>
 			))}
+			{result.summary?.map((sentence) => (
+				<p key={sentence}>{sentence}</p>
+			))}
 			{tables.map(({ title, head, rows }) => (
-				<div key={title} class={head.length > 3 ? "" : "job-answer"}>
-					{tables.length > 1 && <h3>{title}</h3>}
+				<div key={`${title} ${head}`} class={head.length > 3 ? "" : "job-answer"}>
+					{title && <h3>{title}</h3>}
 					<Table
-						label={title}
+						label={title ?? "Answer"}
 						rows={[...rows.keys()]}
 						rowKey={(row) => row}
 						columns={head.map((name, at) => ({
 							title: name,
-							value: (row: number) => rows[row]![at],
-							cell: (row: number) => nameOf(cellText(rows[row]![at])),
-							numeric: at > 0 && rows.every((row) => String(row[at]).length < 30),
+							value: (row: number) => sortValue(rows[row]![at]!),
+							cell: (row: number) => nameOf(answerCellText(rows[row]![at]!)),
+							numeric: at > 0 && rows.every((row) => (answerCellText(row[at]!) ?? "").length < 30),
 						}))}
 					/>
 				</div>
 			))}
 		</Section>
 	);
+}
+
+function sortValue(cell: Cell): string | number | undefined {
+	return typeof cell === "number" ? cell : answerCellText(cell);
 }

@@ -82,7 +82,7 @@ function Course({ job }: Props) {
 				</div>
 			)}
 			{isUnderWay(job) && <Now job={job.id} />}
-			{job.answer && <Answer job={job} />}
+			{job.presentation?.result && <Answer job={job} result={job.presentation.result} />}
 			{job.neighbours && (
 				<p class="muted">
 					Gossip has no common model. Loss and accuracy are of this organization's own records, without noise:
@@ -101,7 +101,7 @@ function Course({ job }: Props) {
 function About({ job }: Props) {
 	const { secureSum, parameters } = job;
 	const settings = settingsOf(job.spec);
-	const kind = settings.get("model.kind") ?? settings.get("program.name") ?? settings.get("query.kind");
+	const kind = job.presentation?.subject;
 	return (
 		<div class="columns">
 			<Section title="Specification">

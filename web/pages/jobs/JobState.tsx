@@ -13,14 +13,11 @@ const TONES: Readonly<Record<Job["state"], Tone>> = {
 	rejected: "bad",
 };
 
-const TECHNIQUES: Readonly<Record<string, string>> = {
-	secure_mpc: "Secure MPC",
-	psi: "Set intersection",
-	differential_privacy: "Training alone",
-};
-
-export function techniqueName({ technique }: Pick<Job, "technique">): string {
-	return TECHNIQUES[technique] ?? formatWords(technique);
+export function techniqueName({
+	technique,
+	techniqueTitle,
+}: Pick<Job, "technique" | "techniqueTitle">): string {
+	return techniqueTitle ?? formatWords(technique);
 }
 
 export function isUnderWay({ state }: Pick<Job, "state">): boolean {

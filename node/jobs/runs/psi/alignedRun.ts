@@ -45,7 +45,7 @@ export function aligned(kind: RunKind, site: LocalWork): RunKind {
 
 /** Warns if an MPC program takes fewer records than the organizations have in common. Only those with records know that number. */
 function sampled({ spec }: StartedJob, matches = 0): AnswerWarning | false {
-	if (spec.technique !== "secure_mpc") return false;
+	if (!traitsOf(spec).samplesAligned) return false;
 	const { records = matches } = spec.data as { readonly records?: number };
 	return (
 		matches > records && {

@@ -1,4 +1,5 @@
 /** Regression over columns of two organizations. Per-record errors travel encrypted; each learns its exact gradients. */
+
 import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { ciphertextBytes } from "../../../../crypto/homomorphic/coefficientRing.ts";
@@ -7,6 +8,8 @@ import { LIBRARY_BYTES } from "../../../../crypto/homomorphic/seal.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import type { OwnRecords, Unfit } from "../../../jobs/ownRecords.ts";
 import { hashedParticipation } from "../../../jobs/participation.ts";
+import { listedAnswer } from "../../../jobs/results/listing.ts";
+import { inWords, modelSetting } from "../../../jobs/results/presentation.ts";
 import type { Technique } from "../../../jobs/technique.ts";
 import { PLAIN_ROUNDS } from "../../../jobs/traits.ts";
 import { alignmentOf, otherCount } from "../../psi/alignment.ts";
@@ -36,6 +39,8 @@ export const encryptedRegressions: Technique<EncryptedJob, EncryptedJob, Encrypt
 			rounds: planEncrypted(spec, 2).stages,
 			run: "encryption",
 			sums: "none",
+			hidesInputs: true,
+			safeguards: ["homomorphic_encryption"],
 			bringsRecords: (peer) => data.from?.includes(peer) ?? true,
 			promise: undefined,
 			alignment: alignmentOf(spec),
@@ -45,6 +50,11 @@ export const encryptedRegressions: Technique<EncryptedJob, EncryptedJob, Encrypt
 		};
 	},
 	disclosure: regressionDisclosure,
+	present: ({ model }, { answer }) => ({
+		subject: inWords(model.kind),
+		settings: [modelSetting(model.kind)],
+		result: answer && listedAnswer(answer),
+	}),
 	plan: (spec, { participants, corruption }) => {
 		requireNoneCorrupt(corruption);
 		return planEncrypted(spec, participants);

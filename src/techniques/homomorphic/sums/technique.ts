@@ -14,6 +14,11 @@ export const encryptedSums: Technique<SumsJob, ResolvedSumsJob, SumsPlan> = {
 	name: "homomorphic_encryption",
 	schema: sumsJobSchema as never,
 	validated: requireOpenable,
+	traits: (spec) => ({
+		...secureMpc.traits(spec),
+		safeguards: ["homomorphic_encryption"],
+		samplesAligned: false,
+	}),
 	disclosure: sumsDisclosure,
 	plan: planSums,
 	jobPlan: (spec, who, plan) => {

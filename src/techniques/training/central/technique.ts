@@ -47,6 +47,9 @@ export function aloneForm<Submitted extends Federated, Resolved extends Submitte
 		name: NAME,
 		...(together.modelKinds === undefined ? {} : { modelKinds: together.modelKinds }),
 		alone: true,
+		title: "Single-organization training",
+		trains: true,
+		tracked: true,
 		schema,
 		validated(spec, where) {
 			const refuse = (message: string): never => {
@@ -86,6 +89,7 @@ export function aloneForm<Submitted extends Federated, Resolved extends Submitte
 				})),
 			};
 		},
+		present: (spec, outcome) => together.present?.(federated(spec), outcome) ?? {},
 		plan: (spec, who) => together.plan(federated(spec), who),
 		jobPlan: (spec, who, plan) => together.jobPlan(federated(spec), who, plan),
 		unfit: (spec, own) => together.unfit(federated(spec), own),

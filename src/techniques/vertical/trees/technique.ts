@@ -1,4 +1,5 @@
 /** Vertical trees: labels are randomized once, each organization boosts private trees on its columns, and scores add up. */
+
 import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import { hashedParticipation, type Participation } from "../../../jobs/participation.ts";
@@ -11,6 +12,7 @@ import { ALIGNMENT_LENGTH } from "../alignment.ts";
 import { verticalTreesDisclosure } from "../disclosure.ts";
 import { initialState, modelIn } from "./globalState.ts";
 import { DRAWN, planVerticalTrees, type VerticalTreesPlan, verticalTreesCharges } from "./plan.ts";
+import { presentVerticalTrees } from "./presentation.ts";
 import { frameBytes } from "./publication.ts";
 import {
 	requireConsistent,
@@ -46,6 +48,7 @@ export const verticalTrees: Technique<VerticalTreesJob, VerticalTreesJob, Vertic
 		};
 	},
 	disclosure: verticalTreesDisclosure,
+	present: presentVerticalTrees,
 	plan: planVerticalTrees,
 	jobPlan,
 	unfit: unfitForTrees,

@@ -1,9 +1,10 @@
 /** Runs and models in a real MLflow. Needs `mlflow` of an environment with this folder's requirements.txt on PATH. */
+
 import { hash } from "node:crypto";
 import { appendFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
-import type { JsonObject, Predictions } from "../../../../node/api/services.ts";
+import type { JobDetail, JsonObject, Predictions } from "../../../../node/api/services.ts";
 import { addDataset } from "../../../../node/cli/data/addDataset.ts";
 import { runCli } from "../../../node/cli/cli.ts";
 import { digitsJob, digitsSlice, Fleet, type FleetNode } from "../../fleet.ts";
@@ -250,7 +251,7 @@ describe.skipIf(IS_SKIPPED)("scripted jobs", () => {
 		const site = scripted();
 		const from = (start: string) => ({ spec: { ...SPEC, model: { start } }, state: "running" }) as const;
 		site.add("refused", { decision: "rejected", state: "aborted" });
-		site.add("question", { technique: "query" });
+		site.add("question", { technique: "query", tracked: undefined });
 		const exact = site.add("exact", { promise: undefined });
 		const child = site.add("child", from(exact));
 		const imported = site.add("imported", from("ab".repeat(32)));
@@ -273,12 +274,15 @@ describe.skipIf(IS_SKIPPED)("scripted jobs", () => {
 	it("send no figures of gossip, no personal model, and a trainer's weights without a version", async () => {
 		const site = scripted();
 		await site.start();
-		const runOf = async (keys: JsonObject, state: "running" | "completed" = "completed") => {
-			const job = site.add("unregistered", { state, spec: { ...SPEC, ...keys } });
+		const runOf = async (keys: JsonObject, given: Partial<JobDetail> = {}) => {
+			const job = site.add("unregistered", { ...given, spec: { ...SPEC, ...keys } });
 			expect((await site.tried(job)).state).toBe("sent");
 			return onlyRun(job);
 		};
-		const { data } = await runOf({ training: { schedule: "gossip" } }, "running");
+		const { data } = await runOf(
+			{ training: { schedule: "gossip" } },
+			{ state: "running", localMetrics: true },
+		);
 		expect(data.metrics.map(({ key }) => key).sort()).toEqual([
 			"bytes_received",
 			"bytes_sent",

@@ -92,6 +92,7 @@ export class ScriptedNode {
 		const promise = { mechanism: "site_gaussian", epsilon: 3, delta: 1e-6 };
 		const usual = {
 			technique: "federated_learning",
+			tracked: true,
 			state: "completed",
 			decision: "accepted",
 			spec: SPEC,

@@ -1,10 +1,11 @@
 import { describe, expect, it } from "vitest";
-import { queryText } from "../../../../node/cli/jobs/queryText.ts";
+import { resultText } from "../../../../node/cli/jobs/resultText.ts";
 import type { QueryAnswer } from "../../../../src/techniques/queries/answer.ts";
+import { queryResult } from "../../../../src/techniques/queries/presentation.ts";
 
 const estimate = { value: 41.23456, standardError: 1.5, interval: [38.3, 44.2] } as const;
 const counts = { counts: [3, -0.5], standardError: 1, halfWidth95: 1.96 };
-const text = (answer: QueryAnswer) => queryText(answer, (heading) => heading);
+const text = (answer: QueryAnswer) => resultText(queryResult(answer), { colors: { bold: String } });
 const lines = (answer: QueryAnswer) => text(answer).split("\n");
 
 describe("answers for people", () => {
@@ -70,7 +71,7 @@ describe("answers for people", () => {
 		const quantiles = [{ fraction: 0.5, value: 48.3333, interval: [46, 50] as const }];
 		expect(lines({ kind: "quantiles", quantiles })).toEqual([
 			"FRACTION  ANSWER  95 % INTERVAL OF THE NOISE",
-			"     0.5  48.3    46 to 50",
+			"0.5       48.3    46 to 50",
 		]);
 		expect(text({ kind: "quantiles", quantiles: null })).toContain("unknown: too few records");
 	});

@@ -4,8 +4,8 @@ import { outlookOf, refusalByBudget } from "../../../../node/jobs/admission/budg
 import { cohortSecurityOf } from "../../../../node/jobs/admission/cohortSecurity.ts";
 import { leastParticipants, participationOf } from "../../../../node/jobs/admission/selection.ts";
 import { rulesSchema } from "../../../../protocols/federation/index.ts";
-import { queryEpsilonOf } from "../../../../src/catalog/queryEpsilon.ts";
 import { checkAnyJob } from "../../../../src/catalog/specification.ts";
+import { queryEpsilonOf } from "../../../../src/catalog/techniques.ts";
 import { gaussian } from "../../../../src/privacy/accounting/events.ts";
 import type { ChangeRecord } from "../../../../src/privacy/budget/changes.ts";
 import { BudgetLedger } from "../../../../src/privacy/budget/ledger.ts";

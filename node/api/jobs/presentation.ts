@@ -1,0 +1,38 @@
+/** The RPC schema of a technique's presentation of a job (src/jobs/results/presentation.ts). */
+import { z } from "zod";
+
+const cell = z
+	.union([
+		z.string(),
+		z.number(),
+		z.null(),
+		z.object({ interval: z.tuple([z.number(), z.number()]).readonly(), value: z.number().optional() }),
+		z.object({ list: z.array(z.unknown()).readonly() }),
+	])
+	// A number that is not finite must not make the whole job unreadable.
+	.catch(null)
+	.describe("A value that is rounded for display. The job's `answer` has all digits.");
+
+const list = <Item extends z.ZodType>(item: Item) => z.array(item).readonly();
+const labeledValue = z.object({ label: z.string(), value: cell });
+const table = z.object({ title: z.string().optional(), columns: list(z.string()), rows: list(list(cell)) });
+
+export const presentation = z
+	.object({
+		subject: z.string().optional(),
+		method: z.string().optional(),
+		settings: list(labeledValue).optional(),
+		result: z
+			.object({
+				caption: z.string().optional(),
+				warnings: list(z.object({ code: z.string(), message: z.string() })).optional(),
+				values: list(labeledValue).optional(),
+				tables: list(table).optional(),
+				summary: list(z.string()).optional(),
+				details: list(table).optional(),
+			})
+			.optional(),
+	})
+	.describe(
+		"The job's main settings and its result, prepared for display. Labels and texts may change between versions.",
+	);

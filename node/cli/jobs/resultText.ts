@@ -1,0 +1,57 @@
+/** Renders what a technique says about a job (src/jobs/results/presentation.ts) for a terminal. */
+import type { AnswerWarning } from "../../../src/jobs/results/answerWarnings.ts";
+import { listedAnswer } from "../../../src/jobs/results/listing.ts";
+import {
+	cellText,
+	type LabeledValue,
+	type ResultTable,
+	type ResultView,
+} from "../../../src/jobs/results/presentation.ts";
+import type { JobDetail } from "../../api/services.ts";
+import type { Output } from "../common/output.ts";
+import { type Cell, fields, printable, table } from "../common/text.ts";
+
+type Style = { readonly colors: Pick<Output["colors"], "bold"> };
+
+/** Returns a job's result, or an empty text if it has none. Nodes of earlier versions send only the raw answer. */
+export function jobResultText(
+	{ presentation, answer }: Pick<JobDetail, "presentation" | "answer">,
+	out: Style,
+): string {
+	const result = presentation?.result ?? (answer && listedAnswer(answer));
+	return result === undefined ? "" : resultText(result, out);
+}
+
+export function resultText(
+	{ warnings = [], values = [], tables = [], summary = [] }: ResultView,
+	out: Style,
+): string {
+	return [
+		...warningBlocks(warnings, out),
+		...(values.length === 0 ? [] : [fields(fieldsOf(values))]),
+		...tables.map((one) => tableText(one, out)),
+		...(summary.length === 0 ? [] : [summary.map(printable).join("\n")]),
+	].join("\n\n");
+}
+
+/** Returns one block for each warning. They are printed before the numbers. */
+export function warningBlocks(warnings: readonly AnswerWarning[], { colors }: Style): string[] {
+	return warnings.map(
+		({ code, message }) => `${colors.bold("WARNING:")} ${printable(message)} (${printable(code)})`,
+	);
+}
+
+/** Converts labeled values to the entries of {@link fields}. */
+export function fieldsOf(values: readonly LabeledValue[]): [string, Cell][] {
+	return values.map(({ label, value }) => [printable(label), cellText(value)]);
+}
+
+function tableText({ title, columns, rows }: ResultTable, { colors }: Style): string {
+	const text = table(
+		columns.map((column) => printable(column).toUpperCase()),
+		rows.map((row) => row.map((cell) => cellText(cell))),
+		"No rows.",
+		colors.bold,
+	);
+	return title === undefined ? text : `${printable(title)}\n${text}`;
+}

@@ -1,0 +1,105 @@
+/**
+ * How a technique presents a job, as plain data. The node sends it with `job.show`, and the CLI and the dashboard render
+ * it without knowing the technique. The dashboard imports this file, so it imports only types.
+ */
+import type { AnswerWarning } from "./answerWarnings.ts";
+import type { Interval } from "./digits.ts";
+
+/** One value. Numbers are already rounded for display (digits.ts), and `null` means that there is no value. */
+export type Cell =
+	| string
+	| number
+	| null
+	/** An interval, optionally with the estimate that it belongs to. */
+	| { readonly interval: Interval; readonly value?: number | undefined }
+	| { readonly list: readonly unknown[] };
+
+/** Labels, titles and column names are in lowercase. Each client capitalizes them in its own style. */
+export interface LabeledValue {
+	readonly label: string;
+	readonly value: Cell;
+}
+
+export interface ResultTable {
+	readonly title?: string | undefined;
+	readonly columns: readonly string[];
+	readonly rows: readonly (readonly Cell[])[];
+}
+
+/** A job's answer, prepared for people. Clients show its warnings first. */
+export interface ResultView {
+	/** A sentence that says what was computed, for pages that do not show the job's settings next to it. */
+	readonly caption?: string | undefined;
+	readonly warnings?: readonly AnswerWarning[] | undefined;
+	readonly values?: readonly LabeledValue[] | undefined;
+	readonly tables?: readonly ResultTable[] | undefined;
+	/** Complete sentences that state or explain the result. */
+	readonly summary?: readonly string[] | undefined;
+	/** The rest of the answer. The dashboard shows it, and the CLI leaves it to `--json`. */
+	readonly details?: readonly ResultTable[] | undefined;
+}
+
+export interface Presentation {
+	/** What the job computes: a kind of model, a program or a kind of query. */
+	readonly subject?: string | undefined;
+	/** Qualifies the technique's name, such as the training algorithm. */
+	readonly method?: string | undefined;
+	/** The settings that an approver should see first. */
+	readonly settings?: readonly LabeledValue[] | undefined;
+	/** Present once this organization has an answer. */
+	readonly result?: ResultView | undefined;
+}
+
+/** What the node knows about a job besides its specification. */
+export interface JobOutcome {
+	/** The answer that this organization received, if any. */
+	readonly answer: object | undefined;
+	/** The number of organizations whose contributions are in the last round. */
+	readonly contributors: number;
+	/** Returns the name of the organization with this peer id. */
+	nameOf(peer: string): string;
+}
+
+/** Clients that are short of space show only the length of longer lists. */
+const MAX_LISTED = 64;
+
+/**
+ * Returns the text of a cell, or undefined for an empty one.
+ * @param numberText formats a rounded number, and must keep all its digits
+ */
+export function cellText(cell: Cell, numberText: (value: number) => string = String): string | undefined {
+	if (cell === null) return undefined;
+	if (typeof cell !== "object") return typeof cell === "number" ? numberText(cell) : cell;
+	if ("list" in cell) return cell.list.map(itemText).join(", ");
+	const [low, high] = cell.interval;
+	const interval = low === high ? numberText(low) : `${numberText(low)} to ${numberText(high)}`;
+	return cell.value === undefined ? interval : `${numberText(cell.value)} (${interval})`;
+}
+
+function itemText(item: unknown): string {
+	return typeof item === "object" && item !== null ? JSON.stringify(item) : String(item ?? "");
+}
+
+/** Replaces a list that is too long or too deep for a table cell with its length. */
+export function abbreviated(cell: Cell): Cell {
+	if (typeof cell !== "object" || cell === null || !("list" in cell)) return cell;
+	const items = cell.list.flat();
+	const isShort =
+		items.length <= MAX_LISTED && !items.some((item) => typeof item === "object" && item !== null);
+	return isShort ? cell : `${cell.list.length} entries, in the download`;
+}
+
+/** Returns `logistic regression` for `logistic_regression`. */
+export function inWords(keyword: string): string {
+	return keyword.replaceAll("_", " ");
+}
+
+/** Lists the organizations that a job names under a key such as `results.to`, whose default is all of them. */
+export function organizationsText(peers: readonly string[] | undefined, { nameOf }: JobOutcome): string {
+	return peers?.map(nameOf).join(", ") ?? "all participants";
+}
+
+/** The setting `model`, such as "logistic regression, 31 parameters". */
+export function modelSetting(kind: string, size?: string): LabeledValue {
+	return { label: "model", value: size === undefined ? inWords(kind) : `${inWords(kind)}, ${size}` };
+}

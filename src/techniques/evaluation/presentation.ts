@@ -1,0 +1,101 @@
+/** Presents the metrics of a model, overall and by group, each with its 95 % interval. */
+import { warningsIn } from "../../jobs/results/answerWarnings.ts";
+import { type Interval, roundedInterval, roundedValue } from "../../jobs/results/digits.ts";
+import { answerDetails } from "../../jobs/results/listing.ts";
+import type { JobOutcome, Presentation, ResultTable, ResultView } from "../../jobs/results/presentation.ts";
+import type { NoisedFigures } from "./evaluationRound.ts";
+
+const LABELS = {
+	accuracy: "accuracy",
+	auc: "AUC",
+	f1: "F1",
+	calibrationError: "calibration error",
+	meanAbsoluteError: "mean absolute error",
+	rootMeanSquaredError: "root mean squared error",
+	r2: "R squared",
+	positiveRate: "positive rate",
+	truePositiveRate: "true-positive rate",
+	falsePositiveRate: "false-positive rate",
+	outputDistance: "distance to the other model",
+	disagreement: "disagreement with it",
+	accuracyLost: "accuracy lost against it",
+} as const;
+
+type Name = keyof typeof LABELS;
+type Metric = { readonly value: number; readonly interval: readonly number[] };
+type Metrics = { readonly [One in Name]?: Metric | undefined };
+
+interface Comparison {
+	readonly each: readonly { readonly name: string; readonly records: number; readonly measures: Metrics }[];
+	readonly gaps: Metrics;
+}
+
+interface Evaluation {
+	readonly measures: Metrics;
+	readonly distance?: Metrics | undefined;
+	readonly groups?: Comparison | undefined;
+}
+
+export function presentEvaluation(
+	{ model }: { readonly model: { readonly job: string } },
+	outcome: JobOutcome,
+): Presentation {
+	return {
+		subject: "evaluation",
+		settings: [{ label: "evaluates", value: `the model of job ${model.job}` }],
+		result: outcome.answer && federatedResult(outcome.answer as NoisedFigures, outcome),
+	};
+}
+
+/** Presents the metrics of a local or a federated evaluation. */
+export function evaluationResult({ measures, distance, groups }: Evaluation): ResultView {
+	const all = { ...measures, ...distance };
+	const rows = namesIn(all).map((name) => {
+		const { value, interval } = rounded(all[name]!);
+		return [LABELS[name], value, { interval }];
+	});
+	return {
+		tables: [
+			...(rows.length === 0 ? [] : [{ columns: ["measure", "value", "95 % interval"], rows }]),
+			...(groups === undefined ? [] : [comparison("group", groups)]),
+		],
+		summary: rows.length === 0 ? ["There are too few records to report any metric."] : [],
+	};
+}
+
+function federatedResult(answer: NoisedFigures, { contributors, nameOf }: JobOutcome): ResultView {
+	const { sites, records, noiseRecords } = answer;
+	const { tables = [], summary = [] } = evaluationResult(answer);
+	const named = sites && { ...sites, each: sites.each.map((one) => ({ ...one, name: nameOf(one.name) })) };
+	return {
+		warnings: warningsIn(answer),
+		tables: named === undefined ? tables : [...tables, comparison("organization", named)],
+		summary: [
+			...summary,
+			`About ${records} held-out records of ${contributors} organizations, with noise of ${Number(noiseRecords.toPrecision(2))} records in each sum.`,
+			"Metrics with too few records for that noise are left out.",
+		],
+		details: answerDetails(answer),
+	};
+}
+
+function comparison(heading: string, { each, gaps }: Comparison): ResultTable {
+	const names = namesIn(...each.map(({ measures }) => measures));
+	const cells = (metrics: Metrics) => names.map((name) => (metrics[name] ? rounded(metrics[name]) : null));
+	return {
+		columns: [heading, "records", ...names.map((name) => LABELS[name])],
+		rows: [
+			...each.map(({ name, records, measures }) => [name, records, ...cells(measures)]),
+			["largest gap", null, ...cells(gaps)],
+		],
+	};
+}
+
+function namesIn(...all: readonly Metrics[]): Name[] {
+	return (Object.keys(LABELS) as Name[]).filter((name) => all.some((one) => one[name] !== undefined));
+}
+
+function rounded({ value, interval: [low, high] }: Metric): { value: number; interval: Interval } {
+	const interval = [low!, high!] as const;
+	return { value: roundedValue({ value, interval }), interval: roundedInterval(interval) };
+}

@@ -1,0 +1,29 @@
+/** Presents an MPC job: its program, whose records it reads, who learns the result, and the result itself. */
+import { labeledValues, listedAnswer } from "../../jobs/results/listing.ts";
+import {
+	inWords,
+	type JobOutcome,
+	organizationsText,
+	type Presentation,
+} from "../../jobs/results/presentation.ts";
+
+interface ProgramJob {
+	readonly program: { readonly name: string; readonly column?: unknown };
+	readonly data: { readonly from?: readonly string[] | undefined };
+	readonly results: { readonly to?: readonly string[] | undefined };
+}
+
+export function presentProgram({ program, data, results }: ProgramJob, outcome: JobOutcome): Presentation {
+	const { name, ...keys } = program;
+	const caption = typeof keys.column === "string" ? `The ${name} of ${keys.column}.` : undefined;
+	return {
+		subject: inWords(name),
+		settings: [
+			{ label: "program", value: inWords(name) },
+			...labeledValues(keys),
+			{ label: "records of", value: organizationsText(data.from, outcome) },
+			{ label: "results to", value: organizationsText(results.to, outcome) },
+		],
+		result: outcome.answer && { caption, ...listedAnswer(outcome.answer) },
+	};
+}

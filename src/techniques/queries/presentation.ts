@@ -1,0 +1,101 @@
+/** Presents the answer to a query: every number with the 95 % interval of its noise. */
+import { warningsIn } from "../../jobs/results/answerWarnings.ts";
+import { roundedInterval, roundedSpread, roundedValue } from "../../jobs/results/digits.ts";
+import type { Cell, JobOutcome, Presentation, ResultView } from "../../jobs/results/presentation.ts";
+import type { QueryAnswer } from "./answer.ts";
+import type { Estimate } from "./estimate.ts";
+import type { NoisyCounts } from "./tables.ts";
+
+const INTERVAL = "95 % interval of the noise";
+const UNKNOWN = "unknown: too few records for this much noise";
+const BELOW_ZERO =
+	"A count below 0 means few records or none, because the noise is as likely to be negative as positive.";
+
+export function presentQuery(
+	{ query }: { readonly query: { readonly kind: string; readonly column?: string | undefined } },
+	{ answer }: JobOutcome,
+): Presentation {
+	const { kind, column } = query;
+	const caption = column && `The ${kind} of ${column}.`;
+	return {
+		subject: kind,
+		method: kind,
+		result: answer && { caption, ...queryResult(answer as QueryAnswer) },
+	};
+}
+
+/** Presents the answer to a local or a federated query. */
+export function queryResult(answer: QueryAnswer): ResultView {
+	const { clampedTo } = answer;
+	const { tables, summary = [] } = estimatesOf(answer);
+	const clamped = clampedTo ? [`Values outside ${clampedTo.join(" to ")} count as the nearest bound.`] : [];
+	return { warnings: warningsIn(answer), tables, summary: [...summary, ...clamped] };
+}
+
+function estimatesOf(answer: QueryAnswer): ResultView {
+	switch (answer.kind) {
+		case "count":
+			return {
+				...estimates([row("count", answer.count)]),
+				summary: answer.count.value < 0 ? [BELOW_ZERO] : [],
+			};
+		case "sum":
+			return estimates([row("sum", answer.sum)]);
+		case "mean":
+		case "variance":
+			return estimates([
+				answer.estimate === null ? [answer.kind, UNKNOWN, null, null] : row(answer.kind, answer.estimate),
+				row("records", answer.records),
+			]);
+		case "histogram":
+			return estimates([...counted([answer.axis], answer), row("total", answer.total)]);
+		case "contingencyTable": {
+			const title = answer.axes.map(({ column }) => column).join(" / ");
+			return estimates([...counted(answer.axes, answer), row("total", answer.total)], title);
+		}
+		case "topK":
+			return estimates(answer.top.map(({ category, count }) => row(category, count)));
+		case "quantiles": {
+			if (answer.quantiles === null) return { summary: [`Quantiles ${UNKNOWN}.`] };
+			const rows = answer.quantiles.map((quantile) => [
+				quantile.fraction,
+				roundedValue(quantile),
+				{ interval: roundedInterval(quantile.interval) },
+			]);
+			return { tables: [{ columns: ["fraction", "answer", INTERVAL], rows }] };
+		}
+	}
+}
+
+function estimates(rows: readonly Cell[][], title?: string): ResultView {
+	if (rows.length === 0) return { summary: ["The answer is empty."] };
+	return { tables: [{ title, columns: ["", "answer", INTERVAL, "standard error"], rows }] };
+}
+
+function row(name: string, estimate: Estimate): Cell[] {
+	const { interval, standardError } = estimate;
+	return [
+		name,
+		roundedValue(estimate),
+		{ interval: roundedInterval(interval) },
+		roundedSpread(standardError),
+	];
+}
+
+/** The last axis varies fastest. */
+function counted(
+	axes: readonly { readonly cells: readonly string[] }[],
+	{ counts, halfWidth95, standardError }: NoisyCounts,
+): Cell[][] {
+	const names = axes.reduce<string[][]>(
+		(before, { cells }) => before.flatMap((name) => cells.map((cell) => [...name, cell])),
+		[[]],
+	);
+	return counts.map((value, index) =>
+		row(names[index]!.join(" / "), {
+			value,
+			standardError,
+			interval: [value - halfWidth95, value + halfWidth95],
+		}),
+	);
+}

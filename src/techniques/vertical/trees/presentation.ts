@@ -1,0 +1,34 @@
+/** Presents a job of vertical boosted trees, and reads its model from the job's answer. */
+import type { JobOutcome, Presentation, ResultView } from "../../../jobs/results/presentation.ts";
+import { type ModelJob, presentSplitModel } from "../presentation.ts";
+import type { VerticalTreesModel } from "./model.ts";
+
+export function presentVerticalTrees(job: ModelJob, outcome: JobOutcome): Presentation {
+	const { result, ...rest } = presentSplitModel(job, outcome);
+	return { ...rest, result: result && { ...result, ...partsOf(outcome.answer as VerticalTreesModel) } };
+}
+
+/** Returns the model of a completed job of vertical trees, as `job.show` reports it, or undefined for any other job. */
+export function verticalTreesModelOf(job: {
+	readonly technique: string;
+	readonly state: string;
+	readonly spec: { readonly model?: unknown };
+	readonly answer?: object | undefined;
+}): VerticalTreesModel | undefined {
+	const isTrees =
+		job.technique === "vertical_learning" && (job.spec.model as ModelJob["model"]).kind === "boosted_trees";
+	return isTrees && job.state === "completed" ? (job.answer as VerticalTreesModel | undefined) : undefined;
+}
+
+function partsOf({ parts, absent }: VerticalTreesModel): ResultView {
+	const rows = parts.map(({ description, trees }, i) => [i + 1, description.name, trees.length]);
+	return {
+		tables: [{ columns: ["part", "schema", "trees"], rows }],
+		summary: [
+			...(absent === 0
+				? []
+				: [`The model lacks the trees of ${absent} of ${parts.length + absent} organizations.`]),
+			"To predict with it: althing vertical --help",
+		],
+	};
+}

@@ -1,0 +1,67 @@
+/** Adds the sample technique to a copy of the sources, as CONTRIBUTING.md describes, and runs it on three nodes. */
+import { execFile } from "node:child_process";
+import { appendFile, cp, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { afterAll, expect, it } from "vitest";
+import { parseConfig } from "../../node/config/loadConfig.ts";
+import { answerCellText, answerTables } from "../../web/pages/jobs/answerTables.ts";
+import { runCli } from "../node/cli/cli.ts";
+import { Fleet } from "./fleet.ts";
+
+const ROOT = join(import.meta.dirname, "../..");
+const CATALOG_LINE = 'export { tally } from "../techniques/tally/technique.ts";\n';
+const JOB = "name: how-many\ntechnique: tally\ndata: { set: digits-8x8 }\n";
+
+const copy = await mkdtemp(join(tmpdir(), "althing-sample-"));
+let fleet: Fleet | undefined;
+
+afterAll(async () => {
+	await fleet?.end();
+	await rm(copy, { recursive: true });
+});
+
+it("a technique needs one folder and one catalog line", async () => {
+	for (const entry of ["bin", "crypto", "src", "protocols", "node", "package.json"])
+		await cp(join(ROOT, entry), join(copy, entry), { recursive: true });
+	await symlink(join(ROOT, "node_modules"), join(copy, "node_modules"));
+
+	await cp(join(ROOT, "test/samples/tally"), join(copy, "src/techniques/tally"), { recursive: true });
+	await appendFile(join(copy, "src/catalog/allTechniques.ts"), CATALOG_LINE);
+
+	// Only the changed copy accepts the name in a policy.
+	const policy = { techniques: ["tally"], exactDisclosures: "allow" };
+	const config = JSON.stringify({ organization: { name: "A" }, policy });
+	expect(() => parseConfig(config, "node.yaml")).toThrow('policy.techniques.0: "tally" is not allowed');
+	const program = join(copy, "bin/althing.mjs");
+	fleet = await Fleet.start(3, () => ({ program, policy }));
+	await fleet.found({ privacyFloor: { requireDifferentialPrivacy: false, techniques: ["none"] } });
+	await fleet.addDigits();
+
+	const [submitter, other] = [fleet.node(0), fleet.node(1)];
+	await writeFile(join(copy, "job.yaml"), JOB);
+	const submit = [
+		program,
+		"--data-dir",
+		submitter.directory,
+		"--json",
+		"job",
+		"submit",
+		join(copy, "job.yaml"),
+	];
+	const { id } = JSON.parse((await promisify(execFile)(process.execPath, submit)).stdout);
+	const job = await other.untilJob(id, ({ state }) => state === "completed");
+	expect(job).toMatchObject({ techniqueTitle: "Record tally", answer: { records: 1797, sites: 3 } });
+	expect(job.tracked).toBeUndefined();
+
+	// This CLI and this dashboard come from the unchanged sources, so they cannot know the technique.
+	const { stdout } = await runCli(["--data-dir", other.directory, "job", "show", id]);
+	expect(stdout).toMatch(/tally\nORGANIZATIONS +RECORDS +AVERAGE\n3 +1797 +599\n\nThese counts are exact\./);
+	const [table] = answerTables(job.presentation!.result!);
+	expect(table).toMatchObject({ title: "Tally", head: ["Organizations", "Records", "Average"] });
+	expect(table!.rows[0]!.map(answerCellText)).toEqual(["3", "1,797", "599"]);
+
+	const register = await other.call("processing.show", { dataset: "digits-8x8" });
+	expect(JSON.stringify(register)).toContain('"safeguards":[{"safeguard":"secure_aggregation","jobs":1}]');
+});
