@@ -7,7 +7,8 @@ import {
 	type ResolvedJobSpec,
 	resolveJobSpec,
 } from "../../src/techniques/training/job/jobSpec.ts";
-import { planTraining, type TrainingPlan } from "../../src/techniques/training/plan/plan.ts";
+import { planTraining } from "../../src/techniques/training/plan/plan.ts";
+import type { TrainingPlan } from "../../src/techniques/training/plan/trainingPlan.ts";
 import type { Bench, Table } from "../bench.ts";
 import { dealToSites } from "../training/sitesInOneProcess.ts";
 

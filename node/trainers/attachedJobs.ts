@@ -9,7 +9,7 @@ import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.
 import { type ModelChoice, namedTrainerSchema } from "../../src/techniques/training/job/modelChoice.ts";
 import { NO_ANSWER, protectsRecords } from "../../src/techniques/training/local/attachedTrainer.ts";
 import type { TrainerMessage } from "../../src/techniques/training/local/trainerMessage.ts";
-import type { TrainingPlan } from "../../src/techniques/training/plan/plan.ts";
+import type { TrainingPlan } from "../../src/techniques/training/plan/trainingPlan.ts";
 import type { Logger } from "../logging/logger.ts";
 import type { Approvals } from "./approvals.ts";
 import type { Attached } from "./attachment.ts";

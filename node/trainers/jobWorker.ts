@@ -4,7 +4,7 @@ import { JobCache, WARM_BYTES } from "../../src/jobs/jobCache.ts";
 import type { LocalJob, LocalOutcome } from "../../src/jobs/localJob.ts";
 import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import { AttachedTrainer } from "../../src/techniques/training/local/attachedTrainer.ts";
-import type { TrainingPlan } from "../../src/techniques/training/plan/plan.ts";
+import type { TrainingPlan } from "../../src/techniques/training/plan/trainingPlan.ts";
 import { trainingWorkerTasks } from "../../src/techniques/training/workerTasks.ts";
 import { serveTasks } from "../workers/serveTasks.ts";
 import { questionsOver } from "./jobQuestions.ts";

@@ -28,7 +28,8 @@ import {
 	shuffleRows,
 	streamedWork,
 } from "../../../src/techniques/training/local/streamedRound.ts";
-import { evaluatesCurve, type TrainingPlan } from "../../../src/techniques/training/plan/plan.ts";
+import { evaluatesCurve } from "../../../src/techniques/training/plan/plan.ts";
+import type { TrainingPlan } from "../../../src/techniques/training/plan/trainingPlan.ts";
 import type { GlobalState } from "../../../src/techniques/training/release/globalState.ts";
 import { type JobRecords, passOfJob } from "./jobRecords.ts";
 import { PlannedRounds } from "./plannedRounds.ts";

@@ -14,7 +14,7 @@ import type { EvaluationRequest } from "../../../src/techniques/evaluation/reque
 import type { KeyPass, KeyPassResult } from "../../../src/techniques/psi/lists/keyPasses.ts";
 import type { QuerySpec } from "../../../src/techniques/queries/spec.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
-import type { TrainingPlan } from "../../../src/techniques/training/plan/plan.ts";
+import type { TrainingPlan } from "../../../src/techniques/training/plan/trainingPlan.ts";
 import type { RegisteredStream, StreamResult, StreamTask, Surveyed, SurveyedSet } from "./streamTasks.ts";
 import { StreamThread } from "./streamThread.ts";
 

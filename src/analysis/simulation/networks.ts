@@ -16,7 +16,7 @@ import {
 	type Memory,
 } from "../../techniques/training/local/contribution.ts";
 import type { LocalData } from "../../techniques/training/local/localData.ts";
-import type { TrainingPlan } from "../../techniques/training/plan/plan.ts";
+import type { TrainingPlan } from "../../techniques/training/plan/trainingPlan.ts";
 import { type GlobalState, initialState } from "../../techniques/training/release/globalState.ts";
 import { applyRelease } from "../../techniques/training/release/release.ts";
 

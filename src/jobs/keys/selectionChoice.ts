@@ -1,4 +1,4 @@
-/** Which participants are asked to contribute to a round, as a job file states it. */
+/** The `selection` section of a job: the strategies for client selection. */
 import { z } from "zod";
 
 /** Names of declared characteristics, and their values: short words, chosen by the organization. */
@@ -6,7 +6,9 @@ const characteristicName = z
 	.string()
 	.regex(/^[a-z][a-z0-9_-]{0,31}$/, "use lower-case letters, digits, _ and -, at most 32 characters");
 
-/** What an organization declares about itself for selections: public, coarse, and nobody can check it. */
+/**
+ * The characteristics that an organization declares for selection. They are public, coarse and unverified.
+ */
 export const characteristicsSchema = z
 	.record(characteristicName, characteristicName)
 	.refine((declared) => Object.keys(declared).length <= 16, "declare at most 16 characteristics");
@@ -18,15 +20,19 @@ const size = z
 	.int()
 	.min(2)
 	.max(1024)
-	.describe("contributions that a round is for; it goes on with that many, or when a phase's time is over");
+	.describe(
+		"The contributions per round. A round proceeds when it has this many, or when the phase times out. At least max(f + 2, 2f), where f is the number of members that the charter assumes corrupt.",
+	);
 const overselection = z
 	.number()
 	.min(0)
 	.max(4)
 	.default(0)
-	.describe("share of participants asked beyond size, so that the slow and the silent hold nobody up");
+	.describe(
+		"The fraction of additional participants to select, so that slow or absent ones do not delay the round.",
+	);
 const characteristic = characteristicName.describe(
-	"characteristic that organizations declare in their configuration (organization.characteristics)",
+	"A characteristic that organizations declare under `organization.characteristics` in node.yaml. Its value is public to the federation and fixed for the job, so do not derive it from records.",
 );
 const perValue = <T extends z.ZodType>(of: T) =>
 	z
@@ -37,44 +43,54 @@ const perValue = <T extends z.ZodType>(of: T) =>
 
 export const selectionSchema = z.discriminatedUnion("strategy", [
 	z.strictObject({
-		strategy: z.literal("uniform").describe("every set of that size is as likely as any other"),
+		strategy: z.literal("uniform").describe("Selects a uniformly random subset."),
 		size,
 		overselection,
 	}),
 	z.strictObject({
 		strategy: z
 			.literal("weighted")
-			.describe("one after the other, each with a chance in proportion to its declared weight"),
+			.describe(
+				"Samples without replacement, in proportion to the weight of each participant's declared value.",
+			),
 		size,
 		overselection,
 		characteristic,
 		weights: perValue(z.int().min(1).max(1000)).describe(
-			"weight of each declared value; the least of them for whoever declared none of these",
+			"The weight of each declared value. It sets how often a participant is selected, not how much its update counts. Participants with none of these values get the smallest weight.",
 		),
 	}),
 	z.strictObject({
 		strategy: z
 			.literal("poisson")
-			.describe("each participant by itself with the same probability; at least as many as may survive"),
+			.describe(
+				"Selects each participant independently with the same probability, and never fewer than must survive.",
+			),
 		probability: z.number().gt(0).max(1),
 	}),
 	z.strictObject({
-		strategy: z.literal("stratified").describe("so many from each declared value, uniformly within it"),
+		strategy: z
+			.literal("stratified")
+			.describe("Selects a fixed number for each declared value, uniformly within it."),
 		overselection,
 		characteristic,
 		strata: perValue(z.int().min(1).max(1024)).describe(
-			"contributions from each declared value; where too few declared it, others fill up",
+			"The contributions for each declared value. If too few participants declared it, others fill the gap.",
 		),
 	}),
 	z.strictObject({
 		strategy: z
 			.literal("availability")
-			.describe("more often those who lately were among the survivors when they were asked"),
+			.describe(
+				"Prefers participants that recently survived when they were selected. An unreliable participant is selected at least 1/16 as often as a reliable one.",
+			),
 		size,
 		overselection,
 	}),
 	z.strictObject({
-		strategy: z.literal("fair").describe("those who were asked least often; nobody gets ahead by two rounds"),
+		strategy: z
+			.literal("fair")
+			.describe("Selects the participants that were selected least often, so none gets two rounds ahead."),
 		size,
 		overselection,
 	}),
@@ -82,17 +98,21 @@ export const selectionSchema = z.discriminatedUnion("strategy", [
 		strategy: z
 			.literal("power_of_choice")
 			.describe(
-				"of candidates drawn uniformly those that reported the largest loss; losses are noised and charged",
+				"Selects the highest reported losses among uniformly drawn candidates. Supports at most 128 participants, each with a few hundred test records. The noisy loss reports share the test set's budget, which makes metrics 1.41 times noisier.",
 			),
 		size,
 		overselection,
-		candidates: z.int().min(3).max(1024).describe("drawn uniformly, at least size"),
+		candidates: z
+			.int()
+			.min(3)
+			.max(1024)
+			.describe("The number of candidates that are drawn uniformly. At least `size`."),
 	}),
 	z.strictObject({
 		strategy: z
 			.literal("utility")
 			.describe(
-				"those that reported the largest loss or have not reported for long, and others drawn uniformly (Oort); losses are noised and charged",
+				"Oort: selects participants with high reported losses or no recent report, and some uniformly. It has the limits and privacy cost of `power_of_choice`.",
 			),
 		size,
 		overselection,
@@ -101,18 +121,18 @@ export const selectionSchema = z.discriminatedUnion("strategy", [
 			.min(0.1)
 			.max(1)
 			.default(0.3)
-			.describe("share of the selected that is drawn uniformly, whatever anybody reports"),
+			.describe("The fraction of the selection that is drawn uniformly, regardless of reports."),
 	}),
 ]);
 
 export type SelectionChoice = z.infer<typeof selectionSchema>;
 
-/** The characteristic that a strategy goes by, if it does. */
+/** Returns the characteristic that a strategy uses, if any. */
 export function characteristicOf(choice: SelectionChoice): string | undefined {
 	return "characteristic" in choice ? choice.characteristic : undefined;
 }
 
-/** Whether sites report their losses: each its own, in public, with all the noise added at the site. */
+/** Whether participants publicly report their losses, each with all the noise added locally. */
 export function reportsLosses(choice: SelectionChoice | undefined): boolean {
 	return choice?.strategy === "power_of_choice" || choice?.strategy === "utility";
 }
@@ -124,7 +144,7 @@ interface PrivacyKeys {
 	readonly noiseSchedule?: string | undefined;
 }
 
-/** The first contradiction between a selection and the job's privacy, with the way out; undefined where there is none. */
+/** Returns the first conflict between `selection` and other keys, and how to resolve it. */
 export function selectionContradiction(
 	choice: SelectionChoice,
 	privacy: PrivacyKeys,
@@ -134,18 +154,18 @@ export function selectionContradiction(
 	} = {},
 ): string | undefined {
 	if ((privacy.correlation ?? "none") !== "none")
-		return "selection contradicts privacy.correlation: correlated noise is decoded from what every participant adds in every round; leave one of them out";
+		return "selection cannot be combined with privacy.correlation, which needs every participant's noise in every round. Remove one of them.";
 	if (choice.strategy === "power_of_choice" && choice.candidates < choice.size)
 		return "selection.candidates must not be below selection.size";
 	if (reportsLosses(choice)) {
 		if (privacy.mechanism !== "distributed_gaussian" || privacy.unit !== "record")
-			return `selection.strategy ${choice.strategy} needs privacy.mechanism distributed_gaussian with unit record: reported losses are paid for from the held-out records' part of epsilon`;
+			return `selection.strategy ${choice.strategy} needs privacy.mechanism distributed_gaussian with unit record, because loss reports are charged to the test set's budget.`;
 		if (privacy.noiseSchedule === "adaptive")
-			return `selection.strategy ${choice.strategy} and privacy.noiseSchedule adaptive do not go together: both spend the held-out records' part of epsilon`;
+			return `selection.strategy ${choice.strategy} cannot be combined with privacy.noiseSchedule adaptive, because both spend the test set's budget.`;
 		if ((other.robustness?.mode ?? "none") !== "none" || other.personalization !== undefined)
-			return `selection.strategy ${choice.strategy} is not offered with robustness or personalization: losses are reported of the one common model`;
+			return `selection.strategy ${choice.strategy} cannot be combined with robustness or personalization, because losses are reported for one global model.`;
 	}
 	if ("strata" in choice && Object.values(choice.strata).reduce((sum, size) => sum + size, 0) < 2)
-		return "selection.strata ask for a single contribution: a round needs at least 2";
+		return "selection.strata asks for a single contribution, but a round needs at least 2.";
 	return undefined;
 }

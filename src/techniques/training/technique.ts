@@ -1,4 +1,7 @@
-/** The training of a model over many rounds, by a coordinator's sums or by gossip. */
+/**
+ * The `federated_learning` technique: trains a model over many rounds, by secure aggregation, under MPC or by
+ * gossip.
+ */
 
 import { packedSize } from "../../../crypto/masking/ringPacking.ts";
 import type { JobPlan } from "../../jobs/jobPlan.ts";
@@ -26,17 +29,11 @@ import { usesAllRecords } from "./job/statisticsChoice.ts";
 import { levelCharged, requireNegligibleSlack, totalCharges, trainingCharges } from "./plan/charges.ts";
 import { trainingFootprint } from "./plan/footprint.ts";
 import { networkModel, roundPasses } from "./plan/opaque.ts";
-import {
-	commonParameterCount,
-	modelOf,
-	noiseLevelOf,
-	planHash,
-	planTraining,
-	type TrainingPlan,
-} from "./plan/plan.ts";
+import { commonParameterCount, modelOf, noiseLevelOf, planHash, planTraining } from "./plan/plan.ts";
 import { fitsPublicBatch } from "./plan/recordReach.ts";
 import { requireScreeningRoom } from "./plan/screeningRoom.ts";
 import type { SharedPlan, SharedRounds } from "./plan/sharedRounds.ts";
+import type { TrainingPlan } from "./plan/trainingPlan.ts";
 import { bufferOf } from "./release/bufferedRounds.ts";
 import { publicBytesOf } from "./release/clearUpdate.ts";
 import { decodeGlobalState, encodeGlobalState, initialState } from "./release/globalState.ts";
@@ -103,8 +100,9 @@ function traits(spec: ResolvedJobSpec): JobTraits {
 }
 
 /**
- * Not where a place among the participants means something from round to round (reputations, cohorts), where what is
- * kept is scaled for their number (correlated noise, control variates), and where there is no next round for all.
+ * Whether members can join a running job. They cannot if participants' indices carry over between rounds
+ * (reputations, cohorts), if the state is scaled by their number (correlated noise, control variates), or if
+ * there is no common next round.
  */
 function isJoinable({ training, aggregation, privacy, robustness }: ResolvedJobSpec): boolean {
 	const isCorrelated = privacy.mechanism === "distributed_gaussian" && privacy.correlation !== "none";
@@ -129,7 +127,7 @@ function promiseOf({ privacy }: ResolvedJobSpec): PrivacyGuarantee | undefined {
 	return { mechanism, epsilon, delta, ...(adaptive ? { filterEpsilon: epsilon } : {}) };
 }
 
-/** What the plans of both schedules have in common. */
+/** Returns the part of the plan that all schedules share. */
 function commonPlan(spec: ResolvedJobSpec, who: Participation, plan: TrainingPlan) {
 	requireNegligibleSlack(spec, plan, who);
 	return {
@@ -216,6 +214,6 @@ function unfit(spec: ResolvedJobSpec, own: OwnRecords): Unfit | undefined {
 	if (other !== undefined || fitsPublicBatch(spec, rows)) return other;
 	return {
 		code: "job.batch_too_small",
-		reason: "this site alone samples more than the job's public batch size",
+		reason: "this participant alone samples more than the job's public batch size",
 	};
 }

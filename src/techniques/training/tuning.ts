@@ -1,9 +1,9 @@
 /**
- * Tuning of a training job's settings on one organization's own records, in private: each trial is
- * the whole job run here alone, scored by a noised count on the held-out records.
+ * Private hyperparameter tuning on one organization's records. Each trial runs the whole job locally and is
+ * scored by a noisy count on the test set.
  *
- * The trial's model tells about training records what the job's rounds tell, the score about held-out
- * records what one Gaussian tells; each part of the data is charged `repeatAndSelect` of its own.
+ * A trial costs the job's rounds on the training set and one Gaussian mechanism on the test set. Each
+ * partition is charged its own `repeatAndSelect` event.
  */
 
 import { z } from "zod";
@@ -27,8 +27,9 @@ import { checkJobSpec, type ResolvedJobSpec, resolveJobSpec } from "./job/jobSpe
 import { LocalTrainer } from "./local/contribution.ts";
 import type { LocalData } from "./local/localData.ts";
 import { totalCharges, trainingCharges } from "./plan/charges.ts";
-import { noiseLevelOf, planTraining, type TrainingPlan } from "./plan/plan.ts";
+import { noiseLevelOf, planTraining } from "./plan/plan.ts";
 import { fitsPublicBatch } from "./plan/recordReach.ts";
+import type { TrainingPlan } from "./plan/trainingPlan.ts";
 import { initialState } from "./release/globalState.ts";
 import { applyRelease } from "./release/release.ts";
 
@@ -41,41 +42,44 @@ const tuningCandidateSchema = z
 		clippingNorm: z.number().positive().optional(),
 		clipping: z.enum(["flat", "per_layer", "automatic"]).optional(),
 	})
-	.describe("settings of the job that this candidate changes");
+	.describe("The settings of the job that this candidate changes.");
 
 export const tuningSchema = z.strictObject({
 	candidates: z.array(tuningCandidateSchema).min(1).max(1000),
-	epsilon: z.number().min(0.01).max(100).describe("of the whole tuning, for each record"),
+	epsilon: z.number().min(0.01).max(100).describe("The record-level epsilon of the whole tuning."),
 	delta: z.number().positive().max(1e-2),
 	meanTrials: z
 		.number()
 		.gt(1)
 		.max(1000)
 		.default(10)
-		.describe("trials on average; how many there are is secret"),
+		.describe("The mean number of trials. The actual number is secret."),
 	shape: z
 		.union([z.number().gt(-1).lte(1), z.literal("poisson")])
 		.default(1)
-		.describe("law of the number of trials: 1 geometric, 0 logarithmic, or poisson"),
+		.describe("The distribution of the number of trials: 1 for geometric, 0 for logarithmic, or `poisson`."),
 });
 
 type TuningCandidate = z.infer<typeof tuningCandidateSchema>;
 export type Tuning = z.infer<typeof tuningSchema>;
 
-/** One organization by itself: its noise is all there is. */
+/** A single organization, which adds all the noise. */
 const ALONE: Participation = { participants: 1, corruption: 0, minimumSurvivors: 1 };
 /** Grid of the score's sum, per held-out record. */
 const SCORE_UNITS = 1024;
 const WIDTH = 1e-3;
 
 export interface TuningPlan {
-	/** One job a candidate, with the epsilon of one trial. */
+	/** One job per candidate, with the epsilon of one trial. */
 	readonly jobs: readonly ResolvedJobSpec[];
 	readonly law: TrialLaw;
 	readonly scoreSigma: number;
-	/** What the site charges before the first trial. */
+	/** The charges to record before the first trial. */
 	readonly charges: readonly RoundCharge[];
-	/** More trials than that are as improbable as delta has room for: the outcome is told when so many would be over. */
+	/**
+	 * The probability of more trials is charged to delta. The outcome is revealed only when this many would
+	 * have finished.
+	 */
 	readonly mostTrials: number;
 }
 
@@ -83,17 +87,16 @@ export interface TuningPlan {
 const TRIALS_SHARE = 2 ** -14;
 
 /**
- * Sizes the noise of a trial so that the tuning as a whole stays within its epsilon and delta.
- * @param trainingRows of the site
- * @throws AlthingError `tuning.unsupported` for a job whose rounds are not plain sampled sums,
- *   `tuning.unreachable_target` when no trial is that private, `job.batch_too_small`, and what {@link planTraining} throws
+ * Calibrates a trial's noise so that the whole tuning stays within its epsilon and delta.
+ * @throws AlthingError `tuning.unsupported` unless the job's rounds are plain sampled sums,
+ *   `tuning.unreachable_target`, `job.batch_too_small`, and as {@link planTraining}
  */
 export function planTuning(spec: JobSpec, tuning: Tuning, trainingRows: number): TuningPlan {
 	requireSampledSums(spec);
 	if (!fitsPublicBatch(spec, trainingRows)) {
 		throw new AlthingError(
 			"job.batch_too_small",
-			"training.expectedBatch is smaller than what this site alone samples: for tuning here, give about samplingRate x this site's records",
+			"training.expectedBatch is smaller than the batch that this organization samples. For tuning, set it to about samplingRate x this organization's records.",
 		);
 	}
 	const { epsilon, meanTrials, shape } = tuning;
@@ -101,7 +104,7 @@ export function planTuning(spec: JobSpec, tuning: Tuning, trainingRows: number):
 	const delta = accountedDelta(tuning.delta);
 	const costs = (event: PrivacyEvent): number =>
 		epsilonBounds({ kind: "repeatAndSelect", event, ...law }, delta).upper;
-	// The candidates differ in nothing that is charged: one stands for all.
+	// All candidates have the same privacy cost.
 	const eventAt = (trialEpsilon: number): PrivacyEvent => {
 		const job = variantOf(spec, {}, { epsilon: trialEpsilon, delta: tuning.delta });
 		return trainingPart(job, planTraining(job, ALONE));
@@ -119,7 +122,7 @@ export function planTuning(spec: JobSpec, tuning: Tuning, trainingRows: number):
 		slack += trainingCharges(first, plan, ALONE, {
 			round,
 			level: noiseLevelOf(plan, round, first.training.rounds, {}),
-			// For every sampler of every candidate, whatever its sigma; runTuning holds them to it.
+			// This bounds every candidate's samplers, whatever their sigma. runTuning enforces it.
 			samplerDistance: MAX_SAMPLER_DISTANCE,
 			newCycles: 0,
 		})[0]!.extraDelta;
@@ -144,24 +147,24 @@ export function planTuning(spec: JobSpec, tuning: Tuning, trainingRows: number):
 }
 
 export interface Tuned {
-	/** Index of the chosen candidate; undefined where the law drew no trial. */
+	/** The index of the chosen candidate; undefined if no trial was drawn. */
 	readonly candidate: number | undefined;
 	/**
-	 * The chosen trial's noised score: records answered correctly, or minus the sum of losses over 8
-	 * for a regression. The best of several, so too good by about its noise.
+	 * The chosen trial's noisy score: correct predictions or, for regression, minus the summed loss over 8. As
+	 * the best of several, it is optimistic by about its noise.
 	 */
 	readonly score: number | undefined;
 	/** At least 95 %, for the chosen trial's true score. */
 	readonly scoreInterval?: [low: number, high: number] | undefined;
 }
 
-/** An engine's first trials take longer than the others, which counts where these are short. */
+/** An engine's first trials are slower, which matters if trials are short. */
 const REHEARSALS = 3;
 const WARMING_UP_MS = 2000;
 
 /**
- * One trial whose outcome nobody looks at: how long it takes decides when an outcome may be told.
- * @returns that in ms
+ * Times a trial and discards its result. The duration determines when the outcome may be revealed.
+ * @returns milliseconds
  */
 export async function rehearse(
 	{ jobs }: TuningPlan,
@@ -185,7 +188,9 @@ export async function rehearse(
 	}
 }
 
-/** Charged before this is called. How long it takes tells how many trials there were: keep that to the site. */
+/**
+ * Runs the trials, which must already be charged. The duration reveals their number and must stay private.
+ */
 export async function runTuning(
 	plan: TuningPlan,
 	data: LocalData,
@@ -223,7 +228,7 @@ async function trialOf(
 	noise: GaussianSampler,
 ): Promise<Trial<undefined>> {
 	const plan = planTraining(spec, ALONE);
-	// Without held-out records: the rounds' own evaluations then tell nothing about them.
+	// Pass no test records, so that the rounds' evaluations reveal nothing about them.
 	const { heldOut } = data;
 	const none = { ...heldOut, rows: 0, features: new Float32Array(0), labels: new Float32Array(0) };
 	const siteTrainer = new LocalTrainer({ spec, plan, data: { train: data.train, heldOut: none }, trainer });
@@ -235,7 +240,7 @@ async function trialOf(
 			({ state } = applyRelease({ spec, plan, round, state, sum, survivors: 1 }));
 		}
 	} catch (error) {
-		// Released values alone made it diverge: a trial like any other, and the worst one.
+		// Divergence depends only on released values, so this counts as an ordinary trial with the worst score.
 		if (error instanceof AlthingError && error.code === "learning.not_finite")
 			return { score: Number.NEGATIVE_INFINITY, output: undefined };
 		throw error;
@@ -250,7 +255,10 @@ async function trialOf(
 
 function requireExact(samplerDistance: number): void {
 	if (samplerDistance <= MAX_SAMPLER_DISTANCE) return;
-	throw new AlthingError("privacy.misuse", "a sampler is further from its law than tuning was charged for");
+	throw new AlthingError(
+		"privacy.misuse",
+		"A sampler is farther from its exact distribution than tuning was charged for.",
+	);
 }
 
 function trainingPart(job: ResolvedJobSpec, plan: TrainingPlan): PrivacyEvent {
@@ -271,7 +279,7 @@ function variantOf(
 		checkJobSpec({
 			...spec,
 			training: { ...spec.training, ...training },
-			// A trial's score is the common model's alone.
+			// A trial scores only the global model.
 			personalization: undefined,
 			privacy: { ...spec.privacy, ...given, ...privacy },
 		}),
@@ -280,10 +288,7 @@ function variantOf(
 
 function requireSampledSums({ privacy, model }: JobSpec): void {
 	if (model.start !== undefined)
-		throw new AlthingError(
-			"tuning.unsupported",
-			"Tuning runs jobs from random parameters: leave model.start out.",
-		);
+		throw new AlthingError("tuning.unsupported", "Tuning starts from random parameters. Remove model.start.");
 	const fits =
 		privacy.mechanism === "distributed_gaussian" &&
 		privacy.unit === "record" &&
@@ -293,17 +298,17 @@ function requireSampledSums({ privacy, model }: JobSpec): void {
 	if (fits) return;
 	throw new AlthingError(
 		"tuning.unsupported",
-		"Tuning runs jobs of privacy.mechanism distributed_gaussian with unit record, without correlated noise, adaptive noise or adaptive clipping: write the job that way and tune what is left open.",
+		"Tuning requires privacy.mechanism distributed_gaussian with unit record, without correlated noise, adaptive noise or adaptive clipping.",
 	);
 }
 
-/** The largest value, to a thousandth, that is still good; goodness falls with the value. */
+/** Finds the largest value that is good, within 0.1%. `good` must be monotonic. */
 function largest(good: (value: number) => boolean, least: number, most: number): number {
 	if (good(most)) return most;
 	if (!good(least)) {
 		throw new AlthingError(
 			"tuning.unreachable_target",
-			"Not even trials with the most noise that is offered stay within this epsilon and delta: allow more of it, or fewer trials.",
+			"Even the noisiest trials exceed this epsilon and delta. Allow a larger budget or fewer trials.",
 		);
 	}
 	let [low, high] = [least, most];

@@ -1,4 +1,7 @@
-/** What a worker thread does for a training job: this site's part of each round, and the public step after a sum. */
+/**
+ * The worker thread's tasks in a training job: a participant's part of each round, and the public step after
+ * a sum.
+ */
 
 import { releaseMemory } from "../../../crypto/encoding/releaseMemory.ts";
 import type { CachedJob, JobCache } from "../../jobs/jobCache.ts";
@@ -31,8 +34,9 @@ import { requireAnswers } from "./local/divergedModel.ts";
 import type { LocalData } from "./local/localData.ts";
 import { decodeLocalState, encodeLocalState, type LocalState, NEW_SITE } from "./local/localState.ts";
 import { reportLoss } from "./plan/lossReports.ts";
-import { commonParameterCount, type TrainingPlan } from "./plan/plan.ts";
+import { commonParameterCount } from "./plan/plan.ts";
 import type { ApplySharedTask, SharedTasks, ShareUpdateTask } from "./plan/sharedRounds.ts";
+import type { TrainingPlan } from "./plan/trainingPlan.ts";
 import { finishContribution, withoutShares } from "./release/bufferedRounds.ts";
 import { encodePublicPart } from "./release/clearUpdate.ts";
 import { decodeGlobalState, encodeGlobalState, encodeGlobalStateInto } from "./release/globalState.ts";
@@ -59,10 +63,10 @@ const NONE = {
 	columns: [],
 	labelNames: [],
 };
-/** Of a data set that is read in passes elsewhere. */
+/** Stands in for a dataset that is streamed elsewhere. */
 const NO_RECORDS: LocalData = { train: NONE, heldOut: NONE };
 
-/** @param attached computes the model of all jobs, where a process of the organization's own does */
+/** @param attached the organization's own trainer, which then computes the model of every job */
 export function trainingWorkerTasks(
 	sites: JobCache,
 	attached?: AttachedTrainer,
@@ -178,7 +182,7 @@ async function openSite(job: Job, attached: AttachedTrainer | undefined): Promis
 	};
 }
 
-/** Both parts of a trainer's records, which are only numbers here, as the training part. */
+/** Merges a trainer's record indices into one training set. */
 function unsplit({ train, heldOut }: LocalData): LocalData {
 	const rows = train.rows + heldOut.rows;
 	const features = new Float32Array(rows);

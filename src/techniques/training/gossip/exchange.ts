@@ -4,7 +4,7 @@ import { allFinite } from "../../../learning/finite.ts";
 import { float32FromBytes } from "../../../learning/littleEndian.ts";
 import { mixingRadius } from "../job/gossipChoice.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
-import type { TrainingPlan } from "../plan/plan.ts";
+import type { TrainingPlan } from "../plan/trainingPlan.ts";
 import { decodeGlobalState, encodeGlobalState } from "../release/globalState.ts";
 import { mix } from "./mixing.ts";
 

@@ -1,7 +1,7 @@
 /**
- * The organization's own model of a job: trained, evaluated and read out at the organization, and
- * seen nowhere else. Nothing here enters a vector that leaves, so nothing here is charged; and what it
- * yields is private towards nobody but by staying where the records are.
+ * Trains and evaluates an organization's personal model. Nothing here enters a vector that leaves the node,
+ * so nothing is charged. The model has no differential privacy and is protected only by staying with the
+ * records.
  */
 
 import { AlthingError } from "../../../../crypto/error.ts";
@@ -13,17 +13,17 @@ import { errorOf } from "../release/labelUnit.ts";
 import type { LocalState, PersonalEvaluation } from "./localState.ts";
 import { commonModels, epochsFrom, type ModelCounts, modelHere, type Site } from "./localSteps.ts";
 
-/** A personal model's own steps. */
+/** The training settings of a personal model. */
 interface PersonalSteps {
 	readonly epochs: number;
 	readonly learningRate?: number | undefined;
-	/** Pull towards the common model; none for fine-tuning. */
+	/** The strength of the pull toward the global model; absent for fine-tuning. */
 	readonly weight?: number;
 }
 
 /**
- * What a round does for the personal model beside the site's vector.
- * @param own as the vector's own steps left it
+ * Updates and evaluates the personal model in a round.
+ * @param own the local state after the round's local steps
  */
 export async function personalRound(
 	site: Site,
@@ -42,8 +42,8 @@ export async function personalRound(
 }
 
 /**
- * The personal model after the job's last round, which made the common model that it now goes with.
- * @param rounds that made the common model
+ * Finishes the personal model against the final global model.
+ * @param rounds the number of rounds that the global model was trained for
  */
 export async function finishedPersonal(
 	site: Site,
@@ -72,7 +72,7 @@ async function lastSteps(
 		case "ditto":
 			return await trained(site, common, own.parameters ?? common, personalization, own);
 		case "pfedme":
-			// The proximal problem once more, around the last shared model and over all records.
+			// Solve the proximal problem once more, around the final shared model and over all records.
 			return await trained(
 				site,
 				common,
@@ -89,7 +89,7 @@ async function lastSteps(
 	}
 }
 
-/** Trains the personal model from `start`; where that diverges the site keeps what it had. */
+/** Trains the personal model from `start`. If training diverges, the previous model is kept. */
 async function trained(
 	site: Site,
 	common: Float32Array,
@@ -116,8 +116,8 @@ async function trained(
 }
 
 /**
- * The organization's own model: its personal one, the common one with its own layers, or the common one
- * that it chose; undefined before there is one.
+ * Returns the organization's model: its personal model, the global model with its personal layers, or its
+ * cluster's model. Undefined if there is none yet.
  */
 export function personalParameters(
 	personalization: Personalization,
@@ -149,7 +149,7 @@ async function evaluated(
 			? { loss, accuracy: 0, error: errorOf(spec.data.description, score) }
 			: { loss, accuracy: score };
 	};
-	// Where layers stay at the sites, or there are several common models, no common one does the task by itself.
+	// With personal layers or clusters, there is no single complete global model to compare with.
 	const whole = plan.whole.clusters === 1 && plan.shared.count === plan.parameterCount;
 	const evaluation: PersonalEvaluation = {
 		rounds,

@@ -1,6 +1,6 @@
 /**
- * A round's part of records that do not fit in memory: what a pass over them collected or summed,
- * in place of the records themselves. Which jobs can do with that, and how.
+ * Training on datasets that do not fit in memory. A round receives the batches or sums that a pass over the
+ * data collected, instead of the records.
  */
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { Rows } from "../../../data/batches/plannedBatches.ts";
@@ -10,12 +10,12 @@ import { largestSample } from "../plan/recordReach.ts";
 import { MAX_STEPS } from "../plan/updateLayout.ts";
 
 const MiB = 2 ** 20;
-/** Of the memory for batches, what one pass collects. */
+/** The fraction of the batch memory that one pass fills. */
 const PLANNED_SHARE = 3 / 8;
-/** Of the same memory, the window that epochs are shuffled in. */
+/** The fraction of the batch memory that is the shuffle window for local epochs. */
 const WINDOW_SHARE = 3 / 4;
 
-/** What a job's rounds want of a pass. */
+/** The work that a job's rounds need from a pass. */
 export type StreamedWork =
 	| { readonly kind: "batches"; readonly sampling: StepSampling; readonly stepsPerRound: number }
 	| { readonly kind: "gradient" }
@@ -23,15 +23,15 @@ export type StreamedWork =
 	| { readonly kind: "epochs" };
 
 /**
- * How the rounds of a job are fed from a stream; or, as a text, why they cannot be.
- * @param localSteps private steps of a round, from the job's plan; 1 where there are none
+ * Returns how a job's rounds are fed from a stream, or a string that says why they cannot be.
+ * @param localSteps DP-SGD steps per round from the plan; 1 if there are none
  */
 export function streamedWork(
 	{ training, privacy, personalization }: Pick<ResolvedJobSpec, "training" | "privacy" | "personalization">,
 	localSteps = 1,
 ): StreamedWork | string {
 	if (personalization !== undefined)
-		return "its personal models are trained on all records again and again, which needs them in memory; leave out personalization";
+		return "its personal models train repeatedly on all records, which must be in memory. Remove personalization";
 	if (privacy.mechanism === "site_gaussian")
 		return {
 			kind: "batches",
@@ -54,11 +54,11 @@ export function streamedWork(
 }
 
 /**
- * Rounds that one pass is planned for: as many as three eighths of the memory hold (what is used, what
- * is collected ahead, and a quarter for held-out records), with a margin that chance exceeds with
- * probability below 1e-13; then a little more memory is used, for dropping a batch by its size would
- * bias the sampling. 0 where every round takes a pass of its own.
- * @throws AlthingError `data.streaming_memory` where one round does not fit
+ * Returns the number of rounds that one pass collects batches for; 0 if every round takes its own pass. The
+ * batches fill three eighths of the memory, which leaves the same for the next pass and a quarter for the
+ * test set. A sample exceeds the margin with probability below 1e-13. It then uses a little more memory,
+ * because dropping a batch by its size would bias the sampling.
+ * @throws AlthingError `data.streaming_memory` if one round does not fit
  */
 export function roundsAPass(
 	work: StreamedWork,
@@ -85,7 +85,7 @@ export function roundsAPass(
 		const neededMiB = Math.ceil(bytesOf(1) / PLANNED_SHARE / MiB);
 		throw new AlthingError(
 			"data.streaming_memory",
-			`a round of this job samples more records than data.streaming.batchMemoryMiB (${memoryMiB}) has room for; it takes ${neededMiB}. Raise it, or ask for a lower samplingRate.`,
+			`A round of this job samples more records than fit in data.streaming.batchMemoryMiB (${memoryMiB}). Raise it to ${neededMiB}, or use a lower samplingRate.`,
 			{ memoryMiB, neededMiB },
 		);
 	}
@@ -99,9 +99,10 @@ export function roundsAPass(
 }
 
 /**
- * Records that wait while an epoch is shuffled: as many as three quarters of the memory hold, at most all.
- * @throws AlthingError `data.streaming_memory` where they are fewer than a step takes; `data.cannot_stream`
- *   for FedNova where its count of steps would end every epoch early, with the same records each time
+ * Returns the size of the shuffle window: the records that fit in three quarters of the memory, or all of
+ * them.
+ * @throws AlthingError `data.streaming_memory` if that is less than one batch; `data.cannot_stream` if
+ *   FedNova's step limit would end every epoch early, on the same records
  */
 export function shuffleRows(
 	{
@@ -118,19 +119,19 @@ export function shuffleRows(
 	if (algorithm === "fednova" && localEpochs * Math.ceil(trainingRows / localBatch) > MAX_STEPS)
 		throw new AlthingError(
 			"data.cannot_stream",
-			`fednova counts ${MAX_STEPS} steps a round at most, which is less than the epochs of this job have here; use fedavg, or a larger localBatch`,
+			`fednova allows at most ${MAX_STEPS} steps per round, and this job's epochs need more here. Use fedavg or a larger localBatch.`,
 		);
 	const rows = Math.floor((memoryMiB * MiB * WINDOW_SHARE) / (4 * (features + 1)));
 	const all = Math.max(1, trainingRows);
 	if (rows >= Math.min(all, localBatch)) return Math.min(all, rows);
 	throw new AlthingError(
 		"data.streaming_memory",
-		`a step of this job takes more records than data.streaming.batchMemoryMiB (${memoryMiB}) has room for. Raise it, or ask for a smaller localBatch.`,
+		`One batch of this job does not fit in data.streaming.batchMemoryMiB (${memoryMiB}). Raise it, or use a smaller localBatch.`,
 		{ memoryMiB },
 	);
 }
 
-/** Batches as one set of records, and the rows of each in it. */
+/** Concatenates batches, and returns the rows of each in the result. */
 export function oneAfterAnother(batches: readonly Rows[]): {
 	readonly records: Rows;
 	rowsOf(step: number): Uint32Array;

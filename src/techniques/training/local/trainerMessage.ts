@@ -1,10 +1,10 @@
 /** The messages between the node and an attached trainer process. */
 
-/** What node and process say to each other. */
+/** A request to the process, or its answer. */
 export interface TrainerMessage {
 	readonly facts: Readonly<Record<string, unknown>>;
 	readonly arrays: Readonly<Record<string, Float32Array | Uint32Array>>;
 }
 
-/** Asks the process, when earlier questions are answered. */
+/** Sends a request to the process once earlier requests have been answered. */
 export type Ask = (message: TrainerMessage) => Promise<TrainerMessage>;

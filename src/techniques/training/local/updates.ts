@@ -1,4 +1,4 @@
-/** What a site computes from its own records in a round, by the job's privacy mode, before encoding and noise. */
+/** Computes a participant's update for each privacy mechanism, before encoding and distributed noise. */
 import { AlthingError } from "../../../../crypto/error.ts";
 import { sampleRecords } from "../../../data/batches/poissonSampling.ts";
 import { gather } from "../../../data/dataset.ts";
@@ -13,8 +13,8 @@ import { mapped, normOf, scaled, type Values, valuesOf, whole, withLast } from "
 import { type PrivacyChoice, recordRate, type SharedNoise } from "../job/privacyChoice.ts";
 import { appendsSums } from "../job/statisticsChoice.ts";
 import { boundedWeightOf } from "../plan/boundedWeight.ts";
-import type { TrainingPlan } from "../plan/plan.ts";
 import { fitsPublicBatch, largestSample } from "../plan/recordReach.ts";
+import type { TrainingPlan } from "../plan/trainingPlan.ts";
 import { MAX_STEPS } from "../plan/updateLayout.ts";
 import type { GlobalState } from "../release/globalState.ts";
 import { siteNormBound } from "../release/robustUpdate.ts";
@@ -24,15 +24,15 @@ import type { LocalState } from "./localState.ts";
 import { plainSteps, type Site, siteSteps } from "./localSteps.ts";
 import { oneAfterAnother } from "./streamedRound.ts";
 
-/** Weights are records up to this many, so that no site outweighs the others without bound. */
+/** Weights are record counts capped at this value, so that no participant dominates without bound. */
 const WEIGHT_CAP = 100_000;
 
-/** What a round's updates are computed from. */
+/** The inputs from which a round's update is computed. */
 export interface RoundSite extends Site {
 	readonly compression: RoundCompression | undefined;
-	/** Error feedback: what the site did not send so far. */
+	/** With error feedback, the remainder that has not been sent yet. */
 	readonly unsent: Float32Array | undefined;
-	/** What the site keeps for itself, as it was before. */
+	/** The local state before the round. */
 	readonly own: LocalState;
 }
 
@@ -40,27 +40,27 @@ function trainingRows({ train, streamed }: Site): number {
 	return streamed?.trainingRows ?? train.rows;
 }
 
-/** What a site sends of its own whole update, bounded, and times its weight. */
+/** A participant's update, clipped and multiplied by its weight. */
 export interface LocalUpdate {
 	readonly update: Values;
-	/** As the plan's update layout has them; zeros where sites weigh alike. */
+	/** In the order of the plan's update layout; zeros if weights are equal. */
 	readonly weights: Float64Array;
-	/** What the site keeps for itself if it is summed. */
+	/** The local state that takes effect if the update is in the sum. */
 	readonly own: LocalState;
-	/** Error feedback: what it does not send. */
+	/** With error feedback, the remainder that is not sent. */
 	readonly unsent?: Float32Array;
 }
 
-/** Noise of the private local steps. */
+/** The noise of local DP-SGD steps. */
 export interface LocalNoise {
 	readonly grid: EncodingPlan;
 	readonly sampler: GaussianSampler;
 }
 
 /**
- * The clipped gradient sum of this round's batch: a secret Poisson sample, or with `slots` the
- * records whose place in the cycle it is. With adaptive clipping in units of the norm, and behind it
- * the count of gradients within the norm, each example half a unit up or down.
+ * Returns the clipped gradient sum of the round's batch. The batch is a secret Poisson sample or, with
+ * `slots`, the records whose turn it is in the cycle. With adaptive clipping the sum is in units of the norm
+ * and is followed by the count of unclipped gradients, to which each example adds or subtracts half a unit.
  */
 export async function recordUpdate(
 	site: RoundSite,
@@ -75,15 +75,16 @@ export async function recordUpdate(
 	const batch = streamed?.batches[0] ?? gather(train, batchOf(site, privacy, round, slots));
 	const clipping = clippingOf(privacy.clipping, plan.model, norm);
 	const { sum, withinNorm, examples } = await trainer.clippedGradientSum(state.parameters, batch, clipping);
-	// A keyed hash spreads records as evenly as chance would; the sums' rounding is bounded up to here.
+	// A keyed hash spreads records as evenly as random sampling. The rounding error is bounded only up to this
+	// size.
 	requireRoom(examples <= largestSample(spec.training.expectedBatch ?? 0));
-	// Coordinates of clipped gradients are no longer than the gradients.
+	// Selecting coordinates cannot lengthen a clipped gradient.
 	const sent = reduced(compression, valuesOf(sum));
 	if (state.clippingNorm === undefined) return sent;
 	return withCount(plan, sent, norm, withinNorm - examples / 2);
 }
 
-/** Adaptive clipping: in units of the norm, and behind the update the count. */
+/** For adaptive clipping, scales the update to units of the norm and appends the count. */
 function withCount({ withinUnit }: TrainingPlan, sent: Values, norm: number, count: number): Values {
 	return withLast(
 		mapped(sent, (value) => value / norm),
@@ -106,7 +107,10 @@ function batchOf(
 		: rowsOfRound(slots, plan.correlation!.minimumSeparation, round);
 }
 
-/** The site's whole update, clipped; with adaptive clipping as in {@link recordUpdate}, the site being the one example. */
+/**
+ * Returns the participant's whole update, clipped for client-level privacy. Adaptive clipping works as in
+ * {@link recordUpdate}, with the participant as the only example.
+ */
 export async function clientUpdate(
 	site: RoundSite,
 	privacy: SharedNoise,
@@ -122,7 +126,7 @@ export async function clientUpdate(
 	const { sent, ...rest } = split(site, steps?.direction ?? zeros(plan.whole.length));
 	const factor = shrinkage(sent, norm);
 	const update = scaled(sent, factor);
-	// An organization without records counts neither way: it is what one with records is compared with.
+	// An organization without records must count as zero, because it is the neighboring input in the guarantee.
 	const within = trainingRows(site) === 0 ? 0 : factor === 1 ? 0.5 : -0.5;
 	return {
 		update: state.clippingNorm === undefined ? update : withCount(plan, update, norm, within),
@@ -133,8 +137,8 @@ export async function clientUpdate(
 }
 
 /**
- * What is sent of a site's update and the unsent part of earlier ones, and what is not. Before the whole
- * is clipped, so that the bound holds for what is sent, whatever compression made of it.
+ * Adds the remainder of earlier rounds to an update, and splits the result into the parts that are sent and
+ * kept. Clipping comes afterwards, so the bound holds for whatever is sent.
  */
 function split(
 	{ compression, plan, unsent }: RoundSite,
@@ -148,7 +152,10 @@ function split(
 	return plan.compression?.errorFeedback === true ? { sent, unsent: compression.unsent(update) } : { sent };
 }
 
-/** Private local steps: minus the difference they made. It is private already, and takes no share of noise. */
+/**
+ * Runs local DP-SGD and returns the negated change in parameters. The result is already private and needs no
+ * noise share.
+ */
 export async function privateLocalUpdate(
 	site: RoundSite,
 	privacy: Extract<PrivacyChoice, { mechanism: "site_gaussian" }>,
@@ -177,14 +184,16 @@ export async function privateLocalUpdate(
 	const factor = shrinkage(sent, boundOf(spec, state));
 	return {
 		update: scaled(sent, factor),
-		// Equal weights: a site's record count stays its own.
+		// Equal weights keep the record count private.
 		weights: new Float64Array(plan.whole.weights),
 		own: steps?.keep(factor) ?? own,
 		...rest,
 	};
 }
 
-/** Without differential privacy: the site's bounded update times its weight, and what is weighed. */
+/**
+ * Without differential privacy, returns the clipped update times the participant's weight, and the weights.
+ */
 export async function unprotectedUpdate(
 	site: RoundSite,
 	round: number,
@@ -199,19 +208,19 @@ export async function unprotectedUpdate(
 		return { update: nothing, weights, own, ...(unsent === undefined ? {} : { unsent }) };
 	}
 	if (appendsSums(spec)) {
-		// Neither weighted nor shortened: the trainer's answer was refused if it is longer than the bound.
+		// Neither weighted nor clipped: an answer that is longer than the bound has already been refused.
 		const { sum } = await site.trainer.gradientSum(state.parameters, site.train);
 		return { update: valuesOf(sum), weights, own };
 	}
 	const bounded = boundedWeightOf(spec);
 	const largest = bounded ?? compression?.largestWeight ?? WEIGHT_CAP;
 	const claimed = Math.min(rows, largest) / largest;
-	// Under a bound an update gets its weight with the bound (robustUpdate.ts).
+	// Under a norm bound, the weight is applied together with the bound (robustUpdate.ts).
 	const share = weighsAlike(spec) ? 1 : claimed;
 	const { direction, cluster, steps, keep } = await siteSteps(site, round, state, own, plainSteps(site));
 	const { sent, ...rest } = split(site, direction);
 	const factor = shrinkage(sent, boundOf(spec, state));
-	// Control variates are a plain mean over the sites, whatever their weights.
+	// Control variates are an unweighted mean over the participants.
 	const weighted = layout.variates ?? sent.length;
 	const update = mapped(sent, (value, i) => value * factor * (i < weighted ? share : 1));
 	const weight = (bounded === undefined ? share : claimed) * spec.aggregation.updateNormBound;
@@ -221,8 +230,8 @@ export async function unprotectedUpdate(
 }
 
 /**
- * What an update is clipped to: the job's bound where momentum, or a weight beside it, is held to the round's
- * afterwards.
+ * Returns the norm to clip to. With momentum or a weight, this is the job's bound, and the round's bound is
+ * applied later.
  */
 function boundOf(spec: RoundSite["spec"], state: GlobalState): number {
 	const later = clientMomentumOf(spec) > 0 || boundedWeightOf(spec) !== undefined;
@@ -230,8 +239,8 @@ function boundOf(spec: RoundSite["spec"], state: GlobalState): number {
 }
 
 /**
- * Nothing where training diverges: the update is then zeros. The site would otherwise miss the round,
- * which tells about its records, and without a charge.
+ * Returns undefined if training diverges, so that the update is zeros. Missing the round instead would reveal
+ * something about the records without a charge.
  */
 async function undefinedIfDiverged<T>(train: () => Promise<T>): Promise<T | undefined> {
 	try {
@@ -258,7 +267,7 @@ function zeros(length: number): Values {
 	return { length, read: (_, into) => into.fill(0) };
 }
 
-/** What scales a vector down to an L2 norm of at most `bound`, in (0, 1]. */
+/** Returns the factor in (0, 1] that clips a vector to an L2 norm of `bound`. */
 function shrinkage(vector: Values, bound: number): number {
 	return Math.min(1, bound / normOf(vector));
 }
@@ -268,6 +277,6 @@ function requireRoom(fits: boolean): void {
 	if (fits) return;
 	throw new AlthingError(
 		"job.batch_too_small",
-		"training.expectedBatch, or localBatch of local steps, is smaller than what this site alone samples; the job must be submitted with a larger one",
+		"training.expectedBatch (or localBatch, with local steps) is smaller than the batch that this participant alone samples. Submit the job with a larger value.",
 	);
 }

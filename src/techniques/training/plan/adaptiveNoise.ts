@@ -1,15 +1,12 @@
 /**
- * Noise that follows the measured loss: a few levels fixed in the signed plan, and which one a round
- * runs at decided from what earlier rounds released. Every node computes the same decision from the
- * common state, by comparisons, sums and products of whole numbers and released values alone.
+ * Adaptive noise by validation-based decay (Yu, Liu, Pu, Gursoy and Truex 2019, section V). Noise does little
+ * harm while the loss is falling, so a job starts at the noisiest level and moves to the next whenever the
+ * loss stalls. The levels are fixed in the signed plan. Every node makes the same decision from the global
+ * state, using only comparisons, sums and products of integers and released values.
  *
- * The controller is validation-based decay (Yu, Liu, Pu, Gursoy, Truex 2019, sec. V): noise does
- * little harm while the loss still falls, so the job begins with the most of it and goes to the next
- * level each time the loss stalls.
- *
- * Parameters then depend on outputs, so the job's epsilon is that of the adaptive filter
- * (privacy/accounting/filter.ts). The prices of the levels make its stopping rule exact: a
- * path whose prices sum up to at most {@link ALLOWANCE} passes the filter in every round.
+ * The parameters depend on earlier outputs, so the job's epsilon is that of a privacy filter
+ * (privacy/accounting/filter.ts). The levels' prices make its stopping rule exact: any path whose prices sum
+ * to at most {@link ALLOWANCE} passes the filter in every round.
  */
 import { z } from "zod";
 import { AlthingError } from "../../../../crypto/error.ts";
@@ -22,30 +19,32 @@ import { type ScheduledLevel, scheduledLevels } from "../job/noiseSchedule.ts";
 import type { SharedNoise } from "../job/privacyChoice.ts";
 import { SAMPLE_TAIL } from "./recordReach.ts";
 
-/** Few, so that a stall says something: the loss is measured with noise. */
+/** There are few levels, because the loss is noisy and a stall takes time to detect. */
 export const ADAPTIVE_LEVELS = 4;
 /** Evaluations without progress after which the noise is lowered. */
 const PATIENCE = 2;
-/** The loss has to fall below this share of the least one measured to count as progress; exact in binary. */
+/**
+ * A loss counts as progress if it is below this fraction of the best so far. The value is exact in binary.
+ */
 const PROGRESS = 1 - 1 / 32;
-/** What the prices of all rounds may sum up to: the job's whole epsilon. */
+/** The total price of all rounds, which corresponds to the job's whole epsilon. */
 export const ALLOWANCE = 1e9;
-/** How close to epsilon the rounds of an even run come, relatively. */
+/** The relative precision with which an even run approaches epsilon. */
 const WIDTH = 1e-5;
 
 /** Part of the signed plan, the noisiest level first. */
 export interface NoiseAllocation {
-	/** What a round at each level takes of {@link ALLOWANCE}; whole numbers, rounded up. */
+	/** Each level's price per round in units of {@link ALLOWANCE}, rounded up to an integer. */
 	readonly prices: readonly number[];
 }
 
-/** Part of the common state. */
+/** Part of the global state. */
 export interface AllocationState {
-	/** By level: rounds that have been run at it, or given up. Their sum is the next round. */
+	/** The rounds that were run or abandoned at each level. Their sum is the next round's number. */
 	readonly counts: readonly number[];
 	/** Level of the next round. */
 	readonly level: number;
-	/** The least loss released so far; absent before the first one. */
+	/** The lowest loss released so far; absent before the first evaluation. */
 	readonly leastLoss?: number;
 	/** Evaluations since then. */
 	readonly stalled: number;
@@ -69,24 +68,27 @@ export function allocationOf({
 	return leastLoss === undefined ? state : { ...state, leastLoss };
 }
 
-/** The levels' noise multipliers and prices: spending as much at each level comes to the whole epsilon. */
+/**
+ * The levels' noise multipliers and prices. Equal numbers of rounds at each level spend the whole epsilon.
+ */
 interface PlannedAllocation extends NoiseAllocation {
 	readonly multipliers: readonly number[];
 }
 
-/** How a job's rounds are divided over the levels if none of them is skipped and the loss stalls evenly. */
+/** Divides the rounds over the levels as if the loss stalled at even intervals. */
 function evenRun(privacy: Pick<SharedNoise, "noiseRatio">, rounds: number): ScheduledLevel[] {
 	return scheduledLevels({ kind: "geometric", ratio: privacy.noiseRatio ?? 1 }, rounds, ADAPTIVE_LEVELS);
 }
 
-/** The filter that a job's adaptive noise stays within, and by which its epsilon is stated. */
+/** Returns the privacy filter that bounds the job and defines its epsilon. */
 function filterOf({ epsilon, delta }: { readonly epsilon: number; readonly delta: number }): RdpFilter {
 	return new RdpFilter({ epsilonLimit: epsilon, deltaLimit: delta });
 }
 
 /**
- * @param rounds of the whole job, at least {@link ADAPTIVE_LEVELS}
- * @throws AlthingError `privacy.unreachable_target` where no such noise stays within epsilon and delta
+ * Calibrates the levels and their prices.
+ * @param rounds at least {@link ADAPTIVE_LEVELS}
+ * @throws AlthingError `privacy.unreachable_target` if no noise stays within epsilon and delta
  */
 export function planAllocation(privacy: SharedNoise, rounds: number): PlannedAllocation {
 	const filter = filterOf(privacy);
@@ -98,7 +100,7 @@ export function planAllocation(privacy: SharedNoise, rounds: number): PlannedAll
 			`No adaptive noise keeps ${rounds} rounds within epsilon ${privacy.epsilon} at delta ${privacy.delta}. Allow a larger epsilon or delta, or fewer rounds.`,
 		);
 	};
-	// Twice: what the samplers and shares of noise add beside the tails of samples is far smaller.
+	// The factor 2 covers the slack of samplers and noise shares, which is far smaller than these tails.
 	if (2 * (SAMPLE_TAIL + ROUNDING_TAIL) * rounds > filter.slackLimit) unreachable();
 	const spentAt = (first: number) =>
 		rdpOf(
@@ -130,14 +132,17 @@ export function initialAllocation({ prices }: NoiseAllocation): AllocationState 
 }
 
 /**
- * The level of a round that starts from a state. Once the state's own round has been given up, the
- * rounds after it run with the most noise until one is released: so much is always left.
+ * Returns the level of a round that starts from `state`. If the state's own round was abandoned, later rounds
+ * use the noisiest level until one is released. The allowance always covers that.
  */
 export function levelIn(state: AllocationState, round: number): number {
 	return round === roundsIn(state) ? state.level : 0;
 }
 
-/** The state after a round was released. @param loss what the round's evaluation released, if it had one */
+/**
+ * Returns the state after a round was released.
+ * @param loss the round's released loss, if it was evaluated
+ */
 export function allocationAfter(
 	{ prices }: NoiseAllocation,
 	state: AllocationState,
@@ -146,19 +151,19 @@ export function allocationAfter(
 	const { round, rounds, loss } = released;
 	const counts = [...state.counts];
 	counts[state.level]! += 1;
-	// Rounds in between were given up, but may have shown their sums to somebody: they count.
+	// The rounds in between were abandoned, but their sums may have been seen, so they count.
 	counts[0]! += round - roundsIn(state);
 	const measured = measure(state, loss);
 	const left = ALLOWANCE - spent(prices, counts);
 	const open = rounds - round - 1;
 	const last = prices.length - 1;
-	// Nothing to save for once all that is to come can have the least noise.
+	// Stop saving once all remaining rounds can afford the lowest noise.
 	const wanted = open * prices[last]! <= left ? last : Math.min(last, measured.level);
 	const level = affordable(prices, wanted, left, open);
 	return { ...measured, counts, level };
 }
 
-/** What the controller makes of a measured loss. */
+/** Updates the controller with a measured loss. */
 function measure(
 	{ level, leastLoss, stalled }: AllocationState,
 	loss: number | undefined,
@@ -185,7 +190,9 @@ function spent(prices: readonly number[], counts: readonly number[]): number {
 	return counts.reduce((sum, each, level) => sum + each * prices[level]!, 0);
 }
 
-/** The least multiplier, to a relative {@link WIDTH} above it, that is enough; more noise is never worse. */
+/**
+ * Finds the smallest multiplier that is enough, within a relative {@link WIDTH}. `enough` must be monotonic.
+ */
 function least(enough: (multiplier: number) => boolean, unreachable: () => never): number {
 	let low = 0.05;
 	let high = 1;
@@ -202,7 +209,9 @@ function least(enough: (multiplier: number) => boolean, unreachable: () => never
 	return high;
 }
 
-/** Every node derives the plan for itself, and logarithms may differ in the last bit: nine digits, upwards. */
+/**
+ * Rounds up to nine digits, because every node derives the plan and logarithms may differ in the last bit.
+ */
 function nineDigitsUp(value: number): number {
 	return Number((value * (1 + 1e-8)).toPrecision(9));
 }

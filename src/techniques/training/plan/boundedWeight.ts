@@ -1,22 +1,24 @@
 /**
- * Weights by records under a norm bound. A claimed number of records is a lever as long as nothing holds it:
- * here the weight is one more coordinate of the vector whose length is enforced, and an update and its weight
- * are shortened together, so that a site with much to say keeps its direction and weighs less.
+ * Weighting by record count under a norm bound. An unchecked count would let an attacker amplify its update,
+ * so the weight is one more coordinate of the vector whose norm is enforced. Update and weight are clipped
+ * together, so a long update keeps its direction and loses weight.
  *
- * A site of s in (0, 1] sends (s u, s b / 2) within the round's bound b: s is its records over the job's
- * largestWeight. Whoever lies about s or u moves the sum of updates by b at most, as under equal weights, and the
- * sum of weights by 2 at most, up or down. The mean's divisor is never below an eighth of the sites, so that
- * weights that cancel others cannot make a step of nothing.
+ * A participant sends (s u, s b / 2) within the round's bound b, where s in (0, 1] is its record count over
+ * `largestWeight`. Lying about s or u moves the sum of updates by at most b, as with equal weights, and the
+ * sum of weights by at most 2. The divisor is at least an eighth of the survivors, so canceling weights
+ * cannot blow up the step.
  */
 import { normOf, scaled, type Values, withLast } from "../../../privacy/values.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 
-/** Part of the bound that the whole weight takes up in the vector. */
+/** The fraction of the bound that a full weight takes up. */
 const WEIGHT_PART = 0.5;
-/** Share of the survivors that the divisor is at least. */
+/** The minimum divisor, as a fraction of the survivors. */
 const MIN_SHARE = 0.125;
 
-/** Records from which on a site weighs no more; undefined where sites weigh alike or without a bound. */
+/**
+ * Returns the record count at which a weight is capped; undefined for equal weights or without a norm bound.
+ */
 export function boundedWeightOf({ robustness }: Pick<ResolvedJobSpec, "robustness">): number | undefined {
 	return robustness?.mode === "norm_bound" ? robustness.largestWeight : undefined;
 }
@@ -32,7 +34,7 @@ export function weightedWithin(update: Values, share: number, bound: number): Va
 }
 
 /**
- * What the sum of weighted updates is divided by.
+ * Returns the divisor of the sum of weighted updates.
  * @param weight the sum of the last coordinates
  */
 export function weightedDivisor(weight: number, bound: number, survivors: number): number {

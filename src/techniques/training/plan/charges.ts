@@ -1,7 +1,6 @@
 /**
- * What the rounds of a training job cost: the events that a site charges its own ledger, and what
- * is charged to delta beside them. One place, so that what runs and what is charged stay together
- * (src/privacy/README.md derives each).
+ * The privacy cost of a training job's rounds: the events that a participant charges to its ledger, and the
+ * slack that is charged to delta. src/privacy/README.md derives each.
  */
 
 import { AlthingError } from "../../../../crypto/error.ts";
@@ -22,10 +21,13 @@ import { usesAllRecords } from "../job/statisticsChoice.ts";
 import { isScreened } from "../robustness/robustnessChoice.ts";
 import { REPORTED_INTEGERS, type ReportPlan } from "./lossReports.ts";
 import { PROOF_TAIL } from "./noise/sharedNoiseBound.ts";
-import { evaluatesCurve, type TrainingPlan } from "./plan.ts";
+import { evaluatesCurve } from "./plan.ts";
 import { SAMPLE_TAIL } from "./recordReach.ts";
+import type { TrainingPlan } from "./trainingPlan.ts";
 
-/** What a site charges before its contribution to a round leaves; nothing for a job without privacy. */
+/**
+ * Returns the charges that a participant must record before it sends its contribution; none without privacy.
+ */
 export function trainingCharges(
 	spec: ResolvedJobSpec,
 	plan: TrainingPlan,
@@ -62,11 +64,11 @@ export function trainingCharges(
 		partition: "train" as const,
 		event: trainingEvent(spec, plan, facts),
 		extraDelta,
-		// A cycle's participations are charged in one round and shown in the next ones, too.
+		// A cycle's participations are charged in one round but also affect later ones.
 		...(isShownBeforeVote(spec, plan) || plan.correlation !== undefined ? { standing: true } : {}),
 	};
 	const evaluation = evaluates(spec, plan, round) ? evaluationEvent(plan, level) : undefined;
-	// An organization's records are in both parts, so what is told about it is charged to both.
+	// An organization has records in both partitions, so client-level releases are charged to both.
 	if (isClientLevel(spec)) {
 		const event = evaluation === undefined ? train.event : composed(train.event, evaluation);
 		return [
@@ -81,8 +83,8 @@ export function trainingCharges(
 }
 
 /**
- * The sampler's distance to the exact law is charged to delta e^epsilon-fold, so from an epsilon of about 40 on the
- * ledger would refuse the job's rounds.
+ * Refuses a job whose sampler slack would not fit delta. The slack is multiplied by e^epsilon, so above an
+ * epsilon of about 40 the ledger would refuse the job's rounds.
  * @throws AlthingError `job.invalid`
  */
 export function requireNegligibleSlack(
@@ -97,22 +99,23 @@ export function requireNegligibleSlack(
 	if (slack <= DELTA_RESERVE * privacy.delta) return;
 	throw new AlthingError(
 		"job.invalid",
-		`At epsilon ${privacy.epsilon} a delta of ${privacy.delta} cannot be kept: the distance of sampled noise to its exact law comes to ${slack.toPrecision(2)}, and may take a hundredth of delta. Lower epsilon or raise delta.`,
+		`At epsilon ${privacy.epsilon}, a delta of ${privacy.delta} cannot be guaranteed. The noise sampler's error adds ${slack.toPrecision(2)}, and at most a hundredth of delta is reserved for it. Lower epsilon or raise delta.`,
 		{ slack },
 	);
 }
 
 /**
- * Whether something of the update is seen before the survivors are voted on, dead attempt or not: all of it in
- * the clear; of inputs that are screened projections, or a class of their length.
+ * Whether part of the update is revealed before the vote on survivors, even in an attempt that fails.
+ * Plaintext aggregation reveals all of it; input validation reveals projections or a length class.
  */
 function isShownBeforeVote(spec: ResolvedJobSpec, plan: TrainingPlan): boolean {
-	// With noise in shares nothing is told but that the vector is short, as every honest one is.
+	// With distributed noise, validation reveals only that the vector is within the bound, as every honest one
+	// is.
 	const isTold = isScreened(spec) && spec.privacy.mechanism !== "distributed_gaussian";
 	return plan.publicValues !== undefined || isTold;
 }
 
-/** A report is seen by all as soon as it is sent, whatever becomes of the sum: its charge is never taken back. */
+/** A report is public as soon as it is sent, whatever happens to the sum, so its charge is never refunded. */
 export function reportCharges(
 	{ report }: { readonly report?: ReportPlan | undefined },
 	slack: { readonly samplerDistance: number; readonly epsilon: number },
@@ -128,8 +131,9 @@ export function reportCharges(
 }
 
 /**
- * All rounds together, for whoever decides whether the job fits a budget. With adaptive noise those
- * of an even run: others cost as much of the job's epsilon, but an account's filter may weigh them otherwise.
+ * Returns the cost of all rounds, to check whether a job fits a budget. With adaptive noise it assumes an
+ * even run. Other runs cost the same under the job's filter, but an account's filter may weigh them
+ * differently.
  */
 export function totalCharges(spec: ResolvedJobSpec, plan: TrainingPlan): Omit<RoundCharge, "extraDelta">[] {
 	if (spec.privacy.mechanism === "none") return [];
@@ -175,7 +179,7 @@ class EventCounts {
 	}
 }
 
-/** What a round's update tells about one record of the training part, or about the organization. */
+/** Returns the privacy event of a round's update, for one training record or for the organization. */
 export function trainingEvent(
 	spec: ResolvedJobSpec,
 	plan: TrainingPlan,
@@ -190,7 +194,7 @@ export function trainingEvent(
 	return plan.localSteps > 0 ? selfComposed(step, plan.localSteps) : step;
 }
 
-/** Which level of adaptive noise a round ran at that was charged so; undefined where none is. */
+/** Infers the adaptive noise level of a round from its charges; undefined if none matches. */
 export function levelCharged(
 	spec: ResolvedJobSpec,
 	plan: TrainingPlan,
@@ -205,12 +209,12 @@ export function levelCharged(
 	return level < 0 ? undefined : level;
 }
 
-/** What a round's evaluation tells about one held-out record, or about the organization. */
+/** Returns the privacy event of a round's evaluation, for one test record or for the organization. */
 function evaluationEvent(plan: TrainingPlan, level: number): PrivacyEvent {
 	return gaussian(plan.noise[level]!.evaluationMultiplier);
 }
 
-/** Whether a round releases an evaluation; in gossip each node's own stays at the node. */
+/** Whether a round releases an evaluation. In gossip, evaluations stay at each node. */
 function evaluates(spec: ResolvedJobSpec, plan: TrainingPlan, round: number): boolean {
 	return spec.training.schedule !== "gossip" && evaluatesCurve(spec, plan, round);
 }

@@ -1,6 +1,6 @@
 /**
- * What a job's compression comes to: how many values carry an update, and how those and the figures
- * beside them (evaluation, weight) become coordinates of one ring.
+ * The plan of a job's compression: how many values carry an update, and how they share one ring with the
+ * metrics and weights.
  */
 
 import { AlthingError } from "../../../../crypto/error.ts";
@@ -11,26 +11,29 @@ import type { EncodingPlan } from "../../../privacy/fixedPoint.ts";
 import type { CompressionChoice } from "../job/compressionChoice.ts";
 
 export interface CompressionPlan {
-	/** Of the model: length of an update. */
+	/** The length of an uncompressed update. */
 	readonly parameters: number;
 	/** The number of values that are sent. */
 	readonly values: number;
 	readonly rotated: boolean;
-	/** Sites keep what they do not send. Otherwise coordinates sent now and then are scaled up, so that the mean is right. */
+	/**
+	 * Whether participants keep what they do not send. Otherwise the sent coordinates are scaled up, so that
+	 * the mean is unbiased.
+	 */
 	readonly errorFeedback: boolean;
 	/** Retired options, which only enter the plan's hash, so that stored jobs keep theirs. 0 and absent in new jobs. */
 	readonly informed: number;
 	readonly sketch?: NonNullable<CompressionChoice["sketch"]>;
-	/** Records that a weight of one stands for; undefined where sites weigh as they do without compression. */
+	/** The record count that corresponds to a weight of 1; undefined if weights are as without compression. */
 	readonly largestWeight?: number;
 }
 
 /**
- * How the evaluation's three figures and the weight are coordinates of the vector. `copies`: each figure
- * that many times, the same unit of it in each, so that none needs more range than the update's
- * coordinates; noise and sensitivity of the sum grow alike, with the root of the copies. `limbs`: the
- * figures' own 32-bit ring elements in pieces of few bits, which add up without a carry: exact, for
- * figures that are public or have each site's own noise.
+ * How the three evaluation metrics and the weight are packed into the vector.
+ * - `copies`: each metric is repeated, so that no coordinate needs more range than the update. The noise and
+ *   sensitivity of the sum both grow with the square root of the copies.
+ * - `limbs`: each 32-bit value is split into limbs that add up without carry. This is exact, and is used for
+ *   metrics that are public or have the participant's own noise.
  */
 export type FigurePlan =
 	| { readonly kind: "copies"; readonly copies: number }
@@ -41,7 +44,10 @@ export type FigurePlan =
 			readonly limbs: number;
 	  };
 
-/** Range of a rotated coordinate, in standard deviations: beyond it, 2.6e-12 of a normal law's values. */
+/**
+ * The range of a rotated coordinate in standard deviations. A normal distribution has 2.6e-12 of its mass
+ * beyond it.
+ */
 const ROTATED_DEVIATIONS = 7;
 
 /** @throws AlthingError `job.invalid` for a model that is too large */
@@ -50,7 +56,7 @@ export function planCompression(choice: CompressionChoice, parameters: number): 
 	if (parameters >= MAX_COORDINATES)
 		throw new AlthingError(
 			"job.invalid",
-			`compression is for models of fewer than ${MAX_COORDINATES} parameters`,
+			`compression supports models with fewer than ${MAX_COORDINATES} parameters.`,
 		);
 	const common = {
 		parameters,
@@ -64,17 +70,20 @@ export function planCompression(choice: CompressionChoice, parameters: number): 
 	return { ...common, values, informed };
 }
 
-/** What a rotated vector's coordinates are clamped to, relative to its norm; 1 for one that is not rotated. */
+/**
+ * Returns the bound that a rotated vector's coordinates are clamped to, relative to its norm; 1 without
+ * rotation.
+ */
 export function rangeOfCoordinates({ values, rotated }: CompressionPlan): number {
 	return rotated ? Math.min(1, ROTATED_DEVIATIONS / Math.sqrt(values)) : 1;
 }
 
 /**
- * The encoding of updates without shared noise to a few bits: the least ring in which the sum of all
- * sites cannot wrap, whatever they send (m >= b + log2 n), and as many levels as it has room for.
- * @param bits b, of one site's value
- * @param normBound L2 bound of one site's vector
- * @param screened whether inputs are screened: the ring then has room for projections of a whole vector
+ * Plans the quantization of updates without distributed noise. It uses the smallest ring in which the sum
+ * cannot wrap (m >= b + log2 n), and as many levels as fit.
+ * @param bits b, the bits of one participant's value
+ * @param normBound the L2 bound on one participant's vector
+ * @param screened whether inputs are validated; the ring must then fit projections of a whole vector
  */
 export function planQuantization(
 	compression: CompressionPlan,
@@ -98,7 +107,7 @@ export function planQuantization(
 	if (coordinateBound < 2 ** (bits - 1) - 1)
 		throw new AlthingError(
 			"job.invalid",
-			`compression.bits ${bits} of ${values} values and ${participants} participants do not fit a ring of ${MAX_MODULUS_BITS} bits: use fewer`,
+			`compression.bits ${bits} does not fit a ring of ${MAX_MODULUS_BITS} bits with ${values} values and ${participants} participants. Use fewer bits.`,
 			{ bits, values, participants },
 		);
 	const scale = coordinateBound / (normBound * range);
@@ -112,14 +121,14 @@ export function planQuantization(
 	};
 }
 
-/** The pieces of 32-bit figures in a smaller ring: as large as may be added up by all participants. */
+/** Splits 32-bit metrics into the largest limbs whose sum over all participants fits the ring. */
 export function planLimbs(encoding: EncodingPlan, modulusBits: number, participants: number): FigurePlan {
 	let limbBits = modulusBits;
 	while (participants * (2 ** limbBits - 1) >= 2 ** modulusBits) limbBits--;
 	return { kind: "limbs", encoding, limbBits, limbs: Math.ceil(MAX_MODULUS_BITS / limbBits) };
 }
 
-/** What participants must agree on of it, as plain data. */
+/** Returns the part of the plan that enters the plan's hash. */
 export function hashedCompression({ sketch, ...compression }: CompressionPlan, figures: FigurePlan) {
 	return {
 		compression: { ...compression, ...(sketch === undefined ? {} : { sketch: { ...sketch } }) },
@@ -127,7 +136,7 @@ export function hashedCompression({ sketch, ...compression }: CompressionPlan, f
 	};
 }
 
-/** Coordinates of one figure. */
+/** Returns the number of coordinates per metric. */
 export function coordinatesOfFigure(figures: FigurePlan): number {
 	return figures.kind === "copies" ? figures.copies : figures.limbs;
 }

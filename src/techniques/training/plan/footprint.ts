@@ -1,4 +1,4 @@
-/** What a job takes of a site's memory, worked out before it is accepted. */
+/** Estimates a job's memory use at one participant before the job is accepted. */
 
 import type { FootprintFacts } from "../../../jobs/jobPlan.ts";
 import { sumBytes } from "../../../jobs/sumRounds.ts";
@@ -10,26 +10,27 @@ import { keepsLocalState } from "../job/personalizationChoice.ts";
 import { optimizerOf } from "../job/trainingChoice.ts";
 import { clientMomentumOf, isScreened } from "../robustness/robustnessChoice.ts";
 import type { CompressionPlan } from "./compressionPlan.ts";
-import { commonParameterCount, type TrainingPlan } from "./plan.ts";
+import { commonParameterCount } from "./plan.ts";
+import type { TrainingPlan } from "./trainingPlan.ts";
 
 const FLOAT32 = 4;
 const FLOAT64 = 8;
-/** What the site keeps for itself: before and after a round, and each once more as bytes. */
+/** Copies of the local state: before and after a round, each decoded and encoded. */
 const OWN_STATES = 4;
-/** The common state is on the disk; it is read for training while the last round's model is hashed for its record. */
+/** The global state is on disk. It is read for training while the previous round's model is being hashed. */
 const STATES_IN_USE = 2;
-/** Local steps: the parameters as they move, and how far they have, in double precision. */
+/** Local steps hold the current parameters, and their change in double precision. */
 const LOCAL_STEPS = FLOAT32 + FLOAT64;
-/** A question to an organization's own trainer, and its answer. */
+/** A request to an attached trainer, and its answer. */
 const ASKED = 2 * FLOAT32;
 /** The node's own engine: parameters, gradients and their sum in float32, and the sum over batches in double precision. */
 const COMPUTED = 3 * FLOAT32 + FLOAT64;
-/** Modes of robustness, some of whose rules go by the last round's mean update. */
+/** Robustness modes that may keep the last round's aggregate. */
 const KEEPING_THE_MEAN = new Set<string | undefined>(["reputation", "clear", "secret_sharing"]);
 
 /**
- * An estimate from above of the bytes a job holds at one site while it computes. Not counted: the program itself,
- * and messages on the network's own account (`network.limits`).
+ * Returns an upper estimate of a job's memory in bytes. It excludes the program itself and network buffers
+ * (`network.limits`).
  */
 export function trainingFootprint(
 	spec: ResolvedJobSpec,
@@ -47,14 +48,14 @@ export function trainingFootprint(
 		report,
 		onShares,
 	} = plan;
-	// Inputs are screened, or wait for their senders' public parts.
+	// Inputs are held for validation, or until their senders' public parts arrive.
 	const keepsInputs = isScreened(spec) || publicValues !== undefined || report !== undefined;
 	const shown = participants * FLOAT64 * (publicValues ?? 0);
 	const own = keepsLocalState(spec) ? OWN_STATES * parameterCount * FLOAT64 : 0;
 	const past = correlation === undefined ? 0 : 2 * participationReach(correlation).releases;
-	// Of the last round that counted, and of the one that is under way.
+	// One for the last counted round and one for the current round.
 	const momenta = clientMomentumOf(spec) > 0 ? 2 * length * FLOAT32 : 0;
-	// The steps of a round follow each other, and each gives back what it had.
+	// The steps of a round run in sequence, and each frees its memory.
 	const largestStep = Math.max(
 		trainingBytes(spec, plan),
 		sumBytes({ length, modulusBits: encoding.modulusBits }, participants, keepsInputs),
@@ -72,7 +73,7 @@ export function trainingFootprint(
 	);
 }
 
-/** From the common state to the encoded vector. */
+/** The memory for turning the global state into an encoded vector. */
 function trainingBytes(spec: ResolvedJobSpec, plan: TrainingPlan): number {
 	const isAsked = plan.model.tensors !== undefined;
 	const { algorithm, localMomentum } = spec.training;
@@ -80,18 +81,18 @@ function trainingBytes(spec: ResolvedJobSpec, plan: TrainingPlan): number {
 	const hasSteps = !isPlain || spec.privacy.mechanism === "site_gaussian";
 	const perParameter = (isAsked ? ASKED : COMPUTED) + (hasSteps ? LOCAL_STEPS : 0);
 	const beside = besideParameters(spec, plan);
-	// The client's momentum is there once more while it is worked on.
+	// Client momentum needs a working copy.
 	const vectors = clientMomentumOf(spec) > 0 ? 2 : 1;
 	return (
 		STATES_IN_USE * (commonParameterCount(plan) * FLOAT32 + beside) +
-		// Parameters are read where they lie, everything else is taken out.
+		// Parameters are read in place, and everything else is copied.
 		beside +
 		plan.parameterCount * perParameter +
 		vectors * plan.length * FLOAT32
 	);
 }
 
-/** What the common state has beside the parameters: moments in float32, and vectors that later rounds need. */
+/** The size of the global state without its parameters: float32 moments, and vectors for later rounds. */
 function besideParameters(spec: ResolvedJobSpec, plan: TrainingPlan): number {
 	const { momentum, adaptive } = optimizerOf(spec);
 	const moments = (momentum > 0 ? 1 : 0) + (adaptive === undefined ? 0 : 1);
@@ -103,7 +104,7 @@ function besideParameters(spec: ResolvedJobSpec, plan: TrainingPlan): number {
 	return moments * commonParameterCount(plan) * FLOAT32 + values * FLOAT64;
 }
 
-/** The update before it is reduced and after it is restored, what is not sent (three times on its way). */
+/** The update before reduction and after restoration, and three copies of the remainder. */
 function compressionBytes({ parameters, errorFeedback }: CompressionPlan): number {
 	const kept = errorFeedback ? 3 * FLOAT32 : 0;
 	return parameters * (2 * FLOAT64 + kept);

@@ -1,10 +1,10 @@
 /**
- * Losses that sites report in public, for selections that go by them. A report is one byte, and everybody sees
- * whose it is, so all of its noise is added at the site: two integers, the held-out records' summed loss and
- * their number, in exact discrete Gaussian noise, and nothing but their quotient leaves.
+ * Loss reports for selection strategies that use them. A report is one public byte that is attributed to its
+ * sender, so the sender adds all the noise. It adds discrete Gaussian noise to the test set's summed loss and
+ * size, and sends only their quotient.
  *
- * Reports and evaluations tell about the same held-out records. Gaussians compose by 1 / z^2, so with either
- * at sqrt(2) of the multiplier that it would have alone, both together stay within the job's epsilon.
+ * Reports and evaluations use the same test set. Gaussian mechanisms compose by 1 / z^2, so multiplying each
+ * noise multiplier by sqrt(2) keeps both together within the job's epsilon.
  */
 import type { Dataset } from "../../../data/dataset.ts";
 import { reportsLosses, type SelectionChoice } from "../../../jobs/keys/selectionChoice.ts";
@@ -23,18 +23,18 @@ interface ReportingJob {
 }
 
 export interface ReportPlan {
-	/** z of what one report tells about a held-out record. */
+	/** The noise multiplier of one report, for one test record. */
 	readonly noiseMultiplier: number;
 	/** Standard deviation of the noise on either integer. */
 	readonly sigma: number;
 }
 
-/** What evaluations and reports have more of than they would need alone. */
+/** The factor on the noise of evaluations and reports when they share a budget. */
 export const SHARED_EVALUATION = Math.SQRT2;
 
 /** Integer value of one record in the count, and of the loss bound in the sum. */
 const UNIT = 256;
-/** L2 reach of a record: rounding moves the sum by one more at most. */
+/** The L2 sensitivity. Rounding adds at most 1 to that of the sum. */
 const SENSITIVITY = Math.sqrt((UNIT + 1) ** 2 + UNIT ** 2);
 /** Integers that are noised. */
 export const REPORTED_INTEGERS = 2;
@@ -42,7 +42,7 @@ export const REPORTED_INTEGERS = 2;
 export const REPORT_BYTES = 1;
 const LARGEST = NO_IDEA - 1;
 
-/** A site reports at most once a round. Undefined where nobody reports. */
+/** Plans at most one report per participant and round; undefined if the job has no reports. */
 export function planReports({ selection, privacy, training }: ReportingJob): ReportPlan | undefined {
 	if (!reportsLosses(selection) || !("epsilon" in privacy)) return undefined;
 	const alone = calibrateNoiseMultiplier({
@@ -55,7 +55,7 @@ export function planReports({ selection, privacy, training }: ReportingJob): Rep
 	return { noiseMultiplier, sigma: sigmaFor({ noiseMultiplier, sensitivity: SENSITIVITY }) };
 }
 
-/** What a site reports of the model that a round starts from. */
+/** Returns a participant's report for the model that a round starts from. */
 export async function reportLoss(
 	trainer: Trainer,
 	parameters: Float32Array,
@@ -80,7 +80,7 @@ export function noisedReport(
 	return { report: Uint8Array.of(report), samplerDistance: sampler.totalVariationDistance };
 }
 
-/** The byte that a noised sum and count come to. */
+/** Encodes a noisy sum and count as one byte. */
 export function reportOf(sum: number, count: number): number {
 	if (count < UNIT) return NO_IDEA;
 	return Math.min(LARGEST, Math.max(0, Math.round((LARGEST * sum) / count)));

@@ -2,7 +2,7 @@
 import type { Passes } from "../../../jobs/passes.ts";
 import type { JobModel } from "../../../jobs/traits.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
-import type { TrainingPlan } from "./plan.ts";
+import type { TrainingPlan } from "./trainingPlan.ts";
 
 /** A pass collects the batches or gradients of training rounds. */
 export interface RoundPasses {

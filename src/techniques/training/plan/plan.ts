@@ -1,8 +1,7 @@
 /**
- * Everything that follows from a job's specification and its participants: the model, the
- * layout and encoding of the aggregated vector, and the noise of each share. A pure function, so
- * every organization derives the same plan and nobody can be told a different one (its hash is part
- * of every session id). What a round is charged follows from the plan (charges.ts).
+ * Derives the training plan from a job's specification and participants. This is a pure function, so every
+ * organization gets the same plan. Its hash is part of every session ID, so no participant can be made to run
+ * a different one. Charges follow from the plan (charges.ts).
  */
 
 import { encodeCanonical, toHex } from "../../../../crypto/encoding/cbor.ts";
@@ -37,7 +36,10 @@ import { planSharedRounds } from "./sharedRounds.ts";
 import type { PlanOutline, TrainingPlan } from "./trainingPlan.ts";
 import { updateLayoutOf } from "./updateLayout.ts";
 
-/** The model that a specification describes, for records of its data description. @throws AlthingError `job.model_mismatch` */
+/**
+ * Builds the model of a job.
+ * @throws AlthingError `job.model_mismatch`
+ */
 export function modelOf(spec: ResolvedJobSpec): Model {
 	return modelFor(spec.model, spec.data.description, spec.data.set);
 }
@@ -56,7 +58,7 @@ export function planTraining(spec: ResolvedJobSpec, who: Participation): Trainin
 	return plan;
 }
 
-/** Sizing noise can take a second, and a job's plan is asked for again when it is accepted, started, opened. */
+/** Calibrating noise can take a second, and a plan is needed when a job is accepted, started and loaded. */
 const RECENT_PLANS = 16;
 const recentPlans = new Map<string, TrainingPlan>();
 
@@ -110,7 +112,9 @@ function planNoise(outline: PlanOutline, spec: ResolvedJobSpec, who: Participati
 	}
 }
 
-/** What the past vectors of correlated noise may take, in the certified state and once more at each site. */
+/**
+ * The limit on the past vectors of correlated noise, which the global state and each participant both hold.
+ */
 const MAX_PAST_BYTES = 2 ** 28;
 
 function correlationOf(privacy: SharedNoise, length: number): CorrelationStrategy | undefined {
@@ -121,7 +125,7 @@ function correlationOf(privacy: SharedNoise, length: number): CorrelationStrateg
 	if (bytes > MAX_PAST_BYTES) {
 		throw new AlthingError(
 			"job.invalid",
-			`correlated noise keeps ${Math.ceil(bytes / 2 ** 20)} MiB of past sums for this model, more than ${MAX_PAST_BYTES / 2 ** 20}: ask for fewer privacy.bands, for correlation tree, or for a smaller model`,
+			`Correlated noise needs ${Math.ceil(bytes / 2 ** 20)} MiB of past sums for this model, and the limit is ${MAX_PAST_BYTES / 2 ** 20}. Use fewer privacy.bands, correlation tree, or a smaller model.`,
 			{ bytes },
 		);
 	}
@@ -129,9 +133,9 @@ function correlationOf(privacy: SharedNoise, length: number): CorrelationStrateg
 }
 
 /**
- * Which of the plan's levels of noise a round runs at: fixed in the plan, or with adaptive noise as
- * the state says that the round starts from.
- * @param rounds of the whole job
+ * Returns a round's noise level: fixed by the plan or, with adaptive noise, read from the round's starting
+ * state.
+ * @param rounds the job's number of rounds
  */
 export function noiseLevelOf(
 	plan: Pick<TrainingPlan, "noise" | "allocation">,
@@ -143,7 +147,7 @@ export function noiseLevelOf(
 	if (state.allocation === undefined) {
 		throw new AlthingError(
 			"training.bad_state",
-			"the state of a job with adaptive noise does not say which noise is next; fetch it again from a peer",
+			"The state of this job lacks its adaptive noise level. Fetch it again from a peer.",
 		);
 	}
 	return levelIn(state.allocation, round);
@@ -158,7 +162,7 @@ export function evaluatesCurve(
 	return evaluations > 0 && round % training.evaluateEveryRounds === 0;
 }
 
-/** Parameters in the common state: of all common models together. */
+/** Returns the number of parameters of all global models together. */
 export function commonParameterCount({
 	parameterCount,
 	whole,
@@ -166,11 +170,13 @@ export function commonParameterCount({
 	return whole.clusters * parameterCount;
 }
 
-/** Hash of all that participants must agree on beyond the model state: part of every session id. */
+/**
+ * Hashes everything that participants must agree on besides the state. The hash is part of every session ID.
+ */
 export function planHash(specHash: Uint8Array, plan: TrainingPlan, who: Participation): Uint8Array {
 	const { length, layout, whole, shared, noise, withinUnit, localSteps } = plan;
 	const { allocation, compression, figures, report, publicValues, onShares, final } = plan;
-	// Without the probability of a wrap: it comes of an exponential, whose last bit processors may differ in.
+	// The wrap probability is left out, because processors may differ in the last bit of an exponential.
 	const { wrapProbability: _, ...encoding } = plan.encoding;
 	return hashFields(
 		"althing/training-plan/4",
@@ -194,4 +200,3 @@ export function planHash(specHash: Uint8Array, plan: TrainingPlan, who: Particip
 		}),
 	);
 }
-export type { TrainingPlan };

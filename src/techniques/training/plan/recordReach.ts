@@ -1,4 +1,4 @@
-/** What the arithmetic of sums adds to a record's reach, and the public batch up to which that holds. */
+/** The sensitivity of a floating-point gradient sum, and the public batch size up to which it holds. */
 
 import { ROTATION_ERROR } from "../../../learning/compression/rotation.ts";
 import type { JobSpec } from "../job/jobSchema.ts";
@@ -18,21 +18,24 @@ export function reachOfRecord(norm: number, expectedBatch: number, rotated = fal
 	return norm * (1 + error * largestSample(expectedBatch));
 }
 
-/** Records a site's Poisson sample exceeds with probability below {@link SAMPLE_TAIL} (Chernoff), all of them at one site. */
+/**
+ * A Poisson sample exceeds this size with probability below {@link SAMPLE_TAIL} (Chernoff), even if one
+ * participant holds all records.
+ */
 export function largestSample(expected: number): number {
 	return expected + 8 * Math.sqrt(expected) + 60;
 }
 
 /**
- * Charged to delta as it is, without e^epsilon: the rest of the batch is drawn alike with a record and
- * without it, and what is released where that rest is too large adds its probability at most (joint
- * convexity of the hockey-stick divergence).
+ * Charged to delta without a factor e^epsilon. The rest of the batch has the same distribution with and
+ * without a record, so an oversized batch adds at most its probability (joint convexity of the hockey-stick
+ * divergence).
  */
 export const SAMPLE_TAIL = 1e-13;
 
 /**
- * Whether a site of that many training records samples, on average, no more than the job's public
- * batch: up to there {@link reachOfRecord} holds.
+ * Whether a participant's expected sample is within the job's public batch size, as {@link reachOfRecord}
+ * requires.
  */
 export function fitsPublicBatch({ privacy, training }: JobSpec, trainingRows: number): boolean {
 	if (privacy.mechanism === "none" || privacy.unit === "client") return true;

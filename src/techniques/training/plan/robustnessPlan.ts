@@ -7,15 +7,18 @@ import { requireChoiceFits } from "../robustness/robustAggregate.ts";
 import { clearChoiceOf, isScreened } from "../robustness/robustnessChoice.ts";
 import { rootDataOf } from "./rootData.ts";
 
-/** Encodings leave room for so many sites, so that no length that the screening has to tell apart wraps. */
+/**
+ * Encodings leave room for at least this many participants, so that no norm that validation must distinguish
+ * wraps.
+ */
 export const SCREENED_ROOM = 64;
 
-/** Everybody judges everybody's statements, and the coordinator keeps every input until then. */
+/** Every participant verifies every statement, and the coordinator holds all inputs until then. */
 const MAX_SCREENED = 128;
 
 /**
- * Refuses a job whose inputs would be screened among more participants than they can be, or whose buffer the
- * corrupt could keep from ever having a sum: who is ready is asked again, and no certificate says whom to leave out.
+ * Refuses a job with too many participants for input validation. Also refuses a buffer that corrupt
+ * participants could stall forever: ready participants are asked again, and no certificate excludes them.
  * @throws AlthingError `job.invalid`
  */
 export function requireScreenable(
@@ -27,20 +30,20 @@ export function requireScreenable(
 		const least = minimumSurvivors + corruption;
 		throw new AlthingError(
 			"job.invalid",
-			`training.bufferSize ${participants} leaves fewer than the ${minimumSurvivors} contributions that a sum is opened for when ${corruption} of them are too long: raise it to ${least}, lower aggregation.minimumSurvivors, or say robustness.mode none`,
+			`training.bufferSize ${participants} leaves fewer than the ${minimumSurvivors} contributions that a sum needs if ${corruption} exceed the norm bound. Either raise it to ${least}, lower aggregation.minimumSurvivors, or set robustness.mode none.`,
 			{ participants, corruption, minimumSurvivors },
 		);
 	}
 	if (participants <= MAX_SCREENED) return;
 	throw new AlthingError(
 		"job.invalid",
-		`robustness.mode ${spec.robustness?.mode}, the default, is for ${MAX_SCREENED} contributors to a round at most, not ${participants}: ask fewer of them with selection.size, or say robustness.mode none, whose mean one participant can ruin`,
+		`robustness.mode ${spec.robustness?.mode} supports at most ${MAX_SCREENED} contributors per round, not ${participants}. Select fewer with selection.size, or replace the default with robustness.mode none, a plain mean that one participant can ruin.`,
 		{ participants },
 	);
 }
 
 /**
- * Refuses a job whose participants are too few to tell attackers apart, or to leave them out.
+ * Refuses a `reputation` job with too few participants to identify or exclude its attackers.
  * @throws AlthingError `job.invalid`
  */
 export function requireReputable(
@@ -58,18 +61,19 @@ export function requireReputable(
 	};
 	if (participants <= 2 * attackers)
 		refuse(
-			`needs ${2 * attackers + 1} participants, not ${participants}; lower robustness.attackers, or use norm_bound`,
+			`needs ${2 * attackers + 1} participants, not ${participants}. Lower robustness.attackers or use norm_bound.`,
 		);
 	if (participants - attackers < minimumSurvivors)
 		refuse(
-			`may leave ${participants - attackers} of ${participants} participants, fewer than the ${minimumSurvivors} that a sum is opened for; aggregation.minimumSurvivors, or the charter's minimumSurvivorFraction, has to be lower`,
+			`may leave ${participants - attackers} of ${participants} participants, fewer than the ${minimumSurvivors} that a sum needs. Lower aggregation.minimumSurvivors or the charter's minimumSurvivorFraction.`,
 		);
 }
 
 /**
- * Numbers that each site shows: its update, and with a trust score the update that the root data give.
- * @throws AlthingError `robustness.too_many_attackers` for a rule that does not stand so many among the
- *   fewest survivors, `job.invalid`, `data.*` for root data that do not fit the job's
+ * Returns the number of values that each participant reveals under plaintext aggregation: its update, plus
+ * the root update for `trust_score`.
+ * @throws AlthingError `robustness.too_many_attackers` if the rule cannot tolerate the attackers among the
+ *   fewest survivors; `job.invalid` or `data.*` for root records that do not fit the schema
  */
 export function publicValuesOf(
 	spec: ResolvedJobSpec,

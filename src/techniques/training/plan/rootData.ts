@@ -1,4 +1,4 @@
-/** The small public data set of a trust score: records in the job file itself, the same for everybody. */
+/** The root dataset of `trust_score`: a few public records in the job file. */
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { Dataset } from "../../../data/dataset.ts";
 import { columnsOf } from "../../../data/features/featureColumns.ts";
@@ -6,9 +6,9 @@ import { type DatasetSchema, prepare } from "../../../data/schema.ts";
 import type { ClearChoice } from "../robustness/robustnessChoice.ts";
 
 /**
- * In the shape that models take.
- * @throws AlthingError `data.wrong_feature_count`, `data.unknown_label` for records that do not fit the
- *   job's description, `job.invalid` without any
+ * Encodes the root records for the model.
+ * @throws AlthingError `data.wrong_feature_count` or `data.unknown_label` if they do not fit the schema,
+ *   `job.invalid` if there are none
  */
 export function rootDataOf({ rootRecords = [] }: ClearChoice, description: DatasetSchema): Dataset {
 	const width = columnsOf(description.features).length;
@@ -16,7 +16,7 @@ export function rootDataOf({ rootRecords = [] }: ClearChoice, description: Datas
 	if (rootRecords.length === 0 || ragged !== undefined) {
 		throw new AlthingError(
 			"job.invalid",
-			`robustness.rootRecords are records of ${width} features each, and there is one of ${ragged?.features.length ?? 0}`,
+			`robustness.rootRecords must have ${width} features each, but one has ${ragged?.features.length ?? 0}.`,
 		);
 	}
 	const names = [...new Set(rootRecords.map(({ label }) => String(label)))];

@@ -1,7 +1,4 @@
-/**
- * Jobs whose sites share their updates, and compute a robust rule on shares (robustness.mode secret_sharing): who can,
- * and what everybody does for it.
- */
+/** Plans robust aggregation under MPC (`robustness.mode: secret_sharing`): its limits, circuits and cost. */
 import { toHex } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
@@ -19,21 +16,21 @@ import { MAX_SITES, SHARED_RULES } from "../robustness/shares/allRules.ts";
 import { MAX_APART, MAX_ATTACKERS_OF_MANY } from "../robustness/shares/multiKrum.ts";
 import type { LocalVectors, SharedShape } from "../robustness/shares/sharedRule.ts";
 
-/** Of a job whose rounds are computed on shares. */
+/** The plan of a job whose rounds run under MPC. */
 export interface SharedPlan extends JobPlan, Pick<SumPlan, "initialState"> {
 	readonly onShares: SharedRounds;
 }
 
-/** What a worker thread does for it, beside `contribute`. @property opened results of the round's computations so far */
+/** The worker thread's tasks in such a job, in addition to `contribute`. */
 export interface SharedTasks {
 	shareUpdate(job: LocalJob, task: ShareUpdateTask): Promise<LocalOutcome<LocalVectors>>;
 	applyShared(job: LocalJob, task: ApplySharedTask): Promise<LocalOutcome<AppliedSum>>;
 }
 
 export interface ShareUpdateTask {
-	/** That the round starts from. */
+	/** The state that the round starts from. */
 	readonly state: Uint8Array;
-	/** What `contribute` made. */
+	/** The result of `contribute`. */
 	readonly vector: Uint32Array;
 	readonly publicPart: Uint8Array;
 	/** Results of the round's computations so far. */
@@ -46,22 +43,22 @@ export interface ApplySharedTask {
 	readonly opened: readonly Uint8Array[];
 }
 
-/** Of what one site sends in a round: more would take minutes on ordinary links. */
+/** The limit on what one participant sends per round. More would take minutes on ordinary links. */
 const MAX_BYTES_A_ROUND = 50_000_000;
-/** Multi-Krum may send this much more for each participant: the check of its update takes that whatever the model. */
+/** Multi-Krum's extra allowance per participant, for a norm check whose cost does not depend on the model. */
 const BYTES_A_LENGTH_CHECK = 1_000_000;
 
 /** The computations of a round. */
 export interface SharedRounds {
 	readonly rule: SharedChoice["rule"];
 	readonly shape: SharedShape;
-	/** So many participants together learn nothing but the result, and are found out when they cheat. */
+	/** Up to this many colluding parties learn nothing but the result, and are identified if they cheat. */
 	readonly threshold: number;
-	/** That may be corrupt, by the charter or as attackers. */
+	/** The number of corrupt participants that the charter or `attackers` assumes, whichever is larger. */
 	readonly corruption: number;
-	/** Hashes of the circuits, in hex: all participants have the same. */
+	/** The circuits' hashes in hex, identical at all participants. */
 	readonly circuits: readonly string[];
-	/** That one site sends in a round. */
+	/** The bytes that one participant sends per round. */
 	readonly bytesSent: number;
 	/** Memory that the vectors of a computation take. */
 	readonly vectorBytes: number;
@@ -73,9 +70,10 @@ const SHARED_COPIES = 8;
 const PUBLIC_COPIES = 2;
 
 /**
- * How a job goes on without some of its sites: whoever cheated is one attacker less.
- * @param gone how many of them cheated, and how many left for reasons of their own
- * @throws AlthingError as {@link planSharedRounds} where too few are left for the rule
+ * Replans a job without some participants. Each cheater that is removed lowers the number of attackers by
+ * one.
+ * @param gone how many cheated, and how many left for other reasons
+ * @throws AlthingError as {@link planSharedRounds} if too few remain for the rule
  */
 export function withoutSites(
 	plan: SharedPlan,
@@ -100,8 +98,9 @@ export function withoutSites(
 }
 
 /**
- * Participants by their places in a round: in the order of the start, and where only some compute, or not for the first
- * time, in one that is drawn. @param draw 32 bytes that nobody could choose
+ * Orders the participants for a round. The order is that of the job's start, or random if only a committee
+ * computes or the round is being repeated.
+ * @param draw 32 bytes that no participant could choose
  */
 export function placesFor<Peer extends string>(
 	{ shape }: SharedRounds,
@@ -117,8 +116,8 @@ export function placesFor<Peer extends string>(
 }
 
 /**
- * @param length numbers of an update
- * @param figures that are summed beside it
+ * @param length the length of an update
+ * @param figures the number of metrics that are summed with it
  * @throws AlthingError `job.invalid`, `robustness.too_many_attackers`
  */
 export function planSharedRounds(
@@ -136,15 +135,15 @@ export function planSharedRounds(
 	const corrupt = Math.max(attackers, corruption);
 	if (2 * corrupt >= sites)
 		refuse(
-			`hides updates from ${Math.ceil(sites / 2) - 1} of ${sites} participants, and ${corrupt} may be corrupt, by the federation's charter: let more take part`,
+			`hides updates from ${Math.ceil(sites / 2) - 1} of ${sites} participants, but the federation's charter assumes that ${corrupt} may be corrupt. Add participants.`,
 		);
 	if (sites > MAX_SITES[rule])
 		refuse(
-			`computes ${rule} of ${MAX_SITES[rule]} participants at most, not ${sites}: use ${rule === "multi_krum" ? "" : "robustness.rule multi_krum, which is for 101, or "}robustness.mode reputation or norm_bound, which are for 128`,
+			`supports ${rule} for at most ${MAX_SITES[rule]} participants, not ${sites}. Use ${rule === "multi_krum" ? "" : "robustness.rule multi_krum, which supports 101, or "}robustness.mode reputation or norm_bound, which support 128.`,
 		);
 	if (rule === "multi_krum" && sites > MAX_APART && attackers > MAX_ATTACKERS_OF_MANY)
 		refuse(
-			`stands ${MAX_ATTACKERS_OF_MANY} attackers among more than ${MAX_APART} participants, not ${attackers}: use robustness.mode reputation`,
+			`tolerates ${MAX_ATTACKERS_OF_MANY} attackers among more than ${MAX_APART} participants, not ${attackers}. Use robustness.mode reputation.`,
 		);
 	const parties = sites > MAX_APART ? committeeSize(sites, corrupt) : sites;
 	const threshold = sites > MAX_APART ? Math.floor((parties - 1) / 2) : corrupt;
@@ -154,7 +153,7 @@ export function planSharedRounds(
 	const allowed = MAX_BYTES_A_ROUND + (rule === "multi_krum" ? sites * BYTES_A_LENGTH_CHECK : 0);
 	if (sent > allowed)
 		refuse(
-			`would have each site send ${Math.ceil(sent / 1e6)} MB in a round for ${rule} over updates of ${length} numbers of ${sites} participants, and ${allowed / 1e6} are allowed: ${rule === "multi_krum" ? "" : "use robustness.rule multi_krum, which takes least for large models, or "}use robustness.mode reputation or norm_bound`,
+			`would have each participant send ${Math.ceil(sent / 1e6)} MB per round for ${rule} over ${sites} updates of ${length} values, and the limit is ${allowed / 1e6}. Use ${rule === "multi_krum" ? "" : "robustness.rule multi_krum, which sends least for large models, or "}robustness.mode reputation or norm_bound.`,
 		);
 	return {
 		rule,

@@ -14,13 +14,15 @@ import type { SharedRounds } from "./sharedRounds.ts";
 import type { UpdateLayout } from "./updateLayout.ts";
 
 /**
- * The aggregated vector: [ update, or what compression makes of it | gradients within the clipping norm
- * (adaptive clipping alone) | loss, correct, count of held-out records | weights ].
+ * The aggregated vector: [ update, possibly compressed | count of unclipped gradients (adaptive clipping
+ * only) | test loss, correct predictions, test records | weights ].
  */
 interface VectorLayout {
-	/** Coordinates from 0 on that carry the update and, with adaptive clipping, the count, or a bounded weight. */
+	/**
+	 * The number of leading coordinates that carry the update, including any clipping count or bounded weight.
+	 */
 	readonly update: number;
-	/** First of the coordinates of the evaluation: of each of its three figures as the plan says. */
+	/** The first coordinate of the three evaluation metrics. */
 	readonly metrics: number;
 	/** First of the coordinates of the weights. */
 	readonly weight: number;
@@ -29,62 +31,73 @@ interface VectorLayout {
 /** The noise of a round. */
 export interface RoundNoise {
 	/**
-	 * z of what the round, or with correlated noise a cycle, tells about whom the job's unit protects
-	 * through the update; 0 without privacy.
+	 * The noise multiplier of one round's update (one cycle's, with correlated noise) for the job's unit of
+	 * privacy; 0 without privacy.
 	 */
 	readonly noiseMultiplier: number;
-	/** z of what an evaluation tells. */
+	/** The noise multiplier of one evaluation. */
 	readonly evaluationMultiplier: number;
-	/** Standard deviation of each site's share on the update's coordinates, integer units; 0 without shares. */
+	/**
+	 * The standard deviation of each participant's noise share on the update, in integer units; 0 without
+	 * shares.
+	 */
 	readonly parameterSigma: number;
 	/** The same on the evaluation's coordinates. */
 	readonly metricSigma: number;
-	/** Real value of one held-out record, or with unit client of one site, in each coordinate of the evaluation. */
+	/**
+	 * The real value of one test record (one organization, with `unit: client`) in each evaluation coordinate.
+	 */
 	readonly metricUnit: number;
 }
 
 export interface TrainingPlan {
 	readonly model: Model;
-	/** Of one model; the common state holds one vector of them for each common model. */
+	/** The size of one model. A clustered job has several. */
 	readonly parameterCount: number;
-	/** Those that are aggregated. */
+	/** The parameters that are aggregated. */
 	readonly shared: SharedParameters;
-	/** Sites that may contribute to one sum. */
+	/** The maximum number of contributors to one sum. */
 	readonly participants: number;
-	/** A site's update before compression. */
+	/** The layout of an update before compression. */
 	readonly whole: UpdateLayout;
 	readonly layout: VectorLayout;
-	/** Robustness in the clear or on shares: numbers of each site beside the vector, which has no update then. */
+	/**
+	 * With `plaintext` or `secret_sharing`, the number of values that each participant sends outside the
+	 * vector, which then has no update.
+	 */
 	readonly publicValues?: number | undefined;
-	/** Robustness on shares: the computations of a round. */
+	/** With `secret_sharing`, the computations of a round. */
 	readonly onShares?: SharedRounds | undefined;
 	/** Coordinates of the aggregated vector. */
 	readonly length: number;
 	readonly figures: FigurePlan;
-	/** Undefined where updates are sent as they are. */
+	/** Undefined without compression. */
 	readonly compression: CompressionPlan | undefined;
 	readonly encoding: EncodingPlan;
-	/** By level of the noise schedule; each is for an equal part of the rounds, unless there is an allocation. */
+	/**
+	 * One entry per level of the noise schedule. The levels share the rounds equally, unless there is an
+	 * `allocation`.
+	 */
 	readonly noise: readonly RoundNoise[];
-	/** z of the first round. */
+	/** The noise multiplier of the first round. */
 	readonly noiseMultiplier: number;
 	/** Each example's loss counts at most this in the evaluation. */
 	readonly lossBound: number;
 	/**
-	 * Adaptive clipping: half of it, up or down, is what an example adds to the count's coordinate; the
-	 * update is then in units of the clipping norm. Otherwise 0.
+	 * With adaptive clipping, each example adds or subtracts half of this in the count's coordinate, and the
+	 * update is in units of the clipping norm. Otherwise 0.
 	 */
 	readonly withinUnit: number;
 	readonly correlation: CorrelationStrategy | undefined;
-	/** Adaptive noise: what the levels cost, for deciding between them. */
+	/** With adaptive noise, the prices of the levels. */
 	readonly allocation?: NoiseAllocation;
-	/** Private local steps a round (site_gaussian); otherwise 0. */
+	/** DP-SGD steps per round with `site_gaussian`; otherwise 0. */
 	readonly localSteps: number;
 	/** Points of the learning curve; 0 where the final evaluation has the whole held-out budget, or nothing is held out. */
 	readonly evaluations: number;
 	/** Absent in gossip, and in jobs that were signed without `training.finalEvaluationShare`. */
 	readonly final?: FinalEvaluationPlan;
-	/** Losses that sites report in public; undefined where they report none. */
+	/** Undefined if participants report no losses. */
 	readonly report?: ReportPlan | undefined;
 }
 
@@ -108,7 +121,7 @@ export interface PlanOutline
 	readonly update: number;
 }
 
-/** The part of a plan that follows from how the figures are coordinates. */
+/** Lays out the vector for a packing of the metrics. */
 export function laidOut(
 	{ update, ...outline }: PlanOutline,
 	figures: FigurePlan,
@@ -119,7 +132,7 @@ export function laidOut(
 	return { ...outline, layout: { update, metrics: update, weight }, length, figures };
 }
 
-/** Figures as one coordinate each. */
+/** One coordinate per metric. */
 export const PLAIN_FIGURES: FigurePlan = { kind: "copies", copies: 1 };
 
 export const METRICS = 3;

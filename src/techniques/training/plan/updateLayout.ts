@@ -1,22 +1,22 @@
-/** What a site's update is made of, before it is compressed, and which weights go beside it. */
+/** The layout of an update before compression, and the units of its parts. */
 
 import type { JobSpec } from "../job/jobSchema.ts";
 import { clustersOf } from "../job/personalizationChoice.ts";
 import type { TrainingChoice } from "../job/trainingChoice.ts";
 
-/** [ shared parameters of each common model | changes of the control variates (scaffold) ]. */
+/** [ shared parameters of each global model | changes in the control variates (SCAFFOLD) ]. */
 export interface UpdateLayout {
 	/** Shared parameters of one model. */
 	readonly shared: number;
-	/** Common models, side by side from coordinate 0 on; 1 unless clustered. */
+	/** The number of global models, which come first in the update; 1 unless clustered. */
 	readonly clusters: number;
 	/** First coordinate of the control variates' changes, one for each shared parameter. */
 	readonly variates?: number;
 	/** Coordinates in all. */
 	readonly length: number;
-	/** Weights that go beside the update: one for each common model, and with `steps` one more. */
+	/** The number of weights: one per global model, and one more with `steps`. */
 	readonly weights: number;
-	/** FedNova: place of the weighted steps among the weights. */
+	/** For FedNova, the index of the weighted step count among the weights. */
 	readonly steps?: number;
 }
 
@@ -37,7 +37,7 @@ export function updateLayoutOf(spec: JobSpec, shared: number): UpdateLayout {
 	};
 }
 
-/** Steps of FedNova that a site takes at most in a round: beyond, its epochs end early. */
+/** The maximum number of FedNova steps per round. Epochs end early beyond it. */
 export const MAX_STEPS = 4096;
 
 /** Real value of one unit of loss, relative to the mean of the models', in the aggregated vector. */

@@ -7,7 +7,7 @@ import type { TrainedModel } from "../../../learning/formats/trainedModel.ts";
 import { part, type Values, whole } from "../../../privacy/values.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { appendsSums } from "../job/statisticsChoice.ts";
-import type { TrainingPlan } from "../plan/plan.ts";
+import type { TrainingPlan } from "../plan/trainingPlan.ts";
 
 /**
  * The parameters with a round's sum in the first row that is still zero, or added to the last row if none is. The sum is

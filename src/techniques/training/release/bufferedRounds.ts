@@ -1,10 +1,9 @@
 /**
- * Buffered asynchronous rounds (FedBuff: Nguyen et al. 2022): what goes together with them, and the last step of
- * a contribution that was trained before the round that takes it was known.
+ * Buffered asynchronous rounds (FedBuff: Nguyen et al. 2022), where an update is trained before its round is
+ * known.
  *
- * Training ends in the exact integers that the update rounds to, without noise; they stay in this site's memory.
- * When a round takes them, its distance from the version that they were trained from is known: the update is
- * scaled by 1 / sqrt(1 + staleness) and rounded, and only then gets this site's share of the noise.
+ * Training yields the update's rounded integers without noise, which stay in memory. When a round takes them,
+ * the update is scaled by 1 / sqrt(1 + staleness) and rounded, and only then receives its noise share.
  */
 import { fromRing, toRing } from "../../../privacy/fixedPoint.ts";
 import { addGaussian } from "../../../privacy/mechanisms/gaussian.ts";
@@ -24,12 +23,12 @@ export function bufferOf(
 	return { capacity: Math.min(bufferSize, participants), maximumStaleness };
 }
 
-/** The plan that a contribution is prepared by: the update without its share of the noise yet. */
+/** Returns the plan for preparing a contribution, which leaves out the update's noise share. */
 export function withoutShares(plan: TrainingPlan): TrainingPlan {
 	return { ...plan, noise: plan.noise.map((level) => ({ ...level, parameterSigma: 0 })) };
 }
 
-/** Public weight of an update whose site missed so many rounds while it trained, in (0, 1]. */
+/** Returns the public weight in (0, 1] of an update that is `staleness` rounds out of date. */
 export function stalenessWeight(staleness: number): number {
 	return 1 / Math.sqrt(1 + staleness);
 }
@@ -44,15 +43,14 @@ function samplerOf(sigma: number): GaussianSampler {
 }
 
 /**
- * A prepared contribution, ready to be masked.
+ * Weights a prepared contribution and adds its noise share.
  *
- * The sensitivity is the plan's: multiplying integers by at most 1 and rounding moves no two of them further
- * apart (for integers a, b at distance m the products are at most m apart, and so are their roundings), so
- * neighbouring vectors keep their L2 distance or come closer. Where updates are held to a norm bound, nothing is
- * private in them, or all of it is already.
- * @param prepared mod 2^modulusBits, by a plan {@link withoutShares}
- * @param plan the job's, with one level of noise
- * @param normBound that updates of the round are held to, if they are: it may be less than that of the version
+ * The plan's sensitivity still holds. If two integers are m apart, multiplying them by at most 1 and rounding
+ * leaves them at most m apart, so neighboring vectors get no farther apart in L2. Clipping to a norm bound
+ * applies only to updates that are not private, or are private already.
+ * @param prepared modulo 2^modulusBits, from a plan {@link withoutShares}
+ * @param plan the job's plan, with one noise level
+ * @param normBound the round's norm bound, if any; it may be lower than when the update was trained
  */
 export function finishContribution(
 	plan: Pick<TrainingPlan, "layout" | "encoding" | "noise">,
@@ -74,13 +72,13 @@ export function finishContribution(
 	const samplerDistance = addShare(update, parameterSigma, encoding.sensitivity);
 	const vector = prepared.slice();
 	vector.set(toRing(update, encoding.modulusBits));
-	// Nothing un-noised outlives the contribution.
+	// Erase the values without noise.
 	update.fill(0);
 	prepared.fill(0);
 	return { vector, samplerDistance };
 }
 
-/** @returns the distance of the noise to its exact law */
+/** @returns the sampler's total variation distance from the exact distribution */
 function addShare(values: Int32Array, sigma: number, sensitivity: number): number {
 	if (sigma === 0) return 0;
 	const sampler = samplerOf(sigma);

@@ -1,6 +1,6 @@
 /**
- * Jobs whose rule needs every site's vector (robustness.mode clear): what a site shows of its update, and
- * the public step from the shown vectors of the certified survivors to their robust mean.
+ * Plaintext aggregation (`robustness.mode: plaintext`, stored as `clear`): the update that each participant
+ * reveals, and the robust aggregate of the certified survivors' updates.
  */
 
 import { allFinite } from "../../../learning/finite.ts";
@@ -24,14 +24,14 @@ export function publicBytesOf({ publicValues }: Pick<TrainingPlan, "publicValues
 
 export interface RobustMean {
 	readonly mean: Float64Array;
-	/** For the next common state. */
+	/** The fields for the next global state. */
 	readonly kept: Pick<GlobalState, "lastAggregate">;
-	/** Places of the survivors whose vectors count for nothing. */
+	/** The indices of the survivors whose updates were excluded. */
 	readonly leftOut: readonly number[];
 }
 
 /**
- * The rule applied to the survivors' vectors; one with a number that is not finite counts as zeros.
+ * Applies the rule to the survivors' updates. An update with a value that is not finite counts as zeros.
  * @param parts in the survivors' order
  * @param seed the round's beacon
  */
@@ -50,8 +50,8 @@ export function robustMean(
 	});
 	const vectors = shown.map((values) => values.subarray(0, length));
 	const reference = state.lastAggregate ?? new Float64Array(length);
-	// Every site works out the root update for itself, and processors differ in last bits: the median of
-	// what they say is between what honest ones say.
+	// Each participant computes the root update, and processors differ in the last bits. The median of their
+	// values is within the range of the honest ones.
 	const root =
 		choice.rule === "trust_score"
 			? coordinateMedian(

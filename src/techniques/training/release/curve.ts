@@ -1,9 +1,9 @@
-/** The points of a network's learning curve, from the figures that are summed beside each round's update. */
+/** The points of a network's learning curve, from the metrics that are summed with each round's update. */
 
 import { metricsOf, type RoundMetrics } from "../evaluation/metrics.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
-import { evaluatesCurve, type TrainingPlan } from "../plan/plan.ts";
-import type { RoundNoise } from "../plan/trainingPlan.ts";
+import { evaluatesCurve } from "../plan/plan.ts";
+import type { RoundNoise, TrainingPlan } from "../plan/trainingPlan.ts";
 import { errorOf, largestErrorOf } from "../release/labelUnit.ts";
 import { figureVariance } from "./metricPacking.ts";
 

@@ -1,7 +1,6 @@
 /**
- * The common state that every node holds bit for bit alike after each certified round: the model's
- * parameters, the public optimizer's state, and what later rounds need of earlier releases. Its
- * SHA-256 is what a quorum certifies.
+ * The global state: the model's parameters, the server optimizer's state, and whatever later rounds need from
+ * earlier ones. It is bit-identical at every node, and a quorum certifies its SHA-256 after each round.
  */
 
 import { z } from "zod";
@@ -38,40 +37,42 @@ import { isScreened } from "../robustness/robustnessChoice.ts";
 import { type CompressionState, compressionStateSchema, initialCompression } from "./compressionState.ts";
 
 export interface GlobalState {
-	/** Robustness reputation: a score of each participant of the job, in their order. */
+	/** With `reputation`, each participant's score, in the job's order. */
 	readonly reputations?: Float64Array;
-	/** Robustness reputation: how far each score has been out, in the same order. */
+	/** With `reputation`, the long-term deviation of each score, in the same order. */
 	readonly standings?: Float64Array;
-	/** Centred clipping: where the next round's starts; reputation: what it is held against. The last aggregate. */
+	/** The last aggregate, for the robust rules and the reputation that refer to it. */
 	readonly lastAggregate?: Float64Array;
 	readonly parameters: Float32Array;
 	readonly optimizer: OptimizerState;
 	/** Adaptive clipping: the norm of the next round. */
 	readonly clippingNorm?: number;
-	/** SCAFFOLD: c, the mean of the sites' control variates, over the shared parameters. */
+	/** For SCAFFOLD, c: the mean of the participants' control variates over the shared parameters. */
 	readonly controlVariate?: Float64Array;
-	/** Clusters: mean loss of each common model over the sites, up to one constant, as they were measured. */
+	/** For clustering, each global model's measured mean loss, up to a common constant. */
 	readonly clusterLosses?: readonly number[];
-	/** Correlated noise: what decoding the next round needs. */
+	/** With correlated noise, the state for decoding the next round. */
 	readonly decoder?: DecoderState;
-	/** Adaptive noise: what the next rounds' noise is decided from. */
+	/** With adaptive noise, the state that determines the next level. */
 	readonly allocation?: AllocationState;
-	/** Robustness norm_bound: the L2 bound of the next round's updates. */
+	/** The L2 bound on the next round's updates. */
 	readonly normBound?: number;
-	/** Compression: what the next round's is drawn from. */
+	/** The seed of each round's compression. */
 	readonly compression?: CompressionState;
 }
 
-/** Little-endian "ALS1": parameters and optimizer; "ALS2": and what goes with the privacy mode or the algorithm. */
+/**
+ * Little-endian "ALS1" marks a state of parameters and optimizer only, and "ALS2" one with further fields.
+ */
 const PLAIN_MAGIC = 0x31534c41;
 const EXTENDED_MAGIC = 0x32534c41;
 const HEADER_BYTES = 8;
 
 /**
- * The state before the first round.
- * @param seed beacon of the job's start
- * @param start parameters of the model that the job goes on from, where it names one
- * @throws AlthingError `job.no_starting_model` when it does and they are not given
+ * Returns the state before the first round.
+ * @param seed the random beacon of the job's start
+ * @param start the parameters of the starting model, if the job names one
+ * @throws AlthingError `job.no_starting_model` if it names one and they are missing
  */
 export function initialState(
 	spec: ResolvedJobSpec,
@@ -84,7 +85,7 @@ export function initialState(
 	if (model.start !== undefined && start === undefined)
 		throw new AlthingError(
 			"job.no_starting_model",
-			"this runs from random parameters alone: leave model.start out",
+			"This run can start only from random parameters. Remove model.start.",
 			{ model: model.start },
 		);
 	const base = start ?? initialParameters(plan.model, hashFields("althing/initial-model/1", jobId, seed));
@@ -108,7 +109,10 @@ export function initialState(
 	};
 }
 
-/** How far apart the common models of a clustered job begin, in initial values: near, since all are first trained alike. */
+/**
+ * The initial distance between a clustered job's models, relative to the initial values. It is small, because
+ * they first train together.
+ */
 const APART = 2 ** -7;
 
 function apart(
@@ -125,16 +129,17 @@ function apart(
 }
 
 /**
- * Layout, little-endian: magic u32, parameter count u32, float32 parameters, optimizer state; in the
- * extended form the optimizer state's length u32 before it and canonical CBOR of the rest behind it.
+ * The layout is little-endian: magic (u32), parameter count (u32), float32 parameters, optimizer state. In
+ * the extended form, the optimizer state is preceded by its length (u32) and followed by the other fields in
+ * canonical CBOR.
  */
 export function encodeGlobalState(state: GlobalState): Uint8Array {
 	return joined(partsOf(state));
 }
 
 /**
- * The same, written over the encoding that the state was decoded from and has changed in place, where it has that
- * length: then nothing large is copied.
+ * Encodes a state over the bytes that it was decoded from, if the length is unchanged. This avoids copying
+ * parameters that were updated in place.
  */
 export function encodeGlobalStateInto(bytes: Uint8Array, state: GlobalState): Uint8Array {
 	const parts = partsOf(state);
@@ -182,14 +187,14 @@ const restSchema = z.strictObject({
 });
 
 /**
- * The parameters stay in the memory of the bytes.
- * @throws AlthingError `training.bad_state` when the bytes are no state of `parameterCount` parameters.
+ * Decodes a state. Its parameters are a view of `bytes`.
+ * @throws AlthingError `training.bad_state` if the bytes are not a state with `parameterCount` parameters
  */
 export function decodeGlobalState(bytes: Uint8Array, parameterCount: number): GlobalState {
 	const damaged = (): never => {
 		throw new AlthingError(
 			"training.bad_state",
-			`the stored model state is not one of ${parameterCount} parameters; fetch it again from a peer`,
+			`The stored model state is damaged or does not have ${parameterCount} parameters. Fetch it again from a peer.`,
 		);
 	};
 	const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
@@ -232,7 +237,7 @@ function words(values: ArrayLike<number>): Uint8Array {
 	return bytes;
 }
 
-/** Bound of the first round, for the common state; nothing where there is no bound that moves. */
+/** Returns the first round's bound, if the job's bound adapts from round to round. */
 function initialNormBound(spec: ResolvedJobSpec): Pick<GlobalState, "normBound"> {
 	// The initial state of a stored `strict` job must keep its hash.
 	const isFixed = spec.robustness?.mode === "strict" || spec.privacy.mechanism === "distributed_gaussian";

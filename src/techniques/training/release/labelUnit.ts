@@ -1,4 +1,4 @@
-/** What a regression's figures are in the unit of its label, which people know. */
+/** Converts regression scores to errors in the label's unit. */
 
 import type { DatasetSchema } from "../../../data/schema.ts";
 import { unitOf } from "../../../learning/formats/describedRecords.ts";

@@ -1,17 +1,17 @@
-/** The figures beside an update, three of an evaluation and the site's weights, into the vector and out of its sum. */
+/** Packs the three evaluation metrics and the weights into the vector, and unpacks them from its sum. */
 
 import { encodeToRing } from "../../../privacy/bulkEncoding.ts";
 import { decode, fromRing } from "../../../privacy/fixedPoint.ts";
 import { encodeWithGaussian, type GaussianNoise } from "../../../privacy/mechanisms/gaussian.ts";
-import type { TrainingPlan } from "../plan/plan.ts";
+import type { TrainingPlan } from "../plan/trainingPlan.ts";
 import { METRICS } from "../plan/trainingPlan.ts";
 
 type FigureLayout = Pick<TrainingPlan, "encoding" | "figures" | "layout" | "whole">;
 
 /**
  * @param metrics three real values, in the unit of the plan's noise level
- * @param noise this site's, for each coordinate of an evaluation
- * @param vector the encoded vector, whose coordinates of the figures are written
+ * @param noise this participant's noise for each evaluation coordinate
+ * @param vector the encoded vector that the metrics are written into
  */
 export function putFigures(
 	{ encoding, figures, layout }: FigureLayout,
@@ -39,14 +39,14 @@ export function putFigures(
 }
 
 /**
- * An evaluation of more records than the figures have room for, as one of as many as they have: cut off one by one, they
- * would say that every answer was right.
+ * Scales down the metrics of a test set that is too large for the encoding. Clamping each metric separately
+ * would report that every prediction was correct.
  *
- * One record more still moves each figure by a unit u at most. Of n records with values s_i in [0, 1], a figure is
- * min(u, b / n) times their sum S. Where b / n is the less for n and n + 1, it moves by b (s - S / n) / (n + 1), which is
- * within b / (n + 1) <= u; where it is for n + 1 alone, by s b / (n + 1) - S (u - b / (n + 1)), of which neither part
- * is larger than u, since b >= n u.
- * @param metrics of which the last, the number of records, is the largest
+ * One more record still moves each metric by at most one unit u. For n records with values s_i in [0, 1] and
+ * sum S, a metric is min(u, b / n) S. If b / n is the minimum for both n and n + 1, the metric moves by b (s
+ * - S / n) / (n + 1), which is within b / (n + 1) <= u. If it is the minimum only for n + 1, the metric moves
+ * by s b / (n + 1) - S (u - b / (n + 1)), and neither term exceeds u, because b >= n u.
+ * @param metrics the last is the record count, which is the largest
  */
 export function withinRoom({ encoding, figures }: FigureLayout, metrics: Float64Array): Float64Array {
 	const { coordinateBound, scale } = figures.kind === "copies" ? encoding : figures.encoding;
@@ -55,13 +55,16 @@ export function withinRoom({ encoding, figures }: FigureLayout, metrics: Float64
 	return records <= room ? metrics : metrics.map((figure) => (figure * room) / records);
 }
 
-/** The variance that one site's noise adds to each figure of {@link takeFigures}. @param sigma in integer units */
+/**
+ * Returns the variance that one participant's noise adds to each metric of {@link takeFigures}.
+ * @param sigma in integer units
+ */
 export function figureVariance({ encoding, figures }: FigureLayout, sigma: number): number {
 	const [{ scale }, copies] = figures.kind === "copies" ? [encoding, figures.copies] : [figures.encoding, 1];
 	return (sigma * sigma) / (scale * scale * copies);
 }
 
-/** The figures of a sum of vectors: sums of the evaluations in their unit, and of the weights. */
+/** Extracts the summed metrics and weights from a sum of vectors. */
 export function takeFigures(
 	{ encoding, figures, layout, whole: { weights } }: FigureLayout,
 	sum: Uint32Array,

@@ -1,4 +1,7 @@
-/** From a verified sum to the next common model: public arithmetic that every node repeats bit for bit. */
+/**
+ * Turns a verified sum into the next global state. This is public arithmetic that every node repeats bit for
+ * bit.
+ */
 
 import type { OpenedSum } from "../../../jobs/sumRounds.ts";
 import { nextClippingNorm } from "../../../learning/adaptiveClipping.ts";
@@ -15,7 +18,8 @@ import { appendsSums } from "../job/statisticsChoice.ts";
 import { optimizerOf } from "../job/trainingChoice.ts";
 import { allocationAfter } from "../plan/adaptiveNoise.ts";
 import { boundedWeightOf, weightedDivisor } from "../plan/boundedWeight.ts";
-import { noiseLevelOf, type TrainingPlan } from "../plan/plan.ts";
+import { noiseLevelOf } from "../plan/plan.ts";
+import type { TrainingPlan } from "../plan/trainingPlan.ts";
 import { LOSS_UNIT, MAX_STEPS, variateUnit } from "../plan/updateLayout.ts";
 import { clearChoiceOf, isScreened } from "../robustness/robustnessChoice.ts";
 import { withAppendedSum } from "./appendedSums.ts";
@@ -33,7 +37,7 @@ export function applyRelease(
 		readonly spec: ResolvedJobSpec;
 		readonly plan: TrainingPlan;
 		readonly state: GlobalState;
-		/** The next state is written over the state's own vectors where it can be. */
+		/** Whether the next state may overwrite the vectors of `state`. */
 		readonly inPlace?: boolean;
 	},
 ): { state: GlobalState; metrics: RoundMetrics; leftOut?: readonly number[] } {
@@ -47,7 +51,7 @@ export function applyRelease(
 	const units = unitsOf(spec, plan, phase, state, {
 		weights,
 		survivors,
-		// What a norm bound holds with the update, where sites weigh by records under one.
+		// The weight that was clipped together with the update, if the job weights by records under a norm bound.
 		bounded: plan.layout.update === 0 ? 0 : valueAt(estimate, plan.layout.update - 1),
 	});
 	const { shown } = input;
@@ -90,7 +94,7 @@ export function applyRelease(
 	};
 }
 
-/** What the sum says in real units; of compressed updates, and with correlated noise, all of it is needed at once. */
+/** Decodes the sum to real units. Compression and correlated noise need the whole vector in memory. */
 function releasedValues(
 	{ layout, encoding, correlation }: TrainingPlan,
 	state: GlobalState,
@@ -113,7 +117,7 @@ function publicDivisor({ privacy, training }: ResolvedJobSpec, survivors: number
 	return perRecord ? (training.expectedBatch ?? 1) : survivors;
 }
 
-/** What the sum of each common model's updates is multiplied by to be a mean. */
+/** Returns, for each global model, the factor that turns its sum of updates into a mean. */
 function unitsOf(
 	spec: ResolvedJobSpec,
 	{ whole }: TrainingPlan,
@@ -128,23 +132,23 @@ function unitsOf(
 		return [1 / weightedDivisor(sums.bounded, siteNormBound(spec, state), survivors)];
 	return Array.from({ length: whole.clusters }, (_, cluster) => {
 		if (privacy.mechanism !== "none" || isScreened(spec)) {
-			// How many sites chose a cluster would have to be noised and charged: each is taken to have an equal part.
+			// Cluster sizes would have to be noised and charged, so they are assumed to be equal.
 			const parted = phase === "parting" || phase === "apart" ? whole.clusters : 1;
 			// Adaptive clipping sums gradients in units of the norm of their round.
 			return (clippingNorm / publicDivisor(spec, survivors)) * parted;
 		}
 		const weight = weights[cluster]!;
-		// Nobody had records, or nobody chose this model: the sum is zero as well.
+		// No participant had records or chose this model, so the sum is zero too.
 		if (weight <= 0) return 1;
 		const mean = aggregation.updateNormBound / weight;
-		// FedNova: updates by step are moved along by the sites' mean number of steps.
+		// FedNova multiplies the per-step update by the participants' mean number of steps.
 		return whole.steps === undefined ? mean : mean * ((weights[whole.steps]! / weight) * MAX_STEPS);
 	});
 }
 
-/** Every common model's mean update; what lies behind them in the update is left out. */
+/** Returns each global model's mean update, without the coordinates that follow them. */
 function meansOf({ whole, compression }: TrainingPlan, estimate: Values, units: readonly number[]): Values {
-	// Compressed updates are of one common model.
+	// Compressed jobs have one global model.
 	const { shared, clusters } =
 		compression === undefined ? whole : { shared: compression.values, clusters: 1 };
 	return {
@@ -156,7 +160,7 @@ function meansOf({ whole, compression }: TrainingPlan, estimate: Values, units: 
 	};
 }
 
-/** The common models moved against their mean gradients, or in the round for it their measured losses. */
+/** Steps the global models against their mean gradients or, in the `measured` phase, records their losses. */
 function stateAfter(
 	spec: ResolvedJobSpec,
 	plan: TrainingPlan,
@@ -179,7 +183,7 @@ function stateAfter(
 	};
 }
 
-/** The means in the places of all common models' parameters. */
+/** Places the means in a gradient over all global models' parameters. */
 function gradientOf(
 	{ whole: { clusters }, shared }: TrainingPlan,
 	phase: ClusterPhase,
@@ -194,7 +198,7 @@ function gradientOf(
 	return valuesOf(gradient);
 }
 
-/** c + the sum of the sites' changes over all sites, those that are not in the sum having changed nothing. */
+/** Adds the summed changes to c, divided by all participants. Those outside the sum changed nothing. */
 function controlVariateAfter(
 	{ training }: ResolvedJobSpec,
 	{ whole: layout, participants }: TrainingPlan,

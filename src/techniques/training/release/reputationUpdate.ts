@@ -1,7 +1,6 @@
 /**
- * Reputation as a job's robustness: what the common state keeps for it (a score and a standing of each participant,
- * and the aggregate of the last round), and what a round's inputs are judged by. Public arithmetic, the same bits at
- * every node.
+ * The `reputation` mode: its part of the global state (each participant's score and standing, and the last
+ * aggregate) and its rules for input validation. The arithmetic is public and bit-identical at every node.
  */
 
 import { AlthingError } from "../../../../crypto/error.ts";
@@ -14,14 +13,14 @@ import type { GlobalState } from "./globalState.ts";
 type Reputation = Extract<RobustnessChoice, { mode: "reputation" }>;
 type Kept = Pick<GlobalState, "reputations" | "standings" | "lastAggregate">;
 
-/** Length of the public direction that inputs are projected on, as the screening has it. */
+/** The norm of the public direction that input validation projects on. */
 const DIRECTION_LENGTH = 32;
 
 function reputationOf({ robustness }: Pick<ResolvedJobSpec, "robustness">): Reputation | undefined {
 	return robustness?.mode === "reputation" ? robustness : undefined;
 }
 
-/** What a round's inputs are judged by, beside their norm. */
+/** Returns the reputation rules for a round's input validation. */
 export function reputationRules(
 	{ attackers }: Reputation,
 	{ reputations, standings, lastAggregate }: Kept,
@@ -42,11 +41,10 @@ export function reputationRules(
 }
 
 /**
- * What the state keeps after a round.
- * @param mean gives that of the survivors' updates
- * @param alignments one for each participant of the job; undefined for who was not seen, and in a round
- *   without a direction yet
- * @param round of the job, from 0
+ * Returns the reputation state after a round.
+ * @param mean computes the mean of the survivors' updates
+ * @param alignments one per participant; undefined for absent participants and before there is a direction
+ * @param round from 0
  */
 export function reputationAfter(
 	spec: Pick<ResolvedJobSpec, "robustness">,
@@ -59,7 +57,7 @@ export function reputationAfter(
 	if (alignments === undefined)
 		throw new AlthingError(
 			"training.bad_state",
-			"a round of a job with reputation came without what its screening found",
+			"A round of a reputation job lacks the results of input validation.",
 		);
 	const scores = nextReputations(reputations ?? new Float64Array(alignments.length), alignments);
 	const seen = alignments.map((one) => one !== undefined);

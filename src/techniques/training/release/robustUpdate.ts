@@ -1,7 +1,7 @@
 /**
- * What robustness makes of a site's update before it is encoded, and the public bound that it is held to:
- * momentum of the site's own, equal weights (a claimed number of records would be a lever), and with
- * `norm_bound` and `reputation` an L2 bound that follows what the last round's updates were (runningBound.ts), by certificate.
+ * Prepares an update for robust aggregation: client momentum, equal weights (a claimed record count could be
+ * inflated), and clipping to the public L2 bound. With `norm_bound` and `reputation`, the bound follows the
+ * certified norms of the previous round (runningBound.ts).
  */
 
 import { forEachBlock, mapped, normOf, scaled, type Values, valuesOf } from "../../../privacy/values.ts";
@@ -16,7 +16,7 @@ import { reputationRules } from "./reputationUpdate.ts";
 
 type Choice = Pick<ResolvedJobSpec, "robustness" | "aggregation" | "privacy">;
 
-/** L2 norm that a site's vector has at most in the round that starts from a state, before it is encoded. */
+/** Returns the L2 bound on an update before encoding, for the round that starts from a state. */
 export function siteNormBound(
 	{ aggregation }: Pick<Choice, "aggregation">,
 	{ normBound = aggregation.updateNormBound }: Pick<GlobalState, "normBound">,
@@ -41,7 +41,10 @@ export function normBoundAfter(
 	return { normBound: nextNormBound(lengths, normBound, spec.aggregation.updateNormBound) };
 }
 
-/** What the inputs of a round are screened by: the norm of an honest vector at most, in integer units. */
+/**
+ * Returns the input validation rules of a round. `normBound` is the largest norm of an honest vector, in
+ * integer units.
+ */
 export function screeningRules(
 	spec: Choice & Pick<ResolvedJobSpec, "training">,
 	plan: TrainingPlan,
@@ -58,7 +61,8 @@ export function screeningRules(
 	if (spec.privacy.mechanism === "distributed_gaussian")
 		return { coordinates: update, hidesLengths: true, normBound: sharedNoiseBound(spec, plan) };
 	const bound = siteNormBound(spec, state);
-	// Rounding moves each coordinate by half a unit at most, at random by one; the margin covers floating point.
+	// Rounding moves a coordinate by at most half a unit, and stochastic rounding by one. The margin covers
+	// floating-point error.
 	const rounding = Math.sqrt(update) / (plan.compression === undefined ? 2 : 1);
 	return {
 		coordinates: update,
@@ -69,8 +73,8 @@ export function screeningRules(
 }
 
 /**
- * m <- decay m + (1 - decay) u, and behind it the sum of the weights in it, 1 - decay^t after t rounds: divided by
- * that it is an average from the first round on, as Adam corrects its moments (Kingma and Ba 2015).
+ * Computes m <- decay m + (1 - decay) u, followed by the total weight 1 - decay^t after t rounds. Dividing by
+ * it corrects the initial bias, as in Adam (Kingma and Ba 2015).
  */
 function averaged(update: Values, momentum: Float32Array | undefined, decay: number): Float32Array {
 	const next = new Float32Array(update.length + 1);
@@ -88,17 +92,17 @@ function corrected(momentum: Float32Array): Values {
 }
 
 export interface RobustUpdate {
-	/** With a bounded weight behind it, where the job has one. */
+	/** Followed by the bounded weight, if the job has one. */
 	readonly update: Values;
 	readonly weight: number;
-	/** For the next round, if this vector comes into the sum; behind it the sum of its weights. */
+	/** The momentum for the next round if this vector is in the sum, followed by its total weight. */
 	readonly momentum?: Float32Array;
 }
 
 /**
- * A site's update as robustness has it sent.
- * @param sent the update as it was bounded, and the weight that the job would give it
- * @param momentum of the last round whose sum this site is in
+ * Applies the job's robustness mode to a participant's update.
+ * @param sent the clipped update and its nominal weight
+ * @param momentum from the last round whose sum included this participant
  */
 export function robustUpdate(
 	spec: Choice,

@@ -15,7 +15,7 @@ export function roundCompression(
 	if (state !== undefined) return new RoundCompression(plan, state, round);
 	throw new AlthingError(
 		"training.bad_state",
-		"the state of a job with compression does not say what it is drawn from; fetch it again from a peer",
+		"The state of this job lacks its compression seed. Fetch it again from a peer.",
 	);
 }
 
@@ -43,14 +43,17 @@ export class RoundCompression {
 		return this.#coordinates === undefined ? update : gatherCoordinates(update, this.#coordinates);
 	}
 
-	/** What is not sent: the update with zeros at the coordinates that are. */
+	/** Returns the remainder: the update with zeros at the coordinates that are sent. */
 	unsent(update: Float64Array): Float32Array {
 		const rest = Float32Array.from(update);
 		for (const coordinate of this.#coordinates ?? rest.keys()) rest[coordinate] = 0;
 		return rest;
 	}
 
-	/** In place, the last step before values are rounded; whatever else is sent with them is rotated along. */
+	/**
+	 * Rotates the values in place, as the last step before rounding. Anything appended to the update is rotated
+	 * too.
+	 */
 	spread(values: Float64Array): void {
 		if (this.#plan.rotated) rotate(values, this.#rotationSeed);
 	}

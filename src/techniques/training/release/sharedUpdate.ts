@@ -1,4 +1,7 @@
-/** What a site shares of its update, and the public step from what was opened to the round's mean. */
+/**
+ * Converts an update to the inputs of a robust rule under MPC, and the opened outputs to the round's
+ * aggregate.
+ */
 import { float32FromBytes } from "../../../learning/littleEndian.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import type { SharedRounds } from "../plan/sharedRounds.ts";
@@ -8,7 +11,10 @@ import { SHARED_RULES } from "../robustness/shares/allRules.ts";
 import { FIGURES } from "../robustness/shares/figures.ts";
 import type { LocalVectors, Opened, SharedShape } from "../robustness/shares/sharedRule.ts";
 
-/** What a site shares in the next computation of a round. @param sent what it contributes to the round */
+/**
+ * Returns a participant's inputs to the round's next computation.
+ * @param sent its contribution to the round
+ */
 export function sharedInputs(
 	spec: ResolvedJobSpec,
 	{ rule, shape }: SharedRounds,
@@ -25,7 +31,7 @@ export function sharedInputs(
 }
 
 export interface SharedResult {
-	/** Of the figures, modulo 2^32. */
+	/** The sum of the metrics, modulo 2^32. */
 	readonly sum: Uint32Array;
 	/** The robust mean of the updates. */
 	readonly aggregate: Float64Array;
@@ -46,7 +52,7 @@ export function sharedResult(
 	};
 }
 
-/** For the next common state. */
+/** Returns the fields for the next global state. */
 export function keptOfShared(
 	spec: ResolvedJobSpec,
 	aggregate: Float64Array | undefined,
@@ -56,12 +62,12 @@ export function keptOfShared(
 		: {};
 }
 
-/** Values of ten bits are spread over so many times the largest of the last mean. */
+/** The 10-bit values span this multiple of the last aggregate's largest coordinate. */
 const SPREAD = 8;
 
 /**
- * The largest number that is shared; others are cut to it. A trimmed mean has few bits for each, which follow the last
- * one: what is cut is far from all others, or the range grows.
+ * Returns the value that inputs are clamped to. The trimmed mean has few bits per value, so its range follows
+ * the last aggregate: either a clamped value is an outlier, or the range grows.
  */
 function largestShared(
 	{ aggregation, robustness }: Pick<ResolvedJobSpec, "aggregation" | "robustness">,

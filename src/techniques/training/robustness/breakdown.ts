@@ -1,9 +1,9 @@
-/** How many attackers each rule stands among how many vectors. */
+/** The breakdown point of each robust rule: how many vectors it needs to tolerate f attackers. */
 import { AlthingError } from "../../../../crypto/error.ts";
 
 /** Least number of vectors for f attackers, with its source. */
 const MIN_VECTORS = {
-	/** Yin et al. 2018: a majority of every coordinate is honest. */
+	/** Yin et al. 2018: an honest majority in every coordinate. */
 	coordinate_median: (f: number) => 2 * f + 1,
 	/** Yin et al. 2018: f are cut at each end, and something is left. */
 	trimmed_mean: (f: number) => 2 * f + 1,
@@ -14,12 +14,12 @@ const MIN_VECTORS = {
 	bulyan: (f: number) => 4 * f + 3,
 	/** Pillutla et al. 2022: breaks down at one half. */
 	geometric_median: (f: number) => 2 * f + 1,
-	/** Karimireddy et al. 2021: by default the radius is a median, which a majority must be honest for. */
+	/** Karimireddy et al. 2021: the default radius is a median, which needs an honest majority. */
 	centered_clipping: (f: number) => 2 * f + 1,
 	norm_clipping: (f: number) => 2 * f + 1,
 	/** Shejwalkar, Houmansadr 2021: two passes that drop 3 f / 4 each, and a majority is left. */
 	spectral: (f: number) => 3 * f + 2,
-	/** Cao et al. 2021: the root data judge each vector by itself. */
+	/** Cao et al. 2021: the root dataset scores each vector separately. */
 	trust_score: () => 1,
 	/** Allouah et al. 2023: most of every vector's n - f nearest are honest. */
 	nearest_neighbours: (f: number) => 2 * f + 1,
@@ -37,14 +37,14 @@ export function requireBreakdown(rule: BoundedRule, vectors: number, attackers: 
 	if (!Number.isSafeInteger(attackers) || attackers < 0) {
 		throw new AlthingError(
 			"robustness.bad_argument",
-			`The number of attackers is a whole number from 0, not ${attackers}.`,
+			`The number of attackers must be an integer of at least 0, not ${attackers}.`,
 		);
 	}
 	const least = leastVectors(rule, attackers);
 	if (vectors >= least) return;
 	throw new AlthingError(
 		"robustness.too_many_attackers",
-		`${rule} stands ${attackers} attackers among ${least} vectors or more, and there are ${vectors}: more participants, fewer robustness.attackers, or another rule.`,
+		`${rule} needs at least ${least} updates to tolerate ${attackers} attackers, but there are ${vectors}. Add participants, lower robustness.attackers, or use another rule.`,
 		{ rule, vectors, attackers, least },
 	);
 }

@@ -1,4 +1,7 @@
-/** Rules that bound how far one vector can pull: norm clipping, and centred clipping (Karimireddy, He, Jaggi 2021). */
+/**
+ * Rules that bound each vector's influence: norm clipping and centered clipping (Karimireddy, He and Jaggi
+ * 2021).
+ */
 import { AlthingError } from "../../../../crypto/error.ts";
 import { requireBreakdown } from "./breakdown.ts";
 import { medianOf, requireVectors, squaredDistance, type Vectors } from "./vectors.ts";
@@ -40,7 +43,7 @@ export function centeredClipping(
 
 function clippedMean(vectors: Vectors, center: Float64Array, radius: number | undefined): Float64Array {
 	if (radius !== undefined && !(radius > 0 && radius < Number.POSITIVE_INFINITY)) {
-		throw new AlthingError("robustness.bad_argument", `A clipping radius is positive, not ${radius}.`);
+		throw new AlthingError("robustness.bad_argument", `The clipping radius must be positive, not ${radius}.`);
 	}
 	const distances = vectors.map((vector) => Math.sqrt(squaredDistance(vector, center)));
 	const bound = radius ?? medianOf(distances);

@@ -1,4 +1,4 @@
-/** Rules that look at each coordinate by itself (Yin et al. 2018). O(d n log n). */
+/** Coordinate-wise rules (Yin et al. 2018). O(d n log n). */
 import { requireBreakdown } from "./breakdown.ts";
 import { requireVectors, type Vectors } from "./vectors.ts";
 
@@ -58,7 +58,7 @@ function byCoordinate(vectors: Vectors, rule: (sorted: Float64Array) => number):
 	return result;
 }
 
-/** For a few dozen values faster than a call of the engine's sort for each coordinate. */
+/** For a few dozen values, this is faster than calling the built-in sort for each coordinate. */
 function insertionSort(values: Float64Array): void {
 	for (let i = 1; i < values.length; i++) {
 		const value = values[i]!;

@@ -1,39 +1,38 @@
 /**
- * Reputation by direction: who has been pulling against, or running ahead of, what the federation
- * certified, for many rounds. Of each participant it needs one number a round, the inner product of its
- * bounded update with the last certified aggregate, and no pair of participants is compared. So it fits
- * secure aggregation at any size: one public projection of each input, besides the norm's.
+ * Reputation by direction. It tracks who persistently pulls against, or runs ahead of, the certified
+ * aggregate. It needs one number per participant and round: the inner product of the bounded update with the
+ * last aggregate. No pairs are compared, so it fits secure aggregation at the cost of one more public
+ * projection.
  *
- * Attackers that push against the aggregate (sign flip, inner-product manipulation) get low scores. Those
- * that push elsewhere together bend the aggregate towards themselves in time, and get high ones. What
- * keeps a middling score for long harms little, being bounded and neither for nor against.
+ * Attackers that push against the aggregate (sign flipping, inner-product manipulation) get low scores.
+ * Colluders that push in another direction bend the aggregate toward themselves and get high scores. An
+ * update with a middling score does little harm, because it is bounded and neutral.
  *
- * A score alone forgets: when training has converged everybody's is near zero, and attackers found long before
- * are back. And who is left out pulls against an aggregate without it, comes back, and bends it again: the two
- * sides cancel in its score. So a standing remembers over about fifty rounds how far a score has been out, on
- * either side. It is kept from when scores have settled: before that the aggregate may be the attackers', and
- * whom they make look bad would not get in again.
+ * A score alone forgets. After convergence all scores are near zero and old attackers return, and an attacker
+ * that alternates between being excluded and included cancels its own score. A standing therefore averages
+ * the score's absolute deviation over about fifty rounds. Standings start only after scores have settled,
+ * because attackers may control the early aggregate and could get honest participants excluded for good.
  */
 import { AlthingError } from "../../../../crypto/error.ts";
 import { ascending, dot, medianOf, norm } from "./vectors.ts";
 
 /** Weight of the past: an average over about ten rounds. */
 const DECAY = 0.9;
-/** Farther than so many median absolute deviations from the median is an outlier. */
+/** A score is an outlier beyond this many median absolute deviations from the median. */
 const DEVIATIONS = 4;
-/** Rounds after which little is left in a score of what it began with, 0.9^20. */
+/** After this many rounds, the initial score has a weight of only 0.9^20. */
 const SETTLED_AFTER_ROUNDS = 20;
 /** Weight of the past in a standing: an average over about fifty rounds. */
 const STANDING_DECAY = 0.98;
 /** No round counts for more deviations than that. */
 const MAX_DEVIATIONS = 10;
-/** A standing above so many times the median one is an outlier's. */
+/** A standing is an outlier above this multiple of the median standing. */
 const STANDINGS = 3;
 
-/** By participant, in a fixed order; each in [-1, 1], 0 at first. */
+/** Each participant's score, in a fixed order. Scores are in [-1, 1] and start at 0. */
 export type Reputations = Float64Array;
 
-/** By participant, in the same order; each in [0, 10], 0 at first: how many deviations its score has been out. */
+/** Each participant's average deviation, in the same order. Standings are in [0, 10] and start at 0. */
 export type Standings = Float64Array;
 
 /**
@@ -46,9 +45,9 @@ export function alignment(update: Float64Array, aggregate: Float64Array, bound: 
 }
 
 /**
- * The scores after a round: r <- 0.9 r + 0.1 a for those who were seen.
- * @param alignments one for each participant, undefined for who sent nothing; clamped to [-1, 1]
- * @throws AlthingError `robustness.bad_argument` for another number of participants or what is no number
+ * Returns the scores after a round: r <- 0.9 r + 0.1 a for each participant that contributed.
+ * @param alignments one per participant, undefined if it sent nothing; clamped to [-1, 1]
+ * @throws AlthingError `robustness.bad_argument` for a wrong length or NaN
  */
 export function nextReputations(
 	reputations: Reputations,
@@ -57,7 +56,7 @@ export function nextReputations(
 	if (alignments.length !== reputations.length || alignments.some((one) => Number.isNaN(one))) {
 		throw new AlthingError(
 			"robustness.bad_argument",
-			`There are ${reputations.length} reputations, and not as many alignments that are numbers.`,
+			`There are ${reputations.length} reputations, so that many numeric alignments are required.`,
 		);
 	}
 	return reputations.map((score, i) => {
@@ -67,10 +66,10 @@ export function nextReputations(
 }
 
 /**
- * Who is left out, at most f: the farthest from the median score, on either side, beyond four median absolute
- * deviations; and in the places that are left those of the largest standings, above three times the median one.
- * @param attackers f, below half of the participants
- * @param standings before the round; of nobody where there are none yet
+ * Returns at most f participants to exclude. First come the scores beyond four median absolute deviations,
+ * farthest first. The remaining places go to the largest standings above three times the median.
+ * @param attackers f, less than half of the participants
+ * @param standings before the round; zeros by default
  * @returns sorted indices
  * @throws AlthingError `robustness.too_many_attackers`
  */
@@ -82,7 +81,7 @@ export function excludedByReputation(
 	if (!(2 * attackers < reputations.length)) {
 		throw new AlthingError(
 			"robustness.too_many_attackers",
-			`Medians of ${reputations.length} scores do not stand ${attackers} attackers: fewer robustness.attackers, or more participants.`,
+			`The median of ${reputations.length} scores does not tolerate ${attackers} attackers. Lower robustness.attackers or add participants.`,
 			{ vectors: reputations.length, attackers },
 		);
 	}
@@ -92,13 +91,14 @@ export function excludedByReputation(
 }
 
 /**
- * The standings after a round: s <- 0.98 s + 0.02 z for those who were seen, z being how many median absolute
- * deviations the score is from the median, of those who were seen, and 10 at most. None in the first 20 rounds.
+ * Returns the standings after a round: s <- 0.98 s + 0.02 z for each participant that contributed. z is the
+ * score's distance from the contributors' median in median absolute deviations, at most 10. Undefined in the
+ * first 20 rounds.
  * @param standings undefined before the first
  * @param reputations after the round
- * @param seen who counts, one for each participant; the others' standings stay
- * @param round of the job, from 0
- * @throws AlthingError `robustness.bad_argument` for numbers of participants that differ
+ * @param seen whether each participant contributed
+ * @param round from 0
+ * @throws AlthingError `robustness.bad_argument` if the lengths differ
  */
 export function nextStandings(
 	standings: Standings | undefined,
@@ -131,7 +131,7 @@ function distancesFromMedian(values: Float64Array): Float64Array {
 	return values.map((value) => Math.abs(value - middle));
 }
 
-/** Indices of what is above so many times the median, the largest first. */
+/** Returns the indices of the values above `times` the median, largest first. */
 function largestAbove(values: Float64Array, times: number): number[] {
 	const limit = times * medianOf(values);
 	return ascending(values)

@@ -1,4 +1,7 @@
-/** The point of least total distance to the vectors (Pillutla, Kakade, Harchaoui 2022, RFA). */
+/**
+ * The geometric median: the point with the least total distance to the vectors (RFA: Pillutla, Kakade and
+ * Harchaoui 2022).
+ */
 import { requireBreakdown } from "./breakdown.ts";
 import { type PairMatrix, squaredDistances } from "./gram.ts";
 import { addScaled, medianOf, requireVectors, type Vectors } from "./vectors.ts";

@@ -1,4 +1,4 @@
-/** Inner products and distances of all pairs: all that selection rules need to know of vectors. */
+/** Pairwise inner products and distances, which are all that the selection rules need. */
 import { AlthingError } from "../../../../crypto/error.ts";
 import { dot, squaredDistance, type Vectors } from "./vectors.ts";
 
@@ -36,7 +36,7 @@ export function requirePairMatrix({ size, values }: PairMatrix): void {
 	if (sound) return;
 	throw new AlthingError(
 		"robustness.bad_vectors",
-		`The inner products are no symmetric matrix of ${size} x ${size} finite numbers.`,
+		`The inner products must be a symmetric ${size} x ${size} matrix of finite numbers.`,
 		{ size },
 	);
 }

@@ -4,7 +4,7 @@ import { meanAroundMedian } from "./coordinates.ts";
 import { type PairMatrix, squaredDistances, submatrix } from "./gram.ts";
 import { ascending, mean, requireVectors, type Vectors } from "./vectors.ts";
 
-/** Of every vector the sum of its squared distances to its n - f - 2 nearest others. */
+/** Returns each vector's sum of squared distances to its n - f - 2 nearest neighbors. */
 function krumScores({ size, values }: PairMatrix, attackers: number): Float64Array {
 	const nearest = Math.max(1, size - attackers - 2);
 	const scores = new Float64Array(size);

@@ -1,4 +1,4 @@
-/** Steps before a rule that make honest vectors alike where their data are not. */
+/** Preprocessing that makes honest updates more alike on non-IID data, before a robust rule is applied. */
 
 import { AlthingError } from "../../../../crypto/error.ts";
 import { publicPermutation } from "../../../../crypto/masking/publicPermutation.ts";
@@ -37,7 +37,10 @@ export function mixBuckets(
 ): { readonly means: Float64Array[]; readonly buckets: readonly (readonly number[])[] } {
 	requireVectors(vectors);
 	if (!Number.isSafeInteger(bucketSize) || bucketSize < 1) {
-		throw new AlthingError("robustness.bad_argument", `A bucket has 1 vector or more, not ${bucketSize}.`);
+		throw new AlthingError(
+			"robustness.bad_argument",
+			`A bucket must have at least 1 vector, not ${bucketSize}.`,
+		);
 	}
 	const order = publicPermutation(vectors.length, seed);
 	const buckets: number[][] = [];

@@ -17,21 +17,21 @@ export type RuleChoice = Pick<ClearChoice, "rule" | "attackers" | "mixing" | "bu
 export interface RuleInput {
 	/** One for each participant, in the order of their ids. */
 	readonly vectors: Vectors;
-	/** 32 bytes that nobody could choose when the vectors were made: the buckets' order. */
+	/** 32 bytes that were unpredictable when the vectors were made. They determine the buckets. */
 	readonly seed: Uint8Array;
 	/** Centred clipping starts here: the aggregate of the last round, zeros in the first. */
 	readonly reference: Float64Array;
-	/** Trust score: the update that the root data give. */
+	/** For `trust_score`, the update from the root dataset. */
 	readonly root?: Float64Array | undefined;
 }
 
 export interface RobustAggregate {
 	readonly aggregate: Float64Array;
-	/** Sorted indices of the vectors that count for nothing in it. */
+	/** The sorted indices of the vectors that were excluded. */
 	readonly excluded: readonly number[];
 }
 
-/** Vectors in a bucket where the job does not say. */
+/** The bucket size for a job that states none. */
 const DEFAULT_BUCKET_SIZE = 2;
 
 /**
@@ -44,7 +44,7 @@ export function robustAggregate(choice: RuleChoice, input: RuleInput): RobustAgg
 			return applyRule(choice, input);
 		case "nearest_neighbours": {
 			const mixed = mixNearestNeighbours(input.vectors, choice.attackers);
-			// What is left out is a mixture, not a participant.
+			// The rule excludes mixtures, not participants.
 			return { aggregate: applyRule(choice, { ...input, vectors: mixed }).aggregate, excluded: [] };
 		}
 		case "bucketing": {
@@ -57,7 +57,7 @@ export function robustAggregate(choice: RuleChoice, input: RuleInput): RobustAgg
 }
 
 /**
- * That the rule stands so many attackers among so few vectors, after mixing.
+ * Checks that the rule tolerates its attackers among this many vectors, after mixing.
  * @throws AlthingError `robustness.too_many_attackers`
  */
 export function requireChoiceFits(choice: RuleChoice, vectors: number): void {

@@ -8,33 +8,39 @@ const attackers = z
 	.int()
 	.min(1)
 	.max(31)
-	.describe("f: how many participants may send wrong updates; every rule states how many it stands");
+	.describe(
+		"f, the number of Byzantine participants to tolerate. With `reputation`, it is the most that are excluded per round and must be less than half; leave room for honest outliers, and make sure that the charter's `minimumSurvivorFraction` allows it.",
+	);
 const clientMomentum = z
 	.number()
 	.min(0)
 	.lt(1)
 	.default(0.9)
 	.describe(
-		"momentum that each site keeps of its own updates before it sends them: honest sites then differ less",
+		"The momentum that each participant applies to its updates before sending them, which makes honest updates more alike. It costs a few points of accuracy in jobs of up to 30 rounds. Without it, ALIE and min-max attacks cost 10 to 25 points.",
 	);
 
 const noneSchema = z.strictObject({
 	mode: z
 		.literal("none")
-		.describe("the plain mean, by numbers of records where nothing is private: one participant can ruin it"),
+		.describe(
+			"The plain mean, weighted by record count in jobs without privacy. One participant can ruin it.",
+		),
 });
 
 const normBoundSchema = z.strictObject({
 	mode: z
 		.literal("norm_bound")
-		.describe("secure aggregation; every update is held to a public L2 bound, then the mean"),
+		.describe(
+			"Secure aggregation of updates that are validated against a public L2 bound. With `distributed_gaussian`, it sends 50% more bytes and uses 1e-13 of delta per round.",
+		),
 	largestWeight: z
 		.int()
 		.min(2)
 		.max(100_000)
 		.optional()
 		.describe(
-			"without privacy: records up to which a site weighs more the more it has, no more than a few times the mean; without the key all weigh alike",
+			"Without privacy, the record count up to which a participant's weight grows. Steps shrink if it exceeds eight times the mean record count. Weights are equal by default.",
 		),
 	clientMomentum,
 });
@@ -58,13 +64,13 @@ const reputationSchema = z.strictObject({
 	mode: z
 		.literal("reputation")
 		.describe(
-			"norm_bound, and who has pulled against the common model, or ahead of it, for rounds is left out of the mean",
+			"Like `norm_bound`, and also excludes participants whose updates persistently oppose or overshoot the aggregate. The retired mode `strict` is mapped to it, or to `norm_bound` for a model with fewer than 408 shared parameters and no privacy.",
 		),
 	attackers,
 	clientMomentum,
 });
 
-/** Rules that are computed on shares. */
+/** The rules that are available under MPC. */
 const SHARED_RULE_NAMES = ["coordinate_median", "trimmed_mean", "multi_krum"] as const;
 export type SharedRuleName = (typeof SHARED_RULE_NAMES)[number];
 
@@ -72,14 +78,14 @@ const secretSharingSchema = z.strictObject({
 	mode: z
 		.literal("secret_sharing")
 		.describe(
-			"updates are shared among all participants, who apply a robust rule on shares: seen is what comes of it, and no update, distance or score",
+			"Computes a robust rule under MPC. The result is revealed, but no update, distance or score. The retired mode `bucketed` is mapped to it with the same rule, except that `geometric_median` is refused.",
 		),
 	rule: z.enum(SHARED_RULE_NAMES),
 	attackers,
 	clientMomentum,
 });
 
-/** Rules over the vectors themselves. */
+/** The rules that are available under plaintext aggregation. */
 export const CLEAR_RULES = [
 	"coordinate_median",
 	"trimmed_mean",
@@ -99,27 +105,29 @@ const clearSchema = z.strictObject({
 		// Signed jobs and their hashes have the value `clear`.
 		.transform(() => "clear" as const)
 		.describe(
-			"no secure aggregation: every participant sees every vector; for privacy.mechanism none or site_gaussian",
+			"Robust aggregation without secure aggregation: every participant sees every update. Requires `privacy.mechanism` `none` or `site_gaussian`. `clear` is an alias, and is the value that signed jobs show.",
 		),
 	rule: z.enum(CLEAR_RULES),
 	attackers,
 	mixing: z
 		.enum(["none", "nearest_neighbours", "bucketing"])
 		.default("none")
-		.describe("before the rule: average each vector with its n - f nearest, or random buckets of bucketSize"),
+		.describe(
+			"Preprocessing that helps on non-IID data. `nearest_neighbours` averages each update with its n - f nearest, and `bucketing` averages random buckets of `bucketSize`.",
+		),
 	bucketSize: z
 		.int()
 		.min(2)
 		.max(16)
 		.optional()
-		.describe("mixing bucketing: vectors in a bucket; 2 by default"),
+		.describe("With `mixing: bucketing`, the number of updates per bucket; 2 by default."),
 	radius: z
 		.number()
 		.positive()
 		.max(1e6)
 		.optional()
 		.describe(
-			"centered_clipping and norm_clipping: L2 radius; by default the median of the vectors' distances or norms",
+			"The L2 radius of `centered_clipping` and `norm_clipping`. Defaults to the median of the updates' distances or norms.",
 		),
 	rootRecords: z
 		.array(
@@ -131,7 +139,9 @@ const clearSchema = z.strictObject({
 		.min(1)
 		.max(256)
 		.optional()
-		.describe("trust_score: the root data, a few public records as they are in the organizations' files"),
+		.describe(
+			"The root dataset of `trust_score`: a few public records, with values as in the organizations' files.",
+		),
 	clientMomentum,
 });
 
@@ -154,47 +164,48 @@ export type SharedChoice = z.infer<typeof secretSharingSchema>;
 /** Modes with input validation under secure aggregation. Stored `strict` jobs are planned and audited as such. */
 export const SCREENED_MODES: readonly RobustnessChoice["mode"][] = ["norm_bound", "reputation", "strict"];
 
-/** What a mode shows of the sites' vectors. */
+/** What a mode reveals about the updates. */
 const SHOWN: Readonly<Record<string, string>> = {
-	reputation: "17 numbers of",
+	reputation: "17 projections of",
 	strict: "distances between",
 };
 
-/** The first reason why a job cannot have this robustness, with the way out; undefined where there is none. */
+/** Returns the first conflict within `robustness` or with the privacy mechanism, and how to resolve it. */
 export function robustnessContradiction(
 	choice: RobustnessChoice,
 	{ mechanism }: { readonly mechanism: "none" | "site_gaussian" | "distributed_gaussian" },
 ): string | undefined {
 	if (choice.mode === "clear") {
 		if (mechanism === "distributed_gaussian")
-			return "robustness.mode clear shows each site's vector, which distributed_gaussian leaves nearly without noise; use privacy.mechanism site_gaussian";
+			return "robustness.mode plaintext (clear) reveals each update, which has almost no noise under distributed_gaussian. Use privacy.mechanism site_gaussian.";
 		const misplaced = misplacedKey(choice);
 		if (misplaced !== undefined) return misplaced;
 	}
 	if (choice.mode === "secret_sharing" && mechanism === "distributed_gaussian")
-		return "robustness.mode secret_sharing opens a median, or the mean of a choice, which one record can move by far more than its clipped gradient: no noise in shares covers that; use privacy.mechanism site_gaussian, where each update is private already";
+		return "robustness.mode secret_sharing reveals a median or selective mean, which one record can move by far more than distributed noise covers. Use privacy.mechanism site_gaussian, where each update is already private.";
 	if (choice.mode === "norm_bound" && choice.largestWeight !== undefined && mechanism !== "none")
-		return "robustness.largestWeight needs privacy.mechanism none: private updates weigh alike";
+		return "robustness.largestWeight needs privacy.mechanism none, because differentially private updates have equal weights.";
 	if (mechanism !== "distributed_gaussian") return undefined;
 	if (choice.mode === "norm_bound" && choice.clientMomentum > 0)
-		return "robustness.clientMomentum must be 0 with distributed_gaussian: it would send a record's gradient again in rounds that do not charge for it";
+		return "robustness.clientMomentum must be 0 with distributed_gaussian, because it would resend a record's gradient in rounds that do not charge for it.";
 	const shown = SHOWN[choice.mode];
 	if (shown !== undefined)
-		return `robustness.mode ${choice.mode} shows ${shown} the sites' vectors, which distributed_gaussian leaves nearly without noise; use norm_bound, which shows nothing, or privacy.mechanism site_gaussian`;
+		return `robustness.mode ${choice.mode} reveals ${shown} the updates, which have almost no noise under distributed_gaussian. Use norm_bound, which reveals nothing, or privacy.mechanism site_gaussian.`;
 	return undefined;
 }
 
 function misplacedKey({ rule, mixing, bucketSize, radius, rootRecords }: ClearChoice) {
 	if (mixing !== "bucketing" && bucketSize !== undefined)
-		return "robustness.bucketSize belongs to robustness.mixing bucketing";
+		return "robustness.bucketSize requires robustness.mixing bucketing.";
 	if (rule !== "centered_clipping" && rule !== "norm_clipping" && radius !== undefined)
-		return "robustness.radius belongs to robustness.rule centered_clipping or norm_clipping";
+		return "robustness.radius requires robustness.rule centered_clipping or norm_clipping.";
 	if (rule === "trust_score") {
 		if (rootRecords === undefined)
-			return "robustness.rule trust_score needs rootRecords: public records that say which way is right";
-		if (mixing !== "none") return "robustness.mixing would mix vectors before trust_score has judged them";
+			return "robustness.rule trust_score needs rootRecords, a few public records that define the trusted direction.";
+		if (mixing !== "none")
+			return "robustness.mixing cannot be combined with trust_score, which must score the original updates.";
 	} else if (rootRecords !== undefined) {
-		return "robustness.rootRecords belong to robustness.rule trust_score";
+		return "robustness.rootRecords requires robustness.rule trust_score.";
 	}
 	return undefined;
 }
@@ -204,17 +215,17 @@ interface WithRobustness {
 	readonly robustness?: RobustnessChoice | undefined;
 }
 
-/** Whether every site's vector is screened under secure aggregation. */
+/** Whether the job validates inputs under secure aggregation. */
 export function isScreened({ robustness }: WithRobustness): boolean {
 	return robustness !== undefined && SCREENED_MODES.includes(robustness.mode);
 }
 
-/** Whether no site counts for more than another: a claimed number of records would be a lever. */
+/** Whether claimed record counts are ignored, because an attacker could inflate them. */
 export function weighsAlike({ robustness }: WithRobustness): boolean {
 	return robustness !== undefined && robustness.mode !== "none";
 }
 
-/** A site's momentum of its own updates; 0 where the job keeps none. */
+/** Returns the job's client momentum; 0 if it has none. */
 export function clientMomentumOf({ robustness }: WithRobustness): number {
 	return robustness === undefined || robustness.mode === "none" ? 0 : robustness.clientMomentum;
 }

@@ -1,12 +1,11 @@
 /**
- * The bound of a round from the lengths of the last one's updates, as every node estimates them alike.
+ * The adaptive norm bound, which every node derives from the previous round's estimated norms.
  *
- * It has to find its way down from a first bound that nobody could know, while attackers send what is longest:
- * the median counts them, and a bound that stays too wide lets them drive honest updates up, which keeps it wide.
- * Two fifths is below the median of the honest even where a fifth are attackers of the greatest length, and high
- * enough that as many of the least length do not starve the honest (a third did, against small vectors that
- * point the other way). What is above it makes room for growth: where more than three fifths are cut, all that
- * are cut count as long as the bound.
+ * The bound must come down from an initial guess while attackers send the longest updates allowed. A median
+ * would count them, and a loose bound lets them drive honest norms up, which keeps it loose. The 40th
+ * percentile is below the honest median even if a fifth are attackers at the maximum norm. It is also high
+ * enough that a fifth at the minimum norm cannot starve honest updates, which the 33rd percentile is not. The
+ * bound can grow again: if more than three fifths are clipped, the percentile equals the bound.
  */
 import { ascending } from "./vectors.ts";
 
@@ -15,13 +14,14 @@ const QUANTILE = 0.4;
 const ROOM = 1.25;
 /** From round to round the bound changes by this factor at most. */
 const MAX_CHANGE = 1.5;
-/** It does not sink below this part of the largest: the grid is made for the latter. */
+/** The bound stays above this fraction of the maximum, which the grid is designed for. */
 const MIN_PART = 2 ** -10;
 
 /**
- * @param norms of the updates in the last sum, at least one
- * @param bound of the last round
- * @param largest bound there may be
+ * Returns the next round's bound.
+ * @param norms the norms of the updates in the last sum, at least one
+ * @param bound the last round's bound
+ * @param largest the maximum bound
  */
 export function nextNormBound(norms: readonly number[], bound: number, largest: number): number {
 	const order = ascending(Float64Array.from(norms));

@@ -1,6 +1,6 @@
 /**
- * Spectral selection (divide and conquer, Shejwalkar and Houmansadr 2021) from inner products alone:
- * those whose share of the direction in which the vectors differ most is largest are left out.
+ * Spectral selection from inner products (divide and conquer: Shejwalkar and Houmansadr 2021). It excludes
+ * the vectors with the largest projections on the top principal direction.
  */
 import { requireBreakdown } from "./breakdown.ts";
 import { type PairMatrix, requirePairMatrix, submatrix } from "./gram.ts";

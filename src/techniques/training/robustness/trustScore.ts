@@ -1,10 +1,10 @@
-/** Trust by a small root data set that everybody knows to be clean (Cao et al. 2021, FLTrust). */
+/** Trust scores from a small root dataset that is known to be clean (FLTrust: Cao et al. 2021). */
 import { dot, norm, requireVectors, type Vectors } from "./vectors.ts";
 
 /**
- * Every vector is scaled to the root update's length and counts by the cosine to it, not at all when
- * that is negative. Without any vector that is trusted the aggregate is zero.
- * @param root the update that the root data give
+ * Scales each vector to the root update's norm and weights it by their cosine similarity, or by 0 if that is
+ * negative. The aggregate is zero if no vector is trusted.
+ * @param root the update from the root dataset
  * @returns the aggregate, and each vector's trust in [0, 1]
  * @throws AlthingError `robustness.bad_vectors`
  */

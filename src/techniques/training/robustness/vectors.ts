@@ -19,7 +19,7 @@ export function requireVectors(vectors: Vectors): number {
 		if (vector.length !== length || !allFinite(vector)) {
 			throw new AlthingError(
 				"robustness.bad_vectors",
-				`Vector ${index} is not one of ${length} finite numbers as the first.`,
+				`Vector ${index} must have ${length} finite values, like the first.`,
 				{ index, length },
 			);
 		}

@@ -1,4 +1,4 @@
-/** How large the sums of a job are, and whether they are safe to open. */
+/** The number of contributors to a job's sums, and the minimum for a sum to be safe to reveal. */
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { SelectionChoice } from "../../../jobs/keys/selectionChoice.ts";
 
@@ -6,8 +6,8 @@ import type { SelectionChoice } from "../../../jobs/keys/selectionChoice.ts";
 const ROUNDING = 1e-9;
 
 /**
- * Contributions that a round of the job is for, of so many participants: what fractions of a cohort, like the
- * charter's least share of survivors, are fractions of.
+ * Returns the number of contributions that a round aims for. The charter's survivor fraction refers to this
+ * number.
  */
 export function contributorsOf(choice: SelectionChoice | undefined, participants: number): number {
 	if (choice === undefined) return participants;
@@ -28,25 +28,27 @@ export function invitedOf(choice: Sized): number {
 	return Math.ceil(sizeOf(choice) * (1 + choice.overselection) - ROUNDING);
 }
 
-/** Participants of a job that adds up under masks: of two, each would have the other's part. */
+/** The minimum number of participants in secure aggregation. With two, each would learn the other's input. */
 export const MIN_ADDING = 3;
 
-/** Honest vectors in a sum that is opened, whoever is corrupt, at least: the others would be told a single one. */
+/**
+ * The minimum number of honest vectors in a revealed sum. The corrupt participants would learn a single one.
+ */
 export const MIN_HONEST = 2;
 
 /**
- * Fewest survivors whose sum may be opened where f participants may be corrupt. All of those are assumed to be
- * among the survivors, and on every roster, which the coordinator picks: no luck of the draw is counted on, and
- * the beacon need not be perfect. So
- * - f + 2: of a sum with one honest part the others take their own off, and have it;
- * - 2 f: with fewer, the corrupt would hold enough shares to reconstruct everybody's secrets.
+ * Returns the fewest survivors whose sum may be revealed if f participants are corrupt. All f are assumed to
+ * be among the survivors and on every roster, which the coordinator picks, so the beacon need not be perfect.
+ * There are two bounds:
+ * - f + 2, because the corrupt could subtract their inputs from a sum with one honest input;
+ * - 2 f, because with fewer they would hold enough shares to reconstruct every secret.
  */
 export function leastSurvivors(corruption: number): number {
 	return Math.max(2 * corruption, corruption + MIN_HONEST);
 }
 
 /**
- * Refuses cohorts so small that the corrupt participants could be too many of one ({@link leastSurvivors}).
+ * Refuses a cohort that is smaller than {@link leastSurvivors}.
  * @throws AlthingError `job.cohort_too_small`
  */
 export function requireSafeCohort(cohort: {
@@ -59,21 +61,21 @@ export function requireSafeCohort(cohort: {
 	if (contributors < needed) {
 		throw new AlthingError(
 			"job.cohort_too_small",
-			`a round is for ${contributors} contributions, and sums are opened of ${needed} at least where ${corruption} of all may be corrupt, so that no site's part can be told from the others': ask for ${needed} or more (selection.size or strata, training.bufferSize), or have more participants`,
+			`A round has ${contributors} contributions, but a sum needs at least ${needed} to hide each one if ${corruption} members are corrupt. Either ask for ${needed} or more (selection.size or strata, training.bufferSize), or add participants.`,
 			{ ...cohort, needed },
 		);
 	}
 	if (minimumSurvivors > contributors) {
 		throw new AlthingError(
 			"job.cohort_too_small",
-			`a round is for ${contributors} contributions, but ${minimumSurvivors} have to survive; ask for more, or lower aggregation.minimumSurvivors`,
+			`A round has ${contributors} contributions, but ${minimumSurvivors} have to survive. Ask for more, or lower aggregation.minimumSurvivors.`,
 			{ ...cohort },
 		);
 	}
 	if (minimumSurvivors < needed) {
 		throw new AlthingError(
 			"job.cohort_too_small",
-			`sums of ${minimumSurvivors} participants are too small where ${corruption} of all may be corrupt, since all of those may be among them: at least ${needed} have to survive; set aggregation.minimumSurvivors to ${needed} or more, or leave it out`,
+			`Sums of ${minimumSurvivors} participants are too small if ${corruption} of them are corrupt, so at least ${needed} have to survive. Either set aggregation.minimumSurvivors to ${needed} or more, or remove it.`,
 			{ ...cohort, needed },
 		);
 	}

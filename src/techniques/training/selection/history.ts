@@ -1,11 +1,11 @@
 /**
- * What the certified rounds tell about each participant, for selections that go by the past. It is part of
- * every certified result of a job with a selection, so a node that was away selects like everybody else.
+ * Each participant's track record, for selection strategies that use the past. It is part of every certified
+ * result, so a node that was offline selects the same participants as the others.
  */
 import { z } from "zod";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 
-/** {@link ParticipantRecord.reliability} of somebody who survived every time. */
+/** The {@link ParticipantRecord.reliability} of a participant that always survived. */
 const FULL_RELIABILITY = 1024;
 /** Its weight on the past: an eighth of it is replaced each time. */
 const RELIABILITY_SHIFT = 3;
@@ -13,19 +13,19 @@ const RELIABILITY_SHIFT = 3;
 const rounds = z.int().min(0).max(1_000_000);
 
 export const participantRecordSchema = z.strictObject({
-	/** Released rounds to which it was asked to contribute. */
+	/** The number of released rounds for which it was selected. */
 	invited: rounds,
-	/** Of them, those whose sum it is in. */
+	/** The number of those rounds whose sum included it. */
 	survived: rounds,
 	/** The last round whose sum it is in; -1 before any. */
 	lastSurvived: z.int().min(-1).max(1_000_000),
-	/** Mean loss as it last reported it, 0 to 254 of the bound; absent before, and where nothing is reported. */
+	/** Its last reported mean loss, scaled to 0 to 254; absent if it has reported none. */
 	loss: z.int().min(0).max(254).optional(),
 	/** Exponential mean of surviving when asked, in 1/1024. */
 	reliability: z.int().min(0).max(FULL_RELIABILITY),
 });
 
-/** A report says nothing: the noise left no count of records. */
+/** The report of a participant whose noisy record count was too small to use. */
 export const NO_IDEA = 255;
 
 export type ParticipantRecord = z.infer<typeof participantRecordSchema>;
@@ -33,7 +33,7 @@ export type ParticipantRecord = z.infer<typeof participantRecordSchema>;
 /** In the order in which the job's participants joined it. */
 export type SelectionHistory = readonly ParticipantRecord[];
 
-/** Before the first round: nobody is known to be unreliable. */
+/** Returns the history before the first round, in which all participants count as reliable. */
 export function emptyHistory(participants: number): SelectionHistory {
 	return Array.from({ length: participants }, () => ({
 		invited: 0,
@@ -43,7 +43,10 @@ export function emptyHistory(participants: number): SelectionHistory {
 	}));
 }
 
-/** With records of those who joined since. @param participants how many there are by now */
+/**
+ * Extends the history with participants that have joined.
+ * @param participants the current number
+ */
 export function historyWithJoined(history: SelectionHistory, participants: number): SelectionHistory {
 	return [...history, ...emptyHistory(participants - history.length)];
 }

@@ -1,7 +1,6 @@
 /**
- * Randomness of a selection: a hash of the beacon, which nobody could choose or know before the round
- * before it was certified, so that everybody draws the same. Integers only: what is agreed on must not
- * depend on a processor's last bits.
+ * Public randomness for selection, derived from a beacon that was unpredictable until the previous round was
+ * certified. It uses only integers, so every node draws the same.
  */
 import { toHex } from "../../../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
@@ -32,7 +31,9 @@ export function shuffled(draw: PublicDraw, peers: readonly PeerId[]): PeerId[] {
 		.map(({ peer }) => peer);
 }
 
-/** Whether a participant's own coin, with this probability, falls for it; low tickets come first in {@link shuffled}. */
+/**
+ * Whether a participant is drawn with this probability. Drawn participants come first in {@link shuffled}.
+ */
 export function drawn(draw: PublicDraw, peer: PeerId, probability: number): boolean {
 	return wordAt(ticketOf(draw, peer), 0) < Math.floor(probability * WORDS);
 }

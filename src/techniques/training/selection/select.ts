@@ -1,10 +1,10 @@
 /**
- * Who is asked to contribute to an attempt of a round: a pure function of the job file, of what the
- * participants declared when they accepted, of the last certified beacon and of certified history. Every node
- * computes it for itself, so a coordinator has no say in it.
+ * Selects the contributors to an attempt at a round. This is a pure function of the job, the participants'
+ * declared characteristics, the last certified beacon and the certified history. Every node computes it, so
+ * the coordinator has no influence.
  *
- * Further attempts ask the same participants and more: a coordinator that lets attempts die gets a larger
- * set, never another one of its liking, and a selection of whom too many are away ends in everybody.
+ * Each further attempt selects a superset. A coordinator that lets attempts fail gets a larger set rather
+ * than a different one, and a selection with too many absentees grows to include all participants.
  */
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import type { Characteristics, SelectionChoice } from "../../../jobs/keys/selectionChoice.ts";
@@ -12,21 +12,21 @@ import { invitedOf } from "./cohort.ts";
 import type { SelectionHistory } from "./history.ts";
 import { drawn, type PublicDraw, shuffled, uniformIntegers } from "./publicDraw.ts";
 
-/** Of a participant that has reported none: it is tried. */
+/** The loss that is assumed before a participant's first report, so that it gets selected. */
 const MAX_LOSS = 254;
-/** What a round without a report adds to a participant's utility, and all of them at most. */
+/** The utility bonus for each round without a report, and its cap. */
 const BONUS_A_ROUND = 4;
 const MAX_BONUS = 128;
-/** A secure sum has at least three share holders. */
+/** Secure aggregation needs at least three shareholders. */
 const MIN_ASKED = 3;
-/** Least chance of a participant under `availability`, in 1/1024 of the best one's: who was away can come back. */
+/** The minimum weight under `availability`, out of 1024, so that an absent participant can return. */
 const MIN_RELIABILITY = 64;
 
 export interface SelectionRule {
 	readonly choice: SelectionChoice;
 	/** Declared by each participant when it accepted the job. */
 	readonly characteristics: ReadonlyMap<PeerId, Characteristics>;
-	/** Fewest contributions that a sum may be opened for: fewer are never asked. */
+	/** The fewest contributions whose sum may be revealed. At least this many are always selected. */
 	readonly minimumSurvivors: number;
 }
 
@@ -37,7 +37,7 @@ export interface SelectionRound extends PublicDraw {
 	readonly history: SelectionHistory;
 }
 
-/** Those asked to contribute, sorted. */
+/** Returns the selected participants, sorted. */
 export function selectParticipants(rule: SelectionRule, round: SelectionRound): PeerId[] {
 	const { choice, minimumSurvivors } = rule;
 	const { members, attempt } = round;
@@ -49,7 +49,7 @@ export function selectParticipants(rule: SelectionRule, round: SelectionRound): 
 	return firstOf(rule, round, wanted).sort();
 }
 
-/** The first of the strategy's order: longer beginnings contain the shorter ones. */
+/** Returns a prefix of the strategy's order, so larger selections contain smaller ones. */
 function firstOf(rule: SelectionRule, round: SelectionRound, wanted: number): PeerId[] {
 	const { choice } = rule;
 	const order = shuffled(round, round.members);
@@ -96,9 +96,9 @@ function declaredBy({ choice, characteristics }: SelectionRule, peer: PeerId): s
 }
 
 /**
- * Part of the selected by what they last reported, raised for every round since their last one (in place of
- * Oort's logarithmic bonus: integers), the rest uniformly among the others. Who lies about its loss is sure
- * of a place among the former and has no influence on the latter.
+ * Selects part of the participants by their last reported loss plus a bonus for each round since (an integer
+ * substitute for Oort's logarithmic bonus), and the rest uniformly. Lying about a loss secures a place in the
+ * first part but does not affect the second.
  */
 function byUtility(
 	round: SelectionRound,
@@ -113,7 +113,7 @@ function byUtility(
 			Math.min(MAX_BONUS, BONUS_A_ROUND * (lastSurvived < 0 ? round.round : round.round - lastSurvived)),
 	);
 	const ranked = [...order].sort((a, b) => utility(b) - utility(a));
-	// One after the other, so that a longer beginning contains the shorter ones.
+	// Choose one at a time, so that larger selections contain smaller ones.
 	const chosen = new Set<PeerId>();
 	let explored = 0;
 	while (chosen.size < wanted) {
@@ -125,7 +125,7 @@ function byUtility(
 	return [...chosen];
 }
 
-/** Without replacement, each next one with a chance in proportion to its weight among those left. */
+/** Samples without replacement, with probabilities proportional to the remaining weights. */
 function weightedDraw(
 	draw: PublicDraw,
 	members: readonly PeerId[],
@@ -148,8 +148,8 @@ function weightedDraw(
 }
 
 /**
- * Turns through the strata in proportion to their sizes, so that every beginning of the order has about the
- * shares asked for; whoever is in none comes last.
+ * Interleaves the strata in proportion to their sizes, so that every prefix has about the requested shares.
+ * Participants in no stratum come last.
  */
 function stratified(
 	rule: SelectionRule,

@@ -18,7 +18,7 @@ import { rdpOf } from "../../../../src/privacy/accounting/rdp.ts";
 import { adaptiveEpsilon } from "../../../../src/privacy/budget/statement.ts";
 import { planLocally } from "../../../../src/techniques/queries/local.ts";
 import { parseQuerySpec } from "../../../../src/techniques/queries/spec.ts";
-import type { TrainingPlan } from "../../../../src/techniques/training/plan/plan.ts";
+import type { TrainingPlan } from "../../../../src/techniques/training/plan/trainingPlan.ts";
 import { sampleSize } from "../../../sampleSize.ts";
 
 const description = datasetSchemaShape.parse({

@@ -12,7 +12,7 @@ import { type Blobs, openBlobs } from "../../../../node/store/blobs.ts";
 import { encodeWriteAhead } from "../../../../protocols/training/writeAhead.ts";
 import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
 import { parameterCount } from "../../../../src/learning/model.ts";
-import type { TrainingPlan } from "../../../../src/techniques/training/plan/plan.ts";
+import type { TrainingPlan } from "../../../../src/techniques/training/plan/trainingPlan.ts";
 import { planJob } from "../../../src/catalog/jobPlan.ts";
 import { digitsJob, WHO } from "../../../src/techniques/training/federation.ts";
 import { log } from "../jobsOptions.ts";

@@ -6,7 +6,7 @@ import type { WorkerTask } from "../../../../node/jobs/tasks/trainingTasks.ts";
 import type { ContributeTask } from "../../../../src/jobs/sumRounds.ts";
 import type { CorrelationHistory } from "../../../../src/privacy/correlatedNoise/encoder.ts";
 import { combine } from "../../../../src/privacy/correlatedNoise/encoder.ts";
-import type { TrainingPlan } from "../../../../src/techniques/training/plan/plan.ts";
+import type { TrainingPlan } from "../../../../src/techniques/training/plan/trainingPlan.ts";
 import { planJob } from "../../../src/catalog/jobPlan.ts";
 import { digitsJob, WHO } from "../../../src/techniques/training/federation.ts";
 

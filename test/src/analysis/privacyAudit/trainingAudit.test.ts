@@ -28,7 +28,8 @@ import {
 	resolveJobSpec,
 } from "../../../../src/techniques/training/job/jobSpec.ts";
 import type { LocalData } from "../../../../src/techniques/training/local/localData.ts";
-import { planTraining, type TrainingPlan } from "../../../../src/techniques/training/plan/plan.ts";
+import { planTraining } from "../../../../src/techniques/training/plan/plan.ts";
+import type { TrainingPlan } from "../../../../src/techniques/training/plan/trainingPlan.ts";
 import { seededRandomForTests } from "../../../../testnet/simulate/seededRandom.ts";
 import { CohortSimulation } from "../../../protocols/aggregation/cohortSimulation.ts";
 

@@ -8,7 +8,8 @@ import { checkJobSpec, type ResolvedJobSpec } from "../../../../src/techniques/t
 import { LocalTrainer } from "../../../../src/techniques/training/local/contribution.ts";
 import type { LocalData } from "../../../../src/techniques/training/local/localData.ts";
 import { trainingCharges } from "../../../../src/techniques/training/plan/charges.ts";
-import { planHash, planTraining, type TrainingPlan } from "../../../../src/techniques/training/plan/plan.ts";
+import { planHash, planTraining } from "../../../../src/techniques/training/plan/plan.ts";
+import type { TrainingPlan } from "../../../../src/techniques/training/plan/trainingPlan.ts";
 import {
 	decodeGlobalState,
 	encodeGlobalState,

@@ -20,7 +20,8 @@ import {
 } from "../../../../src/techniques/training/local/contribution.ts";
 import type { LocalData } from "../../../../src/techniques/training/local/localData.ts";
 import { type LocalState, NEW_SITE } from "../../../../src/techniques/training/local/localState.ts";
-import { planTraining, type TrainingPlan } from "../../../../src/techniques/training/plan/plan.ts";
+import { planTraining } from "../../../../src/techniques/training/plan/plan.ts";
+import type { TrainingPlan } from "../../../../src/techniques/training/plan/trainingPlan.ts";
 import { type GlobalState, initialState } from "../../../../src/techniques/training/release/globalState.ts";
 import { applyRelease } from "../../../../src/techniques/training/release/release.ts";
 import { seededWordsForTests } from "../../privacy/seededWordsForTests.ts";

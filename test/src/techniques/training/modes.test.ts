@@ -9,11 +9,8 @@ import { effectiveNoiseMultiplier } from "../../../../src/privacy/integerNoise.t
 import type { ResolvedJobSpec } from "../../../../src/techniques/training/job/jobSpec.ts";
 import { LocalTrainer } from "../../../../src/techniques/training/local/contribution.ts";
 import { totalCharges, trainingCharges } from "../../../../src/techniques/training/plan/charges.ts";
-import {
-	noiseLevelOf,
-	planTraining,
-	type TrainingPlan,
-} from "../../../../src/techniques/training/plan/plan.ts";
+import { noiseLevelOf, planTraining } from "../../../../src/techniques/training/plan/plan.ts";
+import type { TrainingPlan } from "../../../../src/techniques/training/plan/trainingPlan.ts";
 import {
 	decodeGlobalState,
 	encodeGlobalState,

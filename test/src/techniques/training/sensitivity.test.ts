@@ -7,7 +7,8 @@ import { fromRing } from "../../../../src/privacy/fixedPoint.ts";
 import type { ResolvedJobSpec } from "../../../../src/techniques/training/job/jobSpec.ts";
 import { LocalTrainer } from "../../../../src/techniques/training/local/contribution.ts";
 import type { LocalData } from "../../../../src/techniques/training/local/localData.ts";
-import { planTraining, type TrainingPlan } from "../../../../src/techniques/training/plan/plan.ts";
+import { planTraining } from "../../../../src/techniques/training/plan/plan.ts";
+import type { TrainingPlan } from "../../../../src/techniques/training/plan/trainingPlan.ts";
 import { initialState } from "../../../../src/techniques/training/release/globalState.ts";
 import { digitsJob, digitsSites, WHO } from "./federation.ts";
 

@@ -1,4 +1,4 @@
-/** The plan of a job whose sites add all their noise themselves, in private local steps. */
+/** The plan for `site_gaussian`, where each participant runs DP-SGD and adds all the noise itself. */
 
 import { AlthingError } from "../../../../../crypto/error.ts";
 import type { Participation } from "../../../../jobs/participation.ts";
@@ -11,22 +11,25 @@ import { accountedDelta } from "../../../../privacy/slack.ts";
 import { divideEvaluationBudget } from "../../evaluation/evaluationBudget.ts";
 import type { ResolvedJobSpec } from "../../job/jobSpec.ts";
 import type { PrivacyChoice } from "../../job/privacyChoice.ts";
-import type { TrainingPlan } from "../plan.ts";
 import { reachOfRecord } from "../recordReach.ts";
+import type { TrainingPlan } from "../trainingPlan.ts";
 import { METRICS, type PlanOutline, plannedEvaluations } from "../trainingPlan.ts";
 import { FINE_GRID, withSiteEncoding } from "./unprotectedPlan.ts";
 
-/** A round that takes longer than this is none. */
+/** More steps would make a round impractically long. */
 const MAX_LOCAL_STEPS = 100_000;
 
 type SiteNoise = Extract<PrivacyChoice, { mechanism: "site_gaussian" }>;
 
-/** Of one round. */
+/** Returns the number of DP-SGD steps per round. */
 export function privateLocalSteps(localEpochs: number, samplingRate: number): number {
 	return Math.max(1, Math.round(localEpochs / samplingRate));
 }
 
-/** Updates are private when they leave the local steps; the evaluation's noise is each site's own, too. */
+/**
+ * Updates are already private after the local steps. Each participant also adds all the noise to its
+ * evaluation.
+ */
 export function planLocalNoise(
 	outline: PlanOutline,
 	privacy: SiteNoise,
@@ -40,7 +43,7 @@ export function planLocalNoise(
 	if (localSteps > MAX_LOCAL_STEPS) {
 		throw new AlthingError(
 			"job.invalid",
-			`training.localEpochs / privacy.samplingRate is ${localSteps} steps in each round, more than ${MAX_LOCAL_STEPS}`,
+			`training.localEpochs / privacy.samplingRate gives ${localSteps} steps in each round, but at most ${MAX_LOCAL_STEPS} are allowed.`,
 			{ localSteps },
 		);
 	}
@@ -50,7 +53,7 @@ export function planLocalNoise(
 		samplingProbability: samplingRate,
 		steps: training.rounds * localSteps,
 	});
-	// Held-out records are disjoint from training records, so their own budget runs in parallel.
+	// The test set is disjoint from the training set, so its budget composes in parallel.
 	const evenMultiplier = calibrateNoiseMultiplier({
 		epsilon,
 		delta,
@@ -91,7 +94,7 @@ export function planLocalNoise(
 	return { ...plan, ...evaluations, noise: [noise], noiseMultiplier, withinUnit: 0, localSteps };
 }
 
-/** The integer grid on which a site adds the noise of one private local step, and its sigma. */
+/** Returns the integer grid and the sigma of the noise in one DP-SGD step. */
 export function localStepNoise(
 	plan: TrainingPlan,
 	clippingNorm: number,
@@ -109,7 +112,10 @@ export function localStepNoise(
 	return { grid, sigma: sigmaFor({ noiseMultiplier, sensitivity: grid.sensitivity }) };
 }
 
-/** The headroom of an encoding whose noise one site adds all by itself: sigma over the sensitivity, at most. */
+/**
+ * Bounds sigma over the sensitivity when one participant adds all the noise. The encoding needs this much
+ * headroom.
+ */
 function largestSiteNoise(noiseMultiplier: number, length: number): number {
 	return largestNoiseMultiplier({
 		noiseMultiplier,

@@ -1,45 +1,50 @@
 /**
- * The norm that vectors are held to where noise is added in shares: a site's clipped update, and its share of the noise,
- * which is most of it. Nothing may be told of such a vector but that it keeps to the bound, and that it does so has to be
- * certain: an honest one that did not would tell of its records.
+ * The norm bound under distributed noise. It covers a clipped update plus its noise share, which dominates.
+ * Validation may reveal only that a vector is within the bound, and an honest vector must pass with
+ * overwhelming probability, because a failure would leak information about records.
  */
 import { AlthingError } from "../../../../../crypto/error.ts";
 import { isModulusBits } from "../../../../../crypto/masking/ringPacking.ts";
 import { largestProjectedNorm } from "../../../../../crypto/masking/signProjection.ts";
 import type { ResolvedJobSpec } from "../../job/jobSpec.ts";
-import type { TrainingPlan } from "../plan.ts";
 import { largestSample } from "../recordReach.ts";
+import type { TrainingPlan } from "../trainingPlan.ts";
 
 /**
- * Standard deviations beyond sqrt(d) of them, which a share of d values is longer than with exp(-16^2 / 2) at most: squares
- * of a discrete Gaussian's values have no larger exponential moments than a Gaussian's (Laurent and Massart 2000).
+ * A share of d values exceeds sqrt(d) + 16 standard deviations with probability at most exp(-16^2 / 2). The
+ * squares of a discrete Gaussian have no larger exponential moments than a Gaussian's (Laurent and Massart
+ * 2000).
  */
 const SHARE_TAIL = 16;
 /**
- * The bound is so many times what an honest vector comes to. Its 16 projections are then found too long with less than
- * 2^-120, and with 2^-80 where somebody tries 2^40 choices of them, by the inequality of crypto/masking/signProjection.ts.
+ * The bound is this multiple of an honest vector's norm. Its 16 projections are then rejected with
+ * probability below 2^-120, or 2^-80 if an attacker tries 2^40 choices of them (see the inequality in
+ * crypto/masking/signProjection.ts).
  */
 const CERTAINTY = 1.5;
 /**
- * Charged to delta for a round: more than 2^-78 (1 + e^24), for that and for what a proof opens, at the largest epsilon that
- * an account states.
+ * Charged to delta per round, for false rejections and for what a proof opens. It exceeds 2^-78 (1 + e^24),
+ * the value at the largest epsilon that an account states.
  */
 export const PROOF_TAIL = 1e-13;
 
-/** In integer units. */
+/** Returns the bound in integer units. */
 export function sharedNoiseBound(
 	{ privacy, training }: Pick<ResolvedJobSpec, "privacy" | "training">,
 	{ encoding, layout, noise }: Pick<TrainingPlan, "encoding" | "layout" | "noise">,
 ): number {
 	const isRecord = "unit" in privacy && privacy.unit === "record";
-	// All of a round's records may be at one site.
+	// One participant may hold all of a round's records.
 	const units = isRecord ? largestSample(training.expectedBatch ?? 0) : 1;
 	const deviation = Math.max(...noise.map(({ parameterSigma }) => parameterSigma));
 	const root = Math.sqrt(layout.update);
 	return CERTAINTY * (units * encoding.sensitivity + root + deviation * (root + SHARE_TAIL));
 }
 
-/** The plan with a ring in which such vectors can be told from garbage. @throws AlthingError `job.invalid` if there is none */
+/**
+ * Widens the plan's ring until vectors within the bound can be distinguished from random ones.
+ * @throws AlthingError `job.invalid` if no ring is wide enough
+ */
 export function withRoomForBound(spec: ResolvedJobSpec, plan: TrainingPlan): TrainingPlan {
 	const bound = sharedNoiseBound(spec, plan);
 	let { modulusBits } = plan.encoding;
@@ -48,7 +53,7 @@ export function withRoomForBound(spec: ResolvedJobSpec, plan: TrainingPlan): Tra
 		if (!isModulusBits(next))
 			throw new AlthingError(
 				"job.invalid",
-				"robustness.mode norm_bound holds no vectors of this job to a bound: with their noise they are too long to be told from garbage. Ask for a smaller training.expectedBatch or model, or leave robustness out, for the plain mean, which one participant can ruin",
+				"robustness.mode norm_bound cannot validate this job's vectors, because with their noise they are too long to distinguish from garbage. Use a smaller training.expectedBatch or model, or remove robustness for a plain mean that one participant can ruin.",
 				{ bound },
 			);
 		modulusBits = next;

@@ -1,4 +1,7 @@
-/** The plan of a job whose noise is added in shares under the masks: for records, for organizations, or correlated. */
+/**
+ * The plan for `distributed_gaussian`, where participants add noise shares under secure aggregation. It
+ * covers record-level, client-level and correlated noise.
+ */
 
 import { AlthingError } from "../../../../../crypto/error.ts";
 import { knownShares, type Participation } from "../../../../jobs/participation.ts";
@@ -20,17 +23,20 @@ import type { SharedNoise } from "../../job/privacyChoice.ts";
 import { planAllocation } from "../adaptiveNoise.ts";
 import { rangeOfCoordinates } from "../compressionPlan.ts";
 import { SHARED_EVALUATION } from "../lossReports.ts";
-import type { TrainingPlan } from "../plan.ts";
 import { reachOfRecord, SAMPLE_TAIL } from "../recordReach.ts";
+import type { TrainingPlan } from "../trainingPlan.ts";
 import { laidOut, type PlanOutline, plannedEvaluations, type RoundNoise } from "../trainingPlan.ts";
 
-/** z of an evaluation over z of the round's update, with unit client: both tell about the same organization. */
+/**
+ * With `unit: client`, the evaluation's noise multiplier over the update's. Both spend the same
+ * organization's budget.
+ */
 const CLIENT_EVALUATION_RATIO = 2;
 
-/** Records whose gradients a site's encoded sum has room for, however small the batch. */
+/** The minimum number of gradients that one participant's encoded sum has room for. */
 const MIN_SITE_BATCH = 16;
 
-/** A level of the schedule, with what the accountant asks for it. */
+/** A level of the schedule, with its calibrated noise multipliers. */
 type Level = Pick<RoundNoise, "noiseMultiplier" | "evaluationMultiplier">;
 
 export function planSharedNoise(
@@ -124,28 +130,28 @@ function evaluationBudget(
 	if (share !== undefined) return divideEvaluationBudget(1, multipliers);
 	throw new AlthingError(
 		"privacy.no_headroom",
-		"the noise of this job is too small to cover its evaluations; evaluate less often (training.evaluateEveryRounds)",
+		"The noise of this job is too small to cover its evaluations. Raise training.evaluateEveryRounds to evaluate less often.",
 	);
 }
 
-/** What rounding at random, and tails of samples, are charged must fit what is set aside of delta. */
+/** The tails of stochastic rounding and of sample sizes must fit the reserved part of delta. */
 function requireRoomInDelta(delta: number, rounds: number): void {
 	const most = Math.floor((DELTA_RESERVE * delta) / (SAMPLE_TAIL + ROUNDING_TAIL));
 	if (rounds <= most) return;
 	throw new AlthingError(
 		"job.invalid",
-		`compression at privacy.delta ${delta} is for at most ${most} training.rounds, not ${rounds}: each is charged the probability that rounding at random moves a vector too far; allow a larger delta, or leave compression out`,
+		`compression at privacy.delta ${delta} allows at most ${most} training.rounds, not ${rounds}, because each round charges the tail of stochastic rounding to delta. Raise delta or remove compression.`,
 		{ rounds, most },
 	);
 }
 
-/** Most copies of a figure that are tried. */
+/** The maximum number of copies of a metric. */
 const MAX_COPIES = 4096;
 
 /**
- * The layout and encoding of the fewest bits. Without compression one coordinate a figure. A rotated
- * update needs a small range of its coordinates; the figures are then split into as many copies as pay.
- * @param bounds largest |coordinate| of a site's vector, in clipping norms: of one copy of a figure, of the update
+ * Finds the layout and encoding with the fewest bits. Without compression, each metric is one coordinate. A
+ * rotated update needs only a small range, so the metrics are split into copies while that saves bits.
+ * @param bounds the largest |coordinate| of one copy of a metric and of the update, in clipping norms
  */
 function smallestVector(
 	outline: PlanOutline,
@@ -166,10 +172,10 @@ function smallestVector(
 }
 
 /**
- * Largest |coordinate| of an update, in clipping norms. Of a rotated one seven standard deviations, for a
- * site with twice its even share of a batch whose gradients all point the same way; a site with more,
- * or with gradients less alike, keeps fewer of them.
- * @param share of a batch, in records, that each site has on average where as few as may take part
+ * Returns the largest |coordinate| of an update, in clipping norms. After rotation this is seven standard
+ * deviations for a participant with twice the average batch, whose gradients are all parallel. Larger
+ * participants have less headroom.
+ * @param share the average records per participant in a batch, with the fewest participants allowed
  */
 function updateBound({ compression }: PlanOutline, perSiteBound: number, share: number): number {
 	if (compression === undefined || !compression.rotated) return perSiteBound;
@@ -188,7 +194,7 @@ function scheduledNoise(
 		: recordLevels(privacy, schedule, outline, rounds);
 }
 
-/** Adaptive noise: evaluations tell about other records, at a multiplier that stays the same. */
+/** With adaptive noise, evaluations use the test set and a constant multiplier. */
 function allocatedLevels(
 	{ epsilon, delta }: SharedNoise,
 	multipliers: readonly number[],
@@ -204,8 +210,8 @@ function allocatedLevels(
 }
 
 /**
- * Unit record: training and held-out records are disjoint, so each part has the whole epsilon.
- * With correlated noise the update's multiplier is that of a cycle: one participation of a record.
+ * With `unit: record`, the training and test sets are disjoint, so each has the whole epsilon. With
+ * correlated noise, the update's multiplier is for one participation of a record.
  */
 function recordLevels(
 	privacy: SharedNoise,
@@ -235,8 +241,8 @@ function recordLevels(
 }
 
 /**
- * Unit client: updates and evaluations tell about the same organization and compose. Nobody is
- * sampled, so Gaussians compose to one whose 1 / z^2 is the sum of theirs.
+ * With `unit: client`, updates and evaluations concern the same organization and compose. There is no
+ * sampling, so their values of 1 / z^2 add up.
  */
 function clientLevels(
 	privacy: SharedNoise,
@@ -262,14 +268,16 @@ function clientLevels(
 	}));
 }
 
-/** What one record, or organization, adds to the encoded vectors, and how large they get. */
+/**
+ * Returns the sensitivity to one record or organization, and the bound on an encoded vector's coordinates.
+ */
 function reachOf(
 	privacy: SharedNoise,
 	{ correlation, compression }: Pick<PlanOutline, "correlation" | "compression">,
 	batch: number,
 	withinUnit: number,
 ): Pick<EncodingRequest, "clippingNorm" | "perSiteBound" | "roundings"> {
-	// Adaptive clipping: the update is in units of the norm, and half a count comes with it.
+	// With adaptive clipping, the update is in units of the norm and comes with half a count.
 	const norm =
 		privacy.clipping === "adaptive" ? Math.sqrt(1 + (withinUnit * withinUnit) / 4) : privacy.clippingNorm;
 	// A whole update is clipped in double precision: its norm is off by less than a float32's rounding.
@@ -286,19 +294,19 @@ function reachOf(
 }
 
 /**
- * Value of an example in the count of gradients within the clipping norm, in clipping norms. The
- * count's noise is then a twentieth of the batch, as Andrew et al. 2021 recommend, and the pair of
- * update and count, one vector of sensitivity sqrt(1 + unit^2 / 4), costs one z.
+ * Returns an example's value in the count of unclipped gradients, in clipping norms. The count's noise is
+ * then a twentieth of the batch, as Andrew et al. 2021 recommend. Update and count form one vector of
+ * sensitivity sqrt(1 + unit^2 / 4), which is charged once.
  */
 function unitOfCount(noiseMultiplier: number, batch: number): number {
 	return Math.min(1, (20 * noiseMultiplier) / batch);
 }
 
 /**
- * Real value of one held-out record per evaluation coordinate, such that the update's noise is
- * enough for it: the record moves the three coordinates, or with copies more of them, k, by at most
- * s u sqrt(k) + sqrt(k) integer units (rounding included), which must stay within `share` of the
- * sensitivity, where share = z / z_e as the evaluation needs the multiplier z_e instead of z.
+ * Returns the real value u of one test record per evaluation coordinate, chosen so that the update's noise
+ * also covers the evaluation. A record moves the k coordinates by at most s u sqrt(k) + sqrt(k) integer
+ * units, including rounding. That must be within `share` = z / z_e of the sensitivity, where z_e is the
+ * evaluation's multiplier.
  */
 function unitOfEvaluation(encoding: EncodingPlan, share: number, coordinates: number): number {
 	return ((encoding.sensitivity * share) / Math.sqrt(coordinates) - 1) / encoding.scale;

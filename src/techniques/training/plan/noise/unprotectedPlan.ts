@@ -1,4 +1,7 @@
-/** The plan of a job without differential privacy: masks alone, and a grid fine enough for small updates. */
+/**
+ * The plan of a job without differential privacy. It uses secure aggregation only, on a grid that is fine
+ * enough for small updates.
+ */
 
 import type { Participation } from "../../../../jobs/participation.ts";
 import { type EncodingPlan, planEncoding } from "../../../../privacy/fixedPoint.ts";
@@ -6,13 +9,13 @@ import { divideEvaluationBudget } from "../../evaluation/evaluationBudget.ts";
 import type { ResolvedJobSpec } from "../../job/jobSpec.ts";
 import { isScreened } from "../../robustness/robustnessChoice.ts";
 import { planLimbs, planQuantization } from "../compressionPlan.ts";
-import type { TrainingPlan } from "../plan.ts";
+import type { TrainingPlan } from "../trainingPlan.ts";
 import { laidOut, METRICS, PLAIN_FIGURES, type PlanOutline, plannedEvaluations } from "../trainingPlan.ts";
 
 /**
- * Where the parameters carry no shares of noise the grid is as fine as the modulus permits, so that
- * updates of small sites, which weigh little, are not rounded away. Figures are in this part of the
- * norm bound: the number of held-out records a site can report before its evaluation is clamped.
+ * Without noise shares, the grid is as fine as the modulus allows, so that small participants' updates are
+ * not rounded away. Metrics use this fraction of the norm bound as their unit, so it is also the largest test
+ * set that is not clamped.
  */
 export const FINE_GRID = 2 ** 14;
 
@@ -50,9 +53,9 @@ export function planWithoutNoise(
 }
 
 /**
- * Layout and encoding where updates carry no shares of noise: one fine grid for all, or updates
- * quantized to the job's bits, and the figures on the fine grid beside them.
- * @param fineGrid for a number of coordinates, modulo 2^32
+ * Plans the layout and encoding of updates without noise shares. Either everything uses one fine grid, or the
+ * update is quantized and only the metrics use it.
+ * @param fineGrid the encoding for a number of coordinates, modulo 2^32
  */
 export function withSiteEncoding(
 	outline: PlanOutline,

@@ -1,3 +1,4 @@
+/** The safety check that every robust rule's circuit must pass. */
 import type { Circuit } from "../../../mpc/circuit.ts";
 import type { CircuitBuilder } from "../../../mpc/circuitBuilder.ts";
 import { requireSafeOpenings } from "../../../mpc/openingCheck.ts";

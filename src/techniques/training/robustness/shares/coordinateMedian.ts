@@ -1,17 +1,18 @@
 /**
- * The median of every coordinate, found digit by digit: sites vote, coordinate by coordinate, on whether their number
- * reaches a threshold, and opened is whether enough of them do. No count is, and no vote.
+ * The coordinate-wise median under MPC, found digit by digit. For each coordinate, participants vote on
+ * whether their value reaches a threshold. Only whether enough of them do is opened, never a count or a vote.
  *
- * What is opened tells no more than the median, which says for itself which thresholds it reaches: so the next digit's
- * thresholds can be public, and a site votes in the clear of its own number. Whoever votes as no number would moves the
- * median no farther than by a number: at every threshold the votes of the others decide unless they are divided. It
- * does learn, for each of a coordinate's 12 thresholds, whether the honest votes reach a count that it chooses within f
- * of the majority. Each digit is the output of a stage, which is opened once; the disclosure statement names them.
+ * The opened bits follow from the median itself, so the next digit's thresholds can be public and each
+ * participant computes its votes locally. Inconsistent votes move the median no farther than a real value
+ * could, because the other votes decide each threshold unless they are split. An inconsistent voter does
+ * learn, for each of a coordinate's 12 thresholds, whether the honest votes reach a count that it chooses
+ * within f of the majority. Each digit is the output of one stage and is opened once; the disclosure
+ * statement lists them.
  *
- * Whether a sum s of votes reaches t: (s - t + c) r^2 is opened, r a random element that nobody knows. It is a random
- * square, or a random one of the others, as s - t + c is a square or not; and c is such that the {@link REACH} numbers
- * from c on are squares, and as many before it are not (after Feige, Kilian and Naor 1994). An opening, and two
- * that need no votes, for a comparison of however many votes.
+ * To test whether a sum s of votes reaches t, the parties open (s - t + c) r^2 for a secret random r. This is
+ * a random square if s - t + c is a square, and a random non-square otherwise. c is chosen so that the
+ * {@link REACH} numbers from c on are squares and as many before it are not (after Feige, Kilian and Naor
+ * 1994). A comparison takes one opening, plus two that do not depend on the votes.
  */
 import type { Circuit } from "../../../mpc/circuit.ts";
 import { CircuitBuilder } from "../../../mpc/circuitBuilder.ts";
@@ -60,7 +61,7 @@ function circuitOf(shape: SharedShape): Circuit {
 	const votes = Array.from({ length: sites }, (_, party) =>
 		circuit.inputBits(party, VOTES, length * THRESHOLDS),
 	);
-	// Of an even number of values the larger of the middle two, and for every other coordinate the smaller one.
+	// With an even number of values, alternate by coordinate between the upper and the lower median.
 	const majority = Math.ceil(sites / 2);
 	const sum = circuit.combine(
 		votes.map((vote) => [vote, 1n]),
@@ -82,12 +83,12 @@ function circuitOf(shape: SharedShape): Circuit {
 	return checked(circuit);
 }
 
-/** By coordinate, the median's code as far as it is known. */
+/** Returns the known digits of each coordinate's median code. */
 function foundDigits(length: number, opened: readonly Opened[]): Float64Array {
 	const found = new Float64Array(length);
 	for (const { [REACHED]: reached = [] } of opened)
 		for (let i = 0; i < length; i++) {
-			// Liars may have a threshold reached above one that is not: then the one below counts.
+			// Cheaters can make a threshold pass above one that failed. The lower one decides.
 			let digit = 0;
 			while (digit < THRESHOLDS && reached[i * THRESHOLDS + digit] === 1n) digit++;
 			found[i] = found[i]! * 2 ** DIGIT_BITS + digit;

@@ -1,8 +1,8 @@
-/** Numbers of all sites whose sum is opened beside a round's aggregate. */
+/** Sums the participants' metrics in the same circuit as a round's aggregate. */
 import type { CircuitBuilder } from "../../../mpc/circuitBuilder.ts";
 import type { SharedShape } from "./sharedRule.ts";
 
-/** An input and an output. */
+/** The name of both the input and the output. */
 export const FIGURES = "figures";
 
 export function sumFigures(circuit: CircuitBuilder, { sites, figures }: SharedShape): void {

@@ -1,10 +1,11 @@
 /**
- * Multi-Krum (Blanchard et al. 2017): the mean of the n - f vectors that are nearest to their neighbours. Distances,
- * scores and who is chosen stay on shares; the sum of the chosen is opened. Of more sites than {@link MAX_APART} the
- * means of groups take the vectors' place (as in Karimireddy, He, Jaggi 2022), which are on shares as well.
+ * Multi-Krum under MPC (Blanchard et al. 2017): the mean of the n - f vectors that are nearest to their
+ * neighbors. Distances, scores and the selection stay secret-shared, and only the sum of the selected is
+ * opened. With more than {@link MAX_APART} participants, secret-shared group means replace the vectors (as in
+ * Karimireddy, He and Jaggi 2022).
  *
- * Field elements can wrap around the modulus, so that a huge vector would look close to all others. Each party's vector
- * is therefore held to length 1 before it meets another's ({@link heldToLength}).
+ * Field elements wrap around the modulus, so a huge vector could look close to all others. Each vector is
+ * therefore checked to have length at most 1 before it is combined with another ({@link heldToLength}).
  */
 import { heldToLength } from "../../../mpc/arithmetic/bounds.ts";
 import { isAtLeast } from "../../../mpc/arithmetic/comparison.ts";
@@ -15,11 +16,11 @@ import { checked } from "./checked.ts";
 import { sumFigures } from "./figures.ts";
 import type { SharedRule, SharedShape } from "./sharedRule.ts";
 
-/** Sites whose vectors are compared one by one. */
+/** The maximum number of participants whose vectors are compared individually. */
 export const MAX_APART = 9;
 const MIN_GROUPS = 9;
 const MAX_GROUPS = 13;
-/** Each attacker may be in a group of its own, and 2 f + 3 groups stand f. */
+/** Each attacker may be in a different group, and 2 f + 3 groups tolerate f. */
 export const MAX_ATTACKERS_OF_MANY = (MAX_GROUPS - 3) / 2;
 
 /** Bits of distances that are compared: they resolve 2^-22 of a squared length of 1, or less. */
@@ -44,7 +45,7 @@ export const sharedMultiKrum: SharedRule = {
 		// A vector that is too long would have its honest owner named as a cheater.
 		const norm = Math.sqrt(vector.reduce((sum, value) => sum + value * value, 0));
 		const scale = unitsOf(shape) / Math.max(1, norm);
-		// Stochastic rounding: what is less than a unit counts on average.
+		// Stochastic rounding keeps values below one unit unbiased.
 		return { [UPDATE]: vector.map((value) => Math.floor(value * scale + Math.random())) };
 	},
 	aggregate: (shape, [opened = {}]) => {
@@ -54,7 +55,10 @@ export const sharedMultiKrum: SharedRule = {
 	},
 };
 
-/** The integer that stands for 1. Among many it is smaller, since every participant's check grows with its bits. */
+/**
+ * Returns the fixed-point value of 1. It is smaller with many participants, because each one's check grows
+ * with the bits.
+ */
 function unitsOf({ sites }: SharedShape): number {
 	return 2 ** (sites > MAX_APART ? 14 : 20);
 }
@@ -72,7 +76,7 @@ function groupsOf({ sites, attackers }: SharedShape): { readonly count: number; 
 	return { count, factor: sites % count === 0 ? least : least * (least + 1) };
 }
 
-/** Means of groups of sites, dealt in turn, each times the same factor. */
+/** Returns the means of round-robin groups, all scaled by the same factor. */
 function grouped(circuit: CircuitBuilder, inputs: readonly Vector[], shape: SharedShape) {
 	const { count, factor } = groupsOf(shape);
 	const vectors = Array.from({ length: count }, (_, group) => {

@@ -1,37 +1,36 @@
 /**
- * Robust rules over vectors that nobody sees: participants share theirs, compute on shares, and open the aggregate alone.
- * A round takes one computation or several, one after another; what a site shares in a later one may depend on what the
- * earlier ones opened.
+ * The interface of robust rules under MPC. Participants secret-share their vectors, and only the aggregate is
+ * opened. A round runs one or more computations in sequence, and later inputs may depend on earlier outputs.
  */
 import type { Circuit } from "../../../mpc/circuit.ts";
 
-/** What the circuits of a round follow from. */
+/** The parameters that determine a round's circuits. */
 export interface SharedShape {
-	/** Those that share a vector. */
+	/** The number of participants that share a vector. */
 	readonly sites: number;
-	/** Of them, the first, that compute. */
+	/** The number of participants that compute; they come first. */
 	readonly parties: number;
 	/** f: how many vectors may be wrong. */
 	readonly attackers: number;
 	/** Coordinates of a vector. */
 	readonly length: number;
-	/** Numbers of each site whose sum is opened beside the aggregate. */
+	/** The number of metrics that are summed with the aggregate. */
 	readonly figures: number;
 }
 
-/** What a computation opened, by name. */
+/** A computation's outputs, by name. */
 export type Opened = Readonly<Record<string, readonly bigint[]>>;
-/** What a site shares, by name: whole numbers. */
+/** A participant's integer inputs, by name. */
 export type LocalVectors = Readonly<Record<string, Float64Array>>;
 
 /** Plain functions of their arguments: every party works out the same circuits and the same aggregate. */
 export interface SharedRule {
-	/** Of a round, in their order. */
+	/** Returns a round's circuits in order. */
 	circuits(shape: SharedShape): readonly Circuit[];
 	/**
-	 * What a site shares in the next computation of a round.
-	 * @param vector its numbers over the largest that there may be, so from -1 to 1; others are cut
-	 * @param opened by the earlier ones of the round
+	 * Returns a participant's inputs to the round's next computation.
+	 * @param vector scaled to [-1, 1]; other values are clamped
+	 * @param opened the outputs of the round's earlier computations
 	 */
 	inputs(shape: SharedShape, vector: Float64Array, opened: readonly Opened[]): LocalVectors;
 	/** The aggregate, in the same unit. @param opened by all of the round */

@@ -1,7 +1,7 @@
 /**
- * Numbers from -1 to 1 as floats of eight bits: a sign, four bits of exponent, three of mantissa, and zero in the middle
- * of the codes. So codes stand in the order of their numbers, and a median of codes is the code of the median. A number
- * is rounded by a sixteenth of itself at most, down to 2^-17.
+ * 8-bit floats for numbers in [-1, 1]: a sign, four exponent bits and three mantissa bits, with zero as the
+ * middle code. Codes are ordered like their values, so the median of the codes is the code of the median. The
+ * relative rounding error is at most 1/16, down to 2^-17.
  */
 
 export const CODE_BITS = 8;

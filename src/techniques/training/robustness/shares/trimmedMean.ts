@@ -1,7 +1,6 @@
 /**
- * The trimmed mean of every coordinate: all values of a coordinate are compared with each other on shares, and the f
- * largest and f least are left out of the sum that is opened. Sites share their values bit by bit, so that nobody's is
- * out of bounds.
+ * The coordinate-wise trimmed mean under MPC. All values of a coordinate are compared pairwise, and the sum
+ * without the f largest and f smallest is opened. Values are shared bit by bit, so none can be out of range.
  */
 import { type Bits, isAtLeast } from "../../../mpc/arithmetic/comparison.ts";
 import { Numbers } from "../../../mpc/arithmetic/numbers.ts";
@@ -39,7 +38,7 @@ export const sharedTrimmedMean: SharedRule = {
 		return [checked(circuit)];
 	},
 	inputs: (_, vector) => ({
-		// Stochastic rounding: what is less than a step counts on average.
+		// Stochastic rounding keeps values below one step unbiased.
 		[VALUES]: vector.map((value) => Math.floor(Math.max(-1, Math.min(1, value)) * LARGEST + Math.random())),
 	}),
 	aggregate: ({ sites, attackers }, [opened = {}]) =>

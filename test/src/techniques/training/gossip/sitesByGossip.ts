@@ -22,7 +22,7 @@ import {
 } from "../../../../../src/techniques/training/job/jobSpec.ts";
 import { LocalTrainer } from "../../../../../src/techniques/training/local/contribution.ts";
 import { HELD_OUT_FRACTION, type LocalData } from "../../../../../src/techniques/training/local/localData.ts";
-import type { TrainingPlan } from "../../../../../src/techniques/training/plan/plan.ts";
+import type { TrainingPlan } from "../../../../../src/techniques/training/plan/trainingPlan.ts";
 import { decodeGlobalState } from "../../../../../src/techniques/training/release/globalState.ts";
 import { planJob } from "../../../catalog/jobPlan.ts";
 

@@ -14,7 +14,8 @@ import {
 	requireSameSums,
 } from "../../../../../src/techniques/training/local/influence.ts";
 import type { Ask, TrainerMessage } from "../../../../../src/techniques/training/local/trainerMessage.ts";
-import { planTraining, type TrainingPlan } from "../../../../../src/techniques/training/plan/plan.ts";
+import { planTraining } from "../../../../../src/techniques/training/plan/plan.ts";
+import type { TrainingPlan } from "../../../../../src/techniques/training/plan/trainingPlan.ts";
 import {
 	type GlobalState,
 	initialState,
