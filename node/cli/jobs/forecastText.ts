@@ -1,4 +1,4 @@
-/** A forecast for people: what it says, what it rests on, and how it turned out. */
+/** Renders an accuracy forecast for a terminal: its value, its basis, and how it compares with the result. */
 import type { CheckedForecast, ForecastView } from "../../api/jobs/forecast.ts";
 import { fields, figure, percentage, shortId } from "../common/text.ts";
 
@@ -8,7 +8,7 @@ const VERDICTS = {
 	missed: "the band missed",
 } as const;
 
-/** With less than this share of the job's records, trials had notably more noise for each. */
+/** Trials with less than this share of the job's records had notably more noise per record. */
 const NOTABLY_FEWER = 0.9;
 
 function amounts({ measure }: ForecastView, ...values: number[]): string {
@@ -19,7 +19,7 @@ function lines(forecast: ForecastView): [string, string][] {
 	const { measure, value, band, trials, restsOn, participants, trainingRecords, simulatedRecords } = forecast;
 	const fewer =
 		simulatedRecords < NOTABLY_FEWER * trainingRecords
-			? `; trials had only ${simulatedRecords}, so expect better`
+			? `; the trials had only ${simulatedRecords}, so expect a better result`
 			: "";
 	const caution = forecast.basis === "public_records" ? "" : ": a rough guide";
 	const sites =
@@ -27,10 +27,10 @@ function lines(forecast: ForecastView): [string, string][] {
 	return [
 		[
 			"forecast",
-			`${measure === "accuracy" ? measure : "off by"} ${amounts(forecast, value)}, band ${amounts(forecast, ...band)}`,
+			`${measure === "accuracy" ? measure : "mean error"} ${amounts(forecast, value)}, band ${amounts(forecast, ...band)}`,
 		],
-		["rests on", `${trials} trials on ${restsOn}${caution}`],
-		["assumes", `${trainingRecords} training records like those, ${sites}${fewer}`],
+		["based on", `${trials} trials on ${restsOn}${caution}`],
+		["assumes", `${trainingRecords} similar training records, ${sites}${fewer}`],
 	];
 }
 
@@ -38,12 +38,15 @@ export function forecastText(forecast: ForecastView): string {
 	return fields(lines(forecast));
 }
 
-/** @param job the id of the finished one */
+/**
+ * Renders the forecast of a finished job next to its result.
+ * @param job the job's id
+ */
 export function checkedForecastText({ outcome, ...forecast }: CheckedForecast, job: string): string {
 	if (outcome === undefined) {
 		return fields([
 			...lines(forecast),
-			["result", "its last rounds released none; `althing model evaluate` measures it"],
+			["result", "the last rounds released no metrics; run `althing model evaluate` to measure the model"],
 		]);
 	}
 	const { value, interval, releasedBy, verdict } = outcome;
@@ -52,7 +55,7 @@ export function checkedForecastText({ outcome, ...forecast }: CheckedForecast, j
 	const distance = forecast.measure === "accuracy" ? `${(100 * off).toFixed(1)} points` : figure(off, 2);
 	return fields([
 		...lines(forecast),
-		["result", `${amounts(forecast, value)} (${amounts(forecast, ...interval)}), by ${source}`],
+		["result", `${amounts(forecast, value)} (${amounts(forecast, ...interval)}), from ${source}`],
 		[
 			"verdict",
 			`${distance} ${value < forecast.value ? "below" : "above"} the forecast; ${VERDICTS[verdict]}`,

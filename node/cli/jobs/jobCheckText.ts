@@ -4,7 +4,7 @@ import type { Output } from "../common/output.ts";
 import { fields } from "../common/text.ts";
 import { costText, disclosureBlocks } from "./disclosureText.ts";
 
-/** The job's disclosure statement and cost where it can be planned, then its problems or that it has none. */
+/** Renders the job's disclosure statement and cost, if it can be planned, followed by its problems. */
 export function jobCheckText({ problems, cost }: JobCheck, out: Output): string {
 	const verdict =
 		problems.length === 0

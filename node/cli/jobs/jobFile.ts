@@ -1,4 +1,7 @@
-/** Reads and checks a job spec or a release before it is sent, so that errors name line and column. */
+/**
+ * Reads and checks job, release and tuning files before they are sent, so that errors can name the line and
+ * column.
+ */
 
 import { parseOpenJob } from "../../../src/catalog/protocolChoice.ts";
 import { parseAnyJob } from "../../../src/catalog/specification.ts";
@@ -10,8 +13,8 @@ import { tuningSchema } from "../../../src/techniques/training/tuning.ts";
 import { readInput } from "../common/inputFile.ts";
 
 /**
- * A job as it is submitted: `protocol: automatic` is the node's to fill in.
- * Throws as {@link readJobFile}.
+ * Reads a job for submission. It leaves `protocol: automatic` for the node to resolve.
+ * @throws AlthingError as {@link readJobFile}
  */
 export async function readOpenJobFile(
 	path: string,
@@ -21,8 +24,9 @@ export async function readOpenJobFile(
 }
 
 /**
- * Throws `usage.unreadable_file`, `job.invalid_file`, `job.invalid`.
- * @param onNote is told what a job of an earlier version is proposed as
+ * Reads a job file of any technique.
+ * @param onNote receives a notice if a retired option was replaced
+ * @throws AlthingError `usage.unreadable_file`, `job.invalid_file`, `job.invalid`
  */
 export async function readJobFile(
 	path: string,
@@ -31,19 +35,25 @@ export async function readJobFile(
 	return { ...parseAnyJob(await readInput(path), path, onNote) };
 }
 
-/** What to tell whoever submits a job whose file describes its records by their places; nothing of built-in sets. */
+/** Returns a warning if the job's schema identifies columns by position. Built-in datasets get none. */
 export function jobFileWarning({ data }: Record<string, unknown>): string | undefined {
 	const { description } = data as { readonly description?: DatasetSchema };
 	const isBuiltIn = [...catalog.values()].some((known) => known.description.name === description?.name);
 	return description === undefined || isBuiltIn ? undefined : placeWarning(description);
 }
 
-/** Throws `usage.unreadable_file`, `job.invalid_file`. */
+/**
+ * Reads a file of queries for `althing query release`.
+ * @throws AlthingError `usage.unreadable_file`, `job.invalid_file`
+ */
 export async function readReleaseFile(path: string): Promise<Record<string, unknown>> {
 	return readSpecification(await readInput(path), path, queryReleaseSchema);
 }
 
-/** Throws `usage.unreadable_file`, `job.invalid_file`. */
+/**
+ * Reads a tuning file.
+ * @throws AlthingError `usage.unreadable_file`, `job.invalid_file`
+ */
 export async function readTuningFile(path: string): Promise<Record<string, unknown>> {
 	return readSpecification(await readInput(path), path, tuningSchema);
 }

@@ -1,4 +1,7 @@
-/** Protocols that a job could take, for people: what each would cost, and which one it is. */
+/**
+ * Renders `althing job plan` for a terminal: the estimated cost of each protocol, and the one that the job
+ * uses.
+ */
 
 import type { JobPlan } from "../../api/services.ts";
 import type { Output } from "../common/output.ts";
@@ -27,14 +30,14 @@ export function jobPlanText(plan: JobPlan, out: Output): string {
 		table(
 			["PROTOCOL", "SECONDS", "CPU SECONDS", "SENT", "ROUNDS"],
 			rows,
-			"No protocol can carry out this job.",
+			"No protocol can run this job.",
 			out.colors.bold,
 		),
 		...(refused.length === 0 ? [] : [fields(refused.map(([protocol, why]) => [`not ${protocol}`, why]))]),
 		fields([
 			["estimated for", assumed],
 			[
-				"the job takes",
+				"the job uses",
 				plan.protocol === undefined ? undefined : `${plan.protocol}, ${reasonOf(plan, estimates)}`,
 			],
 		]),
@@ -44,8 +47,8 @@ export function jobPlanText(plan: JobPlan, out: Output): string {
 function reasonOf({ protocol, isChosen }: JobPlan, [quickest, next]: readonly Estimate[]): string {
 	if (!isChosen)
 		return quickest === undefined || quickest.protocol === protocol
-			? "as its file says"
-			: `as its file says; with protocol: automatic it would take ${quickest.protocol}`;
-	if (quickest === undefined || next === undefined) return "the only one that can carry it out";
-	return `in ${figure((100 * quickest.seconds) / next.seconds, 2)} % of the time of ${next.protocol}`;
+			? "as set in its file"
+			: `as set in its file; with protocol: automatic it would use ${quickest.protocol}`;
+	if (quickest === undefined || next === undefined) return "the only protocol that can run it";
+	return `which needs ${figure((100 * quickest.seconds) / next.seconds, 2)} % of the time of ${next.protocol}`;
 }

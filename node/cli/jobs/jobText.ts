@@ -1,4 +1,4 @@
-/** A job for people: what is being decided, who takes part, and how its rounds went. */
+/** Renders a job for a terminal: what it asks for, who participates, its result and its rounds. */
 
 import { EXACT_TEXT } from "../../../src/audit/statedDisclosure.ts";
 import { inWords } from "../../../src/jobs/results/presentation.ts";
@@ -70,7 +70,9 @@ export function jobText(job: JobDetail & JobStatus, out: Output): string {
 	].join("\n\n");
 }
 
-/** What somebody approves, or has approved: whose job on which data, under which promise, at what cost. */
+/**
+ * Renders the facts that an approver needs: the submitter, the dataset, the privacy guarantee and the cost.
+ */
 function aboutText(job: JobDetail, names: ReadonlyMap<string, string>): string {
 	const { promise, here, dataset, presentation: { method, settings = [] } = {} } = job;
 	const entries: [string, Cell][] = [
@@ -91,7 +93,7 @@ function aboutText(job: JobDetail, names: ReadonlyMap<string, string>): string {
 		const { epsilonBefore, epsilonAfter, epsilonLimit } = here.budget;
 		entries.push([
 			"cost here",
-			`takes the budget of ${dataset} from epsilon ${figure(epsilonBefore)} to ${figure(epsilonAfter)} of ${epsilonLimit}`,
+			`raises the epsilon spent on ${dataset} from ${figure(epsilonBefore)} to ${figure(epsilonAfter)} of ${epsilonLimit}`,
 		]);
 	}
 	if (here?.refusal !== undefined) entries.push(["cannot be approved", here.refusal]);
@@ -104,7 +106,7 @@ function topologyText({ neighbours, spectralGap }: JobDetail): string[] {
 	const shown = neighbours.map(({ peer, weight }) => `${shortPeer(peer)} ${figure(weight)}`);
 	return [
 		fields([
-			["neighbours (weight)", shown.join(", ")],
+			["neighbors (weight)", shown.join(", ")],
 			["spectral gap", figure(spectralGap)],
 		]),
 	];
@@ -116,10 +118,10 @@ function securityText(security: NonNullable<JobDetail["secureSum"]>): string {
 	const around =
 		graph === "complete"
 			? "complete graph"
-			: `ring, ${maskedNeighbours} masked neighbours, ${windowSurvivors} survivors in two windows`;
+			: `ring, ${maskedNeighbours} masked neighbors, ${windowSurvivors} survivors in two windows`;
 	const of =
 		cohorts === undefined
-			? `Secure sum of ${participants}`
-			: `${cohorts} secure sums of up to ${participants}, added along a tree`;
+			? `Secure aggregation of ${participants} participants`
+			: `Secure aggregation in ${cohorts} cohorts of up to ${participants}, added along a tree`;
 	return `${of}: ${assumedCorrupt} assumed corrupt, ${quorum} votes, at least ${minimumSurvivors} survivors;\n  ${around}; ${threshold} of ${shareHolders} share holders`;
 }

@@ -1,4 +1,4 @@
-/** A query's options on the command line, made into the specification that the node checks. */
+/** Converts the command-line options of a query into its specification. */
 import { AlthingError } from "../../../crypto/error.ts";
 
 export interface QueryOptions {
@@ -14,13 +14,12 @@ export interface QueryOptions {
 	readonly delta?: number;
 }
 
-/** Says whether a column holds classes, which are named by text, or numbers. */
+/** Whether a column holds classes, which are named by text, rather than numbers. */
 export type HoldsClasses = (column: string) => boolean;
 
 /**
- * The object that `query.ask` and a query job take; what is missing or wrong for its kind is told
- * by the check of that object.
- * @throws AlthingError `usage.invalid` for a dimension, condition or list that cannot be read
+ * Builds the specification for `query.ask` or a query job. The node checks whether it fits the kind of query.
+ * @throws AlthingError `usage.invalid` for a malformed dimension, condition or list
  */
 export function querySpecOf(
 	kind: string,
@@ -45,12 +44,15 @@ export function querySpecOf(
 	};
 }
 
-/** A second dimension left out in silence would be paid for and not be answered. */
+/**
+ * Refuses a second dimension. Dropping it silently would charge the user for a different answer than they
+ * wanted.
+ */
 function onlyOne<T>(dimensions: readonly T[]): T | undefined {
 	if (dimensions.length <= 1) return dimensions[0];
 	throw new AlthingError(
 		"usage.invalid",
-		`--by is given ${dimensions.length} times; only a contingencyTable has several dimensions.`,
+		`--by was given ${dimensions.length} times, but only contingencyTable supports several dimensions.`,
 		{ option: "--by" },
 	);
 }
@@ -64,16 +66,16 @@ export function dimensionOf(text: string, holdsClasses: HoldsClasses): Record<st
 	throw badOption("--by", text, "column=value,value,... or column:edge,edge,...");
 }
 
-/** `column=value`, or `column:least..largest` with both ends included. */
+/** Parses `column=value`, or `column:min..max` with both ends included. */
 function conditionOf(text: string, holdsClasses: HoldsClasses): Record<string, unknown> {
 	const [, column = "", sign, rest = ""] = /^([^=:]+)([=:])(.+)$/.exec(text) ?? [];
 	if (sign === "=") return { column, equals: categoryOf(rest, column, holdsClasses) };
 	const ends = rest.split("..");
 	if (sign === ":" && ends.length === 2) return { column, between: numbersOf(ends.join(","), "--where") };
-	throw badOption("--where", text, "column=value or column:least..largest");
+	throw badOption("--where", text, "column=value or column:min..max");
 }
 
-/** A value stays as it was typed where a number would lose some of it: `F`, `01`, `250.10`. */
+/** Keeps a value as text if converting it to a number would change it: `F`, `01`, `250.10`. */
 function categoryOf(text: string, column: string, holdsClasses: HoldsClasses): string | number {
 	const typed = text.trim();
 	const number = Number(typed);
@@ -83,9 +85,9 @@ function categoryOf(text: string, column: string, holdsClasses: HoldsClasses): s
 function numbersOf(text: string, option: string): number[] {
 	const numbers = text.split(",").map((one) => (one.trim() === "" ? Number.NaN : Number(one)));
 	if (numbers.every(Number.isFinite)) return numbers;
-	throw badOption(option, text, "numbers with commas between");
+	throw badOption(option, text, "numbers separated by commas");
 }
 
 function badOption(option: string, given: string, wanted: string): AlthingError {
-	return new AlthingError("usage.invalid", `${option} is given as ${wanted}; it is "${given}".`, { option });
+	return new AlthingError("usage.invalid", `${option} must be ${wanted}, not "${given}".`, { option });
 }

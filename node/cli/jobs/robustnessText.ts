@@ -1,23 +1,24 @@
-/** What a training job does about wrong updates, in a line: what its file says, or what it got because it said nothing. */
+/** Explains a training job's Byzantine robustness mode in one line. */
 import type { JobDetail } from "../../api/services.ts";
 
 const BUT_COORDINATOR = "a corrupt coordinator can still steer the rounds that it leads";
 
 const MEANINGS: Readonly<Record<string, string>> = {
-	none: "the plain mean of what is sent: one participant can ruin the model",
-	norm_bound: `updates are tested against a norm bound; ${BUT_COORDINATOR}`,
-	reputation: `updates are tested against a norm bound, and persistent outliers are left out; ${BUT_COORDINATOR}`,
-	strict: `a score over secret-shared sketches selected the updates to sum, which this version does not run; ${BUT_COORDINATOR}`,
-	secret_sharing: "a robust rule is computed on shares: nobody sees an update, or who counts",
-	bucketed: "a median of sums of a few sites each, which this version does not run any more",
-	clear: "every update is seen by all, and a rule judges them",
+	none: "updates are averaged without checks, so one participant can ruin the model",
+	norm_bound: `updates are checked against a norm bound; ${BUT_COORDINATOR}`,
+	reputation: `updates are checked against a norm bound, and persistent outliers are excluded; ${BUT_COORDINATOR}`,
+	strict: `updates were selected by a score over secret-shared sketches (this mode is retired); ${BUT_COORDINATOR}`,
+	secret_sharing:
+		"a robust rule is computed under MPC, which reveals neither the updates nor which of them count",
+	bucketed: "the median of the sums of small groups was used (this mode is retired)",
+	clear: "all participants see every update, and a robust rule combines them",
 };
 
-/** @returns undefined for a job that sums no updates */
+/** Returns undefined for a job without a robustness mode. */
 export function robustnessText({ spec }: Pick<JobDetail, "spec">): string | undefined {
 	const { robustness } = spec as { robustness?: { mode?: unknown } };
 	const { mode } = robustness ?? {};
 	if (typeof mode !== "string") return undefined;
 	const meaning = MEANINGS[mode];
-	return `Wrong updates (robustness ${mode})${meaning === undefined ? "" : `: ${meaning}`}`;
+	return `Byzantine robustness (${mode})${meaning === undefined ? "" : `: ${meaning}`}`;
 }

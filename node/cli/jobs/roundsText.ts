@@ -13,11 +13,14 @@ import type { Output } from "../common/output.ts";
 import { bytesText, figure, peoplesRound, shortPeer, table } from "../common/text.ts";
 import { revealsExactly } from "./disclosureText.ts";
 
-/** The table of rounds, notes on its metrics, and the final evaluation. @param names of the organizations, by peer */
+/**
+ * Renders the table of rounds, notes on its metrics, and the final evaluation.
+ * @param names the organizations' names, by peer id
+ */
 export function roundsText(job: JobDetail, names: ReadonlyMap<string, string>, out: Output): string[] {
 	const { history, finalEvaluation } = job;
 	const isRegression = [...history, finalEvaluation].some((one) => one?.meanError !== undefined);
-	const quality = isRegression ? ["OFF BY"] : ["LOSS", "ACCURACY"];
+	const quality = isRegression ? ["MEAN ERROR"] : ["LOSS", "ACCURACY"];
 	const rounds = table(
 		["ROUND", "COORDINATOR", "IN THE SUM", ...quality, "EPSILON", "SENT", "SECONDS"],
 		history.map((one) => [
@@ -46,7 +49,7 @@ function curveNotes({ history, promise, localMetrics }: JobDetail): string[] {
 	return [
 		hasNoise &&
 			history.some(lacksInterval) &&
-			"These metrics contain noise, and the version that started this job recorded no intervals: they may be far off.",
+			"These metrics contain noise and may be far off. The version that started this job recorded no intervals.",
 		history.map(informative).some((one) => (one.accuracyInterval ?? one.meanErrorInterval) !== undefined) &&
 			"In parentheses: 95 % intervals for the noise.",
 		leftOut > 0 && `The metrics of ${leftOut} of ${history.length} rounds are mostly noise and are left out.`,
@@ -59,5 +62,5 @@ export function finalEvaluationText(evaluation: RoundView): string {
 	const { survivors, accuracyInterval, meanErrorInterval } = informative(evaluation);
 	const whose = survivors.length === 1 ? "" : ` of ${survivors.length} organizations`;
 	const noise = (accuracyInterval ?? meanErrorInterval) === undefined ? "" : ", with 95 % intervals";
-	return `final model on the held-out records${whose}${noise}: ${metrics}`;
+	return `final model on the test set${whose}${noise}: ${metrics}`;
 }

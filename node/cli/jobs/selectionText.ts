@@ -1,12 +1,12 @@
-/** Who was asked to contribute to the last rounds of a job that asks a part of its participants. */
+/** Renders the participants that were selected for the last rounds of a job with client selection. */
 import type { JobDetail } from "../../api/services.ts";
 import type { Output } from "../common/output.ts";
 import { peoplesRound, table } from "../common/text.ts";
 
-/** Rounds that are shown; `--json` has all of them. */
+/** The number of rounds to show. `--json` has all of them. */
 const LAST_ROUNDS = 10;
 
-/** @returns nothing for a job that asks everybody, or has no round yet */
+/** Returns no blocks for a job without selection or without a finished round. */
 export function selectionText(job: JobDetail, out: Output): string[] {
 	if (job.spec.selection === undefined || job.history.length === 0) return [];
 	const organizations = new Map(job.participants.map(({ peer, organization }) => [peer, organization]));

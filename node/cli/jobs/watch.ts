@@ -1,9 +1,9 @@
 /**
  * `althing job watch`: follows a job over the event stream until it ends.
  *
- * The job's own record is the truth and is read after each (re)connection; events only
- * say sooner what changed. So a lost connection, a restarted node or an overrun event
- * ring cannot make it miss a round or the end, or print one twice.
+ * The job's record is authoritative and is read after every connection. Events only report changes sooner. A
+ * lost connection, a restart of the node or a gap in the events therefore cannot make it miss a round or the
+ * end, or print one twice.
  */
 
 import { setTimeout as sleep } from "node:timers/promises";
@@ -39,7 +39,7 @@ const exitCodeOfEnd: Partial<Record<JobState, ExitCode>> = {
 const RETRY_FIRST_MS = 250;
 const RETRY_MAX_MS = 5_000;
 
-/** Errors that pass: the node restarts, or is busy. */
+/** Transient errors: the node is restarting or busy. */
 const passing = new Set([
 	"rpc.not_running",
 	"rpc.connection_lost",
@@ -50,7 +50,7 @@ const passing = new Set([
 
 export async function watchJob(session: Session, prefix: string, timeoutSeconds?: number): Promise<ExitCode> {
 	const client = await session.client();
-	// The first answer must come: a node that is not running, or a wrong id, is an error and not a pause.
+	// The first call is not retried. A wrong id or a node that is not running is an error.
 	const { id } = await client.call("job.show", { job: prefix });
 	const ended = new AbortController();
 	const interrupt = () => ended.abort("interrupted");
@@ -92,7 +92,7 @@ async function follow(
 			let next = events.next();
 			await Promise.race([connected.promise, next]);
 			retryMs = RETRY_FIRST_MS;
-			// Only now, so that nothing falls between the record and the stream.
+			// Read the record only after the stream is connected, so that no change falls between them.
 			let end = progress.record(await client.call("job.show", { job: id }, { signal }));
 			while (end === undefined) {
 				const { value, done } = await next;
@@ -109,7 +109,7 @@ async function follow(
 				next = events.next();
 			}
 			if (end !== undefined) {
-				// The stream ends with the watch; how does not matter any more.
+				// The stream closes with the watch, so its errors no longer matter.
 				next.catch(() => undefined);
 				return end;
 			}
@@ -122,7 +122,7 @@ async function follow(
 	}
 }
 
-/** Prints each round and state once, whichever way it becomes known. */
+/** Prints each round and state once, whether it comes from the record or from an event. */
 class Progress {
 	readonly #out: Output;
 	readonly #names = new Map<string, string>();
@@ -131,7 +131,7 @@ class Progress {
 	#hasLocalMetrics = false;
 	#isExact = false;
 	#lastRound = -1;
-	/** The last notice printed of the job's cost above its epsilon. */
+	/** The last notice printed about the job exceeding its epsilon. */
 	#excess: unknown;
 	#state: JobState | undefined;
 
@@ -139,7 +139,7 @@ class Progress {
 		this.#out = out;
 	}
 
-	/** Takes in the job's record. Returns the exit code when the job has ended. */
+	/** Prints what is new in the job's record. Returns the exit code if the job has ended. */
 	record(job: JobDetail): ExitCode | undefined {
 		for (const { peer, organization } of job.participants) this.#names.set(peer, organization);
 		this.#hasLocalMetrics = job.localMetrics === true;
@@ -170,7 +170,7 @@ class Progress {
 		}
 		const change = jobStateEvent(event);
 		if (change !== undefined) return this.#enter(change.state, change.reason);
-		// A round has seven stages: news for programs, noise for people.
+		// A round has seven stages, which only programs need to see.
 		if (event.type === JOB_STAGE_EVENT && !this.#out.json) return undefined;
 		const { message } = event.data;
 		if (event.type === "job.epsilon_exceeded") {
@@ -196,7 +196,7 @@ class Progress {
 			[
 				`round ${peoplesRound(data)}`,
 				this.#hasLocalMetrics
-					? `${data.survivors.length - 1}/${data.cohort.length - 1} neighbours`
+					? `${data.survivors.length - 1}/${data.cohort.length - 1} neighbors`
 					: `${data.survivors.length}/${data.cohort.length} survivors`,
 				...(data.excluded === undefined ? [] : [`${data.excluded.length} excluded`]),
 				...(data.coordinator === undefined

@@ -1,10 +1,13 @@
 /** The `selection` section of a job: the strategies for client selection. */
 import { z } from "zod";
 
-/** Names of declared characteristics, and their values: short words, chosen by the organization. */
+/** The name or value of a characteristic: a short word that the organization chooses. */
 const characteristicName = z
 	.string()
-	.regex(/^[a-z][a-z0-9_-]{0,31}$/, "use lower-case letters, digits, _ and -, at most 32 characters");
+	.regex(
+		/^[a-z][a-z0-9_-]{0,31}$/,
+		"must be 1 to 32 lowercase letters, digits, _ and -, and start with a letter",
+	);
 
 /**
  * The characteristics that an organization declares for selection. They are public, coarse and unverified.
@@ -38,7 +41,7 @@ const perValue = <T extends z.ZodType>(of: T) =>
 	z
 		.record(characteristicName, of)
 		.refine((values) => Object.keys(values).length >= 1 && Object.keys(values).length <= MAX_VALUES, {
-			message: `name 1 to ${MAX_VALUES} values`,
+			message: `must have 1 to ${MAX_VALUES} entries`,
 		});
 
 export const selectionSchema = z.discriminatedUnion("strategy", [
