@@ -11,10 +11,12 @@ import { runCli } from "../node/cli/cli.ts";
 import { Fleet } from "./fleet.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
+const SOURCES = ["bin", "crypto", "src", "protocols", "node", "scripts", "testnet", "web"];
 const CATALOG_LINE = 'export { tally } from "../techniques/tally/technique.ts";\n';
 const JOB = "name: how-many\ntechnique: tally\ndata: { set: digits-8x8 }\n";
 
 const copy = await mkdtemp(join(tmpdir(), "althing-sample-"));
+const node = (...args: string[]) => promisify(execFile)(process.execPath, args, { cwd: copy });
 let fleet: Fleet | undefined;
 
 afterAll(async () => {
@@ -23,34 +25,36 @@ afterAll(async () => {
 });
 
 it("a technique needs one folder and one catalog line", async () => {
-	for (const entry of ["bin", "crypto", "src", "protocols", "node", "package.json"])
+	for (const entry of [...SOURCES, "package.json"])
 		await cp(join(ROOT, entry), join(copy, entry), { recursive: true });
-	await symlink(join(ROOT, "node_modules"), join(copy, "node_modules"));
+	for (const entry of ["node_modules", "configs", "data", "sdk"])
+		await symlink(join(ROOT, entry), join(copy, entry));
 
 	await cp(join(ROOT, "test/samples/tally"), join(copy, "src/techniques/tally"), { recursive: true });
 	await appendFile(join(copy, "src/catalog/allTechniques.ts"), CATALOG_LINE);
+	await node("--eval", 'import("./scripts/builtPackage.ts").then((build) => build.default())');
+	const program = join(copy, "reports/package/bin/althing.mjs");
 
 	// Only the changed copy accepts the name in a policy.
-	const policy = { techniques: ["tally"], exactDisclosures: "allow" };
+	const policy = { techniques: ["tally"] };
 	const config = JSON.stringify({ organization: { name: "A" }, policy });
 	expect(() => parseConfig(config, "node.yaml")).toThrow('policy.techniques.0: "tally" is not allowed');
-	const program = join(copy, "bin/althing.mjs");
 	fleet = await Fleet.start(3, () => ({ program, policy }));
 	await fleet.found({ privacyFloor: { requireDifferentialPrivacy: false, techniques: ["none"] } });
 	await fleet.addDigits();
 
 	const [submitter, other] = [fleet.node(0), fleet.node(1)];
 	await writeFile(join(copy, "job.yaml"), JOB);
-	const submit = [
+	const submitted = await node(
 		program,
 		"--data-dir",
 		submitter.directory,
 		"--json",
 		"job",
 		"submit",
-		join(copy, "job.yaml"),
-	];
-	const { id } = JSON.parse((await promisify(execFile)(process.execPath, submit)).stdout);
+		"job.yaml",
+	);
+	const { id } = JSON.parse(submitted.stdout);
 	const job = await other.untilJob(id, ({ state }) => state === "completed");
 	expect(job).toMatchObject({ techniqueTitle: "Record tally", answer: { records: 1797, sites: 3 } });
 	expect(job.tracked).toBeUndefined();
@@ -62,6 +66,7 @@ it("a technique needs one folder and one catalog line", async () => {
 	expect(table).toMatchObject({ title: "Tally", head: ["Organizations", "Records", "Average"] });
 	expect(table!.rows[0]!.map(answerCellText)).toEqual(["3", "1,797", "599"]);
 
-	const register = await other.call("processing.show", { dataset: "digits-8x8" });
-	expect(JSON.stringify(register)).toContain('"safeguards":[{"safeguard":"secure_aggregation","jobs":1}]');
+	const { base64 } = await other.call("compliance.report", { format: "json" });
+	const { registers } = JSON.parse(Buffer.from(base64, "base64").toString());
+	expect(registers.jobs).toMatchObject([{ technique: "tally", safeguards: ["secure_aggregation"] }]);
 });

@@ -63,7 +63,7 @@ function formCases(stage: Stage): void {
 		await confirm(page, "Submit", "Completed");
 		const rows = await rowsOf(page, "Answer").allInnerTexts();
 		expect(rows).toHaveLength(11);
-		expect(rows.at(-1)).toMatch(/^Total\s+1,\d{3}.* to 1,\d{3}/);
+		expect(rows.at(-1)).toMatch(/^total\s+1,\d{3}.* to 1,\d{3}/);
 	});
 
 	it("sees the warning of an answer", async () => {
@@ -73,8 +73,8 @@ function formCases(stage: Stage): void {
 		await field(page, "Statistic").selectOption("mean");
 		await field(page, "Bounds").fill("0, 5");
 		await confirm(page, "Submit", "Completed");
-		await page.getByText("outside 0 to 5 count as the nearest bound").waitFor();
-		expect((await rowsOf(page, "Answer").allInnerTexts()).at(-1)).toMatch(/^Values clamped to\s+0 to 5/);
+		await page.getByText("outside 0 to 5 count as the nearest bound, but").waitFor();
+		await page.getByText("Values outside 0 to 5 count as the nearest bound.").waitFor();
 	});
 }
 

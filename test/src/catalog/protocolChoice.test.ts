@@ -65,7 +65,7 @@ describe("a job file", () => {
 		expect(file(psi({ protocol: "automatic", key: 1 }))).toThrow(/^job\.yaml:\d+:\d+: key: unknown key/);
 		expect(() => anyReading({ technique: "federated_learning" }, undefined, 2)).toThrow(/one protocol/);
 		const published = psi({ protocol: "published_set", data: { set: "patients", publishedBy: "a" } });
-		expect(() => anyReading(published, undefined, 2)).toThrow(/published_set is not among those/);
+		expect(() => anyReading(published, undefined, 2)).toThrow(/published_set is not part of the comparison/);
 	});
 
 	it("is read as a protocol has it that is for as many organizations", () => {

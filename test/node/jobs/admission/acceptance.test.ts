@@ -172,7 +172,7 @@ describe("an organization's answer to a proposed job", () => {
 			/would take [1-9]\d MiB of memory here, our policy allows 10 \(policy.maximumMemoryMiB\)/,
 		],
 		["a data set we do not have", { rows: undefined }, /no data set named/],
-		["another description of our records", { classes: ["0", "1"] }, /under another description/],
+		["another description of our records", { classes: ["0", "1"] }, /with a different schema/],
 		[
 			"fewer records than the charter asks for",
 			{ rules: { dataRequirements: { minimumRecords: 1000 } } },
