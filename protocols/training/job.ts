@@ -17,7 +17,6 @@ import {
 import type { Machine, PersistedStep } from "../contract.ts";
 import { EffectCollector } from "../effects.ts";
 import type { Wait } from "../wait.ts";
-import { ASK_MS, CatchUp, type Fetched } from "./catchUp.ts";
 import { type CertifiedResult, proofOf, stepSlot } from "./certified.ts";
 import {
 	type Checkpoint,
@@ -40,12 +39,13 @@ import type {
 	TrainingTask,
 	TrainingTaskResult,
 } from "./contract.ts";
-import { Contribution } from "./contribution.ts";
 import { type JobState, storedState } from "./jobState.ts";
 import type { TrainingMessage } from "./messages.ts";
-import { Preparation } from "./preparation.ts";
+import { ASK_MS, CatchUp, type Fetched } from "./recovery/catchUp.ts";
 import type { RoundResult } from "./result.ts";
 import { quorumOf, RoundRules } from "./roundRules.ts";
+import { Contribution } from "./rounds/contribution.ts";
+import { Preparation } from "./rounds/preparation.ts";
 import { encodeWriteAhead, type TrainingWriteAhead } from "./writeAhead.ts";
 
 const TICK_MS = 250;

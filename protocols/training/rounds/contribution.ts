@@ -1,8 +1,8 @@
 /** This site's part in one round: its vector, and the budget charged before it leaves. */
-import { AlthingError } from "../../crypto/error.ts";
-import type { Checkpoint } from "./checkpoint.ts";
-import type { Collector, TrainingTaskResult } from "./contract.ts";
-import type { JobState } from "./jobState.ts";
+import { AlthingError } from "../../../crypto/error.ts";
+import type { Checkpoint } from "../checkpoint.ts";
+import type { Collector, TrainingTaskResult } from "../contract.ts";
+import type { JobState } from "../jobState.ts";
 
 /** The common state that the round starts from; in buffered rounds also the version that a contribution was prepared from. */
 interface Source {

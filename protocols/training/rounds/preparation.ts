@@ -2,9 +2,9 @@
  * Buffered rounds: this site trains at its own pace, from the newest version of the model when it begins, and
  * offers what comes out to the rounds that follow, until one takes it or it is too stale.
  */
-import type { Checkpoint } from "./checkpoint.ts";
-import type { Collector } from "./contract.ts";
-import type { JobState } from "./jobState.ts";
+import type { Checkpoint } from "../checkpoint.ts";
+import type { Collector } from "../contract.ts";
+import type { JobState } from "../jobState.ts";
 
 export class Preparation {
 	/** The oldest version that the present round admits from this site. */

@@ -2,15 +2,15 @@
  * Finds out that others are further, or started from another result, and gets what is missing here: the last certified
  * result, or one that enough others name for an honest one to be among them, and the state after it.
  */
-import { equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
-import { sha256 } from "../../crypto/primitives/hash.ts";
-import type { PeerId } from "../../crypto/primitives/identity.ts";
-import type { Electorate, QuorumRule } from "../decision/index.ts";
-import { type CertifiedResult, isCertifiedResult, type JobName } from "./certified.ts";
-import type { Checkpoint } from "./checkpoint.ts";
-import type { Collector } from "./contract.ts";
-import type { TrainingMessage } from "./messages.ts";
-import { type RoundResult, resultHash } from "./result.ts";
+import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import type { Electorate, QuorumRule } from "../../decision/index.ts";
+import { type CertifiedResult, isCertifiedResult, type JobName } from "../certified.ts";
+import type { Checkpoint } from "../checkpoint.ts";
+import type { Collector } from "../contract.ts";
+import type { TrainingMessage } from "../messages.ts";
+import { type RoundResult, resultHash } from "../result.ts";
 
 /** Period of repeated questions. */
 export const ASK_MS = 1000;
