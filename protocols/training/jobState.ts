@@ -4,7 +4,6 @@
  */
 import { sha256 } from "../../crypto/primitives/hash.ts";
 import type { ScreeningRules } from "../aggregation/inputValidation/outcome.ts";
-import type { TrainingJobOptions } from "./contract.ts";
 
 export type JobState = Uint8Array | StoredState;
 
@@ -16,7 +15,9 @@ export interface StoredState {
 	readonly screening: ScreeningRules | undefined;
 }
 
-type Screened = Pick<TrainingJobOptions, "screening">;
+interface Screened {
+	readonly screening?: ((state: Uint8Array) => ScreeningRules) | undefined;
+}
 
 /**
  * @param options of the participants that work on the round that starts from the state

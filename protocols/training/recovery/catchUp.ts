@@ -63,7 +63,7 @@ export class CatchUp {
 	}
 
 	/** Tells a peer where this node stands. */
-	tell(out: Collector, to: PeerId, asks: boolean): void {
+	sendStatus(out: Collector, to: PeerId, asks: boolean): void {
 		const { round, previous } = this.#standing().head;
 		out.send(to, { kind: "status", round, from: previous, asks });
 	}
@@ -80,7 +80,7 @@ export class CatchUp {
 		// Its own next result may be this one: then the proof certifies it.
 		if (last !== undefined && proof !== undefined && round <= certified.round && asks)
 			out.send(peer, { kind: "certified", result: { content: last, proof } });
-		if (asks) this.tell(out, peer, round > head.round);
+		if (asks) this.sendStatus(out, peer, round > head.round);
 		this.ask(out);
 	}
 

@@ -1,0 +1,266 @@
+/**
+ * The round lifecycle: start the round after the head, drive its sum, record the result as the new head, and certify
+ * that result when the next round's decision names it.
+ */
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
+import { hashOf } from "../../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import type { RoundEffects, RoundSum, SumOutput } from "../../aggregation/index.ts";
+import { type CertifiedResult, proofOf } from "../certified.ts";
+import { type Checkpoint, checkpointAfter } from "../checkpoint.ts";
+import type { CheckpointChain } from "../checkpointChain.ts";
+import type { Collector, TrainingJobOptions } from "../contract.ts";
+import type { JobState } from "../jobState.ts";
+import type { Membership } from "../membership.ts";
+import type { TrainingMessage } from "../messages.ts";
+import type { CatchUp } from "../recovery/catchUp.ts";
+import type { RoundResult } from "../result.ts";
+import { encodeWriteAhead, type TrainingWriteAhead } from "../writeAhead.ts";
+import type { Consent } from "./consent.ts";
+import type { OpenRounds, Round } from "./openRounds.ts";
+import { Outcomes } from "./outcomes.ts";
+import { OwnInput } from "./ownInput.ts";
+
+/** By default, a decided sum counts as lost after this many phase timeouts, and no earlier than the minimum. */
+const VOID_AFTER_PHASES = 20;
+const MIN_VOID_AFTER_MS = 600_000;
+/** The number of messages for the next round that are buffered per participant. */
+const MAX_EARLY = 8;
+
+type SumMessage = Extract<TrainingMessage, { kind: "sum" }>;
+
+interface LifecycleParts {
+	readonly membership: Membership;
+	readonly chain: CheckpointChain;
+	readonly rounds: OpenRounds;
+	readonly consent: Consent;
+	readonly catchUp: Pick<CatchUp, "sendStatus" | "prove" | "proofOf">;
+	/** The rounds whose sums this node had given up before it restarted. */
+	readonly closed: ReadonlySet<number>;
+}
+
+export class RoundLifecycle {
+	readonly input: OwnInput;
+	readonly outcomes: Outcomes;
+	readonly #options: TrainingJobOptions;
+	readonly #parts: LifecycleParts;
+	/** Messages for the next round that arrived while this node was still computing the current result. */
+	readonly #early = new Map<PeerId, SumMessage[]>();
+
+	constructor(options: TrainingJobOptions, parts: LifecycleParts) {
+		this.#options = options;
+		this.#parts = parts;
+		this.input = new OwnInput(options, parts.chain, parts.rounds, (...step) => this.#relay(...step));
+		this.outcomes = new Outcomes(options, parts.chain, (...result) => this.computed(...result));
+	}
+
+	/** Starts or resumes the job's rounds. */
+	resume(out: Collector, nowMs: number): void {
+		const { chain, membership } = this.#parts;
+		// Other participants may still need this node to unmask the previous round's sum.
+		if (chain.head !== chain.certified && membership.includesSelf(chain.certified.generation))
+			this.#open(out, chain.certified, nowMs);
+		this.enter(out, nowMs);
+	}
+
+	/** Starts the round after the head, if this node participates in it. */
+	enter(out: Collector, nowMs: number): void {
+		const { chain, membership, rounds, consent } = this.#parts;
+		const { round: number, generation, previous, excluded } = chain.head;
+		if (!membership.includesSelf(generation) || number < chain.recorded) return;
+		const round = rounds.get(number) ?? this.#open(out, chain.head, nowMs);
+		if (!consent.allows(out, round.start, round.rules)) return;
+		this.#relay(out, number, round.sum.startFrom(previous, nowMs), nowMs);
+		if (number < this.#options.rounds) {
+			if (excluded.includes(this.#options.self.peer)) {
+				const reason = "this organization was proven to have broken the rules of an earlier round";
+				out.output({ kind: "withdrawn", round: number, code: "training.excluded", reason });
+			}
+			this.input.begin(out, round, nowMs);
+		}
+		const early = [...this.#early];
+		this.#early.clear();
+		for (const [peer, messages] of early)
+			for (const message of messages) if (message.round === number) this.deliver(out, peer, message, nowMs);
+	}
+
+	#open(out: Collector, start: Checkpoint, nowMs: number): Round {
+		const { chain, rounds, closed } = this.#parts;
+		const round = rounds.add(start, nowMs);
+		const { sum } = round;
+		this.#relay(out, start.round, sum.start(nowMs), nowMs);
+		if (start !== chain.head) this.#relay(out, start.round, sum.startFrom(start.previous, nowMs), nowMs);
+		if (closed.has(start.round)) sum.close();
+		return round;
+	}
+
+	/** Routes a message to its round's sum. If that round is not open, buffers it or compares positions with the sender. */
+	deliver(out: Collector, from: PeerId, message: SumMessage, nowMs: number, blob?: Uint8Array): void {
+		const { chain, membership, rounds, catchUp } = this.#parts;
+		const { round: number } = message;
+		const round = rounds.get(number);
+		if (message.message.kind === "decision")
+			for (const { generation } of message.message.values) membership.noteGeneration(from, generation);
+		if (round?.rules.electorate.members.includes(from)) {
+			this.#relay(out, number, round.sum.receive(from, message.message, nowMs, blob), nowMs);
+			return;
+		}
+		if (number === chain.head.round + 1 && blob === undefined) {
+			const known = this.#early.get(from) ?? [];
+			this.#early.set(from, [...known.slice(1 - MAX_EARLY), message]);
+		} else catchUp.sendStatus(out, from, number > chain.head.round);
+	}
+
+	connectivity(out: Collector, peer: PeerId, connected: boolean, nowMs: number): void {
+		for (const [number, { sum, rules }] of this.#parts.rounds.entries())
+			if (rules.electorate.members.includes(peer))
+				this.#relay(out, number, sum.connectivity(peer, connected, nowMs), nowMs);
+	}
+
+	/** Steps a round's sum, if that round is still open. */
+	stepSum(out: Collector, number: number, step: (sum: RoundSum) => RoundEffects, nowMs: number): void {
+		const round = this.#parts.rounds.get(number);
+		if (round !== undefined) this.#relay(out, number, step(round.sum), nowMs);
+	}
+
+	/** Translates the effects of a sum into the job's. Write-ahead records come first. */
+	#relay(out: Collector, number: number, effects: RoundEffects, nowMs: number): void {
+		for (const { record, held } of effects.persist ?? []) {
+			const secrets = held && hashOf(held);
+			const entry = { kind: "sum" as const, round: number, record };
+			out.persist(encodeWriteAhead(secrets === undefined ? entry : { ...entry, secrets }, held));
+		}
+		for (const { to, message, blob } of effects.send ?? [])
+			out.send(to, { kind: "sum", round: number, message }, blob);
+		for (const { id, afterMs } of effects.setTimer ?? []) out.timer(`sum/${number}/${id}`, afterMs);
+		for (const { id, task } of effects.work ?? [])
+			out.work(`sum/${number}/${id}`, { kind: "aggregate", task });
+		for (const fault of effects.faults ?? []) out.fault(fault);
+		for (const output of effects.output ?? []) this.#onSumOutput(out, number, output, nowMs);
+		this.#reportCoordinator(out, number);
+	}
+
+	#onSumOutput(out: Collector, number: number, output: SumOutput, nowMs: number): void {
+		const round = this.#parts.rounds.get(number);
+		if (round === undefined) return;
+		const isCurrent = number === this.#parts.chain.head.round;
+		switch (output.kind) {
+			case "phase":
+				out.output({ kind: "stage", round: number, attempt: output.iteration, stage: output.phase });
+				return;
+			case "skipped":
+				out.output({ kind: "retry", round: number, attempt: output.iteration, reason: output.reason });
+				return;
+			case "input_wanted":
+				if (isCurrent) this.input.wanted(out, output.iteration, nowMs);
+				return;
+			case "decided":
+				round.decidedMs = nowMs;
+				// An earlier decision that was read back after a restart adds nothing.
+				if (!isCurrent) return;
+				this.#certify(out, output.value.from, proofOf(output.value, output.certificate));
+				this.outcomes.decided(out, round, output.value, nowMs);
+				return;
+			case "released":
+				this.outcomes.released(out, round, output, nowMs);
+				return;
+			case "spoiled":
+				this.outcomes.spoiled(out, round, output.offender, nowMs);
+		}
+	}
+
+	/** A leader that only stands by to finish its predecessor's sum is not reported, unless it does finish it. */
+	#reportCoordinator(out: Collector, number: number): void {
+		const round = this.#parts.rounds.get(number);
+		if (round === undefined || number !== this.#parts.chain.head.round) return;
+		const { sum } = round;
+		if (sum.leader === round.leader || (!sum.isFree && sum.certificate === undefined)) return;
+		round.leader = sum.leader;
+		out.output({ kind: "coordinator", round: number, iteration: sum.iteration, coordinator: round.leader });
+	}
+
+	/** Continues from a result that this node computed. The next round's decision certifies it. */
+	computed(out: Collector, content: RoundResult, state: JobState, nowMs: number): void {
+		const next = checkpointAfter(content, state);
+		if (this.#parts.chain.accepts(next)) this.advance(out, { kind: "computed", content }, next, nowMs);
+	}
+
+	/** Persists a result with its state, makes it the head, and starts the next round. */
+	advance(out: Collector, record: TrainingWriteAhead, next: Checkpoint, nowMs: number): void {
+		const { chain, rounds } = this.#parts;
+		const head = chain.offloaded(next);
+		const step = encodeWriteAhead(record, next.state instanceof Uint8Array ? next.state : undefined);
+		out.persist({ ...step, isBlobSpent: head !== next });
+		// A round's rules derive from its starting checkpoint, so the round is rebuilt when that is replaced.
+		if (chain.head.round === head.round) rounds.suspend(head.round);
+		chain.advance(head);
+		rounds.dropBefore(out, head.round - 1);
+		this.certifyIfProven(out);
+		if (!chain.done) this.enter(out, nowMs);
+	}
+
+	/** Certifies the head if its proof has already arrived. */
+	certifyIfProven(out: Collector): void {
+		const { previous } = this.#parts.chain.head;
+		const proof = this.#parts.catchUp.proofOf(previous);
+		if (proof !== undefined) this.#certify(out, previous, proof);
+	}
+
+	/** @param hash of the result that the current round's decision starts from */
+	#certify(out: Collector, hash: Uint8Array, proof: CertifiedResult["proof"]): void {
+		const { chain, membership, rounds, catchUp } = this.#parts;
+		const { head } = chain;
+		const { last, previous } = head;
+		if (!equalBytes(previous, hash)) {
+			// This node continued from a different result, so it must fetch the certified one.
+			catchUp.prove({ round: head.round, hash, proof });
+			return;
+		}
+		if (last === undefined || chain.certified.round >= head.round) return;
+		const round = rounds.get(last.round);
+		const isReleased = round !== undefined && last.outcome === "released";
+		const invited = isReleased ? round.rules.askedIn(last.attempt, last.survivors) : last.survivors;
+		chain.certifyHead(proof);
+		if (head.round <= chain.recorded) out.output({ kind: "recovered", content: last });
+		else
+			out.output({
+				kind: "round",
+				content: last,
+				resultHash: previous,
+				generation: round?.start.generation ?? head.generation,
+				opened: rounds.openedIn(last),
+				invited,
+			});
+		if (!chain.done) return;
+		rounds.discardSecrets(out, rounds.numbers);
+		out.output({ kind: "done", rounds: chain.round });
+		for (const peer of membership.others) catchUp.sendStatus(out, peer, false);
+	}
+
+	/** Handles a current round that has stalled, after its decision or before it. */
+	checkDeadlines(out: Collector, nowMs: number): void {
+		this.#voidIfLost(out, nowMs);
+		this.#askConsentIfStalled(out, nowMs);
+	}
+
+	#voidIfLost(out: Collector, nowMs: number): void {
+		const { chain, rounds } = this.#parts;
+		const round = rounds.get(chain.head.round);
+		if (round?.decidedMs === undefined || round.released !== undefined || chain.done) return;
+		if (chain.head.round >= this.#options.rounds || nowMs - round.decidedMs < this.#voidAfterMs) return;
+		this.outcomes.lost(out, round, nowMs);
+	}
+
+	#askConsentIfStalled(out: Collector, nowMs: number): void {
+		const { chain, membership, rounds, consent } = this.#parts;
+		const round = rounds.get(chain.head.round);
+		if (consent.isAwaited || chain.done || round === undefined || round.decidedMs !== undefined) return;
+		if (nowMs - round.openedMs < this.#voidAfterMs) return;
+		consent.askIfMissing(out, chain.head.round, round.rules, membership.connected);
+	}
+
+	get #voidAfterMs(): number {
+		const { voidAfterMs, phaseTimeoutMs } = this.#options;
+		return voidAfterMs ?? Math.max(MIN_VOID_AFTER_MS, VOID_AFTER_PHASES * phaseTimeoutMs);
+	}
+}

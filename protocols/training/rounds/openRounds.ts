@@ -1,0 +1,132 @@
+/** The rounds whose aggregation is open at this node: the current one, and the previous one, which peers may still unmask. */
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { hashOf } from "../../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { TreeSum } from "../../aggregation/hierarchy/index.ts";
+import { DEFAULT_TIMING, type RoundSum, SecureSum, type SumOutput } from "../../aggregation/index.ts";
+import { stepSlot } from "../certified.ts";
+import type { Checkpoint, Restored, Voided } from "../checkpoint.ts";
+import type { Collector, TrainingJobOptions } from "../contract.ts";
+import type { Membership } from "../membership.ts";
+import type { RoundResult } from "../result.ts";
+import { RoundRules } from "../roundRules.ts";
+
+export type Released = Extract<SumOutput, { kind: "released" }>;
+
+/** One round's aggregation, and how far this node has processed its outcome. */
+export interface Round {
+	readonly rules: RoundRules;
+	readonly start: Checkpoint;
+	readonly sum: RoundSum;
+	readonly openedMs: number;
+	decidedMs?: number;
+	/** The unmasked sum, held until the federation's key yields the round's beacon. */
+	opened?: Released;
+	/** Why the round is void, held until the beacon arrives. */
+	voided?: Voided;
+	beacon?: "asked" | Uint8Array;
+	released?: Omit<Released, "sum">;
+	/** The coordinator that was last reported. */
+	leader?: PeerId;
+}
+
+export class OpenRounds {
+	readonly #options: TrainingJobOptions;
+	readonly #membership: Membership;
+	readonly #hasConsent: (round: number) => boolean;
+	/** The write-ahead records of rounds that are not open, by round. */
+	readonly #written: Restored["sums"];
+	readonly #rounds = new Map<number, Round>();
+
+	constructor(
+		options: TrainingJobOptions,
+		membership: Membership,
+		written: Restored["sums"],
+		hasConsent: (round: number) => boolean,
+	) {
+		this.#options = options;
+		this.#membership = membership;
+		this.#written = written;
+		this.#hasConsent = hasConsent;
+	}
+
+	get(number: number): Round | undefined {
+		return this.#rounds.get(number);
+	}
+
+	entries(): Iterable<[number, Round]> {
+		return this.#rounds.entries();
+	}
+
+	get numbers(): number[] {
+		return [...this.#rounds.keys()];
+	}
+
+	rulesFor(checkpoint: Checkpoint): RoundRules {
+		const participants = this.#membership.of(checkpoint.generation) ?? this.#membership.latest;
+		return new RoundRules(participants, checkpoint, () => this.#hasConsent(checkpoint.round));
+	}
+
+	/** Creates the round that starts from a checkpoint, with its write-ahead records. The caller starts its sum. */
+	add(start: Checkpoint, nowMs: number): Round {
+		const rules = this.rulesFor(start);
+		const round = { rules, start, sum: this.#sumFor(start, rules), openedMs: nowMs };
+		this.#rounds.set(start.round, round);
+		return round;
+	}
+
+	/** The round after the last has no inputs: its decision only certifies the final result. */
+	#sumFor({ round: number, generation }: Checkpoint, rules: RoundRules): RoundSum {
+		const { self, rounds, timing = DEFAULT_TIMING, beaconKey, isKeyNew } = this.#options;
+		const isLast = number >= rounds;
+		const { records = [], held = new Map() } = this.#written.get(number) ?? {};
+		const decision = {
+			self,
+			slot: stepSlot(this.#options, number),
+			electorate: rules.electorate,
+			leaderOf: (iteration: number) => rules.leaderOf(iteration),
+			beaconKey,
+			isKeyNew,
+			timing,
+			linked: this.#membership.connected,
+			records,
+			held,
+		};
+		if (rules.tree !== undefined && !isLast) return new TreeSum({ ...decision, ...rules.tree });
+		return new SecureSum({
+			...decision,
+			isQuorum: rules.isQuorum,
+			generations: { present: generation, latest: () => this.#membership.count - 1 },
+			rulesOf: isLast ? undefined : (iteration) => rules.sessionRules(iteration),
+			mostSessions: rules.mostSessions,
+		});
+	}
+
+	/** Returns the iteration that included this node's input. A tree's result names the root's attempt, not the cohort's. */
+	openedIn({ round, attempt }: RoundResult): number | undefined {
+		return this.#rounds.get(round)?.sum.opened ?? (this.#options.tree === undefined ? attempt : undefined);
+	}
+
+	/** Closes a round whose starting checkpoint was replaced. The votes that this node cast in it still bind it. */
+	suspend(number: number): void {
+		const round = this.#rounds.get(number);
+		if (round !== undefined) this.#written.set(number, round.sum.written);
+		this.#rounds.delete(number);
+	}
+
+	/** Drops the rounds before this one, with their secrets. */
+	dropBefore(out: Collector, first: number): void {
+		const past = this.numbers.filter((number) => number < first);
+		this.discardSecrets(out, past);
+		for (const number of past) this.#rounds.delete(number);
+	}
+
+	/** Has the stored secrets of these rounds deleted. No participant needs them for unmasking any more. */
+	discardSecrets(out: Collector, rounds: readonly number[]): void {
+		const blobs = rounds.flatMap((number) => {
+			const { held } = this.#rounds.get(number)?.sum.written ?? this.#written.get(number) ?? {};
+			return [...(held?.values() ?? [])].map((secrets) => toHex(hashOf(secrets)));
+		});
+		if (blobs.length > 0) out.output({ kind: "obsolete", blobs });
+	}
+}

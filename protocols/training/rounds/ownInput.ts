@@ -1,0 +1,115 @@
+/** Supplies this node's input to the current round: trains, has the budget charged, and hands the vector to the sum. */
+import type { RoundEffects } from "../../aggregation/index.ts";
+import type { CheckpointChain } from "../checkpointChain.ts";
+import type { Collector, TrainingJobOptions, TrainingTaskResult } from "../contract.ts";
+import { Contribution } from "./contribution.ts";
+import type { OpenRounds, Round } from "./openRounds.ts";
+import { Preparation } from "./preparation.ts";
+
+/** Processes the effects of one step of a round's sum. */
+type Relay = (out: Collector, round: number, effects: RoundEffects, nowMs: number) => void;
+
+export class OwnInput {
+	readonly #options: Pick<TrainingJobOptions, "self" | "rounds">;
+	readonly #chain: Pick<CheckpointChain, "head">;
+	readonly #rounds: Pick<OpenRounds, "get">;
+	readonly #relay: Relay;
+	readonly #contribution = new Contribution();
+	/** Only in buffered rounds. */
+	readonly #preparation: Preparation | undefined;
+
+	constructor(
+		options: Pick<TrainingJobOptions, "self" | "rounds" | "buffer">,
+		chain: Pick<CheckpointChain, "head">,
+		rounds: Pick<OpenRounds, "get">,
+		relay: Relay,
+	) {
+		this.#options = options;
+		this.#chain = chain;
+		this.#rounds = rounds;
+		this.#relay = relay;
+		this.#preparation = options.buffer && new Preparation();
+	}
+
+	/** Starts training if this node is selected. Otherwise it starts when a later iteration asks for the input. */
+	begin(out: Collector, { rules, sum }: Round, nowMs: number): void {
+		const { head } = this.#chain;
+		const { peer } = this.#options.self;
+		if (this.#preparation !== undefined) {
+			this.#contribution.begin(head, undefined);
+			this.#preparation.begin(out, head, rules.buffer?.oldestVersion(peer) ?? 0);
+			this.#offer(out, nowMs);
+			return;
+		}
+		this.#contribution.begin(head, { state: head.state });
+		const isInvited = rules.invitedTo(sum.iteration).includes(peer);
+		if (isInvited && sum.certificate === undefined) this.#contribution.compute(out);
+	}
+
+	/** An iteration's session asks for the input. */
+	wanted(out: Collector, iteration: number, nowMs: number): void {
+		this.#contribution.want(out, iteration);
+		this.#provide(out, nowMs);
+		this.#reportAbsence(out, nowMs);
+	}
+
+	/** A training or charge task of the current round has finished. @param iteration the one that a charge was for */
+	completed(out: Collector, result: TrainingTaskResult | Error, iteration: number, nowMs: number): void {
+		if (result instanceof Error) {
+			this.#preparation?.spend();
+			this.#contribution.withdraw(out, result);
+			this.#reportAbsence(out, nowMs);
+			return;
+		}
+		if (result.kind === "contribution") this.#contribution.computed(result);
+		else if (result.kind === "charged") this.#contribution.charged(iteration);
+		this.#provide(out, nowMs);
+	}
+
+	/** Buffered rounds: training from this model version has finished. */
+	prepared(out: Collector, version: number, result: TrainingTaskResult | Error, nowMs: number): void {
+		if (this.#chain.head.round >= this.#options.rounds) return;
+		if (result instanceof Error) {
+			this.#preparation?.failed();
+			this.#contribution.withdraw(out, result);
+		} else if (this.#preparation?.prepared(out, version) === true) this.#offer(out, nowMs);
+	}
+
+	/** The input cannot be computed at the moment. */
+	absent(out: Collector, nowMs: number): void {
+		this.#contribution.absent();
+		this.#reportAbsence(out, nowMs);
+	}
+
+	/** Buffered rounds: offers the update that is ready, if any. */
+	#offer(out: Collector, nowMs: number): void {
+		const version = this.#preparation?.ready;
+		const { head } = this.#chain;
+		const round = this.#rounds.get(head.round);
+		if (version === undefined || round === undefined) return;
+		this.#contribution.begin(head, { version, state: head.state });
+		this.#relay(out, head.round, round.sum.offer(version, nowMs), nowMs);
+	}
+
+	/** `take` yields the vector only after its charge is durable, so no unpaid input leaves the node. */
+	#provide(out: Collector, nowMs: number): void {
+		const taken = this.#contribution.take(out);
+		const { round: number } = this.#chain.head;
+		const round = this.#rounds.get(number);
+		if (taken === undefined || round === undefined) return;
+		this.#preparation?.spend();
+		const { iteration, vector, publicPart } = taken;
+		if (!round.sum.isOpen(iteration)) return;
+		this.#contribution.given();
+		this.#relay(out, number, round.sum.provideInput(iteration, vector, nowMs, publicPart), nowMs);
+	}
+
+	/** Notifies a session that is waiting for an input that will not come. */
+	#reportAbsence(out: Collector, nowMs: number): void {
+		const { round: number } = this.#chain.head;
+		const iteration = this.#contribution.missedBy;
+		const sum = this.#rounds.get(number)?.sum;
+		if (iteration !== undefined && sum?.isOpen(iteration) === true)
+			this.#relay(out, number, sum.absent(iteration, nowMs), nowMs);
+	}
+}
