@@ -1,4 +1,5 @@
 /** Which federation sizes a job allows, the charter's rules at each, and how many nodes a round can do without. */
+
 import { AlthingError } from "../crypto/error.ts";
 import { requireCharter } from "../node/jobs/admission/acceptance.ts";
 import { cohortTreeOf } from "../node/jobs/admission/cohortTree.ts";
@@ -9,10 +10,9 @@ import { quorum } from "../protocols/decision/index.ts";
 import { rulesSchema } from "../protocols/federation/charter/rules.ts";
 import { type Charter, corruptionOf } from "../protocols/federation/index.ts";
 import type { ResolvedSpecification } from "../src/catalog/specification.ts";
-import { traitsOf } from "../src/catalog/techniques.ts";
+import { techniqueOf, traitsOf } from "../src/catalog/techniques.ts";
 import type { JobTraits } from "../src/jobs/traits.ts";
 import type { RobustnessChoice } from "../src/techniques/training/robustness/robustnessChoice.ts";
-import { planJob } from "../test/src/catalog/jobPlan.ts";
 import { MAX_NODES, MIN_NODES } from "./options.ts";
 
 /** What the charter has to allow. */
@@ -102,7 +102,9 @@ function fitted(
 
 function refusalOf(spec: ResolvedSpecification, charter: Charter): AlthingError | undefined {
 	try {
-		planJob(spec, requireCharter(spec, charter));
+		const technique = techniqueOf(spec);
+		const who = requireCharter(spec, charter);
+		technique.jobPlan(spec, who, technique.plan(spec, who));
 		return undefined;
 	} catch (error) {
 		if (error instanceof AlthingError) return error;

@@ -47,9 +47,8 @@ export function expectedText(issue: z.core.$ZodIssue): string | undefined {
 		case "invalid_type":
 			return TYPES[issue.expected];
 		case "invalid_value":
-			return valuesText(issue.values);
 		case "invalid_union":
-			return "options" in issue ? valuesText(issue.options ?? []) : undefined;
+			return valuesText(listedIn(issue) ?? []);
 		case "too_small":
 			return sized(issue.origin, { min: boundOf(issue.minimum, issue.inclusive) });
 		case "too_big":
@@ -61,6 +60,12 @@ export function expectedText(issue: z.core.$ZodIssue): string | undefined {
 		default:
 			return undefined;
 	}
+}
+
+/** Returns the values that a failed enum, literal or discriminator allows. */
+export function listedIn(issue: z.core.$ZodIssue): readonly unknown[] | undefined {
+	if (issue.code === "invalid_value") return issue.values;
+	return issue.code === "invalid_union" && "options" in issue ? issue.options : undefined;
 }
 
 function valuesText(values: readonly unknown[]): string | undefined {

@@ -5,7 +5,7 @@
  */
 import type { z } from "zod";
 import { AlthingError } from "../../crypto/error.ts";
-import { allowedText, expectedText } from "./allowed.ts";
+import { allowedText, expectedText, listedIn } from "./allowed.ts";
 import { nearest } from "./nearest.ts";
 import {
 	type Form,
@@ -150,17 +150,19 @@ function wrongValue(position: Position, issue: ZodIssue): string {
 	if (value === undefined) return `is missing; it ${rule}`;
 	if (typeof value !== "string") return rule;
 	if (forms.some(({ type }) => type === "number") && /\d,\d/.test(value)) return DECIMAL_COMMA;
-	const keywords = forms.some(({ type }) => type === "string") ? [] : keywordsOf(forms);
+	const listed = listedIn(issue)?.filter((one) => typeof one === "string");
+	const keywords = listed ?? (forms.some(({ type }) => type === "string") ? [] : keywordsOf(forms));
 	return keywords.length === 0
 		? rule
 		: `${quoted(value)} is not allowed${suggestion(value, keywords)}; it ${rule}`;
 }
 
-/** Whether the description of the forms covers the failed check. Bounds may differ between the options of a union. */
-function describesForm({ code }: ZodIssue, forms: readonly Form[]): boolean {
+/** Whether the description of the forms covers the failed check. Bounds and keywords may differ between the options of a union. */
+function describesForm(issue: ZodIssue, forms: readonly Form[]): boolean {
+	const { code } = issue;
 	if (code === "too_big" || code === "too_small")
 		return new Set(forms.map(({ type }) => type)).size === forms.length;
-	return code === "invalid_type" || code === "invalid_value" || code === "invalid_union";
+	return code === "invalid_type" || (code === "invalid_union" && listedIn(issue) === undefined);
 }
 
 function mustBe(allowed: string | undefined): string {

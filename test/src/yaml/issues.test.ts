@@ -78,6 +78,15 @@ describe("a validation error says what is allowed, once", () => {
 		expect(problems(schema, value)).toEqual([expected]);
 	});
 
+	it("offers only the keywords of the option that applies", () => {
+		const options = z.discriminatedUnion("mode", [
+			z.object({ mode: z.literal("a"), rule: z.enum(["mean", "sum"]) }),
+			z.object({ mode: z.literal("b"), rule: z.enum(["median"]) }),
+		]);
+		const schema = z.preprocess((value) => ({ ...(value as object), mode: "b" }), options);
+		expect(problems(schema, { rule: "sum" })).toEqual(['key.rule: "sum" is not allowed; it must be median']);
+	});
+
 	it("accepts a valid value", () => {
 		expect(problems(shape, { kind: "box", size: 3 })).toEqual([]);
 	});
