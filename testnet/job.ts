@@ -31,10 +31,11 @@ export interface TestnetJob {
 /** @throws AlthingError `job.*` when the file is not a valid job or the changes do not fit it; `usage.invalid`, also for a size that it does not allow */
 export async function testnetJob(
 	options: Pick<TestnetOptions, "job" | "nodes" | "rounds" | "epsilon" | "drop" | "attack">,
+	onNote?: (note: string) => void,
 ): Promise<TestnetJob> {
 	const { job: file, nodes } = options;
 	const text = await readFile(file, "utf8");
-	const written = parseAnyJob(text, file);
+	const written = parseAnyJob(text, file, onNote);
 	const description = catalog.get(written.data.set)?.description;
 	const isKeyed = written.data.set === PATIENTS;
 	if (description === undefined && !isKeyed)

@@ -138,7 +138,9 @@ class Testnet {
 	/** A job on a shipped data set. */
 	async #runShipped(): Promise<boolean> {
 		const options = this.#options;
-		const job = await testnetJob(options);
+		const job = await testnetJob(options, (notice) =>
+			this.#reporter.say("notice", notice, { notice }, "notable"),
+		);
 		const { set } = job.spec.data;
 		if (set === PATIENTS) return await this.#runKeyed(job);
 		const slices = poisonedSlices(await sliceDataset(set, options.nodes), options);

@@ -331,11 +331,12 @@ export class Jobs implements Omit<JobService, "check"> {
 	async submit(
 		params: { spec: JsonObject },
 		context?: CallContext,
-	): Promise<JobSummary & Pick<JobDetail, "disclosure">> {
+	): Promise<JobSummary & Pick<JobDetail, "disclosure" | "notices">> {
 		this.#refuseWhileStopping();
 		const { self, federationId } = this.#options;
 		const charter = this.#options.charter();
-		const { spec: resolved } = await this.#draft(params.spec, charter);
+		const { spec: resolved, notices } = await this.#draft(params.spec, charter);
+		for (const notice of notices) this.#options.log.warn(notice);
 		const proposal = signProposal(self, {
 			federationId,
 			charterHash: charterHash(charter),
@@ -344,7 +345,11 @@ export class Jobs implements Omit<JobService, "check"> {
 			nonce: randomBytes(16),
 		});
 		const job = this.#take(proposal, [], context?.caller);
-		return { ...(await this.#summary(job)), disclosure: jobDisclosure(job, self.peer) };
+		return {
+			...(await this.#summary(job)),
+			disclosure: jobDisclosure(job, self.peer),
+			...(notices.length === 0 ? {} : { notices }),
+		};
 	}
 
 	/** What this organization would answer to its own job, and what that costs. Throws as {@link submit} does. */
@@ -359,9 +364,12 @@ export class Jobs implements Omit<JobService, "check"> {
 	}
 
 	async #draft(job: JsonObject, charter: Charter): Promise<Draft> {
-		const { self, datasets, log } = this.#options;
-		const spec = checkAnyJob(await this.#protocols.named(await datasets.attachedJobs.named(job)), (note) =>
-			log.warn(note),
+		const { self, datasets } = this.#options;
+		const notices: string[] = [];
+		const spec = checkAnyJob(
+			await this.#protocols.named(await datasets.attachedJobs.named(job)),
+			(notice) => notices.push(notice),
+			(name) => datasets.get(name)?.description,
 		);
 		const own = datasets.get(spec.data.set);
 		const resolved = resolveSpecification(asProposed(spec), own?.description);
@@ -369,7 +377,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		const plan = await this.#work.plan(resolved, who, self.peer);
 		requireMessageRoom(plan, this.#options.limits.messageBytes);
 		await this.#requireStart(resolved);
-		return { spec: resolved, charter, submitter: self.peer, who, plan };
+		return { spec: resolved, charter, submitter: self.peer, who, plan, notices };
 	}
 
 	#exactResultsBefore(job: Pick<JobRuntime, "spec">): number {

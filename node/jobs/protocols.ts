@@ -74,7 +74,11 @@ export class Protocols {
 	async training(job: OpenJob): Promise<ProposedTraining | undefined> {
 		if (!ALL_TECHNIQUES.some(({ name, trains }) => trains && name === job.technique)) return undefined;
 		const { charter, datasets } = this.#options;
-		const checked = checkAnyJob(await datasets.attachedJobs.named(job));
+		const checked = checkAnyJob(
+			await datasets.attachedJobs.named(job),
+			undefined,
+			(name) => datasets.get(name)?.description,
+		);
 		const spec = resolveSpecification(asProposed(checked), datasets.get(checked.data.set)?.description);
 		return { spec, who: requireCharter(spec, charter()) };
 	}

@@ -11,8 +11,8 @@ import { readSpecification } from "../jobs/specification.ts";
 import { namedTrainerSchema } from "../techniques/training/job/modelChoice.ts";
 import {
 	checkSignedJob,
+	inThisVersion,
 	jobHeadSchema,
-	parseAnyJob,
 	type ResolvedSpecification,
 	resolveSpecification,
 } from "./specification.ts";
@@ -111,7 +111,12 @@ export function parseOpenJob(text: string, file: string, onNote?: (note: string)
 		const schema = z.preprocess((value) => ({ ...(value as object), model }), technique.schema);
 		return { ...technique.validated(readSpecification(text, file, schema), file), model: trainer.data };
 	}
-	if (protocolOf(written) !== AUTOMATIC) return { ...parseAnyJob(text, file, onNote) };
+	if (protocolOf(written) !== AUTOMATIC) {
+		const spec = technique.validated(readSpecification(text, file, technique.schema), file);
+		// Retired options are only checked here. The node replaces them, because it knows the dataset's schema.
+		inThisVersion(spec, file, onNote);
+		return { ...spec };
+	}
 	const read = underAny(protocolsOf(written), "job.invalid_file", (protocol) => {
 		const schema = z.preprocess((value) => ({ ...(value as object), protocol }), technique.schema);
 		return technique.validated(readSpecification(text, file, schema), file);

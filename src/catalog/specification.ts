@@ -45,10 +45,16 @@ export function parseAnyJob(text: string, file: string, onNote?: (note: string) 
 
 /**
  * Checks a job that was submitted over RPC, as {@link parseAnyJob} checks a file.
+ * @param schemaOf this organization's schema of a dataset, on which the replacement of a retired option can depend
  * @throws AlthingError `job.invalid`
  */
-export function checkAnyJob(value: unknown, onNote?: (note: string) => void): Specification {
-	return inThisVersion(checkSignedJob(value), "job", onNote);
+export function checkAnyJob(
+	value: unknown,
+	onNote?: (note: string) => void,
+	schemaOf?: (dataset: string) => DatasetSchema | undefined,
+): Specification {
+	const spec = checkSignedJob(value);
+	return inThisVersion(spec, "job", onNote, schemaOf?.(spec.data.set));
 }
 
 /**
@@ -61,9 +67,15 @@ export function checkSignedJob(value: unknown): Specification {
 	return technique.validated(checkSpecification(value, technique.schema), "job");
 }
 
-function inThisVersion(spec: Specification, where: string, onNote?: (note: string) => void): Specification {
+/** Replaces a valid job's retired options. @throws AlthingError `job.invalid` if one has no replacement */
+export function inThisVersion(
+	spec: Specification,
+	where: string,
+	onNote?: (note: string) => void,
+	own?: DatasetSchema,
+): Specification {
 	const technique = techniqueOf(spec);
-	const replaced = technique.replaced?.(spec, where);
+	const replaced = technique.replaced?.(spec, where, own);
 	if (replaced === undefined) return spec;
 	onNote?.(replaced.note);
 	return technique.validated(replaced.spec, where);

@@ -50,9 +50,10 @@ export interface Technique<
 	/**
 	 * Maps retired options to their replacements. Returns undefined if the job uses none.
 	 * @param where names the job in errors
+	 * @param own this organization's schema of the dataset, if it is known
 	 * @throws AlthingError `job.invalid` if an option has no replacement
 	 */
-	replaced?(spec: Submitted, where: string): Replaced<Submitted> | undefined;
+	replaced?(spec: Submitted, where: string, own?: DatasetSchema): Replaced<Submitted> | undefined;
 	/**
 	 * Fills in the defaults that only new jobs get. Signed jobs are resolved again whenever they are loaded, so a default
 	 * in {@link resolved} would change them.

@@ -33,6 +33,8 @@ export const jobStatus = jobSummary.extend({
 });
 
 export const jobCheck = z.object({
+	/** The job's retired options, and what replaces them. */
+	notices: z.array(z.string()).optional(),
 	/** None where this organization would propose and accept the job. Other members judge for themselves. */
 	problems: z.array(
 		z.object({

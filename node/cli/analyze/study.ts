@@ -1,4 +1,5 @@
 /** From a command's files and options to what is simulated: jobs, sites, records, and the values to try. */
+
 import { stat } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
@@ -31,6 +32,7 @@ import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localD
 import { leastSurvivors } from "../../../src/techniques/training/selection/cohort.ts";
 import { loadRecords, SHIPPED_FOLDER } from "../../data/catalogRecords.ts";
 import { readInput, unreadableFile } from "../common/inputFile.ts";
+import type { Output } from "../common/output.ts";
 import type { StudyOptions } from "./options.ts";
 
 export interface Study {
@@ -51,11 +53,12 @@ const SYNTHETIC_TEST_RECORDS = 2000;
  * @throws AlthingError `usage.*`, `job.*`, `data.*`, `analysis.*`
  */
 export async function readStudy(
+	out: Output,
 	paths: readonly string[],
 	options: StudyOptions,
 	levels: Space,
 ): Promise<Study> {
-	const files = await readJobs(paths, options.description);
+	const files = await readJobs(out, paths, options.description);
 	const jobs = files.map(({ job }) => ({
 		job,
 		delta: privacyOf(job).delta,
@@ -82,6 +85,7 @@ export async function readStudy(
 }
 
 async function readJobs(
+	out: Output,
 	paths: readonly string[],
 	descriptionPath: string | undefined,
 ): Promise<Study["files"]> {
@@ -94,7 +98,7 @@ async function readJobs(
 	const files: Study["files"][number][] = [];
 	for (const path of paths) {
 		const text = await readInput(path);
-		const written = parseAnyJob(text, path);
+		const written = parseAnyJob(text, path, (note) => out.note(`warning: ${path}: ${note}`));
 		const key = unsimulatedKey(written);
 		if (key !== undefined) throw unsimulated(key);
 		if ((written.data.description ?? own ?? catalog.get(written.data.set)) === undefined)

@@ -22,13 +22,13 @@ export function registerJob(program: Command, bind: Bind): void {
 		async (session, [file = ""], { acceptKeys }) => {
 			const { client, out } = session;
 			const { jobFileWarning, readOpenJobFile } = await import("../jobs/jobFile.ts");
-			const spec = await readOpenJobFile(file, (note) => out.note(`warning: ${note}`));
+			const spec = await readOpenJobFile(file);
 			const warning = jobFileWarning(spec);
 			if (warning !== undefined) out.note(`warning: ${warning}`);
 			await reviewKeys(session, { spec }, acceptKeys);
-			out.result(await (await client()).call("job.submit", { spec }), (job) =>
-				[jobLine(job), ...disclosureBlocks(job.disclosure, out)].join("\n\n"),
-			);
+			const submitted = await (await client()).call("job.submit", { spec });
+			for (const notice of submitted.notices ?? []) out.note(`warning: ${notice}`);
+			out.result(submitted, (job) => [jobLine(job), ...disclosureBlocks(job.disclosure, out)].join("\n\n"));
 		},
 	);
 
@@ -42,8 +42,9 @@ export function registerJob(program: Command, bind: Bind): void {
 			const { client, out } = session;
 			const { readOpenJobFile } = await import("../jobs/jobFile.ts");
 			// Parsed here first, so that errors name the file's line and column.
-			const spec = await readOpenJobFile(file, (note) => out.note(`warning: ${note}`));
+			const spec = await readOpenJobFile(file);
 			const check = await (await client()).call("job.check", { file: JSON.stringify(spec) });
+			for (const notice of check.notices ?? []) out.note(`warning: ${notice}`);
 			const keys = await fetchKeyReport(session, { spec });
 			const problems = [...check.problems, ...(keys?.isUsable === false ? [UNUSABLE_KEYS] : [])];
 			out.result({ ...check, problems, keys }, (found) =>

@@ -252,7 +252,7 @@ async function optimize({ client, out }: Session, _: string[], options: Optimize
 async function audit({ client, out }: Session, _: string[], options: AuditOptions): Promise<number> {
 	const { data, job, attacker, canaries, rounds, participants, significance } = options;
 	const { readJobFile } = await import("../jobs/jobFile.ts");
-	const spec = await readJobFile(job);
+	const spec = await readJobFile(job, (note) => out.note(`warning: ${note}`));
 	if (!out.json) out.note("Training once with canaries; this takes as long as the job's rounds do.");
 	const answer = await (await client()).call("privacy.audit", {
 		dataset: data,

@@ -41,7 +41,8 @@ export function registerTune(program: Command, bind: Bind): void {
 async function run(session: Session, [job = "", tuning = ""]: string[]): Promise<Outcome> {
 	const { out } = session;
 	const { readJobFile, readTuningFile } = await import("../jobs/jobFile.ts");
-	const request = { spec: await readJobFile(job), tuning: await readTuningFile(tuning) };
+	const spec = await readJobFile(job, (note) => session.out.note(`warning: ${note}`));
+	const request = { spec, tuning: await readTuningFile(tuning) };
 	const client = await session.client();
 	let view = await client.call("tuning.start", request);
 	if (!out.json) out.note(`Charged, and begun as ${view.id}. It goes on if you interrupt this command.`);

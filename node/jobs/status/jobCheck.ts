@@ -20,6 +20,8 @@ export interface Draft {
 	readonly submitter: PeerId;
 	readonly who: Participation;
 	readonly plan: JobPlan;
+	/** The retired options that were replaced, for the submitter. */
+	readonly notices: string[];
 }
 
 type Problem = JobCheck["problems"][number];
@@ -64,7 +66,7 @@ export async function checkJobFile(
 
 /** By this organization's policy, data and budget, as if it had proposed the job. */
 export async function judgeDraft(
-	{ spec, charter, submitter, who, plan }: Draft,
+	{ spec, charter, submitter, who, plan, notices }: Draft,
 	decisions: Pick<JobDecisions, "judge" | "costOf">,
 ): Promise<JobCheck> {
 	const job = { jobId: "draft", spec, charter, proposal: { submitter }, hasOldNoise: false };
@@ -72,6 +74,7 @@ export async function judgeDraft(
 	const { promise, rounds, model } = traitsOf(spec);
 	return {
 		problems: verdict.decision === "refuse" ? [{ code: verdict.code, message: verdict.reason }] : [],
+		...(notices.length === 0 ? {} : { notices }),
 		cost: {
 			participants: who.participants,
 			rounds,

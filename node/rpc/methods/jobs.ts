@@ -17,7 +17,7 @@ export const jobMethods = [
 		summary: "Sign a job spec and propose it to the federation",
 		roles: ["data_scientist"],
 		params: z.strictObject({ spec: jsonObject }),
-		result: jobSummary.extend({ disclosure: jobDetail.shape.disclosure }),
+		result: jobSummary.extend({ disclosure: jobDetail.shape.disclosure, notices: jobDetail.shape.notices }),
 		errors: ["job.invalid", "job.no_starting_model", "trainer.away", "trainer.not_found", "federation.none"],
 		handler: (context, params) => context.services.jobs.submit(params, context),
 	}),

@@ -69,7 +69,11 @@ export const selectionSchema = z.discriminatedUnion("strategy", [
 			.describe(
 				"Selects each participant independently with the same probability, and never fewer than must survive.",
 			),
-		probability: z.number().gt(0).max(1),
+		probability: z
+			.number()
+			.gt(0)
+			.max(1)
+			.describe("The probability that each participant is selected in a round."),
 	}),
 	z.strictObject({
 		strategy: z

@@ -36,18 +36,29 @@ import { applyRelease } from "./release/release.ts";
 /** Settings that may differ between candidates: none of them changes what a trial costs. */
 const tuningCandidateSchema = z
 	.strictObject({
-		serverLearningRate: z.number().positive().optional(),
-		momentum: z.number().min(0).lt(1).optional(),
-		optimizer: z.enum(["sgd", "adam"]).optional(),
-		clippingNorm: z.number().positive().optional(),
-		clipping: z.enum(["flat", "per_layer", "automatic"]).optional(),
+		serverLearningRate: z
+			.number()
+			.positive()
+			.optional()
+			.describe("Replaces the job's `training.serverLearningRate`."),
+		momentum: z.number().min(0).lt(1).optional().describe("Replaces the job's `training.momentum`."),
+		optimizer: z.enum(["sgd", "adam"]).optional().describe("Replaces the job's `training.optimizer`."),
+		clippingNorm: z.number().positive().optional().describe("Replaces the job's `privacy.clippingNorm`."),
+		clipping: z
+			.enum(["flat", "per_layer", "automatic"])
+			.optional()
+			.describe("Replaces the job's `privacy.clipping`."),
 	})
 	.describe("The settings of the job that this candidate changes.");
 
 export const tuningSchema = z.strictObject({
-	candidates: z.array(tuningCandidateSchema).min(1).max(1000),
+	candidates: z
+		.array(tuningCandidateSchema)
+		.min(1)
+		.max(1000)
+		.describe("The candidates that trials are drawn from."),
 	epsilon: z.number().min(0.01).max(100).describe("The record-level epsilon of the whole tuning."),
-	delta: z.number().positive().max(1e-2),
+	delta: z.number().positive().max(1e-2).describe("The delta of the whole tuning."),
 	meanTrials: z
 		.number()
 		.gt(1)

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { type PeerId, type SigningKey, signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { checkJobFile } from "../../../node/jobs/status/jobCheck.ts";
 import {
 	type AgreementMessage,
 	JobAgreement,
@@ -232,6 +233,26 @@ describe.each(RETIRED)("a job of an earlier version, with $option", ({ option, k
 		await node.untilAnswered(next);
 		expect(node.fatal).toEqual([]);
 	});
+
+	it.runIf(option.startsWith("compression"))(
+		"is replaced when it is checked or submitted, with a notice",
+		async () => {
+			const job = digitsJob({ privacy: { mechanism: "none" }, training: { algorithm: "fedavg", rounds: 3 } });
+			const spec = JSON.parse(JSON.stringify({ ...job, ...keys }));
+			node.rules = { privacyFloor: { requireDifferentialPrivacy: false, techniques: ["none"] } };
+			await node.close();
+			await node.open();
+			const notices = [expect.stringContaining(instead)];
+			expect(await checkJobFile(JSON.stringify(spec), (read) => node.jobs.judge(read))).toMatchObject({
+				notices,
+			});
+			const submitted = await node.jobs.submit({ spec });
+			expect(submitted.notices).toEqual(notices);
+			expect((await node.jobs.show({ job: submitted.id })).spec).toMatchObject({
+				compression: { coordinates: "random" },
+			});
+		},
+	);
 
 	it("that is over is shown as it was", async () => {
 		const job = await reopenedAfter(3);

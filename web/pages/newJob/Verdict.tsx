@@ -15,7 +15,7 @@ interface VerdictProps extends Omit<Check, "problems"> {
 	readonly isCurrent: boolean;
 }
 
-export function Verdict({ problems, spec, cost, error, isCurrent }: VerdictProps) {
+export function Verdict({ problems, notices, spec, cost, error, isCurrent }: VerdictProps) {
 	const submit = async () => navigate(href(["jobs", (await call("job.submit", { spec: spec ?? {} })).id]));
 	const status = isCurrent ? (
 		<Status tone={spec ? "good" : "bad"}>
@@ -30,6 +30,11 @@ export function Verdict({ problems, spec, cost, error, isCurrent }: VerdictProps
 			{problems.map((text) => (
 				<Notice key={text} tone="warning">
 					<Sentence text={text} />
+				</Notice>
+			))}
+			{notices?.map((text) => (
+				<Notice key={text} tone="neutral">
+					{text}
 				</Notice>
 			))}
 			{cost && <Cost cost={cost} />}

@@ -44,12 +44,14 @@ const aggregationSchema = z.strictObject({
 
 export const jobSpecSchema = z.strictObject({
 	name: jobName,
-	technique: z.literal("federated_learning"),
+	technique: z
+		.literal("federated_learning")
+		.describe("Trains one model on records that several organizations hold with the same columns."),
 	description: jobDescription,
-	data: describedData,
-	model: modelChoiceSchema,
-	training: trainingSchema,
-	privacy: privacySchema,
+	data: describedData.describe("The dataset to train on."),
+	model: modelChoiceSchema.describe("The model to train."),
+	training: trainingSchema.describe("The algorithm and its hyperparameters."),
+	privacy: privacySchema.describe("The differential privacy mechanism and its budget."),
 	personalization: personalizationSchema
 		.optional()
 		.describe(
@@ -60,7 +62,7 @@ export const jobSpecSchema = z.strictObject({
 		.describe(
 			"Client selection: which participants contribute to each round, drawn from the public random beacon. All contribute by default.",
 		),
-	aggregation: aggregationSchema.prefault({}),
+	aggregation: aggregationSchema.prefault({}).describe("Thresholds and timeouts of secure aggregation."),
 	compression: compressionSchema
 		.optional()
 		.describe("Reduces the size of updates by rotation, quantization and sparsification."),

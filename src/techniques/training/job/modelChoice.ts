@@ -36,17 +36,30 @@ const start = z
 	);
 
 const networks = [
-	z.strictObject({ kind: z.literal("linear_regression"), start }),
-	z.strictObject({ kind: z.literal("logistic_regression"), start }),
-	z.strictObject({ kind: z.literal("softmax_regression"), start }),
 	z.strictObject({
-		kind: z.literal("multilayer_perceptron"),
+		kind: z.literal("linear_regression").describe("Linear regression, for a numeric label."),
+		start,
+	}),
+	z.strictObject({
+		kind: z.literal("logistic_regression").describe("Logistic regression, for two classes."),
+		start,
+	}),
+	z.strictObject({
+		kind: z
+			.literal("softmax_regression")
+			.describe("Multinomial logistic regression, for two or more classes."),
+		start,
+	}),
+	z.strictObject({
+		kind: z
+			.literal("multilayer_perceptron")
+			.describe("A fully connected network, for classes or a numeric label."),
 		hidden: z
 			.array(z.int().min(1).max(4096))
 			.min(1)
 			.max(8)
 			.describe("The number of units in each hidden layer."),
-		activation: activation.default("tanh"),
+		activation: activation.default("tanh").describe("The activation function of the hidden layers."),
 		start,
 	}),
 	z.strictObject({
@@ -54,8 +67,13 @@ const networks = [
 			.literal("convolutional")
 			.describe("5x5 convolutions, each followed by 2x2 max pooling, then one dense layer."),
 		inputShape: imageShape,
-		filters: z.array(z.int().min(1).max(512)).min(1).max(4).default([16, 32]),
-		activation: activation.default("relu"),
+		filters: z
+			.array(z.int().min(1).max(512))
+			.min(1)
+			.max(4)
+			.default([16, 32])
+			.describe("The number of filters in each convolution."),
+		activation: activation.default("relu").describe("The activation function of the hidden layers."),
 		start,
 	}),
 	z.strictObject({
@@ -70,8 +88,8 @@ const networks = [
 		inputShape: z
 			.tuple([size, size])
 			.describe("The time steps and features per step of a record, such as [20, 3]."),
-		cell: z.enum(["simple", "gru", "lstm"]).default("gru"),
-		units: z.int().min(1).max(1024).default(32),
+		cell: z.enum(["simple", "gru", "lstm"]).default("gru").describe("The kind of recurrent cell."),
+		units: z.int().min(1).max(1024).default(32).describe("The size of the recurrent state."),
 		start,
 	}),
 	z.strictObject({
@@ -84,7 +102,10 @@ const networks = [
 			.max(3)
 			.optional()
 			.describe("The shape of a record's features. A flat vector by default."),
-		layers: z.array(layerSchema).max(MODEL_LIMITS.layers - 1),
+		layers: z
+			.array(layerSchema)
+			.max(MODEL_LIMITS.layers - 1)
+			.describe("The layers in order, without the output layer."),
 		start,
 	}),
 	z.strictObject({

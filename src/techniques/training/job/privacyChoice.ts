@@ -2,8 +2,16 @@
 import { z } from "zod";
 import type { TrainingChoice } from "./trainingChoice.ts";
 
-const epsilon = z.number().min(0.01).max(100);
-const delta = z.number().positive().max(1e-2);
+const epsilon = z
+	.number()
+	.min(0.01)
+	.max(100)
+	.describe("The epsilon that the whole job may spend. Lower is more private.");
+const delta = z
+	.number()
+	.positive()
+	.max(1e-2)
+	.describe("The delta of the guarantee. Keep it well below 1 / the number of protected units.");
 const norm = z.number().positive().max(1e6);
 const samplingRate = z.number().positive().max(1);
 
@@ -97,19 +105,29 @@ const siteGaussianSchema = z.strictObject({
 		.describe(
 			"Each participant runs DP-SGD locally and adds all the noise itself, so the guarantee relies on no other party. Requires an algorithm with local steps, such as `fedavg`.",
 		),
-	server_side: z.boolean().optional(),
+	server_side: z
+		.boolean()
+		.optional()
+		.describe("An optional assertion. It must be false with `site_gaussian`."),
 	epsilon,
 	delta,
-	unit: z.literal("record").default("record"),
-	clippingNorm: norm.default(1),
-	clipping: z.enum(["flat", "per_layer", "automatic"]).default("flat"),
-	samplingRate,
+	unit: z.literal("record").default("record").describe("The unit of privacy, which is always one record."),
+	clippingNorm: norm.default(1).describe("The L2 bound on one record's gradient."),
+	clipping: z
+		.enum(["flat", "per_layer", "automatic"])
+		.default("flat")
+		.describe(
+			"`flat` clips to one norm. `per_layer` divides `clippingNorm` among the layers. `automatic` scales every gradient to the norm.",
+		),
+	samplingRate: samplingRate.describe("The probability that each record is sampled in a DP-SGD step."),
 });
 
 export const privacySchema = z.discriminatedUnion("mechanism", [
 	distributedGaussianSchema,
 	siteGaussianSchema,
-	z.strictObject({ mechanism: z.literal("none") }),
+	z.strictObject({
+		mechanism: z.literal("none").describe("No differential privacy. The charter must allow it."),
+	}),
 ]);
 
 export type PrivacyChoice = z.infer<typeof privacySchema>;

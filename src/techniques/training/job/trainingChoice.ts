@@ -13,7 +13,7 @@ export const trainingSchema = z.strictObject({
 		.describe(
 			"`fedsgd` sums one gradient per round. `fedavg` averages updates after local epochs. For non-IID data, `fedprox` adds a proximal term, `scaffold` uses control variates, and `fednova` normalizes by the number of local steps (at most 4,096 per round). With `privacy.unit: client`, `fednova` does not rescale, so set `serverLearningRate` to about the number of local steps; `scaffold` accumulates noise and needs hundreds of organizations.",
 		),
-	rounds: z.int().min(1).max(100_000),
+	rounds: z.int().min(1).max(100_000).describe("The number of training rounds."),
 	records: z
 		.enum(["train", "all"])
 		.optional()

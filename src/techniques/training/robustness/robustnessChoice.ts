@@ -80,7 +80,11 @@ const secretSharingSchema = z.strictObject({
 		.describe(
 			"Computes a robust rule under MPC. The result is revealed, but no update, distance or score. The retired mode `bucketed` is mapped to it with the same rule, except that `geometric_median` is refused.",
 		),
-	rule: z.enum(SHARED_RULE_NAMES),
+	rule: z
+		.enum(SHARED_RULE_NAMES)
+		.describe(
+			"`multi_krum` supports 5 to 101 participants with n > 2f + 2, and at most five attackers above nine participants. `coordinate_median` supports 3 to 29 (8-bit values) and `trimmed_mean` 3 to 16 (10-bit values), both with n > 2f. A job is refused if a participant would send more than 50 MB per round, plus 1 MB per participant for `multi_krum`.",
+		),
 	attackers,
 	clientMomentum,
 });
@@ -107,7 +111,11 @@ const clearSchema = z.strictObject({
 		.describe(
 			"Robust aggregation without secure aggregation: every participant sees every update. Requires `privacy.mechanism` `none` or `site_gaussian`. `clear` is an alias, and is the value that signed jobs show.",
 		),
-	rule: z.enum(CLEAR_RULES),
+	rule: z
+		.enum(CLEAR_RULES)
+		.describe(
+			"`coordinate_median`, `trimmed_mean`, `geometric_median`, `centered_clipping` and `norm_clipping` need 2f + 1 survivors. `krum` and `multi_krum` need 2f + 3, `bulyan` 4f + 3, and `spectral`, which drops outliers along the top principal direction, 3f + 2. `trust_score` weights updates by their cosine similarity to an update computed on `rootRecords`.",
+		),
 	attackers,
 	mixing: z
 		.enum(["none", "nearest_neighbours", "bucketing"])
@@ -132,8 +140,12 @@ const clearSchema = z.strictObject({
 	rootRecords: z
 		.array(
 			z.strictObject({
-				features: z.array(z.number()).min(1).max(4096),
-				label: z.union([z.string().max(100), z.number()]),
+				features: z
+					.array(z.number())
+					.min(1)
+					.max(4096)
+					.describe("The record's feature values, in the schema's order."),
+				label: z.union([z.string().max(100), z.number()]).describe("The record's label."),
 			}),
 		)
 		.min(1)

@@ -2,6 +2,7 @@
 import { hash } from "node:crypto";
 import { describe, expect, it } from "vitest";
 import { toHex } from "../../../../../crypto/encoding/cbor.ts";
+import { parseOpenJob } from "../../../../../src/catalog/protocolChoice.ts";
 import {
 	checkAnyJob,
 	checkSignedJob,
@@ -76,8 +77,11 @@ const signed = (value: object) =>
 
 function submitted(value: object, own?: DatasetSchema) {
 	const notes: string[] = [];
-	const data = own === undefined ? {} : { data: { set: own.name, description: own } };
-	const spec = checkAnyJob(JSON.parse(JSON.stringify({ ...value, ...data })), (note) => notes.push(note));
+	const spec = checkAnyJob(
+		JSON.parse(JSON.stringify(value)),
+		(note) => notes.push(note),
+		() => own,
+	);
 	return { spec: resolveSpecification(spec, own) as ResolvedJobSpec, notes };
 }
 
@@ -137,6 +141,15 @@ describe("robustness.mode strict", () => {
 		expect(submitted({ ...tiny, privacy: OWN_NOISE }, schema(3)).spec.robustness).toEqual(reputation);
 		// The size of the model is unknown without a schema.
 		expect(checkAnyJob(tiny)).toMatchObject({ robustness: bound });
+	});
+
+	it("reaches the node as written, because the replacement depends on the node's schema", () => {
+		const notes: string[] = [];
+		const open = parseOpenJob(JSON.stringify(job({ robustness: strict() })), "job.yaml", (note) =>
+			notes.push(note),
+		);
+		expect(open.robustness).toEqual(strict());
+		expect(notes).toHaveLength(1);
 	});
 
 	it("discloses no item that it did not before", () => {
