@@ -52,7 +52,7 @@ describe("a job in the clear", () => {
 		const shared = { mechanism: "distributed_gaussian", epsilon: 4, delta: 1e-6, samplingRate: 0.4 };
 		await expect(
 			submit(job({ privacy: shared, training: { rounds: 2, expectedBatch: 345 } })),
-		).rejects.toThrow(/leaves nearly without noise/);
+		).rejects.toThrow(/has almost no noise/);
 		const robustness = { mode: "clear", rule: "multi_krum", attackers: 2 };
 		await expect(submit(job({ robustness }))).rejects.toThrow(/multi_krum stands 2 attackers among 7/);
 	});

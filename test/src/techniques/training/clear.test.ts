@@ -133,9 +133,7 @@ describe("a job in the clear", () => {
 		const [record] = rootRecords(1);
 		const plan = (robustness: object) => () => planTraining(jobWith(robustness), WHO);
 		const trust = (records: object[]) => plan({ rule: "trust_score", rootRecords: records });
-		expect(trust([{ ...record, features: [1, 2] }])).toThrow(
-			/records of 64 features each, and there is one of 2/,
-		);
+		expect(trust([{ ...record, features: [1, 2] }])).toThrow(/must have 64 features each, but one has 2/);
 		expect(trust([{ ...record, label: "ten" }])).toThrow(/label outside the public classes/);
 		// Four may be all that is left of five.
 		expect(plan({ rule: "krum" })).toThrow(/krum stands 1 attackers among 5/);

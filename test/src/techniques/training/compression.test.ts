@@ -284,12 +284,12 @@ describe("compression in a job file", () => {
 		[
 			"weights without bits",
 			{ ...base, robustness: plainMean, compression: { largestWeight: 8 } },
-			/belongs to compression.bits/,
+			/requires compression.bits/,
 		],
 		[
 			"weights under a bound",
 			{ ...base, compression: { bits: 8, largestWeight: 8 } },
-			/robustness all alike/,
+			/robustness gives them equal weights/,
 		],
 		[
 			"a sketch of some",
@@ -318,7 +318,7 @@ describe("compression in a job file", () => {
 				privacy: recordPrivacy,
 				compression: { coordinates: "random", share: 0.5, errorFeedback: true },
 			},
-			/not private for records: what is kept/,
+			/breaks record-level privacy/,
 		],
 		[
 			"a sketch of records",
@@ -333,12 +333,12 @@ describe("compression in a job file", () => {
 		[
 			"weights beside privacy",
 			{ ...base, privacy: { ...client }, compression: { largestWeight: 3 } },
-			/weigh alike/,
+			/have equal weights/,
 		],
 		[
 			"a robust rule",
 			{ ...base, compression: {}, robustness: { mode: "reputation", attackers: 2 } },
-			/norm_bound alone/,
+			/only robustness.mode norm_bound/,
 		],
 		[
 			"a momentum of what differs from round to round",

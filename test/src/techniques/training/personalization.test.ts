@@ -202,14 +202,14 @@ describe("personal models and privacy", () => {
 	});
 
 	it.each([
-		["fedper", records, sgd, /which no clipping bounds/],
-		["fedrep", sites, avg, /to be charged beside the others/],
+		["fedper", records, sgd, /which clipping does not bound/],
+		["fedrep", sites, avg, /charged as extra DP-SGD steps/],
 		["fedper", none, { algorithm: "fedsgd" }, /needs local steps/],
 		["pfedme", sites, avg, /without noise/],
 		["pfedme", none, { algorithm: "fedprox" }, /must be fedavg/],
-		["pfedme", none, { ...avg, localLearningRate: 0.5 }, /step over/],
-		["clustered", records, sgd, /which cluster its site chooses/],
-		["clustered", sites, avg, /which cluster its site chooses/],
+		["pfedme", none, { ...avg, localLearningRate: 0.5 }, /overshoots/],
+		["clustered", records, sgd, /change a participant's cluster/],
+		["clustered", sites, avg, /change a participant's cluster/],
 		["clustered", none, { algorithm: "scaffold" }, /one account/],
 	])("%s is refused with %j and %j", (method, privacy, training, message) => {
 		expect(() => plan({ method }, privacy, training)).toThrow(message);

@@ -121,7 +121,7 @@ describe("a training plan", () => {
 	it("refuses a model that does not fit the data, and noise that nobody honest adds", () => {
 		const job = digitsJob();
 		expect(() => planTraining({ ...job, model: { kind: "linear_regression" } }, WHO)).toThrowError(
-			/use linear|classes/,
+			/Use linear|classes/,
 		);
 		expect(() => planTraining(job, { ...WHO, minimumSurvivors: 1, corruption: 1 })).toThrowError(
 			/no noise can be counted on/,

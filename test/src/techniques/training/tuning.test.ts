@@ -48,7 +48,7 @@ describe("tuning at one organization", () => {
 
 	it("refuses what it cannot account alike for all candidates, and targets out of reach", () => {
 		expect(() => planTuning(digitsJob({ privacy: { mechanism: "none" } }), tuning, 1)).toThrowError(
-			/Tuning runs/,
+			/Tuning (requires|starts)/,
 		);
 		expect(() => planTuning(job, tuning, 1e6)).toThrowError(/samples/);
 		expect(() =>

@@ -21,18 +21,18 @@ describe("rounds over a tree of cohorts", () => {
 		[
 			"the default bound",
 			{ ...inTheOpen, robustness: undefined },
-			/norm_bound judges the vectors of one session/,
+			/norm_bound needs all updates in one aggregation/,
 		],
 		[
 			"a rule in the clear",
 			{ ...inTheOpen, robustness: { mode: "clear", rule: "coordinate_median", attackers: 1 } },
 			/mode clear/,
 		],
-		["a selection", { ...TREE_JOB, selection: { strategy: "uniform", size: 6 } }, /leave selection out/],
+		["a selection", { ...TREE_JOB, selection: { strategy: "uniform", size: 6 } }, /Remove selection/],
 		[
 			"its own least survivors",
 			{ ...TREE_JOB, aggregation: { cohortSize: 4, minimumSurvivors: 3 } },
-			/leave aggregation.minimumSurvivors out/,
+			/Remove aggregation.minimumSurvivors/,
 		],
 		[
 			"rounds that wait for nobody",
@@ -42,7 +42,7 @@ describe("rounds over a tree of cohorts", () => {
 				privacy: { mechanism: "none" },
 				robustness: { mode: "none" },
 			},
-			/for training.schedule synchronous/,
+			/requires training.schedule synchronous/,
 		],
 		[
 			"correlated noise",
@@ -57,7 +57,7 @@ describe("rounds over a tree of cohorts", () => {
 					minimumSeparation: 2,
 				},
 			},
-			/use correlation none/,
+			/Use correlation none/,
 		],
 	])("do not go with %s", (_, job, message) => {
 		expect(() => checkJobSpec(job)).toThrow(message);

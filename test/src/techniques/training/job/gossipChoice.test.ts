@@ -41,24 +41,24 @@ describe("a gossip job's file", () => {
 	it.each([
 		[{ training: { gossip: { degree: 3 } } }, /must be even/],
 		[{ training: { gossip: { degree: 0 } } }, /degree/],
-		[{ training: { schedule: "synchronous", gossip: {} } }, /needs training.schedule gossip/],
-		[{ training: { bufferSize: 5 } }, /belong to training.schedule buffered/],
-		[{ training: { optimizer: "adam" } }, /no common optimizer/],
-		[{ training: { momentum: 0.5 } }, /no common optimizer/],
-		[{ training: { algorithm: "scaffold" } }, /corrected by a sum/],
-		[{ training: { algorithm: "fednova" } }, /corrected by a sum/],
-		[{ aggregation: { minimumSurvivors: 4 } }, /no sum is opened/],
+		[{ training: { schedule: "synchronous", gossip: {} } }, /requires training.schedule gossip/],
+		[{ training: { bufferSize: 5 } }, /require training.schedule buffered/],
+		[{ training: { optimizer: "adam" } }, /no server optimizer/],
+		[{ training: { momentum: 0.5 } }, /no server optimizer/],
+		[{ training: { algorithm: "scaffold" } }, /needs a sum of all participants/],
+		[{ training: { algorithm: "fednova" } }, /needs a sum of all participants/],
+		[{ aggregation: { minimumSurvivors: 4 } }, /computes no sum/],
 		[
 			{
 				training: { algorithm: "fedsgd", expectedBatch: 500 },
 				privacy: { mechanism: "distributed_gaussian", epsilon: 4, delta: 1e-6, samplingRate: 0.3 },
 			},
-			/no sum to add noise in shares to/,
+			/requires secure aggregation/,
 		],
-		[{ more: { selection: { strategy: "uniform", count: 4 } } }, /about a sum of all participants|selection/],
+		[{ more: { selection: { strategy: "uniform", count: 4 } } }, /needs a sum of all participants|selection/],
 		[
 			{ more: { personalization: { method: "fineTuning" } } },
-			/about a sum of all participants|personalization/,
+			/needs a sum of all participants|personalization/,
 		],
 	])("is refused where it contradicts itself: %j", (changes, why) => {
 		expect(() => checkJobSpec(job(changes))).toThrowError(why);

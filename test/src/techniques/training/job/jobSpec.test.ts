@@ -74,7 +74,7 @@ describe("job files", () => {
 			parseJobSpec(GOOD.replace("rounds: 10", "rounds: 10\n  algorithm: fedavg"), "job.yaml"),
 		).toThrowError(/use site_gaussian/);
 		expect(() => parseJobSpec(GOOD.replace("  expectedBatch: 500\n", ""), "job.yaml")).toThrowError(
-			/expectedBatch is needed/,
+			/expectedBatch is required/,
 		);
 		expect(() =>
 			parseJobSpec(GOOD.replace("distributed_gaussian", "site_gaussian"), "job.yaml"),
@@ -95,24 +95,24 @@ describe("job files", () => {
 	it.each([
 		["samplingRate: 0.3\nserver_side: true", undefined],
 		["samplingRate: 0.3\nserver_side: false", /use site_gaussian/],
-		["", /samplingRate is needed/],
-		["samplingRate: 0.3\ntargetQuantile: 0.4", /belong to privacy.clipping adaptive/],
+		["", /samplingRate is required/],
+		["samplingRate: 0.3\ntargetQuantile: 0.4", /require privacy.clipping adaptive/],
 		["samplingRate: 0.3\nclipping: adaptive\ntargetQuantile: 0.4", undefined],
 		["samplingRate: 0.3\nnoiseRatio: 0.5", /needs privacy.noiseSchedule/],
 		["samplingRate: 0.3\nnoiseSchedule: linear", /needs privacy.noiseRatio/],
 		["samplingRate: 0.3\nnoiseSchedule: linear\nnoiseRatio: 0.5", undefined],
 		["samplingRate: 0.3\nminimumSeparation: 4", /correlation tree or banded/],
-		["samplingRate: 0.3\ncorrelation: tree\nminimumSeparation: 4", /no sampling is claimed/],
+		["samplingRate: 0.3\ncorrelation: tree\nminimumSeparation: 4", /claims no amplification by sampling/],
 		["correlation: tree", /needs privacy.minimumSeparation/],
 		["correlation: tree\nminimumSeparation: 4", undefined],
-		["correlation: tree\nminimumSeparation: 4\nbands: 2", /belongs to privacy.correlation banded/],
+		["correlation: tree\nminimumSeparation: 4\nbands: 2", /requires privacy.correlation banded/],
 		["correlation: banded\nminimumSeparation: 4\nbands: 5", /overlap/],
 		["correlation: banded\nminimumSeparation: 4\nbands: 3\nclipping: adaptive", undefined],
 		[
 			"correlation: banded\nminimumSeparation: 4\nnoiseSchedule: linear\nnoiseRatio: 2",
 			/must be constant with correlated/,
 		],
-		["unit: client", /expectedBatch means nothing/],
+		["unit: client", /expectedBatch does not apply/],
 		["unit: client\nsamplingRate: 0.3", /no amplification/],
 	])("with privacy %j are told what does not go together", (lines, problem) => {
 		const text = privacyOf(base + lines);
@@ -151,13 +151,13 @@ describe("job files", () => {
 		expect(optimizerOf(parseJobSpec(GOOD, "f"))).toEqual({ learningRate: 1, momentum: 0 });
 		expect(() =>
 			parseJobSpec(GOOD.replace("rounds: 10", "rounds: 10\n  optimizerEpsilon: 1e-6"), "f"),
-		).toThrowError(/belong to training.optimizer adam/);
+		).toThrowError(/require training.optimizer adam/);
 		expect(() =>
 			parseJobSpec(
 				GOOD.replace("rounds: 10", "rounds: 10\n  optimizer: adagrad\n  secondMomentDecay: 0.9"),
 				"f",
 			),
-		).toThrowError(/adagrad forgets nothing/);
+		).toThrowError(/adagrad has no decay/);
 	});
 });
 
@@ -190,7 +190,9 @@ describe("models of job files", () => {
 		expect(() => model({ kind: "compact_convolutional", inputShape: [8, 8, 1] })).toThrowError(
 			/compact_convolutional does not fit/,
 		);
-		expect(() => model({ kind: "logistic_regression" })).toThrowError(/needs 2 classes, the data has 10/);
+		expect(() => model({ kind: "logistic_regression" })).toThrowError(
+			/needs 2 classes, but the dataset has 10/,
+		);
 		expect(() =>
 			model({ kind: "layers", layers: [{ kind: "conv2d", filters: 2, kernelSize: [3, 3] }] }),
 		).toThrow(expect.objectContaining({ code: "job.model_mismatch" }));

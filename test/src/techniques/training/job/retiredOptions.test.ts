@@ -57,7 +57,7 @@ describe("robustness.mode bucketed", () => {
 			training: { rounds: 4, expectedBatch: 100 },
 			privacy: { mechanism: "distributed_gaussian", epsilon: 2, delta: 1e-6, samplingRate: 0.1 },
 		};
-		expect(() => checkAnyJob(file({ rule: "coordinate_median" }, shared))).toThrow(/use privacy.mechanism/);
+		expect(() => checkAnyJob(file({ rule: "coordinate_median" }, shared))).toThrow(/Use privacy.mechanism/);
 	});
 
 	it("stays what it was where it is signed, and does not run", () => {

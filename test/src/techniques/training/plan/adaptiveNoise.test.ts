@@ -93,7 +93,9 @@ describe("levels of adaptive noise", () => {
 			"allocation",
 		);
 		const { allocation: _, ...without } = state;
-		expect(() => noiseLevelOf(plan, 0, ROUNDS, without as object)).toThrowError(/which noise is next/);
+		expect(() => noiseLevelOf(plan, 0, ROUNDS, without as object)).toThrowError(
+			/lacks its adaptive noise level/,
+		);
 		for (const damage of [{ level: ADAPTIVE_LEVELS }, { counts: [] }, { stalled: -1 }]) {
 			const damaged = { ...state, allocation: { ...state.allocation!, ...damage } };
 			expect(() => decodeGlobalState(encodeGlobalState(damaged), plan.parameterCount)).toThrowError(

@@ -113,8 +113,8 @@ describe("a weight under a bound", () => {
 			await federation.dispose();
 		}
 		const privacy = { mechanism: "site_gaussian", epsilon: 8, delta: 1e-6, samplingRate: 0.2 };
-		expect(() => job(weighted, { privacy })).toThrow(/private updates weigh alike/);
+		expect(() => job(weighted, { privacy })).toThrow(/private updates have equal weights/);
 		const training = { algorithm: "scaffold", rounds: 2, expectedBatch: undefined };
-		expect(() => job(weighted, { training })).toThrow(/equal weights alone/);
+		expect(() => job(weighted, { training })).toThrow(/and equal weights/);
 	});
 });

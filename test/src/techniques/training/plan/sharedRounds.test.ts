@@ -38,7 +38,7 @@ describe("a job whose rule is computed on shares", () => {
 		expect(() => planSharedRounds(choice("coordinate_median"), 100, 4, who(5, 3))).toThrow(
 			/3 may be corrupt/,
 		);
-		expect(() => planSharedRounds(choice("multi_krum"), 100, 4, who(4))).toThrow(/5 vectors or more/);
+		expect(() => planSharedRounds(choice("multi_krum"), 100, 4, who(4))).toThrow(/at least 5 updates/);
 	});
 
 	it("fits the largest multi-Krum among five into the default memory limit", () => {
@@ -83,7 +83,7 @@ describe("a job whose rule is computed on shares", () => {
 			shape: { sites: 4, parties: 4, attackers: 0 },
 			threshold: 1,
 		});
-		expect(() => without("multi_krum", 5, { left: 1 })).toThrow(/5 vectors or more/);
+		expect(() => without("multi_krum", 5, { left: 1 })).toThrow(/at least 5 updates/);
 		expect(without("coordinate_median", 5, { left: 1 }).shape).toMatchObject({ sites: 4, attackers: 1 });
 		// Of two each would know the other's update.
 		expect(() => without("coordinate_median", 3, { cheated: 1 })).toThrow(/hides updates from/);

@@ -67,7 +67,7 @@ describe("the common state of a job with reputation", () => {
 
 	test("is not made without what the screening found", () => {
 		expect(() => reputationAfter(spec, {}, () => new Float64Array(4), undefined, 0)).toThrow(
-			/its screening found/,
+			/results of input validation/,
 		);
 	});
 });
@@ -85,8 +85,8 @@ describe("a job file with reputation", () => {
 				privacy: { mechanism: "distributed_gaussian", epsilon: 8, delta: 1e-6, samplingRate: 0.5 },
 			}),
 		).toThrow(/numbers of the sites' vectors/);
-		expect(() => job(1, { compression: {} })).toThrow(/norm_bound alone/);
+		expect(() => job(1, { compression: {} })).toThrow(/only robustness.mode norm_bound/);
 		const training = { algorithm: "scaffold", rounds: 2, expectedBatch: undefined };
-		expect(() => job(1, { training })).toThrow(/clientMomentum 0 and equal weights alone/);
+		expect(() => job(1, { training })).toThrow(/clientMomentum 0 and equal weights/);
 	});
 });

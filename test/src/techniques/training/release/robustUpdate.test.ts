@@ -198,8 +198,8 @@ describe("a job that names no robustness", () => {
 
 	test("is refused where a bound would bound nothing, and says how to do without", () => {
 		for (const [training, more, why] of [
-			[{ algorithm: "fednova" }, {}, /number of steps that sites claim/],
-			[{}, { personalization: { method: "clustered" } }, /sites claim to have chosen/],
+			[{ algorithm: "fednova" }, {}, /step counts that participants claim/],
+			[{}, { personalization: { method: "clustered" } }, /cluster choices that participants claim/],
 		] as const) {
 			expect(() => chosen(training, more)).toThrow(why);
 			expect(() => chosen(training, more)).toThrow(/robustness: {mode: none}/);
@@ -220,7 +220,7 @@ describe("a job that names no robustness", () => {
 
 	test("is refused among more contributors than can be screened", () => {
 		const many = { participants: 129, corruption: 12, minimumSurvivors: 100 };
-		expect(() => planTraining(spec, many)).toThrow(/128 contributors to a round at most, not 129/);
+		expect(() => planTraining(spec, many)).toThrow(/at most 128 contributors per round, not 129/);
 	});
 
 	test("keeps control variates whole, and buffered updates short: no momentum, and no rule that leaves updates out", () => {
@@ -233,7 +233,7 @@ describe("a job that names no robustness", () => {
 			expect(() => chosen(buffered, { robustness })).toThrow(/bound of the round that takes it/);
 		for (const robustness of [{ mode: "norm_bound" }, { mode: "reputation", attackers: 2 }])
 			expect(() => chosen({ algorithm: "scaffold" }, { robustness })).toThrow(
-				/clientMomentum 0 and equal weights alone/,
+				/clientMomentum 0 and equal weights/,
 			);
 	});
 });

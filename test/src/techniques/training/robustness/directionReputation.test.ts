@@ -33,7 +33,7 @@ describe("reputation by direction", () => {
 		expect(excludedByReputation(scores, 0)).toEqual([]);
 		expect(excludedByReputation(Float64Array.of(0.2, 0.21, 0.19, 0.22, 0.18), 2)).toEqual([]);
 		expect(excludedByReputation(new Float64Array(5), 2)).toEqual([]);
-		expect(() => excludedByReputation(scores, 4)).toThrow(/do not stand 4/);
+		expect(() => excludedByReputation(scores, 4)).toThrow(/does not tolerate 4/);
 	});
 
 	it("remembers how far scores have been out, on either side, once they have settled", () => {

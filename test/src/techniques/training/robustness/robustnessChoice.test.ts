@@ -12,14 +12,14 @@ const clear = (more: object) => {
 
 describe("robustness of a job", () => {
 	it("in the clear is refused where noise in shares would be all that protects a vector", () => {
-		expect(clear({})("distributed_gaussian")).toMatch(/use privacy.mechanism site_gaussian/);
+		expect(clear({})("distributed_gaussian")).toMatch(/Use privacy.mechanism site_gaussian/);
 	});
 
 	it("is refused with keys of another rule", () => {
-		expect(clear({ bucketSize: 2 })("none")).toMatch(/belongs to robustness.mixing bucketing/);
-		expect(clear({ radius: 1 })("none")).toMatch(/belongs to robustness.rule centered_clipping/);
+		expect(clear({ bucketSize: 2 })("none")).toMatch(/requires robustness.mixing bucketing/);
+		expect(clear({ radius: 1 })("none")).toMatch(/requires robustness.rule centered_clipping/);
 		const rootRecords = [{ features: [1], label: "a" }];
-		expect(clear({ rootRecords })("none")).toMatch(/belong to robustness.rule trust_score/);
+		expect(clear({ rootRecords })("none")).toMatch(/requires robustness.rule trust_score/);
 		expect(clear({ rule: "trust_score" })("none")).toMatch(/needs rootRecords/);
 		expect(clear({ rule: "trust_score", rootRecords, mixing: "bucketing" })("none")).toMatch(/would mix/);
 	});

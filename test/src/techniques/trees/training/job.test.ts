@@ -19,7 +19,7 @@ describe("a job for tables", () => {
 		[
 			{ kind },
 			{ selection: { strategy: "fair", size: 3 }, aggregation: { cohortSize: 3 } },
-			/leave selection out/,
+			/Remove selection/,
 		],
 		[{ kind }, { technique: "differential_privacy" }, /would train without privacy/],
 	])("refuses %j with %j", (model, keys, message) => {
