@@ -107,7 +107,7 @@ const EDGES: Record<string, Edge[]> = {
 			"evaluations for adaptive noise",
 			40,
 			39,
-			/at least 4 of them/,
+			/at least 4 evaluations/,
 			(rounds) => job("digits-adaptive-noise", { training: { rounds, evaluateEveryRounds: 10 } }),
 		],
 	],

@@ -68,13 +68,11 @@ export const compressionSchema = z.strictObject({
 		.describe(
 			"The record count up to which a participant's weight grows. Use about the largest participant's count, or 1 for equal weights. Required with `bits` if the job has neither privacy nor robustness, and not allowed otherwise.",
 		),
-	sketch: sketchSchema
-		.optional()
-		.meta({
-			deprecated: true,
-			description:
-				"Retired. It is mapped to `coordinates: random` with error feedback and a `count` of rows x columns, and its `momentum` to `training.momentum`.",
-		}),
+	sketch: sketchSchema.optional().meta({
+		deprecated: true,
+		description:
+			"Retired. It is mapped to `coordinates: random` with error feedback and a `count` of rows x columns, and its `momentum` to `training.momentum`.",
+	}),
 });
 
 export type CompressionChoice = z.infer<typeof compressionSchema>;

@@ -94,7 +94,7 @@ describe("job files", () => {
 
 	it.each([
 		["samplingRate: 0.3\nserver_side: true", undefined],
-		["samplingRate: 0.3\nserver_side: false", /use site_gaussian/],
+		["samplingRate: 0.3\nserver_side: false", /Use site_gaussian/],
 		["", /samplingRate is required/],
 		["samplingRate: 0.3\ntargetQuantile: 0.4", /require privacy.clipping adaptive/],
 		["samplingRate: 0.3\nclipping: adaptive\ntargetQuantile: 0.4", undefined],

@@ -102,16 +102,26 @@ describe("the job file's keys", () => {
 
 	const buffered = { schedule: "buffered", bufferSize: 3 };
 	test.each([
-		["maximumStaleness belong", { maximumStaleness: 2 }, shared, {}],
-		["bufferSize is needed", { schedule: "buffered" }, shared, {}],
-		["selection contradicts", buffered, shared, { selection: {} }],
-		["personalization is not offered", buffered, shared, { personalization: {} }],
-		["algorithm scaffold contradicts", { ...buffered, algorithm: "scaffold" }, { mechanism: "none" }, {}],
-		["compression is not offered", buffered, shared, { compression: {} }],
+		["maximumStaleness require", { maximumStaleness: 2 }, shared, {}],
+		["bufferSize is required", { schedule: "buffered" }, shared, {}],
+		["selection cannot be combined", buffered, shared, { selection: {} }],
+		["personalization cannot be combined", buffered, shared, { personalization: {} }],
+		[
+			"algorithm scaffold cannot be combined",
+			{ ...buffered, algorithm: "scaffold" },
+			{ mechanism: "none" },
+			{},
+		],
+		["compression cannot be combined", buffered, shared, { compression: {} }],
 		["evaluateEveryRounds must be 1", { ...buffered, evaluateEveryRounds: 2 }, shared, {}],
-		["clipping adaptive contradicts", buffered, { ...shared, clipping: "adaptive" }, {}],
+		["clipping adaptive cannot be combined", buffered, { ...shared, clipping: "adaptive" }, {}],
 		["noiseSchedule must be constant", buffered, { ...shared, noiseSchedule: "linear", noiseRatio: 0.5 }, {}],
-		["correlation contradicts", buffered, { ...shared, correlation: "tree", minimumSeparation: 4 }, {}],
+		[
+			"correlation cannot be combined",
+			buffered,
+			{ ...shared, correlation: "tree", minimumSeparation: 4 },
+			{},
+		],
 	])("%s", (message, training, privacy, other) => {
 		expect(said(training, privacy, other)).toContain(message);
 	});

@@ -21,7 +21,9 @@ describe("robustness of a job", () => {
 		const rootRecords = [{ features: [1], label: "a" }];
 		expect(clear({ rootRecords })("none")).toMatch(/requires robustness.rule trust_score/);
 		expect(clear({ rule: "trust_score" })("none")).toMatch(/needs rootRecords/);
-		expect(clear({ rule: "trust_score", rootRecords, mixing: "bucketing" })("none")).toMatch(/would mix/);
+		expect(clear({ rule: "trust_score", rootRecords, mixing: "bucketing" })("none")).toMatch(
+			/must score the original updates/,
+		);
 	});
 
 	it("has no mode of another name, and no keys of another mode", () => {

@@ -71,7 +71,7 @@ describe("the job file's keys", () => {
 		const choice = selectionSchema.parse({ strategy: "uniform", size: 3 });
 		expect(
 			selectionContradiction(choice, { mechanism: "distributed_gaussian", correlation: "tree" }),
-		).toContain("correlated noise");
+		).toContain("privacy.correlation");
 		expect(selectionContradiction(choice, { mechanism: "none" })).toBeUndefined();
 	});
 
