@@ -89,7 +89,7 @@ it("sizes a job for which the ledger states at most the command's epsilon, and n
 	);
 });
 
-it("plans a job of epsilon 30, and refuses one whose delta cannot be kept", { timeout: 60_000 }, () => {
+it("plans a job of epsilon 30, and refuses one whose delta cannot be guaranteed", { timeout: 60_000 }, () => {
 	const plan = (epsilon: number) => {
 		const allowance = allowanceOf(2 * epsilon, FILTER, { sizeEpsilon: 1 });
 		const terms = { privacy: { epsilon, delta: 1e-6 }, size: publicSize(1000), allowance };
@@ -97,7 +97,7 @@ it("plans a job of epsilon 30, and refuses one whose delta cannot be kept", { ti
 		return techniqueOf(spec).jobPlan(spec, ALONE, techniqueOf(spec).plan(spec, ALONE));
 	};
 	expect(plan(30).rounds).toBe(100 + 1);
-	expect(() => plan(60)).toThrow(/cannot be kept/);
+	expect(() => plan(60)).toThrow(/cannot be guaranteed/);
 });
 
 it("refuses an epsilon that the ledger cannot state, whatever the noise", () => {

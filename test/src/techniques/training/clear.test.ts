@@ -136,7 +136,7 @@ describe("a job in the clear", () => {
 		expect(trust([{ ...record, features: [1, 2] }])).toThrow(/must have 64 features each, but one has 2/);
 		expect(trust([{ ...record, label: "ten" }])).toThrow(/label outside the public classes/);
 		// Four may be all that is left of five.
-		expect(plan({ rule: "krum" })).toThrow(/krum stands 1 attackers among 5/);
+		expect(plan({ rule: "krum" })).toThrow(/krum needs at least 5 updates/);
 	});
 
 	it("charges what it showed for good, although an attempt died", () => {

@@ -210,7 +210,7 @@ describe("personal models and privacy", () => {
 		["pfedme", none, { ...avg, localLearningRate: 0.5 }, /overshoots/],
 		["clustered", records, sgd, /change a participant's cluster/],
 		["clustered", sites, avg, /change a participant's cluster/],
-		["clustered", none, { algorithm: "scaffold" }, /one account/],
+		["clustered", none, { algorithm: "scaffold" }, /only one global model/],
 	])("%s is refused with %j and %j", (method, privacy, training, message) => {
 		expect(() => plan({ method }, privacy, training)).toThrow(message);
 	});

@@ -144,7 +144,7 @@ describe("rounds with noise in shares", () => {
 		expect(accuracy).toBeGreaterThan(0.5);
 		const bytes = encodeGlobalState(current);
 		expect(decodeGlobalState(bytes, plan.parameterCount).parameters).toEqual(current.parameters);
-		expect(() => decodeGlobalState(bytes, plan.parameterCount + 1)).toThrowError(/not one of/);
+		expect(() => decodeGlobalState(bytes, plan.parameterCount + 1)).toThrowError(/damaged or does not have/);
 	});
 
 	it("carry noise of the planned variance (chi-square, false alarm below 1e-6)", async () => {

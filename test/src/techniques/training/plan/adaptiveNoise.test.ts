@@ -99,7 +99,7 @@ describe("levels of adaptive noise", () => {
 		for (const damage of [{ level: ADAPTIVE_LEVELS }, { counts: [] }, { stalled: -1 }]) {
 			const damaged = { ...state, allocation: { ...state.allocation!, ...damage } };
 			expect(() => decodeGlobalState(encodeGlobalState(damaged), plan.parameterCount)).toThrowError(
-				/not one of/,
+				/damaged or does not have/,
 			);
 		}
 	});
@@ -232,7 +232,7 @@ describe("jobs that cannot have adaptive noise", () => {
 	it.each([
 		[{ privacy: { ...privacy, noiseRatio: 1.5 } }, /at most 0.9/],
 		[{ privacy: { ...privacy, noiseRatio: undefined } }, /needs privacy.noiseRatio/],
-		[{ privacy, training: { rounds: 30, evaluateEveryRounds: 10 } }, /at least 4 of them/],
+		[{ privacy, training: { rounds: 30, evaluateEveryRounds: 10 } }, /at least 4 evaluations/],
 		[
 			{ privacy: { ...privacy, samplingRate: undefined, correlation: "tree", minimumSeparation: 4 } },
 			/must be constant with correlated/,

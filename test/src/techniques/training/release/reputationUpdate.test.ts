@@ -84,7 +84,7 @@ describe("a job file with reputation", () => {
 				training: { rounds: 2 },
 				privacy: { mechanism: "distributed_gaussian", epsilon: 8, delta: 1e-6, samplingRate: 0.5 },
 			}),
-		).toThrow(/numbers of the sites' vectors/);
+		).toThrow(/projections of the updates/);
 		expect(() => job(1, { compression: {} })).toThrow(/only robustness.mode norm_bound/);
 		const training = { algorithm: "scaffold", rounds: 2, expectedBatch: undefined };
 		expect(() => job(1, { training })).toThrow(/clientMomentum 0 and equal weights/);

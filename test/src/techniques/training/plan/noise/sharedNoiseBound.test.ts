@@ -59,7 +59,7 @@ test("is refused where something would be carried from round to round, or be tol
 	};
 	expect(refusal(robustness)).not.toThrow();
 	expect(refusal({ mode: "norm_bound" })).toThrow(/clientMomentum must be 0/);
-	expect(refusal({ mode: "reputation", attackers: 1 })).toThrow(/shows 17 numbers.*use norm_bound/);
+	expect(refusal({ mode: "reputation", attackers: 1 })).toThrow(/reveals 17 projections.*Use norm_bound/);
 	expect(refusal(robustness, { compression: { coordinates: "random", share: 0.5 } })).toThrow(
 		/without compression/,
 	);
