@@ -1,22 +1,26 @@
 /** Whether a dataset still fits a job that was accepted earlier. It may have been removed and added again since. */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { techniqueOf } from "../../../src/catalog/techniques.ts";
+import type { Participation } from "../../../src/jobs/participation.ts";
 import { publicSizes } from "../../data/publicSize.ts";
 import type { RegisteredDataset } from "../../data/registered.ts";
-import type { StartedJob } from "../runs/run.ts";
 import { outgrown } from "./declaredSize.ts";
+
+interface AcceptedJob {
+	readonly spec: ResolvedSpecification;
+	readonly submitter: PeerId;
+	readonly isOfOldRelease?: boolean;
+	readonly participation?: Participation;
+}
 
 /**
  * Repeats the technique's acceptance check on the public size and schema. Without it, the exact size or a single record
  * would decide whether this organization contributes, and all participants would see that.
  * @throws AlthingError with the code of the technique's refusal
  */
-export function requireCurrentFit(
-	job: Pick<StartedJob, "spec" | "submitter"> & Partial<Pick<StartedJob, "isOfOldRelease" | "participation">>,
-	dataset: RegisteredDataset,
-	self: PeerId,
-): void {
+export function requireCurrentFit(job: AcceptedJob, dataset: RegisteredDataset, self: PeerId): void {
 	// Release 0.1 accepted jobs by the exact size, which rounding can take across their limit.
 	if (job.isOfOldRelease === true) return;
 	const { spec, submitter } = job;

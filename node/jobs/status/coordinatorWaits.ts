@@ -6,7 +6,8 @@ import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { STEPS, type Wait } from "../../../protocols/wait.ts";
-import type { JobsOptions } from "../jobs.ts";
+import type { Logger } from "../../logging/logger.ts";
+import type { Network } from "../../network/port.ts";
 import type { JobRuntime } from "../runtime/jobRuntime.ts";
 
 const METHOD = "round-wait";
@@ -21,7 +22,11 @@ const answerSchema = z
 	.nullable();
 type Answer = z.infer<typeof answerSchema>;
 type Job = Pick<JobRuntime, "jobId" | "participants" | "run">;
-type Options = Pick<JobsOptions, "network" | "log">;
+
+interface Options {
+	readonly network: Network;
+	readonly log: Logger;
+}
 
 export class CoordinatorWaits {
 	readonly #options: Options;

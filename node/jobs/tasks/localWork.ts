@@ -39,7 +39,6 @@ import type { Collection } from "../../store/index.ts";
 import type { WorkerPool } from "../../workers/workerPool.ts";
 import { requireCurrentFit } from "../admission/currentFit.ts";
 import { KeyQuota, type KeyQuotaOptions } from "../admission/keyQuota.ts";
-import type { StartedJob } from "../runs/run.ts";
 import { JobUses } from "./jobUse.ts";
 import type { KeyTasks } from "./keyTasks.ts";
 import type { LocalStates, SettledRound } from "./localStates.ts";
@@ -81,7 +80,10 @@ interface HeldContribution extends Contribution {
 	pays?: readonly string[];
 }
 
-export interface ChargedJob extends Pick<StartedJob, "jobId" | "spec" | "submitter"> {
+export interface ChargedJob {
+	readonly jobId: string;
+	readonly spec: ResolvedSpecification;
+	readonly submitter: PeerId;
 	readonly plan: JobPlan & Pick<SumPlan, "paidParticipations">;
 }
 
@@ -169,7 +171,7 @@ export class LocalWork {
 
 	/** Jobs share the threads' time evenly, whatever the size of their tasks. */
 	run(
-		{ jobId }: Pick<StartedJob, "jobId">,
+		{ jobId }: Pick<ChargedJob, "jobId">,
 		task: WorkerTask,
 		transfer: readonly ArrayBuffer[] = [],
 	): Promise<WorkerResult> {
@@ -218,7 +220,7 @@ export class LocalWork {
 
 	/** What comparing keys takes, on a worker thread: see keyTasks.ts. */
 	async onKeys<Name extends keyof KeyTasks>(
-		job: Pick<StartedJob, "jobId">,
+		job: Pick<ChargedJob, "jobId">,
 		name: Name,
 		...given: Parameters<KeyTasks[Name]>
 	): Promise<ReturnType<KeyTasks[Name]>> {

@@ -17,14 +17,13 @@ import {
 } from "../../../../protocols/mpc/index.ts";
 import type { Wait } from "../../../../protocols/wait.ts";
 import type { JsonObject } from "../../../api/services.ts";
-import type { Packet } from "../../../network/port.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";
+import { ChannelRun } from "../channelRun.ts";
 import { released, tellOf } from "../computationEvents.ts";
 import { JobChannel } from "../jobChannel.ts";
 import {
 	channelOf,
 	connectedAmong,
-	type Run,
 	type RunKind,
 	type RunSurroundings,
 	type RunView,
@@ -65,13 +64,11 @@ export function computationRuns(
 	};
 }
 
-class MpcRun implements Run {
-	readonly #started: StartedJob;
-	readonly #node: RunSurroundings;
+class MpcRun extends ChannelRun {
 	readonly #work: MpcWork;
 	readonly #computation: Computation;
 	readonly #machine: MpcJob;
-	readonly #channel: JobChannel<MpcMessage, MpcTask, MpcTaskResult, MpcOutput, PersistedStep>;
+	protected readonly channel: JobChannel<MpcMessage, MpcTask, MpcTaskResult, MpcOutput, PersistedStep>;
 
 	/** @throws AlthingError `mpc.bad_record`, `mpc.lost_state` */
 	static async open(
@@ -93,11 +90,10 @@ class MpcRun implements Run {
 		computation: Computation,
 		stored: ReadonlyMap<string, Uint8Array>,
 	) {
+		super(job, node);
 		const { self, charter } = node;
 		const { jobId, seed, plan } = job;
 		const { parties, recipients, setting } = computation;
-		this.#started = job;
-		this.#node = node;
 		this.#work = work;
 		this.#computation = computation;
 		this.#machine = new MpcJob({
@@ -114,7 +110,7 @@ class MpcRun implements Run {
 			promises: job.records,
 			stored,
 		});
-		this.#channel = new JobChannel(this.#machine, node, {
+		this.channel = new JobChannel(this.#machine, node, {
 			name: channelOf({ name }, jobId),
 			encode: encodeMpcMessage,
 			decode: decodeMpcMessage,
@@ -127,27 +123,11 @@ class MpcRun implements Run {
 		return this.#machine.round;
 	}
 
-	start(): void {
-		this.#channel.start();
-	}
-
-	/**
-	 * @returns false when the job has no room for it now
-	 * @throws AlthingError `mpc.malformed`
-	 */
-	receive(from: PeerId, packet: Packet): boolean {
-		return this.#channel.receive(from, packet);
-	}
-
-	connectivity(peer: PeerId, connected: boolean): void {
-		this.#channel.connectivity(peer, connected);
-	}
-
 	/** All are needed: nobody holds another's shares. */
 	outOfReach(): string | undefined {
 		if (this.#machine.done) return undefined;
-		const { participants } = this.#started;
-		const connected = connectedAmong(participants, this.#node);
+		const { participants } = this.job;
+		const connected = connectedAmong(participants, this.node);
 		if (connected === participants.length) return undefined;
 		return `${connected} of ${participants.length} participants are connected, and all are needed; it goes on by itself`;
 	}
@@ -157,16 +137,16 @@ class MpcRun implements Run {
 	}
 
 	/** The result, once all that it takes has been opened to this organization. */
-	view(): RunView {
+	override view(): RunView {
 		const { learned } = this.#machine;
-		if (learned.size < this.#started.plan.rounds) return {};
+		if (learned.size < this.job.plan.rounds) return {};
 		const answer = this.#computation.result(Array.from(learned, ([, result]) => result));
 		return { answer: JSON.parse(JSON.stringify(answer)) as JsonObject };
 	}
 
-	async stop(): Promise<void> {
-		await this.#channel.stop();
-		await this.#work.forget(this.#started.jobId);
+	override async stop(): Promise<void> {
+		await this.channel.stop();
+		await this.#work.forget(this.job.jobId);
 	}
 
 	async #onOutput(output: MpcOutput): Promise<void> {
@@ -176,23 +156,23 @@ class MpcRun implements Run {
 				return;
 			case "again": {
 				const { because: peer, stage: round, isAfterInputs } = output;
-				await this.#node.onEvent({ kind: "restarted", peer, round, isAfterInputs });
+				await this.node.onEvent({ kind: "restarted", peer, round, isAfterInputs });
 				return;
 			}
 			case "opened":
 				return;
 			case "done":
 				// Whoever still asks is answered from what is at hand.
-				await this.#work.forget(this.#started.jobId);
-				await this.#node.onEvent({ kind: "done" });
+				await this.#work.forget(this.job.jobId);
+				await this.node.onEvent({ kind: "done" });
 				return;
 			default:
-				await tellOf(output, this.#node, "computation");
+				await tellOf(output, this.node, "computation");
 		}
 	}
 
 	async #onStage({ stage, attempt, common }: Extract<MpcOutput, { kind: "stage" }>): Promise<void> {
-		const { jobId, participants, plan } = this.#started;
+		const { jobId, participants, plan } = this.job;
 		const charges = await this.#work.settle(jobId, { stage, attempt }, participants);
 		const event = released(plan, charges, {
 			round: stage,
@@ -200,9 +180,9 @@ class MpcRun implements Run {
 			survivors: participants,
 			stateHash: common,
 			resultHash: sha256(common),
-			usage: this.#channel.usage(),
+			usage: this.channel.usage(),
 			session: this.#computation.session(stage),
 		});
-		await this.#node.onEvent(event);
+		await this.node.onEvent(event);
 	}
 }

@@ -8,14 +8,13 @@ import { hashesFrom } from "../../../../src/techniques/psi/lists/keyList.ts";
 import { PlaceBits } from "../../../../src/techniques/psi/lists/placeBits.ts";
 import { canBeEnough, ENOUGH, MAX_COMPARED } from "../../../../src/techniques/psi/organizations.ts";
 import type { PsiJob } from "../../../../src/techniques/psi/specification.ts";
-import type { Packet } from "../../../network/port.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";
+import { ChannelRun } from "../channelRun.ts";
 import { comparedBy, tellOf } from "../computationEvents.ts";
 import {
 	channelOf,
 	connectedAmong,
 	type Recovered,
-	type Run,
 	type RunKind,
 	type RunSurroundings,
 	type RunView,
@@ -71,9 +70,7 @@ function comparedIn({ spec, participants, submitter }: StartedJob): {
 	return { parties: [...compared].sort((a, b) => rank(a) - rank(b)), recipients };
 }
 
-class PsiOfManyRun implements Run {
-	readonly #job: StartedJob;
-	readonly #node: RunSurroundings;
+class PsiOfManyRun extends ChannelRun {
 	readonly #keys: PsiKeys;
 	readonly #parties: readonly PeerId[];
 	readonly #setting: KeySetting;
@@ -106,8 +103,7 @@ class PsiOfManyRun implements Run {
 		parties: readonly PeerId[],
 		recipients: readonly PeerId[],
 	) {
-		this.#job = job;
-		this.#node = node;
+		super(job, node);
 		this.#keys = keys;
 		this.#parties = parties;
 		const { atLeast } = (job.spec as PsiJob).results;
@@ -121,10 +117,10 @@ class PsiOfManyRun implements Run {
 	}
 
 	async #open(site: LocalWork, recipients: readonly PeerId[]): Promise<void> {
-		const { records, spec } = this.#job;
-		this.#isOutdated = await this.#keys.filesOf(this.#job.jobId).isOutdated();
+		const { records, spec } = this.job;
+		this.#isOutdated = await this.#keys.filesOf(this.job.jobId).isOutdated();
 		const comparison = {
-			name: channelOf({ name: NAME }, this.#job.jobId),
+			name: channelOf({ name: NAME }, this.job.jobId),
 			parties: this.#parties,
 			recipients,
 			atLeast: this.#atLeast,
@@ -135,30 +131,22 @@ class PsiOfManyRun implements Run {
 			list: async (common: Uint8Array) => this.#list(common, site),
 			onOutput: (output: ManyOutput) => this.#onOutput(output),
 		};
-		this.#comparison = await CommonKeys.open(this.#job, this.#node, site, comparison, records);
+		this.#comparison = await CommonKeys.open(this.job, this.node, site, comparison, records);
 		this.#wasDone = this.#comparison.done;
+	}
+
+	protected get channel(): CommonKeys {
+		return this.#comparison;
 	}
 
 	get round(): number {
 		return this.#comparison.done ? 1 : 0;
 	}
 
-	start(): void {
-		this.#comparison.start();
-	}
-
-	receive(from: PeerId, packet: Packet): boolean {
-		return this.#comparison.receive(from, packet);
-	}
-
-	connectivity(peer: PeerId, connected: boolean): void {
-		this.#comparison.connectivity(peer, connected);
-	}
-
 	/** All are needed. */
 	outOfReach(): string | undefined {
 		const all = this.#parties.length;
-		const connected = connectedAmong(this.#parties, this.#node);
+		const connected = connectedAmong(this.#parties, this.node);
 		if (this.#comparison.done || connected === all) return undefined;
 		return `${connected} of ${all} organizations are connected, and all are needed; it goes on by itself`;
 	}
@@ -172,21 +160,21 @@ class PsiOfManyRun implements Run {
 	}
 
 	/** For this organization alone: how much is common, and where the list is. */
-	view(): RunView {
+	override view(): RunView {
 		const { learned, meter } = this.#comparison;
 		return { ...meter.view(), ...(learned && { answer: { ...learned, file: this.#setting.path } }) };
 	}
 
-	async stop(): Promise<void> {
+	override async stop(): Promise<void> {
 		await this.#comparison.stop();
-		await this.#keys.close(this.#job.jobId);
+		await this.#keys.close(this.job.jobId);
 	}
 
 	/** Once: the order of the keys is drawn, and records are found by it. */
 	#hash(): Promise<Uint8Array> {
 		const hash = async () => {
-			const { keys } = await this.#keys.hash(this.#job, this.#setting);
-			return hashesFrom(this.#keys.filesOf(this.#job.jobId).keys, 0, keys);
+			const { keys } = await this.#keys.hash(this.job, this.#setting);
+			return hashesFrom(this.#keys.filesOf(this.job.jobId).keys, 0, keys);
 		};
 		this.#hashes ??= hash();
 		// The next task tries again.
@@ -197,26 +185,26 @@ class PsiOfManyRun implements Run {
 	}
 
 	async #list(common: Uint8Array, site: LocalWork): Promise<Learned> {
-		const places = await site.onKeys(this.#job, "commonPlaces", common, await this.#hash());
+		const places = await site.onKeys(this.job, "commonPlaces", common, await this.#hash());
 		// Only then: otherwise a failure would answer a modified submitter that lists keys it has guessed.
 		if (this.#isOutdated && this.#atLeast === undefined) requireAllFound(common, new PlaceBits(places).count);
 		// Others still find theirs among them, where each finds its own.
 		if (this.#atLeast === undefined) this.#hashes = undefined;
-		return (await this.#keys.learn(this.#job, this.#setting, places)).learned;
+		return (await this.#keys.learn(this.job, this.#setting, places)).learned;
 	}
 
 	async #onOutput(output: ManyOutput): Promise<void> {
 		if (output.kind !== "done") {
-			await tellOf(output, this.#node, "comparison");
+			await tellOf(output, this.node, "comparison");
 			return;
 		}
 		if (!this.#wasDone) await this.#onCompared();
-		await this.#node.onEvent({ kind: "done" });
+		await this.node.onEvent({ kind: "done" });
 	}
 
 	/** What everybody may know of it: that it took place. */
 	async #onCompared(): Promise<void> {
-		const { protocol } = this.#job.spec as PsiJob;
-		await this.#node.onEvent(comparedBy(this.#job, this.#parties, protocol, this.#comparison.usage(), []));
+		const { protocol } = this.job.spec as PsiJob;
+		await this.node.onEvent(comparedBy(this.job, this.#parties, protocol, this.#comparison.usage(), []));
 	}
 }

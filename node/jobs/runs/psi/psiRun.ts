@@ -9,7 +9,6 @@ import {
 	decodePsiMessage,
 	encodePsiMessage,
 	type PairMachine,
-	type PsiMessage,
 	type PsiOptions,
 	type PsiOutput,
 	SetIntersection,
@@ -27,9 +26,9 @@ import {
 	stepsOf,
 } from "../../../../src/techniques/psi/specification.ts";
 import type { PsiPlan } from "../../../../src/techniques/psi/technique.ts";
-import type { Packet } from "../../../network/port.ts";
 import type { KeyMeter } from "../../admission/keyQuota.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";
+import { ChannelRun, type RunChannel } from "../channelRun.ts";
 import { comparedBy, tellOf } from "../computationEvents.ts";
 import { JobChannel } from "../jobChannel.ts";
 import {
@@ -124,16 +123,11 @@ export function onlooker({ onEvent }: RunSurroundings): Run {
 	};
 }
 
-class PsiRun implements Run {
-	readonly #started: StartedJob;
-	readonly #node: RunSurroundings;
+class PsiRun extends ChannelRun {
 	readonly #keys: PsiKeys;
 	readonly #parties: readonly [PeerId, PeerId];
 	readonly #machine: Pick<SetIntersection, "done" | "attempt" | "learned">;
-	readonly #channel: Pick<
-		JobChannel<PsiMessage, never, never, PsiOutput, Uint8Array>,
-		"start" | "receive" | "connectivity" | "usage" | "stop"
-	>;
+	protected readonly channel: RunChannel;
 	readonly #setting: PsiSetting;
 	readonly #meter: KeyMeter;
 	/** Its end is on record. */
@@ -149,11 +143,10 @@ class PsiRun implements Run {
 		meter: KeyMeter,
 		interrupted: PsiOptions["interrupted"],
 	) {
+		super(job, node);
 		const { self, charter } = node;
 		const { jobId, seed, plan } = job;
 		const spec = job.spec as PsiJob;
-		this.#started = job;
-		this.#node = node;
 		this.#keys = keys;
 		this.#parties = parties;
 		const { publishedBy } = spec.data;
@@ -204,11 +197,11 @@ class PsiRun implements Run {
 		if (spec.protocol === "oblivious_transfer") {
 			const machine = new TransferIntersection(options);
 			this.#machine = machine;
-			this.#channel = channelOf(machine, suites.transfer);
+			this.channel = channelOf(machine, suites.transfer);
 		} else {
 			const machine = new SetIntersection(options);
 			this.#machine = machine;
-			this.#channel = channelOf(machine, publishedBy === undefined ? suites.points : suites.published);
+			this.channel = channelOf(machine, publishedBy === undefined ? suites.points : suites.published);
 		}
 		this.#wasComplete = this.#machine.done;
 	}
@@ -217,24 +210,8 @@ class PsiRun implements Run {
 		return this.#machine.done ? 1 : 0;
 	}
 
-	start(): void {
-		this.#channel.start();
-	}
-
-	/**
-	 * @returns false when the job has no room for it now
-	 * @throws AlthingError `psi.malformed`
-	 */
-	receive(from: PeerId, packet: Packet): boolean {
-		return this.#channel.receive(from, packet);
-	}
-
-	connectivity(peer: PeerId, connected: boolean): void {
-		this.#channel.connectivity(peer, connected);
-	}
-
 	outOfReach(): string | undefined {
-		const { network } = this.#node;
+		const { network } = this.node;
 		const isLinked = network.peers().some(({ peer, connected }) => peer === this.#setting.other && connected);
 		if (this.#machine.done || isLinked) return undefined;
 		return "the other organization is not connected; it goes on by itself";
@@ -248,7 +225,7 @@ class PsiRun implements Run {
 		return this.#meter.agree();
 	}
 
-	view(): RunView {
+	override view(): RunView {
 		return { ...this.#meter.view(), ...this.#answer() };
 	}
 
@@ -256,11 +233,11 @@ class PsiRun implements Run {
 	#answer(): RunView {
 		const { learned } = this.#machine;
 		if (learned === undefined) return {};
-		const { keys, results } = this.#started.spec as PsiJob;
+		const { keys, results } = this.job.spec as PsiJob;
 		if (!this.#setting.countsOnly)
 			return { answer: { ...learned, file: this.#setting.path, ...warningsField([lowRecallWarning(keys)]) } };
 		const { value } = results;
-		const noise = this.#started.plan.planned as PsiPlan;
+		const noise = this.job.plan.planned as PsiPlan;
 		const step = value === undefined ? 1 : value.largest / value.steps;
 		const { matches, unreadable } = learned;
 		return {
@@ -272,29 +249,29 @@ class PsiRun implements Run {
 		};
 	}
 
-	async stop(): Promise<void> {
-		await this.#channel.stop();
+	override async stop(): Promise<void> {
+		await this.channel.stop();
 		await this.#meter.stop();
-		await this.#keys.close(this.#started.jobId);
+		await this.#keys.close(this.job.jobId);
 	}
 
 	async #onOutput(output: PsiOutput): Promise<void> {
 		if (output.kind === "done" || output.kind === "ended") await this.#meter.stop();
 		if (output.kind === "done") {
 			if (!this.#wasComplete) await this.#onCompared();
-			await this.#node.onEvent({ kind: "done" });
+			await this.node.onEvent({ kind: "done" });
 		} else if (!this.#meter.overrides(output)) {
 			const missing = [this.#setting.other];
-			await tellOf(output.kind === "waits" ? { kind: "waits", missing } : output, this.#node, "comparison");
+			await tellOf(output.kind === "waits" ? { kind: "waits", missing } : output, this.node, "comparison");
 		}
 	}
 
 	/** What everybody may know of it: that it took place. */
 	async #onCompared(): Promise<void> {
-		const { jobId, spec } = this.#started;
+		const { jobId, spec } = this.job;
 		const charges = await this.#keys.settle(jobId, this.#machine.attempt);
 		const { protocol } = spec as PsiJob;
-		const event = comparedBy(this.#started, this.#parties, protocol, this.#channel.usage(), charges);
-		await this.#node.onEvent(event);
+		const event = comparedBy(this.job, this.#parties, protocol, this.channel.usage(), charges);
+		await this.node.onEvent(event);
 	}
 }

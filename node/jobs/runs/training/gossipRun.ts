@@ -1,7 +1,6 @@
 /** A started job without a coordinator on this node: its neighbours, its machine, and what drives it. */
 import { AlthingError } from "../../../../crypto/error.ts";
 import { hashFields, sha256 } from "../../../../crypto/primitives/hash.ts";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import type { PersistedStep } from "../../../../protocols/contract.ts";
 import { charterHash } from "../../../../protocols/federation/index.ts";
 import {
@@ -21,14 +20,13 @@ import {
 	type Neighbour,
 	neighboursOf,
 } from "../../../../src/techniques/training/gossip/topology.ts";
-import type { Packet } from "../../../network/port.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";
+import { ChannelRun } from "../channelRun.ts";
 import { JobChannel } from "../jobChannel.ts";
 import type { JobEventData } from "../jobEvents.ts";
 import {
 	channelOf,
 	paymentOf,
-	type Run,
 	type RunKind,
 	type RunSurroundings,
 	type RunView,
@@ -50,14 +48,18 @@ export function gossipRuns(site: LocalWork): RunKind {
 	};
 }
 
-class GossipRun implements Run {
-	readonly #started: StartedJob<GossipPlan>;
-	readonly #node: RunSurroundings;
+class GossipRun extends ChannelRun<GossipPlan> {
 	readonly #work: GossipWork;
 	readonly #machine: GossipJob;
 	readonly #neighbours: readonly Neighbour[];
 	readonly #spectralGap: number;
-	readonly #channel: JobChannel<GossipMessage, GossipTask, GossipTaskResult, GossipOutput, PersistedStep>;
+	protected readonly channel: JobChannel<
+		GossipMessage,
+		GossipTask,
+		GossipTaskResult,
+		GossipOutput,
+		PersistedStep
+	>;
 
 	/** @throws AlthingError `gossip.bad_topology`, `gossip.bad_record`, `gossip.lost_state` */
 	static async open(
@@ -74,11 +76,10 @@ class GossipRun implements Run {
 		work: GossipWork,
 		stored: ReadonlyMap<string, Uint8Array>,
 	) {
+		super(job, node);
 		const { self, charter } = node;
 		const { jobId, spec, participants, seed: beacon, plan } = job;
 		const topology = drawTopology(participants, plan.degree, { jobId, beacon });
-		this.#started = job;
-		this.#node = node;
 		this.#work = work;
 		this.#spectralGap = topology.spectralGap;
 		this.#neighbours = neighboursOf(topology, self.peer);
@@ -95,7 +96,7 @@ class GossipRun implements Run {
 			promises: job.records,
 			stored,
 		});
-		this.#channel = new JobChannel(this.#machine, node, {
+		this.channel = new JobChannel(this.#machine, node, {
 			name: channelOf({ name: NAME }, jobId),
 			encode: encodeGossipMessage,
 			decode: decodeGossipMessage,
@@ -113,42 +114,26 @@ class GossipRun implements Run {
 		return this.#machine.round;
 	}
 
-	start(): void {
-		for (const { peer, connected } of this.#node.network.peers()) this.connectivity(peer, connected);
-		this.#channel.start();
-	}
-
-	/**
-	 * @returns false when the job has no room for it now
-	 * @throws AlthingError `gossip.malformed`
-	 */
-	receive(from: PeerId, packet: Packet): boolean {
-		return this.#channel.receive(from, packet);
-	}
-
-	connectivity(peer: PeerId, connected: boolean): void {
-		this.#channel.connectivity(peer, connected);
+	override start(): void {
+		for (const { peer, connected } of this.node.network.peers()) this.connectivity(peer, connected);
+		this.channel.start();
 	}
 
 	wait(): Wait {
 		return this.#machine.wait;
 	}
 
-	view(): RunView {
+	override view(): RunView {
 		return { neighbours: [...this.#neighbours], spectralGap: this.#spectralGap };
 	}
 
-	stop(): Promise<void> {
-		return this.#channel.stop();
-	}
-
 	async #onOutput(output: GossipOutput): Promise<void> {
-		const { onEvent } = this.#node;
+		const { onEvent } = this.node;
 		switch (output.kind) {
 			case "released": {
 				const { round } = output;
-				const charges = await this.#work.released(this.#started.jobId, round);
-				await onEvent({ kind: "paid", payment: paymentOf(this.#started.plan, round, charges) });
+				const charges = await this.#work.released(this.job.jobId, round);
+				await onEvent({ kind: "paid", payment: paymentOf(this.job.plan, round, charges) });
 				return;
 			}
 			case "round":
@@ -178,7 +163,7 @@ class GossipRun implements Run {
 		state,
 		released,
 	}: Extract<GossipOutput, { kind: "round" }>): Promise<void> {
-		const { self, onEvent } = this.#node;
+		const { self, onEvent } = this.node;
 		const stateHash = sha256(state);
 		if (released) await onEvent({ kind: "continues" });
 		await onEvent({
@@ -194,7 +179,7 @@ class GossipRun implements Run {
 				commonMetrics: {},
 				stateHash,
 				resultHash: stateHash,
-				usage: this.#channel.usage(),
+				usage: this.channel.usage(),
 				payment: { charges: [], mechanism: {} },
 			},
 		});

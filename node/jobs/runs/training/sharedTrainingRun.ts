@@ -2,7 +2,6 @@
 import { toHex } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import { randomBytes } from "../../../../crypto/primitives/random.ts";
 import type { PersistedStep } from "../../../../protocols/contract.ts";
 import { type Charter, charterHash } from "../../../../protocols/federation/index.ts";
@@ -25,9 +24,9 @@ import {
 	type SharedPlan,
 	withoutSites,
 } from "../../../../src/techniques/training/plan/sharedRounds.ts";
-import type { Packet } from "../../../network/port.ts";
 import type { SettledRound } from "../../tasks/localStates.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";
+import { ChannelRun } from "../channelRun.ts";
 import { released, tellOf } from "../computationEvents.ts";
 import { JobChannel } from "../jobChannel.ts";
 import { type JobEventData, organizationOf } from "../jobEvents.ts";
@@ -35,10 +34,8 @@ import { ownShares } from "../mpc/mpcWork.ts";
 import {
 	channelOf,
 	type RoundModel,
-	type Run,
 	type RunKind,
 	type RunSurroundings,
-	type RunView,
 	type StartedJob,
 	storedFor,
 } from "../run.ts";
@@ -61,12 +58,16 @@ export function sharedTrainingRuns(site: LocalWork): RunKind {
 	};
 }
 
-class SharedTrainingRun implements Run {
-	readonly #started: StartedJob<SharedPlan>;
-	readonly #node: RunSurroundings;
+class SharedTrainingRun extends ChannelRun<SharedPlan> {
 	readonly #work: SharedTrainingWork;
 	readonly #machine: MpcRounds;
-	readonly #channel: JobChannel<RoundMessage, RoundTask, RoundTaskResult, RoundOutput, PersistedStep>;
+	protected readonly channel: JobChannel<
+		RoundMessage,
+		RoundTask,
+		RoundTaskResult,
+		RoundOutput,
+		PersistedStep
+	>;
 	/** Organizations that broke the protocol, as far as this node has seen. */
 	readonly #faulty = new Set<string>();
 	/** By stage of the round that is under way: who waits for what it opens. */
@@ -89,10 +90,9 @@ class SharedTrainingRun implements Run {
 		work: SharedTrainingWork,
 		stored: ReadonlyMap<string, Uint8Array>,
 	) {
+		super(job, node);
 		const { self, charter } = node;
 		const { jobId, spec, participants, participation, seed, plan } = job;
-		this.#started = job;
-		this.#node = node;
 		this.#work = work;
 		this.#machine = new MpcRounds({
 			self,
@@ -108,7 +108,7 @@ class SharedTrainingRun implements Run {
 			promises: job.records,
 			stored,
 		});
-		this.#channel = new JobChannel(this.#machine, node, {
+		this.channel = new JobChannel(this.#machine, node, {
 			name: channelOf({ name: NAME }, jobId),
 			encode: encodeRoundMessage,
 			decode: decodeRoundMessage,
@@ -134,27 +134,15 @@ class SharedTrainingRun implements Run {
 		return this.#machine.round;
 	}
 
-	async start(): Promise<void> {
+	override async start(): Promise<void> {
 		const { last } = this.#machine;
-		const { onEvent } = this.#node;
+		const { onEvent } = this.node;
 		if (last !== undefined) {
 			// A crash may have come between a round and the model's record: recording again changes nothing.
-			await onEvent({ kind: "restored", model: modelAfter(last, this.#started.jobId) });
+			await onEvent({ kind: "restored", model: modelAfter(last, this.job.jobId) });
 			await onEvent({ kind: "continues" });
 		}
-		this.#channel.start();
-	}
-
-	/**
-	 * @returns false when the job has no room for it now
-	 * @throws AlthingError `mpc.malformed`
-	 */
-	receive(from: PeerId, packet: Packet): boolean {
-		return this.#channel.receive(from, packet);
-	}
-
-	connectivity(peer: PeerId, connected: boolean): void {
-		this.#channel.connectivity(peer, connected);
+		this.channel.start();
 	}
 
 	held(hash: string): Uint8Array | undefined {
@@ -164,39 +152,35 @@ class SharedTrainingRun implements Run {
 
 	finish(): Promise<boolean> {
 		const { round, state } = this.#machine;
-		return this.#work.personalize(this.#started, { round, state, lastRound: this.#lastRound });
+		return this.#work.personalize(this.job, { round, state, lastRound: this.#lastRound });
 	}
 
 	wait(): Wait | undefined {
 		return this.#machine.wait;
 	}
 
-	view(): RunView {
-		return {};
-	}
-
-	async stop(): Promise<void> {
-		await this.#channel.stop();
-		await this.#work.stop(this.#started.jobId);
+	override async stop(): Promise<void> {
+		await this.channel.stop();
+		await this.#work.stop(this.job.jobId);
 	}
 
 	get #lastRound(): SettledRound | undefined {
 		const { last } = this.#machine;
-		return last && { ...last, outcome: "released", survivors: [...this.#started.participants] };
+		return last && { ...last, outcome: "released", survivors: [...this.job.participants] };
 	}
 
 	#planWithout(gone: readonly Gone[]): SharedPlan | undefined {
 		const cheated = gone.filter(({ why }) => why === "cheated").length;
 		const left = gone.length - cheated;
 		const name = `${cheated}/${left}`;
-		if (!this.#plans.has(name)) this.#plans.set(name, planIfPossible(this.#started.plan, { cheated, left }));
+		if (!this.#plans.has(name)) this.#plans.set(name, planIfPossible(this.job.plan, { cheated, left }));
 		return this.#plans.get(name);
 	}
 
 	#settingWithout(gone: readonly Gone[]): RoundSetting | undefined {
 		const plan = this.#planWithout(gone);
 		if (plan === undefined) return undefined;
-		const { participants, seed } = this.#started;
+		const { participants, seed } = this.job;
 		const left = participants.filter((peer) => !gone.some((one) => one.peer === peer));
 		const { onShares, hash } = plan;
 		return {
@@ -208,7 +192,7 @@ class SharedTrainingRun implements Run {
 			computing: onShares.shape.parties,
 			threshold: onShares.threshold,
 			stages: onShares.circuits.length,
-			planHash: hashFields("althing/mpc-parties/1", hash, charterHash(this.#node.charter), seed, ...left),
+			planHash: hashFields("althing/mpc-parties/1", hash, charterHash(this.node.charter), seed, ...left),
 		};
 	}
 
@@ -222,7 +206,7 @@ class SharedTrainingRun implements Run {
 	}
 
 	async #onOutput(output: RoundOutput): Promise<void> {
-		const { onEvent, blobs } = this.#node;
+		const { onEvent, blobs } = this.node;
 		switch (output.kind) {
 			case "opened":
 				this.#waiting.get(output.stage)?.resolve(output.result);
@@ -234,7 +218,7 @@ class SharedTrainingRun implements Run {
 			case "failed":
 				for (const waiting of this.#waiting.values()) waiting.reject(begunAgain());
 				this.#waiting.clear();
-				await onEvent({ kind: "told", event: failedEvent(this.#node.charter, output) });
+				await onEvent({ kind: "told", event: failedEvent(this.node.charter, output) });
 				await onEvent({ kind: "retry" });
 				return;
 			case "again": {
@@ -247,19 +231,19 @@ class SharedTrainingRun implements Run {
 				return;
 			case "ended": {
 				const whose = this.#faulty.size === 0 ? "" : ` At fault: ${[...this.#faulty].join(", ")}.`;
-				await tellOf({ ...output, reason: `${output.reason}${whose}` }, this.#node, "computation");
+				await tellOf({ ...output, reason: `${output.reason}${whose}` }, this.node, "computation");
 				return;
 			}
 			case "done":
 				await onEvent({ kind: "done" });
 				return;
 			default:
-				await tellOf(output, this.#node, "computation");
+				await tellOf(output, this.node, "computation");
 		}
 	}
 
 	async #onRound({ applied, gone }: Extract<RoundOutput, { kind: "round" }>): Promise<void> {
-		const { jobId, participants, plan } = this.#started;
+		const { jobId, participants, plan } = this.job;
 		const { round, attempt, metrics } = applied;
 		const survivors = participants.filter((peer) => !gone.some((one) => one.peer === peer));
 		const excluded = gone.map(({ peer }) => peer);
@@ -272,10 +256,10 @@ class SharedTrainingRun implements Run {
 			survivors,
 			...(excluded.length === 0 ? {} : { excluded }),
 			metrics,
-			usage: this.#channel.usage(),
+			usage: this.channel.usage(),
 			session: { type: "secret_sharing", parameters: { parties: shape.parties, threshold, circuits } },
 		});
-		await this.#node.onEvent(event);
+		await this.node.onEvent(event);
 	}
 }
 

@@ -5,38 +5,30 @@ import { releaseMemory } from "../../../../crypto/encoding/releaseMemory.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { packedSize } from "../../../../crypto/masking/ringPacking.ts";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
-import { randomBytes } from "../../../../crypto/primitives/random.ts";
-import { inOrderOfJoining } from "../../../../protocols/agreement/index.ts";
 import type { PersistedStep } from "../../../../protocols/contract.ts";
 import { quorum } from "../../../../protocols/decision/index.ts";
-import { type Charter, charterHash, corruptionOf } from "../../../../protocols/federation/index.ts";
+import { corruptionOf } from "../../../../protocols/federation/index.ts";
 import {
 	blobsNeeded,
 	decodeTrainingMessage,
 	encodeTrainingMessage,
 	hashOfState,
-	type JobParticipants,
 	type JobState,
 	type RoundResult,
 	resultHash,
-	storedState,
-	TrainingJob,
+	type TrainingJob,
 	type TrainingMessage,
 	type TrainingOutput,
 	type TrainingTask,
 	type TrainingTaskResult,
 } from "../../../../protocols/training/index.ts";
 import type { Wait } from "../../../../protocols/wait.ts";
-import type { ResolvedSpecification } from "../../../../src/catalog/specification.ts";
 import { traitsOf } from "../../../../src/catalog/techniques.ts";
-import { contributionMsOf } from "../../../../src/jobs/keys/commonKeys.ts";
 import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
 import { float32AsBytes } from "../../../../src/learning/littleEndian.ts";
 import type { JsonObject } from "../../../api/services.ts";
 import type { Packet } from "../../../network/port.ts";
 import { cohortSecurityOf } from "../../admission/cohortSecurity.ts";
-import { cohortTreeOf } from "../../admission/cohortTree.ts";
-import { patientTiming, selectionFor } from "../../admission/selection.ts";
 import type { ChargedJob, LocalWork } from "../../tasks/localWork.ts";
 import { ownFailureIn } from "../failures.ts";
 import { JobChannel } from "../jobChannel.ts";
@@ -54,17 +46,10 @@ import {
 	storedFor,
 } from "../run.ts";
 import { trainingEvent } from "./trainingEvents.ts";
+import { isStored, machineOf, participantsOf } from "./trainingMachine.ts";
 import { TrainingWork } from "./trainingWork.ts";
 
 const NAME = "training";
-
-/** A common state from this size on is on the disk alone, and read for each use. */
-const MIN_STORED_BYTES = 4 * 2 ** 20;
-
-/** Rounds after which the coordinator's role moves on. */
-const ROUNDS_PER_EPOCH = 10;
-/** In buffered rounds a coordinator can prefer some of those that are ready: it moves on after each. */
-const BUFFERED_ROUNDS_PER_EPOCH = 1;
 
 export function trainingRuns(site: LocalWork): RunKind {
 	const work = new TrainingWork(site);
@@ -431,63 +416,4 @@ class TrainingRun implements Run {
 function modelAfter(content: RoundResult): RoundModel {
 	const { round, metrics: commonMetrics, stateHash } = content;
 	return { round, commonMetrics, stateHash, resultHash: resultHash(content) };
-}
-
-/** What the protocol is to know of one generation of participants. */
-function participantsOf(
-	spec: ResolvedSpecification,
-	charter: Charter,
-	{ start, participants: members, participation, plan }: Generation<SumPlan>,
-): JobParticipants & ReturnType<typeof selectionFor> {
-	return {
-		configHash: plan.hash,
-		electorate: { members, corruption: Math.min(corruptionOf(charter), members.length) },
-		joined: inOrderOfJoining(start),
-		...selectionFor(spec, start, participation),
-		minimumSurvivors: participation.minimumSurvivors,
-		length: plan.length,
-		modulusBits: plan.modulusBits,
-		...(plan.publicBytes === undefined ? {} : { publicBytes: plan.publicBytes }),
-		evaluationRing: plan.evaluationRing,
-		screening: plan.screening,
-	};
-}
-
-function isStored(state: Uint8Array, { answer }: SumPlan): boolean {
-	return answer === undefined && state.length >= MIN_STORED_BYTES;
-}
-
-function machineOf(
-	job: StartedJob<SumPlan>,
-	{ self, charter, timing, mayHaveJoined, beacons }: RunSurroundings,
-	initialState: Uint8Array,
-	blobs: ReadonlyMap<string, Uint8Array>,
-): TrainingJob {
-	const { jobId, spec, plan, participants, later, seed, records } = job;
-	const buffered = traitsOf(spec).sums === "buffered";
-	return new TrainingJob({
-		self,
-		federationId: job.federationId,
-		charterHash: charterHash(charter),
-		jobId,
-		...participantsOf(spec, charter, job),
-		later: later.map((generation) => participantsOf(spec, charter, generation)),
-		mayHaveJoined,
-		tree: cohortTreeOf(spec, charter, participants.length),
-		rounds: plan.rounds,
-		roundsPerEpoch: buffered ? BUFFERED_ROUNDS_PER_EPOCH : ROUNDS_PER_EPOCH,
-		phaseTimeoutMs: spec.aggregation.phaseTimeoutMs,
-		contributionTimeoutMs: contributionMsOf(spec.aggregation),
-		seed,
-		initialState: isStored(initialState, plan) ? storedState(initialState, plan) : initialState,
-		// What a job found out is asked for at any time.
-		...(plan.answer === undefined ? { leastStoredBytes: MIN_STORED_BYTES } : {}),
-		hasNoise: traitsOf(spec).promise !== undefined,
-		promises: records,
-		blobs,
-		random: randomBytes,
-		timing: patientTiming(spec, timing),
-		beaconKey: beacons && ((members) => beacons.keyAmong(members)),
-		isKeyNew: () => job.beaconKey === undefined && beacons?.isSettled === false,
-	});
 }

@@ -1,0 +1,78 @@
+import { randomBytes } from "../../../../crypto/primitives/random.ts";
+import { inOrderOfJoining } from "../../../../protocols/agreement/index.ts";
+import { type Charter, charterHash, corruptionOf } from "../../../../protocols/federation/index.ts";
+import { type JobParticipants, storedState, TrainingJob } from "../../../../protocols/training/index.ts";
+import type { ResolvedSpecification } from "../../../../src/catalog/specification.ts";
+import { traitsOf } from "../../../../src/catalog/techniques.ts";
+import { contributionMsOf } from "../../../../src/jobs/keys/commonKeys.ts";
+import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
+import { cohortTreeOf } from "../../admission/cohortTree.ts";
+import { patientTiming, selectionFor } from "../../admission/selection.ts";
+import type { Generation, RunSurroundings, StartedJob } from "../run.ts";
+
+/** A global state of at least this size is kept on disk only, and read for each use. */
+const MIN_STORED_BYTES = 4 * 2 ** 20;
+
+/** Rounds after which the coordinator's role moves on. */
+const ROUNDS_PER_EPOCH = 10;
+/** In buffered rounds a coordinator can prefer some of those that are ready: it moves on after each. */
+const BUFFERED_ROUNDS_PER_EPOCH = 1;
+
+/** Returns the protocol's parameters for one generation of participants. */
+export function participantsOf(
+	spec: ResolvedSpecification,
+	charter: Charter,
+	{ start, participants: members, participation, plan }: Generation<SumPlan>,
+): JobParticipants & ReturnType<typeof selectionFor> {
+	return {
+		configHash: plan.hash,
+		electorate: { members, corruption: Math.min(corruptionOf(charter), members.length) },
+		joined: inOrderOfJoining(start),
+		...selectionFor(spec, start, participation),
+		minimumSurvivors: participation.minimumSurvivors,
+		length: plan.length,
+		modulusBits: plan.modulusBits,
+		...(plan.publicBytes === undefined ? {} : { publicBytes: plan.publicBytes }),
+		evaluationRing: plan.evaluationRing,
+		screening: plan.screening,
+	};
+}
+
+export function isStored(state: Uint8Array, { answer }: SumPlan): boolean {
+	return answer === undefined && state.length >= MIN_STORED_BYTES;
+}
+
+export function machineOf(
+	job: StartedJob<SumPlan>,
+	{ self, charter, timing, mayHaveJoined, beacons }: RunSurroundings,
+	initialState: Uint8Array,
+	blobs: ReadonlyMap<string, Uint8Array>,
+): TrainingJob {
+	const { jobId, spec, plan, participants, later, seed, records } = job;
+	const buffered = traitsOf(spec).sums === "buffered";
+	return new TrainingJob({
+		self,
+		federationId: job.federationId,
+		charterHash: charterHash(charter),
+		jobId,
+		...participantsOf(spec, charter, job),
+		later: later.map((generation) => participantsOf(spec, charter, generation)),
+		mayHaveJoined,
+		tree: cohortTreeOf(spec, charter, participants.length),
+		rounds: plan.rounds,
+		roundsPerEpoch: buffered ? BUFFERED_ROUNDS_PER_EPOCH : ROUNDS_PER_EPOCH,
+		phaseTimeoutMs: spec.aggregation.phaseTimeoutMs,
+		contributionTimeoutMs: contributionMsOf(spec.aggregation),
+		seed,
+		initialState: isStored(initialState, plan) ? storedState(initialState, plan) : initialState,
+		// What a job found out is asked for at any time.
+		...(plan.answer === undefined ? { leastStoredBytes: MIN_STORED_BYTES } : {}),
+		hasNoise: traitsOf(spec).promise !== undefined,
+		promises: records,
+		blobs,
+		random: randomBytes,
+		timing: patientTiming(spec, timing),
+		beaconKey: beacons && ((members) => beacons.keyAmong(members)),
+		isKeyNew: () => job.beaconKey === undefined && beacons?.isSettled === false,
+	});
+}
