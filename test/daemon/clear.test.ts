@@ -54,6 +54,6 @@ describe("a job in the clear", () => {
 			submit(job({ privacy: shared, training: { rounds: 2, expectedBatch: 345 } })),
 		).rejects.toThrow(/has almost no noise/);
 		const robustness = { mode: "clear", rule: "multi_krum", attackers: 2 };
-		await expect(submit(job({ robustness }))).rejects.toThrow(/multi_krum stands 2 attackers among 7/);
+		await expect(submit(job({ robustness }))).rejects.toThrow(/multi_krum needs at least 7 updates/);
 	});
 });

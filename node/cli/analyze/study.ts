@@ -53,7 +53,7 @@ const SYNTHETIC_TEST_RECORDS = 2000;
  * @throws AlthingError `usage.*`, `job.*`, `data.*`, `analysis.*`
  */
 export async function readStudy(
-	out: Output,
+	out: Pick<Output, "note">,
 	paths: readonly string[],
 	options: StudyOptions,
 	levels: Space,
@@ -85,7 +85,7 @@ export async function readStudy(
 }
 
 async function readJobs(
-	out: Output,
+	out: Pick<Output, "note">,
 	paths: readonly string[],
 	descriptionPath: string | undefined,
 ): Promise<Study["files"]> {

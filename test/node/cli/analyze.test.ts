@@ -88,7 +88,7 @@ describe("althing analyze", () => {
 		["Cannot read", [JOB], { public: join(folder, "absent.csv") }],
 		["--batch counts records", [JOB], { batch: [0.5] }],
 	] as const)("refuses before any trial: %s", async (message, paths, options) => {
-		await expect(readStudy(paths, { sites: 5, ...options }, {})).rejects.toThrow(message);
+		await expect(readStudy({ note: () => {} }, paths, { sites: 5, ...options }, {})).rejects.toThrow(message);
 	});
 
 	it("reads lists and ranges, and nothing else", () => {

@@ -22,7 +22,7 @@ describe("reputation by direction", () => {
 		expect(scores[1]).toBe(0);
 		expect(scores[2]).toBeCloseTo(-(1 - 0.9 ** 10), 12);
 		expect(() => nextReputations(scores, [1, 1])).toThrow(/3 reputations/);
-		expect(() => nextReputations(scores, [1, 1, Number.NaN])).toThrow(/numbers/);
+		expect(() => nextReputations(scores, [1, 1, Number.NaN])).toThrow(/numeric alignments/);
 	});
 
 	it("leaves out who is far from the others, below and above, and no more than f", () => {

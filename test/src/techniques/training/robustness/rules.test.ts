@@ -261,8 +261,8 @@ describe("every rule", () => {
 		for (const rule of CLEAR_RULES) {
 			const least = leastVectors(rule, f);
 			expect(() => requireBreakdown(rule, least, f)).not.toThrow();
-			if (least > 1) expect(() => requireBreakdown(rule, least - 1, f)).toThrow(/stands 2 attackers among/);
-			expect(() => requireBreakdown(rule, 100, -1)).toThrow(/whole number/);
+			if (least > 1) expect(() => requireBreakdown(rule, least - 1, f)).toThrow(/to tolerate 2 attackers/);
+			expect(() => requireBreakdown(rule, 100, -1)).toThrow(/must be an integer/);
 		}
 		const few = rows([1], [2], [3], [4]);
 		for (const rule of CLEAR_RULES.filter((name) => name !== "trust_score"))
@@ -271,7 +271,7 @@ describe("every rule", () => {
 			).toThrow(/more participants/);
 		// Six buckets of eleven, of which two may be spoiled, are too few for Krum.
 		expect(() => requireChoiceFits(choice("krum", "bucketing"), 11)).toThrow(
-			/krum stands 2 attackers among 7/,
+			/krum to tolerate 2 attackers 7/,
 		);
 		expect(() => requireChoiceFits(choice("krum", "bucketing"), 13)).not.toThrow();
 		expect(() => requireChoiceFits(choice("trust_score", "nearest_neighbours"), 4)).toThrow(/nearest/);

@@ -50,7 +50,7 @@ describe("spectral selection", () => {
 		expect(() => selectBySpectrum({ size: 2, values: Float64Array.of(1, 2, 3, 4) }, 0)).toThrow(/symmetric/);
 		expect(() => selectBySpectrum({ size: 1, values: Float64Array.of(Number.NaN) }, 0)).toThrow(/finite/);
 		expect(() => selectBySpectrum(gramMatrix(rows([1], [2], [3])), 1)).toThrow(
-			/spectral stands 1 attackers among 5/,
+			/spectral needs at least 5 updates/,
 		);
 	});
 });
