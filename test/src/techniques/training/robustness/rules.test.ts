@@ -268,7 +268,7 @@ describe("every rule", () => {
 		for (const rule of CLEAR_RULES.filter((name) => name !== "trust_score"))
 			expect(() =>
 				robustAggregate(choice(rule, "none"), { seed: SEED, reference: new Float64Array(1), vectors: few }),
-			).toThrow(/more participants/);
+			).toThrow(/Add participants/);
 		// Six buckets of eleven, of which two may be spoiled, are too few for Krum.
 		expect(() => requireChoiceFits(choice("krum", "bucketing"), 11)).toThrow(
 			/krum to tolerate 2 attackers 7/,
