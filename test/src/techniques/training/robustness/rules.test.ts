@@ -270,9 +270,7 @@ describe("every rule", () => {
 				robustAggregate(choice(rule, "none"), { seed: SEED, reference: new Float64Array(1), vectors: few }),
 			).toThrow(/Add participants/);
 		// Six buckets of eleven, of which two may be spoiled, are too few for Krum.
-		expect(() => requireChoiceFits(choice("krum", "bucketing"), 11)).toThrow(
-			/krum to tolerate 2 attackers 7/,
-		);
+		expect(() => requireChoiceFits(choice("krum", "bucketing"), 11)).toThrow(/krum needs at least 7 updates/);
 		expect(() => requireChoiceFits(choice("krum", "bucketing"), 13)).not.toThrow();
 		expect(() => requireChoiceFits(choice("trust_score", "nearest_neighbours"), 4)).toThrow(/nearest/);
 	});
