@@ -1,11 +1,10 @@
-/** All jobs of this node: proposals in, and what the admin RPC asks of them. */
+/** The jobs of one federation on this node: receives proposals, creates their runtimes and handles the RPC's commands. */
 
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
-import type { PeerId, SigningKey } from "../../crypto/primitives/identity.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
-import type { LeaderTiming } from "../../protocols/aggregation/index.ts";
 import {
 	decodeAgreementMessage,
 	type JobProposal,
@@ -14,43 +13,24 @@ import {
 	signProposal,
 	verifyProposal,
 } from "../../protocols/agreement/index.ts";
-import { type Charter, charterHash, memberOf } from "../../protocols/federation/index.ts";
-import {
-	checkAnyJob,
-	type ResolvedSpecification,
-	resolveSpecification,
-} from "../../src/catalog/specification.ts";
-import { asProposed, traitsOf } from "../../src/catalog/techniques.ts";
-import type { Characteristics } from "../../src/jobs/keys/selectionChoice.ts";
-import type { BackendName } from "../../src/learning/trainer.ts";
-import { excessNotice, mayExceed } from "../../src/privacy/budget/excess.ts";
+import { charterHash, memberOf } from "../../protocols/federation/index.ts";
+import { traitsOf } from "../../src/catalog/techniques.ts";
 import type { JobCheck, JobStatus } from "../api/jobs/jobStatus.ts";
-import type {
-	CallContext,
-	Caller,
-	JobDetail,
-	JobService,
-	JobState,
-	JobSummary,
-	JsonObject,
-} from "../api/services.ts";
-import type { Datasets } from "../data/datasets.ts";
-import type { EvaluatedModels } from "../models/evaluatedModels.ts";
-import type { StartingModels } from "../models/startingModels.ts";
-import { MAX_ANNOUNCEMENT_BYTES, type Network } from "../network/port.ts";
-import type { Store } from "../store/index.ts";
-import { hasCohorts } from "../store/jobRecords/cohortJobs.ts";
-import type { BeaconOccasion, JobBeacons } from "../threshold/requests/jobBeacons.ts";
-import type { WorkerPool } from "../workers/workerPool.ts";
-import { type JobPolicy, requireMessageRoom } from "./admission/acceptance.ts";
+import type { CallContext, Caller, JobDetail, JobService, JobSummary, JsonObject } from "../api/services.ts";
+import { MAX_ANNOUNCEMENT_BYTES } from "../network/port.ts";
+import type { BeaconOccasion } from "../threshold/requests/jobBeacons.ts";
 import { KeyChecks } from "./admission/keyChecks.ts";
 import { hasRoom, outdated, type UnstartedJob } from "./admission/proposalLimits.ts";
 import { StartingParameters } from "./admission/startingParameters.ts";
 import { JobDecisions } from "./jobDecisions.ts";
-import { JobProgress, type JobProgressOptions, ROUNDS_TOPIC } from "./jobProgress.ts";
+import { JobDrafts } from "./jobDrafts.ts";
+import { JobProgress, ROUNDS_TOPIC } from "./jobProgress.ts";
+import { JobReports } from "./jobReports.ts";
+import type { JobsOptions } from "./jobsOptions.ts";
+import { JournalRecovery } from "./journalRecovery.ts";
 import { type ProposedTraining, Protocols } from "./protocols.ts";
 import { RoundsInFlight } from "./roundsInFlight.ts";
-import { type JobsOf, Runs } from "./runs/runs.ts";
+import { Runs } from "./runs/runs.ts";
 import { AttendedClock } from "./runtime/attendedClock.ts";
 import { exactResultsBefore } from "./runtime/exactResults.ts";
 import { hasExactResult, jobDisclosure } from "./runtime/jobDisclosure.ts";
@@ -63,53 +43,9 @@ import { MemberAnswers } from "./state/memberAnswers.ts";
 import { RecordKeeping } from "./state/recordKeeping.ts";
 import { RoundHistory } from "./state/roundHistory.ts";
 import { CoordinatorWaits } from "./status/coordinatorWaits.ts";
-import { type Draft, judgeDraft } from "./status/jobCheck.ts";
-import { jobNow } from "./status/jobNow.ts";
-import { detailOf, noticesOf, splitRounds, summaryOf } from "./status/jobViews.ts";
+import { judgeDraft } from "./status/jobCheck.ts";
 import type { JobUse } from "./tasks/jobUse.ts";
-import type { LocalStates } from "./tasks/localStates.ts";
 import { LocalWork } from "./tasks/localWork.ts";
-import type { WorkerResult, WorkerTask } from "./tasks/trainingTasks.ts";
-
-/** What the jobs need of the daemon. */
-export interface JobsOptions extends JobProgressOptions {
-	readonly self: SigningKey;
-	readonly network: Network;
-	readonly store: Store;
-	readonly pool: WorkerPool<WorkerTask, WorkerResult>;
-	readonly datasets: Datasets;
-	readonly evaluatedModels: EvaluatedModels;
-	readonly siteStates: LocalStates;
-	readonly startingModels: StartingModels;
-	readonly policy: JobPolicy;
-	/** What this organization declares about itself, for jobs that select by it. */
-	readonly characteristics: Characteristics;
-	readonly backend: BackendName;
-	readonly limits: JobLimits;
-	readonly timing: LeaderTiming;
-	readonly gatherMs: number;
-	/** Of files with what this organization alone learns from jobs. */
-	readonly resultsDirectory: string;
-	readonly federationId: string;
-	/** The charter in force, and any earlier version by its hash. */
-	readonly charter: () => Charter;
-	readonly charterByHash: (hash: Uint8Array) => Charter | undefined;
-	/** From the federation's key; absent for an organization's own jobs. */
-	readonly beacons?: JobBeacons | undefined;
-	/** Journal records by kind, as read at start. */
-	readonly records: ReadonlyMap<string, readonly Uint8Array[]>;
-	/** Whose jobs these are. */
-	readonly of: JobsOf;
-}
-
-/** What jobs may take of this node, from its configuration. */
-interface JobLimits {
-	/** Jobs that train at the same time. */
-	readonly running: number;
-	readonly taskSeconds: number;
-	/** Of a message that it takes at once. */
-	readonly messageBytes: number;
-}
 
 /** A job that certified no round for this long lends its place to the next, while others are queued. */
 const SLOT_PATIENCE_MS = 120_000;
@@ -136,6 +72,9 @@ export class Jobs implements Omit<JobService, "check"> {
 	readonly #starting: StartingParameters;
 	readonly #startBeacons: StartBeacons;
 	readonly #waits: CoordinatorWaits;
+	readonly #recovery: JournalRecovery;
+	readonly #reports: JobReports;
+	readonly #drafts: JobDrafts;
 	readonly #clock = new AttendedClock();
 	#stopping = false;
 	#inFlight: RoundsInFlight | undefined;
@@ -176,6 +115,27 @@ export class Jobs implements Omit<JobService, "check"> {
 			entries: this.#entries,
 			exactResults: (job) => this.#exactResultsBefore(job),
 		});
+		this.#recovery = new JournalRecovery(options, {
+			history: this.#history,
+			runs: this.#runs,
+			keeping: this.#keeping,
+			states: this.#states,
+			entries: this.#entries,
+		});
+		this.#reports = new JobReports(options, {
+			history: this.#history,
+			states: this.#states,
+			answers: this.#answers,
+			decisions: this.#decisions,
+			waits: this.#waits,
+			slots: this.#slots,
+			clock: this.#clock,
+		});
+		this.#drafts = new JobDrafts(options, {
+			protocols: this.#protocols,
+			decisions: this.#decisions,
+			work: this.#work,
+		});
 	}
 
 	/** Takes up every job that the journal knows. */
@@ -183,7 +143,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		const { store, nowMs, records } = options;
 		const jobs = new Jobs(options, await JobStates.open(store, nowMs), new RoundHistory(store, options.of));
 		jobs.#unsubscribe.push(() => jobs.#clock.stop());
-		await jobs.#recover();
+		await jobs.#recovery.recover();
 		await jobs.#work.deleteFilesOfEnded((jobId) => jobs.#states.hasEnded(jobId));
 		// In one go: a message about a job that is not taken up yet would start it anew, without its promises.
 		for (const [kind, written] of records) {
@@ -195,34 +155,6 @@ export class Jobs implements Omit<JobService, "check"> {
 		}
 		jobs.#listen();
 		return jobs;
-	}
-
-	/** Brings what is told and paid of each job's rounds in line with what the journal proves of them. */
-	async #recover(): Promise<void> {
-		const history = this.#history;
-		const isComplete = await history.isComplete();
-		for (const [kind, written] of isComplete ? this.#options.records : await this.#recordsOfRuns()) {
-			const run = this.#runs.writing(kind);
-			if (run === undefined) continue;
-			const agreement = this.#options.records.get(`agreement/${run.jobId}`) ?? [];
-			const recovered = await run.kind.recover(run.jobId, written, hasCohorts(agreement));
-			await this.#keeping.recover(recovered);
-			if (!this.#states.hasEnded(run.jobId)) await this.#entries.recover(run.jobId, recovered);
-			await history.complete(run.jobId, recovered.rounds);
-		}
-		if (!isComplete) await history.noteComplete();
-	}
-
-	/** All of them, by kind: a start is given those alone that still count. */
-	async #recordsOfRuns(): Promise<ReadonlyMap<string, readonly Uint8Array[]>> {
-		const records = new Map<string, Uint8Array[]>();
-		for await (const { kind, body } of this.#options.store.journal.replay()) {
-			if (this.#runs.writing(kind) === undefined) continue;
-			const known = records.get(kind);
-			if (known === undefined) records.set(kind, [body]);
-			else known.push(body);
-		}
-		return records;
 	}
 
 	#listen(): void {
@@ -335,7 +267,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		this.#refuseWhileStopping();
 		const { self, federationId } = this.#options;
 		const charter = this.#options.charter();
-		const { spec: resolved, notices } = await this.#draft(params.spec, charter);
+		const { spec: resolved, notices } = await this.#drafts.draft(params.spec, charter);
 		for (const notice of notices) this.#options.log.warn(notice);
 		const proposal = signProposal(self, {
 			federationId,
@@ -346,7 +278,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		});
 		const job = this.#take(proposal, [], context?.caller);
 		return {
-			...(await this.#summary(job)),
+			...(await this.#reports.summary(job)),
 			disclosure: jobDisclosure(job, self.peer),
 			...(notices.length === 0 ? {} : { notices }),
 		};
@@ -354,30 +286,15 @@ export class Jobs implements Omit<JobService, "check"> {
 
 	/** What this organization would answer to its own job, and what that costs. Throws as {@link submit} does. */
 	async judge(spec: JsonObject): Promise<JobCheck> {
-		return judgeDraft(await this.#draft(spec, this.#options.charter()), this.#decisions);
+		return judgeDraft(await this.#drafts.draft(spec, this.#options.charter()), this.#decisions);
 	}
 
 	async keys(...[params, { caller }]: Parameters<JobService["keys"]>): ReturnType<JobService["keys"]> {
 		const { spec } =
-			"job" in params ? this.find(params.job) : await this.#draft(params.spec, this.#options.charter());
+			"job" in params
+				? this.find(params.job)
+				: await this.#drafts.draft(params.spec, this.#options.charter());
 		return this.#keyChecks.report(spec, caller.role, "job" in params);
-	}
-
-	async #draft(job: JsonObject, charter: Charter): Promise<Draft> {
-		const { self, datasets } = this.#options;
-		const notices: string[] = [];
-		const spec = checkAnyJob(
-			await this.#protocols.named(await datasets.attachedJobs.named(job)),
-			(notice) => notices.push(notice),
-			(name) => datasets.get(name)?.description,
-		);
-		const own = datasets.get(spec.data.set);
-		const resolved = resolveSpecification(asProposed(spec), own?.description);
-		const who = this.#decisions.expected(resolved, charter);
-		const plan = await this.#work.plan(resolved, who, self.peer);
-		requireMessageRoom(plan, this.#options.limits.messageBytes);
-		await this.#requireStart(resolved);
-		return { spec: resolved, charter, submitter: self.peer, who, plan, notices };
 	}
 
 	#exactResultsBefore(job: Pick<JobRuntime, "spec">): number {
@@ -410,78 +327,26 @@ export class Jobs implements Omit<JobService, "check"> {
 	}
 
 	async list(): Promise<JobSummary[]> {
-		const summaries = await Promise.all([...this.#jobs.values()].map((job) => this.#summary(job)));
+		const summaries = await Promise.all([...this.#jobs.values()].map((job) => this.#reports.summary(job)));
 		return summaries.sort((a, b) => (a.createdAt < b.createdAt ? 1 : -1));
 	}
 
 	async show(params: { job: string }): Promise<JobDetail> {
-		const job = this.find(params.job);
-		await job.wake();
-		const { state } = await this.#summary(job);
-		const known = {
-			history: await this.#history.of(job.jobId),
-			answers: await this.#answers.of(job),
-			peers: this.#options.network.peers(),
-		};
-		const here = await this.#decisions.outlook(job);
-		const excess = await this.#excess(job, state, known.history.at(-1)?.epsilonSpent ?? 0);
-		const notices = [
-			...noticesOf(job.spec, this.#options.datasets.get(job.spec.data.set)),
-			...(excess === undefined ? [] : [excess]),
-		];
-		const summary = await this.#summary(job);
-		// A job that has ended meanwhile would be shown without its last round.
-		if (summary.state !== state) return this.show(params);
-		return {
-			...summary,
-			...detailOf(job, known),
-			...(here === undefined ? {} : { here }),
-			...(notices.length === 0 ? {} : { notices }),
-		};
-	}
-
-	/**
-	 * The notice for a job above its epsilon. A job that waits or has failed may have charges after its last round.
-	 * A running one is judged by that round: accounting takes too long to repeat for every call.
-	 */
-	async #excess(
-		{ jobId, spec }: JobRuntime,
-		state: JobState,
-		byLastRound: number,
-	): Promise<string | undefined> {
-		const { budgets } = this.#options;
-		const { promise } = traitsOf(spec);
-		if (promise === undefined) return undefined;
-		const asksLedger = state !== "running" && mayExceed(budgets.ledger.history(jobId));
-		const spent = asksLedger ? await budgets.spentBy(spec.data.set, jobId, promise) : byLastRound;
-		return excessNotice(spent, promise.epsilon);
+		return this.#reports.show(this.find(params.job));
 	}
 
 	async status(params: { job: string }): Promise<JobStatus> {
-		const job = this.find(params.job);
-		const {
-			self: { peer: self },
-			network,
-		} = this.#options;
-		const answers = await this.#answers.of(job);
-		const wait = await this.#waits.of(job, this.#clock.nowMs());
-		const summary = await this.#summary(job);
-		if (this.#states.hasEnded(job.jobId)) return summary;
-		const connected = new Set([self, ...network.peers().flatMap((one) => (one.connected ? [one.peer] : []))]);
-		const known = { self, connected, answers, wait, queue: this.#slots.queue, nowMs: this.#clock.nowMs() };
-		return { ...summary, now: jobNow(job, known) };
+		return this.#reports.status(this.find(params.job));
 	}
 
 	async rounds(params: { job: string; first: number }): ReturnType<JobService["rounds"]> {
-		const { jobId, spec } = this.find(params.job);
-		const rounds = splitRounds(spec, await this.#history.from(jobId, params.first));
-		return { ...rounds, ownFigures: traitsOf(spec).localMetrics === true };
+		return this.#reports.rounds(this.find(params.job), params.first);
 	}
 
 	async approve(params: { job: string }, context?: CallContext): Promise<JobSummary> {
 		const job = this.find(params.job);
 		await this.#decisions.approve(job, context?.caller);
-		return this.#summary(job);
+		return this.#reports.summary(job);
 	}
 
 	async reject(
@@ -490,7 +355,7 @@ export class Jobs implements Omit<JobService, "check"> {
 	): Promise<JobSummary> {
 		const job = this.find(params.job);
 		await this.#decisions.reject(job, params.reason, context?.caller);
-		return this.#summary(job);
+		return this.#reports.summary(job);
 	}
 
 	/** The submitter's abort ends the job everywhere; another organization's takes only itself out. */
@@ -507,7 +372,7 @@ export class Jobs implements Omit<JobService, "check"> {
 			await Promise.all([this.#decisions.respond(job, false, reason, { by: "person", caller }), job.pause()]);
 		}
 		await this.#progress.setState(job, "aborted", reason, { caller });
-		return this.#summary(job);
+		return this.#reports.summary(job);
 	}
 
 	async continue(params: { job: string }): Promise<JobSummary> {
@@ -517,7 +382,7 @@ export class Jobs implements Omit<JobService, "check"> {
 			throw new AlthingError("job.not_waiting", message, { job: job.jobId });
 		}
 		await this.#progress.setState(job, "running");
-		return this.#summary(job);
+		return this.#reports.summary(job);
 	}
 
 	async resume(params: { job: string }): Promise<JobSummary> {
@@ -531,7 +396,7 @@ export class Jobs implements Omit<JobService, "check"> {
 				state,
 			});
 		}
-		if (state === "running" || state === "proposed" || state === "queued") return this.#summary(job);
+		if (state === "running" || state === "proposed" || state === "queued") return this.#reports.summary(job);
 		await job.pause();
 		const started = job.agreement.started !== undefined;
 		if (started && this.#slots.enter(job.jobId, this.#nowMs)) await this.#takeUp(job);
@@ -539,7 +404,7 @@ export class Jobs implements Omit<JobService, "check"> {
 			await this.#progress.setState(job, started ? "queued" : "proposed");
 			job.unpause();
 		}
-		return this.#summary(job);
+		return this.#reports.summary(job);
 	}
 
 	async #takeUp(job: JobRuntime): Promise<void> {
@@ -567,17 +432,6 @@ export class Jobs implements Omit<JobService, "check"> {
 
 	get #nowMs(): number {
 		return this.#options.nowMs();
-	}
-
-	/** Whoever proposes a job gives the others the model that it starts from. @throws AlthingError `job.no_starting_model` */
-	async #requireStart(spec: ResolvedSpecification): Promise<void> {
-		const { start } = traitsOf(spec);
-		if (start === undefined || (await this.#options.startingModels.find(start)) !== undefined) return;
-		throw new AlthingError(
-			"job.no_starting_model",
-			`there is no model ${start.hash} here: read it from its file with \`althing model import\`, or take the hash of one that was trained here from \`althing model show\`; a trainer that was started again has other parameters: take \`model\` anew from \`althing trainer show\``,
-			{ model: start.hash },
-		);
 	}
 
 	#refuseWhileStopping(): void {
@@ -732,11 +586,6 @@ export class Jobs implements Omit<JobService, "check"> {
 			return;
 		}
 		this.#jobs.get(announced.jobId)?.heardOfRound(from, announced.round);
-	}
-
-	async #summary(job: JobRuntime): Promise<JobSummary> {
-		const roundsOver = job.run === undefined ? await this.#history.roundsOver(job.jobId) : 0;
-		return summaryOf(job, this.#states, roundsOver);
 	}
 
 	/** Its place goes to the next job, and its submitter may propose others. */

@@ -16,7 +16,7 @@ import { ALL_TECHNIQUES, asProposed } from "../../src/catalog/techniques.ts";
 import type { Participation } from "../../src/jobs/participation.ts";
 import type { JobPlan, JobPlanRequest } from "../api/services.ts";
 import { requireCharter } from "./admission/acceptance.ts";
-import type { JobsOptions } from "./jobs.ts";
+import type { JobsOptions } from "./jobsOptions.ts";
 import type { LocalWork } from "./tasks/localWork.ts";
 
 /** Where no member is connected, and of what nobody measures. */

@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import type { SigningKey } from "../../../crypto/primitives/identity.ts";
 import type { Budgets } from "../../../node/budget/budgets.ts";
-import type { JobsOptions } from "../../../node/jobs/jobs.ts";
+import type { JobsOptions } from "../../../node/jobs/jobsOptions.ts";
 import { performOnKeys } from "../../../node/jobs/tasks/keyTasks.ts";
 import { LocalStates } from "../../../node/jobs/tasks/localStates.ts";
 import type { WorkerTask } from "../../../node/jobs/tasks/trainingTasks.ts";

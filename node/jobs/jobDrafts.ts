@@ -1,0 +1,59 @@
+import { AlthingError } from "../../crypto/error.ts";
+import type { Charter } from "../../protocols/federation/index.ts";
+import {
+	checkAnyJob,
+	type ResolvedSpecification,
+	resolveSpecification,
+} from "../../src/catalog/specification.ts";
+import { asProposed, traitsOf } from "../../src/catalog/techniques.ts";
+import type { JsonObject } from "../api/services.ts";
+import { requireMessageRoom } from "./admission/acceptance.ts";
+import type { JobDecisions } from "./jobDecisions.ts";
+import type { JobsOptions } from "./jobsOptions.ts";
+import type { Protocols } from "./protocols.ts";
+import type { Draft } from "./status/jobCheck.ts";
+import type { LocalWork } from "./tasks/localWork.ts";
+
+interface Parts {
+	readonly protocols: Protocols;
+	readonly decisions: JobDecisions;
+	readonly work: LocalWork;
+}
+
+export class JobDrafts {
+	readonly #options: JobsOptions;
+	readonly #parts: Parts;
+
+	constructor(options: JobsOptions, parts: Parts) {
+		this.#options = options;
+		this.#parts = parts;
+	}
+
+	async draft(job: JsonObject, charter: Charter): Promise<Draft> {
+		const { self, datasets } = this.#options;
+		const notices: string[] = [];
+		const spec = checkAnyJob(
+			await this.#parts.protocols.named(await datasets.attachedJobs.named(job)),
+			(notice) => notices.push(notice),
+			(name) => datasets.get(name)?.description,
+		);
+		const own = datasets.get(spec.data.set);
+		const resolved = resolveSpecification(asProposed(spec), own?.description);
+		const who = this.#parts.decisions.expected(resolved, charter);
+		const plan = await this.#parts.work.plan(resolved, who, self.peer);
+		requireMessageRoom(plan, this.#options.limits.messageBytes);
+		await this.#requireStart(resolved);
+		return { spec: resolved, charter, submitter: self.peer, who, plan, notices };
+	}
+
+	/** Whoever proposes a job gives the others the model that it starts from. @throws AlthingError `job.no_starting_model` */
+	async #requireStart(spec: ResolvedSpecification): Promise<void> {
+		const { start } = traitsOf(spec);
+		if (start === undefined || (await this.#options.startingModels.find(start)) !== undefined) return;
+		throw new AlthingError(
+			"job.no_starting_model",
+			`there is no model ${start.hash} here: read it from its file with \`althing model import\`, or take the hash of one that was trained here from \`althing model show\`; a trainer that was started again has other parameters: take \`model\` anew from \`althing trainer show\``,
+			{ model: start.hash },
+		);
+	}
+}
