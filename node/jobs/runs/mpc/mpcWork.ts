@@ -13,7 +13,8 @@ import type { ChargeView } from "../../../../src/privacy/budget/charges.ts";
 import { MAX_SAMPLER_DISTANCE } from "../../../../src/privacy/slack.ts";
 import type { MpcWorkerTasks, SiteInputs } from "../../../../src/techniques/mpc/workerTasks.ts";
 import { createWorkerPool, type WorkerPool } from "../../../workers/workerPool.ts";
-import type { ChargedJob, LocalWork, WorkerTasks } from "../../tasks/localWork.ts";
+import type { LocalWork, WorkerTasks } from "../../tasks/localWork.ts";
+import type { ChargedJob } from "../../tasks/roundCharges.ts";
 import type { ProvenRound, Recovered, RunSurroundings } from "../run.ts";
 import type { ComputingSetting, PartyAnswer, PartyTask } from "./partyWorker.ts";
 
@@ -131,9 +132,9 @@ export class MpcWork {
 		const read = await this.#atSite(job, "contribute", { stage, inputs });
 		const facts = { round: stage, level: 0, samplerDistance: MAX_SAMPLER_DISTANCE, newCycles: 0 };
 		if (plan.charges(facts).length === 0) return { inputs: read, attempt: undefined };
-		const attempt = this.#site.attempts(jobId, stage);
-		this.#site.hold(job, stage, facts);
-		await this.#site.charge(job, stage, attempt);
+		const attempt = this.#site.charges.attempts(jobId, stage);
+		this.#site.charges.hold(job, stage, facts);
+		await this.#site.charges.charge(job, stage, attempt);
 		return { inputs: read, attempt };
 	}
 
@@ -144,7 +145,12 @@ export class MpcWork {
 		survivors: readonly PeerId[],
 	): Promise<readonly ChargeView[]> {
 		this.#computations.get(jobId)?.shared.delete(round);
-		return this.#site.settle(jobId, { round, outcome: "released", attempt, survivors: [...survivors] });
+		return this.#site.charges.settle(jobId, {
+			round,
+			outcome: "released",
+			attempt,
+			survivors: [...survivors],
+		});
 	}
 
 	/** Brings the ledger in line with the stages that the job's journal proves complete, after a restart. */
@@ -154,7 +160,7 @@ export class MpcWork {
 		for (const { stage, attempt = 0 } of standingIn(records).complete) {
 			const survivors = [this.#site.self];
 			await this.settle(jobId, { stage, attempt }, survivors);
-			charges.push(...this.#site.finalCharges(jobId, stage));
+			charges.push(...this.#site.charges.finalCharges(jobId, stage));
 			rounds.push({ round: stage, attempt, survivors, metrics: {} });
 		}
 		return { charges, rounds };

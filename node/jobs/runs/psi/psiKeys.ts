@@ -13,7 +13,8 @@ import { type PsiJob, publishedContext } from "../../../../src/techniques/psi/sp
 import type { PsiPlan } from "../../../../src/techniques/psi/technique.ts";
 import type { PsiWorkerTasks } from "../../../../src/techniques/psi/workerTasks.ts";
 import type { QueriedList } from "../../admission/keyQuota.ts";
-import type { ChargedJob, LocalWork, WorkerTasks } from "../../tasks/localWork.ts";
+import type { LocalWork, WorkerTasks } from "../../tasks/localWork.ts";
+import type { ChargedJob } from "../../tasks/roundCharges.ts";
 import { type ListedHere, PsiFiles, putInPlace } from "./psiFiles.ts";
 
 /** Chunks, for all worker threads. */
@@ -132,12 +133,12 @@ export class PsiKeys {
 	settle(jobId: string, attempt: number | undefined): Promise<readonly ChargeView[]> {
 		if (attempt === undefined) return Promise.resolve([]);
 		const survivors = [this.#site.self];
-		return this.#site.finalise(jobId, { round: 0, outcome: "released", attempt, survivors });
+		return this.#site.charges.finalise(jobId, { round: 0, outcome: "released", attempt, survivors });
 	}
 
 	/** Charges that are final. */
 	finalCharges(jobId: string): readonly ChargeView[] {
-		return this.#site.finalCharges(jobId, 0);
+		return this.#site.charges.finalCharges(jobId, 0);
 	}
 
 	/** What is on the disk stays for the next run. */
@@ -167,9 +168,9 @@ export class PsiKeys {
 		const listed = await this.#site.overKeys(job, { kind: "list", request });
 		const facts = { round: 0, level: 0, samplerDistance: MAX_SAMPLER_DISTANCE, newCycles: 0 };
 		if (!told.other || plan.charges(facts).length === 0) return listed;
-		const attempt = this.#site.attempts(jobId, 0);
-		this.#site.hold(job, 0, facts);
-		await this.#site.charge(job, 0, attempt);
+		const attempt = this.#site.charges.attempts(jobId, 0);
+		this.#site.charges.hold(job, 0, facts);
+		await this.#site.charges.charge(job, 0, attempt);
 		return { ...listed, attempt };
 	}
 }

@@ -15,7 +15,8 @@ import {
 import { TRANSFER_LISTS } from "../../../../src/techniques/psi/transfer/lists.ts";
 import type { TransferWorkerTasks } from "../../../../src/techniques/psi/transfer/workerTasks.ts";
 import { listIdOf } from "../../admission/keyQuota.ts";
-import type { ChargedJob, LocalWork, WorkerTasks } from "../../tasks/localWork.ts";
+import type { LocalWork, WorkerTasks } from "../../tasks/localWork.ts";
+import type { ChargedJob } from "../../tasks/roundCharges.ts";
 import type { PsiFiles } from "./psiFiles.ts";
 import type { PsiKeys, PsiSetting } from "./psiKeys.ts";
 

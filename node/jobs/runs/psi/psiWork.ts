@@ -8,7 +8,8 @@ import type { Commitment, PsiTask, PsiTaskResult } from "../../../../protocols/p
 import type { ChunkFile } from "../../../../src/techniques/psi/lists/chunkFile.ts";
 import type { PsiWorkerTasks } from "../../../../src/techniques/psi/workerTasks.ts";
 import { listIdOf } from "../../admission/keyQuota.ts";
-import type { ChargedJob, LocalWork, WorkerTasks } from "../../tasks/localWork.ts";
+import type { LocalWork, WorkerTasks } from "../../tasks/localWork.ts";
+import type { ChargedJob } from "../../tasks/roundCharges.ts";
 import { type PsiFiles, present } from "./psiFiles.ts";
 import type { PsiKeys, PsiSetting } from "./psiKeys.ts";
 

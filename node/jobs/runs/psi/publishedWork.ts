@@ -18,7 +18,8 @@ import { type PsiJob, publishedContext } from "../../../../src/techniques/psi/sp
 import type { PsiWorkerTasks } from "../../../../src/techniques/psi/workerTasks.ts";
 import type { Collection } from "../../../store/index.ts";
 import { listIdOf } from "../../admission/keyQuota.ts";
-import type { ChargedJob, LocalWork, WorkerTasks } from "../../tasks/localWork.ts";
+import type { LocalWork, WorkerTasks } from "../../tasks/localWork.ts";
+import type { ChargedJob } from "../../tasks/roundCharges.ts";
 import { type PsiFiles, present } from "./psiFiles.ts";
 import type { PsiKeys, PsiSetting } from "./psiKeys.ts";
 

@@ -41,9 +41,9 @@ async function recover(jobId: string, records: readonly Uint8Array[], site: Loca
 	const rounds = records.map(decodeReleased).map(({ round, attempt, metrics }) => {
 		return { round, attempt, metrics, survivors: [site.self] };
 	});
-	for (const round of rounds) await site.settle(jobId, { ...round, outcome: "released" });
+	for (const round of rounds) await site.charges.settle(jobId, { ...round, outcome: "released" });
 	const last = rounds.at(-1);
-	return { rounds, charges: last === undefined ? [] : site.finalCharges(jobId, last.round) };
+	return { rounds, charges: last === undefined ? [] : site.charges.finalCharges(jobId, last.round) };
 }
 
 class AloneRun implements Run {
@@ -143,8 +143,8 @@ class AloneRun implements Run {
 		const task = { kind: "contribute", generation: 0, round, state } as const;
 		const contribution = await this.#work.execute(this.#job, progress, task);
 		// One that a crash ended released nothing: the round that is settled takes its charge back.
-		const attempt = this.#site.attempts(jobId, round);
-		await this.#site.charge(this.#job, round, attempt);
+		const attempt = this.#site.charges.attempts(jobId, round);
+		await this.#site.charges.charge(this.#job, round, attempt);
 		const { vector } = contribution as Extract<typeof contribution, { kind: "contribution" }>;
 		const sum = { kind: "apply", generation: 0, round, state, sum: vector, survivors: 1 } as const;
 		const next = await this.#work.execute(this.#job, progress, sum);
@@ -154,7 +154,12 @@ class AloneRun implements Run {
 		this.#last = released;
 		this.#state = after;
 		const survivors = [self.peer];
-		const charges = await this.#site.settle(jobId, { round, attempt, outcome: "released", survivors });
+		const charges = await this.#site.charges.settle(jobId, {
+			round,
+			attempt,
+			outcome: "released",
+			survivors,
+		});
 		await onEvent({ kind: "continues" });
 		await onEvent({
 			kind: "round",

@@ -7,7 +7,8 @@ import {
 import { streamedBuffers } from "../../../../src/jobs/passes.ts";
 import type { ChargeView } from "../../../../src/privacy/budget/charges.ts";
 import type { GossipTasks } from "../../../../src/techniques/training/gossip/gossipPlan.ts";
-import type { ChargedJob, LocalWork, WorkerTasks } from "../../tasks/localWork.ts";
+import type { LocalWork, WorkerTasks } from "../../tasks/localWork.ts";
+import type { ChargedJob } from "../../tasks/roundCharges.ts";
 import type { Recovered } from "../run.ts";
 
 export class GossipWork {
@@ -30,11 +31,11 @@ export class GossipWork {
 					{ round, state, ...(streamed === undefined ? {} : { streamed }) },
 					streamedBuffers(streamed),
 				);
-				this.#site.hold(job, round, { samplerDistance });
+				this.#site.charges.hold(job, round, { samplerDistance });
 				return { kind: "trained", model, metrics };
 			}
 			case "charge":
-				await this.#site.charge(job, task.round, 0);
+				await this.#site.charges.charge(job, task.round, 0);
 				return { kind: "charged" };
 			case "mix": {
 				const { kind: _, round: __, ...exchange } = task;
@@ -46,7 +47,7 @@ export class GossipWork {
 	/** The model of a round has left, or is promised to; what paid for it is final. */
 	released(jobId: string, round: number): Promise<readonly ChargeView[]> {
 		const survivors = [this.#site.self];
-		return this.#site.settle(jobId, { round, outcome: "released", attempt: 0, survivors });
+		return this.#site.charges.settle(jobId, { round, outcome: "released", attempt: 0, survivors });
 	}
 
 	/**
@@ -57,7 +58,7 @@ export class GossipWork {
 		const charges: ChargeView[] = [];
 		for (const round of roundsReleased(records)) {
 			await this.released(jobId, round);
-			charges.push(...this.#site.finalCharges(jobId, round));
+			charges.push(...this.#site.charges.finalCharges(jobId, round));
 		}
 		return { charges, rounds: [] };
 	}

@@ -10,7 +10,8 @@ import type { ChargeView } from "../../../../src/privacy/budget/charges.ts";
 import type { SharedPlan, SharedTasks } from "../../../../src/techniques/training/plan/sharedRounds.ts";
 import type { WorkerPool } from "../../../workers/workerPool.ts";
 import type { SettledRound } from "../../tasks/localStates.ts";
-import type { ChargedJob, LocalWork, WorkerTasks } from "../../tasks/localWork.ts";
+import type { LocalWork, WorkerTasks } from "../../tasks/localWork.ts";
+import type { ChargedJob } from "../../tasks/roundCharges.ts";
 import { partyThread } from "../mpc/mpcWork.ts";
 import type { PartyAnswer, PartyTask } from "../mpc/partyWorker.ts";
 import type { ProvenRound, Recovered } from "../run.ts";
@@ -144,8 +145,8 @@ export class SharedTrainingWork {
 		const task = { kind: "contribute", round, generation: 0, state } as const;
 		const made = await this.#training.execute({ ...job, plan: job.whole }, progress, task);
 		const { vector, publicPart } = made as Extract<typeof made, { kind: "contribution" }>;
-		const attempt = this.#site.attempts(job.jobId, round);
-		await this.#site.charge({ ...job, plan: job.whole }, round, attempt);
+		const attempt = this.#site.charges.attempts(job.jobId, round);
+		await this.#site.charges.charge({ ...job, plan: job.whole }, round, attempt);
 		return { vector, publicPart: publicPart as Uint8Array, attempt };
 	}
 
@@ -155,7 +156,7 @@ export class SharedTrainingWork {
 	 */
 	settle(jobId: string, settled: SettledRound): Promise<readonly ChargeView[]> {
 		this.#trainings.get(jobId)?.contributions.delete(settled.round);
-		return this.#site.finalise(jobId, settled);
+		return this.#site.charges.finalise(jobId, settled);
 	}
 
 	personalize(
@@ -170,11 +171,11 @@ export class SharedTrainingWork {
 		const rounds: ProvenRound[] = [];
 		const survivors: PeerId[] = [this.#site.self];
 		for (const { round, attempt, metrics } of roundsIn(records).applied) {
-			await this.#site.finalise(jobId, { round, attempt, outcome: "released", survivors });
+			await this.#site.charges.finalise(jobId, { round, attempt, outcome: "released", survivors });
 			rounds.push({ round, attempt, survivors, metrics });
 		}
 		const last = rounds.at(-1);
-		return { rounds, charges: last === undefined ? [] : this.#site.finalCharges(jobId, last.round) };
+		return { rounds, charges: last === undefined ? [] : this.#site.charges.finalCharges(jobId, last.round) };
 	}
 
 	/** Ends the thread with all that it holds. */

@@ -29,7 +29,8 @@ import { float32AsBytes } from "../../../../src/learning/littleEndian.ts";
 import type { JsonObject } from "../../../api/services.ts";
 import type { Packet } from "../../../network/port.ts";
 import { cohortSecurityOf } from "../../admission/cohortSecurity.ts";
-import type { ChargedJob, LocalWork } from "../../tasks/localWork.ts";
+import type { LocalWork } from "../../tasks/localWork.ts";
+import type { ChargedJob } from "../../tasks/roundCharges.ts";
 import { ownFailureIn } from "../failures.ts";
 import { JobChannel } from "../jobChannel.ts";
 import {

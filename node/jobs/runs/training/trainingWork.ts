@@ -17,7 +17,8 @@ import type { SumTasks } from "../../../../src/jobs/sumRounds.ts";
 import type { ChargeView } from "../../../../src/privacy/budget/charges.ts";
 import { type CorrelationHistory, historyBuffers } from "../../../../src/privacy/correlatedNoise/encoder.ts";
 import type { SettledRound } from "../../tasks/localStates.ts";
-import type { ChargedJob, LocalWork, WorkerTasks } from "../../tasks/localWork.ts";
+import type { LocalWork, WorkerTasks } from "../../tasks/localWork.ts";
+import type { ChargedJob } from "../../tasks/roundCharges.ts";
 import { answerOf } from "../../tasks/trainingTasks.ts";
 import type { Recovered } from "../run.ts";
 import { UnsentUpdates } from "./unsentUpdates.ts";
@@ -80,7 +81,7 @@ export class TrainingWork {
 	): Promise<TrainingTaskResult> {
 		switch (task.kind) {
 			case "charge":
-				await this.#site.charge(job, task.round, task.attempt);
+				await this.#site.charges.charge(job, task.round, task.attempt);
 				return { kind: "charged" };
 			case "contribute":
 				return await this.#contribute(job, progress, task, onAway);
@@ -131,7 +132,7 @@ export class TrainingWork {
 			},
 			[...historyBuffers(history), ...streamedBuffers(streamed), ...bufferOf(state, ownsState)],
 		);
-		this.#site.hold(job, round, result);
+		this.#site.charges.hold(job, round, result);
 		if (result.momentum !== undefined) this.#momenta.after(jobId, round, result.momentum);
 		if (result.unsent !== undefined) this.#unsent.after(jobId, round, result.unsent);
 		if (result.history !== undefined) this.#histories.set(jobId, result.history);
@@ -151,7 +152,7 @@ export class TrainingWork {
 			[...streamedBuffers(streamed), ...bufferOf(state, ownsState)],
 		);
 		// A participant that cannot pay offers nothing, and so takes no seat in the buffer.
-		await this.#site.checkBudget(job, version, samplerDistance);
+		await this.#site.charges.checkBudget(job, version, samplerDistance);
 		this.#prepared.set(job.jobId, { version, vector, samplerDistance });
 		return { kind: "prepared" };
 	}
@@ -171,7 +172,7 @@ export class TrainingWork {
 		}
 		// The final evaluation is never stale, and has its noise already.
 		if (round >= traitsOf(job.spec).rounds) {
-			this.#site.hold(job, round, prepared);
+			this.#site.charges.hold(job, round, prepared);
 			return { kind: "contribution", vector: prepared.vector };
 		}
 		const { vector, samplerDistance } = await this.#atSite(
@@ -181,7 +182,9 @@ export class TrainingWork {
 			[prepared.vector.buffer as ArrayBuffer, ...bufferOf(state, ownsState)],
 		);
 		// Buffered rounds have one level of noise, and none that is correlated.
-		this.#site.hold(job, round, { samplerDistance: Math.max(samplerDistance, prepared.samplerDistance) });
+		this.#site.charges.hold(job, round, {
+			samplerDistance: Math.max(samplerDistance, prepared.samplerDistance),
+		});
 		return { kind: "contribution", vector };
 	}
 
@@ -231,7 +234,7 @@ export class TrainingWork {
 
 	/** The round is certified. @param content with the attempt whose session had this site's part */
 	settle(jobId: string, content: SettledRound): Promise<readonly ChargeView[]> {
-		return this.#site.settle(jobId, content);
+		return this.#site.charges.settle(jobId, content);
 	}
 
 	/**
@@ -246,11 +249,11 @@ export class TrainingWork {
 		for (const promise of records.map(decodeWriteAhead))
 			for (const round of certified.take(promise)) {
 				const { content, opened } = round;
-				await this.#site.settle(jobId, { ...content, attempt: opened });
+				await this.#site.charges.settle(jobId, { ...content, attempt: opened });
 				rounds.push({ ...content, attempt: opened ?? content.attempt });
 			}
 		const last = rounds.at(-1);
-		return { rounds, charges: last === undefined ? [] : this.#site.finalCharges(jobId, last.round) };
+		return { rounds, charges: last === undefined ? [] : this.#site.charges.finalCharges(jobId, last.round) };
 	}
 
 	forget(jobId: string): void {

@@ -1,6 +1,7 @@
 /** A dataset can be removed and added again after a job was accepted. */
 import { expect, it } from "vitest";
-import { type ChargedJob, LocalWork } from "../../../../node/jobs/tasks/localWork.ts";
+import { LocalWork } from "../../../../node/jobs/tasks/localWork.ts";
+import type { ChargedJob } from "../../../../node/jobs/tasks/roundCharges.ts";
 import { digitsJob } from "../../../src/techniques/training/federation.ts";
 
 const digits = digitsJob();

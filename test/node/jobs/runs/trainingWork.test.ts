@@ -1,7 +1,8 @@
 /** What a round's work charges with correlated noise, through retries, refusals and lost workers. */
 import { describe, expect, it } from "vitest";
 import { TrainingWork } from "../../../../node/jobs/runs/training/trainingWork.ts";
-import { type ChargedJob, LocalWork, type LocalWorkOptions } from "../../../../node/jobs/tasks/localWork.ts";
+import { LocalWork, type LocalWorkOptions } from "../../../../node/jobs/tasks/localWork.ts";
+import type { ChargedJob } from "../../../../node/jobs/tasks/roundCharges.ts";
 import type { WorkerTask } from "../../../../node/jobs/tasks/trainingTasks.ts";
 import type { ContributeTask } from "../../../../src/jobs/sumRounds.ts";
 import type { CorrelationHistory } from "../../../../src/privacy/correlatedNoise/encoder.ts";

@@ -1,0 +1,193 @@
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../../crypto/error.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
+import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
+import { traitsOf } from "../../../src/catalog/techniques.ts";
+import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
+import type { SumPlan } from "../../../src/jobs/sumRounds.ts";
+import type { ChargeRequest, ChargeView } from "../../../src/privacy/budget/charges.ts";
+import { chargesBuried, chargesReleased, STANDING } from "../../../src/privacy/budget/settlement.ts";
+import type { Budgets } from "../../budget/budgets.ts";
+import type { LocalStates, SettledRound } from "./localStates.ts";
+
+/** A contribution that was computed and may be released. */
+export interface Contribution {
+	/** How far the noise drawn is from its exact law. */
+	readonly samplerDistance: number;
+	/** Of noise that it was computed with; 0 where there is one. */
+	readonly level?: number | undefined;
+	/** Correlated noise: names of the participations that it shows. */
+	readonly participations?: readonly string[] | undefined;
+	/** What the site keeps for itself if the contribution is summed. */
+	readonly own?: Uint8Array | undefined;
+}
+
+interface HeldContribution extends Contribution {
+	readonly chargeId: string;
+	/** Of its participations, those that this contribution's own charge pays for; the same for every attempt. */
+	pays?: readonly string[];
+}
+
+export interface ChargedJob {
+	readonly jobId: string;
+	readonly spec: ResolvedSpecification;
+	readonly submitter: PeerId;
+	readonly plan: JobPlan & Pick<SumPlan, "paidParticipations">;
+}
+
+interface RoundChargesOptions {
+	readonly self: { readonly peer: PeerId };
+	readonly budgets: Budgets;
+	readonly siteStates: LocalStates;
+}
+
+export class RoundCharges {
+	readonly #options: RoundChargesOptions;
+	/** By job and round. */
+	readonly #contributions = new Map<string, HeldContribution>();
+	/** By job: names of participations that are charged already. */
+	readonly #paid = new Map<string, Set<string>>();
+
+	constructor(options: RoundChargesOptions) {
+		this.#options = options;
+	}
+
+	/** The round's contribution has been computed: {@link charge} pays for it. */
+	hold({ jobId }: ChargedJob, round: number, contribution: Contribution): void {
+		const chargeId = `${jobId}/${round}/${toHex(randomBytes(8))}`;
+		const { samplerDistance, level, participations, own } = contribution;
+		const held: HeldContribution = { chargeId, samplerDistance, level, participations, own };
+		this.#contributions.set(`${jobId}/${round}`, held);
+	}
+
+	/**
+	 * Charges what the round's contribution costs, durably, before it leaves.
+	 * @throws AlthingError `budget.exceeded`, `budget.no_contribution`
+	 */
+	async charge(job: ChargedJob, round: number, attempt: number): Promise<void> {
+		const { spec, jobId } = job;
+		const contribution = this.#contributions.get(`${jobId}/${round}`);
+		if (contribution === undefined) {
+			throw new AlthingError(
+				"budget.no_contribution",
+				`there is no contribution of round ${round + 1} to charge for`,
+			);
+		}
+		const { chargeId, samplerDistance, level = 0, participations = [], own } = contribution;
+		const paid = this.#paidFor(job);
+		const pays = contribution.pays ?? participations.filter((name) => !paid.has(name));
+		const release = { round, level, samplerDistance, newCycles: pays.length };
+		const requests = chargeRequests(job, release, chargeId, attempt);
+		try {
+			await this.#options.budgets.charge(requests);
+		} catch (error) {
+			throw withPeoplesRound(error, round);
+		}
+		// A private step of an own part of a vertical job is one draw of noise, even if its round is void.
+		const standing = traitsOf(spec).siteState === "standing";
+		if (own !== undefined) await this.#options.siteStates.propose(jobId, round, attempt, own, standing);
+		contribution.pays = pays;
+		for (const name of pays) paid.add(name);
+	}
+
+	/**
+	 * Buffered rounds: refuses a contribution that the budget could not pay for now. Charges nothing.
+	 * @throws AlthingError as {@link charge}
+	 */
+	async checkBudget(job: ChargedJob, round: number, samplerDistance: number): Promise<void> {
+		const release = { round, level: 0, samplerDistance, newCycles: 0 };
+		try {
+			await this.#options.budgets.check(chargeRequests(job, release, `${job.jobId}/${round}/check`, 0));
+		} catch (error) {
+			throw withPeoplesRound(error, round);
+		}
+	}
+
+	/** Names of the job's participations that are charged already: read from the ledger after a start. */
+	#paidFor({ jobId, plan, submitter }: ChargedJob): Set<string> {
+		const { ledger } = this.#options.budgets;
+		const paid =
+			this.#paid.get(jobId) ??
+			plan.paidParticipations?.(ledger.history(jobId), submitter === this.#options.self.peer) ??
+			new Set<string>();
+		this.#paid.set(jobId, paid);
+		return paid;
+	}
+
+	/**
+	 * As {@link finalise}, for protocols that open at most one attempt at a round. All other attempts are refunded;
+	 * none is while the opened one is unknown.
+	 * @returns the charges that became final now
+	 */
+	async settle(jobId: string, decided: SettledRound): Promise<readonly ChargeView[]> {
+		const { budgets } = this.#options;
+		const { round, attempt } = decided;
+		const charges = budgets.ledger.chargesOf(jobId, round);
+		const unopened = new Set(
+			charges
+				.flatMap(({ liveAttempts }) => liveAttempts)
+				.filter((one) => attempt !== undefined && one !== attempt),
+		);
+		for (const one of unopened)
+			for (const { chargeId } of chargesBuried(charges, one)) await budgets.refund(chargeId, one);
+		return await this.finalise(jobId, decided);
+	}
+
+	/**
+	 * The round is decided: the site's own state is settled, and if its part was released, the charges for it become
+	 * final. Nothing is refunded.
+	 * @returns the charges that became final now
+	 */
+	async finalise(jobId: string, decided: SettledRound): Promise<readonly ChargeView[]> {
+		const { budgets } = this.#options;
+		const { round, outcome, attempt, survivors } = decided;
+		await this.#options.siteStates.settle(jobId, decided);
+		this.#contributions.delete(`${jobId}/${round}`);
+		if (outcome !== "released" || !survivors.includes(this.#options.self.peer)) return [];
+		const released = chargesReleased(budgets.ledger.chargesOf(jobId, round), attempt);
+		await Promise.all(released.map(({ chargeId }) => budgets.finalise(chargeId)));
+		return released;
+	}
+
+	/** How often a round was charged for: the number of the next attempt at it. */
+	attempts(jobId: string, round: number): number {
+		const charged = this.#options.budgets.ledger.chargesOf(jobId, round);
+		return 1 + Math.max(-1, ...charged.flatMap(({ liveAttempts }) => liveAttempts));
+	}
+
+	/** Charges of a round that are final. */
+	finalCharges(jobId: string, round: number): readonly ChargeView[] {
+		return this.#options.budgets.ledger.chargesOf(jobId, round).filter(({ state }) => state === "released");
+	}
+
+	forget(jobId: string): void {
+		this.#paid.delete(jobId);
+	}
+}
+
+/** The ledger counts rounds from 0, as its records do; whoever reads why a site is left out counts from 1. */
+function withPeoplesRound(error: unknown, round: number): unknown {
+	if (!(error instanceof AlthingError)) return error;
+	const message = error.message.replace(`round ${round} of`, `round ${round + 1} of`);
+	return new AlthingError(error.code, message, error.facts, { cause: error });
+}
+
+function chargeRequests(
+	{ plan, spec, jobId, submitter }: ChargedJob,
+	release: Parameters<ChargedJob["plan"]["charges"]>[0],
+	chargeId: string,
+	attempt: number,
+): ChargeRequest[] {
+	return plan.charges(release).map(({ partition, event, extraDelta, standing = false }) => ({
+		partition,
+		event,
+		extraDelta,
+		dataset: spec.data.set,
+		jobId,
+		round: release.round,
+		attempt,
+		chargeId: `${chargeId}/${partition}${standing ? STANDING : ""}`,
+		analyst: submitter,
+	}));
+}
