@@ -25,7 +25,6 @@ import { declaredSize, sizedFor } from "./admission/declaredSize.ts";
 import type { KeyChecks } from "./admission/keyChecks.ts";
 import { keysPerYearOf } from "./admission/keyQuota.ts";
 import type { StartingParameters } from "./admission/startingParameters.ts";
-import type { JobProgress } from "./jobProgress.ts";
 import type { JobRuntime } from "./runtime/jobRuntime.ts";
 import type { Decision, JobEntries } from "./state/auditEntries.ts";
 import type { LocalWork } from "./tasks/localWork.ts";
@@ -45,7 +44,9 @@ interface DecisionParts {
 	readonly work: LocalWork;
 	readonly starting: StartingParameters;
 	readonly keyChecks: KeyChecks;
-	readonly progress: JobProgress;
+	readonly progress: {
+		setState(job: JobRuntime, state: "rejected", reason: string, cause: Decision): Promise<void>;
+	};
 	readonly entries: JobEntries;
 	/** See `Judgement` in acceptance.ts. */
 	readonly exactResults: (job: Judged) => number;
