@@ -13,7 +13,6 @@ import type { Logger } from "../logging/logger.ts";
 import type { NodeMetrics } from "../logging/metrics.ts";
 import type { Network } from "../network/port.ts";
 import { DivergedSites, endsJobHere } from "./runs/failures.ts";
-import { heapRoom } from "./runs/heapRoom.ts";
 import { agreementEvent, type JobEventData, restartEvent } from "./runs/jobEvents.ts";
 import type { FinishedRound, RoundModel } from "./runs/run.ts";
 import type { Runs } from "./runs/runs.ts";
@@ -269,7 +268,6 @@ export class JobProgress {
 		if (!isEvaluation) this.#measure(finished);
 		if (usage.coordinator === self.peer) this.#announceRound(job.jobId, round, round + 1 >= rounds);
 		await onRound(job, finished);
-		heapRoom.roundEnded(usage);
 		const { cpuSeconds } = usage;
 		const data = { ...view, outcome, stateHash: toHex(stateHash), cpuSeconds, rounds };
 		this.#publish(job, isEvaluation ? evaluatedEvent(view) : { type: "job.round", data });
