@@ -27,6 +27,7 @@ export class Daemon {
 	readonly #onUnexpectedEnd: (error: AlthingError) => void;
 	readonly #program: string;
 	readonly #preload: string | undefined;
+	readonly #savesMemory: boolean;
 	#child: ChildProcess | undefined;
 	#client: RpcClient | undefined;
 	#wanted = false;
@@ -35,6 +36,7 @@ export class Daemon {
 	 * @param onUnexpectedEnd told when the process ends without having been asked to
 	 * @param preload a module that is loaded first, to make this node attack its federation
 	 * @param program the command line that starts it; this package's where absent
+	 * @param savesMemory false to start the process with the default heap and allocator settings
 	 */
 	constructor(
 		organization: Organization,
@@ -42,11 +44,17 @@ export class Daemon {
 		{
 			preload,
 			program = EXECUTABLE,
-		}: { readonly preload?: string | undefined; readonly program?: string } = {},
+			savesMemory = true,
+		}: {
+			readonly preload?: string | undefined;
+			readonly program?: string;
+			readonly savesMemory?: boolean;
+		} = {},
 	) {
 		this.organization = organization;
 		this.#program = program;
 		this.#preload = preload;
+		this.#savesMemory = savesMemory;
 		this.#onUnexpectedEnd = onUnexpectedEnd;
 	}
 
@@ -89,11 +97,11 @@ export class Daemon {
 		const child = spawn(
 			process.execPath,
 			[
-				SMALL_HEAP,
+				...(this.#savesMemory ? [SMALL_HEAP] : []),
 				...(this.#preload === undefined ? [] : ["--import", this.#preload]),
 				...[this.#program, "--data-dir", dataDirectory, "start", "--passphrase-file", passphraseFile],
 			],
-			{ stdio: ["ignore", log, log], env: { ...ONE_ARENA, ...process.env } },
+			{ stdio: ["ignore", log, log], env: { ...(this.#savesMemory ? ONE_ARENA : {}), ...process.env } },
 		);
 		closeSync(log);
 		this.#child = child;

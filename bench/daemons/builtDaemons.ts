@@ -1,4 +1,4 @@
-/** Daemons of the package as it is installed: a build starts faster than the sources, and people run a build. */
+/** Daemons of the built package, at the default heap and allocator settings. */
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -7,30 +7,34 @@ import { Daemon } from "../../testnet/daemon.ts";
 import { recordFiles, sliceDataset } from "../../testnet/dataSlices.ts";
 import { foundOrganizations, type Organization } from "../../testnet/organizations.ts";
 
-/** @param onUnexpectedEnd told when a process ends without having been asked to */
+/** @param onUnexpectedEnd called when a process exits without being asked to */
 export async function builtDaemons(
 	organizations: readonly Organization[],
 	onUnexpectedEnd: (error: Error) => void = () => undefined,
+	program = builtProgram("althing.mjs"),
 ): Promise<Daemon[]> {
 	await buildPackage();
-	const program = builtProgram("althing.mjs");
-	return organizations.map((organization) => new Daemon(organization, onUnexpectedEnd, { program }));
+	return organizations.map(
+		(organization) => new Daemon(organization, onUnexpectedEnd, { program, savesMemory: false }),
+	);
 }
 
 /**
- * Organizations with a shipped data set and their daemons, which are ended and removed whatever comes of `use`.
- * @param stopping aborted when a daemon ends by itself, and at the end
+ * Creates organizations with a bundled dataset and passes their daemons to `use`, then stops and removes them.
+ * @param use its signal is aborted when a daemon exits unexpectedly, and at the end
+ * @param program the `althing.mjs` of another build
  */
 export async function withDaemons<Result>(
 	name: string,
 	data: string,
 	nodes: number,
 	use: (daemons: readonly Daemon[], stopping: AbortSignal) => Promise<Result>,
+	program?: string,
 ): Promise<Result> {
 	const root = await mkdtemp(join(tmpdir(), `althing-${name}-`));
 	const stopping = new AbortController();
 	const organizations = await foundOrganizations(root, recordFiles(await sliceDataset(data, nodes)));
-	const daemons = await builtDaemons(organizations, (error) => stopping.abort(error));
+	const daemons = await builtDaemons(organizations, (error) => stopping.abort(error), program);
 	const killNow = () => {
 		for (const daemon of daemons) daemon.killNow();
 	};

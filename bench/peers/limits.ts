@@ -1,8 +1,8 @@
-/** What the machine's primitives cost, and the floors that follow from them. docs/performance.md states each model. */
+/** Measures the machine's primitives, and derives a lower bound for each workload from them. */
 import { availableParallelism } from "node:os";
+import { amount } from "../results/results.ts";
 import { launchedIn, memoryOf } from "./processes.ts";
 import type { Runner } from "./runner.ts";
-import { amount } from "./table.ts";
 
 export const SITES = 5;
 export const CORES = availableParallelism();

@@ -1,11 +1,11 @@
-/** Althing beside its peers, in one run on one machine. docs/performance.md has the method, and gets the table. */
-import { mkdir, readFile, writeFile } from "node:fs/promises";
+/** Compares Althing with other systems in one run on one machine. README.md in this folder describes the method. */
+import { mkdir } from "node:fs/promises";
 import { homedir } from "node:os";
 import { join, resolve } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
 import buildPackage from "../../scripts/builtPackage.ts";
 import type { Bench } from "../bench.ts";
-import { describeCommit, describeMachine, loadAverage, versionsOf } from "../machine.ts";
+import { type Cells, describeRun, record } from "../results/results.ts";
 import { type Environment, install } from "./installation.ts";
 import { describePrimitives, measurePrimitives } from "./limits.ts";
 import type { Comparison } from "./rows/comparison.ts";
@@ -15,10 +15,9 @@ import { idle, jobs } from "./rows/fleet.ts";
 import { sum } from "./rows/sum.ts";
 import { Runner } from "./runner.ts";
 import { requireSandbox } from "./sandbox.ts";
-import { type Cells, cellsOf, withTable } from "./table.ts";
+import { cellsOf, publishedCells } from "./table.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
-const PAGE = join(ROOT, "docs/performance.md");
 const LOGS = join(ROOT, "reports/peers");
 const LIBRARIES = ["libp2p", "onnxruntime-node"];
 const COMPARISONS = new Map(Object.entries({ federation, sum, steps, accountant, mpc, psi, jobs, idle }));
@@ -39,7 +38,7 @@ export const peers: Bench<Options> = {
 	},
 	libraries: LIBRARIES,
 	notes: [
-		"Less is better in every row. docs/performance.md has the method; a full run of all rows rewrites its table.",
+		"Lower is better in every row. bench/peers/README.md describes the method. A full run updates the benchmarks page.",
 		"Each system's output is in reports/peers.",
 	],
 	async run({ only, length, cache }) {
@@ -50,19 +49,28 @@ export const peers: Bench<Options> = {
 		await buildPackage();
 		await mkdir(LOGS, { recursive: true });
 
-		const conditions = describeStart(versions);
+		const run = describeRun();
 		const machine = await measurePrimitives(runner);
 		const rows: Cells[] = [];
-		for (const { measure } of chosen)
-			rows.push(...(await measure({ runner, machine, isShort: length === "short" })).map(cellsOf));
+		const published: Cells[] = [];
+		for (const comparison of chosen) {
+			const measured = (await comparison.measure({ runner, machine, isShort: length === "short" })).map(
+				cellsOf,
+			);
+			rows.push(...measured);
+			// The testnet does not run its nodes at default settings.
+			if (comparison !== federation) published.push(...measured.map(publishedCells));
+		}
 
-		const primitives = describePrimitives(machine);
-		conditions.push(`Primitives: ${primitives.map((row) => `${row.primitive} ${row.measured}`).join(", ")}.`);
-		if (only === "all" && length === "full")
-			await writeFile(PAGE, withTable(await readFile(PAGE, "utf8"), rows, conditions));
+		if (only === "all" && length === "full") {
+			const setting = Object.entries(versions)
+				.map((pair) => pair.join(" "))
+				.join(", ");
+			await record("peers", { run, setting, rows: published });
+		}
 		return [
 			{ title: "comparison", rows },
-			{ title: "primitives", rows: primitives },
+			{ title: "primitives", rows: describePrimitives(machine) },
 			{ title: "versions of the peers", rows: [versions] },
 		];
 	},
@@ -87,17 +95,4 @@ async function installAll(cache: string, needed: readonly Environment[]): Promis
 		}
 	}
 	return versions;
-}
-
-function describeStart(peerVersions: Readonly<Record<string, string>>): string[] {
-	const { cpu, cores, memoryGiB, system } = describeMachine();
-	const commit = describeCommit();
-	const source =
-		commit === null ? "" : `, commit ${commit.id.slice(0, 8)}${commit.changed ? " with local changes" : ""}`;
-	const versions = Object.entries({ ...versionsOf(LIBRARIES), ...peerVersions });
-	return [
-		`Machine: ${cpu}, ${cores} cores, ${memoryGiB} GiB, ${system}.`,
-		`Run: ${new Date().toISOString().slice(0, 10)}${source}. Load at its start: ${loadAverage().join(", ")} (1, 5, 15 minutes).`,
-		`Versions: ${versions.map((pair) => pair.join(" ")).join(", ")}.`,
-	];
 }

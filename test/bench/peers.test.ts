@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, describe, expect, it, vi } from "vitest";
@@ -6,7 +6,7 @@ import { readSetting } from "../../bench/peers/node/measurement.ts";
 import { innerPid, launchedIn, memoryOf } from "../../bench/peers/processes.ts";
 import { type Outcome, Runner } from "../../bench/peers/runner.ts";
 import { inSandbox, type Program, requireSandbox } from "../../bench/peers/sandbox.ts";
-import { cellsOf, withTable } from "../../bench/peers/table.ts";
+import { cellsOf } from "../../bench/peers/table.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "althing-peers-"));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -20,7 +20,6 @@ describe("the table", () => {
 		unit: "s",
 		figure: "seconds",
 		ours: took("Althing", 3),
-		goal: 2,
 		limit: 0.12345,
 	};
 
@@ -30,28 +29,16 @@ describe("the table", () => {
 			Althing: "3 s",
 			"best peer": "C 2 s",
 			"Althing / peer": "1.5",
-			goal: "2 s, missed",
 			limit: "0.123 s",
 			"other peers": "B 10 s; A failed (exit 1)",
 		});
 	});
 
-	it("calls a goal met only on a figure", () => {
-		expect(cellsOf({ ...row, peers: [], goal: 3 }).goal).toBe("3 s, met");
+	it("gives no ratio where Althing failed", () => {
 		expect(cellsOf({ ...row, ours: failed, peers: [took("B", 1)] })).toMatchObject({
 			Althing: "failed (exit 1)",
 			"Althing / peer": "-",
-			goal: "2 s",
 		});
-	});
-
-	it("replaces what is between the page's markers, and needs them", () => {
-		const page = readFileSync(new URL("../../docs/performance.md", import.meta.url), "utf8");
-		const written = withTable(page, [{ work: "new" }], ["Machine."]);
-		expect(written).toContain("| work |\n| --- |\n| new |\n\n- Machine.\n");
-		expect(written).toMatch(/^# Performance.*## Limits/s);
-		expect(withTable(withTable(page, [{ work: "old" }], []), [{ work: "new" }], ["Machine."])).toBe(written);
-		expect(() => withTable("# Performance", [], [])).toThrow("no markers");
 	});
 });
 

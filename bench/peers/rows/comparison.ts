@@ -9,7 +9,7 @@ export interface Comparison {
 	measure(run: {
 		readonly runner: Runner;
 		readonly machine: Primitives;
-		/** Smaller work, to try the set-up; goals are those of the full work. */
+		/** Whether to run a smaller workload, to check the setup. */
 		readonly isShort: boolean;
 	}): Promise<Row[]>;
 }

@@ -1,24 +1,22 @@
 /** Work that needs no daemon: training steps, accounting, products of shares, set intersection. */
 import { calibrateNoiseMultiplier } from "../../../src/privacy/accounting/calibration.ts";
+import { amount } from "../../results/results.ts";
 import { CLIPPING_NORM, NOISE_MULTIPLIER } from "../../training/dpsgdStep.ts";
 import { psiFolder } from "../installation.ts";
 import { gradientFlops } from "../limits.ts";
 import { ALTHING } from "../runner.ts";
-import { amount } from "../table.ts";
 import { inTurns } from "../turns.ts";
 import type { Comparison } from "./comparison.ts";
 
 const BATCH = 256;
 const NETWORKS = [
-	{ name: "dense", multiplications: [784 * 256, 256 * 10], parameters: 203_530, privateGoalMs: 5 },
+	{ name: "dense", multiplications: [784 * 256, 256 * 10], parameters: 203_530 },
 	{
 		name: "convolutional",
 		multiplications: [28 * 28 * 25 * 16, 14 * 14 * 25 * 16 * 32, 7 * 7 * 32 * 10],
 		parameters: 28_938,
-		privateGoalMs: 125,
 	},
 ];
-const PLAIN_GOAL_OVER_PYTORCH = 1.2;
 /** Otherwise glibc returns large tensors to the system, and PyTorch faults them in again at every step. */
 const KEEP_FREED_MEMORY = { MALLOC_MMAP_MAX_: "0", MALLOC_TRIM_THRESHOLD_: String(2 ** 32) };
 
@@ -38,19 +36,19 @@ export const steps: Comparison = {
 			() => runner.measure("steps", "PyTorch", program),
 		);
 		return ["plain", "private"].flatMap((kind) =>
-			NETWORKS.map(({ name, multiplications, parameters, privateGoalMs }) => {
+			NETWORKS.map(({ name, multiplications, parameters }) => {
 				const figure = `${kind} ${name}`;
-				const row = { work: `${kind} step, ${name}, batch ${BATCH}`, unit: "ms", figure, ours };
+				const row = {
+					work: `${kind === "plain" ? "SGD" : "DP-SGD"} step, ${name}, batch ${BATCH}`,
+					unit: "ms",
+					figure,
+					ours,
+				};
 				const limit = (1000 * BATCH * gradientFlops(multiplications)) / machine.flopsPerSecond;
 				const noiseMs = (1000 * 4 * parameters) / machine.aesBytesPerSecond;
 				return kind === "plain"
-					? {
-							...row,
-							peers: [torch],
-							goal: PLAIN_GOAL_OVER_PYTORCH * (torch.figures[figure] ?? Number.NaN),
-							limit,
-						}
-					: { ...row, peers: [{ ...torch, system: "Opacus" }], goal: privateGoalMs, limit: limit + noiseMs };
+					? { ...row, peers: [torch], limit }
+					: { ...row, peers: [{ ...torch, system: "Opacus" }], limit: limit + noiseMs };
 			}),
 		);
 	},
@@ -74,8 +72,8 @@ export const accountant: Comparison = {
 			);
 			// Doubles for both directions, on a grid that resolves the tolerance.
 			const limit = (1000 * 2 * 8) / job.tolerance / machine.copyBytesPerSecond;
-			const work = `one more step in the accountant, mean of ${amount(job.steps)}`;
-			return { work, unit: "ms", figure: "ms", ours, peers: [peer], goal: 1, limit };
+			const work = `Privacy accounting per step, mean of ${amount(job.steps)}`;
+			return { work, unit: "ms", figure: "ms", ours, peers: [peer], limit };
 		};
 		// Set-up weighs more in a short job.
 		return [await row(100), await row(1000)];
@@ -91,7 +89,7 @@ export const mpc: Comparison = {
 		const peers = [await runner.measure("mpc", "MPyC", program)];
 		// Elements of 16 bytes: two of keystream for a share of zero, and one sent.
 		const limit = 1e6 * 16 * (2 / machine.aesBytesPerSecond + 1 / machine.loopbackBytesPerSecond);
-		const work = `MPC among three, CPU of a party for one of ${amount(setting.products)} products`;
+		const work = `Three-party MPC, CPU per party and multiplication, batch ${amount(setting.products)}`;
 		return [{ work, unit: "µs", figure: "us", ours, peers, limit }];
 	},
 };
@@ -108,7 +106,7 @@ export const psi: Comparison = {
 		);
 		// Each side blinds its own keys and those of the other.
 		const limit = 4 * keys * machine.agreementSeconds;
-		const work = `set intersection of ${amount(keys)} keys each, CPU of both`;
+		const work = `PSI, ${amount(keys)} keys per party, total CPU`;
 		return [{ work, unit: "s", figure: "seconds", ours, peers: [peer], limit }];
 	},
 };

@@ -32,7 +32,7 @@ export const federation: Comparison = {
 			flare,
 		);
 		const peers = [...ofFlare, await flower()];
-		const row = (work: string, unit: string, job: string, figure: string, limit: number, goal?: number) => {
+		const row = (work: string, unit: string, job: string, figure: string, limit: number) => {
 			return {
 				work,
 				unit,
@@ -40,18 +40,17 @@ export const federation: Comparison = {
 				ours: job === SMALL ? ofSmall : ofLarge,
 				peers,
 				limit,
-				goal,
 			};
 		};
 		const smallRound = roundLimit(machine, SITES, small.job);
 		const largeRound = roundLimit(machine, SITES, large.job);
 		const first = (SITES * machine.startSeconds) / Math.min(CORES, SITES) + smallRound.seconds;
 		return [
-			row("five organizations, digits: command to first round", "s", SMALL, "first", first, 6),
-			row("a round of it", "s", SMALL, "round", smallRound.seconds, 0.15),
-			row("memory of all five, RSS", "MB", SMALL, "rssMB", SITES * machine.rssMB, 1000),
-			row("memory of all five, PSS", "MB", SMALL, "pssMB", SITES * machine.pssMB, 1000),
-			row("a round of 100,000 parameters", "s", LARGE, "round", largeRound.seconds, 0.4),
+			row("five organizations, digits: command to first round", "s", SMALL, "first", first),
+			row("a round of it", "s", SMALL, "round", smallRound.seconds),
+			row("memory of all five, RSS", "MB", SMALL, "rssMB", SITES * machine.rssMB),
+			row("memory of all five, PSS", "MB", SMALL, "pssMB", SITES * machine.pssMB),
+			row("a round of 100,000 parameters", "s", LARGE, "round", largeRound.seconds),
 			row("its CPU for each organization", "s", LARGE, "cpu", largeRound.cpuSeconds / SITES),
 		];
 	},

@@ -21,8 +21,7 @@ export const jobs: Comparison = {
 			const limit = setting.jobs * setting.rounds * (atOnce ? cpuSeconds / CORES : seconds);
 			return { work, unit: "s", figure: "seconds", ours, peers: [], limit };
 		};
-		const inARow = await row("in a row", false);
-		return [inARow, { ...(await row("at once", true)), goal: inARow.ours.figures.seconds }];
+		return [await row("in sequence", false), await row("in parallel", true)];
 	},
 };
 
@@ -38,10 +37,9 @@ export const idle: Comparison = {
 			runner.measure("idle", "FLARE", runner.python("flare", "flare_deployment", setting), watch),
 		]);
 		return [
-			{ work: "idle node, RSS", unit: "MB", figure: "rssMB", ours, peers, goal: 120, limit: machine.rssMB },
-			{ work: "idle node, PSS", unit: "MB", figure: "pssMB", ours, peers, goal: 120, limit: machine.pssMB },
-			// The goal is no measurable CPU: one tick of the kernel's count in ten seconds.
-			{ work: "idle node, share of a core", unit: "%", figure: "percent", ours, peers, goal: 0.1, limit: 0 },
+			{ work: "Idle node, RSS", unit: "MB", figure: "rssMB", ours, peers, limit: machine.rssMB },
+			{ work: "Idle node, PSS", unit: "MB", figure: "pssMB", ours, peers, limit: machine.pssMB },
+			{ work: "Idle node, share of a core", unit: "%", figure: "percent", ours, peers, limit: 0 },
 		];
 	},
 };

@@ -1,7 +1,8 @@
 /** One secure sum without a network, beside Flower's SecAgg+. */
+
+import { amount } from "../../results/results.ts";
 import { CORES, maskingSeconds, unmaskingSeconds } from "../limits.ts";
 import { ALTHING } from "../runner.ts";
-import { amount } from "../table.ts";
 import { inTurns } from "../turns.ts";
 import type { Comparison } from "./comparison.ts";
 
@@ -15,7 +16,7 @@ export const sum: Comparison = {
 	needs: ["flower"],
 	async measure({ runner, machine, isShort }) {
 		const measured = async (participants: number, parameters: number) => {
-			const work = `secure sum of ${amount(participants)} x ${amount(parameters)}`;
+			const work = `Secure aggregation, ${amount(participants)} participants, ${amount(parameters)} parameters`;
 			const setting = { participants, parameters, bits: BITS, shares: Math.min(participants, FLOWER_SHARES) };
 			const althing = () => runner.measure(work, ALTHING, runner.node("sum", setting));
 			const flower = () => runner.measure(work, "Flower", runner.python("flower", "flower_sum", setting));
@@ -26,18 +27,18 @@ export const sum: Comparison = {
 			const coordinator = unmaskingSeconds(machine, participants, vectorBytes);
 			const all = participants * participant + coordinator;
 			const limits = { participant, coordinator, all, elapsed: all / CORES };
-			return (figure: keyof typeof limits, what: string, goal: number) => {
-				return { work: `${work}, ${what}`, unit: "s", figure, ours, peers, goal, limit: limits[figure] };
+			return (figure: keyof typeof limits, what: string) => {
+				return { work: `${work}, ${what}`, unit: "s", figure, ours, peers, limit: limits[figure] };
 			};
 		};
 		const many = await measured(isShort ? 10 : 100, 100_000);
 		const long = await measured(5, isShort ? 500_000 : 10_000_000);
 		const most = await measured(isShort ? 130 : 1000, 100_000);
 		return [
-			many("participant", "CPU of a participant", 0.08),
-			long("coordinator", "CPU of the coordinator", 0.6),
-			long("all", "CPU of all", 3),
-			most("elapsed", "elapsed", 15),
+			many("participant", "CPU per participant"),
+			long("coordinator", "coordinator CPU"),
+			long("all", "total CPU"),
+			most("elapsed", "elapsed"),
 		];
 	},
 };

@@ -1,0 +1,54 @@
+/** The list of benchmarks, by the name that `npm run bench` accepts. */
+import type { Bench, OptionValue } from "./bench.ts";
+
+export type AnyBench = Bench<Record<string, OptionValue>>;
+
+/** Each is loaded on demand, because it imports the code that it measures. */
+export const benches: Readonly<Record<string, () => Promise<AnyBench>>> = {
+	secagg: async () => (await import("./aggregation/secagg.ts")).secagg as unknown as AnyBench,
+	hierarchy: async () => (await import("./aggregation/hierarchy.ts")).hierarchy as unknown as AnyBench,
+	keys: async () => (await import("./keys/keys.ts")).keys as unknown as AnyBench,
+	"key-uses": async () => (await import("./keys/keyUses.ts")).keyUses as unknown as AnyBench,
+	decisions: async () => (await import("./aggregation/decisions.ts")).decisions as unknown as AnyBench,
+	adversary: async () => (await import("./adversary/adversary.ts")).adversary as unknown as AnyBench,
+	round: async () => (await import("./daemons/round.ts")).round as unknown as AnyBench,
+	dpsgd: async () => (await import("./training/dpsgd.ts")).dpsgd as unknown as AnyBench,
+	trainers: async () => (await import("./training/trainers.ts")).trainers as unknown as AnyBench,
+	trees: async () => (await import("./trees/accuracy.ts")).treeAccuracy as unknown as AnyBench,
+	forecast: async () => (await import("./privacy/forecast.ts")).forecastBench as unknown as AnyBench,
+	"reported-quality": async () =>
+		(await import("./training/reportedQuality.ts")).reportedQuality as unknown as AnyBench,
+	"tree-passes": async () => (await import("./trees/passes.ts")).treePasses as unknown as AnyBench,
+	audit: async () => (await import("./privacy/audit.ts")).audit as unknown as AnyBench,
+	compression: async () => (await import("./training/compression.ts")).compression as unknown as AnyBench,
+	heterogeneity: async () =>
+		(await import("./training/heterogeneity.ts")).heterogeneity as unknown as AnyBench,
+	streaming: async () => (await import("./data/streaming.ts")).streaming as unknown as AnyBench,
+	overlap: async () => (await import("./data/overlap.ts")).overlap as unknown as AnyBench,
+	robustness: async () => (await import("./robustness/robustness.ts")).robustness as unknown as AnyBench,
+	screening: async () => (await import("./robustness/screening.ts")).screening as unknown as AnyBench,
+	crashes: async () => (await import("./daemons/crashes.ts")).crashes as unknown as AnyBench,
+	jobs: async () => (await import("./daemons/jobs.ts")).jobs as unknown as AnyBench,
+	dashboard: async () => (await import("./daemons/dashboard.ts")).dashboard as unknown as AnyBench,
+	large: async () => (await import("./daemons/large.ts")).large as unknown as AnyBench,
+	mpc: async () => (await import("./computing/mpc.ts")).mpc as unknown as AnyBench,
+	"mpc-programs": async () => (await import("./computing/mpcPrograms.ts")).mpcPrograms as unknown as AnyBench,
+	conformance: async () => (await import("./conformance.ts")).conformance as unknown as AnyBench,
+	psi: async () => (await import("./computing/psi.ts")).psi as unknown as AnyBench,
+	linkage: async () => (await import("./linkage/linkage.ts")).linkage as unknown as AnyBench,
+	"vertical-trees": async () =>
+		(await import("./trees/verticalTrees.ts")).verticalTrees as unknown as AnyBench,
+	plan: async () => (await import("./computing/plan.ts")).plan as unknown as AnyBench,
+	encryption: async () => (await import("./computing/encryption.ts")).encryption as unknown as AnyBench,
+	circuits: async () => (await import("./computing/circuits.ts")).circuits as unknown as AnyBench,
+	"audit-log": async () => (await import("./audit/auditLog.ts")).auditLog as unknown as AnyBench,
+	"audit-proofs": async () => (await import("./audit/auditProofs.ts")).auditProofs as unknown as AnyBench,
+	ledger: async () => (await import("./privacy/ledger.ts")).ledger as unknown as AnyBench,
+	mutations: async () => (await import("./mutations/mutations.ts")).mutations as unknown as AnyBench,
+	defaults: async () => (await import("./daemons/defaults.ts")).defaults as unknown as AnyBench,
+	peers: async () => (await import("./peers/peers.ts")).peers as unknown as AnyBench,
+};
+
+export function loadAllBenches(): Promise<AnyBench[]> {
+	return Promise.all(Object.values(benches).map((load) => load()));
+}

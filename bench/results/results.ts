@@ -1,0 +1,95 @@
+/** Records results in results.json, and generates the tables of docs/reference/benchmarks.md from that file. */
+import { readFile, writeFile } from "node:fs/promises";
+import { AlthingError } from "../../crypto/error.ts";
+import { VERSION } from "../../node/version.ts";
+import { describeCommit, describeMachine, loadAverage, type Machine } from "../machine.ts";
+
+const RESULTS = new URL("./results.json", import.meta.url);
+export const PAGE = new URL("../../docs/reference/benchmarks.md", import.meta.url);
+
+/** A table row, keyed by column heading. */
+export type Cells = Readonly<Record<string, string>>;
+
+/** The conditions of a measurement. */
+export interface Run {
+	readonly version: string;
+	readonly commit: string;
+	readonly date: string;
+	readonly machine: Machine;
+	readonly node: string;
+	/** The one-minute load average at the start. */
+	readonly load: number;
+}
+
+export interface Recording {
+	readonly run: Run;
+	/** The benchmark's parameters, or the versions of the other systems. */
+	readonly setting: string;
+	readonly rows: readonly Cells[];
+}
+
+const RECORDED = ["defaults", "peers"] as const;
+type Results = Partial<Record<(typeof RECORDED)[number], Recording>>;
+
+/** Formats a value with three significant digits, or as a dash if it was not measured. */
+export function amount(value: number | undefined, unit = ""): string {
+	if (value === undefined || !Number.isFinite(value)) return "-";
+	return `${value.toLocaleString("en", { maximumSignificantDigits: 3 })} ${unit}`.trim();
+}
+
+export function describeRun(): Run {
+	const commit = describeCommit();
+	return {
+		version: VERSION,
+		commit:
+			commit === null ? "unknown" : `${commit.id.slice(0, 8)}${commit.changed ? " with local changes" : ""}`,
+		date: new Date().toISOString().slice(0, 10),
+		machine: describeMachine(),
+		node: process.versions.node,
+		load: loadAverage()[0]!,
+	};
+}
+
+export async function readResults(): Promise<Results> {
+	return JSON.parse(await readFile(RESULTS, "utf8"));
+}
+
+/** Replaces one benchmark's recorded results, and updates the page. */
+export async function record(name: keyof Results, recording: Recording): Promise<void> {
+	const results = { ...(await readResults()), [name]: recording };
+	await writeFile(RESULTS, `${JSON.stringify(results, null, "\t")}\n`);
+	await writeFile(PAGE, withResults(await readFile(PAGE, "utf8"), results));
+}
+
+export function withResults(page: string, results: Results): string {
+	return RECORDED.reduce((text, name) => withSection(text, name, sectionOf(results[name])), page);
+}
+
+function sectionOf(recording: Recording | undefined): string {
+	if (recording === undefined) return "No results are recorded.";
+	const { version, commit, date, machine, node, load } = recording.run;
+	return [
+		`Measured with **version ${version}** (commit ${commit}) on ${date}: ${recording.setting}.`,
+		markdownTable(recording.rows),
+		`Machine: ${machine.cpu}, ${machine.cores} cores, ${machine.memoryGiB} GiB, ${machine.system}, Node.js ${node}, load average ${load}.`,
+	].join("\n\n");
+}
+
+export function markdownTable(rows: readonly Cells[]): string {
+	const head = Object.keys(rows[0] ?? {});
+	return [head, head.map(() => "---"), ...rows.map(Object.values)]
+		.map((cells) => `| ${cells.join(" | ")} |`)
+		.join("\n");
+}
+
+/**
+ * Returns the page with `text` between the markers of the named section.
+ * @throws AlthingError `bench.no_markers`
+ */
+export function withSection(page: string, name: string, text: string): string {
+	const [begin, end] = [`<!-- generated: ${name} (npx node bench/page.ts) -->`, `<!-- end: ${name} -->`];
+	const [from, to] = [page.indexOf(begin), page.indexOf(end)];
+	if (from < 0 || to < from)
+		throw new AlthingError("bench.no_markers", `The page has no markers ${begin} ... ${end}. Restore them.`);
+	return [page.slice(0, from) + begin, text, page.slice(to)].join("\n\n");
+}
