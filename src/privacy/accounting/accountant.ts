@@ -1,8 +1,9 @@
 /**
- * The best proven figure of all accountants that know an event: the privacy-loss distribution
- * where every part has a dominating pair, Renyi bounds where none has, both side by side for a mixture.
+ * The tight accountant, which returns the best proven bound of all accountants that support an event. It uses
+ * the privacy loss distribution (PLD) for parts with a dominating pair and Renyi DP (RDP) for the rest.
  *
- * For events whose parameters were fixed before their data was touched; the other case is `filter.ts`.
+ * These bounds hold only for parameters that were fixed before the data was read. For adaptive choices, use
+ * `filter.ts`.
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Adjacency } from "./adjacency.ts";
@@ -18,33 +19,33 @@ import { deltaFromRdp, epsilonFromRdp, rdpOf, requireDelta, requireEpsilon } fro
 import { replacingOne } from "./replaceOne.ts";
 import { zcdpDelta, zcdpEpsilon } from "./zcdp.ts";
 
-/** What is proven of one figure: it lies in [lower, upper]; `upper` is the guarantee. */
+/** Proven bounds on an epsilon or a delta. `upper` is the guarantee. */
 export interface Bounds {
-	/** Of the worst mechanism the event may stand for; 0 where no lower bound is known. */
+	/** A lower bound for the worst mechanism that the event describes, or 0 if none is known. */
 	readonly lower: number;
 	readonly upper: number;
-	/** The accountant whose bound `upper` is: "pld", "rdp", "zcdp", "optimal", or "pld+rdp" with the allowance split. */
+	/** The accountant that produced `upper`: "pld", "rdp", "zcdp", "optimal" or "pld+rdp". */
 	readonly method: string;
 }
 
-/** Where the two bounds of the distribution are this close, no other accountant can gain anything. */
+/** If the PLD bounds are within this ratio, no other accountant can improve on them noticeably. */
 const CLOSE = 1.01;
 
-/** So far out a distribution would have to be computed on an ever larger grid. */
+/** Below this delta, the PLD accountant would need an ever larger grid. */
 const NEGLIGIBLE_DELTA = 1e-30;
 
-/** Covers the rounding of the optimal composition theorem, and the most mechanisms it is summed over. */
+/** A relative margin for rounding in the optimal composition theorem, up to `MAX_OPTIMAL` mechanisms. */
 const OPTIMAL_ROUNDING = 1e-9;
 const MAX_OPTIMAL = 1e5;
 
-/** Shares of the allowance tried for the part that has Renyi bounds only. */
+/** The fractions of delta or epsilon to try for the parts that have only RDP bounds. */
 const DELTA_SHARES = [0.01, 0.1, 0.5];
 const EPSILON_SHARES = [0.25, 0.5, 0.75];
 
 /**
- * Least epsilon with which the event is (epsilon, delta)-DP.
+ * Bounds the smallest epsilon for which the event is (epsilon, delta)-DP.
  * @param delta in (0, 1)
- * @throws AlthingError `privacy.bad_delta`, `privacy.unsupported_event` where no accountant knows a part
+ * @throws AlthingError `privacy.bad_delta`, or `privacy.unsupported_event` if no accountant supports a part
  */
 export function epsilonBounds(
 	event: PrivacyEvent,
@@ -67,9 +68,9 @@ export function epsilonBounds(
 }
 
 /**
- * Least delta with which the event is (epsilon, delta)-DP.
+ * Bounds the smallest delta for which the event is (epsilon, delta)-DP.
  * @param epsilon >= 0 and finite
- * @throws AlthingError `privacy.bad_epsilon`, `privacy.unsupported_event` where no accountant knows a part
+ * @throws AlthingError `privacy.bad_epsilon`, or `privacy.unsupported_event` if no accountant supports a part
  */
 export function deltaBounds(
 	event: PrivacyEvent,
@@ -91,7 +92,7 @@ export function deltaBounds(
 	});
 }
 
-/** By the distribution, unless Renyi bounds show that delta is below anything a release could tell from 0. */
+/** Bounds delta with the PLD accountant, unless RDP already shows that it is negligible. */
 function tightDelta(
 	event: PrivacyEvent,
 	epsilon: number,
@@ -102,14 +103,14 @@ function tightDelta(
 	return pldDelta(event, epsilon, { adjacency });
 }
 
-/** One question put to every accountant. */
+/** One query, for epsilon or for delta, in the form that each accountant needs. */
 interface Question {
-	/** The answer that says nothing. */
+	/** The trivial upper bound. */
 	readonly most: number;
 	readonly optimal: (repeated: RepeatedGuarantee) => number;
 	readonly tight: (event: PrivacyEvent) => { readonly lower: number; readonly upper: number };
 	readonly renyi: (event: PrivacyEvent) => Upper;
-	/** Upper bounds by basic composition of the two parts (Dwork et al. 2006), at several splits of the allowance. */
+	/** Returns upper bounds by basic composition of the two parts (Dwork et al. 2006), one for each split. */
 	readonly split: (tight: PrivacyEvent, renyi: PrivacyEvent) => readonly number[];
 }
 
@@ -137,7 +138,7 @@ function bestOf(event: PrivacyEvent, adjacency: Adjacency, question: Question): 
 	}
 	const tight = composed(...tightParts);
 	const others = composed(...otherParts);
-	// Whatever else is released, the tight parts alone already cost this much.
+	// The tight parts alone give a lower bound for the whole event.
 	const { lower, upper } = question.tight(tight);
 	if (otherParts.length === 0 && upper <= CLOSE * lower) return { lower, upper, method: "pld" };
 	const candidates: Upper[] = [];
@@ -151,13 +152,13 @@ function bestOf(event: PrivacyEvent, adjacency: Adjacency, question: Question): 
 		const uppers = ifSupported(() => question.split(tight, others)) ?? [];
 		candidates.push(...uppers.map((one) => ({ upper: one, method: "pld+rdp" })));
 	}
-	// No accountant knows some part: the Renyi accountant says which.
+	// Some part is unsupported. The RDP accountant throws an error that names it.
 	if (candidates.length === 0) candidates.push(question.renyi(others));
 	const best = candidates.reduce((least, one) => (one.upper < least.upper ? one : least));
 	return { lower, upper: Math.min(best.upper, question.most), method: best.method };
 }
 
-/** What the accountant answers, undefined if it does not know the event. */
+/** Returns the accountant's result, or undefined if it does not support the event. */
 function ifSupported<Answer>(ask: () => Answer): Answer | undefined {
 	try {
 		return ask();
@@ -167,13 +168,16 @@ function ifSupported<Answer>(ask: () => Answer): Answer | undefined {
 	}
 }
 
-/** Whether the event's pair dominates it without being one it can come to: no lower bound follows from that. */
+/** Whether the event's dominating pair is not attained by the mechanism, and so gives no lower bound. */
 function isOnlyDominated(event: PrivacyEvent): boolean {
 	if (event.kind === "selfComposed" || event.kind === "poissonSampled") return isOnlyDominated(event.event);
 	return event.kind === "boundedRange" || event.kind === "permuteAndFlip";
 }
 
-/** Whether all there is are mechanisms of one and the same pure epsilon: what the optimal composition theorem is about. */
+/**
+ * Returns the common guarantee if all parts are pure DP with the same epsilon, so that optimal composition
+ * applies.
+ */
 function asRepeatedPure(parts: readonly Leaf[], adjacency: Adjacency): RepeatedGuarantee | undefined {
 	let epsilon: number | undefined;
 	let count = 0;
@@ -190,7 +194,10 @@ function hasDominatingPair(event: PrivacyEvent, adjacency: Adjacency): boolean {
 	return ifSupported(() => countedPairs(event, adjacency)) !== undefined;
 }
 
-/** By the curve, and by rho alone where that says everything: at the best real order instead of one of a list. */
+/**
+ * Converts the RDP curve to epsilon. A zCDP event is converted at the best real order instead of a listed
+ * one.
+ */
 function renyiEpsilon(event: PrivacyEvent, delta: number, adjacency: Adjacency): Upper {
 	const rho = rhoOf(event, adjacency);
 	if (rho !== undefined) return { upper: zcdpEpsilon(rho, delta), method: "zcdp" };
@@ -203,7 +210,7 @@ function renyiDelta(event: PrivacyEvent, epsilon: number, adjacency: Adjacency):
 	return { upper: deltaFromRdp(rdpOf(event, adjacency), epsilon).delta, method: "rdp" };
 }
 
-/** Total rho of an event whose curve is rho a at every order a, undefined for any other. */
+/** Returns the total rho if the event's RDP at every order a is rho a, and undefined otherwise. */
 function rhoOf(event: PrivacyEvent, adjacency: Adjacency): number | undefined {
 	switch (event.kind) {
 		case "gaussian":

@@ -1,2 +1,2 @@
-/** Which two data sets count as neighbours: one record more or less, or one record exchanged for another. */
+/** The neighboring relation: two datasets differ by adding or removing one record, or by replacing one. */
 export type Adjacency = "addRemove" | "replaceOne";

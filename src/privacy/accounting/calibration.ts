@@ -1,71 +1,74 @@
-/** How much noise a plan needs, or how many rounds: inverses of the accountant, always ending on the safe side. */
+/**
+ * Noise calibration: inverts the accountant to find the noise multiplier for a target, always rounding toward
+ * more noise.
+ */
 import { AlthingError } from "../../../crypto/error.ts";
 import { gaussian, type PrivacyEvent, poissonSampled, selfComposed } from "./events.ts";
 import { gaussianNoiseMultiplier } from "./gaussian.ts";
 import { decreasingRoot } from "./numerics/root.ts";
 import { pldEpsilon } from "./pld/index.ts";
 
-/** A run of equal rounds. */
+/** A privacy target for a run of identical rounds. */
 export interface RoundsPlan {
-	/** Target, > 0. */
+	/** The target epsilon, > 0. */
 	readonly epsilon: number;
-	/** Target without the parts charged separately (sampler, noise shares), in (0, 1). */
+	/** The target delta in (0, 1), excluding the slack for samplers and noise shares. */
 	readonly delta: number;
-	/** Of each record into each round, in (0, 1]; 1 for no secret sampling. */
+	/** The probability that a record is in a round's batch, in (0, 1]. Use 1 without secret sampling. */
 	readonly samplingProbability: number;
 	/** Number of rounds, an integer >= 1. */
 	readonly steps: number;
 }
 
 export interface CalibrationTarget {
-	/** Target, > 0. */
+	/** The target epsilon, > 0. */
 	readonly epsilon: number;
-	/** Target, in (0, 1). */
+	/** The target delta, in (0, 1). */
 	readonly delta: number;
-	/** What is released with a noise multiplier; its epsilon must fall as the multiplier grows. */
+	/** Returns the event for a noise multiplier. Its epsilon must decrease as the multiplier grows. */
 	readonly eventOf: (noiseMultiplier: number) => PrivacyEvent;
-	/** Where to begin, if one knows; the result does not depend on it beyond the tolerance. */
+	/** A starting point for the search. It affects the result only within the tolerance. */
 	readonly guess?: number;
 }
 
 const MIN_MULTIPLIER = 0.05;
 const MAX_MULTIPLIER = 1e6;
-/** How close the bounds on epsilon are brought while the root is looked for, and in the end. */
+/** The relative gap between the bounds on epsilon, during the root search and in the final check. */
 const COARSE_BOUNDS = 1e-2;
 const FINE_BOUNDS = 4e-4;
-/** Widths of brackets of log multiplier. */
+/** Bracket widths, in the logarithm of the multiplier. */
 const COARSE_WIDTH = 2e-3;
 const WIDTH = 1e-6;
-/** So far below the target, relatively, epsilon may stay. */
+/** The relative amount by which epsilon may fall short of the target. */
 const ACCEPTED = 5e-5;
 /**
- * Every node derives the multiplier of a plan for itself. Math.exp and Math.log may differ in the last
- * bit between machines; nine digits, rounded up, do not.
+ * Every node derives the multiplier independently. Math.exp and Math.log may differ in the last bit between
+ * machines, so the result is rounded up to nine digits.
  */
 const SIGNIFICANT_DIGITS = 9;
 
-/** The event one round of the plan is charged as. */
+/** Returns the event that one round is charged as. */
 export function roundEvent(samplingProbability: number, noiseMultiplier: number): PrivacyEvent {
 	const event = gaussian(noiseMultiplier);
 	return samplingProbability === 1 ? event : poissonSampled(samplingProbability, event);
 }
 
 /**
- * Least noise multiplier (rounded up to nine digits) whose `steps` rounds are proven to stay within
- * (epsilon, delta), by their privacy-loss distribution.
- * @throws AlthingError `privacy.bad_target` for an epsilon, delta or step count out of range,
- *   `privacy.unreachable_target` when not even a multiplier of 1e6 is enough
+ * Returns the smallest noise multiplier, rounded up to nine digits, for which the PLD accountant proves that
+ * `steps` rounds are (epsilon, delta)-DP.
+ * @throws AlthingError `privacy.bad_target` for an epsilon, delta or step count out of range, or
+ *   `privacy.unreachable_target` if a multiplier of 1e6 is not enough
  */
 export function calibrateNoiseMultiplier(plan: RoundsPlan): number {
 	const { epsilon, delta, samplingProbability, steps } = plan;
 	if (!Number.isSafeInteger(steps) || steps < 1) {
 		throw new AlthingError(
 			"privacy.bad_target",
-			`The number of rounds must be an integer from 1 upwards, not ${steps}.`,
+			`The number of rounds must be a positive integer, not ${steps}.`,
 		);
 	}
 	requireTarget(epsilon, delta);
-	// Many steps are nearly one Gaussian step with mu^2 = q^2 steps (e^(1/z^2) - 1) (Dong, Roth, Su 2022).
+	// Central limit approximation: mu^2 = q^2 steps (e^(1/z^2) - 1) (Dong, Roth, Su 2022).
 	const mu = 1 / gaussianNoiseMultiplier(epsilon, delta);
 	const share = mu / samplingProbability;
 	const guess = 1 / Math.sqrt(Math.log1p((share * share) / steps));
@@ -78,14 +81,13 @@ export function calibrateNoiseMultiplier(plan: RoundsPlan): number {
 }
 
 /**
- * Least noise multiplier between 0.05 and 1e6 (rounded up to nine digits) with which `eventOf` is proven
- * to stay within (epsilon, delta), by its privacy-loss distribution.
- * @throws AlthingError `privacy.bad_target`, `privacy.unreachable_target`, and what the accountant throws
- *   for an event it does not know
+ * Returns the smallest noise multiplier between 0.05 and 1e6, rounded up to nine digits, for which the PLD
+ * accountant proves that `eventOf` is (epsilon, delta)-DP.
+ * @throws AlthingError `privacy.bad_target`, `privacy.unreachable_target`, `privacy.unsupported_event`
  */
 export function calibrate({ epsilon, delta, eventOf, guess = 1 }: CalibrationTarget): number {
 	requireTarget(epsilon, delta);
-	// log(epsilon of a multiplier / target): decreasing in the logarithm of the multiplier, nearly straight.
+	// log(epsilon / target) is decreasing and nearly linear in the logarithm of the multiplier.
 	const excess =
 		(tolerance: number) =>
 		(logMultiplier: number): number => {
@@ -104,7 +106,7 @@ export function calibrate({ epsilon, delta, eventOf, guess = 1 }: CalibrationTar
 	const rough = decreasingRoot(coarse, bracket.low, bracket.high, { absolute: COARSE_WIDTH });
 	const slope = (coarse(rough + 0.05) - coarse(rough)) / 0.05;
 	const fine = justBelowZero(excess(FINE_BOUNDS), rough, slope < -0.02 ? slope : -1);
-	// Bounds on neighbouring grids differ in the fifth digit: what is returned has been checked itself.
+	// Bounds on different grids differ in the fifth digit, so verify the exact value that is returned.
 	for (let multiplier = roundedUp(Math.exp(fine)); ; multiplier = roundedUp(multiplier * (1 + 1e-5))) {
 		if (pldEpsilon(eventOf(multiplier), delta, { tolerance: FINE_BOUNDS, upperOnly: true }).upper <= epsilon)
 			return multiplier;
@@ -114,7 +116,10 @@ export function calibrate({ epsilon, delta, eventOf, guess = 1 }: CalibrationTar
 const LEAST = Math.log(MIN_MULTIPLIER);
 const LARGEST = Math.log(MAX_MULTIPLIER);
 
-/** Where a decreasing function changes sign, in steps that widen from `guess`; undefined if it is positive up to the largest. */
+/**
+ * Brackets the root of a decreasing function with widening steps from `guess`. Returns undefined if the
+ * function is still positive at the maximum multiplier.
+ */
 function bracketNear(
 	valueAt: (x: number) => number,
 	guess: number,
@@ -140,7 +145,7 @@ function bracketNear(
 	return { low, high };
 }
 
-/** By secants from a point nearby: an x between `LEAST` and `LARGEST` whose value is at most 0, and hardly less. */
+/** Uses secant steps from a nearby point to find an x whose value is at most 0 and close to it. */
 function justBelowZero(valueAt: (x: number) => number, start: number, firstSlope: number): number {
 	let low = Number.NEGATIVE_INFINITY;
 	let high = Number.POSITIVE_INFINITY;

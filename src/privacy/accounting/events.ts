@@ -1,16 +1,16 @@
 /**
- * What a mechanism did to one record, as data: the only thing an accountant accepts.
+ * Privacy events: descriptions of the mechanisms that ran, and the only input that accountants accept. The
+ * vocabulary follows the DpEvent tree of dp_accounting (google/differential-privacy, dp_event.py).
  *
- * Parameters are relative to the sensitivity under adding or removing one record; an accountant
- * asked about replacing one record derives that from them. Vocabulary after dp_accounting's
- * DpEvent tree (google/differential-privacy, dp_event.py).
+ * Parameters are relative to the sensitivity under add/remove adjacency. Accountants derive the replace-one
+ * case from them.
  */
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
 
 /**
- * Gaussian noise of standard deviation noiseMultiplier x L2 sensitivity. Integer noise is charged
- * as one, too, with the multiplier that `integerNoise.ts` proves for it.
+ * Gaussian noise with standard deviation noiseMultiplier x L2 sensitivity. Discrete Gaussian noise on vectors
+ * is also charged as this event, with the multiplier from `integerNoise.ts`.
  */
 export interface GaussianEvent {
 	readonly kind: "gaussian";
@@ -44,15 +44,15 @@ export interface DiscreteLaplaceEvent {
 /** An integer vector with Skellam noise of `variance` per coordinate. */
 export interface SkellamEvent {
 	readonly kind: "skellam";
-	/** Of the noise that counts (the honest survivors'), integer units squared. */
+	/** The variance of the honest survivors' noise, in integer units squared. */
 	readonly variance: number;
 	readonly l1Sensitivity: number;
 	readonly l2Sensitivity: number;
 }
 
 /**
- * A categorical answer, replaced by a uniform one of `categories` with `noiseProbability`.
- * The adjacency is that of local privacy whatever is asked: the answer changes to any other one.
+ * Randomized response: with `noiseProbability`, the answer is replaced by a uniform choice among
+ * `categories`. The adjacency is always that of local DP, where an answer may change to any other.
  */
 interface RandomizedResponseEvent {
 	readonly kind: "randomizedResponse";
@@ -62,13 +62,16 @@ interface RandomizedResponseEvent {
 	readonly noiseProbability: number;
 }
 
-/** Any mechanism of which nothing more is known than (epsilon, 0)-DP. */
+/** A mechanism that is known only to be (epsilon, 0)-DP. */
 interface PureDpEvent {
 	readonly kind: "pureDp";
 	readonly epsilon: number;
 }
 
-/** epsilon-bounded range, as the exponential mechanism and report-noisy-max with Gumbel noise (Durfee, Rogers 2019). */
+/**
+ * An epsilon-bounded-range mechanism, such as the exponential mechanism or report-noisy-max with Gumbel noise
+ * (Durfee, Rogers 2019).
+ */
 interface BoundedRangeEvent {
 	readonly kind: "boundedRange";
 	readonly epsilon: number;
@@ -80,13 +83,13 @@ interface PermuteAndFlipEvent {
 	readonly epsilon: number;
 }
 
-/** Any mechanism of which rho-zCDP is known. */
+/** A mechanism that is known only to be rho-zCDP. */
 interface ZeroConcentratedEvent {
 	readonly kind: "zeroConcentrated";
 	readonly rho: number;
 }
 
-/** A single mechanism: what can be sampled for. */
+/** A single mechanism. Only these events can be subsampled. */
 export type MechanismEvent =
 	| GaussianEvent
 	| LaplaceEvent
@@ -99,7 +102,7 @@ export type MechanismEvent =
 	| PermuteAndFlipEvent
 	| ZeroConcentratedEvent;
 
-/** `event` run on a batch into which every record entered independently, in secret, with `samplingProbability`. */
+/** `event` run on a secret batch that includes each record independently with `samplingProbability`. */
 export interface PoissonSampledEvent {
 	readonly kind: "poissonSampled";
 	/** In (0, 1]. */
@@ -188,8 +191,8 @@ export const privacyEventSchema: z.ZodType<PrivacyEvent> = z.lazy(() =>
 );
 
 /**
- * Any event from its parts, checked.
- * @throws AlthingError `privacy.bad_event` naming what is out of range (zero noise is never an event)
+ * Validates an event and returns it.
+ * @throws AlthingError `privacy.bad_event`, naming the parameter that is out of range (zero noise is invalid)
  */
 export function checkedEvent<Event extends PrivacyEvent>(event: Event): Event {
 	const parsed = privacyEventSchema.safeParse(event);
@@ -203,8 +206,9 @@ export function checkedEvent<Event extends PrivacyEvent>(event: Event): Event {
 }
 
 /**
- * @param noiseMultiplier standard deviation of the noise over the L2 sensitivity, > 0 and finite
- * @throws AlthingError `privacy.bad_event` otherwise (zero noise is never an event)
+ * Creates a Gaussian event.
+ * @param noiseMultiplier the standard deviation of the noise divided by the L2 sensitivity, > 0 and finite
+ * @throws AlthingError `privacy.bad_event` otherwise
  */
 export function gaussian(noiseMultiplier: number): GaussianEvent {
 	if (!(noiseMultiplier > 0 && noiseMultiplier < Number.POSITIVE_INFINITY)) {
@@ -233,31 +237,32 @@ export function poissonSampled(samplingProbability: number, event: MechanismEven
 }
 
 /**
- * @param count how often, an integer >= 0
- * @throws AlthingError `privacy.bad_event` for any other count
+ * Creates the event of `count` runs.
+ * @param count an integer >= 0
+ * @throws AlthingError `privacy.bad_event` otherwise
  */
 export function selfComposed(event: PrivacyEvent, count: number): SelfComposedEvent {
 	if (!Number.isSafeInteger(count) || count < 0) {
 		throw new AlthingError(
 			"privacy.bad_event",
-			`An event is composed a whole number of times, not ${count}.`,
+			`The number of compositions must be a nonnegative integer, not ${count}.`,
 			{ count },
 		);
 	}
 	return { kind: "selfComposed", event, count };
 }
 
-/** All the events, one after the other, each may depend on the outputs before it. */
+/** Creates the sequential composition of the events. Each mechanism may depend on earlier outputs. */
 export function composed(...events: readonly PrivacyEvent[]): ComposedEvent {
 	return { kind: "composed", events };
 }
 
-/** What is not a composition, with its count. */
+/** An event that is not a composition, with the number of times it runs. */
 export interface Leaf extends SelfComposedEvent {
 	readonly event: Exclude<PrivacyEvent, SelfComposedEvent | ComposedEvent>;
 }
 
-/** The event as a list of leaves. */
+/** Flattens `count` runs of an event into its leaves. */
 export function leavesOf(event: PrivacyEvent, count: number): Leaf[] {
 	if (event.kind === "composed") return event.events.flatMap((part) => leavesOf(part, count));
 	if (event.kind === "selfComposed") return leavesOf(event.event, count * event.count);

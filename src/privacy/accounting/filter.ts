@@ -1,68 +1,73 @@
 /**
- * When to stop, if every mechanism's parameters may be chosen from the outputs before it.
+ * A privacy filter for fully adaptive composition, where each mechanism's parameters may depend on earlier
+ * outputs.
  *
- * The order that gives the best epsilon of a composition may not be picked afterwards: which
- * one is best depends on the parameters, and these on the outputs. So the filter bets on
- * all orders at once, with weights w_i fixed beforehand.
+ * The best RDP order depends on those parameters, so it cannot be chosen after the fact. Instead, the filter
+ * mixes all orders with weights w_i that are fixed in advance.
  *
- * Theorem. Let R_t(a) be the sum of the RDP curves of the first t mechanisms, each chosen
- * from the outputs before it, and let every mechanism t be run only if R_t satisfies
+ * Theorem. Let R_t(a) be the sum of the RDP curves of the first t adaptively chosen mechanisms. Fix weights
+ * w_i >= 0 that sum to 1, and run mechanism t only if
  *
  *     (1 - e^(epsilon - L))+ <= delta sum_i w_i e^((a_i - 1) (L - R_t(a_i)))   for every real L   (*)
  *
- * with weights w_i >= 0 of sum 1. Then all the outputs together are (epsilon, delta)-DP.
+ * Then the outputs are jointly (epsilon, delta)-DP.
  *
- * Proof. Take neighbours, P and Q the laws of the outputs under them, L_t the log-likelihood
- * ratio of the first t outputs under P. W_t = sum_i w_i e^((a_i - 1) (L_t - R_t(a_i))) has W_0 = 1,
- * and given the past the t-th output multiplies its i-th term by a variable of mean at most 1:
- * that is what an RDP bound says, E_P[e^((a-1) l)] = E_Q[(P/Q)^a] <= e^((a-1) r(a)), and the
- * parameters, thus r, are fixed by the past. So W is a nonnegative supermartingale and
- * E_P[W_T] <= 1 wherever the run stops. By (*), E_P[(1 - e^(epsilon - L_T))+] <= delta E_P[W_T] <= delta,
- * and the left side is the hockey-stick divergence of P from Q. The curves hold for Q from P too. []
+ * Proof. Let P and Q be the output distributions on neighboring datasets, and L_t the log-likelihood ratio of
+ * the first t outputs under P. Define W_t = sum_i w_i e^((a_i - 1) (L_t - R_t(a_i))), so W_0 = 1. The past
+ * determines the parameters of mechanism t, and thus its curve r. Its privacy loss l satisfies E_P[e^((a-1)
+ * l)] = E_Q[(P/Q)^a] <= e^((a-1) r(a)), so each term of W is multiplied by a variable of conditional mean at
+ * most 1. Hence W is a nonnegative supermartingale, and E_P[W_T] <= 1 at any stopping time T. By (*), E_P[(1
+ * - e^(epsilon - L_T))+] <= delta E_P[W_T] <= delta. The left side is the hockey-stick divergence of P from
+ * Q. The curves also bound the opposite direction. QED.
  *
- * One order with weight 1 is the filter of Feldman and Zrnic (2021); the method of
- * mixtures is that of Whitehouse, Ramdas, Rogers and Wu (2023).
+ * A single order with weight 1 gives the filter of Feldman and Zrnic (2021). The method of mixtures follows
+ * Whitehouse, Ramdas, Rogers and Wu (2023).
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import { RDP_ORDERS, type RdpCurve, requireDelta } from "./rdp.ts";
 
 /**
- * Where the weights lie. `peaked`: on the orders that are best for charges which exhaust the limits. `broad`: some of them
- * above, on the orders that are best for charges which use little of them.
+ * The shape of the weights. `peaked` favors the orders that are best when the limits are exhausted. `broad`
+ * adds weight to higher orders, which are best when little has been spent.
  */
 export type FilterWeights = "peaked" | "broad";
 
 export interface FilterLimits {
 	/** > 0. */
 	readonly epsilonLimit: number;
-	/** In (0, 1), with what is charged to delta beside the curves. */
+	/** In (0, 1). Includes the slack that is charged directly to delta. */
 	readonly deltaLimit: number;
-	/** Default `peaked`. To be fixed before the first charge, like the limits. */
+	/** Defaults to `peaked`. Like the limits, it must be fixed before the first charge. */
 	readonly weights?: FilterWeights | undefined;
 }
 
-/** Part of delta kept for what is charged beside the curves: it has to be fixed beforehand, too. */
+/** The fraction of delta reserved for slack. The proof requires that it is fixed in advance. */
 const SLACK_SHARE = 2 ** -10;
 
-/** Shape of the weights over log(order - 1): standard deviations below and above the center, density elsewhere. */
+/**
+ * The weights as a function of log(order - 1): the standard deviations below and above the center, and a
+ * floor.
+ */
 const WIDTH_BELOW = 0.5;
 const WIDTH_ABOVE = 0.1;
 const WEIGHT_ANYWHERE = 0.002;
-/** What `broad` weights have beside the others on order b + 1 above the center, times b. */
+/** `broad` adds a density of this constant divided by b at each order b + 1 above the center. */
 const BROAD_WEIGHT = 1.2;
 
-/** Refinements of the bound; each one is valid, the last ones change nothing visible. */
+/**
+ * The number of refinements of the bound. Each iterate is a valid bound, and more gain nothing measurable.
+ */
 const REFINEMENTS = 6;
 
-/** The same for the linear bound, whose shares start further off. */
+/** The linear bound needs more refinements, because it starts further from the optimum. */
 const LINEAR_REFINEMENTS = 30;
 
-/** The stopping rule of one account. Holds no state but its limits. */
+/** The stopping rule of one account. Its only state is its limits and weights. */
 export class RdpFilter {
 	readonly epsilonLimit: number;
-	/** What all deltas beside the curves may sum up to. */
+	/** The maximum total slack that may be charged directly to delta. */
 	readonly slackLimit: number;
-	/** w_i over {@link RDP_ORDERS}, of sum 1. */
+	/** The weights w_i over {@link RDP_ORDERS}, which sum to 1. */
 	readonly weights: Float64Array;
 	readonly #logInverseDelta: number;
 	readonly #logWeights: Float64Array;
@@ -85,9 +90,8 @@ export class RdpFilter {
 	}
 
 	/**
-	 * Whether `addition` may still be run after `spent`: both curves over all that was and will
-	 * be charged to the account, never refunded for what was released.
-	 * @param slackDelta all that is charged to delta beside the curves, the addition's included
+	 * Whether `addition` may run after `spent`. The curve `spent` must include everything that was released.
+	 * @param slackDelta the total slack, including that of the addition
 	 */
 	fits(spent: RdpCurve, addition: RdpCurve, slackDelta = 0): boolean {
 		if (!(slackDelta <= this.slackLimit)) return false;
@@ -95,12 +99,12 @@ export class RdpFilter {
 		return this.epsilonOf(total) <= this.epsilonLimit;
 	}
 
-	/** The least limit on epsilon under which this filter would have let `spent` pass. */
+	/** Returns the smallest epsilon limit at which a filter with these weights admits `spent`. */
 	epsilonOf(spent: RdpCurve): number {
 		if (spent.every((value) => value === 0)) return 0;
-		// For any shares p_i of sum 1 the weighted mean inequality bounds the sum in (*) from below by
-		// prod_i (c_i / p_i)^(p_i) e^(b x), b = sum_i p_i (a_i - 1), x = L - epsilon: one term, whose
-		// worst x is log(1 + 1/b). The best single order is where to start.
+		// For any shares p_i that sum to 1, the weighted AM-GM inequality bounds the sum in (*) from below by
+		// prod_i (c_i / p_i)^(p_i) e^(b x), with b = sum_i p_i (a_i - 1) and x = L - epsilon. The worst x for
+		// this single term is log(1 + 1/b). Start from the best single order.
 		let mean = Number.NaN;
 		let epsilon = Number.POSITIVE_INFINITY;
 		for (let i = 0; i < RDP_ORDERS.length; i++) {
@@ -140,10 +144,10 @@ export class RdpFilter {
 	}
 
 	/**
-	 * A bound that adds up: {@link epsilonOf} of any curve is at most constant + sum_i slopes_i curve_i,
-	 * and hardly less near the one given. With fixed shares p_i the weighted mean inequality above
-	 * is linear in the curve.
-	 * @param near not all zero
+	 * Returns an additive bound: for any curve, {@link epsilonOf} is at most constant + sum_i slopes_i curve_i.
+	 * The bound is nearly tight close to `near`. With fixed shares p_i, the AM-GM bound above is linear in the
+	 * curve.
+	 * @param near a curve that is not all zero
 	 */
 	linearBound(near: RdpCurve): { readonly constant: number; readonly slopes: Float64Array } {
 		const epsilon = this.epsilonOf(near);
@@ -171,12 +175,12 @@ export class RdpFilter {
 	}
 }
 
-/** log of the largest (1 - e^-x) e^(-b x) over x > 0: b^b / (1 + b)^(1 + b). */
+/** Returns the logarithm of the maximum of (1 - e^-x) e^(-b x) over x > 0, which is b^b / (1 + b)^(1 + b). */
 function logWorst(b: number): number {
 	return -b * Math.log1p(1 / b) - Math.log1p(b);
 }
 
-/** b of the order b + 1 that is best for Gaussian noise which exhausts the limits. */
+/** Returns b such that b + 1 is the best order for Gaussian noise that exhausts the limits. */
 function centerFor(epsilon: number, logInverseDelta: number): number {
 	let center = 1;
 	let largestRho = Number.NEGATIVE_INFINITY;
@@ -192,9 +196,9 @@ function centerFor(epsilon: number, logInverseDelta: number): number {
 }
 
 /**
- * Weights w_i over {@link RDP_ORDERS}: most on the center, and on orders somewhat below, where subsampled noise has
- * its best order; a little on all others. Any weights are valid; these cost 3 % of epsilon in the median
- * over common training runs that exhaust the limits.
+ * Returns weights that peak at the center, extend to the somewhat lower orders that suit subsampled noise,
+ * and are small elsewhere. Any weights are valid. These cost a median of 3% of epsilon on typical training
+ * runs that exhaust the limits.
  */
 function peakedWeights(center: number): Float64Array {
 	return normalised(
@@ -207,9 +211,10 @@ function peakedWeights(center: number): Float64Array {
 }
 
 /**
- * What uses little of the limits has its best order above the center. A weight w there costs log(1 / w) / b, so it is
- * the small orders that want more. A job of epsilon 1 then costs 1.5 instead of 1.9 under a limit of 10, and a full
- * account has room for 2 to 3 % less; less is lost under small limits, whose center is high.
+ * Returns weights that also suit small charges, whose best order is above the center. A weight w costs log(1
+ * / w) / b, so low orders need more of it. Under a limit of 10, a job of epsilon 1 then counts as 1.5 instead
+ * of 1.9, and a full account admits 2 to 3% less. The loss is smaller under small limits, whose center is
+ * high.
  */
 function broadWeights(center: number): Float64Array {
 	return normalised(
@@ -220,7 +225,7 @@ function broadWeights(center: number): Float64Array {
 	);
 }
 
-/** Of an order, in log(order - 1). */
+/** Returns the distance from order i to the next, in log(order - 1). */
 function spacingAt(i: number): number {
 	const order = RDP_ORDERS[i]!;
 	return Math.log(((RDP_ORDERS[i + 1] ?? order * 1.25) - 1) / (order - 1));

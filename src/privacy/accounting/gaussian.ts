@@ -1,14 +1,14 @@
 /**
- * Closed forms of the Gaussian mechanism and of one Poisson-subsampled Gaussian step: exact, so no
- * discretisation is ever spent on them. Noise multiplier: standard deviation over L2 sensitivity.
+ * Exact closed forms for the Gaussian mechanism and for one Poisson-subsampled Gaussian step. The noise
+ * multiplier z is the standard deviation divided by the L2 sensitivity.
  */
 import { logNormalTail } from "./numerics/normal.ts";
 import { decreasingRoot } from "./numerics/root.ts";
 
 /**
- * log of the least delta of Gaussian noise at `epsilon` >= 0 (Balle, Wang 2018, Thm. 8):
- * delta = Phi(1/(2z) - epsilon z) - e^epsilon Phi(-1/(2z) - epsilon z), in logarithms, so that 1e-300
- * and less keep their digits.
+ * Returns log delta of the Gaussian mechanism at `epsilon` >= 0, where delta = Phi(1/(2z) - epsilon z) -
+ * e^epsilon Phi(-1/(2z) - epsilon z) (Balle, Wang 2018, Thm. 8). Working in logarithms keeps full precision
+ * below 1e-300.
  */
 export function gaussianLogDelta(noiseMultiplier: number, epsilon: number): number {
 	const half = 0.5 / noiseMultiplier;
@@ -19,7 +19,10 @@ export function gaussianLogDelta(noiseMultiplier: number, epsilon: number): numb
 	return first + log1mExp(second - first);
 }
 
-/** Least epsilon >= 0 of Gaussian noise at `delta` in (0, 1). Relative accuracy 1e-12. */
+/**
+ * Returns the smallest epsilon >= 0 of the Gaussian mechanism at `delta` in (0, 1), to a relative accuracy of
+ * 1e-12.
+ */
 export function gaussianEpsilon(noiseMultiplier: number, delta: number): number {
 	const logDelta = Math.log(delta);
 	if (gaussianLogDelta(noiseMultiplier, 0) <= logDelta) return 0;
@@ -33,7 +36,10 @@ export function gaussianEpsilon(noiseMultiplier: number, delta: number): number 
 	);
 }
 
-/** Least noise multiplier with (epsilon, delta)-DP, epsilon >= 0, delta in (0, 1). Relative accuracy 1e-12. */
+/**
+ * Returns the smallest noise multiplier that gives (epsilon, delta)-DP, for epsilon >= 0 and delta in (0, 1),
+ * to a relative accuracy of 1e-12.
+ */
 export function gaussianNoiseMultiplier(epsilon: number, delta: number): number {
 	const logDelta = Math.log(delta);
 	const excess = (logMultiplier: number): number =>
@@ -46,8 +52,8 @@ export function gaussianNoiseMultiplier(epsilon: number, delta: number): number 
 }
 
 /**
- * log delta of one Poisson-subsampled Gaussian step. At epsilon >= 0 the direction in which the record
- * is removed dominates (Zhu, Dong, Wang 2022, Thm. 11): delta = q deltaGaussian(log(1 + (e^epsilon - 1)/q)).
+ * Returns log delta of one Poisson-subsampled Gaussian step. For epsilon >= 0, removing a record is the worse
+ * direction (Zhu, Dong, Wang 2022, Thm. 11), and delta = q deltaGaussian(log(1 + (e^epsilon - 1)/q)).
  */
 export function sampledGaussianLogDelta(
 	samplingProbability: number,
@@ -60,7 +66,10 @@ export function sampledGaussianLogDelta(
 	);
 }
 
-/** Least epsilon of one Poisson-subsampled Gaussian step: the inverse of {@link sampledGaussianLogDelta}. */
+/**
+ * Returns the smallest epsilon of one Poisson-subsampled Gaussian step, inverting
+ * {@link sampledGaussianLogDelta}.
+ */
 export function sampledGaussianEpsilon(
 	samplingProbability: number,
 	noiseMultiplier: number,
@@ -70,7 +79,7 @@ export function sampledGaussianEpsilon(
 	return sampledLoss(samplingProbability, gaussianEpsilon(noiseMultiplier, delta / samplingProbability));
 }
 
-/** log(1 - q + q e^loss), without overflow or cancellation: the loss of a sampled record whose unsampled loss is `loss`. */
+/** Returns log(1 - q + q e^loss), the privacy loss after subsampling, without overflow or cancellation. */
 export function sampledLoss(samplingProbability: number, loss: number): number {
 	if (samplingProbability === 1) return loss;
 	return loss > 30
@@ -78,7 +87,7 @@ export function sampledLoss(samplingProbability: number, loss: number): number {
 		: Math.log1p(samplingProbability * Math.expm1(loss));
 }
 
-/** The inverse of {@link sampledLoss}; -Infinity from log(1 - q) downwards, where no loss leads. */
+/** Inverts {@link sampledLoss}. Returns -Infinity at or below log(1 - q), which is outside its range. */
 export function unsampledLoss(samplingProbability: number, loss: number): number {
 	if (samplingProbability === 1) return loss;
 	if (loss > 30) {

@@ -1,17 +1,17 @@
 /**
- * Prefix sums released with correlated noise (matrix mechanism, DP-FTRL): the strategies' figures.
+ * Parameters of the matrix mechanisms (DP-FTRL) that release prefix sums with correlated noise.
  *
- * The prefix-sum workload A = B C releases C x + z and decodes with B = A C^-1. With z of
- * standard deviation sigma x (largest norm of the change of C x), it costs one Gaussian mechanism
- * of multiplier sigma, whatever the participation pattern, adaptive inputs included (Denisov,
- * McMahan, Rush, Smith, Thakurta 2022, Thm. 2.1).
+ * For a prefix-sum workload A = B C, the mechanism releases C x + z and decodes with B = A C^-1. Let z have
+ * standard deviation sigma times the maximum change in the norm of C x. Then the release costs one Gaussian
+ * mechanism with multiplier sigma, for any participation pattern and for adaptive inputs (Denisov, McMahan,
+ * Rush, Smith, Thakurta 2022, Thm. 2.1).
  */
 import { AlthingError } from "../../../crypto/error.ts";
 
 /**
- * The first `bands` coefficients of the square root of the prefix-sum matrix, c_0 = 1,
- * c_k = c_(k-1) (2k - 1) / (2k) (Henzinger, Upadhyay 2023; banded: Kalinin, Lampert 2024).
- * @param bands an integer >= 1; 1 is independent noise
+ * Returns the first `bands` coefficients of the square root of the prefix-sum matrix: c_0 = 1 and c_k =
+ * c_(k-1) (2k - 1) / (2k) (Henzinger, Upadhyay 2023; banded: Kalinin, Lampert 2024).
+ * @param bands an integer >= 1, where 1 gives independent noise
  */
 export function squareRootCoefficients(bands: number): Float64Array {
 	requireCount("bands", bands);
@@ -22,10 +22,10 @@ export function squareRootCoefficients(bands: number): Float64Array {
 }
 
 /**
- * Levels of the binary tree over `steps` leaves: how many noised nodes one record is in, so that
- * noise of multiplier sigma per node costs rho = levels / (2 sigma^2) a tree (Kairouz, McMahan,
- * Song, Thakkar, Thakurta, Xu 2021, App. D).
- * @param steps leaves, an integer >= 1
+ * Returns the number of levels of a binary tree, which is the number of noisy nodes that contain one record.
+ * With multiplier sigma per node, a tree costs rho = levels / (2 sigma^2) (Kairouz, McMahan, Song, Thakkar,
+ * Thakurta, Xu 2021, App. D).
+ * @param steps the number of leaves, an integer >= 1
  */
 export function treeLevels(steps: number): number {
 	requireCount("steps", steps);
@@ -37,12 +37,8 @@ export function treeLevels(steps: number): number {
 /** @throws AlthingError `privacy.bad_matrix` */
 export function requireCount(name: string, value: number): void {
 	if (!Number.isSafeInteger(value) || value < 1) {
-		throw new AlthingError(
-			"privacy.bad_matrix",
-			`"${name}" must be an integer from 1 upwards, not ${value}.`,
-			{
-				[name]: value,
-			},
-		);
+		throw new AlthingError("privacy.bad_matrix", `"${name}" must be a positive integer, not ${value}.`, {
+			[name]: value,
+		});
 	}
 }

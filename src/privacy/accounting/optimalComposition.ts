@@ -1,12 +1,12 @@
 /**
- * Optimal composition of mechanisms of which nothing but their common (epsilon, delta) is known, with
- * parameters fixed beforehand.
+ * Optimal composition (Kairouz, Oh, Viswanath 2015) of non-adaptively parameterized mechanisms that share one
+ * (epsilon, delta) guarantee.
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import { logFactorialsTo } from "./rdp/poissonSampling.ts";
 import { requireDelta, requireEpsilon } from "./rdp.ts";
 
-/** `count` mechanisms of one and the same (epsilon, delta)-DP. */
+/** `count` mechanisms, each (epsilon, delta)-DP. */
 export interface RepeatedGuarantee {
 	/** >= 0. */
 	readonly epsilon: number;
@@ -17,9 +17,9 @@ export interface RepeatedGuarantee {
 }
 
 /**
- * Least delta at `epsilon` of the composition: exact, no other bound from these numbers is smaller
- * (Kairouz, Oh, Viswanath 2015, Thm. 3.3, evaluated at any epsilon: the worst case is `count`
- * randomized responses, each of which fails entirely with probability delta).
+ * Returns the exact delta of the composition at `epsilon` (Kairouz, Oh, Viswanath 2015, Thm. 3.3, extended to
+ * any epsilon). The worst case is `count` randomized responses, each of which reveals its input with
+ * probability delta.
  * @param epsilon >= 0
  */
 export function optimalCompositionDelta(repeated: RepeatedGuarantee, epsilon: number): number {
@@ -33,8 +33,8 @@ export function optimalCompositionDelta(repeated: RepeatedGuarantee, epsilon: nu
 }
 
 /**
- * Least epsilon at `delta`: the inverse of {@link optimalCompositionDelta}.
- * Infinity if the mechanisms alone fail with more than `delta`.
+ * Returns the smallest epsilon at `delta`, inverting {@link optimalCompositionDelta}. The result is Infinity
+ * if the mechanisms' own deltas already exceed `delta`.
  * @param delta in (0, 1)
  */
 export function optimalCompositionEpsilon(repeated: RepeatedGuarantee, delta: number): number {
@@ -42,15 +42,15 @@ export function optimalCompositionEpsilon(repeated: RepeatedGuarantee, delta: nu
 	const failed = -Math.expm1(repeated.count * Math.log1p(-repeated.delta));
 	if (failed >= delta) return Number.POSITIVE_INFINITY;
 	const allowed = (delta - failed) / (1 - failed);
-	// kept(epsilon) = sum over losses above epsilon of mass - e^(epsilon - loss) mass: from the top,
-	// the first segment between two losses on which it passes `allowed`.
+	// kept(epsilon) is the sum of mass (1 - e^(epsilon - loss)) over the losses above epsilon. Scan downward
+	// for the first interval between two losses in which it exceeds `allowed`.
 	const losses = responseLosses(repeated);
 	let mass = 0;
 	let scaled = 0;
 	for (const [i, { loss, mass: own }] of losses.entries()) {
 		const above = losses[i - 1]?.loss ?? loss;
 		mass += own;
-		// Of e^(loss - l) mass over all l so far.
+		// The sum of e^(loss - l) mass over all losses l so far.
 		scaled = scaled * Math.exp(loss - above) + own;
 		if (mass <= allowed) continue;
 		const epsilon = loss + Math.log((mass - allowed) / scaled);
@@ -59,14 +59,17 @@ export function optimalCompositionEpsilon(repeated: RepeatedGuarantee, delta: nu
 	return 0;
 }
 
-/** The losses (count - 2 i) epsilon of `count` randomized responses with their probabilities, largest first. */
+/**
+ * Returns the losses (count - 2 i) epsilon of `count` randomized responses with their probabilities, in
+ * descending order.
+ */
 function responseLosses(repeated: RepeatedGuarantee): { loss: number; mass: number }[] {
 	const { epsilon, count } = repeated;
 	requireGuarantee(repeated);
 	if (!Number.isSafeInteger(count) || count < 0) {
 		throw new AlthingError(
 			"privacy.bad_event",
-			`A mechanism is composed a whole number of times, not ${count}.`,
+			`The number of compositions must be a nonnegative integer, not ${count}.`,
 			{ count },
 		);
 	}

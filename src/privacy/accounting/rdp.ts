@@ -1,8 +1,9 @@
 /**
- * Renyi differential privacy of any event: curves over orders, which compose by addition.
+ * The Renyi differential privacy (RDP) accountant. An event maps to a curve over orders, and curves compose
+ * by addition.
  *
- * The fast accountant, and the one behind the adaptive filter. It is a bound, looser than the
- * privacy-loss distribution (`pld/`) where both apply; `accountant.ts` takes the better one.
+ * This accountant is fast and underlies the privacy filter. It is looser than the privacy loss distribution
+ * (`pld/`) where both apply, and `accountant.ts` picks the better bound.
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Adjacency } from "./adjacency.ts";
@@ -18,7 +19,10 @@ function range(first: number, last: number, unit: number): number[] {
 	return Array.from({ length: last - first + 1 }, (_, i) => (first + i) * unit);
 }
 
-/** The orders at which curves are kept: near 1 for large epsilons, far up for tiny ones and for pure differential privacy. */
+/**
+ * The orders at which curves are evaluated. Orders near 1 suit large epsilons, and high orders suit tiny
+ * epsilons and pure DP.
+ */
 export const RDP_ORDERS: readonly number[] = [
 	...[1.005, 1.01, 1.02, 1.03, 1.04, 1.06, 1.08],
 	...Array.from({ length: 99 }, (_, i) => (11 + i) / 10),
@@ -28,15 +32,17 @@ export const RDP_ORDERS: readonly number[] = [
 	...[288, 320, 384, 448, 512, 640, 768, 896, 1024, 1536, 2048, 3072, 4096],
 ];
 
-/** Renyi divergence bound per order, {@link RDP_ORDERS} unless stated otherwise, in both directions of the adjacency. */
+/**
+ * A bound on the Renyi divergence in both directions at each order, by default those of {@link RDP_ORDERS}.
+ */
 export type RdpCurve = Float64Array;
 
-/** Covers the rounding in the moments (relative error under 1e-11), always upwards. */
+/** Rounds up to cover the relative error of the moments, which is below 1e-11. */
 const ROUNDING = 1 + 1e-10;
 
 /**
- * The RDP curve of an event; composition adds, per order (Mironov 2017, Prop. 1).
- * @throws AlthingError `privacy.unsupported_event` where no bound is known
+ * Returns the RDP curve of an event. Composition adds curves pointwise (Mironov 2017, Prop. 1).
+ * @throws AlthingError `privacy.unsupported_event` if no bound is known
  */
 export function rdpOf(event: PrivacyEvent, adjacency: Adjacency = "addRemove"): RdpCurve {
 	return curveOf(event, adjacency, RDP_ORDERS);
@@ -78,7 +84,7 @@ function sampledCurve(event: PoissonSampledEvent, adjacency: Adjacency, orders: 
 	if (adjacency === "replaceOne") {
 		throw new AlthingError(
 			"privacy.unsupported_event",
-			"No Renyi bound is known here for Poisson sampling when one record is replaced. Use the privacy-loss distribution, or add/remove adjacency.",
+			"No Renyi bound is available for Poisson sampling under replace-one adjacency. Use the privacy loss distribution or add/remove adjacency.",
 			{ adjacency },
 		);
 	}
@@ -102,10 +108,10 @@ export interface EpsilonBound {
 }
 
 /**
- * Smallest epsilon over the orders such that the curve implies (epsilon, delta)-DP
- * (`rdp/conversion.ts`), for parameters fixed beforehand.
+ * Returns the smallest epsilon over the orders for which the curve implies (epsilon, delta)-DP. Valid only
+ * for parameters fixed in advance.
  * @param delta in (0, 1)
- * @throws AlthingError `privacy.bad_delta` outside the range
+ * @throws AlthingError `privacy.bad_delta` otherwise
  */
 export function epsilonFromRdp(
 	curve: RdpCurve,
@@ -123,10 +129,10 @@ export interface DeltaBound {
 }
 
 /**
- * Smallest delta over the orders such that the curve implies (epsilon, delta)-DP: the
- * inverse of {@link epsilonFromRdp}.
+ * Returns the smallest delta over the orders for which the curve implies (epsilon, delta)-DP, inverting
+ * {@link epsilonFromRdp}.
  * @param epsilon >= 0
- * @throws AlthingError `privacy.bad_epsilon` outside the range
+ * @throws AlthingError `privacy.bad_epsilon` otherwise
  */
 export function deltaFromRdp(
 	curve: RdpCurve,

@@ -1,10 +1,10 @@
+/** Derives privacy events under replace-one adjacency from their add/remove form. */
 import type { MechanismEvent } from "./events.ts";
 
 /**
- * The mechanism as it looks to neighbours that differ by one record replaced: that is one
- * removed and one added, so what an additive mechanism's output moves by doubles, and a bound
- * known only as such is taken twice (group privacy; zCDP with the factor 2^2, Bun, Steinke 2016, Prop. 27).
- * Randomized response is stated for an exchanged answer in the first place.
+ * Returns the event for neighbors that differ by one replaced record, which is one removal and one addition.
+ * The sensitivity of an additive mechanism doubles. Other guarantees follow by group privacy, with a factor
+ * of 4 for zCDP (Bun, Steinke 2016, Prop. 27). Randomized response is already defined for a replaced answer.
  */
 export function replacingOne(event: MechanismEvent): MechanismEvent {
 	switch (event.kind) {

@@ -1,16 +1,16 @@
 /**
- * Zero-concentrated differential privacy: divergence of order a at most rho a, for every a > 1.
- * Composition adds rho. Conversion at the best real order (Canonne, Kamath, Steinke 2020, Prop. 7 and 12);
- * any order gives a valid bound, so an inexact minimum is only less tight.
+ * Zero-concentrated differential privacy (zCDP): the Renyi divergence of every order a > 1 is at most rho a,
+ * and rho adds under composition. Conversion uses the best real order (Canonne, Kamath, Steinke 2020, Prop. 7
+ * and 12). Any order gives a valid bound, so an inexact minimum affects only tightness.
  */
 import { lowestPoint } from "./numerics/goldenSection.ts";
 import { requireDelta, requireEpsilon } from "./rdp.ts";
 
-/** Of log(a - 1). A value near the least one differs from it by the square of this. */
+/** The search tolerance in log(a - 1). The error in the minimum is quadratic in it. */
 const SETTLED = 1e-12;
 
 /**
- * Least epsilon such that rho-zCDP implies (epsilon, delta)-DP.
+ * Returns the smallest epsilon for which rho-zCDP implies (epsilon, delta)-DP.
  * @param rho >= 0
  * @param delta in (0, 1)
  */
@@ -24,7 +24,7 @@ export function zcdpEpsilon(rho: number, delta: number): number {
 }
 
 /**
- * Least delta such that rho-zCDP implies (epsilon, delta)-DP; 0 if below the smallest double.
+ * Returns the smallest delta for which rho-zCDP implies (epsilon, delta)-DP, or 0 on underflow.
  * @param rho >= 0
  * @param epsilon >= 0
  */
@@ -36,7 +36,7 @@ export function zcdpDelta(rho: number, epsilon: number): number {
 }
 
 /**
- * Largest rho that implies (epsilon, delta)-DP.
+ * Returns the largest rho for which rho-zCDP implies (epsilon, delta)-DP.
  * @param epsilon > 0
  * @param delta in (0, 1)
  */
@@ -46,12 +46,15 @@ export function zcdpRho(epsilon: number, delta: number): number {
 	return Math.max(0, -leastOverOrders((a) => (atOrder(a, -Math.log(delta)) - epsilon) / a));
 }
 
-/** What the conversion at order a adds to the divergence: (log(1/delta) + (a-1) log(1 - 1/a) - log a) / (a-1). */
+/**
+ * Returns the term that conversion at order a adds to the divergence: (log(1/delta) + (a-1) log(1 - 1/a) -
+ * log a) / (a-1).
+ */
 function atOrder(a: number, logInverseDelta: number): number {
 	return Math.log1p(-1 / a) + (logInverseDelta - Math.log(a)) / (a - 1);
 }
 
-/** Least over the orders a > 1; the functions above have one valley only, in log(a - 1) as well. */
+/** Minimizes over the orders a > 1. The functions above are unimodal in log(a - 1). */
 function leastOverOrders(value: (order: number) => number): number {
 	return lowestPoint((logDown) => value(1 + Math.exp(logDown)), Math.log(1e-10), Math.log(1e15), SETTLED)
 		.value;

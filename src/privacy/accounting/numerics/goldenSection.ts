@@ -1,8 +1,10 @@
+/** Golden-section search (Kiefer 1953). */
+
 const RATIO = (Math.sqrt(5) - 1) / 2;
 
 /**
- * The lowest point of a function with one valley between `low` and `high`, to a width of `width`
- * (Kiefer 1953): the better of the last two points looked at.
+ * Minimizes a unimodal function between `low` and `high`, narrowing the interval to `width`. Returns the
+ * better of the last two points evaluated.
  */
 export function lowestPoint(
 	f: (x: number) => number,

@@ -1,6 +1,6 @@
 /**
- * Tails of the standard normal distribution, accurate relative to themselves: a tail of 1e-300 has as
- * many right digits as one of 0.1. Differences of `1 - cdf` would have none.
+ * Tails of the standard normal distribution with full relative precision down to 1e-300, where `1 - cdf`
+ * would have none.
  */
 
 const SQRT2 = Math.SQRT2;
@@ -25,7 +25,7 @@ const FAR_DENOMINATOR = [
 ];
 const INVERSE_SQRT_PI = 0.5641895835477563;
 
-/** Up to here erf is summed, beyond it erfc approximated. */
+/** The boundary between the Taylor series for erf and the rational approximations of erfc. */
 const NEAR_ZERO = 0.46875;
 
 /** The error function near zero, by Taylor's series: the 14th term is below 1e-17 of the first. */
@@ -69,7 +69,7 @@ function scaledFar(y: number): number {
 	return (INVERSE_SQRT_PI - correction) / y;
 }
 
-/** Writes P(Z < z) and P(Z > z), for the cost of one; relative accuracy 1e-15 down to 1e-300. */
+/** Writes P(Z < z) and P(Z > z) with one evaluation, to a relative accuracy of 1e-15 down to 1e-300. */
 export function normalTails(z: number, into: Float64Array): void {
 	const y = Math.abs(z / SQRT2);
 	const isNear = y <= NEAR_ZERO;
@@ -97,7 +97,7 @@ export function logNormalTail(z: number): number {
 	return -0.5 * z * z - HALF_LOG_2PI - Math.log(fraction);
 }
 
-/** The z with log P(Z > z) = logTail, for logTail < log(1/2); to 1e-9, never less than the root by more. */
+/** Returns the z with log P(Z > z) = logTail, for logTail < log(1/2), to an accuracy of 1e-9. */
 export function normalQuantileOfLogTail(logTail: number): number {
 	let z = Math.sqrt(Math.max(0.5, -2 * logTail));
 	for (let i = 0; i < 60; i++) {

@@ -1,7 +1,7 @@
 /**
- * The root of a decreasing function between `low` (value > 0) and `high` (value <= 0), by the Illinois
- * variant of the false position (superlinear, never leaves the bracket). Ends on the side where the
- * value is <= 0, to a relative width of `tolerance`.
+ * Root finding by the Illinois variant of regula falsi, which converges superlinearly and stays within the
+ * bracket. Finds the root of a decreasing function between `low` (value > 0) and `high` (value <= 0), and
+ * returns a point whose value is <= 0.
  */
 export function decreasingRoot(
 	valueAt: (x: number) => number,
@@ -21,7 +21,7 @@ export function decreasingRoot(
 		i++
 	) {
 		let middle = (left * rightValue - right * leftValue) / (rightValue - leftValue);
-		// Every third step halves: an unbounded value at an end would make the secant crawl.
+		// Bisect every third step, because an unbounded value at one end would stall the secant.
 		if (i % 3 === 2 || !(middle > left && middle < right)) middle = 0.5 * (left + right);
 		if (middle === left || middle === right) break;
 		const value = valueAt(middle);

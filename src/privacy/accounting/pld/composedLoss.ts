@@ -1,6 +1,6 @@
 /**
- * The composed privacy loss of one direction on one grid: bounds on delta at an epsilon and on epsilon at
- * a delta, from above and below.
+ * Composes privacy loss distributions in one direction on one grid, and computes upper and lower bounds on
+ * epsilon or delta from the result.
  */
 
 import { decreasingRoot } from "../numerics/root.ts";
@@ -8,31 +8,31 @@ import { convolved, type Tilted } from "./convolution.ts";
 import { type ComposedPart, Cumulants, leastOverScale } from "./cumulants.ts";
 import { lowTails, SpectralTail } from "./fewFrequencies.ts";
 
-/** How far the bounds go. */
+/** Limits on the cost and accuracy of the computation. */
 export interface Effort {
-	/** Most points of a transform. */
+	/** The maximum size of the FFT. */
 	readonly mostPoints: number;
-	/** Of a delta, what cutting off each tail of the composed loss may cost. */
+	/** The fraction of delta that truncating each tail of the composed loss may cost. */
 	readonly tailShare: number;
 }
-/** Rounding of the transform and of the power, per copy, relative to the total mass (measured: 3e-16). */
+/** The allowance for FFT and exponentiation error per step, relative to the total mass (measured: 3e-16). */
 const ROUNDING_PER_COPY = 1e-15;
 
-/** Of a delta, what the allowance for rounding may come to before the transform is tilted. */
+/** If the rounding allowance exceeds this fraction of delta, the transform is tilted. */
 const NOISE_SHARE = 1e-4;
 const TILTS = [0.125, 0.25, 0.375, 0.5, 0.625, 0.75, 0.875];
 const MAX_ATTEMPTS = 4;
-/** log of a delta that nobody asks for. */
+/** The logarithm of a delta too small to be of practical interest. */
 const NEVER = -300;
-/** For the rounding of the sums over a window and of atoms put on nodes. */
+/** Covers rounding in the sums over a window and in snapping atoms to nodes. */
 export const OUTWARD = 1 + 1e-9;
 
-/** What rounding may take from any sum of the masses of so many composed steps. */
+/** Returns the allowance for rounding in any sum of masses after `copies` composed steps. */
 export function roundingOf(copies: number): number {
 	return ROUNDING_PER_COPY * (copies + 20);
 }
 
-/** What one part is composed of: its two distributions, how often. */
+/** The upper and lower distributions of one step, and the number of times it runs. */
 export interface BoundedPart {
 	readonly upper: ComposedPart["distribution"];
 	readonly lower: ComposedPart["distribution"];
@@ -40,19 +40,19 @@ export interface BoundedPart {
 	readonly count: number;
 }
 
-/** Either the delta to find an epsilon for or the epsilon to find a delta for. */
+/** A query for epsilon at a given delta, or for delta at a given epsilon. */
 export type Question = { readonly delta: number } | { readonly epsilon: number };
 
 export interface Answer {
 	readonly lower: number;
 	readonly upper: number;
-	/** Points of the transform, for the choice of the next grid. */
+	/** The size of the FFT, which guides the choice of the next grid. */
 	readonly size: number;
 }
 
 /**
- * Bounds in answer to the question. They are valid on any grid; how far apart they are depends on it.
- * Undefined when the transform would have more than `mostPoints`.
+ * Returns bounds for the query. They are valid on any grid, and a finer grid narrows the gap. Returns
+ * `tooLarge` with the required size if the FFT would exceed the effort.
  */
 export function boundsOnGrid(
 	parts: readonly BoundedPart[],
@@ -65,7 +65,7 @@ export function boundsOnGrid(
 	const infinity = -Math.expm1(
 		parts.reduce((sum, { upper, count }) => sum + count * Math.log1p(-upper.infinity), 0),
 	);
-	// No finite loss is larger: a bound by itself, for what rounding hides at the end of bounded losses.
+	// The maximum finite loss also bounds epsilon, which helps where rounding hides the end of a bounded loss.
 	const largestLoss = parts.reduce(
 		(sum, { upper, offset: own, count }) =>
 			sum + count * (own + spacing * upper.index.reduce((most, index) => Math.max(most, index))),
@@ -77,7 +77,7 @@ export function boundsOnGrid(
 	const lowerCumulants = new Cumulants(lowers, spacing);
 	const rounding = roundingOf(copies);
 
-	// The Chernoff bound says where the answer lies and how small a delta is at stake.
+	// The Chernoff bound locates the answer and the magnitude of delta.
 	let epsilonGuess: number;
 	let logDelta: number;
 	let saddle: number;
@@ -91,13 +91,14 @@ export function boundsOnGrid(
 		const best = leastOverScale((t) => cumulants.at(t) - t * epsilonGuess, 1);
 		saddle = best.t;
 		if (best.value < NEVER) {
-			// Beyond all finite losses, or nearly: the Chernoff bound will do.
+			// Epsilon is near or beyond the maximum finite loss, so the Chernoff bound suffices.
 			return { lower: 0, upper: Math.min(1, infinity + Math.exp(best.value)), size: 0 };
 		}
-		// The prefactor of the saddle point, roughly: the bound is that much too large.
+		// Subtract the approximate saddle-point prefactor, by which the Chernoff bound overestimates.
 		logDelta = Math.min(-0.01, best.value) - 5 - 0.5 * Math.log1p(saddle);
 	}
-	// A first answer shows where it really lies: with few, rare, large losses far below the Chernoff bound.
+	// With a few rare, large losses the answer is far below the Chernoff bound, so retry around the first
+	// result.
 	for (let attempt = 1; ; attempt++) {
 		const answer = ask(epsilonGuess, logDelta, saddle);
 		if ("tooLarge" in answer || attempt === MAX_ATTEMPTS || !(answer.noise > NOISE_SHARE)) return answer;
@@ -112,7 +113,7 @@ export function boundsOnGrid(
 		saddle = leastOverScale((t) => cumulants.at(t) - t * epsilon, saddle).t;
 	}
 
-	/** One transform, tilted by at most `saddle`: as if the answer were near `epsilon` and e^logDelta. */
+	/** Runs one transform, tilted by at most `saddle`, for an answer expected near `epsilon` and e^logDelta. */
 	function ask(
 		epsilon: number,
 		logDelta: number,
@@ -120,7 +121,7 @@ export function boundsOnGrid(
 	): (Answer & { readonly noise: number }) | { readonly tooLarge: number } {
 		const logTail = logDelta + Math.log(tailShare);
 		const untiltedTop = leastOverScale((t) => (cumulants.at(t) - logTail) / t, saddle).value;
-		// The least tilt that lifts the answer above the rounding of the transform.
+		// Find the smallest tilt that lifts the answer above the transform's rounding error.
 		const wanted = Math.log(NOISE_SHARE / 10) + logDelta - Math.log(rounding);
 		let tilt = 0;
 		if (wanted < 0) {
@@ -129,7 +130,8 @@ export function boundsOnGrid(
 		}
 		const logScale = tilt === 0 ? 0 : cumulants.at(tilt);
 		const lowerScale = lowerCumulants.at(tilt);
-		// Outside the window at most e^logCut of the tilted mass at either end: seen from epsilon, tailShare of delta.
+		// At most e^logCut of the tilted mass is outside each end of the window. At epsilon, that is tailShare of
+		// delta.
 		const logCut = Math.min(-20, logTail + tilt * epsilon - logScale);
 		const step = Math.max(saddle, 1);
 		const here = cumulants.at(tilt);
@@ -158,11 +160,11 @@ export function boundsOnGrid(
 			size,
 			tilt,
 			logScale,
-			// What lay above the window comes back at its bottom, and is counted as infinite besides.
+			// Mass above the window wraps around to its bottom, and is also counted as infinite loss.
 			infinity: infinity + Math.exp(logTail),
 			rounding,
 		};
-		// Mass from outside the window comes back inside it: it may not count for a lower bound.
+		// Mass that wraps into the window must not count toward a lower bound.
 		const wrapped =
 			Math.exp(lowerCumulants.at(tilt - lowest.t) - lowerScale + lowest.t * windowStart) +
 			Math.exp(lowerCumulants.at(tilt + highest.t) - lowerScale - highest.t * windowEnd);
@@ -190,7 +192,7 @@ export function boundsOnGrid(
 		}
 		if (Number.isNaN(upperAnswer)) upperAnswer = "delta" in question ? Number.POSITIVE_INFINITY : 1;
 		if (Number.isNaN(lowerAnswer)) lowerAnswer = 0;
-		// The rounding allowed for, as a share of the delta at stake.
+		// Express the rounding allowance as a fraction of delta.
 		const at = "delta" in question ? upperAnswer : question.epsilon;
 		const stake = "delta" in question ? question.delta : upperAnswer;
 		const noise = (rounding * Math.exp(logScale - tilt * at)) / stake;
@@ -199,9 +201,12 @@ export function boundsOnGrid(
 }
 
 interface Scan {
-	/** Tilted masses, the index J at J mod size, or their spectrum; true mass: times exp(logScale - tilt * loss). */
+	/**
+	 * The tilted masses, with index J at position J mod size, or their spectrum. Multiply by exp(logScale -
+	 * tilt * loss) for the true mass.
+	 */
 	readonly mass: Float64Array | SpectralTail;
-	/** Loss of `firstIndex`. */
+	/** The loss at `firstIndex`. */
 	readonly offset: number;
 	readonly firstIndex: number;
 	readonly spacing: number;
@@ -209,11 +214,14 @@ interface Scan {
 	readonly tilt: number;
 	readonly logScale: number;
 	readonly infinity: number;
-	/** Added to every sum of tilted masses: what rounding and wrapping may have taken (or, negative, given). */
+	/**
+	 * The allowance for rounding and wraparound that is added to every sum of tilted masses. Negative for a
+	 * lower bound.
+	 */
 	readonly rounding: number;
 }
 
-/** Where a descent has ended, and at the node above: its excess, and its sum with itself counted. */
+/** The node at which {@link descend} stopped, with the `excess` and `sum` of the node above it. */
 interface Descended {
 	/** Undefined below the window. */
 	readonly loss: number | undefined;
@@ -223,10 +231,12 @@ interface Descended {
 }
 
 /**
- * From the top down to the first node whose loss is below `floor`, or whose delta of finite losses exceeds `allowed`.
- * At the node l, `excess` = sum over j above of mass_j e^(-tilt (l_j - l)) (1 - e^(l - l_j)) and `sum` = the same
- * with e^(l - l_j) instead, node l included. All terms are positive but for noise, which stays as it is: cutting it
- * off at zero would add it up.
+ * Scans downward to the first node whose loss is below `floor`, or at which the delta of the finite losses
+ * exceeds `allowed`.
+ *
+ * At node l, `excess` is the sum over higher nodes j of mass_j e^(-tilt (l_j - l)) (1 - e^(l - l_j)). `sum`
+ * has e^(l - l_j) as its last factor instead, and includes node l. Negative FFT noise is kept, because
+ * clamping it to zero would accumulate a bias.
  */
 function descend(scan: Scan, mass: Float64Array, floor: number, allowed: number): Descended {
 	const { offset, firstIndex, spacing, size, tilt, logScale, rounding } = scan;
@@ -249,9 +259,9 @@ function descend(scan: Scan, mass: Float64Array, floor: number, allowed: number)
 }
 
 /**
- * Least epsilon >= 0 with delta(epsilon) <= delta; Infinity if infinite losses alone are more likely,
- * undefined if it lies below the window.
- * @param near where to begin, at best a little above the result
+ * Returns the smallest epsilon >= 0 with delta(epsilon) <= delta. The result is Infinity if the infinite
+ * losses alone exceed delta, and undefined if it is below the window.
+ * @param near a starting point, ideally slightly above the result
  */
 function epsilonAt(scan: Scan, delta: number, near: number): number | undefined {
 	const { mass, tilt, logScale, infinity, rounding, spacing } = scan;
@@ -269,8 +279,8 @@ function epsilonAt(scan: Scan, delta: number, near: number): number | undefined 
 }
 
 /**
- * The same, by evaluating delta where it is needed. Downwards from `near`, not upwards from the bottom: far below
- * the result the allowance for rounding outweighs what is tilted away, and a lower bound on delta is none.
+ * Finds epsilon by evaluating delta on demand. The search goes downward from `near`, because far below the
+ * result the rounding allowance dominates the tilted mass and a lower bound on delta is vacuous.
  */
 function rootNear(scan: Scan, delta: number, near: number): number | undefined {
 	const { offset, size, spacing } = scan;
@@ -288,7 +298,7 @@ function rootNear(scan: Scan, delta: number, near: number): number | undefined {
 	}
 }
 
-/** delta at an epsilon >= 0. */
+/** Returns delta at an epsilon >= 0. */
 function deltaAt(scan: Scan, epsilon: number): number {
 	const { mass, offset, size, tilt, logScale, infinity, rounding, spacing } = scan;
 	if (mass instanceof SpectralTail) {

@@ -1,6 +1,6 @@
 /**
- * Privacy-loss distributions of compositions: which pairs an event is made of, the choice of the grid, and
- * bounds that are refined until they are close.
+ * Bounds the privacy loss distribution of a composition. Chooses a grid and refines it until the upper and
+ * lower bounds are close.
  */
 
 import { sampledLoss } from "../gaussian.ts";
@@ -15,57 +15,71 @@ import {
 import { noTails } from "./lossPair.ts";
 
 export interface PldBounds {
-	/** Proven: the mechanism's worst case has no less. */
+	/** A proven lower bound on the mechanism's worst case. */
 	readonly lower: number;
-	/** Proven: the mechanism has no more. */
+	/** A proven upper bound. */
 	readonly upper: number;
 }
 
-/** One step of a mechanism: which pair is at work may be a public coin's choice, each with its weight. */
+/** A repeated step of a mechanism. A public coin may choose among its weighted pairs. */
 export interface RepeatedStep {
 	readonly components: readonly (SampledPair & { readonly weight: number })[];
-	/** How often the step is taken. */
+	/** The number of repetitions. */
 	readonly count: number;
 }
 
-/** First grid: this share of the standard deviation of a step's loss. The error is a share of h^2 / variance. */
+/**
+ * The first grid's spacing h, in standard deviations of a step's loss. The error is proportional to h^2 /
+ * variance.
+ */
 const FIRST_SPACING = 0.03;
 export const NODE_DENSITY = 200;
-/** Upper and lower bound are brought this close, relatively: the truth is three times nearer to the upper. */
+/**
+ * The target relative gap between the bounds. The true value is about a third of the gap below the upper
+ * bound.
+ */
 const TOLERANCE = 4e-4;
-/** Standard deviations the window of a nearly normal composition spans, with a margin. */
+/** The width of the window for a nearly normal composition, in standard deviations, with a margin. */
 const NORMAL_SPAN = 30;
-/** Where a few rare losses decide, a standard deviation says little: the first grid is one of so many points. */
+/**
+ * The minimum point limit of the first grid. The standard deviation is a poor guide when a few rare losses
+ * dominate.
+ */
 const FIRST_POINTS = 1 << 13;
 const MAX_POINTS = 1 << 20;
 const MAX_REFINEMENTS = 6;
-/** From this grid on a lower bound of 0 is left as it is, if the upper one moves no more than this, relatively. */
+/**
+ * From this refinement on, a lower bound of 0 is accepted once the upper bound's relative change is at most
+ * `SETTLED`.
+ */
 const HOPELESS_ROUND = 3;
 const SETTLED = 1e-6;
 /**
- * Of delta, per end, what cutting off the tails of each step, and of the whole, may cost. It moves epsilon by no more
- * than that share.
+ * The fraction of delta that truncating each tail may cost, for the steps and for the composition. Epsilon
+ * changes by at most the same fraction.
  */
 export const TAIL_SHARE = 1e-6;
 /**
- * So many steps have losses far smaller than their rare large ones. A finer grid within a narrower window is worth more
- * there than the last digits: at tiny epsilon the upper bound is then 1 or 2 % too large instead of a quarter.
+ * Beyond this many steps, typical losses are far smaller than the rare large ones, and a finer grid in a
+ * narrower window pays off. At tiny epsilon, it cuts the upper bound's excess from 25% to 1 or 2%.
  */
 const MANY_STEPS = 10_000;
 const TAIL_SHARE_OF_MANY = 1e-4;
 const MAX_POINTS_OF_MANY = 1 << 22;
 
 export interface Precision {
-	/** How close the bounds are brought, relatively: default 4e-4. Larger is faster and as safe. */
+	/**
+	 * The target relative gap between the bounds (default 4e-4). A larger value is faster and equally sound.
+	 */
 	readonly tolerance?: number;
 	/**
-	 * Only the upper bound is wanted: where the lower one fails (few, rare, large losses) it is enough that the
-	 * upper one hardly moves from grid to grid.
+	 * Whether only the upper bound is needed. If a few rare, large losses make the lower bound vacuous,
+	 * refinement then stops once the upper bound is stable.
 	 */
 	readonly upperOnly?: boolean;
 }
 
-/** Bounds of both directions together: the larger of each. */
+/** Returns the bounds for add/remove adjacency, which are the maxima over both directions. */
 export function composedBounds(
 	pairs: readonly RepeatedStep[],
 	question: Question,
@@ -78,14 +92,14 @@ export function composedBounds(
 	if (symmetric) return removed;
 	const isTight = removed.upper - removed.lower <= tolerance * removed.upper;
 	if ("delta" in question && isTight && mostAddedLoss(pairs) < removed.lower) return removed;
-	// The other direction is refined only as far as it could be the larger one.
+	// Refine the other direction only while it could be the larger one.
 	const added = directionBounds(pairs, "add", question, 4 * tolerance, removed.upper, tolerance, upperOnly);
 	return { lower: Math.max(removed.lower, added.lower), upper: Math.max(removed.upper, added.upper) };
 }
 
 /**
- * No loss of adding a record is larger, so neither is that direction's epsilon: a step leaves the record out with
- * probability 1 - q. Infinity where a step is not sampled.
+ * Returns the maximum privacy loss from adding a record, which bounds epsilon in that direction. Each step
+ * omits the record with probability 1 - q, so the result is Infinity if a step is not subsampled.
  */
 export function mostAddedLoss(pairs: readonly RepeatedStep[]): number {
 	return pairs.reduce((sum, { components, count }) => {
@@ -95,8 +109,9 @@ export function mostAddedLoss(pairs: readonly RepeatedStep[]): number {
 }
 
 /**
- * @param firstTolerance what the first grid aims at
- * @param irrelevant an upper bound below it needs no refinement
+ * Returns the bounds for one direction.
+ * @param firstTolerance the target gap on the first grid
+ * @param irrelevant refinement stops once the upper bound is below this value
  */
 function directionBounds(
 	pairs: readonly RepeatedStep[],
@@ -110,7 +125,7 @@ function directionBounds(
 	const copies = pairs.reduce((sum, { count }) => sum + count, 0);
 	const isLong = copies > MANY_STEPS;
 	const tailShare = isLong ? TAIL_SHARE_OF_MANY : TAIL_SHARE;
-	// Whoever wants upper bounds alone asks for many, one after the other.
+	// Callers that need only upper bounds, such as calibration, make many calls in a row.
 	const mostPoints = isLong && !upperOnly ? MAX_POINTS_OF_MANY : MAX_POINTS;
 	const scale = firstSpacing(pairs, direction);
 	// The gap grows with the square of the spacing.
@@ -131,20 +146,20 @@ function directionBounds(
 		}
 		const before = best.upper;
 		const upper = Math.min(best.upper, answer.upper);
-		// A lower bound above the upper one is the rounding of a transform that a wide window left nothing of.
+		// A lower bound above the upper one is rounding noise from a window that was too wide.
 		best = { lower: answer.lower > upper ? best.lower : Math.max(best.lower, answer.lower), upper };
 		const gap = best.upper - best.lower;
 		if (best.upper <= irrelevant || !(gap > tolerance * best.upper)) break;
 		if (upperOnly && best.lower === 0) {
-			// Of the change between a grid and the next one of half its spacing a third is left.
+			// After halving the spacing, the remaining error is a third of the last change.
 			if (round > 0 && before - best.upper <= tolerance * best.upper) break;
 			if (2 * answer.size > mostPoints) break;
 			spacing *= 0.5;
 			continue;
 		}
-		// The end of bounded losses: there is hardly anything left to gain.
+		// Near the maximum of a bounded loss, further refinement gains almost nothing.
 		if (round >= HOPELESS_ROUND && best.lower === 0 && before - best.upper <= SETTLED * best.upper) break;
-		// Without a lower bound the gap says nothing of the distance.
+		// Without a lower bound, the gap does not indicate the error.
 		const wish = Math.sqrt((0.7 * tolerance * best.upper) / gap);
 		const factor = Math.max(
 			Number.isFinite(wish) ? wish : 0,
@@ -167,7 +182,7 @@ function onGrid(
 	const { density, centres } = wanted;
 	const spacing = latticeSpacing(pairs, wanted.spacing);
 	const copies = pairs.reduce((sum, { count }) => sum + count, 0);
-	// For a question about epsilon delta is not known before: cut far out, where it hardly costs anything.
+	// When epsilon is given, delta is not yet known, so truncate far out in the tails.
 	const logDelta = "delta" in question ? Math.log(question.delta) : -70;
 	const logTail = logDelta + Math.log(effort.tailShare) - Math.log(copies);
 	const parts = pairs.map(({ components, count }, i): BoundedPart => {
@@ -191,7 +206,7 @@ function onGrid(
 	return boundsOnGrid(parts, spacing, question, effort);
 }
 
-/** The weighted sum of distributions on one grid; an index may occur more than once. */
+/** Returns the weighted sum of distributions on one grid. An index may occur more than once. */
 function mixed(each: readonly GridDistribution[], weights: readonly number[]): GridDistribution {
 	const only = each[0]!;
 	if (each.length === 1) return only;
@@ -202,14 +217,14 @@ function mixed(each: readonly GridDistribution[], weights: readonly number[]): G
 	};
 }
 
-/** Spacing at most `wanted` such that the atoms of the pair with most to lose lie on the grid. */
+/** Returns a spacing of at most `wanted` that puts the atoms of the first suitable pair on the grid. */
 function latticeSpacing(pairs: readonly RepeatedStep[], wanted: number): number {
 	for (const { components } of pairs) {
 		const { pair, samplingProbability: q } = components[0]!;
 		if (components.length > 1) continue;
 		if (pair.spacing === undefined || pair.atoms === undefined) continue;
 		const { loss } = pair.atoms;
-		// Sampled losses are no lattice, but two of them always are.
+		// Subsampled losses do not form a lattice, but the two extreme ones can be aligned.
 		const step = q === 1 ? pair.spacing : sampledLoss(q, loss[loss.length - 1]!) - sampledLoss(q, loss[0]!);
 		if (!(step > 0) || step < wanted) continue;
 		if (q === 1 && pair.continuous === undefined && pairs.length === 1) return step;
@@ -218,7 +233,7 @@ function latticeSpacing(pairs: readonly RepeatedStep[], wanted: number): number 
 	return wanted;
 }
 
-/** Offset that puts a pair's highest atom on the grid. */
+/** Returns the offset that puts a pair's highest atom on the grid. */
 function gridOffset(
 	{ pair, samplingProbability }: SampledPair,
 	direction: Direction,
@@ -230,7 +245,10 @@ function gridOffset(
 	return directed - Math.round(directed / spacing) * spacing;
 }
 
-/** Mean and variance of a step's loss, to a per cent: only the choice of the grid depends on them. */
+/**
+ * Chooses the first grid from each step's mean and variance. These are accurate to about 1% and affect only
+ * tightness.
+ */
 export function firstSpacing(
 	pairs: readonly RepeatedStep[],
 	direction: Direction,

@@ -1,28 +1,29 @@
 /**
- * The certified lower bound: a distribution on the nodes that the true one dominates.
+ * The certified lower bound: a distribution on the grid nodes that the true distribution dominates.
  *
- * Let f(x) = E_Q (P/Q - x)+, convex in x = e^loss. Merging what lies inside a cell into one outcome is
- * post-processing and lowers f; connecting the values of f at the nodes by chords raises it. Lowered at
- * node k by c_k >= the most by which a chord next to k overshoots the merged f, the chords lie below the
- * merged f everywhere, hence below f; and so does their lower convex hull, whose kinks are at nodes: a
- * distribution on the grid with the same total P-mass and Q-mass. Where f itself (right end) or
- * f - (1 - x) (left end) is less than the overshoot, the hull ends on the line that bounds every such
- * function. Composition keeps the order of f's (they are averages of call functions at the other parts'
- * ratios), so the composed lower distribution is dominated by the truth.
+ * Let f(x) = E_Q (P/Q - x)+, which is convex in x = e^loss. Merging the outcomes in a cell is post-processing
+ * and lowers f. Connecting the values of f at the nodes by chords raises it. Now lower node k by c_k, at
+ * least the maximum by which an adjacent chord overshoots the merged f. The chords are then below the merged
+ * f everywhere, and hence below f. So is their lower convex hull, whose kinks are at nodes. This hull is a
+ * distribution on the grid with the same total P-mass and Q-mass. Where f (at the right end) or f - (1 - x)
+ * (at the left end) is less than the overshoot, the hull ends on the line that bounds every such function.
  *
- * The error is of the second order in the width of the cells, as that of the upper bound, about twice as large.
+ * Composition preserves the order of these functions, because it averages call functions at the other parts'
+ * likelihood ratios. The true composition therefore dominates the composed lower distribution.
+ *
+ * The error is second order in the cell width, and about twice that of the upper bound.
  */
 interface Cells {
-	/** Losses between neighbouring nodes, one fewer than there are nodes. */
+	/** The difference in loss between adjacent nodes, one for each cell. */
 	readonly gap: Float64Array;
 	/** P-mass exactly on a node. */
 	readonly atNode: Float64Array;
-	/** The chords' share of each cell on its lower and on its upper node. */
+	/** The P-mass that each cell's chord assigns to its lower and upper node. */
 	readonly toLow: Float64Array;
 	readonly toHigh: Float64Array;
 }
 
-/** The chords' P-masses on the nodes. */
+/** Returns the P-masses that the chords assign to the nodes. */
 export function onNodes(atNode: Float64Array, toLow: Float64Array, toHigh: Float64Array): Float64Array {
 	const mass = atNode.slice();
 	for (let k = 0; k < toLow.length; k++) {
@@ -32,7 +33,10 @@ export function onNodes(atNode: Float64Array, toLow: Float64Array, toHigh: Float
 	return mass;
 }
 
-/** P-masses on the nodes; all zero (a valid, empty bound) where the grid is too coarse to say anything. */
+/**
+ * Returns the lower distribution's P-masses. If the grid is too coarse, all are zero, which is a valid but
+ * vacuous bound.
+ */
 export function contracted({ gap, atNode, toLow, toHigh }: Cells): Float64Array {
 	const count = atNode.length;
 	const mass = onNodes(atNode, toLow, toHigh);
@@ -41,7 +45,7 @@ export function contracted({ gap, atNode, toLow, toHigh }: Cells): Float64Array 
 		const low = toLow[k]!;
 		const high = toHigh[k]!;
 		if (low > 0 && high > 0) {
-			// The chord over the merged outcome, whose ratio is (low + high) / (low e^-a + high e^-b).
+			// The chord's overshoot at the merged outcome, whose ratio is (low + high) / (low e^-a + high e^-b).
 			const d = (high * low * Math.expm1(gap[k]!)) / (high + low * Math.exp(gap[k]!));
 			overshoot[k] = Math.max(overshoot[k]!, d);
 			overshoot[k + 1] = d;
@@ -67,7 +71,8 @@ export function contracted({ gap, atNode, toLow, toHigh }: Cells): Float64Array 
 			middle = k;
 		}
 	}
-	// Between the ends f and f - (1 - x) must both leave room; the ends lie on 1 - x > 0 and on 0 > 1 - x.
+	// Between the ends, both f and f - (1 - x) must exceed the overshoot. The hull starts on 1 - x and ends on
+	// 0.
 	const fits = (k: number): boolean => Math.min(call[k]!, put[k]!) >= overshoot[k]!;
 	let start = middle;
 	let end = middle;
@@ -90,8 +95,8 @@ export function contracted({ gap, atNode, toLow, toHigh }: Cells): Float64Array 
 }
 
 /**
- * Takes out every node whose mass is negative: a point of f above the chord of its neighbours. Its mass
- * goes to them, P-mass and Q-mass kept, until none is negative.
+ * Removes every node with negative mass, where f is above the chord between its neighbors. The mass moves to
+ * those neighbors, preserving P-mass and Q-mass, until none is negative.
  */
 function convexHull(mass: Float64Array, gap: Float64Array, start: number, end: number): Float64Array {
 	const count = mass.length;
@@ -103,7 +108,7 @@ function convexHull(mass: Float64Array, gap: Float64Array, start: number, end: n
 		previous[k] = k - 1;
 		next[k] = k + 1;
 	}
-	/** Loss from each node up to the next one left in. */
+	/** The difference in loss from each node to the next remaining one. */
 	const width = Float64Array.from(gap);
 	const taken = new Uint8Array(count);
 	for (let k = pending.pop(); k !== undefined; k = pending.pop()) {
@@ -121,7 +126,7 @@ function convexHull(mass: Float64Array, gap: Float64Array, start: number, end: n
 		if (left !== start) pending.push(left);
 		if (right !== end) pending.push(right);
 	}
-	// The ends are not negative but for rounding; moved up (start) that only lowers the bound.
+	// The first node can be negative only by rounding. Moving its mass up only lowers the bound.
 	if (mass[start]! < 0) {
 		mass[next[start]!] = mass[next[start]!]! + mass[start]!;
 		mass[start] = 0;

@@ -1,6 +1,6 @@
 /**
- * Powers and products of grid distributions by FFT, two families at once: one as the real, one as the
- * imaginary part of the same complex transform.
+ * Convolves grid distributions by FFT. The upper and lower families share one complex transform, as its real
+ * and imaginary parts.
  */
 import type { ComposedPart } from "./cumulants.ts";
 import { type Complexes, conjugatePosition, fftOf, folded } from "./fft.ts";
@@ -13,9 +13,8 @@ export interface Tilted {
 }
 
 /**
- * Result of composing all parts of each family, with the index J at position J mod `size`. A part's count must be
- * the same in both.
- * Contributions whose modulus is below e^-60 of the whole are left out.
+ * Composes the parts of each family, storing index J at position J mod `size`. Each part must have the same
+ * count in both families. Frequencies with a relative modulus below e^-60 are dropped.
  */
 export function convolved(
 	families: readonly [readonly Tilted[], readonly Tilted[]],
@@ -38,7 +37,10 @@ export function convolved(
 	return [re, im];
 }
 
-/** Each product times the power of its own real sequence's spectrum, from `both`, that of their complex sum. */
+/**
+ * Separates the two real sequences' spectra from `both`, and multiplies each product by the power of its own
+ * spectrum.
+ */
 function multiplyPowers(
 	one: Complexes,
 	other: Complexes,
@@ -59,7 +61,7 @@ function multiplyPowers(
 	}
 }
 
-/** The whole spectrum of one + i other, from half of that of each real sequence. */
+/** Writes the full spectrum of one + i other, given half of each real sequence's spectrum. */
 function writeJoined(one: Complexes, other: Complexes, re: Float64Array, im: Float64Array): void {
 	for (let position = 0; position < re.length; position++) {
 		const mirror = conjugatePosition(position);
@@ -68,7 +70,7 @@ function writeJoined(one: Complexes, other: Complexes, re: Float64Array, im: Flo
 		const ai = one.im[position]!;
 		const br = other.re[position]!;
 		const bi = other.im[position]!;
-		// A frequency that is its own negative keeps what is written last.
+		// For a frequency that is its own negative, the last write wins.
 		re[mirror] = ar + bi;
 		im[mirror] = br - ai;
 		re[position] = ar - bi;
@@ -76,11 +78,11 @@ function writeJoined(one: Complexes, other: Complexes, re: Float64Array, im: Flo
 	}
 }
 
-/** The masses of the part's nodes, tilted. */
+/** Returns the exponentially tilted masses of a part. */
 export function tiltedMasses({ part, tilt, logNorm }: Tilted, spacing: number): Float64Array {
 	const { index, mass } = part.distribution;
 	if (tilt === 0) return mass;
-	// In one exponential: mass and factor alone may leave the range of doubles.
+	// Use a single exponential, because the mass or the factor alone could overflow or underflow.
 	return mass.map((m, k) =>
 		m === 0
 			? 0
@@ -88,7 +90,7 @@ export function tiltedMasses({ part, tilt, logNorm }: Tilted, spacing: number): 
 	);
 }
 
-/** (product at `position`) *= (re + i im)^count, by squaring; the first factor is set. */
+/** Multiplies the product at `position` by (re + i im)^count, or initializes it if `first`. */
 function multiplyPower(
 	productRe: Float64Array,
 	productIm: Float64Array,

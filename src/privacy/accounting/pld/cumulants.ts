@@ -31,11 +31,11 @@ export class Cumulants {
 		});
 	}
 
-	/** Of one copy of each part: what its tilted masses are divided by. */
+	/** Returns the cumulant of one copy of a part, which normalizes its tilted masses. */
 	ofPart(part: number, tilt: number): number {
 		const { loss, logMass } = this.#parts[part]!;
 		const largest = largestTerm(loss, logMass, tilt);
-		// What is skipped is below 1e-20 of the largest term each.
+		// Each skipped term is below 1e-20 of the largest one.
 		return largest + Math.log(sumOfTerms(loss, logMass, tilt, largest) + 1e-20 * loss.length);
 	}
 
@@ -49,7 +49,7 @@ export class Cumulants {
 	}
 }
 
-/** The nodes that have mass. @returns how many they are */
+/** Writes the nodes with positive mass and returns their number. */
 function writeSupport(
 	{ distribution: { index, mass }, offset }: ComposedPart,
 	spacing: number,
@@ -83,15 +83,15 @@ function sumOfTerms(loss: Float64Array, logMass: Float64Array, tilt: number, lar
 }
 
 /**
- * Minimum of a function of t > 0 that falls, then rises, over a range of magnitudes: coarse steps in log t
- * from `start`, then finer ones. Any t gives a valid bound, so the search need not be exact.
+ * Approximately minimizes a unimodal function of t > 0 with shrinking steps in log t from `start`. Any t
+ * gives a valid Chernoff bound, so the search need not be exact.
  */
 export function leastOverScale(valueAt: (t: number) => number, start: number): { t: number; value: number } {
 	let logT = Math.log(start);
 	let value = valueAt(start);
 	const probe = (candidate: number): boolean => {
 		const tried = valueAt(Math.exp(candidate));
-		// Bounded losses have their least value at infinity: close to it is enough.
+		// For a bounded loss the infimum is at infinity, so stop when the gain is negligible.
 		if (!(tried < value - 1e-6 * Math.abs(value))) return false;
 		value = tried;
 		logT = candidate;

@@ -1,37 +1,45 @@
 /**
- * A dominating pair on a grid of losses, from above and from below.
+ * Discretizes a dominating pair on a grid of losses, from above and from below.
  *
- * Above: every cell between two nodes is spread onto its ends so that its P-mass and its Q-mass stay
- * what they are ("connect the dots", Doroshenko et al. 2022). Below: see `contraction.ts`. Both are
- * orders of the function x -> E_Q (P/Q - x)+, which composition keeps.
+ * The upper bound spreads each cell onto its two nodes while preserving its P-mass and Q-mass ("connect the
+ * dots", Doroshenko et al. 2022). For the lower bound, see `contraction.ts`. Both bound the function x -> E_Q
+ * (P/Q - x)+ pointwise, and composition preserves that order.
  */
 
 import { sampledLoss, unsampledLoss } from "../gaussian.ts";
 import { contracted, onNodes } from "./contraction.ts";
 import { type Atoms, type LossPair, noTails, type Tails } from "./lossPair.ts";
 
-/** `remove`: P has the record, Q lacks it. `add`: the two exchanged, every loss negated. */
+/**
+ * With `remove`, P has the record and Q lacks it. With `add`, the two are swapped and every loss is negated.
+ */
 export type Direction = "remove" | "add";
 
-/** A pair with the probability that a record takes part; 1 where nothing is sampled. */
+/** A pair with its Poisson sampling probability, which is 1 without sampling. */
 export interface SampledPair {
 	readonly pair: LossPair;
 	readonly samplingProbability: number;
 }
 
-/** Losses offset + index * spacing; the nodes are some of them: all near the centre, ever fewer far from it. */
+/**
+ * A grid of losses offset + index * spacing. Every point near the center is a node, and nodes thin out with
+ * distance.
+ */
 export interface Grid {
 	readonly spacing: number;
 	readonly offset: number;
-	/** Nodes at full density on either side of the centre, and per doubling of the distance beyond. */
+	/**
+	 * The number of nodes on each side of the center at full density, and for each doubling of the distance
+	 * beyond.
+	 */
 	readonly density: number;
 	/** The loss around which the nodes are dense. */
 	readonly centre: number;
 }
 
-/** P-mass on nodes; what it sums to with `infinity` may be under 1 in a lower bound. */
+/** P-masses on grid nodes. In a lower bound, they may sum with `infinity` to less than 1. */
 export interface GridDistribution {
-	/** Rising integers. */
+	/** Ascending integers. */
 	readonly index: Float64Array;
 	readonly mass: Float64Array;
 	/** P-mass at infinite loss. */
@@ -43,15 +51,17 @@ export interface DiscretisedPair {
 	readonly lower: GridDistribution;
 }
 
-/** e^650 and its inverse are doubles with room to multiply: losses beyond go to infinity. */
+/** Larger losses count as infinite. Both e^650 and its inverse are doubles with room for multiplication. */
 const MAX_LOSS = 650;
-/** Below it tails lose digits to underflow; a lower bound does without. */
+/** Smaller tails lose precision to underflow, so the lower bound omits them. */
 const MIN_TAIL = 1e-285;
-/** An atom this close to a node, in units of the spacing, is on it. */
+/** An atom within this many spacings of a node is snapped to it. */
 const ON_NODE = 1e-9;
 
 /**
- * @param logTail log of the P-mass that may be cut off at each end (it goes to infinity above, nowhere below)
+ * Returns the upper and lower distributions of a pair.
+ * @param logTail the logarithm of the P-mass that may be truncated at each end. The upper bound moves it to a
+ *   higher loss, and the lower bound drops it.
  */
 export function discretised(
 	sampled: SampledPair,
@@ -63,7 +73,7 @@ export function discretised(
 	return { upper: connected(cells), lower: lowered(cells, grid.spacing) };
 }
 
-/** The upper distribution of {@link discretised} alone. */
+/** Returns only the upper distribution of {@link discretised}. */
 export function upperDistribution(
 	sampled: SampledPair,
 	direction: Direction,
@@ -73,19 +83,19 @@ export function upperDistribution(
 	return connected(cellsOf(sampled, direction, grid, logTail));
 }
 
-/** In the direction asked for: rising losses, P-masses. */
+/** The P-masses of the cells in the requested direction, by ascending loss. */
 interface DirectedCells {
 	readonly index: Float64Array;
 	readonly atNode: Float64Array;
-	/** Each cell's share on its lower and on its upper node. */
+	/** The mass that each cell assigns to its lower and upper node. */
 	readonly toLow: Float64Array;
 	readonly toHigh: Float64Array;
 	/** 1 for the cells that a lower bound leaves out. */
 	readonly uncertain: Uint8Array;
-	/** Beyond the first node and beyond the last. */
+	/** The mass below the first node and above the last. */
 	readonly below: number;
 	readonly above: number;
-	/** Of `above`, what the last node can stand for: the Q-mass there times e^loss. */
+	/** The part of `above` that can be assigned to the last node: its Q-mass times e^loss. */
 	readonly kept: number;
 }
 
@@ -111,7 +121,7 @@ function cellsOf(
 	grid: Grid,
 	logTail: number,
 ): DirectedCells {
-	// Everything is laid out in the direction `remove`; `add` is its mirror image.
+	// The layout follows the direction `remove`, and is mirrored for `add`.
 	const sign = direction === "remove" ? 1 : -1;
 	const h = grid.spacing;
 	const offset = sign * grid.offset;
@@ -142,11 +152,11 @@ function cellsOf(
 class Spread {
 	readonly loss: Float64Array;
 	readonly node: MassPair;
-	/** Each cell's share on its lower and on its upper node. */
+	/** The mass that each cell assigns to its lower and upper node. */
 	readonly cellLow: MassPair;
 	readonly cellHigh: MassPair;
 	readonly uncertain: Uint8Array;
-	/** Beyond the nodes. */
+	/** The mass outside the range of the nodes. */
 	readonly ends = noTails();
 	readonly #index: Float64Array;
 	readonly #offset: number;
@@ -177,7 +187,7 @@ class Spread {
 		ends.qAbove = at.qAbove;
 	}
 
-	/** @param at the tails at the first node, and afterwards at the last */
+	/** @param at the tails at the first node, overwritten with those at the last */
 	#addCells(tails: (loss: number, into: Tails) => void, at: Tails): void {
 		const { loss } = this;
 		const q = this.#samplingProbability;
@@ -200,7 +210,8 @@ class Spread {
 		const low = this.loss[k]!;
 		const high = this.loss[k + 1]!;
 		this.uncertain[k] = p < MIN_TAIL || r < MIN_TAIL ? 1 : 0;
-		// Both masses stay when p = yLow qLow + yHigh qHigh, r = qLow + qHigh, y = e^(unsampled loss).
+		// Both masses are preserved if p = yLow qLow + yHigh qHigh and r = qLow + qHigh, where y = e^(unsampled
+		// loss).
 		if (baseLow > Number.NEGATIVE_INFINITY) {
 			const split = (p - Math.exp(baseLow) * r) / -Math.expm1(baseLow - baseHigh);
 			const up = Math.min(p, Math.max(0, split));
@@ -254,14 +265,16 @@ class Spread {
 	}
 }
 
-/** The mass between two losses, from the tails at both: of two differences the one of smaller numbers has more digits. */
+/**
+ * Returns the mass between two losses. It subtracts the smaller pair of tails, which loses less precision.
+ */
 function between(belowLow: number, aboveLow: number, belowHigh: number, aboveHigh: number): number {
 	const fromBelow = belowHigh - belowLow;
 	const fromAbove = aboveLow - aboveHigh;
 	return belowHigh < aboveLow ? fromBelow : fromAbove;
 }
 
-/** offset + factor * value, of each. */
+/** Returns offset + factor * value for each value. */
 function scaled(values: Float64Array, offset: number, factor: number): Float64Array {
 	const result = new Float64Array(values.length);
 	for (let k = 0; k < values.length; k++) result[k] = offset + values[k]! * factor;
@@ -287,7 +300,10 @@ function gaps(index: Float64Array, spacing: number): Float64Array {
 	return widths;
 }
 
-/** Losses between which everything lies but e^logTail at either end, in the direction `remove`. */
+/**
+ * Returns the range of losses that holds all but e^logTail of the mass at each end, in the direction
+ * `remove`.
+ */
 function lossRange(
 	pair: LossPair,
 	q: number,
@@ -312,10 +328,12 @@ function lossRange(
 	};
 }
 
-/** Below so many indices every one is a node. */
+/** In a range of at most this many indices, every index is a node. */
 const ALL_NODES = 4096;
 
-/** Rising indices that cover [first, last], dense about the centre, then at distances that double. */
+/**
+ * Returns ascending indices that cover [first, last], dense at the center and with doubling gaps further out.
+ */
 function nodes(grid: Grid, sign: number, first: number, last: number): Float64Array {
 	if (last <= first) return Float64Array.of(first, first + 1);
 	if (last - first <= ALL_NODES) return consecutive(first, last - first + 1);
@@ -337,7 +355,7 @@ function consecutive(first: number, count: number): Float64Array {
 	return index;
 }
 
-/** From 0 to at least `reach`, in steps that double whenever the distance has. */
+/** Returns distances from 0 to at least `reach`, with a step that doubles whenever the distance doubles. */
 function distances(reach: number, density: number): Float64Array {
 	const all = [0];
 	for (let at = 0, step = 1; at < reach; ) {

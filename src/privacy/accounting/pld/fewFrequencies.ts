@@ -1,36 +1,41 @@
 /**
- * Compositions of many steps are smooth: of their spectrum on `size` points only the lowest few dozen
- * frequencies differ from zero. They are summed from the nodes directly, and the tail of the composed
- * distribution is a geometric series for each of them. The cost does not depend on the number of points.
+ * Composition without a full FFT. A composition of many steps is smooth, so only its lowest few dozen
+ * frequencies are significant. These are summed directly from the nodes, and the tail of the composed
+ * distribution is one geometric series per frequency. The cost is independent of the grid size.
  *
- * That all other frequencies are negligible is proven by a transform on fewer points: with v the variance of a
- * distribution with characteristic function f, g = 1 - |f|^2 is one minus that of the difference of two
- * independent copies, hence 0 <= g, g'' <= 2v, |g'| <= sqrt(4 v g): sqrt(g) changes by at most sqrt(v) times
- * the distance of two frequencies.
+ * A smaller transform proves that the other frequencies are negligible. Let f be the characteristic function
+ * of a distribution with variance v. Then |f|^2 is that of the difference of two independent copies, so g = 1
+ * - |f|^2 satisfies 0 <= g, g'' <= 2v and |g'| <= sqrt(4 v g). Hence sqrt(g) is Lipschitz with constant
+ * sqrt(v).
  */
 import { type Tilted, tiltedMasses } from "./convolution.ts";
 import { type Complexes, conjugatePosition, fftOf, folded } from "./fft.ts";
 
-/** Frequencies are left out where the composed spectrum is below e^-50: 2^20 of them sum to under 1e-15. */
+/**
+ * Frequencies whose composed modulus is below e^-50 are dropped. Even 2^20 of them sum to less than 1e-15.
+ */
 const CUT = 50;
-/** Share of what must be seen at the first frequency left out that may be lost between two of the proof. */
+/**
+ * The fraction of the required decay that the Lipschitz bound may lose between two frequencies of the smaller
+ * transform.
+ */
 const LIPSCHITZ_SHARE = 0.3;
-/** Frequencies from one exact rotation to the next; between them errors grow. */
+/** The number of frequencies between exact rotations, which limits the accumulated error. */
 const BLOCK = 32;
-/** Beyond so many terms per point of the transform, the transform is faster. */
+/** With more terms per grid point, the full FFT is faster. */
 const TERMS_PER_POINT = 12;
 
 /** The lowest frequencies of one composed distribution on a window of `size` points. */
 interface Spectrum {
-	/** Of frequencies 0, 1, ...; counted from index 0 of the distribution. */
+	/** Frequencies 0, 1, ..., with phases relative to index 0 of the distribution. */
 	readonly re: Float64Array;
 	readonly im: Float64Array;
 	readonly size: number;
 }
 
 /**
- * Both families composed on the window of `size` points from `firstIndex`; undefined where they have too many
- * frequencies to be summed one by one. A part's index must be the same in both families.
+ * Composes both families on the window of `size` points from `firstIndex`. Returns undefined if there are too
+ * many significant frequencies. Each part must have the same indices in both families.
  */
 export function lowTails(
 	families: Families,
@@ -64,7 +69,7 @@ function lowSpectra(families: Families, spacing: number, size: number): [Spectru
 	while (points < wanted) points *= 2;
 	if (!(points <= size / 8)) return undefined;
 
-	// What every frequency has lost at least, in the logarithm, of either family.
+	// For each family, a lower bound on -log |f| of the composition at each frequency.
 	const loss = [new Float64Array(points / 2 + 1), new Float64Array(points / 2 + 1)] as const;
 	const fft = fftOf(points);
 	for (const [i, count] of counts.entries()) {
@@ -109,20 +114,23 @@ function lowSpectra(families: Families, spacing: number, size: number): [Spectru
 	return [spectra[0]!, spectra[1]!];
 }
 
-/** Least -log |f| of the normalised distribution within half a step of a frequency with |f|^2 = `square`. */
+/**
+ * Bounds -log |f| of the normalized distribution from below, within half a step of a frequency with |f|^2 =
+ * `square`.
+ */
 function leastLoss(
 	square: number,
 	{ mass, deviation }: { readonly mass: number; readonly deviation: number },
 	points: number,
 ): number {
-	// A family without mass has no spectrum at all.
+	// A family without mass has a zero spectrum.
 	if (!(mass > 0)) return CUT;
 	const root = Math.sqrt(Math.max(0, 1 - square / (mass * mass))) - (deviation * Math.PI) / points;
 	return root > 0 ? -0.5 * Math.log1p(-Math.min(root * root, 1 - 1e-12)) : 0;
 }
 
 function massAndDeviation(index: Float64Array, masses: Float64Array): { mass: number; deviation: number } {
-	// With compensation: the mass is raised to the power of the count.
+	// Use compensated summation, because the mass is raised to the power of the count.
 	let mass = 0;
 	let missing = 0;
 	let first = 0;
@@ -139,7 +147,7 @@ function massAndDeviation(index: Float64Array, masses: Float64Array): { mass: nu
 	return mass > 0 ? { mass, deviation: Math.sqrt(second / mass) } : { mass: 0, deviation: 0 };
 }
 
-/** The frequency at a position of a transform in bit-reversed order. */
+/** Returns the frequency at a position of a transform in bit-reversed order. */
 export function reversed(position: number, points: number): number {
 	let result = 0;
 	for (let bit = 1, mirror = points >> 1; bit < points; bit <<= 1, mirror >>= 1) {
@@ -149,8 +157,8 @@ export function reversed(position: number, points: number): number {
 }
 
 /**
- * Per family and frequency k: the sum over nodes of mass (e^(-2 pi i k (index - centre) / size) - 1). The one is
- * taken off before summing, for the digits of what is small.
+ * For each family and frequency k, sums mass (e^(-2 pi i k (index - center) / size) - 1) over the nodes.
+ * Subtracting 1 before summing preserves the precision of small values.
  */
 function differencesFromOne(
 	index: Float64Array,
@@ -197,7 +205,7 @@ function differencesFromOne(
 	];
 }
 
-/** spectrum *= (mass + difference)^count, turned back to index 0. */
+/** Multiplies the spectrum by (mass + difference)^count, with the phase shifted back to index 0. */
 function multiplyPower(
 	{ re, im, size }: Spectrum,
 	difference: Complexes,
@@ -236,19 +244,19 @@ function multipliedModulo(a: number, b: number, size: number): number {
 	return result;
 }
 
-/** Sums over the upper end of a window, of a spectrum's masses with falling weights. */
+/** Computes exponentially weighted tail sums over a window directly from a spectrum. */
 export class SpectralTail {
 	readonly #spectrum: Spectrum;
 	readonly #tilt: number;
 	readonly #spacing: number;
-	/** Of each frequency: 1 / (1 - e^(-rate) z), for the two rates; z turns by one index. */
+	/** For each frequency, 1 / (1 - e^(-rate) z) at both rates, where z rotates by one index. */
 	readonly #slow: Complexes;
 	readonly #fast: Complexes;
-	/** The spectrum counted from the first index of the window, both signs of a frequency together. */
+	/** The spectrum relative to the window's first index, with positive and negative frequencies combined. */
 	readonly #re: Float64Array;
 	readonly #im: Float64Array;
 
-	/** @param firstIndex of the window: its masses are those with index firstIndex to firstIndex + size - 1 */
+	/** @param firstIndex the window covers the indices from firstIndex to firstIndex + size - 1 */
 	constructor(spectrum: Spectrum, firstIndex: number, tilt: number, spacing: number) {
 		const { re, im, size } = spectrum;
 		this.#spectrum = spectrum;
@@ -304,7 +312,7 @@ export class SpectralTail {
 	}
 }
 
-/** 1 / (1 - e^(-rate) z^k) for z = e^(2 pi i / size); frequency 0 is not used. */
+/** Returns 1 / (1 - e^(-rate) z^k) for z = e^(2 pi i / size). Frequency 0 is unused. */
 export function inverses(frequencies: number, size: number, rate: number): Complexes {
 	const re = new Float64Array(frequencies);
 	const im = new Float64Array(frequencies);

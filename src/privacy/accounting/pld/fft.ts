@@ -1,17 +1,20 @@
-/** Real and imaginary parts. */
+/**
+ * A radix-2 FFT for convolving privacy loss distributions. Complex vectors are stored as separate real and
+ * imaginary parts.
+ */
 export interface Complexes {
 	readonly re: Float64Array;
 	readonly im: Float64Array;
 }
 
 /**
- * Complex FFT of a power of two, in place. The forward transform leaves its output in bit-reversed
- * order and the inverse takes it so: between them every frequency is treated alike, and the
- * permutation would cost a third of the time.
+ * An in-place complex FFT whose size is a power of two. The spectrum stays in bit-reversed order between the
+ * forward and inverse transforms. Convolution treats all frequencies alike, and the permutation would take a
+ * third of the time.
  */
 export class Fft {
 	readonly size: number;
-	/** Of the angles -2 pi i / size, for i < size / 2. */
+	/** The cosines and sines of -2 pi i / size, for i < size / 2. */
 	readonly cos: Float64Array;
 	readonly sin: Float64Array;
 
@@ -57,7 +60,7 @@ export class Fft {
 		}
 	}
 
-	/** Undoes {@link #split}, but for a factor of two. */
+	/** Inverts {@link #split}, up to a factor of two. */
 	#join(re: Float64Array, im: Float64Array, half: number): void {
 		const { cos, sin } = this;
 		const stride = cos.length / half;
@@ -81,7 +84,7 @@ function multiply(values: Float64Array, factor: number): void {
 	for (let i = 0; i < values.length; i++) values[i]! *= factor;
 }
 
-/** The masses on a circle of `points` positions, a power of two. */
+/** Wraps the masses onto a circle of `points` positions, a power of two. */
 export function folded(index: Float64Array, masses: Float64Array, points: number): Float64Array {
 	const array = new Float64Array(points);
 	for (let k = 0; k < index.length; k++) array[index[k]! & (points - 1)]! += masses[k]!;
@@ -89,8 +92,8 @@ export function folded(index: Float64Array, masses: Float64Array, points: number
 }
 
 /**
- * Where the frequency -k stands, given that k stands at `position`, in bit-reversed order. Blocks
- * [2^m, 2^(m+1)) map to themselves, reversed; 0 and 1 (frequencies 0 and size/2) to themselves.
+ * Returns the position of frequency -k in bit-reversed order, given that of k. Each block [2^m, 2^(m+1)) maps
+ * to itself in reverse. Positions 0 and 1 (frequencies 0 and size/2) are fixed.
  */
 export function conjugatePosition(position: number): number {
 	if (position < 2) return position;
@@ -100,7 +103,7 @@ export function conjugatePosition(position: number): number {
 
 const ffts = new Map<number, Fft>();
 
-/** The transform of a size, its twiddles computed once. Large ones are not kept. */
+/** Returns the transform of a size. Twiddle factors are cached for sizes up to 2^20. */
 export function fftOf(size: number): Fft {
 	let fft = ffts.get(size);
 	if (fft === undefined) {

@@ -1,6 +1,7 @@
 /**
- * The privacy-loss-distribution accountant: bounds on epsilon and delta from both sides, tight to a few
- * parts in ten thousand, for every event with a proven dominating pair. README.md has the mathematics.
+ * The privacy loss distribution (PLD) accountant. It gives upper and lower bounds on epsilon and delta,
+ * usually within 0.04% of each other, for every event with a proven dominating pair. See README.md for the
+ * mathematics.
  *
  *     const { lower, upper } = pldEpsilon(selfComposed(poissonSampled(0.01, gaussian(1)), 1000), 1e-6);
  */
@@ -24,9 +25,9 @@ export interface PldOptions extends Precision {
 }
 
 /**
- * Bounds on the least epsilon >= 0 with which the event is (epsilon, delta)-DP.
+ * Bounds the smallest epsilon >= 0 for which the event is (epsilon, delta)-DP.
  * @param delta in (0, 1)
- * @throws AlthingError `privacy.bad_delta`, `privacy.unsupported_event` where no dominating pair is proven
+ * @throws AlthingError `privacy.bad_delta`, or `privacy.unsupported_event` if no dominating pair is known
  */
 export function pldEpsilon(event: PrivacyEvent, delta: number, options: PldOptions = {}): PldBounds {
 	if (!(delta > 0 && delta < 1)) {
@@ -44,9 +45,9 @@ export function pldEpsilon(event: PrivacyEvent, delta: number, options: PldOptio
 }
 
 /**
- * Bounds on the least delta with which the event is (epsilon, delta)-DP.
+ * Bounds the smallest delta for which the event is (epsilon, delta)-DP.
  * @param epsilon >= 0
- * @throws AlthingError `privacy.bad_epsilon`, `privacy.unsupported_event` where no dominating pair is proven
+ * @throws AlthingError `privacy.bad_epsilon`, or `privacy.unsupported_event` if no dominating pair is known
  */
 export function pldDelta(event: PrivacyEvent, epsilon: number, options: PldOptions = {}): PldBounds {
 	if (!(epsilon >= 0 && epsilon < Number.POSITIVE_INFINITY)) {
@@ -65,7 +66,7 @@ export function pldDelta(event: PrivacyEvent, epsilon: number, options: PldOptio
 	return composedBounds(pairs.pairs, { epsilon }, options);
 }
 
-/** A closed form, with its rounding: the functions behind it are good to 1e-12. */
+/** Widens a closed-form value, which is accurate to 1e-12, into bounds. */
 function exactly(value: number): PldBounds {
 	return { lower: value * (1 - 1e-11), upper: value * (1 + 1e-11) };
 }

@@ -1,13 +1,13 @@
 /**
- * Dominating pairs (P, Q) of unsampled mechanisms, seen through their privacy loss log(P/Q): what is
- * needed to discretise them, and to derive the pairs of Poisson-sampled ones. README.md says which
- * theorem makes each pair dominate.
+ * The dominating pairs (P, Q) of unsampled mechanisms, described by their privacy loss log(P/Q). This form
+ * suffices to discretize them and to derive their Poisson-subsampled pairs. README.md cites the theorem for
+ * each pair.
  */
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { MechanismEvent } from "../events.ts";
 import { normalQuantileOfLogTail, normalTail, normalTails } from "../numerics/normal.ts";
 
-/** Masses of the continuous part on both sides of a loss, each accurate relative to itself. */
+/** The masses of the continuous part below and above a loss, each with full relative precision. */
 export interface Tails {
 	pBelow: number;
 	pAbove: number;
@@ -15,12 +15,12 @@ export interface Tails {
 	qAbove: number;
 }
 
-/** Tails to write into. */
+/** Returns zeroed tails to write into. */
 export function noTails(): Tails {
 	return { pBelow: 0, pAbove: 0, qBelow: 0, qAbove: 0 };
 }
 
-/** Outcomes with a mass of their own, by rising loss; p = e^loss q. */
+/** Point masses by ascending loss, with p = e^loss q. */
 export interface Atoms {
 	readonly loss: Float64Array;
 	readonly p: Float64Array;
@@ -28,7 +28,7 @@ export interface Atoms {
 }
 
 export interface LossPair {
-	/** P and Q change places when the loss changes sign: one direction says all. */
+	/** Whether negating the loss swaps P and Q, so that both directions are the same. */
 	readonly symmetric: boolean;
 	readonly atoms: Atoms | undefined;
 	/** The continuous part; undefined for a discrete mechanism. */
@@ -36,11 +36,11 @@ export interface LossPair {
 		| {
 				/** Writes the tails at a loss (any real number or -Infinity). */
 				tails(loss: number, into: Tails): void;
-				/** Losses between which all of the continuous part lies but a mass e^logTail on either side. */
+				/** Returns the range of losses that holds all but e^logTail of the continuous part at each end. */
 				range(logTail: number): { readonly lowest: number; readonly highest: number };
 		  }
 		| undefined;
-	/** Spacing of the lattice the atoms lie on, where there is one. */
+	/** The spacing of the atoms, if they form a lattice. */
 	readonly spacing: number | undefined;
 }
 
@@ -73,14 +73,18 @@ export function gaussianPair(multiplier: number): LossPair {
 }
 
 /**
- * A Poisson-sampled record exchanged for another: (1-q) N(0, z^2) + q N(1, z^2) against (1-q) N(0, z^2) +
- * q N(-1, z^2), in units of the sensitivity to one record. Sampling is part of the pair.
+ * Returns the pair of a Poisson-subsampled Gaussian under replace-one adjacency: (1-q) N(0, z^2) + q N(1,
+ * z^2) against (1-q) N(0, z^2) + q N(-1, z^2), in units of the add/remove sensitivity. The pair already
+ * includes the sampling.
  */
 export function replacedSampledGaussianPair(samplingProbability: number, multiplier: number): LossPair {
 	const q = samplingProbability;
 	const variance = multiplier * multiplier;
 	const c = q * Math.exp(-0.5 / variance);
-	/** Where the loss takes a value: c u^2 + (1-q)(1 - e^loss) u - c e^loss = 0 with u = e^(x / z^2). */
+	/**
+	 * Finds the outcome x with this loss by solving c u^2 + (1-q)(1 - e^loss) u - c e^loss = 0 for u = e^(x /
+	 * z^2).
+	 */
 	const outcomeOf = (loss: number): number => {
 		if (loss < 0) return -outcomeOf(-loss);
 		// Divided by e^loss, so that nothing overflows.
@@ -160,15 +164,16 @@ function randomizedResponsePair(categories: number, noiseProbability: number): L
 	);
 }
 
-/** Beyond so many outcomes a discrete pair is refused; Renyi accounting knows those mechanisms, too. */
+/** The maximum number of outcomes in a discrete pair. RDP accounting covers larger ones. */
 const MAX_ATOMS = 4_000_000;
 
 /**
- * N_Z(0, sigma^2) against N_Z(sensitivity, sigma^2): loss sensitivity (sensitivity - 2x) / (2 sigma^2).
- * @throws AlthingError `privacy.unsupported_event` for a sigma beyond about 40,000
+ * Returns the pair of N_Z(0, sigma^2) and N_Z(sensitivity, sigma^2), with loss sensitivity (sensitivity - 2x)
+ * / (2 sigma^2).
+ * @throws AlthingError `privacy.unsupported_event` above `MAX_ATOMS` outcomes, at a sigma of about 50,000
  */
 function discreteGaussianPair(sigma: number, sensitivity: number): LossPair {
-	// log of the mass beyond r sigma is below -r^2/2: 38 sigma reach under the smallest double.
+	// The mass beyond r sigma is below e^(-r^2/2), which is less than the smallest normal double at r = 38.
 	const reach = Math.ceil(38 * sigma) + 2 * sensitivity;
 	requireAtoms(2 * reach + sensitivity, "discreteGaussian");
 	const logWeight = (x: number): number => -(x * x) / (2 * sigma * sigma);
@@ -181,7 +186,7 @@ function discreteGaussianPair(sigma: number, sensitivity: number): LossPair {
 	const p = new Float64Array(count);
 	const q = new Float64Array(count);
 	for (let i = 0; i < count; i++) {
-		// Rising loss is falling x; symmetric about sensitivity / 2.
+		// The loss rises as x falls, and is antisymmetric about sensitivity / 2.
 		const x = reach + sensitivity - i;
 		p[i] = Math.exp(logWeight(x) - logNorm);
 		q[i] = Math.exp(logWeight(x - sensitivity) - logNorm);
@@ -191,11 +196,11 @@ function discreteGaussianPair(sigma: number, sensitivity: number): LossPair {
 }
 
 /**
- * Noise P(k) proportional to e^(-|k| / scale), shifted by the sensitivity.
- * @throws AlthingError `privacy.unsupported_event` for a scale beyond about 2,800
+ * Returns the pair of noise with P(k) proportional to e^(-|k| / scale) and its shift by the sensitivity.
+ * @throws AlthingError `privacy.unsupported_event` for a sensitivity of `MAX_ATOMS` or more
  */
 function discreteLaplacePair(scale: number, sensitivity: number): LossPair {
-	// Outcomes left of 0 and right of the sensitivity have one loss each: geometric sums, two atoms.
+	// The loss is constant below 0 and above the sensitivity, so each of those geometric tails is one atom.
 	const epsilon = sensitivity / scale;
 	requireAtoms(sensitivity + 1, "discreteLaplace");
 	const ratio = Math.exp(-1 / scale);
@@ -220,7 +225,7 @@ function requireAtoms(count: number, kind: string): void {
 	if (count <= MAX_ATOMS) return;
 	throw new AlthingError(
 		"privacy.unsupported_event",
-		`The privacy-loss distribution of "${kind}" with these parameters has ${count} outcomes, more than ${MAX_ATOMS}. Use Renyi accounting.`,
+		`The privacy loss distribution of "${kind}" with these parameters has ${count} outcomes, more than ${MAX_ATOMS}. Use Renyi accounting.`,
 		{ kind },
 	);
 }
@@ -233,7 +238,9 @@ function discrete(atoms: Atoms, spacing: number): LossPair {
 	return { symmetric: true, atoms, continuous: undefined, spacing };
 }
 
-/** The event's unsampled dominating pair under adding or removing a record, or undefined where none is proven. */
+/**
+ * Returns the event's unsampled dominating pair under add/remove adjacency, or undefined if none is known.
+ */
 export function lossPairOf(event: MechanismEvent): LossPair | undefined {
 	switch (event.kind) {
 		case "gaussian":

@@ -1,4 +1,4 @@
-/** From an event tree to the dominating pairs it is composed of, under either adjacency. */
+/** Converts an event tree to its dominating pairs, under either adjacency. */
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { Adjacency } from "../adjacency.ts";
 import type { MechanismEvent, PrivacyEvent } from "../events.ts";
@@ -12,7 +12,7 @@ interface CountedMechanism {
 	count: number;
 }
 
-/** Closed forms where there are some, pairs to compose where there are none. */
+/** A composition in closed form if one exists, or else the pairs to compose numerically. */
 export type CountedPairs =
 	| { readonly kind: "nothing" }
 	| { readonly kind: "gaussian"; readonly noiseMultiplier: number }
@@ -27,7 +27,7 @@ export type CountedPairs =
 export function countedPairs(event: PrivacyEvent, adjacency: Adjacency): CountedPairs {
 	const mechanisms = new Map<string, CountedMechanism>();
 	collect(event, 1, mechanisms);
-	// However many Gaussian releases: one with the noise of their harmonic mean square.
+	// Unsampled Gaussians compose exactly into one, because their values of 1/z^2 add up.
 	let precision = 0;
 	const others: CountedMechanism[] = [];
 	for (const mechanism of mechanisms.values()) {
@@ -89,7 +89,7 @@ function collect(event: PrivacyEvent, count: number, into: Map<string, CountedMe
 }
 
 function pairOf({ event, samplingProbability, count }: CountedMechanism, adjacency: Adjacency): RepeatedStep {
-	// Who answers at random is seen to answer: the event is about the answer, not about being in a batch.
+	// Randomized response protects a record's answer, not its participation, so sampling does not apply.
 	if (event.kind === "randomizedResponse" && samplingProbability < 1)
 		throw unsupported(`sampled ${event.kind}`);
 	if (adjacency === "replaceOne" && samplingProbability < 1) {
@@ -105,7 +105,7 @@ function pairOf({ event, samplingProbability, count }: CountedMechanism, adjacen
 function unsupported(kind: string): AlthingError {
 	return new AlthingError(
 		"privacy.unsupported_event",
-		`No dominating pair is known here for "${kind}". Use Renyi accounting.`,
+		`No dominating pair is known for "${kind}". Use Renyi accounting.`,
 		{ kind },
 	);
 }

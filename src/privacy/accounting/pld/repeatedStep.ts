@@ -1,8 +1,9 @@
 /**
- * Epsilon of one step that is repeated, asked again after every round. The step's spectrum is computed once for a range
- * of counts; an answer then only raises its lowest frequencies to a power.
+ * A fast upper bound on the epsilon of a repeated step, for jobs that report it after every round. The step's
+ * spectrum is computed once for a range of counts, and each query only raises its lowest frequencies to a
+ * power.
  *
- * Upper bounds alone. An answer depends on its question, never on what was asked before.
+ * A result depends only on its arguments, never on earlier queries.
  */
 import { leavesOf, type PrivacyEvent } from "../events.ts";
 import { OUTWARD, roundingOf } from "./composedLoss.ts";
@@ -14,12 +15,15 @@ import { composedEpsilon, type StepSpectrum, stepSpectrum } from "./stepSpectrum
 /** Ranges of counts end at 32, 128, 512, ... */
 const FIRST_RANGE = 32;
 const RANGE_GROWTH = 4;
-/** A grid is fine enough if its bound exceeds the true epsilon by about this, relatively. */
+/** The target relative excess of the bound over the true epsilon. */
 const TOLERANCE = 2e-4;
-/** Of delta. The allowance for rounding is the same on every grid, so comparing grids does not show what it costs. */
+/**
+ * The maximum rounding allowance, as a fraction of delta. It is the same on every grid, so comparing grids
+ * does not show its cost.
+ */
 const MAX_ROUNDING_SHARE = 5e-3;
 const SPACING_FACTORS = [8, 4, 2, 1, 0.5, 0.25];
-/** Each takes up to 460 KB. */
+/** The cache size. Each range uses up to 460 KB. */
 const MAX_RANGES = 64;
 
 type EpsilonOfCount = (count: number, delta: number) => number | undefined;
@@ -28,9 +32,10 @@ type EpsilonOfCount = (count: number, delta: number) => number | undefined;
 const ranges = new Map<string, EpsilonOfCount>();
 
 /**
- * An upper bound on the epsilon of a sampled Gaussian step and its repetitions, a record being added or removed.
+ * Returns an upper bound on the epsilon of a repeated Poisson-subsampled Gaussian step under add/remove
+ * adjacency.
  * @param delta in (0, 1)
- * @returns undefined for any other event, and where this way is no faster than `pldEpsilon` or less tight
+ * @returns undefined for any other event, or if `pldEpsilon` would be as fast or tighter
  */
 export function repeatedStepEpsilon(event: PrivacyEvent, delta: number): number | undefined {
 	const [only, ...others] = leavesOf(event, 1);
@@ -43,7 +48,7 @@ export function repeatedStepEpsilon(event: PrivacyEvent, delta: number): number 
 
 	let count = FIRST_RANGE;
 	while (count < only.count) count *= RANGE_GROWTH;
-	// A job's delta shrinks a little with every round, by what its samplers are charged.
+	// A job's delta shrinks slightly each round, by the slack of its samplers.
 	const leastDelta = 2 ** Math.floor(Math.log2(delta));
 	const key = `${samplingProbability}/${noise.noiseMultiplier}/${count}/${leastDelta}`;
 	let range = ranges.get(key);
@@ -56,8 +61,9 @@ export function repeatedStepEpsilon(event: PrivacyEvent, delta: number): number 
 }
 
 /**
- * Epsilon for counts up to that of `longest`, on the coarsest grid that is tight in the middle of the range. Every grid
- * gives an upper bound, whose excess falls with the square of the spacing: it is a third of the last change.
+ * Returns epsilon as a function of counts up to that of `longest`, on the coarsest grid that is tight in the
+ * middle of the range. Every grid gives an upper bound. Its excess is quadratic in the spacing, and so is a
+ * third of the last change.
  */
 function rangeOf(longest: RepeatedStep, leastDelta: number): EpsilonOfCount {
 	const removing = spectraOf(longest, "remove", leastDelta);
@@ -68,7 +74,8 @@ function rangeOf(longest: RepeatedStep, leastDelta: number): EpsilonOfCount {
 		let added: { readonly spectrum: StepSpectrum | undefined } | undefined;
 		return (count, delta) => {
 			let epsilon = removed && composedEpsilon(removed, count, delta, 0);
-			// Adding a record has bounded losses, which over few steps stay below the epsilon of removing one.
+			// The loss from adding a record is bounded, and over few steps it stays below the epsilon of removing
+			// one.
 			if (epsilon !== undefined && count * addedLoss > epsilon) {
 				adding ??= spectraOf(longest, "add", leastDelta);
 				added ??= { spectrum: adding(factor) };
@@ -88,7 +95,7 @@ function rangeOf(longest: RepeatedStep, leastDelta: number): EpsilonOfCount {
 	return () => undefined;
 }
 
-/** The step's spectrum in one direction, by the factor on the first spacing of a whole composition. */
+/** Returns the step's spectrum in one direction, as a function of a factor on the initial grid spacing. */
 function spectraOf(
 	longest: RepeatedStep,
 	direction: Direction,

@@ -1,6 +1,6 @@
 /**
- * The spectrum of one step's upper distribution, on a window that holds its composition for every count of a range.
- * An epsilon then takes only the lowest frequencies, raised to the count.
+ * The spectrum of one step's upper distribution, on a window wide enough for every count in a range.
+ * Computing an epsilon then requires only the lowest frequencies, raised to the count.
  */
 import { roundingOf } from "./composedLoss.ts";
 import { Cumulants, leastOverScale } from "./cumulants.ts";
@@ -9,40 +9,46 @@ import { inverses, reversed } from "./fewFrequencies.ts";
 import { type Complexes, fftOf, folded } from "./fft.ts";
 
 const MAX_POINTS = 1 << 18;
-/** With more frequencies a whole composition is as fast. */
+/** With more frequencies, a full composition is as fast. */
 const MAX_FREQUENCIES = 4096;
-/** Newton's method takes about five. Beyond these it is lost in rounding, and halving takes over. */
+/**
+ * Newton's method usually needs about five steps. After this many it is stuck in rounding noise, so bisection
+ * takes over.
+ */
 const MAX_NEWTON_STEPS = 10;
 
-/** `size` losses from firstIndex * spacing on. */
+/** A window of `size` losses, starting at firstIndex * spacing. */
 interface Window {
 	readonly firstIndex: number;
 	readonly spacing: number;
 	readonly size: number;
 }
 
-/** Of the frequencies 0, 1, ... */
+/** Frequencies 0, 1, ... in polar form. */
 interface Polar {
 	readonly logModulus: Float64Array;
 	readonly phase: Float64Array;
-	/** The largest `logModulus` of this and all higher frequencies, those that are not kept included. */
+	/** The maximum `logModulus` of this and all higher frequencies, including those that are not stored. */
 	readonly logModulusFrom: Float64Array;
 }
 
 export interface StepSpectrum extends Window, Polar {
-	/** Of each frequency, what its geometric series is multiplied by: for masses as they are, and times e^-loss. */
+	/**
+	 * The factor of each frequency's geometric series, for the plain masses and for the masses times e^-loss.
+	 */
 	readonly level: Complexes;
 	readonly falling: Complexes;
 	/** Mass of one step at infinite loss. */
 	readonly infinity: number;
-	/** log of the most mass that a composition has above the window. */
+	/** The logarithm of the maximum mass that a composition has above the window. */
 	readonly logTail: number;
 }
 
 /**
- * @param step with losses index * spacing
- * @param mostCount the window holds the composition of up to so many steps, but for e^logTail at either end
- * @returns undefined if the window has too many points
+ * Computes the spectrum of a step.
+ * @param step has losses index * spacing
+ * @param mostCount the window holds compositions of up to this many steps, except for e^logTail at each end
+ * @returns undefined if the window needs too many points
  */
 export function stepSpectrum(
 	step: GridDistribution,
@@ -51,7 +57,7 @@ export function stepSpectrum(
 	logTail: number,
 ): StepSpectrum | undefined {
 	const cumulants = new Cumulants([{ distribution: step, offset: 0, count: mostCount }], spacing);
-	// Chernoff bounds. The cumulant of fewer steps lies between 0 and that of the most.
+	// Chernoff bounds. With fewer steps, the cumulant is between 0 and its value at the maximum count.
 	const reach = (sign: number) =>
 		leastOverScale((t) => (Math.max(0, cumulants.at(sign * t)) - logTail) / t, 1).value / spacing;
 	const firstIndex = -Math.ceil(reach(-1));
@@ -74,7 +80,7 @@ export function stepSpectrum(
 	};
 }
 
-/** @param re with `im`, a transform in bit-reversed order */
+/** Converts the lowest `kept` frequencies of a bit-reversed transform to polar form. */
 function lowestInPolar(re: Float64Array, im: Float64Array, kept: number): Polar {
 	const size = re.length;
 	const polar = {
@@ -97,10 +103,10 @@ function lowestInPolar(re: Float64Array, im: Float64Array, kept: number): Polar 
 }
 
 /**
- * The least epsilon from `least` on at which `count` steps are proven to stay within `delta`, but for the rounding of
- * its last digits.
+ * Returns the smallest epsilon >= `least` at which `count` steps are proven to stay within `delta`, up to
+ * rounding in the last digits.
  * @param least >= 0
- * @returns undefined if the composition has too many frequencies, or what is left out of it uses delta up
+ * @returns undefined if the composition has too many frequencies, or if the error allowances use up delta
  */
 export function composedEpsilon(
 	step: StepSpectrum,
@@ -109,7 +115,7 @@ export function composedEpsilon(
 	least: number,
 ): number | undefined {
 	const { firstIndex, spacing, size } = step;
-	// Mass below the window comes back at its top, which only raises delta.
+	// Mass below the window wraps around to its top, which only increases delta.
 	const allowed = delta - (count * step.infinity + 2 * Math.exp(step.logTail) + roundingOf(count));
 	const frequencies = frequenciesOf(step, count);
 	if (frequencies === undefined || !(allowed > 0)) return undefined;
@@ -125,15 +131,18 @@ export function composedEpsilon(
 		else if (mass - discounted * Math.exp(-spacing) > allowed)
 			return Math.max(least, node * spacing + Math.log((mass - allowed) / discounted));
 		else high = node - 1;
-		// Newton's method on the logarithm of delta, which is nearly straight.
+		// Newton's method on log delta, which is nearly linear.
 		const next = Math.ceil(node + (Math.log(excess / allowed) * excess) / (discounted * spacing));
 		node = next >= low && next <= high && tries < MAX_NEWTON_STEPS ? next : Math.ceil((low + high) / 2);
 	}
-	// Delta holds at `high`, or nothing lies above it.
+	// Either delta holds at `high`, or there is no mass above it.
 	return Math.max(least, high * spacing);
 }
 
-/** How many of the lowest count in a composition; undefined if more than were kept. */
+/**
+ * Returns the number of significant frequencies in a composition, or undefined if more are needed than were
+ * stored.
+ */
 function frequenciesOf({ logModulusFrom, size, logTail }: StepSpectrum, count: number): number | undefined {
 	// A frequency moves delta by at most its modulus, so all that are left out move it by at most e^logTail.
 	const negligible = (logTail - Math.log(size)) / count;
@@ -143,7 +152,7 @@ function frequenciesOf({ logModulusFrom, size, logTail }: StepSpectrum, count: n
 	return needed > 0 && isComplete ? needed : undefined;
 }
 
-/** The composition's spectrum over `size`, both signs of a frequency together. */
+/** Returns the composition's spectrum divided by `size`, with positive and negative frequencies combined. */
 function raised({ logModulus, phase, size }: StepSpectrum, count: number, frequencies: number): Complexes {
 	const power = { re: new Float64Array(frequencies), im: new Float64Array(frequencies) };
 	for (let k = 0; k < frequencies; k++) {
@@ -156,16 +165,18 @@ function raised({ logModulus, phase, size }: StepSpectrum, count: number, freque
 	return power;
 }
 
-/** Of the nodes from one on: their mass, and that times e^-(loss above the first one's). */
+/** The mass at and above a node, both plain and discounted by e^-(loss above that node). */
 interface Tail {
 	readonly mass: number;
 	readonly discounted: number;
 }
 
-/** Tails up to the end of the window: a geometric series for each frequency. */
+/**
+ * Returns a function that sums tails up to the end of the window, with one geometric series per frequency.
+ */
 function tailsOf(step: StepSpectrum, power: Complexes): (node: number) => Tail {
 	const { firstIndex, spacing, size } = step;
-	// The window is a circle: it ends where it begins.
+	// The window is circular, so its end coincides with its start.
 	const end = seriesAt(step, power, firstIndex);
 	const mean = power.re[0]!;
 	return (node) => {
@@ -179,14 +190,14 @@ function tailsOf(step: StepSpectrum, power: Complexes): (node: number) => Tail {
 	};
 }
 
-/** The sums of the series that begin at a node and never end, frequency 0 left out. */
+/** Sums the infinite series that start at a node, omitting frequency 0. */
 function seriesAt({ level, falling, size }: StepSpectrum, { re, im }: Complexes, node: number): Tail {
 	const { cos, sin } = fftOf(size);
 	const half = size >> 1;
 	let mass = 0;
 	let discounted = 0;
 	for (let k = 1, turn = node & (size - 1); k < re.length; k++, turn = (turn + node) & (size - 1)) {
-		// The transform's table has half a circle, clockwise.
+		// The twiddle table covers half a circle, clockwise.
 		const sign = turn < half ? 1 : -1;
 		const c = sign * cos[turn & (half - 1)]!;
 		const s = sign * sin[turn & (half - 1)]!;

@@ -1,10 +1,10 @@
 /**
- * From an RDP curve to (epsilon, delta), at the best of the orders: valid where the parameters of
- * the mechanisms were fixed beforehand (otherwise `filter.ts`).
+ * Converts an RDP curve to (epsilon, delta)-DP at the best order. This is valid only for parameters fixed in
+ * advance. For adaptive choices, use `filter.ts`.
  *
- * At one order: delta = e^((a-1)(r - epsilon)) (1 - 1/a)^(a-1) / a (Canonne, Kamath, Steinke 2020,
- * Prop. 12 in its closed form). Beside it, delta <= sqrt(1 - e^-r) at any epsilon: the divergence of order 1 is no
- * larger than r, and bounds the total variation (Bretagnolle, Huber 1979).
+ * At order a, delta = e^((a-1)(r - epsilon)) (1 - 1/a)^(a-1) / a (Canonne, Kamath, Steinke 2020, Prop. 12).
+ * In addition, delta <= sqrt(1 - e^-r) at any epsilon, because the KL divergence is at most r and bounds the
+ * total variation (Bretagnolle, Huber 1979).
  */
 
 /** Best epsilon and the order that gave it. */
@@ -20,9 +20,9 @@ export interface DeltaBound {
 }
 
 /**
- * Least epsilon over the orders.
- * @param curve RDP at each of `orders`
- * @param logDelta log of a delta in (0, 1)
+ * Returns the smallest epsilon over the orders.
+ * @param curve the RDP at each of `orders`
+ * @param logDelta the logarithm of a delta in (0, 1)
  */
 export function epsilonAtOrders(
 	curve: Float64Array,
@@ -42,7 +42,7 @@ export function epsilonAtOrders(
 }
 
 /**
- * Least delta over the orders, at most 1.
+ * Returns the smallest delta over the orders, which is at most 1.
  * @param epsilon >= 0
  */
 export function logDeltaAtOrders(

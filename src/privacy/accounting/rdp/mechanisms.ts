@@ -1,24 +1,27 @@
 /**
- * Renyi divergence of single mechanisms, under adding or removing one record.
+ * The Renyi divergence of single mechanisms under add/remove adjacency.
  *
- * What is computed is the excess E_Q[(P/Q)^a] - 1, as a sum of terms of one sign wherever a
- * closed form allows: the moment itself is 1 + 1e-15 for weak mechanisms, and the logarithm of
- * that has no digits left.
+ * The code computes the excess E_Q[(P/Q)^a] - 1, as a sum of terms of one sign where possible. For a
+ * mechanism with much noise the moment itself is about 1 + 1e-15, and its logarithm would have no significant
+ * digits.
  */
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { DiscreteLaplaceEvent, MechanismEvent, PrivacyEvent, SkellamEvent } from "../events.ts";
 
-/** Largest sensitivity for which the discrete Laplace moment is summed loss by loss. */
+/** The maximum sensitivity for which the discrete Laplace moment is summed exactly. */
 const MAX_SUMMED_SENSITIVITY = 256;
 
 /**
- * RDP of order `order` of one mechanism, both directions.
- * @param order real, > 1 (for Skellam noise the next integer is used, where its theorem is stated)
- * @throws AlthingError `privacy.bad_order` for an order out of range
+ * Returns the RDP of one mechanism at an order, in both directions.
+ * @param order a real number > 1, rounded up for Skellam noise, whose theorem covers only integers
+ * @throws AlthingError `privacy.bad_order` otherwise
  */
 export function mechanismRdp(event: MechanismEvent, order: number): number {
 	if (!(order > 1 && order < Number.POSITIVE_INFINITY)) {
-		throw new AlthingError("privacy.bad_order", `RDP orders are finite numbers above 1, not ${order}.`);
+		throw new AlthingError(
+			"privacy.bad_order",
+			`An RDP order must be finite and greater than 1, not ${order}.`,
+		);
 	}
 	switch (event.kind) {
 		case "gaussian":
@@ -47,7 +50,7 @@ export function mechanismRdp(event: MechanismEvent, order: number): number {
 		default:
 			throw new AlthingError(
 				"privacy.unsupported_event",
-				`"${(event as PrivacyEvent).kind}" is not a single mechanism with a known Renyi bound. Sample or compose each mechanism by itself.`,
+				`"${(event as PrivacyEvent).kind}" is not a single mechanism with a known Renyi bound. Sample or compose each mechanism individually.`,
 			);
 	}
 }
@@ -75,8 +78,8 @@ function expm1MinusX(x: number): number {
 }
 
 /**
- * Laplace noise: (epsilon, 0)-DP exactly. Mironov 2017, Prop. 6, rearranged: the moment less one is
- * (a f((a-1) epsilon) + (a-1) f(-a epsilon)) / (2a-1), f(x) = e^x - 1 - x.
+ * Returns the exact RDP of Laplace noise. Rearranging Mironov 2017, Prop. 6, the excess is (a f((a-1)
+ * epsilon) + (a-1) f(-a epsilon)) / (2a-1), where f(x) = e^x - 1 - x.
  */
 function laplaceRdp(epsilon: number, order: number): number {
 	const down = order - 1;
@@ -91,8 +94,9 @@ function laplaceRdp(epsilon: number, order: number): number {
 }
 
 /**
- * Two outcomes exchanged, k - 2 others untouched; with k = 2 the worst (epsilon, 0)-DP pair
- * (Kairouz, Oh, Viswanath 2015). Moment less one: (e^(a epsilon) - 1) (1 - e^(-(a-1) epsilon)) / (e^epsilon + k - 1).
+ * Returns the RDP of a pair that swaps two of k outcomes. With k = 2, this is the worst (epsilon, 0)-DP pair
+ * (Kairouz, Oh, Viswanath 2015). The excess is (e^(a epsilon) - 1) (1 - e^(-(a-1) epsilon)) / (e^epsilon + k
+ * - 1).
  */
 function twoPointRdp(epsilon: number, categories: number, order: number): number {
 	if (epsilon === 0) return 0;
@@ -102,13 +106,14 @@ function twoPointRdp(epsilon: number, categories: number, order: number): number
 }
 
 /**
- * Range of the privacy loss at most epsilon: the divergence of order 1 is at most
- * x - 1 - log x, x = epsilon / (e^epsilon - 1), and grows by at most
- * epsilon^2 / 8 per order (Hoeffding's lemma; Cesar, Rogers 2021). Never above epsilon.
+ * Bounds the RDP of an epsilon-bounded-range mechanism. The KL divergence is at most x - 1 - log x for x =
+ * epsilon / (e^epsilon - 1), and the divergence grows by at most epsilon^2 / 8 per order (Hoeffding's lemma;
+ * Cesar, Rogers 2021). The result never exceeds epsilon.
  */
 function boundedRangeRdp(epsilon: number, order: number): number {
 	const perOrder = (epsilon * epsilon) / 8;
-	// Below 1e-3 what it is less than epsilon^2 / 8 is under 1e-7 of it, and lost in rounding.
+	// Below 1e-3, the KL bound is within a relative 1e-7 of epsilon^2 / 8, and the formula would lose
+	// precision.
 	let first = perOrder;
 	if (epsilon >= 1e-3) {
 		const less = expm1MinusX(epsilon) / Math.expm1(epsilon);
@@ -118,8 +123,8 @@ function boundedRangeRdp(epsilon: number, order: number): number {
 }
 
 /**
- * Agarwal, Kairouz, Liu 2021, Thm. 3.5, stated for integer orders; the divergence does not
- * decrease with the order, so the next integer bounds those between.
+ * Bounds the RDP of Skellam noise (Agarwal, Kairouz, Liu 2021, Thm. 3.5). The theorem covers integer orders.
+ * The divergence is nondecreasing in the order, so the next integer gives a bound.
  */
 function skellamRdp(event: SkellamEvent, order: number): number {
 	const a = Math.ceil(order);
@@ -133,10 +138,10 @@ function skellamRdp(event: SkellamEvent, order: number): number {
 }
 
 /**
- * The moment of N and N + S, N with P(k) proportional to e^(-|k|/t), summed over the losses
- * -S/t, (2x - S)/t for 0 < x < S, S/t. As E_Q[P/Q - 1] = 0, the excess is
- * E_Q[e^(a L) - 1 - a (e^L - 1)], no term of which is negative. For a large S, which
- * takes noise far larger still, the bound of any (S/t)-DP mechanism: the same to first order in S/t.
+ * Returns the RDP between N and N + S, where P(N = k) is proportional to e^(-|k|/t). The losses are -S/t, S/t
+ * and (2x - S)/t for 0 < x < S. Since E_Q[P/Q - 1] = 0, the excess is E_Q[e^(a L) - 1 - a (e^L - 1)], which
+ * has no negative terms. For large S, this uses the bound for any (S/t)-DP mechanism, which agrees to first
+ * order in S/t.
  */
 function discreteLaplaceRdp(event: DiscreteLaplaceEvent, order: number): number {
 	const { scale, sensitivity } = event;

@@ -1,35 +1,38 @@
 /**
- * Renyi divergence under secret Poisson sampling, adding or removing one record.
+ * The Renyi divergence under secret Poisson sampling, with add/remove adjacency.
  *
- * With P, Q the output laws with and without the record, sampling it with probability q turns P
- * into (1-q) Q + q P. (The other records' sampling is a mixture over the same batches on both
- * sides; the divergence is jointly quasi-convex.)
+ * Let P and Q be the output distributions with and without the record. Sampling the record with probability q
+ * turns P into (1-q) Q + q P. Sampling the other records gives the same mixture of batches on both sides, and
+ * the divergence is jointly quasi-convex.
  *
- * Removing: E_Q[((1-q) + q P/Q)^a] = sum_l C(a, l) (1-q)^(a-l) q^l E_Q[(P/Q)^l] at integer a, and
+ * For removal, E_Q[((1-q) + q P/Q)^a] = sum_l C(a, l) (1-q)^(a-l) q^l E_Q[(P/Q)^l] at integer a, and
  * E_Q[(P/Q)^l] <= e^((l-1) r(l)) for any mechanism.
- * Adding, Q against (1-q) Q + q P: no larger if some measure-preserving map exchanges P and Q
- * (Mironov, Talwar, Zhang 2019, Thm. 5). So it is for noise symmetric about 0 (x -> shift - x,
- * on the integers too) and for mechanisms dominated by a pair that can be exchanged
- * (Zhu, Dong, Wang 2022, Thm. 11 carries domination through the sampling).
- * Otherwise the general theorem: a factor 3 on the terms l >= 3 (Zhu, Wang 2019, Thm. 5).
+ *
+ * For addition, the divergence of Q from (1-q) Q + q P is no larger if a measure-preserving map swaps P and Q
+ * (Mironov, Talwar, Zhang 2019, Thm. 5). For symmetric noise, including integer noise, that map is x -> shift
+ * - x. The result extends to mechanisms dominated by such a pair, because sampling preserves domination (Zhu,
+ * Dong, Wang 2022, Thm. 11). Other mechanisms use the general theorem, with a factor of 3 on the terms l >= 3
+ * (Zhu, Wang 2019, Thm. 5).
  */
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { MechanismEvent } from "../events.ts";
 import { log1pExp, logExpm1, mechanismRdp } from "./mechanisms.ts";
 import { sampledGaussianMoment } from "./sampledGaussian.ts";
 
-/** With less noise the integral takes long, and epsilon is in the hundreds anyway: the interpolated bound does. */
+/**
+ * With less noise, the integral is slow and epsilon is in the hundreds, so the interpolated bound is used.
+ */
 const MIN_INTEGRATED_MULTIPLIER = 0.1;
 
 /** log of the moments of the unsampled mechanism: l -> (l - 1) r(l), integer l >= 2. */
 export type LogMoment = (order: number) => number;
 
-/** What multiplies the terms l >= 3: 1 with a proof of symmetry, 3 for any mechanism. */
+/** The factor on the terms l >= 3: 1 for mechanisms with proven symmetry, and 3 otherwise. */
 export type TermFactor = 1 | 3;
 
 /**
- * RDP of `event` on a Poisson sample, at each of `orders` (ascending, > 1); never above the
- * unsampled one.
+ * Returns the RDP of `event` on a Poisson sample at each of `orders` (ascending, > 1). It never exceeds the
+ * unsampled RDP.
  * @param samplingProbability in (0, 1]
  * @throws AlthingError `privacy.unsupported_event` for randomized response, which has no batch
  */
@@ -41,7 +44,7 @@ export function poissonSampledRdp(
 	if (event.kind === "randomizedResponse") {
 		throw new AlthingError(
 			"privacy.unsupported_event",
-			"Randomized response answers for one record; there is no batch to sample it into. Charge it unsampled.",
+			"Randomized response applies to a single record, so there is no batch to sample. Charge it without sampling.",
 		);
 	}
 	const unsampled = Float64Array.from(orders, (order) => mechanismRdp(event, order));
@@ -65,16 +68,16 @@ export function poissonSampledRdp(
 	});
 }
 
-/** Multiplier of the Gaussian that has the same moments at integer orders, if there is one. */
+/** Returns the multiplier of a Gaussian with the same moments at integer orders, if there is one. */
 function gaussianMultiplier(event: MechanismEvent): number | undefined {
 	if (event.kind === "gaussian") return event.noiseMultiplier;
-	// E_Q[(P/Q)^l] of a lattice Gaussian shifted by an integer: l times the shift stays on the lattice.
+	// An integer multiple of the shift stays on the lattice, so E_Q[(P/Q)^l] equals its continuous counterpart.
 	return event.kind === "discreteGaussian" ? event.sigma / event.sensitivity : undefined;
 }
 
 /**
- * The log-moment is convex in the order and 0 at order 1, so a bound at the two integers around
- * bounds it between them (Wang, Balle, Kasiviswanathan 2019, Cor. 10).
+ * Bounds the log-moment between integer orders by linear interpolation. This is valid because it is convex in
+ * the order and 0 at order 1 (Wang, Balle, Kasiviswanathan 2019, Cor. 10).
  */
 export function interpolated(atInteger: LogMoment, order: number): number {
 	const below = Math.floor(order);
@@ -84,11 +87,11 @@ export function interpolated(atInteger: LogMoment, order: number): number {
 }
 
 /**
- * log of the bound on the sampled moment, at integer orders from 2 to `largestOrder`.
+ * Returns a bound on the subsampled log-moment at the integer orders from 2 to `largestOrder`.
  *
- * As sum_l C(a, l) (1-q)^(a-l) q^l = 1, the bound less 1 is the sum over l >= 2 of
- * C(a, l) (1-q)^(a-l) q^l (factor_l e^(m_l) - 1): nonnegative terms, so relative precision even
- * where it is 1e-15. (Terms 0 and 1 have moment 1 exactly.)
+ * Since sum_l C(a, l) (1-q)^(a-l) q^l = 1, and terms 0 and 1 have moment 1, the bound minus 1 is the sum over
+ * l >= 2 of C(a, l) (1-q)^(a-l) q^l (factor_l e^(m_l) - 1). All terms are nonnegative, so the sum keeps its
+ * relative precision even at 1e-15.
  */
 export function integerOrderBound(
 	samplingProbability: number,
@@ -99,7 +102,7 @@ export function integerOrderBound(
 	const logQ = Math.log(samplingProbability);
 	const logNotQ = Math.log1p(-samplingProbability);
 	const logFactorials = logFactorialsTo(largestOrder);
-	// Everything of a term that does not depend on the order.
+	// Precompute the part of each term that does not depend on the order.
 	const ofTerm = new Float64Array(largestOrder + 1);
 	for (let l = 2; l <= largestOrder; l++) {
 		const moment = logMoment(l);
@@ -119,7 +122,7 @@ export function integerOrderBound(
 	};
 }
 
-/** log n! for n = 0 .. largest; summed with compensation, so that each is right to its last digits. */
+/** Returns log n! for n = 0 .. largest, using compensated summation for full precision. */
 export function logFactorialsTo(largest: number): Float64Array {
 	const values = new Float64Array(largest + 1);
 	let sum = 0;

@@ -1,26 +1,27 @@
 /**
- * The best of a random, secret number of runs (Papernot, Steinke 2022).
- *
- * Only the selected output may be released, and the number of runs K must stay secret.
+ * The RDP of running a mechanism a random number of times and releasing the best result (Papernot, Steinke
+ * 2022). Only the selected output may be released, and the number of runs K must stay secret.
  */
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { RepeatAndSelectEvent } from "../events.ts";
 import { logDeltaAtOrders } from "./conversion.ts";
 import { log1pExp, logExpm1 } from "./mechanisms.ts";
 
-/** Law of the number of runs. */
+/** The distribution of the number of runs. */
 export type Trials = Pick<RepeatAndSelectEvent, "meanTrials" | "shape">;
 
 /**
- * RDP of the selection from the RDP of one run, at the same orders (ascending, > 1).
+ * Returns the RDP of the selection, given the RDP of one run at the same orders (ascending, > 1).
  *
- * Truncated negative binomial of shape eta and parameter gamma (Thm. 2):
- * r'(a) = r(a) + log E[K] / (a-1) + (1 + eta) min over b of ((1 - 1/b) r(b) - log(gamma) / b).
- * Poisson (Thm. 6), E[K] >= 1: r'(a) = r(a) + E[K] delta(a) + log E[K] / (a-1), where one run is
- * (log(1 + 1/(a-1)), delta(a))-DP. For E[K] < 1 that leaves out the outcome "no run at all", and
- * would be negative: {@link rarelyRun}.
- * RDP does not decrease with the order, so a bound at a higher order holds at every lower one.
- * @throws AlthingError `privacy.bad_event` for a law that does not exist
+ * For a truncated negative binomial K with shape eta and parameter gamma (Thm. 2), r'(a) = r(a) + log E[K] /
+ * (a-1) + (1 + eta) min over b of ((1 - 1/b) r(b) - log(gamma) / b).
+ *
+ * For a Poisson K with E[K] >= 1 (Thm. 6), r'(a) = r(a) + E[K] delta(a) + log E[K] / (a-1), where one run is
+ * (log(1 + 1/(a-1)), delta(a))-DP. For E[K] < 1, that formula omits the outcome K = 0 and can be negative, so
+ * {@link rarelyRun} applies.
+ *
+ * RDP is nondecreasing in the order, so a bound at one order also holds at all lower ones.
+ * @throws AlthingError `privacy.bad_event` for invalid distribution parameters
  */
 export function repeatAndSelectRdp(
 	curve: Float64Array,
@@ -51,15 +52,16 @@ export function repeatAndSelectRdp(
 }
 
 /**
- * A Poisson number of runs with m = E[K] < 1, K = 0 included as an outcome of its own. With q, q' the
- * distribution functions of one run's ranked output under both data sets, the moment of order a is
- * e^-m + integral of m e^(m h) dq^a dq'^(1-a), h = a q - (a-1) q' - 1. As x^a >= 1 + a (x - 1), the measure
- * V = dq^a dq'^(1-a) - dh is nonnegative; its total is e^((a-1) r) - 1, m e^(m h) dh integrates to
- * 1 - e^-m, and h <= (a-1) delta(a). So the moment is at most
+ * Bounds the RDP for a Poisson number of runs with mean m < 1, treating K = 0 as a separate outcome.
  *
- *     1 + m e^(m (a-1) delta(a)) (e^((a-1) r) - 1),
+ * Let q and q' be the distribution functions of one run's ranked output on neighboring datasets, and h = a q
+ * - (a-1) q' - 1. The moment of order a is e^-m plus the integral of m e^(m h) dq^a dq'^(1-a). Since x^a >= 1
+ * + a (x - 1), the measure V = dq^a dq'^(1-a) - dh is nonnegative, and its total is e^((a-1) r) - 1. Also, m
+ * e^(m h) dh integrates to 1 - e^-m, and h <= (a-1) delta(a). So the moment is at most
  *
- * for any m, and for m >= 1 no more than Thm. 6 says.
+ *     1 + m e^(m (a-1) delta(a)) (e^((a-1) r) - 1).
+ *
+ * This holds for any m, and for m >= 1 it is no larger than the bound of Thm. 6.
  */
 function rarelyRun(rdp: number, order: number, meanTrials: number, failure: number): number {
 	const logExcess = Math.log(meanTrials) + meanTrials * (order - 1) * failure + logExpm1((order - 1) * rdp);
@@ -67,19 +69,20 @@ function rarelyRun(rdp: number, order: number, meanTrials: number, failure: numb
 }
 
 /**
- * What is charged to delta beside the curve when every single run is charged `slackDelta`: any of
- * the K runs may fail, E[K] of them on average.
+ * Returns the slack of the whole selection if each run has `slackDelta`, by a union bound over the E[K]
+ * expected runs.
  */
 export function repeatedSlackDelta(meanTrials: number, slackDelta: number): number {
 	return meanTrials * slackDelta;
 }
 
 /**
- * gamma of the truncated negative binomial of that shape and mean (Papernot, Steinke 2022, Def. 1),
- * from below: a smaller gamma has the larger bound.
+ * Returns gamma for the truncated negative binomial with this shape and mean (Papernot, Steinke 2022, Def.
+ * 1). It is rounded down, which gives the larger RDP bound.
  * @param shape eta > -1
- * @param mean > 1, of E[K] = eta (1/gamma - 1) / (1 - gamma^eta), (1/gamma - 1) / log(1/gamma) at eta = 0
- * @throws AlthingError `privacy.bad_event` for a law that does not exist
+ * @param mean E[K] > 1, which is eta (1/gamma - 1) / (1 - gamma^eta), or (1/gamma - 1) / log(1/gamma) at eta
+ *   = 0
+ * @throws AlthingError `privacy.bad_event` for invalid distribution parameters
  */
 export function truncatedNegativeBinomialGamma(shape: number, mean: number): number {
 	return Math.exp(-logInverseGammaOf(shape, mean));
@@ -89,11 +92,11 @@ function logInverseGammaOf(shape: number, mean: number): number {
 	if (!(shape > -1 && shape < Number.POSITIVE_INFINITY)) {
 		throw new AlthingError(
 			"privacy.bad_event",
-			`The shape of a number of runs must be above -1, not ${shape}.`,
+			`The shape parameter for the number of runs must be above -1, not ${shape}.`,
 		);
 	}
 	requireMean(mean, 1);
-	// In L = log(1/gamma) the mean is increasing from 1 at L = 0 on.
+	// The mean increases with L = log(1/gamma), starting from 1 at L = 0.
 	let low = 0;
 	let high = 1;
 	while (meanOf(shape, high) < mean) {

@@ -1,15 +1,18 @@
 /**
- * Moments of the Poisson-subsampled Gaussian at any real order, by quadrature.
+ * Moments of the Poisson-subsampled Gaussian at any real order, computed by quadrature.
  *
- * Where the series of Mironov, Talwar and Zhang (2019, sec. 3.3) alternates in sign and stalls,
- * the integral is harmless: with u = q (e^((2x-1)/(2 s^2)) - 1), E_Q[u] = 0, so the moment less one is
- * E_Q[(1 + u)^a - 1 - a u], whose integrand is never negative and is analytic in a strip
- * |Im x| < pi s^2. The trapezoidal rule converges there like e^(-2 pi (strip) / step).
+ * The series of Mironov, Talwar and Zhang (2019, sec. 3.3) alternates in sign and can converge poorly.
+ * Instead, let u = q (e^((2x-1)/(2 s^2)) - 1). Since E_Q[u] = 0, the moment minus 1 is E_Q[(1 + u)^a - 1 - a
+ * u]. The integrand is nonnegative and analytic in the strip |Im x| < pi s^2, so the trapezoidal rule
+ * converges like e^(-2 pi (strip) / step).
  */
 import { sampledLoss } from "../gaussian.ts";
 import { log1pExp, logBregman } from "./mechanisms.ts";
 
-/** Standard deviations of Q, and of Q shifted to where the integrand peaks, that are left out: under e^-72. */
+/**
+ * The integration range extends this many standard deviations beyond 0 and beyond the integrand's peak. The
+ * omitted mass is below e^-72.
+ */
 const TAIL = 12;
 
 /**
@@ -24,7 +27,7 @@ export function sampledGaussianMoment(
 	order: number,
 ): number {
 	const s = noiseMultiplier;
-	// In units of s the strip has half width pi s: the rule's error is under e^-39 of the result, either way.
+	// In units of s, the strip has half-width pi s, so the relative error of the rule is below e^-39.
 	const step = Math.min(0.4, s / 2);
 	const from = -TAIL;
 	const count = Math.ceil((order / s + 2 * TAIL) / step);
@@ -36,7 +39,7 @@ export function sampledGaussianMoment(
 		logValues[i] = value;
 		if (value > largest) largest = value;
 	}
-	// A sampling probability whose square is below the smallest double.
+	// The square of the sampling probability underflowed.
 	if (largest === Number.NEGATIVE_INFINITY) return 0;
 	let sum = 0;
 	for (const value of logValues) sum += Math.exp(value - largest);
