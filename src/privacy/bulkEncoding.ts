@@ -1,7 +1,7 @@
 /**
- * A real vector to noised integers in one pass: scaled, rounded and clamped exactly as `encode` of
- * fixedPoint.ts does it, noise added, reduced to the ring or scaled back. Blocks are small enough
- * for the processor's cache, and with noise no un-noised integer is ever stored.
+ * Encodes a real vector and adds noise in a single pass. Scaling, rounding and clamping match `encode` in
+ * fixedPoint.ts exactly. Blocks fit the processor's cache, and the integers are never stored before noise is
+ * added.
  */
 import { AlthingError } from "../../crypto/error.ts";
 import type { EncodingPlan } from "./fixedPoint.ts";
@@ -11,11 +11,11 @@ import { wasmNoise } from "./samplers/wasmNoise.ts";
 import { type Values, type Vector, valuesOf } from "./values.ts";
 
 /**
- * target[i] = encode(values)[i] + a sample, mod 2^modulusBits.
- * @param given one coordinate for each of `target`; any part of the plan's vector. Read once, in order
- * @param noise "none" only where the job's mechanism adds none here
- * @throws AlthingError `privacy.wrong_length`, or `privacy.not_finite` for a NaN or infinity among the
- *   values: `target` is then all zeros
+ * Sets target[i] = encode(values)[i] + noise, mod 2^modulusBits.
+ * @param given any slice of the plan's vector, with the length of `target`; it is read once, in order
+ * @param noise "none" only if the job's mechanism adds no noise at this step
+ * @throws AlthingError `privacy.wrong_length`, or `privacy.not_finite` for a NaN or infinity, after zeroing
+ *   `target`
  */
 export function encodeToRing(
 	given: Vector | Values,
@@ -28,7 +28,7 @@ export function encodeToRing(
 	if (values.length !== target.length) {
 		throw new AlthingError(
 			"privacy.wrong_length",
-			`The vector has ${values.length} coordinates, its place in the encoded vector ${target.length}.`,
+			`The vector has ${values.length} coordinates, but its slice of the encoded vector has ${target.length}.`,
 		);
 	}
 	const mask = plan.modulusBits === 32 ? -1 : 2 ** plan.modulusBits - 1;
@@ -45,8 +45,8 @@ export function encodeToRing(
 }
 
 /**
- * values[i] = (encode(values)[i] + a sample) / scale, in place: noise added on an integer grid.
- * @throws AlthingError `privacy.not_finite` for a NaN or infinity among the values, which are then all zeros
+ * Adds noise on an integer grid in place: values[i] = (encode(values)[i] + noise) / scale.
+ * @throws AlthingError `privacy.not_finite` for a NaN or infinity, after zeroing the values
  */
 export function addNoiseOnGrid(
 	values: Float64Array,
@@ -70,7 +70,7 @@ export function addNoiseOnGrid(
 	);
 }
 
-/** As a sampler's blocks, with zeros for samples. */
+/** Visits blocks as a sampler does, but with zero noise. */
 function forEachSilentBlock(length: number, visit: VisitBlock): void {
 	const wasm = wasmNoise();
 	const blockValues = wasm.noise.length;

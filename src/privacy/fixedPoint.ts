@@ -1,6 +1,6 @@
 /**
- * Real vectors as integers for the ring Z_2^m that masked sums live in, with headroom that
- * is proven rather than hoped for.
+ * Fixed-point encoding of real vectors in the ring Z_2^m for secure aggregation, with proven bounds on
+ * sensitivity and wraparound.
  */
 import { AlthingError } from "../../crypto/error.ts";
 import {
@@ -16,41 +16,46 @@ export interface EncodingRequest {
 	/** Number of coordinates d, an integer >= 1. */
 	readonly length: number;
 	/**
-	 * L2 bound C on what one record adds to a site's vector, in real units, > 0. It includes
-	 * the slack of the arithmetic that summed the records: where a record's presence can move
-	 * the floating-point sum of the others by r (L2), pass C + r.
+	 * The L2 bound C on one record's contribution to a participant's vector, in real units, > 0. It must
+	 * include floating-point error: if a record can shift the computed sum of the others by r in L2, pass C +
+	 * r.
 	 */
 	readonly clippingNorm: number;
-	/** How coordinates become integers: to the nearest ({@link encode}), or by `roundAtRandom` before that. */
+	/** Rounding to nearest ({@link encode}), or stochastic rounding with `roundAtRandom` before encoding. */
 	readonly rounding?: "nearest" | "random" | undefined;
 	/**
-	 * Encoded vectors that one record enters, if more than one: then clippingNorm bounds its part in all
-	 * of them together, and each of them is rounded by itself.
+	 * The number of separately rounded vectors that one record affects (default 1). `clippingNorm` bounds its
+	 * joint effect on all of them.
 	 */
 	readonly roundings?: number | undefined;
-	/** Largest number n of sites whose vectors enter one sum, an integer >= 1. */
+	/** The maximum number n of participants in one sum, an integer >= 1. */
 	readonly maximumContributors: number;
-	/** Largest |coordinate| of one site's vector, in clipping norms, > 0; larger ones are clamped to it. */
+	/**
+	 * The maximum |coordinate| of one participant's vector, in clipping norms, > 0. Larger values are clamped.
+	 */
 	readonly perSiteBound: number;
 	/**
-	 * Standard deviation of the noise of the whole sum when all n sites add their share, in
-	 * units of `sensitivity`; absent or 0 for a sum without noise. It is more than the noise
-	 * multiplier, because shares are sized for the fewest survivors: see planNoiseShares.
+	 * The standard deviation of the total noise if all n participants add a share, in units of `sensitivity`.
+	 * Absent or 0 without noise. It exceeds the noise multiplier, because shares are sized for the minimum
+	 * number of survivors (see planNoiseShares).
 	 */
 	readonly largestNoiseMultiplier?: number | undefined;
-	/** Fix the modulus instead of taking the least that fits. */
+	/** A fixed modulus. By default, the plan uses the smallest one that fits. */
 	readonly modulusBits?: ModulusBits | undefined;
-	/** Of the largest modulus allowed, all the room there is: the finest scale that fits. */
+	/** Whether to use the finest scale that fits the largest allowed modulus. */
 	readonly finest?: boolean | undefined;
 }
 
-/** A pure function of the request: every site derives the same one from the signed job. */
+/**
+ * The encoding parameters. They are a pure function of the request, so all participants derive the same plan
+ * from the signed job.
+ */
 export interface EncodingPlan {
 	readonly length: number;
 	/** Integer units per real unit; a power of two, so that scaling is exact in floating point. */
 	readonly scale: number;
 	readonly modulusBits: ModulusBits;
-	/** Largest |coordinate| of an encoded vector, in integer units. */
+	/** The maximum |coordinate| of an encoded vector, in integer units. */
 	readonly coordinateBound: number;
 	/** L2 sensitivity of an encoded vector to one record, in integer units, rounding included. */
 	readonly sensitivity: number;
@@ -59,47 +64,45 @@ export interface EncodingPlan {
 }
 
 /**
- * Scale wanted, as s C over sqrt(d): rounding then costs at most 1/16 of the sensitivity, at random at
- * most 1/32, as its errors hardly add up.
+ * The target ratio of s C to sqrt(d). Rounding to nearest then adds at most 1/16 to the sensitivity.
+ * Stochastic rounding adds about 1/32, because its errors largely cancel.
  */
 const WANTED_ROUNDING_RATIO = { nearest: 16, random: 2 };
-/** Scale needed at the very least: below s C = sqrt(d), rounding to the nearest would double the sensitivity. */
+/**
+ * The minimum ratio of s C to sqrt(d). Below it, rounding to nearest would more than double the sensitivity.
+ */
 const MIN_ROUNDING_RATIO = 1;
-/** log2 of the probability, at most, that any coordinate of a sum wraps around. */
+/** The base-2 logarithm of the maximum probability that any coordinate of a sum wraps around. */
 const WRAP_EXPONENT = -40;
 /** Relative margin over all floating-point rounding in the computation of the sensitivity. */
 const MARGIN = 1 + 2 ** -40;
 
 /**
- * Choose scale and modulus so that the sum cannot wrap except by the noise's far tail.
+ * Chooses a scale and a modulus such that the sum can wrap only in the far tail of the noise.
  *
- * Proof of headroom. Every encoded coordinate is clamped to [-b, b] with b =
- * `coordinateBound`, so the sum of at most n sites' values is at most n b in absolute
- * value, whatever the data. The noise of the sum is a sum of independent discrete Gaussians
- * with variances adding up to at most sigma^2; each is sub-Gaussian with its own variance
- * parameter (Canonne-Kamath-Steinke 2020, Cor. 17), hence so is the sum, and
- * P[|noise| >= t sigma] <= 2 exp(-t^2 / 2). With t = (2^(m-1) - 1 - n b) / sigma a union bound over
- * d coordinates gives `wrapProbability` = 2 d exp(-t^2 / 2), and m is the least for which that is at
- * most 2^-40: t^2 >= 2 ln 2 (41 + log2 d). A dishonest site can add anything, here as anywhere
- * under masks; its damage is to utility. A wrap would too: it is post-processing of the
- * noised sum and costs no privacy.
+ * Proof of headroom. Each encoded coordinate is clamped to [-b, b], where b is `coordinateBound`, so the sum
+ * over n participants is at most n b in absolute value for any data. The noise is a sum of independent
+ * discrete Gaussians with total variance at most sigma^2. Each is sub-Gaussian (Canonne, Kamath, Steinke
+ * 2020, Cor. 17), so P[|noise| >= t sigma] <= 2 exp(-t^2 / 2). With t = (2^(m-1) - 1 - n b) / sigma, a union
+ * bound over d coordinates gives `wrapProbability` = 2 d exp(-t^2 / 2). The plan uses the smallest m for
+ * which this is at most 2^-40, so t^2 >= 2 ln 2 (41 + log2 d). Wraparound is post-processing of the noisy
+ * sum, so it costs utility but not privacy. The same holds for an arbitrary vector from a dishonest
+ * participant.
  *
- * Proof of sensitivity. Let u, v be a site's real vectors with and without one record,
- * |u - v|_2 <= C. Rounding moves each by at most 1/2 per coordinate, so
- * |round(s u) - round(s v)|_2 <= s C + sqrt(d); clamping is 1-Lipschitz per coordinate. With k
- * `roundings`, stacking the k vectors makes that s C + sqrt(k d).
- * Scaling by a power of two adds no error of its own. For rounding at random the bound is
- * `roundedReach`, which holds but for a probability that is charged to delta.
- *
- * @throws AlthingError `privacy.bad_encoding` for a request out of range,
- *   `privacy.no_headroom` when no allowed scale fits
+ * Proof of sensitivity. Let u and v be a participant's real vectors with and without one record, so |u - v|_2
+ * <= C. Rounding moves each coordinate by at most 1/2, so |round(s u) - round(s v)|_2 <= s C + sqrt(d).
+ * Clamping is 1-Lipschitz, and scaling by a power of two is exact. With k `roundings`, stacking the k vectors
+ * gives s C + sqrt(k d). For stochastic rounding the bound is `roundedReach`, whose failure probability is
+ * charged to delta.
+ * @throws AlthingError `privacy.bad_encoding` for a request out of range, or `privacy.no_headroom` if no
+ *   allowed scale fits
  */
 export function planEncoding(request: EncodingRequest): EncodingPlan {
 	requireValid(request);
 	const { length, clippingNorm, perSiteBound, modulusBits, roundings = 1, rounding = "nearest" } = request;
 	const root = Math.sqrt(length * roundings);
 	const wanted = Math.ceil(Math.log2((WANTED_ROUNDING_RATIO[rounding] * root) / clippingNorm));
-	// Where all the room is asked for, no record's part is what roundings have to be small against, but a site's vector.
+	// With `finest`, rounding must be small relative to a participant's vector rather than to one record.
 	const bounded = request.finest === true ? clippingNorm * perSiteBound : clippingNorm;
 	const least = Math.ceil(Math.log2((MIN_ROUNDING_RATIO * root) / bounded));
 	const largest = modulusBits ?? MAX_MODULUS_BITS;
@@ -109,7 +112,7 @@ export function planEncoding(request: EncodingRequest): EncodingPlan {
 			if (plan !== undefined) return plan;
 		}
 	}
-	// Above what any sum of the largest modulus has room for.
+	// No finer scale can fit the largest modulus.
 	const finest = largest - Math.floor(Math.log2(clippingNorm * perSiteBound));
 	for (let exponent = request.finest === true ? finest : wanted - 1; exponent >= least; exponent--) {
 		const plan = planAt(request, exponent, largest);
@@ -117,12 +120,12 @@ export function planEncoding(request: EncodingRequest): EncodingPlan {
 	}
 	throw new AlthingError(
 		"privacy.no_headroom",
-		`A sum of ${request.maximumContributors} vectors of ${length} coordinates, each bounded by ${request.perSiteBound} clipping norms, with noise ${request.largestNoiseMultiplier ?? 0} times the sensitivity does not fit modulus 2^${largest}. Use a larger modulus, fewer contributors, a smaller bound per site, or less noise.`,
+		`A sum of ${request.maximumContributors} vectors of ${length} coordinates, each bounded by ${request.perSiteBound} clipping norms, with noise of ${request.largestNoiseMultiplier ?? 0} times the sensitivity, does not fit modulus 2^${largest}. Use a larger modulus, fewer contributors, a smaller bound per participant, or less noise.`,
 		{ ...request, modulusBits: largest },
 	);
 }
 
-/** What the sensitivity of any plan for vectors of this length is at least, in integer units. */
+/** Returns a lower bound on the sensitivity of any plan for vectors of this length, in integer units. */
 export function leastSensitivity(length: number): number {
 	return MIN_ROUNDING_RATIO * Math.sqrt(length);
 }
@@ -149,14 +152,17 @@ function planAt(
 	const wrapProbability =
 		sigma === 0
 			? 0
-			: // Never rounded down to the zero that is true without noise only.
+			: // Avoid underflow to zero, which would be correct only without noise.
 				Math.max(Number.MIN_VALUE, Math.min(1, 2 * length * Math.exp(-(deviations * deviations) / 2)));
 	return { length, scale, modulusBits, coordinateBound, sensitivity, wrapProbability };
 }
 
-/** Of noise, in the sum of a coordinate, so that one of `length` exceeds them with probability 2^-40 at most. */
+/**
+ * Returns the headroom, in standard deviations of the noise, that any of `length` coordinates exceeds with
+ * probability at most 2^-40.
+ */
 function deviationsKeptFree(length: number): number {
-	// The bits of the length instead of its logarithm, which processors may round differently.
+	// Use the bit length instead of a logarithm, which processors may round differently.
 	const lengthBits = length.toString(2).length;
 	return Math.sqrt(1.3863 * (1 - WRAP_EXPONENT + lengthBits));
 }
@@ -168,13 +174,12 @@ function requireValid(request: EncodingRequest): void {
 	const finite = (value: number): boolean => value > 0 && value < Number.POSITIVE_INFINITY;
 	const { length, clippingNorm, maximumContributors, perSiteBound, largestNoiseMultiplier = 0 } = request;
 	const { roundings = 1 } = request;
-	if (!Number.isSafeInteger(length) || length < 1)
-		refuse(`length must be an integer from 1 upwards, not ${length}`);
+	if (!Number.isSafeInteger(length) || length < 1) refuse(`length must be a positive integer, not ${length}`);
 	if (!Number.isSafeInteger(roundings) || roundings < 1)
-		refuse(`roundings must be an integer from 1 upwards, not ${roundings}`);
+		refuse(`roundings must be a positive integer, not ${roundings}`);
 	if (!finite(clippingNorm)) refuse(`clippingNorm must be positive and finite, not ${clippingNorm}`);
 	if (!Number.isSafeInteger(maximumContributors) || maximumContributors < 1) {
-		refuse(`maximumContributors must be an integer from 1 upwards, not ${maximumContributors}`);
+		refuse(`maximumContributors must be a positive integer, not ${maximumContributors}`);
 	}
 	if (!finite(perSiteBound)) refuse(`perSiteBound must be positive and finite, not ${perSiteBound}`);
 	if (!(largestNoiseMultiplier >= 0 && largestNoiseMultiplier < Number.POSITIVE_INFINITY)) {
@@ -188,14 +193,14 @@ function requireValid(request: EncodingRequest): void {
 }
 
 /**
- * Scale, round to nearest, clamp to the plan's coordinate bound.
+ * Scales a vector, rounds it to nearest and clamps it to the plan's coordinate bound.
  * @throws AlthingError `privacy.wrong_length`, or `privacy.not_finite` for a NaN or infinity
  */
 export function encode(values: Float64Array | Float32Array, plan: EncodingPlan): Int32Array {
 	if (values.length !== plan.length) {
 		throw new AlthingError(
 			"privacy.wrong_length",
-			`The vector has ${values.length} coordinates, the plan is for ${plan.length}.`,
+			`The vector has ${values.length} coordinates, but the plan expects ${plan.length}.`,
 		);
 	}
 	const { scale, coordinateBound } = plan;
@@ -214,7 +219,7 @@ export function encode(values: Float64Array | Float32Array, plan: EncodingPlan):
 	return encoded;
 }
 
-/** Integers as ring elements: two's complement modulo 2^modulusBits. */
+/** Converts integers to ring elements, in two's complement modulo 2^modulusBits. */
 export function toRing(values: Int32Array, modulusBits: ModulusBits): Uint32Array {
 	const mask = ringMask(modulusBits);
 	const ring = new Uint32Array(values.length);
@@ -222,7 +227,7 @@ export function toRing(values: Int32Array, modulusBits: ModulusBits): Uint32Arra
 	return ring;
 }
 
-/** Ring elements as the integers of least absolute value, in [-2^(m-1), 2^(m-1)); higher bits are ignored. */
+/** Converts ring elements to signed integers in [-2^(m-1), 2^(m-1)), ignoring higher bits. */
 export function fromRing(ring: Uint32Array, modulusBits: ModulusBits): Int32Array {
 	const shift = 32 - modulusBits;
 	const values = new Int32Array(ring.length);
@@ -234,7 +239,10 @@ function ringMask(modulusBits: ModulusBits): number {
 	return modulusBits === 32 ? -1 : (1 << modulusBits) - 1;
 }
 
-/** A decoded sum in real units. Divide by a public number (the expected batch), never by a private count. */
+/**
+ * Converts a sum to real units. To average it, divide by a public number such as the expected batch size,
+ * never by a private count.
+ */
 export function decode(sum: Int32Array, plan: Pick<EncodingPlan, "scale">): Float64Array {
 	const values = new Float64Array(sum.length);
 	for (let i = 0; i < values.length; i++) values[i] = sum[i]! / plan.scale;
@@ -242,8 +250,8 @@ export function decode(sum: Int32Array, plan: Pick<EncodingPlan, "scale">): Floa
 }
 
 /**
- * Ring elements as {@link fromRing} and {@link decode} have them in real units, worked out where they are read.
- * @param ring is not to be written to as long as they are
+ * Returns a lazy view that applies {@link fromRing} and {@link decode} on each read.
+ * @param ring must not be modified while the view is in use
  */
 export function decodedValues(
 	ring: Uint32Array,

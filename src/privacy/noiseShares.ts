@@ -1,4 +1,7 @@
-/** How much noise each site adds so that the released sum carries enough, whoever drops out or colludes. */
+/**
+ * Distributed differential privacy: sizes each participant's noise share so that the released sum has enough
+ * noise despite dropouts and collusion.
+ */
 import { AlthingError } from "../../crypto/error.ts";
 import { leastSensitivity } from "./fixedPoint.ts";
 import { latticeSlack, ROUNDING_SIGMA, sigmaFor } from "./integerNoise.ts";
@@ -8,30 +11,34 @@ export interface NoiseShareRequest {
 	readonly noiseMultiplier: number;
 	/** L2 sensitivity in integer units (EncodingPlan.sensitivity), > 0. */
 	readonly sensitivity: number;
-	/** Fewest survivors the round may release a sum with. */
+	/** The minimum number of survivors with which a round may release a sum. */
 	readonly minimumSurvivors: number;
-	/** Most shares that must not be counted on: of who colludes, has added none, or looks at the sum itself. */
+	/**
+	 * The maximum number of shares that give no protection, because their owners collude, add no noise, or read
+	 * the sum.
+	 */
 	readonly knownShares: number;
-	/** Most contributors to one sum. */
+	/** The maximum number of contributors to one sum. */
 	readonly maximumContributors: number;
 }
 
 export interface NoiseSharePlan {
-	/** Standard deviation of each site's discrete Gaussian share per coordinate, integer units. */
+	/**
+	 * The standard deviation of each participant's discrete Gaussian share per coordinate, in integer units.
+	 */
 	readonly sigmaLocal: number;
-	/** What the sum carries at least, so that it may be charged with z (integerNoise.ts). */
+	/** The minimum sigma of the honest noise in the sum, which allows charging it at z (integerNoise.ts). */
 	readonly sigmaTarget: number;
 	readonly minimumHonestSurvivors: number;
 }
 
-/** Below this the sum of discrete Gaussians is not close enough to a discrete Gaussian to argue by. */
+/** Below this sigma, a sum of discrete Gaussians is not close enough to a single one for the proof. */
 const MIN_SIGMA_LOCAL = 4;
 
 /**
- * Upper bound on sigma of the sum of all shares over the sensitivity, whatever the encoding turns
- * out to be: it depends on the counts and the length alone, so the encoding can be planned first.
- * With n contributors and h honest survivors the sum carries sqrt(n / h) sqrt((z S)^2 + r^2), and
- * S >= leastSensitivity(length).
+ * Bounds the sigma of the sum of all shares, divided by the sensitivity. The bound depends only on the counts
+ * and the length, so the encoding can be planned first. With n contributors and h honest survivors, sigma is
+ * sqrt(n / h) sqrt((z S)^2 + r^2), and S >= leastSensitivity(length).
  * @throws AlthingError `privacy.bad_noise_plan`, `privacy.no_honest_noise`
  */
 export function largestNoiseMultiplier(
@@ -50,7 +57,10 @@ function requireHonestNoise(request: Omit<NoiseShareRequest, "sensitivity">): vo
 	const { noiseMultiplier, minimumSurvivors, knownShares, maximumContributors } = request;
 	for (const [name, count] of Object.entries({ minimumSurvivors, knownShares, maximumContributors })) {
 		if (!Number.isSafeInteger(count) || count < 0) {
-			throw new AlthingError("privacy.bad_noise_plan", `${name} must be a whole number, not ${count}.`);
+			throw new AlthingError(
+				"privacy.bad_noise_plan",
+				`${name} must be a nonnegative integer, not ${count}.`,
+			);
 		}
 	}
 	if (!(noiseMultiplier > 0 && noiseMultiplier < Number.POSITIVE_INFINITY)) {
@@ -62,38 +72,36 @@ function requireHonestNoise(request: Omit<NoiseShareRequest, "sensitivity">): vo
 	if (minimumSurvivors - knownShares < 1) {
 		throw new AlthingError(
 			"privacy.no_honest_noise",
-			`With ${minimumSurvivors} survivors, of whose noise somebody may know ${knownShares} shares, no noise can be counted on. Raise the least number of survivors or lower the assumed corruption.`,
+			`An attacker may know ${knownShares} noise shares of ${minimumSurvivors} survivors, so no honest noise is guaranteed. Raise the minimum number of survivors or lower the assumed corruption.`,
 			{ minimumSurvivors, knownShares },
 		);
 	}
 	if (maximumContributors < minimumSurvivors) {
 		throw new AlthingError(
 			"privacy.bad_noise_plan",
-			`At most ${maximumContributors} contributors cannot be fewer than the ${minimumSurvivors} that must survive.`,
+			`The maximum number of contributors (${maximumContributors}) must be at least the minimum number of survivors (${minimumSurvivors}).`,
 		);
 	}
 }
 
 /**
- * sigmaLocal = sqrt((z S)^2 + r^2) / sqrt(minimumSurvivors - knownShares): independent shares'
- * variances add, so the honest survivors, at least that many, carry what integerNoise.ts charges
- * as a Gaussian of multiplier z in every sum that may be released. More survivors carry more noise
- * than charged for.
- * @throws AlthingError `privacy.no_honest_noise` when knownShares >= minimumSurvivors,
- *   `privacy.noise_too_fine` when sigmaLocal < 4 integer units, `privacy.bad_noise_plan`
- *   for anything out of range
+ * Sizes the shares as sigmaLocal = sqrt((z S)^2 + r^2) / sqrt(minimumSurvivors - knownShares). Variances of
+ * independent shares add, so every releasable sum has enough honest noise to be charged at multiplier z
+ * (integerNoise.ts). Additional survivors add more noise than is charged for.
+ * @throws AlthingError `privacy.no_honest_noise` if knownShares >= minimumSurvivors, `privacy.noise_too_fine`
+ *   if sigmaLocal < 4 integer units, or `privacy.bad_noise_plan` for a value out of range
  */
 export function planNoiseShares(request: NoiseShareRequest): NoiseSharePlan {
 	requireHonestNoise(request);
 	const { noiseMultiplier, sensitivity, minimumSurvivors, knownShares } = request;
 	const minimumHonestSurvivors = minimumSurvivors - knownShares;
 	const sigmaTarget = sigmaFor({ noiseMultiplier, sensitivity });
-	// The last factor covers floating-point rounding, upwards.
+	// The last factor rounds up, to cover floating-point error.
 	const sigmaLocal = (sigmaTarget / Math.sqrt(minimumHonestSurvivors)) * (1 + 2 ** -50);
 	if (sigmaLocal < MIN_SIGMA_LOCAL) {
 		throw new AlthingError(
 			"privacy.noise_too_fine",
-			`Each site's noise would have a standard deviation of ${sigmaLocal.toFixed(3)} integer units; sums of shares are proven close to a discrete Gaussian from ${MIN_SIGMA_LOCAL} upwards. Use a finer encoding (larger modulus) or more noise.`,
+			`Each participant's noise would have a standard deviation of ${sigmaLocal.toFixed(3)} integer units, but the privacy proof requires at least ${MIN_SIGMA_LOCAL}. Use a finer encoding (larger modulus) or more noise.`,
 			{ sigmaLocal },
 		);
 	}
@@ -101,17 +109,18 @@ export function planNoiseShares(request: NoiseShareRequest): NoiseSharePlan {
 }
 
 /**
- * What one released sum costs in delta beyond the accountant's, because the noise is not
- * exactly one discrete Gaussian.
+ * Returns the slack that one released sum adds to delta, because its noise is not exactly Gaussian. There are
+ * three total variation distances:
  *
- * (1) A sum of n discrete Gaussians of sigmaLocal has a density within exp(+-tau) of the
- * discrete Gaussian of sigmaLocal sqrt(n) per coordinate, tau = 10 sum_{k=1}^{n-1}
- * exp(-2 pi^2 sigmaLocal^2 k/(k+1)) (Kairouz, Liu, Steinke 2021, Thm. 5), so the vectors of
- * length d are within total variation expm1(d tau). (2) That discrete Gaussian is charged as a
- * continuous one, at `latticeSlack`. (3) Each sampled share is within `samplerDistance` of its
- * exact law per coordinate, n d of them. With eta the sum of the three, an (epsilon, delta)-DP
- * ideal mechanism becomes (epsilon, delta + (1 + e^epsilon) eta)-DP.
- * @param epsilon the largest epsilon the account can reach (its limit)
+ * 1. Per coordinate, the density of a sum of n discrete Gaussians is within exp(+-tau) of one with sigmaLocal
+ *    sqrt(n), where tau = 10 sum_{k=1}^{n-1} exp(-2 pi^2 sigmaLocal^2 k/(k+1)) (Kairouz, Liu, Steinke 2021,
+ *    Thm. 5). Vectors of length d are thus within expm1(d tau).
+ * 2. Charging that discrete Gaussian as a continuous one costs `latticeSlack`.
+ * 3. Each of the n d samples is within `samplerDistance` of its ideal distribution.
+ *
+ * If their sum is eta and the ideal mechanism is (epsilon, delta)-DP, the real one is (epsilon, delta + (1 +
+ * e^epsilon) eta)-DP.
+ * @param epsilon the maximum epsilon that the account can reach
  */
 export function slackDelta(slack: {
 	readonly sigmaLocal: number;

@@ -1,22 +1,28 @@
-/** What a plan sets aside for all that is charged to delta beside the accountant: samplers, shares, tails. */
+/**
+ * Slack: the amounts charged directly to delta for approximate samplers, noise shares and tail events,
+ * outside the accountant.
+ */
 
-/** Part of delta kept for it. */
+/** The fraction of a plan's delta that is reserved for slack. */
 export const DELTA_RESERVE = 0.01;
 
-/** Delta that is left for the accountant. */
+/** Returns the part of delta that remains for the accountant. */
 export function accountedDelta(delta: number): number {
 	return delta * (1 - DELTA_RESERVE);
 }
 
-/** More than the total-variation distance of one value, as any sampler here draws it, to its exact law. */
+/** An upper bound on any sampler's total variation distance from its ideal distribution, per value. */
 export const MAX_SAMPLER_DISTANCE = 2 ** -100;
 
-/** Accounts are held to state no larger epsilon than this, or than the job's or query's own. */
+/**
+ * Slack is computed for account totals up to this epsilon, or up to the release's own epsilon if that is
+ * larger.
+ */
 const MAX_ACCOUNT_EPSILON = 24;
 
 /**
- * The epsilon at which distances between laws are charged, as (1 + e^epsilon) times as much delta: the
- * largest that the account may come to state with this release and others, not this one's alone.
+ * Returns the epsilon at which a total variation distance is converted to delta, by the factor 1 + e^epsilon.
+ * It must cover the account's total over all releases, not only this one.
  */
 export function slackEpsilon(epsilon: number): number {
 	return Math.max(epsilon, MAX_ACCOUNT_EPSILON);

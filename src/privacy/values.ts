@@ -1,16 +1,19 @@
-/** Long vectors that are computed block by block when read: whole, in double precision, nothing else in memory would be as large. */
+/**
+ * Lazy vectors that are computed block by block when read. This avoids materializing a whole model-sized
+ * vector in double precision.
+ */
 import { releaseBuffer } from "../../crypto/encoding/releaseMemory.ts";
 
 export type Vector = Float32Array | Float64Array;
 
-/** Values that are computed from others. */
+/** A vector whose values are computed on demand. */
 export interface Values {
 	readonly length: number;
-	/** Writes the values from a position on, as many as `into` has. */
+	/** Fills `into` with the values starting at `from`. */
 	read(from: number, into: Float64Array): void;
 }
 
-/** Small enough for a processor's cache, large enough for a call a block to cost nothing. */
+/** A block fits the processor's cache, but is large enough to amortize a call. */
 const BLOCK_VALUES = 2 ** 14;
 
 export function valuesOf(vector: Vector): Values {
@@ -20,36 +23,36 @@ export function valuesOf(vector: Vector): Values {
 	};
 }
 
-/** In double precision: the vector itself where it is. */
+/** Returns the vector in double precision, without copying if it already is. */
 export function inDoubles(vector: Vector): Float64Array {
 	return vector instanceof Float64Array ? vector : Float64Array.from(vector);
 }
 
-/** Shorter vectors cost the garbage collector less than giving them back does. */
+/** For shorter vectors, garbage collection is cheaper than an explicit release. */
 const MIN_RELEASED_BYTES = 2 ** 13;
 
 /**
- * Gives back at once the memory of a vector that nothing reads any more, unless it is part of a longer one. The
- * next step then works in the same memory, still in the cache, and no collection of the whole heap is set off.
+ * Immediately frees an unused vector, unless it is a view of a larger buffer. The next step can then reuse
+ * cached memory without triggering a full garbage collection.
  */
 export function discard(vector: Vector): void {
 	const { byteLength } = vector;
 	if (byteLength >= MIN_RELEASED_BYTES && byteLength === vector.buffer.byteLength) releaseBuffer(vector);
 }
 
-/** All of them at once. */
+/** Materializes all values. */
 export function whole({ length, read }: Values): Float64Array {
 	const vector = new Float64Array(length);
 	read(0, vector);
 	return vector;
 }
 
-/** Some of them, from a position on. */
+/** Returns a lazy slice. */
 export function part(values: Values, start: number, length: number): Values {
 	return { length, read: (from, into) => values.read(start + from, into) };
 }
 
-/** Each value changed by itself. */
+/** Returns a lazy elementwise transformation. */
 export function mapped(
 	{ length, read }: Values,
 	change: (value: number, position: number) => number,
@@ -67,7 +70,7 @@ export function scaled(values: Values, factor: number): Values {
 	return factor === 1 ? values : mapped(values, (value) => value * factor);
 }
 
-/** With one more value at the end. */
+/** Returns a lazy vector with one value appended. */
 export function withLast(values: Values, last: number): Values {
 	const { length } = values;
 	return {
@@ -93,7 +96,10 @@ export function valueAt(values: Values, position: number): number {
 	return one[0]!;
 }
 
-/** @param visit is given a block that is overwritten by the next one */
+/**
+ * Visits the values block by block.
+ * @param visit receives a buffer that the next block overwrites
+ */
 export function forEachBlock(values: Values, visit: (block: Float64Array, from: number) => void): void {
 	const room = new Float64Array(Math.min(BLOCK_VALUES, values.length));
 	for (let from = 0; from < values.length; from += BLOCK_VALUES) {

@@ -1,4 +1,7 @@
-/** Gaussian differential privacy as audits need it: rates and quantiles of the normal law, mu and epsilon (Dong, Roth, Su 2022). */
+/**
+ * Gaussian differential privacy (Dong, Roth, Su 2022) for empirical privacy audits: the normal CDF and
+ * quantile, and conversion between mu and epsilon.
+ */
 import { AlthingError } from "../../../crypto/error.ts";
 import { gaussianEpsilon, gaussianNoiseMultiplier } from "./gaussian.ts";
 import { logNormalTail, normalTail } from "./numerics/normal.ts";
@@ -28,20 +31,20 @@ export function normalQuantile(p: number): number {
 }
 
 /**
- * The mu at which mu-Gaussian differential privacy is just (epsilon, delta)-DP.
+ * Returns the largest mu for which mu-GDP implies (epsilon, delta)-DP.
  * @throws AlthingError `audit.bad_argument` unless epsilon >= 0 and 0 < delta < 1
  */
 export function gaussianMu(epsilon: number, delta: number): number {
 	if (!(epsilon >= 0 && epsilon < Number.POSITIVE_INFINITY && delta > 0 && delta < 1)) {
 		throw new AlthingError(
 			"audit.bad_argument",
-			`There is no Gaussian mechanism of epsilon ${epsilon} and delta ${delta}: epsilon is at least 0 and delta strictly between 0 and 1.`,
+			`No Gaussian mechanism has epsilon ${epsilon} and delta ${delta}. Epsilon must be at least 0, and delta strictly between 0 and 1.`,
 		);
 	}
 	return 1 / gaussianNoiseMultiplier(epsilon, delta);
 }
 
-/** The epsilon at delta of mu-Gaussian differential privacy; 0 for mu <= 0. */
+/** Returns the epsilon of mu-GDP at `delta`, or 0 for mu <= 0. */
 export function epsilonOfMu(mu: number, delta: number): number {
 	return mu > 0 ? gaussianEpsilon(1 / mu, delta) : 0;
 }

@@ -1,4 +1,4 @@
-/** One account of the tree, and what its limits leave. */
+/** A privacy budget account, with its limits, current period and delegations. */
 import type { FilterWeights } from "../accounting/filter.ts";
 import type { AccountKind, ChildrenRule, CompositionRule } from "./records.ts";
 import { type TreeShape, Window, type WindowState } from "./window.ts";
@@ -11,57 +11,57 @@ export interface Limits {
 }
 
 export interface Account {
-	/** Of a job's account: the job's id. */
+	/** The account's name, or the job ID for a job's account. */
 	readonly id: string;
 	readonly kind: AccountKind;
 	parent: string | undefined;
 	limits: Limits;
 	readonly composition: CompositionRule;
 	readonly children: ChildrenRule;
-	/** Why nothing may be charged at present. */
+	/** The reason for the freeze, if the account is frozen. */
 	frozen: string | undefined;
-	/** ISO time from which nothing may be charged. */
+	/** The ISO time from which charges are refused. */
 	expiresAt: string | undefined;
 	readonly renewEveryDays: number | undefined;
-	/** Opened by the node, until somebody decides on accounts. */
+	/** Set on an account that the node opened automatically, until a privacy officer configures it. */
 	provisional?: true | undefined;
 	readonly openedAt: string;
 	period: Period;
-	/** All that was ever charged below: the odometer, which no renewal resets. */
+	/** The odometer: everything ever charged under this account. Renewal does not reset it. */
 	lifetime: Window;
-	/** As the period's `filterEpsilon` and `filterWeights`, for the lifetime. */
+	/** The odometer's counterparts of the period's `filterEpsilon` and `filterWeights`. */
 	odometerEpsilon: number;
 	readonly odometerWeights?: FilterWeights | undefined;
 	/**
-	 * Present while the parent has set the limits aside: what the parent's period holds for earlier
-	 * periods of this account, beside its present limits.
+	 * Present if the limits are delegated from the parent. Holds the amounts that the parent's current period
+	 * reserves for this account's earlier periods, in addition to its current limits.
 	 */
 	delegated: { earlierEpsilon: number; earlierDelta: number } | undefined;
 	readonly analysts: Map<string, { epsilonLimit: number; window: Window }>;
 }
 
-/** What an account's limits are for: the charges since it was opened or last renewed. */
+/** The charges since the account was opened or last renewed. The limits apply to these. */
 interface Period {
-	/** 0 for the first one. */
+	/** Counted from 0. */
 	readonly number: number;
 	readonly startedAt: string;
-	/** Charges from this place in the ledger on belong to it. */
+	/** The ledger index of the period's first charge. */
 	readonly firstCharge: number;
 	/**
-	 * The limit on epsilon when the first charge was made. The filter's weights derive from it and
-	 * stay: weights chosen after outputs were seen would void its proof.
+	 * The epsilon limit at the time of the first charge. It fixes the filter's weights, because choosing them
+	 * after seeing outputs would invalidate the filter's proof.
 	 */
 	filterEpsilon: number;
-	/** Absent in periods that began before there were others than `peaked` ones. */
+	/** Absent in periods from older releases, which use `peaked`. */
 	readonly filterWeights?: FilterWeights | undefined;
-	/** The charges of the period that count against the limits: not those below delegated accounts. */
+	/** The charges that count against the limits, excluding those under delegated accounts. */
 	window: Window;
 }
 
 /** An account as plain data. */
 export interface AccountState extends Omit<Account, "period" | "lifetime" | "analysts"> {
 	readonly period: Omit<Period, "window"> & { readonly window: WindowState };
-	/** Undefined where it is the period's window. */
+	/** Undefined if it is the same as the period's window. */
 	readonly lifetime: WindowState | undefined;
 	readonly analysts: ReadonlyMap<string, { readonly epsilonLimit: number; readonly window: WindowState }>;
 }
@@ -100,7 +100,7 @@ export function accountOf(state: AccountState, shape: TreeShape): Account {
 
 const DAY_MS = 86_400_000;
 
-/** When the account's period ends by itself, in ms since 1970; undefined where it does not. */
+/** Returns the time of the next automatic renewal in ms since 1970, or undefined if there is none. */
 export function periodEndsAt(account: Account): number | undefined {
 	if (account.renewEveryDays === undefined) return undefined;
 	return Date.parse(account.period.startedAt) + account.renewEveryDays * DAY_MS;
@@ -111,7 +111,7 @@ export function isExpired(account: Account, now: string): boolean {
 	return account.expiresAt !== undefined && Date.parse(account.expiresAt) <= Date.parse(now);
 }
 
-/** What a parent holds for a delegated account: its present limits and those of periods before. */
+/** Returns the amount that a parent reserves for a delegated account, for its current and earlier periods. */
 export function held(account: Account): { readonly epsilon: number; readonly delta: number } {
 	const { delegated, limits } = account;
 	if (delegated === undefined) return { epsilon: 0, delta: 0 };
@@ -122,15 +122,15 @@ export function held(account: Account): { readonly epsilon: number; readonly del
 }
 
 /**
- * What is left of an amount. Amounts are decimals that people type: 0.1 and 0.1 and 0.1 leave
- * nothing of 0.3, whatever their binary representations say; a relative 1e-12 is theirs.
+ * Subtracts decimal amounts with a relative tolerance of 1e-12, so that taking 0.1 three times from 0.3
+ * leaves exactly 0.
  */
 export function leftOf(amount: number, taken: number): number {
 	const left = amount - taken;
 	return Math.abs(left) <= 1e-12 * amount ? 0 : left;
 }
 
-/** A sum or difference of decimals, without the digits that its representation adds. */
+/** Rounds to 12 digits to remove binary representation error from a sum or difference of decimals. */
 export function decimal(value: number): number {
 	return Number(value.toPrecision(12));
 }

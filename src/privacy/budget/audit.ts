@@ -1,6 +1,6 @@
 /**
- * Whether the events charged are the events executed: the ledger's journal replayed against
- * what the node's other durable records prove was released, retried or dead.
+ * The ledger audit, which checks that the charges match the mechanisms that ran. It replays the ledger
+ * against the node's other durable records of released, retried and dead attempts.
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PrivacyEvent } from "../accounting/events.ts";
@@ -15,30 +15,30 @@ export interface CertifiedRound {
 	readonly jobId: string;
 	readonly round: number;
 	readonly outcome: "released" | "void";
-	/** The attempt that had this site's part; absent where no record says which. */
+	/** The attempt that included this node's contribution, if it was recorded. */
 	readonly attempt?: number | undefined;
 	/** Whether the decision proves that no other attempt was opened. */
 	readonly othersUnopened?: boolean | undefined;
-	/** Whether this site's contribution is in the sum. */
+	/** Whether this node's contribution is in the sum. */
 	readonly included: boolean;
-	/** Whether the released sum holds an evaluation on held-out records. */
+	/** Whether the released sum includes an evaluation on the test set. */
 	readonly evaluated: boolean;
-	/** False for a job without differential privacy: nothing is charged for it. */
+	/** False for a job without differential privacy, which is not charged. */
 	readonly isPrivate: boolean;
 }
 
-/** An attempt of which nothing was released, or ever will be: the round went by another sum. */
+/** An attempt that was not released and never will be, because the round decided on another sum. */
 export interface DeadAttempt {
 	readonly jobId: string;
 	readonly round: number;
 	readonly attempt: number;
 }
 
-/** A mechanism execution as the node has recorded it. */
+/** A mechanism execution that the node recorded. */
 export interface RecordedExecution {
-	/** Id of the charge that paid for it. */
+	/** The ID of the charge that paid for it. */
 	readonly chargeId: string;
-	/** Absent in records that did not keep it. */
+	/** Absent in records that did not store it. */
 	readonly event?: PrivacyEvent;
 }
 
@@ -46,13 +46,16 @@ export interface Executed {
 	readonly rounds: readonly CertifiedRound[];
 	readonly dead: readonly DeadAttempt[];
 	readonly executions: readonly RecordedExecution[];
-	/** The ledger's first entries that precede a restore which dropped the rounds' decisions; none if absent. */
+	/**
+	 * The number of initial ledger entries that precede a restore that dropped the rounds' decisions. Defaults
+	 * to 0.
+	 */
 	readonly entriesWithoutProofs?: number;
 }
 
-/** Something that ought not to be. */
+/** An inconsistency that the audit found. */
 interface AuditDifference {
-	/** `uncharged_release` and so on: stable, for programs. */
+	/** A stable, machine-readable code, such as `uncharged_release`. */
 	readonly code: string;
 	readonly message: string;
 	readonly jobId?: string;
@@ -61,30 +64,38 @@ interface AuditDifference {
 }
 
 export interface AuditReport {
-	/** Charges by what became of them. */
+	/** The number of charges by outcome. */
 	readonly charges: {
 		readonly total: number;
-		/** Paid for a release. */
+		/** Charges that paid for a release. */
 		readonly released: number;
-		/** Taken back, since nothing was released. */
+		/** Charges refunded because nothing was released. */
 		readonly refunded: number;
-		/** Spent, though the round's sum was released without them or not at all, or a crash came before an answer. */
+		/**
+		 * Charges spent without a release: the round released no sum, or one without this node, or the node
+		 * crashed before answering.
+		 */
 		readonly wasted: number;
-		/** Of a round that is not decided yet. */
+		/** Charges whose round is undecided. */
 		readonly open: number;
 	};
-	/** Certified rounds whose sums hold this site's contribution under differential privacy. */
+	/** The number of certified rounds that released this node's contribution with differential privacy. */
 	readonly releases: number;
 	readonly deadAttempts: number;
 	readonly executions: number;
 	readonly differences: readonly AuditDifference[];
-	/** Refunds among `entriesWithoutProofs`: they can be neither confirmed nor refuted. Absent if none. */
+	/**
+	 * The number of refunds among `entriesWithoutProofs`, which cannot be verified. Absent if there are none.
+	 */
 	readonly uncheckedRefunds?: number;
-	/** Accounts that state more than their limit: limits were never enforced for what was charged before they existed. */
+	/** The accounts that exceed their limit, which can happen if charges predate the limit. */
 	readonly overdrawn: readonly string[];
 }
 
-/** @param entries all of the ledger's journal, in order */
+/**
+ * Compares the ledger with the record of what ran.
+ * @param entries all ledger entries, in journal order
+ */
 export function auditLedger(entries: Iterable<LedgerEntry>, executed: Executed): AuditReport {
 	const differences: AuditDifference[] = [];
 	const { ledger, uncheckedRefunds } = replay(entries, executed, differences);
@@ -98,7 +109,7 @@ export function auditLedger(entries: Iterable<LedgerEntry>, executed: Executed):
 		if (charge.state === "refunded") counted.refunded++;
 		else if (charge.state === "held") counted[round === undefined ? "open" : "wasted"]++;
 		else if (round === undefined && !recorded.has(charge.chargeId)) {
-			// Charged outside of rounds, and a crash came before the answer was written down.
+			// The charge belongs to no round, and the node crashed before recording the result.
 			counted.wasted++;
 		} else {
 			counted.released++;
@@ -134,7 +145,7 @@ export function auditLedger(entries: Iterable<LedgerEntry>, executed: Executed):
 	};
 }
 
-/** Replays the journal, noting refunds that nothing proves and entries that contradict earlier ones. */
+/** Replays the journal and reports unjustified refunds and entries that contradict earlier ones. */
 function replay(
 	entries: Iterable<LedgerEntry>,
 	executed: Executed,
@@ -187,22 +198,22 @@ function isPaidFor(round: CertifiedRound): boolean {
 	return round.outcome === "released" && round.included && round.isPrivate;
 }
 
-/** A final charge of a round stands for a release that really was. */
+/** Checks that a round's final charge corresponds to an actual release. */
 function unbacked(charge: ChargeView, round: CertifiedRound): AuditDifference[] {
 	const { jobId, chargeId } = charge;
 	const at = { jobId, round: charge.round, chargeId };
 	if (!isPaidFor(round)) {
-		const message = `Charge ${chargeId} is final, and round ${charge.round} of job ${jobId} released nothing of this site under differential privacy.`;
+		const message = `Charge ${chargeId} is final, but round ${charge.round} of job ${jobId} released nothing from this node with differential privacy.`;
 		return [{ code: "charged_without_release", message, ...at }];
 	}
 	if (round.attempt !== undefined && !charge.liveAttempts.includes(round.attempt)) {
-		const message = `Charge ${chargeId} was never made for attempt ${round.attempt}, the one that was released.`;
+		const message = `Attempt ${round.attempt} was released, but charge ${chargeId} was never made for that attempt.`;
 		return [{ code: "attempt_differs", message, ...at }];
 	}
 	return [];
 }
 
-/** What ran must be what was paid for. */
+/** Checks that the mechanism that ran is the one that was charged. */
 function unlike(charge: ChargeView, execution: RecordedExecution | undefined): AuditDifference[] {
 	const { chargeId, jobId, round } = charge;
 	if (execution === undefined)
@@ -216,13 +227,13 @@ function unlike(charge: ChargeView, execution: RecordedExecution | undefined): A
 			},
 		];
 	if (execution.event === undefined || eventKey(execution.event) === eventKey(charge.event)) return [];
-	const message = `The mechanism recorded for charge ${chargeId} has other parameters than the one charged.`;
+	const message = `The mechanism recorded for charge ${chargeId} has different parameters from the one that was charged.`;
 	return [{ code: "parameters_differ", message, jobId, round, chargeId }];
 }
 
 /**
- * Every certified release of this site has exactly one final charge for each part of the data it
- * read, or an earlier one that stands for it.
+ * Checks that a certified release has exactly one final charge for each partition that it read, or an earlier
+ * standing charge.
  */
 function unpaid(
 	round: CertifiedRound,
@@ -243,13 +254,13 @@ function unpaid(
 	if (finals.length === 0 && !isStandingPaid)
 		found.push({
 			code: "uncharged_release",
-			message: `Round ${round.round} of job ${jobId} released a sum with this site's contribution, and no final charge pays for it.`,
+			message: `Round ${round.round} of job ${jobId} released a sum with this node's contribution, but no final charge pays for it.`,
 			...at,
 		});
 	else if (round.evaluated && !finals.some(({ partition }) => partition === "heldOut"))
 		found.push({
 			code: "uncharged_release",
-			message: `Round ${round.round} of job ${jobId} released an evaluation on held-out records, and no final charge pays for it.`,
+			message: `Round ${round.round} of job ${jobId} released an evaluation on the test set, but no final charge pays for it.`,
 			...at,
 		});
 	return found;

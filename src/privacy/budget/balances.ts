@@ -1,4 +1,6 @@
-/** The sums that every charge belongs to, and what the accounts' limits say of them. */
+/**
+ * Maintains the running sums that each charge contributes to, and checks them against the accounts' limits.
+ */
 import type { Account, Limits } from "./account.ts";
 import { type Charge, type ChargeRequest, counts } from "./charges.ts";
 import type { ChargeRecord } from "./records.ts";
@@ -13,10 +15,10 @@ import {
 import type { AccountTree } from "./tree.ts";
 import { Window } from "./window.ts";
 
-/** What a plan would cost the records of one partition. */
+/** The cost of a plan to the records of one partition. */
 export type Cost = Pick<ChargeRequest, "partition" | "event" | "extraDelta">;
 
-/** A cost that is not charged, only asked about. */
+/** A hypothetical charge, for what-if queries. */
 export type SupposedCharge = Omit<ChargeRequest, "round" | "chargeId" | "attempt"> &
 	Pick<ChargeRecord, "dealing">;
 
@@ -24,7 +26,7 @@ export type SupposedCharge = Omit<ChargeRequest, "round" | "chargeId" | "attempt
 export interface Excess {
 	readonly limit: Limits;
 	readonly epsilon: number;
-	/** Present where the limit is an analyst's own. */
+	/** Present if the exceeded limit is an analyst's. */
 	readonly analyst?: string;
 }
 
@@ -44,7 +46,7 @@ export class Balances {
 		this.#prices = prices;
 	}
 
-	/** A charge begins or ceases to count. */
+	/** Adds a charge to its sums, or removes it. */
 	count(charge: Charge, change: "add" | "remove"): void {
 		const { record, priced, place } = charge;
 		const sums = this.#tree.sumsOf(record.dataset, record.partition, record.dealing);
@@ -52,7 +54,10 @@ export class Balances {
 			for (const { partition, dealing } of sums) window[change](record.dataset, partition, priced, dealing);
 	}
 
-	/** Makes an account's sums again. @param charges all of the ledger's */
+	/**
+	 * Recomputes an account's sums.
+	 * @param charges all charges in the ledger
+	 */
 	recount(account: Account, charges: Iterable<Charge>): void {
 		const top = account.kind === "job" ? (account.parent ?? account.id) : account.id;
 		const fresh = () => new Window(top, this.#tree);
@@ -72,7 +77,10 @@ export class Balances {
 		}
 	}
 
-	/** Counts supposed charges, asks, and takes them back. @throws AlthingError `budget.not_found`, `privacy.unsupported_event` */
+	/**
+	 * Runs `ask` with hypothetical charges added, then restores the sums.
+	 * @throws AlthingError `budget.not_found`, `privacy.unsupported_event`
+	 */
 	supposing<T>(supposed: readonly SupposedCharge[], ask: () => T): T {
 		const takeBack: (() => void)[] = [];
 		try {
@@ -89,7 +97,7 @@ export class Balances {
 		}
 	}
 
-	/** Asks as if a charge did not count. */
+	/** Runs `ask` with a charge removed, then restores the sums. */
 	without<T>(charge: Charge, ask: () => T): T {
 		const { record, place } = charge;
 		const putBack = [...this.#windowsOf(record, place)].map(({ window }) => window.remember(record.dataset));
@@ -102,8 +110,8 @@ export class Balances {
 	}
 
 	/**
-	 * What the period's losses come to under limits.
-	 * @param through only what a charge to this data set can have changed
+	 * Returns the epsilon of the current period under the given limits.
+	 * @param through considers only the branches that a charge to this dataset affects
 	 */
 	state(account: Account, limits: Limits, through?: string): Stated {
 		const losses = account.period.window.branches(through);
@@ -119,13 +127,13 @@ export class Balances {
 			.reduce((a, b) => (b.epsilon > a.epsilon ? b : a), { epsilon: 0, method: "rdp" });
 	}
 
-	/** The better of a Renyi bound and what the tight accountant has answered, if it was asked. */
+	/** Returns the smaller of an RDP bound and the tight accountant's cached result, if there is one. */
 	planned(rdp: number, question: TightQuestion | undefined): Stated {
 		const tight = question === undefined ? undefined : this.tight.known(question);
 		return tight !== undefined && tight.epsilon < rdp ? tight : { epsilon: rdp, method: "rdp" };
 	}
 
-	/** What an analyst with a limit of their own has spent of it. */
+	/** Returns the epsilon that an analyst has spent, or 0 if the analyst has no limit. */
 	analystEpsilon(account: Account, analyst: string): number {
 		const limited = account.analysts.get(analyst);
 		if (limited === undefined) return 0;
@@ -134,22 +142,23 @@ export class Balances {
 		return largest(limited.window.branches().map((loss) => adaptiveEpsilon(loss, limits, filterWeights)));
 	}
 
-	/** Epsilon over all periods, by the filter. */
+	/** Returns the filter's epsilon over all periods. */
 	lifetimeEpsilon(account: Account): number {
 		const { odometerEpsilon: epsilon, odometerWeights, lifetime } = account;
 		const limits = { epsilon, delta: account.limits.delta };
 		return largest(lifetime.branches().map((loss) => adaptiveEpsilon(loss, limits, odometerWeights)));
 	}
 
-	/** Whether anything counts in a window of the account. */
+	/** Whether any charge counts in the account's current period or lifetime. */
 	isCharged(account: Account, during: "period" | "lifetime"): boolean {
 		const window = during === "period" ? account.period.window : account.lifetime;
 		return window.branches().some(({ curve }) => curve.some((value) => value > 0));
 	}
 
 	/**
-	 * Which limit of an account is exceeded, if any; the tight accountant is asked where it decides.
-	 * @param charged looks only at what a charge to this data set, for this analyst, can have changed
+	 * Returns the limit that an account exceeds, if any. Calls the tight accountant if it could change the
+	 * outcome.
+	 * @param charged restricts the check to what a charge to this dataset by this analyst affects
 	 */
 	exceeded(account: Account, { dataset, analyst }: Partial<Charged> = {}): Excess | undefined {
 		const limit = this.#tree.undelegated(account);
@@ -162,13 +171,13 @@ export class Balances {
 		return { limit: { epsilon: limited.epsilonLimit, delta: account.limits.delta }, epsilon: own, analyst };
 	}
 
-	/** For each partition of a data set's or job's period the question that a tight accountant would answer. */
+	/** Returns one tight accountant query for each partition of a dataset's or job's current period. */
 	questions(account: Account, delta: number): readonly TightQuestion[] {
 		const spending = account.period.window.spendingOf(datasetOf(account));
 		return spending === undefined ? [] : questionsOf(spending, delta);
 	}
 
-	/** Questions of planned accounts whose Renyi bound exceeds their limit, not answered yet. */
+	/** Returns the unanswered queries of planned accounts whose RDP bound exceeds their limit. */
 	openQuestions(path: readonly Account[]): TightQuestion[] {
 		return path
 			.filter(({ composition }) => composition === "planned")
@@ -184,7 +193,9 @@ export class Balances {
 			});
 	}
 
-	/** The tight accountant's word on the parts of a planned account that the Renyi bound would refuse. */
+	/**
+	 * Whether the tight accountant admits the partitions of a planned account that the RDP bound would refuse.
+	 */
 	#isTightlyWithin(account: Account, { epsilon, delta }: Limits): boolean {
 		if (account.composition !== "planned") return false;
 		const losses = account.period.window.branches();
@@ -195,7 +206,10 @@ export class Balances {
 		});
 	}
 
-	/** Every sum that a charge belongs to, once. @param place among all charges: decides about periods */
+	/**
+	 * Yields each window that a charge belongs to, once.
+	 * @param place the charge's index in the ledger, which determines its period
+	 */
 	*#windowsOf(
 		charged: Charged,
 		place: number,
@@ -205,7 +219,7 @@ export class Balances {
 			const { period, lifetime, analysts } = owner;
 			const isCurrent = place >= period.firstCharge;
 			if (lifetime !== period.window) yield { owner, window: lifetime };
-			// What is below a delegated account counts against what was set aside for it.
+			// Charges under a delegated account count against its reservation, not against the parent's period.
 			const isSetAside = i > 0 && path[i - 1]?.delegated !== undefined;
 			if (lifetime === period.window || (isCurrent && !isSetAside)) yield { owner, window: period.window };
 			const limited = charged.analyst === undefined ? undefined : analysts.get(charged.analyst);
@@ -214,13 +228,13 @@ export class Balances {
 	}
 }
 
-/** For each partition the question that a tight accountant would answer. */
+/** Returns one tight accountant query for each partition. */
 export function questionsOf(spending: DatasetSpending, delta: number): readonly TightQuestion[] {
 	const { parts } = spending;
 	return spending.events.map((event, i) => ({ event, delta: delta - (parts[i]?.slackDelta ?? 0) }));
 }
 
-/** The data set whose records an account of a data set or job is about. */
+/** Returns the dataset that a dataset's or job's account protects. */
 function datasetOf(account: Account): string {
 	return account.kind === "job" ? (account.parent ?? "") : account.id;
 }

@@ -1,6 +1,6 @@
 /**
- * What a privacy officer does to accounts: checks before, effects after. The effects are also
- * what replaying the journal does, so they ask no questions.
+ * Changes to accounts, in two phases: validation and application. Journal replay uses only the second phase,
+ * so that phase enforces no limits.
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { FilterWeights } from "../accounting/filter.ts";
@@ -15,20 +15,23 @@ export type ChangeRecord = Exclude<
 
 const NOTHING_EARLIER = { earlierEpsilon: 0, earlierDelta: 0 };
 
-/** What changes need of the ledger around them. */
+/** The part of the ledger that changes depend on. */
 export interface ChangeContext {
 	readonly tree: AccountTree;
-	/** The period's epsilon as it would be stated under other limits. */
+	/** Returns the current period's epsilon under different limits. */
 	epsilonUnder(account: Account, limits: Limits): number;
-	/** Whether anything counts in a window of the account. */
+	/** Whether any charge counts in the account's current period or lifetime. */
 	isCharged(account: Account, during: "period" | "lifetime"): boolean;
-	/** The number of the next charge. */
+	/** The index of the next charge. */
 	readonly nextCharge: number;
-	/** Makes an account's sums again from the charges. */
+	/** Recomputes an account's sums from the charges. */
 	recount(account: Account): void;
 }
 
-/** @throws AlthingError `budget.*` where the change must not be made; nothing has changed then */
+/**
+ * Validates a change without applying it.
+ * @throws AlthingError `budget.*` if the change is not allowed
+ */
 export function requireAllowed(change: ChangeRecord, context: ChangeContext): void {
 	const { tree } = context;
 	switch (change.type) {
@@ -58,7 +61,11 @@ export function requireAllowed(change: ChangeRecord, context: ChangeContext): vo
 	}
 }
 
-/** @param at ISO time of the change @throws AlthingError `budget.not_found` for a journal that contradicts itself */
+/**
+ * Applies a change.
+ * @param at the ISO time of the change
+ * @throws AlthingError `budget.not_found` for an inconsistent journal
+ */
 export function carryOut(change: ChangeRecord, at: string, context: ChangeContext): void {
 	const { tree } = context;
 	switch (change.type) {
@@ -69,7 +76,7 @@ export function carryOut(change: ChangeRecord, at: string, context: ChangeContex
 		}
 		case "register":
 			tree.register(change);
-			// Charges that name no dealing belong to both parts' sums.
+			// Charges without a recorded split count toward both partitions.
 			if (change.earlier === "several")
 				for (const account of tree.upwards(change.account)) context.recount(account);
 			return;
@@ -90,7 +97,7 @@ export function carryOut(change: ChangeRecord, at: string, context: ChangeContex
 			const account = tree.require(change.account);
 			account.delegated ??= { ...NOTHING_EARLIER };
 			setLimits(account, change, context);
-			// From now on its charges count in the parent's lifetime, not in its period.
+			// The account's charges count toward the parent's lifetime, but not toward its period.
 			if (account.parent !== undefined) context.recount(tree.require(account.parent));
 			return;
 		}
@@ -134,14 +141,14 @@ function requireLimits(
 	if (account.delegated !== undefined) {
 		throw new AlthingError(
 			"budget.delegated",
-			`The limits of "${account.id}" were delegated by "${account.parent}"; delegate other ones, or transfer.`,
+			`The limits of "${account.id}" are delegated by "${account.parent}". Change them with \`althing budget delegate\` or \`althing budget transfer\`.`,
 			{ account: account.id },
 		);
 	}
 	requireCovered(account, { epsilon: change.epsilonLimit, delta: change.deltaLimit }, context);
 }
 
-/** New limits must cover what is spent and what is delegated below. */
+/** Checks that new limits cover what the account has spent and delegated. */
 function requireCovered(account: Account, limits: Limits, context: ChangeContext): void {
 	const changed = { ...account, limits };
 	const left = context.tree.undelegated(changed);
@@ -150,14 +157,14 @@ function requireCovered(account: Account, limits: Limits, context: ChangeContext
 	if (inRange && left.epsilon >= 0 && left.delta >= 0 && spent <= left.epsilon) return;
 	throw new AlthingError(
 		"budget.below_spent",
-		`Budget "${account.id}" has spent epsilon ${spent.toFixed(4)}${left.epsilon < limits.epsilon ? " beside what it has delegated" : ""}; its limits cannot be set to epsilon ${limits.epsilon} at delta ${limits.delta}.`,
+		`Budget "${account.id}" has spent epsilon ${spent.toFixed(4)}${left.epsilon < limits.epsilon ? " in addition to what it has delegated" : ""}, so its limits cannot be set to epsilon ${limits.epsilon} at delta ${limits.delta}.`,
 		{ account: account.id, spent, asked: limits.epsilon },
 	);
 }
 
 function requirePlace(account: Account, parent: string, context: ChangeContext): void {
 	context.tree.requirePlaceable(account, parent);
-	// The old parent's promise covers what was charged below it: it cannot be taken elsewhere.
+	// The current parent's guarantee covers the charges under it, so they cannot move elsewhere.
 	if (
 		account.parent !== undefined &&
 		!context.tree.isProvisional(account.parent) &&
@@ -165,7 +172,7 @@ function requirePlace(account: Account, parent: string, context: ChangeContext):
 	) {
 		throw new AlthingError(
 			"budget.in_use",
-			`Budget "${account.id}" is charged or delegated below "${account.parent}" and stays there.`,
+			`Budget "${account.id}" cannot be moved, because it has charges or a delegation under "${account.parent}".`,
 			{ account: account.id },
 		);
 	}
@@ -181,14 +188,14 @@ function requireDelegation(
 	if (parent === undefined || account.kind === "job") {
 		throw new AlthingError(
 			"budget.bad_place",
-			`Nothing can be delegated to "${account.id}": only an account below a group of accounts can get a part of its limits.`,
+			`Cannot delegate to "${account.id}". Only an account directly under a group account can receive part of its limits.`,
 			{ account: account.id },
 		);
 	}
 	if (account.delegated === undefined && context.isCharged(account, "lifetime")) {
 		throw new AlthingError(
 			"budget.in_use",
-			`Budget "${account.id}" was charged already; a part of "${parent.id}" is delegated before the first charge.`,
+			`Budget "${account.id}" has already been charged. Delegate from "${parent.id}" before an account's first charge.`,
 			{ account: account.id },
 		);
 	}
@@ -196,7 +203,9 @@ function requireDelegation(
 	requireHoldable(account, parent, { epsilon: change.epsilon, delta: change.delta }, context);
 }
 
-/** The parent must be able to hold the account's limits to come beside what it holds and has spent. */
+/**
+ * Checks that the parent can reserve the new limits in addition to its other reservations and its spending.
+ */
 function requireHoldable(account: Account, parent: Account, limits: Limits, context: ChangeContext): void {
 	const { tree } = context;
 	const free = tree.undelegated(parent);
@@ -207,12 +216,12 @@ function requireHoldable(account: Account, parent: Account, limits: Limits, cont
 		epsilon: leftOf(free.epsilon + before.epsilon, after.epsilon),
 		delta: leftOf(free.delta + before.delta, after.delta),
 	};
-	// Nobody is in two disjoint children: what is spent in the others takes nothing from this one.
+	// No person is in two disjoint children, so spending in the others does not affect this one.
 	const spent = isDisjoint ? 0 : context.epsilonUnder(parent, left);
 	if (left.epsilon >= 0 && left.delta >= 0 && spent <= left.epsilon) return;
 	throw new AlthingError(
 		"budget.exceeded",
-		`Budget "${parent.id}" cannot set aside epsilon ${limits.epsilon} at delta ${limits.delta} for "${account.id}": it has epsilon ${decimal(free.epsilon)} at delta ${decimal(free.delta)} undelegated, part of which may be spent.`,
+		`Budget "${parent.id}" cannot reserve epsilon ${limits.epsilon} at delta ${limits.delta} for "${account.id}". It has epsilon ${decimal(free.epsilon)} at delta ${decimal(free.delta)} undelegated, and some of that may be spent.`,
 		{ account: parent.id, asked: limits.epsilon, undelegated: free.epsilon },
 	);
 }
@@ -227,7 +236,7 @@ function requireTransfer(
 	if (!siblings || (from.delegated === undefined) !== (to.delegated === undefined) || from.kind === "job") {
 		throw new AlthingError(
 			"budget.bad_transfer",
-			`Limits go from one account to a sibling below the same parent, both delegated or neither: "${from.id}" and "${to.id}" are not.`,
+			`Cannot transfer from "${from.id}" to "${to.id}". They must be different accounts with the same parent, must not be job accounts, and must be both delegated or both undelegated.`,
 			{ from: from.id, to: to.id },
 		);
 	}
@@ -235,23 +244,27 @@ function requireTransfer(
 	const raised = more(to.limits, change);
 	requireCovered(to, raised, context);
 	const parent = context.tree.require(from.parent ?? "");
-	// Where delegated amounts do not add up, each by itself must be within the parent's limits.
+	// Delegations to disjoint children do not add up, so each must fit the parent's limits individually.
 	if (to.delegated !== undefined && parent.children === "disjoint")
 		requireHoldable(to, parent, raised, context);
 }
 
 function requireRenewal(account: Account, context: ChangeContext): void {
 	if (account.kind === "job") {
-		throw new AlthingError("budget.bad_place", `The budget of job "${account.id}" has no periods.`, {
-			account: account.id,
-		});
+		throw new AlthingError(
+			"budget.bad_place",
+			`The budget of job "${account.id}" has no periods and cannot be renewed.`,
+			{
+				account: account.id,
+			},
+		);
 	}
 	if (account.delegated === undefined || account.parent === undefined) return;
-	// The parent's period has to hold this period beside the ones before.
+	// The parent must reserve the new period in addition to the earlier ones.
 	requireHoldable(account, context.tree.require(account.parent), doubled(account), context);
 }
 
-/** Limits under which an account would be held as much as after a renewal. */
+/** Returns the limits whose reservation equals the account's reservation after a renewal. */
 function doubled({ limits }: Account): Limits {
 	return { epsilon: 2 * limits.epsilon, delta: 2 * limits.delta };
 }
@@ -274,7 +287,7 @@ function renew(
 		filterEpsilon: account.limits.epsilon,
 		filterWeights,
 	};
-	// What delegated accounts spent before is the old period's; what they may still spend is the new one's.
+	// The earlier periods of delegated accounts belong to the old period. Only their current limits carry over.
 	for (const child of context.tree.delegatedBelow(account.id)) {
 		child.delegated = { ...NOTHING_EARLIER };
 	}
@@ -283,7 +296,7 @@ function renew(
 
 function setLimits(account: Account, limits: Limits, context: ChangeContext): void {
 	account.limits = { epsilon: limits.epsilon, delta: limits.delta };
-	// Before the first charge no output was seen: the filter may still be fitted to its limit.
+	// Before the first charge, no output has been seen, so the filter can still be tuned to the new limit.
 	if (!context.isCharged(account, "period")) account.period.filterEpsilon = limits.epsilon;
 	if (!context.isCharged(account, "lifetime")) account.odometerEpsilon = limits.epsilon;
 }

@@ -1,4 +1,4 @@
-/** Every charge ever made, with the attempts at releasing what it paid for. */
+/** The record of all charges, each with its attempts to release the update that it paid for. */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PrivacyEvent } from "../accounting/events.ts";
 import type { ChargeRecord, Partition } from "./records.ts";
@@ -10,29 +10,35 @@ export interface ChargeRequest {
 	readonly jobId: string;
 	/** Integer >= 0. */
 	readonly round: number;
-	/** Names the noised update itself: a retry that sends the very same update has the same id and is one charge. */
+	/**
+	 * Identifies the noisy update. A retry that sends the identical update has the same ID and is not charged
+	 * again.
+	 */
 	readonly chargeId: string;
-	/** The attempt at releasing it, integer >= 0. */
+	/** The number of the release attempt, an integer >= 0. */
 	readonly attempt: number;
 	readonly event: PrivacyEvent;
-	/** Delta beyond the accountant's (noiseShares.slackDelta), in [0, 1). */
+	/** The slack charged directly to delta (see `slackDelta` in noiseShares.ts), in [0, 1). */
 	readonly extraDelta: number;
-	/** On whose behalf: the peer that submitted the job, or the name of the token that asked. */
+	/** The peer that submitted the job, or the name of the token that made the query. */
 	readonly analyst?: string;
 }
 
-/** `released`: final. `refunded`: proven to have released nothing. `held`: counts, and may or may not have been released. */
+/**
+ * `released` is final. `refunded` is proven to have released nothing. `held` counts as spent, with the
+ * outcome unknown.
+ */
 type ChargeState = "released" | "refunded" | "held";
 
-/** One charge as the ledger knows it. */
+/** A read-only view of a charge. */
 export interface ChargeView extends Omit<ChargeRequest, "attempt"> {
 	/** ISO time of its first attempt. */
 	readonly at: string;
 	readonly state: ChargeState;
-	/** Attempts charged and not taken back. */
+	/** The attempts that were charged and not refunded. */
 	readonly liveAttempts: readonly number[];
 	readonly deadAttempts: readonly number[];
-	/** The data set's epsilon when the charge was made, as stated then. */
+	/** The dataset's epsilon immediately after the charge. */
 	readonly epsilonAfter: number | undefined;
 }
 
@@ -44,31 +50,31 @@ export interface Charge {
 	live: readonly number[];
 	dead: readonly number[];
 	final: boolean;
-	/** Its place among the charges, given anew when it counts again after a refund. */
+	/** The charge's index in the ledger. A refunded charge gets a new index when it counts again. */
 	place: number;
 }
 
 /** All charges as plain data. */
 export interface ChargesState {
 	readonly prices: readonly PricedEvent[];
-	/** A {@link StoredCharge} each, as JSON: a hundred thousand are read in half the time that a clone of them takes. */
+	/** One {@link StoredCharge} each, as JSON, which loads twice as fast as a structured clone. */
 	readonly charges: readonly string[];
 	readonly nextPlace: number;
 }
 
 interface StoredCharge extends Omit<Charge, "record" | "priced"> {
 	readonly record: Omit<ChargeRecord, "event">;
-	/** Place among the prices. */
+	/** An index into `prices`. */
 	readonly price: number;
 }
 
-/** Told when a charge begins or ceases to count. */
+/** Called when a charge starts or stops counting. */
 export type CountListener = (charge: Charge, change: "add" | "remove") => void;
 
 export class ChargeBook {
 	readonly #charges = new Map<string, Charge>();
 	readonly #byJob = new Map<string, Charge[]>();
-	/** Of jobs whose rounds were asked for: made when they are, since most jobs ended long ago. */
+	/** An index by job and round. It is built on demand, because most jobs ended long ago. */
 	readonly #byRound = new Map<string, Map<number, Charge[]>>();
 	readonly #prices: PriceList;
 	readonly #listener: CountListener;
@@ -79,7 +85,7 @@ export class ChargeBook {
 		this.#listener = listener;
 	}
 
-	/** Takes up an earlier book's charges; there must be none yet. Nobody is told. */
+	/** Loads saved charges into an empty book, without notifying the listener. */
 	restore({ prices, charges, nextPlace }: ChargesState): void {
 		for (const priced of prices) this.#prices.learn(priced);
 		for (const stored of charges) {
@@ -101,7 +107,7 @@ export class ChargeBook {
 		return { prices: [...places.keys()], charges, nextPlace: this.#nextPlace };
 	}
 
-	/** The place of the next charge that begins to count. */
+	/** The index that the next counted charge gets. */
 	get nextPlace(): number {
 		return this.#nextPlace;
 	}
@@ -119,12 +125,12 @@ export class ChargeBook {
 		});
 	}
 
-	/** In the order in which they were first made. */
+	/** Returns all charges in the order of their first attempts. */
 	all(): IterableIterator<Charge> {
 		return this.#charges.values();
 	}
 
-	/** Round by round. */
+	/** Yields a job's charges, grouped by round. */
 	*ofJob(jobId: string): Generator<Charge> {
 		for (const charges of this.#roundsOf(jobId).values()) yield* charges;
 	}
@@ -143,7 +149,7 @@ export class ChargeBook {
 	}
 
 	/**
-	 * Books an attempt at a charge, known or new; again changes nothing.
+	 * Records an attempt of a new or known charge. Idempotent.
 	 * @throws AlthingError `budget.conflict`, `privacy.unsupported_event`
 	 */
 	enter(record: ChargeRecord, at: string, epsilonAfter?: number): void {
@@ -159,7 +165,7 @@ export class ChargeBook {
 		}
 		const priced = this.#prices.price(record.event, record.extraDelta);
 		const charge: Charge = {
-			// Equal events are one object: a long history is mostly repetition.
+			// Equal events share one object, because a long history is mostly repetition.
 			record: { ...record, event: priced.event },
 			priced,
 			at,
@@ -181,7 +187,7 @@ export class ChargeBook {
 		if (rounds !== undefined) addTo(rounds, round, charge);
 	}
 
-	/** Undoes an attempt that was entered and never journalled. */
+	/** Undoes an attempt that was entered but never written to the journal. */
 	retract(record: ChargeRecord): void {
 		const charge = this.require(record.chargeId);
 		this.#changing(charge, () => {
@@ -194,7 +200,9 @@ export class ChargeBook {
 		this.#byRound.delete(record.jobId);
 	}
 
-	/** An attempt is proven dead. A final charge stays: the ledger errs towards spent. */
+	/**
+	 * Marks an attempt as proven dead. A final charge is unaffected, so the ledger errs toward overcounting.
+	 */
 	bury(chargeId: string, attempt: number): void {
 		const charge = this.require(chargeId);
 		if (charge.final) return;
@@ -204,7 +212,10 @@ export class ChargeBook {
 		});
 	}
 
-	/** Counts for good; even one called dead, since a certificate says that it was released. */
+	/**
+	 * Makes a charge permanent. This overrides a refund, because a certificate proves that the update was
+	 * released.
+	 */
 	finalise(chargeId: string): void {
 		const charge = this.require(chargeId);
 		this.#changing(charge, () => {
@@ -217,7 +228,7 @@ export class ChargeBook {
 		change();
 		const after = counts(charge);
 		if (before === after) return;
-		// What counts again does so in the period in which it is charged again.
+		// A charge that counts again belongs to the current period.
 		if (after) charge.place = this.#nextPlace++;
 		this.#listener(charge, after ? "add" : "remove");
 	}
@@ -254,7 +265,7 @@ export function viewOf({ record, at, live, dead, final, epsilonAfter }: Charge):
 	};
 }
 
-/** One id, one charge: a reused id for another update would be a release that is never paid for. */
+/** Rejects an ID that is reused for a different update, which would be released without being paid for. */
 function requireSame(known: ChargeRecord, record: ChargeRecord): void {
 	const same =
 		known.dataset === record.dataset &&
@@ -267,7 +278,7 @@ function requireSame(known: ChargeRecord, record: ChargeRecord): void {
 	if (same) return;
 	throw new AlthingError(
 		"budget.conflict",
-		`Charge ${record.chargeId} already stands for round ${known.round} of job ${known.jobId} on data set "${known.dataset}" and cannot be another one too.`,
+		`Charge ${record.chargeId} is already used for round ${known.round} of job ${known.jobId} on dataset "${known.dataset}" and cannot be reused for a different charge.`,
 		{ chargeId: record.chargeId },
 	);
 }

@@ -1,13 +1,12 @@
 /**
- * The privacy budgets of an organization, rebuilt from a journal of records.
+ * The privacy ledger: an organization's budgets, rebuilt from journal entries.
  *
- * Order of use: `prepareCharges` (refuses, or holds the charges at once), journal the entries
- * durably, and only then let what they pay for leave. A crash before the journal write releases
- * nothing; a crash after it wastes the charge. Nothing spends without a record.
+ * Call `prepareCharges`, write the entries durably, and only then release what they pay for. A crash before
+ * the write releases nothing, and a crash after it wastes the charge.
  *
- * A charge is for the records of one data set and has to fit every account above it. What is
- * stated holds for each person whose records are, in each data set, a single one; accounts above
- * compose their children's events sequentially unless these are declared disjoint.
+ * A charge applies to one dataset and must fit every account above it. The guarantee holds for each person
+ * with at most one record per dataset. Group accounts compose their children sequentially, unless the
+ * children are declared disjoint.
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import { type Account, isExpired, periodEndsAt } from "./account.ts";
@@ -36,22 +35,22 @@ import { AccountTree, type Registration, type TreeState } from "./tree.ts";
 
 const MAXIMUM_JOB_SUMS = 256;
 
-/** (epsilon, delta)-DP holds for every person below an account, for the charges of its present period. */
+/** The (epsilon, delta)-DP guarantee for every person under an account, over its current period. */
 export interface Spent extends Stated {
-	/** What epsilon is stated at: the limit less what is delegated; 0 while nothing was charged. */
+	/** The delta at which epsilon is stated: the limit minus delegations, or 0 if nothing is spent. */
 	readonly delta: number;
-	/** Set aside for delegated accounts below, beside `epsilon` and `delta`. */
+	/** The amount reserved for delegated accounts, in addition to `epsilon` and `delta`. */
 	readonly delegated: { readonly epsilon: number; readonly delta: number };
 }
 
-/** A ledger as plain data, for the structured clone algorithm: sums are in it to the last bit. */
+/** A ledger as plain data for structured cloning. It preserves all sums exactly. */
 export interface LedgerState {
 	readonly tree: TreeState;
 	readonly charges: ChargesState;
 	readonly seenAt: string | undefined;
 }
 
-/** Durable budget accounting; holds no clock, file or randomness. */
+/** The ledger's state machine. It uses no clock, file or randomness. */
 export class BudgetLedger {
 	readonly #tree = new AccountTree();
 	readonly #prices = new PriceList();
@@ -62,11 +61,14 @@ export class BudgetLedger {
 		const spending = this.#jobs.get(`${dataset}/${jobId}`);
 		if (spending !== undefined) this.#countIn(spending, charge, change);
 	});
-	/** Sums of the jobs last asked about, by data set and job. */
+	/** A cache of recently queried jobs' sums, by dataset and job. */
 	readonly #jobs = new Map<string, DatasetSpending>();
 	#seenAt: string | undefined;
 
-	/** The ledger that journal entries describe. @throws AlthingError `budget.bad_record`, and as {@link BudgetLedger.apply} */
+	/**
+	 * Rebuilds a ledger from journal entries.
+	 * @throws AlthingError `budget.bad_record`, and the errors of {@link BudgetLedger.apply}
+	 */
 	static fromEntries(entries: Iterable<unknown>): BudgetLedger {
 		const ledger = new BudgetLedger();
 		for (const entry of entries) ledger.apply(parseEntry(entry));
@@ -74,8 +76,8 @@ export class BudgetLedger {
 	}
 
 	/**
-	 * The ledger that had this state, without the work of applying its entries again.
-	 * @param state a clone, or that of a ledger which is not used any more
+	 * Restores a ledger from a snapshot, without replaying its entries.
+	 * @param state a clone, or the state of a ledger that is no longer used
 	 */
 	static fromState({ tree, charges, seenAt }: LedgerState): BudgetLedger {
 		const ledger = new BudgetLedger();
@@ -85,12 +87,12 @@ export class BudgetLedger {
 		return ledger;
 	}
 
-	/** It changes with the ledger: to be cloned at once. */
+	/** A live view of the state. Clone it before the ledger changes. */
 	get state(): LedgerState {
 		return { tree: this.#tree.state, charges: this.#charges.state, seenAt: this.#seenAt };
 	}
 
-	/** The latest time by which budgets were renewed, ISO, as far as it was written down. */
+	/** The latest recorded reading of the budget clock, as an ISO time. */
 	get seenAt(): string | undefined {
 		return this.#seenAt;
 	}
@@ -98,10 +100,11 @@ export class BudgetLedger {
 	// --- changes ------------------------------------------------------------------------------
 
 	/**
-	 * Checks a change of accounts and carries it out; the entry is to be journalled at once.
+	 * Validates and applies a change to the accounts. Write the returned entry to the journal immediately. On
+	 * error, nothing has changed.
 	 * @throws AlthingError `budget.bad_record`, `budget.not_found`, `budget.account_exists`,
-	 *   `budget.bad_place`, `budget.below_spent`, `budget.exceeded`, `budget.in_use`,
-	 *   `budget.bad_transfer`, `budget.delegated`; nothing has changed then
+	 *   `budget.bad_place`, `budget.below_spent`, `budget.exceeded`, `budget.in_use`, `budget.bad_transfer`,
+	 *   `budget.delegated`
 	 */
 	prepareChange(change: ChangeRecord, stamp: Stamp): LedgerEntry {
 		const begins = change.type === "open" || change.type === "renew";
@@ -111,7 +114,10 @@ export class BudgetLedger {
 		return entry;
 	}
 
-	/** Accounts above a data set, itself included, whose period has ended: to be renewed before a charge, the widest first. */
+	/**
+	 * Returns the accounts at or above a dataset whose period has ended, from the root down. Renew them before
+	 * charging.
+	 */
 	dueRenewals(dataset: string, now: string): readonly string[] {
 		return this.#tree
 			.upwards(dataset)
@@ -121,25 +127,25 @@ export class BudgetLedger {
 	}
 
 	/**
-	 * The entries to journal before the updates leave: for all of the requests, or none. They count
-	 * from this call on, so that two charges under way cannot both take the last of the budget;
-	 * one that never reaches the journal is forgotten with the process, having released nothing.
+	 * Charges all requests or none, and returns the entries to write to the journal before the updates are
+	 * sent.
 	 *
-	 * The same (chargeId, attempt) again gives the same record and costs nothing more, as does a
-	 * further attempt at releasing the same update.
-	 * @param latest ISO time that decides whether an account has expired
-	 * @throws AlthingError `budget.exceeded` (account, spent, asked, limit), `budget.frozen`,
-	 *   `budget.expired`, `budget.not_found`, `budget.conflict` when the id stands for another
-	 *   charge, `budget.dead_attempt`, `budget.bad_record`, `privacy.unsupported_event`
+	 * The charges count immediately, so two concurrent requests cannot both take the last of a budget. A charge
+	 * that never reaches the journal has released nothing and is lost on exit. Repeating a (chargeId, attempt),
+	 * or making another attempt to release the same update, costs nothing.
+	 * @param latest the ISO time used to check for expiry
+	 * @throws AlthingError `budget.exceeded` (with account, spent, asked and limit), `budget.frozen`,
+	 *   `budget.expired`, `budget.not_found`, `budget.conflict` if the ID belongs to another charge,
+	 *   `budget.dead_attempt`, `budget.bad_record`, `privacy.unsupported_event`
 	 */
 	prepareCharges(requests: readonly ChargeRequest[], stamp: Stamp, latest = stamp.at): LedgerEntry[] {
 		return this.#prepareAll(requests, stamp, latest, []);
 	}
 
-	/** Refuses what {@link prepareCharges} would refuse, with the same errors. Charges nothing. */
+	/** Throws the errors that {@link prepareCharges} would throw, without charging anything. */
 	checkCharges(requests: readonly ChargeRequest[], stamp: Stamp, latest = stamp.at): void {
 		for (const { dataset, jobId } of requests) requireOpen(this.#tree.pathOf(dataset, jobId), latest);
-		// Supposing leaves the sums as they are to the last bit, which taking a charge back does not.
+		// Hypothetical charges restore the sums bit for bit, whereas retracting a charge does not.
 		const fits = this.#balances.supposing(requests.map(this.#registered), () =>
 			requests.every((request) =>
 				this.#tree
@@ -176,7 +182,7 @@ export class BudgetLedger {
 		if (known?.dead.includes(record.attempt)) {
 			throw new AlthingError(
 				"budget.dead_attempt",
-				`Attempt ${record.attempt} of round ${record.round} of job ${record.jobId} is proven dead and refunded; release it under a new attempt.`,
+				`Attempt ${record.attempt} of round ${record.round} of job ${record.jobId} was refunded and cannot be released. Use a new attempt.`,
 				{ chargeId: record.chargeId, attempt: record.attempt },
 			);
 		}
@@ -192,9 +198,9 @@ export class BudgetLedger {
 	}
 
 	/**
-	 * Questions whose answers would spare {@link prepareCharges} tens of milliseconds: planned
-	 * accounts whose Renyi bound does not let the requests pass. Answer them with `learn` and ask
-	 * again, for another charge may have come between.
+	 * Returns the slow queries that {@link prepareCharges} would otherwise run inline, for planned accounts
+	 * whose RDP bound refuses the requests. Pass the results to `learn`, then call this again, because another
+	 * charge may have intervened.
 	 */
 	tightQuestions(requests: readonly SupposedCharge[]): TightQuestion[] {
 		return this.#balances.supposing(requests.map(this.#registered), () => {
@@ -203,28 +209,30 @@ export class BudgetLedger {
 		});
 	}
 
-	/** @param answer a proven upper bound */
+	/**
+	 * Caches a result of the tight accountant.
+	 * @param answer a proven upper bound
+	 */
 	learn(question: TightQuestion, answer: Stated): void {
 		this.#balances.tight.learn(question, answer);
 	}
 
-	/** What {@link learn} was told, while it is remembered. */
+	/** Returns the result passed to {@link learn}, if it is still cached. */
 	learned(question: TightQuestion): Stated | undefined {
 		return this.#balances.tight.known(question);
 	}
 
 	/**
-	 * The entry that takes an attempt back, since nothing of it was released or ever will
-	 * be. The charge itself is returned when no attempt at it is left alive. It takes
-	 * effect through `apply`, after it is durable.
-	 * @throws AlthingError `budget.unknown_charge`, or `budget.final` after finalisation
+	 * Returns the entry that refunds an attempt that was not released and never will be. The budget is restored
+	 * once the charge has no live attempt. Pass the entry to `apply` after it is durable.
+	 * @throws AlthingError `budget.unknown_charge`, or `budget.final` for a final charge
 	 */
 	refund(chargeId: string, attempt: number, stamp: Stamp): LedgerEntry {
 		const charge = this.#charges.require(chargeId);
 		if (charge.final) {
 			throw new AlthingError(
 				"budget.final",
-				`Charge ${chargeId} is final: its round was released and is never refunded.`,
+				`Charge ${chargeId} is final and cannot be refunded, because its round was released.`,
 				{ chargeId },
 			);
 		}
@@ -238,17 +246,20 @@ export class BudgetLedger {
 		return entryOf(stamp, { type: "refund", chargeId, attempt, proof: "dead" });
 	}
 
-	/** The entry that makes a charge final: its round was certified. @throws AlthingError `budget.unknown_charge` */
+	/**
+	 * Returns the entry that makes a charge final once its round is certified.
+	 * @throws AlthingError `budget.unknown_charge`
+	 */
 	finalise(chargeId: string, stamp: Stamp): LedgerEntry {
 		this.#charges.require(chargeId);
 		return entryOf(stamp, { type: "finalise", chargeId });
 	}
 
 	/**
-	 * Take a journalled entry into account; a charge, refund or finalisation again changes nothing.
-	 * Limits are not enforced here: what the journal says was charged was charged.
-	 * @throws AlthingError `budget.conflict`, `budget.not_found`, `budget.unknown_charge` for an
-	 *   entry that contradicts the ledger
+	 * Applies a journal entry. Charges, refunds and finalizations are idempotent. Limits are not enforced,
+	 * because the journal records what has already happened.
+	 * @throws AlthingError `budget.conflict`, `budget.not_found` or `budget.unknown_charge` if the entry
+	 *   contradicts the ledger
 	 */
 	apply({ at, record, epsilonAfter }: LedgerEntry): void {
 		switch (record.type) {
@@ -268,15 +279,18 @@ export class BudgetLedger {
 				this.#seenAt = record.seen;
 				return;
 			default:
-				// Sums of jobs depend on how records were dealt.
+				// The cached job sums depend on the train/test split.
 				if (record.type === "register") this.#jobs.clear();
 				carryOut(record, at, this.#context);
 		}
 	}
 
-	// --- what is asked of it ------------------------------------------------------------------
+	// --- queries ------------------------------------------------------------------------------
 
-	/** What the account has spent in its present period. @throws AlthingError `budget.not_found` */
+	/**
+	 * Returns what an account has spent in its current period.
+	 * @throws AlthingError `budget.not_found`
+	 */
 	spent(id: string): Spent {
 		const account = this.#tree.require(id);
 		const left = this.#tree.undelegated(account);
@@ -289,8 +303,9 @@ export class BudgetLedger {
 	}
 
 	/**
-	 * What the period's charges would have cost had all parameters been fixed in advance, by what is known without
-	 * asking the tight accountant. @throws AlthingError `budget.not_found`
+	 * Returns the period's epsilon as if all parameters had been fixed in advance. Uses the RDP bound unless a
+	 * tighter result is cached.
+	 * @throws AlthingError `budget.not_found`
 	 */
 	epsilonIfPlanned(id: string): number {
 		const account = this.#tree.require(id);
@@ -302,7 +317,10 @@ export class BudgetLedger {
 		);
 	}
 
-	/** Limit less what is spent and delegated, never negative. Epsilon does not compose by addition: a plan is checked with `affords`. */
+	/**
+	 * Returns the limit minus what is spent and delegated, at least 0. Epsilon does not add linearly, so use
+	 * `affords` to check a plan.
+	 */
 	remaining(id: string): { readonly epsilon: number; readonly delta: number } {
 		const account = this.#tree.require(id);
 		const left = this.#tree.undelegated(account);
@@ -314,8 +332,8 @@ export class BudgetLedger {
 	}
 
 	/**
-	 * Whether a whole plan would fit beside what is spent, in the data set's account and in every
-	 * one above: for accepting a job before its first round, and for what-if questions. Charges nothing.
+	 * Whether a plan fits the dataset's account and all accounts above it, given what is spent. Used for job
+	 * admission and what-if queries. Charges nothing.
 	 * @throws AlthingError `budget.not_found`, `privacy.unsupported_event`
 	 */
 	affords(dataset: string, costs: readonly Cost[], who: { jobId?: string; analyst?: string } = {}): boolean {
@@ -330,43 +348,49 @@ export class BudgetLedger {
 		);
 	}
 
-	/** What a data set's account would state after these costs. Charges nothing. @throws as {@link affords} */
+	/**
+	 * Returns what a dataset's account would have spent after these costs. Charges nothing.
+	 * @throws as {@link affords}
+	 */
 	spentAfter(dataset: string, costs: readonly Cost[]): Spent {
 		const supposed = costs.map((cost) => this.#registered({ ...cost, dataset, jobId: "" }));
 		return this.#balances.supposing(supposed, () => this.spent(dataset));
 	}
 
-	/** All accounts by name. */
+	/** Returns all accounts, sorted by name. */
 	accounts(): readonly Account[] {
 		return this.#tree.all();
 	}
 
-	/** @param id an account's, or the name of a data set whose records have it */
+	/** @param id an account's name, or the name of a dataset that uses it */
 	account(id: string): Account | undefined {
 		return this.#tree.get(id);
 	}
 
-	/** Whose budget a data set's records have, and how they are dealt to its parts; undefined before anybody said. */
+	/** Returns a dataset's account and train/test split, or undefined if it is not registered. */
 	registration(dataset: string): Registration | undefined {
 		return this.#tree.registrationOf(dataset);
 	}
 
-	/** Of all data sets, by name. */
+	/** The registrations of all datasets, by name. */
 	get registrations(): ReadonlyMap<string, Registration> {
 		return this.#tree.registrations;
 	}
 
-	/** Names of the data sets whose records have an account. */
+	/** Returns the names of the datasets that use an account. */
 	datasetsOf(account: string): readonly string[] {
 		return this.#tree.datasetsOf(account);
 	}
 
-	/** Whether anything was ever charged to an account and not taken back. @throws AlthingError `budget.not_found` */
+	/**
+	 * Whether an account has any unrefunded charge, in any period.
+	 * @throws AlthingError `budget.not_found`
+	 */
 	isCharged(id: string): boolean {
 		return this.#balances.isCharged(this.#tree.require(id), "lifetime");
 	}
 
-	/** Accounts whose limits are exceeded, as can come of a limit that did not exist when it was charged. */
+	/** Returns the accounts that exceed their limits, which can happen if charges predate a limit. */
 	overdrawn(): readonly string[] {
 		return this.#tree
 			.all()
@@ -374,19 +398,25 @@ export class BudgetLedger {
 			.map(({ id }) => id);
 	}
 
-	/** Epsilon of all that was ever charged below, by the filter: what no renewal resets. @throws AlthingError `budget.not_found` */
+	/**
+	 * Returns the filter's epsilon for everything ever charged under an account. Renewal does not reset it.
+	 * @throws AlthingError `budget.not_found`
+	 */
 	lifetimeEpsilon(id: string): number {
 		return this.#balances.lifetimeEpsilon(this.#tree.require(id));
 	}
 
-	/** What an analyst has spent of a limit of their own; 0 without one. @throws AlthingError `budget.not_found` */
+	/**
+	 * Returns the epsilon that an analyst has spent, or 0 if the analyst has no limit.
+	 * @throws AlthingError `budget.not_found`
+	 */
 	analystEpsilon(id: string, analyst: string): number {
 		return this.#balances.analystEpsilon(this.#tree.require(id), analyst);
 	}
 
 	/**
-	 * What the period of a data set or job has cost if its parameters were fixed in advance:
-	 * questions for the tight accountant, one for each partition; none for other accounts.
+	 * Returns the tight accountant queries for a dataset's or job's current period, one per partition, as if
+	 * its parameters had been fixed in advance. Group accounts have none.
 	 * @throws AlthingError `budget.not_found`
 	 */
 	periodQuestions(id: string): readonly TightQuestion[] {
@@ -394,7 +424,10 @@ export class BudgetLedger {
 		return this.#balances.questions(account, account.limits.delta);
 	}
 
-	/** Charges in the order in which they were first made. @param id of a data set, a job or any account above; all without it */
+	/**
+	 * Returns charges in the order of their first attempts.
+	 * @param id a dataset, job or group account; omit it for all charges
+	 */
 	history(id?: string): readonly ChargeView[] {
 		const asked = id === undefined ? undefined : this.#tree.get(id);
 		const isBelow = (dataset: string) => asked !== undefined && this.#tree.upwards(dataset).includes(asked);
@@ -405,8 +438,8 @@ export class BudgetLedger {
 	}
 
 	/**
-	 * Charges that count against a data set's limits in its present period, each with the part of the records that it is
-	 * for; without one where records may have changed their part meanwhile, so that all charges add up.
+	 * Returns the charges that count against a dataset's current period, each with its partition. The partition
+	 * is omitted if the train/test split has changed, because all charges then add up.
 	 * @throws AlthingError `budget.not_found`
 	 */
 	periodCharges(id: string): readonly { readonly charge: ChargeView; readonly part?: Partition }[] {
@@ -425,7 +458,7 @@ export class BudgetLedger {
 		}));
 	}
 
-	/** Charges of one round of a job. */
+	/** Returns the charges for one round of a job. */
 	chargesOf(jobId: string, round: number): readonly ChargeView[] {
 		return this.#charges.ofRound(jobId, round).map(viewOf);
 	}
@@ -436,11 +469,11 @@ export class BudgetLedger {
 	}
 
 	/**
-	 * Epsilon of one job alone, over all periods, for the records of each part of one data set. A
-	 * signed job's parameters are fixed before its data is touched, so planned composition is right
-	 * for it. Answers to {@link BudgetLedger.jobQuestions} make it tight.
-	 * @param filterEpsilon given where the updates' noise was chosen from what earlier rounds released:
-	 *   the epsilon of the filter that training records are stated by
+	 * Returns one job's epsilon for each partition of a dataset, over all periods. A signed job fixes its
+	 * parameters before reading data, so non-adaptive accounting applies. Answering
+	 * {@link BudgetLedger.jobQuestions} first makes the result tight.
+	 * @param filterEpsilon for an adaptive noise schedule, the epsilon of the filter that accounts for the
+	 *   training set
 	 */
 	jobSpent(
 		dataset: string,
@@ -454,7 +487,7 @@ export class BudgetLedger {
 			this.#balances.planned(plannedEpsilon(loss, delta), questions[i]),
 		);
 		const nothing = { epsilon: 0, method: "rdp" };
-		// Records that were dealt anew in the middle of the job have one loss, whichever their part.
+		// If the split changed during the job, both partitions share one loss.
 		const [train = nothing, heldOut = train] = stated;
 		if (filterEpsilon === undefined) return { train, heldOut };
 		const loss = spending.parts[0];
@@ -463,8 +496,9 @@ export class BudgetLedger {
 	}
 
 	/**
-	 * What a tight accountant is asked for {@link BudgetLedger.jobSpent}; answers are given by `learn`.
-	 * @param promisedEpsilon of a job that asks after every round, which makes the answers quicker
+	 * Returns the unanswered tight accountant queries for {@link BudgetLedger.jobSpent}. Pass the results to
+	 * `learn`.
+	 * @param promisedEpsilon the job's stated epsilon, which enables a faster method for per-round queries
 	 */
 	jobQuestions(
 		dataset: string,
@@ -480,9 +514,9 @@ export class BudgetLedger {
 		return open.map((question) => ({ ...question, epsilonLimit: Math.min(promisedEpsilon, ...limits) }));
 	}
 
-	// --- inside -------------------------------------------------------------------------------
+	// --- internals ----------------------------------------------------------------------------
 
-	/** The record of a time before accounts formed a tree, as it would be written today. */
+	/** Converts a legacy `account` record, from before accounts formed a tree, to its current form. */
 	#modern(record: { readonly dataset: string; epsilonLimit: number; deltaLimit: number }): ChangeRecord {
 		const { dataset: account, epsilonLimit, deltaLimit } = record;
 		if (this.#tree.get(account) !== undefined) return { type: "limits", account, epsilonLimit, deltaLimit };
@@ -516,15 +550,15 @@ export class BudgetLedger {
 				analyst === undefined ? this.spent(account.id).epsilon : this.analystEpsilon(account.id, analyst),
 			);
 			const asked = after - spent;
-			// No finite epsilon: the deltas beside the curves have used up what is kept for them.
+			// Epsilon is infinite if the slack has used up its share of delta.
 			const reason = Number.isFinite(asked)
-				? `asked ${asked.toFixed(4)} more, limit ${limit.epsilon} at delta ${limit.delta}`
-				: `limit ${limit.epsilon}, and what mechanisms charge to delta directly no longer fits delta ${limit.delta}`;
+				? `requested ${asked.toFixed(4)} more, limit ${limit.epsilon} at delta ${limit.delta}`
+				: `limit ${limit.epsilon}, and the amount that mechanisms charge directly to delta no longer fits delta ${limit.delta}`;
 			const whose =
 				analyst === undefined ? "The privacy budget" : `The limit of ${analyst} on the privacy budget`;
 			throw new AlthingError(
 				"budget.exceeded",
-				`${whose} of ${account.kind === "dataset" ? "data set" : account.kind} "${account.id}" does not allow round ${record.round} of job ${record.jobId}: spent epsilon ${spent.toFixed(4)}, ${reason}. Nothing was released. Raise the limit or end the job.`,
+				`${whose} of ${account.kind === "dataset" ? "dataset" : account.kind} "${account.id}" does not allow round ${record.round} of job ${record.jobId}: spent epsilon ${spent.toFixed(4)}, ${reason}. Nothing was released. Raise the limit or end the job.`,
 				{
 					account: account.id,
 					dataset: record.dataset,
@@ -541,7 +575,7 @@ export class BudgetLedger {
 		}
 	}
 
-	/** A request with the account that the data set's records have, and how these are dealt at present. */
+	/** Resolves a request's dataset to its account, and adds the current train/test split. */
 	readonly #registered = <Request extends { readonly dataset: string }>(request: Request) => {
 		const { account = request.dataset, dealing } = this.#tree.registrationOf(request.dataset) ?? {};
 		return { ...request, dataset: account, ...(dealing === undefined ? {} : { dealing }) };

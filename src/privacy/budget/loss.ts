@@ -1,31 +1,31 @@
 /**
- * What was lost, as ledgers add it up: a Renyi curve and the delta charged beside it. Sums are
- * changed in place, for there is one of them for every charge and account above it; all
- * arithmetic rounds up, so that no number of additions understates a loss.
+ * Privacy loss as the ledger sums it: an RDP curve plus the slack charged directly to delta. Sums are updated
+ * in place, because each charge updates one for every account above it. All arithmetic rounds up, so a sum
+ * never understates the loss.
  */
 import { RDP_ORDERS, type RdpCurve } from "../accounting/rdp.ts";
 
 export interface Loss {
 	readonly curve: RdpCurve;
-	/** Delta beyond the accountant's: distances of real samplers to their exact laws. */
+	/** The slack charged directly to delta, such as a sampler's distance from its ideal distribution. */
 	readonly slackDelta: number;
 }
 
-/** More than an addition, and a subtraction before it, can lose. */
+/** Exceeds the relative rounding error of one subtraction and one addition. */
 const UP = 1 + 2 ** -51;
 
-/** A loss that grows. */
+/** A mutable sum of losses. */
 export class LossSum implements Loss {
 	readonly curve: RdpCurve;
 	slackDelta: number;
 
-	/** @param from copied; default nothing */
+	/** @param from the initial loss, which is copied; defaults to zero */
 	constructor(from?: Loss) {
 		this.curve = from === undefined ? new Float64Array(RDP_ORDERS.length) : Float64Array.from(from.curve);
 		this.slackDelta = from?.slackDelta ?? 0;
 	}
 
-	/** `loss`, `count` times more, on the same records. */
+	/** Adds `count` copies of `loss`, for sequential composition. */
 	add(loss: Loss, count = 1): void {
 		const { curve } = this;
 		const factor = count === 1 ? 1 : count * UP;
@@ -34,8 +34,8 @@ export class LossSum implements Loss {
 	}
 
 	/**
-	 * At least `loss`, at each order: for records that are in this part or in that one, not in both.
-	 * @param growth set to how much larger that has made the sum
+	 * Takes the pointwise maximum with `loss`, for parallel composition.
+	 * @param growth receives the increase
 	 */
 	raise(loss: Loss, growth: LossSum): void {
 		const { curve } = this;
@@ -52,7 +52,7 @@ function plus(a: number, b: number): number {
 	return a === 0 ? b : b === 0 ? a : (a + b) * UP;
 }
 
-/** How much `to` is above `from`. What was infinite before has not grown. */
+/** Returns the amount by which `to` exceeds `from`, or 0. An infinite value does not grow. */
 function difference(to: number, from: number): number {
 	return to > from ? to - from : 0;
 }

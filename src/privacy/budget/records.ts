@@ -1,6 +1,6 @@
 /**
- * The ledger's events as they stand in the journal: plain values, validated when read back.
- * Journals are durable: a shape that was ever written stays readable here.
+ * The schemas of the ledger's journal entries, which are validated when read. Every format that was ever
+ * written must stay readable.
  */
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
@@ -11,27 +11,27 @@ const epsilon = z.number().positive();
 const delta = z.number().gt(0).lt(1);
 const time = z.iso.datetime();
 
-/** Which disjoint part of a data set a charge is for. */
+/** The partition that a charge applies to: the training set or the test set. */
 export const partitionSchema = z.enum(["train", "heldOut"]);
-/** Both of them: what reads all records of a data set is charged to each, for every record is in one. */
+/** Both partitions. A mechanism that reads the whole dataset is charged to each. */
 export const PARTITIONS = partitionSchema.options;
 
 /**
- * What an account is for. Data sets are what mechanisms touch; a job's account holds the charges
- * of one job on one data set; the others group what is below them, as deep as wanted.
+ * The kinds of account. Mechanisms are charged to datasets, and a job's account limits one job on one
+ * dataset. The other kinds group accounts, to any depth.
  */
 export const accountKindSchema = z.enum(["federation", "organization", "unit", "dataset", "job"]);
 
 /**
- * How epsilon is proven. `adaptive`: parameters may be chosen from earlier outputs (a filter).
- * `planned`: all parameters were fixed before the data was touched (tighter).
+ * The accounting method. `adaptive` uses a privacy filter, so parameters may depend on earlier outputs.
+ * `planned` is tighter, but requires that all parameters were fixed before the data was read.
  */
 export const compositionSchema = z.enum(["adaptive", "planned"]);
 
-/** How an account composes what is below it: `disjoint` only where no person is in two of its children. */
+/** How an account composes its children. `disjoint` is valid only if no person is in two of them. */
 export const childrenSchema = z.enum(["sequential", "disjoint"]);
 
-/** The only opening there was before accounts formed a tree; written no more. */
+/** The legacy record that opened an account before accounts formed a tree. It is read but never written. */
 const accountSchema = z.strictObject({
 	type: z.literal("account"),
 	dataset: identifier,
@@ -39,12 +39,12 @@ const accountSchema = z.strictObject({
 	deltaLimit: delta,
 });
 
-/** Of the filter by which an account's first period, or the one that begins, is stated; absent: `peaked`. */
+/** The filter weights for the period that the record starts. Absent means `peaked`. */
 const weights = z.literal("broad").optional();
 
 const openSchema = z.strictObject({
 	type: z.literal("open"),
-	/** Of a job's account: the job's id. */
+	/** The account's name, or the job ID for a job's account. */
 	account: identifier,
 	kind: accountKindSchema,
 	parent: identifier.optional(),
@@ -53,25 +53,28 @@ const openSchema = z.strictObject({
 	composition: compositionSchema,
 	children: childrenSchema,
 	expiresAt: time.optional(),
-	/** Length of a period after which the account is renewed at its next charge. */
+	/** The length of a period. After it, the next charge renews the account. */
 	renewEveryDays: z.int().min(1).max(36_525).optional(),
-	/** Opened by the node, until somebody decides on accounts: what is below may be placed elsewhere, charged or not. */
+	/**
+	 * Set if the node opened the account automatically. Its children can move elsewhere even after being
+	 * charged.
+	 */
 	provisional: z.literal(true).optional(),
 	weights,
 });
 
-/** Whose budget a data set's records have, and how they are dealt to its two parts. */
+/** Assigns a dataset to an account and records its train/test split. */
 const registerSchema = z.strictObject({
 	type: z.literal("register"),
-	/** The data set's name. */
+	/** The dataset's name. */
 	dataset: identifier,
-	/** The account of that name, or of another data set of the same records. */
+	/** The dataset's own account, or that of another dataset with the same records. */
 	account: identifier,
-	/** The same for as long as every record stays in the part that it is in. */
+	/** Identifies the train/test split. It changes if any record may have changed partition. */
 	dealing: identifier,
 	/**
-	 * Of charges made before these had a dealing: they were all under this one, or under several. Absent: there are
-	 * none, or all of them were under one other dealing.
+	 * Describes earlier charges that have no recorded split: all used this split (`same`), or they used
+	 * `several`. Absent if there are none, or if all used one other split.
 	 */
 	earlier: z.enum(["same", "several"]).optional(),
 });
@@ -81,13 +84,13 @@ const limitsSchema = z.strictObject({
 	account: identifier,
 	epsilonLimit: epsilon,
 	deltaLimit: delta,
-	/** Said by the node of an account that stays provisional. */
+	/** Set if the node made the change and the account stays provisional. */
 	provisional: z.literal(true).optional(),
 });
 
 const placeSchema = z.strictObject({ type: z.literal("place"), account: identifier, parent: identifier });
 
-/** The parent sets this much of its own limits aside for the account, whose limits it becomes. */
+/** Reserves part of the parent's limits, which become the account's limits. */
 const delegateSchema = z.strictObject({
 	type: z.literal("delegate"),
 	account: identifier,
@@ -100,7 +103,7 @@ const transferSchema = z.strictObject({
 	from: identifier,
 	to: identifier,
 	epsilon,
-	/** 0 leaves the deltas as they are. */
+	/** Use 0 to leave both deltas unchanged. */
 	delta: z.number().gte(0).lt(1),
 });
 
@@ -120,15 +123,15 @@ const analystSchema = z.strictObject({
 	type: z.literal("analyst"),
 	account: identifier,
 	analyst: identifier,
-	/** Absent: the limit is lifted. */
+	/** Omit it to remove the limit. */
 	epsilonLimit: epsilon.optional(),
 });
 
-/** The time by which budgets are renewed, as the node has seen it. */
+/** A reading of the budget clock. */
 const timeSchema = z.strictObject({
 	type: z.literal("time"),
 	seen: time,
-	/** Somebody has said that the clock was right. */
+	/** Set if a person confirmed the wall clock. */
 	confirmed: z.literal(true).optional(),
 });
 
@@ -142,9 +145,9 @@ const chargeSchema = z.strictObject({
 	attempt: z.int().gte(0),
 	event: privacyEventSchema,
 	extraDelta: z.number().gte(0).lt(1),
-	/** On whose behalf: the job's submitter or the token's name. */
+	/** The job's submitter, or the name of the token that made the query. */
 	analyst: identifier.optional(),
-	/** Of the data set when it was charged; absent in charges from before dealings were told apart. */
+	/** The dataset's train/test split at the time of the charge. Absent in charges from older releases. */
 	dealing: identifier.optional(),
 });
 
@@ -176,13 +179,13 @@ const recordSchema = z.discriminatedUnion("type", [
 	finaliseSchema,
 ]);
 
-/** A record with when it was made and by whom, as the journal keeps it. */
+/** A journal entry: a record with its time and author. */
 const entrySchema = z.strictObject({
 	at: time,
-	/** Entries written before changes had an author have none. */
+	/** Entries from older releases have no author. */
 	by: z.string().max(256).default("unknown"),
 	record: recordSchema,
-	/** Of a charge: the data set's epsilon, as stated when it was made. For people; never read back as truth. */
+	/** For a charge, the dataset's epsilon immediately after it. For display only, never for enforcement. */
 	epsilonAfter: z.number().optional(),
 });
 
@@ -196,15 +199,18 @@ export type ChargeRecord = z.infer<typeof chargeSchema>;
 export type LedgerRecord = z.infer<typeof recordSchema>;
 export type LedgerEntry = z.infer<typeof entrySchema>;
 
-/** When and by whom a record is made. */
+/** The time and author of a record. */
 export type Stamp = Pick<LedgerEntry, "at" | "by">;
 
-/** A record with its stamp, checked. @throws AlthingError `budget.bad_record` naming what is wrong */
+/**
+ * Builds and validates a journal entry.
+ * @throws AlthingError `budget.bad_record`, naming the invalid field
+ */
 export function entryOf(stamp: Stamp, record: unknown): LedgerEntry {
 	return parseEntry({ ...stamp, record });
 }
 
-/** @throws AlthingError `budget.bad_record` naming what is wrong */
+/** @throws AlthingError `budget.bad_record`, naming the invalid field */
 export function parseEntry(input: unknown): LedgerEntry {
 	const result = entrySchema.safeParse(input);
 	if (result.success) return result.data;

@@ -1,4 +1,4 @@
-/** Charges summed up for people: by data set, job, mechanism and part, over some time. */
+/** Summarizes charges for budget reports, by dataset, job, mechanism and partition. */
 import type { PrivacyEvent } from "../accounting/events.ts";
 import type { ChargeView } from "./charges.ts";
 import type { Partition } from "./records.ts";
@@ -8,7 +8,7 @@ import type { TightQuestion } from "./statement.ts";
 export interface ReportFilter {
 	/** A name such as `gaussian`: see {@link mechanismOf}. */
 	readonly mechanism?: string | undefined;
-	/** ISO times: charges made from `since` on and before `until`. */
+	/** The time range as ISO times, including `since` and excluding `until`. */
 	readonly since?: string | undefined;
 	readonly until?: string | undefined;
 }
@@ -24,13 +24,15 @@ export interface ReportRow {
 	readonly refunded: number;
 	readonly firstAt: string;
 	readonly lastAt: string;
-	/** At which the data set's epsilon is stated. */
+	/** The delta at which the dataset's epsilon is stated. */
 	readonly delta: number;
-	/** What these charges alone, the refunded ones left out, have cost: epsilon is the accountant's to say. */
+	/** The tight accountant query for this row's unrefunded charges. */
 	readonly question: TightQuestion | undefined;
 }
 
-/** What an event is called in reports: its innermost mechanism, with `sampled` before it where a secret sample was taken. */
+/**
+ * Returns an event's name in reports: its innermost mechanism, prefixed with `sampled` if it was subsampled.
+ */
 export function mechanismOf(event: PrivacyEvent): string {
 	switch (event.kind) {
 		case "poissonSampled":
@@ -46,7 +48,7 @@ export function mechanismOf(event: PrivacyEvent): string {
 	}
 }
 
-/** @returns true for a charge that the filter lets pass */
+/** Whether a charge matches a report filter. */
 export function passes(charge: ChargeView, { mechanism, since, until }: ReportFilter): boolean {
 	const at = Date.parse(charge.at);
 	return (
@@ -59,8 +61,8 @@ export function passes(charge: ChargeView, { mechanism, since, until }: ReportFi
 }
 
 /**
- * Rows by data set, job, mechanism and part, in the order of their first charges.
- * @param deltaOf the delta at which a data set's epsilon is stated
+ * Groups charges by dataset, job, mechanism and partition, in order of first charge.
+ * @param deltaOf returns the delta at which a dataset's epsilon is stated
  */
 export function reportRows(
 	charges: readonly ChargeView[],

@@ -1,9 +1,9 @@
-/** Which charges a decided round settles. */
+/** Determines which charges a decided round finalizes or refunds. */
 import type { ChargeView } from "./charges.ts";
 
 /**
- * Ends the id of a charge that later rounds rely on, such as that of correlated noise: it pays for
- * their releases, too, so it is not taken back when its own round releases nothing.
+ * The ID suffix of a standing charge, such as that for correlated noise. It also pays for later rounds, so it
+ * is not refunded if its own round releases nothing.
  */
 export const STANDING = "/standing";
 
@@ -12,11 +12,11 @@ export function isStanding({ chargeId }: { readonly chargeId: string }): boolean
 }
 
 /**
- * The charges that paid for this site's part in a released sum, one for each part of each data
- * set, and beside it the standing one, if any. Where a crash made the site charge an attempt
- * twice, the later one is what it sent last; the other stays held for good, wasted.
- * @param charges of the round, in the order in which they were made
- * @param attempt the one whose sum was opened; if that is unknown, the latest charge that counts is taken
+ * Returns the charges that paid for this node's contribution to a released sum: one per dataset and
+ * partition, plus any standing charge. If a crash caused an attempt to be charged twice, the later charge is
+ * the one that was sent. The earlier one stays held and is wasted.
+ * @param charges the round's charges, oldest first
+ * @param attempt the attempt whose sum was released; if unknown, the latest live charge is used
  */
 export function chargesReleased(
 	charges: readonly ChargeView[],
@@ -33,14 +33,17 @@ export function chargesReleased(
 	return [...released].filter(([part]) => !settled.has(part)).map(([, charge]) => charge);
 }
 
-/** The charges of a round that are taken back as far as they are for `attempt`, whose inputs nobody opened. */
+/** Returns the charges to refund for an attempt whose inputs were never unmasked. */
 export function chargesBuried(charges: readonly ChargeView[], attempt: number): readonly ChargeView[] {
 	return charges.filter(
 		(charge) => charge.state === "held" && charge.liveAttempts.includes(attempt) && !isStanding(charge),
 	);
 }
 
-/** What a round is charged for once: a part of a data set, apart from what stands for later rounds. */
+/**
+ * Names the unit that a round is charged for once: a partition of a dataset, with standing charges counted
+ * separately.
+ */
 export function partOf(charge: ChargeView): string {
 	return `${charge.dataset} (${charge.partition}${isStanding(charge) ? ", standing" : ""})`;
 }

@@ -1,22 +1,24 @@
-/** What was charged to the records of one data set, or of a part of it: events counted, losses summed as they come. */
+/**
+ * The spending of one dataset: event counts and running loss sums for each partition and train/test split.
+ */
 import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
 import { composed, type PrivacyEvent, selfComposed } from "../accounting/events.ts";
 import { rdpOf } from "../accounting/rdp.ts";
 import { type Loss, LossSum } from "./loss.ts";
 import type { Partition } from "./records.ts";
 
-/** An event with its price; equal events share one. */
+/** An event with its privacy loss. Equal events share one object. */
 export interface PricedEvent {
 	readonly key: string;
 	readonly event: PrivacyEvent;
 	readonly loss: Loss;
 }
 
-/** Prices events once each: a job charges the same one in every round. */
+/** Caches the privacy loss of events, because a job charges the same event in every round. */
 export class PriceList {
 	readonly #known = new Map<string, PricedEvent>();
 
-	/** Takes a price that was worked out before. */
+	/** Adds a previously computed price. */
 	learn(priced: PricedEvent): void {
 		this.#known.set(priced.key, priced);
 	}
@@ -34,10 +36,10 @@ export class PriceList {
 }
 
 const MAXIMUM_KEYS = 4096;
-/** By the event's text, which is made several times as fast as its encoding. */
+/** A cache by the event's JSON, which is several times faster to produce than its canonical encoding. */
 const keys = new Map<string, string>();
 
-/** The same text for the same event, whatever the order of its keys after decoding. */
+/** Returns a canonical key for an event, independent of property order. */
 export function eventKey(event: PrivacyEvent): string {
 	const text = JSON.stringify(event);
 	const known = keys.get(text);
@@ -53,12 +55,12 @@ interface TallyState {
 	readonly loss: Loss;
 }
 
-/** Sequential composition: every event on the same records. */
+/** The sequential composition of events on the same records. */
 class Tally {
 	readonly #counts: Map<string, { readonly priced: PricedEvent; count: number }>;
 	#loss: LossSum;
 
-	/** @param from copied; default nothing */
+	/** @param from the initial state, which is copied; defaults to empty */
 	constructor(from?: TallyState) {
 		this.#counts = new Map([...(from?.counts ?? [])].map(([key, entry]) => [key, { ...entry }]));
 		this.#loss = new LossSum(from?.loss);
@@ -79,7 +81,7 @@ class Tally {
 		this.#loss.add(priced.loss);
 	}
 
-	/** Sums up afresh: subtracting would leave rounding errors behind, in either direction. */
+	/** Removes an event and recomputes the sum. Subtraction could leave rounding errors in either direction. */
 	remove(priced: PricedEvent): void {
 		const known = this.#counts.get(priced.key);
 		if (known === undefined) return;
@@ -89,7 +91,7 @@ class Tally {
 		for (const one of this.#counts.values()) this.#loss.add(one.priced.loss, one.count);
 	}
 
-	/** One event that stands for all of them: equal ones grouped, in an order that does not depend on theirs. */
+	/** The composition of all events, with equal ones grouped in a canonical order. */
 	get event(): PrivacyEvent {
 		const groups = new Map<string, { event: PrivacyEvent; count: number }>();
 		for (const { priced, count } of this.#counts.values()) {
@@ -113,30 +115,30 @@ interface DealtState {
 }
 
 /**
- * The two parts of a data set under one dealing, in parallel composition. Train and held-out records are disjoint,
- * and the part of a record depends on its own bytes and the site's key alone
- * (src/data/split/partition.ts), so adding or removing one record changes the input of one part's
- * mechanisms only; the others' outputs are then a function of unchanged data and of what was
- * released already. A record's loss is that of its own part, the data set's epsilon the larger of
- * the two, not their sum.
+ * The parallel composition of the training and test sets under one split.
+ *
+ * The sets are disjoint, and a record's partition depends only on its own bytes and the node's key
+ * (src/data/split/partition.ts). Adding or removing a record therefore changes the input of only one
+ * partition's mechanisms. The other outputs depend only on unchanged data and earlier releases. The dataset's
+ * epsilon is the maximum over the two partitions, not the sum.
  */
 class DealtSpending {
 	readonly #parts: Readonly<Record<Partition, Tally>>;
 	#envelope: LossSum;
 
-	/** @param from copied; default nothing */
+	/** @param from the initial state, which is copied; defaults to empty */
 	constructor(from?: DealtState) {
 		this.#parts = { train: new Tally(from?.train), heldOut: new Tally(from?.heldOut) };
 		this.#envelope = new LossSum(from?.envelope);
 	}
 
-	/** Plain data that changes with it. */
+	/** A live view of the state as plain data. */
 	get state(): DealtState {
 		const { train, heldOut } = this.#parts;
 		return { train: train.state, heldOut: heldOut.state, envelope: this.#envelope };
 	}
 
-	/** @param growth set to how much the envelope has grown */
+	/** @param growth receives the increase of the envelope */
 	add(partition: Partition, priced: PricedEvent, growth: LossSum): void {
 		const part = this.#parts[partition];
 		part.add(priced);
@@ -153,7 +155,7 @@ class DealtSpending {
 		return [this.#parts.train.loss, this.#parts.heldOut.loss];
 	}
 
-	/** The larger of both parts at each order: a bound on the loss of any record. */
+	/** The pointwise maximum of both partitions, which bounds the loss of any record. */
 	get envelope(): Loss {
 		return this.#envelope;
 	}
@@ -168,20 +170,19 @@ export interface SpendingState {
 	readonly sum: Loss | undefined;
 }
 
-/** Of charges that say no dealing. */
+/** The key for charges that have no recorded split. */
 const UNNAMED = "";
 
 /**
- * What was charged to a data set's records. As long as every record stays in its part, the two parts compose in
- * parallel. When records are dealt anew, one may have been held out before and be trained on now: the bounds of all
- * dealings add up.
+ * The spending of a dataset. Under one train/test split, the partitions compose in parallel. After a new
+ * split, a record may have been in both partitions, so the bounds of all splits add up.
  */
 export class DatasetSpending {
 	readonly #dealings: Map<string, DealtSpending>;
-	/** Of the dealings' envelopes, where there are several. */
+	/** The sum of the splits' envelopes, if there are several. */
 	#sum: LossSum | undefined;
 
-	/** @param from copied; default nothing */
+	/** @param from the initial state, which is copied; defaults to empty */
 	constructor(from?: SpendingState) {
 		this.#dealings = new Map(
 			[...(from?.dealings ?? [])].map(([dealing, spent]) => [dealing, new DealtSpending(spent)]),
@@ -189,7 +190,7 @@ export class DatasetSpending {
 		this.#sum = from?.sum && new LossSum(from.sum);
 	}
 
-	/** Plain data that changes with it. */
+	/** A live view of the state as plain data. */
 	get state(): SpendingState {
 		return {
 			dealings: new Map([...this.#dealings].map(([dealing, spent]) => [dealing, spent.state])),
@@ -197,7 +198,7 @@ export class DatasetSpending {
 		};
 	}
 
-	/** @param growth set to how much the envelope has grown */
+	/** @param growth receives the increase of the envelope */
 	add(partition: Partition, priced: PricedEvent, dealing = UNNAMED, growth = new LossSum()): void {
 		let dealt = this.#dealings.get(dealing);
 		if (dealt === undefined) {
@@ -219,17 +220,17 @@ export class DatasetSpending {
 		for (const { envelope } of this.#dealings.values()) this.#sum.add(envelope);
 	}
 
-	/** The loss of each part's records; of several dealings one loss, for any record. */
+	/** The loss of each partition or, with several splits, a single loss that covers every record. */
 	get parts(): readonly Loss[] {
 		return this.#sum === undefined ? this.#only.parts : [this.#sum];
 	}
 
-	/** A bound on the loss of any record, whichever its part: what an account above may add to other losses. */
+	/** A bound on the loss of any record in either partition. Parent accounts compose this bound. */
 	get envelope(): Loss {
 		return this.#sum ?? this.#only.envelope;
 	}
 
-	/** For each of {@link parts} one event that stands for all that was charged to it. */
+	/** The composed event for each entry of {@link parts}. */
 	get events(): readonly PrivacyEvent[] {
 		if (this.#sum === undefined) return this.#only.events;
 		return [composed(...[...this.#dealings.values()].flatMap(({ events }) => events))];

@@ -1,4 +1,7 @@
-/** The epsilon that a ledger states for losses, and by which theorem. */
+/**
+ * Converts summed losses to the epsilon that the ledger reports, using the filter, the RDP bound or the tight
+ * accountant.
+ */
 import { epsilonBounds } from "../accounting/accountant.ts";
 import type { PrivacyEvent } from "../accounting/events.ts";
 import { type FilterLimits, type FilterWeights, RdpFilter } from "../accounting/filter.ts";
@@ -8,24 +11,26 @@ import type { Limits } from "./account.ts";
 import type { Loss } from "./loss.ts";
 import { eventKey } from "./spending.ts";
 
-/** A question to the tight accountant: epsilon of an event at a delta. It may take tens of milliseconds. */
+/** A query for the tight accountant: the epsilon of an event at a delta. It may take tens of milliseconds. */
 export interface TightQuestion {
 	readonly event: PrivacyEvent;
 	/** In (0, 1). */
 	readonly delta: number;
-	/** Set where the question comes again after every round: the least limit that its answer is compared with. */
+	/** Set for queries that repeat after every round: the smallest limit that the result is compared with. */
 	readonly epsilonLimit?: number;
 }
 
-/** From this share of a limit on, only the computation that sized the noise is sure to stay within it. */
+/** Above this fraction of a limit, only the computation used for calibration is certain to stay within it. */
 const NEAR_LIMIT = 0.999;
 
 const filters = new Map<string, RdpFilter>();
 const MAXIMUM_FILTERS = 4096;
 const MAXIMUM_ANSWERS = 1024;
 
-/** One filter for each pair of limits: building its weights costs more than using them. */
-/** Its weights take longer to make than to use: they are kept. */
+/**
+ * Returns the filter for these limits. Filters are cached, because computing the weights costs more than
+ * using them.
+ */
 export function filterFor(limits: FilterLimits): RdpFilter {
 	const key = `${limits.epsilonLimit}/${limits.deltaLimit}/${limits.weights}`;
 	let filter = filters.get(key);
@@ -38,10 +43,10 @@ export function filterFor(limits: FilterLimits): RdpFilter {
 }
 
 /**
- * Epsilon where every mechanism may have been chosen from the outputs before it.
- * @param limits epsilon: the one that the filter's weights derive from
- * @param weights where these lie
- * @returns Infinity where delta is used up by what is charged beside the curves
+ * Returns epsilon under fully adaptive composition.
+ * @param limits its epsilon is the one that the filter's weights derive from
+ * @param weights the shape of those weights
+ * @returns Infinity if the slack exceeds its share of delta
  */
 export function adaptiveEpsilon(loss: Loss, { epsilon, delta }: Limits, weights?: FilterWeights): number {
 	if (isNothing(loss)) return 0;
@@ -50,7 +55,7 @@ export function adaptiveEpsilon(loss: Loss, { epsilon, delta }: Limits, weights?
 	return loss.slackDelta <= filter.slackLimit ? keptEpsilon(filter, loss) : Number.POSITIVE_INFINITY;
 }
 
-/** What each filter last said of a loss: whoever lists all accounts finds nearly all of them unchanged. */
+/** Each filter's last result for a loss. Most accounts are unchanged between two listings. */
 const lastStated = new WeakMap<
 	RdpFilter,
 	WeakMap<Loss, { readonly curve: Loss["curve"]; readonly epsilon: number }>
@@ -61,32 +66,32 @@ function keptEpsilon(filter: RdpFilter, loss: Loss): number {
 	const byLoss = lastStated.get(filter)!;
 	const { curve } = loss;
 	const last = byLoss.get(loss);
-	// Losses change in place: only an equal curve has the same epsilon.
+	// Losses are updated in place, so the cached result is valid only for an equal curve.
 	if (last?.curve.every((value, i) => value === curve[i])) return last.epsilon;
 	const epsilon = filter.epsilonOf(curve);
 	byLoss.set(loss, { curve: curve.slice(), epsilon });
 	return epsilon;
 }
 
-/** Epsilon where all parameters were fixed beforehand: the best order may be picked afterwards. */
+/** Returns epsilon for parameters fixed in advance, which allows choosing the best RDP order afterward. */
 export function plannedEpsilon(loss: Loss, delta: number): number {
 	if (isNothing(loss)) return 0;
 	const left = delta - loss.slackDelta;
 	return left > 0 ? epsilonFromRdp(loss.curve, left).epsilon : Number.POSITIVE_INFINITY;
 }
 
-/** An epsilon and how it is proven. */
+/** An epsilon and the method that proves it. */
 export interface Stated {
 	readonly epsilon: number;
-	/** `rdp-filter` (adaptive), or the accountant of a planned composition: `rdp`, `pld`, ... */
+	/** `rdp-filter` for adaptive composition, or the accountant of a planned one, such as `rdp` or `pld`. */
 	readonly method: string;
 }
 
-/** Answers of the tight accountant, kept: whoever can ask it elsewhere fills them in beforehand. */
+/** A cache of the tight accountant's results. Callers can fill it in advance from a worker thread. */
 export class TightBounds {
 	readonly #known = new Map<string, Stated>();
 
-	/** An upper bound on epsilon, if it is known already. */
+	/** Returns the cached upper bound on epsilon, if there is one. */
 	known(question: TightQuestion): Stated | undefined {
 		return this.#known.get(keyOf(question));
 	}
@@ -97,7 +102,7 @@ export class TightBounds {
 		this.#known.set(keyOf(question), answer);
 	}
 
-	/** The bound, computed here and now where it is not known. */
+	/** Returns the bound, computing it synchronously on a cache miss. */
 	answer(question: TightQuestion): Stated {
 		const known = this.known(question);
 		if (known !== undefined) return known;
@@ -107,7 +112,9 @@ export class TightBounds {
 	}
 }
 
-/** The best proven bound on epsilon where all parameters were fixed beforehand; may take tens of milliseconds. */
+/**
+ * Returns the best proven bound on epsilon for parameters fixed in advance. May take tens of milliseconds.
+ */
 export function tightAnswer({ event, delta, epsilonLimit }: TightQuestion): Stated {
 	if (epsilonLimit !== undefined) {
 		const epsilon = repeatedStepEpsilon(event, delta);

@@ -1,4 +1,4 @@
-/** The accounts by name, and who is below whom. */
+/** The tree of budget accounts, and the assignment of datasets to them. */
 import { AlthingError } from "../../../crypto/error.ts";
 import {
 	type Account,
@@ -19,33 +19,36 @@ import {
 } from "./records.ts";
 import { type TreeShape, Window } from "./window.ts";
 
-/** From the widest to the narrowest: an account's parent is of an earlier kind, or of the same where kinds nest. */
+/**
+ * Account kinds from root to leaf. A parent has an earlier kind than its children, except that units can
+ * nest.
+ */
 const KINDS: readonly AccountKind[] = ["federation", "organization", "unit", "dataset", "job"];
 
 /** The tree as plain data. */
 export interface TreeState {
 	readonly accounts: readonly AccountState[];
-	/** In the order in which their losses are added up. */
+	/** Each account's children, in the order in which their losses are summed. */
 	readonly children: ReadonlyMap<string, readonly string[]>;
 	readonly datasets: ReadonlyMap<string, Registration>;
 	readonly unnamed: ReadonlyMap<string, UnnamedDealing>;
 }
 
-/** Whose budget a data set's records have, and how they are dealt to its parts. */
+/** A dataset's account and train/test split. */
 export type Registration = Pick<RegisterRecord, "account" | "dealing">;
 
-/** Which dealing charges that name none were under; there may have been several. */
+/** The split that applies to charges without a recorded one, or "several". */
 type UnnamedDealing = { readonly dealing: string } | "several";
 
 export class AccountTree implements TreeShape {
 	readonly #accounts = new Map<string, Account>();
 	readonly #children = new Map<string, readonly string[]>();
-	/** By the names of data sets. */
+	/** Registrations by dataset name. */
 	readonly #datasets = new Map<string, Registration>();
 	/** By account. */
 	readonly #unnamed = new Map<string, UnnamedDealing>();
 
-	/** Takes up an earlier tree's accounts; there must be none yet. */
+	/** Loads saved accounts into an empty tree. */
 	restore({ accounts, children, datasets, unnamed }: TreeState): void {
 		for (const state of accounts) this.#accounts.set(state.id, accountOf(state, this));
 		for (const [parent, below] of children) this.#children.set(parent, below);
@@ -62,12 +65,12 @@ export class AccountTree implements TreeShape {
 		};
 	}
 
-	/** @param id an account's, or the name of a data set whose records have it */
+	/** @param id an account's name, or the name of a dataset that uses it */
 	get(id: string): Account | undefined {
 		return this.#accounts.get(this.accountOf(id));
 	}
 
-	/** The account that a data set's records are charged to; any other name as it is. */
+	/** Resolves a dataset's name to its account. Any other name is returned unchanged. */
 	accountOf(id: string): string {
 		return this.#datasets.get(id)?.account ?? id;
 	}
@@ -76,7 +79,7 @@ export class AccountTree implements TreeShape {
 		return this.#datasets.get(dataset);
 	}
 
-	/** Names of the data sets whose records have an account in common. */
+	/** Returns the names of the datasets that share an account. */
 	datasetsOf(account: string): readonly string[] {
 		return [...this.#datasets].flatMap(([name, registration]) =>
 			registration.account === account ? [name] : [],
@@ -91,9 +94,9 @@ export class AccountTree implements TreeShape {
 	requireRegistrable({ dataset, account: id }: RegisterRecord): void {
 		const account = this.#accounts.get(id) ?? this.require(id);
 		if (account.kind !== "dataset")
-			throw badPlace(dataset, `"${id}" is an account of kind ${account.kind}, not of a data set`);
+			throw badPlace(dataset, `"${id}" is an account of kind ${account.kind}, not a dataset account`);
 		if (dataset !== id && this.#accounts.has(dataset))
-			throw badPlace(dataset, "it has an account of its own already");
+			throw badPlace(dataset, "it already has its own account");
 	}
 
 	register({ dataset, account, dealing, earlier }: RegisterRecord): void {
@@ -101,7 +104,10 @@ export class AccountTree implements TreeShape {
 		if (earlier !== undefined) this.#unnamed.set(account, earlier === "same" ? { dealing } : earlier);
 	}
 
-	/** The sums of a data set's that a charge belongs to: one, unless records may have changed their part meanwhile. */
+	/**
+	 * Returns the partition sums that a charge counts toward: one, or both if its split is unknown and there
+	 * were several.
+	 */
 	sumsOf(
 		account: string,
 		partition: Partition,
@@ -119,12 +125,12 @@ export class AccountTree implements TreeShape {
 		if (account !== undefined) return account;
 		throw new AlthingError(
 			"budget.not_found",
-			`There is no privacy budget named "${id}". Open one, or add the data set, first.`,
+			`There is no privacy budget named "${id}". Open the account or add the dataset first.`,
 			{ account: id },
 		);
 	}
 
-	/** By name. */
+	/** Returns all accounts, sorted by name. */
 	all(): readonly Account[] {
 		return [...this.#accounts.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
 	}
@@ -141,7 +147,7 @@ export class AccountTree implements TreeShape {
 		return this.#accounts.get(id)?.children ?? "sequential";
 	}
 
-	/** The account and all above it, upwards. */
+	/** Returns the account and its ancestors, ending with the root. */
 	upwards(id: string): readonly Account[] {
 		const path: Account[] = [];
 		for (let next = this.get(id); next !== undefined; ) {
@@ -151,13 +157,16 @@ export class AccountTree implements TreeShape {
 		return path;
 	}
 
-	/** Every account that a charge of a job on a data set has to fit, upwards. @throws AlthingError `budget.not_found` */
+	/**
+	 * Returns every account that a job's charge on a dataset must fit, ending with the root.
+	 * @throws AlthingError `budget.not_found`
+	 */
 	pathOf(dataset: string, jobId: string): readonly Account[] {
 		const { id, kind } = this.require(dataset);
 		if (kind !== "dataset") {
 			throw new AlthingError(
 				"budget.not_found",
-				`"${dataset}" is an account of kind ${kind}; only a data set's records can be charged for.`,
+				`"${dataset}" is an account of kind ${kind}. Only a dataset account can be charged.`,
 				{ account: dataset },
 			);
 		}
@@ -171,18 +180,18 @@ export class AccountTree implements TreeShape {
 		if (this.get(record.account) !== undefined) {
 			throw new AlthingError(
 				"budget.account_exists",
-				`There is a privacy budget named "${record.account}" already. Choose another name, or change that one's limits.`,
+				`A privacy budget named "${record.account}" already exists. Choose another name, or change the existing budget's limits.`,
 				{ account: record.account },
 			);
 		}
 		if (record.kind === "job" && record.parent === undefined)
-			throw badPlace(record.account, "a job's budget belongs below its data set's");
+			throw badPlace(record.account, "a job's budget must have a dataset as its parent");
 		if (record.kind === "job" && record.renewEveryDays !== undefined)
-			throw badPlace(record.account, "a job's budget has no periods");
+			throw badPlace(record.account, "a job's budget cannot be renewed");
 		if (record.composition === "planned" && record.kind !== "dataset" && record.kind !== "job")
-			throw badPlace(record.account, "only data sets and jobs can be planned; what groups them is a filter");
+			throw badPlace(record.account, "only dataset and job accounts can be planned");
 		if (record.children === "disjoint" && (record.kind === "dataset" || record.kind === "job"))
-			throw badPlace(record.account, "only an account that groups others can have disjoint ones below it");
+			throw badPlace(record.account, "only a group account can have disjoint children");
 		if (record.parent !== undefined)
 			this.#requirePlace(record.account, record.kind, this.require(record.parent));
 	}
@@ -191,8 +200,9 @@ export class AccountTree implements TreeShape {
 	requirePlaceable(account: Account, parentId: string): void {
 		const parent = this.require(parentId);
 		this.#requirePlace(account.id, account.kind, parent);
-		if (account.kind === "job") throw badPlace(account.id, "a job's budget stays with its data set");
-		if (this.upwards(parentId).includes(account)) throw badPlace(account.id, "it cannot be below itself");
+		if (account.kind === "job") throw badPlace(account.id, "a job's budget must stay under its dataset");
+		if (this.upwards(parentId).includes(account))
+			throw badPlace(account.id, "an account cannot be its own ancestor");
 	}
 
 	#requirePlace(id: string, kind: AccountKind, parent: Account): void {
@@ -201,10 +211,10 @@ export class AccountTree implements TreeShape {
 		const nests = kind === "unit" && parent.kind === "unit";
 		const fits = kind === "job" ? parent.kind === "dataset" : parent.kind !== "dataset" && above < rank;
 		if (!fits && !nests)
-			throw badPlace(id, `an account of kind ${kind} cannot be below one of kind ${parent.kind}`);
+			throw badPlace(id, `an account of kind ${kind} cannot have a parent of kind ${parent.kind}`);
 	}
 
-	/** Adds an account; its limits are not checked against anybody's. */
+	/** Adds an account, without checking its limits against those of other accounts. */
 	insert(record: OpenRecord, at: string): Account {
 		const { account: id, kind, parent } = record;
 		const limits = { epsilon: record.epsilonLimit, delta: record.deltaLimit };
@@ -240,7 +250,7 @@ export class AccountTree implements TreeShape {
 		return account;
 	}
 
-	/** Whether what is below an account may be placed elsewhere although it was charged. */
+	/** Whether an account is provisional, so that its children can move even after being charged. */
 	isProvisional(id: string | undefined): boolean {
 		return id !== undefined && this.#accounts.get(id)?.provisional === true;
 	}
@@ -271,7 +281,7 @@ export class AccountTree implements TreeShape {
 		}
 	}
 
-	/** The children whose limits the account has set aside. */
+	/** Returns the children to which an account has delegated part of its limits. */
 	delegatedBelow(id: string): readonly Account[] {
 		return this.childrenOf(id).flatMap((child) => {
 			const account = this.#accounts.get(child);
@@ -280,9 +290,8 @@ export class AccountTree implements TreeShape {
 	}
 
 	/**
-	 * What is left of an account's limits for those below it that have nothing set aside. Delegated
-	 * limits compose with the rest by basic composition: epsilons and deltas add. Where the children
-	 * are disjoint nobody is in two of them, and nothing has to be taken away.
+	 * Returns the limits that remain for an account's undelegated children. Delegations use basic composition,
+	 * so epsilons and deltas add. Nothing is subtracted if the children are disjoint.
 	 */
 	undelegated(account: Account): Limits {
 		if (account.children === "disjoint") return account.limits;
@@ -297,7 +306,11 @@ export class AccountTree implements TreeShape {
 }
 
 function badPlace(account: string, why: string): AlthingError {
-	return new AlthingError("budget.bad_place", `The privacy budget "${account}" cannot be there: ${why}.`, {
-		account,
-	});
+	return new AlthingError(
+		"budget.bad_place",
+		`The privacy budget "${account}" cannot be set up this way: ${why}.`,
+		{
+			account,
+		},
+	);
 }

@@ -1,21 +1,23 @@
 /**
- * What was charged below one account since some moment: per data set, and summed up the tree.
- * The sums are kept, so that one more charge costs the same after a hundred thousand as after one.
+ * The charges under one account over a span of time, per dataset and summed up the tree. The sums are cached,
+ * so the cost of a charge does not grow with the history.
  */
 import { type Loss, LossSum } from "./loss.ts";
 import type { ChildrenRule, Partition } from "./records.ts";
 import { DatasetSpending, type PricedEvent, type SpendingState } from "./spending.ts";
 
-/** The shape of the tree, as far as composition needs it. */
+/** The part of the account tree that composition depends on. */
 export interface TreeShape {
-	/** Accounts directly below; none for a data set (its jobs are not added up: their charges are its own). */
+	/**
+	 * Returns an account's children. A dataset has none here, because its jobs' charges are already its own.
+	 */
 	childrenOf(account: string): readonly string[];
 	parentOf(account: string): string | undefined;
 	ruleOf(account: string): ChildrenRule;
 }
 
 export interface WindowState {
-	/** The account at the top of it. */
+	/** The account at the window's root. */
 	readonly top: string;
 	readonly datasets: ReadonlyMap<string, SpendingState>;
 	readonly sums: ReadonlyMap<string, Loss>;
@@ -25,12 +27,12 @@ export class Window {
 	readonly #top: string;
 	readonly #shape: TreeShape;
 	readonly #datasets: Map<string, DatasetSpending>;
-	/** Loss of any record below a group; missing where it has to be added up again. */
+	/** A bound on the loss of any record under each group. A missing entry must be recomputed. */
 	readonly #sums: Map<string, LossSum>;
 
 	/**
-	 * @param top a data set or a group of accounts
-	 * @param from copied; default nothing
+	 * @param top a dataset or group account
+	 * @param from the initial state, which is copied; defaults to empty
 	 */
 	constructor(top: string, shape: TreeShape, from?: WindowState) {
 		this.#top = top;
@@ -40,7 +42,7 @@ export class Window {
 		this.#sums = new Map([...sums].map(([id, sum]) => [id, new LossSum(sum)]));
 	}
 
-	/** Plain data that changes with it. */
+	/** A live view of the state as plain data. */
 	get state(): WindowState {
 		const datasets = new Map([...this.#datasets].map(([id, spending]) => [id, spending.state]));
 		return { top: this.#top, datasets, sums: this.#sums };
@@ -57,7 +59,7 @@ export class Window {
 		let below: Loss = spending.envelope;
 		for (const group of this.#groupsAbove(dataset)) {
 			const sum = this.#sums.get(group);
-			// What is above a sum that has to be made again has to be made again, too.
+			// If this sum must be recomputed, so must all sums above it.
 			if (sum === undefined) return;
 			if (this.#shape.ruleOf(group) === "sequential") sum.add(growth);
 			else {
@@ -75,9 +77,9 @@ export class Window {
 	}
 
 	/**
-	 * What charges to a data set can change, as it stands now. Taking a charge back by `remove`
-	 * sums up afresh, in another order: the last bits of what is stated would tell of questions asked.
-	 * @returns a function that puts it back
+	 * Saves the sums that a charge to a dataset can change. Undoing a charge with `remove` would sum in a
+	 * different order, and the last bits of epsilon would then reveal which what-if queries were made.
+	 * @returns a function that restores the sums
 	 */
 	remember(dataset: string): () => void {
 		const spending = this.#datasets.get(dataset);
@@ -92,7 +94,7 @@ export class Window {
 		};
 	}
 
-	/** The tree has changed: every sum has to be made again. */
+	/** Invalidates all cached sums after the tree has changed. */
 	reshaped(): void {
 		this.#sums.clear();
 	}
@@ -102,8 +104,9 @@ export class Window {
 	}
 
 	/**
-	 * The losses of which a person has one: the account's epsilon is the largest of theirs.
-	 * @param through only those that a charge to this data set can have changed
+	 * Returns the alternative losses, exactly one of which applies to each person. The account's epsilon is
+	 * their maximum.
+	 * @param through returns only the branches that a charge to this dataset affects
 	 */
 	branches(through?: string): readonly Loss[] {
 		return this.#branchesOf(this.#top, through);
@@ -119,7 +122,7 @@ export class Window {
 		return changed.flatMap((child) => this.#branchesOf(child, through));
 	}
 
-	/** A bound on the loss of anybody below. */
+	/** Returns a bound on the loss of any person under an account. */
 	#sumOf(account: string): Loss {
 		const spending = this.#datasets.get(account);
 		if (spending !== undefined) return spending.envelope;

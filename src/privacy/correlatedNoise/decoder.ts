@@ -1,20 +1,20 @@
 /**
- * The public side of correlated noise: from the released combinations y = C x + noise back to
- * estimates of the rounds' own sums, x + C^-1 noise. Post-processing of what everybody knows;
- * sums and products in a fixed order, so that every node reaches the same bits.
+ * The decoder for correlated noise. It turns the releases y = C x + noise into the estimates x + C^-1 noise
+ * of each round's sum. This is post-processing of public values. Operations run in a fixed order, so all
+ * nodes get identical bits.
  */
 import { type CorrelationStrategy, firstOfNode } from "./strategy.ts";
 
 /**
- * What decoding the next round needs of the past ones, oldest first. Tree: the released nodes that
- * make up the running sum of the cycle. Banded: the last estimates.
+ * The past values that decoding needs, oldest first. For `tree`, these are the released nodes that form the
+ * cycle's prefix sum. For `banded`, they are the latest estimates.
  */
 export type DecoderState = readonly Float64Array[];
 
 /**
- * Decodes one round; every round of a job, from 0 on, in order.
+ * Decodes one round. Call it for every round of a job in order, starting at 0.
  * @param released y_t, in real units
- * @returns the estimate of x_t, and the state for the next round
+ * @returns the estimate of x_t and the state for the next round
  */
 export function decodeRound(
 	strategy: CorrelationStrategy,
@@ -25,10 +25,10 @@ export function decodeRound(
 	const estimate = released.slice();
 	if (strategy.kind === "tree") {
 		const place = (round % strategy.minimumSeparation) + 1;
-		// The nodes before this one that it covers, one for each trailing zero of its place.
+		// This node covers one earlier node for each trailing zero bit of its position.
 		const covered = 31 - Math.clz32(round + 1 - firstOfNode(strategy, round));
 		const kept = place === 1 ? [] : state.slice(0, state.length - covered);
-		// Running sum of this round less that of the one before: the nodes kept cancel.
+		// The estimate is the difference of consecutive prefix sums, in which the kept nodes cancel.
 		for (const node of place === 1 ? [] : state.slice(kept.length)) subtract(estimate, node, 1);
 		return { estimate, state: [...kept, released] };
 	}

@@ -1,9 +1,12 @@
-/** A site's side of correlated noise: its past clipped sums, combined into what a round releases. */
+/**
+ * The encoder for correlated noise. It combines a participant's past clipped sums into the vector that a
+ * round releases.
+ */
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
 import { type CorrelationStrategy, cycleOf, firstOfNode } from "./strategy.ts";
 
-/** A sum over the batches of the rounds from `first` to `last` that this site took part in. */
+/** The sum of this participant's batches from round `first` to round `last`. */
 interface PastSum {
 	readonly first: number;
 	readonly last: number;
@@ -11,19 +14,19 @@ interface PastSum {
 }
 
 /**
- * What a site still needs of its own un-noised sums. It stays in the site's memory and is never
- * written down: after a restart, or a failure of the thread that held it, a site begins another one.
- * That means fewer terms in its combinations, never more, so the sensitivity holds.
+ * The past sums, without noise, that a participant still needs. They are kept only in memory, so a restart or
+ * a worker failure starts a new history. This only removes terms from the combinations, so the sensitivity
+ * bound still holds.
  */
 export interface CorrelationHistory {
-	/** Unique: what was charged for one history does not pay for another. */
+	/** A unique name. A charge for one history does not pay for another. */
 	readonly name: string;
 	/** The last round that was combined. */
 	readonly round: number;
 	readonly past: readonly PastSum[];
 }
 
-/** The buffers of a history, to be moved: its sums are in one place at a time. */
+/** Returns a history's buffers for transfer between threads, so that only one copy of its sums exists. */
 export function historyBuffers(history: CorrelationHistory | undefined): ArrayBuffer[] {
 	return (history?.past ?? []).map(({ sum }) => sum.buffer as ArrayBuffer);
 }
@@ -31,19 +34,18 @@ export function historyBuffers(history: CorrelationHistory | undefined): ArrayBu
 export interface CombinedSum {
 	readonly values: Float64Array;
 	/**
-	 * Names, by history and cycle, of the participations that are in it. Each is charged once, before
-	 * the first vector that shows it leaves.
+	 * The participations in this sum, named by history and cycle. Each is charged once, before the first vector
+	 * that contains it is sent.
 	 */
 	readonly participations: readonly string[];
 	readonly history: CorrelationHistory;
 }
 
 /**
- * The combination that a round releases, and the history for the next one. A round that is combined
- * a second time, in whatever case, begins a new history: one participation is charged for one
- * release of each round.
- * @param history of this job at this site; undefined where there is none (any more)
- * @param sum x_t, the clipped sum of this round's batch; kept, so not to be written to afterwards
+ * Returns the combination that a round releases, and the history for the next round. Combining a round again
+ * starts a new history, because a participation's charge covers only one release per round.
+ * @param history this participant's history for the job, or undefined if there is none
+ * @param sum x_t, the clipped sum of this round's batch, which is retained and must not be modified
  */
 export function combine(
 	strategy: CorrelationStrategy,
@@ -57,7 +59,7 @@ export function combine(
 		strategy.kind === "tree"
 			? nodeAt(strategy, known?.past ?? [], round, sum)
 			: rowAt(strategy, known?.past ?? [], round, sum);
-	// A node lies in one cycle, a row's terms are single rounds.
+	// A tree node is within one cycle, but the terms of a banded row can span two.
 	const cycles = new Set(
 		(strategy.kind === "tree" ? past.slice(-1) : past).map(({ last }) => cycleOf(strategy, last)),
 	);
@@ -73,7 +75,7 @@ interface Combination {
 	readonly past: readonly PastSum[];
 }
 
-/** The node that ends here: this round and the smaller nodes it swallows. */
+/** Returns the tree node that ends at this round: the round's sum plus the smaller nodes that it covers. */
 function nodeAt(
 	strategy: CorrelationStrategy,
 	past: readonly PastSum[],

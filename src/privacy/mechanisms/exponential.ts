@@ -1,11 +1,11 @@
 /**
- * The exponential mechanism (McSherry, Talwar 2007): candidate i with probability proportional to
- * exp(eta score_i), exactly (selection.ts).
+ * The exponential mechanism (McSherry, Talwar 2007), sampled exactly by selection.ts. It chooses candidate i
+ * with probability proportional to exp(eta score_i).
  *
- * Unit: one record added or removed. Sensitivity: as stated by the caller, in whole units of score.
- * Cost: epsilon-bounded range, which composes better than plain epsilon (Durfee, Rogers 2019): the
- * log-ratio of the probabilities between neighbours is eta (score_i - score'_i) plus a constant, and
- * the first term ranges over 2 sensitivity, or over 1 sensitivity when all move to the same side.
+ * The caller states the integer sensitivity of the scores under add/remove adjacency. The mechanism has
+ * epsilon-bounded range, which composes better than pure DP (Durfee, Rogers 2019). Between neighbors, the
+ * log-ratio of the probabilities is eta (score_i - score'_i) plus a constant. The score difference ranges
+ * over twice the sensitivity, or over the sensitivity for monotone scores.
  */
 import type { PrivacyEvent } from "../accounting/events.ts";
 import { RandomWords } from "../samplers/randomWords.ts";
@@ -14,12 +14,12 @@ import { gapsOf, type SelectionRequest, selectionRate } from "./scores.ts";
 import { ExactSelection } from "./selection.ts";
 
 export interface ExponentialMechanism {
-	/** What one selection costs: charge it first. */
+	/** The cost of one selection. Charge it before selecting. */
 	readonly event: PrivacyEvent;
 	/**
-	 * @param scores whole numbers
-	 * @param multiplicities how many candidates stand behind each score, whole numbers
-	 * @returns the index chosen
+	 * Selects a candidate and returns its index.
+	 * @param scores integers
+	 * @param multiplicities the number of candidates that have each score
 	 * @throws AlthingError `privacy.bad_scores`
 	 */
 	select(scores: ArrayLike<number>, multiplicities?: Float64Array): number;

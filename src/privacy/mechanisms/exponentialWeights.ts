@@ -1,7 +1,7 @@
 /**
- * exp(-rate k) for whole k, as integer bounds of any wanted precision: the only way probabilities
- * enter a selection here, so that no rounded logarithm or exponential decides an outcome
- * (Ilvento 2020 shows what goes wrong with doubles).
+ * Integer bounds on exp(-rate k) for integer k, at any precision. Selection uses only these bounds, so no
+ * floating-point logarithm or exponential decides an outcome. Ilvento (2020) describes the attacks that this
+ * prevents.
  */
 import { fixedPointExp } from "../samplers/fixedPointExp.ts";
 import type { Rational } from "../samplers/rational.ts";
@@ -12,13 +12,13 @@ export interface Bounds {
 	readonly high: bigint;
 }
 
-/** k is taken apart into digits of this base: a multiplication a digit instead of a series for every k. */
+/** Splitting k into digits of this base needs one multiplication per digit, instead of one series per k. */
 const BASE = 1024;
 
 export class ExponentialWeights {
 	readonly #rate: Rational;
 	readonly #bits: bigint;
-	/** By position of the digit, by digit; filled as they are met. */
+	/** Bounds by digit position and digit value, computed on demand. */
 	readonly #tables: (Bounds | undefined)[][] = [];
 
 	/** @param rate >= 0 */
@@ -61,7 +61,10 @@ export class ExponentialWeights {
 	}
 }
 
-/** Bounds of 2^bits exp(-numerator / denominator), at most 2 apart: a unit on each side covers what `fixedPointExp` errs by. */
+/**
+ * Returns bounds on 2^bits exp(-numerator / denominator) that are at most 2 apart. One unit on each side
+ * covers the error of `fixedPointExp`.
+ */
 export function exponentialBounds(numerator: bigint, denominator: bigint, bits: bigint): Bounds {
 	// exp(-x) < 2^-bits.
 	if (numerator >= bits * denominator) return { low: 0n, high: 1n };

@@ -1,4 +1,7 @@
-/** The discrete Gaussian mechanism (Canonne, Kamath, Steinke 2020) on integers, and on real vectors by way of a grid. */
+/**
+ * The discrete Gaussian mechanism (Canonne, Kamath, Steinke 2020), for integer vectors and for real vectors
+ * rounded to a grid.
+ */
 
 import { addNoiseOnGrid, encodeToRing } from "../bulkEncoding.ts";
 import type { EncodingPlan } from "../fixedPoint.ts";
@@ -7,14 +10,17 @@ import type { GaussianSampler } from "../samplers/tableGaussian.ts";
 import { type Values, type Vector, valuesOf, whole } from "../values.ts";
 import { currentRecorder, type Mechanism, runMechanismInto } from "./recording.ts";
 
-/** Noise, with the L2 sensitivity that it was sized for. */
+/** A noise sampler with the L2 sensitivity that it was calibrated for. */
 export interface GaussianNoise extends Pick<Mechanism, "name" | "sensitivity" | "isShare" | "pool"> {
 	readonly sampler: GaussianSampler;
 }
 
 type Grid = Pick<EncodingPlan, "scale" | "coordinateBound">;
 
-/** Adds noise to whole numbers, in place. @param words the system's generator, unless a test passes a seeded source */
+/**
+ * Adds noise to integers in place.
+ * @param words defaults to the system CSPRNG; tests pass a seeded source
+ */
 export function addGaussian(
 	values: Int32Array | Float64Array,
 	noise: GaussianNoise,
@@ -34,8 +40,8 @@ export function addGaussian(
 }
 
 /**
- * Encodes a real vector into `target`, mod 2^modulusBits, with noise.
- * @param noise "none" only where the job's mechanism adds none here
+ * Encodes a real vector into `target` and adds noise, mod 2^modulusBits.
+ * @param noise "none" only if the job's mechanism adds no noise at this step
  * @throws AlthingError as {@link encodeToRing}
  */
 export function encodeWithGaussian(
@@ -48,7 +54,7 @@ export function encodeWithGaussian(
 		encodeToRing(given, encoding, noise, target);
 		return;
 	}
-	// Values may be read once, and a recorder reads them a second time.
+	// Lazy values can be read only once, but a recorder needs a second pass.
 	const values = "read" in given && currentRecorder() !== undefined ? valuesOf(whole(given)) : given;
 	runMechanismInto(
 		target,

@@ -70,7 +70,7 @@ export function selectPartitions(
 
 const BUCKETS = 1024;
 
-/** For the replay audit: the candidates' counts above the minimum, as a vector whose length does not depend on the keys. */
+/** For the replay audit, hashes the candidates' counts above the minimum into a vector of fixed length. */
 function inBuckets(candidates: readonly (readonly [string, number])[], minimumCount: number): number[] {
 	const buckets = new Array<number>(BUCKETS).fill(0);
 	for (const [key, count] of candidates) {

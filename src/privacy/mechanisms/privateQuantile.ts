@@ -1,16 +1,14 @@
 /**
- * A quantile by the exponential mechanism over a public grid, interval form (Smith 2011): between
- * two neighbouring values of the records all grid cells have the same score, so a run of cells is
- * selected with its length as multiplicity and then a cell of the run uniformly.
+ * Private quantiles by the exponential mechanism over a public grid (Smith 2011). All cells between two
+ * adjacent record values have the same score. The mechanism therefore selects a run of cells, weighted by its
+ * length, and then a uniform cell in that run.
  *
- * Unit: one record added or removed. Score of a cell: minus the distance of p n from the ranks that
- * the cell's records have, [records below, records not above], in units of 1/10000 rank. Cells that
- * hold many equal records are found, which a score between records would miss. Adding a record moves
- * p n by p and the ranks by 0 or 1, so the distance by at most max(p, 1 - p), not always to the same
- * side. Cost: epsilon-bounded range.
+ * A cell's score is minus the distance from p n to its rank interval [records below, records not above], in
+ * units of 1/10000 rank. Unlike a score on the gaps between records, this can select a value that many
+ * records share. Adding a record moves p n by p and each rank by 0 or 1. The sensitivity is thus max(p, 1 -
+ * p), and the scores are not monotone. The mechanism has epsilon-bounded range under add/remove adjacency.
  *
- * Timing: sorting, and one step of `selection.ts` for each run of cells, so it depends on the number
- * of records and of distinct values: run off the request path.
+ * The running time depends on the number of records and distinct values, so run it off the request path.
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PrivacyEvent } from "../accounting/events.ts";
@@ -20,24 +18,24 @@ import { runMechanism } from "./recording.ts";
 
 export interface QuantileRequest {
 	readonly epsilon: number;
-	/** p in (0, 1), taken to the nearest multiple of 1/10000. */
+	/** The quantile p in (0, 1), rounded to a multiple of 1/10000. */
 	readonly fraction: number;
-	/** Public; values beyond are clamped. */
+	/** Public bounds, to which values are clamped. */
 	readonly bounds: readonly [least: number, largest: number];
 }
 
 export interface PrivateQuantile {
-	/** What one selection costs: charge it first. */
+	/** The cost of one selection. Charge it before selecting. */
 	readonly event: PrivacyEvent;
-	/** With 95 % probability the released value's rank is off by no more than this many records. */
+	/** A 95% bound on the rank error of the released value, in records. */
 	readonly rankError95: number;
-	/** @returns the centre of a grid cell */
+	/** Returns the center of the selected grid cell. */
 	select(values: Float64Array): number;
 }
 
-/** Cells of the grid: a value is exact to 2^-20 of the bounds' width. */
+/** The number of grid cells between the bounds. */
 const CELLS = 2 ** 20;
-/** Ranks are counted in steps of one over this. */
+/** The number of score units per rank. */
 const RANK_STEPS = 10_000;
 
 /** @throws AlthingError `privacy.bad_epsilon`, `privacy.bad_bounds`, `privacy.bad_fraction` */
@@ -49,7 +47,7 @@ export function privateQuantile(
 	if (!(width > 0 && width < Number.POSITIVE_INFINITY)) {
 		throw new AlthingError(
 			"privacy.bad_bounds",
-			`The bounds must be finite and in order, not [${least}, ${largest}].`,
+			`The bounds must be finite and increasing, not [${least}, ${largest}].`,
 		);
 	}
 	if (!(fraction > 0 && fraction < 1)) {
@@ -89,11 +87,11 @@ function scoresOfCells({ starts, lengths, scores }: ReturnType<typeof runsOf>): 
 }
 
 function cellOf(share: number): number {
-	// Not a number, which no reader lets through, counts as the least value.
+	// NaN, which the data readers never produce, maps to the lowest cell.
 	return share > 0 ? Math.min(CELLS - 1, Math.floor(share * CELLS)) : 0;
 }
 
-/** Runs of cells with the same ranks, from the sorted cells of the records. */
+/** Splits the grid into runs of cells with the same ranks, given the records' sorted cells. */
 function runsOf(cells: Float64Array, fractionSteps: number) {
 	const wanted = fractionSteps * cells.length;
 	const starts: number[] = [];

@@ -8,11 +8,11 @@
 
 /** The declaration of one call of a mechanism. */
 export interface Mechanism {
-	/** The quantity that is released, such as "update". */
+	/** The name of the released quantity, such as "update". */
 	readonly name: string;
-	/** Largest distance between the inputs on neighbouring datasets, in the input's integer units. */
+	/** The maximum distance between the inputs on neighboring datasets, in the input's integer units. */
 	readonly sensitivity: number;
-	/** Of that distance. `l0` counts the entries that differ. */
+	/** The norm of that distance. `l0` counts the entries that differ. */
 	readonly norm: "l0" | "l1" | "l2" | "max";
 	/** Standard deviation, Laplace scale, epsilon of a selection, or probability of a random response. */
 	readonly parameter: number;
@@ -20,7 +20,7 @@ export interface Mechanism {
 	readonly isShare?: boolean | undefined;
 	/** The output is a residue mod 2^modulusBits. */
 	readonly modulusBits?: number | undefined;
-	/** Calls of one name and pool share the sensitivity: it bounds the root of the sum of their squared distances. */
+	/** Calls with the same name and pool share the sensitivity, which bounds the L2 norm of their distances. */
 	readonly pool?: string | undefined;
 }
 
@@ -34,7 +34,7 @@ export interface SampledRecords {
 }
 
 export interface Recorder {
-	/** @returns the mechanism's output: what `draw` gives, or a recorded one */
+	/** Returns the mechanism's output, either from `draw` or from a recording. */
 	mechanism<Output>(mechanism: Mechanism, input: ArrayLike<number>, draw: () => Output): Output;
 	/** @returns ascending indices of a Poisson sample whose coins are keyed by record */
 	sample(records: SampledRecords, samplingProbability: number): Int32Array;

@@ -1,20 +1,20 @@
-/** The scores that selection mechanisms accept, and the rates that follow from epsilon. */
+/** Validates the scores of selection mechanisms, and derives their rate from epsilon. */
 import { AlthingError } from "../../../crypto/error.ts";
 import { exactFraction, type Rational } from "../samplers/rational.ts";
 
-/** How one record may change the scores. */
+/** The privacy parameters of a selection. */
 export interface SelectionRequest {
-	/** Of one selection, > 0. */
+	/** The epsilon of one selection, > 0. */
 	readonly epsilon: number;
-	/** A whole number >= 1 that no score changes by more than between neighbours. */
+	/** The maximum change of any score between neighbors, an integer >= 1. */
 	readonly sensitivity: number;
-	/** True only if an added record never lowers any score, as with counts: half the noise is enough then. */
+	/** Set it only if adding a record never lowers a score, as with counts. It halves the noise. */
 	readonly monotone: boolean;
 }
 
 /**
- * The rate eta of exp(eta score): epsilon / (2 sensitivity), or epsilon / sensitivity for monotone
- * scores; the double epsilon is taken as the exact fraction it is.
+ * Returns the rate eta in exp(eta score) as an exact fraction: epsilon / (2 sensitivity), or epsilon /
+ * sensitivity for monotone scores.
  * @throws AlthingError `privacy.bad_epsilon`, `privacy.bad_sensitivity`
  */
 export function selectionRate({ epsilon, sensitivity, monotone }: SelectionRequest): Rational {
@@ -32,22 +32,22 @@ function requireEpsilon(epsilon: number): void {
 	});
 }
 
-/** @throws AlthingError `privacy.bad_sensitivity` unless a whole number from 1 to 2^52 */
+/** @throws AlthingError `privacy.bad_sensitivity` unless it is an integer from 1 to 2^52 */
 function requireSensitivity(sensitivity: number): void {
 	if (Number.isSafeInteger(sensitivity) && sensitivity >= 1 && sensitivity <= 2 ** 52) return;
 	throw new AlthingError(
 		"privacy.bad_sensitivity",
-		`The sensitivity of whole-numbered scores must be a whole number from 1 upwards, not ${sensitivity}.`,
+		`The sensitivity of the scores must be an integer from 1 to 2^52, not ${sensitivity}.`,
 		{ sensitivity },
 	);
 }
 
 /**
- * Each score's distance to the largest.
+ * Returns each score's distance from the maximum score.
  *
- * Scores are whole numbers because a floating-point score's sensitivity is not what its formula
- * says (Casacuberta et al. 2022). That they are is a matter of how they were computed, not of the
- * records, so an error here tells nothing of them.
+ * Scores must be integers, because floating-point arithmetic can exceed the nominal sensitivity (Casacuberta
+ * et al. 2022). Whether they are integers depends on the calling code and not on the records, so this error
+ * reveals nothing about the data.
  * @throws AlthingError `privacy.bad_scores`
  */
 export function gapsOf(scores: ArrayLike<number>): Float64Array {
@@ -57,7 +57,7 @@ export function gapsOf(scores: ArrayLike<number>): Float64Array {
 		if (!Number.isSafeInteger(score) || Math.abs(score) > 2 ** 51) {
 			throw new AlthingError(
 				"privacy.bad_scores",
-				"Scores must be whole numbers of at most 2^51. Round them to a public grid and state the sensitivity on that grid.",
+				"Scores must be integers with magnitude at most 2^51. Round them to a public grid and state the sensitivity on that grid.",
 			);
 		}
 		if (score > largest) largest = score;
@@ -65,7 +65,7 @@ export function gapsOf(scores: ArrayLike<number>): Float64Array {
 	if (scores.length === 0) {
 		throw new AlthingError(
 			"privacy.bad_scores",
-			"There is nothing to select from: the list of scores is empty.",
+			"The list of scores is empty, so there is nothing to select.",
 		);
 	}
 	return Float64Array.from({ length: scores.length }, (_, i) => largest - scores[i]!);

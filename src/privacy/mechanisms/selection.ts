@@ -1,14 +1,13 @@
 /**
- * Exact selection: index i with probability proportional to multiplicity_i exp(-rate gap_i).
+ * Exact sampling of index i with probability proportional to multiplicity_i exp(-rate gap_i).
  *
- * A uniform number of 192 bits is compared with the cumulative weights, of which integer bounds
- * are known; where it falls between the bounds (a chance below 2^-100), more bits of the same
- * uniform number and tighter bounds decide. So the outcome has exactly the stated law.
+ * A uniform 192-bit number is compared with integer bounds on the cumulative weights. With probability below
+ * 2^-100 it falls between two bounds, and the sampler then draws more of its bits and tightens the bounds.
+ * The outcome has exactly the stated distribution.
  *
- * Timing: a few operations on big integers an item, by the length of its gap, plus one series for
- * each digit of a gap (base 1024) not met before. The time says something of how far apart and how
- * many the distinct scores are; rejection sampling would say how concentrated they are, which is
- * more. Select off the request path all the same.
+ * Each item takes a few BigInt operations, plus one series for each new base-1024 digit of its gap. The
+ * running time thus leaks the rough number and spread of distinct scores. Rejection sampling would leak more,
+ * namely how concentrated they are. Run selections off the request path.
  */
 import type { RandomWords } from "../samplers/randomWords.ts";
 import type { Rational } from "../samplers/rational.ts";
@@ -17,13 +16,13 @@ import { type Bounds, ExponentialWeights } from "./exponentialWeights.ts";
 const FIRST_BITS = 192;
 
 export interface WeightedItems {
-	/** Largest score minus the item's, >= 0, safe integers. */
+	/** The maximum score minus each item's score, as safe integers >= 0. */
 	readonly gaps: Float64Array;
-	/** How often each item counts, integers >= 0, not all zero; absent: once each. */
+	/** The multiplicity of each item, as integers >= 0 that are not all zero. Defaults to 1 each. */
 	readonly multiplicities?: Float64Array | undefined;
 }
 
-/** Selects at one rate; keeps the exponentials it has computed. */
+/** Selects at a fixed rate, caching the exponentials. */
 export class ExactSelection {
 	readonly #rate: Rational;
 	readonly #weights: ExponentialWeights;
@@ -46,7 +45,7 @@ export class ExactSelection {
 	}
 }
 
-/** Bounds of the sums of the first 0, 1, .. items' weights. */
+/** Returns bounds on the prefix sums of the weights, starting with the empty sum. */
 function cumulativeBounds({ gaps, multiplicities }: WeightedItems, weights: ExponentialWeights): Bounds[] {
 	let low = 0n;
 	let high = 0n;
@@ -62,13 +61,13 @@ function cumulativeBounds({ gaps, multiplicities }: WeightedItems, weights: Expo
 }
 
 /**
- * The index i with C_(i-1) <= U C_n < C_i for U in [uniform, uniform + 1) / 2^bits, if the bounds
- * prove one; undefined if they do not.
+ * Returns the index i with C_(i-1) <= U C_n < C_i for all U in [uniform, uniform + 1) / 2^bits, or undefined
+ * if the bounds do not determine it.
  */
 function decide(sums: readonly Bounds[], uniform: bigint, bits: bigint): number | undefined {
 	const total = sums.at(-1)!;
 	const most = (uniform + 1n) * total.high;
-	// The lower bounds increase: binary search for the first that is certainly above.
+	// Binary search for the first lower bound that certainly exceeds U C_n.
 	let low = 0;
 	let high = sums.length - 1;
 	while (low < high) {

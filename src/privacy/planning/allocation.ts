@@ -1,7 +1,6 @@
 /**
- * A total (epsilon, delta) divided over phases or rounds, by shape or by solving for the least
- * expected loss of utility; always exact in total: the noise is scaled until the accountant
- * says that all phases together spend the target and not more.
+ * Allocates a total (epsilon, delta) across phases or rounds, by a fixed shape or by minimizing the expected
+ * utility loss. The noise is then scaled until the accountant's total meets the target without exceeding it.
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import { epsilonBounds } from "../accounting/accountant.ts";
@@ -12,8 +11,8 @@ import { curveOf, epsilonFromRdp, rdpOf } from "../accounting/rdp.ts";
 import { eventOfPhases, type Phase, requirePhases } from "./phases.ts";
 
 /**
- * How each round's share of the budget (its rho, 1 / (2 z^2)) develops; `sensitivityProportional`
- * shares it by sensitivity; `optimal` minimizes the loss.
+ * The rule for each round's share of the budget, rho = 1 / (2 z^2). `sensitivityProportional` follows the
+ * sensitivity, and `optimal` minimizes the utility loss.
  */
 export type Strategy =
 	| { readonly kind: "uniform" | "increasing" | "decreasing" | "sensitivityProportional" }
@@ -27,8 +26,8 @@ export interface AllocationRequest {
 	readonly phases: readonly Phase[];
 	readonly strategy: Strategy;
 	/**
-	 * Utility lost in one round of a phase at a noise variance, convex and increasing; default
-	 * weight x variance. Only `optimal` looks at it.
+	 * Returns one round's utility loss at a noise variance. It must be convex and increasing, and defaults to
+	 * weight x variance. Only `optimal` uses it to allocate.
 	 */
 	readonly loss?: (variance: number, phase: Phase) => number;
 }
@@ -39,13 +38,13 @@ interface PhaseAllocation {
 	readonly noiseMultiplier: number;
 	/** Standard deviation of a round's noise, in the phase's units: noiseMultiplier x sensitivity. */
 	readonly sigma: number;
-	/** What the phase alone would cost, at the same delta; the phases' figures do not add up. */
+	/** The epsilon of this phase alone at the same delta. These values do not add up to the total. */
 	readonly epsilonAlone: number;
 }
 
 export interface Allocation {
 	readonly phases: readonly PhaseAllocation[];
-	/** The accountant's bound on everything, at most what was asked. */
+	/** The accountant's bound for all phases, at most the requested epsilon. */
 	readonly epsilon: number;
 	readonly delta: number;
 	/** Expected loss of utility: sum over the phases of rounds x loss. */
@@ -97,10 +96,13 @@ function totalLoss(phases: readonly Phase[], multipliers: readonly number[], los
 	);
 }
 
-/** A round's share of the budget in each phase, up to a common factor; phases are taken in order of time. */
+/**
+ * Returns each phase's per-round share of the budget, up to a common factor. Phases are in chronological
+ * order.
+ */
 function sharesOf(strategy: Exclude<Strategy, { kind: "optimal" }>, phases: readonly Phase[]): number[] {
 	let before = 0;
-	// A phase stands for its middle round.
+	// Each phase is represented by its middle round.
 	const middles = phases.map(({ rounds }) => {
 		const middle = before + (rounds - 1) / 2;
 		before += rounds;
@@ -118,10 +120,10 @@ function sharesOf(strategy: Exclude<Strategy, { kind: "optimal" }>, phases: read
 			if (!(ratio > 0 && ratio < Number.POSITIVE_INFINITY)) {
 				throw new AlthingError(
 					"privacy.bad_plan",
-					`The ratio of a geometric plan is positive, not ${ratio}.`,
+					`The ratio of a geometric plan must be positive and finite, not ${ratio}.`,
 				);
 			}
-			// Relative to the middle of the whole, so that long plans stay within the range of numbers.
+			// Measure from the middle of the plan, to avoid overflow in long plans.
 			return middles.map((middle) => ratio ** (middle - before / 2));
 		}
 		case "sensitivityProportional":
@@ -129,21 +131,20 @@ function sharesOf(strategy: Exclude<Strategy, { kind: "optimal" }>, phases: read
 	}
 }
 
-/** Noise multipliers looked at, as logarithms. */
+/** The search range for the logarithm of the noise multiplier. */
 const MIN_LOG = Math.log(0.05);
 const MAX_LOG = Math.log(1e5);
 const SETTLED = 1e-4;
 const MAX_REPETITIONS = 6;
 
 /**
- * Least sum of n_i L_i(z_i^2 S_i^2) under sum of n_i rdp_a(q_i, z_i) = budget, by Lagrange's
- * multiplier: phases fall apart, each minimizes L_i + lambda rdp_a on a line. The order a is the
- * one at which Renyi accounting states the whole's epsilon, and the level is the one at which the
- * tight accountant meets the target; both are found by repeating.
+ * Minimizes sum n_i L_i(z_i^2 S_i^2) subject to sum n_i rdp_a(q_i, z_i) = budget. A Lagrange multiplier
+ * separates the phases, so that each minimizes L_i + lambda rdp_a in one dimension. Iteration sets a to the
+ * best RDP order of the solution, and moves the budget until the tight accountant meets the target.
  *
- * Without sampling rdp_a = a / (2 z^2), the solution is z_i^2 proportional to 1 / (S_i sqrt(w_i))
- * whatever a, and exact for every accountant, since Gaussians compose by 1/z^2 alone. With
- * sampling it is optimal for Renyi accounting, and near it for the tighter one that scales it.
+ * Without sampling, rdp_a = a / (2 z^2), and z_i^2 is proportional to 1 / (S_i sqrt(w_i)) for any a. This is
+ * exact for every accountant, because Gaussians compose by 1/z^2. With sampling, the solution is optimal for
+ * RDP accounting and nearly optimal for the tight accountant.
  */
 function optimalMultipliers(request: {
 	readonly epsilon: number;
@@ -172,7 +173,7 @@ function optimalMultipliers(request: {
 	let order = 16;
 	let target = epsilon;
 	for (let repetition = 0; ; repetition++) {
-		// More weight on cost, more noise, less epsilon.
+		// A larger lambda gives more noise and a smaller epsilon.
 		let low = -60;
 		let high = 60;
 		while (high - low > 1e-7) {
@@ -186,12 +187,12 @@ function optimalMultipliers(request: {
 		const settled = found === order && Math.abs(spent / epsilon - 1) < SETTLED;
 		if (settled || repetition === MAX_REPETITIONS) return multipliers;
 		order = found;
-		// The tight accountant allows more than the Renyi one: aim where it meets the target.
+		// The tight accountant allows more than RDP does, so adjust the RDP target to match.
 		target *= epsilon / spent;
 	}
 }
 
-/** Renyi cost of one round at an integer order. */
+/** Returns the RDP of one round at an integer order. */
 function costOf({ samplingProbability }: Phase, multiplier: number, order: number): number {
 	return curveOf(poissonSampled(samplingProbability, gaussian(multiplier)), "addRemove", [order])[0]!;
 }

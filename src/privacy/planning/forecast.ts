@@ -1,7 +1,7 @@
 /**
- * Where a budget is heading: composition, not a straight line. Epsilon grows about with the
- * square root of equal charges at first and faster in the end, so an extrapolated line ends the
- * budget too early or too late. Nothing here charges anything.
+ * Forecasts a dataset's budget by composing future charges. Epsilon grows roughly with the square root of the
+ * number of charges at first and faster later, so linear extrapolation would be wrong. Nothing here charges a
+ * budget.
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import { epsilonBounds } from "../accounting/accountant.ts";
@@ -10,18 +10,21 @@ import type { FilterWeights } from "../accounting/filter.ts";
 import { rdpOf } from "../accounting/rdp.ts";
 import { filterFor } from "../budget/statement.ts";
 
-/** How an account adds up: `adaptive` by the filter that it enforces, `planned` by the tightest accountant. */
+/** The accounting method: the privacy filter for `adaptive`, or the tight accountant for `planned`. */
 type Composition = "adaptive" | "planned";
 
 export interface BudgetState {
 	readonly epsilonLimit: number;
-	/** Adaptive: the limit that the filter's weights were derived from, when the first charge was made. */
+	/** For `adaptive`, the epsilon limit at the first charge, which fixed the filter's weights. */
 	readonly filterEpsilon: number;
 	readonly filterWeights?: FilterWeights | undefined;
-	/** Adaptive: the limit on delta, which the filter divides itself. Planned: the limit less what is charged beside the events. */
+	/**
+	 * For `adaptive`, the delta limit, from which the filter reserves the slack. For `planned`, the limit minus
+	 * the slack.
+	 */
 	readonly delta: number;
 	readonly composition: Composition;
-	/** Everything charged so far that counts. */
+	/** All unrefunded charges so far. */
 	readonly charged: readonly TimedEvent[];
 }
 
@@ -29,26 +32,29 @@ interface TimedEvent {
 	/** Milliseconds since 1970. */
 	readonly atMs: number;
 	readonly event: PrivacyEvent;
-	/** Alike charges at that time; default 1. */
+	/** The number of identical charges at that time (default 1). */
 	readonly count?: number;
 }
 
 export interface Forecast {
 	readonly epsilonSpent: number;
-	/** Charges in the window the rate is taken from. */
+	/** The number of charges in the lookback window. */
 	readonly recentCharges: number;
-	/** When the budget ends if the window's charges go on; absent without recent charges, or beyond the horizon. */
+	/**
+	 * The time at which the budget runs out at the current rate. Absent without recent charges, or if it is
+	 * beyond the horizon.
+	 */
 	readonly exhaustedAtMs?: number;
-	/** Epsilon at times ahead, if they do: for drawing the curve. */
+	/** The projected epsilon at future times, for plotting. */
 	readonly course: readonly { readonly atMs: number; readonly epsilon: number }[];
 }
 
 const HOUR_MS = 3_600_000;
 const COURSE_POINTS = 12;
-/** Forecasts end after so many windows. */
+/** The forecast horizon, in lookback windows. */
 const HORIZON_WINDOWS = 1 << 16;
 
-/** Epsilon of events by the account's own rule. */
+/** Returns the epsilon of the events under the account's accounting method. */
 export function epsilonOfState(state: Omit<BudgetState, "charged">, events: readonly PrivacyEvent[]): number {
 	if (events.length === 0) return 0;
 	const event = composed(...grouped(events));
@@ -59,14 +65,17 @@ export function epsilonOfState(state: Omit<BudgetState, "charged">, events: read
 }
 
 /**
- * When the budget is gone if charges go on as in the last `windowMs`.
+ * Forecasts when the budget runs out if the charges of the last `windowMs` keep repeating.
  * @param nowMs milliseconds since 1970
- * @param windowMs the past that stands for the future, >= 1 hour
+ * @param windowMs the lookback window, at least 1 hour
  * @throws AlthingError `privacy.bad_plan`
  */
 export function forecast(state: BudgetState, nowMs: number, windowMs: number): Forecast {
 	if (!(windowMs >= HOUR_MS)) {
-		throw new AlthingError("privacy.bad_plan", "A forecast looks back over an hour at least.");
+		throw new AlthingError(
+			"privacy.bad_plan",
+			"The lookback window of a forecast must be at least one hour.",
+		);
 	}
 	const past = state.charged.map(eventOf);
 	const recent = state.charged.filter(({ atMs }) => atMs > nowMs - windowMs && atMs <= nowMs);
@@ -81,13 +90,13 @@ export function forecast(state: BudgetState, nowMs: number, windowMs: number): F
 	if (windows === undefined) return { ...result, course: courseOf(after, HORIZON_WINDOWS, nowMs, windowMs) };
 	return {
 		...result,
-		// Within the window that no longer fits whole, its charges are spread evenly.
+		// Assume that the charges are evenly spaced in the last, partial window.
 		exhaustedAtMs: nowMs + windowMs * (windows + lastShare(state, [...past], again, windows)),
 		course: courseOf(after, windows + 1, nowMs, windowMs),
 	};
 }
 
-/** What `rounds` more of `event` would cost. */
+/** Returns the cost of `rounds` more runs of `event`. */
 export function costOfMore(
 	state: BudgetState,
 	event: PrivacyEvent,
@@ -99,7 +108,7 @@ export function costOfMore(
 	return { before, after, cost: Math.max(0, after - before), fits: after <= state.epsilonLimit };
 }
 
-/** The largest number of rounds of `event` that still fits, at most `most`. */
+/** Returns the maximum number of rounds of `event` that still fit, up to `most`. */
 export function largestJob(state: BudgetState, event: PrivacyEvent, most = 10_000_000): number {
 	const past = state.charged.map(eventOf);
 	const fits = (rounds: number) =>
@@ -111,7 +120,7 @@ function eventOf({ event, count = 1 }: TimedEvent): PrivacyEvent {
 	return count === 1 ? event : selfComposed(event, count);
 }
 
-/** Share of the next window that still fits, to 1 / 64. */
+/** Returns the fraction of the next window's charges that still fit. */
 function lastShare(
 	state: BudgetState,
 	past: readonly PrivacyEvent[],
@@ -136,7 +145,10 @@ function courseOf(
 	return [...points].map((count) => ({ atMs: nowMs + count * windowMs, epsilon: after(count) }));
 }
 
-/** The largest count with `fits`, which holds up to some count and not beyond; undefined if it holds at `most`. */
+/**
+ * Returns the largest count for which the monotone predicate `fits` holds, or undefined if it holds at
+ * `most`.
+ */
 export function largestFitting(fits: (count: number) => boolean, most: number): number | undefined {
 	let high = 1;
 	while (high < most && fits(high)) high = Math.min(most, high * 2);
@@ -150,7 +162,7 @@ export function largestFitting(fits: (count: number) => boolean, most: number): 
 	return low;
 }
 
-/** Equal events once, with their number: accountants work by distinct event. */
+/** Groups equal events, because an accountant's running time depends on the number of distinct ones. */
 function grouped(events: readonly PrivacyEvent[]): PrivacyEvent[] {
 	const groups = new Map<string, { event: PrivacyEvent; count: number }>();
 	for (const one of events) {

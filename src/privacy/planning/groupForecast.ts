@@ -1,6 +1,6 @@
 /**
- * When an account that groups data sets is gone. Such an account is a filter over summed Renyi curves, and curves,
- * unlike epsilon, grow in a straight line while charges repeat.
+ * Forecasts when a group account runs out. Its filter works on summed RDP curves, which, unlike epsilon, grow
+ * linearly as charges repeat.
  */
 import type { FilterWeights } from "../accounting/filter.ts";
 import type { Account, Limits } from "../budget/account.ts";
@@ -12,15 +12,15 @@ import { type TreeShape, Window, type WindowState } from "../budget/window.ts";
 import { largestFitting } from "./forecast.ts";
 
 export interface GroupState {
-	/** The group, and the accounts below it that count against its limits; none of a job. */
+	/** The group and the accounts under it that count against its limits, excluding job accounts. */
 	readonly accounts: readonly Pick<Account, "id" | "kind" | "parent" | "children">[];
-	/** Less what is delegated. */
+	/** The group's limits minus its delegations. */
 	readonly limits: Limits;
 	readonly filterEpsilon: number;
 	readonly filterWeights?: FilterWeights | undefined;
-	/** In its present period. */
+	/** The spending in the current period. */
 	readonly spent: WindowState;
-	/** Those of its charges that are taken to repeat. */
+	/** The recent charges, which are assumed to repeat. */
 	readonly recent: readonly Pick<ChargeRequest, "dataset" | "partition" | "event" | "extraDelta">[];
 }
 
@@ -29,9 +29,10 @@ const HOUR_MS = 3_600_000;
 const HORIZON_HOURS = 1 << 20;
 
 /**
- * By data set, the milliseconds until the group allows it no more charges; absent beyond the horizon. They differ where
- * the group's children are disjoint. Early rather than late: whoever has lost most is taken to lose fastest.
- * @param windowMs in which the recent charges were made
+ * Returns the milliseconds until the group refuses each dataset's charges, omitting datasets beyond the
+ * horizon. The times differ if the children are disjoint. The estimate errs early, because it assumes that
+ * the person with the highest loss also loses fastest.
+ * @param windowMs the time span of the recent charges
  */
 export function timeLeftInGroup(group: GroupState, windowMs: number): Map<string, number> {
 	const { accounts, limits, filterEpsilon, filterWeights } = group;
@@ -42,7 +43,7 @@ export function timeLeftInGroup(group: GroupState, windowMs: number): Map<string
 	for (const { dataset, partition, event, extraDelta } of group.recent)
 		recent.add(dataset, partition, prices.price(event, extraDelta));
 
-	// Data sets of the same people share one loss.
+	// Datasets about the same people share one loss.
 	const known = new Map<Loss, number>();
 	function hoursLeft(pace: Loss, past: Loss | undefined): number {
 		const fits = (hours: number) => {
@@ -57,7 +58,7 @@ export function timeLeftInGroup(group: GroupState, windowMs: number): Map<string
 
 	const left = new Map<string, number>();
 	for (const { id } of accounts.filter(({ kind }) => kind === "dataset")) {
-		// Records that were dealt anew have one loss for both parts.
+		// After a new train/test split, both partitions share one loss.
 		const past = spent.branches(id);
 		const hours = Math.min(...recent.branches(id).map((pace, i) => hoursLeft(pace, past[i] ?? past[0])));
 		if (Number.isFinite(hours)) left.set(id, hours * HOUR_MS);

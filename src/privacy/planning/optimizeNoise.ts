@@ -1,15 +1,15 @@
 /**
- * The best training settings within a target: sampling, rounds and noise such that the noise is
- * least beside the signal, and whether a utility limit can be met, or by how much it cannot.
+ * Chooses the DP-SGD sampling rate, rounds and noise that minimize the noise-to-signal ratio within a privacy
+ * target, and checks the result against a utility limit.
  *
- * The measure: after T rounds the model has moved by the sum of the released mean gradients. Their
- * signal adds up, T g; independent noise z C sqrt(d) / (q n) a round adds up to sqrt(T) of it.
+ * After T rounds, the model has moved by the sum of the released mean gradients. The signal grows as T g. The
+ * independent noise of z C sqrt(d) / (q n) per round grows as sqrt(T), so
  *
  *     noise-to-signal = z C sqrt(d) / (q n g sqrt(T))
  *
- * with d parameters, n records, clipping norm C, and g(C) the norm of the mean clipped gradient, a
- * public guess (0.1 C to 0.5 C early in training, less where C is far above the gradients).
- * Sampling noise is not in it.
+ * Here d is the number of parameters, n the number of records, and C the clipping norm. The norm g(C) of the
+ * mean clipped gradient is a public guess: 0.1 C to 0.5 C early in training, and less if C far exceeds the
+ * gradients. The ratio excludes sampling noise.
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import { calibrateNoiseMultiplier } from "../accounting/calibration.ts";
@@ -24,39 +24,42 @@ export interface TrainingSetting {
 }
 
 export interface OptimizationRequest {
-	/** Records over all sites, public or a public estimate, >= 1. */
+	/** The total number of records across participants, or a public estimate, >= 1. */
 	readonly records: number;
-	/** Parameters of the model, >= 1. */
+	/** The number of model parameters, >= 1. */
 	readonly parameters: number;
 	readonly epsilon: number;
 	readonly delta: number;
 	/** Clipping norms C to choose from, each with its public guess of g(C), 0 < g(C) <= C. */
 	readonly clipping: readonly { readonly norm: number; readonly signal: number }[];
-	/** Most gradients of single records to be computed over the whole job. */
+	/** The maximum number of per-example gradients that the job may compute. */
 	readonly largestWork: number;
 	/** Sampling probabilities to choose from, each in (0, 1]. */
 	readonly samplingProbabilities: readonly number[];
 	/** Numbers of rounds to choose from. */
 	readonly steps: readonly number[];
-	/** The noise-to-signal ratio wanted at most, > 0. */
+	/** The maximum acceptable noise-to-signal ratio, > 0. */
 	readonly utilityLimit: number;
 }
 
 export interface Optimization {
 	readonly best: TrainingSetting;
 	readonly meetsLimit: boolean;
-	/** noiseToSignal / utilityLimit of the best setting: above 1, the limit is missed by this factor. */
+	/** The best setting's noiseToSignal / utilityLimit. A value above 1 misses the limit. */
 	readonly excess: number;
 	/**
-	 * What would meet the limit otherwise, everything else kept: so many records, or this epsilon
-	 * (absent where even epsilon 100 would not do).
+	 * The number of records, or alternatively the epsilon, that would meet the limit. Epsilon is absent if 100
+	 * is not enough.
 	 */
 	readonly wouldMeet: { readonly records: number; readonly epsilon?: number } | undefined;
 }
 
 const MAX_EPSILON = 100;
 
-/** @throws AlthingError `privacy.bad_plan` for a request out of range or without a setting within the work */
+/**
+ * Returns the best setting among the candidates.
+ * @throws AlthingError `privacy.bad_plan` for a request out of range, or if no setting fits the work limit
+ */
 export function optimizeNoise(request: OptimizationRequest): Optimization {
 	requireSound(request);
 	const best = promising(request)
@@ -77,7 +80,7 @@ export function optimizeNoise(request: OptimizationRequest): Optimization {
 	};
 }
 
-/** The settings of the grid that no other beats in both epsilon and noise-to-signal, by rising epsilon. */
+/** Returns the Pareto-optimal settings for epsilon and noise-to-signal, by ascending epsilon. */
 export function paretoFrontier(
 	request: Omit<OptimizationRequest, "epsilon" | "utilityLimit">,
 	epsilons: readonly number[],
@@ -106,12 +109,12 @@ function candidates(request: OptimizationRequest): { samplingProbability: number
 	);
 }
 
-/** Exact calibration takes long, so it is spent on the settings that an estimate finds best. */
+/** Exact calibration is slow, so only this many top candidates are calibrated. */
 const CALIBRATED = 4;
 
 /**
- * The candidates with the least noise-to-signal if the rounds together were Gaussian, with
- * mu^2 = q^2 T (e^(1/z^2) - 1): what many rounds come close to (Dong, Roth, Su 2022, sec. 5).
+ * Returns the candidates with the lowest noise-to-signal under the central limit approximation mu^2 = q^2 T
+ * (e^(1/z^2) - 1) (Dong, Roth, Su 2022, sec. 5).
  */
 function promising(request: OptimizationRequest): { samplingProbability: number; steps: number }[] {
 	const mu = 1 / gaussianNoiseMultiplier(request.epsilon, request.delta);
@@ -132,7 +135,7 @@ function settingAt(
 	epsilon: number,
 ): TrainingSetting {
 	const { delta, parameters, records } = request;
-	// Noise scales with C, signal with g(C): nothing else depends on the choice.
+	// Noise scales with C and signal with g(C), so only their ratio matters.
 	const { norm, signal } = request.clipping.reduce((best, one) =>
 		one.signal / one.norm > best.signal / best.norm ? one : best,
 	);
@@ -143,7 +146,9 @@ function settingAt(
 	return { samplingProbability, steps, clippingNorm: norm, noiseMultiplier, noiseToSignal };
 }
 
-/** Least epsilon, to 1 %, at which the setting's sampling and steps meet the limit. */
+/**
+ * Returns the smallest epsilon, to within 1%, at which the setting's sampling rate and rounds meet the limit.
+ */
 function epsilonMeeting(request: OptimizationRequest, best: TrainingSetting): number | undefined {
 	const meets = (epsilon: number) =>
 		settingAt(request, best.samplingProbability, best.steps, epsilon).noiseToSignal <= request.utilityLimit;
@@ -164,16 +169,17 @@ function requireSound(request: OptimizationRequest): void {
 	const refuse = (why: string): never => {
 		throw new AlthingError("privacy.bad_plan", `The noise cannot be optimized: ${why}.`);
 	};
-	if (!(epsilon > 0 && epsilon < Number.POSITIVE_INFINITY)) refuse("epsilon is positive and finite");
-	if (!(delta > 0 && delta < 1)) refuse("delta is strictly between 0 and 1");
-	if (!(records >= 1 && parameters >= 1)) refuse("records and parameters are at least 1");
+	if (!(epsilon > 0 && epsilon < Number.POSITIVE_INFINITY)) refuse("epsilon must be positive and finite");
+	if (!(delta > 0 && delta < 1)) refuse("delta must be strictly between 0 and 1");
+	if (!(records >= 1 && parameters >= 1)) refuse("records and parameters must be at least 1");
 	const sound = ({ norm, signal }: { norm: number; signal: number }) => signal > 0 && signal <= norm;
 	if (clipping.length === 0 || !clipping.every(sound)) {
-		refuse("every clipping norm has a signal above 0 and at most the norm");
+		refuse("each clipping norm needs a signal above 0 and at most the norm");
 	}
-	if (!(utilityLimit > 0)) refuse("the utility limit is positive");
+	if (!(utilityLimit > 0)) refuse("the utility limit must be positive");
 	if (!samplingProbabilities.every((value) => value > 0 && value <= 1)) {
-		refuse("sampling probabilities are in (0, 1]");
+		refuse("sampling probabilities must be in (0, 1]");
 	}
-	if (!steps.every((count) => Number.isSafeInteger(count) && count >= 1)) refuse("rounds are whole numbers");
+	if (!steps.every((count) => Number.isSafeInteger(count) && count >= 1))
+		refuse("rounds must be positive integers");
 }

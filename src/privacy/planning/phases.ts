@@ -1,39 +1,41 @@
-/** What a plan allocates a budget to: phases of equal rounds, and the events they are charged as. */
+/** The phases of a budget plan, each a run of identical rounds, and the events that they are charged as. */
 import { AlthingError } from "../../../crypto/error.ts";
 import { composed, gaussian, type PrivacyEvent, poissonSampled, selfComposed } from "../accounting/events.ts";
 
 export interface Phase {
 	readonly name: string;
-	/** Releases of this phase, all with the same noise; an integer >= 1. */
+	/** The number of releases, all with the same noise, an integer >= 1. */
 	readonly rounds: number;
-	/** Of each record into each round, in (0, 1]; 1 without secret sampling. */
+	/** The probability that a record is in a round's batch, in (0, 1]. Use 1 without secret sampling. */
 	readonly samplingProbability: number;
-	/** L2 sensitivity S of one release, in the units its noise is counted in, > 0. */
+	/** The L2 sensitivity S of one release, in the same units as its noise, > 0. */
 	readonly sensitivity: number;
-	/** w: utility lost per round for each unit of noise variance, > 0. */
+	/** The utility loss w per round and unit of noise variance, > 0. */
 	readonly weight: number;
 }
 
-/** @throws AlthingError `privacy.bad_plan` for no phases or a figure out of range */
+/** @throws AlthingError `privacy.bad_plan` if there are no phases or a value is out of range */
 export function requirePhases(phases: readonly Phase[]): void {
 	const refuse = (why: string): never => {
 		throw new AlthingError("privacy.bad_plan", `The budget cannot be allocated: ${why}.`);
 	};
 	const finite = (value: number) => value > 0 && value < Number.POSITIVE_INFINITY;
-	if (phases.length === 0) refuse("there is no phase");
+	if (phases.length === 0) refuse("at least one phase is required");
 	for (const { name, rounds, samplingProbability, sensitivity, weight } of phases) {
-		if (!Number.isSafeInteger(rounds) || rounds < 1) refuse(`phase ${name} has ${rounds} rounds`);
+		if (!Number.isSafeInteger(rounds) || rounds < 1)
+			refuse(`phase ${name} has ${rounds} rounds, but needs a positive integer`);
 		if (!(samplingProbability > 0 && samplingProbability <= 1)) {
-			refuse(`phase ${name} samples with probability ${samplingProbability}, not in (0, 1]`);
+			refuse(`phase ${name} has sampling probability ${samplingProbability}, which must be in (0, 1]`);
 		}
-		if (!finite(sensitivity)) refuse(`phase ${name} has sensitivity ${sensitivity}`);
-		if (!finite(weight)) refuse(`phase ${name} has weight ${weight}`);
+		if (!finite(sensitivity))
+			refuse(`phase ${name} has sensitivity ${sensitivity}, which must be positive and finite`);
+		if (!finite(weight)) refuse(`phase ${name} has weight ${weight}, which must be positive and finite`);
 	}
 }
 
 /**
- * Everything that phases release with these noise multipliers. Unsampled Gaussians are one
- * Gaussian together, 1/z^2 adding up, which saves the accountant work and loses nothing.
+ * Returns the composed event of all phases at these noise multipliers. Unsampled Gaussians merge exactly into
+ * one by adding 1/z^2, which saves the accountant work.
  */
 export function eventOfPhases(phases: readonly Phase[], noiseMultipliers: readonly number[]): PrivacyEvent {
 	let precision = 0;
@@ -45,7 +47,7 @@ export function eventOfPhases(phases: readonly Phase[], noiseMultipliers: readon
 		}
 		return [selfComposed(poissonSampled(samplingProbability, gaussian(multiplier)), rounds)];
 	});
-	// Rounded so that the one Gaussian never has more noise than all of them.
+	// Round down, so that the merged Gaussian never overstates the noise.
 	const together = precision === 0 ? [] : [gaussian((1 / Math.sqrt(precision)) * (1 - 2 ** -48))];
 	return composed(...together, ...sampled);
 }

@@ -1,12 +1,12 @@
 /**
- * Coins of probability exp(-x) for rational x, exactly: comparisons of uniform integers only.
- * Canonne, Kamath, Steinke 2020 (arXiv 2004.00010), Algorithm 1.
+ * Exact Bernoulli(exp(-x)) sampling for rational x, using only comparisons of uniform integers (Canonne,
+ * Kamath, Steinke 2020, arXiv:2004.00010, Algorithm 1).
  *
- * Running time depends on the outcome and on x: do not time it on a secret.
+ * The running time depends on x and on the outcome, so it must not be observable if either is secret.
  */
 import type { RandomWords } from "./randomWords.ts";
 
-/** Up to it uniform numbers below a denominator are drawn without big integers. */
+/** Denominators up to this value are sampled without BigInt. */
 const MAX_IN_DOUBLES = 2n ** 53n;
 
 /** True with probability exp(-numerator / denominator); numerator >= 0, denominator > 0. */
@@ -28,8 +28,9 @@ export function bernoulliExpOne(words: RandomWords): boolean {
 }
 
 /**
- * For numerator <= denominator <= 2^53: the first k at which a coin of probability gamma / k fails is
- * odd. The coin is one of gamma and one of 1 / k, so that no product must stay exact.
+ * Handles gamma = numerator / denominator <= 1, with denominator <= 2^53. Returns whether the first k at
+ * which a Bernoulli(gamma / k) trial fails is odd. Each trial combines a gamma coin and a 1 / k coin, which
+ * avoids an inexact product.
  */
 function bernoulliExpSmall(numerator: number, denominator: number, words: RandomWords): boolean {
 	let k = 1;

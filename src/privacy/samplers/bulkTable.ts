@@ -1,45 +1,51 @@
 /**
- * The alias table of the bulk sampler: the integers in 4096 cells of 2^lowBits each, and for each
- * of 4096 columns which part of it stands for which cell. tableGaussian.ts says how it is used.
+ * The alias table of the bulk Gaussian sampler. It divides the integers into 4096 cells of 2^lowBits each,
+ * and maps each of 4096 columns to two cells. See tableGaussian.ts for the algorithm.
  */
 import { EXPONENTIAL_BITS, fixedPointExp } from "./fixedPointExp.ts";
 import { exactSquare, type Rational } from "./rational.ts";
 import { COLUMN_BITS } from "./wasmNoise.ts";
 
 export const CELLS = 1 << COLUMN_BITS;
-/** The cell that begins at zero; as many lie below it as from it on. */
+/** The index of the cell that starts at zero. Half of the cells are below it. */
 export const ZERO_CELL = CELLS / 2;
-/** Bits of a word below its column: the threshold's leading bits, then the place within the cell. */
+/**
+ * The number of bits in a word below its column. They hold the leading bits of u, then the offset within the
+ * cell.
+ */
 export const FRACTION_BITS = 32 - COLUMN_BITS;
 /** Thresholds are multiples of 2^-106. */
 export const THRESHOLD_BITS = 106n;
 /**
- * Bound on the error of every double here (of thresholds, of survivals and of their products with
- * uniform numbers), with more than ten bits to spare: outside it a comparison of doubles is right.
+ * Bounds the error of every double in the sampler, with more than ten bits to spare. A comparison of doubles
+ * that differ by more is correct.
  */
 export const DOUBLE_MARGIN = 2 ** -40;
-/** Standard deviations covered on each side: the tail beyond is below 2 exp(-75) < 2^-107. */
+/**
+ * The number of standard deviations covered on each side. The remaining tail is below 2 exp(-75) < 2^-107.
+ */
 const COVERED_DEVIATIONS = 12.25;
 
 export interface CellTable {
 	readonly sigma: number;
 	readonly variance: Rational;
-	/** Cell c holds the 2^lowBits integers from (c - 2048) 2^lowBits on. */
+	/** Cell c holds the 2^lowBits integers starting at (c - 2048) 2^lowBits. */
 	readonly lowBits: number;
-	/** Column i stands for cell i below its threshold, in units of 2^-106, and for alias[i] from it on. */
+	/** Column i selects cell i below its threshold, in units of 2^-106, and cell alias[i] otherwise. */
 	readonly thresholds: readonly bigint[];
 	readonly alias: Uint16Array;
-	/** The thresholds as parts of a column, in [0, 1], each within 2^-53. */
+	/** The thresholds as fractions in [0, 1], each accurate to 2^-53. */
 	readonly roundedThresholds: Float64Array;
-	/** The columns as the WebAssembly reads them: where a word's leading bits decide, and how. */
+	/** The columns in the WebAssembly kernel's format. */
 	readonly entries: Uint32Array;
 	/** See GaussianSampler. */
 	readonly totalVariationDistance: number;
 }
 
 /**
- * Cell c is chosen with probability proportional to exp(-peak^2 / (2 sigma^2)), peak its integer
- * nearest to zero: the largest weight in the cell, so that rejection can make any of its law.
+ * Builds the table. Each cell has probability proportional to exp(-peak^2 / (2 sigma^2)), where peak is its
+ * integer closest to zero. That is the cell's maximum weight, so rejection sampling yields the target
+ * distribution.
  * @param sigma in the range that tableGaussian checks
  */
 export function buildCellTable(sigma: number): CellTable {
@@ -60,7 +66,7 @@ export function buildCellTable(sigma: number): CellTable {
 	};
 }
 
-/** A cell's least integer, the one nearest to zero and the one farthest from it. */
+/** Returns a cell's smallest integer, and its integers closest to and farthest from zero. */
 export function cellAt(cell: number, lowBits: number): { first: number; peak: number; far: number } {
 	const size = 1 << lowBits;
 	const first = (cell - ZERO_CELL) * size;
@@ -69,9 +75,9 @@ export function cellAt(cell: number, lowBits: number): { first: number; peak: nu
 }
 
 /**
- * exp(-(x^2 - peak^2) / (2 sigma^2)) within 2^-48, for |x| >= |peak| of one cell: the Taylor series,
- * whose argument is below 0.3: beyond its twelfth power less than 2^-54 is left out. Not Math.exp,
- * whose accuracy no standard bounds.
+ * Returns the acceptance probability exp(-(x^2 - peak^2) / (2 sigma^2)) to within 2^-48, for x in the cell of
+ * `peak`. The argument is below 0.3, so a Taylor series of degree 12 omits less than 2^-54. Math.exp is
+ * avoided because its accuracy is unspecified.
  */
 export function survival(x: number, peak: number, sigma: number): number {
 	// Both factors of the numerator, and their product, are integers below 2^53.
@@ -104,18 +110,18 @@ function cellWeights(variance: Rational, size: bigint): bigint[] {
 }
 
 /**
- * Vose's alias construction in integers. The weights are rounded to a total of exactly one unit a
- * column, so the table's law IS the rounded weights.
+ * Vose's alias method in integer arithmetic. The weights are rounded to exactly one unit per column in total,
+ * so the table samples exactly the rounded weights.
  */
 function aliasColumns(weights: readonly bigint[]): { thresholds: bigint[]; alias: Uint16Array } {
 	const full = 1n << THRESHOLD_BITS;
 	const total = weights.reduce((sum, weight) => sum + weight, 0n);
 	const target = full * BigInt(CELLS);
 	const scaled = weights.map((weight) => (weight * target) / total);
-	// Rounding down lost less than one unit a cell; the mode takes the rest.
+	// Rounding down lost less than one unit per cell. Assign the remainder to the mode.
 	scaled[ZERO_CELL]! += target - scaled.reduce((sum, weight) => sum + weight, 0n);
 
-	// Integer totals match exactly, so a column that is never filled up from another is full by itself.
+	// The totals match exactly, so any column that never gets an alias is already full.
 	const thresholds = weights.map(() => full);
 	const alias = Uint16Array.from(weights, (_, column) => column);
 	const light: number[] = [];
@@ -133,10 +139,10 @@ function aliasColumns(weights: readonly bigint[]): { thresholds: bigint[]; alias
 }
 
 /**
- * What the leading bits of a word alone can decide. With t the column's threshold, r the least
- * survival within its own cell and s that within its alias, the numbers u below t r are accepted
- * for the own cell wherever in it the sample lies, those from 1 - (1 - t) s on for the alias; the
- * numbers between are unsure. Both bounds are rounded inwards, so that what is sure is certain.
+ * Encodes the outcomes that a word's leading bits determine. Let t be a column's threshold, and r and s the
+ * minimum acceptance probabilities in its own cell and its alias. Then u < t r always accepts the column's
+ * own cell, and u >= 1 - (1 - t) s always accepts the alias. Values in between are unsure. Both bounds are
+ * rounded conservatively.
  */
 function kernelEntries(
 	sigma: number,
@@ -157,22 +163,20 @@ function kernelEntries(
 		const from = Math.max(own, 0);
 		const to = Math.min(other, leading);
 		entries[2 * column] = (column * leading + from) * 2 ** lowBits;
-		// The width fits its 20 bits: of a column's two parts, the larger has numbers that are sure.
+		// The width fits in 20 bits, because the larger part of a column always has some sure values.
 		entries[2 * column + 1] = (to - from) * 2 ** (lowBits + COLUMN_BITS) + alias[column]!;
 	}
 	return entries;
 }
 
 /**
- * Total variation of one sample to the exact law, from above.
+ * Bounds the total variation distance between one sample and the exact discrete Gaussian.
  *
- * Cells are proposed with probabilities that are off by e in L1: less than one unit of 2^-118 for
- * each cell and their sum for the mode, and what the arithmetic of the weights is off, below 2^-200.
- * Accepting with the exact probabilities turns this into at most e / a in total variation, a being
- * the probability of acceptance, itself at least the least survival within any cell; a decision
- * is wrong with probability below 2^-200. What is covered is at least 12.25 deviations on
- * each side; the tail beyond carries at most 2 exp(-T^2 / 2 sigma^2) (sub-Gaussian, Canonne,
- * Kamath, Steinke 2020, Cor. 17).
+ * The proposal probabilities have an L1 error e: less than 2^-118 per cell, the sum of those errors for the
+ * mode, and less than 2^-200 from computing the weights. With exact acceptance, the distance is at most e /
+ * a, where a is the minimum acceptance probability in any cell. A decision is wrong with probability below
+ * 2^-200. The table covers a range T of at least 12.25 sigma on each side, and the remaining tail is at most
+ * 2 exp(-T^2 / 2 sigma^2) (Canonne, Kamath, Steinke 2020, Cor. 17).
  */
 function distance(sigma: number, lowBits: number): number {
 	const proposal = 2 * CELLS * 2 ** -(Number(THRESHOLD_BITS) + COLUMN_BITS) + 2 ** -199;
@@ -182,7 +186,8 @@ function distance(sigma: number, lowBits: number): number {
 }
 
 /**
- * Cells are the least power of two that covers 12.25 deviations, so one of several integers is less
- * than sigma / 83 wide and within 25 deviations: the survival in it is at least exp(-25 / 83) > 0.7.
+ * The cell width is the smallest power of two that covers 12.25 sigma. A cell of several integers is thus
+ * narrower than sigma / 83 and within 25 sigma of zero, so its acceptance probability is at least exp(-25 /
+ * 83) > 0.7.
  */
 const MIN_ACCEPTANCE = 0.7;

@@ -1,21 +1,21 @@
 /**
- * The discrete Laplace law, P[X = x] proportional to exp(-|x| / scale) on the integers (the
- * two-sided geometric law), sampled exactly: no logarithm of a uniform double, which is how
- * Mironov 2012 broke the textbook sampler. Canonne, Kamath, Steinke 2020, Algorithm 2.
+ * Exact sampling of the discrete Laplace (two-sided geometric) distribution, with P[X = x] proportional to
+ * exp(-|x| / scale) (Canonne, Kamath, Steinke 2020, Algorithm 2). It avoids the floating-point logarithm that
+ * Mironov (2012) exploited.
  *
- * Running time depends on the value drawn: never sample where the duration can be observed.
+ * The running time depends on the sample, so it must not be observable.
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import { bernoulliExp, bernoulliExpOne } from "./bernoulliExp.ts";
 import { RandomWords } from "./randomWords.ts";
 import { exactFraction, type Rational } from "./rational.ts";
 
-/** Beyond 2^53 no sample could be a double; at this scale that has probability exp(-8192). */
+/** At this scale, a sample exceeds 2^53, the exact range of a double, with probability exp(-8192). */
 const MAX_SCALE = 2 ** 40;
 
 /**
- * A sampler of one scale.
- * @param scale in integer units; the double is taken as the exact fraction it is
+ * Returns a sampler for one scale.
+ * @param scale in integer units, treated as an exact fraction
  * @throws AlthingError `privacy.bad_scale` unless 0 < scale <= 2^40
  */
 export function discreteLaplace(scale: number): (words: RandomWords) => number {
@@ -30,7 +30,7 @@ export function discreteLaplace(scale: number): (words: RandomWords) => number {
 	return (words) => Number(sampleDiscreteLaplace(fraction, words));
 }
 
-/** `target` becomes independent samples from the system CSPRNG. */
+/** Fills `target` with independent samples, by default from the system CSPRNG. */
 export function fillDiscreteLaplace(
 	target: Float64Array,
 	scale: number,

@@ -1,10 +1,9 @@
 /**
- * The discrete Gaussian N_Z(0, sigma^2), P[X = x] proportional to exp(-x^2 / (2 sigma^2)),
- * sampled exactly: integer arithmetic on uniform words, no logarithm, no rounding.
- * Canonne, Kamath, Steinke 2020 (arXiv 2004.00010), Algorithm 3.
+ * Exact sampling of the discrete Gaussian N_Z(0, sigma^2), with P[X = x] proportional to exp(-x^2 / (2
+ * sigma^2)), using only integer arithmetic (Canonne, Kamath, Steinke 2020, arXiv:2004.00010, Algorithm 3).
  *
- * It is the reference the bulk sampler is tested against, and it is slow (BigInt). Its running
- * time depends on the value drawn: never use it where its duration can be observed.
+ * This slow BigInt sampler is also the reference for testing the bulk sampler. Its running time depends on
+ * the sample, so it must not be observable.
  */
 import { bernoulliExp } from "./bernoulliExp.ts";
 import { sampleDiscreteLaplace } from "./discreteLaplace.ts";
@@ -12,8 +11,8 @@ import type { RandomWords } from "./randomWords.ts";
 import { exactSquare } from "./rational.ts";
 
 /**
- * One exact sample.
- * @param sigma standard deviation parameter in integer units; the double is taken as the exact fraction it is
+ * Returns one exact sample.
+ * @param sigma in integer units, treated as an exact fraction
  * @throws AlthingError `privacy.bad_sigma` unless 0 < sigma < infinity
  */
 export function sampleExactGaussian(sigma: number, words: RandomWords): number {

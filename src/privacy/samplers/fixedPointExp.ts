@@ -1,19 +1,18 @@
-/** e^-x of a fraction in fixed point, for tables and decisions that must not rest on floating point. */
+/** Fixed-point e^-x for rational x, for tables and decisions that must not depend on floating point. */
 
-/** Fractional bits of the results, unless others are asked for. */
+/** The default number of fractional bits in a result. */
 export const EXPONENTIAL_BITS = 256n;
 
 const GUARD_BITS = 64n;
 
 /**
- * exp(-numerator / denominator) in units of 2^-bits: range reduction and Taylor series, in
- * B = bits + 64 fractional bits.
+ * Returns exp(-numerator / denominator) in units of 2^-bits, by range reduction and a Taylor series with B =
+ * bits + 64 fractional bits.
  *
- * The argument x is halved h times to at most 1/16 and truncated, an error of at most 2 units of 2^-B;
- * the series has fewer than 2^8 terms (for bits up to 2048) and truncates each by at most 2 units;
- * every squaring of a number in [0, 1] doubles the error and adds a unit. In all that is below
- * 2^(h + 11) units of 2^-B with 2^h < 32 x: less than one unit of the result for x < bits <= 2048, and
- * for the 256 bits of the noise tables below 2^-240.
+ * The argument x is halved h times to at most 1/16 and truncated, with an error of at most 2 units of 2^-B.
+ * For up to 2048 bits, the series has fewer than 2^8 terms, each with an error of at most 2 units. Each
+ * squaring doubles the error and adds one unit. The total is below 2^(h + 11) units, where 2^h < 32 x. That
+ * is less than one unit of the result for x < bits <= 2048, and below 2^-240 for the 256-bit noise tables.
  * @param numerator >= 0
  * @param denominator > 0
  */

@@ -1,21 +1,18 @@
 /**
- * The Poisson law, sampled exactly by rejection from blocks of geometrically falling height.
+ * Exact sampling of the Poisson distribution, by rejection from blocks of geometrically decreasing height.
  *
- * Let m = floor(mean) and p the probabilities. To the right of m the ratio p(k+1) / p(k) =
- * mean / (k+1) is below 1 and falls; to the left p(k-1) / p(k) = k / mean likewise. Choose a
- * width w such that w steps from m, to either side, at least halve p. Then, with sides
- * k = m + j and k = m - 1 - j for j >= 0,
+ * Let p be the probability mass function and m = floor(mean). Right of m, the ratio p(k+1) / p(k) = mean /
+ * (k+1) is below 1 and decreasing. Left of m, so is p(k-1) / p(k) = k / mean. Choose a width w such that w
+ * steps from m in either direction at least halve p. For k = m + j or k = m - 1 - j with j >= 0,
  *
- *     p(k) <= p(m) 2^-floor(j / w),
+ *     p(k) <= p(m) 2^-floor(j / w).
  *
- * so a fair side, a block b with P[b] = 2^-(b+1), a uniform place in the block and a coin of
- * probability 2^b p(k) / p(m) give k with its exact probability. The coin's probability is a
- * product of j + 1 fractions at most; doubles bound it to a relative 2^-50 (j + 1), a uniform
- * of 53 bits decides unless it falls into that gap, and then integers do. About half the
- * proposals are accepted; each costs O(sqrt(mean)) multiplications (CPU time a sample: 0.2 us at
- * mean 1, 0.8 us at 10^4, 5 us at 10^6, 0.15 ms at 10^9).
+ * The sampler draws a side, a block b with P[b] = 2^-(b+1) and a uniform offset in the block, and accepts
+ * with probability 2^b p(k) / p(m). That probability is a product of at most j + 1 fractions, which doubles
+ * bound to a relative 2^-50 (j + 1). A 53-bit uniform number decides, with integer arithmetic as the fallback
+ * inside that gap. About half of the proposals are accepted, and each takes O(sqrt(mean)) multiplications.
  *
- * Running time depends on the value drawn: never sample where the duration can be observed.
+ * The running time depends on the sample, so it must not be observable.
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { RandomWords } from "./randomWords.ts";
@@ -24,15 +21,15 @@ import { exactFraction } from "./rational.ts";
 const MAX_MEAN = 2 ** 40;
 
 /**
- * A sampler of one mean.
- * @param mean the double is taken as the exact fraction it is
+ * Returns a sampler for one mean.
+ * @param mean treated as an exact fraction
  * @throws AlthingError `privacy.bad_mean` unless 0 < mean <= 2^40
  */
 export function poisson(mean: number): (words: RandomWords) => number {
 	if (!(mean > 0 && mean <= MAX_MEAN)) {
 		throw new AlthingError(
 			"privacy.bad_mean",
-			`The mean of a Poisson law must be above 0 and at most 2^40, not ${mean}.`,
+			`The mean of a Poisson distribution must be above 0 and at most 2^40, not ${mean}.`,
 			{ mean },
 		);
 	}
@@ -49,7 +46,7 @@ export function poisson(mean: number): (words: RandomWords) => number {
 	};
 }
 
-/** Number of fair coins that fall zero before the first one. */
+/** Returns the number of random zero bits before the first one. */
 function zerosBeforeOne(words: RandomWords): number {
 	let zeros = 0;
 	for (;;) {
@@ -60,8 +57,8 @@ function zerosBeforeOne(words: RandomWords): number {
 }
 
 /**
- * A number of steps that halves the probability on both sides. The product is rounded by less
- * than a relative 1e-10 over any width that occurs (w ~ 1.2 sqrt(mean) <= 2^21), hence 0.499.
+ * Returns a number of steps that halves the probability on both sides. The threshold is 0.499 to cover the
+ * product's relative rounding error, which is below 1e-10 for all widths (w ~ 1.2 sqrt(mean) <= 2^21).
  */
 function halvingWidth(mean: number, mode: number): number {
 	let right = 1;
@@ -75,12 +72,13 @@ function halvingWidth(mean: number, mode: number): number {
 	return width;
 }
 
-/** A coin of probability 2^block p(value) / p(mode), exactly. */
+/** Returns true with probability exactly 2^block p(value) / p(mode). */
 function accepts(mean: number, mode: number, value: number, block: number, words: RandomWords): boolean {
 	let product = 2 ** block;
 	if (value >= mode) for (let k = mode + 1; k <= value; k++) product *= mean / k;
 	else for (let k = mode; k > value; k--) product *= k / mean;
-	// Each factor is a correctly rounded quotient and product, (1 + 2^-53)^2 a step; the last term is for underflow.
+	// Each step has two correctly rounded operations, for a factor of (1 + 2^-53)^2. The last term covers
+	// underflow.
 	const error = product * (Math.abs(value - mode) + 1) * 2 ** -51 + 2 ** -1000;
 	const uniform = words.word53();
 	if ((uniform + 1) * 2 ** -53 <= product - error) return true;

@@ -1,4 +1,4 @@
-/** Uniform 32-bit words from the CSPRNG, drawn in large blocks because a call costs far more than a word. */
+/** Uniform 32-bit words from the CSPRNG, drawn in large blocks to amortize the cost of each call. */
 import { randomFillSync } from "node:crypto";
 
 /** Fills the array with uniform words. The default everywhere is the system CSPRNG; tests pass a named seeded source. */
@@ -11,7 +11,10 @@ export const systemWords: FillWords = (target) => {
 
 const BLOCK_WORDS = 1 << 12;
 
-/** Words one at a time. Used words are overwritten, so that spent noise cannot be read out of memory later. */
+/**
+ * A buffered source of random words. Used words are erased, so that past noise cannot be recovered from this
+ * buffer.
+ */
 export class RandomWords {
 	readonly #fill: FillWords;
 	readonly #block = new Uint32Array(BLOCK_WORDS);
@@ -48,7 +51,7 @@ export class RandomWords {
 				if (value < bound) return value;
 			}
 		}
-		// Multiples of bound below 2^53; a value beyond the last one is drawn again.
+		// Reject values beyond the last multiple of bound below 2^53.
 		const limit = 2 ** 53 - (2 ** 53 % bound);
 		for (;;) {
 			const value = this.word53();

@@ -7,10 +7,7 @@ export interface Rational {
 	readonly denominator: bigint;
 }
 
-/**
- * A double as the fraction it is: every finite double is an integer times a power of two.
- * @param value finite
- */
+/** Converts a finite double to the exact fraction that it represents. */
 export function exactFraction(value: number): Rational {
 	let numerator = value;
 	let denominator = 1n;
@@ -23,7 +20,7 @@ export function exactFraction(value: number): Rational {
 }
 
 /**
- * sigma^2 of a double, exactly.
+ * Returns sigma^2 as an exact fraction.
  * @throws AlthingError `privacy.bad_sigma` unless 0 < sigma < infinity
  */
 export function exactSquare(sigma: number): Rational {

@@ -1,24 +1,21 @@
 /**
- * The discrete Gaussian in bulk: one 32-bit word a value for all but about one in a hundred, and
- * yet the exact law up to a distance that is computed and charged.
+ * The bulk discrete Gaussian sampler. About 99% of samples need only one 32-bit word. The distance from the
+ * exact distribution is bounded and charged to delta.
  *
- * The integers are cut into cells of 2^l. A sample is made by rejection: choose a cell with
- * probability proportional to the largest weight in it (Walker's alias method on 4096 columns),
- * a place x in it uniformly, and accept with probability exp(-(x^2 - peak^2) / (2 sigma^2)), 0.995
- * on average or more. Up to sigma 167 a cell is one integer and is always accepted.
+ * The integers are divided into cells of size 2^l. The sampler chooses a cell with probability proportional
+ * to its maximum weight, using Walker's alias method on 4096 columns. It then chooses a uniform x in the cell
+ * and accepts with probability p = exp(-(x^2 - peak^2) / (2 sigma^2)), which averages at least 0.995. For
+ * sigma up to 167, each cell is one integer and is always accepted.
  *
- * A word gives, from its top: the column, the leading bits of a uniform number u in [0, 1), and the
- * place. In a column with threshold t the cell is the column's own where u < t, and is accepted where
- * u < t p, p the probability of acceptance; otherwise it is the alias, accepted where
- * 1 - u < (1 - t) p. So u alone decides both, and for most words its leading bits are enough:
- * WebAssembly does these, four at a time. The others it reports; they draw further bits of u and
- * are decided in doubles where these cannot be wrong, and else in integers to 2^-200.
+ * From the top, a word holds the column, the leading bits of a uniform u in [0, 1), and the offset in the
+ * cell. In a column with threshold t, u < t selects the column's own cell and accepts if u < t p. Otherwise u
+ * selects the alias and accepts if 1 - u < (1 - t) p. The leading bits usually decide both steps, and
+ * WebAssembly handles those words four at a time. The other words draw more bits of u. They are decided in
+ * doubles where that is provably correct, and otherwise in integers with an error below 2^-200.
  *
- * Timing: how many words need further bits depends on the randomness alone, never on the data that
- * the noise protects. Their number in a block of 16384 says that so many of its values came close to
- * a bound, of which every cell has one; it tells next to nothing of any one value, and nothing of the
- * sum it is added to. Memory is read at a secret index, so cache timing by another process on the
- * same core is not excluded.
+ * Side channels: the number of slow words depends only on the randomness, never on the data. Every cell has a
+ * boundary that causes slow words, so their count in a block of 16,384 reveals almost nothing about any one
+ * sample. The table is read at secret indices, so cache timing attacks from the same core are not excluded.
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import {
@@ -35,30 +32,30 @@ import { EXPONENTIAL_BITS, fixedPointExp } from "./fixedPointExp.ts";
 import { type FillWords, RandomWords, systemWords } from "./randomWords.ts";
 import { type WasmNoise, wasmNoise } from "./wasmNoise.ts";
 
-/** A sampler for one sigma. Build it once per round plan: the table takes milliseconds. */
+/** A sampler for one sigma. Building its table takes milliseconds, so reuse it. */
 export interface GaussianSampler {
 	readonly sigma: number;
 	/** Upper bound on the total-variation distance of one sample to N_Z(0, sigma^2). Charge it to delta. */
 	readonly totalVariationDistance: number;
-	/** Replace every entry of `target` by an independent sample. */
+	/** Fills `target` with independent samples. */
 	fill(target: Int32Array, words?: FillWords): void;
 	/**
-	 * Calls `visit` for consecutive blocks of `length` samples while they lie in `wasm.noise`; they are
-	 * wiped when it is done. `visit` must not use any sampler itself.
+	 * Generates `length` samples and calls `visit` for each block while it is in `wasm.noise`. The samples are
+	 * erased afterward. `visit` must not use a sampler itself.
 	 */
 	forEachBlock(length: number, visit: VisitBlock, words?: FillWords): void;
 }
 
-/** `count` samples, from position `start` of the whole on. */
+/** Receives a block of `count` samples that begins at position `start`. */
 export type VisitBlock = (wasm: WasmNoise, start: number, count: number) => void;
 
-/** Below it nearly every sample is zero: no use as noise. */
+/** Below this sigma, nearly every sample is zero. */
 const MIN_SIGMA = 0.1;
-/** Keeps noise far inside the 32-bit ring: beyond it no modulus would have headroom. */
+/** Keeps the noise well within the 32-bit ring. With a larger sigma, no modulus would have headroom. */
 export const MAX_SIGMA = 2 ** 22;
 
 /**
- * Build a sampler of N_Z(0, sigma^2).
+ * Builds a sampler for N_Z(0, sigma^2).
  * @throws AlthingError `privacy.bad_sigma` unless 0.1 <= sigma <= 2^22
  */
 export function tableGaussian(sigma: number): GaussianSampler {
@@ -99,30 +96,30 @@ export function tableGaussian(sigma: number): GaussianSampler {
 	};
 }
 
-/** The samples of the block's first `count` words. */
+/** Converts the block's first `count` words to samples. */
 function sampleBlock(wasm: WasmNoise, table: CellTable, count: number, further: RandomWords): void {
 	const unsure = wasm.sample(count, table.lowBits, ZERO_CELL * 2 ** table.lowBits);
 	for (let i = 0; i < unsure; i++) {
 		const position = wasm.unsure[i]!;
-		// Up to three lanes beyond the count hold what was there before.
+		// The kernel may report up to three stale lanes beyond the count.
 		if (position < count) wasm.noise[position] = settle(table, wasm.words[position]!, further);
 	}
 }
 
-/** The sample of an unsure word; where that is rejected, of fresh ones. */
+/** Resolves an unsure word, drawing fresh words until one is accepted. */
 function settle(table: CellTable, unsureWord: number, further: RandomWords): number {
 	let sample = decide(table, unsureWord, further);
 	while (sample === REJECTED) sample = decide(table, further.word(), further);
 	return sample;
 }
 
-/** Outcomes beside the samples, which are all below 2^27. */
+/** Sentinel outcomes. All samples are below 2^27. */
 export const REJECTED = 1 << 30;
 const UNDECIDED = REJECTED - 1;
 
 /**
- * The sample that a word stands for, or REJECTED: the definition that the table's entries abbreviate.
- * Bits of u beyond the word's are drawn only where these do not decide.
+ * Returns the sample for a word, or REJECTED. This is the reference definition that the kernel's entries
+ * precompute. More bits of u are drawn only if needed.
  */
 export function decide(table: CellTable, word: number, further: RandomWords): number {
 	const leadingBits = FRACTION_BITS - table.lowBits;
@@ -139,7 +136,10 @@ export function decide(table: CellTable, word: number, further: RandomWords): nu
 	return decideInIntegers(table, column, place, (BigInt(leading) << 53n) | BigInt(next), further);
 }
 
-/** The outcome in doubles for every u in [least, most]; UNDECIDED where it may depend on u or on rounding. */
+/**
+ * Returns the outcome shared by every u in [least, most], or UNDECIDED if it could depend on u or on
+ * rounding.
+ */
 function decideBetween(table: CellTable, column: number, place: number, least: number, most: number): number {
 	const threshold = table.roundedThresholds[column]!;
 	const isOwn = most < threshold - DOUBLE_MARGIN;
@@ -157,7 +157,9 @@ function decideBetween(table: CellTable, column: number, place: number, least: n
 	return UNDECIDED;
 }
 
-/** The outcome in integers, for `uniform` 53 bits longer than the word's own u, and drawn to 160 more. */
+/**
+ * Decides in integer arithmetic. `uniform` extends the word's u by 53 bits, and this function draws 160 more.
+ */
 export function decideInIntegers(
 	table: CellTable,
 	column: number,

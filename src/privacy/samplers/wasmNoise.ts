@@ -1,6 +1,6 @@
 /**
- * The instance of wasmNoise.wat that serves one thread, and its memory as typed arrays.
- * Everything is synchronous, so callers never find it in use; each brings its own table.
+ * The per-thread instance of wasmNoise.wat, with its memory as typed arrays. All calls are synchronous, so
+ * callers can share it, and each loads its own table.
  */
 import { type WasmGlobal, wasmInstance } from "../../../crypto/kernels/wasmModule.ts";
 import { WASM_NOISE_KERNEL } from "./wasmNoiseBytes.ts";
@@ -18,25 +18,28 @@ interface WasmExports {
 	decode(count: number, unit: number): void;
 }
 
-/** See the text for what each function reads and writes; no count may exceed the block. */
+/**
+ * The noise kernel. wasmNoise.wat documents what each function reads and writes. No count may exceed the
+ * block size.
+ */
 export interface WasmNoise extends Pick<WasmExports, "sample" | "encode" | "decode"> {
-	/** Two words a column: threshold, reach. */
+	/** Two words per column: threshold and reach. */
 	readonly table: Uint32Array;
 	/** Each of the following holds one block. */
 	readonly words: Uint32Array;
 	readonly noise: Int32Array;
 	readonly values: Float64Array;
 	readonly unsure: Int32Array;
-	/** Overwrites noise, the randomness it came from, and the values: none may be found in memory later. */
+	/** Erases the noise, its random words and the values from the kernel's memory. */
 	wipe(): void;
 }
 
-/** Columns of the table: words are read by their top 12 bits. */
+/** The top 12 bits of a word select the table column. */
 export const COLUMN_BITS = 12;
 
 let instance: WasmNoise | undefined;
 
-/** This thread's instance, made when first asked for. */
+/** Returns this thread's instance, creating it on first use. */
 export function wasmNoise(): WasmNoise {
 	instance ??= instantiate();
 	return instance;

@@ -1,14 +1,14 @@
 /**
- * The random number of trials of private tuning (Papernot, Steinke 2022, Defs. 1 and 2), sampled
- * exactly: not knowing how many trials there were is what hides which of them a record decided.
+ * Exact sampling of the number of trials for private tuning (Papernot, Steinke 2022, Defs. 1 and 2). The
+ * privacy guarantee depends on this number staying secret.
  *
- * Truncated negative binomial of shape eta and parameter gamma: P[K = k] proportional to
- * (1 - gamma)^k prod_{l=1}^{k-1} (l + eta) / (l + 1) on k >= 1. For eta <= 1 every factor of the
- * product is at most 1, so K is a geometric number, accepted if one coin for each factor says so: all
- * of it coins of rational probability. eta = 1 is the geometric law, eta = 0 the logarithmic one.
+ * In the truncated negative binomial distribution with shape eta and parameter gamma, P[K = k] is
+ * proportional to (1 - gamma)^k prod_{l=1}^{k-1} (l + eta) / (l + 1) for k >= 1. For eta <= 1, every factor
+ * is at most 1. The sampler therefore draws a geometric K and accepts it with one rational coin per factor.
+ * The distribution is geometric at eta = 1 and logarithmic at eta = 0.
  *
- * Running time depends on the number drawn, as the trials' does by far: their duration is the
- * site's secret.
+ * The running time of the sampler, and far more that of the trials, depends on K. The node must keep that
+ * duration secret.
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { RepeatAndSelectEvent } from "../accounting/events.ts";
@@ -20,18 +20,18 @@ import { exactFraction, type Rational } from "../samplers/rational.ts";
 export type TrialLaw = Pick<RepeatAndSelectEvent, "meanTrials" | "shape">;
 
 /**
- * A sampler of the number of trials; 0 is possible with the Poisson law alone.
- * @throws AlthingError `privacy.bad_event` for a law that does not exist, or of a shape above 1
+ * Returns a sampler for the number of trials. Only the Poisson distribution can yield 0.
+ * @throws AlthingError `privacy.bad_event` for invalid parameters or a shape above 1
  */
 export function trialCount({ meanTrials, shape }: TrialLaw): (words: RandomWords) => number {
 	if (shape === "poisson") return poisson(meanTrials);
 	if (shape > 1) {
 		throw new AlthingError(
 			"privacy.bad_event",
-			`Numbers of trials are drawn here for shapes up to 1, not ${shape}: larger ones cost more privacy for the same mean.`,
+			`The shape parameter for the number of trials must be at most 1, not ${shape}. Larger shapes cost more privacy for the same mean.`,
 		);
 	}
-	// A little more than the accountant's gamma: its bounds cover every larger one.
+	// Round gamma up. The accountant's bounds also hold for any larger gamma.
 	const gamma = Math.min(1, truncatedNegativeBinomialGamma(shape, meanTrials) * (1 + 1e-12));
 	const stop = exactFraction(gamma);
 	const eta = exactFraction(Math.abs(shape));
@@ -46,8 +46,8 @@ export function trialCount({ meanTrials, shape }: TrialLaw): (words: RandomWords
 }
 
 /**
- * A number of trials that is exceeded with a probability of at most `tail`, in (0, 1).
- * @throws AlthingError `privacy.bad_event` for a law that does not exist
+ * Returns a number of trials that is exceeded with probability at most `tail`, in (0, 1).
+ * @throws AlthingError `privacy.bad_event` for invalid distribution parameters
  */
 export function mostTrials({ meanTrials, shape }: TrialLaw, tail: number): number {
 	if (shape === "poisson") {
@@ -56,7 +56,7 @@ export function mostTrials({ meanTrials, shape }: TrialLaw, tail: number): numbe
 		while (most * Math.log(meanTrials / most) + most - meanTrials > Math.log(tail)) most++;
 		return most;
 	}
-	// Of a geometric number, of which shapes up to 1 accept the larger ones no more often than the smaller.
+	// For shapes up to 1, acceptance does not increase with the count, so the geometric tail is an upper bound.
 	const gamma = Math.min(1, truncatedNegativeBinomialGamma(shape, meanTrials));
 	return Math.max(1, Math.ceil(Math.log(tail) / Math.log1p(-gamma)));
 }

@@ -1,15 +1,18 @@
 /**
- * Private hyperparameter tuning (Papernot, Steinke 2022, arXiv:2110.03620): settings are drawn at
- * random a random number of times, each trial trains and is scored in private, and only the best one
- * is told. It costs a few times one trial, however many there were: the event `repeatAndSelect`.
+ * Private hyperparameter tuning (Papernot, Steinke 2022, arXiv:2110.03620). It runs a random number of trials
+ * with random settings, each trained and scored with differential privacy, and releases only the best. The
+ * `repeatAndSelect` event costs a small multiple of one trial, however many run.
  *
- * How many trials there were, which settings the others had and how they scored must not be told.
+ * The number of trials, and the settings and scores of the other trials, must stay secret.
  */
 import { RandomWords } from "../samplers/randomWords.ts";
 import { type TrialLaw, trialCount } from "./trialCount.ts";
 
 export interface Trial<Output> {
-	/** The larger the better; private like the output, since it decides what is told. NaN loses. */
+	/**
+	 * Higher is better, and NaN loses. The score decides what is released, so it must be differentially private
+	 * like the output.
+	 */
 	readonly score: number;
 	readonly output: Output;
 }
@@ -19,17 +22,17 @@ export interface Selected<Candidate, Output> extends Trial<Output> {
 }
 
 /**
- * Runs the trials and keeps the best one.
- * @param tuning.trial one differentially private run: the caller charges `repeatAndSelect` of its
- *   event, which must be the same for all candidates
- * @returns undefined where the law drew no trial (Poisson alone)
+ * Runs the trials and returns the best one.
+ * @param tuning.trial runs one differentially private trial. All candidates must have the same event, and the
+ *   caller charges its `repeatAndSelect`.
+ * @returns undefined if no trial was drawn, which only the Poisson distribution allows
  */
 export async function tunePrivately<Candidate, Output>(tuning: {
 	/** At least one. */
 	readonly candidates: readonly [Candidate, ...Candidate[]];
 	readonly law: TrialLaw;
 	readonly trial: (candidate: Candidate) => Promise<Trial<Output>>;
-	/** The system's generator unless a test seeds it. */
+	/** Defaults to the system CSPRNG. Tests pass a seeded source. */
 	readonly words?: RandomWords;
 }): Promise<Selected<Candidate, Output> | undefined> {
 	const { candidates, law, trial, words = new RandomWords() } = tuning;

@@ -1,33 +1,34 @@
 /**
- * What each charge costs in whole units of epsilon that add up, so that a sum of committed costs says something.
+ * Additive prices for charges, in integer units of epsilon, so that a sum of committed costs bounds the
+ * total.
  *
- * An account's filter bounds epsilon by a convex function of the summed Renyi curves; a tangent of it is a bound that adds
- * up ({@link RdpFilter.linearBound}). It touches where a reference mechanism would exhaust the ceiling, and is close to
- * the filter's own figure for charges like it. Filter and reference are public, and every tangent is a valid bound: whoever
- * picks the reference can overstate, never understate.
+ * The filter bounds epsilon by a function of the summed RDP curves, which in turn has linear upper bounds
+ * ({@link RdpFilter.linearBound}). The one used here is tight where a reference mechanism exhausts the
+ * ceiling, and close for similar charges. The filter and the reference are public, and every reference gives
+ * a valid bound. The prover's choice can therefore overstate the loss but never understate it.
  */
 import type { PrivacyEvent } from "../../accounting/events.ts";
 import { RdpFilter } from "../../accounting/filter.ts";
 import { type RdpCurve, rdpOf } from "../../accounting/rdp.ts";
 
-/** What prices follow from; all of it is public. */
+/** The public parameters that determine the prices. */
 export interface PriceRule {
-	/** On epsilon, no less than the account's limit. */
+	/** A public upper bound on the account's epsilon limit. */
 	readonly ceiling: number;
-	/** At which epsilon is stated. */
+	/** The delta at which epsilon is stated. */
 	readonly delta: number;
 	readonly reference: PrivacyEvent;
 }
 
-/** Units of one epsilon. */
+/** The number of units in an epsilon of 1. */
 export const UNITS = 2 ** 32;
 
 export interface Prices {
-	/** Units that any charges cost together, beside their prices. */
+	/** The constant term of the linear bound, in units. */
 	readonly constant: number;
-	/** What all that is charged to delta beside the curves may sum up to. */
+	/** The maximum total slack that may be charged directly to delta. */
 	readonly slackLimit: number;
-	/** Units, rounded up. */
+	/** Returns an event's price in units, rounded up. */
 	of(event: PrivacyEvent): number;
 }
 
@@ -45,21 +46,21 @@ export function pricesBy({ ceiling, delta, reference }: PriceRule): Prices {
 	};
 }
 
-/** More than floating-point sums of a few hundred terms can lose. */
+/** Exceeds the relative rounding error of a sum of a few hundred terms. */
 const UP = 1 + 2 ** -40;
 
 function unitsOf(cost: number): number {
 	return Math.ceil(cost * UP * UNITS);
 }
 
-/** Of a limit: rounded down. */
+/** Converts a limit to units, rounding down. */
 export function unitsWithin(epsilon: number): number {
 	return Math.floor(epsilon * UNITS);
 }
 
 const HALVINGS = 60;
 
-/** So many times the curve as uses up the filter's limit, nearly. */
+/** Returns the multiple of the curve that nearly exhausts the filter's limit. */
 function exhausting(filter: RdpFilter, curve: RdpCurve): RdpCurve {
 	const times = (factor: number) => curve.map((value) => value * factor);
 	let low = 0;
@@ -73,7 +74,10 @@ function exhausting(filter: RdpFilter, curve: RdpCurve): RdpCurve {
 	return times(low);
 }
 
-/** Plain noise, and noise on samples from large to small: one of them is near what an account is spent on. */
+/**
+ * The candidate reference mechanisms: a plain Gaussian, and subsampled Gaussians that span typical training
+ * settings.
+ */
 export const REFERENCES: readonly PrivacyEvent[] = [
 	{ kind: "gaussian", noiseMultiplier: 1 },
 	...[0.3, 0.1, 0.03, 0.01, 0.003].flatMap((samplingProbability) =>

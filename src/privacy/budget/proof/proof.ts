@@ -1,6 +1,7 @@
 /**
- * The proof that goes with a signed statement (statement.ts): what the charges have cost together is within the committed
- * limit, which is within the ceiling. Nothing else is told of either.
+ * The zero-knowledge proof for a signed budget statement (statement.ts). It shows that the total cost of the
+ * charges is within the committed limit, and that the limit is within the public ceiling. It reveals nothing
+ * else about either value.
  */
 import { z } from "zod";
 import { fromHex, toHex } from "../../../../crypto/encoding/cbor.ts";
@@ -29,14 +30,14 @@ import {
 	statementSchema,
 } from "./statement.ts";
 
-/** Units of anything here are below 2^48: epsilon 65,536. */
+/** All amounts are below 2^48 units, which is an epsilon of 65,536. */
 const BITS = 48;
-/** Values that share a proof: more at once take more memory, and hardly less time. */
+/** The number of values per aggregated range proof. Larger batches use more memory and save little time. */
 const VALUES_A_PROOF = 40;
 
-/** An entry shown to the reader of the file: what was charged, which anybody who knows the job can compare. */
+/** An opened entry, with the events that were charged. A reader who knows the job can check them. */
 export const shownSchema = z.strictObject({
-	/** Its place in the statement. */
+	/** The entry's index in the statement. */
 	entry: z.int().nonnegative(),
 	...openingSchema.shape,
 	events: z.array(z.strictObject({ event: privacyEventSchema, count: z.int().min(1) })).max(10_000),
@@ -59,15 +60,16 @@ export const budgetProofSchema = z.strictObject({
 });
 export type BudgetProof = z.infer<typeof budgetProofSchema>;
 
-/** Openings of a statement's commitments: of its entries in their order, and of the limit. */
+/** The openings of a statement's commitments, with the entries in statement order. */
 export interface BudgetOpenings {
 	readonly entries: readonly Opening[];
 	readonly limit: Opening;
 }
 
 /**
- * @returns range proofs, in hexadecimal
- * @throws AlthingError `budget.unprovable` where the charges, added up as the statement says, exceed the limit
+ * Proves that the committed costs are within the committed limit.
+ * @returns the range proofs, in hexadecimal
+ * @throws AlthingError `budget.unprovable` if the additive costs exceed the limit
  */
 export function proveWithinLimit(statement: BudgetStatement, { entries, limit }: BudgetOpenings): string[] {
 	const opened = (opening: Opening): Secret => ({
@@ -78,7 +80,7 @@ export function proveWithinLimit(statement: BudgetStatement, { entries, limit }:
 	if (secrets.some(({ value }) => value < 0n))
 		throw new AlthingError(
 			"budget.unprovable",
-			`What was charged to "${statement.account}" cannot be proven to be within its limit: either it is not, or it is so near that costs which add up exceed it. Name a ceiling nearer to the limit, or raise the limit.`,
+			`The charges to "${statement.account}" cannot be proven to be within its limit. They either exceed it or are too close to it for the proof's additive bound. Choose a ceiling closer to the limit, or raise the limit.`,
 			{ account: statement.account },
 		);
 	const commitments = committedValues(statement);
@@ -94,19 +96,21 @@ export function proveWithinLimit(statement: BudgetStatement, { entries, limit }:
 	);
 }
 
-/** What is wrong with a file, or undefined. Takes a tenth of a second for every twenty entries or so. */
+/** Verifies a budget proof. Returns the reason if it is invalid, and undefined otherwise. */
 export function budgetProofFlaw({ statement, signature, shown, proofs }: BudgetProof): string | undefined {
 	if (!isSignedBudget(statement, signature)) return "the organization has not signed this statement";
 	const elements = [statement.limit, ...statement.entries.map(({ commitment }) => commitment)].map(fromHex);
-	if (!elements.every(isElement)) return "a commitment is none";
+	if (!elements.every(isElement)) return "a commitment is not a valid group element";
 	const prices = pricesBy(statement);
-	if (isBelow(statement.constant, prices.constant)) return "charges cost more together than it says";
+	if (isBelow(statement.constant, prices.constant))
+		return "the statement understates the fixed cost of its charges";
 	for (const part of partsOf(statement)) {
 		const extra = part.reduce((sum, { extraDelta }) => sum + extraDelta, 0);
-		if (extra > prices.slackLimit) return "mechanisms charged more to delta directly than it has room for";
+		if (extra > prices.slackLimit)
+			return "the amount charged directly to delta exceeds the part reserved for it";
 	}
 	const commitments = chunks(committedValues(statement));
-	if (proofs.length !== commitments.length) return "a proof is missing, or there is one too many";
+	if (proofs.length !== commitments.length) return "the number of range proofs does not match the statement";
 	const wrong = commitments.findIndex(
 		(some, i) =>
 			!verifyRange({
@@ -116,10 +120,10 @@ export function budgetProofFlaw({ statement, signature, shown, proofs }: BudgetP
 				proof: fromHex(proofs[i] as string),
 			}),
 	);
-	if (wrong >= 0) return "the proof that the charges are within the limit does not hold";
+	if (wrong >= 0) return "the proof that the charges are within the limit is invalid";
 	for (const one of shown) {
 		const flaw = shownFlaw(statement.entries[one.entry], one, prices);
-		if (flaw !== undefined) return `entry ${one.entry + 1} is shown as something else: ${flaw}`;
+		if (flaw !== undefined) return `disclosed entry ${one.entry + 1} does not match the statement: ${flaw}`;
 	}
 	return undefined;
 }
@@ -132,18 +136,21 @@ function shownFlaw(
 	if (entry === undefined) return "there is no such entry";
 	const scalar = fromHex(blinding);
 	if (!isScalar(scalar) || toHex(commit(BigInt(units), scalar)) !== entry.commitment)
-		return "its commitment hides another cost";
-	if (events.reduce((sum, { count }) => sum + count, 0) !== entry.charges) return "there were other charges";
+		return "its commitment is to a different cost";
+	if (events.reduce((sum, { count }) => sum + count, 0) !== entry.charges)
+		return "the number of charges differs";
 	const cost = events.reduce((sum, { event, count }) => sum + count * prices.of(event), 0);
-	return isBelow(units, cost) || isBelow(cost, units) ? "its charges cost something else" : undefined;
+	return isBelow(units, cost) || isBelow(cost, units) ? "its cost does not match its charges" : undefined;
 }
 
-/** Last digits of exponentials differ between processors. */
+/** Compares with a tolerance, because the last digits of exponentials differ between processors. */
 function isBelow(one: number, other: number): boolean {
 	return one < other * (1 - 1e-9) - 1000;
 }
 
-/** Charges of which one person can have been subject to all: of one part of the records, or all where parts are not told apart. */
+/**
+ * Groups the entries that can all affect one person: by partition, or all together if a partition is missing.
+ */
 function partsOf({ entries }: Pick<BudgetStatement, "entries">): StatementEntry[][] {
 	if (entries.some(({ part }) => part === undefined)) return [entries];
 	return [...Map.groupBy(entries, ({ part }) => part).values()];
@@ -156,7 +163,7 @@ interface Secret {
 
 interface Arithmetic<T> {
 	subtract(a: T, b: T): T;
-	/** Of units that are public. */
+	/** Lifts a public number of units. */
 	plain(units: number): T;
 }
 
@@ -176,8 +183,8 @@ function committedValues(statement: BudgetStatement): Element[] {
 }
 
 /**
- * What has to be zero or more: every cost, what is left of the limit for the charges to each part, and of the ceiling above
- * the limit. Worked out alike on secrets and on commitments to them.
+ * Returns the values that must be nonnegative: each cost, the limit minus each partition's total, and the
+ * ceiling minus the limit. The same code runs on secrets and on their commitments.
  */
 function provenValues<T>(
 	statement: BudgetStatement,

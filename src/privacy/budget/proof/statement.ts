@@ -1,6 +1,6 @@
 /**
- * What an organization says of a data set's budget to people who may not see it: which jobs were charged, and commitments
- * to what each has cost and to the limit. Signed by the organization.
+ * A signed statement about a dataset's budget, for readers who may not see the budget itself. It lists the
+ * charged jobs, with commitments to each job's cost and to the limit.
  */
 import { z } from "zod";
 import { type Encodable, encodeCanonical, fromHex } from "../../../../crypto/encoding/cbor.ts";
@@ -16,35 +16,35 @@ const hex = (bytes: number) =>
 const time = z.iso.datetime();
 const units = z.int().nonnegative();
 
-/** Charges of one job to one part of the data set's records. */
+/** One job's charges to one partition of the dataset. */
 const entrySchema = z.strictObject({
-	/** Its id; absent for all questions that the organization's own people asked. */
+	/** The job ID. Absent in the entry that combines the organization's local queries. */
 	job: z.string().min(1).max(256).optional(),
-	/** Absent where records may have changed their part: then all charges add up. */
+	/** Absent if the train/test split has changed, in which case all charges add up. */
 	part: partitionSchema.optional(),
 	charges: z.int().min(1),
 	firstAt: time,
 	lastAt: time,
-	/** Delta beside the accountant's, of all charges. */
+	/** The total slack that the charges add directly to delta. */
 	extraDelta: z.number().gte(0).lt(1),
-	/** To what they cost, in units (prices.ts). */
+	/** A commitment to the cost, in the units of prices.ts. */
 	commitment: hex(32),
 });
 
 export const statementSchema = z.strictObject({
-	organization: z.string().refine(isPeerId, "must be a peer id"),
-	/** The data set's budget. */
+	organization: z.string().refine(isPeerId, "must be a peer ID"),
+	/** The dataset's budget account. */
 	account: z.string().min(1).max(256),
-	/** Of the present period: earlier charges are not in it. */
+	/** The start of the current period. Earlier charges are not included. */
 	since: time,
 	madeAt: time,
-	/** The limit on epsilon is this or less. */
+	/** A public upper bound on the epsilon limit. */
 	ceiling: z.number().positive().finite(),
 	delta: z.number().gt(0).lt(1),
 	reference: privacyEventSchema,
-	/** Units that the charges cost together, beside their prices. */
+	/** The constant term of the linear bound, in units. */
 	constant: units,
-	/** To the limit, in units. */
+	/** A commitment to the limit, in units. */
 	limit: hex(32),
 	entries: z.array(entrySchema).max(10_000),
 });
@@ -52,7 +52,7 @@ export const statementSchema = z.strictObject({
 export type BudgetStatement = z.infer<typeof statementSchema>;
 export type StatementEntry = z.infer<typeof entrySchema>;
 
-/** What a commitment hides. */
+/** The opening of a commitment. */
 export const openingSchema = z.strictObject({ units, blinding: hex(32) });
 export type Opening = z.infer<typeof openingSchema>;
 
@@ -60,12 +60,15 @@ function bytesOf(statement: BudgetStatement): Uint8Array {
 	return encodeCanonical([DOMAIN, statement as unknown as Encodable]);
 }
 
-/** 32 bytes that stand for a statement: who compares them has been told the same. */
+/**
+ * Returns a statement's 32-byte fingerprint. Readers can compare it to confirm that they received the same
+ * statement.
+ */
 export function fingerprintOf(statement: BudgetStatement): Uint8Array {
 	return hashFields(`${DOMAIN}/fingerprint`, bytesOf(statement));
 }
 
-/** 64 bytes. */
+/** Returns the 64-byte signature of a statement. */
 export function signBudget(key: SigningKey, statement: BudgetStatement): Uint8Array {
 	return key.sign(bytesOf(statement));
 }
@@ -75,11 +78,11 @@ export function isSignedBudget(statement: BudgetStatement, signature: string): b
 }
 
 /**
- * What blinds a commitment: the same for the same value of the same thing, so that a statement made again is comparable,
- * and another for every other value. Known to whoever has the organization's key.
+ * Derives a commitment's blinding factor from the organization's key. It is the same for the same subject and
+ * value, so that repeated statements can be compared, and differs for any other value.
  */
 export function blindingOf(key: SigningKey, account: string, about: string, value: number): Scalar {
-	// Signed under a domain of its own, and shown to nobody: Ed25519 signatures are pseudorandom to others.
+	// This signature has its own domain and is never revealed, so it is unpredictable without the key.
 	const secret = key.sign(encodeCanonical([`${DOMAIN}/blinding`, account]));
 	return hashToScalar(`${DOMAIN}/blinding`, secret, about, value);
 }
