@@ -1,4 +1,4 @@
-/** What the audit log says of the privacy ledger. */
+/** Audit log entries for the privacy ledger. */
 import type { FactsOf, NewEntry } from "../../src/audit/entry.ts";
 import type { BudgetLedger } from "../../src/privacy/budget/ledger.ts";
 import { type LedgerEntry, PARTITIONS } from "../../src/privacy/budget/records.ts";
@@ -6,8 +6,9 @@ import { mechanismOf } from "../../src/privacy/budget/report.ts";
 import { isChange } from "./ledgerRecords.ts";
 
 /**
- * None for the node's daily note of the time, nor for a charge that becomes final: its release is an entry.
- * @param actor who decided, if a person did
+ * Returns the audit entry for a ledger entry. Routine clock readings have none. Neither do finalizations,
+ * because the release has its own entry.
+ * @param actor the person who made the change, if any
  */
 export function budgetEntry(
 	written: LedgerEntry,
@@ -32,14 +33,14 @@ export function budgetEntry(
 		};
 	}
 	if (!isChange(written)) return undefined;
-	// Why an account is frozen is free text, which may name a person.
+	// Omit the reason for a freeze. It is free text and may name a person.
 	const { type: change, reason: _, ...details } = { reason: "", ...record };
 	const account = "account" in record ? ledger.account(record.account) : undefined;
 	const dataset = account?.kind === "dataset" ? account.id : undefined;
 	return { type: "budget.changed", actor, dataset, facts: { change, details } };
 }
 
-/** Of what this organization releases by itself, paid for by `Budgets.chargeForGood`. */
+/** Returns the audit entry for a local release, which `Budgets.chargeForGood` paid for. */
 export function releasedAlone(
 	subject: { readonly actor: string; readonly job: string; readonly dataset: string },
 	facts: Pick<FactsOf<"release.made">, "kind" | "mechanism" | "epsilonSpent">,

@@ -1,17 +1,17 @@
 /**
- * The time by which budgets are renewed and expire. A clock that was set wrong must not renew a budget, nor open one
- * again that has expired: neither could be taken back.
+ * The clock for budget renewal and expiry. A wrong wall clock must not renew a budget or reopen an expired
+ * one, because spending cannot be undone.
  */
 
-/** Further ahead of what this node has seen, the wall clock counts for no renewal before somebody confirms it. */
+/** If the wall clock jumps further ahead than this, renewals ignore it until a person confirms it. */
 export const MAX_JUMP_MS = 7 * 86_400_000;
-/** Clocks are corrected by so much now and then. */
+/** The largest backward step that counts as a routine clock correction. */
 const CORRECTION_MS = 3_600_000;
 
 export interface BudgetTime {
-	/** What the wall clock says. */
+	/** The wall clock's time. */
 	readonly wallMs: number;
-	/** What renewals go by: it never goes back, and does not follow a large jump. */
+	/** The time used for renewals. It never goes backward or follows a large jump. */
 	readonly trustedMs: number;
 	/** Whether the wall clock is so far ahead that a person has to confirm it. */
 	readonly hasJumped: boolean;
@@ -20,12 +20,12 @@ export interface BudgetTime {
 export class BudgetClock {
 	readonly #wallMs: () => number;
 	readonly #monotonicMs: () => number;
-	/** The latest time that counted, and when that was by the monotonic clock. */
+	/** The latest trusted time, with the monotonic clock's reading at that moment. */
 	#seen: { readonly atMs: number; readonly monotonicMs: number };
 
 	/**
-	 * @param seenMs the latest time that counted before this process; undefined where none was written down
-	 * @param monotonicMs runs with the process, whatever the wall clock is set to
+	 * @param seenMs the latest trusted time recorded before this process started, if any
+	 * @param monotonicMs a clock that is independent of the wall clock
 	 */
 	constructor(seenMs: number | undefined, wallMs: () => number, monotonicMs: () => number) {
 		this.#wallMs = wallMs;
@@ -39,13 +39,13 @@ export class BudgetClock {
 		const { atMs } = this.#seen;
 		const expectedMs = atMs + monotonicMs - this.#seen.monotonicMs;
 		const hasJumped = wallMs > expectedMs + MAX_JUMP_MS;
-		// Set back, or not to be followed: time goes on as the process runs.
+		// If the wall clock was set back or jumped ahead, follow the monotonic clock.
 		const trustedMs = hasJumped || wallMs < expectedMs - CORRECTION_MS ? expectedMs : Math.max(atMs, wallMs);
 		this.#seen = { atMs: trustedMs, monotonicMs };
 		return { wallMs, trustedMs, hasJumped };
 	}
 
-	/** Somebody says that the wall clock is right. */
+	/** Accepts the wall clock as correct, after a person has confirmed it. */
 	confirm(): BudgetTime {
 		this.#seen = { atMs: this.#wallMs(), monotonicMs: this.#monotonicMs() };
 		return this.read();

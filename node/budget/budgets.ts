@@ -1,6 +1,6 @@
 /**
- * The privacy ledger on this node: whatever changes it is in the journal before anything that
- * depends on it leaves.
+ * The node's durable privacy ledger. Every change is written to the journal before anything that depends on
+ * it is sent.
  */
 import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError, codeOf, hasCode } from "../../crypto/error.ts";
@@ -16,7 +16,7 @@ import { budgetEntry } from "./auditEntries.ts";
 import { BudgetClock, type BudgetTime } from "./budgetClock.ts";
 import { BUDGET_KIND, budgetsIn, isChange } from "./ledgerRecords.ts";
 
-/** Who charges, refunds and finalises: no person. */
+/** The author of entries that no person made, such as charges, refunds and finalizations. */
 export const NODE = "node";
 
 const DAY_MS = 86_400_000;
@@ -25,40 +25,51 @@ const AS_USUAL = { composition: "adaptive", children: "sequential" } as const;
 
 export interface BudgetsOptions {
 	readonly journal: Pick<Journal, "append">;
-	/** Is told of every charge, refusal and change. */
+	/** Receives an entry for every charge, refusal and change. */
 	readonly audit?: Pick<AuditLog, "append">;
-	/** What the journal's summary has in place of its earlier budget records; taken over. */
+	/**
+	 * The snapshot that replaces earlier budget records in the journal's summary. The ledger takes ownership of
+	 * it.
+	 */
 	readonly condensed?: unknown;
-	/** Bodies of the journal's budget records after that, in order. */
+	/** The bodies of the budget records after the snapshot, in order. */
 	readonly records: readonly Uint8Array[];
-	/** Limits of a data set's account when the data set is added. */
+	/** The limits for a new dataset's account. */
 	readonly defaults: { readonly epsilon: number; readonly delta: number };
-	/** Answers a tight accountant's question away from the event loop, in turns by who asks; default: here. */
+	/**
+	 * Runs a tight accountant query off the event loop, sharing time fairly among callers. By default, queries
+	 * run inline.
+	 */
 	readonly tight?: (question: TightQuestion, asking: string) => Promise<Stated>;
-	/** All dealings of data sets, by name, that there have been before budgets told them apart; asked where it matters. */
+	/**
+	 * Returns each dataset's train/test splits from before the ledger recorded them. Called only when needed.
+	 */
 	readonly earlierSplits?: () => Promise<ReadonlyMap<string, ReadonlySet<string>>>;
-	/** Wall clock; default the system's. */
+	/** The wall clock. Defaults to the system's. */
 	readonly nowMs?: () => number;
-	/** Runs with the process; default the system's. */
+	/** A monotonic clock. Defaults to the system's. */
 	readonly monotonicMs?: () => number;
 }
 
-/** What the ledger has to know of a data set's records. */
+/** The facts about a dataset's records that the ledger needs. */
 export interface DealtRecords {
-	/** The same for as long as every record stays in the part, training or held-out, that it is in. */
+	/** Identifies the train/test split. It changes if any record may have changed partition. */
 	readonly dealing: string;
-	/** Name of another data set of the same records: they have one budget. */
+	/** The name of another dataset with the same records, whose budget this one shares. */
 	readonly sameAs?: string | undefined;
-	/** The operator wants a separate budget, even if the name has shared another one so far. */
+	/** Whether the operator requested a separate budget, even if this name has shared one so far. */
 	readonly separate?: boolean | undefined;
 }
 
-/** The account above all data sets that are added. */
+/** The default parent account of all datasets. */
 export const ORGANIZATION = "organization";
-/** Until somebody decides on its limits, they are so many times the largest below it: a person may be in several sets. */
+/**
+ * A person may be in several datasets, so the provisional organization account gets this multiple of the
+ * largest dataset limit.
+ */
 const SETS_OF_A_PERSON = 3;
 
-/** Ends the name of the account that a dataset gets when it leaves a shared one. */
+/** The suffix of the account that a dataset gets when it leaves a shared one. */
 const OWN = "-own";
 const MAX_NAME_CHARACTERS = 63;
 
@@ -67,7 +78,7 @@ export class Budgets {
 	readonly #options: BudgetsOptions;
 	readonly #clock: BudgetClock;
 	#earlier: ReturnType<NonNullable<BudgetsOptions["earlierSplits"]>> | undefined;
-	/** Decisions about accounts, in order. */
+	/** The changes to accounts, in order. */
 	readonly #changes: LedgerEntry[];
 
 	/** @throws AlthingError as {@link budgetsIn} */
@@ -86,11 +97,11 @@ export class Budgets {
 	}
 
 	/**
-	 * Gives a new data set its account, with the configured limits, or that of a data set with the same records; one
-	 * that exists stays.
+	 * Opens a new dataset's account with the configured limits, or assigns it the account of a dataset with the
+	 * same records. An existing account is kept.
 	 * @returns the account's name
-	 * @throws AlthingError `budget.account_exists` where an account of another kind has the name,
-	 *   `data.several_budgets` where the name has its own account and the records have another
+	 * @throws AlthingError `budget.account_exists` if an account of another kind has the name, or
+	 *   `data.several_budgets` if the name has its own account but the records belong to another
 	 */
 	async openAccount(dataset: string, records?: DealtRecords): Promise<string> {
 		const named = this.ledger.account(dataset)?.id;
@@ -101,7 +112,7 @@ export class Budgets {
 				`The name ${dataset} has a privacy budget of its own, but its records belong to budget ${shared}. Nothing was registered. Use another name or, if the match is false, add it with \`--budget-of ${dataset} --reason TEXT\`.`,
 				{ accounts: [dataset, shared] },
 			);
-		// A name that has stood for a shared account cannot become an account's own name.
+		// A name that has referred to a shared account cannot become an account's own name.
 		const leaves = records?.separate === true && named !== undefined && named !== dataset;
 		const wanted = leaves
 			? `${dataset.slice(0, MAX_NAME_CHARACTERS - OWN.length)}${OWN}`
@@ -112,7 +123,7 @@ export class Budgets {
 		return account;
 	}
 
-	/** Below the account of the whole organization, which is opened with the first data set. */
+	/** Opens a dataset's account under the organization's, which is opened with the first dataset. */
 	async #openNew(dataset: string): Promise<void> {
 		const { epsilon, delta } = this.#options.defaults;
 		if (!this.has(ORGANIZATION)) {
@@ -129,7 +140,10 @@ export class Budgets {
 		);
 	}
 
-	/** Whoever raises the limits of a data set means that it may be used so, not that the provisional account stops it. */
+	/**
+	 * Raises the provisional organization account, so that it does not block a dataset whose limits were
+	 * raised.
+	 */
 	async #widenOrganization(): Promise<void> {
 		const organization = this.ledger.account(ORGANIZATION);
 		if (organization?.provisional !== true) return;
@@ -168,8 +182,8 @@ export class Budgets {
 	}
 
 	/**
-	 * A change of accounts, checked and durable.
-	 * @param by who decided it, for the record
+	 * Validates a change to the accounts and makes it durable.
+	 * @param by the author to record
 	 * @throws AlthingError as {@link BudgetLedger.prepareChange}, `store.journal_failed`
 	 */
 	async change(change: ChangeRecord, by: string): Promise<void> {
@@ -180,14 +194,14 @@ export class Budgets {
 	async #carryOut(change: ChangeRecord, by: string, stamp = this.#stamp(by)): Promise<void> {
 		await this.#write(this.ledger.prepareChange(change, stamp));
 		if (change.type !== "renew") return;
-		// As with limits: what a new period may spend is not for the provisional account above to stop.
+		// Also renew a provisional parent, so that it does not block the new period.
 		const { parent } = this.ledger.account(change.account) ?? {};
 		if (parent !== ORGANIZATION || this.ledger.account(parent)?.provisional !== true) return;
 		await this.#write(this.ledger.prepareChange({ type: "renew", account: parent }, stamp));
 	}
 
 	/**
-	 * Charges a release, all of it or nothing, durably, before it leaves.
+	 * Durably charges all requests or none. Call it before the release is sent.
 	 * @throws AlthingError as {@link BudgetLedger.prepareCharges}, `store.journal_failed`
 	 */
 	async charge(requests: readonly ChargeRequest[]): Promise<void> {
@@ -197,12 +211,15 @@ export class Budgets {
 		});
 	}
 
-	/** Refuses what {@link charge} would refuse now, with the same errors. Charges nothing. */
+	/** Throws the errors that {@link charge} would throw, without charging anything. */
 	async check(requests: readonly ChargeRequest[]): Promise<void> {
 		await this.#whenPriced(requests, (stamp, latest) => this.ledger.checkCharges(requests, stamp, latest));
 	}
 
-	/** Runs `decide` once the ledger is up to date for the requests, and audits a refusal that it throws at once. */
+	/**
+	 * Runs `decide` after due renewals and tight accountant queries, and logs a synchronous refusal in the
+	 * audit log.
+	 */
 	async #whenPriced<T>(
 		requests: readonly ChargeRequest[],
 		decide: (stamp: Stamp, latest: string) => T,
@@ -228,7 +245,7 @@ export class Budgets {
 		const { wallMs, trustedMs, hasJumped } = this.#clock.read();
 		const stamp = this.#stamp(NODE);
 		try {
-			// Expired by either of them: what is refused now can be charged when the clock is right.
+			// Check expiry against the later clock. A wrong refusal can be retried once the clock is fixed.
 			return decide(stamp, isoTime(Math.max(wallMs, trustedMs)));
 		} catch (error) {
 			const wall = isoTime(wallMs);
@@ -236,19 +253,22 @@ export class Budgets {
 			if (!hasJumped || !isDue || !hasCode(error, "budget.exceeded")) throw error;
 			throw new AlthingError(
 				"budget.clock_jumped",
-				`A new period of this privacy budget would begin by the clock, which says ${wall} and was at ${isoTime(trustedMs)} when this node last counted on it. If it is right now, say so: \`althing budget clock --confirm\`. Nothing was released.`,
+				`The system clock says ${wall}, which would start a new period of this privacy budget, but the last time this node trusts is ${isoTime(trustedMs)}. If the clock is correct, run \`althing budget clock --confirm\`. Nothing was released.`,
 				{ clock: wall, seen: isoTime(trustedMs) },
 				{ cause: error },
 			);
 		}
 	}
 
-	/** The time by which budgets are renewed and expire. */
+	/** The time used for renewal and expiry. */
 	get time(): BudgetTime {
 		return this.#clock.read();
 	}
 
-	/** Writes down once a day which time it is, for the next start to know a jump of the clock. @returns ends that */
+	/**
+	 * Records the time daily, so that the next start can detect a clock jump.
+	 * @returns a function that stops the timer and records the time once more
+	 */
 	keepTime(onFailed: (error: unknown) => void): () => Promise<void> {
 		const note = () => this.#noteTime(this.#clock.read(), NODE);
 		const daily = setInterval(() => note().catch(onFailed), DAY_MS);
@@ -259,7 +279,10 @@ export class Budgets {
 		};
 	}
 
-	/** @param by who says that the wall clock is right */
+	/**
+	 * Accepts the wall clock as correct.
+	 * @param by the person who confirmed it
+	 */
 	async confirmTime(by: string): Promise<BudgetTime> {
 		const read = this.#clock.confirm();
 		await this.#noteTime(read, by, { confirmed: true });
@@ -277,9 +300,8 @@ export class Budgets {
 	}
 
 	/**
-	 * Charges what nothing can take back, such as an answer of this node alone: whatever happens
-	 * from here on, it stays charged.
-	 * @param id names what is released: charges are `id/partition`
+	 * Charges and immediately finalizes a release that cannot be refunded, such as the answer to a local query.
+	 * @param id names the release; the charge IDs are `id/partition`
 	 * @throws AlthingError as {@link charge}
 	 */
 	async chargeForGood(
@@ -303,14 +325,14 @@ export class Budgets {
 		for (const { chargeId } of requests) await this.finalise(chargeId);
 	}
 
-	/** Takes back an attempt of a charge, of which nothing was released or ever will be. */
+	/** Refunds an attempt that was not released and never will be. */
 	async refund(chargeId: string, attempt: number): Promise<void> {
 		const entry = this.ledger.refund(chargeId, attempt, this.#stamp(NODE));
 		await this.#write(entry);
 		this.ledger.apply(entry);
 	}
 
-	/** Its round is certified: the charge stays for good. */
+	/** Makes a charge final once its round is certified. */
 	async finalise(chargeId: string): Promise<void> {
 		const entry = this.ledger.finalise(chargeId, this.#stamp(NODE));
 		await this.#write(entry);
@@ -318,9 +340,9 @@ export class Budgets {
 	}
 
 	/**
-	 * Epsilon of one job alone at a delta, default the data set's limit on it: the larger of its two
-	 * parts'. By the tight accountant, as the job's noise was sized: the Renyi bound of a job that
-	 * keeps its promise to the letter may state a tenth more than it promises.
+	 * Returns one job's epsilon, the maximum over both partitions. Delta defaults to the dataset's limit. This
+	 * uses the tight accountant, as calibration did, because the RDP bound can exceed the job's stated epsilon
+	 * by about 10%.
 	 */
 	async spentBy(
 		dataset: string,
@@ -335,7 +357,7 @@ export class Budgets {
 		return Math.max(train.epsilon, heldOut.epsilon);
 	}
 
-	/** Has the tight accountant work out what one job has spent, at a delta; charges made meanwhile included. */
+	/** Runs the tight accountant on a job's charges at a delta, including charges made in the meantime. */
 	async settleJob(dataset: string, jobId: string, delta: number, promisedEpsilon?: number): Promise<void> {
 		for (;;) {
 			const questions = this.ledger.jobQuestions(dataset, jobId, delta, promisedEpsilon);
@@ -344,7 +366,10 @@ export class Budgets {
 		}
 	}
 
-	/** The tight accountant's answers, which the ledger keeps. @param asking a job, or this node */
+	/**
+	 * Returns the tight accountant's results, and caches them in the ledger.
+	 * @param asking a job ID, or this node
+	 */
 	async answers(questions: readonly TightQuestion[], asking = NODE): Promise<Stated[]> {
 		const answers: Stated[] = [];
 		for (const question of questions) {
@@ -356,7 +381,7 @@ export class Budgets {
 		return answers;
 	}
 
-	/** Decisions about an account, oldest first. */
+	/** Returns the changes to an account, oldest first. */
 	changesOf(account: string): { at: string; by: string; change: string }[] {
 		return this.#changes.flatMap(({ at, by, record }) => {
 			const { type, ...details } = record;
@@ -368,7 +393,7 @@ export class Budgets {
 	async #renewDue(dataset: string): Promise<void> {
 		for (;;) {
 			const at = isoTime(this.#clock.read().trustedMs);
-			// Asked anew each time: another charge may have renewed an account in the meantime.
+			// Check again each time, because a concurrent charge may have renewed an account.
 			const [account] = this.ledger.dueRenewals(dataset, at);
 			if (account === undefined) return;
 			await this.#carryOut({ type: "renew", account }, NODE, { at, by: NODE });
@@ -380,7 +405,7 @@ export class Budgets {
 		return tight === undefined ? tightAnswer(question) : tight(question, asking);
 	}
 
-	/** Entries reach the journal in the order in which they took effect. */
+	/** Writes entries to the journal in the order in which they took effect. */
 	async #write(entry: LedgerEntry): Promise<void> {
 		if (isChange(entry)) this.#changes.push(entry);
 		const { audit, journal } = this.#options;

@@ -1,4 +1,7 @@
-/** What the node's durable records, the ledger's own aside, prove of releases: for the ledger's audit. */
+/**
+ * Collects the evidence of releases from the node's durable records, other than the ledger, for the ledger
+ * audit.
+ */
 import { z } from "zod";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { roundsReleased } from "../../protocols/gossip/index.ts";
@@ -21,27 +24,27 @@ import { linesOf } from "../store/journal.ts";
 import { BUDGET_KIND } from "./ledgerRecords.ts";
 import { decodeProofs, PROOFS_KIND } from "./restoredProofs.ts";
 
-/** Journal kinds of training records, followed by the job's id. */
+/** The journal kind of training records. Each kind below is followed by a job ID. */
 export const TRAINING = "training/";
-/** Proposals and answers to them. */
+/** Job proposals and the responses to them. */
 const AGREEMENT = "agreement/";
-/** Of jobs without a coordinator: models that this site has released. */
+/** The models that this node released in gossip jobs. */
 const GOSSIP = "gossip/";
-/** Computations on shares. */
+/** MPC jobs. */
 const MPC = "mpc/";
-/** Set intersections. */
+/** PSI jobs. */
 const PSI = "psi/";
-/** Of trainings whose sites share their updates. */
+/** Training jobs with secret-shared updates. */
 const ON_SHARES = "training_on_shares/";
 const RELEASED = { outcome: "released", attempt: 0, included: true, evaluated: false } as const;
 
-/** What an audit asks of a recorded execution. */
+/** The fields of a recorded execution that the audit needs. */
 const executionSchema = z.object({ parameters: z.object({ event: z.unknown() }) });
 
 /**
- * Reads all of it from the journal, in one go: the index has each execution under a seal of its own, which takes
- * several times as long to open.
- * @param self this site
+ * Reads all evidence in one pass over the journal. The index encrypts each execution separately, so reading
+ * from it would be several times slower.
+ * @param self this node's peer ID
  */
 export async function readExecuted(
 	store: Pick<Store, "journal" | "jobs" | "mechanismExecutions">,
@@ -54,7 +57,7 @@ export async function readExecuted(
 	const computations = new Map<string, CompleteStages>();
 	const privacyOf = new Map<string, boolean>();
 	const isPrivate = async (jobId: string): Promise<boolean> => {
-		// A job without a record is held to be private: then its rounds have to be paid for.
+		// A job without a record is treated as private, so its rounds must be paid for.
 		const known =
 			privacyOf.get(jobId) ?? (await store.jobs.get(jobId))?.privacyParameters.mechanism !== "none";
 		privacyOf.set(jobId, known);
@@ -98,7 +101,7 @@ export async function readExecuted(
 			const { round, attempt, metrics } = decodeReleased(body);
 			const evaluated = Object.keys(metrics).length > 0;
 			rounds.push({ ...RELEASED, jobId, round, attempt, evaluated, isPrivate: true });
-			// A round is tried again only where no earlier attempt has left a record of a release.
+			// A round is retried only if no earlier attempt recorded a release.
 			for (let earlier = 0; earlier < attempt; earlier++) dead.push({ jobId, round, attempt: earlier });
 			continue;
 		}
@@ -110,7 +113,7 @@ export async function readExecuted(
 			if (stage?.attempt === undefined) continue;
 			const { stage: round, attempt } = stage;
 			rounds.push({ ...RELEASED, jobId, round, attempt, othersUnopened: true, isPrivate: true });
-			// All parties have stored this attempt, so that no other one is ever opened.
+			// All parties have stored this attempt, so no other attempt will be revealed.
 			for (let earlier = 0; earlier < attempt; earlier++) dead.push({ jobId, round, attempt: earlier });
 			continue;
 		}
@@ -157,14 +160,14 @@ export async function readExecuted(
 	return { rounds, dead, executions: [...executions.values()], entriesWithoutProofs };
 }
 
-/** Whether a record of audit entries has that of a restore. Few do, so most are not parsed. */
+/** Whether a batch of audit entries includes a restore. A byte search avoids parsing most batches. */
 function logsRestore(body: Uint8Array): boolean {
 	const type = "backup.restored";
 	if (!Buffer.from(body.buffer, body.byteOffset, body.length).includes(type)) return false;
 	return linesOf(body).some((line) => JSON.parse(Buffer.from(line).toString()).type === type);
 }
 
-/** Nothing where the record did not keep it. */
+/** Returns the execution's event, if the record stored one. */
 function eventOf(execution: unknown): Pick<RecordedExecution, "event"> {
 	const known = executionSchema.safeParse(execution);
 	const event = privacyEventSchema.safeParse(known.data?.parameters.event);

@@ -1,4 +1,7 @@
-/** The privacy ledger as the journal keeps it: entries, and in its summary one state in place of the earlier ones. */
+/**
+ * The ledger's form in the journal: individual entries, and a snapshot in the journal's summary that replaces
+ * the earlier ones.
+ */
 import { decodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { BudgetLedger, type LedgerState } from "../../src/privacy/budget/ledger.ts";
 import { type LedgerEntry, parseEntry } from "../../src/privacy/budget/records.ts";
@@ -8,7 +11,7 @@ export const BUDGET_KIND = "budget";
 
 interface RecordedBudgets {
 	readonly ledger: BudgetLedger;
-	/** Decisions about accounts, in order. */
+	/** The changes to accounts, in order. */
 	readonly changes: LedgerEntry[];
 }
 
@@ -17,15 +20,16 @@ interface CondensedBudgets {
 	readonly changes: LedgerEntry[];
 }
 
-/** Makes one state of an earlier one and the records since. */
+/** Folds new records into an earlier snapshot. */
 export const condenseBudgets: Condense = (condensed, records): CondensedBudgets => {
 	const { ledger, changes } = budgetsIn(condensed, records);
 	return { ledger: ledger.state, changes };
 };
 
 /**
- * @param condensed what {@link condenseBudgets} made of the records before, if it did; not to be used again
- * @throws AlthingError `budget.bad_record`, `budget.conflict` for a journal that contradicts itself
+ * Rebuilds the ledger from a snapshot and the records after it.
+ * @param condensed the result of {@link condenseBudgets}, if any, which must not be reused
+ * @throws AlthingError `budget.bad_record`, or `budget.conflict` for an inconsistent journal
  */
 export function budgetsIn(condensed: unknown, records: readonly Uint8Array[]): RecordedBudgets {
 	const known = condensed as CondensedBudgets | undefined;
@@ -39,7 +43,7 @@ export function budgetsIn(condensed: unknown, records: readonly Uint8Array[]): R
 	return { ledger, changes };
 }
 
-/** Whether somebody decided it, rather than the node in its daily work. */
+/** Whether an entry is an account change or clock confirmation, rather than routine bookkeeping. */
 export function isChange({ record }: LedgerEntry): boolean {
 	const { type } = record;
 	if (type === "time") return record.confirmed === true;

@@ -1,6 +1,6 @@
 /**
- * What the former node's protocol records proved about releases, carried into a restored node for `budget audit`.
- * The protocol records themselves are dropped: the new identity must not resume those jobs.
+ * Carries the evidence of releases into a restored node, for `budget audit`. The protocol records themselves
+ * are dropped, because the new identity must not resume those jobs.
  */
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
@@ -29,7 +29,10 @@ const proofsSchema = z.strictObject({
 	entriesWithoutProofs: count,
 });
 
-/** Appends the proofs to the journal: at least one record, which marks the restore as one that kept them. */
+/**
+ * Appends the evidence to the journal. It always writes at least one record, which shows that this restore
+ * kept the evidence.
+ */
 export async function keepProofs(
 	journal: Pick<Journal, "append">,
 	{ rounds, dead, entriesWithoutProofs = 0 }: Executed,

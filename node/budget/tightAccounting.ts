@@ -1,12 +1,12 @@
-/** The tight accountant, away from the event loop: a composition may take it tens of milliseconds. */
+/** Runs the tight accountant off the event loop, because a composition can take tens of milliseconds. */
 import type { PrivacyEvent } from "../../src/privacy/accounting/events.ts";
 import type { Stated, TightQuestion } from "../../src/privacy/budget/statement.ts";
 import { createWorkerPool, type WorkerPool } from "../workers/workerPool.ts";
 import { NODE } from "./budgets.ts";
 
-/** Longest that a question waits for the threads that train. */
+/** The maximum time that a query waits for the training threads. */
 const PATIENCE_MS = 1000;
-/** A question about no more kinds of steps than one job has holds them up no longer than the job's own. */
+/** A query with at most this many mechanisms delays training no more than a job's own query does. */
 const FEW_MECHANISMS = 4;
 
 export interface TrainingThreads {
@@ -15,9 +15,9 @@ export interface TrainingThreads {
 }
 
 /**
- * A release that has to be charged must not wait for another job's training, so the accountant has a thread of its
- * own. That takes 20 MB: while at most one job runs, its questions and the node's short ones go to the threads that
- * train, for as long as those answer in time.
+ * Schedules tight accountant queries. A charge must not wait for another job's training, so the accountant
+ * can start its own thread. To save that thread's 20 MB, job queries and short node queries use the training
+ * threads while at most one job runs and they respond in time.
  */
 export class TightAccountant {
 	readonly #training: TrainingThreads;
@@ -30,7 +30,7 @@ export class TightAccountant {
 			script: new URL("./tightAccountingWorker.ts", import.meta.url),
 			threads: 1,
 			mayEndIdle: () => {
-				// Jobs want what it keeps of earlier compositions.
+				// Keep the thread while jobs run, because they reuse its cached compositions.
 				this.#hasThread = training.runningJobs() > 0;
 				return !this.#hasThread;
 			},
@@ -38,8 +38,8 @@ export class TightAccountant {
 	}
 
 	/**
-	 * @param asking a job, or this node, whose questions span whole accounts and may take long
-	 * @throws AlthingError `workers.*`, and the accountant's own
+	 * @param asking a job ID, or this node, whose queries cover whole accounts and may be slow
+	 * @throws AlthingError `workers.*`, and the accountant's errors
 	 */
 	async answer(question: TightQuestion, asking: string): Promise<Stated> {
 		const isShort = asking !== NODE || mechanismsIn(question.event) <= FEW_MECHANISMS;
@@ -61,7 +61,7 @@ function mechanismsIn(event: PrivacyEvent): number {
 	return "event" in event ? mechanismsIn(event.event) : 1;
 }
 
-/** Undefined for an answer that is late or fails. */
+/** Resolves to undefined if the answer is late or fails. */
 function inTime(answer: Promise<Stated>): Promise<Stated | undefined> {
 	const late = Promise.withResolvers<undefined>();
 	const timer = setTimeout(late.resolve, PATIENCE_MS, undefined);

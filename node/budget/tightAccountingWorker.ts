@@ -1,4 +1,4 @@
-/** The worker thread that answers a tight accountant's questions. */
+/** The worker thread that runs tight accountant queries. */
 import { type Stated, type TightQuestion, tightAnswer } from "../../src/privacy/budget/statement.ts";
 import { serveTasks } from "../workers/serveTasks.ts";
 
