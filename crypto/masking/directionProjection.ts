@@ -1,24 +1,23 @@
 /**
- * One projection of a vector over Z/2^m on a public direction of real numbers, rounded at random to integers
- * by a public seed. Linear, like every projection on integers: that of a sum is the sum of projections.
+ * Projects a vector over Z/2^m onto a public real-valued direction, which is stochastically rounded to
+ * integers under a public seed. The projection is linear.
  *
- * The seed has to be drawn after the vector is fixed: what rounding adds is then at random, and at most t |x|
- * for all but 2 exp(-2 t^2) of the seeds (Hoeffding: each coordinate is off by a number with mean zero in
- * an interval of length one). Whoever knew the rounding first could make a vector of it.
+ * The seed must be drawn after the vector is fixed, or a participant could align its vector with the rounding
+ * error. The error is then at most t |x| for all but a fraction 2 exp(-2 t^2) of the seeds (Hoeffding's
+ * inequality).
  */
 import { AlthingError } from "../error.ts";
 import { forEachChunk } from "./maskStream.ts";
 import type { ModulusBits } from "./ringPacking.ts";
 
-/** What rounding adds to a projection of x, in |x|: more than this with a probability of at most 2^-45. */
+/** The rounding error of a projection of x exceeds this multiple of |x| with probability at most 2^-45. */
 export const DIRECTION_ROUNDING = 4;
 
 /**
- * The direction as integers, each the one below or above with the probability that makes it right on average.
- * Exact comparisons of doubles: the same everywhere.
+ * Rounds a direction stochastically, without bias. The result is identical on every platform.
  * @param seed32 32 public bytes
- * @param direction finite numbers below 2^30 in size
- * @param before coordinates before them, where they are a part of a direction: a multiple of 4
+ * @param direction finite numbers of magnitude below 2^30
+ * @param before the offset of a slice within the whole direction, a multiple of 4
  * @throws AlthingError `crypto.bad_key`
  */
 export function roundedDirection(seed32: Uint8Array, direction: Float64Array, before = 0): Int32Array {

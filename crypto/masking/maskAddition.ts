@@ -1,7 +1,4 @@
-/**
- * The instance of maskAddition.wat that serves one thread, and its memory as typed arrays. Everything is
- * synchronous, so callers never find it in use.
- */
+/** Binds maskAddition.wat, one instance per thread. Calls are synchronous, so they never overlap. */
 import { MASK_ADDITION_KERNEL } from "../kernels/maskAdditionBytes.ts";
 import { type WasmGlobal, wasmInstance } from "../kernels/wasmModule.ts";
 
@@ -16,17 +13,17 @@ interface WasmExports {
 	subtract32(countBytes: number): void;
 }
 
-/** Each function adds the stream to the total, or takes it away, on so many bytes of at most a block. */
+/** Each function adds the stream to the total or subtracts it, over at most one block. */
 export interface MaskAddition extends Pick<WasmExports, "add16" | "subtract16" | "add32" | "subtract32"> {
 	readonly total: Uint8Array;
 	readonly stream: Uint8Array;
-	/** Overwrites both: neither masks nor masked values may be found in memory later. */
+	/** Zeroes both buffers, so that no masks or masked values remain in memory. */
 	wipe(): void;
 }
 
 let instance: MaskAddition | undefined;
 
-/** This thread's instance, made when first asked for. */
+/** Returns this thread's instance, creating it on first use. */
 export function maskAddition(): MaskAddition {
 	instance ??= instantiate();
 	return instance;

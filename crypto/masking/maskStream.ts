@@ -1,10 +1,9 @@
 /**
- * Masks: the AES-256-CTR keystream (NIST SP 800-38A, counter block from zero) read as
- * little-endian 32-bit words and added to, or taken from, a vector mod 2^32. A smaller
- * modulus 2^m is the low m bits of the same words, or up to 16 bits of their halves:
- * reduction commutes with addition.
+ * Mask expansion. A mask is the AES-256-CTR keystream (NIST SP 800-38A, counter from zero) read as
+ * little-endian 32-bit words. A smaller modulus 2^m uses the low m bits of each word, or of each half word up
+ * to 16 bits.
  *
- * Each key must mask one vector only; callers derive it per session and pair.
+ * A key must mask only one vector. Callers derive one per session and pair.
  */
 import { type Cipheriv, createCipheriv } from "node:crypto";
 import { releaseMemory } from "../encoding/releaseMemory.ts";
@@ -15,13 +14,13 @@ import { packRing, unpackRing } from "./ringPacking.ts";
 
 const KEY_BYTES = 32;
 const BLOCK_WORDS = 4;
-/** Parts of a vector that are masked by themselves begin at a multiple of so many coordinates. */
+/** Slices of a vector that are masked separately must start at a multiple of this many coordinates. */
 export const ALIGNMENT = 2 * BLOCK_WORDS;
 const CHUNK_WORDS = 16 * 1024;
 const zeros = new Uint8Array(CHUNK_WORDS * 4);
 const counter = Buffer.alloc(16);
 const littleEndianHost = new Uint8Array(Uint32Array.of(1).buffer)[0] === 1;
-/** Masks that are added chunk by chunk side by side, so that the sum of a chunk stays in the cache. */
+/** The number of masks applied per pass over a chunk, which keeps the chunk in the cache. */
 const KEYS_AT_ONCE = 64;
 
 /**
@@ -34,11 +33,11 @@ export function addMask(accumulator: Uint32Array, key32: Uint8Array): void {
 }
 
 /**
- * values[i] += each mask of `add` - each mask of `subtract`, mod 2^modulusBits, in place. Up to 16 bits two
- * coordinates share one keystream word (coordinate 2i its low half, 2i + 1 its high half), which halves
- * the work; above, a coordinate has a word of its own. Only the low `modulusBits` bits are meant.
+ * Adds the masks of `add` to `values` and subtracts those of `subtract`, in place, mod 2^modulusBits. Only
+ * the low `modulusBits` bits of the result are meaningful. Up to 16 bits, coordinates 2i and 2i + 1 use the
+ * low and high half of one keystream word.
  * @param add keys of 32 bytes
- * @param first coordinates before `values`, where they are a part of a vector: a multiple of {@link ALIGNMENT}
+ * @param first the offset of a slice within the whole vector, a multiple of {@link ALIGNMENT}
  * @throws AlthingError `crypto.bad_key`
  */
 export function applyMasks(
@@ -63,7 +62,9 @@ export function applyMasks(
 	releaseMemory(masked.fill(0));
 }
 
-/** {@link applyMasks} to a packed vector of 16 or 32 bits, whose bytes lie as those of the keystream do. */
+/**
+ * Like {@link applyMasks}, for a packed vector of 16-bit or 32-bit values, which has the keystream's layout.
+ */
 export function maskPacked(
 	packed: Uint8Array,
 	modulusBits: 16 | 32,
@@ -76,7 +77,7 @@ export function maskPacked(
 	addStreams(packed, `subtract${modulusBits}`, subtract, firstWord);
 }
 
-/** Adds the keystreams of all keys to little-endian lanes of 16 or 32 bits, or takes them away. */
+/** Adds or subtracts the keystreams of all keys in little-endian lanes of 16 or 32 bits. */
 function addStreams(
 	lanes: Uint8Array,
 	operation: "add16" | "subtract16" | "add32" | "subtract32",
@@ -116,8 +117,8 @@ function addSome(
 }
 
 /**
- * Calls `use` with consecutive pieces, its only while it runs, of `length` keystream words of a 32-byte key.
- * @param firstWord where they begin in the stream: a multiple of 4. Offsets count from there
+ * Passes `length` keystream words to `use` in consecutive chunks. A chunk is valid only during the call.
+ * @param firstWord the starting word, a multiple of 4; offsets are relative to it
  */
 export function forEachChunk(
 	length: number,
@@ -136,14 +137,17 @@ export function forEachChunk(
 	}
 }
 
-/** The stream from one of its words on: the counter is the number of the block, big-endian. */
+/** Returns the keystream from a given word. The counter is the big-endian block number. */
 function keystream(key32: Uint8Array, firstWord: number): Cipheriv {
 	if (key32.length !== KEY_BYTES) {
 		throw new AlthingError("crypto.bad_key", `A mask key has ${KEY_BYTES} bytes, not ${key32.length}.`);
 	}
 	const block = firstWord / BLOCK_WORDS;
 	if (!Number.isSafeInteger(block) || block < 0)
-		throw new AlthingError("crypto.bad_offset", `No block of a keystream begins at word ${firstWord}.`);
+		throw new AlthingError(
+			"crypto.bad_offset",
+			`Word ${firstWord} is not at a block boundary of the keystream.`,
+		);
 	counter.writeBigUInt64BE(BigInt(block), 8);
 	return createCipheriv("aes-256-ctr", cipherKey(key32), counter);
 }

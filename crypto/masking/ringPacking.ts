@@ -1,7 +1,6 @@
 /**
- * Vectors over Z/2^m as bytes, m bits a value: value i takes the bits from i m on, least significant
- * bit first, as in one long little-endian number. The last byte is filled up with zeros, so a vector
- * has one encoding. For m = 16, 24 and 32 these are the values' little-endian bytes.
+ * Bit packing for vectors over Z/2^m. Value i occupies m bits starting at bit i m, least significant bit
+ * first. The last byte is padded with zeros, so the encoding is canonical.
  */
 import { AlthingError } from "../error.ts";
 import { RING_PACKING_BITS_KERNEL } from "../kernels/ringPackingBitsBytes.ts";
@@ -22,7 +21,7 @@ export function packedSize(length: number, modulusBits: ModulusBits): number {
 	return Math.ceil((length * modulusBits) / 8);
 }
 
-/** True for the one encoding of some vector: the right size, and zeros behind the last value. */
+/** Whether the bytes are a canonical encoding: the right size, with zero padding. */
 export function isPacked(bytes: Uint8Array, modulusBits: ModulusBits, length: number): boolean {
 	if (bytes.length !== packedSize(length, modulusBits)) return false;
 	const used = (length * modulusBits) % 8;
@@ -35,7 +34,7 @@ export function requirePacked(bytes: Uint8Array, modulusBits: ModulusBits, lengt
 	const expectedBytes = packedSize(length, modulusBits);
 	throw new AlthingError(
 		"crypto.bad_length",
-		`A vector of ${length} values of ${modulusBits} bits has ${expectedBytes} bytes with zeros behind the last value; these ${bytes.length} bytes are none.`,
+		`A vector of ${length} ${modulusBits}-bit values must be ${expectedBytes} bytes with zero padding; these ${bytes.length} bytes are not a valid encoding.`,
 		{ expectedBytes, sizeBytes: bytes.length },
 	);
 }
@@ -65,15 +64,15 @@ export function unpackRing(bytes: Uint8Array, modulusBits: ModulusBits, length: 
 	return unpackedSum({ packed: [bytes] }, modulusBits, length);
 }
 
-/** Vectors of one length. They are added block by block, in the cache; none is unpacked as a whole. */
+/** Vectors of equal length. They are added block by block, without unpacking any of them in full. */
 interface Summands {
 	readonly values?: Uint32Array | undefined;
 	readonly packed: readonly Uint8Array[];
 }
 
 /**
- * The sum mod 2^modulusBits, packed.
- * @param bytes where it is written; may be one of the summands
+ * Returns the packed sum mod 2^modulusBits.
+ * @param bytes the destination, which may be one of the summands
  * @throws AlthingError `crypto.bad_length`
  */
 export function packedSum(
@@ -100,7 +99,7 @@ export function unpackedSum(summands: Summands, modulusBits: ModulusBits, length
 	return values;
 }
 
-/** Calls `use` while the module's values are the sum's from `first` on. */
+/** Calls `use` for each block, with the block's sum in the kernel's memory. */
 function forEachBlock(
 	{ values, packed }: Summands,
 	modulusBits: ModulusBits,
@@ -124,14 +123,14 @@ function forEachBlock(
 		}
 		use(bits, first, count);
 	}
-	// They may have been an input.
+	// The buffers may have held a private input.
 	bits.values.fill(0, 0, length);
 	bits.packed.fill(0, 0, packedSize(length, modulusBits));
 }
 
 const littleEndianHost = new Uint8Array(Uint16Array.of(1).buffer)[0] === 1;
 
-/** The instance of ringPackingBits.wat that serves one thread; synchronous, so that nobody finds it in use. */
+/** The per-thread instance of ringPackingBits.wat. */
 interface Bits {
 	readonly values: Uint32Array;
 	readonly packed: Uint8Array;
@@ -162,7 +161,7 @@ function instantiate(): Bits {
 	return { values, packed: new Uint8Array(buffer, packedAt.value, values.byteLength), ...functions };
 }
 
-/** The module's memory is little-endian wherever it runs. */
+/** WebAssembly memory is little-endian on every host. */
 function swap(values: Uint32Array): void {
 	Buffer.from(values.buffer, values.byteOffset, values.byteLength).swap32();
 }

@@ -1,9 +1,7 @@
 /**
- * 128 random 0/1 projections of a vector over Z/2^m, from a public seed: a linear
- * fingerprint. Two different vectors agree on one projection with probability at most
- * 1/2 (whatever the difference, zero divisors included: flip the bit of a coordinate
- * where they differ), on all with 2^-128, provided the seed was drawn after both were
- * committed. Linear: projections of a sum are the sum of projections.
+ * A linear fingerprint of a vector over Z/2^m: 128 random 0/1 projections from a public seed. Two different
+ * vectors agree on one projection with probability at most 1/2, even if their difference is a zero divisor.
+ * They agree on all with probability 2^-128, provided that the seed is drawn after both are committed.
  */
 
 import { releaseMemory } from "../encoding/releaseMemory.ts";
@@ -21,12 +19,11 @@ const GROUP = 8;
 const WORDS_PER_GROUP = PROJECTIONS / 4;
 
 /**
- * Byte k of the 128 keystream bytes of a group of eight coordinates says which of them
- * projection k adds (bit j: coordinate j). About 50 additions a coordinate, up to 16 bits
- * some 20 instructions on wide registers.
+ * Computes the 128 projections. Each group of eight coordinates uses 128 keystream bytes, and bit j of byte k
+ * says whether projection k includes coordinate j.
  * @param seed32 32 public bytes
- * @param values length d; only the low `modulusBits` bits matter
- * @param before coordinates before `values`, where they are a part of a vector: a multiple of 8
+ * @param values only the low `modulusBits` bits matter
+ * @param before the offset of a slice within the whole vector, a multiple of 8
  * @returns 128 values below 2^modulusBits
  * @throws AlthingError `crypto.bad_key`
  */
@@ -41,7 +38,10 @@ export function projectRing(
 		: projectWide(seed32, values, modulusBits, before);
 }
 
-/** {@link projectRing} of a packed vector of so many values. @throws AlthingError `crypto.bad_key`, `crypto.bad_length` */
+/**
+ * Like {@link projectRing}, for a packed vector.
+ * @throws AlthingError `crypto.bad_key`, `crypto.bad_length`
+ */
 export function projectPacked(
 	seed32: Uint8Array,
 	packed: Uint8Array,
@@ -52,7 +52,7 @@ export function projectPacked(
 	requirePacked(packed, modulusBits, length);
 	const { buffer, byteOffset } = packed;
 	if (littleEndianHost && byteOffset % 4 === 0) {
-		// Such values lie in memory as they are packed.
+		// At 16 and 32 bits, the packed layout is the in-memory layout.
 		if (modulusBits === 16)
 			return projectShort(seed32, new Uint16Array(buffer, byteOffset, length), 16, before);
 		if (modulusBits === 32)
@@ -64,7 +64,7 @@ export function projectPacked(
 	return projections;
 }
 
-/** Sixteen projections at once (ringProjectionSums.wat). */
+/** Computes sixteen projections in parallel (ringProjectionSums.wat). */
 function projectShort(
 	seed32: Uint8Array,
 	values: Uint32Array | Uint16Array,

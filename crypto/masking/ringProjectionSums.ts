@@ -1,7 +1,4 @@
-/**
- * The instance of ringProjectionSums.wat that serves one thread, and its memory as typed arrays. Everything is
- * synchronous, so callers never find it in use.
- */
+/** Binds ringProjectionSums.wat, one instance per thread. Calls are synchronous, so they never overlap. */
 import { RING_PROJECTION_SUMS_KERNEL } from "../kernels/ringProjectionSumsBytes.ts";
 import { type WasmGlobal, wasmInstance } from "../kernels/wasmModule.ts";
 
@@ -15,7 +12,7 @@ interface WasmExports {
 	project(groups: number): void;
 }
 
-/** `project` adds to `low` and `high` what so many groups of values and of keystream give. */
+/** `project` accumulates the given number of groups into `low` and `high`. */
 export interface RingProjectionSums extends Pick<WasmExports, "project"> {
 	/** Eight a group. */
 	readonly values: Uint16Array;
@@ -29,7 +26,7 @@ export interface RingProjectionSums extends Pick<WasmExports, "project"> {
 
 let instance: RingProjectionSums | undefined;
 
-/** This thread's instance, made when first asked for. */
+/** Returns this thread's instance, creating it on first use. */
 export function ringProjectionSums(): RingProjectionSums {
 	instance ??= instantiate();
 	return instance;

@@ -1,15 +1,13 @@
 /**
- * 16 random projections of a vector over Z/2^m on rows of -1, 0 and +1 (a quarter, a half, a quarter), from
- * a public seed. Linear: projections of a sum are the sum of projections. Where nothing wraps, the mean
- * square of each is half the squared L2 norm, so that 16 of them tell a vector's length within a known error
- * and nothing else of it than 16 scalars.
+ * Estimates the L2 norm of a vector over Z/2^m from 16 random projections. Row entries are -1, 0 or +1 with
+ * probabilities 1/4, 1/2 and 1/4. Without wraparound, each projection's expected square is half the squared
+ * norm.
  *
- * The zeros are needed: on rows of signs alone a vector of 2^(m-1) in an even number of places is zero,
- * whatever the signs. Here any two different vectors agree on a row with probability at most 1/2.
+ * The zeros are essential: with signs alone, a vector with 2^(m-1) in an even number of coordinates would
+ * always project to zero. Here two different vectors agree on a row with probability at most 1/2.
  *
- * All even moments of a row's entry, scaled to variance 1, are at most a Gaussian's, so the squares' sum is
- * dominated like that of Gaussian projections (Achlioptas, JCSS 2003, section 5):
- * P[sum of squares >= T/2 |x|^2] <= (T/16)^8 exp(-(T - 16)/2) over the choice of seed.
+ * The even moments of a normalized entry are at most a Gaussian's, so the Gaussian tail bound applies
+ * (Achlioptas, JCSS 2003, section 5): P[sum of squares >= T/2 |x|^2] <= (T/16)^8 exp(-(T - 16)/2).
  */
 import type { ModulusBits } from "./ringPacking.ts";
 import { chosenSums } from "./subsetLookup.ts";
@@ -20,9 +18,8 @@ export const SIGN_PROJECTIONS = 16;
 export const SQUARES_LIMIT = 101 / 2;
 
 /**
- * The largest norm that inputs can be held to in a ring: at it 16 uniform projections, of a garbage input,
- * are within the limit with a chance of 0.235 (sqrt(50.5) bound / 2^m)^16 < 2^-40, and those of an honest
- * input do not wrap.
+ * Returns the maximum norm bound that a ring supports. At this bound, honest projections do not wrap, and a
+ * uniformly random input passes with probability 0.235 (sqrt(50.5) bound / 2^m)^16 < 2^-40.
  */
 export function largestProjectedNorm(modulusBits: ModulusBits): number {
 	return 1.5 * 2 ** (modulusBits - 7);

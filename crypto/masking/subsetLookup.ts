@@ -1,6 +1,6 @@
 /**
- * The instance of subsetLookup.wat that serves one thread, and its memory as typed arrays: sums of random subsets of a
- * vector's coordinates, chosen by a public keystream. Everything is synchronous, so callers never find it in use.
+ * Binds subsetLookup.wat, which sums random subsets of a vector's coordinates. There is one instance per
+ * thread.
  */
 import { AlthingError } from "../error.ts";
 import { SUBSET_LOOKUP_KERNEL } from "../kernels/subsetLookupBytes.ts";
@@ -16,7 +16,7 @@ interface WasmExports {
 	signs(groups: number): void;
 }
 
-/** Groups that a call takes at most. */
+/** The maximum number of groups per call. */
 const BLOCK_GROUPS = 128;
 const littleEndianHost = new Uint8Array(Uint32Array.of(1).buffer)[0] === 1;
 
@@ -49,10 +49,10 @@ const SHAPES = {
 } as const;
 
 /**
- * Sums of the subsets that a keystream (AES-256-CTR under the seed) chooses, mod 2^32. Takes a time that depends on
- * public lengths alone.
+ * Returns the sums, mod 2^32, of the subsets selected by the seed's AES-256-CTR keystream. The running time
+ * depends only on public lengths.
  * @param seed32 32 public bytes
- * @param before coordinates before `values`, where they are a part of a vector: whole groups
+ * @param before the offset of a slice within the whole vector, in whole groups
  * @throws AlthingError `crypto.bad_key`
  */
 export function chosenSums(
@@ -88,7 +88,7 @@ export function chosenSums(
 	return result;
 }
 
-/** The module's memory is little-endian wherever it runs. */
+/** WebAssembly memory is little-endian on every host. */
 function swap(values: Uint32Array): void {
 	Buffer.from(values.buffer, values.byteOffset, values.byteLength).swap32();
 }

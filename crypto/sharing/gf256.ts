@@ -1,12 +1,10 @@
 /**
- * GF(2^8) with the AES polynomial x^8 + x^4 + x^3 + x + 1, four elements in a 32-bit word.
+ * GF(2^8) with the AES polynomial x^8 + x^4 + x^3 + x + 1, four elements per 32-bit word.
  *
- * Secret elements never index memory and never steer a branch: doubling is shifts, masks
- * and one multiplication by a constant, and no logarithm tables exist. What does branch is
- * a *public* multiplier (a holder's x coordinate), and where many polynomials are evaluated
- * their bytes choose among sixteen bytes of a register (gf256Evaluation.wat). The sequence of operations is therefore
- * a function of public values alone (the tests compare traces); what a just-in-time
- * compiler makes of it in time is not promised.
+ * Secret elements never index memory or decide a branch, and there are no logarithm tables. Only public
+ * multipliers (a holder's x coordinate) cause branches, and gf256Evaluation.wat does its lookups within a
+ * register. The sequence of operations thus depends only on public values, which the tests check by comparing
+ * traces. There is no timing guarantee for the code that a just-in-time compiler produces.
  */
 import { gf256Evaluation, MAX_ROWS, MAX_WIDTH_BYTES } from "./gf256Evaluation.ts";
 
@@ -48,7 +46,7 @@ export function evaluate(
 		rows < 1 ||
 		rows > MAX_ROWS
 	)
-		throw new RangeError(`${coefficients.byteLength} bytes are no rows of ${width} words`);
+		throw new RangeError(`${coefficients.byteLength} bytes do not form rows of ${width} words`);
 	const kernel = gf256Evaluation();
 	const bytes = new Uint8Array(coefficients.buffer, coefficients.byteOffset, coefficients.byteLength);
 	kernel.coefficients.set(bytes);
@@ -59,7 +57,7 @@ export function evaluate(
 		kernel.evaluate(rows, 4 * width);
 		values.set(value, i * width);
 	}
-	// Neither secrets nor shares may be found in memory later.
+	// Leave no secrets or shares in the kernel's memory.
 	kernel.coefficients.fill(0, 0, bytes.length);
 	kernel.value.fill(0);
 	return values;

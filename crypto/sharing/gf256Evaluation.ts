@@ -1,7 +1,4 @@
-/**
- * The instance of gf256Evaluation.wat that serves one thread, and its memory as bytes. Everything is
- * synchronous, so callers never find it in use.
- */
+/** Binds gf256Evaluation.wat, one instance per thread. Calls are synchronous, so they never overlap. */
 import { GF256_EVALUATION_KERNEL } from "../kernels/gf256EvaluationBytes.ts";
 import { type WasmGlobal, wasmInstance } from "../kernels/wasmModule.ts";
 
@@ -17,7 +14,7 @@ interface WasmExports {
 export const MAX_ROWS = 255;
 export const MAX_WIDTH_BYTES = 128;
 
-/** `evaluate` leaves in `value` what the coefficients are worth at the point whose products are given. */
+/** `evaluate` writes to `value` the polynomials' values at the point described by `products`. */
 export interface Gf256Evaluation extends Pick<WasmExports, "evaluate" | "combine"> {
 	readonly products: Uint8Array;
 	readonly value: Uint32Array;
@@ -26,7 +23,7 @@ export interface Gf256Evaluation extends Pick<WasmExports, "evaluate" | "combine
 
 let instance: Gf256Evaluation | undefined;
 
-/** This thread's instance, made when first asked for. */
+/** Returns this thread's instance, creating it on first use. */
 export function gf256Evaluation(): Gf256Evaluation {
 	instance ??= instantiate();
 	return instance;

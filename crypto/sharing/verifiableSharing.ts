@@ -41,7 +41,7 @@ import { evaluate, linearCombination, multiplyByPublic, weightsAtZero } from "./
 
 const SHARED_SECRET_BYTES = 64;
 export const SHARE_BYTES = 80;
-/** Of one of a share's three parts. */
+/** The salt length for each of a share's three parts. */
 export const PART_SALT_BYTES = 16;
 export const SHARE_SALT_BYTES = 3 * PART_SALT_BYTES;
 const PLAIN_SHARE_BYTES = SHARE_BYTES + SHARE_SALT_BYTES;
@@ -49,7 +49,7 @@ export const SEALED_SHARE_BYTES = PLAIN_SHARE_BYTES + AEAD_TAG_BYTES;
 /** A leaf's hash, which is all that is public of a share. */
 export const SHARE_LEAF_BYTES = 32;
 export const MAX_HOLDERS = 255;
-/** Of a path in the {@link sharingTree}. */
+/** The maximum length of a Merkle path in the {@link sharingTree}. */
 export const MAX_PROOF_BYTES = 10 * 32;
 
 const HASH_BYTES = 32;
@@ -68,7 +68,7 @@ export interface DealtShare {
 	readonly share: Uint8Array;
 	/** 48 secret bytes. */
 	readonly salt: Uint8Array;
-	/** Of h_j, which is leaf `2 index - 2` of the tree. */
+	/** The Merkle path of h_j, which is leaf `2 index - 2`. */
 	readonly proof: Uint8Array;
 }
 
@@ -80,7 +80,10 @@ export interface DealtSharing {
 	readonly leaves: Uint8Array;
 	/** {@link SEALED_SHARE_BYTES} for each holder. */
 	readonly sealed: Uint8Array;
-	/** What the holder with this x coordinate was dealt, for answering its complaint. @throws RangeError */
+	/**
+	 * Returns a holder's share by x coordinate, to answer its complaint.
+	 * @throws RangeError
+	 */
 	readonly shareOf: (index: number) => DealtShare;
 }
 
@@ -147,9 +150,9 @@ export function dealShares(request: {
 }
 
 /**
- * The tree that a dealer commits to: leaf and sealed share of one holder after the other.
- * @param leaves 32 bytes for each holder
- * @param sealed {@link SEALED_SHARE_BYTES} for each
+ * Returns the Merkle tree that a dealer commits to, with each holder's leaf followed by its encrypted share.
+ * @param leaves 32 bytes per holder
+ * @param sealed {@link SEALED_SHARE_BYTES} per holder
  */
 export function sharingTree(leaves: Uint8Array, sealed: Uint8Array): MerkleTree {
 	const columns = [column(leaves, SHARE_LEAF_BYTES), column(sealed, SEALED_SHARE_BYTES)];
@@ -157,15 +160,15 @@ export function sharingTree(leaves: Uint8Array, sealed: Uint8Array): MerkleTree 
 	return merkleTree(rows.flatMap((row) => columns.map((one) => rowOf(one, row))));
 }
 
-/** What the path of a sealed share proves of the share inside. */
+/** The commitment to a share, derived from the Merkle path of its ciphertext. */
 export interface CommittedShare {
 	/** Hash of its leaf. */
 	readonly leafHash: Uint8Array;
-	/** The leaf's own proof, for whom the share is shown to. */
+	/** The leaf's Merkle path, used when the share is revealed. */
 	readonly proof: Uint8Array;
 }
 
-/** A sealed share as it is passed on to holder `index`. */
+/** An encrypted share, as forwarded to holder `index`. */
 export interface SealedShare {
 	readonly root: Uint8Array;
 	readonly holders: number;
@@ -175,7 +178,10 @@ export interface SealedShare {
 	readonly path: Uint8Array;
 }
 
-/** What each one's dealer committed to; undefined where the sealed share is not the one that it signed. Never throws. */
+/**
+ * Returns the commitment for each encrypted share, or undefined if the dealer did not commit to it. Never
+ * throws.
+ */
 export function committedShares(shares: readonly SealedShare[]): (CommittedShare | undefined)[] {
 	return shares.map(({ root, holders, index, sealed, path }) => {
 		if (!isHolder(index, holders) || sealed.length !== SEALED_SHARE_BYTES) return undefined;
@@ -201,9 +207,8 @@ interface SharingClaim {
 }
 
 /**
- * True when the share is the committed one of holder `index` and, but for a chance of
- * 2^-128, lies on the same polynomials of degree < threshold as everybody else's.
- * False for anything malformed; never throws.
+ * Whether the share is the one committed for holder `index` and lies on the same polynomials of degree <
+ * threshold as the others (error 2^-128). Returns false for malformed input and never throws.
  */
 export function checkShare(claim: SharingClaim & { readonly proof: Uint8Array }): boolean {
 	if (!isWellFormed(claim)) return false;
@@ -212,7 +217,9 @@ export function checkShare(claim: SharingClaim & { readonly proof: Uint8Array })
 	return verifyMerkleProof(root, leaf, 2 * index - 2, 2 * holders, proof) && isOnPolynomials(claim);
 }
 
-/** A share that came sealed, with what {@link committedShares} said of it. Context and commitment have 32 bytes. */
+/**
+ * A decrypted share with its result from {@link committedShares}. Context and commitment are 32 bytes each.
+ */
 export interface UnsealedShare extends SharingClaim {
 	readonly committed: CommittedShare;
 }
@@ -236,7 +243,7 @@ function isWellFormed({ threshold, holders, index, share, salt, root, response }
 		share.length === SHARE_BYTES &&
 		salt.length === SHARE_SALT_BYTES &&
 		root.length === 32 &&
-		// A longer response would be a polynomial of a higher degree: the very thing to refuse.
+		// A longer response would allow a polynomial of higher degree.
 		response.length === threshold * CHECKS
 	);
 }
@@ -258,7 +265,7 @@ export interface OpenedPart {
 	readonly proof: Uint8Array;
 }
 
-/** What a holder publishes to open the seed or the mask-key part of a share, and nothing of the other. */
+/** Reveals the seed part or the mask-key part of a share, keeping the other hidden. */
 export function openPart(context: Uint8Array, held: DealtShare, part: SharedPart): OpenedPart {
 	const commitments = PARTS.map((name) => partCommitment(context, held.index, name, held.share, held.salt));
 	const others = commitments.filter((_, position) => PARTS[position] !== part);
@@ -291,8 +298,8 @@ export function checkPart(claim: {
 }
 
 /**
- * The secret part from the shares of at least `threshold` distinct holders. Shares are
- * taken whole (80 bytes) or as opened parts (32 bytes) and must have been checked before.
+ * Reconstructs one secret from the verified shares of at least `threshold` distinct holders. Accepts whole
+ * shares (80 bytes) or revealed parts (32 bytes).
  * @throws AlthingError `sharing.too_few_shares` | `sharing.bad_parameters`
  */
 export function reconstruct(
@@ -311,7 +318,7 @@ export function reconstruct(
 	if (distinct.size < threshold) {
 		throw new AlthingError(
 			"sharing.too_few_shares",
-			`${threshold} shares of different holders are needed to reconstruct, ${distinct.size} are here.`,
+			`Reconstruction requires ${threshold} shares from different holders, but only ${distinct.size} are available.`,
 			{ threshold, available: distinct.size },
 		);
 	}
@@ -372,7 +379,7 @@ const NO_CHALLENGE = new Uint8Array(SHARED_SECRET_BYTES * CHECKS);
 
 /** E as 64 columns of 16 bytes: column b multiplies secret byte b in all 16 checks. */
 function challengeOf(key: Uint8Array): Uint8Array {
-	// The key is public. As text it is taken without a KeyObject, which costs as much as the cipher.
+	// The key is public. Passing it as text avoids a KeyObject, which costs as much as the cipher.
 	const cipher = createCipheriv("aes-256-ctr", toHex(key), FIRST_COUNTER, { encoding: "hex" });
 	return cipher.update(NO_CHALLENGE);
 }
@@ -385,7 +392,7 @@ function combine(challenge: Uint8Array, values: Uint8Array): Uint32Array {
 	return result;
 }
 
-/** The same memory where it is aligned, else a copy: not to be written to. */
+/** Returns a read-only view if the bytes are aligned, otherwise a copy. */
 function toWords(bytes: Uint8Array): Uint32Array {
 	const aligned = bytes.byteOffset % 4 === 0 ? bytes : new Uint8Array(bytes);
 	return new Uint32Array(aligned.buffer, aligned.byteOffset, aligned.length / 4);

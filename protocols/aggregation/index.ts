@@ -1,22 +1,22 @@
 /**
- * Secure sums: the sum of private vectors, and nothing else, for cohorts of up to 1024.
+ * Secure aggregation (Bonawitz et al. 2017, Bell et al. 2020) for cohorts of up to 1024 members.
  *
- * Every participant hides its vector under a self mask and pairwise masks of fresh keys, shares the seeds verifiably
- * among its holders (all, in small cohorts), and opens only what was decided on. Leaders take turns; they move
- * messages and are trusted with nothing.
+ * Each participant hides its vector under a self mask and pairwise masks, and verifiably shares the seeds.
+ * Secrets are revealed only for the one sum that BFT consensus decides on. Leaders rotate and are not trusted
+ * for privacy.
  *
  * @example
  * ```ts
  * const sum = new SecureSum(options);
  * perform(sum.start(now));
  * perform(sum.startFrom(hashOfTheModel, now));
- * // on output { kind: "input_wanted", iteration }: charge the budget durably, then
+ * on output { kind: "input_wanted", iteration }: charge the budget durably, then
  * perform(sum.provideInput(iteration, values, now));
- * // on a message: perform(sum.receive(from, message, now, blob));
- * // on output { kind: "released", sum }: done
+ * on a message: perform(sum.receive(from, message, now, blob));
+ * on output { kind: "released", sum }: done
  * ```
  *
- * Threat model, message diagram and the privacy argument: README.md beside this file.
+ * See README.md for the threat model, the messages and the privacy argument.
  */
 
 export { decodeMembers, encodeMembers } from "../memberSet.ts";

@@ -1,4 +1,6 @@
-/** What a voter checks before it votes for a survivor set, and a holder before it opens anything. */
+/**
+ * The checks on a proposed survivor set, which voters run before voting and holders before revealing secrets.
+ */
 import { equalBytes } from "../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../crypto/primitives/hash.ts";
 import type { PeerId } from "../contract.ts";
@@ -10,7 +12,10 @@ import type { Evidence, Proposal, Proposed } from "./wire/messages.ts";
 import { DOMAIN, sessionId } from "./wire/sessionId.ts";
 import { canonical, isAuthentic } from "./wire/statements.ts";
 
-/** What is voted on: 32 bytes over session, U2, U3, every signed meta and the masked sum. */
+/**
+ * Returns the 32-byte hash that is voted on. It covers the session, U2, U3, the signed inputs and the masked
+ * sum.
+ */
 export function proposalHash(sidPre: Uint8Array, proposal: Proposal): Uint8Array {
 	return hashFields(`${DOMAIN}/proposal`, sidPre, canonical(proposal));
 }
@@ -27,10 +32,8 @@ export function droppedOf(graph: CohortGraph, proposal: Proposal): PeerId[] {
 }
 
 /**
- * Judges a proposal; `sharing` is this node's own view if it has one. A node without one (late, or
- * restarted) can still vote: what makes the vote safe is signed by the survivors themselves, and each
- * of them is answered for by its neighbours.
- * @returns what is wrong, or undefined
+ * Returns why a proposal is invalid, or undefined. A node without its own view (`sharing`), such as one that
+ * restarted, can still vote: the survivors sign what makes the vote safe, and their neighbors check it.
  */
 export function proposalFlaw(
 	context: Context,
@@ -42,14 +45,14 @@ export function proposalFlaw(
 	if (!equalBytes(origin.sidPre, sidPre)) return "it belongs to another session";
 	if (!equalBytes(origin.proposalHash, proposalHash(sidPre, proposal)))
 		return "its proposer signed another one";
-	if (!members.includes(proposal.proposer)) return "its proposer is no participant";
+	if (!members.includes(proposal.proposer)) return "its proposer is not a participant";
 	const cohort = decodeMembers(graph.members, proposal.cohort);
 	const survivors = decodeMembers(graph.members, proposal.survivors);
 	if (cohort === undefined || survivors === undefined) return "its sets of members are unreadable";
 	const other = sharing && sharingFlaw(proposal, sharing);
 	if (other !== undefined) return other;
 	if ((proposal.screening !== undefined) !== (config.screening !== undefined))
-		return "it does not say how its inputs were screened, or should not";
+		return "its use of input validation does not match the session's";
 	if (proposal.survivors.some((byte, i) => (byte & ~(proposal.cohort[i] as number)) !== 0))
 		return "its survivors are not among its cohort";
 	if (survivors.length < config.minimumSurvivors) {
@@ -60,15 +63,15 @@ export function proposalFlaw(
 
 /** Checks that a proposal follows from a node's view of the session; returns what is wrong, or undefined. */
 export function sharingFlaw(proposal: Proposal, { roster, shareSetHash }: Sharing): string | undefined {
-	if (!equalBytes(proposal.rosterRoot, roster.rosterRoot)) return "it follows from another roster";
+	if (!equalBytes(proposal.rosterRoot, roster.rosterRoot)) return "it is based on another roster";
 	return equalBytes(shareSetOf(roster.sidPre, proposal), shareSetHash)
 		? undefined
-		: "it follows from another share set";
+		: "it is based on another share set";
 }
 
 /**
- * Judges the signed metas of a member's neighbourhood, which must be all of them there.
- * @returns what is wrong, or undefined
+ * Checks that the evidence has exactly the signed inputs of the survivors in a member's neighborhood.
+ * @returns why it is invalid, or undefined
  */
 export function evidenceFlaw(
 	context: Context,
@@ -83,19 +86,19 @@ export function evidenceFlaw(
 	const survivors = new Set(around.filter((member) => graph.isIn(proposal.survivors, member)));
 	const byAuthor = new Map(metas.map((meta) => [meta.author, meta]));
 	if (byAuthor.size !== metas.length || metas.some(({ author }) => !survivors.has(author)))
-		return "it shows inputs of others than the survivors around the node it is for";
+		return "it includes inputs from outside the surviving neighbors";
 	for (const meta of metas) {
-		// A member that was shown another roster or share set masked against other mates: with its self mask opened,
-		// the coordinator could take the rest away.
+		// A member that saw another roster or share set used other pairwise masks. Once its self mask is
+		// revealed, the coordinator could remove those too.
 		if (!equalBytes(meta.sid, sid) || !equalBytes(meta.shareSetHash, shareSetHash)) {
 			return `the input of ${meta.author} was made for another session or share set`;
 		}
 		if ((meta.publicHash === undefined) !== (config.publicBytes === undefined))
-			return `the input of ${meta.author} has not the public part that the job asks for`;
+			return `the public part of the input of ${meta.author} does not match the job's configuration`;
 		if (!isAuthentic(meta)) return `the input of ${meta.author} is not signed by it`;
 	}
 	if (around.some((member) => survivors.has(member) && !byAuthor.has(member)))
-		return "it lacks the signed input of a survivor around the node it is for";
+		return "it lacks the signed input of a surviving neighbor";
 	return provesPart(graph, around, byAuthor, metaLeaf, { root: proposal.metaTree, proof })
 		? undefined
 		: "the signed inputs it shows are not the proposed ones";

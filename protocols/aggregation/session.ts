@@ -1,4 +1,7 @@
-/** One session seen by one node: joins the participant, the coordinator and whoever collects the opening. */
+/**
+ * One secure aggregation session at one node. It combines the participant, coordinator and unmasking
+ * collector roles.
+ */
 import { toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import type { Effects, Outgoing, PeerId } from "../contract.ts";
@@ -38,12 +41,12 @@ export class AggregationSession {
 		return toHex(this.#context.sidPre);
 	}
 
-	/** True once this node knows what became of the decided sum. */
+	/** Whether this node knows the outcome of the decided sum. */
 	get ended(): boolean {
 		return this.#participant.ended;
 	}
 
-	/** Who does not collect knows of nothing that is missing but its own input. */
+	/** What the session is waiting for. A node that is not collecting knows only about its own input. */
 	get wait(): Wait {
 		const { self } = this.#context;
 		const { sharing, meta, rosterRoot } = this.#participant.contributor;
@@ -58,12 +61,12 @@ export class AggregationSession {
 		};
 	}
 
-	/** Whether this node finds a proposal acceptable, and holds all that it stands for. */
+	/** Whether this node accepts a proposal and has all its data. */
 	accepts(proposalHash: Uint8Array): boolean {
 		return this.#participant.voter.accepts(proposalHash);
 	}
 
-	/** Whose inputs are in the sum of a proposal that this node knows. */
+	/** Returns the survivors of a known proposal. */
 	survivorsOf(proposalHash: Uint8Array): readonly PeerId[] | undefined {
 		const proposed = this.#participant.voter.proposalOf(proposalHash);
 		return proposed && survivorsOf(this.#context.graph, proposed.proposal);
@@ -121,12 +124,12 @@ export class AggregationSession {
 		return this.#step((out) => this.#participant.contributor.provideInput(input, publicPart, out));
 	}
 
-	/** This node's input, if it gave one here: for another session, which this one makes room for. */
+	/** Moves this node's input out, for use in another session. */
 	takeInput(): Uint32Array | MaskedInput | undefined {
 		return this.#participant.contributor.takeInput();
 	}
 
-	/** Another session's sum is decided on: no vector is of any use here. */
+	/** Releases this session's input vectors after a decision. */
 	dropVectors(): void {
 		this.#participant.contributor.dropVectors();
 	}
@@ -136,7 +139,7 @@ export class AggregationSession {
 		return this.#step((out) => this.#participant.contributor.absent(out));
 	}
 
-	/** The iteration is over: nothing is collected any more; what was accepted can still be decided on. */
+	/** Stops collecting at the end of the iteration. An accepted proposal can still be decided. */
 	retire(): AggregationEffects {
 		return this.#step((out) => {
 			this.#participant.contributor.retire();
@@ -145,8 +148,8 @@ export class AggregationSession {
 	}
 
 	/**
-	 * A proposal of this session was decided on, which is on the disk.
-	 * @param collector who led the decision: everybody opens to it first
+	 * Starts unmasking a proposal whose decision is on disk.
+	 * @param collector the leader of the decision, to which members reveal first
 	 */
 	decided(proposalHash: Uint8Array, collector: PeerId): AggregationEffects {
 		return this.#step((out) => {
@@ -156,7 +159,10 @@ export class AggregationSession {
 		});
 	}
 
-	/** Collects the opening in place of a collector that does not deliver; who took no part asks the others for it. */
+	/**
+	 * Takes over from a collector that does not deliver. A node outside the session asks others for the
+	 * outcome.
+	 */
 	collect(proposalHash: Uint8Array): AggregationEffects {
 		return this.#step((out) => this.#collect(proposalHash, false, out));
 	}
@@ -180,12 +186,12 @@ export class AggregationSession {
 		);
 	}
 
-	/** Nothing of the decided sum is opened any more: this node is about to vote that it is lost. */
+	/** Stops revealing secrets, before this node votes that the sum is lost. */
 	close(): void {
 		this.#participant.holder.close();
 	}
 
-	/** The state of a link: nobody waits for a member that cannot answer. */
+	/** Records a link's state. Disconnected members are not waited for. */
 	connectivity(peer: PeerId, connected: boolean): AggregationEffects {
 		const { unreachable } = this.#context;
 		if (connected) {
@@ -204,7 +210,7 @@ export class AggregationSession {
 		const out = new Outbox();
 		run(out);
 		const leaving: Outgoing<AggregationMessage>[] = [];
-		// A message to itself may cause more; the queue grows while it is worked off.
+		// Delivering a message locally can append to the queue.
 		for (let next = out.sends.shift(); next !== undefined; next = out.sends.shift()) {
 			if (next.to === this.#context.self) this.#deliver(next.to, next.message, next.blob, out);
 			else leaving.push(next);
@@ -215,7 +221,7 @@ export class AggregationSession {
 	#deliver(from: PeerId, message: AggregationMessage, blob: Uint8Array | undefined, out: Outbox): void {
 		const { graph, members } = this.#context;
 		if (graph.positionOf(from) < 0 && !members.includes(from)) {
-			out.fault(from, "not_a_member", `${from} is no participant of this job; its message is ignored.`);
+			out.fault(from, "not_a_member", `${from} is not a participant of this job; its message is ignored.`);
 			return;
 		}
 		this.#participant.receive(from, message, blob, out);

@@ -1,40 +1,45 @@
-/** Who may be on a roster: everybody or a selection; in buffered rounds whoever is ready, with what it declares. */
+/** Roster admission: which members may contribute, and how the seats of a buffered round are assigned. */
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Advert } from "../wire/messages.ts";
 import { DOMAIN } from "../wire/sessionId.ts";
 
 /**
- * A buffered round sums the contributions of the first `capacity` members that have one ready. Each declares in
- * its signed advert which version of the model it trained from: the number of rounds before it.
+ * A buffered round sums the first `capacity` contributions that are ready. Each member's signed advert
+ * declares the model version that it trained from, counted in rounds.
  */
 export interface BufferRules {
-	/** Largest roster, at least 3. */
+	/** The maximum roster size, at least 3. */
 	readonly capacity: number;
-	/** The oldest version that a member may declare: not too stale, and none that it has contributed from before. */
+	/**
+	 * The oldest version that a member may declare. It excludes stale versions and those that the member
+	 * already used.
+	 */
 	readonly oldestVersion: (member: PeerId) => number;
 }
 
 export interface Admission {
-	/** Who may contribute at all. */
+	/** Whether a member may contribute. */
 	readonly isSelected: (member: PeerId) => boolean;
-	/** The newest version there is. */
+	/** The latest model version. */
 	readonly round: number;
 	readonly buffer?: BufferRules | undefined;
 }
 
-/** What is wrong with an author or with the version it declares; undefined where nothing is. */
+/** Returns why an author or its declared version is inadmissible, or undefined. */
 export function admissionFlaw(
 	{ author, version }: Pick<Advert, "author" | "version">,
 	{ isSelected, round, buffer }: Admission,
 ): string | undefined {
-	if (!isSelected(author)) return "it is none of those selected to contribute";
+	if (!isSelected(author)) return "it was not selected to contribute";
 	if (buffer === undefined)
 		return version === undefined ? undefined : "it declares a version in a round without a buffer";
 	if (version === undefined) return "it does not declare which version it trained from";
 	if (version > round) return `it declares version ${version}, which does not exist yet`;
 	const oldest = buffer.oldestVersion(author);
-	return version < oldest ? `it declares version ${version}; it may use none before ${oldest}` : undefined;
+	return version < oldest
+		? `it declares version ${version}, but its oldest allowed version is ${oldest}`
+		: undefined;
 }
 
 /**
@@ -59,8 +64,8 @@ export function isBufferFull(
 }
 
 /**
- * The adverts that a roster takes when there are more than the buffer holds: those with the fewest idle seats, among them
- * the oldest versions, so that nothing goes stale in the queue, then in an order that nobody chose.
+ * Fills the buffer from the adverts. Priority goes to the fewest idle seats, then to the oldest version so
+ * that nothing goes stale in the queue, then to a hash order.
  */
 export function fillBuffer(
 	adverts: readonly Advert[],

@@ -1,4 +1,4 @@
-/** The public facts of a session, as far as a node knows them and checked by itself: roster and sharings. */
+/** The public state of a session (the roster and the secret sharings), its checks and its Merkle trees. */
 
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { copyBytes } from "../../../crypto/encoding/columns.ts";
@@ -20,10 +20,10 @@ import { canonical, isAuthentic, statementHash } from "../wire/statements.ts";
 import { type Admission, admissionFlaw } from "./admission.ts";
 import type { CohortGraph } from "./cohortGraph.ts";
 
-/** With two, each other's only share holder would hold a share that is the secret. */
+/** With two members, a single share would be the secret itself. */
 const SMALLEST_ROSTER = 3;
 
-/** What a node knows of a session when its roster is fixed. */
+/** A node's view of a session once the roster is fixed. */
 export interface Roster {
 	readonly graph: CohortGraph;
 	readonly sidPre: Uint8Array;
@@ -31,37 +31,34 @@ export interface Roster {
 	readonly rosterRoot: Uint8Array;
 	/** Sorted. */
 	readonly members: readonly PeerId[];
-	/** Of this node's neighbours and itself; the coordinator has all. */
+	/** The adverts of this node and its neighbors. The coordinator has all of them. */
 	readonly adverts: ReadonlyMap<PeerId, Advert>;
-	/** t */
+	/** The reconstruction threshold t. */
 	readonly threshold: number;
 }
 
 /** A roster whose share phase has ended. */
 export interface Sharing {
 	readonly roster: Roster;
-	/** U2, sorted: who is masked against whom. */
+	/** U2, sorted: the members that completed secret sharing. */
 	readonly cohort: readonly PeerId[];
-	/** Of this node's neighbours in U2 and its own; the coordinator has all. */
+	/** The sharings of this node and its neighbors in U2. The coordinator has all of them. */
 	readonly bundles: ReadonlyMap<PeerId, Bundle>;
 	readonly shareSetHash: Uint8Array;
 }
 
-/** The members of a Merkle tree in the graph's order that a message leaves out, and its root. */
+/** A Merkle root with the proof for a subset of its leaves. */
 export interface TreePart {
 	readonly root: Uint8Array;
 	readonly proof: readonly Uint8Array[];
 }
 
-/** Fewest members of a roster whose sum may become one of so many survivors. */
+/** Returns the minimum roster size for a given survivor threshold. */
 export function smallestRoster(minimumSurvivors: number): number {
 	return Math.max(SMALLEST_ROSTER, minimumSurvivors);
 }
 
-/**
- * Checks an advert by itself.
- * @returns what is wrong, or undefined
- */
+/** Returns why an advert is invalid, or undefined. */
 export function advertFlaw(advert: Advert, sidPre: Uint8Array, admission: Admission): string | undefined {
 	const refused = admissionFlaw(advert, admission);
 	if (refused !== undefined) return refused;
@@ -72,8 +69,8 @@ export function advertFlaw(advert: Advert, sidPre: Uint8Array, admission: Admiss
 }
 
 /**
- * The roster of these adverts, and the tree over them: for the coordinator, which has checked them.
- * @throws AlthingError `aggregation.bad_roster` when they are too few
+ * Builds the roster and its Merkle tree from verified adverts.
+ * @throws AlthingError `aggregation.bad_roster` if there are too few
  */
 export function rosterOf(
 	adverts: ReadonlyMap<PeerId, Advert>,
@@ -87,7 +84,7 @@ export function rosterOf(
 }
 
 /**
- * The roster a message shows of `self`'s neighbourhood.
+ * Verifies and returns the roster that the coordinator sent for `self`'s neighborhood.
  * @throws AlthingError `aggregation.bad_roster`
  */
 export function shownRoster(
@@ -116,7 +113,7 @@ export function shownRoster(
 	const expected = neighbourhoodOf(graph, self).filter((peer) => graph.isIn(shown.members, peer));
 	const adverts = new Map(shown.adverts.map((advert) => [advert.author, advert]));
 	if (shown.adverts.length !== expected.length || expected.some((peer) => !adverts.has(peer)))
-		throw badRoster("The roster does not show the keys of exactly this node's neighbours.");
+		throw badRoster("The roster does not list exactly the keys of this node's neighbors.");
 	if (!provesPart(graph, neighbourhoodOf(graph, self), adverts, advertLeaf, shown))
 		throw badRoster("The roster's entries are not in its tree.");
 	return newRoster(graph, sidPre, members, shown.root, adverts, minimumSurvivors);
@@ -146,7 +143,7 @@ function newRoster(
 	};
 }
 
-/** What a session's roster is known by. */
+/** Returns the hash that identifies a roster. */
 export function rosterRootOf(members: Uint8Array, treeRoot: Uint8Array): Uint8Array {
 	return hashFields(`${DOMAIN}/roster`, members, treeRoot);
 }
@@ -155,23 +152,23 @@ function badRoster(message: string, peer?: PeerId): AlthingError {
 	return new AlthingError("aggregation.bad_roster", message, peer === undefined ? {} : { peer });
 }
 
-/** A member and its neighbours, by position: what it is shown of the cohort's trees. */
+/** Returns a member's neighbors and the member itself: the leaves that it sees of each Merkle tree. */
 export function neighbourhoodOf(graph: CohortGraph, member: PeerId): PeerId[] {
 	return [...graph.neighboursOf(member), member];
 }
 
-/** Whom `member` can be masked against in a roster. */
+/** Returns the roster members that `member` can share a pairwise mask with. */
 export function rosterMates(roster: Roster, member: PeerId): PeerId[] {
 	return roster.graph.matesOf(member).filter((mate) => roster.adverts.has(mate));
 }
 
-/** Checks a dealer's public part by itself; returns what is wrong, or undefined. */
+/** Returns why a dealer's public bundle is invalid, or undefined. */
 export function bundleFlaw(bundle: Bundle, roster: Roster): string | undefined {
 	if (!roster.adverts.has(bundle.author)) return "its author is not in the roster";
 	if (!equalBytes(bundle.sid, roster.sid)) return "it belongs to another session";
 	if (bundle.edgeTags.length !== TAG_BYTES * roster.graph.matesOf(bundle.author).length)
-		return "it has a wrong number of edge tags";
-	if (bundle.response.length !== 16 * roster.threshold) return "its sharing has a wrong degree";
+		return "it has the wrong number of edge tags";
+	if (bundle.response.length !== 16 * roster.threshold) return "its sharing has the wrong degree";
 	if (!isAuthentic(bundle)) return "its signature is wrong";
 	return undefined;
 }
@@ -266,7 +263,7 @@ function keyOfEdge(graph: CohortGraph, u: PeerId, v: PeerId): number {
 	return a < b ? a * 65_536 + b : b * 65_536 + a;
 }
 
-/** Members of U2 whose masks with `member` are in its vector. */
+/** Returns the members of U2 that share a pairwise mask with `member`. */
 export function maskMates(sharing: Sharing, member: PeerId): PeerId[] {
 	return sharing.roster.graph.matesOf(member).filter((mate) => hasEdge(sharing, member, mate));
 }
@@ -275,7 +272,7 @@ export function maskMates(sharing: Sharing, member: PeerId): PeerId[] {
 
 const ABSENT = leafHash(new Uint8Array());
 
-/** Leaf of an advert: mask key and the rest of it, so that an opening can show the key alone. */
+/** The leaf of an advert. The mask key is separate from the rest, so unmasking can present it alone. */
 export function advertLeaf(advert: Advert): Uint8Array {
 	return keyedLeaf(advert.maskKey, statementHash(advert));
 }
@@ -289,7 +286,7 @@ export function metaLeaf(meta: InputMeta): Uint8Array {
 	return canonical(meta);
 }
 
-/** The leaf whose 64 bytes are what an opening shows and what it only binds. */
+/** Builds a 64-byte leaf from a value that unmasking presents and a hash of the remainder. */
 export function keyedLeaf(shown: Uint8Array, rest: Uint8Array): Uint8Array {
 	const leaf = new Uint8Array(64);
 	leaf.set(shown);
@@ -297,7 +294,7 @@ export function keyedLeaf(shown: Uint8Array, rest: Uint8Array): Uint8Array {
 	return leaf;
 }
 
-/** The tree over a cohort from what each member contributed. */
+/** Builds the Merkle tree over one item per member. */
 export function cohortTree<T>(
 	graph: CohortGraph,
 	parts: ReadonlyMap<PeerId, T>,
@@ -311,7 +308,7 @@ export function cohortTree<T>(
 	);
 }
 
-/** Of their leaves, one behind the other. */
+/** Returns the concatenated leaf hashes. */
 function hashesOfParts<T>(parts: readonly (T | undefined)[], leafOf: (part: T) => Uint8Array): Uint8Array {
 	const present = hashesOfLeaves(parts.filter((part) => part !== undefined).map(leafOf));
 	const size = ABSENT.length;
@@ -323,7 +320,7 @@ function hashesOfParts<T>(parts: readonly (T | undefined)[], leafOf: (part: T) =
 	return hashes;
 }
 
-/** What somebody who is shown the parts of `members` needs besides. */
+/** Returns the root and the subset proof for the leaves of `members`. */
 export function partOfTree(graph: CohortGraph, tree: MerkleTree, members: readonly PeerId[]): TreePart {
 	const positions = members.map((member) => graph.positionOf(member));
 	return { root: tree.root, proof: subsetProof(tree, graph.order.length, positions) };

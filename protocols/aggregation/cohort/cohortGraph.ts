@@ -1,7 +1,7 @@
 /**
- * Who holds whose shares and is masked against whom, among all members that may be in a session: a
- * public function of the beacon, so a coordinator that leaves members out moves nobody's neighbours.
- * A missing neighbour counts as one that dropped out.
+ * The masking and share-holding graph (Bell et al. 2020). It is a public function of the beacon over all
+ * eligible members, so a coordinator cannot change anyone's neighbors by excluding members. A missing
+ * neighbor counts as a dropout.
  */
 import { scryptSync } from "node:crypto";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
@@ -15,36 +15,37 @@ export interface CohortGraph {
 	readonly members: readonly PeerId[];
 	/** Every member, by position; Merkle trees over the cohort have this order. */
 	readonly order: readonly PeerId[];
-	/** @returns -1 for a stranger */
+	/** @returns -1 for a non-member */
 	positionOf(member: PeerId): number;
-	/** Whether a set of the members, as messages have it (memberSet.ts), holds this one; false for a stranger. */
+	/** Whether a wire-encoded member set (memberSet.ts) contains this member. */
 	isIn(set: Uint8Array, member: PeerId): boolean;
 	/** Share holders of a member; the one at i has share i + 1. A member holds shares of its own holders. */
 	holdersOf(member: PeerId): readonly PeerId[];
-	/** Members that one is masked against; symmetric. */
+	/** The members that share a pairwise mask with this one. The relation is symmetric. */
 	matesOf(member: PeerId): readonly PeerId[];
-	/** Where `other` is among the holders of a member, and among its mates. @returns -1 where it is not */
+	/** The index of `other` among a member's holders (or mates), or -1. */
 	holderIndex(member: PeerId, other: PeerId): number;
 	mateIndex(member: PeerId, other: PeerId): number;
 	/** Holders and mates, by position. */
 	neighboursOf(member: PeerId): readonly PeerId[];
 	/** t, in a roster of this size. */
 	threshold(rosterSize: number): number;
-	/** Why the sum of these survivors must not be opened, whoever is corrupt; undefined if it may. */
+	/** Returns why unmasking these survivors' sum would be unsafe, or undefined if it is safe. */
 	thinSpot(survivors: Iterable<PeerId>): string | undefined;
 }
 
-/** Memory-hard, so that trying out beacons is dear: 32 MiB and some 80 ms each. */
+/** scrypt parameters (32 MiB) that make grinding through beacons expensive. */
 const STRETCH = { N: 2 ** 15, r: 8, p: 1, maxmem: 2 ** 26 };
 
-/** More than the jobs that a node runs at a time: each asks for its seed whenever it is taken up again. */
+/**
+ * The cache size. It exceeds the number of concurrent jobs, each of which needs its seed whenever it resumes.
+ */
 const KEPT_SEEDS = 64;
 /** By the beacon, oldest first. */
 const seeds = new Map<string, Uint8Array>();
 
 /**
- * Seed of the graph from the beacon of a job's start. Slow on purpose (decision 022); the latest ones are kept.
- * @returns 32 bytes
+ * Derives the 32-byte graph seed from a job's initial beacon. Deliberately slow (decision 022), and cached.
  */
 export function graphSeedOf(beacon: Uint8Array): Uint8Array {
 	const key = toHex(beacon);
@@ -86,7 +87,7 @@ function inRandomOrder(members: readonly PeerId[], seed: Uint8Array): PeerId[] {
 class CompleteGraph implements CohortGraph {
 	readonly members: readonly PeerId[];
 	readonly #positions: ReadonlyMap<PeerId, number>;
-	/** Everybody but one, as far as it was asked for. */
+	/** A lazy cache of each member's neighbors. */
 	readonly #others = new Map<PeerId, readonly PeerId[]>();
 
 	constructor(members: readonly PeerId[]) {
@@ -110,7 +111,7 @@ class CompleteGraph implements CohortGraph {
 		const known = this.#others.get(member);
 		if (known !== undefined) return known;
 		const others = this.members.filter((other) => other !== member);
-		// A stranger's is not kept: there may be any number of them.
+		// Non-members are not cached, because their number is unbounded.
 		if (this.#positions.has(member)) this.#others.set(member, others);
 		return others;
 	}
@@ -147,10 +148,10 @@ class RingGraph implements CohortGraph {
 	readonly members: readonly PeerId[];
 	readonly order: readonly PeerId[];
 	readonly #positions: ReadonlyMap<PeerId, number>;
-	/** Places among the sorted members. */
+	/** Indices in the sorted member list. */
 	readonly #ranks: ReadonlyMap<PeerId, number>;
 	readonly #parameters: RingCohort;
-	/** Nearest members by degree and position, as far as they were asked for. */
+	/** A lazy cache of nearest members, by degree and position. */
 	readonly #near = new Map<number, (readonly PeerId[] | undefined)[]>();
 
 	constructor(members: readonly PeerId[], order: readonly PeerId[], parameters: RingCohort) {
@@ -220,9 +221,9 @@ class RingGraph implements CohortGraph {
 	}
 
 	/**
-	 * Honest survivors whose neighbours on the ring are at most km/2 positions apart are masked against
-	 * each other. To part them takes two gaps of km/2 positions in which whoever survives is corrupt; with
-	 * w survivors in any two disjoint windows that would be w corrupt members there (README, "Sparse graphs").
+	 * Honest survivors at most km/2 positions apart share a mask. Disconnecting them requires two gaps of km/2
+	 * positions whose survivors are all corrupt. If any two disjoint windows contain w survivors, those gaps
+	 * would contain w corrupt members (README, "Sparse graphs").
 	 */
 	thinSpot(survivors: Iterable<PeerId>): string | undefined {
 		const { mates, windowSurvivors } = this.#parameters;
@@ -237,9 +238,9 @@ class RingGraph implements CohortGraph {
 			counts[first] = count;
 			count += (present[(first + width) % size] as number) - (present[first] as number);
 		}
-		// Nearly always, even the emptiest window twice is enough.
+		// Fast path: twice the emptiest window is almost always enough.
 		if (2 * Math.min(...counts) >= windowSurvivors) return undefined;
-		// Of all windows from a position on, the emptiest: what a window whose ring is not closed before it meets.
+		// Suffix minima: the emptiest window at or after each position.
 		const emptiest = Uint16Array.from(counts);
 		for (let i = size - 2; i >= 0; i--)
 			emptiest[i] = Math.min(emptiest[i] as number, emptiest[i + 1] as number);
@@ -255,7 +256,7 @@ class RingGraph implements CohortGraph {
 		}
 		return least >= windowSurvivors
 			? undefined
-			: `only ${least} survivors are left in two windows of ${width} neighbours, where ${windowSurvivors} are required`;
+			: `only ${least} survivors are left in two windows of ${width} neighbors, but ${windowSurvivors} are required`;
 	}
 }
 

@@ -17,7 +17,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { MAX_HOLDERS } from "../../../crypto/sharing/verifiableSharing.ts";
 import { MAX_COMPLETE_COHORT, MAX_NEIGHBOURS } from "../wire/limits.ts";
 
-/** Everybody holds a share of everybody and is masked against everybody; t is a majority of the roster. */
+/** Every pair of members shares a mask and exchanges shares. The threshold is a majority of the roster. */
 interface CompleteCohort {
 	readonly graph: "complete";
 }
@@ -29,7 +29,7 @@ export interface RingCohort {
 	readonly holders: number;
 	/** t: shares that reconstruct. */
 	readonly threshold: number;
-	/** km, even: members that one is masked against. */
+	/** km, even: the number of pairwise masks per member. */
 	readonly mates: number;
 	/** w: survivors that any two disjoint windows of km/2 positions must have together. */
 	readonly windowSurvivors: number;
@@ -72,8 +72,8 @@ export function cohortParameters(assumed: CohortAssumptions): CohortParameters {
 		throw unmet(
 			assumed,
 			custody === undefined
-				? "no number of share holders leaves fewer corrupt ones than remain when others drop out"
-				: `each member would need ${custody.holders} share holders, and sharing reaches ${MAX_HOLDERS}`,
+				? "no number of share holders can withstand both the corrupt members and the dropouts"
+				: `each member would need ${custody.holders} share holders, but the maximum is ${MAX_HOLDERS}`,
 		);
 	}
 	const masks = maskParameters(assumed, privacyBits);
@@ -95,8 +95,8 @@ const found = new Map<string, RingCohort>();
 const REMEMBERED = 64;
 
 /**
- * Corrupt members that a part of an electorate drawn by a beacon has at most, but for a chance of 2^-(sigma + 1).
- * @param parts how many such parts the bound has to hold for at once
+ * Bounds the number of corrupt members in a subset drawn by a beacon, except with probability 2^-(sigma + 1).
+ * @param parts the number of subsets for which the bound must hold simultaneously
  */
 export function corruptionAmong(
 	electorate: { readonly members: readonly unknown[]; readonly corruption: number },

@@ -1,4 +1,4 @@
-/** What a session is given and what it tells its owner. */
+/** The configuration and outputs of a secure aggregation session. */
 
 import type { ByteParts } from "../../../crypto/encoding/byteParts.ts";
 import { AlthingError } from "../../../crypto/error.ts";
@@ -20,28 +20,28 @@ export interface AggregationConfig {
 	readonly federationId: string;
 	readonly jobId: string;
 	readonly round: number;
-	/** Of the decision on the round's sum: each has a session of its own. */
+	/** The consensus iteration. Each iteration has its own session. */
 	readonly iteration: number;
-	/** 32 bytes; differing models give differing sessions, so nothing cancels. */
+	/** 32 bytes. Members with different models derive different sessions, so their masks never cancel. */
 	readonly modelHash: Uint8Array;
 	/** 32 bytes over everything else the members must agree on (encoding, privacy, hyperparameters). */
 	readonly configHash: Uint8Array;
-	/** The job's fixed participants: who votes and, unless `selected` says otherwise, who may take part. */
+	/** The job's participants. All of them vote, and all may contribute unless `selected` is set. */
 	readonly electorate: Electorate;
-	/** Those of the electorate who may contribute to this session, sorted; everybody where absent. */
+	/** The sorted members that may contribute. Defaults to the whole electorate. */
 	readonly selected?: readonly PeerId[] | undefined;
-	/** Inputs with which the coordinator goes on without waiting for further ones; all where absent. */
+	/** The number of inputs after which the coordinator stops waiting. Defaults to all. */
 	readonly enoughInputs?: number | undefined;
-	/** Who leads the iteration. */
+	/** The leader of this iteration. */
 	readonly coordinator: PeerId;
 	readonly self: SigningKey;
-	/** Buffered rounds: members join when they are ready ({@link AggregationSession.offer}); absent elsewhere. */
+	/** Set in buffered rounds, where members join when they are ready ({@link AggregationSession.offer}). */
 	readonly buffer?: BufferRules | undefined;
-	/** Buffered rounds: whom a coordinator seats last. It may grow while the session runs. */
+	/** In buffered rounds, the members that the coordinator seats last. May grow during the session. */
 	readonly idleSeats?: IdleSeats | undefined;
 	/** Smallest survivor set whose sum may be released; at least 2. */
 	readonly minimumSurvivors: number;
-	/** Of those who may contribute; `cohortParameters` finds them. */
+	/** The graph parameters for the eligible members, from `cohortParameters`. */
 	readonly cohort: CohortParameters;
 	/** 32 bytes from a beacon (`graphSeedOf`) that order the members of a sparse cohort. */
 	readonly graphSeed: Uint8Array;
@@ -50,21 +50,23 @@ export interface AggregationConfig {
 	/** The ring is the integers mod 2^modulusBits. */
 	readonly modulusBits: ModulusBits;
 	readonly phaseTimeoutMs: number;
-	/** For the inputs alone, which members may still be computing; as for any phase where absent. */
+	/**
+	 * The timeout of the input phase, during which members may still be training. Defaults to `phaseTimeoutMs`.
+	 */
 	readonly contributionTimeoutMs?: number | undefined;
-	/** Bytes of the part of every input that everybody sees beside the masked sum; none where absent. */
+	/** The size of each input's unmasked part, if it has one. */
 	readonly publicBytes?: number | undefined;
-	/** Inputs longer than the bound are found out and left out of the sum; absent where inputs are not screened. */
+	/** The input validation rules. Inputs that fail are excluded from the sum. */
 	readonly screening?: ScreeningRules | undefined;
 	/**
-	 * What a coordinator may keep of screened inputs until it knows whose are summed. Where they are larger together, it
-	 * adds them up at once, and has them sent again should one have to stay out. Its own matter: nobody else notices.
+	 * The coordinator's memory limit for inputs that await validation. Above it, inputs are summed on arrival
+	 * and requested again if one must be excluded. Members need not agree on this value.
 	 */
 	readonly keptInputBytes?: number | undefined;
-	/** What this node wrote down of the session before a restart: the `held` of an accepted proposal. */
+	/** The stored state of the session from before a restart: the `held` of an accepted proposal. */
 	readonly held?: ByteParts | undefined;
 	readonly random: RandomBytes;
-	/** What a simulation of many members shares among them; a node leaves it out. */
+	/** A cache shared among simulated members. Real nodes omit it. */
 	readonly computations?: PublicComputations | undefined;
 }
 
@@ -73,46 +75,43 @@ type AggregationPhase = "advertise" | "share" | "verify" | "input" | "vote" | "r
 export type AggregationOutput =
 	/** This node entered a phase. */
 	| { readonly kind: "phase"; readonly phase: AggregationPhase }
-	/** Charge the budget durably, then call `provideInput`. `cohort` is U2: who is masked against whom. */
+	/** Charge the budget durably, then call `provideInput`. `cohort` is U2. */
 	| { readonly kind: "input_wanted"; readonly sid: Uint8Array; readonly cohort: readonly PeerId[] }
-	/** Coordinator only: it signed a roster. This must be on the disk before the roster leaves. */
+	/** The coordinator signed a roster. This must be on disk before the roster is sent. */
 	| { readonly kind: "roster_signed" }
 	/** Buffered rounds: the coordinator reports that these members held a seat without an input. */
 	| { readonly kind: "idle_seats"; readonly members: readonly PeerId[] }
-	/** Coordinator only: the inputs are summed, and this is what it proposes to decide on. */
+	/** The coordinator summed the inputs and made this proposal. */
 	| { readonly kind: "proposed"; readonly hash: Uint8Array }
-	/**
-	 * This node finds a proposal acceptable, and holds all that it stands for. `held` is to be on the disk before this
-	 * node votes for it.
-	 */
+	/** This node accepts the proposal and has all its data. `held` must be on disk before the node votes. */
 	| { readonly kind: "accepted"; readonly hash: Uint8Array; readonly held: readonly Uint8Array[] }
 	/**
-	 * Coordinator only: the masked sum is what the survivors say their inputs add up to, as far as they say, and enough
-	 * members can open it.
+	 * The coordinator found no mismatch between the sum and the survivors' projections, and enough members can
+	 * unmask it.
 	 */
 	| { readonly kind: "confirmed"; readonly hash: Uint8Array }
-	/** Coordinator only: this session comes to nothing; the next in line may try. */
+	/** The coordinator abandoned the session. The next leader may try. */
 	| { readonly kind: "given_up"; readonly reason: string }
 	/** The sum of the survivors' inputs mod 2^modulusBits, unmasked by this node. */
 	| {
 			readonly kind: "released";
 			readonly sum: Uint32Array;
 			readonly survivors: readonly PeerId[];
-			/** 32 bytes nobody could choose: a hash over the survivors' opened self seeds. */
+			/** 32 unpredictable bytes: a hash of the survivors' revealed self seeds. */
 			readonly beacon: Uint8Array;
-			/** Who collected and summed the inputs. */
+			/** The member that collected and summed the inputs. */
 			readonly proposer: PeerId;
 			/** The survivors' public parts, in their order. */
 			readonly publicParts?: readonly Uint8Array[];
-			/** Where inputs are screened: what all that open this sum conclude alike. */
+			/** The result of input validation, which is identical at every member. */
 			readonly screening?: ValidationOutcome | undefined;
 	  }
-	/** The decided sum can never be opened: the offender shared another secret than it committed to. */
+	/** The decided sum cannot be unmasked, because the offender's shares do not match its commitment. */
 	| { readonly kind: "spoiled"; readonly offender: PeerId }
-	/** This node cannot open the sum now; others may. */
+	/** This node cannot unmask the sum yet. Others may be able to. */
 	| { readonly kind: "failed"; readonly error: AlthingError };
 
-/** Lists found sorted, distinct and of peer ids: a job has one for all its sessions. */
+/** Member lists that passed validation. All sessions of a job use the same list. */
 const checkedMembers = new WeakSet<readonly PeerId[]>();
 /**
  * Refuses a configuration that could not run safely.
@@ -137,22 +136,22 @@ export function checkConfig(config: AggregationConfig): void {
 	const { selected = electorate.members } = config;
 	const voters = selected === electorate.members ? undefined : new Set(electorate.members);
 	if (voters && selected.some((peer, i) => !voters.has(peer) || (i > 0 && selected[i - 1]! >= peer)))
-		refuse("those selected are not a sorted set of participants");
+		refuse("the selected members are not a sorted set of participants");
 	const { cohort } = config;
 	if (cohort.graph === "ring") {
 		const { holders, threshold, mates } = cohort;
 		const sound = [holders, mates].every((count) => count % 2 === 0 && count >= 2 && count < selected.length);
 		if (!sound || threshold < 2 || threshold > holders)
-			refuse("its sparse graph does not fit those selected");
-		if (config.graphSeed.length !== 32) refuse("graphSeed has 32 bytes");
+			refuse("its sparse graph does not fit the selected members");
+		if (config.graphSeed.length !== 32) refuse("graphSeed must be 32 bytes");
 	}
 	if (!electorate.members.includes(config.self.peer))
 		refuse(`this node (${config.self.peer}) is not a participant`);
 	if (!electorate.members.includes(config.coordinator))
 		refuse(`the coordinator (${config.coordinator}) is not a participant`);
-	// The coordinator picks the roster and the survivors: it may leave out any but the corrupt, who must neither
-	// reconstruct secrets nor take their own inputs off a sum with a single other one. On a ring the graph's
-	// parameters see to the former.
+	// The coordinator picks the roster and the survivors, so it can keep all corrupt members and drop honest
+	// ones. The corrupt members must be unable to reconstruct secrets or to isolate a single honest input. On a
+	// ring, the graph parameters ensure the former.
 	const { corruption } = electorate;
 	const least = cohort.graph === "complete" ? leastSurvivors(corruption) : corruption + MIN_HONEST;
 	if (!Number.isInteger(minimumSurvivors) || minimumSurvivors < least || minimumSurvivors > n) {
@@ -172,24 +171,24 @@ export function checkConfig(config: AggregationConfig): void {
 	if (!isModulusBits(config.modulusBits))
 		refuse(`modulusBits must be an integer from 8 to 32, not ${config.modulusBits}`);
 	if (config.modelHash.length !== 32 || config.configHash.length !== 32)
-		refuse("modelHash and configHash have 32 bytes");
+		refuse("modelHash and configHash must be 32 bytes");
 	if (config.publicBytes !== undefined) {
-		// Everybody holds everybody's part, as signed for.
-		if (cohort.graph !== "complete") refuse("public parts are for cohorts with a complete graph only");
+		// Every member must hold every public part.
+		if (cohort.graph !== "complete") refuse("public parts require a complete graph");
 		if (!(Number.isSafeInteger(config.publicBytes) && config.publicBytes > 0))
-			refuse(`a public part has 1 byte or more, not ${config.publicBytes}`);
+			refuse(`a public part must be at least 1 byte, not ${config.publicBytes}`);
 	}
 	const { screening } = config;
 	if (screening !== undefined) {
 		const { coordinates, normBound, reputation } = screening;
-		// Everybody judges everybody's statements, which takes everybody's sharings.
-		if (cohort.graph !== "complete") refuse("inputs are screened in cohorts with a complete graph only");
+		// Every member evaluates every statement, which requires all sharings.
+		if (cohort.graph !== "complete") refuse("input validation requires a complete graph");
 		if (!Number.isSafeInteger(coordinates) || coordinates < 1 || coordinates > config.length)
 			refuse(`screening.coordinates must be 1 to ${config.length}, not ${coordinates}`);
-		// What is told of an input in public must not be all of it.
+		// Revealed projections must not determine the input.
 		const least = reputation === undefined ? 0 : MIN_PROJECTED_COORDINATES;
 		if (screening.privateInputs !== true && coordinates < least)
-			refuse(`inputs of ${coordinates} coordinates are too short to be screened; it takes ${least}`);
+			refuse(`inputs of ${coordinates} coordinates are too short for reputation, which requires ${least}`);
 		if (reputation !== undefined) {
 			const { attackers, scores, standings, direction } = reputation;
 			if (!Number.isInteger(attackers) || attackers < 0)
@@ -205,8 +204,8 @@ export function checkConfig(config: AggregationConfig): void {
 			if (direction !== undefined && direction.length !== coordinates)
 				refuse(`screening.reputation.direction has ${direction.length} of ${coordinates} coordinates`);
 		}
-		// Beyond it garbage could pass: 16 projections that are uniform in the ring have a chance of
-		// 0.235 (sqrt(50.5) bound / 2^m)^16 to be short.
+		// Above this bound, garbage could pass: 16 uniform projections are short with probability 0.235
+		// (sqrt(50.5) bound / 2^m)^16.
 		const largest = largestProjectedNorm(config.modulusBits);
 		if (!(normBound > 0 && normBound <= largest))
 			refuse(`screening.normBound must be above 0 and at most ${largest}, not ${normBound}`);

@@ -11,15 +11,15 @@ export interface SessionParameters {
 	readonly federationId: string;
 	readonly jobId: string;
 	readonly round: number;
-	/** Of the decision on the round's sum: each has a session of its own. */
+	/** The consensus iteration. Each iteration has its own session. */
 	readonly iteration: number;
 	readonly modelHash: Uint8Array;
 	readonly configHash: Uint8Array;
 	readonly electorate: Electorate;
-	/** Who may contribute; the whole electorate where absent. */
+	/** The members that may contribute. Defaults to the whole electorate. */
 	readonly selected?: readonly PeerId[] | undefined;
 	readonly minimumSurvivors: number;
-	/** Who holds shares of whom and is masked against whom; follows from the numbers of members. */
+	/** The parameters of the masking graph. */
 	readonly cohort: CohortParameters;
 	/** 32 bytes that order the members of a sparse cohort. */
 	readonly graphSeed: Uint8Array;
@@ -28,7 +28,7 @@ export interface SessionParameters {
 	readonly publicBytes?: number | undefined;
 }
 
-/** sidPre: 32 bytes. Peers that were given another model or other parameters get another one. */
+/** Returns sidPre, the 32-byte hash of the session's parameters. */
 export function preliminarySessionId(p: SessionParameters): Uint8Array {
 	const electorate = encodeCanonical([...p.electorate.members]);
 	return hashFields(
@@ -45,7 +45,7 @@ export function preliminarySessionId(p: SessionParameters): Uint8Array {
 		p.minimumSurvivors,
 		encodeCanonical({ ...p.cohort }),
 		p.cohort.graph === "ring" ? p.graphSeed : "",
-		// Empty in every session: a round that is under way while a node is upgraded keeps its name.
+		// A reserved field. Removing it would change the ID of rounds that are in progress during an upgrade.
 		encodeCanonical(null),
 		p.length,
 		p.modulusBits,

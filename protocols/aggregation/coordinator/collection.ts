@@ -1,4 +1,7 @@
-/** What the coordinator collects in phases 0 to 2, each piece checked as it arrives. */
+/**
+ * The coordinator's store of keys, sharings and masked inputs (phases 0 to 2). Each item is verified on
+ * arrival.
+ */
 
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { column, rowOf } from "../../../crypto/encoding/columns.ts";
@@ -61,12 +64,12 @@ export class Collection {
 	readonly #metas = new Map<PeerId, InputMeta>();
 	/** The masked inputs added up so far. */
 	readonly sum: InputSum;
-	/** Whose they are. */
+	/** The authors of the inputs in `sum`. */
 	readonly #summed = new Set<PeerId>();
-	/** Those that may yet be left out: screened, if there is room for all, or without their public part until now. */
+	/** Inputs that may still be excluded, because validation or their public part is pending. */
 	readonly #kept = new Map<PeerId, Uint8Array>();
 	readonly #keepsInputs: boolean;
-	/** Whose answer of each kind is not here: asked after every message, so not looked up member by member. */
+	/** The members whose reply of each kind is missing. Kept as sets because it is read after every message. */
 	readonly #without: Record<"advert" | "bundle" | "ack" | "input", Set<PeerId>>;
 	roster: Roster | undefined;
 	sharing: Sharing | undefined;
@@ -95,7 +98,7 @@ export class Collection {
 		return [...this.#without.advert];
 	}
 
-	/** True when nothing is gained by waiting for further adverts: everybody answered, or the buffer is full. */
+	/** Whether all members have replied or the buffer is full. */
 	get rosterComplete(): boolean {
 		const { buffer, idleSeats } = this.#context.config;
 		const awaited = this.#context.awaited(this.withoutAdvert());
@@ -103,7 +106,7 @@ export class Collection {
 		return isBufferFull([...this.#adverts.keys()], awaited, buffer.capacity, idleSeats);
 	}
 
-	/** Whether the adverts here make a roster. */
+	/** Whether enough adverts have arrived for a roster. */
 	get rosterPossible(): boolean {
 		return this.#adverts.size >= smallestRoster(this.#context.config.minimumSurvivors);
 	}
@@ -131,7 +134,7 @@ export class Collection {
 		return roster;
 	}
 
-	/** What `member` is shown of the roster. */
+	/** Returns `member`'s view of the roster. */
 	rosterFor(member: PeerId): Omit<MessageOf<"roster">, "kind" | "header"> {
 		const { graph } = this.#context;
 		const around = neighbourhoodOf(graph, member);
@@ -171,7 +174,7 @@ export class Collection {
 					(leaves.length !== holders * SHARE_LEAF_BYTES ||
 					sealed.length !== holders * SEALED_SHARE_BYTES ||
 					!equalBytes(sharingTree(leaves, sealed).root, bundle.root)
-						? "its sealed shares are not the signed ones"
+						? "its encrypted shares do not match its signed commitment"
 						: undefined));
 		if (flaw !== undefined) {
 			out.fault(from, "bad_bundle", `The sharing of ${from} is refused: ${flaw}.`);
@@ -182,7 +185,7 @@ export class Collection {
 		this.#sealed.keep(from, { leaves, sealed });
 	}
 
-	/** What `holder` needs of every neighbour's sharing. */
+	/** Returns each neighbor's bundle with the encrypted share for `holder`. */
 	sharesFor(holder: PeerId): MessageOf<"shares">["dealt"] {
 		const { graph } = this.#context;
 		const neighbours = graph.neighboursOf(holder);
@@ -203,7 +206,9 @@ export class Collection {
 		return [...this.#bundles.keys()].sort();
 	}
 
-	/** No further sharings come. In the graph's order, so that those who follow each other have most of their dealers in common. */
+	/**
+	 * Starts waiting for acknowledgments. Graph order lets consecutive holders reuse most cached Merkle trees.
+	 */
 	awaitAcks(): void {
 		this.#without.ack = new Set(this.#context.graph.order.filter((dealer) => this.#bundles.has(dealer)));
 	}
@@ -214,7 +219,7 @@ export class Collection {
 
 	addAck({ complaints }: MessageOf<"ack">, from: PeerId): void {
 		const sid = this.roster?.sid;
-		// One acknowledgement each: every complaint is here before its dealer's time to answer begins.
+		// One acknowledgment per member, so that all complaints arrive before the dealers' deadline starts.
 		if (sid === undefined || !this.#without.ack.delete(from)) return;
 		for (const complaint of complaints) {
 			const { author, dealer } = complaint;
@@ -259,7 +264,7 @@ export class Collection {
 		]);
 	}
 
-	/** Fixes U2: dealers that acknowledged and whom nobody still doubts. */
+	/** Fixes U2: the dealers that acknowledged and have no open complaint. */
 	fixCohort(): Sharing {
 		const { graph } = this.#context;
 		const doubted = this.openComplaints();
@@ -277,7 +282,7 @@ export class Collection {
 		return this.sharing;
 	}
 
-	/** What `member` is shown of the share set. */
+	/** Returns `member`'s view of the share set. */
 	shareSetFor(member: PeerId): Omit<MessageOf<"shareSet">, "kind" | "header"> {
 		const { graph } = this.#context;
 		const { root, proof } = partOfTree(graph, this.#shareTree as MerkleTree, neighbourhoodOf(graph, member));
@@ -302,8 +307,9 @@ export class Collection {
 	}
 
 	/**
-	 * True when as many inputs are here as the round is for: later ones are dropouts. A member could be among the first in
-	 * every iteration and then fail its screening, so a further iteration waits for f more than must survive.
+	 * Whether the round has its quota of inputs; later ones count as dropouts. A member could arrive early in
+	 * every iteration and then fail validation, so later iterations wait for f more than the survivor
+	 * threshold.
 	 */
 	get hasEnoughInputs(): boolean {
 		const { enoughInputs, screening, iteration, minimumSurvivors, electorate } = this.#context.config;
@@ -312,7 +318,10 @@ export class Collection {
 		return this.metas().length >= Math.max(enoughInputs, withSpare);
 	}
 
-	/** Takes a masked input. @returns true when it is held, now or before: send a receipt */
+	/**
+	 * Verifies and stores a masked input.
+	 * @returns whether to send a receipt
+	 */
 	addInput(meta: InputMeta, from: PeerId, blob: Uint8Array | undefined, out: Outbox): boolean {
 		const sharing = this.sharing;
 		const { length, modulusBits } = this.#context.config;
@@ -327,7 +336,7 @@ export class Collection {
 			return refuse("it was made for another session or share set");
 		}
 		if ((meta.publicHash === undefined) !== (this.#context.config.publicBytes === undefined))
-			return refuse("it has not the public part that the job asks for");
+			return refuse("its public part does not match the job's configuration");
 		const known = this.#metas.get(from);
 		if (known !== undefined) {
 			if (equalBytes(canonical(known), canonical(meta))) return this.#isComplete(from);
@@ -339,7 +348,7 @@ export class Collection {
 		}
 		if (blob === undefined || !isPacked(blob, modulusBits, length)) {
 			const expected = packedSize(length, modulusBits);
-			return refuse(`its ${blob?.length ?? 0} bytes are no packed vector of ${expected}`);
+			return refuse(`its ${blob?.length ?? 0} bytes are not a packed vector of ${expected} bytes`);
 		}
 		if (!equalBytes(vectorHash(blob), meta.inputHash))
 			return refuse("it is not the vector its author signed");
@@ -350,7 +359,7 @@ export class Collection {
 		return this.#isComplete(from);
 	}
 
-	/** Adds up what need not be kept, now that perhaps another public part has come. */
+	/** Adds the complete inputs that do not need to be kept to the running sum. */
 	addComplete(out: Outbox): void {
 		if (this.#keepsInputs) return;
 		for (const [author, packed] of this.#kept) {
@@ -383,7 +392,10 @@ export class Collection {
 		return complete.sort((a, b) => (a.author < b.author ? -1 : 1));
 	}
 
-	/** Leaves everybody else out. @returns false where inputs that are in the sum already have to come out */
+	/**
+	 * Restricts the sum to the given members.
+	 * @returns false if the inputs must be sent again to do so
+	 */
 	pass(passed: readonly PeerId[], out: Outbox): boolean {
 		const chosen = new Set(passed);
 		const waiting = passed.filter((author) => !this.#summed.has(author));
@@ -420,7 +432,7 @@ export class Collection {
 		return this.#metaTree.root;
 	}
 
-	/** What `member` is shown of the signed inputs; undefined where this node did not collect them. */
+	/** Returns `member`'s view of the signed inputs, or undefined before they are fixed. */
 	evidenceFor(member: PeerId): Evidence | undefined {
 		const { graph } = this.#context;
 		if (this.#metaTree === undefined) return undefined;

@@ -1,6 +1,6 @@
 /**
- * The coordinator of one session: collects keys, sharings and masked inputs, adds them up and proposes the sum. It
- * decides nothing that the participants do not check.
+ * The coordinator role: collects keys, sharings and masked inputs, and proposes their sum. Participants
+ * verify what it relays.
  */
 import type { PeerId } from "../../contract.ts";
 import type { Wait } from "../../wait.ts";
@@ -28,7 +28,7 @@ export class Coordinator {
 		this.#phases.enter(new AdvertisePhase({ context, participant, collection: this.#collection }), out);
 	}
 
-	/** What it knows of the session, which is all of it, once inputs are collected. */
+	/** The complete share set, once it is fixed. */
 	get sharing(): Sharing | undefined {
 		return this.#collection.sharing;
 	}
@@ -61,7 +61,7 @@ export class Coordinator {
 		return this.#phases.expired(timerId, out);
 	}
 
-	/** A member is gone: it may be the one that was waited for. */
+	/** Re-evaluates the phase after a member disconnects. */
 	connectionLost(out: Outbox): void {
 		this.#phases.advance(out);
 	}

@@ -1,6 +1,6 @@
 /**
- * What dealers sealed for their holders, until it is forwarded, and the trees over the sharings of those dealers
- * that the next holders on the ring have in common.
+ * Stores encrypted shares until the coordinator has forwarded them, with a cache of the dealers' Merkle
+ * trees.
  */
 import type { MerkleTree } from "../../../crypto/primitives/merkle.ts";
 import { SEALED_SHARE_BYTES, sharingTree } from "../../../crypto/sharing/verifiableSharing.ts";
@@ -21,9 +21,9 @@ export class EncryptedShares {
 	}
 
 	/**
-	 * The share at a position, and its proof.
-	 * @param neighbours of the holder it is for: about as many trees are kept
-	 * @param room for the proof
+	 * Returns an encrypted share and its Merkle path.
+	 * @param neighbours the holder's neighbor count, which sizes the cache
+	 * @param room a buffer for the path
 	 */
 	shareOf(
 		dealer: PeerId,

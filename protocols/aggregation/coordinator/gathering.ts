@@ -1,4 +1,4 @@
-/** Phases 0 to 2: keys, verifiable sharing, masked inputs. */
+/** The coordinator's phases 0 to 2: keys, verifiable secret sharing and masked inputs. */
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { hasCode } from "../../../crypto/error.ts";
 import type { PeerId } from "../../contract.ts";
@@ -9,9 +9,9 @@ import { signStatement } from "../wire/statements.ts";
 import { type CoordinatorState, tooFew } from "./state.ts";
 import { afterInputs } from "./validationPhases.ts";
 
-/** Timeouts after which a buffer that could be used but is not full is used all the same. */
+/** The number of timeouts after which a usable buffer is used without being full. */
 const BUFFER_TIMEOUTS = 4;
-/** Sealed shares in one message, which must stay below its limit of size. */
+/** The number of encrypted shares that fit in one message. */
 const DEALT_AT_ONCE = 80;
 
 /** Phase 0: fixes the roster. */
@@ -52,7 +52,7 @@ export class AdvertisePhase implements Phase {
 		}
 	}
 
-	/** A buffer fills at the members' own pace; a part of it is used only when the rest seems not to come. */
+	/** Members fill a buffer at their own pace, so a partial buffer is used only after several timeouts. */
 	#waits({ timeouts }: Waited): boolean {
 		const { context, collection } = this.#state;
 		if (context.config.buffer === undefined) return timeouts === 0;
@@ -61,7 +61,7 @@ export class AdvertisePhase implements Phase {
 	}
 }
 
-/** Phase 1: everybody shares its secrets among its holders. */
+/** Phase 1: each member shares its secrets among its holders. */
 class SharePhase implements Phase {
 	readonly step = "shares";
 	readonly inTurns = true;
@@ -127,8 +127,8 @@ class VerifyPhase implements Phase {
 }
 
 /**
- * Phase 1, end: dealers answer complaints in public, and U2 is fixed. No further complaint is taken, so the last one
- * leaves its dealer a whole phase. Without complaints this phase ends at once, and sends nothing.
+ * End of phase 1: dealers answer complaints in public, and U2 is fixed. New complaints are not accepted, so
+ * every dealer has a full phase to answer. Without complaints, the phase ends immediately.
  */
 class ComplaintPhase implements Phase {
 	readonly step = "shares";
@@ -160,7 +160,7 @@ class ComplaintPhase implements Phase {
 		if (cohort.length < config.minimumSurvivors)
 			return tooFew(this.#state, cohort, "shared their secrets", out);
 		const thin = graph.thinSpot(cohort);
-		if (thin !== undefined) return { gaveUp: `too few neighbours shared their secrets: ${thin}` };
+		if (thin !== undefined) return { gaveUp: `too few neighbors shared their secrets: ${thin}` };
 		const header = signStatement<ShareSetHeader>(config.self, {
 			kind: "shareSet",
 			sid: roster.sid,
@@ -181,7 +181,7 @@ class InputPhase implements Phase {
 	readonly timeoutMs: number | undefined;
 	readonly #state: CoordinatorState;
 	readonly #header: ShareSetHeader;
-	/** Those who said that they have no input for now. */
+	/** The members that reported having no input yet. */
 	readonly #absent = new Set<PeerId>();
 
 	constructor(state: CoordinatorState, header: ShareSetHeader) {
@@ -212,7 +212,7 @@ class InputPhase implements Phase {
 		return waited.timeouts > 0 || done ? afterInputs(this.#state, out) : undefined;
 	}
 
-	/** Whoever is needed for the sum is waited for, absent or not. */
+	/** Absent members are still awaited if the sum needs them. */
 	#canDoWithout(awaited: readonly PeerId[]): boolean {
 		if (awaited.some((peer) => !this.#absent.has(peer))) return false;
 		const { context, collection } = this.#state;

@@ -1,29 +1,29 @@
 /**
- * Adds masked inputs up as they arrive. Only the running sum and a few that came in while a worker was
- * adding are kept, so a coordinator's memory does not grow with the cohort.
+ * The running sum of masked inputs. Only the sum and a short queue are kept, so the coordinator's memory does
+ * not grow with the cohort.
  */
 import { packedSize } from "../../../crypto/masking/ringPacking.ts";
 import type { AggregationConfig } from "../configuration/configuration.ts";
 import type { Outbox } from "../runtime/outbox.ts";
 import { type AggregationTaskResult, runAggregationTask } from "../tasks/tasks.ts";
 
-/** What may wait for a worker; more is added up at once, which holds up everything that would bring further inputs. */
+/** The queue limits. Beyond them, inputs are summed synchronously, which applies backpressure. */
 const MAX_WAITING = 16;
 const MAX_WAITING_BYTES = 256 * 2 ** 20;
 
-/** A sum is a packed vector that nobody else has: it is changed in place. */
+/** Owns a packed vector and updates it in place. */
 export class InputSum {
 	readonly #config: Pick<AggregationConfig, "length" | "modulusBits">;
 	readonly #workId: string;
 	readonly #maxWaiting: number;
 	#waiting: Uint8Array[] = [];
-	/** Those waiting that nobody else needs. */
+	/** Queued inputs whose memory can be released after adding them. */
 	readonly #spent = new Set<Uint8Array>();
 	#total: Uint8Array | undefined;
-	/** Of the total, once it was asked for. */
+	/** The hash of the total, once requested. */
 	#hash: Uint8Array | undefined;
 	#working = false;
-	/** What a worker has is of no use any more. */
+	/** Whether the worker's pending result must be discarded. */
 	#inVain = false;
 
 	/** @param workId of the tasks that the owner passes on to {@link completed} */
@@ -35,8 +35,8 @@ export class InputSum {
 	}
 
 	/**
-	 * @param packed a checked masked input; not kept once it is added
-	 * @param isSpent nobody else needs it: its memory is given back at once
+	 * @param packed a verified masked input, which is dropped once added
+	 * @param isSpent whether its memory can be released immediately
 	 */
 	add(packed: Uint8Array, isSpent: boolean, out: Outbox): void {
 		this.#waiting.push(packed);
@@ -64,7 +64,7 @@ export class InputSum {
 		this.#dispatch(out);
 	}
 
-	/** Whether a worker has something of it. */
+	/** Whether a worker task is pending. */
 	get isWorking(): boolean {
 		return this.#working;
 	}
@@ -74,7 +74,7 @@ export class InputSum {
 		return this.#total;
 	}
 
-	/** The sum of everything added, with its hash, as soon as a worker has both; undefined until then, and for none. */
+	/** Returns the total and its hash, or undefined if it is empty or a worker is still computing. */
 	settled(out: Outbox): { readonly packed: Uint8Array; readonly hash: Uint8Array } | undefined {
 		if (this.#working || this.#total === undefined) return undefined;
 		if (this.#hash !== undefined) return { packed: this.#total, hash: this.#hash };
@@ -97,7 +97,7 @@ export class InputSum {
 
 	#dispatch(out: Outbox): void {
 		if (this.#working || this.#waiting.length === 0) return;
-		// A sum that was hashed does not change any more: another one follows it.
+		// A hashed sum is immutable, so start a new one.
 		const [into, hashed] = this.#hash === undefined ? [this.#total, undefined] : [undefined, this.#total];
 		const inputs = hashed === undefined ? this.#waiting : [hashed, ...this.#waiting];
 		this.#waiting = [];

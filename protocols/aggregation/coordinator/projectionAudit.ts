@@ -1,7 +1,7 @@
 /**
- * Finds whose projection is false when they do not add up to the masked sum's. Inputs are not kept, so
- * every survivor is asked for its own again, a few at a time; each is bound by its signed hash. Who does
- * not answer is doubted: the comparison goes on without it.
+ * Identifies false projections when the survivors' projections do not add up to the masked sum's. The inputs
+ * are requested again, a few at a time, and checked against their signed hashes. The comparison continues
+ * without survivors that do not reply.
  */
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { isPacked } from "../../../crypto/masking/ringPacking.ts";
@@ -15,7 +15,7 @@ import { isAuthentic } from "../wire/statements.ts";
 
 /** Inputs that are asked for, or projected, at a time. */
 const AT_A_TIME = 4;
-/** Inputs of liars that are kept for the comparison; those of more are treated as missing. */
+/** The maximum number of liars' inputs kept for the comparison. Further ones count as missing. */
 const KEPT_INPUTS = 4;
 
 /** True when a projection is its survivor's own statement about exactly this proposal. */
@@ -65,7 +65,7 @@ export class ProjectionAudit {
 		for (const peer of this.#claims.keys()) if (hashOf(peer) === undefined) this.#silent.add(peer);
 	}
 
-	/** Survivors found false, with their input while they are few, and those that gave no answer. */
+	/** The survivors that lied (with their input, if kept) or did not reply. */
 	get doubted(): ReadonlyMap<PeerId, Uint8Array | undefined> {
 		return new Map([...[...this.#silent].map((peer) => [peer, undefined] as const), ...this.#liars]);
 	}
@@ -74,7 +74,7 @@ export class ProjectionAudit {
 		return this.#waiting.length + this.#asked.size + this.#projecting.size === 0;
 	}
 
-	/** Asks on, and repeats what is unanswered. */
+	/** Repeats unanswered requests and sends further ones. */
 	prompt(out: Outbox): void {
 		for (const peer of this.#asked) this.#ask(peer, out);
 		this.#advance(out);
@@ -92,7 +92,7 @@ export class ProjectionAudit {
 		out.send(peer, { kind: "inputRequest", proposalHash: this.#proposalHash });
 	}
 
-	/** The phase's time is over: who was asked and is silent stays unconfirmed. */
+	/** Stops waiting for the survivors that were asked and have not replied. */
 	deadline(out: Outbox): void {
 		for (const peer of this.#asked) this.#silent.add(peer);
 		this.#asked.clear();
@@ -119,7 +119,7 @@ export class ProjectionAudit {
 			out.fault(
 				survivor,
 				"wrong_projection",
-				`${survivor} sent a projection that is not its masked input's.`,
+				`${survivor} sent a projection that does not match its masked input.`,
 			);
 		}
 		this.#advance(out);

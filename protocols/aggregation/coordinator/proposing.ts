@@ -1,4 +1,4 @@
-/** Phase 3: adds the inputs up, shows everybody the one proposal, and compares the sum before it is decided on. */
+/** The coordinator's phase 3: proposes the masked sum and checks it before the vote. */
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../contract.ts";
 import { encodeMembers } from "../../memberSet.ts";
@@ -22,7 +22,7 @@ import { signStatement } from "../wire/statements.ts";
 import { isProjectionOf, ProjectionAudit } from "./projectionAudit.ts";
 import { AUDIT_WORK, COMPARE_WORK, type CoordinatorState, tooFew } from "./state.ts";
 
-/** Repetitions after which a survivor that does not show its input again is not waited for. */
+/** The number of retries before giving up on a survivor that does not resend its input. */
 const AUDIT_PATIENCE = 3;
 
 /** Waits for the last addition, and makes the proposal. */
@@ -49,7 +49,7 @@ export class SumPhase implements Phase {
 		if (contributors.length < config.minimumSurvivors)
 			return tooFew(this.#state, contributors, "sent their input", out);
 		const thin = graph.thinSpot(contributors);
-		if (thin !== undefined) return { gaveUp: `too few neighbours sent their input: ${thin}` };
+		if (thin !== undefined) return { gaveUp: `too few neighbors sent their input: ${thin}` };
 		const sum = collection.sum.settled(out);
 		if (sum === undefined) return undefined;
 		collection.sum.clear();
@@ -62,7 +62,8 @@ export class SumPhase implements Phase {
 		const { context, collection } = this.#state;
 		const { config, sidPre, graph, self } = context;
 		const { sharing, shareTreeRoot } = collection;
-		if (sharing === undefined || shareTreeRoot === undefined) throw new Error("a sum before its share set");
+		if (sharing === undefined || shareTreeRoot === undefined)
+			throw new Error("the sum is ready before its share set");
 		const proposal: Proposal = {
 			proposer: self,
 			rosterRoot: sharing.roster.rosterRoot,
@@ -84,8 +85,8 @@ export class SumPhase implements Phase {
 }
 
 /**
- * Shows the proposal, and has the sum compared with the survivors' projections of their inputs. It is voted on only
- * when enough members can open it: some may have lost their secrets since they sent their input.
+ * Broadcasts the proposal and checks the sum against the survivors' projections. The vote starts only once
+ * enough members can unmask it, because some may have lost their secrets after sending their input.
  */
 class ProposePhase implements Phase {
 	readonly step = "vote";
@@ -95,10 +96,10 @@ class ProposePhase implements Phase {
 	readonly #proposed: Proposed;
 	readonly #packed: Uint8Array;
 	readonly #screening: ValidationTranscript | undefined;
-	/** With a screening, for members outside the roster: what it is judged by. */
+	/** The session records that members outside the roster need for input validation. */
 	#records: MessageOf<"records"> | undefined;
 	readonly #survivors: ReadonlySet<PeerId>;
-	/** Whose judgement is not here: asked after every message, so not looked up member by member. */
+	/** The members that have not replied to the proposal. */
 	readonly #silent: Set<PeerId>;
 	readonly #projections = new Map<PeerId, Projection>();
 	#comparison: "none" | "asked" | "done" = "none";
@@ -107,9 +108,9 @@ class ProposePhase implements Phase {
 	#wrong = false;
 	#right = false;
 	#confirmed = false;
-	/** Who can open its part of the sum. */
+	/** The members that have their secrets and shares on disk. */
 	readonly #holding = new Set<PeerId>();
-	/** Members whose masks nobody could remove yet. */
+	/** The members whose masks cannot be removed yet. */
 	#closed: readonly PeerId[];
 
 	constructor(
@@ -162,7 +163,7 @@ class ProposePhase implements Phase {
 			if (!equalBytes(hash, this.#hash)) return;
 			this.#silent.delete(from);
 			if (holds) this.#holding.add(from);
-			// The first one stands: a member that took back a false one would leave a mismatch that nobody explains.
+			// Keep the first projection. Retracting a false one would leave an unexplained mismatch.
 			if (this.#projections.has(from)) return;
 			if (projection?.author === from && isProjectionOf(projection, hash, this.#survivors, modulusBits))
 				this.#projections.set(from, projection);
@@ -176,7 +177,7 @@ class ProposePhase implements Phase {
 		}
 		if (result.kind !== "compare") return;
 		if (result.matches) this.#matched();
-		// Somebody's projection is false, or the sum itself: the inputs tell.
+		// Either a projection or the sum is wrong. The inputs will show which.
 		else if (this.#audit === undefined) {
 			const { context, collection } = this.#state;
 			const hashOf = (survivor: PeerId) => collection.metaOf(survivor)?.inputHash;
@@ -186,21 +187,22 @@ class ProposePhase implements Phase {
 		} else this.#wrong = true;
 	}
 
-	/** Goes on until the owner ends the session: whether it is decided on is not for the coordinator to say. */
+	/** Runs until the caller ends the session, because consensus decides the outcome. */
 	next(waited: Waited, out: Outbox): Next {
 		if (this.#comparison === "none") this.#compare(waited, out);
 		const audit = this.#audit;
 		if (audit?.done === true && this.#comparison === "asked") this.#compareAudited(audit, out);
-		if (this.#wrong) return { gaveUp: "the masked sum is not what the survivors' inputs add up to" };
+		if (this.#wrong) return { gaveUp: "the masked sum does not match the survivors' inputs" };
 		if (!this.#right || this.#confirmed) return undefined;
 		if (this.#isOpenable()) {
 			this.#confirmed = true;
 			out.output({ kind: "confirmed", hash: this.#hash });
-		} else if (waited.timeouts > 0) return { gaveUp: "too few members still have what would open the sum" };
+		} else if (waited.timeouts > 0)
+			return { gaveUp: "too few members still hold the secrets needed to unmask the sum" };
 		return undefined;
 	}
 
-	/** Whether everybody's masks can be removed, by itself or by those that hold shares of it. */
+	/** Whether every member's masks can be removed, by that member or by its share holders. */
 	#isOpenable(): boolean {
 		const { roster } = this.#state.collection.sharing as Sharing;
 		this.#closed = this.#closed.filter((member) => {
@@ -210,7 +212,7 @@ class ProposePhase implements Phase {
 		return this.#closed.length === 0;
 	}
 
-	/** A silent survivor is not waited for long: without it there is nothing to compare, and nothing is lost. */
+	/** Waits only briefly for silent survivors. If a projection is missing, the comparison is skipped. */
 	#compare(waited: Waited, out: Outbox): void {
 		const awaited = this.#state.context.awaited(this.missing());
 		if (waited.repetitions === 0 && awaited.some((member) => this.#survivors.has(member))) return;

@@ -15,14 +15,16 @@ export const COMPARE_WORK = `${COORDINATOR_WORK}compare`;
 export const AGAIN_WORK = `${COORDINATOR_WORK}again:`;
 export const AUDIT_WORK = `${COORDINATOR_WORK}audit:`;
 
-/** What the phases work on. */
+/** The state that all coordinator phases work on. */
 export interface CoordinatorState {
 	readonly context: Context;
 	readonly participant: Participant;
 	readonly collection: Collection;
 }
 
-/** Gives up a session with too few members left. In a buffered round the next coordinators learn whose seats were idle. */
+/**
+ * Abandons a session with too few members. In a buffered round, reports the idle seats to later coordinators.
+ */
 export function tooFew(
 	{ context, collection }: CoordinatorState,
 	left: readonly PeerId[],

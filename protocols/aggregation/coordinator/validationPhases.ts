@@ -1,4 +1,4 @@
-/** Between phases 2 and 3, where inputs are screened: statements, their comparison with the inputs, disputes. */
+/** The coordinator's input validation phases, between collecting the inputs and proposing their sum. */
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { isPacked } from "../../../crypto/masking/ringPacking.ts";
 import type { PeerId } from "../../contract.ts";
@@ -11,7 +11,7 @@ import { vectorHash } from "../wire/sessionId.ts";
 import { SumPhase } from "./proposing.ts";
 import { AGAIN_WORK, type CoordinatorState, PROOFS_WORK, SIGNS_WORK } from "./state.ts";
 
-/** What follows the inputs: their screening, or their sum at once. */
+/** Returns the phase after the inputs: validation if configured, otherwise summation. */
 export function afterInputs(state: CoordinatorState, out: Outbox): Phase {
 	const { context, collection, participant } = state;
 	const metas = collection.metas();
@@ -22,7 +22,7 @@ export function afterInputs(state: CoordinatorState, out: Outbox): Phase {
 	return new CollectStatementsPhase(state, new ValidationCoordinator(context, scope, metas, collection.kept));
 }
 
-/** Adds up what was kept until it was known whose inputs are used. */
+/** Sums the accepted inputs, requesting them again if they were not kept. */
 function summing(
 	state: CoordinatorState,
 	metas: readonly InputMeta[],
@@ -103,7 +103,7 @@ class CheckStatementsPhase implements Phase {
 
 	next(_waited: Waited, out: Outbox): Next {
 		const { sum, kept } = this.#state.collection;
-		// What is being added up has to be there before it is compared.
+		// The running sum must be complete before it is compared.
 		if (kept === undefined && sum.isWorking) return undefined;
 		if (this.#comparison === undefined) {
 			const task = this.#validation.task(sum.total);
@@ -113,13 +113,13 @@ class CheckStatementsPhase implements Phase {
 			}
 		}
 		if (this.#comparison === "asked" || this.#proofsAwaited) return undefined;
-		// Somebody states nothing of its input, or something else: the others' have to come again.
+		// A statement is missing or false, so the other inputs must be sent again.
 		if (!this.#validation.compared(this.#comparison, out)) this.#state.collection.startAgain();
 		return new DisputePhase(this.#state, this.#validation);
 	}
 }
 
-/** Settles what the statements say of each other. */
+/** Resolves contradictions between statements. */
 class DisputePhase implements Phase {
 	readonly step = "screening";
 	readonly #state: CoordinatorState;
@@ -150,8 +150,8 @@ class DisputePhase implements Phase {
 }
 
 /**
- * Some inputs must not be in the sum, and the others were not kept: these are sent again, compared with their statements
- * one by one, and added up.
+ * Requests the accepted inputs again when some must be excluded and none were kept. Each is compared with its
+ * statement before it is added.
  */
 class ResendInputsPhase implements Phase {
 	readonly step = "input";
@@ -198,7 +198,7 @@ class ResendInputsPhase implements Phase {
 	next(waited: Waited, out: Outbox): Next {
 		const isWaiting = waited.timeouts === 0 && this.#state.context.awaited(this.missing()).length > 0;
 		if (isWaiting || this.#comparing.size > 0 || this.#state.collection.sum.isWorking) return undefined;
-		// Whoever is left out is so for good, so that this comes to an end.
+		// Exclusion is permanent, which guarantees termination.
 		this.#validation.leaveOut(this.missing());
 		return summing(this.#state, this.#validation.passed(), this.#validation, out);
 	}

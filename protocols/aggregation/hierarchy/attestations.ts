@@ -1,4 +1,4 @@
-/** Members of a cohort say that something is true, which anybody can check once a quorum of them did. */
+/** Attestations: signed statements of fact by cohort members, collected into quorum certificates. */
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import type { SigningKey } from "../../../crypto/primitives/identity.ts";
 import type { PeerId } from "../../contract.ts";
@@ -14,14 +14,15 @@ import {
 } from "../../decision/index.ts";
 
 /**
- * A statement of fact: unlike a vote it excludes nothing, and may be said again after a restart.
- * @param slot names what the value is said of
+ * Signs a statement of fact. Unlike a vote, it rules out no other statement and can be repeated after a
+ * restart.
+ * @param slot the subject of the statement
  */
 export function attest(self: SigningKey, slot: Slot, value: Uint8Array): SignedStatement {
 	return signStatement(self, slot, { kind: "final", iteration: 0, value });
 }
 
-/** What a certificate of attestations is about. */
+/** Returns the value that a certificate attests to. */
 export function attestedValue({ statement }: Certificate): Uint8Array {
 	return "value" in statement ? statement.value : new Uint8Array();
 }
@@ -41,7 +42,7 @@ export class Attestations {
 		this.#slot = slot;
 	}
 
-	/** Counts what a member says, if it is its own. */
+	/** Counts a member's attestation if its signature is valid. */
 	add(signed: SignedStatement): void {
 		const { by, statement, signature } = signed;
 		if (statement.kind !== "final" || statement.iteration !== 0 || this.#heard.has(by)) return;
@@ -53,7 +54,7 @@ export class Attestations {
 		this.#said.set(key, known);
 	}
 
-	/** What a quorum said. */
+	/** Returns the certificate of a value that a quorum attested to. */
 	certificate(): Certificate | undefined {
 		const q = quorum(this.#electorate);
 		for (const { one, signatures } of this.#said.values())

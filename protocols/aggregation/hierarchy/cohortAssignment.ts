@@ -1,6 +1,6 @@
 /**
- * Tens of thousands of members, dealt by a beacon into cohorts that each run an aggregation session of their
- * own. Who is where is a public function of the beacon: nobody chooses its company.
+ * Assigns members to cohorts, each with its own aggregation session. The assignment is a public function of
+ * the beacon, so no member can choose its cohort.
  */
 import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
@@ -19,7 +19,7 @@ const DOMAIN = "althing/hierarchy/1";
 
 export interface AssignedCohort {
 	readonly index: number;
-	/** Its members, sorted, who alone vote on what it does, and how many of them may be corrupt. */
+	/** The cohort's sorted members, which are its only voters, and its corruption bound. */
 	readonly electorate: Electorate;
 	readonly minimumSurvivors: number;
 	readonly parameters: CohortParameters;
@@ -31,26 +31,26 @@ export interface AssignedCohort {
 export function cohortIn(cohorts: readonly AssignedCohort[], peer: PeerId): AssignedCohort {
 	const cohort = cohorts.find(({ electorate }) => electorate.members.includes(peer));
 	if (cohort !== undefined) return cohort;
-	throw new AlthingError("hierarchy.not_dealt", `This node (${peer}) is in no cohort of the hierarchy.`);
+	throw new AlthingError("hierarchy.not_dealt", `This node (${peer}) is not assigned to any cohort.`);
 }
 
 export interface HierarchyRules {
-	/** Everybody, sorted. */
+	/** All members, sorted. */
 	readonly members: readonly PeerId[];
 	/** f over all members. */
 	readonly corruption: number;
 	/** Largest cohort, 3 to 1024. */
 	readonly cohortSize: number;
-	/** Share of a cohort that may be missing from its sum. */
+	/** The fraction of a cohort that may drop out. */
 	readonly toleratedDropout: number;
 	/** 32 bytes of a stretched beacon (`graphSeedOf`), fixed after the members. */
 	readonly seed: Uint8Array;
 }
 
-/** What holds for every cohort of a size, whoever is dealt into it. */
+/** The parameters of any cohort of a given size. */
 export interface CohortShape {
 	readonly members: number;
-	/** Corrupt members that it has at most, but for a chance of 2^-41 over all cohorts (and 2^32 beacons). */
+	/** The bound on corrupt members. It fails with probability 2^-41 over all cohorts and 2^32 beacons. */
 	readonly corruption: number;
 	readonly minimumSurvivors: number;
 	readonly parameters: CohortParameters;
@@ -65,9 +65,9 @@ export interface ShapeRules {
 }
 
 /**
- * The cohorts' shapes, in the order of the cohorts: of equal size, give or take one. Each assumes more corrupt
- * members than its share, which is what smaller cohorts cost.
- * @throws AlthingError `hierarchy.bad_size`, `aggregation.no_parameters`: these cohorts cannot be secured
+ * Returns the cohorts' shapes, whose sizes differ by at most one. Each cohort must assume more than its
+ * proportional share of corrupt members, and smaller cohorts pay more.
+ * @throws AlthingError `hierarchy.bad_size`, `aggregation.no_parameters` if the cohorts cannot be secured
  */
 export function cohortShapes(rules: ShapeRules): CohortShape[] {
 	const { members, corruption, cohortSize, toleratedDropout } = rules;
@@ -90,27 +90,27 @@ function shapeOf(members: number, corruption: number, toleratedDropout: number):
 	const votes = Math.floor((members + corruption) / 2) + 1;
 	if (votes > minimumSurvivors)
 		throw badSize(
-			`of a cohort of ${members}, which may have ${corruption} corrupt members, ${votes} must vote, and only ${minimumSurvivors} are sure to be there; make cohorts larger or tolerate less dropout`,
+			`a cohort of ${members} with up to ${corruption} corrupt members needs ${votes} votes, but only ${minimumSurvivors} members are sure to be present; make cohorts larger or tolerate less dropout`,
 		);
-	// Of any roster, fewer than a majority may be corrupt.
+	// The corrupt members must not be a majority of any roster.
 	if (members <= MAX_COMPLETE_COHORT && 2 * corruption > minimumSurvivors)
 		throw badSize(
-			`a cohort of ${members} may have ${corruption} corrupt members, and its ${minimumSurvivors} least survivors must be at least twice as many; make cohorts larger or tolerate less dropout`,
+			`a cohort of ${members} may have ${corruption} corrupt members, and its minimum of ${minimumSurvivors} survivors must be at least twice as many; make cohorts larger or tolerate less dropout`,
 		);
 	if (minimumSurvivors < smallestRoster(minimumSurvivors))
 		throw badSize(
-			`a cohort of ${members} may shrink to ${minimumSurvivors}, and no session is made of so few; make cohorts larger or tolerate less dropout`,
+			`a cohort of ${members} may shrink to ${minimumSurvivors}, which is too few for a session; make cohorts larger or tolerate less dropout`,
 		);
 	if (minimumSurvivors < corruption + 2)
 		throw badSize(
-			`of the ${minimumSurvivors} least survivors of a cohort of ${members} all but one may be corrupt, and know that one's input; make cohorts larger or tolerate less dropout`,
+			`if only ${minimumSurvivors} of a cohort of ${members} survive, all but one may be corrupt and learn that member's input; make cohorts larger or tolerate less dropout`,
 		);
 	const parameters = cohortParameters({ members, corruption, dropped: members - minimumSurvivors });
 	return { members, corruption, minimumSurvivors, parameters };
 }
 
 /**
- * Deals the members into cohorts of {@link cohortShapes}.
+ * Assigns the members to cohorts of {@link cohortShapes}.
  * @throws AlthingError as `cohortShapes`
  */
 export function assignCohorts(rules: HierarchyRules): AssignedCohort[] {
@@ -132,7 +132,7 @@ function inOrderOf(members: readonly PeerId[], purpose: string, seed: Uint8Array
 		.map(([, member]) => member);
 }
 
-/** 32 bytes over the whole dealing: part of every cohort's configuration, so that all agree on all of it. */
+/** Returns the 32-byte hash of the whole assignment. Every cohort's configuration includes it. */
 export function dealingHash(cohorts: readonly AssignedCohort[]): Uint8Array {
 	const known = hashes.get(cohorts);
 	if (known !== undefined) return known;
@@ -155,5 +155,5 @@ export function dealingHash(cohorts: readonly AssignedCohort[]): Uint8Array {
 const hashes = new WeakMap<readonly AssignedCohort[], Uint8Array>();
 
 function badSize(why: string): AlthingError {
-	return new AlthingError("hierarchy.bad_size", `The members cannot be dealt into cohorts: ${why}.`);
+	return new AlthingError("hierarchy.bad_size", `The members cannot be assigned to cohorts: ${why}.`);
 }

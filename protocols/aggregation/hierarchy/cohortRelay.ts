@@ -1,6 +1,6 @@
 /**
- * What a cohort's coordinator does above its session: collects the cohort's votes into certificates, passes them
- * to the combiner, and what the combiner answers to the members. It is trusted with nothing.
+ * The speaker's role: collects its cohort's attestations into certificates and relays messages to and from
+ * the combiner. The speaker is untrusted.
  */
 import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../contract.ts";
@@ -35,7 +35,10 @@ export class CohortRelay {
 		this.#sumVotes = new Attestations(cohort.electorate, cohortSlot(name, cohort.index));
 	}
 
-	/** A member has verified the cohort's sum. @param own this node's, which has to be the one certified */
+	/**
+	 * Counts an attestation to the cohort's sum.
+	 * @param own this node's sum, which must be the certified one
+	 */
 	countSum(
 		out: TreeCollector,
 		from: PeerId,
@@ -60,7 +63,7 @@ export class CohortRelay {
 		out.send(combiner, this.#sum.message, this.#sum.packed);
 	}
 
-	/** A member has found the cohort's sum in a root. */
+	/** Counts an attestation that a root includes the cohort's sum. */
 	countRoot(out: TreeCollector, from: PeerId, signed: SignedStatement, combiner: PeerId): void {
 		const { statement } = signed;
 		if (statement.kind !== "final") return;
@@ -85,8 +88,8 @@ export class CohortRelay {
 	}
 
 	/**
-	 * A way to the root that this node has checked itself, for members that ask. All are shown it once, if this node
-	 * speaks for them: two that both believe they do must not go on telling each other.
+	 * Stores a verified path to the root. The speaker broadcasts it only once, so that two members that both
+	 * act as speaker do not echo it forever.
 	 */
 	takePath(
 		value: Uint8Array,
@@ -105,7 +108,7 @@ export class CohortRelay {
 		toAll?.sendAll(this.#others, message);
 	}
 
-	/** Tells the combiner, perhaps a new one, all that it may lack. */
+	/** Resends everything that a (possibly new) combiner may lack. */
 	report(out: TreeCollector, combiner: PeerId): void {
 		if (this.#attested !== undefined) out.send(combiner, this.#attested);
 		else {

@@ -1,8 +1,7 @@
 /**
- * Certified cohort sums are added up along a tree. Each addition is stated with the hashes of its parts and of
- * its total, and with 128 projections of all of them that follow from those hashes: whoever holds one part and
- * the total checks the whole addition by them. The checks prove the root only together: every cohort must check
- * the same additions, each at its own index.
+ * Adds certified cohort sums along a tree. Each addition lists the hashes of its parts and total, and 128
+ * projections of each under a seed derived from those hashes. A member that holds one part and the total can
+ * check the addition. The root is proven only if every cohort checks the same additions at its own index.
  */
 import { encodeCanonical, equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
@@ -12,7 +11,7 @@ import { hashFields } from "../../../crypto/primitives/hash.ts";
 
 const DOMAIN = "althing/hierarchy/1";
 
-/** Sums that one addition takes. */
+/** The maximum number of parts in one addition. */
 export const FAN_IN = 16;
 
 /** A sum as the tree knows it. */
@@ -69,7 +68,7 @@ export function add(
 	)
 		throw new AlthingError(
 			"hierarchy.bad_parts",
-			`An addition takes 1 to ${FAN_IN} packed vectors of ${length} values.`,
+			`An addition requires 1 to ${FAN_IN} packed vectors of ${length} values.`,
 		);
 	const vectors = parts.map(({ packed }) => unpackRing(packed, modulusBits, length));
 	const sum = new Uint32Array(length);
@@ -116,22 +115,22 @@ export function additionFlaw(
 ): string | undefined {
 	const { parts, total, partProjections, totalProjection } = addition;
 	if (parts.length < 1 || parts.length > FAN_IN || partProjections.length !== parts.length)
-		return "it has a wrong number of parts";
+		return "it has the wrong number of parts";
 	if (![...partProjections, totalProjection].every((one) => isPacked(one, modulusBits, PROJECTIONS)))
 		return "a projection is unreadable";
 	if (![own.packed, totalPacked].every((one) => isPacked(one, modulusBits, length)))
 		return "a vector is unreadable";
 	const named = parts[own.index];
 	if (named === undefined || !equalBytes(named.sumHash, sumHashOf(own.packed)))
-		return "the own part is not in it";
+		return "this cohort's part is not in it";
 	if (!equalBytes(total.sumHash, sumHashOf(totalPacked))) return "its total is another vector";
 	if (total.survivors !== parts.reduce((all, { survivors }) => all + survivors, 0))
-		return "it counts its contributors wrong";
+		return "its contributor count is wrong";
 	const seed = additionSeed(parts, total);
 	const projected = (packed: Uint8Array) =>
 		packRing(projectRing(seed, unpackRing(packed, modulusBits, length), modulusBits), modulusBits);
 	if (!equalBytes(projected(own.packed), partProjections[own.index] as Uint8Array))
-		return "the own part's projections are wrong";
+		return "the projections of this cohort's part are wrong";
 	if (!equalBytes(projected(totalPacked), totalProjection)) return "the total's projections are wrong";
 	const expected = new Uint32Array(PROJECTIONS);
 	for (const one of partProjections) {
@@ -185,7 +184,7 @@ export function treeFlaw(
 		if (flaw !== undefined) return `${at}: ${flaw}`;
 		[parts, own] = [additions.map((one) => one.total), { index, packed: total }];
 	}
-	if (totals.length === 0 || parts.length > 1) return "there is no way to the root";
+	if (totals.length === 0 || parts.length > 1) return "there is no path to the root";
 	return remaining.length > 0 ? "it has additions outside the tree" : undefined;
 }
 

@@ -1,6 +1,6 @@
 /**
- * What the combiner does: adds certified cohort sums along the tree, and has every included cohort check the root. A cohort that does not answer is left out of the next root it proposes. It is
- * trusted with nothing, and any other can take over: whatever it needs is sent to it again.
+ * The combiner's role: adds certified cohort sums and has every included cohort check the root. A cohort that
+ * does not reply is excluded from the next root. The combiner is untrusted, and any member can take over.
  */
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { isPacked } from "../../../crypto/masking/ringPacking.ts";
@@ -45,7 +45,7 @@ export class Combiner {
 	readonly #config: TreeConfig;
 	readonly #dealing: Uint8Array;
 	readonly #sums = new Map<number, CertifiedSum>();
-	/** Who speaks for each cohort. */
+	/** The speaker of each cohort. */
 	readonly #speakers = new Map<number, PeerId>();
 	/** For each cohort, the members that report that it will have no sum. */
 	readonly #absent = new Map<number, Set<PeerId>>();
@@ -101,7 +101,7 @@ export class Combiner {
 		this.#propose(out);
 	}
 
-	/** Time is over: for sums that are still to come, or for cohorts to check the root. */
+	/** Handles the timeout for late sums or for root certificates. */
 	expired(out: TreeCollector, timer: string): void {
 		if (timer !== TIMER || this.#attested !== undefined) return;
 		this.#waited = true;
@@ -114,7 +114,7 @@ export class Combiner {
 		this.#propose(out);
 	}
 
-	/** Adds up what is certified, when nothing more is to come or the time is over. */
+	/** Builds a root once all sums have arrived or the timeout has passed. */
 	#propose(out: TreeCollector): void {
 		const { cohorts, combineTimeoutMs } = this.#config;
 		if (this.#proposal !== undefined || this.#attested !== undefined) return;
@@ -158,7 +158,7 @@ export class Combiner {
 		return { value, additionsHash, included, paths, certificates: new Map() };
 	}
 
-	/** The ways down from a root that another combiner proposed, once all its sums are here, for who lost them. */
+	/** Rebuilds the paths of an earlier combiner's root, for cohorts that lost them. */
 	#rebuild(): void {
 		if (this.#attested === undefined || this.#proposal !== undefined) return;
 		const sums = this.#attested.included.flatMap(({ cohort }) => this.#sums.get(cohort) ?? []);
@@ -187,7 +187,7 @@ export class Combiner {
 		this.takeAttested(out, { kind: "attested", included: [...included], additionsHash, certificates });
 	}
 
-	/** A root that all it includes have checked: this combiner's own, or that of one before it. Verified. */
+	/** Adopts a verified root certificate set, from this combiner or an earlier one. */
 	takeAttested(out: TreeCollector, message: TreeMessageOf<"attested">): void {
 		if (this.#attested !== undefined) return;
 		this.#attested = message;
@@ -201,12 +201,12 @@ export class Combiner {
 		}
 	}
 
-	/** Who speaks for a cohort now. */
+	/** Records a cohort's current speaker. */
 	#speaks(cohort: number, from: PeerId): void {
 		this.#speakers.set(cohort, from);
 	}
 
-	/** What comes next for a cohort that repeats itself, or has a new speaker. */
+	/** Answers a cohort that retransmits or has a new speaker. */
 	#answer(out: TreeCollector, cohort: number, to: PeerId): void {
 		this.#showPath(out, cohort);
 		if (this.#attested?.included.some((one) => one.cohort === cohort)) out.send(to, this.#attested);

@@ -1,6 +1,6 @@
 /**
- * Secure sums of more members than one session holds: cohorts dealt by a beacon, each with a sum of its own, added
- * along a tree that every member checks and every included cohort attests to. README.md.
+ * Hierarchical secure aggregation: one sum per cohort, added along a tree that every included cohort
+ * verifies. See README.md.
  */
 
 export {

@@ -6,11 +6,11 @@ import { certificateSchema, MAX_ELECTORATE, signedStatementSchema } from "../../
 import { bytesUpTo, decodeMessageOf, hashBytes, peerId } from "../../wire.ts";
 import { FAN_IN } from "./combination.ts";
 
-/** Cohorts of one hierarchy: their certificates go to everybody in one message. */
+/** The maximum number of cohorts, whose certificates must fit in one message. */
 export const MAX_COHORTS = 64;
 /** The certificates of some 20,000 members. */
 const MAX_MESSAGE_BYTES = 1024 * 1024;
-/** Additions in a tree of so many cohorts, which has two levels. */
+/** The number of additions in the largest tree, which has two levels. */
 const MAX_ADDITIONS = MAX_COHORTS / FAN_IN + 1;
 
 const cohort = z
@@ -53,7 +53,7 @@ const treeMessages = [
 		included,
 		additions: z.array(addition).min(1).max(MAX_ADDITIONS),
 	}),
-	/** To the cohort's coordinator: the author has checked the way to the root. */
+	/** To the cohort's coordinator: the author has checked the path to the root. */
 	z.strictObject({ kind: z.literal("rootVote"), signed: signedStatementSchema }),
 	z.strictObject({ kind: z.literal("rootCertificate"), cohort, certificate }),
 	/** A root that a quorum of every included cohort has checked. */
@@ -69,7 +69,7 @@ export function encodeTreeMessage(message: TreeMessage): Uint8Array {
 	return encodeCanonical(message as Encodable);
 }
 
-/** @throws AlthingError `hierarchy.malformed` when the bytes are no message of this protocol. */
+/** @throws AlthingError `hierarchy.malformed` if the bytes are not a valid message */
 export function decodeTreeMessage(encoded: Uint8Array): TreeMessage {
 	return decodeMessageOf("hierarchy", treeMessageSchema, encoded, MAX_MESSAGE_BYTES);
 }

@@ -1,6 +1,6 @@
 /**
- * The way from a cohort's sum to the root that a round goes by, as one member sees it, and the decision on that root by
- * quorums of more than half of the cohorts. A conviction that a cohort attests to can be decided in place of a root.
+ * Takes a member from its cohort's sum to the round's root, which is decided by quorums of more than half of
+ * the cohorts. A certified conviction can be decided in place of a root.
  */
 import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
 import { packRing } from "../../../crypto/masking/ringPacking.ts";
@@ -31,13 +31,13 @@ const CONVICTION_REPEAT_MS = 3000;
 const TREE = "tree/";
 /** The combiner waits this many phase timeouts for cohorts that are late, or do not check its root. */
 const COMBINE_PHASES = 2;
-/** A speaker that brings its cohort nowhere is replaced after as many timeouts of the combiner. */
+/** The number of combiner timeouts after which a speaker without progress is replaced. */
 const SPEAKER_TIMEOUTS = 3;
 
 export interface RootSumOptions extends Omit<SumDecisionOptions, "isLast" | "isQuorum">, RoundName {
-	/** From {@link assignCohorts}; the same at everybody. */
+	/** The result of {@link assignCohorts}, identical at every member. */
 	readonly cohorts: readonly AssignedCohort[];
-	/** Who leads an iteration within a cohort. */
+	/** The leader of an iteration within a cohort. */
 	readonly cohortLeaderOf: (cohort: Electorate, iteration: number) => PeerId;
 	readonly length: number;
 	readonly modulusBits: number;
@@ -50,7 +50,7 @@ export interface OwnSum {
 	readonly sum: Uint32Array;
 	readonly survivors: readonly PeerId[];
 	readonly beacon: Uint8Array;
-	/** Of the decision on it: whoever led that speaks for the cohort. */
+	/** The iteration that decided the sum. Its leader is the cohort's speaker. */
 	readonly iteration: number;
 }
 
@@ -63,7 +63,7 @@ export class RootSum {
 	readonly #cohort: AssignedCohort;
 	readonly #decision: SumDecision;
 	readonly #member: TreeMember;
-	/** The first root that all it includes have checked: what this member proposes, combining. */
+	/** The first fully attested root, which this member proposes as combiner. */
 	#attested: Uint8Array | undefined;
 	#speaker: PeerId;
 	#combiner: PeerId;
@@ -175,7 +175,7 @@ export class RootSum {
 		return this.#step(nowMs, () => this.#decision.connectivity(peer, connected));
 	}
 
-	/** Something came of the cohort's sum: whoever combines does not stall. */
+	/** Records progress in the cohort's sum, which resets the combiner's stall timer. */
 	progressed(): void {
 		this.#decision.progressed();
 	}
@@ -214,7 +214,7 @@ export class RootSum {
 		}
 	}
 
-	/** Who speaks for the cohort: who led its sum, then the next in line that is there, should nothing follow. */
+	/** The cohort's speaker: the leader of its sum or, without progress, the next connected member. */
 	#followSpeaker(out: Collector): void {
 		if (this.#summed === undefined || this.certificate !== undefined) return;
 		const { electorate } = this.#cohort;

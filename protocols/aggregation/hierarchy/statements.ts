@@ -1,5 +1,6 @@
 /**
- * What the members of a hierarchy attest to in one round: their cohort's sum, and that a root holds it truly.
+ * The values and slots that cohort members attest to: their cohort's sum, a root that includes it, or a
+ * conviction.
  */
 import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
@@ -10,10 +11,10 @@ import type { AssignedCohort } from "./cohortAssignment.ts";
 
 const DOMAIN = "althing/hierarchy/2";
 
-/** What a cohort says of its sum beside the vector. */
+/** The metadata of a cohort's sum. */
 export interface CohortStatement {
 	readonly cohort: number;
-	/** Whose inputs are in the sum: one bit a member, in the cohort's order. */
+	/** The survivors, one bit per member in cohort order. */
 	readonly survivors: Uint8Array;
 	/** The session's 32 public random bytes. */
 	readonly beacon: Uint8Array;
@@ -33,7 +34,7 @@ export interface RoundName {
 	readonly round: number;
 }
 
-/** What a cohort's members certify when they have verified its sum. */
+/** Returns the value that members attest to after verifying their cohort's sum. */
 export function cohortValue(
 	dealing: Uint8Array,
 	{ cohort, survivors, beacon, sumHash }: CohortStatement,
@@ -67,14 +68,14 @@ export function convictionSlot(name: RoundName, offender: PeerId): Slot {
 	return slotOf(name, "conviction", offender);
 }
 
-/** What a cohort's sum is said in. */
+/** The slot for attestations to a cohort's sum. */
 export function cohortSlot(name: RoundName, cohort: number): Slot {
 	return slotOf(name, "cohort", `${cohort}`);
 }
 
 /**
- * That a root holds the cohort's sum truly. The value is part of the slot: true statements about several roots
- * do not contradict each other.
+ * The slot for attestations to a root. It includes the value, so attestations to different roots do not
+ * conflict.
  */
 export function rootSlot(name: RoundName, cohort: number, value: Uint8Array): Slot {
 	return slotOf(name, "root", `${cohort}/${toHex(value)}`);
@@ -84,7 +85,7 @@ function slotOf({ federationId, jobId, round }: RoundName, subject: string, whic
 	return { scope: federationId, subject, instance: `${jobId}/${round}/${which}` };
 }
 
-/** Survivors that a statement names; undefined where it is none of its cohort, or of too few. */
+/** Returns a statement's survivors, or undefined if they are malformed or too few. */
 export function survivorsOf(
 	cohorts: readonly AssignedCohort[],
 	{ cohort, survivors }: Pick<CohortStatement, "cohort" | "survivors">,
@@ -101,8 +102,8 @@ export function isMajority(included: number, cohorts: number): boolean {
 }
 
 /**
- * The cohorts among those given that a quorum of certified this value in the slot.
- * @param computations what a simulation of many members shares among them; a node shares nothing
+ * Returns the cohorts whose certificate for this value is valid.
+ * @param computations a cache shared among simulated members
  */
 export function certifiedBy(
 	cohorts: readonly AssignedCohort[],

@@ -1,7 +1,7 @@
 /**
- * A member's part above its cohort's sum: attests to that, and checks its way to a root. Whoever speaks for its cohort,
- * and whoever combines, only collect and pass on (cohortDesk.ts, combiner.ts); its owner says who they are, and
- * decides which root the round goes by (treeSum.ts).
+ * A member's role in the cohort tree: attests to its cohort's sum and verifies the path to a root. The
+ * speaker (cohortRelay.ts) and the combiner (combiner.ts) only collect and relay. rootSum.ts appoints both
+ * and decides on the root.
  */
 import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
 import { packedSize, unpackRing } from "../../../crypto/masking/ringPacking.ts";
@@ -28,7 +28,7 @@ import {
 } from "./statements.ts";
 import type { TreeCollector, TreeConfig, TreeEffects } from "./treeConfig.ts";
 
-/** The sum over all included cohorts that the round goes by. */
+/** The sum over all included cohorts. */
 export interface RootSum {
 	readonly sum: Uint32Array;
 	/** Of all included cohorts, sorted. */
@@ -51,7 +51,7 @@ interface Root {
 type Vote = TreeMessageOf<"cohortVote" | "rootVote">;
 
 const REPEAT_TIMER = "repeat";
-/** What was said and led to nothing is sent again after this long, then after twice as long each time. */
+/** The initial retransmission delay, which doubles on each attempt. */
 const REPEAT_MS = 3000;
 const MAX_REPEAT_MS = 24_000;
 /** Different roots that one peer can have this node check. */
@@ -69,9 +69,12 @@ export class TreeMember {
 	#own: Own | undefined;
 	readonly #roots = new Map<string, Root>();
 	readonly #shown = new Map<PeerId, number>();
-	/** Hex of roots that all they include have checked. */
+	/** The hex values of fully attested roots. */
 	readonly #attested = new Set<string>();
-	/** What this node said of the cohort's sum, and what it has said last: repeated until something follows. */
+	/**
+	 * This node's attestation to the cohort's sum and its latest vote. Both are retransmitted until there is
+	 * progress.
+	 */
 	#sumVote: SignedStatement | undefined;
 	#vote: Vote | undefined;
 	#repeatMs = REPEAT_MS;
@@ -88,7 +91,7 @@ export class TreeMember {
 		this.#combiner = combiner;
 	}
 
-	/** A root, if this member was shown its vector and found the way to it true. */
+	/** Returns a root whose path this member has verified. */
 	rootOf(value: Uint8Array): RootSum | undefined {
 		const root = this.#roots.get(toHex(value));
 		if (root === undefined) return undefined;
@@ -103,7 +106,7 @@ export class TreeMember {
 		this.#vote = undefined;
 	}
 
-	/** Whether all that a root includes have checked it, and this member holds it. */
+	/** Whether a root is fully attested and this member holds its vector. */
 	accepts(value: Uint8Array): boolean {
 		return this.#attested.has(toHex(value)) && this.#roots.has(toHex(value));
 	}
@@ -218,7 +221,7 @@ export class TreeMember {
 		}
 	}
 
-	/** Checks a way to the root and says that it is true. */
+	/** Verifies a path and attests to its root. */
 	#climb(
 		out: TreeCollector,
 		from: PeerId,
@@ -240,15 +243,15 @@ export class TreeMember {
 		const isNew = !this.#roots.has(key);
 		if (isNew) this.#shown.set(from, shown + 1);
 		this.#roots.set(key, root);
-		// What it has found wrong itself it passes to nobody: who is blamed is who made it.
-		// It forwards only the combiner's roots: another member's would use up what its cohort takes from this node.
+		// Invalid paths are never forwarded, so their sender is their author. Only the combiner's roots are
+		// forwarded: another member's would use up this node's quota at its cohort.
 		const forwards = this.#coordinates && from === this.#combiner;
 		this.#relay.takePath(root.value, message, blob, forwards ? out : undefined);
 		const slot = rootSlot(this.#config, this.#cohort.index, root.value);
 		this.#say(out, { kind: "rootVote", signed: attest(this.#config.self, slot, root.value) });
 	}
 
-	/** @returns what is wrong with it, or the root */
+	/** Returns the root, or why the path is invalid. */
 	#rootOf(own: Own, { included, additions }: TreeMessageOf<"path">, totals: Uint8Array): Root | string {
 		const { cohorts, length, modulusBits } = this.#config;
 		const size = packedSize(length, modulusBits);
@@ -265,7 +268,7 @@ export class TreeMember {
 			sumHash: statement.sumHash,
 			survivors: survivorsOf(cohorts, statement)?.length ?? 0,
 		}));
-		if (sums.some(({ survivors }) => survivors === 0)) return "it names survivors that cannot be";
+		if (sums.some(({ survivors }) => survivors === 0)) return "its survivor set is invalid";
 		const levels = Math.min(totals.length / size, additions.length + 1);
 		const path = Array.from({ length: levels }, (_, level) => totals.slice(level * size, (level + 1) * size));
 		const flaw = treeFlaw({ sums, additions }, { index, packed: own.packed }, path, { length, modulusBits });
@@ -289,7 +292,7 @@ export class TreeMember {
 		if (this.#roots.has(toHex(value))) out.output(value);
 	}
 
-	/** Says something to whoever speaks for the cohort, until it leads to something. */
+	/** Sends a vote to the speaker and starts retransmitting it. */
 	#say(out: TreeCollector, vote: Vote): void {
 		this.#vote = vote;
 		this.#repeatMs = REPEAT_MS;
@@ -297,7 +300,7 @@ export class TreeMember {
 		out.send(this.#coordinator, vote);
 	}
 
-	/** Whatever was lost on the way is said again; whoever is further answers with what follows. */
+	/** Retransmits the votes. A peer that is further along replies with the next step. */
 	#repeat(out: TreeCollector): void {
 		const vote = this.#vote;
 		if (vote === undefined) return;
@@ -318,7 +321,7 @@ export class TreeMember {
 		run(out);
 		const effects = out.effects();
 		const leaving: NonNullable<TreeEffects["send"]>[number][] = [];
-		// The list grows while it is worked off.
+		// Deliveries can append to the list.
 		for (const one of effects.send ?? []) {
 			if (one.to === this.#config.self.peer) this.#take(out, one.to, one.message, one.blob);
 			else leaving.push(one);

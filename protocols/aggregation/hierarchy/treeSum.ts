@@ -1,4 +1,6 @@
-/** One round's sum over a tree of cohorts, as one member sees it: its cohort's own secure sum, and the way on to a root. */
+/**
+ * One round of hierarchical aggregation at one member: its cohort's secure aggregation, followed by the root.
+ */
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Certificate, Slot } from "../../decision/index.ts";
@@ -28,7 +30,7 @@ const ROOT = "root/";
 export interface TreeSumOptions
 	extends Omit<RootSumOptions, "length" | "modulusBits" | "phaseTimeoutMs">,
 		Pick<SecureSumOptions, "held"> {
-	/** What the cohorts' sessions run under, but for what the dealing says. */
+	/** The session rules, except those that the cohort assignment determines. */
 	readonly rules: Omit<SessionRules, "jobId" | "minimumSurvivors" | "cohort" | "graphSeed" | "selected">;
 	/** Members convicted in earlier rounds: they vote, but are in no sum. */
 	readonly excluded?: readonly PeerId[] | undefined;
@@ -47,7 +49,7 @@ export class TreeSum implements RoundSum {
 		const { self, cohorts, slot, records, rules, timing, linked, held, computations } = options;
 		this.#cohort = cohortIn(cohorts, self.peer);
 		const { electorate, index, minimumSurvivors, parameters, graphSeed } = this.#cohort;
-		// The dealt parameters still hold: taking corrupt members off a ring adds none to any of its windows.
+		// The assigned parameters still hold: removing corrupt members from a ring adds none to any window.
 		const eligible = electorate.members.filter((peer) => !options.excluded?.includes(peer));
 		const selected = eligible.length < electorate.members.length ? eligible : undefined;
 		this.#sum = new SecureSum({
@@ -103,7 +105,7 @@ export class TreeSum implements RoundSum {
 		return this.#sum.opened;
 	}
 
-	/** Who is still in the other cohorts is not known before the total is. */
+	/** The survivors of other cohorts are unknown until the root is. */
 	get wait(): Wait {
 		if (this.#sum.value === undefined) return { ...this.#sum.wait, remaining: undefined };
 		return { step: "cohorts", awaited: [], coordinator: this.leader, remaining: this.survivors };
@@ -239,12 +241,12 @@ function cohortSlotOf({ scope, instance }: Slot, cohort: number): Slot {
 	return { scope, subject: "cohort", instance: `${instance}/${cohort}` };
 }
 
-/** A session of its own: no signature or key of one cohort means anything in another. */
+/** Separates the cohorts' sessions, so that no key or signature is valid in another cohort. */
 function cohortJobId(jobId: string, { index }: AssignedCohort): string {
 	return `${jobId}/cohort/${index}`;
 }
 
-/** What the members of a cohort have to agree on: the whole dealing, beside everything else. */
+/** Binds the whole cohort assignment into the configuration hash. */
 function cohortConfigHash(configHash: Uint8Array, cohorts: readonly AssignedCohort[]): Uint8Array {
 	return hashFields("althing/hierarchy/3/configuration", dealingHash(cohorts), configHash);
 }

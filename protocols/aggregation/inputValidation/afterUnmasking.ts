@@ -12,18 +12,21 @@ import type { Offence, ValidationOutcome } from "./outcome.ts";
 import { projectionsOf } from "./reputation.ts";
 import { matesOf, statedMask, type ValidationScope } from "./transcript.ts";
 
-/** Projections of what the certificate opened: of self masks by survivor, of masks towards members that dropped out. */
+/**
+ * Projections of the masks that unmasking revealed: survivors' self masks, and their masks with dropped
+ * members.
+ */
 export interface RevealedMasks {
 	readonly self: ReadonlyMap<PeerId, Uint8Array>;
 	/** By `${survivor} ${dropped}`. */
 	readonly dropped: ReadonlyMap<string, Uint8Array>;
-	/** Of the masked sum. */
+	/** The projections of the masked sum. */
 	readonly sum: Uint8Array;
-	/** L2 norm of the opened sum over the screened coordinates, as centred residues. */
+	/** The L2 norm of the unmasked sum's validated coordinates, as centered residues. */
 	readonly sumNorm: number;
 }
 
-/** The outcome once the sum is opened: the same for everybody that has it. */
+/** Returns the final outcome of validation, which is identical at every member. */
 export function outcomeOf(
 	scope: ValidationScope,
 	proposal: Proposal,
@@ -43,7 +46,7 @@ export function outcomeOf(
 		offences.set(peer, offence);
 		sound = false;
 	};
-	// A mask that the opening lacks is still in the sum, which is unusable then; it is no evidence against the survivor.
+	// A missing mask is still in the sum and makes it unusable, but is not evidence against the survivor.
 	const compare = (author: PeerId, offence: Offence, claim?: Uint8Array, truth?: Uint8Array) => {
 		if (claim === undefined || truth === undefined) sound = false;
 		else if (!equalBytes(claim, truth)) blame(author, offence);
@@ -60,10 +63,10 @@ export function outcomeOf(
 		for (const [k, value] of unpackRing(input, modulusBits, count).entries())
 			total[k] = (total[k] as number) + value;
 	}
-	// What was stated of masked inputs adds up to what the masked sum has, or the proposer, who holds them, has let a
-	// false statement pass.
+	// The stated projections must add up to the masked sum's. Otherwise the proposer, which held the inputs,
+	// let a false statement pass.
 	if (!equalBytes(packRing(total, modulusBits), opened.sum)) blame(proposal.proposer, "wrong_input");
-	// The projections are a filter; this check is exact. Inputs within the bound have a sum within their bounds together.
+	// Unlike the projections, this check is exact: it is the triangle inequality.
 	if (opened.sumNorm > survivors.length * rules.normBound) sound = false;
 	const norms = survivors.map((survivor) => evaluation.norms.get(survivor) ?? 0);
 	const { alignments, leftOut } = evaluation;

@@ -1,4 +1,7 @@
-/** The coordinator's part in a screening: collects statements, checks them against the inputs it holds, settles disputes. */
+/**
+ * The coordinator's side of input validation: collects statements, compares them with the masked inputs and
+ * resolves disputes.
+ */
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { packRing, unpackRing } from "../../../crypto/masking/ringPacking.ts";
 import type { PeerId } from "../../contract.ts";
@@ -24,7 +27,7 @@ import { type Basis, basisOf, commitmentOf, statementFlaw, type ValidationScope 
 export class ValidationCoordinator {
 	readonly #scope: ValidationScope;
 	readonly #metas: readonly InputMeta[];
-	/** Absent where there were too many to keep: the sum of all is what there is. */
+	/** Undefined if the inputs were too large to keep, leaving only their sum. */
 	readonly #inputs: ReadonlyMap<PeerId, Uint8Array> | undefined;
 	readonly #commitment: Uint8Array;
 	readonly #basis: Basis;
@@ -34,7 +37,7 @@ export class ValidationCoordinator {
 	readonly #checked: PeerId[] = [];
 	/** Statements whose proofs a worker checks. */
 	#unchecked: readonly ValidationStatement[] = [];
-	/** Their statement is not about the input that the coordinator got, as far as it can tell. */
+	/** The members whose statement does not match their input, or that did not resend it. */
 	readonly #liars = new Set<PeerId>();
 	#evaluation: Evaluation | undefined;
 	readonly #request: MessageOf<"screen">;
@@ -59,12 +62,12 @@ export class ValidationCoordinator {
 		this.#request = { kind: "screen", header, ...screened };
 	}
 
-	/** Those whose statement is missing. */
+	/** Returns the members whose statement is missing. */
 	silent(): PeerId[] {
 		return this.#metas.map(({ author }) => author).filter((author) => !this.#statements.has(author));
 	}
 
-	/** Names the inputs that are screened. */
+	/** The hash of the inputs under validation. */
 	get commitment(): Uint8Array {
 		return this.#commitment;
 	}
@@ -91,9 +94,9 @@ export class ValidationCoordinator {
 	}
 
 	/**
-	 * The work that compares statements with the inputs themselves, or with their sum.
-	 * @param sum of all inputs, where they are not kept
-	 * @returns undefined where a statement is missing that the sum cannot be compared without
+	 * Returns the task that projects the inputs, or their sum, for comparison with the statements.
+	 * @param sum the sum of all inputs, if they were not kept
+	 * @returns undefined if comparing the sum would need a missing statement
 	 */
 	task(sum: Uint8Array | undefined): AggregationTask | undefined {
 		this.#checked.splice(0, Number.POSITIVE_INFINITY, ...this.#statements.keys());
@@ -105,7 +108,7 @@ export class ValidationCoordinator {
 			: this.#projecting([sum]);
 	}
 
-	/** The work that compares a statement with its author's input. */
+	/** Returns the task that projects one resent input. */
 	taskFor(input: Uint8Array): AggregationTask {
 		return this.#projecting([input]);
 	}
@@ -114,7 +117,7 @@ export class ValidationCoordinator {
 		return signsTask(this.#scope, this.#basis, vectors, []);
 	}
 
-	/** The work that checks the statements' proofs; undefined where there are none. */
+	/** Returns the task that verifies the unchecked proofs, if any. */
 	proofTask(): AggregationTask | undefined {
 		const { rules, norms } = this.#scope;
 		const unchecked = tellsProjections(rules) ? [] : norms.unchecked([...this.#statements.values()]);
@@ -127,11 +130,10 @@ export class ValidationCoordinator {
 	}
 
 	/**
-	 * Leaves out who stated something else than its input; then settles what the statements, whose proofs are checked, say
-	 * of each other.
-	 * @param result undefined where there was nothing to compare
-	 * @returns true when every statement is as good as compared with its input: what colluders say wrongly of theirs adds
-	 *   up, as if they had moved it from one input to the other
+	 * Excludes members whose statement does not match their input, then evaluates the transcript.
+	 * @param result undefined if there was nothing to compare
+	 * @returns whether the statements are confirmed, individually or in total. False statements that cancel out
+	 *   are equivalent to colluders moving value between their inputs.
 	 */
 	compared(result: Extract<AggregationTaskResult, { kind: "signs" }> | undefined, out: Outbox): boolean {
 		if (this.#inputs === undefined) {
@@ -144,7 +146,7 @@ export class ValidationCoordinator {
 		return true;
 	}
 
-	/** An input was sent again, and projected. @returns whether its author's statement is about it */
+	/** Returns whether a resent input's projections match its author's statement. */
 	confirmed(
 		peer: PeerId,
 		{ vectors }: Extract<AggregationTaskResult, { kind: "signs" }>,
@@ -157,11 +159,11 @@ export class ValidationCoordinator {
 		const { input } = this.#statements.get(peer) as ValidationStatement;
 		if (projections !== undefined && equalBytes(input, projections)) return true;
 		this.#liars.add(peer);
-		out.fault(peer, "wrong_statement", `${peer} stated projections that are not its masked input's.`);
+		out.fault(peer, "wrong_statement", `${peer} stated projections that do not match its masked input.`);
 		return false;
 	}
 
-	/** What the statements say that all masked inputs together have for projections. */
+	/** Returns the sum of the stated projections of all masked inputs. */
 	#statedSum(): Uint8Array {
 		const { rules, modulusBits } = this.#scope;
 		const total = new Uint32Array(projectionsOf(rules));
@@ -170,7 +172,7 @@ export class ValidationCoordinator {
 		return packRing(total, modulusBits);
 	}
 
-	/** These did not send their input again: nobody can say what it was. */
+	/** Excludes members that did not resend their input. */
 	leaveOut(silent: readonly PeerId[]): void {
 		for (const peer of silent) this.#liars.add(peer);
 		this.#evaluate();
@@ -192,7 +194,7 @@ export class ValidationCoordinator {
 		);
 	}
 
-	/** Takes the seeds of disputed edges; wrong ones are ignored, since the tags tell them. */
+	/** Records the seeds of disputed edges, ignoring those that do not match their tags. */
 	addSeeds({ sid, edges }: MessageOf<"edgeSeeds">, from: PeerId): void {
 		const { sharing } = this.#scope;
 		if (!equalBytes(sid, sharing.roster.sid) || !this.disputants().has(from)) return;
@@ -206,7 +208,7 @@ export class ValidationCoordinator {
 		this.#evaluate();
 	}
 
-	/** What goes to the voters. */
+	/** Returns the transcript for the voters. */
 	screening(): ValidationTranscript {
 		return {
 			metas: [...this.#metas],

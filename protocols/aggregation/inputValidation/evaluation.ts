@@ -1,12 +1,12 @@
 /**
- * Who passes a screening, worked out by everybody from the same signed statements.
+ * Decides which inputs pass validation. Every voter computes the same result from the same signed statements.
  *
- * u states <R, y_u>, and commits to <R, PRG(b_u)> and <R, PRG(s_uv)> for each of its mates v, for 16 rows R of signs
- * drawn from all masked inputs and a nonce. What is left when the masks are taken off is e_u = <R, x_u>, which u proves
- * to be short (normProof.ts); where numbers are told, it states the projections themselves. Of what u may state falsely,
- * a mate's mask contradicts the mate; its own mask, and masks towards members that drop out, contradict what the
- * certificate opens; its input contradicts the vector that the coordinator holds and, should the coordinator look away,
- * the decided sum. A statement without a proof that holds is its author's own signed confession.
+ * Participant u states <R, y_u> and commits to <R, PRG(b_u)> and to <R, PRG(s_uv)> for each mate v. The 16
+ * rows R are derived from all masked inputs and a nonce. Removing the masks leaves e_u = <R, x_u>, which u
+ * proves to be short (tasks/normProof.ts). With reputation, u states the projections themselves.
+ *
+ * This file catches invalid proofs and pairwise masks that contradict a mate's statement. The coordinator
+ * catches a false <R, y_u>, and afterUnmasking.ts checks the rest.
  */
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { unpackRing } from "../../../crypto/masking/ringPacking.ts";
@@ -22,22 +22,22 @@ import { signsTask } from "./tasks.ts";
 import { basisOf, commitmentOf, matesOf, statedMask, type ValidationScope } from "./transcript.ts";
 
 export interface Evaluation {
-	/** Sorted; who may be in the sum. */
+	/** The sorted members whose inputs may be summed. */
 	readonly passed: readonly PeerId[];
 	readonly offenders: readonly Offender[];
-	/** Pairs that contradict each other without an opened seed. */
+	/** Pairs with contradictory statements whose seed has not been revealed. */
 	readonly disputes: readonly (readonly [PeerId, PeerId])[];
-	/** e_u by author, where it is told. */
+	/** With reputation: e_u by author. */
 	readonly projections: ReadonlyMap<PeerId, Int32Array>;
 	/** L2 norms by author, estimated or proven. */
 	readonly norms: ReadonlyMap<PeerId, number>;
-	/** With a reputation: agreement of those within the bound. */
+	/** With reputation: the alignment of each input within the bound. */
 	readonly alignments: ReadonlyMap<PeerId, number>;
-	/** With a reputation: sorted; who would have passed without it. */
+	/** With reputation: the sorted members excluded only because of it. */
 	readonly leftOut: readonly PeerId[];
 }
 
-/** The evaluation on a screening whose form and proofs were checked. */
+/** Evaluates a well-formed transcript whose proofs have been verified. */
 export function evaluate(scope: ValidationScope, screening: ValidationTranscript): Evaluation {
 	const { sharing, rules } = scope;
 	const { statements, edges, leftOut } = screening;
@@ -63,7 +63,7 @@ export function evaluate(scope: ValidationScope, screening: ValidationTranscript
 	}
 	const disputes: [PeerId, PeerId][] = [];
 	for (const [low, high] of contradictions(sharing, stated)) {
-		// Who lied once is out: what else it says of its masks is no evidence against anybody.
+		// A proven liar's other claims about masks are not evidence against anyone.
 		if (offences.get(low) === "wrong_mask" || offences.get(high) === "wrong_mask") continue;
 		const edge = edges.find((one) => one.low === low && one.high === high);
 		const result = edge && runAggregationTask(signsTask(scope, basis, [], [edge.seed]));
@@ -134,7 +134,7 @@ function contradictions(
 	return found;
 }
 
-/** e_u = <R, x_u>: what is left of a statement when its masks are taken off. */
+/** Returns e_u = <R, x_u> by removing the stated masks from the stated input. */
 function inputProjections(
 	{ sharing, modulusBits, rules }: ValidationScope,
 	statement: ValidationStatement,

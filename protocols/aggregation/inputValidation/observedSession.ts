@@ -1,6 +1,6 @@
 /**
- * What a member needs of a session that it has no part in, to judge how its inputs were screened: everybody's
- * adverts and sharings. A selection or a buffer may be smaller than a quorum, so others must be able to vote.
+ * Lets members outside the roster evaluate input validation from all adverts and sharings. They must be able
+ * to vote, because the roster may be smaller than a quorum.
  */
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { decodeMembers } from "../../memberSet.ts";
@@ -18,7 +18,7 @@ import type { MessageOf, Proposal } from "../wire/messages.ts";
 
 export type ShownSession = Pick<MessageOf<"records">, "adverts" | "bundles">;
 
-/** What members outside the roster are shown before a proposal: with it, it would not fit into one message. */
+/** Returns the records for members outside the roster. They would not fit in the proposal's message. */
 export function recordsOf({ roster, bundles }: Sharing): MessageOf<"records"> {
 	return {
 		kind: "records",
@@ -28,7 +28,9 @@ export function recordsOf({ roster, bundles }: Sharing): MessageOf<"records"> {
 	};
 }
 
-/** The session that a proposal follows from; undefined where it is another one than was shown, or a bad one. */
+/**
+ * Rebuilds a proposal's share set from the records, or returns undefined if they are invalid or do not match.
+ */
 export function observedSharing(
 	{ config, sidPre, graph, admission }: Context,
 	{ rosterRoot, cohort: members, shareTree }: Proposal,

@@ -1,34 +1,34 @@
-/** What a session screens its inputs by, and what it finds. */
+/** The rules and the outcome of input validation. */
 import type { ModulusBits } from "../../../crypto/masking/ringPacking.ts";
 import { centredResidue } from "../../../crypto/masking/signProjection.ts";
 import type { PeerId } from "../../contract.ts";
 import { LENGTH_CLASSES } from "../wire/limits.ts";
 
 export interface ScreeningRules {
-	/** The first so many coordinates of the vector are held to the bound. */
+	/** The number of leading coordinates that the bound applies to. */
 	readonly coordinates: number;
-	/** L2 norm of an honest input over these coordinates at most, in the ring's integer units, rounding included. */
+	/** The maximum L2 norm of an honest input over these coordinates, in ring units, including rounding. */
 	readonly normBound: number;
 	/**
-	 * Whether each input is private by noise of its own: then numbers of it may be told however short it is.
-	 * Others have to be long enough (src/techniques/training/robustness/leakageBound.ts), where numbers are told.
+	 * Whether each input is differentially private on its own. If not, projections may be revealed only for
+	 * inputs with enough coordinates (src/techniques/training/robustness/leakageBound.ts).
 	 */
 	readonly privateInputs?: boolean | undefined;
-	/** Noise covers the sum alone: not even a class of lengths may be told. */
+	/** Set when noise protects only the sum, so that not even a length class may be revealed. */
 	readonly hidesLengths?: boolean | undefined;
-	/** Of those that keep to the bound, who has agreed too little or too much with earlier sums is left out. */
+	/** Also excludes inputs whose alignment with earlier sums is persistently too low or too high. */
 	readonly reputation?: ReputationRules | undefined;
 }
 
 /**
- * Whether projections of every input are told to everybody: a reputation is made by them. Elsewhere
- * inputs are proven to be short, and nothing else of them is told.
+ * Whether each input's projections are public, as reputation requires. Otherwise inputs are proven short in
+ * zero knowledge.
  */
 export function tellsProjections({ reputation }: ScreeningRules): boolean {
 	return reputation !== undefined;
 }
 
-/** L2 norm of a vector's screened coordinates, read as centred residues. */
+/** Returns the L2 norm of the validated coordinates, as centered residues. */
 export function validatedNorm(
 	values: Uint32Array,
 	{ coordinates }: ScreeningRules,
@@ -42,12 +42,12 @@ export function validatedNorm(
 	return Math.sqrt(squares);
 }
 
-/** Bounds that a proof may be for. */
+/** Returns the number of bounds that a proof can choose from. */
 export function lengthClassesOf({ hidesLengths }: ScreeningRules): number {
 	return hidesLengths === true ? 1 : LENGTH_CLASSES;
 }
 
-/** The rules once so many attackers are proven and not asked any more: that many fewer are left. */
+/** Lowers the assumed number of attackers by the number that were convicted and excluded. */
 export function rulesWithout(rules: ScreeningRules, excluded: number): ScreeningRules {
 	const { reputation } = rules;
 	if (excluded === 0 || reputation === undefined) return rules;
@@ -55,25 +55,27 @@ export function rulesWithout(rules: ScreeningRules, excluded: number): Screening
 }
 
 interface ReputationRules {
-	/** f: so many are left out at most. */
+	/** f: the maximum number of inputs to exclude. */
 	readonly attackers: number;
-	/** Of the electorate's members, in their order. */
+	/** One score per member of the electorate, in order. */
 	readonly scores: Float64Array;
-	/** Of the same; absent in a job's first rounds. */
+	/** One standing per member. Absent in a job's first rounds. */
 	readonly standings?: Float64Array | undefined;
 	/**
-	 * That of the last certified aggregate over the screened coordinates, {@link DIRECTION_LENGTH} long; absent
-	 * as long as there is none.
+	 * The direction of the last certified aggregate, scaled to {@link DIRECTION_LENGTH}. Absent until there is
+	 * one.
 	 */
 	readonly direction?: Float64Array | undefined;
 }
 
-/** So long that rounding to integers is little of it, and that no input within the largest bound wraps the ring. */
+/**
+ * Large enough that rounding matters little, and small enough that no input within the bound wraps the ring.
+ */
 export const DIRECTION_LENGTH = 32;
 
 export type Offence = "too_long" | "wrong_mask" | "wrong_self_mask" | "wrong_input";
 
-/** A participant that is proven to have broken the rules of the screening. */
+/** A participant that provably broke the validation rules. */
 export interface Offender {
 	readonly peer: PeerId;
 	readonly offence: Offence;
@@ -81,30 +83,30 @@ export interface Offender {
 
 export interface ValidationOutcome {
 	/**
-	 * False: a statement in the screening was a lie that only the opening shows, or the sum is longer than its
-	 * inputs may be; it must not be used.
+	 * False if unmasking exposed a false statement or the sum exceeds the combined bounds. The sum must then be
+	 * discarded.
 	 */
 	readonly sound: boolean;
-	/** Sorted by peer; everybody that verifies the sum names the same. */
+	/** Sorted by peer, and identical at every member. */
 	readonly offenders: readonly Offender[];
-	/** L2 norms of the survivors' inputs, estimated or the bounds that they are proven to keep to, in integer units, in their order. */
+	/** The survivors' estimated norms or proven bounds, in ring units and survivor order. */
 	readonly norms: readonly number[];
-	/** With a reputation that has a direction: agreement with it, in [-1, 1], of each input within the bound. */
+	/** With reputation: each bounded input's alignment with the direction, in [-1, 1]. */
 	readonly alignments?: ReadonlyMap<PeerId, number> | undefined;
-	/** Sorted; whose inputs kept to the bound and were left out of the sum for their reputation. */
+	/** The sorted members that satisfied the bound but were excluded by reputation. */
 	readonly leftOut?: readonly PeerId[] | undefined;
 }
 
-/** What an offence says of its author, for people. */
+/** Returns the fault message for an offense. */
 export function accusation({ peer, offence }: Offender): string {
 	switch (offence) {
 		case "too_long":
-			return `${peer} sent an input beyond the norm that the round allows, by its own statement.`;
+			return `${peer} sent an input that exceeds the round's norm bound, as its own statement shows.`;
 		case "wrong_mask":
-			return `${peer} stated another mask than the one it shares with a mate.`;
+			return `${peer} misstated a pairwise mask.`;
 		case "wrong_self_mask":
-			return `${peer} stated another self mask than the one it committed to.`;
+			return `${peer} stated a self mask that does not match its commitment.`;
 		case "wrong_input":
-			return `${peer} proposed a sum whose inputs are not the ones that were stated.`;
+			return `${peer} proposed a sum that does not match the stated inputs.`;
 	}
 }

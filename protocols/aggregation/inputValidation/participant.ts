@@ -1,4 +1,7 @@
-/** A participant's part in a screening: states its projections once, and keeps the screenings it has judged. */
+/**
+ * The participant's side of input validation: makes one statement about its own input, answers disputes, and
+ * evaluates transcripts before voting.
+ */
 import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../contract.ts";
 import { cohortTree, maskMates, metaLeaf, type Sharing } from "../cohort/cohort.ts";
@@ -42,7 +45,7 @@ import {
 export const STATE_WORK = "state";
 export const CHECK_WORK = "check:";
 
-/** Distinct screenings kept; an honest coordinator makes one. */
+/** The maximum number of transcripts kept. An honest coordinator makes one. */
 const MAX_TRANSCRIPTS = 4;
 
 /** This node's own contribution to the session, as far as it exists yet. */
@@ -64,19 +67,19 @@ export class InputValidator {
 	readonly #context: Context;
 	readonly #contributor: OwnInput;
 	readonly #proofs = new ProofCache();
-	/** The one set of inputs that this node answers for. */
+	/** The hash of the only input set that this node makes a statement for. */
 	#commitment: Uint8Array | undefined;
-	/** What its statement is about. */
+	/** The basis hash of this node's statement. */
 	#basis: Uint8Array | undefined;
 	#statement: ValidationStatement | undefined;
-	/** By hash, judged or not: to pass on. */
+	/** All known transcripts by hash, for forwarding. */
 	readonly #known = new Map<string, ValidationTranscript>();
-	/** Hashes of those whose form is sound. */
+	/** The hashes of the well-formed transcripts. */
 	readonly #sound = new Set<string>();
 	readonly #evaluated = new Map<string, Evaluated>();
-	/** Statements whose proofs a worker checks, by the screening's hash. */
+	/** The statements under verification, by transcript hash. */
 	readonly #checking = new Map<string, readonly ValidationStatement[]>();
-	/** The view of the share set of a coordinator or voter that takes no part itself. */
+	/** The scope of a coordinator or voter that is not in the share set. */
 	#given: ValidationScope | undefined;
 
 	constructor(context: Context, contributor: OwnInput) {
@@ -85,8 +88,8 @@ export class InputValidator {
 	}
 
 	/**
-	 * What screenings are judged by; undefined where inputs are not screened, or without a view of the share set.
-	 * It must never change: under another share set the rows differ, and every honest statement would look false.
+	 * The scope for evaluating transcripts. Undefined without validation or without a view of the share set. It
+	 * must never change: under another share set the rows differ, and every honest statement would look false.
 	 */
 	get scope(): ValidationScope | undefined {
 		return this.scopeOf(this.#contributor.sharing) ?? this.#given;
@@ -99,24 +102,23 @@ export class InputValidator {
 		return { sharing, rules, members: electorate.members, length, modulusBits, norms: this.#proofs };
 	}
 
-	/** A coordinator knows the share set though it may not be in it: excluded, or not asked to contribute. */
+	/** Sets the scope for a coordinator, which may not be in the share set itself. */
 	useScope(scope: ValidationScope): void {
 		this.#given = scope;
 	}
 
-	/** A member without a part in the session is shown what the proposal's screening is judged by. */
+	/** Derives the scope for a member outside the roster from the session's records. */
 	observe(proposal: Proposal, shown: ShownSession): void {
 		this.#given ??= this.scopeOf(observedSharing(this.#context, proposal, shown));
 	}
 
-	/** Whether this node judges by a share set that it has no part in. It must not join another one then. */
+	/** Whether this node evaluates a share set that it is not part of. If so, it must not join another. */
 	get observes(): boolean {
 		return this.#given !== undefined && this.#contributor.sharing === undefined;
 	}
 
 	/**
-	 * Answers for one set of inputs only: other sets would have other projections, each of which may tell 16 scalars
-	 * of the input.
+	 * Answers `screen`, for one input set only. Each further set could reveal 16 more projections of the input.
 	 */
 	state({ header, metas, nonce }: MessageOf<"screen">, out: Outbox): void {
 		const { config, coordinator, self } = this.#context;
@@ -132,11 +134,11 @@ export class InputValidator {
 			? metasFlaw(sharing, metas)
 			: "it is not the one that was signed";
 		if (flaw !== undefined || metas.length < config.minimumSurvivors) {
-			const why = flaw ?? "it is about too few inputs";
+			const why = flaw ?? "it has too few inputs";
 			out.fault(
 				coordinator,
 				"bad_screening",
-				`${coordinator} asked to screen an unacceptable set of inputs: ${why}.`,
+				`${coordinator} asked to validate an unacceptable set of inputs: ${why}.`,
 			);
 			return;
 		}
@@ -165,8 +167,9 @@ export class InputValidator {
 	}
 
 	/**
-	 * Sends the statement that a worker made, unless the rows make an input within the bound look too long.
-	 * That has a chance of 2^-40, but a coordinator can try many rows: this node drops out rather than convict itself.
+	 * Signs and sends the statement, unless the rows make an input within the bound look too long. That has
+	 * probability 2^-40, but a coordinator can try many rows, so this node drops out rather than convict
+	 * itself.
 	 */
 	completed(result: AggregationTaskResult, out: Outbox): void {
 		const { scope } = this;
@@ -191,8 +194,8 @@ export class InputValidator {
 	}
 
 	/**
-	 * Opens the seeds of edges whose other end stated another mask than this node did: it lied, hence it is
-	 * corrupt, and knows the seed anyway. Nothing is opened for an unsigned claim.
+	 * Reveals the seed of each edge whose other end signed a contradictory statement. That member is corrupt
+	 * and already knows the seed.
 	 */
 	openDisputed({ statements }: MessageOf<"disputed">, out: Outbox): void {
 		const { scope } = this;
@@ -213,8 +216,8 @@ export class InputValidator {
 	}
 
 	/**
-	 * Keeps a screening, and judges it if this node can.
-	 * @returns what is wrong with its form, or undefined
+	 * Stores a transcript and evaluates it if possible.
+	 * @returns why it is malformed, or undefined
 	 */
 	learn(screening: ValidationTranscript): string | undefined {
 		const { scope } = this;
@@ -230,7 +233,7 @@ export class InputValidator {
 		return flaw;
 	}
 
-	/** Judges a screening of sound form once its proofs are checked. */
+	/** Evaluates a well-formed transcript once its proofs are verified. */
 	#evaluate(key: string): void {
 		const { scope } = this;
 		const screening = this.#known.get(key);
@@ -244,21 +247,21 @@ export class InputValidator {
 		return this.#uncheckedIn(screening).length === 0;
 	}
 
-	/** Statements whose proofs nobody has checked here. */
+	/** Returns the statements whose proofs this node has not verified. */
 	#uncheckedIn({ statements }: ValidationTranscript): ValidationStatement[] {
 		const { config } = this.#context;
 		const proven = config.screening !== undefined && !tellsProjections(config.screening);
 		return proven ? this.#proofs.unchecked(statements) : [];
 	}
 
-	/** Whether nothing is missing to judge a proposal's screening, as far as this node would judge it. */
+	/** Whether evaluating a proposal's transcript is not blocked on proof verification. */
 	holdsAll({ screening }: Proposal): boolean {
 		const key = screening && toHex(screening);
 		const known = key === undefined || !this.#sound.has(key) ? undefined : this.#known.get(key);
 		return known === undefined || this.#isReady(known);
 	}
 
-	/** A worker has checked the proofs of a screening. */
+	/** Records a worker's verification of a transcript's proofs. */
 	checked(key: string, result: AggregationTaskResult): void {
 		const statements = this.#checking.get(key);
 		this.#checking.delete(key);
@@ -266,8 +269,8 @@ export class InputValidator {
 	}
 
 	/**
-	 * Judges a proposal's screening, or has its proofs checked.
-	 * @returns false while something is missing
+	 * Evaluates a proposal's transcript, or starts verifying its proofs.
+	 * @returns false while verification is pending
 	 */
 	complete(proposal: Proposal, out: Outbox): boolean {
 		const key = proposal.screening && toHex(proposal.screening);
@@ -286,40 +289,42 @@ export class InputValidator {
 		return true;
 	}
 
-	/** The screening that a proposal names, if this node knows it. */
+	/** Returns the transcript that a proposal refers to, if known. */
 	transcriptOf({ screening }: Proposal): ValidationTranscript | undefined {
 		return screening && this.#known.get(toHex(screening));
 	}
 
-	/** Whether this node can tell what becomes of the sum: it knows the screening and the share set. */
+	/** Whether this node has evaluated the proposal's transcript. */
 	hasEvaluated({ screening }: Proposal): boolean {
 		return screening !== undefined && this.#evaluated.has(toHex(screening));
 	}
 
-	/** What is wrong with a proposal's survivors by the screening it names, or undefined. */
+	/** Returns why a proposal's survivors do not match its transcript, or undefined. */
 	survivorsFlaw(proposal: Proposal): string | undefined {
 		if (this.#context.config.screening === undefined)
-			return proposal.screening === undefined ? undefined : "it names a screening where there is none";
+			return proposal.screening === undefined
+				? undefined
+				: "it has a validation transcript, but this session does not validate inputs";
 		const judged = proposal.screening && this.#evaluated.get(toHex(proposal.screening));
-		if (judged === undefined) return "it comes without the screening of its inputs";
+		if (judged === undefined) return "its validation transcript is missing";
 		const { passed } = judged.evaluation;
 		const { graph } = this.#context;
 		const survivors = survivorsOf(graph, proposal);
 		const unscreened = survivors.find((survivor) => !passed.includes(survivor));
-		if (unscreened !== undefined) return `the input of ${unscreened} did not pass its screening`;
-		if (survivors.length < passed.length) return "it leaves out an input that passed its screening";
+		if (unscreened !== undefined) return `the input of ${unscreened} did not pass validation`;
+		if (survivors.length < passed.length) return "it leaves out an input that passed validation";
 		const screened = judged.screening.metas.filter(({ author }) => survivors.includes(author));
 		const tree = cohortTree(graph, new Map(screened.map((meta) => [meta.author, meta])), metaLeaf);
-		return equalBytes(tree.root, proposal.metaTree) ? undefined : "its inputs are not the screened ones";
+		return equalBytes(tree.root, proposal.metaTree) ? undefined : "its inputs are not the validated ones";
 	}
 
-	/** True when a known screening left this node's input out. */
+	/** Whether an evaluated transcript excludes this node's input. */
 	leftOut({ screening }: Proposal): boolean {
 		const judged = screening && this.#evaluated.get(toHex(screening));
 		return judged !== undefined && !judged.evaluation.passed.includes(this.#context.self);
 	}
 
-	/** The work that shows what the statements said of masks that are open now, and of the masked inputs together. */
+	/** Returns the task that projects the revealed masks and the masked sum. */
 	openedTask(proposal: Proposal, masks: MaskRemoval, maskedSum: Uint8Array): AggregationTask | undefined {
 		const { scope } = this;
 		const screening = this.transcriptOf(proposal);
@@ -355,7 +360,7 @@ export class InputValidator {
 	}
 }
 
-/** What a worker's answer says of the own input and its masks. */
+/** Extracts the fields of this node's statement from a worker's result. */
 function statedIn(
 	result: AggregationTaskResult,
 ): Pick<ValidationStatement, "input" | "self" | "mates" | "lengthClass" | "proof"> | undefined {

@@ -1,4 +1,4 @@
-/** Which statements' proofs hold, as a worker found out: known to all roles of this node, and found out once. */
+/** Caches the results of norm proof verification, so that a node's roles verify each proof only once. */
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import type { AggregationTaskResult } from "../tasks/tasks.ts";
 import type { ValidationStatement } from "../wire/messages.ts";
@@ -7,7 +7,7 @@ import { statementHash } from "../wire/statements.ts";
 export class ProofCache {
 	readonly #hold = new Map<string, boolean>();
 
-	/** Undefined as long as nobody has looked; false without a proof. */
+	/** Returns whether a statement's proof is valid, or undefined if it has not been checked. */
 	hold(statement: ValidationStatement): boolean | undefined {
 		return statement.proof?.length === 0 ? false : this.#hold.get(toHex(statementHash(statement)));
 	}
@@ -16,7 +16,7 @@ export class ProofCache {
 		return statements.filter((statement) => this.hold(statement) === undefined);
 	}
 
-	/** @param statements that the work was about */
+	/** Records a worker's results for these statements. */
 	take(statements: readonly ValidationStatement[], result: AggregationTaskResult): void {
 		if (result.kind !== "normsVerified") return;
 		for (const [i, statement] of statements.entries())

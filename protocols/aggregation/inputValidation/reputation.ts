@@ -1,9 +1,8 @@
 /**
- * Reputation in a screening: the 17th projection of each input, on the direction of the last certified
- * aggregate, says how far it agrees with it; whose agreement has been an outlier's for rounds is left out.
- * The number is stated, vouched for and held against the opened sum like the other sixteen, and it cannot be
- * larger than the bound allows: what colluders shift between each other has a true total, and nobody can
- * take more of it than one input could have.
+ * Reputation in input validation. A 17th projection, onto the direction of the last certified aggregate,
+ * measures each input's alignment, and persistent outliers are excluded. It is checked like the other sixteen
+ * and limited by the norm bound, so colluders can shift alignment among themselves but cannot change its
+ * total.
  */
 import { DIRECTION_ROUNDING } from "../../../crypto/masking/directionProjection.ts";
 import { SIGN_PROJECTIONS } from "../../../crypto/masking/signProjection.ts";
@@ -16,12 +15,12 @@ import { DIRECTION_LENGTH, type ScreeningRules } from "./outcome.ts";
 
 type Rules = Pick<ScreeningRules, "normBound" | "reputation">;
 
-/** Projections that a statement has of a vector or mask. */
+/** Returns the number of projections per vector in a statement. */
 export function projectionsOf({ reputation }: Pick<ScreeningRules, "reputation">): number {
 	return SIGN_PROJECTIONS + (reputation?.direction === undefined ? 0 : 1);
 }
 
-/** Whether the last projection, of an input within the bound, is one that it can have (but for 2^-45). */
+/** Whether an input within the bound could have this last projection (error 2^-45). */
 export function isPossible(projections: Int32Array, { normBound }: Rules): boolean {
 	const last = projections[SIGN_PROJECTIONS];
 	return last === undefined || Math.abs(last) <= (DIRECTION_LENGTH + DIRECTION_ROUNDING) * normBound;
@@ -35,11 +34,10 @@ export function alignmentOf(projections: Int32Array, { normBound }: Rules): numb
 }
 
 /**
- * Who of those that may be in the sum is left out of it.
- * @param members the electorate, whose scores and standings the rules hold
- * @param kept sorted
- * @param proven attackers that the screening found out, beside those that are kept
- * @returns everybody where too few are kept to tell
+ * Returns the members to exclude by reputation, or all of `kept` if there are too few to compare.
+ * @param members the electorate, in the order of the scores
+ * @param kept the sorted members that passed the other checks
+ * @param proven the number of attackers that this validation convicted
  */
 export function leftOutByReputation(
 	members: readonly PeerId[],

@@ -1,3 +1,4 @@
+/** Builds the worker tasks of input validation: projecting vectors, and creating and verifying norm proofs. */
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Sharing } from "../cohort/cohort.ts";
@@ -6,7 +7,7 @@ import type { ValidationStatement } from "../wire/messages.ts";
 import { lengthClassesOf, tellsProjections } from "./outcome.ts";
 import { type Basis, DOMAIN, matesOf, type ValidationScope } from "./transcript.ts";
 
-/** The work of projecting vectors, and the masks that keys expand to, on a basis. */
+/** Returns the task that projects vectors, and the masks that keys expand to, onto a basis. */
 export function signsTask(
 	{ rules, length, modulusBits }: ValidationScope,
 	{ seed, hash }: Basis,
@@ -29,7 +30,10 @@ export function signsTask(
 	};
 }
 
-/** The work of stating the projections of a masked input with a proof of its norm. @param masks the self mask, then the mates' */
+/**
+ * Returns the task that projects a masked input and proves its norm.
+ * @param keys the self mask's key, then the mates' keys
+ */
 export function proofTask(
 	{ sharing, rules, length, modulusBits }: ValidationScope,
 	{ seed, hash }: Basis,
@@ -53,7 +57,7 @@ export function proofTask(
 	};
 }
 
-/** The work of checking the proofs in statements. */
+/** Returns the task that verifies the statements' proofs. */
 export function verificationTask(
 	{ sharing, rules, length, modulusBits }: ValidationScope,
 	statements: readonly ValidationStatement[],
@@ -74,7 +78,7 @@ export function verificationTask(
 	};
 }
 
-/** Whether an author added its self mask, and each mate's, to its input, or took it away. */
+/** Returns the sign with which an author applied its self mask and each pairwise mask. */
 function maskSigns(sharing: Sharing, author: PeerId): (1 | -1)[] {
 	return [1, ...Array.from(matesOf(sharing, author).keys(), (mate) => (author < mate ? 1 : -1))];
 }

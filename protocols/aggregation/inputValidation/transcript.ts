@@ -18,7 +18,7 @@ import { projectionsOf } from "./reputation.ts";
 
 export const DOMAIN = "althing/screening/1";
 
-/** Whom each member of U2 is masked against, and in which place it states the mask. */
+/** For each member of U2, its mates and their indices in its statement. */
 const graphs = new WeakMap<Sharing, ReadonlyMap<PeerId, ReadonlyMap<PeerId, number>>>();
 
 export function matesOf(sharing: Sharing, member: PeerId): ReadonlyMap<PeerId, number> {
@@ -33,8 +33,8 @@ export function matesOf(sharing: Sharing, member: PeerId): ReadonlyMap<PeerId, n
 }
 
 /**
- * The hash that the projections are drawn from. It binds every masked input, and the nonce that the coordinator drew
- * when they were fixed: without it, the last member to send could try inputs until it gets rows that suit it.
+ * Returns the hash that seeds the projections. It binds all masked inputs and the coordinator's later nonce.
+ * Without the nonce, the last member to send could grind inputs until the rows suit it.
  */
 export function commitmentOf(
 	sharing: Sharing,
@@ -49,14 +49,14 @@ export function commitmentOf(
 	);
 }
 
-/** The public rows that everybody's statement is about. */
+/** The public projection rows. */
 export interface Basis {
-	/** What they are drawn from; statements name it. */
+	/** The hash that they are derived from. Statements refer to it. */
 	readonly hash: Uint8Array;
 	readonly seed: Uint8Array;
 }
 
-/** The rows of a screening. */
+/** Derives the rows from the commitment to the inputs. */
 export function basisOf(commitment: Uint8Array): Basis {
 	return { hash: commitment, seed: hashFields(`${DOMAIN}/signs`, commitment) };
 }
@@ -65,19 +65,19 @@ export function transcriptHash(screening: ValidationTranscript): Uint8Array {
 	return hashFields(`${DOMAIN}/screening`, canonical(screening));
 }
 
-/** What one session's screening is judged by. */
+/** Everything besides the transcript that evaluation depends on. */
 export interface ValidationScope {
 	readonly sharing: Sharing;
 	readonly rules: ScreeningRules;
-	/** Everybody who votes; a reputation has a score of each. */
+	/** The electorate. Reputation has one score per member. */
 	readonly members: readonly PeerId[];
 	readonly length: number;
 	readonly modulusBits: ModulusBits;
-	/** Whose proofs hold, where no projections are told. */
+	/** The verification results of norm proofs. */
 	readonly norms: ProofCache;
 }
 
-/** Checks the metas that a screening is about; returns what is wrong, or undefined. */
+/** Returns why a list of signed inputs is invalid, or undefined. */
 export function metasFlaw(
 	{ roster, cohort, shareSetHash }: Sharing,
 	metas: ValidationTranscript["metas"],
@@ -85,7 +85,7 @@ export function metasFlaw(
 	for (const [i, meta] of metas.entries()) {
 		if (i > 0 && (metas[i - 1] as { author: PeerId }).author >= meta.author)
 			return "its inputs are not sorted";
-		if (!cohort.includes(meta.author)) return `${meta.author} has no place in it`;
+		if (!cohort.includes(meta.author)) return `${meta.author} is not in the share set`;
 		if (!equalBytes(meta.sid, roster.sid) || !equalBytes(meta.shareSetHash, shareSetHash))
 			return `the input of ${meta.author} was made for another session or share set`;
 		if (!isAuthentic(meta)) return `the input of ${meta.author} is not signed by it`;
@@ -93,7 +93,7 @@ export function metasFlaw(
 	return undefined;
 }
 
-/** Checks a statement by itself; returns what is wrong, or undefined. */
+/** Returns why a statement is malformed, or undefined. */
 export function statementFlaw(
 	{ sharing, modulusBits, rules }: Pick<ValidationScope, "sharing" | "modulusBits" | "rules">,
 	basis: Uint8Array,
@@ -107,18 +107,18 @@ export function statementFlaw(
 	const sound = told ? packed : ({ length }: Uint8Array) => length === ELEMENT_BYTES;
 	const expected = matesOf(sharing, author).size;
 	if (mates.length !== expected || !packed(input) || ![self, ...mates].every(sound))
-		return "it has a wrong size";
+		return "it has the wrong size";
 	if (told !== (proof === undefined) || told !== (lengthClass === undefined))
-		return told ? "it has a proof that nobody asked for" : "it has no proof";
+		return told ? "it has an unexpected proof" : "it has no proof";
 	if (lengthClass !== undefined && lengthClass >= lengthClassesOf(rules))
 		return "its proof is for another bound";
 	if (proof !== undefined && ![0, SHORT_VECTOR_PROOF_BYTES].includes(proof.length))
-		return "its proof has a wrong size";
+		return "its proof has the wrong size";
 	if (!isAuthentic(statement)) return "it is not signed by its author";
 	return undefined;
 }
 
-/** Checks the form of a screening: what any coordinator can and must get right. Returns what is wrong, or undefined. */
+/** Returns why a transcript is malformed, or undefined. The coordinator can always avoid these flaws. */
 export function transcriptFlaw(scope: ValidationScope, screening: ValidationTranscript): string | undefined {
 	const { sharing } = scope;
 	const { metas, statements, edges } = screening;
@@ -129,7 +129,7 @@ export function transcriptFlaw(scope: ValidationScope, screening: ValidationTran
 		if (i > 0 && (statements[i - 1] as ValidationStatement).author >= statement.author)
 			return "its statements are not sorted";
 		if (!metas.some(({ author }) => author === statement.author))
-			return `${statement.author} states something about no input`;
+			return `${statement.author} has a statement but no input`;
 		const wrong = statementFlaw(scope, basis.hash, statement);
 		if (wrong !== undefined) return `the statement of ${statement.author} is refused: ${wrong}`;
 	}
@@ -139,7 +139,7 @@ export function transcriptFlaw(scope: ValidationScope, screening: ValidationTran
 		: `the seed between ${wrongEdge.low} and ${wrongEdge.high} is not the tagged one`;
 }
 
-/** What a statement says of the mask with a mate. */
+/** Returns a statement's claim about the mask shared with a mate. */
 export function statedMask(
 	sharing: Sharing,
 	statement: ValidationStatement,

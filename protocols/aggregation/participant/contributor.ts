@@ -58,7 +58,7 @@ import { canonical, isAuthentic, signStatement } from "../wire/statements.ts";
 import type { HeldSecrets } from "./heldSession.ts";
 import { HeldShares } from "./heldShares.ts";
 
-/** Every channel key seals exactly one message, so the nonce may be constant. */
+/** Each channel key encrypts exactly one message, so a constant nonce is safe. */
 const ONLY_NONCE = new Uint8Array(12);
 const MASK_WORK = "mask";
 
@@ -93,36 +93,36 @@ interface Keys {
 export class Contributor {
 	/** This node's own verified view of U2; set once. */
 	sharing: Sharing | undefined;
-	/** y_u as it travels; set once the input is masked. */
+	/** The packed masked input y_u. */
 	packed: Uint8Array | undefined;
 	meta: InputMeta | undefined;
-	/** Whether x_u satisfies the round's norm bound, where inputs are screened. */
+	/** Whether x_u satisfies the round's norm bound, if there is one. */
 	isWithinBound = false;
-	/** What the owner gave, until it is masked. */
+	/** The caller's input, until it is masked. */
 	#given: Uint32Array | MaskedInput | undefined;
-	/** What is in y_u beside x_u. */
+	/** The keys of the masks in y_u. */
 	#masks: Masks | undefined;
 	/** The coordinator confirmed the input: a survivor set without it is refused. */
 	acknowledged = false;
 
 	readonly #context: Context;
-	/** The iteration is over: what this node would still do for it is of no use. */
+	/** Whether the iteration is over. */
 	#retired = false;
 	#keys: Keys | undefined;
 	/** The coordinator asked for keys. */
 	#called = false;
-	/** Buffered rounds: what the contribution that is ready was computed from. */
+	/** In buffered rounds, the model version of the pending contribution. */
 	#version: number | undefined;
 	#roster: Roster | undefined;
 	#selfSeed: Uint8Array | undefined;
 	#bundle: MessageOf<"bundle"> | undefined;
 	/** Until complaints are over. */
 	#dealt: DealtSharing | undefined;
-	/** By dealer, what opens the one share that it seals for this node, until that has come. */
+	/** The decryption key for each dealer's share, until that share arrives. */
 	readonly #openingKeys = new Map<PeerId, Uint8Array>();
 	readonly #pairSeeds = new Map<PeerId, Uint8Array>();
 	readonly #bundles = new Map<PeerId, Bundle>();
-	/** Whose sharings came, sound or not. */
+	/** The dealers whose sharings arrived, valid or not. */
 	readonly #dealers = new Set<PeerId>();
 	readonly #held: HeldShares;
 	readonly #complaints = new Map<PeerId, Complaint>();
@@ -162,14 +162,14 @@ export class Contributor {
 		return this.#held.get(dealer);
 	}
 
-	/** What opens a sum that this node took part in, or holds shares for; undefined where it did neither. */
+	/** The secrets and shares needed for unmasking, or undefined if this node is not part of the session. */
 	get secrets(): HeldSecrets | undefined {
 		const { sharing } = this;
 		if (sharing === undefined) return undefined;
 		return { sharing, selfSeed: this.#selfSeed, pairSeeds: this.#pairSeeds, shares: this.#held };
 	}
 
-	/** Takes up what was written down before a restart: enough to open, not to contribute again. */
+	/** Restores stored secrets after a restart. They suffice to unmask, but not to contribute again. */
 	restore({ sharing, selfSeed, pairSeeds, shares }: HeldSecrets): void {
 		this.sharing = sharing;
 		this.#roster = sharing.roster;
@@ -179,19 +179,19 @@ export class Contributor {
 		this.#inputGiven = true;
 	}
 
-	/** No keys, shares or inputs any more; what was promised can still be opened. */
+	/** Stops contributing. An accepted proposal can still be unmasked. */
 	retire(): void {
 		this.#retired = true;
 	}
 
-	/** Nobody compares the sum with inputs any more: those of a large model take much memory. */
+	/** Releases the input vectors, which are large for large models. */
 	dropVectors(): void {
 		this.packed = undefined;
 		this.#given = undefined;
 		this.#masks = undefined;
 	}
 
-	/** This session's input, for another one: only one of them has it. */
+	/** Moves this session's input out, for use in another session. */
 	takeInput(): Uint32Array | MaskedInput | undefined {
 		const { packed, isWithinBound } = this;
 		const given = this.#given;
@@ -207,7 +207,7 @@ export class Contributor {
 			out.fault(
 				coordinator,
 				"session_mismatch",
-				`${coordinator} opened round ${config.round} with another model, configuration or cohort than this node's.`,
+				`${coordinator} opened round ${config.round} with a different model, configuration or cohort than this node has.`,
 			);
 			return;
 		}
@@ -255,7 +255,7 @@ export class Contributor {
 		const roster = this.#checkedRoster(message, out);
 		const keys = this.#keys;
 		if (roster === undefined) return;
-		// A member that restarted has signed earlier keys too. Under those, its shares and masks would fit nobody's.
+		// A restarted member has also signed earlier keys, which its new shares and masks would not match.
 		const own = roster.adverts.get(config.self.peer);
 		if (keys === undefined || own === undefined || !equalBytes(canonical(own), canonical(keys.advert)))
 			return;
@@ -270,7 +270,11 @@ export class Contributor {
 		try {
 			const roster = shownRoster(message, self, graph, sidPre, admission, config.minimumSurvivors);
 			if (equalBytes(roster.rosterRoot, message.header.rosterRoot)) return roster;
-			out.fault(coordinator, "bad_roster", `${coordinator} signed another roster than it sent.`);
+			out.fault(
+				coordinator,
+				"bad_roster",
+				`${coordinator} sent a roster that does not match the one it signed.`,
+			);
 		} catch (error) {
 			if (!(error instanceof AlthingError)) throw error;
 			// The coordinator checks every advert before it passes it on, so a bad one is its fault.
@@ -306,7 +310,7 @@ export class Contributor {
 				).bytes,
 		});
 		secret.fill(0);
-		// They lie beside keys that are kept.
+		// These keys share a buffer with keys that are kept.
 		for (const sealing of sealingKeys.values()) sealing.fill(0);
 		this.#selfSeed = selfSeed;
 		this.#dealt = dealt;
@@ -332,7 +336,10 @@ export class Contributor {
 		return all;
 	}
 
-	/** With all holders and mates on the roster at once. @returns what seals the share of each of these holders */
+	/**
+	 * Runs key agreement with all holders and mates on the roster.
+	 * @returns the encryption key for each holder's share
+	 */
 	#agreeOnSecrets(roster: Roster, keys: Keys): Map<PeerId, Uint8Array> {
 		const { self, graph } = this.#context;
 		const holders = graph.holdersOf(self).flatMap((holder) => roster.adverts.get(holder) ?? []);
@@ -376,7 +383,7 @@ export class Contributor {
 				sealed.push({ share, committed });
 		}
 		this.#keepShares(roster, sealed, out);
-		// What a large cohort deals comes in several messages.
+		// In a large cohort, the shares arrive in several messages.
 		for (const { bundle } of message.dealt) this.#dealers.add(bundle.author);
 		if (this.#dealers.size < message.dealers) return;
 		out.send(coordinator, { kind: "ack", sid: roster.sid, complaints: [...this.#complaints.values()] });
@@ -404,13 +411,13 @@ export class Contributor {
 			]);
 			return false;
 		}
-		// Of a mate whose shares go to others, its tag for this node is what matters.
+		// For a mate whose shares go to others, only the edge tag matters.
 		if (index > 0 && !isCommitted) {
-			// Not what the dealer sealed: complaining would make it open an honest holder's share.
+			// The coordinator altered it. A complaint would make the dealer reveal an honest holder's share.
 			out.fault(
 				coordinator,
 				"bad_shares",
-				`${coordinator} changed the share that ${dealer} sealed for this node.`,
+				`${coordinator} altered the share that ${dealer} encrypted for this node.`,
 			);
 			return false;
 		}
@@ -429,7 +436,7 @@ export class Contributor {
 		);
 		const contexts = sharingContexts(sid, dealers);
 		const claims = sealed.map(({ share: { bundle, root, holders, index }, committed }, i): UnsealedShare => {
-			// Whatever a dealer put inside, the outcome is the same: no share, hence a complaint.
+			// A share that does not decrypt is treated like an invalid one.
 			const plain = unsealed[i] ?? new Uint8Array();
 			const [share, salt] = [plain.subarray(0, SHARE_BYTES), plain.subarray(SHARE_BYTES)];
 			const { response, seedCommitment } = bundle;
@@ -447,12 +454,12 @@ export class Contributor {
 					dealer,
 				});
 				this.#complaints.set(dealer, complaint);
-				out.fault(dealer, "bad_share", `${dealer} sealed a share for this node that does not verify.`);
+				out.fault(dealer, "bad_share", `${dealer} sent this node a share that does not verify.`);
 			}
 		}
 	}
 
-	/** Share and salt from each dealer, whose key is used up; undefined for what does not open. */
+	/** Decrypts each dealer's share and salt, and erases the key. Failures yield undefined. */
 	#unsealed(
 		sid: Uint8Array,
 		dealers: readonly PeerId[],
@@ -467,8 +474,8 @@ export class Contributor {
 	}
 
 	/**
-	 * Opens the shares of holders that complained, with their own signature. More holders
-	 * than the assumed corrupt ones means forged doubt: opening on would approach t shares.
+	 * Reveals the shares of holders that signed a complaint, but at most f of them, so that the revealed shares
+	 * stay below the threshold.
 	 */
 	answerComplaints(message: MessageOf<"openRequest">, out: Outbox): void {
 		const { config, coordinator } = this.#context;
@@ -519,7 +526,7 @@ export class Contributor {
 			return;
 		}
 		this.sharing = sharing;
-		// Complaints are over: nobody is shown these any more.
+		// The complaint phase is over, so the dealt shares can be dropped.
 		this.#dealt = undefined;
 		if (this.#retired || !cohort.includes(config.self.peer)) return;
 		out.output({ kind: "phase", phase: "input" });
@@ -556,7 +563,7 @@ export class Contributor {
 			: "its sharings differ from the ones this node was shown";
 	}
 
-	/** The owner has no vector for now; one that comes later is taken all the same, if it is not too late. */
+	/** Reports that there is no input yet. A later one is still accepted if it arrives in time. */
 	absent(out: Outbox): void {
 		if (this.sharing === undefined || this.#inputGiven) return;
 		this.#isAbsent = true;
@@ -564,8 +571,7 @@ export class Contributor {
 	}
 
 	/**
-	 * Masks the owner's vector, or gives one that was masked for another session other masks; `publicPart` is what
-	 * everybody may see beside it.
+	 * Masks the caller's vector, or remasks an input from another session. `publicPart` is sent unmasked.
 	 * @throws AlthingError `aggregation.not_wanted` | `aggregation.bad_input`
 	 */
 	provideInput(input: Uint32Array | MaskedInput, publicPart: Uint8Array | undefined, out: Outbox): void {
@@ -587,7 +593,7 @@ export class Contributor {
 		if (publicPart?.length !== config.publicBytes) {
 			throw new AlthingError(
 				"aggregation.bad_input",
-				`The input's public part has ${publicPart?.length ?? 0} bytes; the session's have ${config.publicBytes ?? 0}.`,
+				`The input's public part has ${publicPart?.length ?? 0} bytes, but the session requires ${config.publicBytes ?? 0}.`,
 			);
 		}
 		this.#publicPart = publicPart;
@@ -611,7 +617,7 @@ export class Contributor {
 			return;
 		}
 		this.isWithinBound = input.isWithinBound;
-		// The other session's masks go, this one's come.
+		// Replace the other session's masks with this session's.
 		const replaced = { add: [...add, ...input.subtract], subtract: [...subtract, ...input.add] };
 		out.work(MASK_WORK, { kind: "mask", values: input.packed, ...replaced, ...ring });
 	}
@@ -634,7 +640,7 @@ export class Contributor {
 		this.#sendInput(out);
 	}
 
-	/** Sends the input though it arrived before: the coordinator keeps none. */
+	/** Resends the input at the coordinator's request. */
 	sendAgain(out: Outbox): void {
 		if (this.meta === undefined || this.packed === undefined) return;
 		out.send(this.#context.coordinator, { kind: "input", meta: this.meta }, this.packed);
@@ -645,7 +651,7 @@ export class Contributor {
 		const { coordinator, members, self } = this.#context;
 		const part = this.#publicPart;
 		if (part !== undefined) {
-			// To everybody once; who misses it asks for it. The coordinator gets it with each repetition.
+			// Broadcast once; members that miss it request it. Retransmissions go only to the coordinator.
 			for (const peer of this.#partSent ? [coordinator] : members)
 				out.send(peer, { kind: "publicPart", of: "input", author: self }, part);
 			this.#partSent = true;
@@ -658,7 +664,7 @@ export class Contributor {
 	}
 }
 
-/** What a share of a sharing is checked against. */
+/** Returns the public data that a dealer's shares are verified against. */
 function sharingClaim(roster: Roster, { author, root, response, seedCommitment }: Bundle) {
 	return {
 		context: sharingContext(roster.sid, author),

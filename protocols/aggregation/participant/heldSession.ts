@@ -1,6 +1,6 @@
 /**
- * What a member writes down before it votes for a survivor set, sealed on its disk until the next decision: all that
- * it can be asked for when the sum is opened. So a sum is lost only with the disks, not with a restart of everybody.
+ * The write-ahead state of a session: everything needed to unmask its sum. A member stores it encrypted
+ * before voting and keeps it until the next decision, so a decided sum survives a restart of all members.
  */
 import { z } from "zod";
 import { type ByteParts, joined } from "../../../crypto/encoding/byteParts.ts";
@@ -28,7 +28,7 @@ export interface HeldSecrets {
 	readonly shares: Iterable<readonly [PeerId, DealtShare]>;
 }
 
-/** Something signed for by its hash that everybody holds beside the messages (participant/publicParts.ts). */
+/** A public part of an input (runtime/publicParts.ts). */
 export interface HeldPart {
 	readonly of: MessageOf<"publicPart">["of"];
 	readonly author: PeerId;
@@ -41,7 +41,7 @@ export interface HeldSession {
 	/** The masked sum, packed. */
 	readonly sum: Uint8Array;
 	readonly secrets: HeldSecrets | undefined;
-	/** Of a member without a part in the session: what it judged by. */
+	/** For a member outside the roster, the records that it evaluated the proposal with. */
 	readonly shown: ShownSession | undefined;
 	readonly parts: readonly HeldPart[];
 }
@@ -75,7 +75,7 @@ const heldSchema = z.strictObject({
 	parts: z.array(z.strictObject({ of: z.literal("input"), author: peerId, hash: hashBytes, part: anyBytes })),
 });
 
-/** In parts, of which one is the masked sum itself. */
+/** Encodes the state in parts, so that the masked sum is not copied. */
 export function encodeHeld(
 	{ graph }: Context,
 	{ proposal, sum, secrets, shown, parts }: HeldSession,
@@ -111,7 +111,7 @@ function encodableSecrets(members: readonly PeerId[], secrets: HeldSecrets): Enc
 	};
 }
 
-/** @throws AlthingError `aggregation.bad_held_session`: then this node opens nothing of it, as if its disk were lost */
+/** @throws AlthingError `aggregation.bad_held_session`; the node then behaves as if its disk were lost */
 export function decodeHeld(context: Context, held: ByteParts): HeldSession {
 	try {
 		const encoded = joined(held);
@@ -133,7 +133,7 @@ export function decodeHeld(context: Context, held: ByteParts): HeldSession {
 	} catch (cause) {
 		throw new AlthingError(
 			"aggregation.bad_held_session",
-			"What this node wrote down of an aggregation session cannot be read; the others open its sum without it.",
+			"This node's stored state of an aggregation session cannot be read. The other members will unmask the sum without it.",
 			{},
 			{ cause },
 		);

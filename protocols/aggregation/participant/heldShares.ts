@@ -1,4 +1,4 @@
-/** The verified shares that a member holds of others' secrets: in one piece of memory, since most are never asked for. */
+/** Stores a member's verified shares of other members' secrets in one buffer, since most are never read. */
 import {
 	type DealtShare,
 	MAX_PROOF_BYTES,

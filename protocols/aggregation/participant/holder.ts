@@ -1,4 +1,6 @@
-/** What a participant opens of a decided sum, for any participant that asks: one kind of secret for each member. */
+/**
+ * Reveals secrets of the decided sum to any participant that asks, but only one kind of secret per member.
+ */
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { openPart } from "../../../crypto/sharing/verifiableSharing.ts";
 import type { PeerId } from "../../contract.ts";
@@ -17,7 +19,7 @@ export class Holder {
 	readonly #context: Context;
 	readonly #contributor: Contributor;
 	readonly #voter: Voter;
-	/** Hash of the one proposal whose secrets may be opened, ever. */
+	/** The hash of the only proposal whose secrets may ever be revealed. */
 	#decided: Uint8Array | undefined;
 	/** The session of the decided proposal as this node saw it, once it is known to be the same. */
 	#sharing: Sharing | undefined;
@@ -30,15 +32,14 @@ export class Holder {
 	}
 
 	/**
-	 * The proposal was decided on. The decision is on the disk: whatever becomes of this node, it opens for this
-	 * proposal alone. For one member it opens the self seed, if the member survived, or the mask key, if it dropped
-	 * out: with both, its input would be in the clear.
+	 * Records the decision, which must already be on disk. The holder reveals a survivor's self seed or a
+	 * dropped member's mask key, never both: together they would expose the input.
 	 */
 	decide(hash: Uint8Array): void {
 		this.#decided = hash;
 	}
 
-	/** Nothing more is opened: this node is to vote that the sum is lost. */
+	/** Stops revealing, before this node votes that the sum is lost. */
 	close(): void {
 		this.#decided = undefined;
 	}
@@ -49,7 +50,7 @@ export class Holder {
 		const proposed = this.#voter.proposalOf(hash);
 		const { sharing } = this.#contributor;
 		if (proposed === undefined || sharing === undefined) return undefined;
-		// Its evidence shows that those around this node masked against the same members as it did.
+		// The evidence shows that this node's neighbors masked against the same share set.
 		if (this.#voter.evidenceFor(hash) === undefined) return undefined;
 		if (this.#sharing !== sharing) {
 			if (proposalFlaw(this.#context, proposed, sharing) !== undefined) return undefined;
@@ -65,7 +66,7 @@ export class Holder {
 		const { config, graph, self } = this.#context;
 		if (openable === undefined || seed === undefined) return;
 		const { proposal, sharing } = openable;
-		// Who is not among the survivors has its self mask alone to hide a late input: it stays closed.
+		// Only the self mask hides a non-survivor's late input, so its seed stays secret.
 		if (!graph.isIn(proposal.survivors, self)) return;
 		this.#reveal ??= signStatement<Reveal>(config.self, { kind: "reveal", proposalHash: hash, seed });
 		const parts = this.#openParts(sharing, proposal, droppedOf(graph, proposal));
@@ -112,8 +113,8 @@ export class Holder {
 	}
 
 	/**
-	 * Opens, as a dropped member, its own seeds towards the survivors: no more of it than its mask key tells, and its
-	 * self mask stays.
+	 * Reveals a dropped member's own seeds with the survivors. Its mask key would reveal the same, and its self
+	 * mask stays secret.
 	 */
 	openOwnEdges(hash: Uint8Array, to: PeerId, out: Outbox): void {
 		const openable = this.#openable(hash);
@@ -126,7 +127,7 @@ export class Holder {
 		out.send(to, { kind: "ownEdges", sid: openable.sharing.roster.sid, edges });
 	}
 
-	/** Shows who collects the opening what this node knows of its neighbourhood. */
+	/** Sends the collector this node's records of its neighborhood. */
 	showRecords({ targets }: MessageOf<"recordsRequest">, from: PeerId, out: Outbox): void {
 		const { sharing } = this.#contributor;
 		const evidence = this.#decided && this.#voter.evidenceFor(this.#decided);

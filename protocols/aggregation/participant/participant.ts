@@ -1,4 +1,7 @@
-/** The participant role: what every member of the cohort does and checks for itself. */
+/**
+ * The participant role, which every member runs. It routes messages to the contributor, validator, voter,
+ * holder and unmasker.
+ */
 import { equalBytes, fromHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../contract.ts";
@@ -39,12 +42,12 @@ export class Participant {
 		this.voter.restore(held);
 	}
 
-	/** True once this node knows what became of the decided sum. */
+	/** Whether this node knows the outcome of the decided sum. */
 	get ended(): boolean {
 		return this.#unmasker.ended;
 	}
 
-	/** The proposal is decided on, and the decision on the disk: its secrets may be opened, and no others, ever. */
+	/** Starts unmasking a proposal whose decision is on disk. No other proposal's secrets are ever revealed. */
 	decide(hash: Uint8Array, collector: PeerId, out: Outbox): void {
 		if (this.#decided !== undefined) return;
 		this.#decided = hash;
@@ -74,7 +77,7 @@ export class Participant {
 			case "sum":
 				if (blob !== undefined && voter.keepSum(blob)) this.#unmasker.arrived(out);
 				return;
-			// Whoever collects the opening is served: no coordinator can keep it to itself.
+			// Any member may collect, so no coordinator can withhold the result.
 			case "collect":
 				this.#collected(from, message, out);
 				return;
@@ -107,7 +110,11 @@ export class Participant {
 		if (this.#decided === undefined || !equalBytes(this.#decided, hash)) return;
 		const flaw = this.voter.learn(proposed, evidence);
 		if (flaw !== undefined) {
-			out.fault(from, "bad_proposal", `${from} showed the decided survivor set with wrong proof: ${flaw}.`);
+			out.fault(
+				from,
+				"bad_proposal",
+				`${from} sent the decided survivor set with an invalid proof: ${flaw}.`,
+			);
 			return;
 		}
 		if (this.#unmasker.show(from, out)) return;
@@ -173,7 +180,7 @@ export class Participant {
 
 	/** This node cannot get the sum for the time being. */
 	fail(why: string, out: Outbox): void {
-		const message = `The decided sum cannot be opened here: ${why}. Others may still be able to.`;
+		const message = `This node cannot unmask the decided sum: ${why}. Other members may still be able to.`;
 		out.output({ kind: "failed", error: new AlthingError("aggregation.lost_sum", message) });
 	}
 }

@@ -1,4 +1,4 @@
-/** A participant's last phase: checks an opening of the decided sum and removes the masks. */
+/** A participant's last phase: verifies the revealed secrets and removes the masks from the decided sum. */
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../contract.ts";
@@ -23,7 +23,7 @@ export const OUTCOME_WORK = "outcome";
 
 type Released = Extract<AggregationOutput, { kind: "released" }>;
 
-/** An opening that came, as far as it was checked. */
+/** An `opening` message whose processing is pending. */
 interface Received {
 	readonly message: MessageOf<"opening">;
 	readonly from: PeerId;
@@ -41,12 +41,12 @@ export class Unmasker {
 	#working:
 		| { readonly encoded: Uint8Array; readonly masks: MaskRemoval; readonly sum?: Uint32Array }
 		| undefined;
-	/** The opening that was found right: whoever lacks it gets it from here. */
+	/** The verified secrets, served to members that lack them. */
 	#opening: Uint8Array | undefined;
 	#conviction: MessageOf<"conviction"> | undefined;
-	/** Who sent an opening, and waits to hear that it was of use. */
+	/** The members that sent the secrets and await an acknowledgment. */
 	readonly #shownBy = new Set<PeerId>();
-	/** What is to be told once every public part is here. */
+	/** The output that waits for the remaining public parts. */
 	#release: Released | undefined;
 
 	constructor(context: Context, validator: InputValidator, voter: Voter) {
@@ -59,7 +59,7 @@ export class Unmasker {
 		this.#decided = hash;
 	}
 
-	/** Whether this node knows what became of the decided sum. */
+	/** Whether this node knows the outcome of the decided sum. */
 	get ended(): boolean {
 		return this.#conviction !== undefined || (this.#opening !== undefined && this.#release === undefined);
 	}
@@ -81,9 +81,9 @@ export class Unmasker {
 	}
 
 	/**
-	 * Takes the proof that a dealer's shares do not open the sum. That dealer can still open it, and could show the
-	 * opening to some members and the proof to others, so that neither group has a quorum for the next round. Therefore
-	 * the opening prevails: the proof goes to everybody, and whoever has the opening answers with it.
+	 * Handles a proof that a dealer's shares cannot unmask the sum. The dealer itself still can, and could show
+	 * the secrets to some members and the proof to others, leaving neither group a quorum. So the secrets take
+	 * precedence: the proof is broadcast, and members that have the secrets reply with them.
 	 */
 	convict(message: MessageOf<"conviction">, from: PeerId, out: Outbox): void {
 		const proposal = this.#proposalOf(message.proposalHash);
@@ -104,7 +104,7 @@ export class Unmasker {
 		out.fault(
 			offender,
 			"wrong_secret",
-			`${offender} shared another secret than it committed to.`,
+			`${offender} shared a secret that does not match its commitment.`,
 			evidence.map(canonical),
 		);
 		out.output({ kind: "spoiled", offender });
@@ -117,7 +117,7 @@ export class Unmasker {
 		for (const member of members) if (member !== self) this.show(member, out);
 	}
 
-	/** Checks an opening and starts the unmasking; asks for the masked sum if it is missing. */
+	/** Verifies the secrets and starts unmasking. Requests the masked sum if it is missing. */
 	unmask(message: MessageOf<"opening">, from: PeerId, encoded: Uint8Array | undefined, out: Outbox): void {
 		const { proposalHash, screening } = message;
 		const proposal = this.#proposalOf(proposalHash);
@@ -129,7 +129,7 @@ export class Unmasker {
 		}
 		this.#shownBy.add(from);
 		if (this.#working !== undefined || encoded === undefined) return;
-		// Any member can send this message: other screenings would use up the room for the decided one.
+		// Any member can send this message, and other transcripts would crowd out the decided one.
 		if (screening && proposal.screening && equalBytes(transcriptHash(screening), proposal.screening))
 			this.#validator.learn(screening);
 		this.#waiting = undefined;
@@ -139,11 +139,11 @@ export class Unmasker {
 			if (packed === undefined) out.send(from, { kind: "sumRequest", sumHash: proposal.sumHash });
 			return;
 		}
-		// The opening is asked for again with the screening that the proposal names.
+		// The secrets will be sent again with the proposal's transcript.
 		if (this.#context.config.screening !== undefined && !this.#validator.hasEvaluated(proposal)) return;
 		const masks = this.#masksIn(proposal, encoded);
 		if (typeof masks === "string") {
-			out.fault(from, "bad_opening", `${from} sent a bad opening: ${masks}.`);
+			out.fault(from, "bad_opening", `${from} sent invalid unmasking secrets: ${masks}.`);
 			return;
 		}
 		this.#working = { encoded, masks };
@@ -168,7 +168,7 @@ export class Unmasker {
 		);
 	}
 
-	/** The masked sum arrived, or something else that an opening waits for. */
+	/** Retries a pending `opening` after missing data has arrived. */
 	arrived(out: Outbox): void {
 		const waiting = this.#waiting;
 		if (waiting !== undefined) this.unmask(waiting.message, waiting.from, waiting.encoded, out);
@@ -209,7 +209,7 @@ export class Unmasker {
 		this.partArrived(out);
 	}
 
-	/** Tells the owner as soon as the survivors' public parts are all here, which is at once where there are none. */
+	/** Outputs the sum once all public parts of the survivors have arrived. */
 	partArrived(out: Outbox): void {
 		this.arrived(out);
 		const release = this.#release;
@@ -227,7 +227,7 @@ export class Unmasker {
 		out.output({ ...release, ...(publicParts === undefined ? {} : { publicParts }) });
 	}
 
-	/** Names an offender with its own signed statement, or as the proposer its signed proposal. */
+	/** Reports an offender, with its signed statement or proposal as evidence. */
 	#accuse(offender: Offender, proposal: Proposal, out: Outbox): void {
 		const statements = this.#validator.transcriptOf(proposal)?.statements ?? [];
 		const statement = statements.find(({ author }) => author === offender.peer);

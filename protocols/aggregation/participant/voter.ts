@@ -1,4 +1,4 @@
-/** A participant's phase 3: judges proposals, and holds whatever an acceptable one stands for. */
+/** A participant's phase 3: checks proposals and stores the data of those that it can vote for. */
 import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
 import { isPacked } from "../../../crypto/masking/ringPacking.ts";
 import type { InputValidator, ShownSession } from "../inputValidation/index.ts";
@@ -22,16 +22,16 @@ export class Voter {
 	readonly #context: Context;
 	readonly #contributor: Contributor;
 	readonly #validator: InputValidator;
-	/** As they came, by hex of the proposal's hash. */
+	/** The received proposals, by hex hash. */
 	readonly #messages = new Map<string, MessageOf<"propose">>();
-	/** Of proposals that were decided on without being judged here. */
+	/** Decided proposals that this node did not review. */
 	readonly #learned = new Map<string, { readonly proposed: Proposed; readonly evidence: Evidence }>();
 	/** Masked sums, by hex of their hash. */
 	readonly #sums = new Map<string, Uint8Array>();
-	/** Hex of the hashes of proposals that are acceptable, with all they stand for at hand. */
+	/** The hex hashes of acceptable proposals whose data is complete. */
 	readonly #accepted = new Set<string>();
 	readonly #projections = new Map<string, Projection>();
-	/** Of a session that this node has no part in. */
+	/** The session's records, if this node is outside the roster. */
 	#shown: ShownSession | undefined;
 	/** Hash of the acceptable proposal whose survivors' public parts are not all here. */
 	#waitingForParts: Uint8Array | undefined;
@@ -46,7 +46,7 @@ export class Voter {
 		this.#validator = validator;
 	}
 
-	/** Whether this node would have the proposal decided on. */
+	/** Whether this node can vote for the proposal. */
 	accepts(hash: Uint8Array): boolean {
 		return this.#accepted.has(toHex(hash));
 	}
@@ -56,7 +56,7 @@ export class Voter {
 		return this.#messages.get(key)?.proposed ?? this.#learned.get(key)?.proposed;
 	}
 
-	/** The signed metas around this node for a proposal: without them it opens nothing. */
+	/** Returns the signed inputs of this node's neighbors. It reveals nothing without them. */
 	evidenceFor(hash: Uint8Array): Evidence | undefined {
 		const key = toHex(hash);
 		return this.#messages.get(key)?.evidence ?? this.#learned.get(key)?.evidence;
@@ -89,7 +89,7 @@ export class Voter {
 		return flaw;
 	}
 
-	/** Takes up what was written down before a restart. */
+	/** Restores the accepted proposal after a restart. */
 	restore({ proposal, sum, shown }: HeldSession): void {
 		const { proposed, screening, session = shown } = proposal;
 		this.#shown = session;
@@ -101,13 +101,13 @@ export class Voter {
 		this.#accepted.add(key);
 	}
 
-	/** A member without a part in the session is shown what its proposal will be judged by. */
+	/** Stores the session's records at a member outside the roster. */
 	show({ adverts, bundles }: ShownSession): void {
 		if (this.#context.config.screening !== undefined && this.#validator.scope === undefined)
 			this.#shown = { adverts, bundles };
 	}
 
-	/** Judges a proposal with its masked sum; accepts it as soon as all that belongs to it is here. */
+	/** Checks a proposal and its masked sum, and accepts it once all its data has arrived. */
 	review(message: MessageOf<"propose">, blob: Uint8Array | undefined, out: Outbox): void {
 		const { proposed, evidence, screening } = message;
 		const { config, sidPre, coordinator, headers, members, self } = this.#context;
@@ -121,7 +121,7 @@ export class Voter {
 			return;
 		if (this.#shown !== undefined && this.#contributor.sharing === undefined)
 			this.#validator.observe(proposed.proposal, this.#shown);
-		// Without a view of the share set a node cannot judge a screening, and leaves the vote to the others.
+		// Without a view of the share set, this node cannot evaluate the transcript and abstains.
 		if (config.screening !== undefined && this.#validator.scope === undefined) return;
 		// A voter outside the roster checks the proposal against the session that it was shown.
 		const sharing = this.#validator.scope?.sharing ?? this.#contributor.sharing;
@@ -147,7 +147,7 @@ export class Voter {
 		}
 		if (!this.#messages.has(key) && this.#messages.size >= MAX_PROPOSALS) return;
 		if (this.sum(proposed.proposal.sumHash) === undefined) {
-			// Who votes must hold the sum, so that whoever opens it later can get it from any voter.
+			// Voters must hold the sum, so that it can be fetched from any of them.
 			const packed = blob !== undefined && isPacked(blob, config.modulusBits, config.length);
 			if (!packed || !equalBytes(vectorHash(blob), proposed.proposal.sumHash)) {
 				out.fault(coordinator, "bad_sum", `${coordinator} sent a masked sum that is not the proposed one.`);
@@ -169,7 +169,7 @@ export class Voter {
 		if (waiting !== undefined) this.#acceptWhenComplete(waiting, out);
 	}
 
-	/** Who votes must hold the survivors' public parts, like the sum. */
+	/** Voters must also hold the survivors' public parts. */
 	#acceptWhenComplete(hash: Uint8Array, out: Outbox): void {
 		const message = this.#messages.get(toHex(hash));
 		if (message === undefined) return;
@@ -198,11 +198,11 @@ export class Voter {
 		};
 	}
 
-	/** Own input must be in the set if the coordinator confirmed it. */
+	/** A proposal must include this node's input if the coordinator acknowledged it. */
 	#ownFlaw({ proposal }: Proposed, evidence: Evidence): string | undefined {
 		const { meta, acknowledged, rosterRoot } = this.#contributor;
 		if (rosterRoot !== undefined && !equalBytes(rosterRoot, proposal.rosterRoot)) {
-			return "it follows from another roster than this node was shown";
+			return "it is based on a different roster than this node received";
 		}
 		if (meta === undefined || !acknowledged || this.#validator.leftOut(proposal)) return undefined;
 		const listed = evidence.metas.find(({ author }) => author === this.#context.self);
@@ -214,7 +214,7 @@ export class Voter {
 		return this.#context.graph.isIn(proposal.survivors, this.#context.self);
 	}
 
-	/** Tells the coordinator; a survivor adds projections of its masked input, which the sum is compared with. */
+	/** Replies to the coordinator. A survivor includes the projections of its masked input. */
 	#answer(hash: Uint8Array, out: Outbox): void {
 		const key = toHex(hash);
 		const proposed = this.#messages.get(key)?.proposed;

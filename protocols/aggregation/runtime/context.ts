@@ -1,4 +1,4 @@
-/** What all parts of one session share. */
+/** The state that all roles in a session share. */
 import type { PeerId } from "../../contract.ts";
 import type { Admission } from "../cohort/admission.ts";
 import { neighbourhoodOf } from "../cohort/cohort.ts";
@@ -15,9 +15,9 @@ export class Context {
 	readonly headers = new HeaderLog();
 	/** Parts of inputs that are not masked. */
 	readonly parts: PublicParts;
-	/** Who holds whose shares and is masked against whom, among those who may contribute. */
+	/** The masking graph over the eligible members. */
 	readonly graph: CohortGraph;
-	/** Members that the links say are gone: nobody waits for them, and nothing else follows from it. */
+	/** Disconnected members. The only effect is that they are not waited for. */
 	readonly unreachable = new Set<PeerId>();
 	constructor(config: AggregationConfig) {
 		this.config = config;
@@ -26,7 +26,7 @@ export class Context {
 		this.graph = cohortGraph(this.selected, config.cohort, config.graphSeed);
 	}
 
-	/** Who collects the inputs. */
+	/** The member that collects the inputs. */
 	get coordinator(): PeerId {
 		return this.config.coordinator;
 	}
@@ -41,7 +41,7 @@ export class Context {
 		return peers.filter((peer) => !this.unreachable.has(peer));
 	}
 
-	/** Everybody who votes. */
+	/** The electorate. */
 	get members(): readonly PeerId[] {
 		return this.config.electorate.members;
 	}
@@ -51,7 +51,10 @@ export class Context {
 		return { isSelected: (member) => this.graph.positionOf(member) >= 0, round, buffer };
 	}
 
-	/** Whose signed inputs a member is shown: those around it; all where everybody needs their public parts. */
+	/**
+	 * Returns the members whose signed inputs `member` receives: its neighborhood, or all if there are public
+	 * parts.
+	 */
 	shownTo(member: PeerId): readonly PeerId[] {
 		if (this.config.publicBytes !== undefined) return this.graph.members;
 		return this.graph.positionOf(member) < 0 ? [] : neighbourhoodOf(this.graph, member);
@@ -61,7 +64,7 @@ export class Context {
 		return this.config.computations ?? OWN_COMPUTATIONS;
 	}
 
-	/** Who may contribute. */
+	/** The members that may contribute. */
 	get selected(): readonly PeerId[] {
 		return this.config.selected ?? this.members;
 	}

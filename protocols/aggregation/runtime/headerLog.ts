@@ -1,4 +1,4 @@
-/** Notices a coordinator that signs two different rosters, share sets or proposals. */
+/** Detects equivocation: a coordinator that signs two different rosters, share sets or proposals. */
 import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Header } from "../wire/messages.ts";
@@ -10,9 +10,9 @@ export class HeaderLog {
 	readonly #blamed = new Set<PeerId>();
 
 	/**
-	 * Takes note of a header that concerns this session. Two of one author for the same
-	 * thing are a transferable proof, reported once.
-	 * @returns false when the signature is wrong or the header contradicts an earlier one
+	 * Records a header of this session. Two conflicting headers are a transferable proof, which is reported
+	 * once.
+	 * @returns false if the signature is invalid or the header contradicts an earlier one
 	 */
 	note(header: Header, sidPre: Uint8Array, members: readonly PeerId[], out: Outbox): boolean {
 		if (header.kind !== "shareSet" && !equalBytes(header.sidPre, sidPre)) return false;

@@ -1,4 +1,4 @@
-/** Collects what one step asks of the driver. */
+/** Collects the effects of one step for the driver. */
 import type { Effects, Fault, Outgoing, PeerId, Timer, Work } from "../../contract.ts";
 import type { AggregationOutput } from "../configuration/configuration.ts";
 import type { AggregationTask } from "../tasks/tasks.ts";
@@ -23,7 +23,7 @@ export class Outbox {
 		this.#work.push({ id, task });
 	}
 
-	/** Names a peer's misbehaviour; `evidence` makes it a proof for third parties. */
+	/** Reports a peer's misbehavior. With `evidence`, the report is a proof for third parties. */
 	fault(peer: PeerId, code: string, message: string, evidence?: readonly Uint8Array[]): void {
 		this.#faults.push({
 			peer,

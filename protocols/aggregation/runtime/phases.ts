@@ -1,6 +1,6 @@
 /**
- * Drives somebody who asks all others for something, phase after phase: it repeats what is unanswered, ever more
- * slowly, and goes on when everybody answered or the phase's time is over. Each phase is an object of its own.
+ * Runs a sequence of request phases. Unanswered requests are repeated with exponential backoff, and a phase
+ * ends when all members have replied or its deadline passes.
  */
 import type { PeerId } from "../../contract.ts";
 import type { Step, Wait } from "../../wait.ts";
@@ -13,40 +13,40 @@ import { vectorTimeMs } from "./vectorTime.ts";
 
 /** How long a phase has waited. */
 export interface Waited {
-	/** Times that it asked again. */
+	/** The number of retransmissions. */
 	readonly repetitions: number;
-	/** Times that its time was over. */
+	/** The number of deadlines that have passed. */
 	readonly timeouts: number;
 }
 
-/** What follows a phase: another one, nothing, or the reason why there is no going on. */
+/** The next phase, the end, a reason for giving up, or undefined to keep waiting. */
 export type Next = Phase | "ended" | { readonly gaveUp: string } | undefined;
 
 export interface Phase {
 	readonly step: Step;
-	/** What is sent is large: members are asked a few at a time. */
+	/** Whether requests are large, so that members are asked a few at a time. */
 	readonly inTurns?: boolean;
-	/** What is sent or awaited has the size of a vector: it is repeated later, or it would be under way twice. */
+	/** Whether vectors are transferred. Retransmission is then delayed to avoid sending them twice. */
 	readonly carriesVectors?: boolean;
-	/** What is awaited takes its author's way through whole vectors. */
+	/** Whether replies require computation on whole vectors. */
 	readonly worksOnVectors?: boolean;
-	/** Its time, where that is not the same as every phase's; vectors are given theirs besides. */
+	/** Overrides the default timeout. Time for vectors is added to it. */
 	readonly timeoutMs?: number | undefined;
-	/** Members whose answer is not here. */
+	/** Returns the members that have not replied. */
 	missing(): readonly PeerId[];
 	/** @param again the member was asked before */
 	ask(peer: PeerId, again: boolean, out: Outbox): void;
-	/** Whatever else is to be said when members are asked, or asked again. */
+	/** Sends any further messages at the start and on each retransmission. */
 	prompt?(again: boolean, out: Outbox): void;
 	receive?(from: PeerId, message: AggregationMessage, blob: Uint8Array | undefined, out: Outbox): void;
 	completed?(workId: string, result: AggregationTaskResult, out: Outbox): void;
-	/** Asked after everything that happens. @returns what follows; undefined to go on waiting */
+	/** Called after every event. */
 	next(waited: Waited, out: Outbox): Next;
 }
 
 const REPEAT_MS = 1000;
 const MAX_REPEAT_MS = 8000;
-/** What carries vectors is repeated after this share of the time that a phase has for them, training left aside. */
+/** The retransmission delay for vectors, as a fraction of the phase's time without training. */
 const VECTOR_REPEAT_SHARE = 1 / 4;
 
 export class Phases {
@@ -59,7 +59,7 @@ export class Phases {
 	#repeatMs = REPEAT_MS;
 
 	/**
-	 * @param name begins the names of the timers that the owner passes on to {@link expired}
+	 * @param name the prefix of the timer IDs that the caller passes to {@link expired}
 	 * @param onEnd called once, with the reason if the last phase gave up
 	 */
 	constructor(context: Context, name: string, onEnd: (reason: string | undefined, out: Outbox) => void) {
@@ -111,7 +111,7 @@ export class Phases {
 		this.advance(out);
 	}
 
-	/** Goes on when nothing more is to be waited for; a member that is gone may be the one that was. */
+	/** Moves to the next phase if the current one is complete. */
 	advance(out: Outbox): void {
 		const phase = this.#phase;
 		if (phase === undefined) return;
@@ -132,7 +132,7 @@ export class Phases {
 		this.#onEnd(reason, out);
 	}
 
-	/** @returns false for a timer of somebody else's */
+	/** @returns false if the timer belongs to another component */
 	expired(timerId: string, out: Outbox): boolean {
 		const { repeat, deadline } = this.#timers;
 		if (timerId !== repeat && timerId !== deadline) return false;
@@ -144,7 +144,7 @@ export class Phases {
 			this.#repeatMs = Math.max(this.#repeatMs, Math.min(2 * this.#repeatMs, MAX_REPEAT_MS));
 			out.timer(repeat, this.#repeatMs);
 		} else {
-			// Nobody is left out whose turn had not come.
+			// Members that have not had their turn must not time out.
 			if (phase.inTurns === true && this.#turns.isOpen(this.#context.awaited(phase.missing())))
 				this.#ask(true, out);
 			else this.#waited = { ...this.#waited, timeouts: this.#waited.timeouts + 1 };

@@ -1,8 +1,6 @@
 /**
- * What everybody is to hold beside the messages of a session: parts of inputs that are not masked, for rules
- * that need every single vector. Each is signed for by its hash,
- * so that what was signed fixes it; nobody votes without holding all of it, so that any voter can give it to
- * who lacks some.
+ * Stores and fetches the unmasked parts of inputs, for rules that need every vector. Authors sign each part's
+ * hash. A member votes only when it holds all parts, so any voter can serve missing ones.
  */
 import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../contract.ts";
@@ -10,13 +8,13 @@ import type { InputMeta } from "../wire/messages.ts";
 import { vectorHash } from "../wire/sessionId.ts";
 import type { Outbox } from "./outbox.ts";
 
-/** What an author signed for by its hash. */
+/** An author and the hash of the part that it signed. */
 export interface PartClaim {
 	readonly author: PeerId;
 	readonly hash: Uint8Array;
 }
 
-/** The part that an input has beside what is masked; none where nothing is shown. */
+/** Returns the claims of the inputs that have a public part. */
 export function claimsOf(metas: readonly InputMeta[]): PartClaim[] {
 	return metas.flatMap(({ author, publicHash }) =>
 		publicHash === undefined ? [] : [{ author, hash: publicHash }],
@@ -34,23 +32,30 @@ interface Session {
 
 export class PublicParts {
 	readonly #context: Session;
-	/** By author what it sent of itself: one each. */
+	/** The first part that each author sent. */
 	readonly #sent = new Map<PeerId, { readonly hash: Uint8Array; readonly part: Uint8Array }>();
-	/** What was asked for, by hex of its hash. */
+	/** Requested parts, by hex hash. */
 	readonly #fetched = new Map<string, Uint8Array>();
 	readonly #wanted = new Map<string, PartClaim>();
 	#requests = 0;
-	/** Who was asked last. */
+	/** The member that was asked last. */
 	#asked: PeerId | undefined;
 
 	constructor(context: Session) {
 		this.#context = context;
 	}
 
-	/** Keeps an author's part, the first one, or one that was asked for. @returns true when it was of use */
+	/**
+	 * Stores an author's first part or a requested part.
+	 * @returns whether it was stored
+	 */
 	keep(author: PeerId, from: PeerId, part: Uint8Array, out: Outbox): boolean {
 		if (part.length !== this.#context.config.publicBytes) {
-			out.fault(from, "bad_public_part", `${from} sent a part of ${part.length} bytes, which none has here.`);
+			out.fault(
+				from,
+				"bad_public_part",
+				`${from} sent a public part of ${part.length} bytes, which is the wrong size for this session.`,
+			);
 			return false;
 		}
 		const hash = vectorHash(part);
@@ -66,7 +71,10 @@ export class PublicParts {
 		return true;
 	}
 
-	/** Keeps a part that its author signed for, whatever it sent before. @returns false when it is another */
+	/**
+	 * Stores a part that matches a signed hash, regardless of what its author sent before.
+	 * @returns false if it does not match
+	 */
 	take({ hash }: PartClaim, part: Uint8Array): boolean {
 		if (part.length !== this.#context.config.publicBytes || !equalBytes(vectorHash(part), hash)) return false;
 		this.#fetched.set(toHex(hash), part);
@@ -91,8 +99,8 @@ export class PublicParts {
 	}
 
 	/**
-	 * Asks one member for what was signed for and is not here: the coordinator first, then one after the other.
-	 * @returns true when nothing is missing
+	 * Requests missing parts from one member: the coordinator first, then the others in turn.
+	 * @returns true if none are missing
 	 */
 	complete(claims: readonly PartClaim[], out: Outbox): boolean {
 		const missing = claims.filter((claim) => this.partOf(claim) === undefined);

@@ -1,17 +1,17 @@
 /**
- * Whose turn it is to be sent what a stage asks. A sharing phase of a thousand members has hundreds of megabytes
- * to send; a coordinator that had them all under way at once would hold them all.
+ * Limits the number of outstanding requests. The sharing phase of a thousand members sends hundreds of
+ * megabytes, which the coordinator would otherwise hold in memory together.
  */
 import type { PeerId } from "../../contract.ts";
 
-/** Members whose answer is awaited at a time; smaller cohorts are asked all at once. */
+/** The number of members awaited at a time. */
 const AT_ONCE = 64;
 
 export class Turns {
 	readonly #asked = new Set<PeerId>();
 	#allowed = AT_ONCE;
 
-	/** @param missing those whose answer is not here. @returns who of them is to be asked now */
+	/** Returns the members to ask next, among those that have not replied. */
 	next(missing: readonly PeerId[]): PeerId[] {
 		let unanswered = 0;
 		for (const peer of missing) if (this.#asked.has(peer)) unanswered++;
@@ -26,7 +26,7 @@ export class Turns {
 		return chosen;
 	}
 
-	/** Time has passed: those asked in vain are asked again, and others beside them, whom they must not hold up. */
+	/** Returns the members to ask again, plus new ones so that silent members do not block the rest. */
 	again(missing: readonly PeerId[]): PeerId[] {
 		const silent = missing.filter((peer) => this.#asked.has(peer));
 		this.#allowed = Math.max(this.#allowed, silent.length + AT_ONCE);

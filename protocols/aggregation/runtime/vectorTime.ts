@@ -1,13 +1,10 @@
-/** What vectors take of a round's time: a limit that is right for small models would end every round of a large one. */
+/** Extra time for transferring and processing vectors, without which large models would always time out. */
 import { type ModulusBits, packedSize } from "../../../crypto/masking/ringPacking.ts";
 
-/** Assumed speed of a leader's link, 80 Mbit/s, and of everybody's work on vectors. */
+/** The assumed speed of a leader's link and of vector processing: 80 Mbit/s. */
 const BYTES_PER_MS = 10_000;
 
-/**
- * Time for all members' vectors to come to their leader, or go back to them: milliseconds for small models.
- * @param ring length and modulus of the vectors
- */
+/** Returns the time for all members' vectors to reach the leader, or to return from it. */
 export function vectorTimeMs(
 	{ length, modulusBits }: { readonly length: number; readonly modulusBits: ModulusBits },
 	members: number,

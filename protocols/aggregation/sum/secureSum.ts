@@ -1,9 +1,9 @@
 /**
- * One secure sum, from its members' inputs to the opened total, whoever fails on the way.
+ * One round of secure aggregation, tolerant of failing leaders and members.
  *
- * Leaders take turns (sumDecision.ts); each runs a session of its own with fresh keys, until one proposal is decided
- * on. Only its secrets are opened, ever. Whoever led the decision collects them first; should it keep the opening to
- * itself, the next in line does the same.
+ * Leaders rotate (sumDecision.ts), and each runs a session with fresh keys until one proposal is decided.
+ * Only that proposal's secrets are ever revealed. The deciding leader collects them, and the next in line
+ * takes over if it withholds the result.
  */
 import type { ByteParts } from "../../../crypto/encoding/byteParts.ts";
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
@@ -36,17 +36,17 @@ import type { SumValue } from "./sumValue.ts";
 
 const TICK_TIMER = "tick";
 const TICK_MS = 250;
-/** After two leaders in vain each waits before it opens a session: twice as long each time, while the others are patient. */
+/** The base delay before opening a session after two failed leaders. It doubles with each iteration. */
 const REOPEN_MS = 250;
 
-/** What the session of an iteration runs under; the same at everybody. */
+/** The rules of an iteration's session, identical at every member. */
 export type SessionRules = Omit<
 	AggregationConfig,
 	"iteration" | "modelHash" | "self" | "coordinator" | "held" | "electorate" | "computations" | "idleSeats"
 >;
 
 export interface SecureSumOptions extends Omit<SumDecisionOptions, "isLast"> {
-	/** Absent where there is nothing left to sum: then only what is started from is decided on. */
+	/** Absent in the last step, which only certifies the previous outcome. */
 	readonly rulesOf?: ((iteration: number) => SessionRules) | undefined;
 	/** Secrets stored beside the records, by iteration. */
 	readonly held: ReadonlyMap<number, ByteParts>;
@@ -57,13 +57,13 @@ export type SumOutput =
 	/** The session of an iteration asks for this member's vector: charge for it, then {@link SecureSum.provideInput}. */
 	| (Extract<AggregationOutput, { kind: "input_wanted" }> & { readonly iteration: number })
 	| (Extract<AggregationOutput, { kind: "phase" }> & { readonly iteration: number })
-	/** An iteration came to nothing; no sum of it was or will be opened, unless it is carried on and decided. */
+	/** An iteration failed. Its sum is never unmasked, unless a later leader gets it decided. */
 	| { readonly kind: "skipped"; readonly iteration: number; readonly reason: string }
-	/** The step is decided, and with it the outcome that it starts from. */
+	/** The step is decided, which also certifies the previous outcome. */
 	| { readonly kind: "decided"; readonly value: SumValue; readonly certificate: Certificate }
 	| (Omit<Extract<AggregationOutput, { kind: "released" }>, "proposer"> & {
 			readonly iteration: number;
-			/** Who brought the sum about. */
+			/** The member that proposed the sum. */
 			readonly proposer: PeerId;
 	  })
 	| Extract<AggregationOutput, { kind: "spoiled" | "failed" }>;
@@ -72,13 +72,13 @@ export type SumEffects = Effects<SumMessage, AggregationTask, SumOutput, SumWrit
 export type RoundEffects = Effects<RoundMessage, AggregationTask, SumOutput, SumWriteAhead>;
 type Collector = EffectCollector<SumMessage, AggregationTask, SumOutput, SumWriteAhead>;
 
-/** What a round needs of its sum, whether it is one session's or a tree's. */
+/** The interface of a round's aggregation, for a single cohort or a cohort tree. */
 export interface RoundSum
 	extends Machine<RoundMessage, AggregationTask, AggregationTaskResult, SumOutput, SumWriteAhead> {
 	readonly iteration: number;
-	/** Who leads now; once the step is decided, who led the decision. */
+	/** The current leader or, once the step is decided, the deciding leader. */
 	readonly leader: PeerId;
-	/** The leader asks anew, and has no sum of another's to finish. */
+	/** Whether the leader can start a new sum, having no earlier proposal to finish. */
 	readonly isFree: boolean;
 	readonly certificate: Certificate | undefined;
 	/** What was decided, once that is known. */
@@ -88,15 +88,15 @@ export interface RoundSum
 	/** Iteration whose session has this member's input, if it is in the decided sum. */
 	readonly opened: number | undefined;
 	readonly wait: Wait;
-	/** All that this member wrote down of the slot, in this life and before. */
+	/** This member's write-ahead records for the slot, including those from before a restart. */
 	readonly written: Pick<SecureSumOptions, "records" | "held">;
 	/** Whether this member's input to an iteration may still be of use. */
 	isOpen(iteration: number): boolean;
-	/** Names what this member starts from: from now on it takes part. */
+	/** Sets the hash of the state that this step starts from, and begins participating. */
 	startFrom(from: Uint8Array, nowMs: number): RoundEffects;
 	/**
 	 * Answers `input_wanted`.
-	 * @param values absent to give the same again as for the iteration before: its owner need not keep it
+	 * @param values omit to reuse the previous iteration's input
 	 * @throws AlthingError `aggregation.not_wanted` | `aggregation.bad_input`
 	 */
 	provideInput(
@@ -113,7 +113,7 @@ export interface RoundSum
 	/** Buffered rounds: a contribution, trained from this version, waits to be taken. */
 	offer(version: number, nowMs: number): RoundEffects;
 	connectivity(peer: PeerId, connected: boolean, nowMs: number): RoundEffects;
-	/** Nothing more of the step is opened here. */
+	/** Stops revealing secrets for this step. */
 	close(): void;
 }
 
@@ -122,9 +122,9 @@ export class SecureSum implements RoundSum {
 	readonly #decision: SumDecision;
 	readonly #sessions = new Map<number, AggregationSession>();
 	readonly #held: Map<number, ByteParts>;
-	/** Iterations whose session was taken up from the disk. */
+	/** Iterations whose session was restored from disk. */
 	readonly #restored = new Set<number>();
-	/** What this member proposed, leading. */
+	/** This member's proposals as leader. */
 	readonly #proposed = new Map<number, NamedSum>();
 	readonly #confirmed = new Set<number>();
 	/** Calls to an iteration that this member has not reached yet. */
@@ -160,7 +160,7 @@ export class SecureSum implements RoundSum {
 				},
 				canSum: (iteration) => this.#canSum(iteration),
 				isConfirmed: ({ iteration }) => this.#confirmed.has(iteration),
-				// What a leader proposed before a restart it shows nobody any more: if that is not enough, others go on.
+				// A restarted leader does not rebroadcast its proposal, so the others must be able to move on.
 				isMute: (iteration) => this.#restored.has(iteration),
 			},
 		);
@@ -213,7 +213,7 @@ export class SecureSum implements RoundSum {
 		return this.#decision.isOpen(iteration);
 	}
 
-	/** Time passes from here on; {@link startFrom} may come before or after. */
+	/** Starts the timers. {@link startFrom} may be called before or after. */
 	start(nowMs: number): SumEffects {
 		return this.#step(nowMs, (out) => {
 			this.#decision.wake();
@@ -277,7 +277,7 @@ export class SecureSum implements RoundSum {
 		return this.#ofSession(`${iteration}/`, nowMs, (session) => session.provideInput(input, publicPart));
 	}
 
-	/** What this member gave to an earlier iteration, which no longer has it then. */
+	/** Moves this member's input out of an earlier iteration. */
 	#takeInput(wanted: number): ReturnType<AggregationSession["takeInput"]> & object {
 		for (const [iteration, session] of [...this.#sessions].reverse()) {
 			const input = iteration === wanted ? undefined : session.takeInput();
@@ -378,7 +378,7 @@ export class SecureSum implements RoundSum {
 	): void {
 		const { rulesOf, leaderOf } = this.#options;
 		if (rulesOf === undefined) return;
-		// Who hears of the decision first does not go through the iterations before it any more.
+		// A member that learns the decision first skips the iterations before it.
 		const isDecided = this.value?.sum?.iteration === iteration;
 		if ((iteration > this.iteration && !isDecided) || this.#from === undefined) {
 			if (message.kind === "open") this.#early.set(from, { iteration, message });
@@ -416,9 +416,9 @@ export class SecureSum implements RoundSum {
 		return this.#step(nowMs, (out) => this.#relay(out, Number(iteration), run(session, id.join("/"))));
 	}
 
-	/** Carries a session's effects. */
+	/** Forwards a session's effects. */
 	#relay(out: Collector, iteration: number, effects: AggregationEffects): void {
-		// What goes to everybody is encoded once.
+		// Encode a broadcast only once.
 		let last: { readonly message: AggregationMessage; readonly sent: SumMessage } | undefined;
 		for (const { to, message, blob } of effects.send ?? []) {
 			if (last?.message !== message)
@@ -483,7 +483,7 @@ export class SecureSum implements RoundSum {
 
 	// --- after the decision -------------------------------------------------------------------
 
-	/** Tells the owner of the decision, once what it stands for is known. */
+	/** Outputs the decision once its value is known. */
 	#announce(out: Collector): void {
 		const { certificate, value } = this.#decision;
 		if (certificate === undefined || value === undefined) return;
@@ -495,7 +495,7 @@ export class SecureSum implements RoundSum {
 		this.#openDecided(out);
 	}
 
-	/** Has the session of the decided sum open it, if this member started from where that did. */
+	/** Starts unmasking the decided sum, if this member started from the same state. */
 	#openDecided(out: Collector): void {
 		const { value } = this;
 		const session = value?.sum && this.#sessions.get(value.sum.iteration);
@@ -509,8 +509,8 @@ export class SecureSum implements RoundSum {
 	}
 
 	/**
-	 * In turns, one phase apart, members collect what those before them did not deliver. Each turn has twice as many as
-	 * the last: a leader that gives the opening to all but some does not make them wait for everybody.
+	 * Takes over collection in waves, one phase apart. Each wave is twice as large as the last, so members that
+	 * a leader withholds the result from do not wait for everyone before them.
 	 */
 	#collectInTurn(out: Collector): void {
 		const sum = this.value?.sum;
@@ -528,7 +528,7 @@ export class SecureSum implements RoundSum {
 			this.#relay(out, sum.iteration, session.collect(sum.proposalHash));
 	}
 
-	/** Runs a step; whatever it changes, the decision goes on, and all of it is written down at once. */
+	/** Runs a step, advances consensus and persists all resulting records together. */
 	#step(nowMs: number, run: (out: Collector) => void): SumEffects {
 		this.#nowMs = nowMs;
 		this.#decision.at(nowMs);
@@ -541,7 +541,7 @@ export class SecureSum implements RoundSum {
 		return out.effects();
 	}
 
-	/** This member stands in a further iteration: the sessions before it collect nothing any more. */
+	/** Retires earlier sessions when this member enters a later iteration. */
 	#entered(out: Collector): void {
 		const before = this.#stoodIn;
 		this.#stoodIn = this.iteration;
@@ -551,13 +551,15 @@ export class SecureSum implements RoundSum {
 			out.output({
 				kind: "skipped",
 				iteration: before,
-				reason: "its leader gave up, was silent or too slow",
+				reason: "its leader gave up, was silent or was too slow",
 			});
 		this.#takeEarly(out);
 	}
 }
 
-/** Vectors go to the leader and back, twice where they are screened and do not pass: it does not stall meanwhile. */
+/**
+ * The number of vector transfers to allow for: to the leader and back, twice if validation excludes an input.
+ */
 const VECTOR_TURNS = 4;
 
 function timingOf({ timing = DEFAULT_TIMING, rulesOf, electorate }: SecureSumOptions): LeaderTiming {
@@ -565,7 +567,7 @@ function timingOf({ timing = DEFAULT_TIMING, rulesOf, electorate }: SecureSumOpt
 	const { selected = electorate.members, ...ring } = rulesOf(0);
 	return {
 		...timing,
-		// Who works on vectors may be silent for a while, and another leader would have all of them sent again.
+		// A leader that is processing vectors may be briefly silent, and replacing it would resend them all.
 		suspicionMs: timing.suspicionMs + vectorTimeMs(ring, 1),
 		stallMs: timing.stallMs + VECTOR_TURNS * vectorTimeMs(ring, selected.length),
 	};

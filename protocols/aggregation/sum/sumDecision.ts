@@ -1,6 +1,6 @@
 /**
- * The decision on which sum follows, and on what it starts from: members' votes, leaders that are given up when they
- * are silent or get nowhere, and what all of it leaves on the disk. How a sum comes about is for its owner to know.
+ * BFT consensus on a round's sum and on the state that it starts from: voting, leader timeouts and
+ * write-ahead records. The caller produces the candidate sums.
  */
 import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
 import type { SigningKey } from "../../../crypto/primitives/identity.ts";
@@ -22,9 +22,9 @@ import { type BeaconKeyOptions, expectedKey, isAcceptableKey, lacksKeyHolders } 
 import type { SumMessage, SumRecord } from "./sumMessages.ts";
 import { isWellFormed, type SumValue, valueHash } from "./sumValue.ts";
 
-/** When a leader is given up, in milliseconds. */
+/** The timeouts for replacing a leader, in milliseconds. */
 export interface LeaderTiming {
-	/** The leader sends a heartbeat to everybody this often. */
+	/** The interval between the leader's heartbeats. */
 	readonly heartbeatMs: number;
 	/** Silence after which a member suspects the leader. */
 	readonly suspicionMs: number;
@@ -34,33 +34,33 @@ export interface LeaderTiming {
 
 export const DEFAULT_TIMING: LeaderTiming = { heartbeatMs: 1000, suspicionMs: 3000, stallMs: 60_000 };
 
-/** A leader that inherits a notarized value waits so long for its decision. */
+/** The time that a leader waits for an inherited notarized value to be decided. */
 const PAUSE_MS = 1000;
 /** Values whose contents travel with one message. */
 const MAX_VALUES = 8;
 
 export type NamedSum = NonNullable<SumValue["sum"]>;
 
-/** What the owner knows of the sums that are voted on. */
+/** The caller's knowledge of the candidate sums. */
 export interface Candidates {
-	/** Whether this member holds all that a sum stands for, and finds it acceptable. */
+	/** Whether this member accepts a sum and has all its data. */
 	holds(sum: NamedSum): boolean;
-	/** What this member proposes, leading a free iteration. */
+	/** The sum that this member proposes as leader of a free iteration. */
 	offer(iteration: number): NamedSum | undefined;
 	/**
-	 * Whether what this member offers was found right. Nobody votes for it before: votes travel on to the next leaders,
-	 * any of whom could complete the certificate.
+	 * Whether this member's proposal passed its checks. Voting must wait for this, because any later leader
+	 * could complete the certificate.
 	 */
 	isConfirmed(sum: NamedSum): boolean;
 	/** Whether enough members are connected for a sum, whoever leads. */
 	canSum(iteration: number): boolean;
-	/** Iterations in which this member, leading, can only repeat itself: others need not be patient with it. */
+	/** Whether this member, as leader, can only repeat itself, so that others need not wait for it. */
 	isMute(iteration: number): boolean;
 }
 
 /** Members join between steps: a decision can name the generation of members that works on the steps after it. */
 export interface Generations {
-	/** Those that decide on this step. */
+	/** The generation that decides this step. */
 	readonly present: number;
 	/** The last generation that this member knows, with all those before it. */
 	readonly latest: () => number;
@@ -73,18 +73,21 @@ export interface SumDecisionOptions extends BeaconKeyOptions {
 	readonly isQuorum?: QuorumRule | undefined;
 	readonly leaderOf: (iteration: number) => PeerId;
 	readonly timing?: LeaderTiming | undefined;
-	/** Who has a link to this member at the start. */
+	/** The members connected at the start. */
 	readonly linked?: Iterable<PeerId> | undefined;
 	readonly records: readonly SumRecord[];
-	/** There is nothing left to sum: only what is started from is decided on. */
+	/** Set in the last step, which only certifies the previous outcome. */
 	readonly isLast: boolean;
-	/** Iterations that may collect inputs, where each reveals something of them; then the step is given up. */
+	/**
+	 * The maximum number of iterations that may collect inputs, if each reveals something about them. The step
+	 * is then abandoned.
+	 */
 	readonly mostSessions?: number | undefined;
-	/** Who works on the steps may change with a step; absent where they stay the same. */
+	/** Absent if membership is fixed. */
 	readonly generations?: Generations | undefined;
 }
 
-/** A record to write; `held` must be stored, sealed, before it. */
+/** A write-ahead record. `held` must be stored, encrypted, before it. */
 export interface SumWriteAhead {
 	readonly record: SumRecord;
 	readonly held?: readonly Uint8Array[] | undefined;
@@ -104,11 +107,11 @@ export class SumDecision {
 	readonly #isQuorum: QuorumRule;
 	readonly #alive = new Set<PeerId>();
 	readonly #records: SumRecord[];
-	/** By hex of their hash: what this member holds, has voted for, or was proven to have been voted for. */
+	/** The values that this member holds, voted for or saw certified, by hex hash. */
 	readonly #values = new Map<string, SumValue>();
-	/** What came with the present message. No more of it is kept than was proven: nobody can fill the memory. */
+	/** The values in the current message. Only proven ones are kept, which bounds memory. */
 	#received: ReadonlyMap<string, SumValue> = new Map();
-	/** What is to be written in the present step. */
+	/** The records to write in the current step. */
 	#kept: Kept[] = [];
 	#newValues: SumValue[] = [];
 	#from: Uint8Array | undefined;
@@ -165,7 +168,7 @@ export class SumDecision {
 		return this.#decision.iteration;
 	}
 
-	/** Who leads now; once the step is decided, who led the decision. */
+	/** The current leader or, once the step is decided, the deciding leader. */
 	get leader(): PeerId {
 		const decided = this.#decision.certificate;
 		return decided === undefined
@@ -173,7 +176,7 @@ export class SumDecision {
 			: this.#options.leaderOf(decided.statement.iteration);
 	}
 
-	/** All iterations before this one were skipped: its leader asks anew, and has no sum of another's to finish. */
+	/** Whether all earlier iterations were skipped, so that the leader can start a new sum. */
 	get isFree(): boolean {
 		return this.#decision.certificate === undefined && this.#decision.isFree;
 	}
@@ -188,7 +191,7 @@ export class SumDecision {
 		return hash && this.#valueNamed(hash);
 	}
 
-	/** All that this member wrote down of the slot, in this life and before. */
+	/** This member's write-ahead records for the slot, including those from before a restart. */
 	get records(): readonly SumRecord[] {
 		return this.#records;
 	}
@@ -197,7 +200,10 @@ export class SumDecision {
 		return this.#alive;
 	}
 
-	/** Whether this member is to bring a sum about now: it leads, nothing binds it, and a quorum is connected. */
+	/**
+	 * Whether this member should produce a sum: it leads, is not bound to a value, and is connected to a
+	 * quorum.
+	 */
 	get isWanted(): boolean {
 		const decision = this.#decision;
 		if (this.#from === undefined || decision.certificate !== undefined) return false;
@@ -213,7 +219,7 @@ export class SumDecision {
 		return this.#decision.certificate === undefined && this.#decision.isFree;
 	}
 
-	/** Time that this member has stood in its iteration. */
+	/** The time since this member entered its iteration. */
 	get waitedMs(): number {
 		return this.#nowMs - this.#enteredMs;
 	}
@@ -222,7 +228,7 @@ export class SumDecision {
 		this.#from = from;
 	}
 
-	/** What there is to decide on in an iteration that makes no sum. */
+	/** Returns the only acceptable value of an iteration that has no sum. */
 	#withoutSum(iteration: number): SumValue | undefined {
 		const { isLast, mostSessions = Number.POSITIVE_INFINITY } = this.#options;
 		if (this.#from === undefined) return undefined;
@@ -255,7 +261,7 @@ export class SumDecision {
 		return this.#values.get(key) ?? this.#received.get(key);
 	}
 
-	/** Something came of the iteration: its leader does not stall. */
+	/** Records progress, which resets the stall timer. */
 	progressed(): void {
 		this.#progressMs = this.#nowMs;
 	}
@@ -278,7 +284,8 @@ export class SumDecision {
 			message.values.filter(isWellFormed).map((value) => [toHex(valueHash(value)), value]),
 		);
 		this.#decision.receive(from, message.message, this.#sink(out));
-		// A certificate may have come without what it is about; what the leader proposes may be acceptable later.
+		// A certificate may have arrived without its value, and the leader's proposal may become acceptable
+		// later.
 		const { value: decided, notarized, proposed } = this.#decision;
 		for (const hash of [decided, notarized, ...proposed]) {
 			const value = hash && this.#received.get(toHex(hash));
@@ -292,7 +299,7 @@ export class SumDecision {
 		if (from === this.leader) this.#heardMs = this.#nowMs;
 	}
 
-	/** Somebody stands elsewhere: whoever is behind is shown the certificates. */
+	/** Exchanges certificates with a peer that is in a different iteration. */
 	compare(peer: PeerId, iteration: number, out: Collector): void {
 		const nothing = { statements: [], certificates: [] };
 		if (iteration > this.iteration) {
@@ -301,10 +308,10 @@ export class SumDecision {
 		} else this.#decision.receive(peer, { iteration, asks: true, ...nothing }, this.#sink(out));
 	}
 
-	/** Patience, repetitions and heartbeats: to be called about four times a second. */
+	/** Drives timeouts, retransmissions and heartbeats. Call about four times a second. */
 	tick(out: Collector): void {
 		const linked = this.#isQuorum(this.#alive) && !this.#isShort;
-		// Without enough members no leader could do better: patience counts from when they are there.
+		// No leader can progress without enough members, so the timeout starts once they are connected.
 		if (linked && !this.#linked) this.wake();
 		this.#linked = linked;
 		const isDue = this.#nowMs - this.#beatMs >= this.#timing.heartbeatMs;
@@ -314,7 +321,7 @@ export class SumDecision {
 			this.#beatMs = this.#nowMs;
 			out.sendAll(this.#others, { kind: "heartbeat", iteration: this.iteration });
 		} else if (this.value === undefined && isDue) {
-			// The certificate came without what it is about.
+			// The certificate arrived without its value.
 			this.#beatMs = this.#nowMs;
 			const others = this.#others;
 			const peer = others[Math.floor(this.#nowMs / this.#timing.heartbeatMs) % others.length];
@@ -348,7 +355,10 @@ export class SumDecision {
 		this.#nowMs = nowMs;
 	}
 
-	/** Does all that the rules allow after whatever happened. @returns true when this member stands further now */
+	/**
+	 * Advances consensus as far as possible.
+	 * @returns whether this member entered a later iteration
+	 */
 	advance(out: Collector): boolean {
 		const before = this.iteration;
 		if (this.#decision.certificate === undefined) this.#decision.reconsider(this.#sink(out));
@@ -360,7 +370,7 @@ export class SumDecision {
 		return true;
 	}
 
-	/** Writes down what the step has said and learnt. */
+	/** Persists the step's votes and certificates. */
 	flush(out: Collector): void {
 		if (this.#kept.length === 0) return;
 		this.write({ kept: this.#kept as SumRecord["kept"], values: this.#newValues }, undefined, out);
@@ -437,7 +447,7 @@ export class SumDecision {
 		};
 	}
 
-	/** What the values that a message is about stand for. */
+	/** Returns the values that a message refers to by hash. */
 	#valuesIn({ statements, certificates }: DecisionMessage): SumValue[] {
 		const named = [...statements.map(({ statement }) => statement), ...certificates.map((c) => c.statement)];
 		const keys = new Set(named.flatMap((one) => ("value" in one ? [toHex(one.value)] : [])));
@@ -451,7 +461,7 @@ export class SumDecision {
 		const sinceMs = this.#nowMs - elapsedMs;
 		const stalled = this.#nowMs - Math.max(sinceMs, this.#progressMs) > stallMs * factor;
 		if (this.#decision.leads && !this.#candidates.isMute(this.iteration)) return stalled;
-		// More patience gives a slow leader more time; one without a link makes no use of it.
+		// Longer timeouts help a slow leader, but not a disconnected one.
 		const patience = this.#alive.has(this.leader) ? factor : 1;
 		return stalled || this.#nowMs - Math.max(sinceMs, this.#heardMs) > suspicionMs * patience;
 	}

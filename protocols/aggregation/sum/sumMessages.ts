@@ -1,4 +1,4 @@
-/** Wire messages of one secure sum, and what its members write down. */
+/** The wire messages and write-ahead records of one round of secure aggregation. */
 import { z } from "zod";
 import { type DecisionMessage, decisionMessageSchema, keptSchema } from "../../decision/index.ts";
 import { bytesUpTo } from "../../wire.ts";
@@ -9,7 +9,7 @@ const MAX_SESSION_BYTES = 900 * 1024;
 const iteration = z.int().min(0).max(1_000_000);
 
 const messages = [
-	/** Votes and certificates, with what the values in them stand for. */
+	/** Votes and certificates, with the values that they refer to. */
 	z.strictObject({
 		kind: z.literal("decision"),
 		message: decisionMessageSchema,
@@ -25,7 +25,7 @@ export const sumMessages = [
 	...messages,
 	/** Over a tree of cohorts (protocols/aggregation/hierarchy): about the sum of the cohort that sender and receiver are in. */
 	z.strictObject({ kind: z.literal("cohort"), message: z.discriminatedUnion("kind", [...messages]) }),
-	/** What is above the cohorts' own sums. */
+	/** A message of the cohort tree, above the cohorts' own sums. */
 	z.strictObject({ kind: z.literal("tree"), body: bytesUpTo(MAX_SESSION_BYTES) }),
 ] as const;
 
@@ -40,16 +40,16 @@ export type RoundMessage =
 	| { readonly kind: "cohort"; readonly message: SumMessage }
 	| { readonly kind: "tree"; readonly body: Uint8Array };
 
-/** One write of a member, before anything that follows from it leaves. */
+/** A write-ahead record, stored before any message that depends on it is sent. */
 export const sumRecordSchema = z.strictObject({
 	kept: z.array(keptSchema),
-	/** What the values among them stand for. */
+	/** The values that `kept` refers to. */
 	values: z.array(sumValueSchema),
 	/** The iteration whose session's secrets are stored beside the record (heldSession.ts). */
 	held: iteration.optional(),
 	/** The iteration in which this member, coordinating, signed a roster. */
 	coordinated: iteration.optional(),
-	/** Over a tree: of the decision within the member's cohort. */
+	/** Set if the record belongs to the consensus within a cohort of a tree. */
 	cohort: z.literal(true).optional(),
 });
 

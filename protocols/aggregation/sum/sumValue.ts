@@ -1,10 +1,10 @@
-/** What is decided on in one step of a list of sums: where it starts from, and which sum follows. */
+/** The value that consensus decides in each step: the starting state and the sum that follows it. */
 import { z } from "zod";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { hashBytes } from "../../wire.ts";
 
 export const sumValueSchema = z.strictObject({
-	/** Names what the step starts from: by deciding on the next sum, members certify the outcome of the last. */
+	/** The hash of the starting state. Deciding the next sum certifies the previous outcome. */
 	from: hashBytes,
 	/** None in a step that is given up, and where there is nothing left to sum. */
 	sum: z
@@ -15,9 +15,9 @@ export const sumValueSchema = z.strictObject({
 			proposalHash: hashBytes,
 		})
 		.optional(),
-	/** The step has no sum, since its leaders brought none about: iteration whose leader proposed that. */
+	/** Set if the step was abandoned without a sum: the iteration that proposed this. */
 	givenUp: z.int().min(0).max(1_000_000).optional(),
-	/** Later steps are worked on by other members: by those of this generation. Absent where they stay the same. */
+	/** The membership generation for later steps. Absent if membership is unchanged. */
 	generation: z.int().min(1).max(1024).optional(),
 	/** The federation's key that gives the step's beacon (decision 006); without one the members' opened seeds do. */
 	beaconKey: hashBytes.optional(),

@@ -1,6 +1,6 @@
 /**
- * Proofs that an input keeps to the bound, from commitments to the projections of the masks that hide it: the work of
- * whoever makes one, and of everybody that checks them. Both ends of a mask know its key, and so make the same commitment.
+ * Zero-knowledge norm proofs over Pedersen commitments to the projections of an input's masks. Both ends of a
+ * pairwise mask know its key, so they compute the same commitment.
  */
 import { integerOf } from "../../../crypto/encoding/littleEndian.ts";
 import { type ModulusBits, unpackRing } from "../../../crypto/masking/ringPacking.ts";
@@ -25,14 +25,14 @@ export function boundOfClass(normBound: number, lengthClass: number): number {
 	return bound;
 }
 
-/** What an author states of its masked input, and what everybody knows of it. */
+/** The public statement that a norm proof is about. */
 export interface NormStatement {
 	readonly author: PeerId;
-	/** What the projections were drawn from. */
+	/** The hash that the projection rows are derived from. */
 	readonly basis: Uint8Array;
 	/** Packed projections of the masked input. */
 	readonly input: Uint8Array;
-	/** Commitments to those of the masks in it; -1 where the author took one away. */
+	/** Commitments to the masks' projections. The sign is -1 for a subtracted mask. */
 	readonly masks: readonly { readonly sign: 1 | -1; readonly commitment: Element }[];
 	readonly lengthClass: number;
 }
@@ -46,17 +46,17 @@ function blindingOf(key: Uint8Array, basis: Uint8Array): Uint8Array {
 	return hashToScalar("althing/screening/blinding/1", basis, key);
 }
 
-/** What everybody that knows a mask's key commits to its projections by. */
+/** Returns the deterministic commitment to a mask's projections. */
 export function maskCommitment(key: Uint8Array, basis: Uint8Array, projections: Uint32Array): Element {
 	return commitVector(Array.from(projections, BigInt), blindingOf(key, basis));
 }
 
 /**
- * Commits to the masks of an input and proves that it is within a bound, the shortest class that it seems to be in.
- * @param input packed projections of the masked input
- * @param masks the keys and projections of all that was added to the input or taken away
- * @param classes to choose from
- * @returns an empty proof for an input that is too long
+ * Commits to an input's masks and proves the tightest length class that its projections suggest.
+ * @param input the packed projections of the masked input
+ * @param masks the keys and projections of all its masks
+ * @param classes the number of classes to choose from
+ * @returns an empty proof if the input is too long
  */
 export function proveNorm(
 	{ modulusBits, normBound }: Ring,
@@ -83,7 +83,10 @@ export function proveNorm(
 	return { commitments, lengthClass, proof };
 }
 
-/** Checks all at once, and halves of them when that fails. @returns for each whether its proof holds */
+/**
+ * Verifies the proofs in one batch, and bisects on failure.
+ * @returns whether each proof is valid
+ */
 export function verifyNorms(
 	ring: Ring,
 	statements: readonly (NormStatement & { readonly proof: Uint8Array })[],

@@ -1,6 +1,6 @@
 /**
- * Work on a part of a vector. Worker threads are given parts, since a second copy of a large model's whole vector would
- * take too much memory. All values are mod 2^modulusBits. masking.ts builds tasks on whole vectors from such pieces.
+ * Operations on slices of vectors, mod 2^modulusBits. Workers receive slices because a second copy of a large
+ * model's vector would use too much memory. tasks.ts composes them into tasks on whole vectors.
  */
 
 import { releaseBuffer, releaseMemory } from "../../../crypto/encoding/releaseMemory.ts";
@@ -18,11 +18,11 @@ import { projectSigns } from "../../../crypto/masking/signProjection.ts";
 import { sha256 } from "../../../crypto/primitives/hash.ts";
 import { maskCommitment, type NormStatement, proveNorm, verifyNorms } from "./normProof.ts";
 
-/** Values in a piece at most, of all its vectors together: some megabytes, which take milliseconds to copy. */
+/** The maximum number of values in a piece, over all its vectors. */
 const PIECE_VALUES = 2 ** 21;
 const MAX_PIECE = 2 ** 20;
 
-/** Coordinates that a piece of so many vectors has: whole blocks of keystream, and whole bytes. */
+/** Returns the number of coordinates per piece, aligned to keystream blocks and bytes. */
 export function coordinatesOfPiece(vectors: number): number {
 	const blocks = Math.max(1, Math.floor(PIECE_VALUES / vectors / ALIGNMENT));
 	return Math.min(MAX_PIECE, blocks * ALIGNMENT);
@@ -31,16 +31,16 @@ export function coordinatesOfPiece(vectors: number): number {
 /** Which coordinates of their vectors a piece has. */
 interface Part {
 	readonly modulusBits: ModulusBits;
-	/** Coordinates before them: a multiple of 8, so that packed parts are whole bytes. */
+	/** The offset of the slice, a multiple of 8 so that packed slices are whole bytes. */
 	readonly first: number;
 	readonly count: number;
 }
 
 /** The public rows that vectors are projected on. */
 export type Rows =
-	/** 128 of zeros and ones. */
+	/** 128 rows of zeros and ones. */
 	| { readonly kind: "ring"; readonly seed: Uint8Array }
-	/** 16 of signs and zeros; and behind them a direction, if there is one. */
+	/** 16 rows of signs and zeros, followed by an optional direction. */
 	| {
 			readonly kind: "signs";
 			readonly seed: Uint8Array;
@@ -86,14 +86,14 @@ export type VectorPiece =
 export type PieceResult =
 	| { readonly kind: "packed"; readonly packed: Uint8Array }
 	| { readonly kind: "values"; readonly values: Uint32Array }
-	/** Of the packed vectors, then the keys; those of the ring mod 2^32. */
+	/** The projections of the packed vectors, then of the keys' masks, mod 2^32. */
 	| { readonly kind: "projected"; readonly projections: readonly Uint32Array[] }
 	| { readonly kind: "digested"; readonly packed: Uint8Array; readonly hash: Uint8Array }
 	| { readonly kind: "committed"; readonly commitments: readonly Uint8Array[] }
 	| { readonly kind: "proven"; readonly proof: ReturnType<typeof proveNorm> }
 	| { readonly kind: "verified"; readonly hold: readonly boolean[] };
 
-/** Does a piece of work: pure, but for the vectors that it uses up. */
+/** Runs one piece. It consumes the piece's vectors and has no other effects. */
 export function runPiece(piece: VectorPiece): PieceResult {
 	switch (piece.kind) {
 		case "add":
@@ -114,7 +114,7 @@ export function runPiece(piece: VectorPiece): PieceResult {
 	}
 }
 
-/** Buffers of a piece, or of its result, that are to be moved to the other thread: their owner is done with them. */
+/** Returns the buffers to transfer between threads with a piece or its result. */
 export function buffersOf(piece: VectorPiece | PieceResult): ArrayBuffer[] {
 	const { values, packed = [] } = piece as { values?: Uint32Array; packed?: Uint8Array | Uint8Array[] };
 	const vectors = packed instanceof Uint8Array ? [packed] : packed;
@@ -145,7 +145,7 @@ function added(piece: Extract<VectorPiece, { kind: "add" }>): PieceResult {
 function projected(piece: Extract<VectorPiece, { kind: "project" }>): Uint32Array[] {
 	const { rows, modulusBits, first, count, coordinates, packed, keys } = piece;
 	const project = projectionOn(rows, piece);
-	// One after the other: a part of each at once would be many times the piece.
+	// Project one at a time, because expanding all masks together would take many times the piece's memory.
 	const projectOwn = (vector: Uint32Array) => {
 		const projections = project(vector.subarray(0, coordinates));
 		releaseMemory(vector);
@@ -178,7 +178,7 @@ function projectionOn(rows: Rows, { modulusBits, first }: Part): (part: Uint32Ar
 	};
 }
 
-/** Numbers of the same kind: those of the ring wrap around. */
+/** Adds `values` to `total` in place, mod 2^32. */
 export function addInto(total: Uint32Array, values: Uint32Array): void {
 	for (let i = 0; i < total.length; i++) total[i] = (total[i] as number) + (values[i] as number);
 }

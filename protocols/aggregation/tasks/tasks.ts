@@ -1,6 +1,6 @@
 /**
- * The heavy vector work, as pure tasks, and how each is done piece by piece: whoever holds the vectors hands a worker
- * thread one part of them after the other, and puts the results together. All values are mod 2^modulusBits.
+ * The heavy vector operations of secure aggregation as pure tasks, mod 2^modulusBits. The thread that owns
+ * the vectors hands a worker one slice at a time and combines the results.
  */
 
 import { releaseBuffer, releaseMemory } from "../../../crypto/encoding/releaseMemory.ts";
@@ -66,8 +66,8 @@ type UnmaskTask = Ring & {
 };
 
 /**
- * Sign projections of the first `coordinates` of packed vectors, and of the masks that keys expand to: 16
- * rows; and behind them one on a direction, if there is one.
+ * The 16 sign projections, plus an optional direction, of the first `coordinates` of packed vectors and of
+ * masks.
  */
 type SignsTask = Ring & {
 	readonly kind: "signs";
@@ -76,12 +76,12 @@ type SignsTask = Ring & {
 	readonly coordinates: number;
 	readonly vectors: readonly Uint8Array[];
 	readonly keys: readonly Uint8Array[];
-	/** What the projections are drawn from, where those of masks are not told but committed to. */
+	/** The basis hash, if the masks' projections are committed to rather than revealed. */
 	readonly committedOver?: Uint8Array | undefined;
 };
 
 export type AggregationTask =
-	/** A vector, or one that is packed, + masks of `add` - masks of `subtract`. */
+	/** Adds the masks of `add` to a plain or packed vector and subtracts those of `subtract`. */
 	| (Ring & {
 			readonly kind: "mask";
 			readonly values: Uint32Array | Uint8Array;
@@ -93,10 +93,10 @@ export type AggregationTask =
 			readonly kind: "sum";
 			readonly into?: Uint8Array | undefined;
 			readonly inputs: readonly Uint8Array[];
-			/** Inputs among them that came from elsewhere, and that nobody needs afterwards. */
+			/** The inputs whose memory can be released afterward. */
 			readonly spent?: readonly Uint8Array[] | undefined;
 	  })
-	/** The hash of a packed vector that the task has to itself: it comes back in another buffer. */
+	/** Hashes a packed vector, which is transferred and returned in another buffer. */
 	| (Ring & { readonly kind: "digest"; readonly packed: Uint8Array })
 	/** Projections of a packed vector. */
 	| (Ring & { readonly kind: "project"; readonly packed: Uint8Array; readonly seed: Uint8Array })
@@ -107,12 +107,12 @@ export type AggregationTask =
 			readonly author: PeerId;
 			readonly basis: Uint8Array;
 			readonly normBound: number;
-			/** Bounds that the proof may be for: the first of those in screening/normProof.ts. */
+			/** The number of length classes that the proof may choose from (normProof.ts). */
 			readonly lengthClasses: number;
 			readonly seed: Uint8Array;
 			readonly coordinates: number;
 			readonly packed: Uint8Array;
-			/** What was added to the input, or taken away. */
+			/** The masks that were added to or subtracted from the input. */
 			readonly masks: readonly { readonly sign: 1 | -1; readonly key: Uint8Array }[];
 	  })
 	/** Checks proofs of norms. */
@@ -156,9 +156,9 @@ export function runAggregationTask(task: AggregationTask): AggregationTaskResult
 }
 
 /**
- * Executes a task on another thread, which never has more of it than a piece.
- * @param run has a piece done ({@link runPiece}); the buffers are to be moved, there and back
- * @throws AlthingError `crypto.bad_length` for vectors of a wrong size
+ * Runs a task on another thread, one piece at a time.
+ * @param run runs a piece ({@link runPiece}), transferring its buffers both ways
+ * @throws AlthingError `crypto.bad_length` for vectors of the wrong size
  */
 export async function aggregateInPieces(
 	task: AggregationTask,
@@ -167,7 +167,7 @@ export async function aggregateInPieces(
 	const steps = stepsOf(task);
 	let step = steps.next();
 	while (step.done !== true) step = steps.next(await run(step.value, buffersOf(step.value)));
-	// Left to the garbage collector, a few more would be there at any time.
+	// Waiting for the garbage collector would keep several more inputs in memory.
 	if (task.kind === "sum") for (const input of task.spent ?? []) releaseMemory(input);
 	return step.value;
 }
@@ -226,7 +226,7 @@ interface VectorPart {
 	readonly count: number;
 }
 
-/** The pieces of the first coordinates of a vector; whole bytes of it, so that there may be some more. */
+/** Yields the slices that cover the first `coordinates`, rounded up to whole bytes. */
 function* partsOf(
 	{ length, modulusBits }: Ring,
 	vectors: number,
@@ -240,8 +240,8 @@ function* partsOf(
 }
 
 /**
- * Copies of one part of each vector, in one buffer. The allocator hands that out again for the next piece; several it would
- * give back to the system, whose new pages cost more than the work on them.
+ * Copies one slice of each vector into a single buffer. The allocator reuses one buffer, but would return
+ * several to the system and then pay for new pages.
  */
 function packedParts(
 	vectors: readonly Uint8Array[],

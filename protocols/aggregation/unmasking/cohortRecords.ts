@@ -1,7 +1,7 @@
 /**
- * Everybody's public parts in a session, for whoever collects the opening of its sum. Its coordinator has them all; a
- * participant of a sparse cohort knows those of its neighbours alone, and asks members for their own, and neighbours
- * in place of those who are gone.
+ * Gathers all members' adverts, sharings and signed inputs for the unmasking collector. The coordinator
+ * already has them. In a sparse cohort, another collector asks each member for its own, or the neighbors of
+ * members that are gone.
  */
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import type { MerkleTree } from "../../../crypto/primitives/merkle.ts";
@@ -26,7 +26,7 @@ import type { Outbox } from "../runtime/outbox.ts";
 import type { Advert, Bundle, Evidence, InputMeta, MessageOf, Proposal } from "../wire/messages.ts";
 import { isAuthentic } from "../wire/statements.ts";
 
-/** Neighbours that are asked at a time for what a silent member cannot send. */
+/** The number of neighbors asked at a time for a silent member's records. */
 const ASKED_NEIGHBOURS = 3;
 
 export class CohortRecords {
@@ -55,7 +55,7 @@ export class CohortRecords {
 		this.#metas = new Map(metas.map((meta) => [meta.author, meta]));
 	}
 
-	/** The session with everybody's parts, once they are here. */
+	/** Returns the complete share set, once all records have arrived. */
 	whole(): Sharing | undefined {
 		if (this.#missing().length > 0 || this.#metaTree() === undefined || !this.#areDecided()) return undefined;
 		const roster: Roster = { ...this.#sharing.roster, adverts: this.#adverts };
@@ -79,7 +79,7 @@ export class CohortRecords {
 		return false;
 	}
 
-	/** What `member` is shown of the signed inputs, once the records are whole. */
+	/** Returns `member`'s view of the signed inputs, once the records are complete. */
 	evidenceFor(member: PeerId): Evidence | undefined {
 		const { graph } = this.#context;
 		const tree = this.#metaTree();
@@ -93,7 +93,7 @@ export class CohortRecords {
 		if (this.#tree !== undefined) return this.#tree;
 		if ([...this.#survivors].some((survivor) => !this.#metas.has(survivor))) return undefined;
 		const tree = cohortTree(this.#context.graph, this.#metas, metaLeaf);
-		// Some survivor signed another input than the proposed one: it is had from others that were shown that.
+		// A survivor signed a different input than the proposed one. Fetch the records again from others.
 		if (equalBytes(tree.root, this.#proposal.metaTree)) this.#tree = tree;
 		else this.#metas.clear();
 		return this.#tree;
@@ -149,7 +149,7 @@ export class CohortRecords {
 	}
 }
 
-/** A participant's answer: what it knows of the targets in its neighbourhood. */
+/** Returns a participant's records of the targets in its neighborhood. */
 export function recordsOf(
 	sharing: Sharing,
 	evidence: Evidence | undefined,

@@ -1,6 +1,6 @@
 /**
- * Collects the opening of a decided sum and gives it to everybody. Whoever led the decision does it first; should it
- * keep the opening to itself, any other participant of the session does the same.
+ * Collects the secrets that unmask the decided sum and broadcasts them. The deciding leader does this first.
+ * If it withholds them, any other participant can take over.
  */
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../contract.ts";
@@ -21,10 +21,10 @@ import { CohortRecords } from "./cohortRecords.ts";
 import { SecretCollection } from "./secretCollection.ts";
 import { encodeSecrets } from "./secrets.ts";
 
-/** Timeouts of the reveal phase after which this node says that it cannot get the sum. It goes on trying. */
+/** The number of timeouts after which this node reports that it cannot get the sum. It keeps trying. */
 const HOPELESS_TIMEOUTS = 6;
 
-/** What a member knows of a session: all of it, if it was its coordinator. */
+/** A member's view of a session, which is complete if it was the coordinator. */
 export interface KnownSession {
 	readonly sharing: Sharing;
 	readonly metas: readonly InputMeta[];
@@ -39,13 +39,13 @@ interface LocalParticipant {
 	fail(why: string, out: Outbox): void;
 }
 
-/** What the phases work on. */
+/** The state that all collector phases work on. */
 interface Collected {
 	readonly context: Context;
 	readonly participant: LocalParticipant;
 	readonly proposed: Proposed;
 	readonly records: CohortRecords;
-	/** Members answer by themselves when they hear of the decision. */
+	/** Whether members reveal their secrets without being asked. */
 	readonly isAwaited: boolean;
 }
 
@@ -53,8 +53,8 @@ export class UnmaskingCollector {
 	readonly #phases: Phases;
 
 	/**
-	 * @param known undefined at who took no part: it can only ask the others for the outcome
-	 * @param isAwaited whether everybody sends this node what it may open without being asked
+	 * @param known undefined if this node was not in the session and can only ask for the outcome
+	 * @param isAwaited whether members reveal to this node without being asked
 	 */
 	constructor(
 		context: Context,
@@ -94,7 +94,7 @@ export class UnmaskingCollector {
 		this.#phases.advance(out);
 	}
 
-	/** What became of the sum is known: whoever still asks gets it from any participant. */
+	/** Stops collecting. Members that still need the outcome can ask any participant. */
 	end(out: Outbox): void {
 		this.#phases.end(undefined, out);
 	}
@@ -132,7 +132,7 @@ class AskPhase implements Phase {
 	}
 }
 
-/** A participant of a sparse cohort knows its neighbours' keys and sharings only: the others' are asked for. */
+/** Fetches the records that a participant of a sparse cohort lacks. */
 class RecordsPhase implements Phase {
 	readonly step = "opening";
 	readonly #collected: Collected;
@@ -161,7 +161,7 @@ class RecordsPhase implements Phase {
 	}
 }
 
-/** Survivors open their own seeds; for those that are silent, and for the dropped, their share holders do. */
+/** Survivors reveal their own seeds. Share holders stand in for silent survivors and for dropped members. */
 class RevealPhase implements Phase {
 	readonly step = "opening";
 	readonly inTurns = true;
@@ -200,7 +200,7 @@ class RevealPhase implements Phase {
 			const edges = this.#secrets.edgesWantedFrom(holder);
 			if (edges.length > 0) out.send(holder, { kind: "edgeRequest", proposalHash, targets: edges });
 		}
-		// A member that dropped out may be there again, and help itself.
+		// A dropped member may be back and can reveal its own edges.
 		for (const gone of this.#secrets.lost()) this.ask(gone, true, out);
 	}
 
@@ -240,7 +240,7 @@ class RevealPhase implements Phase {
 		return undefined;
 	}
 
-	/** Whoever voted for the proposal holds its masked sum. */
+	/** Every voter holds the masked sum. */
 	#askForSum(out: Outbox): void {
 		const { context, proposed } = this.#collected;
 		const { sumHash } = proposed.proposal;
@@ -248,7 +248,7 @@ class RevealPhase implements Phase {
 	}
 }
 
-/** Gives the outcome to everybody: who has no part in the sum has its masked total all the same, having voted. */
+/** Broadcasts the secrets or the conviction. Voters already hold the masked sum. */
 class SpreadPhase implements Phase {
 	readonly step = "opening";
 	readonly carriesVectors = true;
@@ -272,7 +272,7 @@ class SpreadPhase implements Phase {
 		return [...this.#silent];
 	}
 
-	/** Who voted has judged the screening; a member that restarted since gets it with the repetition. */
+	/** Voters have evaluated the transcript. Retransmissions include it for members that restarted. */
 	ask(peer: PeerId, again: boolean, out: Outbox): void {
 		const { participant, proposed, records } = this.#collected;
 		const screening = again ? participant.validator.transcriptOf(proposed.proposal) : undefined;

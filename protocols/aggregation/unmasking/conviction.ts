@@ -1,7 +1,6 @@
 /**
- * Proof that a dealer shared another secret than it committed to: enough of its own dealt shares, opened, whose secret is
- * not a survivor's self seed or a dropped member's mask key. Its shares cannot open the sum then. It is excluded from the
- * sums to come, so that it spoils one round and not all of them.
+ * Proof that a dealer's shares reconstruct a secret other than its committed self seed or mask key. Such
+ * shares cannot unmask the sum. The dealer is excluded from later sums, so it can spoil only one round.
  */
 
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
@@ -54,7 +53,10 @@ export function convicts(
 	);
 }
 
-/** A member's advert with its place in the roster. @param roster with everybody's adverts */
+/**
+ * Returns a member's advert with its Merkle proof.
+ * @param roster must contain all adverts
+ */
 export function listingOf({ graph, members, adverts }: Roster, member: PeerId): Listed {
 	const { root, proof } = partOfTree(graph, cohortTree(graph, adverts, advertLeaf), [member]);
 	const advert = adverts.get(member) as Advert;

@@ -1,4 +1,4 @@
-/** One member's collection of everything an opening needs, each piece checked as it arrives. */
+/** The collector's store of revealed secrets and shares, each verified on arrival. */
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { checkPart, reconstruct, type SharedPart } from "../../../crypto/sharing/verifiableSharing.ts";
 import type { PeerId } from "../../contract.ts";
@@ -37,7 +37,7 @@ export class SecretCollection {
 		this.#dropped = new Set(droppedOf(graph, proposal));
 	}
 
-	/** Proof that a survivor's seed can never be had, should it not reveal it itself. */
+	/** Proof that a survivor's shares do not reconstruct its seed. */
 	get conviction(): Conviction | undefined {
 		return this.#conviction;
 	}
@@ -63,7 +63,8 @@ export class SecretCollection {
 		if (!equalBytes(proposalHash, this.#proposalHash) || !isAuthentic(reveal)) return;
 		this.#silent.delete(author);
 		if (isSelfSeed(this.#sharing, author, seed)) this.#seeds.set(author, seed);
-		else out.fault(author, "wrong_reveal", `${author} revealed another self seed than it committed to.`);
+		else
+			out.fault(author, "wrong_reveal", `${author} revealed a self seed that does not match its commitment.`);
 		this.#takeParts(parts, from, out);
 	}
 
@@ -115,7 +116,7 @@ export class SecretCollection {
 			const proof = { bundle: bundles.get(target) as Bundle, parts: [...parts.values()].slice(0, threshold) };
 			if (part === "maskKey") this.#wrongSecrets.set(target, { ...proof, listed: listingOf(roster, target) });
 			else this.#conviction ??= proof;
-			out.fault(target, "wrong_secret", `${target} shared another secret than it committed to.`);
+			out.fault(target, "wrong_secret", `${target} shared a secret that does not match its commitment.`);
 		}
 	}
 
@@ -126,7 +127,11 @@ export class SecretCollection {
 			if (!this.#wrongSecrets.has(peer)) continue;
 			if (isEdgeSeed(this.#sharing, from, peer, seed)) this.#edgesOf(peer).set(from, seed);
 			else
-				out.fault(from, "wrong_reveal", `${from} revealed another seed towards ${peer} than it had tagged.`);
+				out.fault(
+					from,
+					"wrong_reveal",
+					`${from} revealed a seed shared with ${peer} that does not match its tag.`,
+				);
 		}
 	}
 
@@ -137,7 +142,11 @@ export class SecretCollection {
 			if (!this.#survivors.has(peer) || !hasEdge(this.#sharing, peer, from)) continue;
 			if (isEdgeSeed(this.#sharing, peer, from, seed)) this.#edgesOf(from).set(peer, seed);
 			else
-				out.fault(from, "wrong_reveal", `${from} revealed another seed towards ${peer} than it had tagged.`);
+				out.fault(
+					from,
+					"wrong_reveal",
+					`${from} revealed a seed shared with ${peer} that does not match its tag.`,
+				);
 		}
 	}
 
@@ -169,7 +178,7 @@ export class SecretCollection {
 		return [...this.#survivors, ...this.#dropped].filter((member) => this.#wantsParts(member));
 	}
 
-	/** Of the missing, those a holder has not opened its share of. */
+	/** Returns the missing secrets for which a holder has not revealed its share. */
 	wantedFrom(holder: PeerId): PeerId[] {
 		const { graph } = this.#sharing.roster;
 		return this.#missingSecrets().filter((target) => {
@@ -192,7 +201,7 @@ export class SecretCollection {
 		return known;
 	}
 
-	/** The opening, or what it still lacks. */
+	/** Returns the complete secrets, or a description of what is missing. */
 	opening(): UnmaskingSecrets | { readonly lacks: string } {
 		const { roster, bundles, cohort } = this.#sharing;
 		const { graph } = roster;

@@ -1,7 +1,7 @@
 /**
- * The opening of a decided sum: every secret that removes the masks, and what binds each to the trees that the
- * decided proposal names. Anybody can check it with the proposal alone. It travels as payload, a few long byte
- * strings, so that a thousand members' seeds are read at once.
+ * The secrets that unmask a decided sum (the payload of `opening`), with the data that binds them to the
+ * proposal's Merkle roots. The proposal alone suffices to verify them. They are encoded as a few long byte
+ * strings for fast parsing.
  */
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical, equalBytes } from "../../../crypto/encoding/cbor.ts";
@@ -45,7 +45,7 @@ export interface UnmaskingSecrets {
 		readonly maskKey: Uint8Array;
 		readonly rest: Uint8Array;
 	}[];
-	/** Sharings of dropped members whose edges are opened one by one: their tags tell the seeds. */
+	/** The sharings of dropped members whose edges are revealed individually. Their tags verify the seeds. */
 	readonly bundles: readonly Bundle[];
 }
 
@@ -67,7 +67,7 @@ const openingSchema = z.strictObject({
 	bundles: z.array(bundleSchema).max(MAX_COHORT),
 });
 
-/** Bounds what is read at all; a thousand members' secrets are some 200 kB. */
+/** The size limit. The secrets of a thousand members are about 200 kB. */
 const MAX_BYTES = 2 ** 20 + 512 * MAX_COHORT;
 
 export function encodeSecrets(graph: CohortGraph, opening: UnmaskingSecrets): Uint8Array {
@@ -89,16 +89,16 @@ export function encodeSecrets(graph: CohortGraph, opening: UnmaskingSecrets): Ui
 	});
 }
 
-/** @throws AlthingError `aggregation.malformed` when the bytes are no opening */
+/** @throws AlthingError `aggregation.malformed` if the bytes cannot be decoded */
 export function decodeSecrets(graph: CohortGraph, encoded: Uint8Array): UnmaskingSecrets {
 	const malformed = (why: string): AlthingError =>
-		new AlthingError("aggregation.malformed", `The opening is malformed: ${why}.`);
+		new AlthingError("aggregation.malformed", `The unmasking secrets are malformed: ${why}.`);
 	const parsed = openingSchema.safeParse(decodeCanonical(encoded, MAX_BYTES));
 	if (!parsed.success) throw malformed(parsed.error.issues[0]?.message ?? "unknown");
 	const raw = parsed.data;
 	const pieces = (joined: Uint8Array, count = joined.length / 32): Uint8Array[] => {
 		if (joined.length !== 32 * count || !Number.isInteger(count))
-			throw malformed("a list has a wrong length");
+			throw malformed("a list has the wrong length");
 		return Array.from({ length: count }, (_, i) => joined.subarray(i * 32, (i + 1) * 32));
 	};
 	const roster = decodeMembers(graph.members, raw.roster);
@@ -142,10 +142,9 @@ export function isMaskSecret(sharing: Sharing, member: PeerId, secret: Uint8Arra
 }
 
 /**
- * The masks that are still in the decided sum, every secret checked against what its owner committed to before
- * the inputs: seeds and tags in the tree of sharings, mask keys in the roster's. Which edges have a mask is said by
- * the proposal alone, so that every sound opening gives the same sum.
- * @returns the masks, or a sentence about what is missing or wrong
+ * Verifies every secret against its owner's commitment and returns the masks that remain in the decided sum.
+ * The proposal alone determines which edges are masked, so all valid secrets yield the same sum.
+ * @returns the masks, or what is missing or wrong
  */
 export function masksIn(
 	graph: CohortGraph,
@@ -166,7 +165,7 @@ export function masksIn(
 	for (const [author, bundle] of bundles) {
 		const leaf = leaves.get(author);
 		if (leaf === undefined || !equalBytes(leaf, bundleLeaf(bundle)))
-			return `the sharing of ${author} is another`;
+			return `the sharing of ${author} is not the committed one`;
 	}
 	const flaw = rosterFlaw(graph, proposal, opening);
 	if (flaw !== undefined) return flaw;

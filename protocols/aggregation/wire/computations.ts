@@ -1,7 +1,6 @@
 /**
- * The one place where work on public bytes can be shared: reading a statement, checking a certificate or an
- * opening gives the same at every member that is shown the same bytes. A node computes all of it itself; a
- * simulation of a thousand members in one process passes its own memory, and says so beside its figures.
+ * A hook for caching deterministic work on public bytes. A real node computes everything itself. A simulation
+ * of many members in one process can share the results, and must say so with its measurements.
  */
 export interface PublicComputations {
 	/** The result of `compute`, which must follow from `kind` and `inputs()` alone and must not be changed. */
@@ -11,5 +10,5 @@ export interface PublicComputations {
 /** `statement`: decoded and its shape checked. `certificate`: its signatures. `opening`: every secret in it. */
 export type PublicComputation = "statement" | "certificate" | "opening";
 
-/** What every node does. */
+/** The default, which caches nothing. */
 export const OWN_COMPUTATIONS: PublicComputations = { once: (_kind, _inputs, compute) => compute() };

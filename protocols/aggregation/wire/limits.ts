@@ -1,9 +1,9 @@
 /** Size limits that the message schemas enforce. */
 import { MAX_ELECTORATE } from "../../decision/index.ts";
 
-/** The largest cohort of one session; more are served by several (protocols/aggregation/hierarchy). */
+/** The maximum size of one session's cohort. Larger federations use hierarchy/. */
 export const MAX_COHORT = MAX_ELECTORATE;
-/** Up to this size the graph is complete, and nothing about it is left to chance. */
+/** Up to this size the graph is complete, so its guarantees are not probabilistic. */
 export const MAX_COMPLETE_COHORT = 128;
 /** Share holders or masked mates of one member. */
 export const MAX_NEIGHBOURS = 512;

@@ -39,7 +39,7 @@ const path = bytesUpTo(MAX_PROOF_BYTES);
 const members = bytesUpTo(MAX_COHORT / 8);
 /** A member's neighbourhood, itself included. */
 const perNeighbour = <T extends z.ZodType>(of: T) => z.array(of).max(MAX_NEIGHBOURS + 1);
-/** What is left out of a tree over the cohort (crypto/primitives/merkleSubset.ts). */
+/** A subset proof in a Merkle tree over the cohort (crypto/primitives/merkleSubset.ts). */
 const proof = z.array(hash).max(MAX_COHORT);
 /** A statement and its author's signature over domain, kind and every other field. */
 const signed = <K extends string, T extends z.ZodRawShape>(kind: K, fields: T) =>
@@ -55,7 +55,7 @@ const advert = signed("advert", {
 });
 /** Phase 0: the coordinator's commitment to one roster; two for one sidPre prove equivocation. */
 const rosterHeader = signed("roster", { sidPre: hash, rosterRoot: hash });
-/** Phase 1: the public part of a dealer's sharing; the root binds the sealed shares, too. */
+/** Phase 1: the public part of a dealer's sharing. The root also binds the encrypted shares. */
 export const bundleSchema = signed("bundle", {
 	sid: hash,
 	root: hash,
@@ -76,62 +76,59 @@ const openedShare = signed("openedShare", {
 });
 /** Phase 1: the coordinator's commitment to U2. */
 const shareSetHeader = signed("shareSet", { sid: hash, shareSetHash: hash });
-/**
- * Phase 2: the author's masked input exists and was made for exactly this session and U2; where a part of
- * every input is shown, this is the one.
- */
+/** Phase 2: binds the author's masked input, and any public part, to this session and U2. */
 const meta = signed("input", {
 	sid: hash,
 	shareSetHash: hash,
 	inputHash: hash,
 	publicHash: hash.optional(),
 });
-/** Disputed edges that one screening resolves; those beyond leave both ends out. */
+/** The maximum number of disputed edges that one transcript resolves. Beyond it, both ends are excluded. */
 export const MAX_DISPUTES = 256;
 
-/** Two places of members, 2 bytes each. */
+/** An edge is two member indices of 2 bytes each. */
 export const EDGE_BYTES = 4;
 /** Enough for every edge of a complete graph. On a ring, dozens of dealers with false tags can exceed it and fail the session. */
 const MAX_APART = 16_384;
 
 const perMember = <T extends z.ZodType>(of: T) => z.array(of).max(MAX_COMPLETE_COHORT);
-/** Between 2 and 3, where inputs are screened: the inputs that the public projections were drawn after. */
+/** Input validation: the coordinator's commitment to the inputs that seed the projections. */
 const screenHeader = signed("screen", { sid: hash, commitment: hash });
-/** Of a vector in a statement: one more with a reputation. */
+/** The maximum number of projections per vector. Reputation adds one. */
 const MAX_PROJECTIONS = SIGN_PROJECTIONS + 1;
 /**
- * What the author says the projections of its masked input and of its masks are, packed like a vector; or commitments to
- * those of its masks, with a proof that the input is short.
+ * Input validation: the projections of the author's masked input, with either its masks' projections or
+ * commitments to them and a norm proof.
  */
 const screenStatement = signed("statement", {
 	sid: hash,
 	commitment: hash,
 	input: bytesUpTo(4 * MAX_PROJECTIONS),
 	self: bytesUpTo(4 * MAX_PROJECTIONS),
-	/** Of the masks with its mates, in their order. */
+	/** One entry per pairwise mask, in mate order. */
 	mates: perMember(bytesUpTo(4 * MAX_PROJECTIONS)),
-	/** Which bound the proof is for (screening/normProof.ts). */
+	/** The bound that the proof is for (tasks/normProof.ts). */
 	lengthClass: z
 		.int()
 		.min(0)
 		.max(LENGTH_CLASSES - 1)
 		.optional(),
-	/** Empty where the author has none: its input is too long. */
+	/** Empty if the author's input is too long to have a proof. */
 	proof: bytesUpTo(SHORT_VECTOR_PROOF_BYTES).optional(),
 });
 const partOf = z.literal("input");
-/** All that the screening's outcome follows from. */
+/** The validation transcript, which determines the outcome of input validation. */
 const screening = z.strictObject({
 	metas: perMember(meta),
-	/** Drawn by the coordinator once the inputs were fixed. Screenings stored under protocol 2 have no nonces. */
+	/** Drawn by the coordinator after the inputs are fixed. Absent in transcripts stored under protocol 2. */
 	nonce: hash.optional(),
 	statements: perMember(screenStatement),
-	/** Those whose statement is not about the input that the proposer holds: for it alone to know. */
+	/** The members whose statement does not match their input. Only the proposer can check this. */
 	leftOut: perMember(peer),
 	/** Seeds of edges whose ends disagree, opened by an end that was shown the other's statement. */
 	edges: z.array(z.strictObject({ low: peer, high: peer, seed: hash })).max(MAX_DISPUTES),
 });
-/** Phase 3: its proposer's signature under a proposal, so that nobody else can be named for it. */
+/** Phase 3: the proposer's signature, which attributes the proposal to it. */
 const proposalHeader = signed("proposal", { sidPre: hash, proposalHash: hash });
 /** Phase 3: linear fingerprints of the author's masked input. */
 const projection = signed("projection", {
@@ -139,31 +136,31 @@ const projection = signed("projection", {
 	/** Packed like a masked vector. */
 	packed: bytesUpTo(4 * PROJECTIONS),
 });
-/** Phase 4: what a survivor opens of its own. */
+/** Phase 4: a survivor's self seed. */
 const reveal = signed("reveal", { proposalHash: hash, seed: hash });
 
-/** Everything that a survivor set means; its hash is part of the value that is decided. */
+/** A proposed sum. Its hash is part of the value that consensus decides. */
 const proposal = z.strictObject({
-	/** Who summed the inputs; signs `origin`. */
+	/** The member that summed the inputs and signs `origin`. */
 	proposer: peer,
 	rosterRoot: hash,
 	/** U2, and the root of the tree over its sharings: together the share set. */
 	cohort: members,
 	shareTree: hash,
 	/**
-	 * Edges within U2 that neither end masked, since their tags differ (cohort.ts): fixed here, so that an opening
-	 * gives the same sum whoever makes it.
+	 * The edges within U2 that are unmasked because their tags differ (cohort.ts). Fixing them here makes the
+	 * sum independent of the collector.
 	 */
 	apart: bytesUpTo(EDGE_BYTES * MAX_APART),
 	/** U3, and the root of the tree over its signed inputs' hashes. */
 	survivors: members,
 	metaTree: hash,
 	sumHash: hash,
-	/** Hash of the screening that the survivors passed, where inputs are screened. */
+	/** The hash of the validation transcript, if inputs are validated. */
 	screening: hash.optional(),
 });
 
-/** Signed metas of the survivors in a member's neighbourhood, and their place in the tree. */
+/** The signed inputs of the survivors in a member's neighborhood, with their Merkle proof. */
 const evidenceSchema = (computations: PublicComputations) =>
 	z.strictObject({ metas: perNeighbour(carried<z.infer<typeof meta>>(meta, computations)), proof });
 
@@ -231,16 +228,16 @@ function messageSchema(computations: PublicComputations) {
 		}),
 		z.strictObject({ kind: z.literal("input"), meta: carriedMeta }),
 		z.strictObject({ kind: z.literal("receipt"), sid: hash }),
-		/** The author has no input for now: nobody who can do without needs to wait for one. */
+		/** The author has no input yet, and need not be awaited unless the sum requires it. */
 		z.strictObject({ kind: z.literal("absent"), sid: hash }),
 		/** Buffered rounds: the coordinator gave up, and these members held a seat without a usable input. */
 		z.strictObject({ kind: z.literal("idleSeats"), members }),
-		/** The blob is the part of the author's input that everybody may see. */
+		/** The blob is the unmasked part of the author's input. */
 		z.strictObject({ kind: z.literal("publicPart"), of: partOf, author: peer }),
 		z.strictObject({ kind: z.literal("publicPartRequest"), of: partOf, author: peer, hash }),
 		/**
-		 * Asks for a masked input once more: what its author says of it is in doubt, or somebody else's had to come out of
-		 * the sum. The hash is that of the proposal, or of the inputs that are screened.
+		 * Requests a masked input again, to check a projection or to rebuild the sum. The hash is the proposal's,
+		 * or that of the inputs under validation.
 		 */
 		z.strictObject({ kind: z.literal("inputRequest"), proposalHash: hash }),
 		z.strictObject({ kind: z.literal("screen"), header: screenHeader, metas: perMember(meta), nonce: hash }),
@@ -254,12 +251,12 @@ function messageSchema(computations: PublicComputations) {
 			proposed,
 			evidence,
 			screening: screening.optional(),
-			/** What a member outside the roster had written down with it before that came in a message of its own. */
+			/** Found only in state that earlier releases stored. The records travel in a `records` message. */
 			session: z
 				.strictObject({ adverts: perNeighbour(carriedAdvert), bundles: perNeighbour(carriedBundle) })
 				.optional(),
 		}),
-		/** The author holds all that the proposal stands for, and finds it sound. */
+		/** The author accepts the proposal and has all its data. */
 		z.strictObject({
 			kind: z.literal("judged"),
 			proposalHash: hash,
@@ -267,7 +264,7 @@ function messageSchema(computations: PublicComputations) {
 			holds: z.boolean(),
 			projection: projection.optional(),
 		}),
-		/** The proposal was decided on: asks for what the receiver may open for it. */
+		/** Requests the receiver's secrets for the decided proposal. */
 		z.strictObject({ kind: z.literal("collect"), proposed, evidence }),
 		z.strictObject({
 			kind: z.literal("reveal"),
@@ -275,7 +272,9 @@ function messageSchema(computations: PublicComputations) {
 			/** Shares of the mask keys of dropped members. */
 			parts: z.array(openedPart).max(MAX_HOLDERS),
 		}),
-		/** In place of an opening: a dealer's shares, opened, have another secret than it committed to. */
+		/**
+		 * Sent in place of `opening`: a dealer's shares reconstruct a secret that does not match its commitment.
+		 */
 		z.strictObject({
 			kind: z.literal("conviction"),
 			proposalHash: hash,
@@ -306,9 +305,9 @@ function messageSchema(computations: PublicComputations) {
 		}),
 		/** Asks for the outcome of the decided sum, if the receiver knows it. */
 		z.strictObject({ kind: z.literal("outcomeRequest"), proposalHash: hash }),
-		/** The opening travels as payload (opening/opening.ts). */
+		/** The unmasking secrets travel as the payload (unmasking/secrets.ts). */
 		z.strictObject({ kind: z.literal("opening"), proposalHash: hash, screening: screening.optional() }),
-		/** The author knows what became of the decided sum. */
+		/** The author knows the outcome of the decided sum. */
 		z.strictObject({ kind: z.literal("done"), proposalHash: hash }),
 		z.strictObject({ kind: z.literal("sumRequest"), sumHash: hash }),
 		z.strictObject({ kind: z.literal("sum"), sumHash: hash }),
@@ -341,7 +340,7 @@ export type ValidationTranscript = z.infer<typeof screening>;
 export type Header = z.infer<typeof header>;
 export type OpenedPartMessage = z.infer<typeof openedPart>;
 
-/** What goes to many is encoded once. */
+/** Caches encodings, so that a broadcast is encoded once. */
 const encodedMessages = new WeakMap<AggregationMessage, Uint8Array>();
 
 /** The message's bytes, which are not to be changed. */
@@ -354,9 +353,9 @@ export function encodeMessage(message: AggregationMessage): Uint8Array {
 }
 
 /**
- * @param encoded not to be changed afterwards: long fields of the message are views of it
- * @param computations what a simulation of many members shares among them; a node has none
- * @throws AlthingError `aggregation.malformed` when the bytes are no message of this protocol.
+ * @param encoded must not be modified afterward, because long fields are views of it
+ * @param computations a cache shared among simulated members
+ * @throws AlthingError `aggregation.malformed` if the bytes are not a valid message
  */
 export function decodeMessage(
 	encoded: Uint8Array,

@@ -1,9 +1,9 @@
 /**
- * The names everything in a session is bound to: hashes and derived keys.
+ * The hashes and key derivations that bind everything to a session.
  *
- * | symbol | here |
+ * | symbol | function |
  * |-|-|
- * | sidPre | {@link preliminarySessionId}: job, round, iteration, model, config, parameters |
+ * | sidPre | `preliminarySessionId` in configuration/sessionParameters.ts |
  * | sid | {@link sessionId}: sidPre and the roster |
  * | s_uv, K_uv | {@link pairSeeds}, {@link channelKeys} |
  * | cb | {@link seedCommitment} |
@@ -25,7 +25,7 @@ export function sessionId(sidPre: Uint8Array, rosterRoot: Uint8Array): Uint8Arra
 	return hashFields(`${DOMAIN}/sid`, sidPre, rosterRoot);
 }
 
-/** What a dealer's shares are bound to. */
+/** Returns the context that binds a dealer's shares to the session. */
 export function sharingContext(sid: Uint8Array, dealer: PeerId): Uint8Array {
 	return hashFields(`${DOMAIN}/sharing`, sid, dealer);
 }
@@ -38,7 +38,7 @@ export function sharingContexts(sid: Uint8Array, dealers: readonly PeerId[]): Co
 	);
 }
 
-/** What each share is sealed with beside its key: of one dealer for several holders, or of several for one. */
+/** Returns the associated data of encrypted shares, for one dealer and several holders or the reverse. */
 export function sealedData(
 	sid: Uint8Array,
 	dealer: PeerId | readonly PeerId[],
@@ -56,8 +56,8 @@ export function seedCommitment(sid: Uint8Array, dealer: PeerId, seed: Uint8Array
 }
 
 /**
- * s_uv towards each mate, in their order: 32 bytes, the same for both ends; the AES-256 key of their mask, from whose hash
- * commitments to it are blinded.
+ * Derives s_uv for each mate: 32 bytes, equal at both ends. It is the AES-256 key of their mask and also
+ * determines the blinding of commitments to it.
  * @throws AlthingError `crypto.low_order`
  */
 export function pairSeeds(
@@ -80,11 +80,11 @@ function purposeOf(key: "mask" | "share", own: PeerId, other: PeerId): string {
 	return own < other ? `${DOMAIN} ${key} ${own} ${other}` : `${DOMAIN} ${key} ${other} ${own}`;
 }
 
-/** Keys of 32 bytes that seal exactly one share each. */
+/** 32-byte keys that each encrypt exactly one share. */
 export interface ChannelKeys {
-	/** K_uv: from the own end to the other. */
+	/** K_uv: from this node to the peer. */
 	readonly sealing: Uint8Array;
-	/** K_vu: from the other end to the own. */
+	/** K_vu: from the peer to this node. */
 	readonly opening: Uint8Array;
 }
 

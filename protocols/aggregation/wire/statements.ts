@@ -1,4 +1,4 @@
-/** Statements that their author signs: how they are signed, checked, read and passed on. */
+/** Signing, verifying, decoding and forwarding of signed statements. */
 import { z } from "zod";
 import { type Encodable, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { sha256 } from "../../../crypto/primitives/hash.ts";
@@ -19,7 +19,7 @@ export function signStatement<T extends Statement>(key: SigningKey, unsigned: Un
 	return { ...fields, signature: key.sign(statementBytes(fields)) } as unknown as T;
 }
 
-/** Statements are never changed, so what was found out about one stays true. */
+/** Statements are immutable, so verification results can be cached. */
 const authentic = new WeakMap<Statement, boolean>();
 
 /** True when the statement was signed by its author. */
@@ -60,8 +60,8 @@ export function statementHash(statement: object): Uint8Array {
 }
 
 /**
- * Schema of a statement that a message carries as its canonical bytes: who passes it on copies them, and who
- * checks it has at hand what trees and comparisons are about.
+ * The schema of a statement embedded as its canonical bytes, so that it can be forwarded and hashed without
+ * re-encoding.
  */
 export function carried<T extends Statement>(
 	schema: z.ZodType<T>,
