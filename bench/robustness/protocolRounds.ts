@@ -5,7 +5,7 @@
 
 import { centredResidue } from "../../crypto/masking/signProjection.ts";
 import { type SigningKey, signingKeyFromSeed } from "../../crypto/primitives/identity.ts";
-import type { ScreeningRules } from "../../protocols/aggregation/inputValidation/outcome.ts";
+import type { ScreeningRules } from "../../protocols/aggregation/configuration/validationRules.ts";
 import type { PeerId } from "../../protocols/contract.ts";
 import { seededRandomForTests } from "../../src/data/testnetPartition.ts";
 import { mean, norm, type Vectors } from "../../src/techniques/training/robustness/vectors.ts";

@@ -1,7 +1,7 @@
 /** What robustness adds to a secure aggregation: whole cohorts of real sessions in one process. */
 import { signingKeyFromSeed } from "../../crypto/primitives/identity.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
-import type { ScreeningRules } from "../../protocols/aggregation/inputValidation/outcome.ts";
+import type { ScreeningRules } from "../../protocols/aggregation/configuration/validationRules.ts";
 import type { PeerId } from "../../protocols/contract.ts";
 import { leastSurvivors } from "../../src/techniques/training/selection/cohort.ts";
 import { encodeSumMessage } from "../aggregation/secaggSetting.ts";

@@ -3,7 +3,7 @@
  * A node that keeps several large models in memory for each job has no room left for the sums.
  */
 import { sha256 } from "../../crypto/primitives/hash.ts";
-import type { ScreeningRules } from "../aggregation/inputValidation/outcome.ts";
+import type { ScreeningRules } from "../aggregation/configuration/validationRules.ts";
 
 export type JobState = Uint8Array | StoredState;
 

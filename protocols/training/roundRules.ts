@@ -6,6 +6,7 @@ import {
 	type ParticipantRecord,
 } from "../../src/techniques/training/selection/history.ts";
 import { selectParticipants } from "../../src/techniques/training/selection/select.ts";
+import { rulesWithout, tellsProjections } from "../aggregation/configuration/validationRules.ts";
 import { type AssignedCohort, assignCohorts, type TreeSumOptions } from "../aggregation/hierarchy/index.ts";
 import type { RoundName } from "../aggregation/hierarchy/statements.ts";
 import {
@@ -14,7 +15,6 @@ import {
 	graphSeedOf,
 	type SessionRules,
 } from "../aggregation/index.ts";
-import { rulesWithout, tellsProjections } from "../aggregation/inputValidation/outcome.ts";
 import { type Electorate, type QuorumRule, quorumOfAll, quorumOfMostCohorts } from "../decision/index.ts";
 import { rankMembers } from "../election/index.ts";
 import type { Checkpoint } from "./checkpoint.ts";

@@ -11,9 +11,9 @@ import type { PeerId, RandomBytes } from "../../contract.ts";
 import { type Electorate, quorum } from "../../decision/index.ts";
 import type { BufferRules, IdleSeats } from "../cohort/admission.ts";
 import type { CohortParameters } from "../cohort/cohortParameters.ts";
-import type { ScreeningRules, ValidationOutcome } from "../inputValidation/outcome.ts";
 import type { PublicComputations } from "../wire/computations.ts";
 import { MAX_COHORT } from "../wire/limits.ts";
+import type { ScreeningRules, ValidationOutcome } from "./validationRules.ts";
 
 export interface AggregationConfig {
 	/** Hex id of the federation. */

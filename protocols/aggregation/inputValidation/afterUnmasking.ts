@@ -5,10 +5,10 @@
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { packRing, unpackRing } from "../../../crypto/masking/ringPacking.ts";
 import type { PeerId } from "../../contract.ts";
+import type { Offence, ValidationOutcome } from "../configuration/validationRules.ts";
 import { droppedOf, survivorsOf } from "../proposal.ts";
 import type { Proposal, ValidationTranscript } from "../wire/messages.ts";
 import { type Evaluation, sortedOffenders } from "./evaluation.ts";
-import type { Offence, ValidationOutcome } from "./outcome.ts";
 import { projectionsOf } from "./reputation.ts";
 import { matesOf, statedMask, type ValidationScope } from "./transcript.ts";
 

@@ -5,6 +5,7 @@
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { packRing, unpackRing } from "../../../crypto/masking/ringPacking.ts";
 import type { PeerId } from "../../contract.ts";
+import { tellsProjections } from "../configuration/validationRules.ts";
 import type { Context } from "../runtime/context.ts";
 import type { Outbox } from "../runtime/outbox.ts";
 import type { AggregationTask, AggregationTaskResult } from "../tasks/tasks.ts";
@@ -19,7 +20,6 @@ import {
 } from "../wire/messages.ts";
 import { canonical, signStatement } from "../wire/statements.ts";
 import { type Evaluation, evaluate } from "./evaluation.ts";
-import { tellsProjections } from "./outcome.ts";
 import { projectionsOf } from "./reputation.ts";
 import { signsTask, verificationTask } from "./tasks.ts";
 import { type Basis, basisOf, commitmentOf, statementFlaw, type ValidationScope } from "./transcript.ts";

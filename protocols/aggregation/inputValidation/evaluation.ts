@@ -13,10 +13,15 @@ import { unpackRing } from "../../../crypto/masking/ringPacking.ts";
 import { centredResidue, SIGN_PROJECTIONS, SQUARES_LIMIT } from "../../../crypto/masking/signProjection.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Sharing } from "../cohort/cohort.ts";
+import {
+	type Offence,
+	type Offender,
+	type ScreeningRules,
+	tellsProjections,
+} from "../configuration/validationRules.ts";
 import { boundOfClass } from "../tasks/normProof.ts";
 import { runAggregationTask } from "../tasks/tasks.ts";
 import type { ValidationStatement, ValidationTranscript } from "../wire/messages.ts";
-import { type Offence, type Offender, type ScreeningRules, tellsProjections } from "./outcome.ts";
 import { alignmentOf, isPossible, leftOutByReputation, projectionsOf } from "./reputation.ts";
 import { signsTask } from "./tasks.ts";
 import { basisOf, commitmentOf, matesOf, statedMask, type ValidationScope } from "./transcript.ts";

@@ -5,6 +5,7 @@
 import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../contract.ts";
 import { cohortTree, maskMates, metaLeaf, type Sharing } from "../cohort/cohort.ts";
+import { tellsProjections, type ValidationOutcome, validatedNorm } from "../configuration/validationRules.ts";
 import { survivorsOf } from "../proposal.ts";
 import type { Context } from "../runtime/context.ts";
 import type { Outbox } from "../runtime/outbox.ts";
@@ -27,7 +28,6 @@ import { isAuthentic, signStatement } from "../wire/statements.ts";
 import { outcomeOf, type RevealedMasks } from "./afterUnmasking.ts";
 import { type Evaluation, evaluate, showsTooLong } from "./evaluation.ts";
 import { observedSharing, type ShownSession } from "./observedSession.ts";
-import { tellsProjections, type ValidationOutcome, validatedNorm } from "./outcome.ts";
 import { ProofCache } from "./proofCache.ts";
 import { proofTask, signsTask, verificationTask } from "./tasks.ts";
 import {

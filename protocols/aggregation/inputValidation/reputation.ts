@@ -11,7 +11,7 @@ import {
 	nextReputations,
 } from "../../../src/techniques/training/robustness/directionReputation.ts";
 import type { PeerId } from "../../contract.ts";
-import { DIRECTION_LENGTH, type ScreeningRules } from "./outcome.ts";
+import { DIRECTION_LENGTH, type ScreeningRules } from "../configuration/validationRules.ts";
 
 type Rules = Pick<ScreeningRules, "normBound" | "reputation">;
 

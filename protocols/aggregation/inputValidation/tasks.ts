@@ -2,9 +2,9 @@
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Sharing } from "../cohort/cohort.ts";
+import { lengthClassesOf, tellsProjections } from "../configuration/validationRules.ts";
 import type { AggregationTask } from "../tasks/tasks.ts";
 import type { ValidationStatement } from "../wire/messages.ts";
-import { lengthClassesOf, tellsProjections } from "./outcome.ts";
 import { type Basis, DOMAIN, matesOf, type ValidationScope } from "./transcript.ts";
 
 /** Returns the task that projects vectors, and the masks that keys expand to, onto a basis. */

@@ -9,10 +9,10 @@ import { ELEMENT_BYTES } from "../../../crypto/primitives/ristretto255.ts";
 import { SHORT_VECTOR_PROOF_BYTES } from "../../../crypto/proofs/shortVectorProof.ts";
 import type { PeerId } from "../../contract.ts";
 import { maskMates, type Sharing } from "../cohort/cohort.ts";
+import { lengthClassesOf, type ScreeningRules, tellsProjections } from "../configuration/validationRules.ts";
 import { isEdgeSeed } from "../unmasking/secrets.ts";
 import type { ValidationStatement, ValidationTranscript } from "../wire/messages.ts";
 import { canonical, isAuthentic } from "../wire/statements.ts";
-import { lengthClassesOf, type ScreeningRules, tellsProjections } from "./outcome.ts";
 import type { ProofCache } from "./proofCache.ts";
 import { projectionsOf } from "./reputation.ts";
 

@@ -38,7 +38,7 @@ import {
 	shownRoster,
 	TAG_BYTES,
 } from "../cohort/cohort.ts";
-import { validatedNorm } from "../inputValidation/outcome.ts";
+import { validatedNorm } from "../configuration/validationRules.ts";
 import type { Context } from "../runtime/context.ts";
 import type { Outbox } from "../runtime/outbox.ts";
 import type { AggregationTaskResult } from "../tasks/tasks.ts";

@@ -4,10 +4,10 @@ import { toHex } from "../../../../crypto/encoding/cbor.ts";
 import { packRing } from "../../../../crypto/masking/ringPacking.ts";
 import { rosterOf, type Sharing } from "../../../../protocols/aggregation/cohort/cohort.ts";
 import { cohortGraph } from "../../../../protocols/aggregation/cohort/cohortGraph.ts";
+import type { ScreeningRules } from "../../../../protocols/aggregation/configuration/validationRules.ts";
 import type { AggregationTaskResult } from "../../../../protocols/aggregation/index.ts";
 import { outcomeOf } from "../../../../protocols/aggregation/inputValidation/afterUnmasking.ts";
 import { evaluate } from "../../../../protocols/aggregation/inputValidation/evaluation.ts";
-import type { ScreeningRules } from "../../../../protocols/aggregation/inputValidation/outcome.ts";
 import { ProofCache } from "../../../../protocols/aggregation/inputValidation/proofCache.ts";
 import {
 	basisOf,

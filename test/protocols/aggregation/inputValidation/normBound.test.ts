@@ -3,6 +3,7 @@ import { describe, expect, test } from "vitest";
 import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
 import { packRing, unpackRing } from "../../../../crypto/masking/ringPacking.ts";
 import { SHORT_VECTOR_PROOF_BYTES } from "../../../../crypto/proofs/shortVectorProof.ts";
+import type { ScreeningRules } from "../../../../protocols/aggregation/configuration/validationRules.ts";
 import {
 	type AggregationMessage,
 	type AggregationTask,
@@ -10,7 +11,6 @@ import {
 	encodeMessage,
 	runAggregationTask,
 } from "../../../../protocols/aggregation/index.ts";
-import type { ScreeningRules } from "../../../../protocols/aggregation/inputValidation/outcome.ts";
 import { proveNorm } from "../../../../protocols/aggregation/tasks/normProof.ts";
 import { MAX_COMPLETE_COHORT } from "../../../../protocols/aggregation/wire/limits.ts";
 import {

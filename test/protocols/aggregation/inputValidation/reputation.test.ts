@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { packRing, unpackRing } from "../../../../crypto/masking/ringPacking.ts";
 import { SIGN_PROJECTIONS } from "../../../../crypto/masking/signProjection.ts";
-import { DIRECTION_LENGTH } from "../../../../protocols/aggregation/inputValidation/outcome.ts";
+import { DIRECTION_LENGTH } from "../../../../protocols/aggregation/configuration/validationRules.ts";
 import { leftOutByReputation } from "../../../../protocols/aggregation/inputValidation/reputation.ts";
 import type { ValidationStatement } from "../../../../protocols/aggregation/wire/messages.ts";
 import { signStatement } from "../../../../protocols/aggregation/wire/statements.ts";
