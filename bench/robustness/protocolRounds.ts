@@ -5,7 +5,7 @@
 
 import { centredResidue } from "../../crypto/masking/signProjection.ts";
 import { type SigningKey, signingKeyFromSeed } from "../../crypto/primitives/identity.ts";
-import type { ScreeningRules } from "../../protocols/aggregation/configuration/validationRules.ts";
+import type { ValidationRules } from "../../protocols/aggregation/configuration/validationRules.ts";
 import type { PeerId } from "../../protocols/contract.ts";
 import { seededRandomForTests } from "../../src/data/testnetPartition.ts";
 import { mean, norm, type Vectors } from "../../src/techniques/training/robustness/vectors.ts";
@@ -71,7 +71,7 @@ export class ProtocolRounds {
 	run(vectors: Vectors, bound: number): ComparedRound {
 		const asked = [...vectors.keys()].filter((index) => !this.#excluded.has(index));
 		const inputs = vectors.map((vector) => this.#encoded(vector));
-		const rules: ScreeningRules = {
+		const rules: ValidationRules = {
 			coordinates: this.#length,
 			// The vectors are synthetic, so there is nothing to protect.
 			privateInputs: true,
@@ -105,7 +105,7 @@ export class ProtocolRounds {
 	}
 
 	/** What every member of a session releases alike. */
-	#sum(inputs: readonly Uint32Array[], asked: readonly number[], screening: ScreeningRules): ReleasedSum {
+	#sum(inputs: readonly Uint32Array[], asked: readonly number[], screening: ValidationRules): ReleasedSum {
 		const all = sumInOneProcess({
 			keys: this.#keys,
 			corruption: this.#attackers,

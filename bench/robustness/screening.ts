@@ -1,7 +1,7 @@
 /** What robustness adds to a secure aggregation: whole cohorts of real sessions in one process. */
 import { signingKeyFromSeed } from "../../crypto/primitives/identity.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
-import type { ScreeningRules } from "../../protocols/aggregation/configuration/validationRules.ts";
+import type { ValidationRules } from "../../protocols/aggregation/configuration/validationRules.ts";
 import type { PeerId } from "../../protocols/contract.ts";
 import { leastSurvivors } from "../../src/techniques/training/selection/cohort.ts";
 import { encodeSumMessage } from "../aggregation/secaggSetting.ts";
@@ -35,7 +35,7 @@ export const screening: Bench<Options> = {
 		for (const members of participants) {
 			for (const length of parameters) {
 				const bound = { coordinates: length, normBound: 100 * Math.sqrt(length) };
-				const modes: readonly (readonly [string, ScreeningRules | undefined])[] = [
+				const modes: readonly (readonly [string, ValidationRules | undefined])[] = [
 					["plain", undefined],
 					["norm_bound", bound],
 				];
@@ -47,7 +47,7 @@ export const screening: Bench<Options> = {
 	},
 };
 
-function measure(members: number, length: number, rules: ScreeningRules | undefined) {
+function measure(members: number, length: number, rules: ValidationRules | undefined) {
 	const keys = Array.from({ length: members }, () => signingKeyFromSeed(randomBytes(32))).sort((a, b) =>
 		a.peer < b.peer ? -1 : 1,
 	);

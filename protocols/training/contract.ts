@@ -4,7 +4,7 @@ import type { ModulusBits } from "../../crypto/masking/ringPacking.ts";
 import type { PeerId, SigningKey } from "../../crypto/primitives/identity.ts";
 import type { ApplyTask } from "../../src/jobs/sumRounds.ts";
 import type { SelectionRule } from "../../src/techniques/training/selection/select.ts";
-import type { ScreeningRules } from "../aggregation/configuration/validationRules.ts";
+import type { ValidationRules } from "../aggregation/configuration/validationRules.ts";
 import type { AggregationTask, AggregationTaskResult, LeaderTiming } from "../aggregation/index.ts";
 import type { Effects, PersistedStep, RandomBytes } from "../contract.ts";
 import type { Electorate } from "../decision/index.ts";
@@ -158,7 +158,7 @@ export interface JobParticipants {
 	 */
 	readonly evaluationRing?: Pick<JobParticipants, "length" | "modulusBits"> | undefined;
 	/** What the inputs of the round that starts from a common state are screened by; absent to screen none. */
-	readonly screening?: ((state: Uint8Array) => ScreeningRules) | undefined;
+	readonly screening?: ((state: Uint8Array) => ValidationRules) | undefined;
 }
 
 export interface TrainingJobOptions extends JobParticipants {

@@ -3,7 +3,7 @@
  * A node that keeps several large models in memory for each job has no room left for the sums.
  */
 import { sha256 } from "../../crypto/primitives/hash.ts";
-import type { ScreeningRules } from "../aggregation/configuration/validationRules.ts";
+import type { ValidationRules } from "../aggregation/configuration/validationRules.ts";
 
 export type JobState = Uint8Array | StoredState;
 
@@ -12,11 +12,11 @@ export interface StoredState {
 	/** SHA-256 of the bytes. */
 	readonly hash: Uint8Array;
 	/** What the inputs of the round that starts from it are screened by. */
-	readonly screening: ScreeningRules | undefined;
+	readonly screening: ValidationRules | undefined;
 }
 
 interface Screened {
-	readonly screening?: ((state: Uint8Array) => ScreeningRules) | undefined;
+	readonly screening?: ((state: Uint8Array) => ValidationRules) | undefined;
 }
 
 /**
@@ -35,6 +35,6 @@ export function hashOfState(state: JobState): Uint8Array {
 	return state instanceof Uint8Array ? sha256(state) : state.hash;
 }
 
-export function screeningFrom(state: JobState, { screening }: Screened): ScreeningRules | undefined {
+export function screeningFrom(state: JobState, { screening }: Screened): ValidationRules | undefined {
 	return state instanceof Uint8Array ? screening?.(state) : state.screening;
 }

@@ -6,7 +6,7 @@ import {
 	type ParticipantRecord,
 } from "../../src/techniques/training/selection/history.ts";
 import { selectParticipants } from "../../src/techniques/training/selection/select.ts";
-import { rulesWithout, tellsProjections } from "../aggregation/configuration/validationRules.ts";
+import { revealsProjections, rulesWithout } from "../aggregation/configuration/validationRules.ts";
 import { type AssignedCohort, assignCohorts, type TreeSumOptions } from "../aggregation/hierarchy/index.ts";
 import type { RoundName } from "../aggregation/hierarchy/statements.ts";
 import {
@@ -68,7 +68,7 @@ export class RoundRules {
 	/** Where screenings tell numbers of every contribution, each one tells others (src/techniques/training/robustness/leakageBound.ts). */
 	get mostSessions(): number | undefined {
 		const rules = this.#screening;
-		return rules !== undefined && tellsProjections(rules) ? MAX_SCREENINGS : undefined;
+		return rules !== undefined && revealsProjections(rules) ? MAX_SCREENINGS : undefined;
 	}
 
 	/** Who is asked to contribute in an iteration, sorted. */

@@ -13,7 +13,7 @@ import type { BufferRules, IdleSeats } from "../cohort/admission.ts";
 import type { CohortParameters } from "../cohort/cohortParameters.ts";
 import type { PublicComputations } from "../wire/computations.ts";
 import { MAX_COHORT } from "../wire/limits.ts";
-import type { ScreeningRules, ValidationOutcome } from "./validationRules.ts";
+import type { ValidationOutcome, ValidationRules } from "./validationRules.ts";
 
 export interface AggregationConfig {
 	/** Hex id of the federation. */
@@ -57,7 +57,7 @@ export interface AggregationConfig {
 	/** The size of each input's unmasked part, if it has one. */
 	readonly publicBytes?: number | undefined;
 	/** The input validation rules. Inputs that fail are excluded from the sum. */
-	readonly screening?: ScreeningRules | undefined;
+	readonly screening?: ValidationRules | undefined;
 	/**
 	 * The coordinator's memory limit for inputs that await validation. Above it, inputs are summed on arrival
 	 * and requested again if one must be excluded. Members need not agree on this value.

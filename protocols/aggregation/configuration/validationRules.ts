@@ -4,7 +4,7 @@ import { centredResidue } from "../../../crypto/masking/signProjection.ts";
 import type { PeerId } from "../../contract.ts";
 import { LENGTH_CLASSES } from "../wire/limits.ts";
 
-export interface ScreeningRules {
+export interface ValidationRules {
 	/** The number of leading coordinates that the bound applies to. */
 	readonly coordinates: number;
 	/** The maximum L2 norm of an honest input over these coordinates, in ring units, including rounding. */
@@ -24,14 +24,14 @@ export interface ScreeningRules {
  * Whether each input's projections are public, as reputation requires. Otherwise inputs are proven short in
  * zero knowledge.
  */
-export function tellsProjections({ reputation }: ScreeningRules): boolean {
+export function revealsProjections({ reputation }: ValidationRules): boolean {
 	return reputation !== undefined;
 }
 
 /** Returns the L2 norm of the validated coordinates, as centered residues. */
 export function validatedNorm(
 	values: Uint32Array,
-	{ coordinates }: ScreeningRules,
+	{ coordinates }: ValidationRules,
 	modulusBits: ModulusBits,
 ): number {
 	let squares = 0;
@@ -43,12 +43,12 @@ export function validatedNorm(
 }
 
 /** Returns the number of bounds that a proof can choose from. */
-export function lengthClassesOf({ hidesLengths }: ScreeningRules): number {
+export function lengthClassesOf({ hidesLengths }: ValidationRules): number {
 	return hidesLengths === true ? 1 : LENGTH_CLASSES;
 }
 
 /** Lowers the assumed number of attackers by the number that were convicted and excluded. */
-export function rulesWithout(rules: ScreeningRules, excluded: number): ScreeningRules {
+export function rulesWithout(rules: ValidationRules, excluded: number): ValidationRules {
 	const { reputation } = rules;
 	if (excluded === 0 || reputation === undefined) return rules;
 	return { ...rules, reputation: { ...reputation, attackers: Math.max(0, reputation.attackers - excluded) } };

@@ -5,7 +5,7 @@
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { packRing, unpackRing } from "../../../crypto/masking/ringPacking.ts";
 import type { PeerId } from "../../contract.ts";
-import { tellsProjections } from "../configuration/validationRules.ts";
+import { revealsProjections } from "../configuration/validationRules.ts";
 import type { Context } from "../runtime/context.ts";
 import type { Outbox } from "../runtime/outbox.ts";
 import type { AggregationTask, AggregationTaskResult } from "../tasks/tasks.ts";
@@ -120,7 +120,7 @@ export class ValidationCoordinator {
 	/** Returns the task that verifies the unchecked proofs, if any. */
 	proofTask(): AggregationTask | undefined {
 		const { rules, norms } = this.#scope;
-		const unchecked = tellsProjections(rules) ? [] : norms.unchecked([...this.#statements.values()]);
+		const unchecked = revealsProjections(rules) ? [] : norms.unchecked([...this.#statements.values()]);
 		this.#unchecked = unchecked;
 		return unchecked.length === 0 ? undefined : verificationTask(this.#scope, unchecked);
 	}

@@ -16,8 +16,8 @@ import type { Sharing } from "../cohort/cohort.ts";
 import {
 	type Offence,
 	type Offender,
-	type ScreeningRules,
-	tellsProjections,
+	revealsProjections,
+	type ValidationRules,
 } from "../configuration/validationRules.ts";
 import { boundOfClass } from "../tasks/normProof.ts";
 import { runAggregationTask } from "../tasks/tasks.ts";
@@ -54,7 +54,7 @@ export function evaluate(scope: ValidationScope, screening: ValidationTranscript
 	const unchecked: PeerId[] = [];
 	for (const statement of statements) {
 		const { author } = statement;
-		if (!tellsProjections(rules)) {
+		if (!revealsProjections(rules)) {
 			const holds = scope.norms.hold(statement);
 			if (holds === undefined) unchecked.push(author);
 			else if (!holds) offences.set(author, "too_long");
@@ -112,11 +112,11 @@ export function evaluate(scope: ValidationScope, screening: ValidationTranscript
 /** Whether a statement would convict its author as too long. */
 export function showsTooLong(scope: ValidationScope, statement: ValidationStatement): boolean {
 	const { rules } = scope;
-	if (!tellsProjections(rules)) return statement.proof?.length === 0;
+	if (!revealsProjections(rules)) return statement.proof?.length === 0;
 	return exceedsBound(inputProjections(scope, statement), rules);
 }
 
-function exceedsBound(projections: Int32Array, rules: ScreeningRules): boolean {
+function exceedsBound(projections: Int32Array, rules: ValidationRules): boolean {
 	const limit = SQUARES_LIMIT * rules.normBound * rules.normBound;
 	return squaresOf(projections) > limit || !isPossible(projections, rules);
 }

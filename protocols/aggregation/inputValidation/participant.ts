@@ -5,7 +5,11 @@
 import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../contract.ts";
 import { cohortTree, maskMates, metaLeaf, type Sharing } from "../cohort/cohort.ts";
-import { tellsProjections, type ValidationOutcome, validatedNorm } from "../configuration/validationRules.ts";
+import {
+	revealsProjections,
+	type ValidationOutcome,
+	validatedNorm,
+} from "../configuration/validationRules.ts";
 import { survivorsOf } from "../proposal.ts";
 import type { Context } from "../runtime/context.ts";
 import type { Outbox } from "../runtime/outbox.ts";
@@ -160,7 +164,7 @@ export class InputValidator {
 		const mates = maskMates(scope.sharing, this.#context.self);
 		const pairSeeds = mates.map((mate) => this.#contributor.pairSeedTo(mate) as Uint8Array);
 		const keys = [selfMaskKey(sid, selfSeed), ...pairSeeds];
-		const task = tellsProjections(scope.rules)
+		const task = revealsProjections(scope.rules)
 			? signsTask(scope, basis, [packed], keys)
 			: proofTask(scope, basis, this.#context.self, packed, keys);
 		out.work(STATE_WORK, task);
@@ -250,7 +254,7 @@ export class InputValidator {
 	/** Returns the statements whose proofs this node has not verified. */
 	#uncheckedIn({ statements }: ValidationTranscript): ValidationStatement[] {
 		const { config } = this.#context;
-		const proven = config.screening !== undefined && !tellsProjections(config.screening);
+		const proven = config.screening !== undefined && !revealsProjections(config.screening);
 		return proven ? this.#proofs.unchecked(statements) : [];
 	}
 

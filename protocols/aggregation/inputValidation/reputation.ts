@@ -11,12 +11,12 @@ import {
 	nextReputations,
 } from "../../../src/techniques/training/robustness/directionReputation.ts";
 import type { PeerId } from "../../contract.ts";
-import { DIRECTION_LENGTH, type ScreeningRules } from "../configuration/validationRules.ts";
+import { DIRECTION_LENGTH, type ValidationRules } from "../configuration/validationRules.ts";
 
-type Rules = Pick<ScreeningRules, "normBound" | "reputation">;
+type Rules = Pick<ValidationRules, "normBound" | "reputation">;
 
 /** Returns the number of projections per vector in a statement. */
-export function projectionsOf({ reputation }: Pick<ScreeningRules, "reputation">): number {
+export function projectionsOf({ reputation }: Pick<ValidationRules, "reputation">): number {
 	return SIGN_PROJECTIONS + (reputation?.direction === undefined ? 0 : 1);
 }
 

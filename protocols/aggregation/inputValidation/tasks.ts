@@ -2,7 +2,7 @@
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Sharing } from "../cohort/cohort.ts";
-import { lengthClassesOf, tellsProjections } from "../configuration/validationRules.ts";
+import { lengthClassesOf, revealsProjections } from "../configuration/validationRules.ts";
 import type { AggregationTask } from "../tasks/tasks.ts";
 import type { ValidationStatement } from "../wire/messages.ts";
 import { type Basis, DOMAIN, matesOf, type ValidationScope } from "./transcript.ts";
@@ -24,7 +24,7 @@ export function signsTask(
 		coordinates: rules.coordinates,
 		vectors,
 		keys,
-		...(tellsProjections(rules) ? {} : { committedOver: hash }),
+		...(revealsProjections(rules) ? {} : { committedOver: hash }),
 		length,
 		modulusBits,
 	};

@@ -9,7 +9,11 @@ import { ELEMENT_BYTES } from "../../../crypto/primitives/ristretto255.ts";
 import { SHORT_VECTOR_PROOF_BYTES } from "../../../crypto/proofs/shortVectorProof.ts";
 import type { PeerId } from "../../contract.ts";
 import { maskMates, type Sharing } from "../cohort/cohort.ts";
-import { lengthClassesOf, type ScreeningRules, tellsProjections } from "../configuration/validationRules.ts";
+import {
+	lengthClassesOf,
+	revealsProjections,
+	type ValidationRules,
+} from "../configuration/validationRules.ts";
 import { isEdgeSeed } from "../unmasking/secrets.ts";
 import type { ValidationStatement, ValidationTranscript } from "../wire/messages.ts";
 import { canonical, isAuthentic } from "../wire/statements.ts";
@@ -68,7 +72,7 @@ export function transcriptHash(screening: ValidationTranscript): Uint8Array {
 /** Everything besides the transcript that evaluation depends on. */
 export interface ValidationScope {
 	readonly sharing: Sharing;
-	readonly rules: ScreeningRules;
+	readonly rules: ValidationRules;
 	/** The electorate. Reputation has one score per member. */
 	readonly members: readonly PeerId[];
 	readonly length: number;
@@ -102,7 +106,7 @@ export function statementFlaw(
 	const { author, input, self, mates, lengthClass, proof } = statement;
 	if (!equalBytes(statement.sid, sharing.roster.sid)) return "it belongs to another session";
 	if (!equalBytes(statement.commitment, basis)) return "it is about other inputs";
-	const told = tellsProjections(rules);
+	const told = revealsProjections(rules);
 	const packed = (bytes: Uint8Array) => isPacked(bytes, modulusBits, projectionsOf(rules));
 	const sound = told ? packed : ({ length }: Uint8Array) => length === ELEMENT_BYTES;
 	const expected = matesOf(sharing, author).size;

@@ -74,7 +74,7 @@ describe("a selection of the participants", () => {
 		for (const index of [1, 2, 4]) {
 			const [fault] = cohort.simulation.faults(cohort.peer(index));
 			expect(fault).toMatchObject({ peer: coordinator.peer, code: "aggregation.bad_roster" });
-			expect(fault?.message).toContain("none of those selected");
+			expect(fault?.message).toContain("not selected to contribute");
 			expect(cohort.output(index, "input_wanted")?.iteration).toBe(1);
 		}
 	});

@@ -140,7 +140,7 @@ describe("a malicious coordinator of a sparse cohort", () => {
 		// The honest coordinator's code refuses by itself.
 		expectOtherLeader(cohort);
 		expect(cohort.output(0, "skipped")?.reason).toMatch(
-			/too few neighbours sent their input: only 0 survivors/,
+			/too few neighbors sent their input: only 0 survivors/,
 		);
 	});
 

@@ -1,6 +1,6 @@
 /** Jobs whose inputs are screened: an offender is out for good, a bad sum is not applied, a crash loses nothing. */
 import { expect, test } from "vitest";
-import type { ScreeningRules } from "../../../protocols/aggregation/configuration/validationRules.ts";
+import type { ValidationRules } from "../../../protocols/aggregation/configuration/validationRules.ts";
 import type { ValidationStatement } from "../../../protocols/aggregation/wire/messages.ts";
 import { signStatement } from "../../../protocols/aggregation/wire/statements.ts";
 import { drawnBeacon, JobSimulation, type JobSimulationOptions } from "./jobSimulation.ts";
@@ -14,7 +14,7 @@ const TELLING = { reputation: { attackers: 1, scores: new Float64Array() } };
 
 const KEY = new Uint8Array(32).fill(6);
 
-function screenedJob(settings: JobSimulationOptions, rules: Partial<ScreeningRules> = {}): JobSimulation {
+function screenedJob(settings: JobSimulationOptions, rules: Partial<ValidationRules> = {}): JobSimulation {
 	return new JobSimulation({
 		members: 6,
 		corruption: 1,

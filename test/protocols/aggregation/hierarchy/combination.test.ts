@@ -59,12 +59,12 @@ describe("a tree of cohort sums", () => {
 		const { addition, packed } = add(sums, SHAPE);
 		const replaced = sums.map((sum, c) => (c === 2 ? (sumsOf(5, 9)[2] as typeof sum) : sum));
 		const other = add(replaced, SHAPE);
-		expect(additionFlaw(other.addition, own, other.packed, SHAPE)).toMatch(/own part is not in it/);
+		expect(additionFlaw(other.addition, own, other.packed, SHAPE)).toMatch(/cohort's part is not in it/);
 		const without = add(sums.slice(3), SHAPE);
-		expect(additionFlaw(without.addition, own, without.packed, SHAPE)).toMatch(/own part is not in it/);
-		expect(additionFlaw(addition, { ...own, index: 1 }, packed, SHAPE)).toMatch(/own part is not in it/);
+		expect(additionFlaw(without.addition, own, without.packed, SHAPE)).toMatch(/cohort's part is not in it/);
+		expect(additionFlaw(addition, { ...own, index: 1 }, packed, SHAPE)).toMatch(/cohort's part is not in it/);
 		const inflated = { ...addition, total: { ...addition.total, survivors: 99 } };
-		expect(additionFlaw(inflated, own, packed, SHAPE)).toMatch(/counts its contributors wrong/);
+		expect(additionFlaw(inflated, own, packed, SHAPE)).toMatch(/contributor count is wrong/);
 	});
 
 	test.each([
@@ -95,8 +95,8 @@ describe("a tree of cohort sums", () => {
 		const additions = additionsOn(paths);
 		const above = add([{ packed, survivors }], SHAPE);
 		const cut = (levels: number) => paths.map((path) => path.slice(0, levels));
-		expect(flawsOf(sums, cut(0))[0]).toMatch(/no way to the root/);
-		expect(flawsOf(sums, cut(1))[0]).toMatch(/no way to the root/);
+		expect(flawsOf(sums, cut(0))[0]).toMatch(/no path to the root/);
+		expect(flawsOf(sums, cut(1))[0]).toMatch(/no path to the root/);
 		expect(flawsOf(sums, paths, additions.slice(0, 1))[0]).toMatch(/not the sums below/);
 		expect(flawsOf(sums, paths, [...additions, above.addition])[0]).toMatch(/outside the tree/);
 		const longer = paths.map((path) => [...path, above]);
@@ -114,7 +114,7 @@ describe("a tree of cohort sums", () => {
 			);
 		});
 		const forged = { ...addition, partProjections: shifted };
-		expect(additionFlaw(forged, { ...sum, index: 1 }, packed, SHAPE)).toMatch(/own part's projections/);
+		expect(additionFlaw(forged, { ...sum, index: 1 }, packed, SHAPE)).toMatch(/projections of this cohort's part/);
 	});
 
 	test("whose total is not the sum is found out, whatever vector it is and whatever is projected", () => {

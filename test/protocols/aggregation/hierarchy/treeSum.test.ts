@@ -201,7 +201,7 @@ describe("a malicious combiner", () => {
 	test.each([
 		["names other survivors of a cohort", /names other survivors/],
 		["leaves half of the cohorts out", /leaves out half/],
-		["counts a member too many", /not the sums below|survivors that cannot be/],
+		["counts a member too many", /not the sums below|survivor set is invalid/],
 	])("that %s is refused", (what, text) => {
 		const hierarchy = new HierarchySimulation({ members: 32 });
 		const { combiner } = hierarchy;

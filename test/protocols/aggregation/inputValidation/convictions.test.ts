@@ -4,7 +4,7 @@ import { toHex } from "../../../../crypto/encoding/cbor.ts";
 import { packRing } from "../../../../crypto/masking/ringPacking.ts";
 import { rosterOf, type Sharing } from "../../../../protocols/aggregation/cohort/cohort.ts";
 import { cohortGraph } from "../../../../protocols/aggregation/cohort/cohortGraph.ts";
-import type { ScreeningRules } from "../../../../protocols/aggregation/configuration/validationRules.ts";
+import type { ValidationRules } from "../../../../protocols/aggregation/configuration/validationRules.ts";
 import type { AggregationTaskResult } from "../../../../protocols/aggregation/index.ts";
 import { outcomeOf } from "../../../../protocols/aggregation/inputValidation/afterUnmasking.ts";
 import { evaluate } from "../../../../protocols/aggregation/inputValidation/evaluation.ts";
@@ -30,7 +30,7 @@ const withReputation = (members: number) => ({
 });
 
 function screened(
-	rules: Partial<ScreeningRules>,
+	rules: Partial<ValidationRules>,
 	options: CohortOptions = {},
 	selected?: number,
 ): CohortSimulation {
@@ -62,7 +62,7 @@ test("every voter refuses a false list of unmasked edges, inside the roster or o
 
 describe("a value that is missing", () => {
 	/** The proposal of an honest session in which one member drops out, and what it is judged by. */
-	function session(rules: Partial<ScreeningRules>) {
+	function session(rules: Partial<ValidationRules>) {
 		const cohort = screened(rules, { members: 4 });
 		const adverts = new Map<string, Advert>();
 		const bundles = new Map<string, Bundle>();
@@ -113,7 +113,7 @@ describe("a value that is missing", () => {
 
 describe("rows that make an input within the bound look too long", () => {
 	type Stretch = (result: AggregationTaskResult) => AggregationTaskResult;
-	const modes: [string, number, Partial<ScreeningRules>, Stretch][] = [
+	const modes: [string, number, Partial<ValidationRules>, Stretch][] = [
 		["a proof", 4, {}, (one) => (one.kind === "normProven" ? { ...one, proof: new Uint8Array() } : one)],
 		[
 			"a reputation",

@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
 import { packRing, unpackRing } from "../../../../crypto/masking/ringPacking.ts";
 import { SHORT_VECTOR_PROOF_BYTES } from "../../../../crypto/proofs/shortVectorProof.ts";
-import type { ScreeningRules } from "../../../../protocols/aggregation/configuration/validationRules.ts";
+import type { ValidationRules } from "../../../../protocols/aggregation/configuration/validationRules.ts";
 import {
 	type AggregationMessage,
 	type AggregationTask,
@@ -43,7 +43,7 @@ function screenedCohort(
 		readonly norms?: Readonly<Record<number, number>>;
 		readonly inputs?: Readonly<Record<number, Uint32Array>>;
 		readonly screened?: boolean;
-		readonly rules?: Partial<ScreeningRules>;
+		readonly rules?: Partial<ValidationRules>;
 		/** What members state falsely of what they project, with proofs that fit, by index. */
 		readonly lies?: Readonly<Record<number, Lie>>;
 		readonly keptInputBytes?: number | undefined;

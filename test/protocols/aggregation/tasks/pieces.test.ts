@@ -96,8 +96,8 @@ describe.each([16, 29])("a vector of several pieces mod 2^%i", (modulusBits) => 
 	it("is refused when its size is wrong, before any of it is worked on", async () => {
 		const { run, pieces } = elsewhere();
 		const short = packRing(values, modulusBits).subarray(1);
-		await expect(run({ kind: "sum", inputs: [short], ...ring })).rejects.toThrow(/are none/);
-		await expect(run({ kind: "project", packed: short, seed: KEY, ...ring })).rejects.toThrow(/are none/);
+		await expect(run({ kind: "sum", inputs: [short], ...ring })).rejects.toThrow(/not a valid encoding/);
+		await expect(run({ kind: "project", packed: short, seed: KEY, ...ring })).rejects.toThrow(/not a valid encoding/);
 		expect(pieces).toEqual([]);
 	});
 });
