@@ -547,7 +547,7 @@ describe("a coordinator", () => {
 		cohort.runUntilEnded();
 		expect(cohort.output(0, "skipped")).toMatchObject({
 			iteration: 0,
-			reason: "the masked sum is not what the survivors' inputs add up to",
+			reason: "the masked sum does not match the survivors' inputs",
 		});
 		expect(expectReleased(cohort, ALL, ALL)).toBe(1);
 	});

@@ -123,14 +123,14 @@ describe("public parts of inputs", () => {
 
 	test("are refused where none are asked for, or not as long as asked for", () => {
 		expect(() => cohortWithParts({ configure: (config) => ({ ...config, publicBytes: 0 }) })).toThrow(
-			/public part has 1 byte or more/,
+			/public part must be at least 1 byte/,
 		);
 		const plain = new CohortSimulation();
 		plain.provide = false;
 		plain.simulation.run({ untilMs: 4000, until: () => plain.output(0, "input_wanted") !== undefined });
 		const sum = plain.sums.get(plain.peer(0))!;
 		expect(() => sum.provideInput(0, plain.inputs[0]!, 4000, partOf(0))).toThrow(
-			/12 bytes; the session's have 0/,
+			/12 bytes, but the session requires 0/,
 		);
 	});
 });

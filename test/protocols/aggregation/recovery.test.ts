@@ -87,7 +87,9 @@ test("a sum that too many have lost their secrets of is not decided on: the next
 		return undefined;
 	});
 	cohort.runUntilEnded();
-	expect(cohort.output(0, "skipped")?.reason).toBe("too few members still hold the secrets needed to unmask the sum");
+	expect(cohort.output(0, "skipped")?.reason).toBe(
+		"too few members still hold the secrets needed to unmask the sum",
+	);
 	expect(cohort.check()).toMatchObject({ iteration: 1, survivors: cohort.peers });
 });
 

@@ -114,7 +114,9 @@ describe("a tree of cohort sums", () => {
 			);
 		});
 		const forged = { ...addition, partProjections: shifted };
-		expect(additionFlaw(forged, { ...sum, index: 1 }, packed, SHAPE)).toMatch(/projections of this cohort's part/);
+		expect(additionFlaw(forged, { ...sum, index: 1 }, packed, SHAPE)).toMatch(
+			/projections of this cohort's part/,
+		);
 	});
 
 	test("whose total is not the sum is found out, whatever vector it is and whatever is projected", () => {

@@ -439,7 +439,7 @@ test("inputs that would be told by what is shown of them are not screened, unles
 			});
 	const reputation = { attackers: 1, scores: new Float64Array() };
 	expect(cohort(408, { reputation })).not.toThrow();
-	expect(cohort(407, { reputation })).toThrow(/inputs of 407 coordinates are too short.*it takes 408/);
+	expect(cohort(407, { reputation })).toThrow(/inputs of 407 coordinates are too short.*requires 408/);
 	expect(cohort(407, { reputation, privateInputs: true })).not.toThrow();
 	// Proven to be short, they tell nothing else.
 	expect(cohort(1)).not.toThrow();

@@ -97,7 +97,9 @@ describe.each([16, 29])("a vector of several pieces mod 2^%i", (modulusBits) => 
 		const { run, pieces } = elsewhere();
 		const short = packRing(values, modulusBits).subarray(1);
 		await expect(run({ kind: "sum", inputs: [short], ...ring })).rejects.toThrow(/not a valid encoding/);
-		await expect(run({ kind: "project", packed: short, seed: KEY, ...ring })).rejects.toThrow(/not a valid encoding/);
+		await expect(run({ kind: "project", packed: short, seed: KEY, ...ring })).rejects.toThrow(
+			/not a valid encoding/,
+		);
 		expect(pieces).toEqual([]);
 	});
 });
