@@ -1,4 +1,4 @@
-/** The rows of the generated tables in docs/disclosure.md: the disclosure statements of the shipped jobs. */
+/** The rows of the generated tables in docs/reference/disclosures.md: the disclosure statements of the shipped jobs. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { StatedItem } from "../src/audit/statedDisclosure.ts";

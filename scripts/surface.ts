@@ -1,8 +1,7 @@
 /**
- * What programs may rely on in this version: commands, keys of files, RPC methods, error codes and
- * names that the docs tell them. `node scripts/surface.ts test/released/<commit>` writes it down for a
- * release, beside copies of its example files; test/released/surface.test.ts holds every later
- * version against it.
+ * The interface that programs may rely on in this version: commands, file keys, RPC methods, and the error codes and
+ * names that the manual documents. `node scripts/surface.ts test/released/<commit>` records it for a release, together
+ * with the example files. test/released/surface.test.ts checks every later version against that record.
  */
 
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";

@@ -26,7 +26,7 @@ export function runConfined(podman: Podman, args: readonly string[]): Promise<st
 	return podman.run("--rm", ...CONFINED, "--workdir=/tmp", IMAGE, ...args);
 }
 
-/** The `docker run` of docs/containers.md. */
+/** The `docker run` of docs/how-to/deploy.md. */
 export async function tryContainer(podman: Podman, folder: string): Promise<void> {
 	const name = "plain";
 	const passphrase = join(folder, "passphrase");

@@ -234,7 +234,7 @@ it("reads a file by its stated formats, in training and in predictions", { timeo
 	]);
 	if (!HAS_RUNTIMES) return;
 	await writeFile(join(output, "rows.jsonl"), inputs.stdout);
-	const manual = await readFile(new URL("../../docs/models.md", import.meta.url), "utf8");
+	const manual = await readFile(new URL("../../docs/how-to/export-models.md", import.meta.url), "utf8");
 	const [example = "", fromJson = ""] = [...manual.matchAll(/```python\n(.*?)```/gs)].map(([, code]) => code);
 	const script = `${example.replace(/^rows = .*\n/m, fromJson)}print(answers[:, -1].tolist())`;
 	const exported: number[] = JSON.parse((await python(["-c", script], output)).trim().split("\n").at(-1)!);

@@ -84,7 +84,7 @@ describe("explainable boosting, with a node killed on the way", () => {
 		expect(outputs[0]).not.toEqual(outputs[1]);
 		await expectAnswers(new Map([[folder, outputs.flat()]]));
 		const [, example] = /```python\n([^`]*fetch_booster[^`]*)```/.exec(
-			await readFile("docs/models.md", "utf8"),
+			await readFile("docs/how-to/export-models.md", "utf8"),
 		)!;
 		const told = await python(["-c", `JOB = "${job}"\n${example}print(answers[0, 0])`], folder);
 		expect(Number(told)).toBeCloseTo(outputs[0][0], 5);

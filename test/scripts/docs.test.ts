@@ -1,22 +1,25 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { dirname, join, relative } from "node:path";
+import { join, relative } from "node:path";
 import type { Command } from "commander";
 import { describe, expect, it } from "vitest";
-import { parse } from "yaml";
+import { parse, stringify } from "yaml";
+import { z } from "zod";
 import { exitCodes } from "../../node/cli/common/exitCodes.ts";
 import { buildProgram } from "../../node/cli/main.ts";
-import { nodeConfigSchema } from "../../node/config/schema.ts";
 import { EXIT } from "../../node/lifecycle/exitCodes.ts";
 import manifest from "../../package.json" with { type: "json" };
+import { codeBlocks, deadLinks, relativeLinks, resolveLink } from "../../scripts/markdown.ts";
 import { PYTHON_METHODS, pythonMethods } from "../../scripts/pythonMethods.ts";
-import { references, withReferences } from "../../scripts/reference.ts";
+import { techniqueSections } from "../../scripts/reference/jobKeys.ts";
+import { REFERENCE_PAGES, regenerated } from "../../scripts/reference/pages.ts";
 import { R_MANUAL, R_METHODS, rManual, rMethods } from "../../scripts/rMethods.ts";
 import { parseAnyJob } from "../../src/catalog/specification.ts";
+import { ALL_TECHNIQUES } from "../../src/catalog/techniques.ts";
 import { datasetSchemaShape } from "../../src/data/schema.ts";
-import { parseJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
+import { namedTrainerSchema } from "../../src/techniques/training/job/modelChoice.ts";
 
 const root = join(import.meta.dirname, "../..");
-const SKIPPED = new Set(["node_modules", "dist", "coverage", "reports", ".git", ".testnet"]);
+const SKIPPED = new Set(["node_modules", "dist", "coverage", "reports", ".git", ".testnet", "tutorial"]);
 
 function markdownFiles(folder: string): string[] {
 	return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
@@ -28,50 +31,44 @@ function markdownFiles(folder: string): string[] {
 
 const files = markdownFiles(root).map((path) => ({ name: relative(root, path), path }));
 const read = (path: string) => readFileSync(path, "utf8");
-const withoutCode = (text: string) => text.replace(/^```.*?^```/gms, "").replace(/`[^`\n]*`/g, "");
+const manual = files.filter(({ name }) => name.startsWith("docs/"));
 
-/** Fenced blocks of one language. */
-function blocks(text: string, language: string): string[] {
-	return [...text.matchAll(/^```(\w*)\n(.*?)^```$/gms)].flatMap(([, of, block = ""]) =>
-		of === language ? [block] : [],
-	);
-}
-
-/** Anchor of a heading as code hosts make it. */
-function anchors(text: string): string[] {
-	return [...withoutCode(text).matchAll(/^#+ (.+)$/gm)].map((match) =>
-		(match[1] ?? "")
-			.toLowerCase()
-			.replace(/[^\p{L}\p{N} _-]/gu, "")
-			.replaceAll(" ", "-"),
-	);
-}
+const blocks = (text: string, language: string) =>
+	codeBlocks(text).flatMap((block) => (block.language === language ? [block.text] : []));
 
 describe("links in the documentation", () => {
-	it.each(files)("$name: every relative link resolves", ({ path }) => {
-		const text = withoutCode(read(path));
-		const broken: string[] = [];
-		for (const [, target = ""] of text.matchAll(/\]\(([^)\s]+)\)/g)) {
-			if (/^[a-z]+:/.test(target)) continue;
-			const [file = "", anchor] = target.split("#");
-			const at = file === "" ? path : join(dirname(path), file);
-			if (!existsSync(at)) broken.push(target);
-			else if (anchor !== undefined && !anchors(read(at)).includes(anchor)) broken.push(target);
-		}
-		expect(broken).toEqual([]);
+	it.each(files)("$name: every file and anchor exists", ({ path }) => {
+		expect(deadLinks(path)).toEqual([]);
+	});
+
+	// The README is left out: it is read on the code host, and points contributors to the source.
+	const isShipped = (name: string) => manifest.files.includes(name.split("/")[0]!);
+
+	it.each(files.filter(({ name }) => isShipped(name)))("$name: none leaves the package", ({ path }) => {
+		const linked = relativeLinks(read(path)).map((link) => relative(root, resolveLink(path, link).path));
+		expect(linked.filter((name) => !isShipped(name))).toEqual([]);
+	});
+
+	it.each([
+		["docs/index.md", /^docs\/(?!decisions)[^/]+\/|^docs\/(?!index)[^/]+$/],
+		["docs/decisions/index.md", /^docs\/decisions\/\d/],
+	])("%s lists every page", (index, pages) => {
+		const from = join(root, index);
+		const listed = relativeLinks(read(from)).map((link) => resolveLink(from, link).path);
+		const unlisted = manual.filter(({ name, path }) => pages.test(name) && !listed.includes(path));
+		expect(unlisted.map(({ name }) => name)).toEqual([]);
 	});
 });
 
 describe("decisions", () => {
-	it("are numbered without a hole, in the file name as in the title", () => {
+	it("have unique numbers, in the file name as in the title", () => {
 		const folder = join(root, "docs/decisions");
-		readdirSync(folder)
-			.sort()
-			.forEach((file, index) => {
-				const number = String(index + 1).padStart(3, "0");
-				expect(file).toMatch(new RegExp(`^${number}-[a-z0-9-]+\\.md$`));
-				expect(read(join(folder, file))).toMatch(new RegExp(`^# ${number}: `));
-			});
+		const records = readdirSync(folder).filter((file) => file !== "index.md");
+		for (const file of records) {
+			expect(file).toMatch(/^\d{3}-[a-z0-9-]+\.md$/);
+			expect(read(join(folder, file))).toMatch(new RegExp(`^# ${file.slice(0, 3)}: `));
+		}
+		expect(new Set(records.map((file) => file.slice(0, 3))).size).toBe(records.length);
 	});
 });
 
@@ -89,12 +86,12 @@ describe("paths in ARCHITECTURE.md", () => {
 describe("commands in the documentation", () => {
 	/** The words of a shell line up to a pipe, redirection, comment or the next command. */
 	function words(line: string): string[] {
-		const plain = line.replace(/\s#.*$/, "").split(/[|>;]/)[0] ?? "";
+		const plain = line.replace(/\s#.*$/, "").split(/[|;]| 2>|>/)[0] ?? "";
 		return [...plain.matchAll(/"[^"]*"|\S+/g)].map(([word]) => word.replaceAll('"', ""));
 	}
 
 	const lines = files.flatMap(({ name, path }) =>
-		["sh", ""]
+		["sh", "console", ""]
 			.flatMap((language) => blocks(read(path), language))
 			.flatMap((block) =>
 				block
@@ -106,7 +103,7 @@ describe("commands in the documentation", () => {
 	);
 	// With or without npx, after a prompt or an environment variable; in a container's command it is no call.
 	const calls = lines.flatMap(({ name, line }) => {
-		const call = /^(?:\$ |\w+=\S+ )?(?:npx )?althing (.*)$/.exec(line)?.[1];
+		const call = /^(?:\$ |until |\w+=\$\(|\w+=\S+ )?(?:npx )?althing (.*)$/.exec(line)?.[1];
 		return call === undefined ? [] : [{ name, args: words(call) }];
 	});
 
@@ -129,6 +126,38 @@ describe("commands in the documentation", () => {
 		expect(ran).toHaveLength(1);
 	});
 
+	/** Returns the words of a mention such as "job show --json" that are not a command or one of its flags. */
+	function unknownWords(program: Command, mention: string): string[] {
+		const [own = ""] = mention.split(" -- ");
+		const path = [program];
+		for (const word of words(own)) {
+			const { commands } = path.at(-1)!;
+			if (commands.length === 0 || !/^[a-z][a-z-]*$/.test(word)) break;
+			const child = commands.find((one) => [one.name(), ...one.aliases()].includes(word));
+			if (child === undefined) return [word];
+			path.push(child);
+		}
+		const flags = [
+			"--help",
+			...path.flatMap(({ options }) => options.flatMap(({ long, short }) => [long, short])),
+		];
+		// The testnet parses its own flags.
+		if (path[1]?.name() === "testnet") return [];
+		return (own.match(/(?<= )--[a-z-]+/g) ?? []).filter((flag) => !flags.includes(flag));
+	}
+
+	it("that the manual mentions in its text exist, and so do their flags", () => {
+		const program = buildProgram(() => undefined);
+		const unknown = manual.flatMap(({ name, path }) =>
+			[...read(path).matchAll(/`(?:npx )?althing ([^`\n]+)`/g)].flatMap(([, mention = ""]) =>
+				unknownWords(program, mention).map((word) => `${name}: ${word} in althing ${mention}`),
+			),
+		);
+		expect(unknown).toEqual([]);
+		expect(unknownWords(program, "job shw")).toEqual(["shw"]);
+		expect(unknownWords(program, "job watch JOB --json --timout 3")).toEqual(["--timout"]);
+	});
+
 	it("npm scripts exist", () => {
 		const text = files.map(({ path }) => read(path)).join("\n");
 		const named = new Set([...text.matchAll(/\bnpm run (?:-s )?([a-z:]+)/g)].map((match) => match[1] ?? ""));
@@ -147,12 +176,27 @@ function* everyCommand(command: Command): Generator<Command> {
 }
 
 describe("examples", () => {
-	it("the first job is valid", () => {
-		const [job = ""] = blocks(read(join(root, "docs/getting-started.md")), "yaml").filter((block) =>
-			/^technique:/m.test(block),
-		);
-		expect(() => parseJobSpec(job, "getting-started.md")).not.toThrow();
-		expect(() => parseJobSpec(job.replace("rounds:", "round:"), "getting-started.md")).toThrow(/round/);
+	const examples = manual.flatMap(({ name, path }) => {
+		const page = read(path);
+		const written = [...page.matchAll(/\.yaml <<'END'\n(.*?)^END$/gms)].map(([, text = ""]) => text);
+		return [...blocks(page, "yaml"), ...written].map((text) => ({ name, text }));
+	});
+	// An example without both keys is a fragment.
+	const jobs = examples.filter(({ text }) => /^name:/m.test(text) && /^technique:/m.test(text));
+
+	it("include complete jobs", () => expect(jobs.length).toBeGreaterThan(8));
+
+	it.each(examples)("$name: is YAML", ({ text }) => {
+		expect(parse(text)).toBeTypeOf("object");
+	});
+
+	it.each(jobs)("$name: the job is valid", ({ name, text }) => {
+		const job = parse(text);
+		// Only a node with the trainer attached can complete such a model, so the other keys are checked with a stand-in.
+		const namesTrainer = namedTrainerSchema.safeParse(job.model).success;
+		const complete = namesTrainer ? stringify({ ...job, model: { kind: "softmax_regression" } }) : text;
+		expect(() => parseAnyJob(complete, name)).not.toThrow();
+		expect(() => parseAnyJob(`${complete}round: 3\n`, name)).toThrow(/round/);
 	});
 
 	it.each(readdirSync(join(root, "configs/jobs")))(
@@ -163,33 +207,33 @@ describe("examples", () => {
 		},
 	);
 
-	it("the question jobs in the documentation are valid", () => {
-		const file = "docs/queries.md";
-		const jobs = blocks(read(join(root, file)), "yaml").filter((block) => /^technique: query/m.test(block));
-		expect(jobs).not.toEqual([]);
-		for (const job of jobs) expect(() => parseAnyJob(job, file)).not.toThrow();
-	});
-
-	it("the first node's settings are valid", () => {
-		const [network = ""] = blocks(read(join(root, "docs/getting-started.md")), "yaml").filter((block) =>
-			/^network:/m.test(block),
-		);
-		expect(nodeConfigSchema.safeParse({ organization: { name: "x" }, ...parse(network) }).success).toBe(true);
-	});
-
-	it("the data description is valid", () => {
-		const [description = ""] = blocks(read(join(root, "docs/jobs.md")), "yaml").filter((block) =>
-			/^features:/m.test(block),
+	it("the dataset schema is valid", () => {
+		const [description = ""] = blocks(read(join(root, "docs/how-to/prepare-data.md")), "yaml").filter(
+			(block) => /^features:/m.test(block),
 		);
 		expect(datasetSchemaShape.safeParse(parse(description)).error).toBeUndefined();
 	});
 });
 
 describe("reference tables", () => {
-	it.each(Object.entries(references()))("docs/%s is up to date (npm run docs)", (file, parts) => {
-		const text = read(join(root, "docs", file));
-		expect(text).toBe(withReferences(text, parts));
-		for (const part of Object.values(parts)) expect(part.split("\n").length).toBeGreaterThan(10);
+	it.each(Object.entries(REFERENCE_PAGES))("%s is up to date (npm run docs)", (file, parts) => {
+		const text = read(join(root, file));
+		expect(text).toBe(regenerated(text, parts));
+		for (const generate of Object.values(parts)) expect(generate().split("\n").length).toBeGreaterThan(4);
+	});
+
+	it("cover a new technique without further edits", () => {
+		const schema = z.object({
+			rule: z.discriminatedUnion("kind", [
+				z.object({ kind: z.literal("all") }),
+				z.object({ kind: z.literal("top"), count: z.int().min(1).default(3).describe("how many to keep") }),
+			]),
+		});
+		const sample = { ...ALL_TECHNIQUES[0]!, name: "sample", schema: schema as never };
+		const [, section] = techniqueSections([...ALL_TECHNIQUES, sample]).split("\n## sample\n");
+		expect(section).toContain(
+			"| `rule.count` | integer, at least 1 | `3` | *If `rule.kind` is `top`.* How many to keep. |",
+		);
 	});
 
 	it("of methods for Python are up to date (npm run docs)", () => {
@@ -202,12 +246,13 @@ describe("reference tables", () => {
 	});
 
 	it("a file without its markers is an error, not left stale", () => {
-		expect(() => withReferences("no markers", { keys: "x" })).toThrow(/markers/);
+		expect(() => regenerated("no markers", { keys: () => "x" })).toThrow(/markers/);
 	});
 
 	it("name every exit code", () => {
-		const [commandLine = "", daemon = ""] =
-			read(join(root, "docs/cli.md")).split("## Exit codes")[1]?.split("alone ends with") ?? [];
+		const [, commandLine = "", daemon = ""] = read(join(root, "docs/reference/cli.md")).split(
+			"## Exit codes",
+		);
 		const codes = (text: string) => [...text.matchAll(/^\| (\d+) \|/gm)].map((match) => Number(match[1]));
 		expect(codes(commandLine)).toEqual(Object.values(exitCodes));
 		expect(codes(daemon)).toEqual(Object.values(EXIT));

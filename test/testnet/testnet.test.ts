@@ -8,6 +8,9 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { builtProgram } from "../../scripts/builtPackage.ts";
+import { createReporter } from "../../testnet/reporter.ts";
+import { type Outcome, saySummary } from "../../testnet/summary.ts";
+import { missingLines, stepsOf } from "../daemon/tutorials/tutorial.ts";
 
 const EXECUTABLE = builtProgram("testnet.mjs");
 const TIMEOUT_MS = 150_000;
@@ -71,17 +74,21 @@ describe("the testnet", () => {
 	test(
 		"survives the loss of a participant and of the coordinator, and ends with one model everywhere",
 		async () => {
-			const { events, exitCode, stderr } = await testnet([
-				"--nodes",
-				"5",
-				"--data",
-				"breast-cancer",
-				"--directory",
-				directory,
-			]);
+			const [step, ...otherSteps] = stepsOf("testnet");
+			expect([step?.commands, otherSteps]).toEqual(["npm run testnet\n", []]);
+			const { events, exitCode, stderr } = await testnet(["--directory", directory]);
 			const summary = named(events, events.some(({ event }) => event === "failed") ? "failed" : "summary");
 			expect(summary, stderr).toMatchObject({ event: "summary", ok: true, problems: [] });
 			expect(exitCode).toBe(0);
+
+			// The tutorial shows the summary as text.
+			const printed: string[] = [];
+			saySummary(
+				summary as unknown as Outcome,
+				0,
+				createReporter(false, { write: (text) => printed.push(text) }),
+			);
+			expect(missingLines(step!.shown, printed.join("")), printed.join("")).toEqual([]);
 
 			const models = summary.models as { organization: string; hash: string; rounds: number }[];
 			expect(models).toHaveLength(5);
@@ -105,7 +112,7 @@ describe("the testnet", () => {
 			expect(without(coordinator)).not.toEqual([]);
 			expect(rounds.at(-1)?.cohort).toHaveLength(5);
 
-			// Noise may cost some accuracy, but a model that learned nothing says benign always: 63 %.
+			// Noise may cost some accuracy, but a model that learned nothing is right for one digit in ten.
 			expect((summary.privateModel as { accuracy: number }).accuracy).toBeGreaterThan(0.8);
 			for (const { epsilonSpent, epsilon } of summary.budgets as {
 				epsilonSpent: number;

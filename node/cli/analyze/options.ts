@@ -79,7 +79,7 @@ function withStudy(command: Command): Command {
 		.addOption(values("--learning-rate", "step sizes"))
 		.option("--public <file>", "records that you declare public: the results do not protect them")
 		.addOption(synthetic.argParser(parseShare).conflicts("public"))
-		.option("--description <file>", "of the records, where the job has none")
+		.option("--schema, --description <file>", "of the records, where the job has none")
 		.option(
 			"--records <n>",
 			"training records of all sites (default: as the job's batch implies)",

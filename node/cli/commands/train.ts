@@ -37,7 +37,7 @@ export function registerTrain(program: Command, bind: Bind): void {
 				1e-6,
 			)
 			.option(
-				"--description <name|file>",
+				"--schema, --description <name|file>",
 				"a public schema of the file; without it the schema is measured privately, for a part of epsilon",
 			)
 			.addOption(

@@ -13,7 +13,7 @@ import { createTrainer } from "../../../src/learning/trainer.ts";
 import { HAS_RUNTIMES, python } from "./trees/python.ts";
 
 /** The docs' own example is what runs. */
-const EXAMPLE = /```python\n(.*?)```/s.exec(readFileSync("docs/models.md", "utf8"))![1]!;
+const EXAMPLE = /```python\n(.*?)```/s.exec(readFileSync("docs/how-to/export-models.md", "utf8"))![1]!;
 
 const description = datasetSchemaShape.parse({
 	name: "stays",

@@ -6,6 +6,7 @@ import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { BudgetMeter, LISTED_ACCOUNTS } from "../../../node/monitoring/budgetUse.ts";
 import { type ResourceParts, Resources } from "../../../node/monitoring/resources.ts";
 import { GRAFANA_BOARD, grafanaBoard } from "../../../scripts/grafanaBoard.ts";
+import { commandSections } from "../../../scripts/reference/commands.ts";
 import { gaussian } from "../../../src/privacy/accounting/events.ts";
 import { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
 
@@ -121,7 +122,7 @@ describe("what is shipped", () => {
 			expect(read("configs/monitoring/rules.test.yaml")).toContain(`"${alert}"`);
 			const commands = annotations.description.match(/`althing( [a-z]+)+/g) ?? [];
 			expect(commands, alert).not.toHaveLength(0);
-			for (const command of commands) expect(read("docs/cli.md")).toContain(command);
+			for (const command of commands) expect(commandSections()).toContain(`# ${command.slice(1).trim()}`);
 		}
 	});
 });

@@ -225,8 +225,8 @@ describe("refusals", () => {
 	});
 });
 
-test("the example in docs/models.md is a model, and its table has every kind", () => {
-	const text = readFileSync(new URL("../../../docs/models.md", import.meta.url), "utf8");
+test("the example in docs/reference/model-formats.md is a model, and its table has every kind", () => {
+	const text = readFileSync(new URL("../../../docs/reference/model-formats.md", import.meta.url), "utf8");
 	const { model } = parseYaml(/```yaml\n(.*?)```/s.exec(text)![1]!) as {
 		model: { inputShape: number[]; layers: unknown[] };
 	};

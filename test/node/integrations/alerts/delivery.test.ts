@@ -174,7 +174,7 @@ describe("mail", () => {
 });
 
 describe("the example of the docs", async () => {
-	const page = await readFile(join(import.meta.dirname, "../../../../docs/alerts.md"), "utf8");
+	const page = await readFile(join(import.meta.dirname, "../../../../docs/how-to/integrations.md"), "utf8");
 	const example = `organization: { name: A }\n${/```yaml\n([^`]+)/.exec(page)?.[1]}`;
 
 	it("is valid", () => expect(parseConfig(example, "node.yaml").alerts.routes).toHaveLength(4));

@@ -1,0 +1,26 @@
+/** Markdown building blocks for the generated reference. */
+
+export const code = (text: string) => `\`${text}\``;
+
+export const codes = (texts: readonly string[]) => texts.map(code).join(", ");
+
+/** Escapes angle brackets outside code spans, which Markdown would read as HTML. */
+export function prose(text: string): string {
+	return text.replace(/`[^`]*`|</g, (match) => (match === "<" ? "&lt;" : match)).replaceAll("\n", " ");
+}
+
+/** Turns a help phrase into a sentence. */
+export function sentence(text: string): string {
+	return prose(text.replace(/^[a-z]+(?=[ ,]|$)/, capitalize).replace(/(?<=[^.])$/, "."));
+}
+
+const capitalize = (word: string) => word.charAt(0).toUpperCase() + word.slice(1);
+
+export function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
+	const line = (cells: readonly string[]) =>
+		`| ${cells.map((cell) => prose(cell).replaceAll("|", "\\|")).join(" | ")} |`;
+	return [line(head), `|${"---|".repeat(head.length)}`, ...rows.map(line)].join("\n");
+}
+
+/** Joins blocks with blank lines, and skips empty ones. */
+export const paragraphs = (blocks: readonly string[]) => blocks.filter((block) => block !== "").join("\n\n");

@@ -1,0 +1,86 @@
+/** The generated parts of docs/reference/. Each page has a hand-written introduction, and markers around each part. */
+import type { z } from "zod";
+import { nodeConfigJsonSchema } from "../../node/config/schema.ts";
+import { methods } from "../../node/rpc/methods/index.ts";
+import { rulesSchema } from "../../protocols/federation/charter/rules.ts";
+import { ALL_TECHNIQUES } from "../../src/catalog/techniques.ts";
+import { CONTROLS } from "../../src/compliance/catalogs/catalog.ts";
+import { CHECKS, type CheckId } from "../../src/compliance/checks/allChecks.ts";
+import { datasetSchemaShape } from "../../src/data/schema.ts";
+import { queryReleaseSchema } from "../../src/techniques/queries/release.ts";
+import { tuningSchema } from "../../src/techniques/training/tuning.ts";
+import { itemRows, jobRows } from "../disclosureTables.ts";
+import { commandSections, globalOptions } from "./commands.ts";
+import { errorSections } from "./errorCodes.ts";
+import { code, codes, paragraphs, sentence, table } from "./format.ts";
+import { techniqueSections } from "./jobKeys.ts";
+import { byTopLevelKey, type JsonSchema, jsonSchemaOf, keyRows, keyTable } from "./keys.ts";
+import { alertTable, metricTable, prometheusRuleTable } from "./monitoring.ts";
+
+/** The generators of one page, by the name in their markers. */
+export type Parts = Readonly<Record<string, () => string>>;
+
+const keysOf = (schema: z.ZodType) => () => keyTable(keyRows(jsonSchemaOf(schema)));
+
+function configurationSections(): string {
+	const groups = byTopLevelKey(keyRows(nodeConfigJsonSchema() as JsonSchema));
+	return paragraphs([...groups].flatMap(([key, rows]) => [`## ${key}`, keyTable(rows)]));
+}
+
+function methodTable(): string {
+	return table(
+		["Method", "Description", "Roles besides admin", "Specific errors"],
+		[...methods.values()].map(({ name, summary, roles, errors = [] }) => [
+			code(name),
+			sentence(summary),
+			codes(roles),
+			codes(errors),
+		]),
+	);
+}
+
+function checkTable(): string {
+	const rows = (Object.keys(CHECKS) as CheckId[]).sort().map((check) => {
+		const controls = CONTROLS.filter(({ checks }) => checks.includes(check)).map(({ id }) => id);
+		return [code(check), code(CHECKS[check].evidence), CHECKS[check].text, controls.join(", ")];
+	});
+	return table(["Check", "Evidence", "Passes when", "Controls"], rows);
+}
+
+export const REFERENCE_PAGES: Readonly<Record<string, Parts>> = {
+	"docs/reference/alert-rules.md": { rules: alertTable, "Prometheus rules": prometheusRuleTable },
+	"docs/reference/cli.md": { options: globalOptions, commands: commandSections },
+	"docs/reference/compliance-checks.md": { checks: checkTable },
+	"docs/reference/configuration.md": { keys: configurationSections },
+	"docs/reference/disclosures.md": {
+		jobs: () => table(["Jobs", "Technique", "Exact", "Differentially private", "Status"], jobRows()),
+		items: () => table(["Technique", "Item", "Revealed", "To", "Assumptions"], itemRows()),
+	},
+	"docs/reference/error-codes.md": { codes: errorSections },
+	"docs/reference/file-keys.md": {
+		schema: keysOf(datasetSchemaShape),
+		rules: keysOf(rulesSchema),
+		release: keysOf(queryReleaseSchema),
+		tuning: keysOf(tuningSchema),
+	},
+	"docs/reference/job-keys.md": { keys: () => techniqueSections(ALL_TECHNIQUES) },
+	"docs/reference/metrics.md": { metrics: metricTable },
+	"docs/reference/rpc.md": { methods: methodTable },
+};
+
+/**
+ * Returns a page with its generated parts replaced.
+ * @throws Error if a marker is missing
+ */
+export function regenerated(page: string, parts: Parts): string {
+	let result = page;
+	for (const [name, generate] of Object.entries(parts)) {
+		const begin = `<!-- generated: ${name} (npm run docs) -->`;
+		const end = `<!-- end: ${name} -->`;
+		const from = result.indexOf(begin);
+		const to = result.indexOf(end);
+		if (from < 0 || to < from) throw new Error(`The page lacks the markers ${begin} ... ${end}.`);
+		result = `${result.slice(0, from)}${begin}\n\n${generate()}\n\n${result.slice(to)}`;
+	}
+	return result;
+}

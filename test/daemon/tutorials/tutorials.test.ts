@@ -1,0 +1,57 @@
+/** The tutorials work as written. test/testnet/testnet.test.ts follows the one about the testnet. */
+import { spawnSync } from "node:child_process";
+import { delimiter, join } from "node:path";
+import { describe, expect, it } from "vitest";
+import { follow, missingLines, stepsOf } from "./tutorial.ts";
+
+const TEST_MS = 240_000;
+const SDK = join(import.meta.dirname, "../../../sdk/python/src");
+const PYTHONPATH = [SDK, process.env.ALTHING_PYTHON_PACKAGES, process.env.PYTHONPATH]
+	.filter((path) => path !== undefined)
+	.join(delimiter);
+
+function hasPyTorch(): boolean {
+	const probe = "from importlib.util import find_spec; assert find_spec('torch') and find_spec('pandas')";
+	return spawnSync("python3", ["-c", probe], { env: { ...process.env, PYTHONPATH } }).status === 0;
+}
+
+/** Returns the last accuracy in the output, in percent. */
+const finalAccuracy = (output: string) => Number([...output.matchAll(/accuracy +([\d.]+) ?%/g)].at(-1)?.[1]);
+
+describe("the tutorial", { timeout: TEST_MS }, () => {
+	it("trains a private model from a CSV file", async () => {
+		const output = await follow(stepsOf("private-model"));
+		expect(finalAccuracy(output)).toBeGreaterThan(80);
+	});
+
+	it("sets up three organizations, and audits their job", async () => {
+		const output = await follow([...stepsOf("three-organizations"), ...stepsOf("audit-a-job")]);
+		expect(finalAccuracy(output)).toBeGreaterThan(75);
+		expect(output).toMatch(/^cosigned by: +2 of 2$/m);
+	});
+
+	it.runIf(process.env.ALTHING_TEST_ALL === "1" || hasPyTorch())("federates a PyTorch model", async () => {
+		// The first step downloads PyTorch, which the test environment already has.
+		const [installation, ...steps] = stepsOf("pytorch-model");
+		expect(installation?.commands).toContain("pip install");
+		const output = await follow(steps, { PYTHONPATH });
+		expect(output.match(/Trained 2730 parameters/g)).toHaveLength(3);
+		expect(finalAccuracy(output)).toBeGreaterThan(50);
+	});
+});
+
+describe("following a tutorial", () => {
+	it("accepts other numbers and hashes, but not other words or another order", () => {
+		const shown = "job 82ce1433172a  ... 93.9 %\n...\ncompleted\n";
+		expect(missingLines(shown, "job 0123456789ab has 7 %\nmore\ncompleted")).toEqual([]);
+		expect(missingLines(shown, "job 0123456789ab has 7 %\nfailed")).toEqual(["completed"]);
+		expect(missingLines(shown, "completed\njob 0123456789ab has 7 %")).toEqual(["completed"]);
+	});
+
+	it.each([
+		{ commands: "false\ntrue\n", shown: "" },
+		{ commands: "echo error: none\n", shown: "error: ...\n" },
+	])("fails if $commands does not end as shown", async (step) => {
+		await expect(follow([step])).rejects.toThrow(step.commands);
+	});
+});
