@@ -6,6 +6,7 @@ import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parse, stringify } from "yaml";
 import { AlthingError } from "../../crypto/error.ts";
+import { addDataset } from "../../node/cli/data/addDataset.ts";
 import buildPackage, { builtProgram } from "../../scripts/builtPackage.ts";
 import type { Daemon } from "../../testnet/daemon.ts";
 import { recordFiles, sliceDataset } from "../../testnet/dataSlices.ts";
@@ -168,7 +169,7 @@ async function measureJob(
 			fleet.daemons.map(async ({ organization, client }, index) => {
 				const path = join(organization.home, files[index]!.name);
 				await files[index]!.write(path);
-				await client.call("data.add", { name: job.dataset, path, description: job.dataset });
+				await addDataset(client, { name: job.dataset, path, description: job.dataset });
 			}),
 		);
 		results.push(await train(fleet, job.dataset, rounds));
