@@ -1,3 +1,4 @@
+/** Enables Node's compile cache in a folder that only the package's owner can write to. */
 import { lstatSync, mkdirSync, statSync } from "node:fs";
 import module from "node:module";
 import { basename, join } from "node:path";
@@ -5,14 +6,15 @@ import { basename, join } from "node:path";
 const FOLDER = ".compiled";
 
 /**
- * Keeps what V8 compiles for the next start, that of worker threads too. Whoever can write the cache can run code as
- * the node, so it is not in the shared temporary folder, Node's default: it lies in the package, for its owner alone.
- * Other users, and a package that cannot be written, go without. `NODE_COMPILE_CACHE` names another place.
+ * Caches compiled code for the next start, including that of worker threads. Anyone who can write to the
+ * cache can run code as the node, so it is stored in the package, accessible to its owner only, and not in
+ * Node's default, the shared temporary folder. Other users and read-only packages run without a cache.
+ * `NODE_COMPILE_CACHE` overrides the location.
  * @param root the package's folder
  */
 export function useCompileCache(root) {
 	const named = process.env.NODE_COMPILE_CACHE;
-	// One of this name was handed down by another package, as by a checkout to its build.
+	// A path with this name was inherited from another package, such as a checkout that starts its build.
 	if (named !== undefined && basename(named) !== FOLDER) return;
 	const user = process.geteuid?.();
 	const folder = join(root, FOLDER);

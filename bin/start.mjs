@@ -1,25 +1,25 @@
-// Starts a program of the package on a Node that is new enough: this one, or the one that was installed with it. Written
-// for any Node, so that an old one does not stumble over the sources.
+// Starts one of the package's programs on a recent enough Node.js: the running one, or the one installed with
+// the package. This file must parse on old versions too.
 import { existsSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { useCompileCache } from "./compileCache.mjs";
 
-const LEAST = [24, 7];
+const MIN_NODE = [24, 7];
 const isCheckout = existsSync(new URL("../node/cli/main.ts", import.meta.url));
 
-// As the daemon does: the testnet's baseline and local analyses run ONNX Runtime without one.
+// The daemon sets this too, but the testnet's baseline and local analyses run ONNX Runtime without a daemon.
 process.env.ORT_DISABLE_TELEMETRY = "1";
 
 const isNewEnough = () => {
 	const [major, minor] = process.versions.node.split(".").map(Number);
-	return major > LEAST[0] || (major === LEAST[0] && minor >= LEAST[1]);
+	return major > MIN_NODE[0] || (major === MIN_NODE[0] && minor >= MIN_NODE[1]);
 };
 
 /**
- * npx hands no signal on to the command that it runs, so `kill` would leave a node running without its npx.
- * @param end called when npx is gone
+ * npx does not forward signals, so killing it would leave the node running.
+ * @param end called when npx has exited
  */
 function endWithNpx(end) {
 	if (process.env.npm_lifecycle_event !== "npx") return;
@@ -44,8 +44,8 @@ function installedNode() {
 }
 
 /**
- * Runs a command line, in a checkout from the sources.
- * @param script URL of the file that was called
+ * Runs the CLI. In a checkout, it runs from the sources.
+ * @param script URL of the file that was invoked
  * @returns the exit code
  */
 export async function startCommand(script, args) {
@@ -55,13 +55,16 @@ export async function startCommand(script, args) {
 	return main(args, launchTestnet);
 }
 
-/** As {@link startCommand}, for the testnet's arguments. */
+/** Like {@link startCommand}, for the testnet. */
 export async function startTestnet(script, args) {
 	await requireNewNode(script);
 	return launchTestnet(args);
 }
 
-/** In a checkout from a build, which is made again when a source has changed: that takes less than five starts from source. */
+/**
+ * In a checkout, rebuilds the package if a source has changed. That is faster than starting five daemons from
+ * source.
+ */
 async function launchTestnet(args) {
 	let root = dirname(import.meta.dirname);
 	if (isCheckout) {
@@ -74,13 +77,16 @@ async function launchTestnet(args) {
 	return launch(args);
 }
 
-/** Returns on a Node that is new enough; any other runs the script on the installed one, and ends with it. */
+/**
+ * Returns if this Node.js is recent enough. Otherwise runs the script on the installed one, and exits with
+ * its status.
+ */
 async function requireNewNode(script) {
 	if (isNewEnough()) return endWithNpx(() => process.kill(process.pid, "SIGTERM"));
 	const node = installedNode();
 	if (node === undefined) {
 		process.stderr.write(
-			`althing needs Node.js ${LEAST.join(".")} or newer; this is ${process.versions.node}, and no other one was installed with it for this system. Install a newer Node.js.\n`,
+			`althing needs Node.js ${MIN_NODE.join(".")} or newer, but this is ${process.versions.node}, and the package has no bundled Node.js for this system. Install a newer Node.js.\n`,
 		);
 		process.exit(1);
 	}

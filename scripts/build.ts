@@ -1,7 +1,7 @@
 /**
- * Builds what is installed, in `dist/`: the sources and the libraries that they use in a few JavaScript files, each
- * worker's script among them, declarations in `dist/types`, and ONNX Runtime without its install script, which would
- * download libraries for GPUs. Then proves that the command line and a worker start. Usage: `node scripts/build.ts`.
+ * Builds the package in `dist/`: the bundle, type declarations, and a copy of ONNX Runtime without its
+ * install script, which would download GPU libraries. Then checks that the CLI starts. Usage: `npm run
+ * build`.
  */
 import { spawnSync } from "node:child_process";
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -14,7 +14,7 @@ const dist = join(root, "dist");
 const runtime = join(root, "node_modules/onnxruntime-node");
 const VENDORED_RUNTIME = "./vendor/onnxruntime-node/dist/index.js";
 
-// A file deleted from the sources must not live on in the build.
+// Start empty, so that deleted sources leave nothing behind.
 rmSync(dist, { recursive: true, force: true });
 await bundle(dist, VENDORED_RUNTIME);
 
@@ -29,7 +29,7 @@ const vendored = join(dist, "vendor/onnxruntime-node");
 mkdirSync(vendored, { recursive: true });
 for (const part of ["dist", "bin", "README.md"])
 	cpSync(join(runtime, part), join(vendored, part), { recursive: true });
-// The same library twice, and compilers of shaders for GPUs.
+// A duplicate library, and GPU shader compilers.
 for (const unused of [
 	"darwin/arm64/libonnxruntime.1.30.0.dylib",
 	"win32/x64/dxcompiler.dll",
@@ -47,5 +47,5 @@ writeFileSync(
 const built = (path: string) => pathToFileURL(join(dist, path)).href;
 const { main: run } = await import(built("althing.js"));
 const exitCode = await run(["--version"]);
-if (exitCode !== 0) throw new Error(`The built command line ended with ${exitCode} on --version.`);
-console.log("build: dist/ is there; its command line answers");
+if (exitCode !== 0) throw new Error(`The built CLI exited with code ${exitCode} on --version.`);
+console.log("build: wrote dist/, and its CLI starts");

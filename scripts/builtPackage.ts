@@ -1,6 +1,6 @@
 /**
- * The program as it is installed, for the testnet, tests and benches: a built daemon starts several times as fast as
- * one from source. Made again only after a source has changed.
+ * Builds the package in reports/package for the testnet, tests and benchmarks, because a built daemon starts
+ * several times faster than one run from source. Rebuilds only after a source has changed.
  */
 import {
 	cpSync,
@@ -19,13 +19,13 @@ const ROOT = join(import.meta.dirname, "..");
 export const BUILT = join(ROOT, "reports/package");
 const SOURCE_FOLDERS = ["bin", "crypto", "node", "protocols", "scripts", "src", "testnet", "web"];
 
-/** Path of a program in `bin/`. */
+/** Returns the path of a program in the built package's `bin/`. */
 export function builtProgram(name: "althing.mjs" | "testnet.mjs"): string {
 	return join(BUILT, "bin", name);
 }
 
 function lastChangeMs(): number {
-	// Folders too: their time changes when a file is deleted.
+	// Include folders, whose modification time changes when a file is deleted.
 	const sources = SOURCE_FOLDERS.flatMap((folder) =>
 		["", ...readdirSync(join(ROOT, folder), { recursive: true })].map((name) => `${folder}/${name}`),
 	);
@@ -44,6 +44,6 @@ export default async function buildPackage(): Promise<void> {
 	const { bundle } = await import("./bundle.ts");
 	await bundle(join(BUILT, "dist"));
 	cpSync(join(ROOT, "package.json"), manifest);
-	// A source that was saved while this ran is newer.
+	// Backdated, so that a source saved during the build triggers another.
 	utimesSync(manifest, started, started);
 }

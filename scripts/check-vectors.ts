@@ -1,8 +1,9 @@
 /**
- * Checks the accountants and what stands on them against files of reference figures.
- * Usage: `npm run check:vectors -- FILE...` (schema "dp-reference-vectors/1"; without a file, the
- * one the tests use). Prints a table of families and every violation. Exit code 1 beyond tolerance
- * or for an unknown family, 2 for a file that cannot be read or has another schema.
+ * Checks the privacy accountants, and the code built on them, against reference vectors.
+ * Usage: `npm run check:vectors -- FILE...` (schema "dp-reference-vectors/1"; default: the file that the
+ * tests use).
+ * Prints a table of families and every violation. Exits with 1 for a result out of tolerance or an unknown
+ * family, and with 2 for a file that is unreadable or has another schema.
  */
 import { join, resolve } from "node:path";
 import { AlthingError } from "../crypto/error.ts";
@@ -21,11 +22,11 @@ const PUBLIC_FILE = join(import.meta.dirname, "../test/vectors/dp-accounting/dp-
 export interface CheckedEntry extends Verdict {
 	readonly id: string;
 	readonly family: string;
-	/** Processor time of computing the figures here. */
+	/** CPU time of our computation. */
 	readonly cpuMs: number;
 }
 
-/** Checks one entry; whatever goes wrong in computing it is a violation. */
+/** Checks one entry. An error during the computation counts as a violation. */
 export function checkEntry(entry: VectorEntry): CheckedEntry {
 	const { id, family: name } = entry;
 	const failed = (violation: string, cpuMs: number): CheckedEntry => ({
@@ -53,7 +54,7 @@ export function checkEntry(entry: VectorEntry): CheckedEntry {
 	}
 }
 
-/** The printed report: one line a family, then one a violation. */
+/** Formats the report: one line per family, then one per violation. */
 export function report(checked: readonly CheckedEntry[]): string {
 	const rows = [
 		[

@@ -1,4 +1,4 @@
-/** The Grafana board, typed by Grafana's own schema. `npm run docs` writes it to {@link GRAFANA_BOARD}. */
+/** The Grafana dashboard, typed with Grafana's schema. `npm run docs` writes it to {@link GRAFANA_BOARD}. */
 import * as grafana from "@grafana/schema";
 import type { Options as BarOptions } from "@grafana/schema/dist/esm/raw/composable/bargauge/panelcfg/x/BarGaugePanelCfg_types.gen";
 import type { Options as StatOptions } from "@grafana/schema/dist/esm/raw/composable/stat/panelcfg/x/StatPanelCfg_types.gen";
@@ -17,7 +17,7 @@ const rate = (metric: string) => `rate(${of(metric)}[$__rate_interval])`;
 const roundSeconds = (quantile: number) =>
 	`histogram_quantile(${quantile}, sum by (le) (${rate("althing_round_duration_seconds_bucket")}))`;
 
-/** PromQL by legend. */
+/** PromQL queries, keyed by legend. */
 type Queries = Record<string, string>;
 
 function targets(queries: Queries, instant: boolean) {
@@ -26,7 +26,7 @@ function targets(queries: Queries, instant: boolean) {
 	});
 }
 
-/** @param from the value at which each further colour begins */
+/** @param from the value at which each further color begins */
 function colours(base: string, from: Record<string, number> = {}): grafana.ThresholdsConfig {
 	const steps = Object.entries(from).map(([color, value]) => ({ color, value }));
 	return { mode: grafana.ThresholdsMode.Absolute, steps: [{ color: base, value: null }, ...steps] };
@@ -70,7 +70,7 @@ function series(title: string, unit: string, queries: Queries): grafana.Panel {
 	};
 }
 
-/** Chosen at the end of the range, so that lines do not come and go. */
+/** The top five are chosen at the end of the time range, so that the set of lines is stable. */
 const MAX_USED = `topk(5, ${of("althing_budget_used_ratio")} @ end())`;
 
 const ROWS: Record<string, grafana.Panel[]> = {
@@ -159,7 +159,7 @@ function choice(name: string, label: string, selector: string): grafana.Variable
 	return { type: "query", name, label, datasource, refresh, query: `label_values(${selector}, ${name})` };
 }
 
-/** As JSON, for Grafana's import or provisioning. */
+/** Returns the dashboard as JSON, for import or provisioning. */
 export function grafanaBoard(): string {
 	const board: grafana.Dashboard = {
 		uid: "althing-node",

@@ -1,4 +1,5 @@
-// npm runs this in its own clone when somebody installs from git, and in a checkout, where it builds the testnet.
+// npm runs this after an install. For an install from Git, it builds the package. In a checkout, it builds
+// the testnet.
 import { spawnSync } from "node:child_process";
 import { join, relative } from "node:path";
 
@@ -8,5 +9,5 @@ if (relative(root, startedIn).startsWith("..")) {
 	const { status } = spawnSync("node", [join(root, "scripts/build.ts")], { stdio: "inherit", shell: false });
 	process.exit(status ?? 1);
 }
-// Should it fail, the testnet says why when it tries again.
+// A failure is ignored here, because the testnet retries the build and reports the error.
 spawnSync("node", [join(root, "bin/testnet.mjs"), "--help"], { stdio: "ignore", shell: false });

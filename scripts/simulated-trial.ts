@@ -1,6 +1,6 @@
 /**
- * Writes data/simulated-trial.csv.gz: a clinical trial that never was, for the example of survival curves
- * (`npx node scripts/simulated-trial.ts`). Nobody's data: every number is drawn here, the same ones every time.
+ * Generates data/simulated-trial.csv.gz, a synthetic clinical trial for the survival analysis example. All
+ * values come from a seeded generator. Usage: `npx node scripts/simulated-trial.ts`.
  */
 import { writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -9,7 +9,7 @@ import { seededRandomForTests } from "../src/data/testnetPartition.ts";
 
 const PATIENTS = 600;
 const MONTHS = 48;
-/** Deaths a month: a third fewer with the treatment, more with age. */
+/** Monthly hazard of death: a third lower with treatment, and rising with age. */
 const HAZARD = { control: 0.035, treatment: 0.022 } as const;
 const LEAVING = 0.008;
 
@@ -20,7 +20,7 @@ export function simulatedTrial(): string {
 		const arm = i % 2 === 0 ? "control" : "treatment";
 		const age = 40 + Math.floor(45 * ((random() + random()) / 2));
 		const death = waiting(HAZARD[arm] * Math.exp(0.03 * (age - 62)));
-		// Patients came in over two years, and some were lost.
+		// Patients enroll over two years, and some are lost to follow-up.
 		const last = Math.min(MONTHS - Math.floor(24 * random()), waiting(LEAVING));
 		return [arm, age, Math.min(death, last), death <= last ? "died" : "alive"].join(",");
 	});

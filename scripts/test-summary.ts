@@ -1,9 +1,9 @@
 /**
- * Prints one line, `N passed, N failed`, from vitest's JSON report (and `, N skipped` if any were).
- * A test file that could not be loaded, or failed outside of a test, counts as one failure.
- * The reasons go to standard error, so that the end of a long log has them.
- * Usage: `node scripts/test-summary.ts [REPORT]`; exit code 1 when something failed, when no
- * test ran, or when there is no report.
+ * Prints `N passed, N failed` (and `, N skipped`, if any) from Vitest's JSON report. A test file that fails
+ * to load, or fails outside a test, counts as one failure. The reasons go to standard error, so that they
+ * appear at the end of a long log.
+ * Usage: `node scripts/test-summary.ts [REPORT]`. Exits with 1 if a test failed, no test ran, or the report
+ * is missing.
  */
 import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -41,7 +41,7 @@ export function summarize(report: Report): Summary {
 const REASON_LINES = 4;
 const LINE_CHARACTERS = 300;
 
-/** Each failure in a few lines: its first, and its last ones, where a Python traceback names the error. */
+/** Shortens each failure to its first line and its last lines, where a Python traceback names the error. */
 export function reasonsOf(report: Report): string[] {
 	return report.testResults.flatMap(({ name, message = "", assertionResults }) =>
 		[message, ...assertionResults.flatMap((test) => test.failureMessages ?? [])]

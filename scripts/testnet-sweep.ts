@@ -1,9 +1,10 @@
 /**
- * Runs the testnet for shipped jobs at the sizes that they allow, one run at a time, and prints a line for each.
+ * Runs the testnet for each example job at the sizes that it allows, one run at a time, and prints a line per
+ * run.
  * Usage: `node scripts/testnet-sweep.ts [--sizes smallest|all|N,N] [--rounds N] [--minutes N] [JOB.yaml ...]`
  *
- * `--rounds` caps the rounds of training jobs (default 20, the fewest with which nodes are killed), and `--minutes`
- * the time of one run (default 15). Exit code 1 when a run did not hold; its directory is kept.
+ * `--rounds` caps the rounds of training jobs (default 20, the minimum at which the testnet kills nodes).
+ * `--minutes` caps each run (default 15). Exits with 1 if a run failed, and keeps that run's directory.
  */
 import { execFile } from "node:child_process";
 import { cpSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
@@ -29,7 +30,7 @@ const { values, positionals } = parseArgs({
 
 function positive(option: string, text: string): number {
 	if (/^[1-9]\d*$/.test(text)) return Number(text);
-	throw new AlthingError("usage.invalid", `${option} takes positive whole numbers, not "${text}".`);
+	throw new AlthingError("usage.invalid", `${option} requires positive integers, not "${text}".`);
 }
 
 const maxRounds = positive("--rounds", values.rounds);
@@ -41,7 +42,7 @@ const jobs = positionals.length > 0 ? positionals : readdirSync(JOBS).map((name)
 const stopping = new AbortController();
 for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => stopping.abort());
 
-/** The testnet's arguments; undefined where the job does not allow the size. */
+/** Returns the testnet's arguments, or undefined if the job does not allow this size. */
 async function argumentsFor(job: string, nodes: number): Promise<string[] | undefined> {
 	try {
 		const { training } = await testnetJob({ job, nodes });
@@ -53,7 +54,7 @@ async function argumentsFor(job: string, nodes: number): Promise<string[] | unde
 	}
 }
 
-/** @returns whether the run held, and what happened in it */
+/** @returns whether the run passed, and a summary of its events */
 function run(program: string, args: readonly string[]): Promise<{ held: boolean; note: string }> {
 	return new Promise((resolve) => {
 		const options = { timeout: timeoutMs, maxBuffer: 2 ** 28 };
@@ -64,7 +65,7 @@ function run(program: string, args: readonly string[]): Promise<{ held: boolean;
 			const count = (suffix: string) => events.filter(({ event }) => event.endsWith(suffix)).length;
 			if (error === null)
 				return resolve({ held: true, note: `${count(".killed")} kills, ${count(".takeover")} takeovers` });
-			const cause = error.killed ? "stopped before its end" : (lines.at(-1) ?? stderr).slice(0, 600);
+			const cause = error.killed ? "stopped before it finished" : (lines.at(-1) ?? stderr).slice(0, 600);
 			resolve({ held: false, note: `${cause} ${events[0]?.directory ?? ""}` });
 		});
 		// The testnet stops its nodes before it exits.
@@ -74,7 +75,7 @@ function run(program: string, args: readonly string[]): Promise<{ held: boolean;
 }
 
 await buildPackage();
-// A copy, because a change of the sources during the sweep replaces the build.
+// Run from a copy, because editing a source during the sweep would replace the build.
 const copy = mkdtempSync(`${BUILT}-sweep-`);
 try {
 	cpSync(BUILT, copy, { recursive: true, verbatimSymlinks: true });

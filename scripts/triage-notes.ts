@@ -1,8 +1,8 @@
 /**
- * Writes examples/notes-lora/notes.csv: notes of a triage desk that never was, put together by chance. Routine notes
- * name grave signs too, as absent ones, so that single words do not tell them apart.
+ * Generates examples/notes-lora/notes.csv: synthetic triage notes, assembled at random. Routine notes also
+ * mention serious symptoms, as absent, so that single words do not separate the classes.
  *
- * node scripts/triage-notes.ts
+ * Usage: `node scripts/triage-notes.ts`
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";

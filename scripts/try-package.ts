@@ -1,9 +1,9 @@
 /**
- * Packs the package, installs it outside the checkout, and lets three nodes of it train together.
+ * Packs the package, installs it outside the checkout, and trains a model on three of its nodes.
  *
- * The image's build packs and installs too. So where it can be built (as root, with the programs below), that is the
- * installation which is tried, and the container and the chart's pod with it. Elsewhere, or with `--no-image`, it is
- * one in an empty folder. With ALTHING_TEST_ALL=1 a missing program is a failure.
+ * If the container image can be built (as root, with the programs below), this tests the installation in the image,
+ * the container and the chart's pod. Otherwise, or with `--no-image`, it installs into an empty folder. With
+ * ALTHING_TEST_ALL=1, a missing program is a failure.
  *
  * Usage: `node scripts/try-package.ts [--no-image]`.
  */
@@ -42,14 +42,14 @@ async function tryInImage(folder: string): Promise<void> {
 	try {
 		await step("base image", () => makeBaseImage(podman, join(folder, "base")));
 		await step("image", () => buildImage(podman));
-		// All end before their containers are removed.
+		// Wait for all checks before removing their containers.
 		const trials = await Promise.allSettled([
 			step("three nodes", () => runConfined(podman, TESTNET)),
 			step("container", () => tryContainer(podman, folder)),
 			step("pod", () => tryPod(podman, join(folder, "pod"))),
 		]);
 		const failures = trials.flatMap((trial) => (trial.status === "rejected" ? [trial.reason] : []));
-		if (failures.length > 0) throw new AggregateError(failures, "The image failed its trials.");
+		if (failures.length > 0) throw new AggregateError(failures, "The image failed its smoke tests.");
 	} finally {
 		await podman.close();
 	}
@@ -59,7 +59,7 @@ function canBuildImage(): boolean {
 	const missing = PROGRAMS.filter((program) => !isInstalled(program));
 	if (process.getuid?.() !== 0) missing.push("root");
 	if (missing.length === 0) return true;
-	const message = `The image cannot be tried without ${missing.join(", ")}.`;
+	const message = `Testing the image requires ${missing.join(", ")}.`;
 	if (process.env.ALTHING_TEST_ALL === "1") throw new Error(message);
 	console.log(message);
 	return false;

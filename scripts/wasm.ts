@@ -1,7 +1,7 @@
 /**
- * Assembles the WebAssembly texts of this repository and writes the bytes and a self-test beside each, so that
- * neither building nor running needs an assembler: `npm run wasm` after changing a text.
- * test/scripts/wasm.test.ts fails when bytes are not their text's.
+ * Assembles the WebAssembly text files and writes the bytes and a self-test next to each, so that building
+ * and running need no assembler. Run `npm run wasm` after changing one. test/scripts/wasm.test.ts fails if
+ * the bytes are stale.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
@@ -12,7 +12,7 @@ import { SELF_TESTS } from "./wasmSelfTests.ts";
 
 const root = join(import.meta.dirname, "..");
 
-/** Texts by path without ending, with the name of the constant that holds the kernel. */
+/** For each .wat file's path, without the extension, the name of the constant that holds the kernel. */
 export const WASM_TEXTS: Readonly<Record<string, string>> = {
 	"crypto/kernels/gates": "GATES_KERNEL",
 	"crypto/kernels/p61": "P61_KERNEL",
@@ -36,10 +36,16 @@ export function bytesFileOf(path: string): string {
 	return join(root, `${path}Bytes.ts`);
 }
 
-/** Not every processor fuses it. A text that rests on that has a function for the others, and is assembled a second time. */
+/**
+ * Not every processor fuses this instruction. A kernel that depends on fusion has a fallback function, and is
+ * assembled a second time with it.
+ */
 const FUSED = "(f64x2.relaxed_nmadd ";
 
-/** The source of that module. @throws Error for a text without a self-test */
+/**
+ * Returns the source of the TypeScript module that holds a kernel.
+ * @throws Error if the kernel has no self-test
+ */
 export async function assembledModule(path: string): Promise<string> {
 	const name = basename(path);
 	const text = readFileSync(join(root, `${path}.wat`), "utf8");
@@ -50,7 +56,7 @@ export async function assembledModule(path: string): Promise<string> {
 	const unfused = text.includes(FUSED)
 		? await assembled(`${name}.wat`, text.replaceAll(FUSED, "(call $remainder ").replaceAll("(@inlines)", ""))
 		: undefined;
-	// Both builds must give the answer of the one that is right on every processor.
+	// Both builds must match the unfused one, which is correct on every processor.
 	const answer = selfTestAnswer(untestedInstance(unfused ?? bytes), selfTest);
 	const parts = [
 		`/** ${name}.wat, assembled. Written by \`npm run wasm\`: change the text, not this. */`,

@@ -1,16 +1,19 @@
 /**
- * Puts functions of a WebAssembly text in the place of their calls, in functions that say `(@inlines)`. V8 inlines small
- * ones only, and passes all results of the others but two through memory.
+ * Inlines the calls in WebAssembly text functions that are marked `(@inlines)`. V8 inlines only small functions, and
+ * returns all but two of the others' results through memory.
  *
- * What is inlined is written in folded form, names its parameters and locals, has no `return`, and sets each local before
- * it reads it: all its copies in one function share them.
+ * An inlined function must be in folded form, name its parameters and locals, have no `return`, and set each local
+ * before reading it, because all its copies in one caller share their locals.
  */
 type Form = string | Form[];
 
 const MARK = "@inlines";
 const TOKENS = /;;[^\n]*|"(?:[^"\\]|\\.)*"|[()]|[^\s()]+/g;
 
-/** The same module. @throws Error for a call of a function that is unknown, or returns early */
+/**
+ * Returns an equivalent module with the calls inlined.
+ * @throws Error if a called function is unknown or returns early
+ */
 export function inlined(text: string): string {
 	if (!text.includes(`(${MARK})`)) return text;
 	const module = parsed(text);
@@ -49,7 +52,7 @@ function flat(caller: Form[], functions: ReadonlyMap<Form | undefined, Form[]>):
 	return [...caller.slice(0, 2), ...parts.filter(isDeclaration), ...declared, ...body];
 }
 
-/** With the name of their function before those of its locals. */
+/** Prefixes the names of locals with the name of their function. */
 function renamed(form: Form, owner: string): Form {
 	if (typeof form === "string") return form;
 	const [head, local, ...rest] = form.map((part) => renamed(part, owner));

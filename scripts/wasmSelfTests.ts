@@ -1,13 +1,14 @@
 /**
- * The self-test of each WebAssembly text: fixed inputs, and a call of every exported function. `npm run wasm` records
- * the answer beside the bytes, and crypto/kernels/wasmModule.ts compares it on a node. That these bytes compute the right thing
- * is the subject of each kernel's own tests. Addresses are those at the top of each text.
+ * The self-test of each WebAssembly kernel: fixed inputs, and a call to every exported function. `npm run
+ * wasm` records the result next to the bytes, and crypto/kernels/wasmModule.ts checks it on a node. Each
+ * kernel's own tests establish that it is correct. Memory addresses are documented at the top of each .wat
+ * file.
  */
 import { createHash } from "node:crypto";
 
 type Range = readonly [at: number, sizeBytes: number];
 
-/** Steps as `selfTestAnswer` takes them; the outputs are read after every call. */
+/** Builds the steps for `selfTestAnswer`. The outputs are read after every call. */
 function selfTest(outputs: readonly Range[], ...steps: readonly string[]): string {
 	const reads = outputs.map(([at, sizeBytes]) => `read ${at} ${sizeBytes}`);
 	return steps.flatMap((step) => (step.startsWith("write ") ? [step] : [step, ...reads])).join(";");
@@ -17,7 +18,7 @@ function write(at: number, values: ArrayBufferView): string {
 	return `write ${at} ${Buffer.from(values.buffer, values.byteOffset, values.byteLength).toString("base64")}`;
 }
 
-/** Writes pseudorandom words of 64 bits, each cut to the mask. */
+/** Writes pseudorandom 64-bit words, each masked. */
 function fill(at: number, sizeBytes: number, mask = 2n ** 64n - 1n): string {
 	const bytes = createHash("shake256", { outputLength: sizeBytes }).update(`${at} ${sizeBytes}`).digest();
 	return write(
@@ -30,7 +31,7 @@ const hex = (text: string) => Buffer.from(text, "hex");
 const doubles = (count: number, scale: number) =>
 	Float64Array.from({ length: count }, (_, i) => (i - 3.5) * scale);
 
-/** Of 16 elements, with p - 1 and 0 among them. */
+/** Tests a field on 16 elements, including p - 1 and 0. */
 function field(words: 1 | 2, bits: number): string {
 	const [left, right, total, stride] = [0, 32768, 294912, 8 * words];
 	const top = 2n ** BigInt(bits % 64) - 1n;
@@ -56,7 +57,7 @@ function field(words: 1 | 2, bits: number): string {
 
 function gates(): string {
 	const [bits, blocks, once, twice, table] = [65536, 131072, 196608, 262144, 327680];
-	// Labels have no room of their own until the memory grows.
+	// Labels have no memory of their own until the memory grows.
 	const [a, b, to] = [1024, 1056, 1088];
 	return selfTest(
 		[
@@ -98,7 +99,7 @@ function residues(): string {
 /** Two limbs of 25 bits in a word. */
 const LIMBS = 0x01ffffff01ffffffn;
 
-/** By the text's path without its ending. */
+/** Keyed by the .wat file's path, without the extension. */
 export const SELF_TESTS: Readonly<Record<string, string>> = {
 	"crypto/kernels/gates": gates(),
 	"crypto/kernels/transposition": selfTest(

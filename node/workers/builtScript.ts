@@ -1,6 +1,6 @@
 /**
- * A worker's script, as it is started: from source its own file; in a build (`dist/`, all files side by side) what was
- * built of it.
+ * Returns the URL from which to start a worker script: the source file in a checkout, or the bundle's entry
+ * of the same name in `dist/`.
  */
 export function builtScript(script: URL): URL {
 	if (!import.meta.url.endsWith(".js")) return script;

@@ -1,38 +1,38 @@
 /**
- * A queue that shares a server among its groups, whatever the size of their items: start-time fair
- * queueing (Goyal, Vin and Cheng, SIGCOMM 1996), with the cost of an item, in any one unit, known
- * only after it was served. Each group has a tag, what it has used; the least tag is served next,
- * and the queue's own clock is the tag that was served last.
+ * A queue that shares a server fairly among groups, whatever the size of their items: start-time fair
+ * queueing (Goyal, Vin and Cheng, SIGCOMM 1996), where an item's cost is known only after it has been served.
+ * Each group has a tag that records its usage. The smallest tag is served next, and the virtual clock is the
+ * tag served last.
  *
- * What holds for one server: an item at the head of a group that has used no more than its share
- * is served after at most one item of each other group, and two groups that wait all the while
- * differ in what they used by at most the costliest item of each. A group that was idle does not save up.
+ * With one server, the first item of a group that is within its share waits for at most one item of each
+ * other group. Two continuously backlogged groups differ in usage by at most the costliest item of each. An
+ * idle group accumulates no credit.
  */
 
-/** Before anything is known of a group, and the least an item counts as: equal groups take turns. */
+/** The initial cost estimate, and the minimum cost of an item, so that equal groups take turns. */
 const MIN_COST = 1;
-/** Weight of the latest cost in the expectation of the next. */
+/** The weight of the latest cost in the estimate of the next. */
 const SMOOTHING = 0.25;
 
 interface Group<T> {
 	readonly waiting: T[];
-	/** On the queue's own clock: the tag of the group's next item. */
+	/** The tag of the group's next item, on the virtual clock. */
 	used: number;
-	/** What its next item is expected to cost. */
+	/** The estimated cost of the next item. */
 	expected: number;
-	/** Items handed out whose cost is not known yet. */
+	/** The number of items being served, whose cost is not known yet. */
 	inService: number;
 }
 
 export interface Served<T> {
 	readonly group: string;
 	readonly item: T;
-	/** Says once what serving the item took. */
+	/** Reports the item's actual cost. Later calls are ignored. */
 	readonly settle: (cost: number) => void;
 }
 
 export class FairQueue<T> {
-	/** Those that wait come in the order in which they began to, or were last served. */
+	/** Ordered by when each group began to wait or was last served. */
 	readonly #groups = new Map<string, Group<T>>();
 	#length = 0;
 	#clock = 0;
@@ -41,7 +41,7 @@ export class FairQueue<T> {
 		return this.#length;
 	}
 
-	/** Items of one group that wait. */
+	/** Returns the number of waiting items in a group. */
 	waiting(group: string): number {
 		return this.#groups.get(group)?.waiting.length ?? 0;
 	}
@@ -57,7 +57,7 @@ export class FairQueue<T> {
 		this.#length += 1;
 	}
 
-	/** The oldest item of the group that has used least; undefined when none waits. */
+	/** Takes the oldest item of the group with the lowest usage, or returns undefined if the queue is empty. */
 	shift(): Served<T> | undefined {
 		let name: string | undefined;
 		let next: Group<T> | undefined;
@@ -77,7 +77,7 @@ export class FairQueue<T> {
 		return { group: name, item, settle: this.#settlement(name, next, charged) };
 	}
 
-	/** Removes one item; false when it is not waiting (any more). */
+	/** Removes an item. Returns false if it is not waiting. */
 	remove(name: string, item: T): boolean {
 		const group = this.#groups.get(name);
 		const at = group?.waiting.indexOf(item) ?? -1;
@@ -96,24 +96,24 @@ export class FairQueue<T> {
 			const known = Math.max(MIN_COST, cost);
 			group.inService -= 1;
 			group.expected += SMOOTHING * (known - group.expected);
-			// Not before the queue's own clock: with several servers the group could save up otherwise.
+			// Never below the virtual clock, or a group could accumulate credit when there are several servers.
 			group.used = Math.max(group.used + known - charged, this.#clock);
 			this.#forgetIfSettled(name, group);
 		};
 	}
 
-	/** Behind the groups with the same tag. */
+	/** Moves a group behind the others with the same tag. */
 	#toTheBack(name: string, group: Group<T>): void {
 		this.#groups.delete(name);
 		this.#groups.set(name, group);
 	}
 
-	/** A group that would begin anew as it stands need not be remembered; the others are at the next push. */
+	/** Drops idle groups whose tag the clock has reached, since they would restart from the clock anyway. */
 	#forgetIfSettled(name: string, group: Group<T>): void {
 		if (group.waiting.length > 0 || group.inService > 0) return;
 		for (const [other, { waiting, inService, used }] of this.#groups)
 			if (waiting.length === 0 && inService === 0 && used <= this.#clock) this.#groups.delete(other);
-		// Nobody else is there to be fair to.
+		// With no group active, past usage does not matter.
 		if (this.#length === 0 && [...this.#groups.values()].every(({ inService }) => inService === 0))
 			this.#groups.clear();
 		else if (group.used <= this.#clock) this.#groups.delete(name);

@@ -1,7 +1,7 @@
-/** What crosses between the pool and its workers. */
+/** The messages between the pool and its workers. */
 import { AlthingError } from "../../crypto/error.ts";
 
-/** The id of a notice: no task's. */
+/** The ID of notifications. No task has it. */
 export const NOTICE = 0;
 
 export interface TaskMessage {
@@ -13,7 +13,7 @@ export type ReplyMessage =
 	| { readonly id: number; readonly result: unknown }
 	| { readonly id: number; readonly error: TransferredError };
 
-/** An error as it crosses a thread: classes and causes stay behind, code and facts survive. */
+/** An error sent between threads. Its code and facts are preserved, but not its class or cause. */
 export interface TransferredError {
 	readonly code: string;
 	readonly message: string;
@@ -24,7 +24,7 @@ export function describeError(error: unknown): TransferredError {
 	if (error instanceof AlthingError) return { code: error.code, message: error.message, facts: error.facts };
 	return {
 		code: "workers.task_failed",
-		message: `A worker's task failed: ${error instanceof Error ? error.message : String(error)}`,
+		message: `A worker task failed: ${error instanceof Error ? error.message : String(error)}`,
 		facts: error instanceof Error && error.stack ? { stack: error.stack } : {},
 	};
 }

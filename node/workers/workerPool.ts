@@ -16,15 +16,17 @@ import { FairQueue, type Served } from "./fairQueue.ts";
 import { NOTICE, type ReplyMessage, restoreError, type TaskMessage } from "./messages.ts";
 
 interface RunOptions {
-	/** Groups of tasks (say, jobs) share the threads' time evenly, see FairQueue; default one common group. */
+	/**
+	 * Groups, such as jobs, share thread time evenly (see FairQueue). By default all tasks are in one group.
+	 */
 	readonly group?: string;
-	/** From the start of the computation, not of the wait; default {@link DEFAULT_TIMEOUT_MS}. */
+	/** Measured from the start of the computation, excluding the wait. Default: {@link DEFAULT_TIMEOUT_MS}. */
 	readonly timeoutMs?: number;
-	/** Buffers to move rather than copy; they are unusable here afterwards. */
+	/** Buffers to transfer instead of copying. The caller cannot use them afterward. */
 	readonly transfer?: readonly Transferable[];
-	/** Takes a waiting task out of the queue, or ends the worker that runs it. */
+	/** Removes a waiting task from the queue, or terminates the worker that runs it. */
 	readonly signal?: AbortSignal;
-	/** Told when the task leaves its thread, however it ended: how long it waited, and held the thread. */
+	/** Called with the task's waiting and running time when it leaves its thread, whatever the outcome. */
 	readonly onMeasured?: (times: TaskTimes) => void;
 }
 
@@ -40,63 +42,66 @@ export interface WorkerPool<Task, Result> {
 	 * `workers.aborted`, `workers.stopped`, `workers.not_transferable`.
 	 */
 	run(task: Task, options?: RunOptions): Promise<Result>;
-	/** Tasks waiting and running. */
+	/** Returns the number of waiting and running tasks. */
 	load(): { readonly waiting: number; readonly running: number };
-	/**
-	 * Tells every thread that has started something, beside its tasks and at once: a notice, whose
-	 * answer nobody waits for.
-	 */
+	/** Sends a notification to every started thread immediately, bypassing the queue. Replies are ignored. */
 	tell(notice: Task): void;
-	/** Ends all workers; what waits or runs rejects with `workers.stopped`. */
+	/** Terminates all workers. Waiting and running tasks reject with `workers.stopped`. */
 	stop(): Promise<void>;
 }
 
 export interface WorkerPoolOptions {
 	readonly script: URL;
-	/** Number of threads, at least 1; each starts with its first task. */
+	/** The number of threads, at least 1. Each starts with its first task. */
 	readonly threads: number;
 	/**
-	 * Most memory of one thread, objects and buffers, in MiB: a task that keeps it above that is ended
-	 * with its thread. What native libraries take for themselves is not seen. Without it there is no limit.
+	 * The memory limit per thread, for objects and buffers, in MiB. A thread that stays above it is terminated.
+	 * Memory allocated by native libraries is not counted. Default: no limit.
 	 */
 	readonly maximumMemoryMiB?: number;
-	/** Most room of one thread for new objects; V8's default is up to 192 MiB. Typed arrays lie outside it. */
+	/**
+	 * The size limit of a thread's young generation, which excludes typed arrays. V8's default is up to 192
+	 * MiB. Starting Node.js with `--max-semi-space-size` overrides it.
+	 */
 	readonly youngGenerationMiB?: number;
-	/** Most tasks of one group that may wait; one more is refused. Other groups do not notice. */
+	/** The maximum number of waiting tasks per group. Further tasks of that group are refused. */
 	readonly maximumWaiting?: number;
 	/**
-	 * Asked whenever a thread has had no task for {@link IDLE_MS}: whether it may end, and give its memory back.
-	 * Without it threads stay, with what they keep between tasks.
+	 * Decides whether a thread that has been idle for {@link IDLE_MS} may exit and free its memory. By default,
+	 * threads keep running and keep their state.
 	 */
 	readonly mayEndIdle?: () => boolean;
 	/** Default `performance.now`. */
 	readonly nowMs?: () => number;
-	/** Handed to each worker as its `workerData`. */
+	/** Passed to each worker as its `workerData`. */
 	readonly workerData?: unknown;
 }
 
 const DEFAULT_TIMEOUT_MS = 300_000;
 const IDLE_MS = 20_000;
 const DEFAULT_MAXIMUM_WAITING = 1024;
-/** How often a thread's memory is looked at, and how many times in a row it may be above its limit: some of it may be garbage. */
+/**
+ * The interval between memory checks, and how many in a row must exceed the limit. A single reading may be
+ * mostly garbage.
+ */
 const MEMORY_LOOK_MS = 250;
 const MEMORY_LOOKS = 4;
 /**
- * The heap's own limit, in limits of the watch: a thread that meets it in a bad moment takes the whole process
- * with it, so the watch has to come first.
+ * V8's heap limit, as a multiple of ours. Reaching V8's limit can abort the whole process, so our check must
+ * fire first.
  */
 const HEAP_ROOM = 2;
 const MiB = 2 ** 20;
-/** Node's code where a thread's objects alone exceed its limit. */
+/** Node's error code for a thread that exceeds its heap limit. */
 const OUT_OF_MEMORY = "ERR_WORKER_OUT_OF_MEMORY";
-/** A script that takes longer to load is ended all the same. */
+/** A script that is still loading after this time is terminated anyway. */
 const LONGEST_LOAD_MS = 10_000;
 
 export function createWorkerPool<Task, Result>(options: WorkerPoolOptions): WorkerPool<Task, Result> {
 	if (!Number.isInteger(options.threads) || options.threads < 1) {
 		throw new AlthingError(
 			"workers.bad_threads",
-			`A worker pool has at least one thread, not ${options.threads}.`,
+			`A worker pool requires at least one thread, not ${options.threads}.`,
 		);
 	}
 	return new ThreadPool<Task, Result>(options);
@@ -114,7 +119,7 @@ interface Job<Task, Result> {
 	readonly onMeasured: ((times: TaskTimes) => void) | undefined;
 }
 
-/** What a thread works on. */
+/** A thread's current task. */
 interface Running<Task, Result> {
 	readonly job: Job<Task, Result>;
 	readonly settle: (cost: number) => void;
@@ -135,7 +140,7 @@ interface Thread<Task, Result> {
 class ThreadPool<Task, Result> implements WorkerPool<Task, Result> {
 	readonly #options: WorkerPoolOptions;
 	readonly #threads = new Set<Thread<Task, Result>>();
-	/** Of the threads that were dropped, and are not gone yet. */
+	/** Pending terminations of removed threads. */
 	readonly #ending = new Set<Promise<void>>();
 	readonly #waiting = new FairQueue<Job<Task, Result>>();
 	#nextId = 1;
@@ -154,7 +159,7 @@ class ThreadPool<Task, Result> implements WorkerPool<Task, Result> {
 			return Promise.reject(
 				new AlthingError(
 					"workers.queue_full",
-					`${maximumWaiting} such tasks wait for a worker already; this one was not taken. Try again later.`,
+					`The worker queue already holds ${maximumWaiting} tasks of this kind. Try again later.`,
 					{ maximumWaiting, group },
 				),
 			);
@@ -253,7 +258,7 @@ class ThreadPool<Task, Result> implements WorkerPool<Task, Result> {
 			this.#end(thread, error);
 		});
 		worker.on("messageerror", (cause) => {
-			this.#end(thread, crashed("its answer could not be read", cause));
+			this.#end(thread, crashed("its reply could not be read", cause));
 		});
 		worker.on("exit", (exitCode) => {
 			this.#end(thread, crashed(`it exited with code ${exitCode}`));
@@ -271,7 +276,7 @@ class ThreadPool<Task, Result> implements WorkerPool<Task, Result> {
 			job.reject(
 				new AlthingError(
 					"workers.not_transferable",
-					`The task cannot be handed to a worker: ${cause instanceof Error ? cause.message : cause}.`,
+					`The task cannot be sent to a worker: ${cause instanceof Error ? cause.message : cause}.`,
 					{},
 					{ cause },
 				),
@@ -280,13 +285,13 @@ class ThreadPool<Task, Result> implements WorkerPool<Task, Result> {
 		}
 		thread.running = { job, settle, sinceMs: this.#nowMs() };
 		thread.worker.ref();
-		// A computation cannot be interrupted from outside, so the thread goes with its task.
+		// A computation cannot be interrupted, so a timeout terminates the thread.
 		thread.deadline = setTimeout(() => {
 			this.#end(
 				thread,
 				new AlthingError(
 					"workers.timeout",
-					`A worker's task took longer than ${job.timeoutMs} ms and was ended.`,
+					`A worker task took longer than ${job.timeoutMs} ms and was terminated.`,
 					{
 						timeoutMs: job.timeoutMs,
 						group: job.group,
@@ -297,7 +302,7 @@ class ThreadPool<Task, Result> implements WorkerPool<Task, Result> {
 		this.#watchMemory(thread);
 	}
 
-	/** Ends the thread when its memory stays above the limit, whatever it is doing. */
+	/** Terminates the thread if its memory stays above the limit. */
 	#watchMemory(thread: Thread<Task, Result>): void {
 		const { maximumMemoryMiB } = this.#options;
 		if (maximumMemoryMiB === undefined) return;
@@ -313,7 +318,7 @@ class ThreadPool<Task, Result> implements WorkerPool<Task, Result> {
 			if (above >= MEMORY_LOOKS) this.#end(thread, this.#tooMuchMemory(thread));
 		};
 		thread.memoryWatch = setInterval(() => {
-			// A thread that is starting or ending cannot be looked into.
+			// A thread that is starting or exiting has no heap statistics.
 			if (!looking)
 				look().catch(() => {
 					looking = false;
@@ -325,7 +330,7 @@ class ThreadPool<Task, Result> implements WorkerPool<Task, Result> {
 		const { maximumMemoryMiB } = this.#options;
 		return new AlthingError(
 			"workers.memory",
-			`A worker's task took more than the ${maximumMemoryMiB} MiB of memory that a thread may and was ended.`,
+			`A worker task exceeded the limit of ${maximumMemoryMiB} MiB per thread and was terminated.`,
 			{ maximumMemoryMiB, ...(running === undefined ? {} : { group: running.job.group }) },
 		);
 	}
@@ -341,7 +346,7 @@ class ThreadPool<Task, Result> implements WorkerPool<Task, Result> {
 		this.#assign();
 	}
 
-	/** Drops a thread, rejecting its task; a waiting task gets a fresh one in its place. */
+	/** Removes a thread and rejects its task. A new thread starts if tasks are waiting. */
 	#end(thread: Thread<Task, Result>, error: AlthingError): void {
 		if (!this.#threads.delete(thread)) return;
 		clearInterval(thread.idleWatch);
@@ -353,7 +358,7 @@ class ThreadPool<Task, Result> implements WorkerPool<Task, Result> {
 		this.#ending.add(ending);
 	}
 
-	/** The thread's task, if it has one, is over: its group is charged for the time. */
+	/** Clears the thread's task, if any, and charges its group for the time. */
 	#leave(thread: Thread<Task, Result>): void {
 		clearTimeout(thread.deadline);
 		clearInterval(thread.memoryWatch);
@@ -379,7 +384,10 @@ class ThreadPool<Task, Result> implements WorkerPool<Task, Result> {
 	}
 }
 
-/** The whole process may abort when a thread is ended while it loads its modules, or in a call of native code. */
+/**
+ * Waits for a safe moment: terminating a thread while it loads modules or runs native code can abort the
+ * process.
+ */
 async function terminate<Task, Result>({
 	worker,
 	loaded,
@@ -394,14 +402,14 @@ async function terminate<Task, Result>({
 function crashed(how: string, cause?: unknown): AlthingError {
 	return new AlthingError(
 		"workers.crashed",
-		`The worker running this task crashed: ${how}. Another one takes its place; the task was not finished.`,
+		`The worker running this task crashed: ${how}. The task did not finish, and a new worker will handle later tasks.`,
 		{},
 		{ cause },
 	);
 }
 
 function stopped(): AlthingError {
-	return new AlthingError("workers.stopped", "The worker pool is stopped; the task was not run to its end.");
+	return new AlthingError("workers.stopped", "The worker pool has stopped, so the task did not finish.");
 }
 
 function aborted(): AlthingError {

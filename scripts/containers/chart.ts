@@ -1,11 +1,11 @@
-/** Runs helm on the shipped chart. No cluster is asked. */
+/** Runs Helm on the bundled chart, without contacting a cluster. */
 import { join } from "node:path";
 import { parseAllDocuments } from "yaml";
 import { run } from "./programs.ts";
 
 export const CHART = join(import.meta.dirname, "../../configs/helm/althing");
 
-/** By their dotted paths. */
+/** Chart values, keyed by dotted path. */
 type Values = Readonly<Record<string, unknown>>;
 
 const REQUIRED: Values = {
@@ -23,7 +23,7 @@ export function helm(command: readonly string[], values: Values = {}): Promise<s
 	]);
 }
 
-/** The manifests of a release named althing, by `kind/name`. */
+/** Renders the manifests of a release named althing, keyed by `kind/name`. */
 export async function render(values: Values = {}) {
 	const text = await helm(["template", "althing", "--namespace=research"], values);
 	const manifests = parseAllDocuments(text).map((document) => document.toJS());

@@ -1,4 +1,7 @@
-/** The schema of the Helm chart's values. It holds that of node.yaml, so a mistyped key fails before a pod restarts. */
+/**
+ * The schema of the Helm chart's values. It includes the schema of node.yaml, so a mistyped key fails before
+ * a pod restarts.
+ */
 import { z } from "zod";
 import { nodeConfigSchema } from "../../node/config/schema.ts";
 
@@ -23,9 +26,9 @@ const valuesSchema = z.strictObject({
 	initialize: z.boolean(),
 	config: z.strictObject({
 		...nodeConfigSchema.shape,
-		// The templates ask for it, in a sentence.
+		// Optional here, because the templates report a clearer error if it is missing.
 		organization: nodeConfigSchema.shape.organization.optional(),
-		// Probes come to the pod's address, at a port that is known beforehand.
+		// Probes connect to the pod's address on a fixed port.
 		health: z.strictObject({ host: z.enum(["0.0.0.0", "::"]), port: z.int().min(1024).max(65_535) }),
 	}),
 	secrets: z.array(text.regex(/^[a-z0-9][a-z0-9.-]*$/)),
@@ -71,7 +74,7 @@ const valuesSchema = z.strictObject({
 /** Lookarounds and `\u` escapes, which Go's regular expressions lack. The node checks those keys when it starts. */
 const NOT_IN_GO = /\(\?<?[=!]|\\u/;
 
-/** The text of values.schema.json, in the draft that Helm 3 reads too. */
+/** Returns the text of values.schema.json, in a JSON Schema draft that Helm 3 supports. */
 export function chartSchema(): string {
 	const schema = z.toJSONSchema(valuesSchema, {
 		io: "input",

@@ -1,4 +1,7 @@
-/** Builds configs/Dockerfile without a container registry, on Debian from apt's mirror with this Node.js and npm. */
+/**
+ * Builds configs/Dockerfile without a container registry. The base image is Debian from apt's mirror, with
+ * this machine's Node.js and npm.
+ */
 import { cp, glob, realpath, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Podman } from "./podman.ts";
@@ -6,14 +9,20 @@ import { run } from "./programs.ts";
 
 export const IMAGE = "localhost/althing:trial";
 const BASE_IMAGE = "localhost/althing-base";
-/** Inside the image, while it is built. */
+/** The mount point of npm's cache during the build. */
 const NPM_CACHE = "/npm-cache";
 const ROOT = join(import.meta.dirname, "../..");
-/** What Node.js and the Dockerfile's commands link to. Resolving dependencies would be most of debootstrap's time. */
+/**
+ * The libraries that Node.js and the Dockerfile's commands link against. Listing them skips debootstrap's
+ * slow dependency resolution.
+ */
 const LIBRARIES =
 	"libc6,libgcc-s1,libstdc++6,libacl1,libattr1,libaudit1,libbz2-1.0,libcap-ng0,libpcre2-8-0,libselinux1,libsemanage2,libsepol2";
 
-/** @param root a folder to make, for the root file system */
+/**
+ * Creates the base image.
+ * @param root a new folder for the root file system
+ */
 export async function makeBaseImage(podman: Podman, root: string): Promise<void> {
 	await unpackDebian(root);
 	await addNode(root);
@@ -27,11 +36,14 @@ export async function makeBaseImage(podman: Podman, root: string): Promise<void>
 	);
 }
 
-/** Unpacked and not configured: of debootstrap's second stage only the lists of users and groups are needed. */
+/**
+ * Unpacks Debian without configuring it. Only the user and group lists of debootstrap's second stage are
+ * needed.
+ */
 async function unpackDebian(root: string): Promise<void> {
 	const mirrors = await run("apt-get", ["indextargets", "--format", "$(REPO_URI)", "Label: Debian"]);
 	const [mirror] = mirrors.split("\n");
-	if (!mirror) throw new Error("apt knows no mirror of Debian: run apt-get update.");
+	if (!mirror) throw new Error("apt has no Debian mirror. Run apt-get update.");
 	const options = ["--variant=minbase", "--foreign", "--no-merged-usr", "--no-resolve-deps"];
 	await run("debootstrap", [...options, `--include=${LIBRARIES}`, "bookworm", root, mirror]);
 	for await (const file of glob(join(root, `var/cache/apt/archives/{${LIBRARIES}}_*.deb`)))
@@ -40,7 +52,7 @@ async function unpackDebian(root: string): Promise<void> {
 		await cp(join(root, `usr/share/base-passwd/${list}.master`), join(root, "etc", list));
 }
 
-/** With this machine's registry, and the certificates that it trusts for it. */
+/** Adds Node.js and npm, with this machine's registry setting and CA certificates. */
 async function addNode(root: string): Promise<void> {
 	const prefix = join(root, "usr/local");
 	await cp(process.execPath, join(prefix, "bin/node"));
@@ -59,7 +71,7 @@ async function addNode(root: string): Promise<void> {
 	await writeFile(join(root, "root/.npmrc"), settings.join("\n"));
 }
 
-/** With this machine's npm cache, which has nearly all packages since the checkout was installed. */
+/** Builds the image with this machine's npm cache, which already holds nearly all packages. */
 export async function buildImage(podman: Podman): Promise<void> {
 	await podman.build(
 		`--file=${join(ROOT, "configs/Dockerfile")}`,

@@ -1,4 +1,6 @@
-/** Does with podman what a kubelet does with the chart's pod: volumes, init containers, security context, probes. */
+/**
+ * Emulates a kubelet with Podman for the chart's pod: volumes, init containers, security context and probes.
+ */
 import { existsSync } from "node:fs";
 import { chmod, mkdir, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -44,7 +46,10 @@ export class Pod {
 	readonly #spec: PodSpec;
 	readonly #contents: Readonly<Record<string, Files>>;
 
-	/** @param folder for its volumes @param contents of ConfigMaps and Secrets, by their names */
+	/**
+	 * @param folder where the volumes are stored
+	 * @param contents the files of ConfigMaps and Secrets, by name
+	 */
 	constructor(podman: Podman, folder: string, spec: PodSpec, contents: Readonly<Record<string, Files>>) {
 		this.#podman = podman;
 		this.#folder = folder;
@@ -52,7 +57,7 @@ export class Pod {
 		this.#contents = contents;
 	}
 
-	/** A new pod, on the volumes of the one before. */
+	/** Creates a new pod that reuses the previous pod's volumes. */
 	async create(): Promise<void> {
 		const {
 			initContainers,
@@ -63,14 +68,17 @@ export class Pod {
 		await this.#podman.run("--detach", "--replace", `--name=${this.name}`, ...this.#argumentsOf(main));
 	}
 
-	/** SIGTERM, and SIGKILL after the grace period. @returns the exit code */
+	/**
+	 * Sends SIGTERM, then SIGKILL after the grace period.
+	 * @returns the exit code
+	 */
 	async terminate(): Promise<number> {
 		await this.#podman.call("stop", `--time=${this.#spec.terminationGracePeriodSeconds}`, this.name);
 		return Number(await this.#podman.call("wait", this.name));
 	}
 
 	/**
-	 * 127.0.0.2 stands for the pod's address: a server on 127.0.0.1 does not answer there either.
+	 * Runs a probe against 127.0.0.2. Like a pod's address, it does not reach a server bound to 127.0.0.1.
 	 * @returns the HTTP status
 	 */
 	async probe(probe: ProbeName): Promise<number> {
@@ -86,7 +94,7 @@ export class Pod {
 		return Number(await this.#podman.call("exec", this.name, "node", "-e", script));
 	}
 
-	/** fsGroup is applied each time, as some storage drivers do whatever `fsGroupChangePolicy` says. */
+	/** Applies fsGroup on every mount, as some storage drivers do regardless of `fsGroupChangePolicy`. */
 	async #mount(name: string): Promise<void> {
 		const path = join(this.#folder, name);
 		const { configMap, secret } = this.#spec.volumes.find((volume) => volume.name === name) ?? {};
@@ -118,7 +126,9 @@ export class Pod {
 	}
 }
 
-/** Root's files behind two links each, which is how a kubelet can replace them all at once. */
+/**
+ * Writes root-owned files behind two symlinks each, the layout that lets a kubelet replace them atomically.
+ */
 async function project(path: string, files: Files, mode: number): Promise<void> {
 	const version = "..version";
 	await mkdir(join(path, version), { recursive: true });

@@ -1,4 +1,4 @@
-/** A podman whose images, containers and volumes are all in one folder, and which never pulls. */
+/** Runs Podman with all images, containers and volumes in one folder. It never pulls an image. */
 import { join } from "node:path";
 import { run } from "./programs.ts";
 
@@ -24,7 +24,10 @@ export class Podman {
 		return run("podman", [...this.#options, ...args]);
 	}
 
-	/** On the host's network, for npm's registry; in Docker's format, which keeps the health check. */
+	/**
+	 * Builds on the host's network, to reach npm's registry, and in Docker's format, which keeps the health
+	 * check.
+	 */
 	build(...args: string[]): Promise<string> {
 		return this.call(
 			"build",
@@ -37,7 +40,10 @@ export class Podman {
 		);
 	}
 
-	/** With loopback alone, and without the writable folders that podman adds to a read-only root and others do not. */
+	/**
+	 * Runs a container with loopback only, and without the writable folders that only Podman adds to a
+	 * read-only root.
+	 */
 	run(...args: string[]): Promise<string> {
 		return this.call(
 			"run",
@@ -50,7 +56,7 @@ export class Podman {
 		);
 	}
 
-	/** Ends the containers of this folder, so that it can be deleted. */
+	/** Removes all containers, so that the folder can be deleted. */
 	async close(): Promise<void> {
 		await this.call("rm", "--all", "--force", "--time=0");
 	}

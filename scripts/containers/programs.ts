@@ -1,4 +1,4 @@
-/** Other programs, as the trials of package, image and chart call them. */
+/** Runs external programs for the smoke tests of the package, image and chart. */
 import { execFile, spawnSync } from "node:child_process";
 import { promisify } from "node:util";
 

@@ -1,4 +1,7 @@
-/** Families of tight epsilons, noise multipliers and trade-offs, all through what jobs are planned and charged with. */
+/**
+ * Vector families for tight epsilons, noise multipliers and trade-off curves, computed by the code that plans
+ * and charges jobs.
+ */
 import { z } from "zod";
 import { epsilonBounds } from "../../src/privacy/accounting/accountant.ts";
 import { calibrateNoiseMultiplier } from "../../src/privacy/accounting/calibration.ts";
@@ -53,15 +56,18 @@ function mechanismOf(one: Part): PrivacyEvent {
 	}
 }
 
-/** What is released, and the delta asked at. */
+/** The released event, and the delta at which to state epsilon. */
 interface Case {
 	readonly event: PrivacyEvent;
 	readonly delta: number;
-	/** Figures of the family besides epsilon. */
+	/** The family's results other than epsilon. */
 	readonly beside?: Figures;
 }
 
-/** A family of epsilons; an entry beyond any use may have the library's RDP for its primary figure. */
+/**
+ * Defines a family of epsilons. An entry with an impractically large epsilon may use the library's RDP as its
+ * primary result.
+ */
 function epsilonFamily<Shape extends z.ZodRawShape>(
 	shape: Shape,
 	caseOf: (params: z.infer<z.ZodObject<Shape>>) => Case,

@@ -1,11 +1,11 @@
-/** How the figures of one family are computed here. */
+/** Defines how the results of one family of reference vectors are computed. */
 import { z } from "zod";
 import { AlthingError } from "../../crypto/error.ts";
 
 /** Computed figures by the name they have in an entry's `expected`; null at orders where none exists. */
 export type Figures = Readonly<Record<string, number | readonly number[]>>;
 
-/** A family of reference figures. */
+/** A family of reference vectors. */
 export interface Family {
 	/**
 	 * @param primary the figure the entry is about; others may be left out
@@ -16,7 +16,10 @@ export interface Family {
 	readonly byLibrarySeries?: (params: unknown) => Figures;
 }
 
-/** A family whose parameters have that shape; further parameters would change the meaning and are refused. */
+/**
+ * Defines a family with parameters of this shape. Unknown parameters are refused, because they could change
+ * the meaning.
+ */
 export function family<Shape extends z.ZodRawShape>(
 	shape: Shape,
 	evaluate: (params: z.infer<z.ZodObject<Shape>>, primary: string) => Figures,

@@ -1,29 +1,36 @@
-/** The three-way rule of the reference figures (`conventions.test_rule` of their file). */
+/** The three-way comparison rule for reference vectors (`conventions.test_rule` in their file). */
 import type { Family, Figures } from "./family.ts";
 import type { VectorEntry } from "./vectorFile.ts";
 
-/** Further below a certified truth than this a bound is no bound. */
+/** A bound below this fraction of a certified value is unsound. */
 const SOUND = 1 - 2e-5;
 
-/** The library's figure, at its default settings, that a certified one comes with. */
+/** For each certified value, the library's corresponding results at its default settings. */
 const LIBRARY_FIGURE: Readonly<Record<string, readonly string[]>> = {
 	epsilon_true: ["epsilon_pld_lib", "epsilon_pld_connect_dots"],
 	sigma_true: ["sigma_pld_lib"],
 };
 
-/** What one entry's check came to. */
+/** The outcome of checking one entry. */
 export interface Verdict {
-	/** Of the primary figure; where that is smaller than atol / rtol, relative to atol / rtol. */
+	/**
+	 * The relative error of the primary result. For results smaller than atol / rtol, it is relative to atol /
+	 * rtol.
+	 */
 	readonly relativeError: number;
-	/** How far the primary figure is below a certified truth, relative to it; 0 if not below or not certified. */
+	/**
+	 * How far the primary result is below a certified value, relative to that value. 0 if it is not below one.
+	 */
 	readonly belowTruth: number;
-	/** One sentence a breach, empty if the entry passes. */
+	/** One message per violation. Empty if the entry passes. */
 	readonly violations: readonly string[];
-	/** Whether a reference figure is above ours just as far as the library's series between integer orders is. */
+	/**
+	 * Whether the library's series between integer orders fully explains why a reference value is above ours.
+	 */
 	readonly isAboveBySeries: boolean;
 }
 
-/** Checks computed figures against an entry. */
+/** Checks computed results against an entry. */
 export function judge(entry: VectorEntry, ours: Figures, family: Family): Verdict {
 	const violations: string[] = [];
 	if (ours[entry.primary] === undefined || entry.expected[entry.primary] === undefined) {
@@ -61,7 +68,7 @@ export function judge(entry: VectorEntry, ours: Figures, family: Family): Verdic
 	return { relativeError, belowTruth, violations: [...violations, ...breaches], isAboveBySeries };
 }
 
-/** Never below a certified truth, never looser than the library at its default. */
+/** Checks that a result is neither below a certified value nor looser than the library's default. */
 function boundsRule(
 	entry: VectorEntry,
 	got: number | readonly number[] | undefined,
@@ -92,7 +99,10 @@ interface Pair {
 	readonly index: number;
 }
 
-/** Figures to compare one by one, leaving out what the reference has none for; undefined for different shapes. */
+/**
+ * Pairs up results for comparison, skipping those without a reference. Returns undefined if the shapes
+ * differ.
+ */
 function pairUp(expected: unknown, computed: number | readonly number[]): Pair[] | undefined {
 	if (typeof computed === "number") {
 		if (expected === null) return [];

@@ -14,7 +14,7 @@ import { logAdd } from "../../src/privacy/accounting/rdp/mechanisms.ts";
 
 const MAX_TERM_COUNT = 1000;
 
-/** The library's figure at one order that is no integer; Infinity where its sum does not settle. */
+/** Returns the library's value at a non-integer order, or Infinity if its series does not converge. */
 export function libraryFractionalRdp(q: number, sigma: number, order: number): number {
 	const boundary = sigma * sigma * Math.log(1 / q - 1) + 0.5;
 	const variance = 2 * sigma * sigma;

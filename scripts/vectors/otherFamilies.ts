@@ -1,4 +1,4 @@
-/** Families of noise laws, encodings, the matrix mechanism, and audits. */
+/** Vector families for noise distributions, encodings, the matrix mechanism and privacy audits. */
 import { z } from "zod";
 import { clopperPearsonUpper } from "../../src/analysis/privacyAudit/clopperPearson.ts";
 import { oneRunEpsilonLower, oneRunPValue } from "../../src/analysis/privacyAudit/oneRun.ts";

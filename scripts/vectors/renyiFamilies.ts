@@ -1,4 +1,7 @@
-/** Families of RDP curves, zCDP, and what is accounted by RDP alone; at the library's orders, where finer ones would be tighter. */
+/**
+ * Vector families for RDP curves, zCDP, and mechanisms that only RDP accounts for. All use the library's
+ * orders.
+ */
 import { z } from "zod";
 import {
 	gaussian,

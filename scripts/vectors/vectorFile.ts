@@ -1,11 +1,11 @@
-/** Files of reference figures, schema "dp-reference-vectors/1". */
+/** Reads files of reference vectors with the schema "dp-reference-vectors/1". */
 import { readFileSync } from "node:fs";
 import { z } from "zod";
 import { AlthingError } from "../../crypto/error.ts";
 
 const SCHEMA = "dp-reference-vectors/1";
 
-/** A number, one of JSON's missing ones, or null where the reference has none. */
+/** A number, an infinity written as a string, or null if there is no reference value. */
 const figure = z.union([
 	z.number(),
 	z.literal("inf").transform(() => Number.POSITIVE_INFINITY),

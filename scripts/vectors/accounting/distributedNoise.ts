@@ -26,9 +26,9 @@ export interface RoundedVector {
 	readonly beta: number;
 }
 
-/** How often, and on what part of the clients or records, it is released. */
+/** How often the sum is released, and what fraction of the clients or records each release samples. */
 export interface Releases {
-	/** Of Poisson sampling, in (0, 1]. */
+	/** The Poisson sampling probability, in (0, 1]. */
 	readonly samplingProbability: number;
 	/** An integer >= 1. */
 	readonly steps: number;
@@ -54,7 +54,7 @@ export function roundedL2Norm(norm: number, length: number, beta: number): numbe
 	return Math.min(always, Math.sqrt(repeated));
 }
 
-/** Norms of the rounded vector, in integer units; |v|_1 <= |v|_2^2 for integers. */
+/** Returns the norms of the rounded vector, in integer units. For integers, |v|_1 <= |v|_2^2. */
 function roundedNorms(vector: RoundedVector): { l1: number; l2: number } {
 	const l2 = roundedL2Norm(vector.clippingNorm / vector.granularity, vector.length, vector.beta);
 	return { l1: l2 * Math.min(Math.sqrt(vector.length), l2), l2 };
@@ -115,7 +115,7 @@ function sampledEpsilon(rdp: (order: number) => number, releases: Releases, delt
 	return epsilonFromRdp(curve, delta, DISTRIBUTED_ORDERS).epsilon;
 }
 
-/** What is asked of an encoding of `bits` bits a coordinate. */
+/** The requirements for an encoding with `bits` bits per coordinate. */
 export interface EncodingTarget extends Releases {
 	readonly epsilon: number;
 	readonly delta: number;
@@ -169,7 +169,10 @@ export function discreteGaussianEncoding(target: EncodingTarget): DiscreteGaussi
 	return { granularity: high, localStandardDeviation: leastLocalDeviation(target, high) };
 }
 
-/** Least standard deviation of a share that meets the target at a granularity, from the safe side. */
+/**
+ * Returns an upper bound on the smallest standard deviation of a share that meets the target at this
+ * granularity.
+ */
 function leastLocalDeviation(target: EncodingTarget, granularity: number): number {
 	const meets = (localStandardDeviation: number): boolean =>
 		distributedDiscreteGaussianEpsilon(

@@ -1,6 +1,8 @@
-/** Probabilities and moments of the noise laws, in doubles (relative 1e-12): for checking samplers. */
+/**
+ * Probabilities and moments of the noise distributions, to a relative error of 1e-12, for checking samplers.
+ */
 
-/** A law on the integers that is symmetric around 0. */
+/** A distribution on the integers that is symmetric around 0. */
 export interface SymmetricLaw {
 	/** P[X = x] = P[X = -x] for x = 0, 1, ..; what is left out is below 1e-20 of the whole. */
 	readonly pmf: Float64Array;

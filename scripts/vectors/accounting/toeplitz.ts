@@ -1,14 +1,14 @@
-/** What a record's participations cost under a Toeplitz strategy, and what error its prefix sums have left. */
+/** Sensitivity and prefix-sum error of the matrix mechanism with a Toeplitz strategy. */
 import { AlthingError } from "../../../crypto/error.ts";
 import { requireCount } from "../../../src/privacy/accounting/matrixMechanism.ts";
 
 /** How often, and how far apart, one record may enter the sum. */
 export interface Participation {
-	/** Number of released sums, an integer >= 1. */
+	/** The number of released sums, an integer >= 1. */
 	readonly steps: number;
-	/** Least distance between two steps a record takes part in, an integer >= 1. */
+	/** The minimum distance between two steps that include the same record, an integer >= 1. */
 	readonly minSeparation: number;
-	/** Largest number of steps a record takes part in, an integer >= 1. */
+	/** The maximum number of steps that include a record, an integer >= 1. */
 	readonly maxParticipations: number;
 }
 
@@ -63,7 +63,7 @@ export function toeplitzSensitivitySquared(coefficients: Float64Array, participa
 
 /** Variance of the released prefix sums per unit of noise variance. */
 export interface PrefixError {
-	/** Of the last sum, the largest one. */
+	/** The variance of the last sum, which is the largest. */
 	readonly max: number;
 	/** Over all sums. */
 	readonly mean: number;

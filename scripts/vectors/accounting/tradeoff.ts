@@ -1,4 +1,7 @@
-/** What an attacker can do: the most true positives at a rate of false ones, from the privacy-loss distribution. */
+/**
+ * Trade-off curves from the privacy loss distribution: an attacker's highest true positive rate at each false
+ * positive rate.
+ */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PrivacyEvent } from "../../../src/privacy/accounting/events.ts";
 import { type PldOptions, pldEpsilon } from "../../../src/privacy/accounting/pld/index.ts";

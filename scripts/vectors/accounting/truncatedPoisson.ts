@@ -14,13 +14,13 @@ import {
 import { gaussianPair, replacedSampledGaussianPair } from "../../../src/privacy/accounting/pld/lossPair.ts";
 
 export interface TruncatedPoissonSteps {
-	/** Records of the data set, >= 1. */
+	/** The number of records in the dataset, >= 1. */
 	readonly records: number;
 	/** In (0, 1). */
 	readonly samplingProbability: number;
 	/** Integer >= 1. */
 	readonly largestBatch: number;
-	/** Over the clipping norm. */
+	/** The noise's standard deviation divided by the clipping norm. */
 	readonly noiseMultiplier: number;
 	readonly steps: number;
 }

@@ -10,7 +10,9 @@ import type { Adjacency } from "../../../src/privacy/accounting/adjacency.ts";
 import { log1pExp, logAdd, logExpm1 } from "../../../src/privacy/accounting/rdp/mechanisms.ts";
 import { interpolated, logFactorialsTo } from "../../../src/privacy/accounting/rdp/poissonSampling.ts";
 
-/** Above it only the first bound of each term: the second costs a quadrature a term. */
+/**
+ * Above this order, only each term's first bound is used, because the second requires a quadrature per term.
+ */
 const MAX_CENTRED_ORDER = 256;
 
 /** One release of a sum over a fixed-size batch. */
