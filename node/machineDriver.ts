@@ -1,9 +1,9 @@
 /**
- * Runs a protocol's state machine over the node's network, journal and workers.
+ * Runs a protocol's state machine on the node's network, journal and workers.
  *
- * Effects are carried out step by step in the order in which the steps happened: what a step
- * persists is durable before anything it says leaves. A failing journal is fatal for the
- * node; a message that cannot be delivered is not, since every machine repeats what matters.
+ * Effects are applied in step order. A step's write-ahead records are durable before any of its messages is
+ * sent. A journal failure is fatal. An undelivered message is not, because every protocol retransmits the
+ * messages it depends on.
  */
 import type { PeerId } from "../crypto/primitives/identity.ts";
 import type { Effects, Fault } from "../protocols/contract.ts";
@@ -12,20 +12,23 @@ export interface DriverOptions<Message, Task, Result, Output, Promise_> {
 	readonly persist: (record: Promise_) => Promise<void>;
 	readonly send: (to: PeerId, message: Message, blob: Uint8Array | undefined) => Promise<void>;
 	readonly execute: (task: Task) => Promise<Result>;
-	/** Called in order; an error it throws is fatal like a failing journal. */
+	/** Called in order. An error that it throws is fatal. */
 	readonly onOutput: (output: Output) => void | Promise<void>;
 	readonly onFault: (fault: Fault) => void;
-	/** A promise could not be written: the node must stop before it says anything more. */
+	/** Called when a step or a write-ahead record fails. The node must stop before it sends anything else. */
 	readonly onFatal: (error: unknown) => void;
 	readonly onUndelivered?: (to: PeerId, error: unknown) => void;
 	readonly nowMs: () => number;
-	/** Work under way and steps not carried out, beyond which messages wait; default {@link MAX_UNDER_WAY}. */
+	/**
+	 * The number of pending tasks and steps at which messages start to queue. Defaults to
+	 * {@link MAX_UNDER_WAY}.
+	 */
 	readonly maximumUnderWay?: number;
-	/** What waiting messages may take; default {@link MAX_INBOX_BYTES}. */
+	/** The maximum size of queued messages. Defaults to {@link MAX_INBOX_BYTES}. */
 	readonly maximumInboxBytes?: number;
 }
 
-/** Far more than any round has under way at once, unless messages come faster than their work is done. */
+/** Well above what a round needs, unless messages arrive faster than they can be processed. */
 const MAX_UNDER_WAY = 256;
 const MAX_INBOX_BYTES = 64 * 2 ** 20;
 
@@ -53,15 +56,15 @@ export class MachineDriver<Message, Task, Result, Output, Promise_> {
 		this.#options = options;
 	}
 
-	/** Work under way and steps that are not carried out yet, and bytes of the messages that wait for them. */
+	/** The number of pending tasks and steps, and the size of the queued messages. */
 	get load(): { readonly underWay: number; readonly inboxBytes: number } {
 		return { underWay: this.#underWay, inboxBytes: this.#inboxBytes };
 	}
 
 	/**
-	 * Steps the machine by a peer's message, in the order of arrival: at once, or when some of the work
-	 * that is under way is done. Timers and finished work do not wait behind messages.
-	 * @returns false when too much waits: the message was not taken, which its sender must be told
+	 * Delivers a peer's message in arrival order, either immediately or once pending work has finished. Timers
+	 * and completed tasks bypass the queue.
+	 * @returns false if the queue is full. The message was dropped, and the caller must notify its sender.
 	 */
 	deliver(sizeBytes: number, input: (nowMs: number) => Effects<Message, Task, Output, Promise_>): boolean {
 		const { maximumUnderWay = MAX_UNDER_WAY, maximumInboxBytes = MAX_INBOX_BYTES } = this.#options;
@@ -69,14 +72,14 @@ export class MachineDriver<Message, Task, Result, Output, Promise_> {
 			this.step(input);
 			return true;
 		}
-		// One is always taken: its size has been checked against the network's own limits.
+		// An empty queue accepts any message, because the network has already limited its size.
 		if (this.#inbox.length > 0 && this.#inboxBytes + sizeBytes > maximumInboxBytes) return false;
 		this.#inbox.push({ sizeBytes, step: () => this.step(input) });
 		this.#inboxBytes += sizeBytes;
 		return true;
 	}
 
-	/** Steps the machine and queues what the step asks for. */
+	/** Steps the machine and queues the resulting effects. */
 	step(input: (nowMs: number) => Effects<Message, Task, Output, Promise_>): void {
 		if (this.#stopped) return;
 		let effects: Effects<Message, Task, Output, Promise_>;
@@ -90,12 +93,12 @@ export class MachineDriver<Message, Task, Result, Output, Promise_> {
 		this.#tail = this.#tail.then(() => this.#perform(effects)).then(() => this.#done());
 	}
 
-	/** Resolves when everything asked for so far has been carried out. */
+	/** Resolves when all effects queued so far have been applied. */
 	async idle(): Promise<void> {
 		await this.#tail;
 	}
 
-	/** Stops timers, drops later results, and waits until queued effects are carried out. */
+	/** Cancels timers, discards later results, and waits for queued effects. */
 	async stop(): Promise<void> {
 		this.#stopped = true;
 		for (const timer of this.#timers.values()) clearTimeout(timer);
@@ -148,7 +151,7 @@ export class MachineDriver<Message, Task, Result, Output, Promise_> {
 		void done.then(() => this.#done());
 	}
 
-	/** A step or a piece of work is over: messages that waited for it go on. */
+	/** Notes a finished step or task, and delivers queued messages while there is room. */
 	#done(): void {
 		this.#underWay -= 1;
 		const { maximumUnderWay = MAX_UNDER_WAY } = this.#options;

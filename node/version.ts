@@ -1,8 +1,8 @@
-/** Name and version of this software, as told to other members and in the RPC. */
+/** The software's name and version, as reported to other members and by the RPC. */
 import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 
-/** Walks up to the package's own manifest, which lies one level higher in the compiled form. */
+/** Finds the package's manifest by walking up, because its relative location differs in a build. */
 function manifestVersion(): string {
 	let folder = import.meta.dirname;
 	for (let depth = 0; depth < 4; depth++) {
@@ -13,7 +13,7 @@ function manifestVersion(): string {
 			};
 			if (manifest.name === "althing") return manifest.version ?? "0.0.0";
 		} catch {
-			// Not here: look one folder up.
+			// Try the parent folder.
 		}
 		folder = dirname(folder);
 	}

@@ -1,4 +1,4 @@
-/** `alerts` in node.yaml. */
+/** The `alerts` section of node.yaml. */
 import { z } from "zod";
 import { RULE_NAMES, RULES, type Rule } from "../api/operations/alertRules.ts";
 import { SEVERITIES } from "../api/operations/alerts.ts";
@@ -9,64 +9,84 @@ export const ROUTE_NAME = /^[\w-]{1,64}$/;
 const common = {
 	name: z
 		.string()
-		.regex(ROUTE_NAME, "up to 64 letters, digits, - and _ are expected")
-		.describe("The route's name."),
-	minimumSeverity: z.enum(SEVERITIES).default("info").describe("Least severity that is sent."),
-	rules: z.array(z.enum(RULE_NAMES)).min(1).optional().describe("Send these rules alone."),
+		.regex(ROUTE_NAME, "must be 1 to 64 letters, digits, hyphens or underscores")
+		.describe("A unique name for the route."),
+	minimumSeverity: z
+		.enum(SEVERITIES)
+		.default("info")
+		.describe("Send only alerts of this severity or higher."),
+	rules: z
+		.array(z.enum(RULE_NAMES))
+		.min(1)
+		.optional()
+		.describe("Send only alerts from these rules. Default: all rules."),
 };
 const host = z
 	.string()
 	.regex(
 		/^(?:[\w.-]{1,253}|(?:[0-9a-fA-F]*:){2}[0-9a-fA-F:.]*)$/,
-		"a host name or an IP address is expected, without a port",
+		"must be a host name or IP address, without a port",
 	)
-	.describe("Name or IP address.");
-const port = z.int().min(1).max(65_535).optional().describe("Default: the usual one for `security`.");
+	.describe("The server's host name or IP address.");
+const port = z
+	.int()
+	.min(1)
+	.max(65_535)
+	.optional()
+	.describe(
+		"The server's port. Default for smtp: 587 (`starttls`) or 465 (`tls`). Default for syslog: 6514 (`tls`) or 514 (`none`).",
+	);
 const mailbox = z.email({ pattern: z.regexes.html5Email });
 
 const webhook = z.strictObject({
-	kind: z.literal("webhook").describe("CloudEvents, signed as Standard Webhooks."),
+	kind: z.literal("webhook").describe("Posts CloudEvents with Standard Webhooks signatures."),
 	...common,
-	url: httpUrl.describe("Where events are posted."),
+	url: httpUrl.describe("The URL to post events to."),
 	secretFile: filePath.describe(
-		"File with the signing secret: whsec_ and base64. Several, one a line, all sign.",
+		"File with the signing secret: whsec_ followed by base64. With several secrets, one per line, each event is signed with all of them.",
 	),
 	...httpDestinationKeys,
 });
 
 const alertmanager = z.strictObject({
-	kind: z.literal("alertmanager").describe("Prometheus Alertmanager."),
+	kind: z.literal("alertmanager").describe("Sends alerts to Prometheus Alertmanager."),
 	...common,
-	url: httpUrl.describe("Its address, without /api/v2."),
+	url: httpUrl.describe("The Alertmanager URL, without /api/v2."),
 	...httpDestinationKeys,
 });
 
 const smtp = z.strictObject({
-	kind: z.literal("smtp").describe("E-mail."),
+	kind: z.literal("smtp").describe("Sends email."),
 	...common,
 	host,
 	port,
-	security: z.enum(["starttls", "tls"]).default("starttls").describe("How TLS begins. It is never left out."),
-	from: mailbox.describe("Sender."),
-	to: z.array(mailbox).min(1).max(50).describe("Recipients."),
+	security: z
+		.enum(["starttls", "tls"])
+		.default("starttls")
+		.describe("Whether to use STARTTLS or implicit TLS. Mail is never sent without TLS."),
+	from: mailbox.describe("The sender's address."),
+	to: z.array(mailbox).min(1).max(50).describe("The recipients' addresses."),
 	...loginKeys,
 	...destinationKeys,
 });
 
 const syslog = z.strictObject({
-	kind: z.literal("syslog").describe("RFC 5424 over TCP."),
+	kind: z.literal("syslog").describe("Sends RFC 5424 syslog messages over TCP."),
 	...common,
 	host,
 	port,
-	security: z.enum(["tls", "none"]).default("tls").describe("`none` is for private addresses alone."),
-	facility: z.int().min(0).max(23).default(16).describe("16 is local0."),
+	security: z
+		.enum(["tls", "none"])
+		.default("tls")
+		.describe("Whether to use TLS. `none` is allowed only for private addresses."),
+	facility: z.int().min(0).max(23).default(16).describe("The syslog facility. 16 is local0."),
 	identity: z
 		.strictObject({
 			certificate: filePath.describe("PEM file with the certificate chain."),
 			key: filePath.describe("PEM file with the private key."),
 		})
 		.optional()
-		.describe("For a collector that demands a client certificate."),
+		.describe("The client certificate, if the collector requires one."),
 	...destinationKeys,
 });
 
@@ -77,12 +97,14 @@ export const alertsConfig = z
 			.max(32)
 			.refine(
 				(routes) => new Set(routes.map(({ name }) => name)).size === routes.length,
-				"has two routes of one name",
+				"route names must be unique",
 			)
 			.default([])
-			.describe("Where alerts are sent: webhook, alertmanager, smtp, syslog. docs/alerts.md has their keys."),
+			.describe(
+				"Where to send alerts. A route's `kind` is webhook, alertmanager, smtp or syslog. See docs/how-to/integrations.md.",
+			),
 	})
-	.describe("Alerts. They are listed even without a route.");
+	.describe("Alert notifications. `althing alert list` shows alerts even if there is no route.");
 
 export type AlertsConfig = z.output<typeof alertsConfig>;
 export type Route = AlertsConfig["routes"][number];
@@ -98,14 +120,17 @@ export function portOf({ kind, port, security }: RouteOf<"smtp" | "syslog">): nu
 	return port ?? (security === "tls" ? 6514 : 514);
 }
 
-/** Scheme, host and port. */
+/** Returns a route's scheme, host and port. */
 export function destinationOf(route: Route): string {
 	if ("url" in route) return new URL(route.url).origin;
 	const { kind, host, security } = route;
 	return `${kind}${security === "none" ? "" : `+${security}`}://${host.includes(":") ? `[${host}]` : host}:${portOf(route)}`;
 }
 
-/** For the audit log, which goes to outsiders: no mailbox or user, and no path, which may hold a secret. */
+/**
+ * Returns the settings to record in the audit log. Outsiders read that log, so this omits mailboxes, user
+ * names, and URL paths, which may contain secrets.
+ */
 export function loggedAlertsConfig({ routes }: AlertsConfig) {
 	return {
 		routes: routes.map((route) => {

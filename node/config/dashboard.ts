@@ -1,23 +1,32 @@
-/** `dashboard` in node.yaml. */
+/** The `dashboard` section of node.yaml. */
 import { z } from "zod";
 
 export const dashboardSettings = z
 	.strictObject({
-		enabled: z.boolean().default(true).describe("Whether those who hold a token may open it."),
+		enabled: z.boolean().default(true).describe("Whether token holders may open the dashboard."),
 		port: z
 			.int()
 			.min(0)
 			.max(65_535)
 			.default(0)
-			.describe("On 127.0.0.1, from the first `althing dashboard` on; 0 picks a free one."),
+			.describe(
+				"The port on 127.0.0.1, opened by the first `althing dashboard`. 0 picks a free port. It accepts dashboard sessions only, not access tokens.",
+			),
 		idleMinutes: z
 			.int()
 			.min(2)
 			.max(10_080)
 			.default(15)
-			.describe("A session ends after this long without a key or a click."),
-		sessionHours: z.int().min(1).max(168).default(8).describe("A session ends after this long in any case."),
+			.describe(
+				"Minutes of inactivity after which a session ends. Keys, clicks and scrolling count as activity; live updates do not. The page warns one minute before, and clears itself even if the node is unreachable.",
+			),
+		sessionHours: z
+			.int()
+			.min(1)
+			.max(168)
+			.default(8)
+			.describe("The maximum length of a session, in hours. A token has at most 16 sessions at a time."),
 	})
-	.describe("The dashboard in the browser.");
+	.describe("The web dashboard.");
 
 export type DashboardSettings = z.output<typeof dashboardSettings>;

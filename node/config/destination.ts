@@ -1,22 +1,25 @@
-/** How node.yaml names another system. The configuration goes into the audit log, so secrets are named by their files. */
+/**
+ * The node.yaml keys that identify an external system. The configuration is recorded in the audit log, so
+ * secrets are referenced by file.
+ */
 import { z } from "zod";
 
 export const httpUrl = z
-	.url({ protocol: /^https?$/, abort: true, error: "an https:// or http:// address is expected" })
+	.url({ protocol: /^https?$/, abort: true, error: "must be an https:// or http:// URL" })
 	.refine((text) => {
 		const { username, password } = new URL(text);
 		return username === "" && password === "";
-	}, "a user or password does not belong in an address");
+	}, "must not contain a user name or password");
 
-/** Absolute, or relative to the data directory. */
+/** A path that is absolute, or relative to the data directory. */
 export const filePath = z.string().min(1);
 
-/** Keys of every destination. */
+/** The keys that every destination has. */
 export const destinationKeys = {
 	allowPrivate: z.boolean().default(false).describe("Allow loopback and private addresses."),
 	certificateAuthority: filePath
 		.optional()
-		.describe("PEM file with the server's certificate authority, in place of the public ones."),
+		.describe("PEM file with the server's certificate authority. It replaces the public authorities."),
 };
 
 export const loginKeys = {
@@ -26,14 +29,14 @@ export const loginKeys = {
 			passwordFile: filePath.describe("File with the password."),
 		})
 		.optional()
-		.describe("For a server that asks for a password."),
+		.describe("Credentials, if the server requires a password."),
 };
 
-/** Keys of a destination that speaks HTTP, beside its address. */
+/** The keys of an HTTP destination, other than its URL. */
 export const httpDestinationKeys = {
 	...destinationKeys,
 	...loginKeys,
-	tokenFile: filePath.optional().describe("File with a bearer token, which is sent in place of a login."),
+	tokenFile: filePath.optional().describe("File with a bearer token, which is sent instead of `login`."),
 };
 
 export type Destination = z.output<z.ZodObject<typeof destinationKeys>>;

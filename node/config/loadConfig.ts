@@ -1,6 +1,6 @@
 /**
- * Reads node.yaml. Every problem is reported at once, each with file, line, column, key and
- * what is allowed there.
+ * Reads node.yaml. All problems are reported together, each with its file, line, column, key and allowed
+ * values.
  */
 import { readFile } from "node:fs/promises";
 import { AlthingError } from "../../crypto/error.ts";
@@ -16,7 +16,7 @@ export async function loadConfig(file: string): Promise<NodeConfig> {
 	} catch (cause) {
 		throw new AlthingError(
 			"config.unreadable",
-			`Cannot read the configuration ${file}: ${cause instanceof Error ? cause.message : cause}. \`althing init\` writes one.`,
+			`Cannot read the configuration ${file}: ${cause instanceof Error ? cause.message : cause}. Create one with \`althing init\`.`,
 			{ file },
 			{ cause },
 		);
@@ -25,8 +25,8 @@ export async function loadConfig(file: string): Promise<NodeConfig> {
 }
 
 /**
- * Checks YAML text against the schema and fills in defaults.
- * Throws `config.invalid`, its message one line per problem, its facts `{ file, problems }`.
+ * Validates YAML text and fills in defaults.
+ * @throws AlthingError `config.invalid`, with one line per problem and the facts `{ file, problems }`
  */
 export function parseConfig(text: string, file: string): NodeConfig {
 	return readYaml(text, nodeConfigSchema, { file, code: "config.invalid" }).data;

@@ -1,28 +1,32 @@
-/** The key `mlflow` of node.yaml. */
+/** The `mlflow` section of node.yaml. */
 import { z } from "zod";
 import { httpDestinationKeys, httpUrl } from "./destination.ts";
 
 export const mlflowConfig = z.strictObject({
 	url: httpUrl
-		.refine((text) => !/[?#]/.test(text), "the server's address is expected, without ? or #")
-		.describe("The tracking server, as in MLFLOW_TRACKING_URI."),
+		.refine((text) => !/[?#]/.test(text), "must be the server's URL, without ? or #")
+		.describe(
+			"The tracking server's URL, as in MLFLOW_TRACKING_URI. Changing it sends all jobs again. The node uploads through this server and never writes to S3 or other stores.",
+		),
 	experiment: z
 		.string()
 		.min(1)
 		.max(256)
 		.default("althing")
-		.describe("Experiment of the runs; created if missing."),
-	// Any member names jobs: without a prefix it could add a version to any model in the registry.
+		.describe(
+			"The experiment to log runs to, created if it does not exist. Changing it sends all jobs again.",
+		),
+	// Any member can name a job. Without a prefix, a member could add a version to any model in the registry.
 	modelPrefix: z
 		.string()
-		.regex(/^[\w.-]{1,64}$/, "1 to 64 letters, digits, dots, hyphens and underscores are expected")
+		.regex(/^[\w.-]{1,64}$/, "must be 1 to 64 letters, digits, dots, hyphens or underscores")
 		.default("althing-")
-		.describe("A registered model's name is this and the job's name."),
+		.describe("The prefix that is added to a job's name to form the registered model's name."),
 	publicModels: z
-		.array(z.string().regex(/^[0-9a-f]{64}$/, "a hash as in a job's model.start is expected"))
+		.array(z.string().regex(/^[0-9a-f]{64}$/, "must be a model hash, as in a job's model.start"))
 		.default([])
 		.describe(
-			"Hashes of starting models that hold nothing private, so that jobs which start from them are sent.",
+			"Hashes of starting models that contain no private information, so that jobs that start from them can be sent. `althing mlflow status` prints the hash to add. A model that was trained with differential privacy on this node needs no entry.",
 		),
 	...httpDestinationKeys,
 });

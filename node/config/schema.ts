@@ -1,6 +1,6 @@
 /**
- * The node's configuration: one schema with described defaults. It checks node.yaml
- * (loadConfig.ts) and is published as configs/node.schema.json for editors.
+ * The schema of node.yaml, with defaults and descriptions. It is also published as configs/node.schema.json
+ * for editors.
  */
 
 import { z } from "zod";
@@ -16,7 +16,7 @@ const multiaddr = z
 	.string()
 	.regex(
 		/^\/(?:ip4|ip6|dns|dns4|dns6|dnsaddr)\/[^\s]+$/,
-		"a multiaddr such as /ip4/192.0.2.7/tcp/4001 is expected",
+		"must be a multiaddr such as /ip4/192.0.2.7/tcp/4001",
 	);
 const port = z.int().min(0).max(65_535);
 const epsilon = z.number().positive().max(100);
@@ -24,14 +24,14 @@ const delta = z.number().positive().max(1e-3);
 
 const organization = z
 	.strictObject({
-		name: z.string().min(1).max(100).describe("The organization's name as other members see it."),
+		name: z.string().min(1).max(100).describe("The organization's name, as shown to other members."),
 		characteristics: characteristicsSchema
 			.default({})
 			.describe(
-				"What jobs may select participants by, in coarse words of your own, e.g. region: north. Those that a job asks for are told to all members when you accept it; never measure them from the records.",
+				"Coarse labels that jobs can select participants by, such as `region: north`. When you accept a job, the labels that it asks for are revealed to all members and fixed for that job. Never derive them from your records.",
 			),
 	})
-	.describe("Who runs this node.");
+	.describe("The organization that runs this node.");
 
 const limits = z
 	.strictObject({
@@ -40,45 +40,60 @@ const limits = z
 			.min(1)
 			.max(1024)
 			.default(128)
-			.describe("Largest model update or masked vector, in MiB."),
-		payloadsInMemory: z.int().min(1).max(256).default(8).describe("Payloads received at once."),
+			.describe("The maximum size of a model update or masked vector, in MiB."),
+		payloadsInMemory: z
+			.int()
+			.min(1)
+			.max(256)
+			.default(8)
+			.describe("The maximum number of payloads received concurrently."),
 		payloadMemoryMiB: z
 			.int()
 			.min(1)
 			.default(192)
-			.describe("Memory for all payloads on their way in, in MiB; a larger payload is received alone."),
+			.describe("Memory for all incoming payloads, in MiB. While a larger payload is received, no other is."),
 		messagesPerSecond: z
 			.int()
 			.min(10)
 			.default(1000)
-			.describe("Control messages accepted from one member per second."),
-		megabytesPerSecond: z.int().min(1).default(256).describe("MiB accepted from one member per second."),
-		maximumConnections: z.int().min(8).default(300).describe("Open connections of all kinds."),
+			.describe("The maximum number of control messages accepted from one member per second."),
+		megabytesPerSecond: z
+			.int()
+			.min(1)
+			.default(256)
+			.describe("The maximum MiB accepted from one member per second."),
+		maximumConnections: z
+			.int()
+			.min(8)
+			.default(300)
+			.describe("The maximum number of open connections of all kinds."),
 	})
-	.describe("What one member, or all together, may take of this node.");
+	.describe("Limits on the resources that peers can use.");
 
 const relay = z
 	.strictObject({
 		serve: z
 			.boolean()
 			.default(false)
-			.describe("Forward encrypted connections between members of which one cannot be dialled."),
+			.describe("Relay encrypted connections for members that cannot be dialed directly."),
 		use: z
 			.array(multiaddr)
 			.default([])
-			.describe("Relays (with /p2p/) through which this node can be reached, for sites behind NAT."),
+			.describe(
+				"Addresses of relays, including /p2p/, through which this node can be reached from outside a NAT.",
+			),
 	})
-	.describe("Circuit relay, for sites behind NAT.");
+	.describe("Circuit relay, for nodes behind NAT.");
 
 const webSocket = z
 	.strictObject({
 		listen: z
 			.array(multiaddr)
 			.default([])
-			.describe("Addresses to accept WebSocket connections on, e.g. /ip4/0.0.0.0/tcp/4002/ws."),
+			.describe("Addresses to accept WebSocket connections on, such as /ip4/0.0.0.0/tcp/4002/ws."),
 	})
 	.describe(
-		"WebSocket transport, for sites whose firewall passes only that. Noise encrypts it as it does TCP.",
+		"WebSocket transport, for firewalls that block plain TCP. Connections are encrypted with Noise, as over TCP.",
 	);
 
 const network = z
@@ -87,17 +102,17 @@ const network = z
 			.array(multiaddr)
 			.min(1)
 			.default(["/ip4/0.0.0.0/tcp/4001"])
-			.describe("Addresses to accept connections on; port 0 picks a free one."),
+			.describe("Addresses to accept connections on. Port 0 picks a free port."),
 		announce: z
 			.array(multiaddr)
 			.default([])
 			.describe(
-				"Addresses to tell others when they differ from what the node sees of itself; empty: as listened on.",
+				"Addresses to advertise to peers, if they differ from the listen addresses. When empty, the listen addresses are advertised.",
 			),
 		bootstrap: z
 			.array(multiaddr)
 			.default([])
-			.describe("Addresses of any members to find the others through."),
+			.describe("Addresses of members to contact in order to discover the others."),
 		limits: limits.prefault({}),
 		relay: relay.prefault({}),
 		webSocket: webSocket.prefault({}),
@@ -109,18 +124,18 @@ const tls = z
 		certificate: z.string().min(1).describe("PEM file with the certificate chain."),
 		key: z.string().min(1).describe("PEM file with the private key."),
 	})
-	.describe("TLS for the admin RPC over HTTP; required unless the host is a loopback address.");
+	.describe("TLS for the admin RPC over HTTP. Required unless `host` is a loopback address.");
 
 const http = z
 	.strictObject({
 		host: z.string().min(1).default("127.0.0.1").describe("Address to listen on."),
-		port: port.default(7420).describe("Port; 0 picks a free one."),
+		port: port.default(7420).describe("The port to listen on. 0 picks a free port."),
 		tls: tls.optional(),
 	})
 	.refine(({ host, tls }) => tls !== undefined || isLoopback(host), {
 		path: ["host"],
 		message:
-			"only a loopback address (127.0.0.1, ::1, localhost) may be used without tls, because tokens would cross the network in clear",
+			"only a loopback address (127.0.0.1, ::1, localhost) may be used without tls, because tokens would cross the network unencrypted",
 	})
 	.describe("The admin RPC over HTTP.");
 
@@ -130,89 +145,101 @@ const rpc = z
 			.string()
 			.min(1)
 			.optional()
-			.describe("Path of the unix socket; default rpc.sock in the data directory."),
-		http: http.optional().describe("Also serve over HTTP; left out, only the unix socket is served."),
+			.describe("The path of the Unix socket. Default: rpc.sock in the data directory."),
+		http: http
+			.optional()
+			.describe("Also serve the admin RPC over HTTP. By default, it is served only on the Unix socket."),
 	})
 	.describe("The admin RPC, which the command line uses.");
 
 const log = z
 	.strictObject({
-		level: z.enum(LOG_LEVELS).default("info").describe("Least severe level that is written."),
+		level: z.enum(LOG_LEVELS).default("info").describe("The minimum severity to log."),
 	})
-	.describe("Logs: JSON lines on stderr.");
+	.describe("Logging. The node writes JSON lines to stderr.");
 
 const policy = z
 	.strictObject({
-		maximumEpsilon: epsilon.default(10).describe("Largest epsilon of one job this organization accepts."),
-		maximumDelta: delta.default(1e-6).describe("Largest delta of one job this organization accepts."),
+		maximumEpsilon: epsilon
+			.default(10)
+			.describe("The maximum epsilon of a job that this organization accepts."),
+		maximumDelta: delta.default(1e-6).describe("The maximum delta of a job that this organization accepts."),
 		techniques: z
 			.array(z.enum(techniqueNames))
 			.default(["federated_learning", "query", "differential_privacy", "vertical_learning", "secure_mpc"])
-			.describe("Techniques this organization takes part in."),
+			.describe("The techniques that this organization participates in."),
 		dataSets: z
 			.union([z.literal("all"), z.array(z.string().min(1))])
 			.default("all")
-			.describe('Names of the data sets that jobs may use, or "all" that were added.'),
-		maximumParameters: z.int().min(1).default(30_000_000).describe("Largest model, in parameters."),
+			.describe('The names of the datasets that jobs may use, or "all" for every registered dataset.'),
+		maximumParameters: z
+			.int()
+			.min(1)
+			.default(30_000_000)
+			.describe("The maximum number of parameters in a model."),
 		maximumMemoryMiB: z
 			.int()
 			.min(1)
 			.default(4096)
 			.describe(
-				"Most memory one job may take here, in MiB: worked out from its model and data before it is accepted, and watched in its worker thread.",
+				"The memory limit of one job, in MiB. The node estimates a job's memory from its model and data before accepting it. A running job whose thread exceeds the limit by 256 MiB fails on this node with `workers.memory`. Memory allocated by native libraries is not counted.",
 			),
 		exactResultsPerYear: z
 			.int()
 			.min(0)
 			.default(100)
 			.describe(
-				"Jobs with exact results (common records, computations without a privacy promise) that one data set takes part in within 365 days: questions that differ in one record tell what that record is.",
+				"The maximum number of jobs with exact results (PSI, or computations without differential privacy) that can use one dataset within 365 days. Two exact results that differ in one record reveal that record. Training without noise is not counted here, although `althing budget show` lists it.",
 			),
 		keysQueriedPerYear: z
 			.int()
 			.min(0)
 			.optional()
 			.describe(
-				"Keys that other organizations may test exactly against one dataset within 365 days without a person's approval (PSI, vertical and joined jobs). A job that would exceed it waits for a privacy officer, even with autoApproveJobs. By default 20,000 times exactResultsPerYear.",
+				"The maximum number of keys that other organizations can test exactly against one dataset within 365 days without manual approval (PSI, vertical and joined jobs). A job that would exceed it waits for a privacy officer, even with autoApproveJobs. Default: 20,000 times exactResultsPerYear.",
 			),
 		exactDisclosures: z
 			.enum(EXACT_DISCLOSURE_RULES)
 			.default("allow")
 			.describe(
-				"Jobs whose disclosure statement has an exact item, one without differential privacy. require_approval asks a privacy officer, even with autoApproveJobs and for this organization's own jobs. The stricter of this and the charter's rule applies.",
+				"How to handle jobs whose disclosure statement includes an exact item, meaning one without differential privacy. `require_approval` waits for a privacy officer, even with autoApproveJobs and for this organization's own jobs. The stricter of this rule and the charter's applies.",
 			),
 		maximumQueryEpsilon: epsilon
 			.optional()
 			.describe(
-				"Largest epsilon of one query, whether local or a job that computes a statistic (query, evaluation, MPC, homomorphic encryption, PSI). Checked before any charge. By default only the budget and, for jobs, maximumEpsilon limit it.",
+				"The maximum epsilon of one local query, or of a job that computes a statistic (query, evaluation, MPC, homomorphic encryption, PSI). It does not apply to training or exact jobs. A release of several queries counts as one. A local query with a noise multiplier, or a delta above 1e-6, is measured at delta 1e-6. A larger query is refused with `policy.epsilon` before any charge. By default, only the budget and, for jobs, maximumEpsilon apply.",
 			),
 		retrainNeedsSecondPerson: z
 			.boolean()
 			.default(false)
 			.describe(
-				"`althing compliance retrain` proposes a job only after a second caller, with another access token, has run the same command within 7 days.",
+				"Require two callers for `althing compliance retrain`. The first call is logged and fails with `policy.second_person`. A caller with a different token name must repeat it within 7 days, with the same starting model. One approval covers one attempt. The node distinguishes tokens, not people, and the rule does not apply to `job submit`.",
 			),
 		autoApproveJobs: z
 			.boolean()
 			.default(false)
-			.describe("Accept jobs within this policy without asking a person."),
+			.describe("Automatically accept jobs that satisfy this policy."),
 		autoApproveMembers: z
 			.boolean()
 			.default(false)
-			.describe("Approve candidates that hold a valid invitation without asking a person."),
+			.describe("Automatically approve candidates that hold a valid invitation."),
 		autoApproveOpenings: z
 			.boolean()
 			.default(false)
-			.describe("Help members to open what was sealed to the federation without asking a person."),
+			.describe(
+				"Automatically approve every member's request to decrypt a file that was encrypted to the federation.",
+			),
 	})
-	.describe("What this organization accepts. A job outside of it is refused whatever others decide.");
+	.describe(
+		"The jobs and requests that this organization accepts. A job that violates the policy is refused, regardless of what other members decide.",
+	);
 
 const budgets = z
 	.strictObject({
-		epsilon: epsilon.default(10).describe("Epsilon a newly added data set may spend in all."),
-		delta: delta.default(1e-5).describe("Delta a newly added data set may spend in all."),
+		epsilon: epsilon.default(10).describe("The total epsilon budget of a new dataset."),
+		delta: delta.default(1e-5).describe("The total delta budget of a new dataset."),
 	})
-	.describe("Privacy budget of a data set when it is added; `althing budget set` changes one later.");
+	.describe("The default privacy budget of a dataset. Change an existing budget with `althing budget set`.");
 
 const streaming = z
 	.strictObject({
@@ -221,7 +248,7 @@ const streaming = z
 			.min(1)
 			.default(256)
 			.describe(
-				"Data files from this size on are read in passes and never held in memory: of a text, unpacked; of others what their records take there. Smaller ones with `althing data add --stream`.",
+				"Files of at least this size, in MiB, are streamed instead of loaded into memory. Text files are measured uncompressed, and other formats by the in-memory size of their records. To stream a smaller file, use `althing data add --stream`.",
 			),
 		batchMemoryMiB: z
 			.int()
@@ -229,38 +256,42 @@ const streaming = z
 			.max(1_048_576)
 			.default(512)
 			.describe(
-				"Memory of one job for the batches of rounds to come: the more, the more rounds a pass over the records is planned for.",
+				"Memory per job for the batches of upcoming rounds, in MiB. More memory lets one pass over the data serve more rounds. Three quarters form the shuffle window for local epochs, which should hold several Parquet row groups. A test set that fits in one quarter is cached. A job is refused if one batch does not fit.",
 			),
 		engineMemoryMiB: z
 			.int()
 			.min(64)
 			.max(1_048_576)
 			.default(512)
-			.describe("Memory of the engine that reads, for one pass. It never spills to the disk."),
-		engineThreads: z
-			.int()
-			.min(1)
-			.max(256)
-			.default(1)
-			.describe("Threads of the engine that reads, for one pass."),
+			.describe(
+				"DuckDB's memory limit for one pass, in MiB. It never spills to disk. Files with thousands of columns may need more.",
+			),
+		engineThreads: z.int().min(1).max(256).default(1).describe("The number of DuckDB threads for one pass."),
 		remote: z
 			.strictObject({
 				extensionDirectory: z
 					.string()
 					.min(1)
-					.describe("Where DuckDB's httpfs extension is installed; the node never fetches it."),
+					.describe(
+						"The directory where DuckDB's httpfs extension is installed. The node never downloads it.",
+					),
 			})
 			.optional()
-			.describe("Allows data sets behind https:// and s3://; left out, nothing remote is read."),
+			.describe("Allow datasets at https:// and s3:// URLs, which are refused by default."),
 	})
-	.describe("Data sets larger than memory.");
+	.describe("Streaming, for datasets that do not fit in memory.");
 
-const data = z.strictObject({ streaming: streaming.prefault({}) }).describe("Data sets.");
+const data = z.strictObject({ streaming: streaming.prefault({}) }).describe("Datasets.");
 
 const training = z
 	.strictObject({
-		backend: z.enum(["onnx", "tfjs"]).default("onnx").describe("Engine of local training."),
-		threads: z.int().min(1).max(256).default(1).describe("Worker threads for training and cryptography."),
+		backend: z.enum(["onnx", "tfjs"]).default("onnx").describe("The engine for local training."),
+		threads: z
+			.int()
+			.min(1)
+			.max(256)
+			.default(1)
+			.describe("The number of worker threads for training and cryptography."),
 	})
 	.describe("Local training.");
 
@@ -271,23 +302,27 @@ const jobs = z
 			.min(1)
 			.max(10_000)
 			.default(100)
-			.describe("Jobs that train at the same time; further ones are queued and start by themselves."),
+			.describe(
+				"The maximum number of jobs that run concurrently. Additional jobs are queued and start in order of arrival. A job that has certified no round for two minutes lends its slot to a queued job, so members with different limits cannot deadlock.",
+			),
 		taskSeconds: z
 			.int()
 			.min(1)
 			.max(86_400)
 			.default(300)
-			.describe("Longest that one task of a job, such as a round's training, may take a worker thread."),
+			.describe(
+				"The time limit for one task on a worker thread, such as a round of local training. A task that exceeds it is stopped. Its job misses the round, or fails on this node if the model could not be updated.",
+			),
 		drainSeconds: z
 			.int()
 			.min(0)
 			.max(86_400)
 			.default(0)
 			.describe(
-				"Longest that a node which is told to stop waits for the rounds in flight to end; 0 leaves them at once.",
+				"How long a stopping node waits for running jobs to finish their current round. 0 does not wait. While draining, the node reports not ready, refuses to submit or resume jobs, and starts no new ones. It does not wait for jobs in the `waiting` state. A second signal stops it immediately.",
 			),
 	})
-	.describe("What jobs may take of this node.");
+	.describe("Limits on the resources that jobs can use.");
 
 const health = z
 	.strictObject({
@@ -295,8 +330,8 @@ const health = z
 			.string()
 			.min(1)
 			.default("127.0.0.1")
-			.describe("Address to listen on. Whoever reaches it can read the metrics, without a token."),
-		port: port.default(7421).describe("Port of /healthz, /readyz and /metrics; 0 picks a free one."),
+			.describe("The address to listen on. Anyone who can reach it can read the metrics without a token."),
+		port: port.default(7421).describe("The port for /healthz, /readyz and /metrics. 0 picks a free port."),
 	})
 	.describe("Health endpoints.");
 
@@ -312,14 +347,19 @@ export const nodeConfigSchema = z.strictObject({
 	training: training.prefault({}),
 	jobs: jobs.prefault({}),
 	alerts: alertsConfig.prefault({}),
-	mlflow: mlflowConfig.optional().describe("Sends private trainings and their models to MLflow."),
+	mlflow: mlflowConfig
+		.optional()
+		.describe("Send differentially private training runs and their models to MLflow."),
 	health: health.prefault({}),
 });
 
 /** The configuration with all defaults filled in. */
 export type NodeConfig = z.output<typeof nodeConfigSchema>;
 
-/** The JSON Schema published as configs/node.schema.json, for what a person writes (defaults optional). */
+/**
+ * Returns the JSON Schema in configs/node.schema.json. It describes the input, so keys with defaults are
+ * optional.
+ */
 export function nodeConfigJsonSchema(): Record<string, unknown> {
 	return {
 		title: "Althing node configuration",

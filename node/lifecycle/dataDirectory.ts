@@ -1,23 +1,24 @@
+/** Creates and checks the node's data directory. */
 import { access, chmod, constants, mkdir, rm, stat } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
 import { ADMIN_TOKEN_FILE, TOKENS_FILE } from "../api/paths.ts";
 import { explainDiskFailure } from "./diskFailure.ts";
 
-/** What tells a backup (node/backup) from a data directory. */
+/** The file that distinguishes a backup (node/backup) from a data directory. */
 export const BACKUP_FILE = "backup.json";
 
 /**
- * Makes sure the data directory exists, belongs to us and is closed to others (0700);
- * a mode that is too open is tightened. Returns its absolute path.
- * Throws `lifecycle.data_directory`.
+ * Creates the data directory if needed, checks its owner, and restricts its mode to 0700.
+ * @returns the absolute path
+ * @throws AlthingError `lifecycle.data_directory`
  */
 export async function prepareDataDirectory(path: string): Promise<string> {
 	const directory = resolve(path);
 	if (await exists(join(directory, BACKUP_FILE))) {
 		throw new AlthingError(
 			"lifecycle.data_directory",
-			`${directory} is a backup: no node runs on it, since it would have forgotten what was promised and spent since. Make a new node of it: althing --data-dir NEW restore ${directory}`,
+			`${directory} is a backup. A node cannot run on it, because it lacks the votes and privacy charges made since. Restore it into a new directory: althing --data-dir NEW restore ${directory}`,
 			{ directory },
 		);
 	}
@@ -28,7 +29,7 @@ export async function prepareDataDirectory(path: string): Promise<string> {
 		if (user !== undefined && user !== 0 && found.uid !== user) {
 			throw new AlthingError(
 				"lifecycle.data_directory",
-				`The data directory ${directory} belongs to user ${found.uid}, not to user ${user}: run the node as its owner, or choose another with --data-dir.`,
+				`The data directory ${directory} belongs to user ${found.uid}, not to user ${user}. Run the node as its owner, or choose another directory with --data-dir.`,
 				{ directory },
 			);
 		}
@@ -39,7 +40,10 @@ export async function prepareDataDirectory(path: string): Promise<string> {
 	}
 }
 
-/** A folder for what lasts no longer than the process: what a killed one has left is removed. Returns its path. */
+/**
+ * Creates an empty folder for temporary files, removing any that a killed process left behind. Returns its
+ * path.
+ */
 export async function emptyFolder(path: string): Promise<string> {
 	await rm(path, { recursive: true, force: true });
 	await mkdir(path, { mode: 0o700 });
@@ -51,7 +55,7 @@ async function makeDirectory(directory: string): Promise<void> {
 		await mkdir(directory, { recursive: true, mode: 0o700 });
 	} catch (error) {
 		if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
-		// On a disk that is mounted read-only, Node.js reports the missing directory; the one above says why.
+		// On a read-only file system, Node.js reports ENOENT. The nearest existing parent gives the real error.
 		let above = dirname(directory);
 		while (!(await exists(above))) above = dirname(above);
 		await access(above, constants.W_OK);
@@ -66,7 +70,7 @@ async function exists(path: string): Promise<boolean> {
 	);
 }
 
-/** Whether a node has run here: its tokens are made at the first start, when the store is there. */
+/** Whether a node has run in this directory. Tokens are created during the first start, after the store. */
 export async function hasRunBefore(directory: string): Promise<boolean> {
 	const found = await Promise.all(
 		[TOKENS_FILE, ADMIN_TOKEN_FILE].map((name) => exists(join(directory, name))),

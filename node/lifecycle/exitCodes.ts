@@ -1,21 +1,20 @@
 /**
- * How the daemon's process ends, for scripts and service managers. The numbers follow
- * sysexits(3) where it has one.
+ * The daemon's exit codes, for scripts and service managers. They follow sysexits(3) where it defines a code.
  */
 export const EXIT = {
-	/** Stopped as asked (SIGTERM, SIGINT), everything drained. */
+	/** A clean shutdown on request (SIGTERM, SIGINT). */
 	stopped: 0,
-	/** Stopped before it was drained: a second signal, or the drain deadline passed. */
+	/** The shutdown did not complete: a second signal arrived, or the deadline passed. */
 	forced: 1,
-	/** A defect: an uncaught exception or rejection. Restarting may help; please report it. */
+	/** A bug, such as an uncaught exception or rejection. Restarting may help. Please report it. */
 	internalError: 70,
-	/** Data directory, journal or store cannot be read or written, or is corrupt. Restarting does not help. */
+	/** The data directory, journal or store is inaccessible or corrupt. Restarting does not help. */
 	storage: 74,
-	/** Another instance has the data directory, or a port of this machine's own is taken. Restarting later may help. */
+	/** Another instance holds the data directory, or a local port is in use. Restarting later may help. */
 	busy: 75,
-	/** Keystore closed: wrong passphrase, wrong permissions. */
+	/** The keystore cannot be opened: wrong passphrase or file permissions. */
 	noPermission: 77,
-	/** The configuration is wrong, or the port under which members know this node is another program's. */
+	/** The configuration is invalid, or another program uses this node's peer-to-peer port. */
 	configuration: 78,
 } as const;
 
@@ -37,7 +36,7 @@ const BY_CODE: Readonly<Record<string, ExitCode>> = {
 	"network.store_locked": EXIT.busy,
 	"network.store_unreadable": EXIT.storage,
 	"store.locked": EXIT.busy,
-	// The next start makes a new index from the journal.
+	// The next start rebuilds the index from the journal.
 	"store.damaged_index": EXIT.internalError,
 };
 
@@ -49,7 +48,7 @@ const BY_AREA: Readonly<Record<string, ExitCode>> = {
 	token: EXIT.storage,
 };
 
-/** The exit code for an error that kept the daemon from starting or made it end. */
+/** Returns the exit code for a start-up error or a fatal error. */
 export function exitCodeOf(error: unknown): ExitCode {
 	const code = (error as { code?: unknown } | null)?.code;
 	if (typeof code !== "string") return EXIT.internalError;

@@ -1,8 +1,7 @@
 /**
- * Health over plain HTTP, on loopback by default, for service managers and monitoring:
- * `/healthz` (the process answers), `/readyz` (it can take part in rounds), `/metrics`
- * (Prometheus text). It asks for no token, and nothing can be changed through it.
- * `/readyz?exclude=NAME` leaves a check out, as in Kubernetes' own API.
+ * Health endpoints over plain HTTP, on loopback by default: `/healthz` (liveness), `/readyz` (readiness to
+ * take part in rounds) and `/metrics` (Prometheus). They are read-only and need no token.
+ * `/readyz?exclude=NAME` skips a check, as in the Kubernetes API.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -11,21 +10,21 @@ import { AlthingError } from "../../crypto/error.ts";
 import { isLoopback } from "../config/schema.ts";
 import type { Component } from "./lifecycle.ts";
 
-/** Each check by name: true, or why not. */
+/** The result of each readiness check: true, or the reason it failed. */
 export type Readiness = Readonly<Record<string, true | string>>;
 
 export interface HealthServer extends Component {
-	/** The port it listens on, 0 before start. */
+	/** The listening port, or 0 before `start`. */
 	readonly port: number;
 }
 
-/** A page in a browser can reach loopback under its own name (DNS rebinding); these names are ours. */
+/** The accepted Host headers. A web page could otherwise reach loopback through DNS rebinding. */
 const OWN_HOST = /^(?:127(?:\.\d+){3}|localhost|\[::1\])(?::\d+)?$/;
 
 /**
- * @param options.port 0 picks a free one
- * @param options.ready asked at each `/readyz`; every check must be true for 200
- * `start` throws `health.port_taken`.
+ * Creates the server. Its `start` throws `health.port_taken` or `health.listen_failed`.
+ * @param options.port 0 picks a free port
+ * @param options.ready called for each `/readyz` request, which returns 200 only if every check is true
  */
 export function createHealthServer(options: {
 	host: string;
@@ -65,12 +64,12 @@ async function answer(
 		ready,
 	}: { host: string; registry: Registry; ready: () => Readiness | Promise<Readiness> },
 ): Promise<void> {
-	// On another address it is called by whatever name the pod or the machine has.
+	// On other addresses, clients may use any name of the pod or machine.
 	if (isLoopback(host) && !OWN_HOST.test(request.headers.host ?? ""))
-		return reply(response, 421, "text/plain", "not this host\n");
+		return reply(response, 421, "text/plain", "unrecognized Host header\n");
 	if (request.method !== "GET" && request.method !== "HEAD") {
 		response.setHeader("allow", "GET, HEAD");
-		return reply(response, 405, "text/plain", "only GET\n");
+		return reply(response, 405, "text/plain", "only GET and HEAD are allowed\n");
 	}
 	const [path, query] = (request.url ?? "").split("?", 2);
 	switch (path) {
@@ -92,7 +91,7 @@ async function answer(
 		case "/metrics":
 			return reply(response, 200, registry.contentType, await registry.metrics());
 		default:
-			return reply(response, 404, "text/plain", "there are /healthz, /readyz and /metrics\n");
+			return reply(response, 404, "text/plain", "not found; use /healthz, /readyz or /metrics\n");
 	}
 }
 
@@ -109,7 +108,7 @@ function listen(server: Server, host: string, port: number): Promise<void> {
 				new AlthingError(
 					taken ? "health.port_taken" : "health.listen_failed",
 					taken
-						? `Port ${port} on ${host} for the health endpoints is taken. Set health.port in the configuration to another, or 0 for a free one.`
+						? `Port ${port} on ${host} for the health endpoints is taken. Set health.port in node.yaml to another port, or to 0 for a free one.`
 						: `The health endpoints cannot listen on ${host}:${port}: ${cause.message}.`,
 					{ host, port },
 					{ cause },

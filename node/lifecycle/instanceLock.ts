@@ -1,8 +1,8 @@
 /**
- * One daemon per data directory. The lock is a file naming its process; it appears whole
- * (hard link of a finished file) and is taken over when that process is gone, so that a
- * crash needs no cleaning up by hand. The store's own kernel lock stands behind it for what
- * process ids cannot tell, such as two containers sharing a directory.
+ * Allows one daemon per data directory. The lock is a file that names its process, created atomically by
+ * hard-linking a complete file. A dead process's lock is taken over, so a crash needs no manual cleanup. The
+ * store's kernel lock covers cases that process IDs cannot detect, such as two containers that share a
+ * directory.
  */
 import { readFileSync } from "node:fs";
 import { link, readFile, unlink, writeFile } from "node:fs/promises";
@@ -14,24 +14,24 @@ import { randomBytes } from "../../crypto/primitives/random.ts";
 
 export interface InstanceLock {
 	readonly path: string;
-	/** True when the lock of a process that died was taken over: the last run ended by a crash. */
+	/** Whether a stale lock was taken over, which means that the last run crashed. */
 	readonly tookOver: boolean;
 	release(): Promise<void>;
 }
 
 const ownerSchema = z.object({
 	pid: z.int().positive(),
-	/** Tells this process from a later one that got the same id (always so for pid 1 in a container). */
+	/** The process's start time. It detects PID reuse, which always happens for PID 1 in a container. */
 	started: z.string().nullable(),
 	token: z.string(),
 });
 type Owner = z.infer<typeof ownerSchema>;
 
 export const LOCK_FILE = "daemon.lock";
-/** Each try loses only to another starter that won; more than a few mean something is odd. */
+/** An attempt fails only when it races with another process, so a few attempts normally suffice. */
 const MAX_TRIES = 50;
 
-/** Takes the lock of a data directory. Throws `lifecycle.already_running` naming pid and directory. */
+/** Locks a data directory. Throws `lifecycle.already_running`, with the holder's PID and the directory. */
 export async function acquireInstanceLock(directory: string): Promise<InstanceLock> {
 	const path = join(directory, LOCK_FILE);
 	const own: Owner = { pid: process.pid, started: startOf(process.pid), token: toHex(randomBytes(8)) };
@@ -71,16 +71,16 @@ class FileLock implements InstanceLock {
 }
 
 /**
- * Removes a stale lock. Only the holder of a second lock, taken the same way, may do so: two
- * starters that both read the stale one could otherwise remove each other's fresh lock.
- * @returns false when another starter was faster; the caller looks again
+ * Removes a stale lock while holding a second lock. Without the second lock, two processes that both read the
+ * stale lock could remove each other's new one.
+ * @returns false if another process was faster, in which case the caller retries
  */
 async function takeOver(path: string, expected: string, prepared: string): Promise<boolean> {
 	const guard = `${path}.takeover`;
 	if (!(await linked(prepared, guard))) {
 		const text = await readIfThere(guard);
 		const holder = text === undefined ? undefined : parseOwner(text);
-		// Left by a starter that died between two lines of this function.
+		// The guard's holder died inside this function.
 		if (text !== undefined && !(holder && isRunning(holder))) await unlinkIfThere(guard);
 		return false;
 	}
@@ -120,7 +120,7 @@ async function readIfThere(path: string): Promise<string | undefined> {
 	}
 }
 
-/** Undefined for a lock that names nobody: power loss can leave an empty file. */
+/** Returns undefined for an unreadable lock. A power failure can leave an empty file. */
 function parseOwner(text: string): Owner | undefined {
 	try {
 		return ownerSchema.parse(JSON.parse(text));
@@ -139,12 +139,12 @@ function isRunning(owner: Owner): boolean {
 	return started === null || owner.started === null || started === owner.started;
 }
 
-/** Boot id and start time in ticks since boot on Linux, null where there is no /proc. */
+/** Returns the boot ID and the process's start time in ticks since boot, or null without /proc. */
 function startOf(pid: number): string | null {
 	try {
 		const boot = readFileSync("/proc/sys/kernel/random/boot_id", "utf8").trim();
 		const status = readFileSync(`/proc/${pid}/stat`, "utf8");
-		// The second field is the program's name in parentheses and may hold anything.
+		// The second field is the program name in parentheses, and may contain any character.
 		const afterName = status.slice(status.lastIndexOf(")") + 2).split(" ");
 		return `${boot}/${afterName[19]}`;
 	} catch {

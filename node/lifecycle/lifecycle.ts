@@ -20,30 +20,35 @@ export interface Component {
 }
 
 export interface Lifecycle {
-	/** True from the last component's start to the first sign of stopping. */
+	/** True from the end of start-up until a shutdown begins. */
 	readonly ready: boolean;
-	/** Resolves with the process's exit code once everything stopped or was given up. */
+	/** Resolves with the exit code once every part has stopped or the deadline has passed. */
 	readonly stopped: Promise<ExitCode>;
 	/**
 	 * Starts the components in order. When one fails, those before it are stopped again and
 	 * its error is thrown. Throws `lifecycle.stopping` when asked to stop meanwhile.
 	 */
 	start(components: readonly Component[]): Promise<void>;
-	/** Drains, then stops in reverse order; after the deadline the rest is given up. Calling it again changes nothing. */
+	/**
+	 * Drains, then stops the parts in reverse order. Parts that miss the deadline are abandoned. Idempotent.
+	 */
 	stop(reason: string): Promise<ExitCode>;
-	/** Ends because of an error no part can recover from (a failed journal): stops, with the error's exit code. */
+	/**
+	 * Stops without draining after a fatal error, such as a failed journal write, and uses that error's exit
+	 * code.
+	 */
 	fail(error: unknown): Promise<ExitCode>;
 	/**
-	 * SIGTERM and SIGINT stop; a second one exits at once with code 1. An uncaught exception
-	 * or rejection is logged and exits with code 70: the process's state is unknown then, and
-	 * the journal makes an abrupt end safe.
+	 * Stops the node on SIGTERM or SIGINT. A second signal exits immediately with code 1. An uncaught exception
+	 * or rejection is logged and exits with code 70, because the process's state is unknown and the journal
+	 * makes an abrupt exit safe.
 	 */
 	handleSignals(): void;
 }
 
 export const STOP_DEADLINE_MS = 10_000;
 
-/** @param options.explain what an error of a part means to the operator */
+/** @param options.explain converts a part's error into one that the operator can act on */
 export function createLifecycle(options: {
 	log: Logger;
 	stopDeadlineMs?: number;
@@ -105,7 +110,7 @@ class OrderedLifecycle implements Lifecycle {
 
 	fail(cause: unknown): Promise<ExitCode> {
 		const error = this.#explain(cause);
-		this.#log.fatal(reported(error), "the node cannot go on");
+		this.#log.fatal(reported(error), "the node cannot continue");
 		this.#failed.resolve(exitCodeOf(error));
 		return this.#stopOnce("an error", exitCodeOf(error));
 	}
@@ -114,14 +119,14 @@ class OrderedLifecycle implements Lifecycle {
 		for (const signal of ["SIGTERM", "SIGINT"] as const) {
 			process.on(signal, () => {
 				if (this.#stopping) {
-					this.#log.warn({ signal }, "second signal: exiting at once");
+					this.#log.warn({ signal }, "second signal: exiting immediately");
 					process.exit(EXIT.forced);
 				}
 				void this.stop(signal);
 			});
 		}
 		process.on("uncaughtException", (error, origin) => {
-			this.#log.fatal({ err: error, origin }, "uncaught: exiting");
+			this.#log.fatal({ err: error, origin }, "uncaught error: exiting");
 			process.exit(EXIT.internalError);
 		});
 	}
@@ -135,7 +140,7 @@ class OrderedLifecycle implements Lifecycle {
 		const isOrderly = this.#ready && asked === EXIT.stopped;
 		this.#ready = false;
 		this.#log.info({ reason }, "stopping");
-		// A node that cannot keep its promises must not go on with a round.
+		// A node that cannot persist write-ahead records must not continue a round.
 		const code = isOrderly ? await Promise.race([this.#drain(), this.#failed.promise]) : asked;
 		let timer: NodeJS.Timeout | undefined;
 		const deadline = new Promise<"late">((resolve) => {
@@ -146,7 +151,7 @@ class OrderedLifecycle implements Lifecycle {
 		if (outcome === "late") {
 			this.#log.error(
 				{ deadlineMs: this.#stopDeadlineMs, waitingFor: this.#started.at(-1)?.name },
-				"not drained in time: giving up",
+				"shutdown deadline passed: giving up",
 			);
 		}
 		const exitCode = code === EXIT.stopped && outcome !== "drained" ? EXIT.forced : code;
@@ -166,7 +171,7 @@ class OrderedLifecycle implements Lifecycle {
 
 	async #stopStarted(): Promise<"drained" | "failed"> {
 		await this.#starting;
-		// Lets `start` note the component that has just settled.
+		// Let `#startPart` register the part that has just started.
 		await new Promise(setImmediate);
 		let outcome: "drained" | "failed" = "drained";
 		for (let component = this.#started.at(-1); component; component = this.#started.at(-1)) {
@@ -183,11 +188,11 @@ class OrderedLifecycle implements Lifecycle {
 	}
 
 	#interrupted(): AlthingError {
-		return new AlthingError("lifecycle.stopping", "The node was asked to stop while it started.");
+		return new AlthingError("lifecycle.stopping", "The node was asked to stop during start-up.");
 	}
 }
 
-/** An error that somebody can mend is a sentence; where in the code it arose matters for defects alone. */
+/** Returns the log fields for an error. Stack traces are logged only for bugs. */
 function reported(error: unknown): object {
 	if (!(error instanceof AlthingError) || exitCodeOf(error) === EXIT.internalError) return { err: error };
 	return { code: error.code, reason: error.message };

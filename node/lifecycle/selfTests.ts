@@ -1,11 +1,11 @@
-/** The known-answer tests of a node: the standard primitives and every WebAssembly kernel. */
+/** Start-up known-answer tests of the cryptographic primitives and every WebAssembly kernel. */
 
 import { passesSelfTest, selfTestFailed } from "../../crypto/kernels/wasmModule.ts";
 import { failingPrimitives } from "../../crypto/selfTest.ts";
 import { PASSES_KERNEL } from "../../src/learning/vectors/passesBytes.ts";
 import { WASM_NOISE_KERNEL } from "../../src/privacy/samplers/wasmNoiseBytes.ts";
 
-/** Runs all tests in this thread. @returns the names of those that give a wrong answer */
+/** Runs all tests on this thread, and returns the names of those that fail. */
 export function failingSelfTests(): string[] {
 	const kernels = [PASSES_KERNEL, WASM_NOISE_KERNEL].filter((kernel) => !passesSelfTest(kernel));
 	return [...failingPrimitives(), ...kernels.map(({ name }) => name)];

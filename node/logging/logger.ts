@@ -1,10 +1,10 @@
 /**
- * Structured logs: one JSON object per line on stderr, through pino; on a terminal, lines for people.
+ * Structured logging with pino: one JSON object per line on stderr, or human-readable lines on a terminal.
  *
  *     const log = createLogger({ level: "info" });
  *     log.child({ component: "network" }).warn({ peer }, "peer lost");
  *
- * Fields that may hold a secret are replaced whatever their depth (redaction.ts).
+ * Fields that may hold a secret are redacted at any depth (redaction.ts).
  */
 import { type DestinationStream, destination, type Logger, pino } from "pino";
 import { readable } from "./readable.ts";
@@ -20,9 +20,8 @@ function terminal(): DestinationStream {
 }
 
 /**
- * The daemon's root logger; parts take a `child({ component })` of it.
- * @param options.stream where lines go; stderr unless a test says otherwise. Writing is
- *   synchronous, so that the lines before a crash are there.
+ * Creates the daemon's root logger. Each part uses a `child({ component })` of it.
+ * @param options.stream defaults to stderr, written synchronously so that no line is lost in a crash
  */
 export function createLogger(options: { level: LogLevel; stream?: DestinationStream }): Logger {
 	const log = pino(
@@ -30,7 +29,7 @@ export function createLogger(options: { level: LogLevel; stream?: DestinationStr
 			level: options.level,
 			base: null,
 			timestamp: pino.stdTimeFunctions.isoTime,
-			// Errors are described by redact below, wherever they sit.
+			// `redact` serializes errors at any depth.
 			serializers: { err: (error: unknown) => error },
 			formatters: {
 				level: (label) => ({ level: label }),

@@ -1,4 +1,7 @@
-/** Metrics of rounds, jobs and the process. monitoring/stateMetrics.ts and libp2p add theirs to the same registry. */
+/**
+ * Prometheus metrics for rounds, jobs and the process. monitoring/stateMetrics.ts and libp2p add theirs to
+ * the same registry.
+ */
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from "prom-client";
 import type { JobUse } from "../jobs/tasks/jobUse.ts";
 
@@ -11,7 +14,7 @@ export interface NodeMetrics {
 	readonly charterVersion: Gauge;
 }
 
-/** Declares the metrics in a registry; called once. */
+/** Registers the metrics. Call it once per registry. */
 export function declareMetrics(registry: Registry): NodeMetrics {
 	const registers = [registry];
 	const metrics: NodeMetrics = {
@@ -35,36 +38,36 @@ export function declareMetrics(registry: Registry): NodeMetrics {
 		}),
 		retries: new Counter({
 			name: "althing_round_retries_total",
-			help: "Attempts at a round that ended without a sum here.",
+			help: "Round attempts that ended without an aggregate on this node.",
 			registers,
 		}),
 		faults: new Counter({
 			name: "althing_peer_faults_total",
-			help: "Misbehaviour of peers, by code.",
+			help: "Protocol violations by peers, by code.",
 			labelNames: ["code"],
 			registers,
 		}),
 		charterVersion: new Gauge({
 			name: "althing_charter_version",
-			help: "Version of the charter in force.",
+			help: "The current charter version.",
 			registers,
 		}),
 	};
-	// Prometheus sees no increase in the first value of a series.
+	// Start each series at 0, because Prometheus does not count a first sample as an increase.
 	for (const outcome of ["released", "void"]) metrics.rounds.inc({ outcome }, 0);
 	for (const direction of ["sent", "received"]) metrics.roundBytes.inc({ direction }, 0);
 	return metrics;
 }
 
-/** What the jobs take at the moment a scrape asks. */
+/** The jobs' resource use at the time of a scrape. */
 export interface JobLoad {
 	readonly uses: readonly JobUse[];
 	readonly queued: readonly string[];
 }
 
 /**
- * With the process's CPU time, memory and event-loop delay under prom-client's usual names. They count from the first
- * scrape: sampling the delay wakes the node a hundred times a second, which takes 0.4 % of a core.
+ * A registry that adds prom-client's default process metrics on the first scrape. Sampling the event-loop
+ * delay wakes the process 100 times a second, which a node that is never scraped should not pay for.
  */
 export class NodeRegistry extends Registry {
 	#isScraped = false;
@@ -76,7 +79,7 @@ export class NodeRegistry extends Registry {
 	}
 }
 
-/** The jobs' load, read off the node when it is scraped. A job's series ends with it. */
+/** Registers gauges that read the jobs' load on each scrape. A job's series disappear when it ends. */
 export function declareLoad(registry: Registry, load: () => JobLoad): void {
 	const registers = [registry];
 	const perJob = (name: string, help: string, value: (use: JobUse) => number) =>
@@ -97,17 +100,17 @@ export function declareLoad(registry: Registry, load: () => JobLoad): void {
 	);
 	perJob(
 		"althing_job_thread_seconds",
-		"Seconds that a running job's tasks held worker threads.",
+		"Seconds of worker thread time used by a running job.",
 		({ threadSeconds }) => threadSeconds,
 	);
 	perJob(
 		"althing_job_longest_wait_seconds",
-		"Longest that a task of a running job waited for a worker thread.",
+		"The longest time that a running job's task waited for a worker thread.",
 		({ longestWaitSeconds }) => longestWaitSeconds,
 	);
 	new Gauge({
 		name: "althing_jobs_queued",
-		help: "Started jobs that wait until others have ended here.",
+		help: "Jobs that are queued until a slot is free on this node.",
 		registers,
 		collect() {
 			this.set(load().queued.length);

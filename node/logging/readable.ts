@@ -1,4 +1,4 @@
-/** Log lines for a person at a terminal; programs get JSON (logger.ts). */
+/** Formats log lines for a terminal. Other destinations receive JSON (logger.ts). */
 import { createColors } from "picocolors";
 
 const colors = createColors(process.env.NO_COLOR === undefined && process.env.TERM !== "dumb");
@@ -7,10 +7,10 @@ const LEVELS: Readonly<Record<string, string>> = {
 	error: colors.red("error: "),
 	warn: colors.yellow("warning: "),
 };
-/** Longer texts, such as several addresses, would hide the line's message. */
+/** Longer values, such as address lists, are truncated so that the message stays visible. */
 const MAX_CHARACTERS = 120;
 
-/** One line of JSON as `11:30:02 message (fact value, ...)`, in the terminal's own time. */
+/** Formats one JSON log line as `11:30:02 message (field value, ...)`, in local time. */
 export function readable(line: string): string {
 	const { level, time, msg, err, ...facts } = JSON.parse(line) as Record<string, unknown>;
 	const at = new Date(String(time)).toTimeString().slice(0, 8);
@@ -25,7 +25,7 @@ export function readable(line: string): string {
 	return `${colors.dim(at)} ${LEVELS[String(level)] ?? ""}${safe(String(msg ?? ""))}${cause}${more}\n`;
 }
 
-/** `journalRecords` as "journal records". */
+/** Converts `journalRecords` to "journal records". */
 function wordsOf(name: string): string {
 	return name.replace(/[A-Z]+/g, (letters) => ` ${letters.toLowerCase()}`);
 }
@@ -35,7 +35,10 @@ function shortened(value: unknown): string {
 	return text.length > MAX_CHARACTERS ? `${text.slice(0, MAX_CHARACTERS)}…` : text;
 }
 
-/** Peers choose some of these texts: none may act on the terminal. */
+/**
+ * Replaces control characters. Peers choose some of this text, and must not be able to inject terminal
+ * escapes.
+ */
 function safe(text: string): string {
 	return text.replace(/[\p{Cc}\p{Bidi_Control}]/gu, "?");
 }

@@ -1,10 +1,11 @@
+/** Removes secrets from log fields. */
 import { AlthingError } from "../../crypto/error.ts";
 
 const REDACTED = "[redacted]";
-/** Deeper structures are cut: a log line is no dump. */
+/** Structures nested more deeply are truncated. */
 const MAX_DEPTH = 8;
 
-/** Whole words of a field's name, after splitting camelCase, that mark a secret. */
+/** Words that mark a field as secret, matched against the words of its camelCase name. */
 const SECRET_WORDS = new Set([
 	"authorization",
 	"cookie",
@@ -37,12 +38,12 @@ export function isSecretName(name: string): boolean {
 	return words.some((word) => SECRET_WORDS.has(word)) && !NOT_SECRET.has(words.at(-1) ?? "");
 }
 
-/** Facts about a secret that are none themselves. */
+/** Final words that mark metadata about a secret, which is safe to log. */
 const NOT_SECRET = new Set(["bytes", "count", "file", "hash", "id", "length", "path", "type"]);
 
 /**
- * A copy of `fields` fit for a log: secret fields replaced, byte strings reduced to their
- * length (masks, models and keys all look like that), errors described, cycles cut.
+ * Returns a copy of `fields` that is safe to log. It redacts secret fields, serializes errors and cuts
+ * cycles. Byte arrays may be keys, masks or models, so only their length is kept.
  */
 export function redact(fields: Record<string, unknown>): Record<string, unknown> {
 	return redactFields(fields, MAX_DEPTH);
@@ -68,7 +69,7 @@ function redactValue(value: unknown, depth: number): unknown {
 	return redactFields(value, depth);
 }
 
-/** What a log says of an error: code and facts of ours, the name of others, message, stack, cause. */
+/** Returns an error's message, stack and cause, with its code and facts (AlthingError) or its name. */
 function describeError(error: Error): Record<string, unknown> {
 	return {
 		...(error instanceof AlthingError ? { code: error.code, facts: error.facts } : { type: error.name }),

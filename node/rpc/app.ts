@@ -1,10 +1,10 @@
 /**
- * The admin RPC as an HTTP application, without its listeners.
+ * The admin RPC's HTTP request handler. server.ts provides the listeners.
  *
- * Every request passes, in this order: Host and Origin check, token or session, rate, permission,
- * size, validation, time limit. Threats: a web page that reaches loopback through DNS
- * rebinding or a plain form (Host, Origin and content type are checked, no CORS headers
- * are ever sent), another local user (token), a runaway client (limits).
+ * Each request is checked in this order: Host and Origin, token or session, rate limit, role, size, and
+ * parameters. It then runs under a time limit. The Host, Origin and content type checks, and the absence of
+ * CORS headers, stop a web page that uses DNS rebinding or a plain form. Tokens stop other local users, and
+ * the limits stop runaway clients.
  */
 
 import type { IncomingMessage, ServerResponse } from "node:http";
@@ -41,15 +41,15 @@ export interface Log {
 export interface AppOptions extends AccessOptions {
 	readonly services: Services;
 	readonly events: EventHub;
-	/** Enters calls and refusals in the audit log. */
+	/** Records calls and refusals in the audit log. */
 	readonly calls?: CallEntries | undefined;
 	readonly log: Log;
 	readonly version: string;
-	/** Aborts when the server stops: calls and streams end. */
+	/** Aborts when the server stops, which ends calls and streams. */
 	readonly stopping: AbortSignal;
 }
 
-/** A request, and what is known of it so far: the audit log names that in a refusal. */
+/** A request and what is known about it so far. A refusal records these fields in the audit log. */
 interface Exchange {
 	readonly request: HttpRequest;
 	readonly listener: ListenerBindings;
@@ -95,7 +95,7 @@ export class RpcApp {
 		const [first, ...rest] = request.segments();
 		const reads = request.method === "GET" || request.method === "HEAD";
 
-		// Without a token: they describe the software, not this node.
+		// These routes need no token, because they describe the software and not this node.
 		if (reads && pathname === "/openapi.json") return this.#describe();
 		if (reads && pathname === "/" && listener.sessionsOnly)
 			return { status: 302, headers: { location: "/dashboard/" } };
@@ -147,7 +147,7 @@ export class RpcApp {
 		);
 		const { forDataScientists = (whole: unknown) => whole } = method;
 		const shown = exchange.caller.role === "data_scientist" ? forDataScientists(result) : result;
-		// What no schema declares does not leave; a result of the wrong shape is a defect here.
+		// Parsing strips undeclared fields. A result of the wrong shape is a bug in the node.
 		return jsonReply(method.result.parse(shown));
 	}
 
@@ -158,9 +158,13 @@ export class RpcApp {
 		await calls?.called(caller, "events");
 		const after = parseEventId(request.header("last-event-id"));
 		if (this.#streams >= limits.streams) {
-			throw new AlthingError("rpc.too_many_streams", `${limits.streams} event streams are open, the limit.`, {
-				limit: limits.streams,
-			});
+			throw new AlthingError(
+				"rpc.too_many_streams",
+				`The limit of ${limits.streams} open event streams has been reached.`,
+				{
+					limit: limits.streams,
+				},
+			);
 		}
 		if (request.method === "HEAD") return { headers: EVENT_STREAM_HEADERS };
 		const source = {
@@ -210,7 +214,9 @@ export class RpcApp {
 		return { headers, body: artifact.bytes };
 	}
 
-	/** Runs `work` under the time limit; the signal it gets also aborts with the client or the server. */
+	/**
+	 * Runs `work` under a time limit. Its signal also aborts when the client disconnects or the server stops.
+	 */
 	async #withinTime<T>(
 		{ request, caller }: Authenticated,
 		timeoutMs: number,
@@ -249,7 +255,7 @@ export class RpcApp {
 			caller === undefined
 				? calls?.unauthenticated(String(facts.token ?? code))
 				: calls?.refused(caller, method, code);
-		// A journal that fails ends the node by itself; the caller is still told why it was refused.
+		// A journal failure stops the node separately. The caller still receives the reason for the refusal.
 		await entered?.catch(() => undefined);
 		return problemReply(error);
 	}
@@ -269,7 +275,7 @@ function parseEventId(text: string | undefined): number | undefined {
 	if (text === undefined || text === "") return undefined;
 	const id = Number(text);
 	if (/^\d+$/.test(text) && Number.isSafeInteger(id)) return id;
-	throw new AlthingError("rpc.invalid_query", "Last-Event-ID must be an id this node gave.", {});
+	throw new AlthingError("rpc.invalid_query", "Last-Event-ID must be the ID of an event from this node.", {});
 }
 
 function invalidParams(method: string, all: readonly Issue[]): AlthingError {

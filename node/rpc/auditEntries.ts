@@ -1,4 +1,4 @@
-/** What the audit log says of the admin RPC. Parameters stay out of it: they may hold records. */
+/** Audit log entries for the admin RPC. Parameters are never logged, because they may contain records. */
 import { toHex } from "../../crypto/encoding/cbor.ts";
 import { sha256 } from "../../crypto/primitives/hash.ts";
 import type { NewEntry } from "../../src/audit/entry.ts";
@@ -6,7 +6,10 @@ import type { AuditLog } from "../api/compliance/auditLog.ts";
 import type { Caller, ModelFile, TokenView } from "../api/services.ts";
 import type { Repeats } from "../audit/repeats.ts";
 
-/** Last words of the methods that change nothing and that programs call in loops. Any other call is an entry. */
+/**
+ * Read-only methods that clients poll. Their calls are counted in batches; every other call gets its own
+ * entry.
+ */
 const POLLED =
 	/(^|\.)(charter|clock|doctor|entries|events|exhaustion|list|log|pending|predict|resources|show|status|tree|witnesses)$|^budget\.report$|^job\.(check|rounds)$/;
 
@@ -28,7 +31,7 @@ export class CallEntries {
 		await (POLLED.test(method) ? this.#repeats.note(counted) : this.#log.append(counted(1)));
 	}
 
-	/** @param method of the registry, never as a caller wrote it */
+	/** @param method a name from the registry, never raw input from the caller */
 	refused({ tokenName: actor, tokenId, role, session }: Caller, method: string, code: string): Promise<void> {
 		return this.#repeats.note((calls) => ({
 			type: "rpc.refused",
@@ -51,7 +54,10 @@ export class CallEntries {
 	}
 }
 
-/** What leads from one list of tokens to the next. Who asked for it is in the entry of the call before. */
+/**
+ * Returns the entries for the changes between two token lists. The preceding call entry identifies the
+ * caller.
+ */
 export function tokenEntries(before: readonly TokenView[], after: readonly TokenView[]): NewEntry[] {
 	const known = new Map(before.map(({ id, revokedAt }) => [id, revokedAt]));
 	return after

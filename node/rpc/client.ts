@@ -1,14 +1,13 @@
 /**
- * A typed client of the admin RPC, over the unix socket or HTTP.
+ * A typed client for the admin RPC, over the Unix socket or HTTP.
  *
  * ```ts
  * const client = createRpcClient({ endpoint: { socketPath }, token });
  * const { jobs } = await client.call("job.list", {});
  * ```
  *
- * Types come from the registry; nothing of the server is loaded at run time, so a command
- * starts fast. A problem document is thrown as an {@link AlthingError} with its code,
- * sentence and facts.
+ * The client imports only types from the method registry, so commands start without loading the server. A
+ * problem document is thrown as an {@link AlthingError} with the same code, message and facts.
  */
 import { request as httpRequest, type IncomingMessage } from "node:http";
 import { AlthingError } from "../../crypto/error.ts";
@@ -19,15 +18,17 @@ import type { MethodName, ParamsOf, ResultOf } from "./methods/index.ts";
 export type Endpoint = { readonly socketPath: string } | { readonly url: string };
 
 export interface RpcClient {
-	/** Throws what the server answers, `rpc.not_running` when nobody does, `rpc.timeout` when it takes too long. */
+	/**
+	 * Calls a method. Throws the server's error, `rpc.not_running` if no node is listening, or `rpc.timeout`.
+	 */
 	call<Name extends MethodName>(
 		name: Name,
 		params: ParamsOf<Name>,
 		options?: { signal?: AbortSignal; timeoutMs?: number },
 	): Promise<ResultOf<Name>>;
-	/** Downloads a model file from a path `model.export` gave. */
+	/** Downloads a model file from a path that `model.export` returned. */
 	download(path: string): Promise<Uint8Array>;
-	/** One connection's events; ends when the connection does. `connected` is called once it stands. */
+	/** Yields events until the connection closes. Calls `connected` once the connection is established. */
 	events(options: {
 		after?: number | undefined;
 		job?: string | undefined;
@@ -36,9 +37,9 @@ export interface RpcClient {
 	}): AsyncGenerator<NodeEvent, void, void>;
 }
 
-/** Longer than any method's own limit, so that the server's answer is the one seen. */
+/** The default time limit. Pass `timeoutMs` for a method whose own limit is longer. */
 const CALL_TIMEOUT_MS = 150_000;
-/** Four times the keep-alive interval: a silent stream is dead. */
+/** Four keep-alive intervals. A stream that is silent for this long is considered dead. */
 const STREAM_SILENCE_MS = 60_000;
 const MAX_ANSWER_BYTES = 64 * 1024 * 1024;
 const MAX_DOWNLOAD_BYTES = 2 * 1024 * 1024 * 1024;
@@ -63,7 +64,7 @@ export function createRpcClient(options: { endpoint: Endpoint; token: string }):
 			const request = send(base + path, {
 				method,
 				headers: { authorization: `Bearer ${token}`, ...extra.headers },
-				// One command, one connection; nothing may keep the process alive after it.
+				// Use one connection per call, so that no idle socket keeps the process alive.
 				agent: false,
 				timeout: extra.timeoutMs,
 				...("socketPath" in endpoint ? { socketPath: endpoint.socketPath } : {}),
@@ -90,10 +91,7 @@ export function createRpcClient(options: { endpoint: Endpoint; token: string }):
 			for await (const chunk of response as AsyncIterable<Buffer>) {
 				sizeBytes += chunk.byteLength;
 				if (sizeBytes > limitBytes) {
-					throw new AlthingError(
-						"rpc.too_large",
-						`The answer is larger than ${limitBytes} bytes, the limit.`,
-					);
+					throw new AlthingError("rpc.too_large", `The response exceeds the limit of ${limitBytes} bytes.`);
 				}
 				chunks.push(chunk);
 			}
@@ -117,7 +115,7 @@ export function createRpcClient(options: { endpoint: Endpoint; token: string }):
 				signal,
 			});
 			await expectOk(response);
-			// The server has parsed it by the method's schema.
+			// The server has already validated the result against the method's schema.
 			return JSON.parse((await read(response, MAX_ANSWER_BYTES)).toString("utf8"));
 		},
 		async download(path) {
@@ -160,7 +158,7 @@ function connectionError(error: NodeJS.ErrnoException, name: string): Error {
 		case "EPERM":
 			return new AlthingError(
 				"rpc.forbidden",
-				`You may not use ${name}: it belongs to another user.`,
+				`Permission denied for ${name}: it belongs to another user.`,
 				{ endpoint: name },
 				{ cause: error },
 			);
@@ -169,7 +167,7 @@ function connectionError(error: NodeJS.ErrnoException, name: string): Error {
 		default:
 			return new AlthingError(
 				"rpc.connection_lost",
-				`The connection to the node at ${name} broke: ${error.message}`,
+				`The connection to the node at ${name} was lost: ${error.message}`,
 				{ endpoint: name },
 				{ cause: error },
 			);
@@ -183,11 +181,11 @@ function problemError(text: string, status: number): AlthingError {
 			return new AlthingError(problem.code, problem.detail, problem.facts ?? {});
 		}
 	} catch {
-		// Not ours: something else answers there.
+		// The body is not a problem document, so the server is not a node.
 	}
 	return new AlthingError(
 		"rpc.unexpected_answer",
-		`What answers is not an Althing node (HTTP status ${status}).`,
+		`The server is not an Althing node (HTTP status ${status}).`,
 		{ status },
 	);
 }

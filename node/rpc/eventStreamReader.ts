@@ -2,7 +2,7 @@
 import { AlthingError } from "../../crypto/error.ts";
 import type { NodeEvent } from "../api/services.ts";
 
-/** Far above any event; a stream that never ends a line is not ours. */
+/** Far larger than any real event. It bounds memory if a stream never ends an event. */
 const MAX_EVENT_CHARS = 4 * 1024 * 1024;
 
 export async function* sseEvents(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<NodeEvent, void, void> {
@@ -19,7 +19,10 @@ export async function* sseEvents(chunks: AsyncIterable<Uint8Array>): AsyncGenera
 			if (data !== undefined) yield JSON.parse(data.slice("data: ".length)) as NodeEvent;
 		}
 		if (buffered.length > MAX_EVENT_CHARS) {
-			throw new AlthingError("rpc.unexpected_answer", "The event stream holds an event without end.");
+			throw new AlthingError(
+				"rpc.unexpected_answer",
+				"The event stream contains an event that is too large.",
+			);
 		}
 	}
 }

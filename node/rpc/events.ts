@@ -1,18 +1,18 @@
 /**
- * The node's event stream: a bounded ring that readers follow by id.
+ * The node's event stream: a bounded ring buffer that readers follow by event ID.
  *
- * A reader is only a position in the ring, so a slow one costs no memory: when the ring
- * has moved past it, it is told (`stream.gap`) and goes on with what is left. Ids grow by
- * one and begin at the start time, so they go on growing over a restart and an id from
- * before it is seen to be too old.
+ * A reader is only a position in the ring, so a slow reader uses no memory. If the ring overtakes a reader,
+ * the reader receives `stream.gap` and continues from the oldest remaining event. IDs are consecutive and
+ * start from the node's start time, so they keep increasing across restarts and an ID from an earlier run is
+ * recognized as too old.
  */
 import type { Clock } from "../api/clock.ts";
 import { GAP_EVENT } from "../api/eventTypes.ts";
 import type { JsonObject, NodeEvent } from "../api/services.ts";
 
-/** A round makes some ten events: hours of history for a busy node in a few MB. */
+/** A round produces about ten events, so this holds hundreds of rounds in a few MB. */
 const DEFAULT_CAPACITY = 4096;
-/** Ids per ms of start time; still exact in a double until the year 2255. */
+/** IDs per millisecond of start time. They stay exact in a double until the year 2255. */
 const IDS_PER_MS = 1000;
 
 export class EventHub {
@@ -20,7 +20,7 @@ export class EventHub {
 	readonly #capacity: number;
 	readonly #ring: NodeEvent[] = [];
 	#newest: number;
-	/** Wakes each reader that waits. */
+	/** The wake-up callbacks of waiting readers. */
 	readonly #readers = new Set<() => void>();
 
 	constructor(options: { clock: Clock; capacity?: number }) {
@@ -29,7 +29,7 @@ export class EventHub {
 		this.#newest = options.clock.nowMs() * IDS_PER_MS;
 	}
 
-	/** Id of the latest event, or the one before the first. */
+	/** The ID of the latest event. Before the first event, it is that event's ID minus one. */
 	get newest(): number {
 		return this.#newest;
 	}
@@ -45,15 +45,16 @@ export class EventHub {
 	}
 
 	/**
-	 * Events after `after` (default: from now on), then new ones as they come, until `signal` aborts.
-	 * @param filter.job only events of this job, and the stream's own
+	 * Yields the events after `filter.after` (default: only new ones), and follows the stream until `signal`
+	 * aborts.
+	 * @param filter.job yields only this job's events, and `stream.gap`
 	 */
 	async *follow(
 		signal: AbortSignal,
 		filter: { after?: number | undefined; job?: string | undefined } = {},
 	): AsyncGenerator<NodeEvent, void, void> {
 		let position = filter.after ?? this.#newest;
-		// No race with a promise of the abort: that would keep something of every wait until the end.
+		// Racing each wait against one abort promise would leak a reaction per wait.
 		let waiting: PromiseWithResolvers<void> | undefined;
 		const wake = () => {
 			this.#readers.delete(wake);
@@ -63,7 +64,7 @@ export class EventHub {
 		try {
 			while (!signal.aborted) {
 				const oldest = this.#newest - this.#ring.length + 1;
-				// Too old, or from a run of the node whose clock was ahead.
+				// The position is too old, or comes from an earlier run whose clock was ahead.
 				if (position < oldest - 1 || position > this.#newest) {
 					yield this.#gap(position, oldest);
 					position = oldest - 1;

@@ -1,12 +1,12 @@
 /**
- * What the role `data_scientist` sees of this organization's records: nothing exact, and nothing without noise that
- * was not paid for. Fields that hold such figures stay, rounded, or are left out where they may be.
+ * Filters results for the `data_scientist` role, which must not see exact values computed from this
+ * organization's records. Such fields are rounded or omitted.
  */
 
 import type { Dataset, JobDetail, ModelDetail, NodeEvent, RoundView, TrainerView } from "../api/services.ts";
 import { publicSizes, roundedCount } from "../data/publicSize.ts";
 
-/** Both counts follow from the dataset's public sizes alone. */
+/** Replaces both counts with values that depend only on the dataset's public sizes. */
 export function withRoundedCounts<Shown extends Dataset & { readonly capacity?: number }>(
 	dataset: Shown,
 ): Shown {
@@ -16,7 +16,7 @@ export function withRoundedCounts<Shown extends Dataset & { readonly capacity?: 
 	return { ...dataset, rows: total, heldOutRows: sizes.heldOutRows };
 }
 
-/** A trainer whose records are registered shows the public size of that dataset. */
+/** Replaces a trainer's record count with the public size of its registered dataset, if there is one. */
 export function withPublicRecords(trainer: TrainerView, datasets: readonly Dataset[]): TrainerView {
 	const sizes = datasets.filter(({ path }) => path === `trainer://${trainer.name}`).map(withRoundedCounts);
 	if (trainer.records === undefined || sizes.length === 0) return trainer;
@@ -28,12 +28,15 @@ export function withRoundedRecords(trainer: TrainerView): TrainerView {
 	return records === undefined ? trainer : { ...trainer, records: roundedCount(records) };
 }
 
-/** How far single records moved a sum, at most: what they did exactly follows from their values. */
+/** Reports only the clipping bound. The largest observed contribution depends on individual records. */
 export function withBoundAlone({ norm }: { readonly norm: number }): { norm: number; largest: number } {
 	return { norm, largest: norm };
 }
 
-/** Without a coordinator there is no sum of all: loss, accuracy and error are of this organization's own held-out records. */
+/**
+ * Removes the metrics of a round without a coordinator. They are not aggregated, so they come from this
+ * organization's own test set.
+ */
 export function withoutOwnLoss<Round extends Partial<RoundView>>(round: Round): Round {
 	if (round.coordinator !== undefined) return round;
 	const { evaluationLoss: _loss, accuracy: _accuracy, meanError: _error, ...rest } = round;

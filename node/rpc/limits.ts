@@ -1,18 +1,18 @@
-/** What one caller may cost the node. */
+/** Resource limits of the admin RPC. */
 import type { RateLimit } from "./rateLimit.ts";
 
 export interface RpcLimits {
-	/** Largest JSON request body. */
+	/** The maximum size of a JSON request body. */
 	readonly bodyBytes: number;
-	/** Time a method may take where its definition does not say. */
+	/** The time limit for methods that do not define their own. */
 	readonly callTimeoutMs: number;
-	/** Time a client may take to send its request. */
+	/** The time limit for a client to send its request. */
 	readonly requestTimeoutMs: number;
-	/** For each token. */
+	/** The rate limit per token. */
 	readonly rate: RateLimit;
-	/** For all requests without a valid token together. */
+	/** The rate limit shared by all unauthenticated requests. */
 	readonly unauthenticatedRate: RateLimit;
-	/** Event streams open at once. */
+	/** The maximum number of open event streams. */
 	readonly streams: number;
 	readonly connections: number;
 }

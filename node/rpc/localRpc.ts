@@ -1,4 +1,7 @@
-/** Calls of the admin RPC from within the daemon. They are no entries of the audit log: what leaves the node is. */
+/**
+ * Calls the admin RPC from inside the daemon. These calls are not recorded in the audit log; data that leaves
+ * the node is.
+ */
 import { AlthingError } from "../../crypto/error.ts";
 import type { Role, Services } from "../api/services.ts";
 import type { LocalRpc } from "../integrations/integration.ts";

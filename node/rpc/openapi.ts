@@ -36,7 +36,7 @@ function operation(method: Method) {
 				description: "Done",
 				content: { "application/json": { schema: jsonSchema(method.result, "output") } },
 			},
-			default: problem("What went wrong; `code` names it for programs, `detail` for people"),
+			default: problem("An error. `code` identifies it, and `detail` is a human-readable message"),
 		},
 	};
 }
@@ -64,17 +64,17 @@ export function openApiDocument(methods: Iterable<Method>, version: string): Rec
 			tags: ["events"],
 			summary: "Follow the node's events as Server-Sent Events",
 			parameters: [
-				text("job", "query", false, "Only events of this job"),
+				text("job", "query", false, "Return only this job's events"),
 				text(
 					"Last-Event-ID",
 					"header",
 					false,
-					"Continue after this id; when it is too old a `stream.gap` event says so",
+					"Resume after this event ID. If it is too old, the stream sends a `stream.gap` event",
 				),
 			],
 			responses: {
 				"200": {
-					description: "Events without end; each `data` line is an Event as JSON",
+					description: "An open-ended stream. Each `data` line is an Event in JSON",
 					content: { "text/event-stream": { schema: { $ref: "#/components/schemas/Event" } } },
 				},
 				default: problem("Refused"),
@@ -82,12 +82,12 @@ export function openApiDocument(methods: Iterable<Method>, version: string): Rec
 		},
 	};
 	const modelParameters = [
-		text("model", "path", true, "Model id"),
+		text("model", "path", true, "Model ID"),
 		text("format", "path", true, "File format", { enum: [...modelFormats] }),
 	];
 	const file = {
 		"200": {
-			description: "The file's bytes",
+			description: "The file's contents",
 			content: { "application/octet-stream": { schema: { type: "string", format: "binary" } } },
 		},
 		default: problem("Refused"),
@@ -96,7 +96,7 @@ export function openApiDocument(methods: Iterable<Method>, version: string): Rec
 		get: {
 			operationId: "model.file.main",
 			tags: ["model"],
-			summary: "Fetch a model's main file, as `model.export` names it",
+			summary: "Download a model's main file, as listed by `model.export`",
 			parameters: modelParameters,
 			responses: file,
 		},
@@ -105,7 +105,7 @@ export function openApiDocument(methods: Iterable<Method>, version: string): Rec
 		get: {
 			operationId: "model.file",
 			tags: ["model"],
-			summary: "Fetch a further file of a model, as `model.export` names it",
+			summary: "Download an additional model file, as listed by `model.export`",
 			parameters: [...modelParameters, text("file", "path", true, "File name")],
 			responses: file,
 		},
@@ -115,7 +115,7 @@ export function openApiDocument(methods: Iterable<Method>, version: string): Rec
 		info: {
 			title: "Althing admin RPC",
 			version,
-			description: "Administration of one Althing node. Served on a unix socket and on loopback.",
+			description: "Administers one Althing node. Served on a Unix socket, and optionally over HTTP.",
 			license: { name: "Apache-2.0", identifier: "Apache-2.0" },
 		},
 		jsonSchemaDialect: "https://json-schema.org/draft/2020-12/schema",

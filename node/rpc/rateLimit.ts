@@ -1,10 +1,10 @@
-/** Token buckets, one for each key, so that one caller's flood is that caller's alone. */
+/** Token-bucket rate limiting with one bucket per key, so that one caller cannot exhaust another's limit. */
 import type { Clock } from "../api/clock.ts";
 
 export interface RateLimit {
-	/** Requests that may come at once. */
+	/** The maximum number of requests in a burst. */
 	readonly burst: number;
-	/** Requests per second sustained. */
+	/** The sustained number of requests per second. */
 	readonly perSecond: number;
 }
 
@@ -18,11 +18,11 @@ export class RateLimiter {
 		this.#clock = clock;
 	}
 
-	/** Takes one request from the bucket. Returns 0, or the whole seconds to wait before there is room. */
+	/** Counts one request. Returns 0 if it is allowed, or else the seconds to wait, rounded up. */
 	take(key: string): number {
 		const nowMs = this.#clock.nowMs();
 		const bucket = this.#buckets.get(key) ?? { level: this.#limit.burst, atMs: nowMs };
-		// A clock set back must not drain a bucket.
+		// A clock that moves backward must not drain the bucket.
 		const elapsedSeconds = Math.max(0, nowMs - bucket.atMs) / 1000;
 		const level = Math.min(this.#limit.burst, bucket.level + elapsedSeconds * this.#limit.perSecond);
 		const granted = level >= 1;

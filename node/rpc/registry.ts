@@ -16,7 +16,7 @@ import type { CallContext, Role, Services } from "../api/services.ts";
 import type { DashboardOnDemand } from "./dashboard/onDemand.ts";
 import type { TokenStore } from "./tokens.ts";
 
-/** What a handler gets: the call's context, the daemon's services and the token store. */
+/** A handler's context: the call, the daemon's services and the token store. */
 interface MethodContext extends CallContext {
 	readonly services: Services;
 	readonly tokens: TokenStore;
@@ -32,23 +32,23 @@ export interface Method<
 	/** `area.verb`, served at `POST /rpc/v1/<name>`. */
 	readonly name: Name;
 	readonly summary: string;
-	/** Roles that may call it beside `admin`, which may call everything. */
+	/** The roles that may call the method in addition to `admin`, which may call every method. */
 	readonly roles: readonly Exclude<Role, "admin">[];
-	/** Refused to a dashboard session, which would gain by it what outlasts its own end. */
+	/** Refuses dashboard sessions, because the method grants access that would outlast the session. */
 	readonly needsToken?: boolean;
 	/** A strict object: unknown keys are refused. */
 	readonly params: Params;
 	readonly result: Result;
-	/** Codes a caller should expect beside those every method has. */
+	/** The method's error codes, in addition to those that all methods share. */
 	readonly errors?: readonly string[];
-	/** Time limit in ms where the server's default is too short. */
+	/** Overrides the server's default time limit. */
 	readonly timeoutMs?: number;
 	handler(context: MethodContext, params: z.output<Params>): Promise<z.input<Result>>;
-	/** What the role `data_scientist` gets of a result with figures of this organization's own records. */
+	/** Removes exact values of this organization's records from the result for the `data_scientist` role. */
 	readonly forDataScientists?: (result: z.input<Result>) => z.input<Result>;
 }
 
-/** Declares a method; exists for its type inference. */
+/** Declares a method. This function exists only for type inference. */
 export function defineMethod<const Name extends string, Params extends z.ZodType, Result extends z.ZodType>(
 	method: Method<Name, Params, Result>,
 ): Method<Name, Params, Result> {

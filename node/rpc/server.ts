@@ -1,9 +1,9 @@
 /**
- * The admin RPC's listeners: a unix socket in the data directory, and HTTP on loopback
- * or, with a certificate alone, beyond it. The dashboard gets a port on loopback when it is first opened.
+ * The admin RPC's listeners: a Unix socket in the data directory, and optionally HTTP, which requires TLS
+ * unless it is on loopback. The dashboard gets its own loopback port on first use.
  *
  * ```ts
- * const rpc = await createRpcServer({ services, tokens, events, socketPath, version, log, clock });
+ * const rpc = createRpcServer({ services, tokens, events, socketPath, version, log, clock });
  * await rpc.start();
  * ```
  */
@@ -26,14 +26,17 @@ import type { ListenerBindings } from "./http/access.ts";
 import { defaultLimits, type RpcLimits } from "./limits.ts";
 import type { TokenStore } from "./tokens.ts";
 
-/** With any port: the near end of a tunnel may have another. DNS rebinding needs a name of its own. */
+/**
+ * Any port is accepted, because a tunnel may use a different one. DNS rebinding requires a different host
+ * name.
+ */
 const LOOPBACK_HOST = /^(localhost|127\.0\.0\.1|\[::1\])(:\d+)?$/;
 
 export interface HttpListener {
 	readonly host: string;
-	/** 0 picks a free one. */
+	/** 0 picks a free port. */
 	readonly port: number;
-	/** Paths of PEM files: the certificate chain and its private key. Needed as soon as `host` is not loopback. */
+	/** Paths of the PEM certificate chain and private key. Required unless `host` is a loopback address. */
 	readonly tls?: { readonly certificate: string; readonly key: string } | undefined;
 }
 
@@ -41,13 +44,13 @@ export interface RpcServerOptions {
 	readonly services: Services;
 	readonly tokens: TokenStore;
 	readonly events: EventHub;
-	/** Enters calls and refusals in the audit log. */
+	/** Records calls and refusals in the audit log. */
 	readonly calls?: CallEntries | undefined;
-	/** In a directory that is nobody else's (0700). */
+	/** Must be in a directory with mode 0700. */
 	readonly socketPath: string;
 	readonly http?: HttpListener | undefined;
 	readonly dashboard?: Partial<DashboardSettings> | undefined;
-	/** Where sessions are entered. */
+	/** Records dashboard sessions. */
 	readonly audit?: Pick<AuditLog, "append"> | undefined;
 	/** The node's version, for the OpenAPI document. */
 	readonly version: string;
@@ -65,11 +68,11 @@ export interface RpcServer {
 	start(): Promise<void>;
 	/** Ends calls and streams, closes the listeners and removes the socket. */
 	stop(): Promise<void>;
-	/** Where it listens once started. */
+	/** The listening addresses, available after `start`. */
 	readonly addresses: { readonly socketPath: string; readonly url?: string | undefined };
 }
 
-/** Builds the server; nothing listens before `start`. Throws `rpc.tls_required`. */
+/** Creates the server, which listens only after `start`. Throws `rpc.tls_required`. */
 export function createRpcServer(options: RpcServerOptions): RpcServer {
 	const { socketPath, http, log } = options;
 	const limits = { ...defaultLimits, ...options.limits };
@@ -86,7 +89,7 @@ export function createRpcServer(options: RpcServerOptions): RpcServer {
 	if (http !== undefined && http.tls === undefined && !isLoopback(http.host)) {
 		throw new AlthingError(
 			"rpc.tls_required",
-			`The admin RPC does not listen on ${http.host} without TLS: tokens would cross the network in clear. Configure a certificate and key, or a loopback address.`,
+			`The admin RPC cannot listen on ${http.host} without TLS, because tokens would cross the network unencrypted. Configure a certificate and key, or use a loopback address.`,
 			{ host: http.host },
 		);
 	}
@@ -104,12 +107,12 @@ export function createRpcServer(options: RpcServerOptions): RpcServer {
 
 	async function startSocket(): Promise<void> {
 		await prepareSocketPath(socketPath);
-		// HTTP clients of unix sockets name `localhost`.
+		// HTTP clients send `localhost` as the host of a Unix socket.
 		const server = createServer(serverOptions, listenerOf({ hosts: new Set(["localhost"]) }));
 		server.maxConnections = limits.connections;
 		await listen(server, { path: socketPath });
 		listening.push(server);
-		// The directory is already nobody else's, so the moment before this is covered.
+		// The directory's mode protects the socket until this call.
 		await chmod(socketPath, 0o600);
 	}
 
@@ -141,8 +144,8 @@ export function createRpcServer(options: RpcServerOptions): RpcServer {
 		await listen(server, { host: "127.0.0.1", port });
 		listening.push(server);
 		const origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-		log.info({ url: origin }, "dashboard listens");
-		// The node may have begun to stop while the dashboard was loaded.
+		log.info({ url: origin }, "dashboard listening");
+		// A shutdown may have begun while the dashboard was loading.
 		if (stopping.signal.aborted) await stop();
 		return origin;
 	}
@@ -154,7 +157,7 @@ export function createRpcServer(options: RpcServerOptions): RpcServer {
 			servers.map((server) => {
 				const closed = new Promise<void>((resolve) => server.close(() => resolve()));
 				server.closeIdleConnections();
-				// Aborted calls answer within a moment; a client that will not read is cut off.
+				// Aborted calls respond promptly. Disconnect any client that does not read its response.
 				const cut = setTimeout(() => server.closeAllConnections(), 500);
 				return closed.finally(() => clearTimeout(cut));
 			}),
@@ -171,7 +174,7 @@ export function createRpcServer(options: RpcServerOptions): RpcServer {
 				await stop();
 				throw error;
 			}
-			log.info({ socketPath, url }, "admin RPC listens");
+			log.info({ socketPath, url }, "admin RPC listening");
 		},
 		stop,
 		get addresses() {
@@ -197,7 +200,7 @@ function listen(server: Server, where: { path: string } | { host: string; port: 
 			reject(
 				new AlthingError(
 					"rpc.port_taken",
-					`Another program listens on ${name}. Configure another address.`,
+					`Another program is listening on ${name}. Configure a different address.`,
 					{ ...where },
 					{ cause },
 				),
@@ -210,14 +213,16 @@ function listen(server: Server, where: { path: string } | { host: string; port: 
 	});
 }
 
-/** Checks the socket's place and removes what a killed node left there, never a live one or another file. */
+/**
+ * Checks the socket's directory and removes a stale socket. Never removes a live socket or any other file.
+ */
 async function prepareSocketPath(path: string): Promise<void> {
 	checkSocketPath(path);
 	const directory = dirname(path);
 	if (((await stat(directory)).mode & 0o077) !== 0) {
 		throw new AlthingError(
 			"rpc.socket_directory_open",
-			`Others may enter ${directory}, where the admin socket goes. Run: chmod 700 ${directory}`,
+			`Other users can access ${directory}, the directory of the admin socket. Run: chmod 700 ${directory}`,
 			{ directory },
 		);
 	}

@@ -1,10 +1,9 @@
 /**
- * Bearer tokens: who may call the admin RPC, in which role, until when.
+ * Bearer tokens for the admin RPC, each with a role and an expiry.
  *
- * A token is 256 random bits. The store's file holds its SHA-256 alone, so reading the
- * file gives no access; a plain hash is enough because a random token cannot be guessed.
- * The one token in clear is the data directory's own `admin.token` (0600), made at first
- * start for the CLI: whoever can read it owns the node anyway.
+ * A token is 256 random bits. The token file stores only its SHA-256, so reading the file grants no access. A
+ * plain hash suffices because a random token cannot be guessed. The only plaintext token is `admin.token`
+ * (mode 0600), created for the CLI at first start. Anyone who can read that file already controls the node.
  */
 import { open, readFile, rename } from "node:fs/promises";
 import { join } from "node:path";
@@ -20,10 +19,10 @@ import { ADMIN_TOKEN_FILE, TOKENS_FILE } from "../api/paths.ts";
 import type { Caller, Role, TokenView } from "../api/services.ts";
 import { tokenEntries } from "./auditEntries.ts";
 
-/** Name of the record behind `admin.token`. */
+/** The name of the token in `admin.token`. */
 const ADMIN_TOKEN_NAME = "data-directory";
 const TOKEN_PREFIX = "althing_";
-/** Tells the secret of a dashboard session from an access token. */
+/** Distinguishes a dashboard session's secret from an access token. */
 export const SESSION_PREFIX = "althing-session_";
 /** Every request is compared with every record; this keeps that well under a millisecond. */
 const MAX_TOKENS = 500;
@@ -36,31 +35,33 @@ const tokenFile = z.strictObject({
 type TokenRecord = z.infer<typeof tokenFile>["tokens"][number];
 
 export interface TokenStore {
-	/** The caller behind a token's text, or why it is refused. Constant-time in the token. */
+	/** Returns a token's caller, or the reason that it is refused. The comparison is constant-time. */
 	authenticate(token: string): Caller | "unknown" | "expired" | "revoked";
 	/** False once the token behind `tokenId` has expired or was revoked. */
 	isLive(tokenId: string): boolean;
-	/** @returns the token's text, never to be seen again. Throws `token.exists`, `token.too_many`. */
+	/**
+	 * Returns the new token's secret, which cannot be retrieved later. Throws `token.exists`, `token.too_many`.
+	 */
 	create(request: {
 		name: string;
 		role: Role;
 		expiresInDays: number;
 	}): Promise<{ token: string; view: TokenView }>;
 	list(): TokenView[];
-	/** Throws `token.not_found`. Revoking twice keeps the first time. */
+	/** Throws `token.not_found`. Revoking a token again keeps the original revocation time. */
 	revoke(id: string): Promise<TokenView>;
 	/**
-	 * Puts a new token of the same name, role and lifetime in the place of one, which ends with it.
-	 * @param which id or name of a token that was not revoked
-	 * @returns its text, never to be seen again; for the data directory's own token, the file that holds it now
-	 * Throws `token.not_found`.
+	 * Revokes a token and creates a new one with the same name, role and lifetime.
+	 * @param which the ID or name of a token that has not been revoked
+	 * @returns the new secret or, for the data directory's own token, the file that holds it
+	 * @throws AlthingError `token.not_found`
 	 */
 	rotate(which: string): Promise<{ token: string; view: TokenView } | { file: string; view: TokenView }>;
 }
 
 /**
- * Opens the token store of a data directory, making it and `admin.token` where they are missing.
- * @throws AlthingError `token.corrupt_store` when the file is not one this version wrote
+ * Opens a data directory's token store, creating it and `admin.token` if they are missing.
+ * @throws AlthingError `token.corrupt_store` if the file cannot be parsed
  */
 export async function openTokenStore(options: {
 	directory: string;
@@ -72,7 +73,10 @@ export async function openTokenStore(options: {
 	let records = await readRecords(path);
 	let writing: Promise<unknown> = Promise.resolve();
 
-	/** One change after the other; memory follows the disk, so a failed write grants and revokes nothing. */
+	/**
+	 * Applies changes one at a time. Memory is updated after the disk, so a failed write grants and revokes
+	 * nothing.
+	 */
 	function change<T>(
 		step: (current: readonly TokenRecord[]) => { next: TokenRecord[]; result: T },
 	): Promise<T> {
@@ -90,7 +94,7 @@ export async function openTokenStore(options: {
 	function find(token: string): TokenRecord | undefined {
 		const presented = sha256(new TextEncoder().encode(token));
 		let found: TokenRecord | undefined;
-		// No early exit: the time must not tell which record matched.
+		// No early exit, so that timing does not reveal which record matched.
 		for (const record of records) if (equalBytes(fromHex(record.sha256), presented)) found = record;
 		return found;
 	}
@@ -120,14 +124,14 @@ export async function openTokenStore(options: {
 			if (current.some((record) => record.name === name && stateOf(record) === "live")) {
 				throw new AlthingError(
 					"token.exists",
-					`A live token is already named "${name}". Choose another name or revoke that one.`,
+					`An active token named "${name}" already exists. Choose another name, or revoke that token.`,
 					{ name },
 				);
 			}
 			if (current.length >= MAX_TOKENS) {
 				throw new AlthingError(
 					"token.too_many",
-					`The store holds ${MAX_TOKENS} tokens, its limit. Remove ended ones from ${TOKENS_FILE} while the node is stopped.`,
+					`The limit of ${MAX_TOKENS} tokens has been reached. Stop the node and remove expired or revoked tokens from ${TOKENS_FILE}.`,
 					{ limit: MAX_TOKENS },
 				);
 			}
@@ -143,14 +147,14 @@ export async function openTokenStore(options: {
 			if (old === undefined) {
 				throw new AlthingError(
 					"token.not_found",
-					`No token that is in use has the id or name "${which}". See \`althing token ls\`.`,
+					`No active token has the ID or name "${which}". See \`althing token ls\`.`,
 					{ id: which },
 				);
 			}
 			const lifetimeMs =
 				old.expiresAt === null ? null : Date.parse(old.expiresAt) - Date.parse(old.createdAt);
 			const { token, record } = make(old.name, old.role, lifetimeMs);
-			// Of those rotated before only the last one stays, so that rotating for years fills no file.
+			// Keep only the most recently revoked token of this name, so that rotation does not fill the file.
 			const others = current.filter(
 				(other) => other !== old && (other.name !== old.name || other.revokedAt === null),
 			);
@@ -158,7 +162,7 @@ export async function openTokenStore(options: {
 			return { next, result: { token, view: viewOf(record) } };
 		});
 		if (made.view.name !== ADMIN_TOKEN_NAME) return made;
-		// A crash before this leaves a file without access: the next start makes a new token.
+		// After a crash here, the file holds a revoked token, and the next start replaces it.
 		const file = join(directory, ADMIN_TOKEN_FILE);
 		await writeFile600(file, `${made.token}\n`);
 		return { file, view: made.view };
@@ -168,7 +172,7 @@ export async function openTokenStore(options: {
 		return change((current) => {
 			const record = current.find((candidate) => candidate.id === id);
 			if (record === undefined) {
-				throw new AlthingError("token.not_found", `No token has the id "${id}". See \`althing token ls\`.`, {
+				throw new AlthingError("token.not_found", `No token has the ID "${id}". See \`althing token ls\`.`, {
 					id,
 				});
 			}
@@ -184,7 +188,7 @@ export async function openTokenStore(options: {
 		const held = (await readIfPresent(adminPath))?.trim();
 		const record = held === undefined ? undefined : find(held);
 		if (record !== undefined && record.role === "admin" && stateOf(record) === "live") return;
-		// The file was lost or its token revoked: what it once granted ends with it.
+		// The file was lost or its token was revoked. Revoke any token that it held before.
 		for (const old of records) {
 			if (old.name === ADMIN_TOKEN_NAME && stateOf(old) === "live") await revoke(old.id);
 		}
@@ -238,7 +242,7 @@ async function readRecords(path: string): Promise<TokenRecord[]> {
 	}
 }
 
-/** Whole or not at all, and never readable by others, not even for a moment. */
+/** Writes a file atomically. It is never readable by other users. */
 async function writeFile600(path: string, text: string): Promise<void> {
 	const temporary = `${path}.new`;
 	const file = await open(temporary, "w", 0o600);

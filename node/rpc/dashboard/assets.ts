@@ -1,4 +1,7 @@
-/** The dashboard's four files, and the headers that confine them. They describe the software, not this node. */
+/**
+ * Serves the dashboard's four static files with their security headers. The files contain nothing about this
+ * node.
+ */
 
 import { execFile } from "node:child_process";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
@@ -26,7 +29,7 @@ const HEADERS = {
 		"base-uri 'none'",
 		"form-action 'none'",
 		"frame-ancestors 'none'",
-		// No string can become markup or code, whatever a page does with a peer's text.
+		// Trusted Types prevent any string, including a peer's text, from becoming markup or code.
 		"require-trusted-types-for 'script'",
 		"trusted-types 'none'",
 	].join("; "),
@@ -38,7 +41,7 @@ const HEADERS = {
 	vary: "accept-encoding",
 };
 
-/** The answer to a request for a file; undefined where there is none of that name. */
+/** Returns the response for a file, or undefined if there is no such file. */
 export type Assets = (name: string, acceptEncoding: string) => Reply | undefined;
 
 /** @throws AlthingError `dashboard.unavailable` */
@@ -47,12 +50,15 @@ export async function loadAssets(): Promise<Assets> {
 		const isCheckout = import.meta.filename.endsWith(".ts");
 		return await (isCheckout ? buildAssets() : readAssets(join(import.meta.dirname, "dashboard")));
 	} catch (cause) {
-		const message = "The dashboard's files cannot be loaded. The node's log says why; install it again.";
+		const message = "The dashboard's files cannot be loaded. Check the node's log, and reinstall Althing.";
 		throw new AlthingError("dashboard.unavailable", message, {}, { cause });
 	}
 }
 
-/** A checkout has only the sources. In a process of its own, so that the bundler's memory goes with it. */
+/**
+ * Builds the files in a source checkout. The bundler runs in a child process, so its memory is freed
+ * afterward.
+ */
 async function buildAssets(): Promise<Assets> {
 	const directory = await mkdtemp(join(tmpdir(), "althing-dashboard-"));
 	try {

@@ -1,16 +1,17 @@
 /**
- * What the node adds to the admin RPC for a browser: the files of `web/`, and sessions. Loaded at its first use.
+ * The dashboard's HTTP routes: the files of `web/`, and sessions. This module is loaded on first use.
  *
- * | below `/dashboard/` | bearer token | |
+ * | Route under `/dashboard/` | Bearer token | Purpose |
  * |---|---|---|
- * | `GET` a file | none | |
- * | `POST session` | a link's secret | signs in |
- * | `GET session` | the session's | tells how long it lasts |
- * | `POST activity` | the session's | a person is there |
- * | `DELETE session` | the session's | signs out |
+ * | `GET` a file | none | serves the file |
+ * | `POST session` | link secret | signs in |
+ * | `GET session` | session secret | returns the remaining time |
+ * | `POST activity` | session secret | resets the idle timer |
+ * | `DELETE session` | session secret | signs out |
  *
- * There is no cookie. A browser sends a host's cookies to all its ports (RFC 6265, section 8.5), so any program that
- * listens on localhost could collect one. Nor can a request be forged with a secret that only the page itself adds.
+ * Sessions do not use cookies. A browser sends a host's cookies to all of its ports (RFC 6265, section 8.5),
+ * so any program on localhost could collect one. A secret that only the page can attach also prevents request
+ * forgery.
  */
 
 import { AlthingError } from "../../../crypto/error.ts";
@@ -24,12 +25,12 @@ import { Sessions, type SessionsOptions } from "./sessions.ts";
 
 const SWEEP_MS = 60_000;
 
-/** What a page is told of its session. Times are durations: the browser's clock may differ. */
+/** The session as the page sees it. Times are durations, because the browser's clock may differ. */
 export interface SessionView {
 	readonly secret: string;
 	readonly tokenName: string;
 	readonly role: Role;
-	/** Those that it may call. */
+	/** The methods that the session may call. */
 	readonly methods: readonly string[];
 	readonly idleInMs: number;
 	readonly expiresInMs: number;
@@ -50,14 +51,15 @@ export class Dashboard {
 		this.sessions = new Sessions(options);
 		this.#options = options;
 		this.#assets = assets;
-		// A journal that fails ends the node by itself.
+		// A journal failure stops the node separately.
 		this.#sweeping = setInterval(() => this.sessions.sweep().catch(() => undefined), SWEEP_MS).unref();
 	}
 
 	/**
-	 * @param name what follows `/dashboard/` in the request's path
-	 * @param secret its bearer token
-	 * @returns the answer, or why the request is not authenticated
+	 * Handles a dashboard request.
+	 * @param name the path after `/dashboard/`
+	 * @param secret the request's bearer token
+	 * @returns the response, or the reason that authentication failed
 	 * @throws AlthingError `rpc.not_found`
 	 */
 	async answer(request: HttpRequest, name: string, secret: string): Promise<Reply | "link" | "session"> {

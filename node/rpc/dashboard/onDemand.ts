@@ -1,4 +1,4 @@
-/** The dashboard as the RPC server holds it: nothing is loaded, and no port is open, until somebody asks for it. */
+/** Loads the dashboard and opens its port on first use. */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Caller, Role } from "../../api/services.ts";
 import type { DashboardSettings } from "../../config/dashboard.ts";
@@ -7,7 +7,7 @@ import type { SessionsOptions } from "./sessions.ts";
 
 interface Options extends SessionsOptions {
 	readonly settings: DashboardSettings;
-	/** Starts a listener on loopback that takes sessions alone, and resolves with its origin. */
+	/** Starts a loopback listener that accepts only sessions, and resolves with its origin. */
 	listen(port: number): Promise<string>;
 }
 
@@ -29,16 +29,16 @@ export class DashboardOnDemand {
 		});
 	}
 
-	/** Carries out `dashboard.link`. */
+	/** Implements `dashboard.link`. */
 	async link(caller: Caller, request: { role?: Role | undefined; origin?: string | undefined }) {
 		const { role = caller.role } = request;
 		const { secret, expiresAtMs } = (await this.load()).sessions.createLink(caller, role);
-		// In the fragment, which browsers send to no server or proxy.
+		// The secret goes in the fragment, which browsers never send to a server or proxy.
 		const url = new URL(`/dashboard/#link=${secret}`, request.origin ?? (await this.#listen())).href;
 		return { url, role, expiresAt: new Date(expiresAtMs).toISOString() };
 	}
 
-	/** Whose session a secret is, while it lasts. */
+	/** Returns the caller of a live session. */
 	authenticate(secret: string): Caller | undefined {
 		return this.#loaded?.sessions.find(secret)?.caller;
 	}
@@ -48,7 +48,10 @@ export class DashboardOnDemand {
 	}
 }
 
-/** All callers share one attempt and its result; after a failure the next caller tries again. */
+/**
+ * Memoizes a successful attempt. Concurrent callers share one attempt, and a failed one is retried on the
+ * next call.
+ */
 function untilSuccess<T>(attempt: () => Promise<T>): () => Promise<T> {
 	let shared: Promise<T> | undefined;
 	return () => {

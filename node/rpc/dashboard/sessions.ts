@@ -1,8 +1,9 @@
 /**
- * One-time links, and the sessions that they are exchanged for.
+ * One-time sign-in links, and the sessions that they are exchanged for.
  *
- * Both are 256 random bits, kept in memory by their SHA-256: the time of a look-up tells nothing of a secret, and a
- * restart ends them all. Neither outlives the access token that asked for it.
+ * Each secret is 256 random bits. Only its SHA-256 is kept, in memory, so lookup timing reveals nothing about
+ * the secret and a restart ends all sessions. A link or session never outlives the access token that
+ * requested it.
  */
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
@@ -18,7 +19,10 @@ import { SESSION_PREFIX, type TokenStore } from "../tokens.ts";
 const MINUTE_MS = 60_000;
 /** Long enough to set up a tunnel. */
 const LINK_MINUTES = 5;
-/** Of links, and of sessions. One more displaces the token's oldest, so nobody can lock another out. */
+/**
+ * Applies separately to links and sessions. A new one evicts the same token's oldest, so users cannot lock
+ * each other out.
+ */
 const MAX_PER_TOKEN = 16;
 
 type EndReason = FactsOf<"session.ended">["reason"];
@@ -49,7 +53,7 @@ export class Sessions {
 		this.#options = options;
 	}
 
-	/** @throws AlthingError `rpc.forbidden`: no role but `admin` includes another */
+	/** @throws AlthingError `rpc.forbidden` if a caller other than `admin` asks for another role */
 	createLink(caller: Caller, role: Role): { secret: string; expiresAtMs: number } {
 		if (role !== caller.role && caller.role !== "admin") {
 			const message = `The role ${caller.role} may not open the dashboard as ${role}. Only admin may choose a role.`;
@@ -63,8 +67,8 @@ export class Sessions {
 	}
 
 	/**
-	 * Uses a link up. The session is in the audit log before it works.
-	 * @returns the session's secret; undefined for a link that is unknown, used or expired
+	 * Redeems a link. The session is written to the audit log before it becomes usable.
+	 * @returns the session's secret, or undefined if the link is unknown, used or expired
 	 */
 	async open(linkSecret: string): Promise<string | undefined> {
 		const { clock, audit, settings } = this.#options;
@@ -85,13 +89,16 @@ export class Sessions {
 		return secret;
 	}
 
-	/** The session of a secret, while it lasts. This is no activity: a page left alone goes on calling. */
+	/**
+	 * Returns the live session for a secret. This does not count as activity, because an unattended page keeps
+	 * polling.
+	 */
 	find(secret: string): Readonly<Session> | undefined {
 		const session = this.#sessions.get(hashOf(secret));
 		return session !== undefined && this.#whyEnded(session) === undefined ? session : undefined;
 	}
 
-	/** A person is there: the idle time begins anew, unless it has run out. */
+	/** Resets the idle timer of a live session. */
 	noteActivity(secret: string): void {
 		const { clock, settings } = this.#options;
 		const session: Session | undefined = this.find(secret);
@@ -103,8 +110,8 @@ export class Sessions {
 	}
 
 	/**
-	 * Forgets what has ended, and enters it in the audit log.
-	 * @param others why all other sessions end too
+	 * Removes expired links and sessions, and records the sessions in the audit log.
+	 * @param others if given, ends all other sessions with this reason
 	 */
 	async sweep(others?: "node_stopped"): Promise<void> {
 		for (const [hash, link] of this.#links) if (this.#whyEnded(link) !== undefined) this.#links.delete(hash);
@@ -132,7 +139,7 @@ export class Sessions {
 	}
 }
 
-/** Keys of the oldest ones that a token has too many. */
+/** Returns the keys of a token's oldest entries beyond the limit. */
 function surplus(held: ReadonlyMap<string, Link>, { tokenId }: Caller): string[] {
 	const own = [...held].filter(([, { caller }]) => caller.tokenId === tokenId);
 	return own.slice(0, -MAX_PER_TOKEN).map(([hash]) => hash);

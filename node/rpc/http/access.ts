@@ -1,4 +1,4 @@
-/** Who may ask what of the admin RPC: Host and Origin, token or session, rate, role. */
+/** Access control for the admin RPC: Host and Origin, token or session, rate limit, and role. */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Clock } from "../../api/clock.ts";
 import type { Caller } from "../../api/services.ts";
@@ -9,11 +9,13 @@ import { type Method, permits } from "../registry.ts";
 import { SESSION_PREFIX, type TokenStore } from "../tokens.ts";
 import type { HttpRequest } from "./request.ts";
 
-/** Set by the listener a request came in on. */
+/** Properties of the listener that received a request. */
 export interface ListenerBindings {
-	/** Values of the Host header that mean this listener; undefined where TLS already proves the name. */
+	/** The accepted Host headers. Undefined with TLS, which already authenticates the name. */
 	readonly hosts: Pick<ReadonlySet<string>, "has"> | undefined;
-	/** The dashboard's own port. Any role can have it opened, so it must not become a way in for tokens. */
+	/**
+	 * Set for the dashboard's port. Any role can cause that port to open, so it must not accept access tokens.
+	 */
 	readonly sessionsOnly?: boolean;
 }
 
@@ -25,13 +27,13 @@ export interface AccessOptions {
 }
 
 const UNAUTHENTICATED = {
-	missing: "The request carries no access token (Authorization: Bearer ...).",
+	missing: "The request has no access token (Authorization: Bearer ...).",
 	unknown: "The access token is not known to this node.",
 	expired: "The access token has expired. Ask an administrator for a new one.",
 	revoked: "The access token was revoked. Ask an administrator for a new one.",
-	link: "This link was used before, or has expired.",
+	link: "This link has already been used or has expired.",
 	session: "The session has ended.",
-	listener: "This port serves the dashboard alone. Use access tokens on the socket, or on rpc.http.",
+	listener: "This port serves only the dashboard. Use access tokens on the socket or on rpc.http.",
 };
 type Unauthenticated = keyof typeof UNAUTHENTICATED;
 
@@ -52,14 +54,15 @@ export class Access {
 		return typeof caller === "string" ? this.refuseStranger(caller) : caller;
 	}
 
-	/** Whether the token or session that a request came with still holds. */
+	/** Whether the request's token or session is still valid. */
 	holds(caller: Caller, request: HttpRequest, listener: ListenerBindings): boolean {
 		if (caller.session === undefined) return this.#options.tokens.isLive(caller.tokenId);
 		return this.#callerOf(request, listener) === caller;
 	}
 
 	/**
-	 * A token's sessions share a rate beside its own: an open page does not hold up the command line.
+	 * Counts a request against its rate limit. A token's sessions share a separate limit, so an open page
+	 * cannot block the CLI.
 	 * @throws AlthingError `rpc.rate_limited`
 	 */
 	count({ session, tokenId }: Caller): void {
@@ -84,31 +87,39 @@ export function bearerOf(request: HttpRequest): string | undefined {
 }
 
 /**
- * DNS rebinding: a page of another site reaches us under that site's name, so the name is checked.
+ * Checks Host and Origin. With DNS rebinding, a page from another website reaches this port under that
+ * website's name.
  * @throws AlthingError `rpc.wrong_host`, `rpc.foreign_origin`
  */
 export function refuseForeign(request: HttpRequest, { hosts }: ListenerBindings): void {
 	const host = request.header("host")?.toLowerCase() ?? "";
 	if (hosts !== undefined && !hosts.has(host)) {
-		throw new AlthingError("rpc.wrong_host", `This node does not answer to the host name "${host}".`, {
-			host,
-		});
+		throw new AlthingError(
+			"rpc.wrong_host",
+			`This node does not accept requests for the host name "${host}".`,
+			{
+				host,
+			},
+		);
 	}
 	const origin = request.header("origin");
 	if (origin !== undefined && origin !== request.url.origin) {
-		throw new AlthingError("rpc.foreign_origin", `Pages of ${origin} may not call this node.`, { origin });
+		throw new AlthingError("rpc.foreign_origin", `Pages from ${origin} may not call this node.`, { origin });
 	}
 }
 
 /** @throws AlthingError `rpc.forbidden` */
 export function refuseRole(caller: Caller, method: Pick<Method, "name" | "roles" | "needsToken">): void {
 	if (method.needsToken && caller.session !== undefined) {
-		throw new AlthingError("rpc.forbidden", `${method.name} takes an access token, not a dashboard session.`);
+		throw new AlthingError(
+			"rpc.forbidden",
+			`${method.name} requires an access token, not a dashboard session.`,
+		);
 	}
 	if (permits(method, caller.role)) return;
 	throw new AlthingError(
 		"rpc.forbidden",
-		`The role ${caller.role} may not use ${method.name}. It takes one of: ${["admin", ...method.roles].join(", ")}.`,
+		`The role ${caller.role} may not use ${method.name}. Allowed roles: ${["admin", ...method.roles].join(", ")}.`,
 		{ role: caller.role, allowed: ["admin", ...method.roles] },
 	);
 }

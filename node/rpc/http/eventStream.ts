@@ -13,15 +13,17 @@ export const EVENT_STREAM_HEADERS = {
 };
 
 interface EventSource {
-	/** Events until its signal aborts. */
+	/** Yields events until the signal aborts. */
 	readonly follow: (signal: AbortSignal) => AsyncIterable<NodeEvent>;
-	/** Asked before each event and keep-alive: false ends the stream (revoked or expired token). */
+	/**
+	 * Checked before each event and keep-alive. False ends the stream, for example after the token is revoked.
+	 */
 	readonly mayContinue: () => boolean;
-	/** Aborts when the client goes away, or the server stops. */
+	/** Aborts when the client disconnects or the server stops. */
 	readonly signal: AbortSignal;
 }
 
-/** Writes events, no faster than the client reads them. Resolves when there are to be no more. */
+/** Writes events with backpressure, and resolves when the stream ends. */
 export async function writeEvents(stream: Writable, source: EventSource): Promise<void> {
 	const ended = new AbortController();
 	const signal = AbortSignal.any([ended.signal, source.signal]);
@@ -31,7 +33,7 @@ export async function writeEvents(stream: Writable, source: EventSource): Promis
 	}, KEEP_ALIVE_MS);
 	try {
 		const events = source.follow(signal);
-		// Sends the headers at once and tells the client how soon to come back.
+		// Flushes the headers and sets the client's reconnection delay.
 		stream.write("retry: 1000\n\n");
 		for await (const event of events) {
 			if (!source.mayContinue()) return;
@@ -45,7 +47,7 @@ export async function writeEvents(stream: Writable, source: EventSource): Promis
 	}
 }
 
-/** One event in wire form. JSON has no raw line break, so `data` is one line. */
+/** Encodes one event. JSON contains no raw line breaks, so `data` is a single line. */
 function encodeEvent(event: NodeEvent): string {
 	return `id: ${event.id}\nevent: ${event.type}\ndata: ${JSON.stringify(event)}\n\n`;
 }

@@ -1,18 +1,18 @@
-/** A request over HTTP, as far as the admin RPC reads it. */
+/** Parses the parts of an HTTP request that the admin RPC uses. */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { AlthingError } from "../../../crypto/error.ts";
 
-/** A client that is still sending gets this long to read its refusal. */
+/** How long a client that is still sending has to read the error response. */
 const LINGER_MS = 500;
 
 export class HttpRequest {
 	readonly method: string;
 	readonly url: URL;
-	/** Aborts when the client goes away before it has its answer. */
+	/** Aborts if the client disconnects before the response is complete. */
 	readonly signal: AbortSignal;
 	readonly #incoming: IncomingMessage;
 
-	/** @throws AlthingError `rpc.wrong_host` where the request names no host */
+	/** @throws AlthingError `rpc.wrong_host` if the Host header is missing or malformed */
 	constructor(incoming: IncomingMessage, response: ServerResponse) {
 		const gone = new AbortController();
 		response.once("close", () => {
@@ -25,12 +25,15 @@ export class HttpRequest {
 		this.signal = gone.signal;
 	}
 
-	/** Repeated headers are joined, so that a second one cannot hide behind the first. @param name in lower case */
+	/**
+	 * Returns a header. Repeated headers are joined, so that a second value cannot hide behind the first.
+	 * @param name in lowercase
+	 */
 	header(name: string): string | undefined {
 		return this.#incoming.headersDistinct[name]?.join(", ");
 	}
 
-	/** The parts of the path between its slashes, decoded. */
+	/** Returns the decoded path segments. */
 	segments(): string[] {
 		return this.url.pathname.split("/").slice(1).map(decoded);
 	}
@@ -40,7 +43,7 @@ export class HttpRequest {
 	 * @throws AlthingError `rpc.unsupported_media_type`, `rpc.too_large`, `rpc.invalid_json`
 	 */
 	async json(limitBytes: number): Promise<unknown> {
-		// Beside its meaning: a plain HTML form cannot send this type without a CORS preflight.
+		// This also blocks HTML forms, which cannot send this content type without a CORS preflight.
 		const type = this.header("content-type") ?? "";
 		if (!/^application\/json\s*(;|$)/i.test(type)) {
 			throw new AlthingError("rpc.unsupported_media_type", "Send the parameters as application/json.", {
@@ -59,13 +62,13 @@ export class HttpRequest {
 
 	async #body(limitBytes: number): Promise<Buffer> {
 		const tooLarge = () =>
-			new AlthingError("rpc.too_large", `The request body is larger than ${limitBytes} bytes, the limit.`, {
+			new AlthingError("rpc.too_large", `The request body exceeds the limit of ${limitBytes} bytes.`, {
 				limitBytes,
 			});
 		if (Number(this.header("content-length") ?? 0) > limitBytes) throw tooLarge();
 		const chunks: Buffer[] = [];
 		let sizeBytes = 0;
-		// The connection has to outlive a refusal, to carry it.
+		// Keep the connection open so that the error response can be sent.
 		for await (const chunk of this.#incoming.iterator({ destroyOnReturn: false })) {
 			sizeBytes += chunk.length;
 			if (sizeBytes > limitBytes) throw tooLarge();
@@ -77,14 +80,14 @@ export class HttpRequest {
 
 function urlOf({ url: target = "", headers: { host = "" }, socket }: IncomingMessage): URL {
 	const origin = URL.parse(`${"encrypted" in socket ? "https" : "http"}://${host}`);
-	// With a user or a path in it, the header would name another host than it seems to.
+	// A header with a user name or path would parse to a different host than it appears to name.
 	const isHost = origin?.hostname === host.replace(/:\d+$/, "").toLowerCase();
 	const url = isHost ? URL.parse(target.startsWith("/") ? origin.origin + target : target) : null;
 	if (url?.protocol === "http:" || url?.protocol === "https:") return url;
 	throw new AlthingError("rpc.wrong_host", "The request's Host header is not a host name.");
 }
 
-/** What is not properly encoded stays as it is, and names nothing. */
+/** A malformed segment is returned unchanged, and matches no route. */
 function decoded(segment: string): string {
 	try {
 		return decodeURIComponent(segment);
@@ -93,7 +96,7 @@ function decoded(segment: string): string {
 	}
 }
 
-/** Frees the connection for the next request, or cuts off a client that goes on sending. */
+/** Drains the body to free the connection, and disconnects a client that keeps sending. */
 function discardBody(incoming: IncomingMessage): void {
 	incoming.resume();
 	if (!incoming.complete) setTimeout(() => incoming.complete || incoming.destroy(), LINGER_MS).unref();

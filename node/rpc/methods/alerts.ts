@@ -1,4 +1,7 @@
-/** Methods about alerts. Routes are set in node.yaml alone: no caller chooses where the node connects to. */
+/**
+ * The `alert.*` methods. Routes are configured only in node.yaml, so a caller cannot choose where the node
+ * connects.
+ */
 import { z } from "zod";
 import { alertList, listRequest, routeRequest, testResult } from "../../api/operations/alerts.ts";
 import { defineMethod } from "../registry.ts";
@@ -6,7 +9,7 @@ import { defineMethod } from "../registry.ts";
 export const alertMethods = [
 	defineMethod({
 		name: "alert.list",
-		summary: "List alerts, and what each route is still owed",
+		summary: "List alerts, and each route's pending notifications",
 		roles: ["privacy_officer", "auditor"],
 		params: listRequest,
 		result: alertList,
@@ -14,7 +17,7 @@ export const alertMethods = [
 	}),
 	defineMethod({
 		name: "alert.resolve",
-		summary: "End an alert about an event that has been dealt with",
+		summary: "Resolve an alert about an event that has been handled",
 		roles: ["privacy_officer"],
 		params: z.strictObject({ id: z.string().max(64) }),
 		result: z.object({ id: z.string() }),
@@ -26,7 +29,7 @@ export const alertMethods = [
 	}),
 	defineMethod({
 		name: "alert.test",
-		summary: "Send a test alert, and enter in the audit log whether it was delivered",
+		summary: "Send a test alert and record the outcome in the audit log",
 		roles: ["privacy_officer"],
 		params: routeRequest,
 		result: testResult,
@@ -36,7 +39,7 @@ export const alertMethods = [
 	}),
 	defineMethod({
 		name: "alert.retry",
-		summary: "Try waiting and undeliverable notifications again now",
+		summary: "Retry pending and undeliverable notifications now",
 		roles: ["privacy_officer"],
 		params: routeRequest,
 		result: z.object({ waiting: z.int() }),

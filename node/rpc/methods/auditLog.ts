@@ -11,7 +11,7 @@ export const auditLogMethods = [
 	defineMethod({
 		name: "audit.entries",
 		summary:
-			"Read the audit log: the newest entries that match, or those from an index on; `next` is where to go on",
+			"List the newest matching audit log entries, or those from a given index; pass `next` to continue",
 		roles: ["privacy_officer", "auditor"],
 		params: entryQuerySchema,
 		result: z.object({ entries: z.array(anyEntrySchema), next: index, size: index }),
@@ -19,7 +19,7 @@ export const auditLogMethods = [
 	}),
 	defineMethod({
 		name: "audit.show",
-		summary: "Show one entry of the audit log, with its hash in the tree",
+		summary: "Show one audit log entry with its Merkle leaf hash",
 		roles: ["privacy_officer", "auditor"],
 		params: z.strictObject({ index }),
 		result: z.object({ entry: anyEntrySchema, leafHash: z.string() }),

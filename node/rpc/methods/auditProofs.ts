@@ -1,21 +1,22 @@
-/** Methods that make evidence of the audit log. */
+/** Methods that produce verifiable evidence from the audit log. */
 import { z } from "zod";
 import { checkpointView, verificationView, witnessingView } from "../../api/compliance/auditProofs.ts";
 import { defineMethod } from "../registry.ts";
 
 const roles = ["privacy_officer", "auditor"] as const;
 const index = z.int().min(0);
-const end = z.int().min(1).describe("Index after the last entry");
+const end = z.int().min(1).describe("The index after the last entry");
 const whose = z.strictObject({
-	member: z.string().max(256).optional().describe("An organization or a peer id; default this node"),
+	member: z.string().max(256).optional().describe("An organization name or peer ID. Default: this node"),
 });
 const isRange = ({ from, to = Infinity }: { from: number; to?: number | undefined }) => from < to;
-const notRange = { path: ["to"], message: "must be above `from`" };
+const notRange = { path: ["to"], message: "must be greater than `from`" };
 
 export const auditProofMethods = [
 	defineMethod({
 		name: "audit.checkpoint",
-		summary: "A cosigned checkpoint of this node's log, or the last of a member's log that it has witnessed",
+		summary:
+			"Get a cosigned checkpoint of this node's log, or the latest checkpoint that it witnessed for a member",
 		roles,
 		params: whose,
 		result: checkpointView,
@@ -24,7 +25,7 @@ export const auditProofMethods = [
 	}),
 	defineMethod({
 		name: "audit.policy",
-		summary: "The keys of a log and of its witnesses, and how many must cosign",
+		summary: "Get the public keys of a log and its witnesses, and the required number of cosignatures",
 		roles,
 		params: whose,
 		result: z.object({ policy: z.string().describe("c2sp.org/tlog-policy") }),
@@ -33,7 +34,7 @@ export const auditProofMethods = [
 	}),
 	defineMethod({
 		name: "audit.witnesses",
-		summary: "How far each member's log is cosigned, and alarms with their evidence",
+		summary: "Show how much of each member's log is cosigned, and any alarms with their evidence",
 		roles,
 		params: z.strictObject({}),
 		result: witnessingView,
@@ -41,7 +42,8 @@ export const auditProofMethods = [
 	}),
 	defineMethod({
 		name: "audit.export",
-		summary: "The header of a bundle that verifies offline; the lines of `audit.leaves` follow it",
+		summary:
+			"Get the header of an audit bundle for offline verification; append the lines from `audit.leaves`",
 		roles,
 		params: z
 			.strictObject({
@@ -51,7 +53,7 @@ export const auditProofMethods = [
 					.array(z.int().min(1))
 					.max(64)
 					.default([])
-					.describe("Of checkpoints that the auditor holds"),
+					.describe("Sizes of checkpoints that the auditor already holds"),
 			})
 			.refine(isRange, notRange),
 		result: z.object({ header: z.string(), to: end, checkpoint: checkpointView }),
@@ -60,16 +62,19 @@ export const auditProofMethods = [
 	}),
 	defineMethod({
 		name: "audit.leaves",
-		summary: "Entries as they were hashed, one on each line, about 4 MiB at a time",
+		summary: "Get entries exactly as they were hashed, one per line, about 4 MiB per call",
 		roles,
 		params: z.strictObject({ from: index, to: end }).refine(isRange, notRange),
-		result: z.object({ lines: z.string(), next: index.describe("Ask again from here, until it is `to`") }),
+		result: z.object({
+			lines: z.string(),
+			next: index.describe("Pass as `from` in the next call, until it equals `to`"),
+		}),
 		errors: ["audit.not_found"],
 		handler: ({ services }, params) => services.auditProofs.leaves(params),
 	}),
 	defineMethod({
 		name: "audit.prove",
-		summary: "Prove one entry to somebody who may not see the others",
+		summary: "Get an inclusion proof for one entry, without revealing the others",
 		roles,
 		params: z.strictObject({ index }),
 		result: z.object({ proof: z.string().describe("c2sp.org/tlog-proof"), checkpoint: checkpointView }),
@@ -78,7 +83,7 @@ export const auditProofMethods = [
 	}),
 	defineMethod({
 		name: "audit.verify",
-		summary: "Hash the stored log again, and compare it with every checkpoint",
+		summary: "Rehash the stored log and compare it with every checkpoint",
 		roles,
 		params: z.strictObject({}),
 		result: verificationView,

@@ -1,4 +1,4 @@
-/** Methods about privacy budgets. */
+/** The `budget.*` methods: privacy budgets and their accounts. */
 import { z } from "zod";
 import {
 	accountName,
@@ -26,7 +26,7 @@ const time = z.iso.datetime();
 export const budgetMethods = [
 	defineMethod({
 		name: "budget.show",
-		summary: "Show the privacy budget of one account or of all data sets: limits, spent, charges",
+		summary: "Show the limits, spending and charges of one account, or the budgets of all datasets",
 		roles: everybody,
 		params: z.strictObject({ dataset: accountName.optional() }),
 		result: z.object({ budgets: z.array(budget) }),
@@ -35,7 +35,7 @@ export const budgetMethods = [
 	}),
 	defineMethod({
 		name: "budget.tree",
-		summary: "List all accounts, each after the one above it",
+		summary: "List all accounts, parents before their children",
 		roles: everybody,
 		params: z.strictObject({}),
 		result: z.object({ accounts: z.array(budgetAccount) }),
@@ -52,7 +52,7 @@ export const budgetMethods = [
 	}),
 	defineMethod({
 		name: "budget.open",
-		summary: "Open an account: of a federation share, organization, unit, data set or job",
+		summary: "Open an account for a federation share, organization, unit, dataset or job",
 		roles: ["privacy_officer"],
 		params: budgetOpening,
 		result: budgetAccount,
@@ -61,7 +61,7 @@ export const budgetMethods = [
 	}),
 	defineMethod({
 		name: "budget.place",
-		summary: "Put an account, with all it has spent, below another one",
+		summary: "Move an account and its spending under another account",
 		roles: ["privacy_officer"],
 		params: z.strictObject({ account, parent: accountName }),
 		result: budgetAccount,
@@ -70,7 +70,7 @@ export const budgetMethods = [
 	}),
 	defineMethod({
 		name: "budget.delegate",
-		summary: "Set a part of the parent's limits aside for an account; they become its limits",
+		summary: "Reserve part of the parent's limits for an account, and make that the account's limits",
 		roles: ["privacy_officer"],
 		params: z.strictObject({ account, epsilon, delta }),
 		result: budgetAccount,
@@ -85,7 +85,7 @@ export const budgetMethods = [
 	}),
 	defineMethod({
 		name: "budget.transfer",
-		summary: "Move limits from one account to a sibling",
+		summary: "Transfer part of an account's limits to a sibling",
 		roles: ["privacy_officer"],
 		params: budgetTransfer,
 		result: z.object({ accounts: z.array(budgetAccount) }),
@@ -96,7 +96,7 @@ export const budgetMethods = [
 	}),
 	defineMethod({
 		name: "budget.freeze",
-		summary: "Let nothing be charged to an account and what is below it",
+		summary: "Block all charges to an account and its descendants",
 		roles: ["privacy_officer"],
 		params: z.strictObject({ account, reason: z.string().max(1000).default("") }),
 		result: budgetAccount,
@@ -105,7 +105,7 @@ export const budgetMethods = [
 	}),
 	defineMethod({
 		name: "budget.unfreeze",
-		summary: "Let a frozen account be charged again",
+		summary: "Allow charges to a frozen account again",
 		roles: ["privacy_officer"],
 		params: z.strictObject({ account }),
 		result: budgetAccount,
@@ -114,7 +114,7 @@ export const budgetMethods = [
 	}),
 	defineMethod({
 		name: "budget.expire",
-		summary: "Set the time from which nothing may be charged to an account",
+		summary: "Set the time after which an account cannot be charged",
 		roles: ["privacy_officer"],
 		params: z.strictObject({ account, expiresAt: time }),
 		result: budgetAccount,
@@ -123,7 +123,8 @@ export const budgetMethods = [
 	}),
 	defineMethod({
 		name: "budget.renew",
-		summary: "Begin a new period of an account: its limits count anew, its lifetime figure goes on",
+		summary:
+			"Start a new period for an account; spending resets against its limits, but its lifetime total continues",
 		roles: ["privacy_officer"],
 		params: z.strictObject({ account }),
 		result: budgetAccount,
@@ -132,7 +133,7 @@ export const budgetMethods = [
 	}),
 	defineMethod({
 		name: "budget.limit",
-		summary: "Limit what one analyst may spend of an account, or lift that limit",
+		summary: "Set or remove a limit on one analyst's spending from an account",
 		roles: ["privacy_officer"],
 		params: z.strictObject({ account, analyst: analystName, epsilon: epsilon.optional() }),
 		result: budgetAccount,
@@ -141,7 +142,7 @@ export const budgetMethods = [
 	}),
 	defineMethod({
 		name: "budget.report",
-		summary: "Sum charges up by data set, job, mechanism and part of the data, over a time",
+		summary: "Total the charges of a period by dataset, job, mechanism and data partition",
 		roles: everybody,
 		params: budgetReportQuery,
 		result: budgetReport,
@@ -151,7 +152,8 @@ export const budgetMethods = [
 	}),
 	defineMethod({
 		name: "budget.state",
-		summary: "State a data set's budget in commitments, signed, with what a proof that it is kept is made of",
+		summary:
+			"Get signed commitments to a dataset's budget, with the inputs for a proof that it is within its limit",
 		roles: ["privacy_officer"],
 		params: budgetStatementRequest,
 		result: statedBudget,
@@ -160,7 +162,7 @@ export const budgetMethods = [
 	}),
 	defineMethod({
 		name: "budget.clock",
-		summary: "Which time budgets are renewed by, and whether the clock has jumped",
+		summary: "Show the time that budget renewals use, and whether the clock has jumped",
 		roles: everybody,
 		params: z.strictObject({}),
 		result: budgetTime,
@@ -168,7 +170,7 @@ export const budgetMethods = [
 	}),
 	defineMethod({
 		name: "budget.confirmClock",
-		summary: "Say that the node's clock is right, after it has jumped",
+		summary: "Confirm that the node's clock is correct after a jump",
 		roles: ["privacy_officer"],
 		params: z.strictObject({}),
 		result: budgetTime,
@@ -176,7 +178,7 @@ export const budgetMethods = [
 	}),
 	defineMethod({
 		name: "budget.audit",
-		summary: "Replay the journal and compare what was charged with what was executed",
+		summary: "Replay the journal and compare the charges with the executed mechanisms",
 		roles: ["privacy_officer", "auditor"],
 		params: z.strictObject({}),
 		result: budgetAudit,

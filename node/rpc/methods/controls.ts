@@ -1,10 +1,10 @@
-/** Methods about the controls of privacy laws. An auditor reads, and declares nothing. */
+/** Methods for compliance controls. Auditors have read-only access. */
 import { z } from "zod";
 import { profileSchema, reason } from "../../../src/compliance/declarations.ts";
 import * as schemas from "../../api/compliance/controls.ts";
 import { defineMethod } from "../registry.ts";
 
-/** The first call after a start may have to wait for the whole log to be read. */
+/** The first call after start-up may have to read the whole log. */
 const timeoutMs = 140_000;
 const reading = { roles: ["privacy_officer", "auditor"], timeoutMs } as const;
 const declaring = { roles: ["privacy_officer"], timeoutMs } as const;
@@ -12,7 +12,7 @@ const declaring = { roles: ["privacy_officer"], timeoutMs } as const;
 export const controlMethods = [
 	defineMethod({
 		name: "compliance.status",
-		summary: "Where each control stands, with its checks, their entries and its attestations",
+		summary: "Show the state of each control, with its checks, evidence and attestations",
 		...reading,
 		params: schemas.liveStatusRequest,
 		result: schemas.assessmentView,
@@ -21,7 +21,7 @@ export const controlMethods = [
 	}),
 	defineMethod({
 		name: "compliance.attest",
-		summary: "Attest a statement of a control in a named role, with a document's hash and an expiry",
+		summary: "File an attestation for a control in a named role, with a document hash and an expiry",
 		...declaring,
 		params: schemas.attestRequest,
 		result: schemas.attestationView,
@@ -30,7 +30,7 @@ export const controlMethods = [
 	}),
 	defineMethod({
 		name: "compliance.withdraw",
-		summary: "Take an attestation back",
+		summary: "Withdraw an attestation",
 		...declaring,
 		params: z.strictObject({ attestation: schemas.name }),
 		result: schemas.attestationView,
@@ -47,7 +47,8 @@ export const controlMethods = [
 	}),
 	defineMethod({
 		name: "compliance.applicability",
-		summary: "Declare a law or a conditional control not applicable; without a reason, applicable again",
+		summary:
+			"Declare a law or conditional control not applicable; omit the reason to make it applicable again",
 		...declaring,
 		params: z.strictObject({ subject: schemas.name, excludedBecause: reason.optional() }),
 		result: schemas.declared,
@@ -56,7 +57,7 @@ export const controlMethods = [
 	}),
 	defineMethod({
 		name: "compliance.agreement",
-		summary: "File the contract with another member, by its hash and its term",
+		summary: "Record a contract with another member by its hash and term",
 		...declaring,
 		params: schemas.agreementRequest,
 		result: schemas.declared,
@@ -65,7 +66,7 @@ export const controlMethods = [
 	}),
 	defineMethod({
 		name: "compliance.review",
-		summary: "Declare alarms, crashes and bursts of failed calls reviewed, up to an entry of the audit log",
+		summary: "Mark alarms, crashes and bursts of failed calls as reviewed, up to an audit log entry",
 		...declaring,
 		params: schemas.reviewRequest,
 		result: schemas.declared,
@@ -74,8 +75,9 @@ export const controlMethods = [
 	}),
 	defineMethod({
 		name: "compliance.records",
-		summary: "A page of the kept records of jobs, budgets, executions, participants, sessions or compliance",
-		// Executions may hold figures of this organization's own records: see ownFigures.ts.
+		summary:
+			"Get a page of stored records of jobs, budgets, executions, participants, sessions or compliance",
+		// Executions may contain exact metrics of this organization's records (see exactValues.ts).
 		...reading,
 		params: schemas.recordsRequest,
 		result: schemas.recordPage,

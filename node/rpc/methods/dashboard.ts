@@ -1,4 +1,4 @@
-/** The way into the dashboard. */
+/** The method that signs a browser in to the dashboard. */
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
 import { role, time } from "../../api/common.ts";
@@ -7,13 +7,13 @@ import { defineMethod } from "../registry.ts";
 export const dashboardMethods = [
 	defineMethod({
 		name: "dashboard.link",
-		summary: "Make a link that signs a browser in to the dashboard, once and within five minutes",
+		summary: "Create a single-use dashboard sign-in link that expires in five minutes",
 		roles: ["data_scientist", "privacy_officer", "auditor"],
 		needsToken: true,
 		params: z.strictObject({
-			/** Default: the caller's. Only `admin` may choose another. */
+			/** Defaults to the caller's role. Only `admin` may choose another. */
 			role: role.optional(),
-			/** Where the browser reaches `rpc.http`. Default: the dashboard's own port on loopback. */
+			/** The origin at which the browser reaches `rpc.http`. Defaults to the dashboard's loopback port. */
 			origin: z
 				.url({ protocol: /^https?$/ })
 				.max(300)
@@ -23,7 +23,7 @@ export const dashboardMethods = [
 		errors: ["dashboard.disabled", "dashboard.unavailable", "rpc.port_taken"],
 		handler: async ({ dashboard, caller }, params) => {
 			if (dashboard !== undefined) return dashboard.link(caller, params);
-			throw new AlthingError("rpc.forbidden", "A link takes an access token.");
+			throw new AlthingError("rpc.forbidden", "Creating a link requires an access token.");
 		},
 	}),
 ] as const;

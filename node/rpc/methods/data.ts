@@ -1,4 +1,4 @@
-/** Methods about this organization's data sets. */
+/** The `data.*` methods: this organization's datasets. */
 import { z } from "zod";
 import { statedFormatsSchema } from "../../../src/data/features/columnFormat.ts";
 import { dataset, datasetDetail, jsonObject, shortName } from "../../api/common.ts";
@@ -10,39 +10,53 @@ const named = z.strictObject({ name: shortName });
 export const dataMethods = [
 	defineMethod({
 		name: "data.add",
-		summary: "Register a file as a data set, described by a catalog name or an inline description",
-		// Names a path the daemon will read: the operator alone.
+		summary: "Register a dataset, with a schema from the catalog or an inline schema",
+		// Admin only, because the caller chooses a path that the daemon reads.
 		roles: [],
 		params: z.strictObject({
 			name: shortName,
-			/** Absolute: the daemon's working directory is not the caller's. Or an address: postgres://, https://, s3://. */
+			/**
+			 * An absolute path, since the daemon has its own working directory, or a postgres://, https:// or s3://
+			 * URL.
+			 */
 			path: z
 				.string()
 				.max(4096)
 				.regex(/^(?:\/|[a-z][a-z0-9]*:\/\/)/, "must be an absolute path or an address"),
 			description: z.union([shortName, jsonObject]),
-			/** Read it in passes whatever its size. */
+			/** Streams the dataset regardless of its size. */
 			stream: z.boolean().optional(),
-			/** Postgres: the table or view, with its schema unless that is `public`. */
+			/** The PostgreSQL table or view, qualified with its schema unless that is `public`. */
 			table: z.string().min(1).max(256).optional(),
-			/** Absolute path of a file with credentials, which only the daemon's user may read. */
+			/** The absolute path of a credentials file that only the daemon's user can read. */
 			credentials: z.string().max(4096).startsWith("/", "must be an absolute path").optional(),
-			/** Decimal mark of all columns. */
+			/** The decimal mark for all columns. */
 			decimal: statedFormatsSchema.shape.decimal,
-			/** Records that it has at most, as others may learn of it; default: its size, rounded up to two digits. */
+			/**
+			 * A public upper bound on the number of records. Defaults to the size, rounded up to two significant
+			 * digits.
+			 */
 			capacity: z.int().min(1).optional(),
-			/** It is de-identified by HIPAA's safe harbor; jobs that compare its keys say what that means for them. */
+			/**
+			 * Declares the data de-identified under HIPAA Safe Harbor. Jobs that match its keys show a notice about
+			 * this.
+			 */
 			safeHarbor: z.boolean().optional(),
-			/** Register it although its values do not look like what the description says. */
+			/** Registers the dataset even if its values do not appear to match the schema. */
 			accept: z.boolean().optional(),
-			/** Use this dataset's budget, whatever overlap is detected; its own name for a separate budget. */
+			/**
+			 * Uses the named dataset's budget, regardless of any detected overlap. The dataset's own name gives it
+			 * a separate budget.
+			 */
 			budgetOf: shortName.optional(),
-			/** Why `budgetOf` is right, for the audit log. */
+			/** The justification for `budgetOf`, recorded in the audit log. */
 			reason: z.string().min(1).max(256).optional(),
 			// New fields go last: R programs may pass these by position.
-			/** Excel workbook: the sheet to read, required if several hold data. */
+			/** The Excel sheet to read. Required if several sheets contain data. */
 			sheet: z.string().min(1).max(256).optional(),
-			/** `dateFormat` and `missingValues` for all columns, and under `formats` all three keys for single ones. */
+			/**
+			 * `dateFormat` and `missingValues` apply to all columns. `formats` sets these and `decimal` per column.
+			 */
 			...statedFormatsSchema.omit({ decimal: true }).shape,
 		}),
 		result: datasetDetail,
@@ -72,7 +86,7 @@ export const dataMethods = [
 	}),
 	defineMethod({
 		name: "data.list",
-		summary: "List this organization's data sets",
+		summary: "List this organization's datasets",
 		roles: ["data_scientist", "privacy_officer", "auditor"],
 		params: z.strictObject({}),
 		result: z.object({ datasets: z.array(dataset) }),
@@ -81,7 +95,7 @@ export const dataMethods = [
 	}),
 	defineMethod({
 		name: "data.show",
-		summary: "Show a data set: its columns, size and the jobs that use it",
+		summary: "Show a dataset's columns, its size and the jobs that use it",
 		roles: ["data_scientist", "privacy_officer", "auditor"],
 		params: named,
 		result: datasetDetail,
@@ -91,7 +105,7 @@ export const dataMethods = [
 	}),
 	defineMethod({
 		name: "data.remove",
-		summary: "Forget a data set; the file and the record of its spent budget stay",
+		summary: "Unregister a dataset; the file and the record of its spent budget are kept",
 		roles: [],
 		params: named,
 		result: z.object({}),

@@ -1,4 +1,4 @@
-/** Methods that measure a trained model on held-out records. */
+/** Methods that evaluate a trained model on test sets. */
 
 import { jobSummary } from "../../api/common.ts";
 import {
@@ -20,19 +20,20 @@ const errors = [
 export const evaluationMethods = [
 	defineMethod({
 		name: "model.evaluate",
-		summary: "Measure a job's latest model on this organization's held-out records: exact, and not charged",
+		summary:
+			"Evaluate a job's latest model on this organization's test set; the metrics are exact and nothing is charged",
 		roles: ["privacy_officer", "auditor"],
 		params: localEvaluationRequest,
 		result: localEvaluation,
 		errors: [...errors, "model.no_personal", "model.not_finite", "evaluation.no_records"],
-		// A pass over all records.
+		// This reads every record.
 		timeoutMs: 3_600_000,
 		handler: (context, params) => context.services.evaluations.evaluate(params, context),
 	}),
 	defineMethod({
 		name: "model.proposeEvaluation",
 		summary:
-			"Propose a job that measures a finished model on all members' held-out records: noised and charged; job.show has the answer",
+			"Propose a differentially private evaluation of a finished model on all members' test sets; it is charged, and job.show returns the result",
 		roles: ["data_scientist"],
 		params: federatedEvaluationRequest,
 		result: jobSummary,

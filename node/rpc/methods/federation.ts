@@ -1,4 +1,4 @@
-/** Methods about the federation: founding, membership, approvals. */
+/** The `federation.*` methods: creation, membership and approvals. */
 import { z } from "zod";
 import {
 	charterFile,
@@ -14,16 +14,16 @@ import { defineMethod } from "../registry.ts";
 const nothing = z.strictObject({});
 const requestId = z.string().min(1).max(128);
 const reason = z.string().min(1).max(500);
-/** Organizations are named for people: any printable text. */
+/** Organization names are free text. */
 const organization = z.string().min(1).max(200);
-/** Tickets carry addresses and a signature; 16 KiB is far above any real one. */
+/** A ticket holds addresses and a signature. Real ones are far below 16 KiB. */
 const ticket = z.string().trim().min(1).max(16_384);
 const requested = z.object({ requestId: z.string() });
 
 export const federationMethods = [
 	defineMethod({
 		name: "federation.create",
-		summary: "Found a federation with this node as its first member",
+		summary: "Create a federation with this node as its first member",
 		roles: [],
 		params: z.strictObject({ name: shortName, rules: jsonObject.default({}) }),
 		result: federationView,
@@ -42,7 +42,7 @@ export const federationMethods = [
 	}),
 	defineMethod({
 		name: "federation.join",
-		summary: "Ask for admission with an invitation ticket",
+		summary: "Request to join a federation with an invitation ticket",
 		roles: [],
 		params: z.strictObject({ ticket, declaration: jsonObject.default({}) }),
 		result: requested,
@@ -52,7 +52,7 @@ export const federationMethods = [
 	}),
 	defineMethod({
 		name: "federation.pending",
-		summary: "List requests that wait for members' approval",
+		summary: "List requests that are waiting for members' approval",
 		roles: ["privacy_officer", "auditor"],
 		params: nothing,
 		result: z.object({ pending: z.array(pendingRequest) }),
@@ -61,7 +61,7 @@ export const federationMethods = [
 	}),
 	defineMethod({
 		name: "federation.approve",
-		summary: "Approve a pending request in this organization's name",
+		summary: "Approve a pending request on behalf of this organization",
 		roles: ["privacy_officer"],
 		params: z.strictObject({ requestId }),
 		result: pendingRequest,
@@ -70,7 +70,7 @@ export const federationMethods = [
 	}),
 	defineMethod({
 		name: "federation.reject",
-		summary: "Reject a pending request in this organization's name",
+		summary: "Reject a pending request on behalf of this organization",
 		roles: ["privacy_officer"],
 		params: z.strictObject({ requestId, reason: reason.optional() }),
 		result: pendingRequest,
@@ -79,7 +79,7 @@ export const federationMethods = [
 	}),
 	defineMethod({
 		name: "federation.show",
-		summary: "Show the charter, its members, the quorum and how many members may be down",
+		summary: "Show the charter, the members, the quorum and how many members can be offline",
 		roles: ["data_scientist", "privacy_officer", "auditor"],
 		params: nothing,
 		result: federationView,
@@ -88,7 +88,7 @@ export const federationMethods = [
 	}),
 	defineMethod({
 		name: "federation.charter",
-		summary: "Get a version of the charter as it was decided, with the federation's signature",
+		summary: "Get a charter version exactly as agreed, with the federation's signature",
 		roles: ["data_scientist", "privacy_officer", "auditor"],
 		params: z.strictObject({ version: z.int().min(1).optional() }),
 		result: charterFile,
@@ -106,7 +106,7 @@ export const federationMethods = [
 	}),
 	defineMethod({
 		name: "federation.expel",
-		summary: "Propose to expel a member; takes effect when a quorum approves",
+		summary: "Propose expelling a member; this takes effect when a quorum approves",
 		roles: [],
 		params: z.strictObject({ peer: peerId, reason }),
 		result: requested,

@@ -1,4 +1,6 @@
-/** Methods that read what waits for a person. Those that decide are each area's own. */
+/**
+ * Methods that list requests awaiting approval. The methods that approve them belong to each request's area.
+ */
 import { z } from "zod";
 import { inboxDetail, inboxForecast, inboxItem } from "../../api/operations/inbox.ts";
 import { defineMethod } from "../registry.ts";
@@ -9,7 +11,7 @@ const one = z.strictObject({ request: z.string().min(4).max(128) });
 export const inboxMethods = [
 	defineMethod({
 		name: "inbox.list",
-		summary: "List what waits for this organization's decision: jobs, changes of the charter, openings",
+		summary: "List the jobs, charter changes and decryption requests that await this organization's decision",
 		roles,
 		params: z.strictObject({}),
 		result: z.object({ requests: z.array(inboxItem) }),
@@ -17,7 +19,8 @@ export const inboxMethods = [
 	}),
 	defineMethod({
 		name: "inbox.show",
-		summary: "Show a waiting request: purpose, columns, privacy, its cost here, and what others decided",
+		summary:
+			"Show a pending request's purpose, columns, privacy and local cost, and other members' decisions",
 		roles,
 		params: one,
 		result: inboxDetail,
@@ -26,7 +29,7 @@ export const inboxMethods = [
 	}),
 	defineMethod({
 		name: "inbox.forecast",
-		summary: "Forecast the accuracy of a training that waits; no records are read, and nothing is charged",
+		summary: "Forecast the accuracy of a pending training job, without reading records or charging a budget",
 		roles: ["privacy_officer"],
 		params: one,
 		result: inboxForecast,

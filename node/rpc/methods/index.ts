@@ -57,11 +57,11 @@ const definitions = [
 type Definition = (typeof definitions)[number];
 export type MethodName = Definition["name"];
 type Named<Name extends MethodName> = Extract<Definition, { readonly name: Name }>;
-/** What a caller passes: keys with defaults may be left out. */
+/** A method's input parameters. Keys with defaults are optional. */
 export type ParamsOf<Name extends MethodName> = z.input<Named<Name>["params"]>;
 export type ResultOf<Name extends MethodName> = z.output<Named<Name>["result"]>;
 
-/** The registry by name, in the order of the documentation. */
+/** All methods by name, in the order of the reference documentation. */
 export const methods: ReadonlyMap<string, Method> = new Map<string, Method>(
 	definitions.map((method) => [method.name, method]),
 );

@@ -1,4 +1,4 @@
-/** Methods about jobs. */
+/** The `job.*` methods. */
 import { z } from "zod";
 import { keyReportSchema } from "../../../src/techniques/psi/report/schema.ts";
 import { jobDetail, jobPlan, jobPlanRequest, jobSummary, jsonObject, roundView } from "../../api/common.ts";
@@ -24,21 +24,23 @@ export const jobMethods = [
 	defineMethod({
 		name: "job.check",
 		summary:
-			"Check a job file against charter, policy and budget, and tell its cost; nothing is proposed or spent",
+			"Check a job file against the charter, policy and budget, and report its cost; nothing is proposed or spent",
 		roles: ["data_scientist"],
-		params: z.strictObject({ file: z.string().max(65_536).describe("the file's text, YAML or JSON") }),
+		params: z.strictObject({
+			file: z.string().max(65_536).describe("The contents of the file, in YAML or JSON"),
+		}),
 		result: jobCheck,
 		handler: (context, params) => context.services.jobs.check(params),
 	}),
 	defineMethod({
 		name: "job.keys",
 		summary:
-			"Report how a job reads this organization's keys: to an admin, and for a proposed job to a privacy officer; empty for others",
+			"Report how a job parses this organization's keys; available to admins, and to privacy officers for proposed jobs, and otherwise empty",
 		roles: ["data_scientist", "privacy_officer", "auditor"],
 		params: z
 			.strictObject({
 				job: job.optional(),
-				spec: jsonObject.optional().describe("of a job that is not proposed"),
+				spec: jsonObject.optional().describe("The spec of a job that has not been proposed"),
 			})
 			.refine(({ job, spec }) => (job === undefined) !== (spec === undefined), "give either job or spec"),
 		result: z.object({ keys: keyReportSchema.optional() }),
@@ -51,7 +53,7 @@ export const jobMethods = [
 	defineMethod({
 		name: "job.plan",
 		summary:
-			"Estimate what a job takes under each protocol that can carry it out, or forecast a training's accuracy; nothing is proposed",
+			"Estimate a job's cost under each supported protocol, or forecast a training job's accuracy; nothing is proposed",
 		roles: ["data_scientist"],
 		params: jobPlanRequest,
 		result: jobPlan,
@@ -72,7 +74,7 @@ export const jobMethods = [
 	}),
 	defineMethod({
 		name: "job.show",
-		summary: "Show a job: its spec, participants and rounds",
+		summary: "Show a job's spec, participants and rounds",
 		roles: ["data_scientist", "privacy_officer", "auditor"],
 		params: one,
 		result: jobDetail,
@@ -85,7 +87,7 @@ export const jobMethods = [
 	}),
 	defineMethod({
 		name: "job.status",
-		summary: "Tell who is in a job's present round, whom it waits for and why",
+		summary: "Show who is in a job's current round, who it is waiting for, and why",
 		roles: ["data_scientist", "privacy_officer", "auditor"],
 		params: one,
 		result: jobStatus,
@@ -94,13 +96,15 @@ export const jobMethods = [
 	}),
 	defineMethod({
 		name: "job.rounds",
-		summary: "List a job's finished rounds from one on, counted from 0",
+		summary: "List a job's finished rounds, starting at round `first` (zero-based)",
 		roles: ["data_scientist", "privacy_officer", "auditor"],
 		params: z.strictObject({ job, first: z.int().nonnegative().default(0) }),
 		result: z.object({
 			history: z.array(roundView),
 			finalEvaluation: roundView.optional(),
-			ownFigures: z.boolean().describe("loss and accuracy are of this organization's records, without noise"),
+			ownFigures: z
+				.boolean()
+				.describe("Whether loss and accuracy are exact values from this organization's own records"),
 		}),
 		errors: ["job.not_found"],
 		handler: (context, params) => context.services.jobs.rounds(params),
@@ -111,7 +115,7 @@ export const jobMethods = [
 	}),
 	defineMethod({
 		name: "job.approve",
-		summary: "Accept a job in this organization's name",
+		summary: "Accept a job on behalf of this organization",
 		roles: ["privacy_officer"],
 		params: one,
 		result: jobSummary,
@@ -120,7 +124,7 @@ export const jobMethods = [
 	}),
 	defineMethod({
 		name: "job.reject",
-		summary: "Reject a job in this organization's name",
+		summary: "Reject a job on behalf of this organization",
 		roles: ["privacy_officer"],
 		params: oneWithReason,
 		result: jobSummary,
@@ -129,7 +133,7 @@ export const jobMethods = [
 	}),
 	defineMethod({
 		name: "job.abort",
-		summary: "Stop a job for good",
+		summary: "Stop a job permanently",
 		roles: ["data_scientist", "privacy_officer"],
 		params: oneWithReason,
 		result: jobSummary,
@@ -138,7 +142,7 @@ export const jobMethods = [
 	}),
 	defineMethod({
 		name: "job.resume",
-		summary: "Take up a waiting or failed job from its last agreed round",
+		summary: "Resume a waiting or failed job from its last agreed round",
 		roles: ["data_scientist"],
 		params: one,
 		result: jobSummary,
@@ -148,7 +152,7 @@ export const jobMethods = [
 	defineMethod({
 		name: "job.continue",
 		summary:
-			"Let a halted job continue: after a lost sum without noise, or at the yearly quota of queried keys",
+			"Allow a job to continue after it halted on a lost aggregate without noise, or at the yearly quota of queried keys",
 		roles: ["privacy_officer"],
 		params: one,
 		result: jobSummary,

@@ -1,4 +1,4 @@
-/** Methods about the federation's threshold key. */
+/** The `keys.*` methods: the federation's threshold key. */
 import { z } from "zod";
 import { keyRules, keyView } from "../../api/federation/thresholdKey.ts";
 import { defineMethod } from "../registry.ts";
@@ -8,7 +8,7 @@ const nothing = z.strictObject({});
 export const keyMethods = [
 	defineMethod({
 		name: "keys.show",
-		summary: "Show the federation's threshold key, who holds it and what is being made",
+		summary: "Show the federation's threshold key, its shareholders and any key generation in progress",
 		roles: ["data_scientist", "privacy_officer", "auditor"],
 		params: nothing,
 		result: keyView,
@@ -17,7 +17,7 @@ export const keyMethods = [
 	}),
 	defineMethod({
 		name: "keys.refresh",
-		summary: "Request a renewal of all shares; the key stays the same",
+		summary: "Request a refresh of all key shares; the key itself does not change",
 		roles: ["privacy_officer"],
 		params: nothing,
 		result: keyView,
@@ -26,7 +26,7 @@ export const keyMethods = [
 	}),
 	defineMethod({
 		name: "keys.reshare",
-		summary: "Propose another threshold, another period of renewal, or another key; a quorum must approve",
+		summary: "Propose a new threshold, refresh period or key; a quorum must approve",
 		roles: [],
 		params: keyRules,
 		result: z.object({ requestId: z.string() }),
@@ -35,7 +35,7 @@ export const keyMethods = [
 	}),
 	defineMethod({
 		name: "keys.recover",
-		summary: "Ask the other holders for this node's lost share now; they may have to approve",
+		summary: "Ask the other shareholders to recover this node's lost share; they may need to approve",
 		roles: ["privacy_officer"],
 		params: nothing,
 		result: keyView,
@@ -44,7 +44,7 @@ export const keyMethods = [
 	}),
 	defineMethod({
 		name: "keys.approve",
-		summary: "Approve the repair of a member's share, named by organization or peer id",
+		summary: "Approve the recovery of a member's share, by organization name or peer ID",
 		roles: ["privacy_officer"],
 		params: z.strictObject({ member: z.string().min(1).max(200) }),
 		result: keyView,

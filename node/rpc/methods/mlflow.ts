@@ -1,4 +1,4 @@
-/** Methods about the integration with MLflow. */
+/** The `mlflow.*` methods. */
 import { z } from "zod";
 import { mlflowStatus } from "../../api/operations/mlflow.ts";
 import { defineMethod } from "../registry.ts";
@@ -6,7 +6,7 @@ import { defineMethod } from "../registry.ts";
 export const mlflowMethods = [
 	defineMethod({
 		name: "mlflow.status",
-		summary: "Show what MLflow has of each training, and what is retried or withheld",
+		summary: "Show which training jobs have been sent to MLflow, and which are being retried or withheld",
 		roles: ["data_scientist", "privacy_officer", "auditor"],
 		params: z.strictObject({}),
 		result: mlflowStatus,
@@ -15,10 +15,10 @@ export const mlflowMethods = [
 	}),
 	defineMethod({
 		name: "mlflow.test",
-		summary: "Create a run in MLflow, upload a file, read the registry, and delete the run",
+		summary: "Test the MLflow connection: create a run, upload a file, read the registry, and delete the run",
 		roles: [],
 		params: z.strictObject({}),
-		result: z.object({ experiment: z.string().describe("address of the experiment's page") }),
+		result: z.object({ experiment: z.string().describe("The URL of the experiment's page") }),
 		errors: [
 			"mlflow.not_configured",
 			"mlflow.not_permitted",

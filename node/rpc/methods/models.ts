@@ -1,4 +1,4 @@
-/** Methods about trained models. The files themselves are fetched from `GET /models/...` (`app.ts`). */
+/** The `model.*` methods. Model files are downloaded with `GET /models/...` (app.ts). */
 import { z } from "zod";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { sha256 } from "../../../crypto/primitives/hash.ts";
@@ -14,10 +14,15 @@ import {
 import { withoutOwnEvaluation } from "../exactValues.ts";
 import { defineMethod } from "../registry.ts";
 
-const personal = z.boolean().optional().describe("this organization's own model instead of the common one");
+const personal = z
+	.boolean()
+	.optional()
+	.describe("Use this organization's personalized model instead of the global model");
 const job = z.string().min(4).max(128);
 
-/** Where a model's file is served: the main file at the format's own path, the others beneath it. */
+/**
+ * Returns a model file's URL path. The main file is served at the format's path, and other files below it.
+ */
 function modelFilePath(model: string, format: string, name: string, isMain: boolean): string {
 	const base = `/models/${encodeURIComponent(model)}/${format}`;
 	return isMain ? base : `${base}/${encodeURIComponent(name)}`;
@@ -34,7 +39,7 @@ export const modelMethods = [
 	}),
 	defineMethod({
 		name: "model.show",
-		summary: "Show the latest model of a job with its model card",
+		summary: "Show a job's latest model and its model card",
 		roles: ["data_scientist", "privacy_officer", "auditor"],
 		params: z.strictObject({ job }),
 		result: modelDetail,
@@ -44,8 +49,8 @@ export const modelMethods = [
 	}),
 	defineMethod({
 		name: "model.import",
-		summary: "Read a model from a file, for jobs to go on from",
-		// Names a path the daemon will read: the operator alone.
+		summary: "Import a model from a file, for use as a job's starting model",
+		// Admin only, because the caller chooses a path that the daemon reads.
 		roles: [],
 		params: z.strictObject({
 			path: z.string().max(4096).startsWith("/", "must be an absolute path"),
@@ -63,7 +68,7 @@ export const modelMethods = [
 	}),
 	defineMethod({
 		name: "model.export",
-		summary: "Name the files of a job's latest model in a format, with hashes and where to fetch them",
+		summary: "List the files of a job's latest model in a given format, with their hashes and download paths",
 		roles: ["data_scientist"],
 		params: z.strictObject({ job, format: modelFormat, personal }),
 		result: z.object({ model: z.string(), format: modelFormat, files: z.array(modelFile) }),

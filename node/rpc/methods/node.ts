@@ -1,4 +1,4 @@
-/** Methods about the node itself. */
+/** The `node.*` and `peer.*` methods. */
 import { z } from "zod";
 import { doctorReport, nodeStatus, peerView } from "../../api/common.ts";
 import { nodeResources } from "../../api/operations/resources.ts";
@@ -9,7 +9,7 @@ const nothing = z.strictObject({});
 export const nodeMethods = [
 	defineMethod({
 		name: "node.status",
-		summary: "Identity, version, federation and load of this node",
+		summary: "Show this node's identity, version, federation and load",
 		roles: ["data_scientist", "privacy_officer", "auditor"],
 		params: nothing,
 		result: nodeStatus,
@@ -21,13 +21,13 @@ export const nodeMethods = [
 		roles: ["privacy_officer", "auditor"],
 		params: nothing,
 		result: doctorReport,
-		// Waits for peers that may be down.
+		// The check waits for peers that may be offline.
 		timeoutMs: 60_000,
 		handler: (context) => context.services.node.doctor(context),
 	}),
 	defineMethod({
 		name: "node.resources",
-		summary: "Disk, clock, worker load, memory and links of this node, as figures",
+		summary: "Show measurements of this node's disk, clock, worker load, memory and connections",
 		roles: ["privacy_officer", "auditor"],
 		params: nothing,
 		result: nodeResources,
@@ -35,12 +35,12 @@ export const nodeMethods = [
 	}),
 	defineMethod({
 		name: "node.stop",
-		summary: "Stop this node: what is under way comes to a safe point first",
+		summary: "Stop this node gracefully",
 		roles: [],
 		params: nothing,
 		result: z.object({
 			stopping: z.literal(true),
-			drainSeconds: z.int().describe("Longest that it waits for rounds in flight first."),
+			drainSeconds: z.int().describe("The maximum time that the node waits for rounds in flight."),
 		}),
 		handler: async (context) => {
 			const { drainSeconds } = await context.services.node.stop(context);
@@ -49,7 +49,7 @@ export const nodeMethods = [
 	}),
 	defineMethod({
 		name: "peer.list",
-		summary: "List known peers and the state of the links to them",
+		summary: "List known peers and their connection state",
 		roles: ["data_scientist", "privacy_officer", "auditor"],
 		params: nothing,
 		result: z.object({ peers: z.array(peerView) }),

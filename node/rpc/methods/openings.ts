@@ -1,4 +1,4 @@
-/** Methods about sealed files, and what this organization lends its share of the federation's key for. */
+/** The `opening.*` methods: threshold decryption, and the log of this organization's use of its key share. */
 import { z } from "zod";
 import { keyUse, openingRequest, openingView, sealedHeading } from "../../api/federation/decryption.ts";
 import { defineMethod } from "../registry.ts";
@@ -9,7 +9,7 @@ export const openingMethods = [
 	defineMethod({
 		name: "opening.request",
 		summary:
-			"Ask the members to open a sealed file, or see how far that is; the file's key comes when enough agree",
+			"Ask the members to decrypt a file, or check that request; returns the file's key once enough members approve",
 		roles: ["data_scientist"],
 		params: sealedHeading,
 		result: openingView,
@@ -18,7 +18,7 @@ export const openingMethods = [
 	}),
 	defineMethod({
 		name: "opening.withdraw",
-		summary: "End an own request to open a sealed file",
+		summary: "Withdraw one of this organization's decryption requests",
 		roles: ["data_scientist"],
 		params: z.strictObject({ request }),
 		result: openingView,
@@ -27,7 +27,7 @@ export const openingMethods = [
 	}),
 	defineMethod({
 		name: "opening.list",
-		summary: "List requests to open sealed files: own ones, and those that wait for this organization",
+		summary: "List this organization's decryption requests, and those that await its approval",
 		roles: ["data_scientist", "privacy_officer", "auditor"],
 		params: z.strictObject({}),
 		result: z.object({ own: z.array(openingView), waiting: z.array(openingRequest) }),
@@ -35,7 +35,7 @@ export const openingMethods = [
 	}),
 	defineMethod({
 		name: "opening.approve",
-		summary: "Agree to open a sealed file in this organization's name",
+		summary: "Approve a decryption request on behalf of this organization",
 		roles: ["privacy_officer"],
 		params: z.strictObject({ request }),
 		result: openingRequest,
@@ -44,7 +44,7 @@ export const openingMethods = [
 	}),
 	defineMethod({
 		name: "opening.reject",
-		summary: "Refuse to open a sealed file in this organization's name",
+		summary: "Reject a decryption request on behalf of this organization",
 		roles: ["privacy_officer"],
 		params: z.strictObject({ request, reason: z.string().min(1).max(500).optional() }),
 		result: openingRequest,
@@ -53,7 +53,7 @@ export const openingMethods = [
 	}),
 	defineMethod({
 		name: "opening.log",
-		summary: "List what this organization has signed and opened with its share of the federation's key",
+		summary: "List the signatures and decryptions that used this organization's key share",
 		roles: ["privacy_officer", "auditor"],
 		params: z.strictObject({}),
 		result: z.object({ uses: z.array(keyUse) }),

@@ -1,4 +1,4 @@
-/** Methods that plan and audit; none of them charges a budget. */
+/** The `privacy.*` methods: planning and empirical audits. They never charge a budget. */
 import {
 	allocation,
 	auditRequest,
@@ -15,13 +15,13 @@ import {
 import { defineMethod } from "../registry.ts";
 
 const planners = ["data_scientist", "privacy_officer", "auditor"] as const;
-/** Compositions by the hundred take seconds on a busy machine. */
+/** Hundreds of compositions can take several seconds on a busy machine. */
 const PLANNING_TIMEOUT_MS = 120_000;
 
 export const privacyMethods = [
 	defineMethod({
 		name: "privacy.plan",
-		summary: "Divide epsilon and delta over phases or rounds; the accountant says what it adds up to",
+		summary: "Allocate epsilon and delta across phases or rounds, and report the composed total",
 		roles: planners,
 		params: planRequest,
 		result: allocation,
@@ -32,7 +32,7 @@ export const privacyMethods = [
 	defineMethod({
 		name: "privacy.cost",
 		summary:
-			"What rounds of training would cost a data set's budget, and how many still fit; charges nothing",
+			"Estimate what training rounds would cost a dataset's budget, and how many still fit; nothing is charged",
 		roles: planners,
 		params: roundsRequest,
 		result: cost,
@@ -42,7 +42,7 @@ export const privacyMethods = [
 	}),
 	defineMethod({
 		name: "privacy.forecast",
-		summary: "When a data set's budget is gone if charges go on as lately, by composition",
+		summary: "Forecast when a dataset's budget will run out at the recent rate of charges",
 		roles: planners,
 		params: forecastRequest,
 		result: forecastView,
@@ -52,7 +52,7 @@ export const privacyMethods = [
 	}),
 	defineMethod({
 		name: "privacy.exhaustion",
-		summary: "When the budget of each data set is gone, by its own limit or one above it",
+		summary: "Forecast when each dataset will reach its own limit or that of a parent account",
 		roles: planners,
 		params: forecastRequest.omit({ dataset: true }),
 		result: exhaustion,
@@ -62,7 +62,7 @@ export const privacyMethods = [
 	defineMethod({
 		name: "privacy.optimize",
 		summary:
-			"Sampling, rounds and noise that leave most of the signal within a target, and by how much a utility limit is met or missed",
+			"Find the sampling rate, rounds and noise that preserve the most signal within a privacy target, and the margin to a utility limit",
 		roles: planners,
 		params: optimizeRequest,
 		result: optimization,
@@ -73,8 +73,8 @@ export const privacyMethods = [
 	defineMethod({
 		name: "privacy.audit",
 		summary:
-			"Train once with canaries on this node's own records and test the job's privacy claim; nothing leaves",
-		// Computes for minutes on private records: not for everybody who may read.
+			"Test a job's privacy claim by training once with canaries on this node's records; no data leaves the node",
+		// Restricted, because it computes on private records for minutes.
 		roles: ["privacy_officer"],
 		params: auditRequest,
 		result: auditView,

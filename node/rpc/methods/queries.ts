@@ -1,4 +1,4 @@
-/** Methods about queries of this organization's own records; a federation's query is a job. */
+/** The `query.*` methods: local queries. A federated query runs as a job. */
 import { z } from "zod";
 import { jsonObject, localAnswer, localRelease, shortName } from "../../api/common.ts";
 import { defineMethod } from "../registry.ts";
@@ -6,7 +6,7 @@ import { defineMethod } from "../registry.ts";
 export const queryMethods = [
 	defineMethod({
 		name: "query.ask",
-		summary: "Ask this organization's own records; charged to the data set's budget, answered with noise",
+		summary: "Run a differentially private query on a local dataset, and charge its budget",
 		roles: ["data_scientist"],
 		params: z.strictObject({ dataset: shortName, query: jsonObject }),
 		result: localAnswer,
@@ -21,13 +21,13 @@ export const queryMethods = [
 			"policy.many_records",
 			"budget.exceeded",
 		],
-		// The charge comes before the pass over the records: a time-out would waste it.
+		// The budget is charged before the records are read, so a timeout would waste the charge.
 		timeoutMs: 86_400_000,
 		handler: (context, params) => context.services.queries.ask(params, context),
 	}),
 	defineMethod({
 		name: "query.release",
-		summary: "Release answers to several queries of this organization's records by the exponential mechanism",
+		summary: "Answer several queries on a local dataset with the exponential mechanism",
 		roles: ["data_scientist"],
 		params: z.strictObject({ dataset: shortName, release: jsonObject }),
 		result: localRelease,
@@ -41,7 +41,7 @@ export const queryMethods = [
 			"policy.epsilon",
 			"budget.exceeded",
 		],
-		// The charge comes before the pass over the records: a time-out would waste it.
+		// The budget is charged before the records are read, so a timeout would waste the charge.
 		timeoutMs: 86_400_000,
 		handler: (context, params) => context.services.queries.release(params, context),
 	}),

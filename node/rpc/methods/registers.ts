@@ -1,4 +1,4 @@
-/** Methods about registers: what is stated of data sets, requests of individuals, erasure. */
+/** Methods for the compliance registers: processing statements, data subject requests, and erasure. */
 import { z } from "zod";
 import { digest } from "../../../src/audit/entryTypes/facts.ts";
 import { LAWS } from "../../../src/compliance/assessment.ts";
@@ -18,7 +18,8 @@ const timeoutMs = 600_000;
 export const registerMethods = [
 	defineMethod({
 		name: "processing.state",
-		summary: "State purpose, legal basis, categories or retention of a data set; what is left out stays",
+		summary:
+			"Record a dataset's purpose, legal basis, categories or retention; omitted fields keep their values",
 		roles: ["privacy_officer"],
 		params: z.strictObject({ dataset, statement: statementSchema }),
 		result: statementSchema,
@@ -28,7 +29,7 @@ export const registerMethods = [
 	}),
 	defineMethod({
 		name: "processing.show",
-		summary: "Show what has been stated of a data set",
+		summary: "Show a dataset's processing statement",
 		roles: ["data_scientist", "privacy_officer", "auditor"],
 		params: z.strictObject({ dataset }),
 		result: statementSchema,
@@ -37,7 +38,7 @@ export const registerMethods = [
 	}),
 	defineMethod({
 		name: "request.open",
-		summary: "Enter an individual's request; answers with a random reference and the deadline",
+		summary: "Record a data subject request; returns a random reference and the deadline",
 		roles: ["privacy_officer"],
 		params: z.strictObject({
 			law: z.enum(LAWS),
@@ -51,7 +52,7 @@ export const registerMethods = [
 	}),
 	defineMethod({
 		name: "request.extend",
-		summary: "Extend the time for a request's answer, once and as far as its law allows",
+		summary: "Extend a request's deadline, once and by as much as its law allows",
 		roles: ["privacy_officer"],
 		params: z.strictObject({ reference }),
 		result: requestRecordSchema,
@@ -61,7 +62,7 @@ export const registerMethods = [
 	}),
 	defineMethod({
 		name: "request.close",
-		summary: "Enter that a request was answered",
+		summary: "Record that a request has been answered",
 		roles: ["privacy_officer"],
 		params: z.strictObject({ reference, outcome: z.enum(REQUEST_OUTCOMES) }),
 		result: requestRecordSchema,
@@ -70,7 +71,7 @@ export const registerMethods = [
 	}),
 	defineMethod({
 		name: "request.list",
-		summary: "List requests of individuals, the earliest deadline first",
+		summary: "List data subject requests, earliest deadline first",
 		roles: ["privacy_officer", "auditor"],
 		params: z.strictObject({}),
 		result: z.object({ requests: z.array(requestRecordSchema) }),
@@ -79,7 +80,7 @@ export const registerMethods = [
 	defineMethod({
 		name: "erasure.list",
 		summary:
-			"List the jobs whose models or results contain a data set, also through the models they started from",
+			"List the jobs whose models or results depend on a dataset, including through their starting models",
 		roles: ["data_scientist", "privacy_officer", "auditor"],
 		params: z.strictObject({ dataset }),
 		result: z.object({ jobs: z.array(affectedJobSchema) }),
@@ -89,7 +90,8 @@ export const registerMethods = [
 	}),
 	defineMethod({
 		name: "erasure.order",
-		summary: "Withdraw a data set: remove it, stop its jobs, and mark what contains it for retraining",
+		summary:
+			"Withdraw a dataset: unregister it, stop its jobs, and mark dependent models and results for retraining",
 		roles: ["privacy_officer"],
 		params: z.strictObject({
 			dataset,
@@ -109,7 +111,7 @@ export const registerMethods = [
 	}),
 	defineMethod({
 		name: "erasure.retrain",
-		summary: "Propose a job again, without the withdrawn records; `start` is a model's hash, or `random`",
+		summary: "Propose a job again without the withdrawn records; `start` is a model hash or `random`",
 		roles: ["data_scientist", "privacy_officer"],
 		params: z.strictObject({
 			job: z.string().min(4).max(128),

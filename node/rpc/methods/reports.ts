@@ -1,4 +1,4 @@
-/** The method that makes reports for privacy officers and auditors. */
+/** The method that generates compliance reports. */
 import { statusRequest } from "../../api/compliance/controls.ts";
 import { fileChoice, reportFile } from "../../compliance/reporting/reports.ts";
 import { defineMethod } from "../registry.ts";
@@ -6,13 +6,13 @@ import { defineMethod } from "../registry.ts";
 export const reportMethods = [
 	defineMethod({
 		name: "compliance.report",
-		summary: "Controls and registers as a file: HTML, PDF, JSON, OSCAL, DPV or CSV",
+		summary: "Generate a report of controls and registers as HTML, PDF, JSON, OSCAL, DPV or CSV",
 		roles: ["privacy_officer", "auditor"],
 		params: statusRequest
 			.extend(fileChoice.shape)
 			.refine(({ format, table }) => table === undefined || format === "csv", {
 				path: ["table"],
-				error: "is for the format csv alone",
+				error: "is allowed only with the format csv",
 			}),
 		result: reportFile,
 		errors: [
@@ -25,7 +25,7 @@ export const reportMethods = [
 		timeoutMs: 600_000,
 		handler: async (context, { format, table, logSize, ...asked }) => {
 			const { auditProofs, controls, reports } = context.services;
-			// Both enter what they find, so that the report rests on the node as it is now.
+			// Both calls write their findings to the audit log, so the report reflects the node's current state.
 			await auditProofs.verify();
 			const { scope, integrity } = await (await controls()).status(asked, context);
 			return reports.make({ laws: asked.laws, scope, integrity, format, table, logSize }, context);

@@ -1,4 +1,4 @@
-/** Methods about access tokens. */
+/** The `token.*` methods: access tokens. */
 import { z } from "zod";
 import { role, shortName, tokenView } from "../../api/common.ts";
 import { defineMethod } from "../registry.ts";
@@ -6,7 +6,7 @@ import { defineMethod } from "../registry.ts";
 export const tokenMethods = [
 	defineMethod({
 		name: "token.create",
-		summary: "Create an access token; its text is shown this once and not stored",
+		summary: "Create an access token; its secret is returned once and is not stored",
 		roles: [],
 		needsToken: true,
 		params: z.strictObject({ name: shortName, role, expiresInDays: z.int().min(1).max(366).default(90) }),
@@ -25,7 +25,7 @@ export const tokenMethods = [
 	defineMethod({
 		name: "token.rotate",
 		summary:
-			"Replace a token by a new one of the same name, role and lifetime; the old one ends. The data directory's own goes into its file",
+			"Replace a token with a new one of the same name, role and lifetime, and revoke the old one; the data directory's token is written to its file",
 		roles: [],
 		needsToken: true,
 		params: z.strictObject({ token: z.string().min(1).max(100) }),
@@ -38,7 +38,7 @@ export const tokenMethods = [
 	}),
 	defineMethod({
 		name: "token.revoke",
-		summary: "Revoke an access token by its id; streams opened with it end",
+		summary: "Revoke an access token by ID, and close its event streams",
 		roles: [],
 		params: z.strictObject({ id: z.string().min(1).max(64) }),
 		result: tokenView,

@@ -1,4 +1,7 @@
-/** Methods behind `althing train`, for the operator alone, who has the file and measures its schema. */
+/**
+ * The methods behind `althing train`. They are admin only, because the operator holds the file and measures
+ * its schema.
+ */
 import { z } from "zod";
 import {
 	trainChargeRequest,
@@ -8,7 +11,7 @@ import {
 } from "../../api/jobs/train.ts";
 import { defineMethod } from "../registry.ts";
 
-/** Reading a file has no limit of its own. */
+/** Reading a large file can take arbitrarily long. */
 const OPEN_TIMEOUT_MS = 86_400_000;
 
 export const trainMethods = [
@@ -25,7 +28,7 @@ export const trainMethods = [
 	defineMethod({
 		name: "train.check",
 		summary:
-			"Check a single-site job, and the releases before it, against policy and budget; nothing is spent",
+			"Check a single-organization job, and the releases before it, against the policy and budget; nothing is spent",
 		roles: [],
 		params: trainCheckRequest,
 		result: z.object({}),

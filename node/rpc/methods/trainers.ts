@@ -1,4 +1,4 @@
-/** Methods about the organization's own trainers. */
+/** The `trainer.*` methods: custom trainers. */
 import { z } from "zod";
 import { shortName, trainerView } from "../../api/common.ts";
 import type { CallContext, Services, TrainerView } from "../../api/services.ts";
@@ -7,7 +7,10 @@ import { defineMethod } from "../registry.ts";
 
 const named = z.strictObject({ name: shortName });
 
-/** A rounded count would show a data scientist what a declared capacity hides. */
+/**
+ * Returns a filter that shows public sizes to data scientists. A rounded count would reveal what a declared
+ * capacity hides.
+ */
 async function sizedFor(
 	context: CallContext & { readonly services: Services },
 ): Promise<(trainer: TrainerView) => TrainerView> {
@@ -18,14 +21,14 @@ async function sizedFor(
 export const trainerMethods = [
 	defineMethod({
 		name: "trainer.add",
-		summary: "Approve the code in a folder to train for this organization",
-		// Names a path the daemon will read: the operator alone.
+		summary: "Approve the code in a folder as a trainer for this organization",
+		// Admin only, because the caller chooses a path that the daemon reads.
 		roles: [],
 		needsToken: true,
 		params: z.strictObject({
 			name: shortName,
 			folder: z.string().max(4096).startsWith("/", "must be an absolute path"),
-			/** How the node starts the process when a job needs it: an argument list, and where it runs. */
+			/** The command and working directory with which the node starts the process when a job needs it. */
 			start: z
 				.strictObject({
 					command: z.array(z.string().max(4096)).min(1).max(256),
@@ -39,7 +42,7 @@ export const trainerMethods = [
 	}),
 	defineMethod({
 		name: "trainer.list",
-		summary: "List trainers, and which have a process attached",
+		summary: "List trainers and whether each has a process attached",
 		roles: ["data_scientist", "privacy_officer", "auditor"],
 		params: z.strictObject({}),
 		result: z.object({ trainers: z.array(trainerView) }),
@@ -83,7 +86,7 @@ export const trainerMethods = [
 	}),
 	defineMethod({
 		name: "trainer.remove",
-		summary: "Remove a trainer, so that its code can no longer train",
+		summary: "Remove a trainer and revoke the approval of its code",
 		roles: [],
 		params: named,
 		result: z.object({}),

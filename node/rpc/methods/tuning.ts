@@ -1,4 +1,4 @@
-/** Methods about tuning a job's settings on this organization's own records. */
+/** The `tuning.*` methods: private hyperparameter tuning on local data. */
 import { z } from "zod";
 import { jsonObject, tuningView } from "../../api/common.ts";
 import { defineMethod } from "../registry.ts";
@@ -7,7 +7,7 @@ export const tuningMethods = [
 	defineMethod({
 		name: "tuning.start",
 		summary:
-			"Try settings of a job on this organization's own records, a secret number of times; charged whole before the first trial",
+			"Tune a job's hyperparameters on a local dataset with a secret number of trials; the full cost is charged before the first trial",
 		roles: ["data_scientist"],
 		params: z.strictObject({ spec: jsonObject, tuning: jsonObject }),
 		result: tuningView,
@@ -22,7 +22,7 @@ export const tuningMethods = [
 	}),
 	defineMethod({
 		name: "tuning.show",
-		summary: "How a tuning stands, and the settings it chose",
+		summary: "Show the state of a tuning run and the settings that it chose",
 		roles: ["data_scientist"],
 		params: z.strictObject({ tuning: z.string() }),
 		result: tuningView,
