@@ -3,14 +3,38 @@
  * `npm run docs` writes the file; test/scripts/docs.test.ts fails when it is out of date.
  */
 import { z } from "zod";
-import * as schemas from "../node/api/common.ts";
+import * as callSchemas from "../node/api/call.ts";
 import * as budgetSchemas from "../node/api/data/budget.ts";
+import * as datasetSchemas from "../node/api/data/datasets.ts";
 import * as privacySchemas from "../node/api/data/privacy.ts";
+import * as querySchemas from "../node/api/data/queries.ts";
+import * as tuningSchemas from "../node/api/data/tuning.ts";
+import * as membershipSchemas from "../node/api/federation/membership.ts";
 import * as keySchemas from "../node/api/federation/thresholdKey.ts";
+import * as jobSchemas from "../node/api/jobs/jobs.ts";
+import * as modelSchemas from "../node/api/jobs/models.ts";
+import * as trainerSchemas from "../node/api/jobs/trainers.ts";
+import * as nodeSchemas from "../node/api/operations/node.ts";
 import { methods } from "../node/rpc/methods/index.ts";
 import type { Method } from "../node/rpc/registry.ts";
 
 export const PYTHON_METHODS = "sdk/python/src/althing_node/methods.py";
+
+/** Modules whose exported schemas give their names to Python classes. */
+const NAMED_SCHEMAS = [
+	callSchemas,
+	nodeSchemas,
+	membershipSchemas,
+	datasetSchemas,
+	querySchemas,
+	tuningSchemas,
+	jobSchemas,
+	modelSchemas,
+	trainerSchemas,
+	budgetSchemas,
+	keySchemas,
+	privacySchemas,
+];
 
 /** The part of JSON Schema that zod writes for the registry. */
 interface JsonSchema {
@@ -50,7 +74,7 @@ class PythonTypes {
 	readonly texts: string[] = [];
 
 	constructor() {
-		for (const exported of [schemas, budgetSchemas, keySchemas, privacySchemas])
+		for (const exported of NAMED_SCHEMAS)
 			for (const [name, schema] of Object.entries(exported))
 				if (schema instanceof z.ZodObject)
 					this.#known.set(keyOf(jsonSchema(schema, "output")), capitalized(name));

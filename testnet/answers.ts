@@ -1,7 +1,7 @@
 /** Jobs that leave an answer instead of a model: submitted, followed to their end, shown as `althing job show` does. */
 
 import { AlthingError } from "../crypto/error.ts";
-import type { JobDetail } from "../node/api/services.ts";
+import type { JobDetail } from "../node/api/jobs/jobs.ts";
 import { createOutput } from "../node/cli/common/output.ts";
 import { jobText } from "../node/cli/jobs/jobText.ts";
 import { jobResultText } from "../node/cli/jobs/resultText.ts";

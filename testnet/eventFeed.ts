@@ -1,7 +1,8 @@
 /** Follows every node's event stream through kills and restarts, and keeps what each says of the job's rounds. */
 import { setTimeout as sleep } from "node:timers/promises";
+import type { NodeEvent } from "../node/api/call.ts";
 import { JOB_ROUND_EVENT } from "../node/api/eventTypes.ts";
-import type { NodeEvent, RoundView } from "../node/api/services.ts";
+import type { RoundView } from "../node/api/jobs/jobs.ts";
 import type { Daemon } from "./daemon.ts";
 
 const RECONNECT_MS = 200;

@@ -3,7 +3,7 @@
  * the columns split among the organizations. The first organization has the diagnoses.
  */
 import { writeFile } from "node:fs/promises";
-import type { JsonObject } from "../node/api/services.ts";
+import type { JsonObject } from "../node/api/common.ts";
 import { loadCatalogDataset } from "../node/data/catalogRecords.ts";
 import { catalog } from "../src/data/catalog.ts";
 import { seededRandomForTests } from "../src/data/testnetPartition.ts";

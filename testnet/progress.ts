@@ -1,6 +1,6 @@
 /** The job's progress: a line for each round, once those who run have reported it, and what happens between. */
 
-import type { NodeEvent } from "../node/api/services.ts";
+import type { NodeEvent } from "../node/api/call.ts";
 import { bytesText, printable } from "../node/cli/common/text.ts";
 import { accuracyText, lossText } from "../src/techniques/training/evaluation/metricText.ts";
 import type { Daemon } from "./daemon.ts";

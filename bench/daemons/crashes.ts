@@ -1,7 +1,7 @@
 /** Nodes that are killed at random while jobs run: does every job complete, and does any node contradict itself? */
 import { setTimeout as sleep } from "node:timers/promises";
 import { AlthingError } from "../../crypto/error.ts";
-import type { JobDetail } from "../../node/api/services.ts";
+import type { JobDetail } from "../../node/api/jobs/jobs.ts";
 import type { RpcClient } from "../../node/rpc/client.ts";
 import type { Daemon } from "../../testnet/daemon.ts";
 import { until } from "../../testnet/deadline.ts";

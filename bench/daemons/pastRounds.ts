@@ -1,7 +1,7 @@
 /** Completed jobs with a long past: trained for two rounds, and given further ones, each with the records of a real one. */
 import { type Encodable, encodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
-import { roundView } from "../../node/api/common.ts";
-import type { RoundView } from "../../node/api/services.ts";
+import type { RoundView } from "../../node/api/jobs/jobs.ts";
+import { roundView } from "../../node/api/jobs/jobs.ts";
 import type { Store } from "../../node/store/index.ts";
 import { type SumValue, valueHash } from "../../protocols/aggregation/index.ts";
 import { type RoundResult, resultHash } from "../../protocols/training/index.ts";

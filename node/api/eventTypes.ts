@@ -14,7 +14,9 @@
  *
  * Any other `job.*`, `federation.*`, `peer.*` or `opening.*` event carries a sentence in `data.message`.
  */
-import type { JobState, NodeEvent, RoundView } from "./services.ts";
+
+import type { NodeEvent } from "./call.ts";
+import type { JobState, RoundView } from "./jobs/jobs.ts";
 
 export const JOB_ROUND_EVENT = "job.round";
 export const JOB_EVALUATED_EVENT = "job.evaluated";

@@ -3,7 +3,7 @@ import { type Account, periodEndsAt } from "../../src/privacy/budget/account.ts"
 import type { ChargeView } from "../../src/privacy/budget/charges.ts";
 import type { BudgetLedger } from "../../src/privacy/budget/ledger.ts";
 import { mechanismOf } from "../../src/privacy/budget/report.ts";
-import type { Budget, BudgetAccount } from "../api/services.ts";
+import type { Budget, BudgetAccount } from "../api/data/budget.ts";
 
 /** An epsilon for people; undefined where nothing finite is proven, since JSON has no infinity. */
 export function finite(epsilon: number): number | undefined {

@@ -7,6 +7,7 @@ import { auditLedger } from "../../src/privacy/budget/audit.ts";
 import type { ChangeRecord } from "../../src/privacy/budget/changes.ts";
 import { excessNotice, mayExceed } from "../../src/privacy/budget/excess.ts";
 import { type LedgerEntry, parseEntry } from "../../src/privacy/budget/records.ts";
+import type { CallContext } from "../api/call.ts";
 import type {
 	Budget,
 	BudgetAccount,
@@ -19,9 +20,8 @@ import type {
 	BudgetStatementRequest,
 	BudgetTime,
 	BudgetTransfer,
-	CallContext,
 	StatedBudget,
-} from "../api/services.ts";
+} from "../api/data/budget.ts";
 import type { Store } from "../store/index.ts";
 import { accountView, budgetView } from "./accountView.ts";
 import type { Budgets } from "./budgets.ts";

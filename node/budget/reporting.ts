@@ -1,7 +1,7 @@
 /** Reports on charges, with the executions that they paid for. */
 import type { ChargeView } from "../../src/privacy/budget/charges.ts";
 import { mechanismOf, passes, type ReportRow, reportRows } from "../../src/privacy/budget/report.ts";
-import type { BudgetReport, BudgetReportQuery } from "../api/services.ts";
+import type { BudgetReport, BudgetReportQuery } from "../api/data/budget.ts";
 import type { MechanismExecution, Store } from "../store/index.ts";
 import { finite } from "./accountView.ts";
 import type { Budgets } from "./budgets.ts";

@@ -17,7 +17,7 @@ import {
 } from "../../src/privacy/budget/proof/statement.ts";
 import type { Partition } from "../../src/privacy/budget/records.ts";
 import { eventKey } from "../../src/privacy/budget/spending.ts";
-import type { BudgetStatementRequest } from "../api/services.ts";
+import type { BudgetStatementRequest } from "../api/data/budget.ts";
 
 /** What a proof is made of: all but the openings may be shown. */
 interface ProvableBudget {

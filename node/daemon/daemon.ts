@@ -15,8 +15,9 @@ import { treeJobOf } from "../../src/techniques/trees/job/opaque.ts";
 import { createForecastThread, type ForecastThread } from "../analysis/evaluation/forecasts.ts";
 import { Privacy } from "../analysis/privacy/privacyService.ts";
 import { Tunings } from "../analysis/tuning/tunings.ts";
+import type { NodeStatus } from "../api/operations/node.ts";
 import { checkSocketPath, SOCKET_NAME } from "../api/paths.ts";
-import type { NodeStatus, Services } from "../api/services.ts";
+import type { Services } from "../api/services.ts";
 import { Reconciliation } from "../audit/messages/reconciliation.ts";
 import { AuditProofs } from "../audit/proofs/auditProofs.ts";
 import { BudgetOffice } from "../budget/budgetService.ts";
@@ -52,6 +53,7 @@ import { declareLoad, declareMetrics, NodeRegistry } from "../logging/metrics.ts
 import { Models } from "../models/models.ts";
 import type { Libp2pNetwork } from "../network/libp2p/index.ts";
 import { EventHub } from "../rpc/events.ts";
+import { localRpc } from "../rpc/localRpc.ts";
 import { createRpcServer } from "../rpc/server.ts";
 import { openTokenStore, type TokenStore } from "../rpc/tokens.ts";
 import { type JournalState, openStore, type Store } from "../store/index.ts";
@@ -638,7 +640,10 @@ class Daemon {
 				this.#controls = this.#startControls(tokens);
 				this.#integrations = startIntegrations(
 					config,
-					{ services, tokens, events: this.#events },
+					{
+						as: (role, signal) => localRpc({ services, tokens, events: this.#events }, role, signal),
+						events: this.#events,
+					},
 					{ directory, store: this.#openedStore(), log: log.child({ component: "integrations" }) },
 				);
 				await server.start();

@@ -6,7 +6,8 @@ import { keyColumnsOf } from "../../src/data/features/keyColumns.ts";
 import { caseless } from "../../src/data/features/text.ts";
 import { placeWarning } from "../../src/data/schema.ts";
 import { type DataSummary, doubtful } from "../../src/data/survey/recordSurvey.ts";
-import type { Dataset, DatasetDetail, JsonObject } from "../api/services.ts";
+import type { JsonObject } from "../api/common.ts";
+import type { Dataset, DatasetDetail } from "../api/data/datasets.ts";
 import { locationOf, type RegisteredDataset, trainerOf } from "./registered.ts";
 
 /** The capacity is for the RPC layer, which derives from it what a data scientist sees. */

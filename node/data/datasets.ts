@@ -14,8 +14,9 @@ import { type DataSummary, doubtful } from "../../src/data/survey/recordSurvey.t
 import type { Passes } from "../../src/jobs/passes.ts";
 import { isRoundPasses } from "../../src/techniques/training/plan/opaque.ts";
 import { explainIssues, issueText } from "../../src/yaml/issues.ts";
+import type { CallContext } from "../api/call.ts";
 import type { AuditLog } from "../api/compliance/auditLog.ts";
-import type { CallContext, DataService, Dataset, DatasetDetail } from "../api/services.ts";
+import type { DataService, Dataset, DatasetDetail } from "../api/data/datasets.ts";
 import type { Collection, Store } from "../store/index.ts";
 import type { AttachedJobs } from "../trainers/attachedJobs.ts";
 import type { Trainers } from "../trainers/trainers.ts";

@@ -2,22 +2,14 @@
  * How large a data set is as others may learn of it. An exact number would tell, asked twice, whether a record was
  * added in between; so everything that leaves the node, refusals and declarations, goes by these numbers.
  */
+
 import { AlthingError } from "../../crypto/error.ts";
+import { roundedCount, roundingUnit } from "../../src/data/roundedCount.ts";
 import { MAX_COUNTED_TRAINING_ROWS } from "../../src/data/split/splitSurvey.ts";
 import { HELD_OUT_FRACTION } from "../../src/techniques/training/local/localData.ts";
 import type { RegisteredDataset } from "./registered.ts";
 
 type Sizes = Pick<RegisteredDataset, "trainingRows" | "heldOutRows">;
-
-function roundingUnit(records: number): number {
-	return 10 ** Math.max(1, Math.floor(Math.log10(Math.max(1, records))) - 1);
-}
-
-/** Two digits, rounded up, and no less than tens. */
-export function roundedCount(records: number): number {
-	const unit = roundingUnit(records);
-	return Math.ceil(records / unit) * unit;
-}
 
 /** A dataset that was too large to count occurrences declares a size above that limit, so its kind of split is public. */
 function trainingRowsOf({ trainingRows, split }: Pick<RegisteredDataset, "trainingRows" | "split">): number {

@@ -29,15 +29,15 @@ import {
 	requestIdOf,
 	rulesSchema,
 } from "../../protocols/federation/index.ts";
+import type { CallContext } from "../api/call.ts";
+import type { JsonObject } from "../api/common.ts";
 import type {
-	CallContext,
 	CharterFile,
 	FederationService,
 	FederationSignature,
 	FederationView,
-	JsonObject,
 	PendingRequest as PendingView,
-} from "../api/services.ts";
+} from "../api/federation/membership.ts";
 import type { Logger } from "../logging/logger.ts";
 import { MachineDriver } from "../machineDriver.ts";
 import {

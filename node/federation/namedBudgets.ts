@@ -1,6 +1,7 @@
 /** Privacy budgets with the names that people use: of organizations, of access tokens, of jobs. */
 import { AlthingError } from "../../crypto/error.ts";
-import type { Budget, BudgetAccount, BudgetReport, BudgetReportQuery, CallContext } from "../api/services.ts";
+import type { CallContext } from "../api/call.ts";
+import type { Budget, BudgetAccount, BudgetReport, BudgetReportQuery } from "../api/data/budget.ts";
 import { BudgetOffice, type BudgetOfficeOptions } from "../budget/budgetService.ts";
 
 export interface KnownNames {

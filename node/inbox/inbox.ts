@@ -1,9 +1,12 @@
 /** Everything that waits for a person of this organization. It keeps nothing: each area has its own requests. */
+
 import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
-import type { InboxDetail, InboxForecast, InboxItem } from "../api/operations/inbox.ts";
-import type { CallContext, ForecastService, OpeningService } from "../api/services.ts";
-import type { RegisterService } from "../compliance/registers/registers.ts";
+import type { CallContext } from "../api/call.ts";
+import type { RegisterService } from "../api/compliance/registers.ts";
+import type { OpeningService } from "../api/federation/decryption.ts";
+import type { ForecastService } from "../api/jobs/jobService.ts";
+import type { InboxDetail, InboxForecast, InboxItem, InboxService } from "../api/operations/inbox.ts";
 import type { Datasets } from "../data/datasets.ts";
 import type { Federation } from "../federation/federation.ts";
 import type { AllJobs } from "../jobs/allJobs.ts";
@@ -20,9 +23,7 @@ export interface InboxParts {
 	readonly forecasts: Pick<ForecastService, "make">;
 }
 
-export type InboxService = Pick<Inbox, "list" | "show" | "forecast">;
-
-export class Inbox {
+export class Inbox implements InboxService {
 	readonly #parts: InboxParts;
 	/** A simulation takes seconds, and a job does not change while it waits. */
 	readonly #forecasts = new WeakMap<WaitingJob, InboxForecast>();

@@ -9,8 +9,8 @@ import type { Statement } from "../../src/compliance/registers/statement.ts";
 import { keyColumnsOf } from "../../src/data/features/keyColumns.ts";
 import { caseless } from "../../src/data/features/text.ts";
 import type { OwnRecords } from "../../src/jobs/ownRecords.ts";
+import type { JobDetail } from "../api/jobs/jobs.ts";
 import type { InboxDetail, InboxItem } from "../api/operations/inbox.ts";
-import type { JobDetail } from "../api/services.ts";
 import { factsOf, namesText, settingsText, words } from "./facts.ts";
 
 export interface WaitingJob {

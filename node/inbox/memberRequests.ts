@@ -1,7 +1,8 @@
 /** What members ask for beside jobs: a change of the charter, or the opening of a sealed file. */
 import type { Declaration } from "../../protocols/federation/index.ts";
+import type { OpeningRequest } from "../api/federation/decryption.ts";
+import type { FederationView, PendingRequest } from "../api/federation/membership.ts";
 import type { InboxDetail } from "../api/operations/inbox.ts";
-import type { FederationView, OpeningRequest, PendingRequest } from "../api/services.ts";
 import { requestIdOf } from "../threshold/requests/openingRequestId.ts";
 import { factsOf } from "./facts.ts";
 

@@ -1,9 +1,12 @@
 /** The daemon's component that runs integrations. Each is loaded when it is needed, and none can stop the node. */
+
 import { AlthingError } from "../../crypto/error.ts";
+import type { NewEvent } from "../api/call.ts";
+import type { Role } from "../api/common.ts";
+import type { LocalRpc } from "../api/localRpc.ts";
+import type { AlertService } from "../api/operations/alerts.ts";
 import type { MlflowService } from "../api/operations/mlflow.ts";
 import type { NodeConfig } from "../config/schema.ts";
-import { localRpc, type ServedRpc } from "../rpc/localRpc.ts";
-import type { AlertService } from "./alerts/alerts.ts";
 import { startAlerts } from "./alerts/start.ts";
 import type { IntegrationParts } from "./integration.ts";
 
@@ -14,9 +17,15 @@ export interface Integrations {
 	mlflow(): Promise<MlflowService>;
 }
 
+/** The admin RPC, as the daemon offers it to integrations. */
+export interface IntegrationRpc {
+	as(role: Role, signal: AbortSignal): LocalRpc;
+	readonly events: { readonly newest: number; publish(event: NewEvent): void };
+}
+
 export function startIntegrations(
 	config: NodeConfig,
-	rpc: ServedRpc,
+	rpc: IntegrationRpc,
 	node: Pick<IntegrationParts, "directory" | "store" | "log">,
 ): Integrations {
 	const stopping = new AbortController();
@@ -24,7 +33,7 @@ export function startIntegrations(
 	const parts: IntegrationParts = {
 		...node,
 		signal,
-		rpcAs: (role) => localRpc(rpc, role, signal),
+		rpcAs: (role) => rpc.as(role, signal),
 		publish: (event) => rpc.events.publish(event),
 	};
 	const running: Promise<void>[] = [];

@@ -3,16 +3,11 @@
 import { AlthingError } from "../../crypto/error.ts";
 import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
 import { ALL_TECHNIQUES } from "../../src/catalog/techniques.ts";
+import type { CallContext } from "../api/call.ts";
+import type { JsonObject } from "../api/common.ts";
+import type { JobService } from "../api/jobs/jobService.ts";
 import type { JobCheck, JobStatus } from "../api/jobs/jobStatus.ts";
-import type {
-	CallContext,
-	JobDetail,
-	JobPlan,
-	JobPlanRequest,
-	JobService,
-	JobSummary,
-	JsonObject,
-} from "../api/services.ts";
+import type { JobDetail, JobPlan, JobPlanRequest, JobSummary } from "../api/jobs/jobs.ts";
 import type { Jobs } from "./jobs.ts";
 import { checkJobFile } from "./status/jobCheck.ts";
 import type { JobUse } from "./tasks/jobUse.ts";

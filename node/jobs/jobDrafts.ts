@@ -6,7 +6,7 @@ import {
 	resolveSpecification,
 } from "../../src/catalog/specification.ts";
 import { asProposed, traitsOf } from "../../src/catalog/techniques.ts";
-import type { JsonObject } from "../api/services.ts";
+import type { JsonObject } from "../api/common.ts";
 import { requireMessageRoom } from "./admission/acceptance.ts";
 import type { JobDecisions } from "./jobDecisions.ts";
 import type { JobsOptions } from "./jobsOptions.ts";

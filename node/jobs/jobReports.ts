@@ -1,7 +1,8 @@
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import { excessNotice, mayExceed } from "../../src/privacy/budget/excess.ts";
+import type { JobService } from "../api/jobs/jobService.ts";
 import type { JobStatus } from "../api/jobs/jobStatus.ts";
-import type { JobDetail, JobService, JobState, JobSummary } from "../api/services.ts";
+import type { JobDetail, JobState, JobSummary } from "../api/jobs/jobs.ts";
 import type { JobDecisions } from "./jobDecisions.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 import type { AttendedClock } from "./runtime/attendedClock.ts";

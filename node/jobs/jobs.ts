@@ -15,8 +15,11 @@ import {
 } from "../../protocols/agreement/index.ts";
 import { charterHash, memberOf } from "../../protocols/federation/index.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
+import type { CallContext, Caller } from "../api/call.ts";
+import type { JsonObject } from "../api/common.ts";
+import type { JobService } from "../api/jobs/jobService.ts";
 import type { JobCheck, JobStatus } from "../api/jobs/jobStatus.ts";
-import type { CallContext, Caller, JobDetail, JobService, JobSummary, JsonObject } from "../api/services.ts";
+import type { JobDetail, JobSummary } from "../api/jobs/jobs.ts";
 import { MAX_ANNOUNCEMENT_BYTES } from "../network/port.ts";
 import type { BeaconOccasion } from "../threshold/requests/jobBeacons.ts";
 import { KeyChecks } from "./admission/keyChecks.ts";

@@ -14,7 +14,7 @@ import {
 } from "../../src/catalog/specification.ts";
 import { ALL_TECHNIQUES, asProposed } from "../../src/catalog/techniques.ts";
 import type { Participation } from "../../src/jobs/participation.ts";
-import type { JobPlan, JobPlanRequest } from "../api/services.ts";
+import type { JobPlan, JobPlanRequest } from "../api/jobs/jobs.ts";
 import { requireCharter } from "./admission/acceptance.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 import type { LocalWork } from "./tasks/localWork.ts";

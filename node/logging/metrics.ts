@@ -2,8 +2,11 @@
  * Prometheus metrics for rounds, jobs and the process. monitoring/stateMetrics.ts and libp2p add theirs to
  * the same registry.
  */
+
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from "prom-client";
-import type { JobUse } from "../jobs/tasks/jobUse.ts";
+import type { NodeStatus } from "../api/operations/node.ts";
+
+type JobUse = NodeStatus["work"][number];
 
 export interface NodeMetrics {
 	readonly rounds: Counter<"outcome">;

@@ -2,7 +2,7 @@
 import { toHex } from "../../crypto/encoding/cbor.ts";
 import { sha256 } from "../../crypto/primitives/hash.ts";
 import { type ModelCard, modelCardJson } from "../../src/learning/formats/modelCard.ts";
-import type { ModelArtifact } from "../api/services.ts";
+import type { ModelArtifact } from "../api/jobs/models.ts";
 import { signatureFiles } from "../threshold/signatureFiles.ts";
 
 export const BINARY = "application/octet-stream";

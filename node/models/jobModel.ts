@@ -6,7 +6,7 @@ import type { PortableModel } from "../../src/techniques/evaluation/predictor.ts
 import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import type { PersonalEvaluation } from "../../src/techniques/training/local/localState.ts";
 import type { ResolvedTreeJob } from "../../src/techniques/trees/job/treeJob.ts";
-import type { ModelArtifact, ModelFormat, PredictedRow, Predictions } from "../api/services.ts";
+import type { ModelArtifact, ModelFormat, PredictedRow, Predictions } from "../api/jobs/models.ts";
 
 /** A job that leaves one model. */
 export type ModelSpec = ResolvedJobSpec | ResolvedTreeJob;

@@ -6,11 +6,11 @@
 import { AlthingError, hasCode } from "../../crypto/error.ts";
 import type { TrainedModel } from "../../src/learning/formats/trainedModel.ts";
 import { isTreeJob } from "../../src/techniques/trees/job/treeJob.ts";
+import type { CallContext } from "../api/call.ts";
+import type { JsonObject } from "../api/common.ts";
+import type { FederationSignature } from "../api/federation/membership.ts";
 import type {
-	CallContext,
-	FederationSignature,
 	ImportedModel,
-	JsonObject,
 	ModelDetail,
 	ModelFile,
 	ModelFormat,
@@ -18,7 +18,7 @@ import type {
 	ModelSummary,
 	PredictedRow,
 	Predictions,
-} from "../api/services.ts";
+} from "../api/jobs/models.ts";
 import type { ReleasedModel } from "../threshold/requests/statements.ts";
 import { cardFacts } from "./card.ts";
 import { EvaluatedModels } from "./evaluatedModels.ts";

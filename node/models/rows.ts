@@ -5,7 +5,7 @@ import type { FeatureColumn } from "../../src/data/features/featureColumns.ts";
 import { FeatureEncoder } from "../../src/data/features/featureEncoder.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { unitOf } from "../../src/learning/formats/describedRecords.ts";
-import type { PredictedRow, Predictions } from "../api/services.ts";
+import type { PredictedRow, Predictions } from "../api/jobs/models.ts";
 
 export type Cell = string | number | boolean | null;
 

@@ -9,7 +9,8 @@ import type { TrainedModel } from "../../src/learning/formats/trainedModel.ts";
 import { float32AsBytes } from "../../src/learning/littleEndian.ts";
 import { parameterCount } from "../../src/learning/model.ts";
 import { trainableModel } from "../../src/techniques/training/job/startingModel.ts";
-import type { ImportedModel, JsonObject } from "../api/services.ts";
+import type { JsonObject } from "../api/common.ts";
+import type { ImportedModel } from "../api/jobs/models.ts";
 import type { Collection, Store } from "../store/index.ts";
 
 const keptSchema = z.strictObject({ hash: z.string(), blob: z.string() });

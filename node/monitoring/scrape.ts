@@ -1,7 +1,7 @@
 /** Reads a node's state when its metrics are scraped. A node that nobody scrapes does no work for them. */
 import { Counter, Gauge, type Registry } from "prom-client";
+import type { NodeStatus, PeerView } from "../api/operations/node.ts";
 import type { NodeResources } from "../api/operations/resources.ts";
-import type { NodeStatus, PeerView } from "../api/services.ts";
 import type { AuditProofs } from "../audit/proofs/auditProofs.ts";
 import type { Budgets } from "../budget/budgets.ts";
 import type { Store } from "../store/index.ts";

@@ -4,8 +4,8 @@
  */
 
 import type { WitnessingView } from "../api/compliance/auditProofs.ts";
+import type { NodeStatus, PeerView } from "../api/operations/node.ts";
 import type { NodeResources } from "../api/operations/resources.ts";
-import type { NodeStatus, PeerView } from "../api/services.ts";
 import type { AccountUse, BudgetUse } from "./budgetUse.ts";
 import type { EntryCounts } from "./entryCounts.ts";
 

@@ -10,11 +10,14 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { AlthingError } from "../../crypto/error.ts";
 import { explainIssues, type Issue, issueText, keyOf } from "../../src/yaml/issues.ts";
-import { modelFormat } from "../api/common.ts";
+import type { CallContext, Caller } from "../api/call.ts";
+import type { Role } from "../api/common.ts";
 import { problemOf, problemReply } from "../api/http/problems.ts";
 import { jsonReply, type Reply, sendReply } from "../api/http/reply.ts";
-import type { CallContext, Caller, Role, Services } from "../api/services.ts";
+import { modelFormat } from "../api/jobs/models.ts";
+import type { Services } from "../api/services.ts";
 import type { CallEntries } from "./auditEntries.ts";
+import type { DashboardOnDemand } from "./dashboard/onDemand.ts";
 import type { EventHub } from "./events.ts";
 import { withoutOwnFigures } from "./exactValues.ts";
 import {
@@ -39,6 +42,7 @@ export interface Log {
 }
 
 export interface AppOptions extends AccessOptions {
+	readonly dashboard: DashboardOnDemand;
 	readonly services: Services;
 	readonly events: EventHub;
 	/** Records calls and refusals in the audit log. */

@@ -2,8 +2,9 @@
 import { toHex } from "../../crypto/encoding/cbor.ts";
 import { sha256 } from "../../crypto/primitives/hash.ts";
 import type { NewEntry } from "../../src/audit/entry.ts";
+import type { Caller, TokenView } from "../api/call.ts";
 import type { AuditLog } from "../api/compliance/auditLog.ts";
-import type { Caller, ModelFile, TokenView } from "../api/services.ts";
+import type { ModelFile } from "../api/jobs/models.ts";
 import type { Repeats } from "../audit/repeats.ts";
 
 /**

@@ -11,7 +11,7 @@
  */
 import { request as httpRequest, type IncomingMessage } from "node:http";
 import { AlthingError } from "../../crypto/error.ts";
-import type { NodeEvent, ProblemDocument } from "../api/services.ts";
+import type { NodeEvent, ProblemDocument } from "../api/call.ts";
 import { sseEvents } from "./eventStreamReader.ts";
 import type { MethodName, ParamsOf, ResultOf } from "./methods/index.ts";
 

@@ -1,6 +1,6 @@
 /** Reads the node's Server-Sent Events (WHATWG HTML, section 9.2.6; one `data` line for each event). */
 import { AlthingError } from "../../crypto/error.ts";
-import type { NodeEvent } from "../api/services.ts";
+import type { NodeEvent } from "../api/call.ts";
 
 /** Far larger than any real event. It bounds memory if a stream never ends an event. */
 const MAX_EVENT_CHARS = 4 * 1024 * 1024;

@@ -6,9 +6,9 @@
  * start from the node's start time, so they keep increasing across restarts and an ID from an earlier run is
  * recognized as too old.
  */
+import type { NewEvent, NodeEvent } from "../api/call.ts";
 import type { Clock } from "../api/clock.ts";
 import { GAP_EVENT } from "../api/eventTypes.ts";
-import type { JsonObject, NodeEvent } from "../api/services.ts";
 
 /** A round produces about ten events, so this holds hundreds of rounds in a few MB. */
 const DEFAULT_CAPACITY = 4096;
@@ -35,7 +35,7 @@ export class EventHub {
 	}
 
 	/** Adds an event and wakes the readers. `type` is dotted, e.g. `job.round`; `data` must be JSON. */
-	publish(event: { type: string; job?: string; data: JsonObject }): NodeEvent {
+	publish(event: NewEvent): NodeEvent {
 		this.#newest += 1;
 		const full: NodeEvent = { id: this.#newest, at: new Date(this.#clock.nowMs()).toISOString(), ...event };
 		this.#ring.push(full);

@@ -3,8 +3,13 @@
  * organization's records. Such fields are rounded or omitted.
  */
 
-import type { Dataset, JobDetail, ModelDetail, NodeEvent, RoundView, TrainerView } from "../api/services.ts";
-import { publicSizes, roundedCount } from "../data/publicSize.ts";
+import { roundedCount } from "../../src/data/roundedCount.ts";
+import type { NodeEvent } from "../api/call.ts";
+import type { Dataset } from "../api/data/datasets.ts";
+import type { JobDetail, RoundView } from "../api/jobs/jobs.ts";
+import type { ModelDetail } from "../api/jobs/models.ts";
+import type { TrainerView } from "../api/jobs/trainers.ts";
+import { publicSizes } from "../data/publicSize.ts";
 
 /** Replaces both counts with values that depend only on the dataset's public sizes. */
 export function withRoundedCounts<Shown extends Dataset & { readonly capacity?: number }>(

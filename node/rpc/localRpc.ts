@@ -2,12 +2,14 @@
  * Calls the admin RPC from inside the daemon. These calls are not recorded in the audit log; data that leaves
  * the node is.
  */
+
 import { AlthingError } from "../../crypto/error.ts";
-import type { Role, Services } from "../api/services.ts";
-import type { LocalRpc } from "../integrations/integration.ts";
+import type { Role } from "../api/common.ts";
+import type { LocalMethods, LocalRpc } from "../api/localRpc.ts";
+import type { Services } from "../api/services.ts";
 import type { EventHub } from "../rpc/events.ts";
 import { withoutOwnFigures } from "../rpc/exactValues.ts";
-import { methods, type ResultOf } from "../rpc/methods/index.ts";
+import { methods } from "../rpc/methods/index.ts";
 import { type Method, permits } from "../rpc/registry.ts";
 import type { TokenStore } from "../rpc/tokens.ts";
 
@@ -30,7 +32,7 @@ export function localRpc({ services, tokens, events }: ServedRpc, role: Role, si
 			const method = permitted(name);
 			const whole = await method.handler(context, method.params.parse(params));
 			const shown = isScientist && method.forDataScientists ? method.forDataScientists(whole) : whole;
-			return method.result.parse(shown) as ResultOf<typeof name>;
+			return method.result.parse(shown) as LocalMethods[typeof name]["result"];
 		},
 		async *events(until, filter) {
 			for await (const event of events.follow(until, filter))

@@ -11,17 +11,27 @@
  * })
  * ```
  */
+
 import type { z } from "zod";
-import type { CallContext, Role, Services } from "../api/services.ts";
-import type { DashboardOnDemand } from "./dashboard/onDemand.ts";
+import type { CallContext, Caller } from "../api/call.ts";
+import type { Role } from "../api/common.ts";
+import type { Services } from "../api/services.ts";
 import type { TokenStore } from "./tokens.ts";
+
+/** Creates one-time sign-in links for the dashboard. */
+export interface DashboardLinks {
+	link(
+		caller: Caller,
+		request: { role?: Role | undefined; origin?: string | undefined },
+	): Promise<{ url: string; role: Role; expiresAt: string }>;
+}
 
 /** A handler's context: the call, the daemon's services and the token store. */
 interface MethodContext extends CallContext {
 	readonly services: Services;
 	readonly tokens: TokenStore;
 	/** Absent in calls from within the daemon. */
-	readonly dashboard?: Pick<DashboardOnDemand, "link">;
+	readonly dashboard?: DashboardLinks;
 }
 
 export interface Method<

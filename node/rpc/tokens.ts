@@ -12,11 +12,12 @@ import { equalBytes, fromHex, toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { sha256 } from "../../crypto/primitives/hash.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
+import type { Caller, TokenView } from "../api/call.ts";
+import { tokenView } from "../api/call.ts";
 import type { Clock } from "../api/clock.ts";
-import { tokenView } from "../api/common.ts";
+import type { Role } from "../api/common.ts";
 import type { AuditLog } from "../api/compliance/auditLog.ts";
 import { ADMIN_TOKEN_FILE, TOKENS_FILE } from "../api/paths.ts";
-import type { Caller, Role, TokenView } from "../api/services.ts";
 import { tokenEntries } from "./auditEntries.ts";
 
 /** The name of the token in `admin.token`. */

@@ -1,5 +1,7 @@
 /** What `althing doctor` says of the federation's key. */
-import type { DoctorReport, KeyStatus } from "../api/services.ts";
+
+import type { KeyStatus } from "../api/federation/thresholdKey.ts";
+import type { DoctorReport } from "../api/operations/node.ts";
 import { RENEWAL_REASONS } from "./renewalText.ts";
 
 type Check = DoctorReport["checks"][number];

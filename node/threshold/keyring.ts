@@ -20,8 +20,8 @@ import {
 	runKeyTask,
 	ThresholdKeys,
 } from "../../protocols/threshold/index.ts";
+import type { JsonObject } from "../api/common.ts";
 import type { AuditLog } from "../api/compliance/auditLog.ts";
-import type { JsonObject } from "../api/services.ts";
 import { keyChanged } from "../federation/auditEntries.ts";
 import type { Logger } from "../logging/logger.ts";
 import { MachineDriver } from "../machineDriver.ts";

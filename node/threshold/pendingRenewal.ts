@@ -1,7 +1,7 @@
 /** Why the key's shares should have been replaced by now, and whether that is overdue. */
 import type { CharterChain } from "../../protocols/federation/index.ts";
 import { type KeyView, newKeyOrder, refreshMs } from "../../protocols/threshold/index.ts";
-import type { KeyStatus } from "../api/services.ts";
+import type { KeyStatus } from "../api/federation/thresholdKey.ts";
 
 type Renewal = NonNullable<KeyStatus["renewal"]>;
 

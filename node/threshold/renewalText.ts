@@ -1,5 +1,5 @@
 /** A pending renewal in words, for `keys show` and `doctor`. */
-import type { KeyStatus } from "../api/services.ts";
+import type { KeyStatus } from "../api/federation/thresholdKey.ts";
 
 export const RENEWAL_REASONS: Readonly<Record<NonNullable<KeyStatus["renewal"]>["reason"], string>> = {
 	former_member: "a former member's share is still valid",

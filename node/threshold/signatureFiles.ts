@@ -1,7 +1,8 @@
 /** A signed statement as files that `openssl` and any Ed25519 library take. docs/signatures-and-sealing.md shows the commands. */
 import { createPublicKey } from "node:crypto";
 import { fromHex } from "../../crypto/encoding/cbor.ts";
-import type { FederationSignature, ModelArtifact } from "../api/services.ts";
+import type { FederationSignature } from "../api/federation/membership.ts";
+import type { ModelArtifact } from "../api/jobs/models.ts";
 
 /** DER header of an Ed25519 public key (RFC 8410). */
 const SPKI_PREFIX = fromHex("302a300506032b6570032100");

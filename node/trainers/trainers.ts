@@ -7,7 +7,8 @@ import {
 	requireSameSums,
 } from "../../src/techniques/training/local/influence.ts";
 import type { Ask } from "../../src/techniques/training/local/trainerMessage.ts";
-import type { JsonObject, TrainerService, TrainerView } from "../api/services.ts";
+import type { JsonObject } from "../api/common.ts";
+import type { TrainerService, TrainerView } from "../api/jobs/trainers.ts";
 import { type ApprovalOptions, Approvals, type ApprovedTrainer } from "./approvals.ts";
 import { AttachedJobs, type AttachedJobsOptions, requireClipping } from "./attachedJobs.ts";
 import { Attachments } from "./attachments.ts";

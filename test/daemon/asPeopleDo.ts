@@ -1,7 +1,7 @@
 /** Deciding on a job and watching it, by what the dashboard shows of it. */
 import { expect } from "vitest";
+import type { JobDetail } from "../../node/api/jobs/jobs.ts";
 import type { InboxDetail } from "../../node/api/operations/inbox.ts";
-import type { JobDetail } from "../../node/api/services.ts";
 import { answerCellText, answerTables } from "../../web/pages/jobs/answerTables.ts";
 import { headline, measuresIn } from "../../web/pages/jobs/rounds.ts";
 import { settingsOf } from "../../web/pages/jobs/settings.ts";

@@ -2,7 +2,7 @@
 import { readdir, rm, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import type { JobDetail } from "../../node/api/services.ts";
+import type { JobDetail } from "../../node/api/jobs/jobs.ts";
 import { runCli } from "../node/cli/cli.ts";
 import { digitsJob, Fleet, type FleetNode } from "./fleet.ts";
 

@@ -1,6 +1,6 @@
 /** An organization whose node is down while a job is submitted takes part in its later rounds. */
 import { afterAll, beforeAll, expect, it } from "vitest";
-import type { JobDetail } from "../../node/api/services.ts";
+import type { JobDetail } from "../../node/api/jobs/jobs.ts";
 import { digitsJob, Fleet, type FleetNode } from "./fleet.ts";
 
 const TEST_MS = 180_000;

@@ -3,7 +3,7 @@ import { rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { AlthingError } from "../../crypto/error.ts";
-import type { JobDetail } from "../../node/api/services.ts";
+import type { JobDetail } from "../../node/api/jobs/jobs.ts";
 import { digitsJob, digitsSlice, Fleet, type FleetNode } from "./fleet.ts";
 
 const TEST_MS = 90_000;

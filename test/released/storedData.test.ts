@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { readFile, writeFile } from "node:fs/promises";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import type { JobDetail, RoundView } from "../../node/api/services.ts";
+import type { JobDetail, RoundView } from "../../node/api/jobs/jobs.ts";
 import answers from "./03bc768/answers.json" with { type: "json" };
 import { lasting, waitFor } from "./expectations.ts";
 import { ReleasedOrganizations } from "./organizations.ts";

@@ -1,7 +1,7 @@
 /** `testnet --trainer`: a model of the user's own, trained by a script beside each organization's node. */
 import { join, resolve } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
-import type { TrainerView } from "../../node/api/services.ts";
+import type { TrainerView } from "../../node/api/jobs/trainers.ts";
 import { catalog } from "../../src/data/catalog.ts";
 import type { JobSpec } from "../../src/techniques/training/job/jobSchema.ts";
 import { checkJobSpec } from "../../src/techniques/training/job/jobSpec.ts";

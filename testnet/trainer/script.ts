@@ -6,7 +6,7 @@ import { availableParallelism } from "node:os";
 import { delimiter, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { AlthingError } from "../../crypto/error.ts";
-import type { TrainerView } from "../../node/api/services.ts";
+import type { TrainerView } from "../../node/api/jobs/trainers.ts";
 import { printable } from "../../node/cli/common/text.ts";
 import type { RpcClient } from "../../node/rpc/client.ts";
 import { until, within } from "../deadline.ts";

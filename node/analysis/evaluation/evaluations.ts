@@ -2,13 +2,16 @@
 
 import { AlthingError } from "../../../crypto/error.ts";
 import { checkedGroups } from "../../../src/techniques/evaluation/groups.ts";
+import type { CallContext } from "../../api/call.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import type {
+	EvaluationService,
 	FederatedEvaluationRequest,
 	LocalEvaluation,
 	LocalEvaluationRequest,
 } from "../../api/jobs/evaluation.ts";
-import type { CallContext, EvaluationService, JobService, JobSummary } from "../../api/services.ts";
+import type { JobService } from "../../api/jobs/jobService.ts";
+import type { JobSummary } from "../../api/jobs/jobs.ts";
 import { dataUsed } from "../../data/auditEntries.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import { trainerOf } from "../../data/registered.ts";

@@ -10,7 +10,8 @@ import {
 import { catalog } from "../../../src/data/catalog.ts";
 import { isSameShape } from "../../../src/jobs/keys/describedRecords.ts";
 import type { Specification } from "../../../src/jobs/specification.ts";
-import type { Caller, JobPlanRequest } from "../../api/services.ts";
+import type { Caller } from "../../api/call.ts";
+import type { JobPlanRequest } from "../../api/jobs/jobs.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import type { Basis } from "./forecastTask.ts";
 import { completedJobs, type ReleasingJobs, releasesOf } from "./releases.ts";

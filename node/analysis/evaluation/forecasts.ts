@@ -13,8 +13,10 @@ import {
 	unsimulatedKey,
 } from "../../../src/analysis/simulation/simulatedJob.ts";
 import { specificationHash } from "../../../src/catalog/specification.ts";
+import type { CallContext } from "../../api/call.ts";
 import { type ForecastView, forecast as forecastSchema } from "../../api/jobs/forecast.ts";
-import type { CallContext, ForecastService, JobDetail, JobPlanRequest } from "../../api/services.ts";
+import type { ForecastService } from "../../api/jobs/jobService.ts";
+import type { JobDetail, JobPlanRequest } from "../../api/jobs/jobs.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import type { AllJobs } from "../../jobs/allJobs.ts";
 import type { Collection, Store } from "../../store/index.ts";

@@ -6,7 +6,7 @@ import type { Specification } from "../../../src/jobs/specification.ts";
 import type { Figures } from "../../../src/learning/measures/figures.ts";
 import type { Estimated } from "../../../src/learning/measures/shares.ts";
 import { informative } from "../../../src/techniques/training/evaluation/metricText.ts";
-import type { JobDetail } from "../../api/services.ts";
+import type { JobDetail } from "../../api/jobs/jobs.ts";
 import type { AllJobs } from "../../jobs/allJobs.ts";
 
 /** Of accuracy, or a regression's mean absolute error. */

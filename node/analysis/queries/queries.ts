@@ -13,7 +13,9 @@ import { releaseCaveats, withCaveats } from "../../../src/techniques/queries/cav
 import { withRoomFor } from "../../../src/techniques/queries/local.ts";
 import { parseQueryRelease, type ReleasedAnswer } from "../../../src/techniques/queries/release.ts";
 import { parseQuerySpec } from "../../../src/techniques/queries/spec.ts";
-import type { CallContext, JsonObject, LocalAnswer, LocalRelease, QueryService } from "../../api/services.ts";
+import type { CallContext } from "../../api/call.ts";
+import type { JsonObject } from "../../api/common.ts";
+import type { LocalAnswer, LocalRelease, QueryService } from "../../api/data/queries.ts";
 import { releasedAlone } from "../../budget/auditEntries.ts";
 import type { Budgets } from "../../budget/budgets.ts";
 import { dataUsed } from "../../data/auditEntries.ts";

@@ -17,7 +17,9 @@ import {
 	type TuningPlan,
 	tuningSchema,
 } from "../../../src/techniques/training/tuning.ts";
-import type { CallContext, JsonObject, TuningService, TuningView } from "../../api/services.ts";
+import type { CallContext } from "../../api/call.ts";
+import type { JsonObject } from "../../api/common.ts";
+import type { TuningService, TuningView } from "../../api/data/tuning.ts";
 import { releasedAlone } from "../../budget/auditEntries.ts";
 import type { Budgets } from "../../budget/budgets.ts";
 import { dataUsed } from "../../data/auditEntries.ts";

@@ -1,6 +1,8 @@
 /** What the admin RPC says of checkpoints and witnesses. */
+
 import { z } from "zod";
 import { alarmReason } from "../../../src/audit/entryTypes/checkpoints.ts";
+import type { CallContext } from "../call.ts";
 
 const note = z.string().describe("A signed note: c2sp.org/tlog-checkpoint");
 const required = z.int().describe("Cosignatures that the federation's policy demands");
@@ -46,3 +48,20 @@ export type CheckpointView = z.infer<typeof checkpointView>;
 export type AlarmView = z.infer<typeof alarmView>;
 export type WitnessingView = z.infer<typeof witnessingView>;
 export type VerificationView = z.infer<typeof verificationView>;
+
+/** A member's organization name or peer ID. Defaults to this node. */
+export type MemberChoice = { readonly member?: string | undefined };
+
+export interface AuditProofService {
+	checkpoint(params: MemberChoice): Promise<CheckpointView>;
+	policy(params: MemberChoice): Promise<{ policy: string }>;
+	witnesses(): Promise<WitnessingView>;
+	/** Returns the header of an audit bundle. Fetch its entries with {@link leaves}. */
+	export(
+		params: { from: number; to?: number | undefined; knownSizes: readonly number[] },
+		context: Pick<CallContext, "caller">,
+	): Promise<{ header: string; to: number; checkpoint: CheckpointView }>;
+	leaves(params: { from: number; to: number }): Promise<{ lines: string; next: number }>;
+	prove(params: { index: number }): Promise<{ proof: string; checkpoint: CheckpointView }>;
+	verify(): Promise<VerificationView>;
+}

@@ -1,7 +1,11 @@
 /** Controls in the admin RPC. src/compliance/assessment.ts says what an assessment's fields mean. */
+
 import { z } from "zod";
+import type { FactsOf } from "../../../src/audit/entry.ts";
+import type { Assessment, AttestationResult } from "../../../src/compliance/assessment.ts";
 import { CONTROL_STATES, type EntryRange, LAWS } from "../../../src/compliance/assessment.ts";
 import { agreementSchema, documentSchema } from "../../../src/compliance/declarations.ts";
+import type { CallContext } from "../call.ts";
 import { RECORD_KINDS } from "./recordKinds.ts";
 
 export const name = z.string().min(1).max(256);
@@ -106,3 +110,20 @@ export const recordPage = z.object({
 	/** Absent on the last page. */
 	next: text.optional(),
 });
+
+type Call = Pick<CallContext, "caller" | "signal">;
+type Declared = z.infer<typeof declared>;
+
+/** Assesses compliance controls, and records declarations in the audit log. */
+export interface ControlService {
+	/** Records the verdict of a privacy audit. */
+	noteAttack(dataset: string, facts: FactsOf<"observed.attack">, call: Call): Promise<void>;
+	status(params: z.infer<typeof liveStatusRequest>, call: Call): Promise<Assessment>;
+	attest(params: z.infer<typeof attestRequest>, call: Call): Promise<AttestationResult>;
+	withdraw(params: { attestation: string }, call: Call): Promise<AttestationResult>;
+	profile(facts: FactsOf<"compliance.profile">, call: Call): Promise<Declared>;
+	applicability(facts: FactsOf<"compliance.applicability">, call: Call): Promise<Declared>;
+	agreement(params: z.infer<typeof agreementRequest>, call: Call): Promise<Declared>;
+	review(facts: FactsOf<"compliance.reviewed">, call: Call): Promise<Declared>;
+	records(params: z.infer<typeof recordsRequest>): Promise<z.infer<typeof recordPage>>;
+}

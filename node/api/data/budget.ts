@@ -1,4 +1,5 @@
 /** The shapes of privacy budgets on the admin RPC; see schemas.ts. */
+
 import { z } from "zod";
 import { shownSchema } from "../../../src/privacy/budget/proof/proof.ts";
 import { openingSchema, statementSchema } from "../../../src/privacy/budget/proof/statement.ts";
@@ -8,6 +9,7 @@ import {
 	compositionSchema,
 	partitionSchema,
 } from "../../../src/privacy/budget/records.ts";
+import type { CallContext } from "../call.ts";
 
 const time = z.iso.datetime();
 const count = z.int().nonnegative();
@@ -196,3 +198,48 @@ export const budgetAudit = z.object({
 	/** Findings that are not differences: jobs above their stated epsilon, and refunds that cannot be checked. */
 	notices: z.array(z.string()).optional(),
 });
+
+export type BudgetAccount = z.infer<typeof budgetAccount>;
+export type Budget = z.infer<typeof budget>;
+export type BudgetLimits = z.infer<typeof budgetLimits>;
+export type BudgetOpening = z.infer<typeof budgetOpening>;
+export type BudgetTransfer = z.infer<typeof budgetTransfer>;
+export type BudgetReportQuery = z.infer<typeof budgetReportQuery>;
+export type BudgetReport = z.infer<typeof budgetReport>;
+export type BudgetAudit = z.infer<typeof budgetAudit>;
+export type BudgetStatementRequest = z.infer<typeof budgetStatementRequest>;
+export type StatedBudget = z.infer<typeof statedBudget>;
+export type BudgetTime = z.infer<typeof budgetTime>;
+
+export interface BudgetService {
+	/** All data sets', or one account's with its charges. Throws `budget.not_found`. */
+	show(params: { dataset?: string | undefined }, context: CallContext): Promise<Budget[]>;
+	/** Every account, each after the one above it. */
+	tree(context: CallContext): Promise<BudgetAccount[]>;
+	/** Throws `budget.below_spent` when the new limit is under what is spent. */
+	set(params: BudgetLimits, context: CallContext): Promise<Budget>;
+	/** The changes below throw `budget.not_found` for an unknown account, and where a rule of the tree forbids them. */
+	open(params: BudgetOpening, context: CallContext): Promise<BudgetAccount>;
+	place(params: { account: string; parent: string }, context: CallContext): Promise<BudgetAccount>;
+	delegate(
+		params: { account: string; epsilon: number; delta: number },
+		context: CallContext,
+	): Promise<BudgetAccount>;
+	transfer(params: BudgetTransfer, context: CallContext): Promise<BudgetAccount[]>;
+	freeze(params: { account: string; reason: string }, context: CallContext): Promise<BudgetAccount>;
+	unfreeze(params: { account: string }, context: CallContext): Promise<BudgetAccount>;
+	expire(params: { account: string; expiresAt: string }, context: CallContext): Promise<BudgetAccount>;
+	renew(params: { account: string }, context: CallContext): Promise<BudgetAccount>;
+	/** Without `epsilon` the analyst's limit is lifted. */
+	limit(
+		params: { account: string; analyst: string; epsilon?: number | undefined },
+		context: CallContext,
+	): Promise<BudgetAccount>;
+	report(params: BudgetReportQuery, context: CallContext): Promise<BudgetReport>;
+	/** What is said of a data set's budget to people who may not see it, and what proofs about it are made of. */
+	state(params: BudgetStatementRequest, context: CallContext): Promise<StatedBudget>;
+	clock(context: CallContext): Promise<BudgetTime>;
+	confirmClock(context: CallContext): Promise<BudgetTime>;
+	/** Replays the journal against what was executed. */
+	audit(context: CallContext): Promise<BudgetAudit>;
+}

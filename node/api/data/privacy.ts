@@ -1,5 +1,7 @@
 /** The shapes of the planning and auditing methods. Multipliers are standard deviations over L2 sensitivity. */
+
 import { z } from "zod";
+import type { CallContext } from "../call.ts";
 import { jsonObject, shortName, time } from "../common.ts";
 import { allocationStrategies } from "./allocationStrategies.ts";
 
@@ -179,3 +181,22 @@ export const auditView = z.object({
 		falsePositiveRate: rate,
 	}),
 });
+
+/** Planning and auditing: computed on a worker thread, nothing charged. */
+export interface PrivacyService {
+	plan(params: z.output<typeof planRequest>, context: CallContext): Promise<z.input<typeof allocation>>;
+	/** Throws `data.not_found`, as `forecast` and `audit` do. */
+	cost(params: z.output<typeof roundsRequest>, context: CallContext): Promise<z.input<typeof cost>>;
+	forecast(
+		params: z.output<typeof forecastRequest>,
+		context: CallContext,
+	): Promise<z.input<typeof forecastView>>;
+	/** The forecasts of all data sets that have an end. */
+	exhaustion(params: { windowDays: number }, context: CallContext): Promise<z.input<typeof exhaustion>>;
+	optimize(
+		params: z.output<typeof optimizeRequest>,
+		context: CallContext,
+	): Promise<z.input<typeof optimization>>;
+	/** Throws `job.invalid`, `audit.unsupported`; a violation is a result, not an error. */
+	audit(params: z.output<typeof auditRequest>, context: CallContext): Promise<z.input<typeof auditView>>;
+}

@@ -1,5 +1,7 @@
 /** Shapes of the admin RPC about what is sealed to the federation, and what its key is used for. */
+
 import { z } from "zod";
+import type { CallContext } from "../call.ts";
 import { peerId, time } from "../common.ts";
 
 const hex = (bytes: number) => z.string().regex(new RegExp(`^[0-9a-f]{${2 * bytes}}$`));
@@ -57,3 +59,21 @@ export const keyUse = z.object({
 	/** `policy`, or the name of the access token of whoever agreed. */
 	by: z.string(),
 });
+
+export type SealedHeadingParameters = z.infer<typeof sealedHeading>;
+export type OpeningView = z.infer<typeof openingView>;
+export type OpeningRequest = z.infer<typeof openingRequest>;
+export type KeyUseView = z.infer<typeof keyUse>;
+
+/** Opening what was sealed to the federation. Throws `federation.none` outside of one. */
+export interface OpeningService {
+	/** Throws `keys.none`, `seal.*`. */
+	request(params: SealedHeadingParameters, context: CallContext): OpeningView;
+	/** Throws `opening.not_found`, as `approve` and `reject` do. */
+	withdraw(params: { request: string }, context: CallContext): OpeningView;
+	list(context: CallContext): { own: OpeningView[]; waiting: OpeningRequest[] };
+	approve(params: { request: string }, context: CallContext): Promise<OpeningRequest>;
+	reject(params: { request: string; reason?: string | undefined }, context: CallContext): OpeningRequest;
+	/** Newest first. */
+	log(context: CallContext): Promise<KeyUseView[]>;
+}

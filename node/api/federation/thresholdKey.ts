@@ -1,5 +1,7 @@
 /** What the admin RPC tells of the federation's threshold key. */
+
 import { z } from "zod";
+import type { CallContext } from "../call.ts";
 
 const peerId = z.string();
 const count = z.int().min(0);
@@ -66,3 +68,18 @@ export const keyRules = z.strictObject({
 	/** Another key instead of the present one. */
 	newKey: z.boolean().default(false),
 });
+
+export type KeyStatus = z.infer<typeof keyView>;
+
+export interface KeyService {
+	/** Throws `federation.none`, as the methods below do. */
+	show(context: CallContext): Promise<KeyStatus>;
+	/** Throws `keys.none`, `keys.no_share`. Resolves once the request is journalled, before it is fulfilled. */
+	refresh(context: CallContext): Promise<KeyStatus>;
+	/** Proposes what the charter is to want of its key. Throws `keys.bad_threshold`, `keys.no_change`. */
+	reshare(params: z.output<typeof keyRules>, context: CallContext): Promise<{ requestId: string }>;
+	/** Throws `keys.none`. Resolves before the share is back. */
+	recover(context: CallContext): Promise<KeyStatus>;
+	/** Throws `keys.no_repair`. Resolves once the approval is journalled. */
+	approve(params: { member: string }, context: CallContext): Promise<KeyStatus>;
+}

@@ -8,7 +8,7 @@
 import { STATUS_CODES } from "node:http";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import type { ProblemDocument } from "../services.ts";
+import type { ProblemDocument } from "../call.ts";
 import type { Reply } from "./reply.ts";
 
 export const PROBLEM_MEDIA_TYPE = "application/problem+json";

@@ -1,8 +1,11 @@
 /** Parameters and results about how good a model is. */
+
 import { z } from "zod";
 import { statedRecordCap } from "../../../src/jobs/keys/recordCap.ts";
 import { groupsSchema } from "../../../src/techniques/evaluation/groups.ts";
 import { columnName, federatedPrivacySchema } from "../../../src/techniques/queries/spec.ts";
+import type { CallContext } from "../call.ts";
+import type { JobSummary } from "./jobs.ts";
 
 const job = z.string().min(4).max(128);
 
@@ -66,3 +69,10 @@ export const localEvaluation = z.object({
 export type LocalEvaluationRequest = z.infer<typeof localEvaluationRequest>;
 export type FederatedEvaluationRequest = z.infer<typeof federatedEvaluationRequest>;
 export type LocalEvaluation = z.infer<typeof localEvaluation>;
+
+export interface EvaluationService {
+	/** Exact figures of this organization's held-out records. */
+	evaluate(params: LocalEvaluationRequest, context: CallContext): Promise<LocalEvaluation>;
+	/** The job's answer is the noised figures of all participants. */
+	propose(params: FederatedEvaluationRequest, context: CallContext): Promise<JobSummary>;
+}

@@ -1,7 +1,8 @@
 /** Where a job stands at this moment, and what is found of a job file before it is proposed. */
 import { z } from "zod";
 import { STEPS } from "../../../protocols/wait.ts";
-import { jobDetail, jobSummary, jsonObject, peerId } from "../common.ts";
+import { jsonObject, peerId } from "../common.ts";
+import { jobDetail, jobSummary } from "./jobs.ts";
 
 const count = z.int().nonnegative();
 

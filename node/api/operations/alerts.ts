@@ -51,3 +51,12 @@ export const routeRequest = z.strictObject({
 export const testResult = z.object({
 	routes: z.array(z.object({ name: z.string(), delivered: z.boolean(), error: z.string().optional() })),
 });
+
+export interface AlertService {
+	list(withResolved: boolean): Promise<z.input<typeof alertList>>;
+	/** Throws `alert.not_found`, `alert.still_holds`. */
+	resolve(id: string, actor: string): Promise<void>;
+	/** Sends a test notification to one route, or to all. Throws `alert.route_not_found`, as `retry` does. */
+	test(route: string | undefined, actor: string): Promise<z.input<typeof testResult>>;
+	retry(route: string | undefined): Promise<{ waiting: number }>;
+}

@@ -1,6 +1,9 @@
 /** The inbox in the admin RPC. Facts are put in words once, so that the dashboard and the command line say the same. */
+
 import { z } from "zod";
-import { jobDetail, jobPlan, jsonObject, time } from "../common.ts";
+import type { CallContext } from "../call.ts";
+import { jsonObject, time } from "../common.ts";
+import { jobDetail, jobPlan } from "../jobs/jobs.ts";
 
 export const inboxItem = z.object({
 	/** Of the job, the change of the charter or the opening: what the methods that decide take. */
@@ -42,3 +45,11 @@ export const inboxForecast = jobPlan.pick({ forecast: true, noForecast: true });
 export type InboxItem = z.infer<typeof inboxItem>;
 export type InboxDetail = z.infer<typeof inboxDetail>;
 export type InboxForecast = z.infer<typeof inboxForecast>;
+
+export interface InboxService {
+	/** Lists pending requests, oldest first. */
+	list(context: CallContext): Promise<InboxItem[]>;
+	/** Throws `inbox.not_found` unless `prefix` matches exactly one ID. The same holds for `forecast`. */
+	show(prefix: string, context: CallContext): Promise<InboxDetail>;
+	forecast(prefix: string, context: CallContext): Promise<InboxForecast>;
+}

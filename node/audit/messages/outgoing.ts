@@ -13,8 +13,8 @@ import {
 import { Sender } from "../../../protocols/audit/reconciliation/sender.ts";
 import { encodeEntry } from "../../../src/audit/entry.ts";
 import { inclusionProof } from "../../../src/audit/tree/proofs.ts";
+import { roundedCount } from "../../../src/data/roundedCount.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
-import { roundedCount } from "../../data/publicSize.ts";
 import { MAX_INLINE_BYTES } from "../../network/libp2p/wire/frames.ts";
 import type { Packet } from "../../network/port.ts";
 

@@ -11,8 +11,8 @@ import {
 } from "../../../protocols/audit/reconciliation/messages.ts";
 import { type Finding, Receiver } from "../../../protocols/audit/reconciliation/receiver.ts";
 import type { TreeHead } from "../../../src/audit/tree/frontier.ts";
+import type { JsonObject } from "../../api/common.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
-import type { JsonObject } from "../../api/services.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { Network, Packet } from "../../network/port.ts";
 import { Outgoing, packetHash } from "./outgoing.ts";

@@ -4,7 +4,7 @@ import { logKeyOf, noteOf } from "../../../protocols/audit/witnessing/keys.ts";
 import type { Alarm } from "../../../protocols/audit/witnessing/messages.ts";
 import { formatVerifierKey } from "../../../src/audit/notes/signedNote.ts";
 import type { AlarmView, WitnessingView } from "../../api/compliance/auditProofs.ts";
-import type { DoctorReport } from "../../api/services.ts";
+import type { DoctorReport } from "../../api/operations/node.ts";
 
 type Check = DoctorReport["checks"][number];
 

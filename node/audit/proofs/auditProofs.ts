@@ -8,9 +8,16 @@ import { writeBundleHeader } from "../../../src/audit/bundle/bundleHeader.ts";
 import { formatEntryProof } from "../../../src/audit/bundle/entryProof.ts";
 import { formatPolicy } from "../../../src/audit/notes/policy.ts";
 import { inclusionProof } from "../../../src/audit/tree/proofs.ts";
+import type { CallContext } from "../../api/call.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
-import type { CheckpointView, VerificationView, WitnessingView } from "../../api/compliance/auditProofs.ts";
-import type { CallContext, DoctorReport } from "../../api/services.ts";
+import type {
+	AuditProofService,
+	CheckpointView,
+	MemberChoice,
+	VerificationView,
+	WitnessingView,
+} from "../../api/compliance/auditProofs.ts";
+import type { DoctorReport } from "../../api/operations/node.ts";
 import { noSuchEntry } from "../../store/auditLog/journalLog.ts";
 import { alarmView, witnessingChecks } from "./alarms.ts";
 import { Checkpoints, type CheckpointsOptions } from "./checkpoints.ts";
@@ -21,15 +28,7 @@ const VERIFY_EVERY_MS = 24 * HOUR_MS;
 /** A page of leaves ends with the block that passes this. */
 const PAGE_CHARACTERS = 2 ** 22;
 
-/** A member's organization or peer id; this node where absent. */
-type Whose = { readonly member?: string | undefined };
-
-export type AuditProofService = Pick<
-	AuditProofs,
-	"checkpoint" | "policy" | "witnesses" | "export" | "leaves" | "prove" | "verify"
->;
-
-export class AuditProofs {
+export class AuditProofs implements AuditProofService {
 	readonly checkpoints: Checkpoints;
 	readonly #options: CheckpointsOptions;
 	readonly #log: AuditLog;
@@ -55,7 +54,7 @@ export class AuditProofs {
 	}
 
 	/** Of this node's log as it is now, or the last of a member's that it cosigned. Throws `audit.log_not_found`, `audit.ambiguous`. */
-	async checkpoint({ member }: Whose): Promise<CheckpointView> {
+	async checkpoint({ member }: MemberChoice): Promise<CheckpointView> {
 		const { self, cosigned } = this.checkpoints.state;
 		const peer = this.#keysOf(member).member;
 		if (peer === self) return this.#view(await this.checkpoints.current());
@@ -65,7 +64,7 @@ export class AuditProofs {
 	}
 
 	/** For a log, with all other members as its witnesses. Throws `audit.log_not_found`, `audit.ambiguous`, `audit.not_ready`. */
-	async policy({ member }: Whose): Promise<{ policy: string }> {
+	async policy({ member }: MemberChoice): Promise<{ policy: string }> {
 		const { checkpoints } = this;
 		const { state, electorate, required } = checkpoints;
 		// Keys come with cosignatures.

@@ -1,4 +1,5 @@
 /** Signs checkpoints of this node's log as it grows, and drives protocols/audit/witnessing over network and store. */
+
 import { EventEmitter, once } from "node:events";
 import { z } from "zod";
 import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
@@ -18,10 +19,10 @@ import type { ProofTask, WitnessingState, WitnessOutput } from "../../../protoco
 import { requiredCosignatures, Witnessing } from "../../../protocols/audit/witnessing/witnessing.ts";
 import type { Fault } from "../../../protocols/contract.ts";
 import type { Electorate } from "../../../protocols/decision/index.ts";
+import type { CharterChain } from "../../../protocols/federation/index.ts";
 import { electorateOf } from "../../../protocols/federation/index.ts";
 import { consistencyProof } from "../../../src/audit/tree/proofs.ts";
-import type { JsonObject } from "../../api/services.ts";
-import type { Federation } from "../../federation/federation.ts";
+import type { JsonObject } from "../../api/common.ts";
 import type { Logger } from "../../logging/logger.ts";
 import { MachineDriver } from "../../machineDriver.ts";
 import type { Libp2pNetwork } from "../../network/libp2p/index.ts";
@@ -48,7 +49,10 @@ export interface CheckpointsOptions {
 
 interface Membership {
 	readonly network: Pick<Libp2pNetwork, "send" | "onMessage" | "onPeerChange" | "peers" | "reportFault">;
-	readonly federation: Pick<Federation, "chain" | "organizations">;
+	readonly federation: {
+		readonly chain: CharterChain | undefined;
+		organizations(): ReadonlyMap<PeerId, string>;
+	};
 	readonly unsubscribe: readonly (() => void)[];
 }
 

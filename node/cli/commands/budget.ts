@@ -2,7 +2,7 @@
 
 import { type Command, Option } from "commander";
 import { EXACT_TEXT } from "../../../src/audit/statedDisclosure.ts";
-import type { Budget, BudgetAccount } from "../../api/services.ts";
+import type { Budget, BudgetAccount } from "../../api/data/budget.ts";
 import { parseDelta, parseInteger, parsePositive, parseTime } from "../common/arguments.ts";
 import type { Output } from "../common/output.ts";
 import type { Bind } from "../common/session.ts";

@@ -1,6 +1,6 @@
 /** `althing budget report` and `althing budget audit`: what was charged, and whether it is what was executed. */
 import { type Command, Option } from "commander";
-import type { BudgetAudit, BudgetReport } from "../../api/services.ts";
+import type { BudgetAudit, BudgetReport } from "../../api/data/budget.ts";
 import { parseTime } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import type { Output } from "../common/output.ts";

@@ -5,8 +5,8 @@ import { mkdir, rm, writeFile } from "node:fs/promises";
 import { homedir, hostname } from "node:os";
 import { dirname, join } from "node:path";
 import { type Command, Option } from "commander";
+import type { Role } from "../../api/common.ts";
 import { roles } from "../../api/roles.ts";
-import type { Role } from "../../api/services.ts";
 import type { Bind } from "../common/session.ts";
 
 const OPENERS: Partial<Record<NodeJS.Platform, string>> = { darwin: "open", win32: "explorer.exe" };

@@ -1,7 +1,7 @@
 /** `althing data ...` */
 import { resolve } from "node:path";
 import { type Command, Option } from "commander";
-import type { DatasetDetail } from "../../api/services.ts";
+import type { DatasetDetail } from "../../api/data/datasets.ts";
 import { parseInteger, sheetOption } from "../common/arguments.ts";
 import type { Bind } from "../common/session.ts";
 import { fields, printable, table } from "../common/text.ts";

@@ -1,7 +1,7 @@
 /** `althing opening ...` */
 
 import type { Command } from "commander";
-import type { OpeningRequest, OpeningView } from "../../api/services.ts";
+import type { OpeningRequest, OpeningView } from "../../api/federation/decryption.ts";
 import { requestIdOf } from "../../threshold/requests/openingRequestId.ts";
 import type { Output } from "../common/output.ts";
 import type { Bind } from "../common/session.ts";

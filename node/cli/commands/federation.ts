@@ -1,7 +1,7 @@
 /** `althing federation ...` */
 import type { Command } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
-import type { FederationView, PendingRequest } from "../../api/services.ts";
+import type { FederationView, PendingRequest } from "../../api/federation/membership.ts";
 import { parseInteger } from "../common/arguments.ts";
 import type { Output } from "../common/output.ts";
 import type { Bind } from "../common/session.ts";

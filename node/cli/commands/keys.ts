@@ -1,6 +1,6 @@
 /** `althing keys ...` */
 import type { Command } from "commander";
-import type { KeyStatus } from "../../api/services.ts";
+import type { KeyStatus } from "../../api/federation/thresholdKey.ts";
 import { RENEWAL_REASONS } from "../../threshold/renewalText.ts";
 import { parseInteger } from "../common/arguments.ts";
 import type { Output } from "../common/output.ts";

@@ -5,7 +5,7 @@ import { type Command, Option } from "commander";
 import { EXACT_TEXT } from "../../../src/audit/statedDisclosure.ts";
 import { modelCaveat, scoreText } from "../../../src/techniques/training/evaluation/metricText.ts";
 import { modelFormats } from "../../api/jobs/modelFormats.ts";
-import type { ModelDetail, ModelFormat } from "../../api/services.ts";
+import type { ModelDetail, ModelFormat } from "../../api/jobs/models.ts";
 import { parsePositive } from "../common/arguments.ts";
 import type { Bind } from "../common/session.ts";
 import { bytesText, figure, shortId, table, timeText } from "../common/text.ts";

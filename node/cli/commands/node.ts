@@ -1,6 +1,6 @@
 /** Commands about the node as a whole: `init`, `start`, `stop`, `backup`, `restore`, `status`, `doctor`, `peers`. */
 import type { Command } from "commander";
-import type { NodeStatus } from "../../api/services.ts";
+import type { NodeStatus } from "../../api/operations/node.ts";
 import type { Restored } from "../../backup/restore.ts";
 import { upgradeNotes } from "../../network/upgrades.ts";
 import { exitCodes } from "../common/exitCodes.ts";

@@ -1,7 +1,7 @@
 /** `althing token ...` */
 import { type Command, Option } from "commander";
+import type { Role } from "../../api/common.ts";
 import { roles } from "../../api/roles.ts";
-import type { Role } from "../../api/services.ts";
 import { parseInteger } from "../common/arguments.ts";
 import type { Bind } from "../common/session.ts";
 import { table, timeText } from "../common/text.ts";

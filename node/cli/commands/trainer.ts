@@ -1,7 +1,7 @@
 /** `althing trainer ...` */
 import { resolve } from "node:path";
 import type { Command } from "commander";
-import type { TrainerView } from "../../api/services.ts";
+import type { TrainerView } from "../../api/jobs/trainers.ts";
 import type { Bind } from "../common/session.ts";
 import { fields, figure, table } from "../common/text.ts";
 

@@ -3,7 +3,7 @@
 import { setTimeout as wait } from "node:timers/promises";
 import type { Command } from "commander";
 import { estimateText } from "../../../src/techniques/training/evaluation/metricText.ts";
-import type { TuningView } from "../../api/services.ts";
+import type { TuningView } from "../../api/data/tuning.ts";
 import { type TargetOptions, withTargetOptions } from "../analyze/options.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import type { Bind, Outcome, Session } from "../common/session.ts";

@@ -1,6 +1,7 @@
 /** Registers a data set from the command line. */
 import { setTimeout } from "node:timers/promises";
-import type { DatasetDetail, JsonObject } from "../../api/services.ts";
+import type { JsonObject } from "../../api/common.ts";
+import type { DatasetDetail } from "../../api/data/datasets.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import type { ParamsOf } from "../../rpc/methods/index.ts";
 

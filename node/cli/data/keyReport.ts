@@ -1,7 +1,7 @@
 /** Shows an operator how a job reads the organization's own keys, before anything is sent. */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { KeyReport } from "../../../src/techniques/psi/report/schema.ts";
-import type { JsonObject } from "../../api/services.ts";
+import type { JsonObject } from "../../api/common.ts";
 import type { Session } from "../common/session.ts";
 import { printable, table } from "../common/text.ts";
 

@@ -3,7 +3,7 @@ import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
 import { readYaml } from "../../../src/yaml/read.ts";
-import type { JsonObject } from "../../api/services.ts";
+import type { JsonObject } from "../../api/common.ts";
 import { FILL, openIn, withMiddles } from "../../data/describing/proposal.ts";
 import { readInput } from "../common/inputFile.ts";
 

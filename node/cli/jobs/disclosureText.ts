@@ -5,7 +5,7 @@ import {
 	type StatedDisclosure,
 	type StatedItem,
 } from "../../../src/audit/statedDisclosure.ts";
-import type { JobDetail } from "../../api/services.ts";
+import type { JobDetail } from "../../api/jobs/jobs.ts";
 import type { Output } from "../common/output.ts";
 import { fields, figure, printable } from "../common/text.ts";
 

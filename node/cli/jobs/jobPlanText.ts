@@ -3,7 +3,7 @@
  * uses.
  */
 
-import type { JobPlan } from "../../api/services.ts";
+import type { JobPlan } from "../../api/jobs/jobs.ts";
 import type { Output } from "../common/output.ts";
 import { bytesText, fields, figure, table } from "../common/text.ts";
 import { forecastText } from "./forecastText.ts";

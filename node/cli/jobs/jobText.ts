@@ -3,7 +3,7 @@
 import { EXACT_TEXT } from "../../../src/audit/statedDisclosure.ts";
 import { inWords } from "../../../src/jobs/results/presentation.ts";
 import type { JobStatus } from "../../api/jobs/jobStatus.ts";
-import type { JobDetail } from "../../api/services.ts";
+import type { JobDetail } from "../../api/jobs/jobs.ts";
 import { upgradeNotes } from "../../network/upgrades.ts";
 import type { Output } from "../common/output.ts";
 import { type Cell, fields, figure, shortPeer, table, timeText } from "../common/text.ts";

@@ -7,7 +7,7 @@ import {
 	type ResultTable,
 	type ResultView,
 } from "../../../src/jobs/results/presentation.ts";
-import type { JobDetail } from "../../api/services.ts";
+import type { JobDetail } from "../../api/jobs/jobs.ts";
 import type { Output } from "../common/output.ts";
 import { type Cell, fields, printable, table } from "../common/text.ts";
 

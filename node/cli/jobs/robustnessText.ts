@@ -1,5 +1,5 @@
 /** Explains a training job's Byzantine robustness mode in one line. */
-import type { JobDetail } from "../../api/services.ts";
+import type { JobDetail } from "../../api/jobs/jobs.ts";
 
 const BUT_COORDINATOR = "a corrupt coordinator can still steer the rounds that it leads";
 

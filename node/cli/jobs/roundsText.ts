@@ -8,7 +8,7 @@ import {
 	lossText,
 	metricsText,
 } from "../../../src/techniques/training/evaluation/metricText.ts";
-import type { JobDetail, RoundView } from "../../api/services.ts";
+import type { JobDetail, RoundView } from "../../api/jobs/jobs.ts";
 import type { Output } from "../common/output.ts";
 import { bytesText, figure, peoplesRound, shortPeer, table } from "../common/text.ts";
 import { revealsExactly } from "./disclosureText.ts";

@@ -1,5 +1,5 @@
 /** Renders the participants that were selected for the last rounds of a job with client selection. */
-import type { JobDetail } from "../../api/services.ts";
+import type { JobDetail } from "../../api/jobs/jobs.ts";
 import type { Output } from "../common/output.ts";
 import { peoplesRound, table } from "../common/text.ts";
 

@@ -14,6 +14,7 @@ import {
 	metricsText,
 	NO_INTERVAL,
 } from "../../../src/techniques/training/evaluation/metricText.ts";
+import type { NodeEvent } from "../../api/call.ts";
 import {
 	GAP_EVENT,
 	JOB_EVALUATED_EVENT,
@@ -21,7 +22,7 @@ import {
 	jobRoundEvent,
 	jobStateEvent,
 } from "../../api/eventTypes.ts";
-import type { JobDetail, JobState, NodeEvent, RoundView } from "../../api/services.ts";
+import type { JobDetail, JobState, RoundView } from "../../api/jobs/jobs.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { type ExitCode, exitCodes } from "../common/exitCodes.ts";
 import type { Output } from "../common/output.ts";

@@ -3,7 +3,7 @@ import { basename } from "node:path";
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
 import { offsetsOf } from "../../../src/learning/formats/describedRecords.ts";
-import type { ModelFormat } from "../../api/services.ts";
+import type { ModelFormat } from "../../api/jobs/models.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { printable } from "../common/text.ts";
 import type { WrittenFile } from "./modelExport.ts";

@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { access, mkdir, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { AlthingError } from "../../../crypto/error.ts";
-import type { ModelFormat } from "../../api/services.ts";
+import type { ModelFormat } from "../../api/jobs/models.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 
 export interface WrittenFile {

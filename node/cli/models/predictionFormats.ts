@@ -6,7 +6,7 @@ import { caseless } from "../../../src/data/features/text.ts";
 import { overriding } from "../../../src/data/formats/statedFormats.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
 import { isSameShape } from "../../../src/jobs/keys/describedRecords.ts";
-import type { DatasetDetail } from "../../api/services.ts";
+import type { DatasetDetail } from "../../api/data/datasets.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { type FormatFlags, statedByFlags } from "../data/formatOptions.ts";
 

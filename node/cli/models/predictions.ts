@@ -2,7 +2,7 @@
 
 import { columnsOf, type FeatureColumn, wordsOf } from "../../../src/data/features/featureColumns.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
-import type { PredictedRow, Predictions } from "../../api/services.ts";
+import type { PredictedRow, Predictions } from "../../api/jobs/models.ts";
 import { cellOf, codesOf } from "../../models/rows.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { jsonText, type Output } from "../common/output.ts";

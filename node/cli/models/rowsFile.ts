@@ -9,7 +9,7 @@ import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import { formatsByColumn } from "../../../src/data/formats/statedFormats.ts";
 import { type DatasetSchema, unlabelled } from "../../../src/data/schema.ts";
 import { decodedText, encodingOf } from "../../../src/data/textEncoding.ts";
-import type { PredictedRow } from "../../api/services.ts";
+import type { PredictedRow } from "../../api/jobs/models.ts";
 import { type Cell, cellOf, codesOf } from "../../models/rows.ts";
 import { unreadableFile } from "../common/inputFile.ts";
 import { withScratchFolder } from "../common/scratchFolder.ts";

@@ -15,7 +15,7 @@ import {
 } from "../../../src/techniques/vertical/trees/model.ts";
 import { verticalTreesModelOf } from "../../../src/techniques/vertical/trees/presentation.ts";
 import { verticalTreesSchema } from "../../../src/techniques/vertical/trees/specification.ts";
-import type { JobDetail } from "../../api/services.ts";
+import type { JobDetail } from "../../api/jobs/jobs.ts";
 import { unreadableFile } from "../common/inputFile.ts";
 import { withScratchFolder } from "../common/scratchFolder.ts";
 import { type RowsOptions, tableOpener } from "../data/tableFile.ts";

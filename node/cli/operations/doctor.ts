@@ -2,8 +2,8 @@
 import { stat, statfs } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { AlthingError } from "../../../crypto/error.ts";
+import type { DoctorReport } from "../../api/operations/node.ts";
 import { checkSocketPath, SOCKET_NAME } from "../../api/paths.ts";
-import type { DoctorReport } from "../../api/services.ts";
 import { loadConfig } from "../../config/loadConfig.ts";
 import { KEYSTORE_FILE } from "../../keystore/keystore.ts";
 import { refuseOpenToOthers } from "../../keystore/permissions.ts";

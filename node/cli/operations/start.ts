@@ -1,6 +1,6 @@
 /** `althing start`: opens the keys and hands over to the daemon. */
 
-import type { NodeStatus } from "../../api/services.ts";
+import type { NodeStatus } from "../../api/operations/node.ts";
 import { readPassphrase } from "../../keystore/passphrase.ts";
 import { exitCodeOf } from "../../lifecycle/exitCodes.ts";
 import type { Session } from "../common/session.ts";

@@ -1,7 +1,7 @@
 /** The query by which `althing train` counts the records: of each class, or of all for a numeric label. */
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { parseQuerySpec } from "../../../src/techniques/queries/spec.ts";
-import type { JsonObject } from "../../api/services.ts";
+import type { JsonObject } from "../../api/common.ts";
 
 /** @throws AlthingError `query.invalid` where the node would refuse it */
 export function countQuery({ label }: DatasetSchema, epsilon: number): JsonObject {

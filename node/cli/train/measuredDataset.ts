@@ -3,7 +3,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import type { ColumnFormat } from "../../../src/data/features/columnFormat.ts";
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
-import type { JsonObject } from "../../api/services.ts";
+import type { JsonObject } from "../../api/common.ts";
 import { isIdentifierName } from "../../data/describing/identifiers.ts";
 import {
 	type FileTallies,

@@ -4,7 +4,7 @@ import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import { featuresSchema } from "../../../src/data/features/featureColumns.ts";
 import { normalText } from "../../../src/data/features/text.ts";
 import type { TreeJob } from "../../../src/techniques/trees/job/treeJob.ts";
-import type { ModelFormat } from "../../api/services.ts";
+import type { ModelFormat } from "../../api/jobs/models.ts";
 import { rowsOf } from "../../data/files/separator.ts";
 import type { Declaration } from "../../data/measuring/measuringPlan.ts";
 

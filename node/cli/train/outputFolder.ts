@@ -3,7 +3,7 @@ import { constants } from "node:fs";
 import { access, readdir, stat } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { AlthingError } from "../../../crypto/error.ts";
-import type { ModelFormat } from "../../api/services.ts";
+import type { ModelFormat } from "../../api/jobs/models.ts";
 import type { TrainOptions } from "./options.ts";
 
 const MODEL_FILES: Readonly<Record<ModelFormat, readonly string[]>> = {

@@ -1,10 +1,11 @@
 /** How `althing train` divides its budget, and the job that it submits. Pure functions of public or noised values. */
+
+import { roundedCount } from "../../../src/data/roundedCount.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { gaussianNoiseMultiplier } from "../../../src/privacy/accounting/gaussian.ts";
 import { decimal } from "../../../src/privacy/budget/account.ts";
 import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
-import type { JsonObject } from "../../api/services.ts";
-import { roundedCount } from "../../data/publicSize.ts";
+import type { JsonObject } from "../../api/common.ts";
 import { type Allowance, fittingEpsilon } from "./ledgerFit.ts";
 import type { TrainOptions } from "./options.ts";
 

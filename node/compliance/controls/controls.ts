@@ -2,12 +2,14 @@
  * The controls as a part of the daemon. Catalogs and checks are loaded some seconds after the start, or when first
  * asked for. From then on they are assessed when the log has grown, when something expires, and every hour.
  */
+
 import { setTimeout as delay } from "node:timers/promises";
-import type { JsonObject } from "../../api/services.ts";
+import type { TokenView } from "../../api/call.ts";
+import type { JsonObject } from "../../api/common.ts";
+import type { ControlService } from "../../api/compliance/controls.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { Libp2pNetwork } from "../../network/libp2p/index.ts";
-import type { TokenStore } from "../../rpc/tokens.ts";
 import type { Store } from "../../store/index.ts";
 import type { ControlOffice } from "./office.ts";
 
@@ -18,7 +20,7 @@ const LONGEST_SLEEP_MS = 3_600_000;
 export interface ControlParts {
 	readonly directory: string;
 	readonly store: Store;
-	readonly tokens: Pick<TokenStore, "list" | "isLive">;
+	readonly tokens: { list(): TokenView[]; isLive(tokenId: string): boolean };
 	readonly datasets: Pick<Datasets, "list" | "get" | "requireUnchanged">;
 	readonly budgets: { audit(): Promise<unknown> };
 	readonly network: () => Pick<Libp2pNetwork, "encryption" | "request" | "peers"> | undefined;
@@ -26,8 +28,6 @@ export interface ControlParts {
 	readonly publish: (event: { type: string; data: JsonObject }) => void;
 	readonly log: Pick<Logger, "warn">;
 }
-
-export type ControlService = Omit<ControlOffice, "monitor">;
 
 export interface Controls {
 	office(): Promise<ControlService>;

@@ -12,7 +12,7 @@ import {
 } from "../../../src/compliance/assessment.ts";
 import { nextDeadlineMs } from "../../../src/compliance/evidence/deadlines.ts";
 import { Evidence } from "../../../src/compliance/evidence/evidence.ts";
-import type { JobState } from "../../api/services.ts";
+import type { JobState } from "../../api/jobs/jobs.ts";
 import { isEnd } from "../../jobs/state/jobStates.ts";
 import type { ControlParts } from "./controls.ts";
 import { complianceRecordsIn, recordsOf } from "./jobRecords.ts";

@@ -1,4 +1,5 @@
 /** What people ask of the controls, and what they declare. A declaration is an entry of the audit log and nothing else. */
+
 import type { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { EntryType, FactsOf, NewEntry } from "../../../src/audit/entry.ts";
@@ -10,8 +11,9 @@ import {
 	standingOf,
 } from "../../../src/compliance/attestations.ts";
 import { memberNamed, resolvedScope } from "../../../src/compliance/evidence/names.ts";
+import type { CallContext } from "../../api/call.ts";
 import type * as schemas from "../../api/compliance/controls.ts";
-import type { CallContext } from "../../api/services.ts";
+import type { ControlService } from "../../api/compliance/controls.ts";
 import { noSuchEntry } from "../../store/auditLog/journalLog.ts";
 import type { ControlParts } from "./controls.ts";
 import { Monitor } from "./monitor.ts";
@@ -20,7 +22,7 @@ import { pageOfRecords } from "./recordPages.ts";
 type Call = Pick<CallContext, "caller" | "signal">;
 type Declared = z.infer<typeof schemas.declared>;
 
-export class ControlOffice {
+export class ControlOffice implements ControlService {
 	readonly monitor: Monitor;
 	readonly #store: ControlParts["store"];
 

@@ -1,9 +1,13 @@
 /** Withdraws a data set from all use, and proposes the jobs that contain it again, without it. */
+
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
 import { type AffectedJob, affectedJobs, erasureRecords } from "../../../src/compliance/registers/erasure.ts";
 import type { History } from "../../../src/compliance/registers/history.ts";
-import type { CallContext, JobSummary, JsonObject } from "../../api/services.ts";
+import type { CallContext } from "../../api/call.ts";
+import type { JsonObject } from "../../api/common.ts";
+import type { Erased, Retraining } from "../../api/compliance/registers.ts";
+import type { JobSummary } from "../../api/jobs/jobs.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import type { AllJobs } from "../../jobs/allJobs.ts";
 import type { Collection, Store } from "../../store/index.ts";
@@ -15,24 +19,11 @@ export interface ErasuresOptions {
 	readonly jobs: Pick<AllJobs, "abort" | "show" | "submit" | "using">;
 }
 
-export interface Erased {
-	/** The dataset, and the others of its budget account. */
-	readonly removed: string[];
-	readonly stopped: string[];
-	readonly jobs: AffectedJob[];
-}
-
 /** A retraining that passed every check and is about to be proposed. Without `start` it starts from random parameters. */
 export interface CheckedRetraining {
 	readonly job: string;
 	readonly dataset: string;
 	readonly start: string | undefined;
-}
-
-export interface Retraining {
-	readonly job: string;
-	/** Hash of the model to go on from, or `random`. Default: the job's own start, or what has replaced it. */
-	readonly start?: string | undefined;
 }
 
 /** A fingerprint of records tells their exact number: it stays in the sealed store, out of the log. */

@@ -1,29 +1,23 @@
 /** The registers, as the admin RPC keeps them: statements on data sets, requests of individuals, erasure. */
+
 import { AlthingError } from "../../../crypto/error.ts";
 import type { FactsOf } from "../../../src/audit/entry.ts";
 import type { AffectedJob } from "../../../src/compliance/registers/erasure.ts";
 import type { RequestRecord } from "../../../src/compliance/registers/requests.ts";
 import type { Statement } from "../../../src/compliance/registers/statement.ts";
+import type { CallContext } from "../../api/call.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
-import type { CallContext } from "../../api/services.ts";
-import {
-	type CheckedRetraining,
-	type Erased,
-	Erasures,
-	type ErasuresOptions,
-	type Retraining,
-} from "./erasures.ts";
-import { type NewRequest, Requests } from "./requests.ts";
+import type { Erased, NewRequest, RegisterService, Retraining } from "../../api/compliance/registers.ts";
+import { type CheckedRetraining, Erasures, type ErasuresOptions } from "./erasures.ts";
+import { Requests } from "./requests.ts";
 import { requireSecondPerson } from "./secondPerson.ts";
 
 export interface RegistersOptions extends ErasuresOptions {
 	readonly policy?: { readonly retrainNeedsSecondPerson: boolean };
 }
 
-export type RegisterService = Pick<Registers, keyof Registers>;
-
 /** An `actor` is the name of the caller's token. Whatever names a data set throws `data.not_found` if there never was one. */
-export class Registers {
+export class Registers implements RegisterService {
 	readonly #audit: AuditLog;
 	readonly #requests: Requests;
 	readonly #erasures: Erasures;

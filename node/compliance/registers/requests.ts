@@ -1,4 +1,5 @@
 /** Takes down requests of individuals and what becomes of them. The log is their only store. */
+
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
@@ -16,12 +17,7 @@ import {
 	requestRecords,
 } from "../../../src/compliance/registers/requests.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
-
-export interface NewRequest extends Pick<FactsOf<"request.received">, "law" | "right"> {
-	/** Default: today. */
-	readonly receivedOn?: string | undefined;
-	readonly dataset?: string | undefined;
-}
+import type { NewRequest } from "../../api/compliance/registers.ts";
 
 /** How far the earliest time zone is ahead of UTC. */
 const AHEAD_MS = 14 * 3_600_000;

@@ -1,7 +1,7 @@
 /** The second-person rule for retraining (`policy.retrainNeedsSecondPerson`). Its only state is the audit log. */
 import { AlthingError } from "../../../crypto/error.ts";
+import type { Caller } from "../../api/call.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
-import type { Caller } from "../../api/services.ts";
 import type { CheckedRetraining } from "./erasures.ts";
 
 const REQUEST_DAYS = 7;

@@ -1,39 +1,23 @@
 /** Makes reports of the node's own log: one at a time, each on a thread that ends with it. */
-import { z } from "zod";
+
+import type { z } from "zod";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { sha256 } from "../../../crypto/primitives/hash.ts";
 import type { AssessmentRequest, LogIntegrity } from "../../../src/compliance/assessment.ts";
-import { CSV_TABLES, FILE_TYPES, REPORT_FORMATS } from "../../../src/compliance/reporting/formats.ts";
+import { FILE_TYPES } from "../../../src/compliance/reporting/formats.ts";
 import type { ReportOrder } from "../../../src/compliance/reporting/reportReader.ts";
-import type { CallContext } from "../../api/services.ts";
+import type { CallContext } from "../../api/call.ts";
+import type { fileChoice, ReportService, reportFile } from "../../api/compliance/reports.ts";
 import { SOFTWARE } from "../../version.ts";
 import { createWorkerPool } from "../../workers/workerPool.ts";
 import { completedDescent, type DescentStore } from "../registers/descent.ts";
 import type { ReportTask } from "./reportWorker.ts";
 
-export const fileChoice = z.object({
-	format: z.enum(REPORT_FORMATS).default("html"),
-	/** Of CSV; default `controls`. */
-	table: z.enum(CSV_TABLES).optional(),
-	/** Of the log's first so many entries; default all. */
-	logSize: z.int().min(1).optional(),
-});
-
-export const reportFile = z.object({
-	name: z.string(),
-	mediaType: z.string(),
-	logSize: z.int(),
-	sha256: z.string(),
-	base64: z.string(),
-});
-
-export type ReportService = Pick<Reports, "make">;
-
 const MAX_REPORT_MIB = 64;
 const THREAD_MEMORY_MIB = 2048;
 
-export class Reports {
+export class Reports implements ReportService {
 	readonly #store: DescentStore;
 	#last: Promise<unknown> = Promise.resolve();
 

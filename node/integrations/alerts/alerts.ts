@@ -2,10 +2,11 @@
  * The node's alerts. Causes (causes/) become durable alerts (alertStore.ts), which each route's outbox sends
  * (outbox.ts, routes/). Sources and routes run side by side, so that a slow one delays no other.
  */
+
 import { setTimeout as delay } from "node:timers/promises";
 import type { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
-import type { alertList, RouteView, testResult } from "../../api/operations/alerts.ts";
+import type { AlertService, alertList, RouteView, testResult } from "../../api/operations/alerts.ts";
 import type { Route } from "../../config/alerts.ts";
 import type { IntegrationParts } from "../integration.ts";
 import { type Alert, byUrgency, viewOf } from "./alert.ts";
@@ -23,9 +24,8 @@ const FAILING_MS = 600_000;
 const EAGER = { busyMs: 0, idleMs: 600_000 };
 
 type AlertParts = IntegrationParts & Pick<PollOptions, "activity">;
-export type AlertService = Pick<Alerts, "list" | "resolve" | "test" | "retry">;
 
-export class Alerts {
+export class Alerts implements AlertService {
 	readonly #parts: AlertParts;
 	readonly #store: AlertStore;
 	readonly #outboxes: Outbox[] = [];

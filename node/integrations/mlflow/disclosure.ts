@@ -6,8 +6,8 @@ import {
 	keepsOwnLayers,
 	type Personalization,
 } from "../../../src/techniques/training/job/personalizationChoice.ts";
-import type { JobDetail, JobSummary, RoundView } from "../../api/services.ts";
-import type { LocalRpc } from "../integration.ts";
+import type { JobDetail, JobSummary, RoundView } from "../../api/jobs/jobs.ts";
+import type { LocalRpc } from "../../api/localRpc.ts";
 
 export interface Metric {
 	readonly key: string;

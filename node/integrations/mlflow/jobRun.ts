@@ -5,10 +5,12 @@
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { codeOf } from "../../../crypto/error.ts";
 import { sha256 } from "../../../crypto/primitives/hash.ts";
-import type { JobDetail, JobState, ModelDetail, ModelFile, NodeStatus } from "../../api/services.ts";
+import type { JobDetail, JobState } from "../../api/jobs/jobs.ts";
+import type { ModelDetail, ModelFile } from "../../api/jobs/models.ts";
+import type { LocalRpc } from "../../api/localRpc.ts";
+import type { NodeStatus } from "../../api/operations/node.ts";
 import type { MlflowConfig } from "../../config/mlflow.ts";
 import { signatureFiles } from "../../threshold/signatureFiles.ts";
-import type { LocalRpc } from "../integration.ts";
 import type { EgressLog } from "../outbound/egressLog.ts";
 import { artifactFolder, batches, type MlflowApi, type Run, type RunStatus } from "./api.ts";
 import { finalMetricsOf, hasGlobalModel, metricsOf, parametersOf } from "./disclosure.ts";

@@ -3,7 +3,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { stringify } from "yaml";
 import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
-import type { ModelDetail } from "../../api/services.ts";
+import type { ModelDetail } from "../../api/jobs/models.ts";
 
 /** Among a run's artifacts. */
 export const MODEL_FOLDER = "model";

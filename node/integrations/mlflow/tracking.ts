@@ -7,16 +7,17 @@ import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { GAP_EVENT, JOB_ROUND_EVENT, JOB_STATE_EVENT } from "../../api/eventTypes.ts";
+import type { JobDetail, JobSummary } from "../../api/jobs/jobs.ts";
+import type { LocalRpc } from "../../api/localRpc.ts";
 import {
 	type MlflowService,
 	type MlflowStatus,
 	type TrackedJob,
 	trackedJob,
 } from "../../api/operations/mlflow.ts";
-import type { JobDetail, JobSummary } from "../../api/services.ts";
 import type { MlflowConfig } from "../../config/mlflow.ts";
 import type { Collection } from "../../store/index.ts";
-import type { IntegrationParts, LocalRpc } from "../integration.ts";
+import type { IntegrationParts } from "../integration.ts";
 import { EgressLog } from "../outbound/egressLog.ts";
 import { artifactFolder, MlflowApi } from "./api.ts";
 import { Backlog } from "./backlog.ts";

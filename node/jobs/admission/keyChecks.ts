@@ -6,7 +6,7 @@ import { traitsOf } from "../../../src/catalog/techniques.ts";
 import type { KeyForms } from "../../../src/data/keys/keyForms.ts";
 import { MAX_KEY_HOLDS } from "../../../src/techniques/psi/disclosure.ts";
 import type { KeyReport } from "../../../src/techniques/psi/report/schema.ts";
-import type { Role } from "../../api/services.ts";
+import type { Role } from "../../api/common.ts";
 import type { Datasets } from "../../data/datasets.ts";
 
 export class KeyChecks {

@@ -2,7 +2,7 @@
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { AgreementOutput } from "../../../protocols/agreement/index.ts";
 import { type Charter, memberOf } from "../../../protocols/federation/index.ts";
-import type { JsonObject } from "../../api/services.ts";
+import type { JsonObject } from "../../api/common.ts";
 
 export interface JobEventData {
 	readonly type: string;

@@ -14,7 +14,7 @@ import type { ResolvedSpecification } from "../../../src/catalog/specification.t
 import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
 import type { ChargeView } from "../../../src/privacy/budget/charges.ts";
-import type { JobDetail } from "../../api/services.ts";
+import type { JobDetail } from "../../api/jobs/jobs.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { Network, Packet } from "../../network/port.ts";
 import type { JobBeacons } from "../../threshold/requests/jobBeacons.ts";

@@ -1,6 +1,6 @@
 /** How far each job is at this node, over restarts. */
 import { z } from "zod";
-import type { JobState } from "../../api/services.ts";
+import type { JobState } from "../../api/jobs/jobs.ts";
 import type { Collection, Store } from "../../store/index.ts";
 
 const storedSchema = z.strictObject({

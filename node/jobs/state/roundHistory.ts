@@ -3,8 +3,8 @@
  * of a round; where the index has lost it, it is told from the journal, as far as that goes.
  */
 import { z } from "zod";
-import { roundView } from "../../api/common.ts";
-import type { RoundView } from "../../api/services.ts";
+import type { RoundView } from "../../api/jobs/jobs.ts";
+import { roundView } from "../../api/jobs/jobs.ts";
 import { evaluationView } from "../../models/evaluationView.ts";
 import type { Collection, MechanismExecution, Store } from "../../store/index.ts";
 import type { ProvenRound } from "../runs/run.ts";

@@ -8,8 +8,8 @@ import type { ResolvedSpecification } from "../../../src/catalog/specification.t
 import { traitsOf } from "../../../src/catalog/techniques.ts";
 import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
+import type { JsonObject } from "../../api/common.ts";
 import type { JobCheck } from "../../api/jobs/jobStatus.ts";
-import type { JsonObject } from "../../api/services.ts";
 import type { JobDecisions } from "../jobDecisions.ts";
 import { jobDisclosure } from "../runtime/jobDisclosure.ts";
 

@@ -3,7 +3,8 @@
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { presentJob, techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
-import type { JobDetail, JobSummary, JsonObject, RoundView } from "../../api/services.ts";
+import type { JsonObject } from "../../api/common.ts";
+import type { JobDetail, JobSummary, RoundView } from "../../api/jobs/jobs.ts";
 import { evaluationView } from "../../models/evaluationView.ts";
 import type { PeerState } from "../../network/port.ts";
 import { cohortSecurityOf } from "../admission/cohortSecurity.ts";

@@ -15,7 +15,7 @@ import { recordsJson } from "../../../src/learning/formats/recordsJson.ts";
 import { exportSafetensors } from "../../../src/learning/formats/safetensors.ts";
 import type { TrainedModel } from "../../../src/learning/formats/trainedModel.ts";
 import { networkFormats } from "../../api/jobs/modelFormats.ts";
-import type { ModelArtifact } from "../../api/services.ts";
+import type { ModelArtifact } from "../../api/jobs/models.ts";
 import { BINARY, cardFiles, hashesOf, textFile } from "../exportedFiles.ts";
 
 type NetworkFormat = (typeof networkFormats)[number];

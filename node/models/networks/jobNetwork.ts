@@ -17,7 +17,7 @@ import { modelOf } from "../../../src/techniques/training/plan/plan.ts";
 import { trainedPart } from "../../../src/techniques/training/release/appendedSums.ts";
 import { decodeGlobalState } from "../../../src/techniques/training/release/globalState.ts";
 import { fittingFormat, networkFormats } from "../../api/jobs/modelFormats.ts";
-import type { ModelArtifact, ModelFormat, PredictedRow, Predictions } from "../../api/services.ts";
+import type { ModelArtifact, ModelFormat, PredictedRow, Predictions } from "../../api/jobs/models.ts";
 import { type JobModel, type ModelIdentity, type ModelSource, noPersonalModel } from "../jobModel.ts";
 import { featuresOf, predictionsOf } from "../rows.ts";
 import { globalModelLimits, type PersonalModel, personalCardFacts, personalModelOf } from "./personal.ts";

@@ -5,7 +5,7 @@ import type { PortableModel } from "../../../src/techniques/evaluation/predictor
 import type { ResolvedTreeJob } from "../../../src/techniques/trees/job/treeJob.ts";
 import { summaryIn } from "../../../src/techniques/trees/rounds/treeState.ts";
 import { fittingFormat, treeFormats } from "../../api/jobs/modelFormats.ts";
-import type { ModelArtifact, ModelFormat, PredictedRow, Predictions } from "../../api/services.ts";
+import type { ModelArtifact, ModelFormat, PredictedRow, Predictions } from "../../api/jobs/models.ts";
 import { type JobModel, type ModelIdentity, type ModelSource, noPersonalModel } from "../jobModel.ts";
 import { codesOf, namedPredictions } from "../rows.ts";
 import type { TreeAnswers, TreeQuestion, TreeTask } from "./treeTasks.ts";

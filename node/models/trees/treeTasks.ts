@@ -17,7 +17,7 @@ import type { ResolvedTreeJob } from "../../../src/techniques/trees/job/treeJob.
 import { leavesOf, predict, type TreeModel } from "../../../src/techniques/trees/model/treeModel.ts";
 import { modelIn, summaryIn } from "../../../src/techniques/trees/rounds/treeState.ts";
 import { treeFormats } from "../../api/jobs/modelFormats.ts";
-import type { ModelArtifact } from "../../api/services.ts";
+import type { ModelArtifact } from "../../api/jobs/models.ts";
 import { BINARY, cardFiles, hashesOf, textFile } from "../exportedFiles.ts";
 
 type TreeFormat = (typeof treeFormats)[number];

@@ -15,8 +15,8 @@
  */
 
 import { AlthingError } from "../../../crypto/error.ts";
+import type { Role } from "../../api/common.ts";
 import { jsonReply, type Reply } from "../../api/http/reply.ts";
-import type { Role } from "../../api/services.ts";
 import type { HttpRequest } from "../http/request.ts";
 import { methods } from "../methods/index.ts";
 import { permits } from "../registry.ts";

@@ -1,7 +1,10 @@
 /** Loads the dashboard and opens its port on first use. */
+
 import { AlthingError } from "../../../crypto/error.ts";
-import type { Caller, Role } from "../../api/services.ts";
+import type { Caller } from "../../api/call.ts";
+import type { Role } from "../../api/common.ts";
 import type { DashboardSettings } from "../../config/dashboard.ts";
+import type { DashboardLinks } from "../registry.ts";
 import type { Dashboard } from "./dashboard.ts";
 import type { SessionsOptions } from "./sessions.ts";
 
@@ -11,7 +14,7 @@ interface Options extends SessionsOptions {
 	listen(port: number): Promise<string>;
 }
 
-export class DashboardOnDemand {
+export class DashboardOnDemand implements DashboardLinks {
 	/** @throws AlthingError `dashboard.disabled`, `dashboard.unavailable` */
 	readonly load: () => Promise<Dashboard>;
 	readonly #listen: () => Promise<string>;

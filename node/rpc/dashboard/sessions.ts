@@ -10,9 +10,10 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { sha256 } from "../../../crypto/primitives/hash.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
 import type { FactsOf } from "../../../src/audit/entry.ts";
+import type { Caller } from "../../api/call.ts";
 import type { Clock } from "../../api/clock.ts";
+import type { Role } from "../../api/common.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
-import type { Caller, Role } from "../../api/services.ts";
 import type { DashboardSettings } from "../../config/dashboard.ts";
 import { SESSION_PREFIX, type TokenStore } from "../tokens.ts";
 

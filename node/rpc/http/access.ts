@@ -1,8 +1,7 @@
 /** Access control for the admin RPC: Host and Origin, token or session, rate limit, and role. */
 import { AlthingError } from "../../../crypto/error.ts";
+import type { Caller } from "../../api/call.ts";
 import type { Clock } from "../../api/clock.ts";
-import type { Caller } from "../../api/services.ts";
-import type { DashboardOnDemand } from "../dashboard/onDemand.ts";
 import type { RpcLimits } from "../limits.ts";
 import { RateLimiter } from "../rateLimit.ts";
 import { type Method, permits } from "../registry.ts";
@@ -21,7 +20,7 @@ export interface ListenerBindings {
 
 export interface AccessOptions {
 	readonly tokens: TokenStore;
-	readonly dashboard: DashboardOnDemand;
+	readonly dashboard: { authenticate(sessionSecret: string): Caller | undefined };
 	readonly clock: Clock;
 	readonly limits: RpcLimits;
 }

@@ -1,7 +1,7 @@
 /** The event stream as Server-Sent Events (WHATWG HTML, section 9.2). */
 import { once } from "node:events";
 import type { Writable } from "node:stream";
-import type { NodeEvent } from "../../api/services.ts";
+import type { NodeEvent } from "../../api/call.ts";
 
 /** Keeps idle connections open and finds dead ones. */
 const KEEP_ALIVE_MS = 15_000;

@@ -1,7 +1,8 @@
 /** The `data.*` methods: this organization's datasets. */
 import { z } from "zod";
 import { statedFormatsSchema } from "../../../src/data/features/columnFormat.ts";
-import { dataset, datasetDetail, jsonObject, shortName } from "../../api/common.ts";
+import { jsonObject, shortName } from "../../api/common.ts";
+import { dataset, datasetDetail } from "../../api/data/datasets.ts";
 import { withRoundedCounts } from "../exactValues.ts";
 import { defineMethod } from "../registry.ts";
 

@@ -1,11 +1,11 @@
 /** Methods that evaluate a trained model on test sets. */
 
-import { jobSummary } from "../../api/common.ts";
 import {
 	federatedEvaluationRequest,
 	localEvaluation,
 	localEvaluationRequest,
 } from "../../api/jobs/evaluation.ts";
+import { jobSummary } from "../../api/jobs/jobs.ts";
 import { defineMethod } from "../registry.ts";
 
 const errors = [

@@ -1,14 +1,7 @@
 /** The `federation.*` methods: creation, membership and approvals. */
 import { z } from "zod";
-import {
-	charterFile,
-	federationView,
-	jsonObject,
-	peerId,
-	pendingRequest,
-	shortName,
-	time,
-} from "../../api/common.ts";
+import { jsonObject, peerId, shortName, time } from "../../api/common.ts";
+import { charterFile, federationView, pendingRequest } from "../../api/federation/membership.ts";
 import { defineMethod } from "../registry.ts";
 
 const nothing = z.strictObject({});

@@ -1,8 +1,9 @@
 /** The `job.*` methods. */
 import { z } from "zod";
 import { keyReportSchema } from "../../../src/techniques/psi/report/schema.ts";
-import { jobDetail, jobPlan, jobPlanRequest, jobSummary, jsonObject, roundView } from "../../api/common.ts";
+import { jsonObject } from "../../api/common.ts";
 import { jobCheck, jobStatus } from "../../api/jobs/jobStatus.ts";
+import { jobDetail, jobPlan, jobPlanRequest, jobSummary, roundView } from "../../api/jobs/jobs.ts";
 import { withoutOwnLoss, withoutOwnLosses } from "../exactValues.ts";
 import { defineMethod } from "../registry.ts";
 

@@ -10,7 +10,7 @@ import {
 	modelSummary,
 	predictedRow,
 	predictions,
-} from "../../api/common.ts";
+} from "../../api/jobs/models.ts";
 import { withoutOwnEvaluation } from "../exactValues.ts";
 import { defineMethod } from "../registry.ts";
 

@@ -1,6 +1,6 @@
 /** The `node.*` and `peer.*` methods. */
 import { z } from "zod";
-import { doctorReport, nodeStatus, peerView } from "../../api/common.ts";
+import { doctorReport, nodeStatus, peerView } from "../../api/operations/node.ts";
 import { nodeResources } from "../../api/operations/resources.ts";
 import { defineMethod } from "../registry.ts";
 

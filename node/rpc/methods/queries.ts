@@ -1,6 +1,7 @@
 /** The `query.*` methods: local queries. A federated query runs as a job. */
 import { z } from "zod";
-import { jsonObject, localAnswer, localRelease, shortName } from "../../api/common.ts";
+import { jsonObject, shortName } from "../../api/common.ts";
+import { localAnswer, localRelease } from "../../api/data/queries.ts";
 import { defineMethod } from "../registry.ts";
 
 export const queryMethods = [

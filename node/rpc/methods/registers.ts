@@ -6,7 +6,8 @@ import { REQUEST_OUTCOMES, RIGHTS } from "../../../src/compliance/registers/dead
 import { affectedJobSchema } from "../../../src/compliance/registers/erasure.ts";
 import { requestRecordSchema } from "../../../src/compliance/registers/requests.ts";
 import { statementSchema } from "../../../src/compliance/registers/statement.ts";
-import { jobSummary, shortName } from "../../api/common.ts";
+import { shortName } from "../../api/common.ts";
+import { jobSummary } from "../../api/jobs/jobs.ts";
 import { defineMethod } from "../registry.ts";
 
 const dataset = shortName;

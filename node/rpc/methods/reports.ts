@@ -1,6 +1,6 @@
 /** The method that generates compliance reports. */
 import { statusRequest } from "../../api/compliance/controls.ts";
-import { fileChoice, reportFile } from "../../compliance/reporting/reports.ts";
+import { fileChoice, reportFile } from "../../api/compliance/reports.ts";
 import { defineMethod } from "../registry.ts";
 
 export const reportMethods = [

@@ -1,6 +1,7 @@
 /** The `token.*` methods: access tokens. */
 import { z } from "zod";
-import { role, shortName, tokenView } from "../../api/common.ts";
+import { tokenView } from "../../api/call.ts";
+import { role, shortName } from "../../api/common.ts";
 import { defineMethod } from "../registry.ts";
 
 export const tokenMethods = [

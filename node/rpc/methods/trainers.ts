@@ -1,7 +1,10 @@
 /** The `trainer.*` methods: custom trainers. */
 import { z } from "zod";
-import { shortName, trainerView } from "../../api/common.ts";
-import type { CallContext, Services, TrainerView } from "../../api/services.ts";
+import type { CallContext } from "../../api/call.ts";
+import { shortName } from "../../api/common.ts";
+import type { TrainerView } from "../../api/jobs/trainers.ts";
+import { trainerView } from "../../api/jobs/trainers.ts";
+import type { Services } from "../../api/services.ts";
 import { withBoundAlone, withPublicRecords, withRoundedRecords } from "../exactValues.ts";
 import { defineMethod } from "../registry.ts";
 

@@ -1,6 +1,7 @@
 /** The `tuning.*` methods: private hyperparameter tuning on local data. */
 import { z } from "zod";
-import { jsonObject, tuningView } from "../../api/common.ts";
+import { jsonObject } from "../../api/common.ts";
+import { tuningView } from "../../api/data/tuning.ts";
 import { defineMethod } from "../registry.ts";
 
 export const tuningMethods = [

@@ -2,16 +2,16 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
 import type { CurrentKey, HeldRequest, Verdict } from "../../../protocols/threshold/requests/index.ts";
+import type { CallContext } from "../../api/call.ts";
+import type { JsonObject } from "../../api/common.ts";
 import type {
-	CallContext,
-	FederationSignature,
-	JsonObject,
 	KeyUseView,
 	OpeningRequest,
 	OpeningService,
 	OpeningView,
 	SealedHeadingParameters,
-} from "../../api/services.ts";
+} from "../../api/federation/decryption.ts";
+import type { FederationSignature } from "../../api/federation/membership.ts";
 import type { Federation } from "../../federation/federation.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { Libp2pNetwork } from "../../network/libp2p/index.ts";

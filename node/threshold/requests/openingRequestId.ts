@@ -1,7 +1,7 @@
 /** What people decide an opening by. */
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
-import type { OpeningRequest } from "../../api/services.ts";
+import type { OpeningRequest } from "../../api/federation/decryption.ts";
 
 /** Names one member's request. The `id` names the file alone: after a withdrawal it may stand for another's request. */
 export function requestIdOf({ id, asker }: Pick<OpeningRequest, "id" | "asker">): string {

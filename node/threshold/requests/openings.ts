@@ -14,7 +14,12 @@ import {
 	useIdOf,
 	type Verdict,
 } from "../../../protocols/threshold/requests/index.ts";
-import type { JsonObject, OpeningRequest, OpeningView, SealedHeadingParameters } from "../../api/services.ts";
+import type { JsonObject } from "../../api/common.ts";
+import type {
+	OpeningRequest,
+	OpeningView,
+	SealedHeadingParameters,
+} from "../../api/federation/decryption.ts";
 import { readDescription, type SealedDescription } from "../encryptedFile.ts";
 import { requestIdOf } from "./openingRequestId.ts";
 import { noKey, type RequestDriver } from "./requestDriver.ts";

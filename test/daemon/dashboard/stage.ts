@@ -1,6 +1,6 @@
 /** What all cases of the browser test share: one federation, one Chromium, one tab. */
 import type { Browser, Page } from "playwright-core";
-import type { Role } from "../../../node/api/services.ts";
+import type { Role } from "../../../node/api/common.ts";
 import type { Fleet } from "../fleet.ts";
 import { launchChromium, setLook, settled, visit, watchedContext } from "./browser.ts";
 import { completeJob, foundFederation } from "./federation.ts";

@@ -5,9 +5,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { WEAK_PASSPHRASE_COST_FOR_TESTS } from "../../../crypto/primitives/passphraseEncryption.ts";
+import type { ControlService } from "../../../node/api/compliance/controls.ts";
 import {
 	type ControlParts,
-	type ControlService,
 	type Controls,
 	startControls,
 } from "../../../node/compliance/controls/controls.ts";

@@ -3,7 +3,7 @@ import { appendFile, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from "vitest";
-import type { CallContext } from "../../../node/api/services.ts";
+import type { CallContext } from "../../../node/api/call.ts";
 import type { DealtRecords } from "../../../node/budget/budgets.ts";
 import { Datasets } from "../../../node/data/datasets.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";

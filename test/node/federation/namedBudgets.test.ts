@@ -2,7 +2,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeEach, expect, it, onTestFinished } from "vitest";
-import type { CallContext } from "../../../node/api/services.ts";
+import type { CallContext } from "../../../node/api/call.ts";
 import { Budgets } from "../../../node/budget/budgets.ts";
 import { NamedBudgets } from "../../../node/federation/namedBudgets.ts";
 import { openStore } from "../../../node/store/index.ts";

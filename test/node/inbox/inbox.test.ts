@@ -1,6 +1,7 @@
 import { describe, expect, it, vi } from "vitest";
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import type { CallContext, PendingRequest } from "../../../node/api/services.ts";
+import type { CallContext } from "../../../node/api/call.ts";
+import type { PendingRequest } from "../../../node/api/federation/membership.ts";
 import { Inbox, type InboxParts } from "../../../node/inbox/inbox.ts";
 import { openingRequest } from "../../../node/inbox/memberRequests.ts";
 import { Openings } from "../../../node/threshold/requests/openings.ts";

@@ -1,7 +1,7 @@
 import { PassThrough } from "node:stream";
 import { queryObjects } from "node:v8";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
-import type { NodeEvent } from "../../../node/api/services.ts";
+import type { NodeEvent } from "../../../node/api/call.ts";
 import { createRpcClient } from "../../../node/rpc/client.ts";
 import { sseEvents } from "../../../node/rpc/eventStreamReader.ts";
 import { EventHub } from "../../../node/rpc/events.ts";

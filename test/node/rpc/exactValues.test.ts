@@ -1,6 +1,8 @@
 /** What the role `data_scientist` does not see of this organization's own records, and the others do. */
 import { afterAll, beforeAll, expect, it } from "vitest";
-import type { Dataset, JobDetail, RoundView, Services } from "../../../node/api/services.ts";
+import type { Dataset } from "../../../node/api/data/datasets.ts";
+import type { JobDetail, RoundView } from "../../../node/api/jobs/jobs.ts";
+import type { Services } from "../../../node/api/services.ts";
 import { createRpcClient, type RpcClient } from "../../../node/rpc/client.ts";
 import { withPublicRecords, withRoundedCounts } from "../../../node/rpc/exactValues.ts";
 import { type Harness, startHarness } from "./harness.ts";

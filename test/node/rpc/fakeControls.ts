@@ -1,4 +1,4 @@
-import type { ControlService } from "../../../node/compliance/controls/controls.ts";
+import type { ControlService } from "../../../node/api/compliance/controls.ts";
 
 const declared = async () => ({ entry: 1 });
 const attested = async () =>

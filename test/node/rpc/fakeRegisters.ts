@@ -1,5 +1,6 @@
 /** Stand-ins for the daemon's registers and reports. */
-import type { JobSummary, Services } from "../../../node/api/services.ts";
+import type { JobSummary } from "../../../node/api/jobs/jobs.ts";
+import type { Services } from "../../../node/api/services.ts";
 import { requestRecord } from "../../../src/compliance/registers/requests.ts";
 
 const time = "2026-01-02T03:04:05.000Z";

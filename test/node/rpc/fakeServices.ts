@@ -1,24 +1,16 @@
 /** Small stand-ins for the daemon's services: enough state to be asked about, nothing behind it. */
 
 import { AlthingError } from "../../../crypto/error.ts";
-import type {
-	Budget,
-	BudgetAccount,
-	BudgetAudit,
-	BudgetReport,
-	CallContext,
-	DatasetDetail,
-	FederationView,
-	JobDetail,
-	JobSummary,
-	KeyStatus,
-	OpeningRequest,
-	OpeningView,
-	PendingRequest,
-	Services,
-	TrainerView,
-	TuningView,
-} from "../../../node/api/services.ts";
+import type { CallContext } from "../../../node/api/call.ts";
+import type { Budget, BudgetAccount, BudgetAudit, BudgetReport } from "../../../node/api/data/budget.ts";
+import type { DatasetDetail } from "../../../node/api/data/datasets.ts";
+import type { TuningView } from "../../../node/api/data/tuning.ts";
+import type { OpeningRequest, OpeningView } from "../../../node/api/federation/decryption.ts";
+import type { FederationView, PendingRequest } from "../../../node/api/federation/membership.ts";
+import type { KeyStatus } from "../../../node/api/federation/thresholdKey.ts";
+import type { JobDetail, JobSummary } from "../../../node/api/jobs/jobs.ts";
+import type { TrainerView } from "../../../node/api/jobs/trainers.ts";
+import type { Services } from "../../../node/api/services.ts";
 import { openingRequest as inboxOpening } from "../../../node/inbox/memberRequests.ts";
 import { fakeControls } from "./fakeControls.ts";
 import { fakeRegisters } from "./fakeRegisters.ts";

@@ -1,7 +1,9 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, expectTypeOf, it } from "vitest";
+import type { LocalMethods } from "../../../node/api/localRpc.ts";
 import { roles } from "../../../node/api/roles.ts";
+import type { ParamsOf, ResultOf } from "../../../node/rpc/methods/index.ts";
 import { methods } from "../../../node/rpc/methods/index.ts";
 import { type Harness, post, startHarness } from "./harness.ts";
 
@@ -307,4 +309,11 @@ describe("the method registry", () => {
 		expect(call).toMatchObject({ method: "approve", context: { caller: { role: "privacy_officer" } } });
 		expect(JSON.stringify(call?.context.caller)).not.toContain(tokens.privacy_officer);
 	});
+});
+
+it("serves the types that integrations expect", () => {
+	type Served = { [Name in keyof LocalMethods]: ResultOf<Name> };
+	type Sent = { [Name in keyof LocalMethods]: LocalMethods[Name]["params"] };
+	expectTypeOf<Served>().toExtend<{ [Name in keyof LocalMethods]: LocalMethods[Name]["result"] }>();
+	expectTypeOf<Sent>().toExtend<{ [Name in keyof LocalMethods]: ParamsOf<Name> }>();
 });

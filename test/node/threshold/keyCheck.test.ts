@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { KeyStatus } from "../../../node/api/services.ts";
+import type { KeyStatus } from "../../../node/api/federation/thresholdKey.ts";
 import { keyChecks } from "../../../node/threshold/keyCheck.ts";
 
 const status = (ready: readonly boolean[], more: Partial<KeyStatus> = {}): KeyStatus => ({

@@ -12,7 +12,8 @@ import {
 	verifySignature,
 } from "../../../crypto/primitives/identity.ts";
 import { publicKey } from "../../../crypto/threshold/keyset.ts";
-import type { CallContext, SealedHeadingParameters } from "../../../node/api/services.ts";
+import type { CallContext } from "../../../node/api/call.ts";
+import type { SealedHeadingParameters } from "../../../node/api/federation/decryption.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
 import { readHeading, type SealedDescription, sealFiles } from "../../../node/threshold/encryptedFile.ts";
 import { type BeaconOccasion, beaconName } from "../../../node/threshold/requests/jobBeacons.ts";

@@ -1,7 +1,7 @@
 /** One run of a case on one dataset: its mechanisms, and everything else that leaves the nodes. */
 import { AlthingError } from "../../../crypto/error.ts";
+import type { JobDetail } from "../../../node/api/jobs/jobs.ts";
 import { modelFormats } from "../../../node/api/jobs/modelFormats.ts";
-import type { JobDetail } from "../../../node/api/services.ts";
 import type { RpcClient } from "../../../node/rpc/client.ts";
 import type { MethodName, ParamsOf, ResultOf } from "../../../node/rpc/methods/index.ts";
 import { parseAnyJob } from "../../../src/catalog/specification.ts";

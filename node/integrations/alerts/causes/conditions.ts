@@ -3,8 +3,8 @@ import { hasCode } from "../../../../crypto/error.ts";
 import type { CheckId } from "../../../../src/compliance/checks/allChecks.ts";
 import { afterDayMs } from "../../../../src/compliance/evidence/deadlines.ts";
 import { DAY_MS } from "../../../../src/compliance/evidence/evidence.ts";
+import type { LocalRpc } from "../../../api/localRpc.ts";
 import type { Rule } from "../../../api/operations/alertRules.ts";
-import type { LocalRpc } from "../../integration.ts";
 import type { Cause } from "../alert.ts";
 import type { Condition } from "./conditionWatch.ts";
 

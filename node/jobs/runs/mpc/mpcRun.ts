@@ -16,7 +16,7 @@ import {
 	type MpcTaskResult,
 } from "../../../../protocols/mpc/index.ts";
 import type { Wait } from "../../../../protocols/wait.ts";
-import type { JsonObject } from "../../../api/services.ts";
+import type { JsonObject } from "../../../api/common.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";
 import { ChannelRun } from "../channelRun.ts";
 import { released, tellOf } from "../computationEvents.ts";

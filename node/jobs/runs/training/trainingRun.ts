@@ -26,7 +26,7 @@ import type { Wait } from "../../../../protocols/wait.ts";
 import { traitsOf } from "../../../../src/catalog/techniques.ts";
 import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
 import { float32AsBytes } from "../../../../src/learning/littleEndian.ts";
-import type { JsonObject } from "../../../api/services.ts";
+import type { JsonObject } from "../../../api/common.ts";
 import type { Packet } from "../../../network/port.ts";
 import { cohortSecurityOf } from "../../admission/cohortSecurity.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";

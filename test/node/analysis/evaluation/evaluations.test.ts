@@ -1,6 +1,6 @@
 import { expect, it, vi } from "vitest";
 import { Evaluations } from "../../../../node/analysis/evaluation/evaluations.ts";
-import type { CallContext } from "../../../../node/api/services.ts";
+import type { CallContext } from "../../../../node/api/call.ts";
 import { catalog } from "../../../../src/data/catalog.ts";
 
 const auditor = { caller: { role: "auditor", tokenName: "ada" } } as CallContext;

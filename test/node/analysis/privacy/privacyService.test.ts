@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { Privacy } from "../../../../node/analysis/privacy/privacyService.ts";
-import type { CallContext } from "../../../../node/api/services.ts";
+import type { CallContext } from "../../../../node/api/call.ts";
 import { Budgets } from "../../../../node/budget/budgets.ts";
 import { roundEvent } from "../../../../src/privacy/accounting/calibration.ts";
 import { seededRandomForTests } from "../../../../testnet/simulate/seededRandom.ts";

@@ -5,8 +5,8 @@ import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vit
 import { decodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { Queries } from "../../../../node/analysis/queries/queries.ts";
-import { localAnswer, localRelease } from "../../../../node/api/common.ts";
-import type { CallContext } from "../../../../node/api/services.ts";
+import type { CallContext } from "../../../../node/api/call.ts";
+import { localAnswer, localRelease } from "../../../../node/api/data/queries.ts";
 import { Budgets } from "../../../../node/budget/budgets.ts";
 import type { Datasets, RegisteredDataset } from "../../../../node/data/datasets.ts";
 import { answerQuestion, costOfQuestion } from "../../../../node/jobs/tasks/queryWork.ts";

@@ -1,7 +1,7 @@
 import { setTimeout } from "node:timers/promises";
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from "vitest";
 import { Tunings } from "../../../../node/analysis/tuning/tunings.ts";
-import type { CallContext } from "../../../../node/api/services.ts";
+import type { CallContext } from "../../../../node/api/call.ts";
 import type { Budgets } from "../../../../node/budget/budgets.ts";
 import type { Datasets } from "../../../../node/data/datasets.ts";
 import type { Logger } from "../../../../node/logging/logger.ts";

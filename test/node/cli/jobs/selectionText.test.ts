@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import type { JobDetail } from "../../../../node/api/services.ts";
+import type { JobDetail } from "../../../../node/api/jobs/jobs.ts";
 import type { Output } from "../../../../node/cli/common/output.ts";
 import { selectionText } from "../../../../node/cli/jobs/selectionText.ts";
 

@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { rm } from "node:fs/promises";
 import { createInterface } from "node:readline";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import type { JobState, RoundView } from "../../../../node/api/services.ts";
+import type { JobState, RoundView } from "../../../../node/api/jobs/jobs.ts";
 import { exitCodes } from "../../../../node/cli/common/exitCodes.ts";
 import { createRpcServer } from "../../../../node/rpc/server.ts";
 import { builtProgram } from "../../../../scripts/builtPackage.ts";

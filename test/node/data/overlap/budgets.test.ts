@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DuckDBInstance } from "@duckdb/node-api";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import type { CallContext } from "../../../../node/api/services.ts";
+import type { CallContext } from "../../../../node/api/call.ts";
 import { backUp } from "../../../../node/backup/backup.ts";
 import { restore } from "../../../../node/backup/restore.ts";
 import { Budgets } from "../../../../node/budget/budgets.ts";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { Level } from "level";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { generateIdentitySeed, signingKeyFromSeed } from "../../../../crypto/primitives/identity.ts";
-import type { RoundView } from "../../../../node/api/services.ts";
+import type { RoundView } from "../../../../node/api/jobs/jobs.ts";
 import { RoundHistory } from "../../../../node/jobs/state/roundHistory.ts";
 import {
 	type ArchivePosition,

@@ -1,0 +1,49 @@
+/** The compliance registers: processing statements, data subject requests, and erasure. */
+
+import type { FactsOf } from "../../../src/audit/entry.ts";
+import type { AffectedJob } from "../../../src/compliance/registers/erasure.ts";
+import type { RequestRecord } from "../../../src/compliance/registers/requests.ts";
+import type { Statement } from "../../../src/compliance/registers/statement.ts";
+import type { CallContext } from "../call.ts";
+import type { JobSummary } from "../jobs/jobs.ts";
+
+export interface NewRequest extends Pick<FactsOf<"request.received">, "law" | "right"> {
+	/** Default: today. */
+	readonly receivedOn?: string | undefined;
+	readonly dataset?: string | undefined;
+}
+
+export interface Erased {
+	/** The dataset, and the others of its budget account. */
+	readonly removed: string[];
+	readonly stopped: string[];
+	readonly jobs: AffectedJob[];
+}
+
+export interface Retraining {
+	readonly job: string;
+	/** Hash of the model to go on from, or `random`. Default: the job's own start, or what has replaced it. */
+	readonly start?: string | undefined;
+}
+
+/** `actor` is the name of the caller's token. A dataset that was never registered throws `data.not_found`. */
+export interface RegisterService {
+	statement(dataset: string): Promise<Statement>;
+	/** Updates a dataset's processing statement. Omitted keys keep their values. */
+	state(dataset: string, changes: Statement, actor: string): Promise<Statement>;
+	requests(): Promise<RequestRecord[]>;
+	openRequest(request: NewRequest, actor: string): Promise<RequestRecord>;
+	extendRequest(reference: string, actor: string): Promise<RequestRecord>;
+	closeRequest(answer: FactsOf<"request.closed">, actor: string): Promise<RequestRecord>;
+	affected(dataset: string): Promise<AffectedJob[]>;
+	erase(
+		dataset: string,
+		reference: string | undefined,
+		context: CallContext,
+		shared?: boolean,
+	): Promise<Erased>;
+	retrain(
+		retraining: Retraining,
+		context: CallContext,
+	): Promise<{ job: JobSummary; withOwnRecords: boolean }>;
+}

@@ -1,0 +1,80 @@
+/** Status, health checks and peers of the node. */
+
+import { z } from "zod";
+import type { CallContext } from "../call.ts";
+import { count, peerId, time, upgradeNeeded } from "../common.ts";
+import type { NodeResources } from "./resources.ts";
+
+export const nodeStatus = z.object({
+	peer: peerId,
+	organization: z.string(),
+	version: z.string(),
+	startedAt: time,
+	dataDirectory: z.string(),
+	/** Multiaddrs the node listens on. */
+	addresses: z.array(z.string()),
+	/** Training backend in use, e.g. `onnx`. */
+	backend: z.string(),
+	ready: z.boolean(),
+	federation: z.object({ id: z.string(), name: z.string(), charterVersion: count }).nullable(),
+	connectedPeers: count,
+	runningJobs: count,
+	/** Jobs that wait until others have ended, in order. */
+	queuedJobs: z.array(z.string()),
+	/** What running jobs take of the worker threads. */
+	work: z.array(
+		z.object({
+			job: z.string(),
+			/** Tasks handed to the threads and not finished. */
+			outstanding: count,
+			tasks: count,
+			threadSeconds: z.number(),
+			longestWaitSeconds: z.number(),
+		}),
+	),
+});
+
+export const doctorReport = z.object({
+	healthy: z.boolean(),
+	checks: z.array(
+		z.object({
+			name: z.string(),
+			state: z.enum(["ok", "warning", "failed"]),
+			detail: z.string(),
+			/** What to do, where something is wrong. */
+			remedy: z.string().optional(),
+		}),
+	),
+});
+
+export const peerView = z.object({
+	peer: peerId,
+	organization: z.string().optional(),
+	member: z.boolean(),
+	connected: z.boolean(),
+	rttMs: z.number().nonnegative().optional(),
+	lastSeenAt: time.optional(),
+	addresses: z.array(z.string()),
+	bytesIn: count,
+	bytesOut: count,
+	/** Name and version of the software it runs, once it has said so. */
+	software: z.string().optional(),
+	upgrade: upgradeNeeded.optional(),
+});
+
+export type NodeStatus = z.infer<typeof nodeStatus>;
+export type DoctorReport = z.infer<typeof doctorReport>;
+export type PeerView = z.infer<typeof peerView>;
+
+export interface NodeService {
+	status(context: CallContext): Promise<NodeStatus>;
+	/** Online preflight: ports, clock, disk, keys, backend, reachability of peers. */
+	doctor(context: CallContext): Promise<DoctorReport>;
+	resources(): Promise<NodeResources>;
+	/** Resolves at once; the node ends when everything is drained. */
+	stop(context: CallContext): Promise<{ readonly drainSeconds: number }>;
+}
+
+export interface PeerService {
+	list(context: CallContext): Promise<PeerView[]>;
+}
